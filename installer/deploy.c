@@ -3,6 +3,7 @@
 
 #include "base/fetch.h"
 #include "base/memory.h"
+#include "base/paths.h"
 #include "image/medium.h"
 #include "installer/roots.h"
 #include "raid/bootable.h"
@@ -26,6 +27,7 @@ rf_deploy *rf_deploy_new(const rf_profile *profile, const rf_machine *machine, c
                           .ca = rf_strdup(options->ca)};
     deploy->identity = rf_alloc(sizeof(*deploy->identity));
     deploy->host_keys = rf_alloc(sizeof(*deploy->host_keys));
+    deploy->core = rf_bios_core_new(RF_RUN_DIR);
     deploy->root = rf_alloc(RF_ROOT_NAME);
     strcpy(deploy->root, RF_ROOT_FIRST);
     deploy->ids = (struct rf_system_ids){.root = deploy->root,
@@ -67,6 +69,7 @@ void rf_deploy_free(rf_deploy *deploy)
     free(deploy->identity);
     json_decref(*deploy->host_keys);
     free(deploy->host_keys);
+    rf_bios_core_free(deploy->core);
     free(deploy->root);
     free(deploy->beside);
     free(deploy->medium);

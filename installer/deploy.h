@@ -6,6 +6,7 @@
 #pragma once
 
 #include "base/step.h"
+#include "installer/bios_core.h"
 #include "installer/site.h"
 #include "installer/system_files.h"
 #include "postinstall/node.h"
@@ -42,6 +43,7 @@ typedef struct rf_deploy {
     struct rf_deploy_beside *beside; /* or NULL: an installation */
     char **images; /* that the profile's guests are made from: "crm.qcow2", each once, NULL-terminated */
     struct rf_system_ids ids;
+    rf_bios_core *core;
     struct rf_deploy_disk *disks;
 } rf_deploy;
 

@@ -15,8 +15,6 @@
 #include <string.h>
 #include <sys/mount.h>
 
-#define GRUB_PC "/usr/lib/grub/i386-pc"
-
 enum { LOADER_MAX = 64 << 20 };
 
 /* Debian's signed GRUB looks for its configuration in /EFI/debian; the firmware falls back to /EFI/BOOT/BOOTX64.EFI
@@ -36,36 +34,20 @@ static const struct {
 
 static const char *const esp_directories[] = {"/EFI", "/EFI/BOOT", "/EFI/debian"};
 
-/* One for each disk, because disks are made bootable side by side. */
-static char *core_path(const struct rf_loaders *loaders)
-{
-    return rf_format(RF_RUN_DIR "/core%u.img", loaders->disk->member);
-}
-
-/* Everything that GRUB needs to read the system volume is inside the core: no module is loaded from the disk. The same modules and the
- * same configuration make the same bytes. */
-static int make_core(struct rf_step_env *env, const struct rf_loaders *loaders, const char *core, rf_error **err)
+static const char *core_of(struct rf_step_env *env, const struct rf_loaders *loaders, rf_error **err)
 {
     rf_autofree char *stub = rf_grub_stub(loaders->ids);
-    rf_autofree char *config = rf_format("%s.cfg", core);
-    if (rf_make_dirs(RF_RUN_DIR, 0700, err) < 0 || rf_write_file(config, stub, strlen(stub), 0600, err) < 0)
-        return -1;
-    return rf_run_argv(env->runner,
-                       RF_ARGV("grub-mkimage", "-O", "i386-pc", "-d", GRUB_PC, "-c", config, "-p", "/boot/grub", "-o",
-                               core, "biosdisk", "part_gpt", "part_msdos", "mdraid1x", "btrfs", "normal", "configfile",
-                               "search", "search_fs_uuid", "linux", "echo", "test", "serial", "terminal", "minicmd",
-                               "loadenv", "fat", "ls", "cat", "reboot", "halt", "sleep", "true", "regexp", "gzio"),
-                       err);
+    return rf_bios_core_path(loaders->core, env->runner, stub, err);
 }
 
 static int write_bios(struct rf_step_env *env, const struct rf_loaders *loaders, rf_error **err)
 {
     const struct rf_layout_part *part = &loaders->disk->parts[RF_PART_BIOS];
-    rf_autofree char *core = core_path(loaders);
+    const char *core = core_of(env, loaders, err);
     rf_autofd int fd = -1;
-    if (make_core(env, loaders, core, err) < 0 || rf_disk_open_checked(loaders->disk, O_RDWR | O_CLOEXEC, &fd, err) < 0)
+    if (!core || rf_disk_open_checked(loaders->disk, O_RDWR | O_CLOEXEC, &fd, err) < 0)
         return -1;
-    return rf_bios_boot_write(fd, part->start, part->size, GRUB_PC "/boot.img", core, err);
+    return rf_bios_boot_write(fd, part->start, part->size, RF_GRUB_PC "/boot.img", core, err);
 }
 
 static int write_stub(const struct rf_loaders *loaders, const char *where, rf_error **err)
@@ -160,12 +142,11 @@ static int check_esp(const struct rf_loaders *loaders, char **wrong, rf_error **
 static int check_bios(struct rf_step_env *env, const struct rf_loaders *loaders, char **wrong, rf_error **err)
 {
     const struct rf_layout_part *part = &loaders->disk->parts[RF_PART_BIOS];
-    rf_autofree char *core = core_path(loaders);
+    const char *core = core_of(env, loaders, err);
     rf_autofd int fd = -1;
-    if (make_core(env, loaders, core, err) < 0 ||
-        rf_disk_open_checked(loaders->disk, O_RDONLY | O_CLOEXEC, &fd, err) < 0)
+    if (!core || rf_disk_open_checked(loaders->disk, O_RDONLY | O_CLOEXEC, &fd, err) < 0)
         return -1;
-    int same = rf_bios_boot_check(fd, part->start, part->size, GRUB_PC "/boot.img", core, err);
+    int same = rf_bios_boot_check(fd, part->start, part->size, RF_GRUB_PC "/boot.img", core, err);
     if (same == 0)
         add_wrong(wrong, "GRUB for BIOS", "(first sector and BIOS boot partition) is another one than this node's");
     return same < 0 ? -1 : 0;

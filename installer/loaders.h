@@ -8,12 +8,14 @@
 #pragma once
 
 #include "base/step.h"
+#include "installer/bios_core.h"
 #include "installer/system_files.h"
 #include "raid/layout.h"
 
 struct rf_loaders {
     const struct rf_layout_disk *disk; /* borrowed, all of them */
     const struct rf_system_ids *ids;
+    rf_bios_core *core;
     const char *target; /* a directory of this program: the ESP is mounted below it for as long as a call takes */
 };
 

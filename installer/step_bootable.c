@@ -10,7 +10,8 @@
 
 static struct rf_loaders loaders_of(const struct rf_deploy_disk *disk)
 {
-    return (struct rf_loaders){.disk = disk->disk, .ids = &disk->deploy->ids, .target = disk->deploy->target};
+    return (struct rf_loaders){
+        .disk = disk->disk, .ids = &disk->deploy->ids, .core = disk->deploy->core, .target = disk->deploy->target};
 }
 
 static enum rf_probe bootable_probe(struct rf_step_env *env, const void *arg, rf_error **err)

@@ -55,7 +55,8 @@ static void add(json_t *wrong, const char *text)
 static int look_at_loaders(const struct look *look, const struct rf_layout_disk *disk, json_t *wrong, bool *ret_mended,
                            rf_error **err)
 {
-    const struct rf_loaders loaders = {.disk = disk, .ids = &look->deploy->ids, .target = look->deploy->target};
+    const struct rf_loaders loaders = {
+        .disk = disk, .ids = &look->deploy->ids, .core = look->deploy->core, .target = look->deploy->target};
     rf_autofree char *found = NULL, *left = NULL;
     if (rf_loaders_check(look->env, &loaders, &found, err) < 0)
         return -1;
