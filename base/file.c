@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <libgen.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 
@@ -122,7 +123,51 @@ static char *temporary_beside(const char *path)
 {
     rf_autofree char *copy = rf_strdup(path);
     rf_autofree char *directory = directory_of(path);
-    return rf_format("%s/.%s.XXXXXX", directory, basename(copy));
+    return rf_format("%s/.%s.rf-new", directory, basename(copy));
+}
+
+/* Waits for whoever writes the file. 1: it still has that name, 0: it was renamed or removed meanwhile, -1: errno says why. */
+static int lock_named(int fd, const char *name)
+{
+    struct stat held, named;
+    while (flock(fd, LOCK_EX) < 0)
+        if (errno != EINTR)
+            return -1;
+    if (fstat(fd, &held) < 0)
+        return -1;
+    return lstat(name, &named) == 0 && held.st_dev == named.st_dev && held.st_ino == named.st_ino;
+}
+
+/* One that nobody has locked was left by a kill. It is not used again: whoever could read it then may still have it open. */
+static int remove_left(const char *temporary)
+{
+    rf_autofd int fd = open(temporary, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0)
+        return errno == ENOENT ? 0 : -1;
+    const int named = lock_named(fd, temporary);
+    return named > 0 ? unlink(temporary) : named;
+}
+
+/* Empty, 0600, and locked until it is closed. Under a random name what a kill leaves would stay for ever: a copy of a secret, half an image. */
+static int open_temporary(const char *temporary)
+{
+    for (;;) {
+        const int fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+        if (fd < 0 && (errno != EEXIST || remove_left(temporary) < 0))
+            return -1;
+        if (fd < 0)
+            continue;
+        if (lock_named(fd, temporary) != 0) /* where a file system has no locks, O_EXCL keeps others out */
+            return fd;
+        close(fd);
+    }
+}
+
+/* Where the rename has happened, the name may be the next writer's. */
+static void drop_temporary(int fd, const char *temporary)
+{
+    if (lock_named(fd, temporary) != 0)
+        unlink(temporary);
 }
 
 /* Without this a rename may be lost with the power (fsync(2): "an explicit fsync() on a file descriptor for the directory"). */
@@ -154,12 +199,12 @@ int rf_write_file(const char *path, const void *data, size_t size, mode_t mode, 
     if (check_target(path, err) < 0)
         return -1;
     rf_autofree char *temporary = temporary_beside(path);
-    rf_autofd int fd = mkostemp(temporary, O_CLOEXEC);
+    rf_autofd int fd = open_temporary(temporary);
     if (fd < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "%s can't be written", path);
     if (write_all(fd, data, size) < 0 || finish_temporary(fd, temporary, path, mode) < 0) {
         int why = errno;
-        unlink(temporary);
+        drop_temporary(fd, temporary);
         return rf_fail_errno(err, RF_FAILED, why, "%s can't be written", path);
     }
     return 0;
@@ -191,7 +236,8 @@ static int remove_one(const char *path, const struct stat *status, int kind, str
 
 int rf_remove_file(const char *path, rf_error **err)
 {
-    if (unlink(path) < 0 && errno != ENOENT)
+    rf_autofree char *temporary = temporary_beside(path);
+    if (remove_left(temporary) < 0 || (unlink(path) < 0 && errno != ENOENT))
         return rf_fail_errno(err, RF_FAILED, errno, "%s can't be removed", path);
     return 0;
 }
@@ -235,14 +281,14 @@ int rf_copy_file(const char *from, const char *to, mode_t mode,
     if (check_target(to, err) < 0)
         return -1;
     rf_autofree char *temporary = temporary_beside(to);
-    rf_autofd int out = mkostemp(temporary, O_CLOEXEC);
+    rf_autofd int out = open_temporary(temporary);
     if (out < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "%s can't be written", to);
     errno = EIO; /* a source that ended early sets none */
     if (copy_data(in, out, (uint64_t)status.st_size, progress, data) < 0 ||
         finish_temporary(out, temporary, to, mode) < 0) {
         int why = errno;
-        unlink(temporary);
+        drop_temporary(out, temporary);
         return rf_fail_errno(err, RF_FAILED, why, "copying %s to %s", from, to);
     }
     return 0;

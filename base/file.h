@@ -30,14 +30,15 @@ int rf_read_chunks(const char *path, uint64_t offset, uint64_t size, const struc
 char *rf_read_line(const char *path);
 
 /* Replaces `path` at once: temporary file beside it, fsync, rename, fsync of the directory. A kill leaves the old file or
- * the new one, and perhaps a temporary ".NAME.XXXXXX". What is there and no regular file (/dev/null, also behind a link) is
+ * the new one, and perhaps a temporary ".NAME.rf-new", which goes when the file is next written or removed. Writers of one path wait for each
+ * other. What is there and no regular file (/dev/null, also behind a link) is
  * refused: RF_FAILED. */
 int rf_write_file(const char *path, const void *data, size_t size, mode_t mode, rf_error **err);
 
 /* mkdir -p; `mode` is for directories it makes. An existing directory is fine. */
 int rf_make_dirs(const char *path, mode_t mode, rf_error **err);
 
-/* unlink(2); an absent path is fine. */
+/* unlink(2), of what a killed rf_write_file has left beside it, too; an absent path is fine. */
 int rf_remove_file(const char *path, rf_error **err);
 
 /* rm -r, staying on one file system; an absent path is fine. */

@@ -2,7 +2,9 @@
 #include "base/file.h"
 #include "tests/unit/unit.h"
 
+#include <signal.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 
 static char *in(const char *name)
 {
@@ -198,9 +200,61 @@ static void test_temporary(void **state)
     assert_error_has(error, "can't be removed");
 }
 
+static void die(void *data, uint64_t done, uint64_t total)
+{
+    (void)data;
+    (void)done;
+    (void)total;
+    raise(SIGKILL);
+}
+
+/* Seen after power cuts: each left a file of a random name, with all that was to be written, secret or not. */
+static void what_a_kill_has_left_goes_with_the_next_write_or_the_file(void **state)
+{
+    (void)state;
+    rf_autofree char *folder = rf_format("%s/killed", unit_scratch()), *path = rf_format("%s/secret", folder);
+    for (int removed = 0; removed < 2; removed++) {
+        int status = 0;
+        assert_int_equal(rf_make_dirs(folder, 0700, NULL), 0);
+        const pid_t child = fork();
+        if (child == 0)
+            _exit(rf_copy_file("/proc/self/exe", path, 0600, die, NULL, NULL));
+        assert_int_equal(waitpid(child, &status, 0), child);
+        assert_true(WIFSIGNALED(status));
+        assert_int_equal(rmdir(folder), -1);
+        assert_int_equal(removed ? rf_remove_file(path, NULL) : rf_write_file(path, "new", 3, 0600, NULL), 0);
+        unlink(path);
+        assert_int_equal(rmdir(folder), 0);
+    }
+}
+
+static bool writes_and_reads_whole(const char *path)
+{
+    for (int i = 0; i < 50; i++) {
+        rf_autofree char *text = NULL;
+        if (rf_write_file(path, "whole", 5, 0600, NULL) < 0 || rf_read_file(path, 99, &text, NULL, NULL) < 0 ||
+            strcmp(text, "whole") != 0)
+            return false;
+    }
+    return true;
+}
+
+static void writers_of_one_file_take_turns(void **state)
+{
+    (void)state;
+    rf_autofree char *path = rf_format("%s/shared", unit_scratch());
+    for (int i = 0; i < 4; i++)
+        if (fork() == 0)
+            _exit(!writes_and_reads_whole(path));
+    for (int status = 0; wait(&status) > 0;)
+        assert_int_equal(status, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(what_a_kill_has_left_goes_with_the_next_write_or_the_file),
+        cmocka_unit_test(writers_of_one_file_take_turns),
         cmocka_unit_test(test_round_trip),
         cmocka_unit_test(test_too_large_is_no_cut),
         cmocka_unit_test(test_failure_leaves_no_rubbish),
