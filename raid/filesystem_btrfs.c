@@ -18,10 +18,12 @@ static const char top[] = RF_RUN_DIR "/mkfs";
  * there, unpacking the root takes half as long).
  * --force: mkfs refuses where it sees anything; who gets here has looked, and what it would see is an interrupted run. What is mounted it refuses
  * all the same: a run that was killed among the subvolumes leaves that.
+ * wipefs: over a file system of the same UUID that was mounted once, mkfs of btrfs-progs 6.14 ends with "open ctree failed", --force or not.
  */
 static int make(struct rf_step_env *env, const struct rf_layout_filesystem *filesystem, rf_error **err)
 {
-    if (rf_target_close(top, err) < 0)
+    if (rf_target_close(top, err) < 0 ||
+        rf_run_argv(env->runner, RF_ARGV("wipefs", "--all", "--quiet", filesystem->device), err) < 0)
         return -1;
     return rf_run_argv(env->runner,
                        RF_ARGV("mkfs.btrfs", "--quiet", "--force", "--nodiscard", "--csum", "xxhash", "--data",

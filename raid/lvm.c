@@ -26,12 +26,19 @@ static char *first_line(const char *text)
     return rf_format("%.*s", (int)length, text);
 }
 
+/* The report comes last: what LVM says on the way ("Retrying metadata scan.") goes to standard output, too. */
+static const char *last_line(const char *text)
+{
+    const char *newline = *text ? memrchr(text, '\n', strlen(text) - 1) : NULL;
+    return newline ? newline + 1 : text;
+}
+
 int rf_lvm_report(struct rf_step_env *env, const char *const *argv, struct rf_lvm_answer *ret_answer, rf_error **err)
 {
     rf_autoresult struct rf_result result = {0};
     if (rf_run_status(env->runner, &(struct rf_command){.argv = argv}, &result, err) < 0)
         return -1;
-    ret_answer->text = first_line(result.status == 0 ? result.out : "");
+    ret_answer->text = first_line(result.status == 0 ? last_line(result.out) : "");
     ret_answer->words = first_line(result.err);
     return 0;
 }

@@ -10,7 +10,7 @@
 char *rf_lvm_only(const char *physical);
 
 struct rf_lvm_answer {
-    char *text;  /* the report's first line, blanks around it trimmed; never NULL */
+    char *text;  /* the report's last line, blanks around it trimmed; never NULL */
     char *words; /* what LVM said on standard error, one line */
 };
 

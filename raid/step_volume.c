@@ -52,6 +52,10 @@ static int refuse_encrypted(const struct rf_layout_volume *volume, rf_error **er
         volume->physical);
 }
 
+/* LVM's word for the group of a physical volume that says it is in use and has no metadata that can be read (lvm.conf(5), unknown_device_name).
+ * vgcreate flushes nothing between the two, so a power cut leaves that. */
+#define NO_METADATA "[unknown]"
+
 static int ensure_group(struct rf_step_env *env, const struct rf_layout_volume *volume, const char *config,
                         rf_error **err)
 {
@@ -61,7 +65,8 @@ static int ensure_group(struct rf_step_env *env, const struct rf_layout_volume *
         return -1;
     if (strcmp(answer.text, volume->group) == 0)
         return 0;
-    if (*answer.text)
+    const bool half_made = strcmp(answer.text, NO_METADATA) == 0;
+    if (*answer.text && !half_made)
         return rf_fail(err, RF_BAD_MACHINE,
                        "%s belongs to volume group %s, which is not this node's; it was not written", volume->physical,
                        answer.text);
@@ -69,6 +74,8 @@ static int ensure_group(struct rf_step_env *env, const struct rf_layout_volume *
         return -1;
     if (volume->committed)
         return refuse_lost(volume, NULL, &answer, err);
+    if (half_made && rf_run_argv(env->runner, RF_ARGV("wipefs", "--all", "--quiet", volume->physical), err) < 0)
+        return -1;
     /* makes the physical volume as well, also where a kill left one without a group */
     return rf_run_argv(env->runner, RF_ARGV("vgcreate", "--config", config, "--yes", volume->group, volume->physical),
                        err);

@@ -274,6 +274,7 @@ static const struct {
     {"udevadm", play_udevadm},
     {"mdadm", play_mdadm},
     {"blkdiscard", play_nothing},
+    {"wipefs", play_real},
     {"pvs", play_report},
     {"lvs", play_report},
     {"vgcreate", play_vgcreate},

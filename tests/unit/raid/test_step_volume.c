@@ -91,6 +91,7 @@ static void what_a_finished_node_had_is_not_made_anew(void **state)
     } rows[] = {
         {NULL, NULL, "pvs ", "array has lost its volume group rf_1 (LVM says: Cannot use it.). An installation"},
         {"", "", "pvs ", "array has lost its volume group rf_1. An installation"},
+        {"Retrying metadata scan.\n  [unknown]", "", "pvs ", "array has lost its volume group rf_1. An installation"},
         {"rf_1", "", "pvs lvs ", "array has lost the volume images of its volume group rf_1. An installation"},
         {"rf_1", "images", "pvs lvs lvchange udevadm ", NULL},
     };
