@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <stdint.h>
 #include <unistd.h>
 
@@ -43,4 +44,16 @@ int rf_fat_mend(rf_runner *runner, const char *device, rf_error **err)
     return rf_fail(err, RF_FAILED,
                    "the file system on %s was written when the power went, and fsck.fat can't mend it (exit %d): %s%s",
                    device, result.status, result.out, result.err);
+}
+
+int rf_fat_tidy(const char *where, rf_error **err)
+{
+    rf_autodir DIR *top = opendir(where);
+    if (!top)
+        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be read", where);
+    for (struct dirent *entry; (entry = readdir(top));)
+        if (fnmatch("FSCK[0-9][0-9][0-9][0-9].REC", entry->d_name, FNM_CASEFOLD) == 0 &&
+            unlinkat(dirfd(top), entry->d_name, 0) < 0)
+            return rf_fail_errno(err, RF_FAILED, errno, "%s/%s can't be removed", where, entry->d_name);
+    return 0;
 }

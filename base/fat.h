@@ -11,3 +11,7 @@
  * Repeatable; a kill leaves the mark, so the next call mends on. RF_FAILED where the device can't be read, or can't be mended: fsck.fat's
  * own words, and the device's name. */
 int rf_fat_mend(rf_runner *runner, const char *device, rf_error **err);
+
+/* Removes the files that fsck.fat has made of such clusters (FSCK0000.REC, …) from the file system that is mounted at `where`: pieces of boot loaders,
+ * which nobody puts together again. Repeatable. */
+int rf_fat_tidy(const char *where, rf_error **err);

@@ -8,6 +8,7 @@
 #include "raid/steps.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
 #include <sys/mount.h>
 
@@ -53,6 +54,15 @@ int rf_esp_lock(const char *directory, unsigned member, struct rf_lock *ret_lock
     return 0;
 }
 
+/* Linux writes its mark "not unmounted" and does not flush it: a power cut could keep later writes and lose the one by which rf_fat_mend knows of them. */
+static int flush_mark(const char *device, const char *where, rf_error **err)
+{
+    rf_autofd int fd = open(where, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0 || fsync(fd) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "the ESP %s can't be written", device);
+    return 0;
+}
+
 int rf_esp_mount(const struct rf_layout_disk *disk, const char *target, unsigned long flags, struct rf_esp *ret,
                  rf_error **err)
 {
@@ -65,7 +75,7 @@ int rf_esp_mount(const struct rf_layout_disk *disk, const char *target, unsigned
                              errno == EBUSY ? " (somebody has it mounted, see `findmnt --types vfat`; unmount it)"
                                             : "");
     ret->mounted = true;
-    return 0;
+    return flags & MS_RDONLY ? 0 : flush_mark(device, ret->where, err);
 }
 
 int rf_esp_unmount(struct rf_esp *esp, rf_error **err)

@@ -69,7 +69,8 @@ static int mend_esp(struct rf_step_env *env, const struct rf_loaders *loaders, r
 static int write_esp(struct rf_step_env *env, const struct rf_loaders *loaders, rf_error **err)
 {
     rf_autoesp struct rf_esp esp = {0};
-    if (mend_esp(env, loaders, err) < 0 || rf_esp_mount(loaders->disk, loaders->target, 0, &esp, err) < 0)
+    if (mend_esp(env, loaders, err) < 0 || rf_esp_mount(loaders->disk, loaders->target, 0, &esp, err) < 0 ||
+        rf_fat_tidy(esp.where, err) < 0)
         return -1;
     for (size_t i = 0; i < RF_COUNT(esp_directories); i++) {
         rf_autofree char *path = rf_format("%s%s", esp.where, esp_directories[i]);

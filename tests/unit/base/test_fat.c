@@ -66,9 +66,22 @@ static void one_that_cannot_be_mended_is_said(void **state)
     assert_error_has(none, "/nonexistent can't be read");
 }
 
+static void what_fsck_has_salvaged_goes(void **state)
+{
+    (void)state;
+    rf_autofree char *piece = rf_format("%s/FSCK0012.REC", unit_scratch()),
+                     *other = rf_format("%s/FSCK.TXT", unit_scratch());
+    assert_int_equal(rf_write_file(piece, "x", 1, 0600, NULL), 0);
+    assert_int_equal(rf_write_file(other, "x", 1, 0600, NULL), 0);
+    assert_int_equal(rf_fat_tidy(unit_scratch(), NULL), 0);
+    assert_false(rf_exists(piece));
+    assert_true(rf_exists(other));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(one_that_was_unmounted_is_left_alone),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(what_fsck_has_salvaged_goes),
+                                       cmocka_unit_test(one_that_was_unmounted_is_left_alone),
                                        cmocka_unit_test(one_that_was_written_when_the_power_went_is_mended),
                                        cmocka_unit_test(one_that_cannot_be_mended_is_said)};
     return cmocka_run_group_tests(tests, unit_scratch_open, unit_scratch_close);
