@@ -3,6 +3,7 @@
 #include "base/file.h"
 #include "base/memory.h"
 #include "base/paths.h"
+#include "installer/accounts.h"
 #include "installer/boot_choice.h"
 #include "installer/deploy.h"
 #include "installer/fstab.h"
@@ -180,14 +181,6 @@ static int link_kernels(const rf_deploy *deploy, rf_error **err)
     return link_kernel(deploy, "initrd.img", release, err);
 }
 
-static bool has_account(const rf_deploy *deploy, const char *name)
-{
-    rf_autofree char *path = rf_deploy_root(deploy, "/etc/passwd");
-    rf_autofree char *text = NULL;
-    rf_autofree char *line = rf_format("\n%s:", name);
-    return rf_read_file(path, 1 << 20, &text, NULL, NULL) == 0 && strstr(text, line);
-}
-
 static enum rf_probe configure_probe(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const rf_deploy *deploy = arg;
@@ -202,9 +195,8 @@ static enum rf_probe configure_probe(struct rf_step_env *env, const void *arg, r
         if (!same_text(path, files.files[i].text))
             return RF_PROBE_TODO;
     }
-    for (size_t i = 0; i < deploy->profile->node.admins_count; i++)
-        if (!has_account(deploy, deploy->profile->node.admins[i].name))
-            return RF_PROBE_TODO;
+    if (!rf_accounts_exist(root, deploy->profile))
+        return RF_PROBE_TODO;
     const int shared = share_private(deploy, false, err);
     if (shared <= 0)
         return shared < 0 ? RF_PROBE_ERROR : RF_PROBE_TODO;
@@ -222,36 +214,18 @@ static int write_one(const rf_deploy *deploy, const char *path, const char *text
     return rf_write_file(full, text, strlen(text), mode, err);
 }
 
-/* What a killed useradd(8) left: its locks hold a process id that may be somebody else's by now. */
-static void drop_locks(const rf_deploy *deploy)
-{
-    static const char *const locks[] = {"passwd", "shadow", "group", "gshadow", "subuid", "subgid"};
-    for (size_t i = 0; i < RF_COUNT(locks); i++) {
-        rf_autofree char *name = rf_format("/etc/%s.lock", locks[i]);
-        rf_autofree char *path = rf_deploy_root(deploy, name);
-        unlink(path);
-    }
-}
-
-/* The accounts and their keys are made here already, so that people get in whatever fails on the node later. */
+/* A root has the accounts from its unpacking, but for those of admins whom the profile has got since. */
 static int write_admins(struct rf_step_env *env, const rf_deploy *deploy, rf_error **err)
 {
     rf_autofree char *root = rf_deploy_root(deploy, "");
-    drop_locks(deploy);
     for (size_t i = 0; i < deploy->profile->node.admins_count; i++) {
         const struct rf_admin *admin = &deploy->profile->node.admins[i];
         rf_autofree char *path = rf_format(RF_SSH_KEYS_DIR "/%s", admin->name);
         rf_autofree char *keys = rf_admin_keys(admin);
         if (write_one(deploy, path, keys, 0644, err) < 0)
             return -1;
-        if (!has_account(deploy, admin->name) &&
-            rf_run_argv(env->runner,
-                        RF_ARGV("useradd", "--root", root, "--create-home", "--shell", "/bin/bash", "--groups",
-                                "sudo,libvirt", admin->name),
-                        err) < 0)
-            return rf_wrap(err, "node.admins: the account %s", admin->name);
     }
-    return 0;
+    return rf_accounts_make(env->runner, root, deploy->profile, err);
 }
 
 static void say_kept(struct rf_step_env *env, const struct rf_fstab_kept *kept)

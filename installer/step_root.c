@@ -4,6 +4,7 @@
 #include "base/memory.h"
 #include "base/units.h"
 #include "image/medium.h"
+#include "installer/accounts.h"
 #include "installer/deploy.h"
 
 #include <errno.h>
@@ -92,7 +93,7 @@ static int root_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     if (rf_exists(partial) && rf_run_argv(env->runner, RF_ARGV("btrfs", "subvolume", "delete", partial), err) < 0)
         return rf_wrap(err, "removing what an interrupted run left");
     if (rf_run_argv(env->runner, RF_ARGV("btrfs", "subvolume", "create", partial), err) < 0 ||
-        unpack(env, deploy, partial, err) < 0)
+        unpack(env, deploy, partial, err) < 0 || rf_accounts_make(env->runner, partial, deploy->profile, err) < 0)
         return -1;
     /* Its content first, then its name: after a power cut a root with its name is a complete one. */
     if (sync_tree(env, partial, err) < 0 || check_written(fd, err) < 0)
