@@ -4,6 +4,7 @@
 #include "base/memory.h"
 #include "installer/disk_errors.h"
 #include "installer/fallen.h"
+#include "installer/fill.h"
 #include "installer/keep_profile.h"
 
 #include <string.h>
@@ -44,6 +45,9 @@ static void say_disks(struct rf_session *session, enum rf_phase phase, const rf_
     rf_autofree char *arrays = phase == RF_PHASE_INSTALL ? rf_fallen_text("", machine) : rf_stopped_text("");
     say(session, errors);
     say(session, arrays);
+    if (rf_fill_pending(""))
+        say(session, "array system is being copied onto a disk: do not restart this machine before that is done (`cat "
+                     "/proc/mdstat`)");
 }
 
 int rf_engine_apply(struct rf_session *session, const rf_profile *profile, const rf_machine *machine,

@@ -8,6 +8,7 @@
 #include "installer/clock.h"
 #include "installer/cmdline.h"
 #include "installer/engine.h"
+#include "installer/fill.h"
 #include "installer/hold.h"
 #include "installer/host_keys.h"
 #include "installer/inputs.h"
@@ -23,6 +24,10 @@
 #include <sys/resource.h>
 
 enum { SCAN_SECONDS = 5 };
+
+enum {
+    FILL_SECONDS = 1200
+}; /* md says how far it is every five minutes at the latest (UPDATE_FREQUENCY in its md.c) */
 
 enum { AGAIN_SECONDS = 30 }; /* a profile that is wrong on its server may be mended there meanwhile */
 
@@ -229,7 +234,8 @@ static int run(struct rf_session *session, const char *medium, const char *name,
                                             .source_id = source.id,
                                             .kernel_arguments = kernel_arguments,
                                             .ca = ca};
-    if (install(session, &options, profile, &error) < 0) {
+    if (install(session, &options, profile, &error) < 0 ||
+        rf_fill_wait(session->events, "", FILL_SECONDS, &error) < 0) {
         explain(medium, &error);
         rf_session_end(session, error, NULL);
         *ret_again = wait_for_another(session, &source, rf_error_code(error));

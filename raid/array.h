@@ -51,6 +51,9 @@ int rf_array_start(struct rf_step_env *env, const struct rf_layout_array *array,
 int rf_array_create(struct rf_step_env *env, const struct rf_layout_array *array, const struct rf_array_state *state,
                     rf_error **err);
 
+/* Writes an attribute ("sync_action") of the array with this kernel name, below `sysroot`. Best effort. */
+void rf_array_set(const char *sysroot, const char *name, const char *attribute, const char *value);
+
 /* Sets how fast md may ("sync_speed_max") or must ("sync_speed_min") copy in this array while others use its disks, KiB a second, until the next
  * start. Best effort: one that copies at its own pace is as good. */
 void rf_array_speed(const struct rf_layout_array *array, const char *attribute, const char *kib);

@@ -95,7 +95,7 @@ static int create(struct rf_step_env *env, const struct rf_layout_array *array, 
     return rf_argv_run(env->runner, &argv, zeroes ? ZEROES_SECONDS : RF_COMMAND_SECONDS, err);
 }
 
-static void set_attribute(const char *sysroot, const char *name, const char *attribute, const char *value)
+void rf_array_set(const char *sysroot, const char *name, const char *attribute, const char *value)
 {
     rf_autofree char *path = rf_format("%s/sys/block/%s/md/%s", sysroot, name, attribute);
     rf_autofd int fd = open(path, O_WRONLY | O_CLOEXEC);
@@ -107,7 +107,7 @@ void rf_array_speed(const struct rf_layout_array *array, const char *attribute, 
 {
     rf_autofree char *real = realpath(array->device, NULL);
     if (real)
-        set_attribute("", strrchr(real, '/') + 1, attribute, kib);
+        rf_array_set("", strrchr(real, '/') + 1, attribute, kib);
 }
 
 bool rf_array_frozen(const struct rf_array_state *state)
@@ -118,7 +118,7 @@ bool rf_array_frozen(const struct rf_array_state *state)
 void rf_array_thaw(const char *sysroot, const struct rf_array_state *state)
 {
     if (rf_array_frozen(state))
-        set_attribute(sysroot, state->name, "sync_action", "idle");
+        rf_array_set(sysroot, state->name, "sync_action", "idle");
 }
 
 int rf_array_create(struct rf_step_env *env, const struct rf_layout_array *array, const struct rf_array_state *state,
