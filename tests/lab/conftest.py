@@ -3,6 +3,7 @@
 happened."""
 
 import contextlib
+import functools
 import glob
 import json
 import os
@@ -13,13 +14,15 @@ import time
 
 import pytest
 
-from richtfest_lab import caddy, host, recipe_lab
+from richtfest_lab import caddy, drill, host, recipe_lab, uml
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.httpd import Server
 from richtfest_lab.iso import Iso
+from richtfest_lab.kept import Kept
 from richtfest_lab.keys import Key
 from richtfest_lab.machine import Machine, free_port
 from richtfest_lab.pki import Authority
+from richtfest_lab.powered import QEMU, UML
 from richtfest_lab.reports import Reports
 from richtfest_lab.table import Table
 
@@ -37,6 +40,7 @@ def setting(name, default):
 ISO = setting("RF_ISO", "build/richtfest.iso")
 PROGRAM = setting("RF_PROGRAM", "build/richtfest")
 LOGS = setting("RF_LAB_LOGS", "build/lab")
+KEPT = os.path.join(LOGS, "kept")  # nodes that are installed once for an ISO
 IMAGES = os.environ.get("RF_GUEST_IMAGES")  # the guests' images, built elsewhere with all that belongs in them
 
 
@@ -73,6 +77,7 @@ class Lab:
     def __init__(self, folder, boots):
         self.folder = folder
         self.machines = []
+        self.kernel = QEMU  # of its benches: see the fixture `kernel`
         self._boots = boots
 
     def path(self, name):
@@ -90,6 +95,11 @@ class Lab:
         """Starts one that was made elsewhere, a workbench; the test's end stops it, and a failure shows its console."""
         self.machines.append(machine)
         return machine.start()
+
+    def drop(self, machine):
+        """One that has served: its end is no reason to wait no longer for the others."""
+        machine.stop()
+        self.machines.remove(machine)
 
     def stop(self):
         """Stops them all."""
@@ -219,6 +229,18 @@ def lab(request):
     tidy(made, failed)
 
 
+@pytest.fixture(params=[UML, QEMU])
+def kernel(request, lab):
+    """The test runs on benches of both kinds."""
+    if request.param == UML:
+        try:
+            uml.check_it_runs()
+        except LabMissing as missing:
+            pytest.skip(str(missing))
+    lab.kernel = request.param
+    return lab.kernel
+
+
 def tidy(lab, failed):
     """After a success nothing is worth its room; after a failure only the disks are not."""
     if not failed:
@@ -317,6 +339,15 @@ def site(url_iso, lab):
     server = Server(url_iso[1], reports=Reports(lab.path("events.jsonl")))
     yield server
     server.stop()
+
+
+@pytest.fixture
+def drilled(lab, built_iso, program, shipped_profile):
+    """(the Kept node of the drills, its web server)"""
+    node = Kept(os.path.join(KEPT, "drill"), 2, drill.SIZE, drill.MEMORY)
+    with node.taken(lab, built_iso, program, functools.partial(drill.profile_text, shipped_profile), drill.put_mark), node.site(lab) as server:
+        yield node, server
+        lab.stop()  # before the next test has its port
 
 
 @pytest.fixture

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Long tests whose machines have one processor each, as many at a time as this host has of them:
 
-    side_by_side.py test_kill_points_fast.py test_io_faults.py        all tests of these files
+    side_by_side.py test_kill_points.py test_io_faults.py             all tests of these files
     side_by_side.py -n 3 test_levels.py -k raid5                      three at a time; the rest goes to pytest
 
 Each test is a pytest of its own. What it says lies in RF_LAB_LOGS (build/lab), side-by-side/TEST.log; here is a line for each that has ended, and the tables at the

@@ -3,7 +3,7 @@
 disk. Either the installation goes on without what is broken, and says so, or it stops, says which disk it is, and leaves nothing half bootable.
 When the disk is whole again, the next run makes what an undisturbed one makes.
 
-n follows from a seed, which is printed; RF_FAULT_SEED=N takes that one. What was shown stands in a file beside the logs (RF_FAULTS names another),
+n follows from a seed, which is printed; RF_FAULT_SEED=N takes that one. What was shown stands in a file beside the logs,
 and is not shown again for the same ISO."""
 
 import os
@@ -17,7 +17,7 @@ from conftest import LOGS
 from richtfest_lab.disks import checksum
 from richtfest_lab.errors import LabError, gist
 from richtfest_lab.installation import KILLED, OTHER, difference, section, text_of
-from richtfest_lab.powered import SECONDS, bench_at_power, install_whole, undisturbed
+from richtfest_lab.powered import QEMU, SECONDS, UML, bench_at_power, install_whole, undisturbed
 from richtfest_lab.power import Fault
 from richtfest_lab.workbench import PROGRAM
 
@@ -26,7 +26,7 @@ pytestmark = pytest.mark.long
 # virtio: the kernel hears of an error at once. A disk behind SCSI is asked several times, which takes minutes where it is dead.
 BUS = "virtio-blk"
 BAD_MACHINE, FAILED = 2, 3  # the program's exit codes: a disk that can't be read at all is no disk for a node
-SHAPES = ("single", "raid1x2", "raid5x3")
+CASES = ((UML, "single"), (UML, "raid1x2"), (UML, "raid5x3"), (QEMU, "raid1x2"))
 PHASES = ("partition/1", "array/data", "volume/images", "filesystem/system", "root/unpack", "payload", "boot/1")
 NUMBERS = {"read": (1, 2, 5, 20), "write": (1, 5, 20, 100, 400), "flush": (1, 2, 4)}
 LAST, STOPPED = "mark", "stopped"
@@ -175,11 +175,11 @@ def show(lab, iso, shape, phase, fault, wanted):
 
 
 # Those of one shape are far from each other: side by side (side_by_side.py) the second finds what the first has learnt.
-@pytest.mark.parametrize("shape", SHAPES)
+@pytest.mark.parametrize("kernel, shape", CASES, indirect=["kernel"])
 @pytest.mark.parametrize("phase", PHASES)
-def test_a_disk_breaks(lab, built_iso, long_table, shape, phase):
+def test_a_disk_breaks(lab, built_iso, long_table, kernel, shape, phase):
     """One fault that goes wrong does not keep the others from being shown."""
-    table, wrong = long_table(os.environ.get("RF_FAULTS") or os.path.join(LOGS, "io-faults.jsonl"), COLUMNS, PROGRAM), []
+    table, wrong = long_table(os.path.join(LOGS, f"io-faults-{kernel}.jsonl"), COLUMNS, PROGRAM), []
     table.expect(len(FAULTS), "which", shape=shape, phase=phase)
     for kind, what in FAULTS:
         row = {"shape": shape, "phase": phase, "which": f"{kind}, {what}"}
@@ -190,5 +190,6 @@ def test_a_disk_breaks(lab, built_iso, long_table, shape, phase):
             table.add({**row, **show(lab, built_iso, shape, phase, fault, wanted)})
         except (AssertionError, LabError) as why:
             wrong.append(f"RF_FAULT_SEED={SEED}, {shape}, {phase}, {fault}\n{why}")
+            print(wrong[-1], flush=True)
             table.add({**row, "fault": str(fault), "failed": gist(why)})
     assert not wrong, "\n\n".join(wrong)

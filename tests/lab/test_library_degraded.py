@@ -7,8 +7,7 @@ import subprocess
 
 import pytest
 
-import test_degraded_boot
-from richtfest_lab import degraded, disks, host
+from richtfest_lab import degraded, disks, host, kept
 from richtfest_lab.errors import LabError, LabMissing
 
 pytestmark = pytest.mark.core
@@ -58,14 +57,14 @@ def test_what_is_left_is_started_on_overlays(tmp_path):
         pytest.skip(str(missing))
     home = tmp_path / "level"
     home.mkdir()
-    level = test_degraded_boot.Level("raid5x3", str(home))
+    level = kept.Kept(str(home), 2, 64 << 20)
     assert level.known is None
     for disk in level.disks():
         disks.make_image(disk.path, 64 << 20)
-    level.keep({"port": 1, "password": "x", "roles": [2, 0, 1]})
+    level.keep({"port": 1, "password": "x"})
     assert (home / "installed.json").stat().st_mode & 0o777 == 0o600
-    found = level.overlays(str(tmp_path), (0,))
-    assert [(disk.name, disk.serial) for disk in found] == [("d0", "RF-D0"), ("d2", "RF-D2")]
+    found = level.overlays(str(tmp_path))
+    assert [(disk.name, disk.serial) for disk in found] == [("d0", "RF-D0"), ("d1", "RF-D1")]
     for disk in found:
         said = json.loads(subprocess.run([tool, "info", "--output=json", disk.path], capture_output=True, text=True, check=True).stdout)
         assert said["backing-filename"] == str(home / f"{disk.name}.img") and said["format"] == "qcow2"

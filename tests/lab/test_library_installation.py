@@ -19,7 +19,7 @@ STEPS = ["medium", "partition/1", "array/system", "root/unpack", "state", "boot/
 
 
 @pytest.mark.parametrize("script", [*(installation.PRELUDE + text for text in installation.SECTIONS.values()), installation.BLANK,
-                                    kills_of.SLOWLY, uml.INIT, uml.PREPARE, uml.UDEV, uml.START])
+                                    kills_of.SLOWLY, uml.INIT, uml.PREPARE, uml.UDEV])
 def test_scripts_can_be_read(script):
     done = subprocess.run(["dash", "-n"], input=script, text=True, capture_output=True, check=False)
     assert done.returncode == 0, done.stderr
@@ -122,8 +122,18 @@ WANTED = "".join(f"[{name}]\nFalse\n" for name in installation.SECTIONS)
 PLACES = ("before", "probed", "applied", "after")
 
 
+class FakePower:
+    """As much of the current as Kills needs."""
+
+    def cut(self, then):
+        then()
+
+    def come_back(self, _seed):
+        return "nothing"
+
+
 def kills(bench, table):
-    return Kills(bench, uml.Mains(), table, "single", "process", WANTED, installation.text_of("single"))
+    return Kills(bench, FakePower(), table, "single", "process", WANTED, installation.text_of("single"))
 
 
 def installations(asked):

@@ -3,7 +3,7 @@
 by halves. The machine starts again, the installation is repeated, and in the end there is what an undisturbed one makes.
 
 A cut follows from its seed: the shape of the storage, the request, what is lost. RF_POWER_SEED=N cuts there again. Otherwise CUTS of them are made
-with new seeds (RF_POWER_CUTS says another number); those that were shown stand in a file beside the logs (RF_POWER names another), and are not made
+with new seeds (RF_POWER_CUTS says another number); those that were shown stand in a file beside the logs, and are not made
 again for the same ISO: an evening that was cut short goes on. One run serves for several: at each request the disks are copied as the cut would find
 them, and each copy is another machine's."""
 
@@ -17,12 +17,12 @@ from conftest import LOGS
 from richtfest_lab.disks import checksum
 from richtfest_lab.errors import LabError, gist
 from richtfest_lab.installation import OTHER, SHAPES, difference, text_of
-from richtfest_lab.powered import SECONDS, bench_at_power, install_whole, undisturbed
+from richtfest_lab.powered import QEMU, SECONDS, UML, bench_at_power, install_whole, undisturbed
 from richtfest_lab.workbench import PROGRAM
 
 pytestmark = pytest.mark.long
 
-CUTS = int(os.environ.get("RF_POWER_CUTS") or 50)
+CUTS = {UML: 50, QEMU: 6}
 ONE = os.environ.get("RF_POWER_SEED")
 AT_ONCE = 5  # of one run
 AGAIN = 0.25  # of the cuts are followed by another one, in the run that takes up what is left
@@ -31,13 +31,14 @@ COLUMNS = {"seed": "seed", "shape": "storage", "cut": "cut at write", "loss": "r
 
 
 class Cut:
-    """All that a seed says. `writes` is how many write requests an undisturbed run makes."""
+    """All that a seed says. `writes` is how many write requests an undisturbed run makes. Early ones are taken more often: there each request is
+    another table or superblock, and later most are files' contents."""
 
     def __init__(self, seed, writes):
         dice = random.Random(seed)
-        self.numbers = [dice.randrange(1, writes + 1)]
+        self.numbers = [1 + int(writes * dice.random() ** 2)]
         if dice.random() < AGAIN:
-            self.numbers.append(dice.randrange(1, writes + 1))
+            self.numbers.append(1 + int(writes * dice.random() ** 2))
 
     def __str__(self):
         return ", ".join(map(str, self.numbers))
@@ -55,7 +56,7 @@ def new_seed(shape):
 
 def cut_off(bench, power, shape, number, seed):
     """An installation whose power goes at its `number`th write request, or at its end where it makes fewer. What was lost."""
-    power.cut_at(number, bench.process.kill)
+    power.cut_at(number, bench.kill)
     try:
         code, said = bench.install(text_of(shape), seconds=SECONDS)
     except LabError:
@@ -64,7 +65,7 @@ def cut_off(bench, power, shape, number, seed):
     else:
         assert code == 0 or power.is_cut, said
         if not power.is_cut:
-            power.cut(bench.process.kill)
+            power.cut(bench.kill)
     bench.power_cut()
     return power.come_back(seed)
 
@@ -112,25 +113,26 @@ def cut_and_compare(table, lab, iso, shape, seeds):
             more = go_on(lab, iso, shape, folder, seed, cut, wanted["picture"])
         except (AssertionError, LabError) as why:
             wrong.append(f"RF_POWER_SEED={seed}, {shape}\n{why}")
+            print(wrong[-1], flush=True)
             table.add({**row, "failed": gist(why)})
             continue
         table.add({**row, "loss": "; ".join([losses[folder], *more]), "seconds": round(time.monotonic() - started, 1)})
     return wrong
 
 
-def left_of(table, shape):
+def left_of(table, kernel, shape):
     """How many are still to be shown."""
-    each = -(-CUTS // len(SHAPES))
+    each = -(-int(os.environ.get("RF_POWER_CUTS") or CUTS[kernel]) // len(SHAPES))
     table.expect(each, "seed", shape=shape)
     return each - len([row for row in table.rows(shape=shape, failed=None) if "seed" in row])
 
 
 @pytest.mark.parametrize("shape", list(SHAPES))
-def test_the_power_goes_anywhere(lab, built_iso, long_table, shape):
-    table, wrong = long_table(os.environ.get("RF_POWER") or os.path.join(LOGS, "power-cuts.jsonl"), COLUMNS, PROGRAM), []
+def test_the_power_goes_anywhere(lab, built_iso, long_table, kernel, shape):
+    table, wrong = long_table(os.path.join(LOGS, f"power-cuts-{kernel}.jsonl"), COLUMNS, PROGRAM), []
     if ONE and shape_of(int(ONE)) == shape:
         wrong = cut_and_compare(table, lab, built_iso, shape, [int(ONE)])
-    while not ONE and left_of(table, shape) > 0 and len(wrong) < MANY:
-        seeds = [new_seed(shape) for _ in range(min(left_of(table, shape), AT_ONCE))]
+    while not ONE and left_of(table, kernel, shape) > 0 and len(wrong) < MANY:
+        seeds = [new_seed(shape) for _ in range(min(left_of(table, kernel, shape), AT_ONCE))]
         wrong += cut_and_compare(table, lab, built_iso, shape, seeds)
     assert not wrong, "\n\n".join(wrong)

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A disk swapped in a running node, which is never restarted for it, and neither is its guest, whose data stay as they are. `ask`: the node
 says that the blank disk can take the place, and writes nothing to it; the same with a used one. `auto`: it is brought in by itself, filled, and
-boots the node alone. Then the wrong slot: a good disk is pulled and put back, and only what it has missed is copied."""
+boots the node alone. Then the wrong slot: a good disk is pulled and put back, and only what it has missed is copied. Then the mirror grows onto a third
+disk. And a disk that is swapped while the power is off, and brought in by the ISO."""
 
 import json
 import re
@@ -9,32 +10,14 @@ import time
 
 import pytest
 
-from richtfest_lab import profile, small
+from richtfest_lab import kept, profile, small
 from richtfest_lab.disks import GB, Disk, put_ext4
-from richtfest_lab.machine import Spec, forwards
-from richtfest_lab.node import COCKPIT, SSH
+from richtfest_lab.drill import NEW, PROFILE, SIZE, check_mark, in_guest, wait_filled
+from richtfest_lab.iso import Iso
 
 pytestmark = pytest.mark.long
 
-SIZE = 32 * GB  # 14 GiB for the system, as much for the data, which has room for a guest; all of it is copied
-MEMORY = 3072  # MiB
-KEPT = "/var/lib/richtfest/profile.yaml"
-MARK = "/var/lib/libvirt/images/mark"
-GUEST, GUEST_MARK = "box", "/var/lib/mark"
-GUESTS = f"guests:\n  - {{name: {GUEST}, recipe: debian, cores: 1, memory: 512 MB, disk: 8 GB}}\n"
-NOTICED_SECONDS, RUN_SECONDS, SEED_SECONDS, FILL_SECONDS = 120, 400, 1800, 3600
-NEW = {"size": SIZE, "detect_zeroes": True}
-
-
-def power_on(lab, url_iso, site, key, shipped_profile):
-    """Two small disks, whose mirror is copied in minutes, and a guest on them."""
-    iso, _, page = url_iso
-    text = profile.for_lab(shipped_profile, key, site.url("/report")).remove("guests")
-    profile.shrink(text, cores=2, memory=MEMORY, storage=SIZE)
-    site.pages[page] = text.set("storage.replace", "ask").text.rstrip() + "\n" + GUESTS
-    site.start()
-    disks = [Disk("d0", size=SIZE), Disk("d1", size=SIZE)]
-    return lab.start(Spec(name="replace", cores=2, memory=MEMORY, disks=disks, iso=iso, forwards=forwards(SSH, COCKPIT), balloon=True))
+NOTICED_SECONDS, RUN_SECONDS = 240, 900
 
 
 def after(site, lab, action):
@@ -62,43 +45,9 @@ def storage(node):
     return [(disk["word"], disk["text"]) for disk in look["joining"]], look["problems"] or ""
 
 
-def wait_filled(node, seconds=FILL_SECONDS):
-    """Until both arrays have both members; the states that `richtfest status` had meanwhile. md would give way to whatever else the disks do, and who
-    asks is written down in a journal each time."""
-    node.sudo("sh -c 'echo 1000000 >/proc/sys/dev/raid/speed_limit_min'")
-    seen, deadline = set(), time.monotonic() + seconds
-    while any(state != "UU" for _, _, state in node.arrays().values()):
-        assert time.monotonic() < deadline, node.ssh("cat /proc/mdstat").stdout
-        for array in node.status()["arrays"]:
-            seen.add((array["name"], array["state"], bool(array["onto"])))
-        time.sleep(5)
-    return seen
-
-
-def in_guest(node, script):
-    """What a script of sh(1) says there."""
-    code, said = node.guest_exec(GUEST, "/bin/sh", "-c", script, timeout=600)
-    assert code == 0, said
-    return said
-
-
 def guest_boot(node):
     """Changes with each boot of the guest."""
     return in_guest(node, "cat /proc/sys/kernel/random/boot_id")
-
-
-def mark(node):
-    """Data of a customer, and its checksum: beside the guest's disk, and in it."""
-    in_guest(node, f"dd if=/dev/urandom of={GUEST_MARK} bs=1M count=64 conv=fsync && sha256sum {GUEST_MARK} >{GUEST_MARK}.sum && sync")
-    node.sudo(f"dd if=/dev/urandom of={MARK} bs=1M count=64 conv=fsync")
-    node.sudo(f"sh -c 'sha256sum {MARK} >{MARK}.sum; sync'")
-
-
-def check_mark(node):
-    """It is as it was, read from the disks."""
-    node.sudo("sh -c 'echo 3 >/proc/sys/vm/drop_caches'")
-    assert "OK" in node.sudo(f"sha256sum --check {MARK}.sum").stdout
-    assert "OK" in in_guest(node, f"echo 3 >/proc/sys/vm/drop_caches; sha256sum --check {GUEST_MARK}.sum")
 
 
 def check_every_disk_boots(node, members):
@@ -128,14 +77,14 @@ def check_ask(node, lab, site):
 
 
 def check_auto(node, lab, site):
-    """Nobody types anything; the disk boots the node alone in the end."""
+    """Nobody types anything; the disk, a larger one, boots the node alone in the end."""
     machine, boots = node.machine, (node.boot_id(), guest_boot(node))
-    node.sudo(f"sed -i 's/replace: ask/replace: auto/' {KEPT}")
-    steps = done(after(site, lab, lambda: machine.plug(Disk("d3", **NEW))))
+    node.sudo(f"sed -i 's/replace: ask/replace: auto/' {PROFILE}")
+    steps = done(after(site, lab, lambda: machine.plug(Disk("d3", SIZE + 8 * GB, detect_zeroes=True))))
     assert [step for step in steps if not re.search(r"(?:health|start)/", step)] == [
         "partition/1", "replace/system", "replace/data", "filesystem/esp-1", "boot/1"], steps
     states = wait_filled(node)
-    assert {(name, "rebuilding", True) for name in ("system", "data")} & states, states
+    assert any(array["state"] == "rebuilding" and array["onto"] and "seconds_left" in array["resync"] for array in states), states
     assert (node.boot_id(), guest_boot(node)) == boots
     check_every_disk_boots(node, {1, 2})
     small.wait_healthy(node)
@@ -147,34 +96,64 @@ def check_wrong_slot(node, lab, site):
     machine = node.machine
     back = machine.disk("d1")
     after(site, lab, lambda: machine.pull("d1"))
-    node.sudo(f"sh -c 'dd if=/dev/urandom of={MARK}.2 bs=1M count=8 conv=fsync 2>/dev/null'")
+    node.sudo("sh -c 'dd if=/dev/urandom of=/var/lib/libvirt/images/more bs=1M count=8 conv=fsync 2>/dev/null'")
     begun = time.monotonic()
     steps = done(after(site, lab, lambda: machine.plug(back)))
     assert {"readd/system", "readd/data"} <= set(steps) and not any(step.startswith("replace/") for step in steps), steps
-    wait_filled(node, 900)
+    wait_filled(node)
     assert machine.writes("d1") > 0 and machine.statistics("d1")["wr_bytes"] < 4 * GB, machine.statistics("d1")
     print(f"re-added in {time.monotonic() - begun:.0f} s, {machine.statistics('d1')['wr_bytes'] // 10**6} MB written")
     check_mark(node)
 
 
-def check_new_one_alone(node, lab, site):
-    """The power goes, and with it the disk that was there from the beginning."""
-
-    def action():
-        node.machine.power_cut()
-        node.machine.leave_out("d1")
-        node.machine.start()
-
-    small.back_after(node, lab, site, action, SEED_SECONDS)
-    small.check_runs_on_one_disk(node)
+def check_grow(node, lab, site):
+    """A third disk waits until the profile has it."""
+    after(site, lab, lambda: node.machine.plug(Disk("d4", **NEW)))
+    assert node.machine.writes("d4") == 0
+    larger = profile.Profile(node.sudo(f"cat {PROFILE}").stdout).set("storage.disks.count", 3).text
+    node.sudo(f"tee {PROFILE}", input=larger)
+    assert {"grow/system", "grow/data"} <= set(node.apply_again())
+    wait_filled(node)
+    check_every_disk_boots(node, {1, 2, 3})
     check_mark(node)
 
 
-def test_a_disk_is_replaced_in_the_running_node(lab, url_iso, site, key, shipped_profile):
-    machine = power_on(lab, url_iso, site, key, shipped_profile)
-    node = small.up_to_the_node(lab, machine, site, key, seconds=SEED_SECONDS)
-    mark(node)
-    check_ask(node, lab, site)
-    check_auto(node, lab, site)
-    check_wrong_slot(node, lab, site)
-    check_new_one_alone(node, lab, site)
+def check_new_one_alone(node, lab, site):
+    """The power goes, and with it all disks but the one that has replaced another."""
+
+    def action():
+        node.machine.power_cut()
+        node.machine.spec.disks = [node.machine.disk("d3")]
+        node.machine.start()
+
+    small.back_after(node, lab, site, action, kept.RUN_SECONDS)
+    assert [state.count("U") for _, _, state in node.arrays().values()] == [1, 1]
+    check_mark(node)
+
+
+def test_a_disk_is_replaced_in_the_running_node(lab, drilled):
+    installed, site = drilled
+    node = installed.start(lab, site, installed.spec(installed.overlays(lab.folder)))
+    for check in (check_ask, check_auto, check_wrong_slot, check_grow, check_new_one_alone):
+        check(node, lab, site)
+        print(f"{check.__name__}: passed", flush=True)
+
+
+def test_a_disk_is_replaced_by_the_iso(lab, drilled, built_iso, program):
+    """The first one, which GRUB reads whatever it holds: so the installer restarts the machine only when the system is on it. An ISO for the node's own URL would
+    boot the node."""
+    installed, site = drilled
+    site.pages["/again.yaml"] = site.pages[kept.PAGE]
+    iso = Iso(built_iso, lab.path("again.iso"), program).profile_url(site.url("/again.yaml"))
+    machine = lab.start(installed.spec([Disk("d2", **NEW), installed.overlays(lab.folder)[1]], iso=iso.path))
+    assert site.reports.wait_run_end(1, kept.RUN_SECONDS, lab.trouble)["state"] == "done"
+    steps = done(site.reports.all())
+    assert {"partition/1", "replace/system", "replace/data", "boot/1"} <= set(steps) and "root/unpack" not in steps, steps
+    machine.eject()
+    machine.console.wait_for(r"md/raid1:md\d+: active with 2 out of 2 mirrors", RUN_SECONDS)
+    assert site.reports.wait_run_end(2, kept.RUN_SECONDS, lab.trouble)["state"] == "done"
+    node = installed.node(machine)
+    wait_filled(node)
+    check_every_disk_boots(node, {1, 2})
+    small.wait_healthy(node)
+    check_mark(node)

@@ -4,25 +4,20 @@ and two that are broken: one that does not start at all, one that starts and is 
 when the root was switched does not switch it back."""
 
 import json
-import os
 import re
-import shutil
 import time
 
 import pytest
 
-from conftest import LOGS, Lab, tidy
 from richtfest_lab import small
-from richtfest_lab.disks import GB, Disk, overlay
+from richtfest_lab.disks import GB, Disk
 from richtfest_lab.errors import LabError
-from richtfest_lab.httpd import Server
 from richtfest_lab.installation import KILLED, Bench, profile_of
-from richtfest_lab.keys import Key
 from richtfest_lab.machine import Spec
-from richtfest_lab.node import Node
 from richtfest_lab.powered import SECONDS
-from richtfest_lab.reports import Reports
 from richtfest_lab.workbench import THIN_MEDIUM
+
+from test_degraded_boot import installed_level
 
 pytestmark = pytest.mark.long
 
@@ -34,34 +29,24 @@ TRIES = 3
 PACKAGES = 4  # one snapshot more than are kept
 
 
-@pytest.fixture(scope="module")
-def installed(request, url_iso, shipped_profile):
-    """A small node, installed once for all tests and switched off."""
-    lab = Lab(os.path.join(LOGS, "roots-installed"), request.config.lab_boots)
-    site = Server(url_iso[1], reports=Reports(lab.path("events.jsonl")))
-    shutil.rmtree(lab.folder, ignore_errors=True)
-    key, failed = Key(lab.folder), True
-    try:
-        node = small.up_to_the_node(lab, small.power_on(lab, url_iso, site, key, shipped_profile), site, key)
-        node.sudo("systemctl poweroff", check=False)
-        node.machine.wait_end(180)
-        site.stop()  # its port is the tests' own
-        yield node
-        failed = False
-    finally:
-        site.stop()
-        lab.stop()
-        tidy(lab, failed)
+@pytest.fixture
+def installed(lab, built_iso, program, shipped_profile):
+    """A small node, installed once for all tests."""
+    with installed_level("raid1x2", lab, built_iso, program, shipped_profile) as kept:
+        yield kept
+        lab.stop()  # before the next test has its port
 
 
-def start(lab, url_iso, site, installed, firmware):
+@pytest.fixture
+def site(lab, installed):
+    """That node's."""
+    with installed.site(lab) as server:
+        yield server
+
+
+def start(lab, site, installed, firmware):
     """That node on disks of its own. The ISO is in the drive, and its GRUB boots the node."""
-    site.start()
-    spec = small.spec(url_iso[0], firmware)
-    spec.disks = [overlay(disk, lab.folder) for disk in installed.machine.spec.disks]
-    machine = lab.start(spec)
-    assert site.reports.wait_run_end(1, small.RUN_SECONDS, lab.trouble)["state"] == "done"
-    return Node(machine, installed.key, password=installed.password).wait_ssh(180)
+    return installed.start(lab, site, installed.spec(installed.overlays(lab.folder), firmware=firmware, iso=installed.iso))
 
 
 def roots(node):
@@ -241,9 +226,9 @@ def check_prune(node, running):
 
 
 @pytest.mark.parametrize("firmware", ["uefi", "bios"])
-def test_roots_come_and_go(lab, url_iso, site, installed, firmware):
+def test_roots_come_and_go(lab, site, installed, firmware):
     """With the ISO in the drive all the time: its GRUB reads the same choice, and counts on the disks' ESPs."""
-    node = start(lab, url_iso, site, installed, firmware)
+    node = start(lab, site, installed, firmware)
     newest = check_apt_takes_snapshots(node)
     check_rollback(node, newest)
     check_same_medium(node, newest)
@@ -251,8 +236,8 @@ def test_roots_come_and_go(lab, url_iso, site, installed, firmware):
 
 
 @pytest.mark.parametrize("firmware", ["uefi", "bios"])
-def test_a_broken_root_is_given_up(lab, url_iso, site, installed, firmware):
-    node = start(lab, url_iso, site, installed, firmware)
+def test_a_broken_root_is_given_up(lab, site, installed, firmware):
+    node = start(lab, site, installed, firmware)
     check_apt_goes_on_without_one(node)
     medium = keep_medium(node)
     check_broken_roots(node, site, medium, 1)
@@ -268,9 +253,9 @@ def wait_in_step(node):
 
 
 @pytest.mark.parametrize("firmware", ["uefi", "bios"])
-def test_a_disk_that_was_out_does_not_choose(lab, url_iso, site, installed, firmware):
+def test_a_disk_that_was_out_does_not_choose(lab, site, installed, firmware):
     """GRUB reads the mirror's first member, which knows nothing of the root that was switched to without it."""
-    node = start(lab, url_iso, site, installed, firmware)
+    node = start(lab, site, installed, firmware)
     node.machine.eject()
     node.machine.spec.iso = None
     first = node.machine.disk("d0")

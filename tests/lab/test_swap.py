@@ -1,24 +1,25 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Hardware that is replaced around a node: the whole server, with the disks moved, and so the network card that the profile names; and all disks,
-where only a backup of the identity is left. Nobody types anything before the node answers again."""
+where only a backup of the identity and an export of the guest are left. Nobody types anything before the node answers again. And the system, made anew
+beside the old one. In the end the guest has its data."""
 
+import dataclasses
+import json
 import os
 import subprocess
 
 import pytest
 
-from richtfest_lab import host, profile, small
+from richtfest_lab import host, kept, profile, small
 from richtfest_lab.command_line import nic_mac
-from richtfest_lab.disks import Disk
+from richtfest_lab.disks import GB, Disk
+from richtfest_lab.drill import GUEST, NEW, PROFILE, check_mark
 from richtfest_lab.iso import Iso
-from richtfest_lab.machine import Spec, forwards
-from richtfest_lab.node import COCKPIT, SSH, Node
 
 pytestmark = pytest.mark.long
 
-KEPT = "/var/lib/richtfest/profile.yaml"
-MARK = "/var/lib/libvirt/images/mark"
-BOOT_SECONDS = 600  # the service waits for the named card and for carriers, and networkd's own patience is two minutes
+STICK = "/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_RF-STICK"
+SERVICES = "richtfest-apply richtfest-disk@"
 ANOTHER_SERVER, NEW_SERVER = 0x20, 0x30
 
 
@@ -33,56 +34,54 @@ def stands_in(node):
     return node.status()["node"].get("uplink")
 
 
-def put_mark(node):
-    """Data of a customer, and its checksum."""
-    node.sudo(f"dd if=/dev/urandom of={MARK} bs=1M count=16 conv=fsync")
-    node.sudo(f"sh -c 'sha256sum {MARK} >{MARK}.sum; sync'")
+def last_words(site):
+    """The messages of the last run."""
+    return "\n".join(event.get("message") or "" for event in site.reports.find(run=site.reports.runs()[-1]))
 
 
-def check_mark(node):
-    assert "OK" in node.sudo(f"sha256sum --check {MARK}.sum").stdout
-
-
-def started_again(node, lab, site, action):
-    """Does something that ends in a boot of the node; the messages of the run that follows."""
-    run = len(site.reports.runs()) + 1
-    action()
-    assert site.reports.wait_run_end(run, BOOT_SECONDS, lab.trouble)["state"] == "done"
-    node.wait_ssh(180)
-    return "\n".join(event.get("message") or "" for event in site.reports.find(run=site.reports.runs()[run - 1]))
-
-
-def check_another_server(node, lab, site, key):
-    """The disks at other ports and in another order, another firmware, another card: the same node. It comes up by that card and says so."""
-    before, password = identity(node), node.password
-    node.machine.power_cut()
-    lab.machines.remove(node.machine)  # or its end would be a reason to wait no longer
-    disks = [Disk(disk.name, size=disk.size, path=disk.path, bus="sata") for disk in reversed(node.machine.spec.disks)]
-    spec = Spec(name="another-server", firmware="bios", cores=2, memory=2 * small.MEMORY, disks=disks, serial="RF-LAB-2", nic_first=ANOTHER_SERVER,
-                forwards=forwards(SSH, COCKPIT))
-    moved = Node(None, key, password=password)
-
-    def start():
-        moved.machine = lab.start(spec)
-
+def check_another_server(installed, lab, site):
+    """The disks at other ports and in another order, another firmware, another card: the same node, by the host keys that its admin knows. It comes up by that card
+    and says so."""
+    disks = [dataclasses.replace(disk, bus="sata") for disk in reversed(installed.overlays(lab.folder))]
+    node = installed.start(lab, site, installed.spec(disks, "another-server", firmware="bios", serial="RF-LAB-2", nic_first=ANOTHER_SERVER, iso=installed.iso))
     words = f"the uplink's card {nic_mac(0)} is not in this machine, and {nic_mac(ANOTHER_SERVER)} stands in for it"
-    assert words in started_again(moved, lab, site, start)
-    assert words in stands_in(moved)
-    assert identity(moved) == before
-    assert all(state == "UU" for _, _, state in moved.arrays().values())
-    check_mark(moved)
-    return moved
+    assert words in last_words(site) and words in stands_in(node)
+    with open(node.key.known_hosts, encoding="ascii") as known:
+        assert known.readline().split()[2] in node.ssh("cat /var/lib/richtfest/ssh/*.pub").stdout
+    assert all(state == "UU" for _, _, state in node.arrays().values())
+    check_mark(node)
+    return node
 
 
-def check_named_card(node, lab, site):
-    """The profile names the new card, and the next start is an ordinary one."""
+def name_the_card(node):
+    """The profile names the new one."""
     old, new = nic_mac(0), nic_mac(ANOTHER_SERVER)
-    node.sudo(f"sh -c 'sed s/{old}/{new}/ {KEPT} >/run/new.yaml'")
-    node.sudo("richtfest apply /run/new.yaml", timeout=BOOT_SECONDS)
+    node.sudo(f"sh -c 'sed s/{old}/{new}/ {PROFILE} >/run/new.yaml'")
+    node.sudo("richtfest apply /run/new.yaml", timeout=kept.RUN_SECONDS)
     assert stands_in(node) is None
     assert new in node.ssh("cat /etc/systemd/network/20-uplink.network").stdout
-    again = started_again(node, lab, site, lambda: (node.machine.power_cut(), node.machine.start()))
-    assert "stands in" not in again and stands_in(node) is None
+
+
+def check_new_system(node, lab, site):
+    """Deployed while the guest runs, and booted by the disks' own loaders. That start is an ordinary one, by the card that is named now."""
+    before = identity(node)
+    node.sudo("richtfest root deploy /dev/sr0 --again", timeout=kept.RUN_SECONDS)
+    node.machine.eject()
+    small.back_after(node, lab, site, lambda: node.sudo("systemctl reboot", check=False), kept.RUN_SECONDS)
+    assert "stands in" not in last_words(site)
+    roots = json.loads(node.sudo("richtfest root list --json").stdout)
+    assert (roots["running"], roots["before"], roots["on_trial"]) == (2, 1, False), roots
+    assert identity(node) == before
+    small.wait_healthy(node)
+    check_mark(node)
+
+
+def test_the_disks_move_into_another_server_and_get_a_new_system(lab, drilled):
+    installed, site = drilled
+    node = check_another_server(installed, lab, site)
+    print("moved", flush=True)
+    name_the_card(node)
+    check_new_system(node, lab, site)
 
 
 def sealed_again(lab, key, armored):
@@ -98,34 +97,36 @@ def sealed_again(lab, key, armored):
         return files["n1.key"], file.read(), said.split()[0]
 
 
-def check_new_disks(node, lab, site, key, built_iso, program, page):
-    """A server with nothing but blank disks is the same node to everybody else; its data is gone."""
+def bring_guest(node, whole_profile):
+    """The how-to's lines."""
+    node.sudo("tee /run/customer.yaml", input=whole_profile)
+    node.sudo("sh -e", timeout=kept.RUN_SECONDS, input=f"""mount {STICK} /mnt
+        systemctl mask --runtime {SERVICES}
+        systemctl stop richtfest-apply 'richtfest-disk@*'
+        install -m 600 /run/customer.yaml {PROFILE}
+        richtfest guest import {GUEST} /mnt/{GUEST}.qcow2
+        systemctl unmask --runtime {SERVICES}
+        richtfest apply --node
+        """)
+
+
+def test_all_disks_are_new(lab, drilled, built_iso, program):
+    """A server with nothing but blank disks is the same node to everybody else."""
+    installed, site = drilled
+    stick = Disk("stick", 12 * GB)
+    node = installed.start(lab, site, installed.spec([*installed.overlays(lab.folder), stick]))
     before = identity(node)
-    state_key, text, sha256 = sealed_again(lab, key, node.sudo("richtfest state export").stdout)
-    changed = profile.Profile(node.sudo(f"cat {KEPT}").stdout)
-    changed.set("node.restore", {"url": site.url("/n1.restore.age"), "sha256": sha256})
-    changed.set("network.uplink.match", {"mac": nic_mac(NEW_SERVER)})
-    site.pages.update({page: changed.text, "/n1.restore.age": text})
-    node.machine.power_cut()
-    lab.machines.remove(node.machine)
-    iso = Iso(built_iso, lab.path("restore.iso"), program).profile_url(site.url(page), "--state-key", state_key)
+    node.sudo(f"sh -ec 'mkfs.xfs -q {STICK}; mount {STICK} /mnt; richtfest guest export {GUEST} /mnt; umount /mnt'", timeout=kept.RUN_SECONDS)
+    state_key, text, sha256 = sealed_again(lab, node.key, node.sudo("richtfest state export").stdout)
+    lab.drop(node.machine)
+
+    changed = profile.Profile(site.pages[kept.PAGE]).set("node.restore", {"url": site.url("/n1.restore.age"), "sha256": sha256})
+    whole_profile = changed.set("network.uplink.match", {"mac": nic_mac(NEW_SERVER)}).text
+    site.pages.update({kept.PAGE: changed.remove("guests").text, "/n1.restore.age": text})
+    iso = Iso(built_iso, lab.path("restore.iso"), program).profile_url(site.url(kept.PAGE), "--state-key", state_key)
     assert os.stat(iso.path).st_mode & 0o777 == 0o600
-    spec = small.spec(iso.path)
-    spec.name, spec.serial, spec.nic_first = "new-disks", "RF-LAB-3", NEW_SERVER
-    machine = lab.start(spec)
-    again = small.up_to_the_node(lab, machine, site, key, run=len(site.reports.runs()) + 1)
-    assert [event for event in site.reports.find(step="restore", state="done")]
-    assert identity(again) == before
-    assert again.sudo(f"test -e {MARK}", check=False).returncode == 1
-
-
-def test_hardware_is_replaced_around_a_node(lab, url_iso, site, key, shipped_profile, built_iso, program):
-    iso, _, page = url_iso
-    text = profile.Profile(small.profile_text(site, key, shipped_profile))
-    site.pages[page] = text.set("network.uplink.match", {"mac": nic_mac(0)}).text
-    site.start()
-    node = small.up_to_the_node(lab, lab.start(small.spec(iso)), site, key)
-    put_mark(node)
-    moved = check_another_server(node, lab, site, key)
-    check_named_card(moved, lab, site)
-    check_new_disks(moved, lab, site, key, built_iso, program, page)
+    spec = installed.spec([Disk("n0", **NEW), Disk("n1", **NEW), stick], "new-disks", iso=iso.path, serial="RF-LAB-3", nic_first=NEW_SERVER)
+    again = small.up_to_the_node(lab, lab.start(spec), site, node.key, run=len(site.reports.runs()) + 1)
+    assert site.reports.find(step="restore", state="done") and identity(again) == before
+    bring_guest(again, whole_profile)
+    check_mark(again)

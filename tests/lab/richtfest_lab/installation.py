@@ -95,8 +95,8 @@ btrfs scrub start -B -r /run/look >/run/scrub 2>&1 && grep -q 'no errors found' 
 btrfs subvolume list /run/look | sed 's/.* path //' | sort
 cd /run/look
 for folder in roots/1/*; do echo "$folder $(list "$folder" | sha256sum)"; done
-list roots/1/etc
-find roots/1/etc roots/1/boot -type f ! -name machine-id -exec sha256sum {} + | sort -k2
+list roots/1/etc roots/1/home
+find roots/1/etc roots/1/boot -type f ! -name machine-id ! -name richtfest.issue -exec sha256sum {} + | sort -k2
 list state | sed -E 's/^(state\/(machine.json|ssh\/\S+) f \S+ \S+ \S+) .*/\1/'
 sha256sum state/profile.yaml
 test "$(cat state/machine-id)" = "$(cat roots/1/etc/machine-id)"
@@ -123,6 +123,7 @@ awk '$2 ~ "^/run/richtfest/" { print $2 }' /proc/mounts | sort -r | while read -
 # Blank disks again, however they are used.
 BLANK = PRELUDE + UNMOUNT + r"""
 vgchange -an >/dev/null 2>&1 || true
+[ ! -e /sys/block/dm-0 ] || dmsetup remove_all # the encryption
 mdadm --stop --scan >/dev/null 2>&1 || true
 udevadm settle --timeout=60
 members | while read -r name serial; do blkdiscard -f "/dev/$name"; partx -d "/dev/$name" 2>/dev/null || true; done

@@ -83,7 +83,7 @@ class Kills:
 
     def cut(self, point):
         """The power goes now, and comes back."""
-        self.power.cut(self.bench.process.kill)
+        self.power.cut(self.bench.kill)
         return self.come_back(point)
 
     def come_back(self, point):

@@ -9,9 +9,12 @@ from . import small_medium
 from .installation import Bench, members, text_of
 from .machine import Spec
 from .power import Power
+from .uml import UmlBench
 from .workbench import THIN_MEDIUM, file_arguments
 
 SECONDS = 1800  # of an installation, on a loaded host without KVM
+# Whose kernel a bench has: the ISO's own in QEMU, or a user-mode Linux, which is six times as quick where QEMU has to emulate.
+QEMU, UML = "qemu", "uml"
 
 
 class SmallBench(Bench):
@@ -19,6 +22,15 @@ class SmallBench(Bench):
 
     def make_thin_medium(self):
         self.run(f"mkdir -p {THIN_MEDIUM} && mount -t squashfs -o ro /dev/disk/by-id/virtio-RF-SMALL {THIN_MEDIUM}")
+
+
+def bench_with(kernel, iso, disks, folder, shared):
+    """Not started yet. `shared`: a folder for what is made of the ISO once."""
+    spec = Spec(name="bench", firmware="bios", cores=1, memory=1536, disks=disks, iso=iso)
+    if kernel == UML:
+        return UmlBench(spec, folder, shared)
+    spec.extra = file_arguments(small_medium.image(iso, shared), "small")
+    return SmallBench(spec, folder)
 
 
 @contextlib.contextmanager
@@ -29,8 +41,7 @@ def bench_at_power(lab, iso, shape, name, bus="virtio-scsi"):
     os.makedirs(folder, exist_ok=True)
     found = members(shape, folder, bus)
     with Power(folder, found) as power:
-        medium = file_arguments(small_medium.image(iso, os.path.dirname(lab.folder)), "small")
-        bench = SmallBench(Spec(name="bench", cores=1, memory=1536, disks=found, iso=iso, extra=medium), folder)
+        bench = bench_with(lab.kernel, iso, found, folder, os.path.dirname(lab.folder))
         lab.machines.append(bench)
         try:
             yield bench, power
@@ -61,6 +72,7 @@ def undisturbed(table, lab, iso, shape, bus="virtio-scsi"):
         code, said = bench.install(text_of(shape), seconds=SECONDS)
         assert code == 0, said
         requests = dict(power.requests)
+        assert requests["flush"], "the disks are taken for some without a write cache"
         row = {"undisturbed": shape, "requests": requests, "picture": install_whole(bench, shape)}
     table.add(row)
     print(f"{shape}: {requests['write']} write requests, undisturbed; {time.monotonic() - started:.0f} s", flush=True)

@@ -54,10 +54,15 @@ def small_root(source, folder, target):
     shutil.rmtree(tree)
 
 
+def stamp(iso):
+    """Tells one build of an ISO from the next, in a file's name."""
+    status = os.stat(iso)
+    return f"{status.st_size}-{status.st_mtime_ns}"
+
+
 def image(iso, folder):
     """The same as a squashfs, for a machine that has disks only; made once in that folder for each ISO."""
-    status = os.stat(iso)
-    path = os.path.join(os.path.abspath(folder), f"small-medium-{status.st_size}-{status.st_mtime_ns}.squashfs")
+    path = os.path.join(os.path.abspath(folder), f"small-medium-{stamp(iso)}.squashfs")
     if os.path.exists(path):
         return path
     with tempfile.TemporaryDirectory(dir=folder) as made:
@@ -69,7 +74,7 @@ def image(iso, folder):
 
 
 def make(iso, folder):
-    """Makes the folder `medium`, which stands for the mounted one, in that folder. Returns the path of the ISO's own root."""
+    """Makes the folder `medium`, which stands for the mounted one, in that folder."""
     medium = os.path.join(folder, "medium")
     for name in ("live", "guests", "richtfest"):
         os.makedirs(os.path.join(medium, name), exist_ok=True)
@@ -82,4 +87,3 @@ def make(iso, folder):
     manifest["payloads"] = [payload(medium, "/live/root.squashfs", unpacked=1 << 26, files=5000), payload(medium, BASE, unpacked=1 << 20)]
     with open(f"{medium}/richtfest/manifest.json", "w", encoding="utf-8") as file:
         json.dump(manifest, file)
-    return root

@@ -3,11 +3,12 @@
 md, LVM, LUKS and file systems at nearly the speed of this host, whatever kernel that one has. What it has not: that ISO's kernel, firmware, more than
 one processor.
 
-Its disks are files that the kernel inside offers as SCSI disks (LIO: file → loopback), with serial numbers and a write cache. That cache is the process's
-memory, so its SIGKILL is a power cut: what no flush has asked for is lost."""
+Its disks are virtio disks, served by qemu-storage-daemon (vhost-user) from the same backends that a machine in QEMU has: so they may hang on the lab's
+current (power.py), lose what was not flushed, and break."""
 
 import contextlib
-import fcntl
+import functools
+import json
 import os
 import random
 import shutil
@@ -15,21 +16,22 @@ import signal
 import socket
 import subprocess
 import tempfile
+import time
 
 from . import host, small_medium
+from .command_line import blockdev
 from .console import Console
-from .disks import copy_sparse
-from .errors import LabMissing
-from .installation import OTHER, UNMOUNT, Bench, members
+from .errors import LabError, LabMissing
+from .installation import Bench
 from .iso import extract
-from .machine import Spec
+from .machine import launch_command, prepare
 from .workbench import PROGRAM, THIN_MEDIUM
 
 PACKAGE = "user-mode-linux"
 MODULES = os.environ.get("RF_UML_MODULES") or "/usr/lib/uml/modules"
-MEMORY_FOLDER = "/dev/shm"  # the kernel keeps its memory there, too
-MEMORY = 1024  # MiB
 SLOT = "RF_LAB_SLOT"  # which of those that work side by side this is (side_by_side.py): each has a processor of its own
+VIRTIO_BLOCK = 2  # Virtio 1.2, 5: device types
+DAEMON_SECONDS = 30
 
 # The first process: a file beside the tools of the ISO's own initrd. The modules are this host's, for all.
 INIT = """#!/bin/dash
@@ -39,9 +41,8 @@ mount -t proc proc /proc
 mount -t sysfs sys /sys
 mount -t tmpfs -o mode=0755,nosuid,nodev run /run
 exec >/dev/console 2>&1 </dev/console
-mkdir -p /run/rootfsbase /run/overlay /run/host /sysroot
+mkdir -p /run/rootfsbase /run/overlay /sysroot
 mount -t hostfs -o {modules} none /usr/lib/modules
-mount -t hostfs -o {folder} none /run/host
 modprobe -a squashfs overlay
 mount -t squashfs -o ro /dev/ubda /run/rootfsbase
 mount -t tmpfs -o mode=0755 overlay /run/overlay
@@ -51,20 +52,14 @@ mount -o move /usr/lib/modules /sysroot/usr/lib/modules
 exec switch_root /sysroot /bin/sh </dev/console >/dev/console 2>&1
 """
 
-# Before udev: nobody needs to hear of each of the disks' many parts. Rules for what a workbench has not got cost time at each event.
+# Before udev. The daemon gives all disks one serial number, so each gets its own where everybody reads it; and it says that they have no write cache, so that
+# nobody would flush. Rules for what a workbench has not got cost time at each event.
 PREPARE = """
-modprobe -a sd_mod configfs target_core_mod target_core_file tcm_loop
-mount -t configfs none /sys/kernel/config
-plug() { # NUMBER FILE SIZE SERIAL
-    core=/sys/kernel/config/target/core/fileio_$1/disk
-    port=/sys/kernel/config/target/loopback/naa.600140500000000$1/tpgt_1
-    mkdir -p "$core" "$port/lun/lun_0"
-    echo "fd_dev_name=$2,fd_dev_size=$3,fd_buffered_io=1" >"$core/control"
-    echo "$4" >"$core/wwn/vpd_unit_serial"
-    echo 1 >"$core/enable"
-    echo 1 >"$core/attrib/is_nonrot"
-    echo "naa.600140500000001$1" >"$port/nexus"
-    ln -s "$core" "$port/lun/lun_0/port"
+modprobe virtio_blk
+name() { # NUMBER SERIAL
+    printf %s "$2" >/run/serial$1
+    mount --bind /run/serial$1 /sys/bus/virtio/devices/virtio$1/block/*/serial
+    echo 'write back' | tee /sys/bus/virtio/devices/virtio$1/block/*/cache_type >/dev/null
 }
 cd /usr/lib/udev/rules.d
 set -- *
@@ -83,21 +78,30 @@ UDEV = """
 udevadm trigger --subsystem-match=block --action=add
 """
 
-# LIO would write the zeros of a whole array into memory, one by one: mdadm is to compare instead.
-START = f"""
-set -e
-mkdir -p {THIN_MEDIUM}
-mount --bind /run/host/medium {THIN_MEDIUM}
-for disk in /sys/class/scsi_disk/*; do echo 0 >"$disk/max_write_same_blocks" || true; done
-"""
-
 
 def program():
     """The kernel, or why there is none."""
     kernel = host.need("linux.uml", PACKAGE)
+    host.need("qemu-storage-daemon", "qemu-utils")
     if not os.path.isdir(MODULES):
         raise LabMissing(f"{MODULES} is not there (apt install {PACKAGE})")
     return kernel
+
+
+@functools.lru_cache(maxsize=None)
+def check_it_runs():
+    """LabMissing where this host does not let it start a program: ptrace(2) is forbidden, or the processor has more registers than an older kernel knows of."""
+    command = [program(), "mem=64M", "rootfstype=hostfs", "ro", "con=null", "stderr=1", "console=stderr", "init=/bin/false"]
+    with tempfile.TemporaryFile() as said:
+        with subprocess.Popen(["prlimit", "--core=0", *command], stdin=subprocess.DEVNULL, stdout=said, stderr=said, start_new_session=True) as probe:
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                probe.wait(DAEMON_SECONDS)
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(probe.pid, signal.SIGKILL)
+        said.seek(0)
+        text = said.read().decode(errors="replace")
+    if "exitcode=0x00000100" not in text:  # of its first process
+        raise LabMissing(f"user-mode Linux starts no program on this host: {text[-300:]}")
 
 
 def processor():
@@ -133,116 +137,99 @@ def without_modules(archive):
         place = end
 
 
+def write_initrd(iso, folder):
+    """The ISO's own, unpacked, with another first process: the kernel's unpacking takes seconds here."""
+    packed = extract(iso, "/live/initrd.img", folder)
+    theirs = subprocess.run([host.need("zstd", "zstd"), "-dqc", packed], stdout=subprocess.PIPE, check=True).stdout
+    init = INIT.format(modules=MODULES).encode()
+    with open(os.path.join(folder, "initrd"), "wb") as file:
+        file.write(without_modules(theirs) + archived("uml-init", init, 0o100755) + archived("TRAILER!!!", b"", 0))
+
+
+def boot_files(iso, shared):
+    """(initrd, root) of that ISO; made once in the folder `shared`."""
+    folder = os.path.join(os.path.abspath(shared), f"uml-{small_medium.stamp(iso)}")
+    if not os.path.exists(folder):
+        made = tempfile.mkdtemp(dir=shared)
+        write_initrd(iso, made)
+        extract(iso, "/live/root.squashfs", made)
+        try:
+            os.rename(made, folder)
+        except OSError:  # another test has made them, too
+            shutil.rmtree(made)
+    return f"{folder}/initrd", f"{folder}/root.squashfs"
+
+
+def daemon_arguments(disk):
+    """A disk at a socket of its name."""
+    export = {"type": "vhost-user-blk", "id": disk.name, "node-name": f"{disk.name}-node", "writable": True, "logical-block-size": disk.logical,
+              "addr": {"type": "unix", "path": f"{disk.name}.sock"}}
+    return ["--blockdev", json.dumps(blockdev(disk)), "--export", json.dumps(export)]
+
+
 class UmlBench(Bench):
-    """A Bench like any other. power_cut(), then start(): the power went, and came back. `files`: the folder with its disks' files, and with the medium."""
+    """A Bench like any other, with the small medium. `shared`: a folder for what all of them take from the ISO."""
 
-    def __init__(self, spec, folder, files):
+    def __init__(self, spec, folder, shared):
         super().__init__(spec, folder)
-        self._files = files
-        self._root = small_medium.make(spec.iso, files)
-        self._initrd = self._make_initrd()
+        self._initrd, self._root = boot_files(spec.iso, shared)
+        self._medium = small_medium.image(spec.iso, shared)
+        self._daemon = None
 
-    def _make_initrd(self):
-        """The ISO's own, unpacked, with another first process: the kernel's unpacking takes seconds here."""
-        path = os.path.join(self._files, "initrd")
-        packed = extract(self.spec.iso, "/live/initrd.img", self._files)
-        theirs = subprocess.run([host.need("zstd", "zstd"), "-dqc", packed], stdout=subprocess.PIPE, check=True).stdout
-        init = INIT.format(modules=MODULES, folder=self._files).encode()
-        with open(path, "wb") as file:
-            file.write(without_modules(theirs) + archived("uml-init", init, 0o100755) + archived("TRAILER!!!", b"", 0))
-        return path
+    def _serve_disks(self, pinned):
+        """The daemon writes its id when its sockets are there."""
+        ready = os.path.join(self.folder, "daemon.pid")
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(ready)
+        disks = [word for disk in self.spec.disks for word in daemon_arguments(disk)]
+        self._daemon = launch_command([*pinned, "qemu-storage-daemon", "--pidfile", ready, *disks], self.folder)
+        deadline = time.monotonic() + DAEMON_SECONDS
+        while not os.path.exists(ready):
+            if self._daemon.poll() is not None or time.monotonic() > deadline:
+                raise LabError(f"the disks are not served\n{self.qemu_log()}")
+            time.sleep(0.01)
 
     def _command(self, line):
-        """The kernel with its console at this descriptor. On one processor: it takes turns with its programs, and on two each waits for the other's to
-        wake."""
-        return [host.need("taskset", "util-linux"), "--cpu-list", processor(), host.need("setpriv", "util-linux"), "--pdeathsig", "KILL", program(),
-                f"mem={self.spec.memory}M", f"initrd={self._initrd}", "rdinit=/uml-init", f"ubd0r={self._root}", "con=null", f"con0=fd:{line}",
-                "loglevel=4", "stderr=1", "panic=1"]
+        """The kernel with its console at this descriptor."""
+        disks = [f"virtio_uml.device={disk.name}.sock:{VIRTIO_BLOCK}" for disk in self.spec.disks]
+        return [host.need("setpriv", "util-linux"), "--pdeathsig", "KILL", program(), f"mem={self.spec.memory}M", f"initrd={self._initrd}",
+                "rdinit=/uml-init", f"ubd0r={self._root}", f"ubd1r={self._medium}", "con=null", f"con0=fd:{line}", "loglevel=4", "stderr=1", "panic=1",
+                *disks]
 
     def _boot(self):
-        os.makedirs(self.folder, exist_ok=True)
+        """On one processor: the kernel takes turns with its programs, and on two each waits for the other's to wake."""
+        pinned = [host.need("taskset", "util-linux"), "--cpu-list", processor()]
+        prepare(self.spec, self.folder)
+        self._serve_disks(pinned)
         log = os.path.join(self.folder, "console.log")
         self._ours, theirs = socket.socketpair()
         with open(log, "ab") as said, theirs:
-            self.process = subprocess.Popen(self._command(theirs.fileno()), cwd=self.folder, stdin=subprocess.DEVNULL, stdout=said, stderr=said,
-                                            start_new_session=True, pass_fds=[theirs.fileno()])
+            self.process = subprocess.Popen([*pinned, *self._command(theirs.fileno())], cwd=self.folder, stdin=subprocess.DEVNULL, stdout=said,
+                                            stderr=said, start_new_session=True, pass_fds=[theirs.fileno()])
         self.console = Console(log, self.alive)
 
     def _connect(self):
         return self._ours
 
     def _udev(self):
-        disks = [f"plug {number} /run/host/{os.path.basename(disk.path)} {disk.size} {disk.serial}\n" for number, disk in enumerate(self.spec.disks)]
-        return PREPARE + "".join(disks) + UDEV
+        return PREPARE + "".join(f"name {number} {disk.serial}\n" for number, disk in enumerate(self.spec.disks)) + UDEV
 
     def _take_program(self):
-        shutil.copyfile(PROGRAM, os.path.join(self._files, "program"))
-        self.run('cp /run/host/program "$(command -v richtfest)" && richtfest --version')
+        folder, name = os.path.split(os.path.abspath(PROGRAM))
+        self.run(f'mkdir /run/host && mount -t hostfs -o ro,{folder} none /run/host && cp /run/host/{name} "$(command -v richtfest)"')
 
     def make_thin_medium(self):
-        self.run(START)
+        self.run(f"mkdir -p {THIN_MEDIUM} && mount -t squashfs -o ro /dev/ubdb {THIN_MEDIUM}")
 
-    def _members(self, only=""):
-        return [disk for disk in self.spec.disks if disk.name != OTHER and (not only or disk.serial == only)]
-
-    def blank(self, only=""):
-        """The files are emptied: what lies behind LIO can't be discarded. The machine is started again."""
-        self.stop()
-        for disk in self._members(only):
-            os.truncate(disk.path, 0)
-            os.truncate(disk.path, disk.size)
-        self.start()
-
-    def keep(self):
-        """The disks as they are now, for put_back()."""
-        self.run(f"{UNMOUNT}sync; sync")  # the disks, and then the files that they are
-        self.stop()
-        for disk in self._members():
-            copy_sparse(disk.path, f"{disk.path}.kept")
-
-    def put_back(self):
-        """The disks as they were. The machine is started again."""
-        self.stop()
-        for disk in self._members():
-            copy_sparse(f"{disk.path}.kept", disk.path)
-        self.start()
+    def kill(self):
+        """With its helpers, which would keep its memory and its console."""
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(self.process.pid, signal.SIGKILL)
 
     def stop(self):
-        """With its helpers, which would keep its memory."""
         if self.process is not None:
-            with contextlib.suppress(ProcessLookupError):
-                os.killpg(self.process.pid, signal.SIGKILL)
+            self.kill()
+        if self._daemon is not None:
+            self._daemon.kill()  # one that ends in order would flush
+            self._daemon.wait()
         super().stop()
-
-
-@contextlib.contextmanager
-def much_memory():
-    """For a disk that is filled from the others, which takes as much memory as it is large: one machine at a time."""
-    with open(os.path.join(MEMORY_FOLDER, "richtfest-uml.lock"), "w", encoding="ascii") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        yield
-
-
-class Mains:
-    """Its current, as Kills needs one."""
-
-    def cut(self, then):
-        """The process is killed."""
-        then()
-
-    def come_back(self, _seed):
-        """What was lost is in no list."""
-        return "the write cache"
-
-
-@contextlib.contextmanager
-def uml_bench(iso, shape, folder):
-    """A UmlBench with the shape's blank disks, not started yet."""
-    program()
-    with tempfile.TemporaryDirectory(prefix="richtfest-uml-", dir=MEMORY_FOLDER) as files:
-        disks = [disk.create(files) for disk in members(shape, files)]
-        bench = UmlBench(Spec(name="uml", cores=1, memory=MEMORY, disks=disks, iso=iso), folder, files)
-        try:
-            yield bench
-        finally:
-            bench.stop()

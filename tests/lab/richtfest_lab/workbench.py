@@ -18,6 +18,8 @@ SEND_SECONDS = 60  # of a file, to a shell that does nothing else
 LINE = 900  # characters of a line that a terminal takes whole (N_TTY holds 4096)
 PROMPT = "workbench-is-ready"
 APPLY_SECONDS = 300
+# What the ISO's own menu says for speed; and an emulator does not speculate.
+QUICK = "audit=0 lsm=lockdown cryptomgr.notests init_on_alloc=0 rcupdate.rcu_expedited=1 mitigations=off"
 MEDIUM, THIN_MEDIUM = "/run/initramfs/live", "/run/thin-medium"
 
 # Another program than the ISO's: RF_BENCH_PROGRAM=build/richtfest takes seconds, a new ISO minutes. It must run with the ISO's libraries.
@@ -58,7 +60,7 @@ def boot_arguments(iso, folder):
     iso = os.path.abspath(iso)
     os.makedirs(folder, exist_ok=True)
     kernel, initrd, medium = boot_files(iso, folder)
-    words = f"richtfest.medium={medium} init=/bin/sh console=ttyS0,115200 quiet loglevel=3 no_timer_check panic=1"
+    words = f"richtfest.medium={medium} init=/bin/sh console=ttyS0,115200 quiet loglevel=3 no_timer_check panic=1 {QUICK}"
     drive = ["-blockdev", f"raw,node-name=bench-iso,read-only=on,file.driver=file,file.filename={iso},file.read-only=on"]
     return ["-kernel", kernel, "-initrd", initrd, "-append", words, *drive, "-device", "virtio-blk-pci,drive=bench-iso"]
 
@@ -80,7 +82,7 @@ richtfest --version
 
 class Workbench(Machine):
     """`with Workbench(spec, folder) as bench: code, said = bench.run("mdadm --detail /dev/md/data")`. `spec` is a machine with the ISO; its
-    firmware only is there. After power_cut() or kill(), start() brings it up again with the disks as they are."""
+    firmware only is there. After power_cut(), start() brings it up again with the disks as they are."""
 
     def start(self):
         self._boot()
@@ -98,6 +100,10 @@ class Workbench(Machine):
             large = any(disk.logical == 4096 for disk in self.spec.disks)  # a BIOS starts no such disk, so a plan refuses it there
             self.spec.iso, self.spec.firmware, self.spec.reboot = None, "uefi" if large else "bios", False
         super().start()
+
+    def kill(self):
+        """At once, and from any thread; stop() tidies up."""
+        self.process.kill()
 
     def stop(self):
         line = getattr(self, "_line", None)
