@@ -38,23 +38,25 @@ static void a_complete_root_gets_its_name(void **state)
     assert_true(there(&self, ROOT "/etc/os-release"));
     assert_false(there(&self, ROOT ".partial"));
     rf_autofree char *text = commands(&self);
-    assert_string_equal(text, "btrfs subvolume delete /" ROOT ".partial\n"
-                              "btrfs subvolume create /" ROOT ".partial\n"
-                              "unsquashfs -percentage -force -data-queue 128 -frag-queue 128 -dest /" ROOT
-                              ".partial /medium/live/root.squashfs\n"
-                              "btrfs filesystem sync /" ROOT ".partial\n");
+    assert_string_equal(text,
+                        "btrfs subvolume delete /" ROOT ".partial\n"
+                        "btrfs subvolume create /" ROOT ".partial\n"
+                        "unsquashfs -percentage -force -data-queue 128 -frag-queue 128 -dest /" ROOT
+                        ".partial /medium/live/root.squashfs\n"
+                        "useradd --root /" ROOT ".partial --create-home --shell /bin/bash --groups sudo,libvirt jiku\n"
+                        "btrfs filesystem sync /" ROOT ".partial\n");
 }
 
 /* Each command in turn. The last one puts it onto the disk: a name before that would be a lie after a power cut. */
 static void no_failure_leaves_a_root_with_its_name(void **state)
 {
-    for (unsigned nth = 1; nth <= 4; nth++) {
+    for (unsigned nth = 1; nth <= 5; nth++) {
         DEPLOYED(self, rf_runner_fault(rf_runner_dry(), nth, 1));
         partial(&self);
         rf_error *error = NULL;
         assert_int_equal(deployed_apply(&self, &rf_step_root, &error), -1);
         assert_false(there(&self, ROOT));
-        assert_error_has(error, nth == 3 ? "unsquashfs" : "btrfs");
+        assert_error_has(error, nth == 3 ? "unsquashfs" : nth == 4 ? "useradd" : "btrfs");
     }
 }
 
