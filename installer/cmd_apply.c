@@ -79,7 +79,7 @@ static int apply(const struct options *options, const rf_profile *profile, struc
     int outcome = engage(&session, options, profile, &error);
     rf_lock_release(lock);
     rf_session_end(&session, error,
-                   session.unfit ? "done; what does not fit, or waits for a person, was said at the beginning"
+                   session.unfit ? "done; what does not fit, or waits for a person, was said above"
                                  : "the profile is fulfilled");
     return outcome < 0 ? (int)rf_error_code(error) : RF_OK;
 }

@@ -45,6 +45,7 @@ static void say_disks(struct rf_session *session, enum rf_phase phase, const rf_
     rf_autofree char *arrays = phase == RF_PHASE_INSTALL ? rf_fallen_text("", machine) : rf_stopped_text("");
     say(session, errors);
     say(session, arrays);
+    session->unfit |= arrays != NULL;
     if (rf_fill_pending(""))
         say(session, "array system is being copied onto a disk: do not restart this machine before that is done (`cat "
                      "/proc/mdstat`)");

@@ -65,3 +65,11 @@ def test_an_esp_that_was_cut_off_holds_only_its_loaders(powered):
     install(bench)
     first, second = (bench.picture("boot", only=serial).replace(serial, "") for serial in ("RF-D0", "RF-D1"))
     assert first == second
+
+
+def test_a_run_that_has_lost_a_member_does_not_call_the_profile_fulfilled(powered):
+    bench, _ = powered
+    install(bench, "flush:after")
+    bench.run("mdadm /dev/md/data --fail /dev/vda4")
+    code, said = bench.install(text_of(SHAPE))
+    assert code == 0 and "array data goes on without vda4 (serial RF-D0)" in said and "fulfilled" not in said, said

@@ -204,7 +204,7 @@ def test_words_that_name_a_broken_disk():
 
 
 def test_faults_follow_from_their_seed():
-    found = [test_io_faults.fault_of(shape, phase, "write", "disk").number for shape in test_io_faults.SHAPES for phase in test_io_faults.PHASES]
-    assert found == [test_io_faults.fault_of(shape, phase, "write", "disk").number for shape in test_io_faults.SHAPES
+    found = [test_io_faults.fault_of(shape, phase, "write", "disk").number for _, shape in test_io_faults.CASES for phase in test_io_faults.PHASES]
+    assert found == [test_io_faults.fault_of(shape, phase, "write", "disk").number for _, shape in test_io_faults.CASES
                      for phase in test_io_faults.PHASES]
     assert len(set(found)) > 2
