@@ -33,6 +33,7 @@ esac""",
 FILES = {
     "proc/cmdline": CMDLINE + "\n",
     "proc/partitions": "major minor  #blocks  name\n\n   8        3   33488896 sda3\n",
+    "proc/sys/kernel/printk": "7\t4\t1\t7\n",
     "proc/uptime": "1.0 1.0\n",
     "proc/sys/kernel/osrelease": "6.12.1\n",
     "sys/class/tty/console/active": "ttyS0\n",
@@ -202,6 +203,15 @@ def test_a_late_member_is_waited_for(machine, tmp_path, looks, started):
     (tmp_path / "bin/mdadm").write_text(MDADM)
     (tmp_path / "bin/sleep").write_text(LATE % (4, looks))
     assert machine({"1": ["6.12.1"]}, CHOICE % (1, 0, ""), "richtfest.chosen=1") == f"mounted: roots/1\nstarted: /sysroot /sbin/init\n{started}"
+
+
+@pytest.mark.parametrize("looks", [13, 99])
+def test_the_kernel_is_quiet_while_a_member_is_waited_for(machine, tmp_path, looks):
+    """Its lines, two at each look, pushed the reason for the wait off the screen."""
+    (tmp_path / "bin/mdadm").write_text(MDADM)
+    (tmp_path / "bin/sleep").write_text(LATE % (4, looks) + "cp /proc/sys/kernel/printk /meanwhile\n")
+    machine({"1": ["6.12.1"]}, CHOICE % (1, 0, ""), "richtfest.chosen=1")
+    assert [(tmp_path / name).read_text() for name in ("meanwhile", "proc/sys/kernel/printk")] == ["4\n", "7\n"]
 
 
 def test_on_a_slow_machine_fewer_looks_are_enough(machine, tmp_path):
