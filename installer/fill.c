@@ -24,11 +24,17 @@ bool rf_fill_pending(const char *sysroot)
     return action && strcmp(action, "recover") == 0;
 }
 
-static void tell_data(const char *sysroot, const char *action)
+static void tell(const char *sysroot, const char *name, const char *action)
 {
-    rf_autofree char *array = rf_sys_link(sysroot, "/dev/md/data");
+    rf_autofree char *array = rf_sys_link(sysroot, "/dev/md/%s", name);
     if (array)
         rf_array_set(sysroot, array, "sync_action", action);
+}
+
+void rf_fill_hold(const char *sysroot)
+{
+    tell(sysroot, "data", "frozen");
+    tell(sysroot, "system", "frozen");
 }
 
 /* Sectors that are filled; 0 while it waits for its turn. */
@@ -62,9 +68,9 @@ static int watch(struct rf_step_env *env, const struct fill *fill, rf_error **er
 static int apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const struct fill *fill = arg;
-    tell_data(fill->sysroot, "frozen");
+    tell(fill->sysroot, "data", "frozen");
     const int outcome = watch(env, fill, err);
-    tell_data(fill->sysroot, "idle");
+    tell(fill->sysroot, "data", "idle");
     return outcome;
 }
 

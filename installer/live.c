@@ -169,6 +169,7 @@ static int restart_machine(void)
     rf_autofree char *asked = rf_cmdline("richtfest.reboot");
     if (asked && strcmp(asked, "no") == 0)
         return RF_OK;
+    rf_fill_hold("");
     sync(); /* reboot(2) does not */
     return reboot(RB_AUTOBOOT) < 0 ? RF_FAILED : RF_OK;
 }

@@ -11,6 +11,7 @@ import time
 import pytest
 
 from richtfest_lab import kept, profile, small
+from richtfest_lab.console import FAILURES
 from richtfest_lab.disks import GB, Disk, put_ext4
 from richtfest_lab.drill import NEW, PROFILE, SIZE, check_mark, in_guest, wait_filled
 from richtfest_lab.iso import Iso
@@ -150,7 +151,7 @@ def test_a_disk_is_replaced_by_the_iso(lab, drilled, built_iso, program):
     steps = done(site.reports.all())
     assert {"partition/1", "replace/system", "replace/data", "boot/1"} <= set(steps) and "root/unpack" not in steps, steps
     machine.eject()
-    machine.console.wait_for(r"md/raid1:md\d+: active with 2 out of 2 mirrors", RUN_SECONDS)
+    machine.console.wait_for(r"md/raid1:md\d+: active with 2 out of 2 mirrors", RUN_SECONDS, (*FAILURES, "I/O error, dev sd"))
     assert site.reports.wait_run_end(2, kept.RUN_SECONDS, lab.trouble)["state"] == "done"
     node = installed.node(machine)
     wait_filled(node)
