@@ -7,11 +7,13 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <stdint.h>
+#include <string.h>
 #include <unistd.h>
 
 enum {
     STATE = 0x41, /* BS_Reserved1 of FAT32's first sector (Microsoft's FAT specification 1.03, 3.3) */
     DIRTY = 1,    /* in it: Linux's mark (fs/fat/inode.c, fat_set_state) */
+    LABEL = 0x47, /* BS_VolLab, in the same sector */
     MENDED = 1,   /* fsck.fat(8): errors were found, and corrected; but also what it says where it gives up at once */
 };
 
@@ -26,12 +28,20 @@ static int read_mark(const char *device, bool *ret_dirty, rf_error **err)
     return 0;
 }
 
+/* fatlabel(8) writes the label twice, there and into the root directory, and the power may go in between. */
+static bool first_sector_lacks_label(const char *device)
+{
+    rf_autofd int fd = open(device, O_RDONLY | O_CLOEXEC);
+    char label[sizeof("NO NAME")] = "";
+    return fd >= 0 && pread(fd, label, sizeof(label) - 1, LABEL) > 0 && strcmp(label, "NO NAME") == 0;
+}
+
 int rf_fat_mend(rf_runner *runner, const char *device, rf_error **err)
 {
     bool dirty = false;
     if (read_mark(device, &dirty, err) < 0)
         return -1;
-    if (!dirty)
+    if (!dirty && !first_sector_lacks_label(device))
         return 0;
     const struct rf_command command = {.argv = RF_ARGV("fsck.fat", "-a", device)};
     rf_autoresult struct rf_result result = {0};

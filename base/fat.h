@@ -7,7 +7,8 @@
 
 #include "base/command.h"
 
-/* Checks the FAT32 file system on `device` and mends it (fsck.fat(8)), but only where it bears that mark. Not while it is mounted. Blocks.
+/* Checks the FAT32 file system on `device` and mends it (fsck.fat(8)), but only where it bears that mark, or has no label in its first sector.
+ * Not while it is mounted. Blocks.
  * Repeatable; a kill leaves the mark, so the next call mends on. RF_FAILED where the device can't be read, or can't be mended: fsck.fat's
  * own words, and the device's name. */
 int rf_fat_mend(rf_runner *runner, const char *device, rf_error **err);

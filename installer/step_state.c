@@ -67,8 +67,8 @@ static enum rf_probe state_probe(struct rf_step_env *env, const void *arg, rf_er
                 (!rf_deploy_makes_private(deploy) || rf_private_furnished(state, root));
     for (size_t i = 0; i < RF_COUNT(key_types); i++) {
         rf_autofree char *key = host_key(deploy, key_types[i]);
-        rf_autofree char *public = rf_format("%s.pub", key);
-        done = done && rf_exists(key) && rf_exists(public);
+        rf_autofree char *public = rf_format("%s.pub", key), *fresh = rf_format("%s.new", key);
+        done = done && rf_exists(key) && rf_exists(public) && !rf_exists(fresh);
     }
     json_decref(*deploy->host_keys);
     *deploy->host_keys = rf_host_keys_read(state);
@@ -113,12 +113,12 @@ static int make_host_key(struct rf_step_env *env, const rf_deploy *deploy, const
 {
     rf_autofree char *key = host_key(deploy, type);
     rf_autofree char *public = rf_format("%s.pub", key);
-    if (rf_exists(key) && rf_exists(public))
-        return 0;
     rf_autofree char *fresh = rf_format("%s.new", key);
     rf_autofree char *fresh_public = rf_format("%s.new.pub", key);
     unlink(fresh);
     unlink(fresh_public);
+    if (rf_exists(key) && rf_exists(public)) /* a power cut may leave a key under both names */
+        return 0;
     if (rf_run_argv(
             env->runner,
             RF_ARGV("ssh-keygen", "-q", "-t", type, "-N", "", "-C", deploy->profile->node.hostname, "-f", fresh),

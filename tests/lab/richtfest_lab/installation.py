@@ -61,11 +61,11 @@ list() { find "$@" -printf '%p %y %m %U %G %s %l\n' | sed -E 's/^(\S+ d \S+ \S+ 
 mkdir -p /run/look
 """
 # What a picture has. A line says which disk, array or file it is about by what does not change between two boots. A file system that can't
-# be read or is not whole ends the script.
+# be read or is not whole ends the script. FAT's second copy of its label is mended with the loaders, and judged with them, by fsck.fat.
 SECTIONS = {
     "signatures": r"""
 blkid -o export | awk 'BEGIN { RS = ""; FS = "\n" }
-    { line = ""; for (i = 1; i <= NF; i++) if ($i !~ /^(DEVNAME|UUID_SUB)=/ && !(/TYPE=LVM2_member/ && $i ~ /^UUID=/)) line = line " " $i
+    { line = ""; for (i = 1; i <= NF; i++) if ($i !~ /^(DEVNAME|UUID_SUB|LABEL_FATBOOT)=/ && !(/TYPE=LVM2_member/ && $i ~ /^UUID=/)) line = line " " $i
       if (line ~ /TYPE=|PARTLABEL=rf-/ && line !~ /TYPE=(iso9660|squashfs)|LABEL=RF-EFI/) print line }' | sort
 """,
     "partitions": r"""

@@ -12,7 +12,7 @@ static char *make_fat(void)
     rf_autorunner rf_runner *real = rf_runner_real();
     rf_autofd int fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     assert_int_equal(ftruncate(fd, (off_t)64 << 20), 0);
-    assert_int_equal(rf_run_argv(real, RF_ARGV("mkfs.vfat", "-F", "32", path), NULL), 0);
+    assert_int_equal(rf_run_argv(real, RF_ARGV("mkfs.vfat", "-F", "32", "-n", "ESP", path), NULL), 0);
     return path;
 }
 
@@ -51,6 +51,18 @@ static void one_that_was_written_when_the_power_went_is_mended(void **state)
     assert_int_equal(rf_fat_mend(real, path, NULL), 0);
 }
 
+static void a_label_that_was_half_written_is_mended(void **state)
+{
+    (void)state;
+    rf_autofree char *path = make_fat();
+    rf_autorunner rf_runner *real = rf_runner_real();
+    for (int i = 0; i < 7; i++)
+        put_byte(path, 0x47 + i, (uint8_t) "NO NAME"[i]);
+    assert_false(is_whole(path));
+    assert_int_equal(rf_fat_mend(real, path, NULL), 0);
+    assert_true(is_whole(path));
+}
+
 static void one_that_cannot_be_mended_is_said(void **state)
 {
     (void)state;
@@ -80,7 +92,8 @@ static void what_fsck_has_salvaged_goes(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(what_fsck_has_salvaged_goes),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_label_that_was_half_written_is_mended),
+                                       cmocka_unit_test(what_fsck_has_salvaged_goes),
                                        cmocka_unit_test(one_that_was_unmounted_is_left_alone),
                                        cmocka_unit_test(one_that_was_written_when_the_power_went_is_mended),
                                        cmocka_unit_test(one_that_cannot_be_mended_is_said)};

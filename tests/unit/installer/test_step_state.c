@@ -127,6 +127,7 @@ static void a_node_keeps_its_identity(void **state)
     assert_string_equal(id, id_again);
     assert_string_equal(id, root);
     assert_string_equal(key, key_again);
+    assert_null(deployed_read(&self, STATE "ssh/ssh_host_ecdsa_key.new"));
 }
 
 /* Half a pair is none: sshd would start without that key, or with one whose public half nobody knows. */
