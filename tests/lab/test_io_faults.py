@@ -150,6 +150,10 @@ def mend(bench, shape):
     code, said = bench.install(text_of(shape), f"{LAST}:before", SECONDS)
     assert code == KILLED, said
     bench.scrub()
+    if "(F)" in bench.run("cat /proc/mdstat")[1]:  # it has written down its own failure: named, and left to a person (docs/how-to/replace-a-disk.md)
+        said = bench.install(text_of(shape), seconds=SECONDS)[1]
+        assert DEGRADED.search(said), said
+        bench.run("set -e; for name in system data; do mdadm /dev/md/$name --remove failed; done")
     return install_whole(bench, shape)
 
 

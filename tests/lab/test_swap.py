@@ -47,7 +47,7 @@ def check_another_server(installed, lab, site):
     words = f"the uplink's card {nic_mac(0)} is not in this machine, and {nic_mac(ANOTHER_SERVER)} stands in for it"
     assert words in last_words(site) and words in stands_in(node)
     with open(node.key.known_hosts, encoding="ascii") as known:
-        assert known.readline().split()[2] in node.ssh("cat /var/lib/richtfest/ssh/*.pub").stdout
+        assert known.readline().split()[2] in node.sudo("cat /var/lib/richtfest/ssh/ssh_host_ed25519_key.pub").stdout
     assert all(state == "UU" for _, _, state in node.arrays().values())
     check_mark(node)
     return node

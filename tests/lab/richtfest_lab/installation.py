@@ -76,7 +76,8 @@ for name in system data; do
     mdadm --detail --export "/dev/md/$name" | grep -E '^MD_(LEVEL|DEVICES|METADATA|UUID)='
 done
 """,
-    "members": "for name in system data; do cat \"/sys/class/block/$(basename \"$(readlink -f \"/dev/md/$name\")\")/md/degraded\"; done",
+    "members": "for name in system data; do cat \"/sys/class/block/$(basename \"$(readlink -f \"/dev/md/$name\")\")/md/degraded\"; done\n"
+               "! grep -q '\\[U*_' /proc/mdstat || cat /proc/mdstat",
     "volumes": "lvs --noheadings --units b -o vg_name,lv_name,lv_size",
     "boot": r"""
 members | while read -r name serial; do
