@@ -25,9 +25,8 @@
 
 enum { SCAN_SECONDS = 5 };
 
-enum {
-    FILL_SECONDS = 1200
-}; /* md says how far it is every five minutes at the latest (UPDATE_FREQUENCY in its md.c) */
+/* md says how far it is every five minutes at the latest (UPDATE_FREQUENCY in its md.c). */
+enum { FILL_SECONDS = 1200 };
 
 enum { AGAIN_SECONDS = 30 }; /* a profile that is wrong on its server may be mended there meanwhile */
 
