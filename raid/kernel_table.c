@@ -3,6 +3,8 @@
  * Telling the kernel of a new table, partition by partition. Not by libfdisk's fdisk_reread_changes: it compares two tables on the disk, and the
  * kernel may know a third, from before somebody cleared the disk; nor does it fail where the kernel refuses.
  */
+#include "base/memory.h"
+#include "raid/inventory.h"
 #include "raid/steps.h"
 
 #include <errno.h>
@@ -43,4 +45,26 @@ int rf_kernel_table_set(int fd, const struct rf_layout_disk *layout, rf_error **
                                  new->number, new->name);
     }
     return 0;
+}
+
+/* sysfs counts in these, whatever the disk's own are (Documentation/ABI/stable/sysfs-block). */
+enum { SYS_SECTOR = 512 };
+
+static bool knows(const char *disk, const struct rf_layout_part *part)
+{
+    rf_autofree char *folder = rf_format("/sys/block/%s", disk);
+    rf_autonames char **names = rf_sys_names("", "%s", folder);
+    for (char **name = names; name && *name; name++)
+        if (rf_sys_number("", 0, "%s/%s/partition", folder, *name) == part->number)
+            return rf_sys_number("", 0, "%s/%s/start", folder, *name) * SYS_SECTOR == part->start &&
+                   rf_sys_number("", 0, "%s/%s/size", folder, *name) * SYS_SECTOR == part->size;
+    return false;
+}
+
+bool rf_kernel_table_is(const char *disk, const struct rf_layout_disk *layout)
+{
+    for (enum rf_part i = 0; i < RF_PARTS; i++)
+        if (!knows(disk, &layout->parts[i]))
+            return false;
+    return true;
 }

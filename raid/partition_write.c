@@ -84,20 +84,22 @@ static int make_label(struct fdisk_context *context, const struct rf_layout_disk
     return 0;
 }
 
-static int write_out(struct fdisk_context *context, int fd, const struct rf_layout_disk *layout, rf_error **err)
+static int write_out(struct fdisk_context *context, const struct rf_layout_disk *layout, rf_error **err)
 {
+    (void)layout;
     int status = fdisk_write_disklabel(context);
-    return status < 0 ? failed(err, status, "the table can't be written") : rf_kernel_table_set(fd, layout, err);
+    return status < 0 ? failed(err, status, "the table can't be written") : 0;
 }
 
-static int write_new(struct fdisk_context *context, int fd, const struct rf_layout_disk *layout, rf_error **err)
+static int write_new(struct fdisk_context *context, const struct rf_layout_disk *layout, rf_error **err)
 {
-    return make_label(context, layout, err) < 0 ? -1 : write_out(context, fd, layout, err);
+    if (make_label(context, layout, err) < 0 || write_out(context, layout, err) < 0)
+        return -1;
+    return rf_kernel_table_set(fdisk_get_devfd(context), layout, err);
 }
 
 static int with_table(int fd, const char *path, const struct rf_layout_disk *layout,
-                      int (*work)(struct fdisk_context *, int, const struct rf_layout_disk *, rf_error **),
-                      rf_error **err)
+                      int (*work)(struct fdisk_context *, const struct rf_layout_disk *, rf_error **), rf_error **err)
 {
     autocontext struct fdisk_context *context = fdisk_new_context();
     if (!context)
@@ -110,7 +112,7 @@ static int with_table(int fd, const char *path, const struct rf_layout_disk *lay
         status = fdisk_assign_device_by_fd(context, fd, path, 0);
     if (status < 0)
         return failed(err, status, path);
-    status = work(context, fd, layout, err);
+    status = work(context, layout, err);
     int closed = fdisk_deassign_device(context, 0); /* fsync included; the descriptor stays ours */
     if (status == 0 && closed < 0)
         return failed(err, closed, path);

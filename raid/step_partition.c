@@ -59,6 +59,36 @@ static int check_committed(const struct rf_layout_disk *layout, const struct rf_
     return rf_fail_lost(err, disk->path, what);
 }
 
+/* udev keeps off a locked disk (systemd's "Locking Block Device Access"), so no probe of its holds a partition while
+ * the kernel takes the new table. */
+static int lock(int fd, const struct rf_disk *disk, rf_error **err)
+{
+    return flock(fd, LOCK_EX) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "%s can't be locked", disk->path) : 0;
+}
+
+static bool is_to_mend(const struct rf_layout_disk *layout, const struct rf_disk *disk)
+{
+    return is_damaged(disk) && rf_layout_disk_done(layout, disk);
+}
+
+/* Only the program was cut off, and not the machine: arrays may run on the partitions, and these stay as they are. */
+static bool is_to_mend_in_use(const struct rf_layout_disk *layout)
+{
+    rf_autodisk struct rf_disk disk = {0};
+    rf_autofd int fd = -1;
+    return rf_disk_open(layout, O_RDONLY, &fd, &disk, NULL) == 0 && is_to_mend(layout, &disk) &&
+           rf_kernel_table_is(disk.name, layout);
+}
+
+static int mend_in_use(const struct rf_layout_disk *layout, rf_error **err)
+{
+    rf_autodisk struct rf_disk disk = {0};
+    rf_autofd int fd = -1;
+    if (rf_disk_open(layout, O_RDWR, &fd, &disk, err) < 0 || lock(fd, &disk, err) < 0)
+        return -1;
+    return is_to_mend(layout, &disk) ? rf_partition_mend(fd, disk.path, layout, err) : 0;
+}
+
 static int write_disk(const struct rf_layout_disk *layout, rf_error **err)
 {
     rf_autodisk struct rf_disk disk = {0};
@@ -66,20 +96,20 @@ static int write_disk(const struct rf_layout_disk *layout, rf_error **err)
     /* O_EXCL on a block device (open(2)): refused while the kernel itself uses it or a part of it. */
     if (rf_disk_open(layout, O_RDWR | O_EXCL, &fd, &disk, err) < 0)
         return -1;
-    const bool mend = is_damaged(&disk) && rf_layout_disk_done(layout, &disk);
+    const bool mend = is_to_mend(layout, &disk);
     if (!mend && (check_free(layout, &disk, err) < 0 || check_committed(layout, &disk, err) < 0))
         return -1;
-    /* udev keeps off a locked disk (systemd's "Locking Block Device Access"), so no probe of its holds a partition while
-     * the kernel takes the new table. */
-    if (flock(fd, LOCK_EX) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be locked", disk.path);
-    return mend ? rf_partition_mend(fd, disk.path, layout, err) : rf_partition_write(fd, disk.path, layout, err);
+    if (lock(fd, &disk, err) < 0)
+        return -1;
+    if (!mend)
+        return rf_partition_write(fd, disk.path, layout, err);
+    return rf_partition_mend(fd, disk.path, layout, err) < 0 ? -1 : rf_kernel_table_set(fd, layout, err);
 }
 
 static int apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const struct rf_layout_disk *layout = arg;
-    if (write_disk(layout, err) < 0)
+    if ((is_to_mend_in_use(layout) ? mend_in_use(layout, err) : write_disk(layout, err)) < 0)
         return -1;
     const char *links[RF_PARTS + 1] = {NULL};
     for (enum rf_part i = 0; i < RF_PARTS; i++)

@@ -48,8 +48,11 @@ int rf_part_check(const char *sysroot, const struct rf_layout_disk *disks, size_
 int rf_partition_write(int fd, const char *path, const struct rf_layout_disk *layout, rf_error **err);
 
 /* Writes the layout's table again, which is there already but for its primary copy: libfdisk takes it from the backup, with the attributes that
- * it has by now. A kill leaves the backup as it is. */
+ * it has by now. The kernel is not told. A kill leaves the backup as it is. */
 int rf_partition_mend(int fd, const char *path, const struct rf_layout_disk *layout, rf_error **err);
+
+/* Has the kernel all of the layout's partitions on the disk of that name ("sda"), each where it belongs? Reads /sys only. */
+bool rf_kernel_table_is(const char *disk, const struct rf_layout_disk *layout);
 
 /* The kernel forgets whatever partitions it knew of the disk and takes the layout's (BLKPG), without reading the disk. `fd` is open for writing and
  * alone (O_EXCL). One that something has open is waited for, up to 10 s; then it fails, and the kernel has some of the old ones. Repeatable. */

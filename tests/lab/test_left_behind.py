@@ -50,6 +50,18 @@ def test_a_volume_group_whose_metadata_was_not_written_is_made_anew(powered, los
     install(bench, "root/unpack:before")
 
 
+@pytest.mark.parametrize("restart", [False, True], ids=["arrays-running", "after-a-restart"])
+def test_a_table_that_was_cut_in_two_is_mended(powered, restart):
+    bench, power = powered
+    install(bench, "volume/images:after")
+    table = bench.run("head -c 1M /dev/vda | sha256sum")
+    bench.run(r"printf '\4' | dd of=/dev/vda bs=1 seek=$((2 * 512 + 48)) conv=fsync")  # the first entry's attributes
+    if restart:
+        cut(bench, power)
+    install(bench, "root/unpack:before")
+    assert bench.run("head -c 1M /dev/vda | sha256sum") == table
+
+
 def test_a_root_with_its_name_has_whole_accounts(powered):
     bench, _ = powered
     install(bench, "root/unpack:applied")

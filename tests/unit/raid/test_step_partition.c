@@ -155,6 +155,21 @@ static void a_table_cut_in_two_is_mended(void **state)
     assert_memory_equal(again, whole, START);
 }
 
+/* The same where only the program was killed: the kernel has the partitions still, and arrays run on them. */
+static void a_table_is_mended_under_its_holders(void **state)
+{
+    FIXTURE(self, "512");
+    free(replan(&self));
+    assert_int_equal(apply(&self, NULL), 0);
+    assert_int_equal(rf_bootable_mark(&self.layout->disks[0], NULL), 0);
+    rf_autofree char *whole = read_start(&self);
+    rf_autofd int fd = open(self.device, O_RDWR | O_EXCL | O_CLOEXEC);
+    assert_int_equal(pwrite(fd, "\0", 1, 2 * 512 + 48), 1);
+    assert_int_equal(apply(&self, NULL), 0);
+    rf_autofree char *again = read_start(&self);
+    assert_memory_equal(again, whole, START);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -167,6 +182,7 @@ int main(void)
         cmocka_unit_test(a_refused_disk_is_not_touched),
         cmocka_unit_test(a_marked_disk_keeps_its_table),
         cmocka_unit_test(a_table_cut_in_two_is_mended),
+        cmocka_unit_test(a_table_is_mended_under_its_holders),
     };
     return cmocka_run_group_tests_name("raid/step_partition", tests, NULL, NULL);
 }
