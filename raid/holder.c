@@ -15,13 +15,13 @@
 /*
  * Device-mapper targets are removed one by one, whatever made them: that needs no volume group that is whole, no key and no tool but
  * dmsetup, and lvm's and cryptsetup's own commands end in the same call. --retry: udev may just look at it (dmsetup(8)).
- * A multipath map is its daemon's, which would make it anew.
+ * Nor has the ISO multipath's own tools.
  */
 static const struct rf_holder_kind rows[] = {
     {.kind = "md", .title = "RAID array", .stop = {"mdadm", "--stop", "%d"}},
     {.kind = "dm", .prefix = "LVM-", .title = "LVM volume", .stop = {"dmsetup", "remove", "--retry", "%m"}},
     {.kind = "dm", .prefix = "CRYPT-", .title = "opened encryption", .stop = {"dmsetup", "remove", "--retry", "%m"}},
-    {.kind = "dm", .prefix = "mpath-", .title = "multipath map", .stop = {"multipath", "-f", "%m"}},
+    {.kind = "dm", .prefix = "mpath-", .title = "multipath map", .stop = {"dmsetup", "remove", "--retry", "%m"}},
     {.kind = "dm", .prefix = "DMRAID-", .title = "firmware RAID set", .stop = {"dmsetup", "remove", "--retry", "%m"}},
     {.kind = "dm", .prefix = "part", .title = "partition of a mapping", .stop = {"dmsetup", "remove", "--retry", "%m"}},
     {.kind = "dm", .prefix = "", .title = "device-mapper mapping", .stop = {"dmsetup", "remove", "--retry", "%m"}},

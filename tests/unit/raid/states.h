@@ -367,6 +367,7 @@ static inline void make_drbd(const struct fixture *self, int fd)
     uint64_t at = end_of(fd) - 4096;
     put(fd, at + 40, "\1\2\3\4\5\6\7\10", 8);
     put(fd, at + 60, "\x83\x74\x02\x6b", 4);
+    put(fd, at + 80, "\0\0\x10\0", 4); /* bytes for a bit of its bitmap: a newer libblkid asks for it */
 }
 
 static inline void make_bluestore(const struct fixture *self, int fd)

@@ -131,7 +131,7 @@ static void each_kind_has_its_command(void **state)
     assert_string_equal(tree.commands, "mdadm --stop /dev/md127\n"
                                        "dmsetup remove --retry dm-0\n"
                                        "dmsetup remove --retry dm-1\n"
-                                       "multipath -f dm-2\n"
+                                       "dmsetup remove --retry dm-2\n"
                                        "dmsetup remove --retry dm-3\n"
                                        "dmsetup remove --retry dm-4\n"
                                        "dmsetup remove --retry dm-5\n"

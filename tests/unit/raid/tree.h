@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* A /sys of files with running devices in it, and a runner whose mdadm, dmsetup and multipath take them away again. */
+/* A /sys of files with running devices in it, and a runner whose mdadm and dmsetup take them away again. */
 #pragma once
 
 #include "tests/unit/raid/raid.h"
