@@ -2,9 +2,9 @@
 """Disks that are not blank: each state is made in a live system by real tools, refused with the consent that would be needed, and then
 cleared with that consent, down to this node's own tables; a third disk with data of its own stays as it is, bit for bit.
 
-One boot for each size of sectors serves all states. A run is killed behind the partitioning, because what comes then is shown elsewhere;
-one state goes the whole way to a node. What was shown stands in a file beside the logs (RF_DIRTY names another), and is not shown again
-for the same ISO: an evening that was cut short goes on."""
+One boot for each size of sectors serves all states: all of them in a user-mode Linux, and those in which something runs on the disks also in the ISO's own
+shell. A run is killed behind the partitioning, because what comes then is shown elsewhere; one state goes the whole way to a node. What was shown stands in a
+file beside the logs, and is not shown again for the same ISO: an evening that was cut short goes on."""
 
 import os
 import re
@@ -19,17 +19,19 @@ from richtfest_lab.dirty import BLANK, MIRROR, PRELUDE, STACK, STATES
 from richtfest_lab.disks import GB, Disk
 from richtfest_lab.errors import LabError
 from richtfest_lab.httpd import Server
+from richtfest_lab.installation import KILLED, text_of
 from richtfest_lab.iso import Iso
 from richtfest_lab.machine import Spec, forwards
 from richtfest_lab.node import SSH
+from richtfest_lab.powered import UML, bench_with
 from richtfest_lab.reports import Reports
+from richtfest_lab.workbench import MEDIUM, PROGRAM, THIN_MEDIUM
 
 pytestmark = pytest.mark.long
 
 SHELL_SECONDS = 150  # until the shell answers, on a loaded host without KVM
 STATE_SECONDS = 300  # the medium is read once by each run
 SIZE = 40 * GB
-KILLED = 137  # 128 + SIGKILL
 DONE_AT = "array/system:before"  # behind all of clear/* and partition/*
 COLUMNS = {"state": "state", "sector": "sectors", "seconds": "refused and cleared in (s)"}
 
@@ -61,32 +63,49 @@ class Shell:
         assert code == 0, f"{script}\nexit {code}\n{text}"
         return text
 
+    def put(self, path, text):
+        """A file."""
+        self.site.pages[path] = text
+        self.check(f"curl -fsS -o {path} {self.site.url(path)}")
 
-def profile_text(shipped_profile, key, url, node=None, foreign=None):
-    """For two disks of this size."""
+
+class BenchShell(Shell):
+    """The same on a workbench."""
+
+    def run(self, script, timeout=STATE_SECONDS):
+        self.put("/run/state", PRELUDE + script + "\n")
+        return self.machine.run("bash -eu /run/state", timeout, check=False)
+
+    def put(self, path, text):
+        self.machine.put(path, text)
+
+
+def profile_text(shipped_profile, key, url, foreign):
+    """Of a whole node, for two disks of this size."""
     text = profile.for_lab(shipped_profile, key, url).remove("guests")
     profile.shrink(text, cores=2, memory=small.MEMORY, storage=SIZE)
-    text.set("storage.disks.count", 2)
-    if node:
-        text.set("node.id", node)
-    if foreign:
-        text.set("storage.foreign", {"wipe": foreign})
-    return text.text
+    return text.set("storage.disks.count", 2).set("storage.foreign", {"wipe": foreign}).text
 
 
-def members(sector):
+def members(folder, sector):
     """Two disks for the node, and one that no profile means: too small, and full of somebody's data."""
-    kind = {"logical": sector, "physical": 4096}
-    return [Disk("d0", size=SIZE, **kind), Disk("d1", size=SIZE, **kind), Disk("other", size=SIZE // 5, **kind)]  # each of whole sectors
+    sizes = {"d0": SIZE, "d1": SIZE, "other": SIZE // 5}  # each of whole sectors
+    found = [Disk(name, size=size, logical=sector, physical=4096).create(folder) for name, size in sizes.items()]
+    disks.put_gpt(found[2].path, "somebodys")
+    return found
+
+
+def bench_shell(lab, built_iso, site, sector):
+    """With its medium where the live system has it."""
+    bench = lab.take(bench_with(UML, built_iso, members(lab.folder, sector), lab.path("bench"), os.path.dirname(lab.folder)))
+    bench.run(f"mkdir -p {MEDIUM} && mount --bind {THIN_MEDIUM} {MEDIUM}")
+    return BenchShell(bench, site)
 
 
 def shell_of(lab, built_iso, program, site, sector, **more):
     """A machine at its menu's second entry."""
     iso = Iso(built_iso, lab.path("plain.iso"), program).no_profile()
-    found = members(sector)
-    for disk in found:
-        disk.create(lab.folder)
-    disks.put_gpt(found[2].path, "somebodys")
+    found = members(lab.folder, sector)
     firmware = "bios" if sector == 512 else "uefi"  # a BIOS starts no 4Kn disks, so they are refused there
     machine = lab.start(Spec(name=f"dirty-{sector}", firmware=firmware, cores=2, memory=small.MEMORY, disks=found, iso=iso.path, **more))
     keyboard.choose_second(machine, b"a root shell", SHELL_SECONDS)
@@ -138,28 +157,23 @@ def show(shell, state):
     return time.monotonic() - started
 
 
-def load_profiles(shell, shipped_profile, key):
+def load_profiles(shell):
     """Three files in the shell's home: no consent, consent, and another node's."""
-    url = shell.site.url("/report")
-    texts = {
-        "refuse": profile_text(shipped_profile, key, url),
-        "consent": profile_text(shipped_profile, key, url, foreign=["RF-D0", "RF-D1"]),
-        "other": profile_text(shipped_profile, key, url, node="another-n9"),
-    }
-    for name, text in texts.items():
-        shell.site.pages[f"/{name}.yaml"] = text
-        shell.check(f"curl -fsS -o /root/{name}.yaml {shell.site.url(f'/{name}.yaml')}; richtfest check /root/{name}.yaml")
+    text = text_of("raid1x2", SIZE)
+    shell.put("/root/refuse.yaml", text)
+    shell.put("/root/consent.yaml", text + "  foreign: {wipe: [RF-D0, RF-D1]}\n")
+    shell.put("/root/other.yaml", text.replace("id: bench-n1", "id: another-n9"))
 
 
 @pytest.mark.parametrize("sector", [512, 4096])
-def test_every_state_is_refused_and_then_cleared(lab, built_iso, long_table, program, key, shipped_profile, sector):
+def test_every_state_is_refused_and_then_cleared(lab, built_iso, long_table, program, kernel, sector):
     """One that goes wrong does not keep the others from being shown."""
     wrong = {}
-    table = long_table(os.environ.get("RF_DIRTY") or os.path.join(LOGS, "dirty-disks.jsonl"), COLUMNS)
+    table = long_table(os.path.join(LOGS, f"dirty-disks-{kernel}.jsonl"), COLUMNS, PROGRAM if kernel == UML else None)
     with Server(reports=Reports(lab.path("events.jsonl"))) as site:
-        shell = shell_of(lab, built_iso, program, site, sector)
-        load_profiles(shell, shipped_profile, key)
-        for state in (state for state in STATES if sector in state.sectors):
+        shell = bench_shell(lab, built_iso, site, sector) if kernel == UML else shell_of(lab, built_iso, program, site, sector)
+        load_profiles(shell)
+        for state in (state for state in STATES if sector in state.sectors and kernel in state.kernels):
             if table.has(state=state.name, sector=sector):
                 print(f"{state.name}, {sector}: shown before")
                 continue
@@ -167,18 +181,18 @@ def test_every_state_is_refused_and_then_cleared(lab, built_iso, long_table, pro
                 seconds = show(shell, state)
             except AssertionError as why:
                 wrong[state.name] = str(why)
+                print(f"{state.name}, {sector}: {why}", flush=True)
                 continue
             table.add({"state": state.name, "sector": sector, "seconds": round(seconds, 1)})
-            print(f"{state.name}, {sector}: refused and cleared in {seconds:.0f} s", flush=True)
     assert not wrong, "\n\n".join(f"{name}: {why}" for name, why in wrong.items())
 
 
-def test_half_an_array_without_consent_stays_as_it_is(lab, built_iso, program, key, shipped_profile):
+def test_half_an_array_without_consent_stays_as_it_is(lab, built_iso, program):
     """An array over a member and the disk that no profile means: it is not stopped, and the other disk not written. One that was started
     read-only is stopped, because that writes nothing."""
     with Server(reports=Reports(lab.path("events.jsonl"))) as site:
         shell = shell_of(lab, built_iso, program, site, 512)
-        load_profiles(shell, shipped_profile, key)
+        load_profiles(shell)
         shell.check(f'tables; O=$(disk RF-OTHER); {MIRROR} /dev/md/half "$A1" "$(part "$O" 1)"; settle')
         code, text = shell.run("richtfest apply /root/consent.yaml")
         assert code == 2, text

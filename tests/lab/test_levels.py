@@ -2,15 +2,15 @@
 """Each RAID level with real disks, mdadm, lvm and file systems: made as the plan says, without a question and without a name that is not
 ours; found again by the next run, and after a power cut; and degraded as far as the level survives it."""
 
+import os
 import re
 import time
 
 import pytest
 
 from richtfest_lab.disks import GB, Disk
-from richtfest_lab.installation import KILLED, Bench, profile_of
-from richtfest_lab.machine import Spec
-from richtfest_lab.powered import SECONDS
+from richtfest_lab.installation import KILLED, profile_of
+from richtfest_lab.powered import QEMU, SECONDS, UML, bench_with
 
 pytestmark = pytest.mark.long
 
@@ -44,7 +44,7 @@ def disks_of(count, more):
 
 def bench_of(lab, iso, count, more):
     """A workbench with these disks, blank."""
-    return lab.take(Bench(Spec(name="bench", cores=1, memory=1536, disks=disks_of(count, more), iso=iso), lab.path("bench")))
+    return lab.take(bench_with(lab.kernel, iso, disks_of(count, more), lab.path("bench"), os.path.dirname(lab.folder)))
 
 
 def check_arrays(bench, count, more, word):
@@ -70,7 +70,8 @@ IMAGES = "$(blkid -L rf-images)"  # which looks for itself where udev has made n
 MOUNT = f"vgchange -ay; udevadm settle; set -e; mkdir -p /run/images; mount {IMAGES} /run/images; cd /run/images"
 
 
-@pytest.mark.parametrize("name", list(LEVELS))
+@pytest.mark.parametrize("kernel, name", [*((UML, name) for name in LEVELS), (QEMU, "raid1x2-4kn")], indirect=["kernel"])
+@pytest.mark.usefixtures("kernel")
 def test_a_level_is_made_found_and_survives(lab, built_iso, name):
     level, count, more, word, lost = LEVELS[name]
     text, bench = profile_of(level, count, more), bench_of(lab, built_iso, count, more)
@@ -89,7 +90,8 @@ def test_a_level_is_made_found_and_survives(lab, built_iso, name):
     bench.run(f"{ASSEMBLE} 2>&1; {MOUNT}; sha256sum --check sum")
 
 
-@pytest.mark.parametrize("name", ["raid5x3", "raid6x4"])
+@pytest.mark.parametrize("kernel, name", [(UML, "raid5x3"), (UML, "raid6x4")], indirect=["kernel"])
+@pytest.mark.usefixtures("kernel")
 def test_parity_without_a_member_and_the_power_cut(lab, built_iso, name):
     """The kernel does not start what was written to then; the way that docs/how-to/disks.md shows does, and what was there before is whole."""
     level, count, more, _, _ = LEVELS[name]

@@ -5,7 +5,11 @@ not have is written down as bytes; unit tests (tests/unit/raid/states.h) have th
 A row is a script for bash with -eu. It finds the two disks in $A and $B, their partitions after `tables` in $A1, $A2, $B1, $B2."""
 
 import dataclasses
+import struct
 
+from .powered import QEMU, UML
+
+BOTH = (UML, QEMU)
 STACK_KILLS = ("clear/1:before", "clear/1:probed", "clear/1:applied", "clear/2:probed", "clear/2:applied")
 
 
@@ -18,6 +22,7 @@ class State:
     words: tuple  # regular expressions of the refusal
     kills: tuple = ()  # where the run is killed, one after the other, before it is left alone
     sectors: tuple = (512, 4096)  # of disks on which the tools can make it
+    kernels: tuple = (UML,)  # on which it is shown
 
 
 # Finds the disks, and takes away whatever an earlier state has left: what the project does with disks is not used for it.
@@ -83,12 +88,42 @@ mkfs.xfs -q -f /dev/vg0/root
 settle
 """
 
+# Not by parted, which dies of a disk with large sectors and no geometry. In sectors: an extended partition at 2^20 of 2^21, in it a logical one at 2^11 of 2^20.
+LOGICAL = r"""
+inner=$((1048576 * $(blockdev --getss "$A")))
+poke "$A" 446 '\0\0\0\0\5\0\0\0\0\0\20\0\0\0\40\0'; poke "$A" 510 '\125\252'
+poke "$A" $((inner + 446)) '\0\0\0\0\203\0\0\0\0\10\0\0\0\0\20\0'; poke "$A" $((inner + 510)) '\125\252'
+settle; blockdev --rereadpt "$A"; settle; mkfs.xfs -q -f "$(part "$A" 5)"
+"""
+
+
+def zfs_pair(name, value):
+    """A pair of an XDR list (lib/libnvpair of ZFS): sizes, the name, the type, one element."""
+
+    def string(text):
+        return struct.pack(">I", len(text)) + text.encode() + bytes(-len(text) % 4)
+
+    body = string(name) + (struct.pack(">II", 9, 1) + string(value) if isinstance(value, str) else struct.pack(">IIQ", 8, 1, value))
+    return struct.pack(">II", len(body) + 8, len(body) + 8) + body
+
+
+def zfs():
+    """Four labels of 256 KiB, in each the list at 16 KiB and the uberblocks from 128 KiB on (vdev_impl.h)."""
+    pairs = {"version": 5000, "name": "tank", "state": 1, "txg": 7, "pool_guid": 42, "guid": 42}
+    listed = b"\1\1" + bytes(9) + b"\1" + b"".join(zfs_pair(*pair) for pair in pairs.items())
+    octal = "".join(f"\\{byte:03o}" for byte in listed)
+    return rf"""tables; truncate -s 256K /tmp/label; poke /tmp/label 16384 '{octal}'
+        for block in 128 129 130 131; do poke /tmp/label $((block * 1024)) '\14\261\272\0\0\0\0\0\210\23'; done
+        for place in 0 1 4094 4095; do dd if=/tmp/label of="$A1" bs=256K seek=$place status=none; done"""
+
+
 STATES = (
     State("md-clean", f'tables; {MIRROR} /dev/md/old "$A1" "$B1"; mkfs.xfs -q -f /dev/md/old', (r"RAID array md\d+ .*xfs", r"member of a Linux RAID")),
     State(  # the live system's own mdadm.conf would let nothing be begun
         "md-inactive",
         f'tables; {MIRROR} /dev/md/old "$A1" "$B1"; settle; mdadm --stop /dev/md/old; mdadm --incremental --config=partitions "$A1"',
         (r"not running, inactive",),
+        kernels=BOTH,
     ),
     State("md-partial", f'tables; {CREATE} --level=1 --raid-devices=3 /dev/md/old "$A1" missing missing', (r"over 3 disks", r"RAID array md\d+")),
     State("md-raid0-whole-disks", f'{CREATE} --level=0 --raid-devices=2 --metadata=1.0 /dev/md/old "$A" "$B"', (r"metadata 1\.0", r"RAID array md\d+")),
@@ -104,6 +139,7 @@ STATES = (
         f"{MIRROR} --size=1G /dev/md/v0 /dev/md/ddf || true",
         (r"firmware RAID \(DDF\)", r"RAID array md\d+"),
         sectors=(512,),  # mdadm reads and writes the last 512 bytes
+        kernels=BOTH,
     ),
     State(
         "imsm",
@@ -120,7 +156,7 @@ STATES = (
         'tables; vgcreate -q -y vg0 "$A1" "$B2"; lvcreate -q -y -L 512M -n data vg0; vgchange -q -an vg0',
         (r"of volume group vg0",),
     ),
-    State("stack-of-md-crypt-lvm", STACK, (r"opened encryption dm-\d+ \"crypt\"", r"LVM volume .*vg0-root", r"RAID array md\d+"), STACK_KILLS),
+    State("stack-of-md-crypt-lvm", STACK, (r"opened encryption dm-\d+ \"crypt\"", r"LVM volume .*vg0-root", r"RAID array md\d+"), STACK_KILLS, kernels=BOTH),
     State(
         "luks1",
         r"""tables; poke "$A1" 0 'LUKS\272\276\0\1'; poke "$A1" 168 7d2f0c1e-2222-4333-8444-555566667777""",
@@ -142,8 +178,7 @@ STATES = (
     State("vfat-and-swap", 'tables; mkfs.vfat -n KUNDE "$A1"; mkswap -q "$B1"', (r"vfat .*KUNDE", r"swap space")),
     State(
         "mbr-with-logical-ones",
-        'parted -s "$A" mklabel msdos mkpart primary 1MiB 1025MiB mkpart extended 1025MiB 4097MiB; '
-        'parted -s "$A" mkpart logical 1026MiB 2050MiB; settle; mkfs.xfs -q -f "$(part "$A" 5)"',
+        LOGICAL,
         (r"MBR partition table", r"partition 5 .*xfs"),
     ),
     State("hybrid-mbr", r"""tables; poke "$A" 462 '\0\0\2\0\7\0\2\0\0\10\0\0\0\0\40\0'""", (r"hybrid MBR",)),
@@ -153,8 +188,19 @@ STATES = (
         'tables; vgcreate -q -y vg0 "$A1"; blkdiscard --force --zeroout --length 1MiB "$A"',
         (r"GPT that is left over", r"of volume group vg0"),
     ),
-    State("iso-written-to-a-disk", 'dd if=/dev/sr0 of="$A" bs=1M count=64 status=none', (r"ISO image",)),
-    State("drbd", r"""poke "$A" $(($(size "$A") - 4096 + 60)) '\203\164\2\153'""", (r"DRBD replica",)),
+    State("iso-written-to-a-disk", 'dd if=/dev/sr0 of="$A" bs=1M count=64 status=none', (r"ISO image",), kernels=(QEMU,)),
+    State("zfs", zfs(), (r"ZFS .*tank",)),
+    State(
+        "multipath",
+        'modprobe -a dm-multipath dm-round-robin; mkfs.xfs -q -f -K "$A"; '
+        'dmsetup create mpatha -u mpath-RF-D0 --table "0 $(blockdev --getsz "$A") multipath 0 0 1 1 round-robin 0 1 1 $A 1"',
+        (r"multipath map dm-\d+ \"mpatha\"",),
+    ),
+    State(  # its magic, and the bytes that a bit of its bitmap stands for
+        "drbd",
+        r"""at=$(($(size "$A") - 4096)); poke "$A" $((at + 60)) '\203\164\2\153'; poke "$A" $((at + 80)) '\0\0\20\0'""",
+        (r"DRBD replica",),
+    ),
     State("encrypted-without-header", 'dd if=/dev/urandom of="$A" bs=1M count=4 status=none', (r"not empty, and nothing known in it",)),
     State("ceph", r"""poke "$A" 0 'bluestore block device\n7d2f0c1e-2222-4333-8444-555566667777\n'""", (r"Ceph OSD",)),
     State(

@@ -45,10 +45,10 @@ def payload(medium, path, **more):
     return {"path": path, "size": len(data), "sha256": hashlib.sha256(data).hexdigest(), "xxh3": xxh3(data), **more}
 
 
-def small_root(source, folder, target):
-    """A squashfs with KEPT of another one."""
+def small_root(source, folder, target, more):
+    """A squashfs with KEPT and `more` of another one."""
     tree = os.path.join(folder, "small-root")
-    for command in ([host.need("unsquashfs", "squashfs-tools"), "-quiet", "-no-progress", "-dest", tree, source, *KEPT],
+    for command in ([host.need("unsquashfs", "squashfs-tools"), "-quiet", "-no-progress", "-dest", tree, source, *KEPT, *more],
                     [host.need("mksquashfs", "squashfs-tools"), tree, target, "-quiet", "-no-progress", "-comp", "zstd", "-Xcompression-level", "3"]):
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
     shutil.rmtree(tree)
@@ -60,26 +60,26 @@ def stamp(iso):
     return f"{status.st_size}-{status.st_mtime_ns}"
 
 
-def image(iso, folder):
+def image(iso, folder, more=()):
     """The same as a squashfs, for a machine that has disks only; made once in that folder for each ISO."""
-    path = os.path.join(os.path.abspath(folder), f"small-medium-{stamp(iso)}.squashfs")
+    path = os.path.join(os.path.abspath(folder), f"small-medium-{stamp(iso)}-{len(more)}.squashfs")
     if os.path.exists(path):
         return path
     with tempfile.TemporaryDirectory(dir=folder) as made:
-        make(iso, made)
+        make(iso, made, more)
         command = [host.need("mksquashfs", "squashfs-tools"), f"{made}/medium", f"{made}/image", "-quiet", "-no-progress", "-noD", "-noF"]
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
         os.replace(f"{made}/image", path)  # another test may have made it, too
     return path
 
 
-def make(iso, folder):
-    """Makes the folder `medium`, which stands for the mounted one, in that folder."""
+def make(iso, folder, more=()):
+    """Makes the folder `medium`, which stands for the mounted one, in that folder. `more`: paths that its root has besides."""
     medium = os.path.join(folder, "medium")
     for name in ("live", "guests", "richtfest"):
         os.makedirs(os.path.join(medium, name), exist_ok=True)
     root = extract(iso, "/live/root.squashfs", folder)
-    small_root(root, folder, f"{medium}/live/root.squashfs")
+    small_root(root, folder, f"{medium}/live/root.squashfs", more)
     with open(medium + BASE, "wb") as file:
         file.write(b"a guest's base, as far as an installation looks\n" * 1000)
     with open(extract(iso, "/richtfest/manifest.json", folder), encoding="utf-8") as file:

@@ -73,6 +73,8 @@ done
 rm "$@"
 cd /
 """
+# A BIOS starts no disk with sectors of 4096 bytes, so a plan refuses it there.
+AS_UEFI = "mount -t tmpfs firmware /sys/firmware && mkdir /sys/firmware/efi\n"
 UDEV = """
 /usr/lib/systemd/systemd-udevd --daemon --children-max=2
 udevadm trigger --subsystem-match=block --action=add
@@ -176,6 +178,12 @@ class UmlBench(Bench):
         self._medium = small_medium.image(spec.iso, shared)
         self._daemon = None
 
+    def put_program_on_medium(self):
+        """From the next start on the medium's root has the program, with its libraries and the links to them."""
+        paths = self.run(r"""for path in /usr/bin/richtfest $(ldd /usr/bin/richtfest | grep -o '/\S*'); do
+            echo "$(realpath "${path%/*}")/${path##*/}"; realpath "$path"; done""")[1].split()
+        self._medium = small_medium.image(self.spec.iso, os.path.dirname(self._medium), sorted(set(paths)))
+
     def _serve_disks(self, pinned):
         """The daemon writes its id when its sockets are there."""
         ready = os.path.join(self.folder, "daemon.pid")
@@ -212,7 +220,8 @@ class UmlBench(Bench):
         return self._ours
 
     def _udev(self):
-        return PREPARE + "".join(f"name {number} {disk.serial}\n" for number, disk in enumerate(self.spec.disks)) + UDEV
+        large = any(disk.logical == 4096 for disk in self.spec.disks)
+        return PREPARE + AS_UEFI * large + "".join(f"name {number} {disk.serial}\n" for number, disk in enumerate(self.spec.disks)) + UDEV
 
     def _take_program(self):
         folder, name = os.path.split(os.path.abspath(PROGRAM))
