@@ -3,9 +3,13 @@
 BIOS, by UEFI, and by UEFI whose variables are new. Where the data survives there is a node that says of itself what it lacks, with what was written
 to its images' volume. Where it does not, one line on the console says so, and nothing hangs.
 
+Lost variables change the way to the kernel and nothing behind it: of each level one such start is followed up to the node, the others until the node's own initrd
+has found what is left. What a node says of lost data does not depend on its firmware: those sets take turns.
+
 Each start works on overlays (kept.py). What was shown stands in a file beside the logs: an evening that was cut short goes on."""
 
 import functools
+import json
 import os
 import re
 import shutil
@@ -28,6 +32,11 @@ ENOUGH = 2  # starts that went wrong: the next ones would only take their time
 MARK = "/var/lib/libvirt/images/mark"
 COLUMNS = {"level": "level", "gone": "without members", "firmware": "firmware", "survives": "data survives", "said": "says", "seconds": "after (s)"}
 LOST = r"array \S+ does not run: too few of its members are there.*"
+FOUND = r"richtfest: waiting for a member of the system array"
+# In one login, which takes an emulated machine longer than all of it. A line each, and then the status.
+LOOK = f"""echo $(findmnt -no FSTYPE {os.path.dirname(MARK)}); echo $(sha256sum --check {MARK}.sum 2>&1)
+echo $(systemctl --failed --no-legend --plain); richtfest status --json || true
+"""
 
 
 def profile_text(name, shipped_profile, key, report):
@@ -76,28 +85,33 @@ def arrays_of(status):
     return {array["name"]: (array["working"], array["state"]) for array in status["arrays"]}
 
 
+def look(node):
+    """(the file system at the images' place, what sha256sum says of the file there, failed units, the status)."""
+    *lines, status = node.sudo("sh", input=LOOK, timeout=BOOT_SECONDS).stdout.split("\n", 3)
+    return *lines, json.loads(status)
+
+
 def check_degraded(node, level, gone):
     """It works, with its data, and says what it lacks. In a few words."""
     left = level.count - len(gone)
-    status = node.status()
+    _, mark, failed, status = look(node)
     assert arrays_of(status) == {"system": (left, "degraded"), "data": (left, "degraded")}, status["arrays"]
     assert status["healthy"] is False and status["last_run"]["state"] == "done", status
     boots = [disk["boots"] for disk in status["disks"]]
     assert boots.count(True) == left and boots.count(False) == len(gone), status["disks"]
-    node.sudo(f"sha256sum --check --quiet {MARK}.sum")
-    assert not node.ssh("systemctl --failed --no-legend --plain").stdout.strip()
+    assert mark == f"{MARK}: OK" and not failed, (mark, failed)
     return f"degraded, {left} of {level.count}"
 
 
 def check_lost(node, level, gone):
     """The node is there for its admin, and no file system pretends to be the images'."""
     left = level.count - len(gone)
-    status = node.status()
+    images, _, _, status = look(node)
     arrays = arrays_of(status)
     assert arrays["system"] == (left, "degraded"), status["arrays"]
     assert arrays.get("data", (0, "inactive"))[1] in ("inactive", "broken"), status["arrays"]
     assert status["healthy"] is False, status
-    assert node.ssh(f"findmnt -no FSTYPE {os.path.dirname(MARK)}", check=False).stdout.strip() != "xfs"
+    assert images != "xfs"
     said = re.search(LOST, node.machine.console.text())
     assert said, f"nobody is told on the console\n{node.machine.console.tail(60)}"
     return said.group(0)[:80]
@@ -106,8 +120,14 @@ def check_lost(node, level, gone):
 def check_node(lab, machine, level, gone, survives, reports):
     """What it says of itself."""
     reports.wait_run_end(1, BOOT_SECONDS, lab.trouble, allow_failed=not survives)
-    node = level.node(machine)
+    node = level.admin_at(machine)
     return (check_degraded if survives else check_lost)(node, level, gone)
+
+
+def check_initrd(machine):
+    """Firmware, shim and GRUB have found the node's kernel."""
+    machine.console.wait_for(FOUND, BOOT_SECONDS)
+    return "its initrd has found the rest"
 
 
 def show(lab, level, gone, survives, firmware):
@@ -115,7 +135,8 @@ def show(lab, level, gone, survives, firmware):
     with level.site(lab) as site:
         machine = start_without(lab, level, gone, firmware)
         try:
-            said = check_node(lab, machine, level, gone, survives, site.reports)
+            whole_way = firmware != "uefi-new" or gone == (0,)
+            said = check_node(lab, machine, level, gone, survives, site.reports) if whole_way else check_initrd(machine)
         finally:
             lab.drop(machine)
             for disk in machine.spec.disks:
@@ -127,7 +148,7 @@ def show(lab, level, gone, survives, firmware):
 def matrix(name):
     """[{"gone": …, "survives": …, "firmware": …}, …]: the rows of a level."""
     return [{"level": name, "gone": ", ".join(map(str, gone)), "survives": survives, "firmware": firmware}
-            for gone, survives in removals(name) for firmware in FIRMWARE]
+            for turn, (gone, survives) in enumerate(removals(name)) for firmware in (FIRMWARE if survives else [FIRMWARE[turn % 2]])]
 
 
 def show_all(lab, table, level, todo):
@@ -152,8 +173,9 @@ def show_all(lab, table, level, todo):
 @pytest.mark.parametrize("firmware", FIRMWARE)
 def test_what_is_left_boots(lab, long_table, built_iso, program, shipped_profile, name, firmware):
     table = long_table(os.path.join(LOGS, "degraded-boots.jsonl"), COLUMNS)
-    table.expect(len(removals(name)), "gone", level=name, firmware=firmware)
-    todo = [row for row in matrix(name) if row["firmware"] == firmware and not table.has(**row)]
+    rows = [row for row in matrix(name) if row["firmware"] == firmware]
+    table.expect(len(rows), "gone", level=name, firmware=firmware)
+    todo = [row for row in rows if not table.has(**row)]
     if todo:
         with installed_level(name, lab, built_iso, program, shipped_profile) as level:
             wrong = show_all(lab, table, level, todo)

@@ -59,6 +59,13 @@ def overlay(disk, folder):
     return dataclasses.replace(disk, format="qcow2", path=path)
 
 
+def flatten(disk, path):
+    """An overlay, with all that lies under it, becomes that raw file, with holes for its zeros."""
+    subprocess.run([host.need("qemu-img", "qemu-utils"), "convert", "-f", disk.format, "-O", "raw", disk.path, f"{path}.new"], check=True)
+    os.replace(f"{path}.new", path)
+    os.unlink(disk.path)
+
+
 def extents(descriptor, size):
     """The parts of a file that hold data, as (start, end)."""
     position = 0

@@ -9,7 +9,7 @@ import os
 import shutil
 
 from . import small
-from .disks import Disk, overlay
+from .disks import Disk, flatten, overlay
 from .httpd import Server
 from .iso import Iso
 from .keys import Key
@@ -69,13 +69,17 @@ class Kept:
         with Server(free_port(), reports=Reports(self.path("events.jsonl"))) as site:
             site.pages[PAGE] = profile_text(key, site.url("/report"))
             Iso(built_iso, self.iso, program).profile_url(site.url(PAGE))
-            machine = lab.start(self.spec(self.disks(), "installed", iso=self.iso))
+            # An array with parity is zeroed, and for those zeros a raw file would take room: all of each disk.
+            written = [overlay(disk.create(self.folder), self.folder) for disk in self.disks()]
+            machine = lab.start(self.spec(written, "installed", iso=self.iso))
             node = small.up_to_the_node(lab, machine, site, key, seconds=RUN_SECONDS)
             furnish(node)
             node.sudo("systemctl poweroff", check=False)
             machine.wait_end(small.RUN_SECONDS)
             shutil.copyfile(os.path.join(machine.folder, "vars.fd"), self.path("vars.fd"))
             lab.drop(machine)
+            for disk, raw in zip(written, self.disks()):
+                flatten(disk, raw.path)
             self.keep({"iso": stamp(built_iso), "port": site.port, "password": node.password, "profile": site.pages[PAGE]})
 
     @contextlib.contextmanager
@@ -95,9 +99,13 @@ class Kept:
         server.pages[PAGE] = self.known["profile"]
         return server
 
+    def admin_at(self, machine):
+        """The node on that machine, whether it answers yet or not."""
+        return Node(machine, Key(self.folder), password=self.known["password"])
+
     def node(self, machine):
         """When its admin can log in."""
-        return Node(machine, Key(self.folder), password=self.known["password"]).wait_ssh(small.RUN_SECONDS)
+        return self.admin_at(machine).wait_ssh(small.RUN_SECONDS)
 
     def start(self, lab, site, spec):
         """The node on that server, when its first run there has ended well."""
