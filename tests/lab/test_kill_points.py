@@ -15,16 +15,14 @@ import time
 import pytest
 
 from conftest import LOGS
-from richtfest_lab.disks import checksum, copy_sparse
-from richtfest_lab.installation import OTHER, SHAPES, UNMOUNT, text_of
-from richtfest_lab.kills import COLUMNS, SEED, Kills
-from richtfest_lab.powered import QEMU, SECONDS, UML, bench_at_power, install_whole
+from richtfest_lab.disks import checksum
+from richtfest_lab.installation import OTHER, SHAPES, text_of
+from richtfest_lab.kills import COLUMNS, DURING, PLACES, SEED, Kills
+from richtfest_lab.powered import QEMU, SECONDS, UML, bench_at_power, install_whole, installed_again_and_again
 from richtfest_lab.workbench import PROGRAM
 
 pytestmark = pytest.mark.long
 
-DURING = "during"
-PLACES = {"process": ("before", "probed", "applied", "after"), "power": (DURING, "applied", "after")}
 ENCRYPTED, AGAIN = "encrypted", "over-another-node"
 OLD = text_of("raid1x2")
 TEXTS = {
@@ -43,7 +41,6 @@ OF_ENCRYPTION = re.compile(r"encryption/|volume/|filesystem/(images|private)|roo
 class KillsDuring(Kills):
     """And in the middle of a step, wherever that is."""
 
-    places = PLACES
     calm = 0  # seconds
 
     def replacement(self):
@@ -77,25 +74,9 @@ class KillsDuring(Kills):
         return self.table.rows(undisturbed=self.shape)[0]["steps"].get(step, 1)
 
 
-def copy_members(bench, power, source, target):
-    """From one file of each disk to another, named by their endings, while the machine is off."""
-    bench.stop()
-    power.come_back("copied")  # nothing from before is left to be lost later
-    for disk in bench.spec.disks:
-        if disk.name != OTHER:
-            copy_sparse(disk.path + source, disk.path + target)
-    bench.start()
-
-
 def begin_at(bench, power, shape):
     """Brings the disks to where the installation begins, each time again."""
-    if shape != AGAIN:
-        return bench.blank
-    code, said = bench.install(OLD, seconds=SECONDS)
-    assert code == 0, said
-    bench.run(f"{UNMOUNT}vgchange -an; mdadm --stop --scan; sync")
-    copy_members(bench, power, "", ".kept")
-    return lambda: copy_members(bench, power, ".kept", "")
+    return installed_again_and_again(bench, power, OLD) if shape == AGAIN else bench.blank
 
 
 def undisturbed(table, lab, iso, shape):

@@ -10,12 +10,7 @@ import time
 import pytest
 
 from richtfest_lab import small
-from richtfest_lab.disks import GB, Disk
 from richtfest_lab.errors import LabError
-from richtfest_lab.installation import KILLED, Bench, profile_of
-from richtfest_lab.machine import Spec
-from richtfest_lab.powered import SECONDS
-from richtfest_lab.workbench import THIN_MEDIUM
 
 from test_degraded_boot import installed_level
 
@@ -276,47 +271,3 @@ def test_a_disk_that_was_out_does_not_choose(lab, site, installed, firmware):
     wait_in_step(node)
     boot_until(node, runs_well(number), BOOT_SECONDS)
     small.wait_healthy(node)
-
-
-SINGLE = profile_of("single", 1)
-# Before the second root is unpacked, when it is, when it is a system, and when it only has to be switched to. The steps between write into the
-# new root alone, and that is begun again.
-STEPS = ["root/unpack", "root/configure", "payload", "root/switch"]
-DEPLOY = f"richtfest root deploy {THIN_MEDIUM} --profile /run/profile.yaml --again"
-LOOK = ("mdadm --assemble --scan --run --homehost=any --config=partitions >/dev/null 2>&1; udevadm settle; mkdir -p /run/top; "
-        "mount -o subvolid=5 /dev/md/system /run/top && sed -n 2p /run/top/richtfest/grub.cfg && ls /run/top/roots; umount /run/top")
-
-
-def look(bench):
-    """(the choice, the names below roots) as they are on the disk."""
-    lines = bench.run(LOOK)[1].split("\n")
-    place = next(place for place, line in enumerate(lines) if line.startswith("# {"))
-    return json.loads(lines[place][2:]), lines[place + 1:-1]
-
-
-def deploy_on(bench, stop=""):
-    """(exit code, what it said)"""
-    bench.put("/run/profile.yaml", SINGLE)
-    return bench.run(f"RICHTFEST_KILL_AT={stop} {DEPLOY}", SECONDS, check=False)
-
-
-def test_a_deployment_may_be_cut_off_anywhere(lab, built_iso):
-    """In the ISO's shell, for a node that does not start any more: the power goes, and the first root stays the one that is booted; what was begun
-    is begun again, and in the end the new one is."""
-    first = {"root": 1, "before": 0, "trial": ""}
-    bench = lab.take(Bench(Spec(name="bench", memory=1536, disks=[Disk("d0", 40 * GB)], iso=built_iso), lab.path("bench")))
-    code, said = bench.install(SINGLE, seconds=SECONDS)
-    assert code == 0, said
-    assert look(bench) == (first, ["1"])
-    for step in STEPS:
-        code, said = deploy_on(bench, f"{step}:before")
-        assert code == KILLED, (step, said)
-        bench.power_cut()
-        bench.start()
-        choice, names = look(bench)
-        assert choice == first, (step, choice)
-        assert "1" in names and all(name == "1" or ".new" in name for name in names), (step, names)
-    code, said = deploy_on(bench)
-    assert code == 0, said
-    choice, names = look(bench)
-    assert (choice["root"], choice["before"], names) == (2, 1, ["1", "2"]) and choice["trial"], (choice, names)

@@ -140,10 +140,10 @@ class Bench(Workbench):
         """(exit code, what it said); without the images of guests that nobody asked for. `stop` and `settle`: see Workbench.apply."""
         return self.apply(text, stop, seconds, THIN_MEDIUM, settle)
 
-    def events(self, text, seconds=APPLY_SECONDS):
+    def events(self, text, seconds=APPLY_SECONDS, command=f"richtfest apply /run/profile.yaml --medium {THIN_MEDIUM}"):
         """Begins an installation, and yields its events as they come: {"step": …, "state": …, …}; {"exit": code} is the last one."""
         self.put("/run/profile.yaml", text)
-        self._send_file("/run/script", f"richtfest apply /run/profile.yaml --json --medium {THIN_MEDIUM} 2>/run/said; echo '{{\"exit\":' $?'}}'")
+        self._send_file("/run/script", f"{command} --json 2>/run/said; echo '{{\"exit\":' $?'}}'")
         self.tell("sh /run/script </dev/null &")
         event = {}
         while "exit" not in event:

@@ -14,8 +14,9 @@ from .errors import LabError, gist
 from .installation import KILLED, difference, section
 from .powered import SECONDS
 
+DURING = "during"  # no place that the program knows: whoever follows its events cuts the power
 # With the power gone, "before" a step is what "after" the one before it was, and "probed" has written nothing either.
-PLACES = {"process": ("before", "probed", "applied", "after"), "power": ("applied", "after")}
+PLACES = {"process": ("before", "probed", "applied", "after"), "power": (DURING, "applied", "after")}
 LOOKS = ("before", "probed")  # the step is still to be done then
 FIRST_FILE, LAST = "root/unpack", "mark"
 DISKS = ("signatures", "partitions", "arrays", "volumes")  # of a picture: what is there before the first file
@@ -49,8 +50,6 @@ def in_turn(steps, places):
 class Kills:
     """One machine, whose installation is killed over and over."""
 
-    places = PLACES
-
     def __init__(self, bench, power, table, shape, how, wanted, text):
         self.bench, self.power, self.table, self.shape, self.how, self.wanted, self.text = bench, power, table, shape, how, wanted, text
         self.name = shape  # in the table
@@ -59,7 +58,7 @@ class Kills:
 
     def points(self, steps):
         """Those that were not shown yet."""
-        every = [point for point in in_turn(steps, self.places[self.how]) if re.search(ONLY, point)]
+        every = [point for point in in_turn(steps, PLACES[self.how]) if re.search(ONLY, point)]
         if not ONLY:
             self.table.expect(len(every), "point", shape=self.name, how=self.how)
         return [point for point in every if not self.table.has(shape=self.name, how=self.how, point=point, failed=None)]

@@ -6,7 +6,8 @@ import os
 import time
 
 from . import small_medium
-from .installation import Bench, members, text_of
+from .disks import copy_sparse
+from .installation import OTHER, UNMOUNT, Bench, members, text_of
 from .machine import Spec
 from .power import Power
 from .uml import UmlBench
@@ -59,6 +60,25 @@ def install_whole(bench, shape, text=None):
     assert not bench.left(text), bench.left(text)
     bench.wait_filled()
     return bench.picture()
+
+
+def copy_members(bench, power, source, target):
+    """From one file of each disk to another, named by their endings, while the machine is off."""
+    bench.stop()
+    power.come_back("copied")  # nothing from before is left to be lost later
+    for disk in bench.spec.disks:
+        if disk.name != OTHER:
+            copy_sparse(disk.path + source, disk.path + target)
+    bench.start()
+
+
+def installed_again_and_again(bench, power, text):
+    """Installs it; returns what brings the disks back to that."""
+    code, said = bench.install(text, seconds=SECONDS)
+    assert code == 0, said
+    bench.run(f"{UNMOUNT}vgchange -an; mdadm --stop --scan; sync")
+    copy_members(bench, power, "", ".kept")
+    return lambda: copy_members(bench, power, ".kept", "")
 
 
 def undisturbed(table, lab, iso, shape, bus="virtio-scsi"):
