@@ -65,6 +65,14 @@ def resyncs(bench):
     return re.findall(r"(resync|recovery|reshape|check)", bench.run("cat /proc/mdstat")[1])
 
 
+def cut_at_rest(bench):
+    """The power goes when the parity is there and each member says so: md writes that a moment after the last write (safe_mode_delay)."""
+    bench.wait_filled()
+    bench.run("""members=$(lsblk -nrpo NAME,PARTLABEL | sed -n 's/ rf-data$//p')
+                 while mdadm --examine $members | grep -q ' State : active'; do sleep 0.1; done""")
+    bench.power_cut()
+
+
 ASSEMBLE = "mdadm --assemble --scan --run --homehost=any --config=partitions"
 IMAGES = "$(blkid -L rf-images)"  # which looks for itself where udev has made no link
 MOUNT = f"vgchange -ay; udevadm settle; set -e; mkdir -p /run/images; mount {IMAGES} /run/images; cd /run/images"
@@ -83,8 +91,7 @@ def test_a_level_is_made_found_and_survives(lab, built_iso, name):
     bench.run(f"{MOUNT}; dd if=/dev/urandom of=mark bs=1M count=64 conv=fsync 2>/dev/null; sha256sum mark >sum; sync; cd /; umount /run/images")
     code, again = bench.install(text, STOP, SECONDS)
     assert code == KILLED and "Create array" not in again, again
-    bench.wait_filled()  # a parity that is not there yet survives nothing
-    bench.power_cut()
+    cut_at_rest(bench)
     del bench.spec.disks[:lost]
     bench.start()
     bench.run(f"{ASSEMBLE} 2>&1; {MOUNT}; sha256sum --check sum")
@@ -98,8 +105,7 @@ def test_parity_without_a_member_and_the_power_cut(lab, built_iso, name):
     bench = bench_of(lab, built_iso, count, more)
     code, said = bench.install(profile_of(level, count, more), STOP, SECONDS)
     assert code == KILLED, said
-    bench.wait_filled()
-    bench.power_cut()
+    cut_at_rest(bench)
     bench.spec.disks.pop()
     bench.start()
     bench.run(f"{ASSEMBLE}; {MOUNT}; dd if=/dev/urandom of=mark bs=1M count=64 conv=fsync; sha256sum mark >sum; sync")
