@@ -38,11 +38,14 @@ enum rf_recipe_to {
 };
 
 struct rf_recipe_port {
-    char *protocol; /* "tcp" or "udp" */
-    unsigned port;
+    char *protocol;      /* "tcp" or "udp" */
+    unsigned port, last; /* an inclusive range; equal for a single port */
     char *title;
     unsigned to; /* enum rf_recipe_to; a guest with `reach` reaches all ports anyway */
 };
+
+/* Parses "443" or "50000-50127". False unless 1 <= first <= last <= 65535. */
+bool rf_port_range_parse(const char *text, unsigned *ret_first, unsigned *ret_last);
 
 struct rf_recipe_probe {
     char *name; /* "Kerberos": unique in the recipe */
@@ -77,6 +80,7 @@ struct rf_recipe_publish {
     unsigned port; /* of the guest, plain HTTP */
     char *title;
     uint64_t body; /* bytes that one request may bring */
+    char *warning; /* printed by `richtfest check` for a published guest; or NULL */
 };
 
 /* What a backup takes and what it must hold still for that; arrays of strings. */
@@ -115,6 +119,9 @@ typedef struct rf_recipe {
     struct rf_recipe_probe *probes;
     size_t probes_count;
 } rf_recipe;
+
+/* Whether the recipe opens `port`, over either protocol, to VPN peers. */
+bool rf_recipe_opens_to_vpn(const rf_recipe *recipe, unsigned port);
 
 /* The directory to use: RICHTFEST_RECIPES from the environment, else RF_RECIPES_DIR. Borrowed. */
 const char *rf_recipes_dir(void);

@@ -218,10 +218,7 @@ static void check_users(const struct together *all, size_t index)
 static bool answers_peers(const struct together *all, size_t index)
 {
     const rf_recipe *recipe = all->recipes[index];
-    for (size_t i = 0; recipe && recipe->zone && i < recipe->ports_count; i++)
-        if (recipe->ports[i].port == 53 && (recipe->ports[i].to & RF_TO_VPN))
-            return true;
-    return false;
+    return recipe && recipe->zone && rf_recipe_opens_to_vpn(recipe, 53);
 }
 
 /* "crm.firma.example" and "firma.example" itself, for the zone "FIRMA.EXAMPLE". */

@@ -4,6 +4,7 @@
 #include "base/units.h"
 #include "postinstall/recipe_read.h"
 
+#include <ctype.h>
 #include <string.h>
 
 enum { PORT_MAX = 65535, HTTP_PORT = 80 };
@@ -39,19 +40,41 @@ static unsigned read_to(const struct rf_reader *at, unsigned fallback)
     return to;
 }
 
+bool rf_port_range_parse(const char *text, unsigned *ret_first, unsigned *ret_last)
+{
+    char *end;
+    if (!isdigit((unsigned char)*text))
+        return false;
+    const unsigned long first = strtoul(text, &end, 10);
+    const unsigned long last = *end == '-' && isdigit((unsigned char)end[1]) ? strtoul(end + 1, &end, 10) : first;
+    if (*end || first == 0 || first > last || last > PORT_MAX)
+        return false;
+    *ret_first = (unsigned)first;
+    *ret_last = (unsigned)last;
+    return true;
+}
+
+bool rf_recipe_opens_to_vpn(const rf_recipe *recipe, unsigned port)
+{
+    for (size_t i = 0; i < recipe->ports_count; i++)
+        if (recipe->ports[i].port <= port && port <= recipe->ports[i].last && (recipe->ports[i].to & RF_TO_VPN))
+            return true;
+    return false;
+}
+
 static void read_port(rf_recipe *recipe, const struct rf_reader *at)
 {
     static const char *const protocols[] = {"tcp", "udp"};
     RF_READER_KNOWN(at, "protocol", "port", "title", "to");
     struct rf_recipe_port *port = rf_array_add(&recipe->ports, &recipe->ports_count, sizeof(*port));
     port->protocol = rf_strdup(protocols[rf_reader_word(at, "protocol", protocols, RF_COUNT(protocols), 0)]);
-    port->port = (unsigned)rf_reader_integer(at, "port", 0, PORT_MAX);
+    const char *range = rf_reader_string(at, "port", false);
     port->title = rf_strdup(rf_reader_string(at, "title", true));
     port->to = read_to(at, recipe->serves_directory ? RF_TO_MEMBERS : 0);
     if (at->node->kind == RF_NODE_MAP && !rf_node_child(at->node, "protocol"))
         rf_reader_problem(at, NULL, "the key 'protocol' is missing");
-    if (port->port == 0)
-        rf_reader_problem(at, "port", "a port from 1 to 65535 is needed");
+    if (!range || !rf_port_range_parse(range, &port->port, &port->last))
+        rf_reader_problem(at, "port", "a port from 1 to 65535 is needed, or an ascending range such as 50000-50127");
     if ((port->to & RF_TO_MEMBERS) && !recipe->serves_directory)
         rf_reader_problem(at, "to", "only a directory has members; write 'serves: directory', or guests or vpn here");
 }
@@ -61,10 +84,11 @@ static void read_publish(rf_recipe *recipe, const struct rf_reader *root)
     struct rf_reader at = rf_reader_map(root, "publish");
     if (!at.node)
         return;
-    RF_READER_KNOWN(&at, "host", "port", "title", "body");
+    RF_READER_KNOWN(&at, "host", "port", "title", "body", "warning");
     recipe->publish.host = rf_strdup(rf_reader_string(&at, "host", true));
     recipe->publish.port = (unsigned)rf_reader_integer(&at, "port", HTTP_PORT, PORT_MAX);
     recipe->publish.title = rf_strdup(rf_reader_string(&at, "title", false));
+    recipe->publish.warning = rf_strdup(rf_reader_string(&at, "warning", false));
     recipe->publish.body = rf_reader_size(&at, "body");
     recipe->publish.body = recipe->publish.body ? recipe->publish.body : BODY_DEFAULT;
     const struct rf_recipe_setting *host =
@@ -126,6 +150,7 @@ void rf_recipe_free_service(rf_recipe *recipe)
     free(recipe->ports);
     free(recipe->publish.host);
     free(recipe->publish.title);
+    free(recipe->publish.warning);
     free(recipe->zone);
     json_decref(recipe->configure);
     json_decref(recipe->backup.paths);

@@ -268,9 +268,8 @@ static const struct rf_node_guest *resolver(const rf_node_model *model)
 {
     for (size_t i = 0; i < model->guests_count; i++) {
         const struct rf_node_guest *guest = &model->guests[i];
-        for (size_t k = 0; guest->zone && k < guest->recipe->ports_count; k++)
-            if (guest->recipe->ports[k].port == 53 && (guest->recipe->ports[k].to & RF_TO_VPN))
-                return guest;
+        if (guest->zone && rf_recipe_opens_to_vpn(guest->recipe, 53))
+            return guest;
     }
     return NULL;
 }

@@ -64,7 +64,14 @@ settings:
     min: 1
     max: 999
 
-publish: {host: host, port: 80, title: CRM, body: 64 MB}
+publish:
+  host: host
+  port: 80
+  title: CRM
+  body: 64 MB
+  warning: >-
+    this recipe installs Dolibarr 22.0.4, which has known vulnerabilities that logged-in users can exploit
+    (CVE-2026-22666, CVE-2026-23500, CVE-2026-81728); upgrade it to 24.0 or later in the guest, or use the recipe tryton
 
 secrets:
   admin:
