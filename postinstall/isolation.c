@@ -39,8 +39,10 @@ static void append_port(char **text, const char *from, const struct rf_node_gues
                         const struct rf_recipe_port *port, const char *who)
 {
     rf_autofree char *comment = comment_of(who, port, to);
-    rf_append(text, "        %sip daddr %s %s dport %u accept comment \"%s\"\n", from, to->address, port->protocol,
-              port->port, comment);
+    rf_autofree char *range =
+        port->last > port->port ? rf_format("%u-%u", port->port, port->last) : rf_format("%u", port->port);
+    rf_append(text, "        %sip daddr %s %s dport %s accept comment \"%s\"\n", from, to->address, port->protocol,
+              range, comment);
 }
 
 static void append_reached(char **text, const struct rf_node_guest *guest, const struct rf_node_guest *to)
@@ -130,6 +132,16 @@ static void append_owners(char **text, const rf_node_model *model)
         rf_append(text, "        iifname " BRIDGE " ip saddr @taken ip saddr . ether saddr != @owners drop\n");
 }
 
+/* Guests assume an MTU of 1500; the uplink or the VPN may carry less, and path MTU discovery often fails. `rt mtu`
+ * takes the smaller MTU of both directions, and the kernel never raises an MSS. */
+static void append_mss_clamp(char **text)
+{
+    rf_append(text, "\n    chain clamp_mss {\n"
+                    "        type filter hook forward priority mangle; policy accept;\n"
+                    "        tcp flags & (syn | rst) == syn tcp option maxseg size set rt mtu\n"
+                    "    }\n");
+}
+
 /* What the node passes on. */
 static char *routed(const rf_node_model *model)
 {
@@ -162,6 +174,7 @@ static char *routed(const rf_node_model *model)
               "        ip saddr %s ip daddr != %s oifname != { " BRIDGE ", " VPN " } masquerade\n"
               "    }\n",
               subnet, subnet);
+    append_mss_clamp(&text);
     return text;
 }
 

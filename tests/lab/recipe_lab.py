@@ -78,7 +78,7 @@ def tell(lab, guest, key):
         print(f"{one.name}: healthy after {lab.seconds[one.name]:.0f} s")
         print(f"  ssh -i {key.path} -o UserKnownHostsFile=/dev/null -o StrictHostKeyChecking=no -p {one.port(SSH)} jiku@127.0.0.1")
         for port in lab.recipe(one).get("ports", []):
-            if port["protocol"] == "tcp":
+            if port["protocol"] == "tcp" and "-" not in str(port["port"]):  # ranges are not forwarded
                 print(f"  {port['port']:>5} {port['title']}: 127.0.0.1:{one.port(port['port'])}")
     published = guest.about.get("published")
     if published and lab.has_proxy:

@@ -175,3 +175,26 @@ def test_guests_are_not_told_to_speak_directly(ruled):
     assert ruled.tcp("crm", GUESTS["dc1"], 636) == "open"
     icmp_redirects = [frame for frame in seen() if frame[12:14] == b"\x08\x00" and frame[23] == 1 and frame[34] == 5]
     assert not icmp_redirects
+
+
+@pytest.mark.parametrize("client", ["crm", "peer"])
+def test_a_port_range_is_open_from_its_first_port_to_its_last(ruled, client):
+    reached = [port for port in (49151, 49152, 49407, 49408) if ruled.tcp(client, GUESTS["dc1"], port) == "open"]
+    assert reached == [49152, 49407]
+
+
+def announced_mss(captured):
+    """The MSS values of the TCP SYNs among the frames. Linux sends that option first."""
+    segments = [frame[34:] for frame in captured if frame[12:14] == b"\x08\x00" and frame[23] == 6]
+    return {int.from_bytes(tcp[22:24], "big") for tcp in segments if tcp[13] & 2 and tcp[20] == 2}
+
+
+@pytest.mark.parametrize("mtu, mss", [(1400, 1360), (9000, 1460)])
+def test_the_mss_of_forwarded_connections_fits_the_uplink_in_both_directions(ruled, mtu, mss):
+    run("ip", "-n", ruled.node, "link", "set", "up0", "mtu", mtu)
+    try:
+        captures = [ruled.watch(name, seconds=0.2) for name in ("world", "crm")]
+        assert ruled.tcp("crm", WORLD, 443) == "open"
+        assert [announced_mss(capture()) for capture in captures] == [{mss}, {mss}]
+    finally:
+        run("ip", "-n", ruled.node, "link", "set", "up0", "mtu", 1500)

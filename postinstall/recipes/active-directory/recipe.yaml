@@ -107,15 +107,17 @@ ports:
   - {protocol: udp, port: 88, title: Kerberos, to: [members, vpn]}
   - {protocol: tcp, port: 88, title: Kerberos, to: [members, vpn]}
   - {protocol: udp, port: 123, title: time, to: [members, vpn]}
-  - {protocol: tcp, port: 135, title: RPC endpoint mapper}
+  - {protocol: tcp, port: 135, title: RPC endpoint mapper, to: [members, vpn]}
   - {protocol: tcp, port: 389, title: LDAP with StartTLS, to: [members, vpn]}
   - {protocol: udp, port: 389, title: CLDAP, to: [members, vpn]}
   - {protocol: tcp, port: 445, title: SMB (sysvol and netlogon), to: [members, vpn]}
   - {protocol: udp, port: 464, title: Kerberos password change, to: [members, vpn]}
   - {protocol: tcp, port: 464, title: Kerberos password change, to: [members, vpn]}
   - {protocol: tcp, port: 636, title: LDAPS, to: [members, vpn]}
-  - {protocol: tcp, port: 3268, title: global catalogue}
-  - {protocol: tcp, port: 3269, title: global catalogue over TLS}
+  - {protocol: tcp, port: 3268, title: global catalogue, to: [members, vpn]}
+  - {protocol: tcp, port: 3269, title: global catalogue over TLS, to: [members, vpn]}
+  # The same range as RPC_PORTS in ad-provision.
+  - {protocol: tcp, port: 49152-49407, title: "RPC (Netlogon, LSA, SAM)", to: [members, vpn]}
 
 # Samba's own copy of the databases, made while it runs.
 backup:

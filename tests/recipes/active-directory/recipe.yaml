@@ -23,6 +23,7 @@ ports:
   - {protocol: udp, port: 88, title: Kerberos}
   - {protocol: tcp, port: 88, title: Kerberos}
   - {protocol: tcp, port: 636, title: LDAPS}
+  - {protocol: tcp, port: 49152-49407, title: RPC, to: [members, vpn]}
 health:
   seconds: 900
   probes:

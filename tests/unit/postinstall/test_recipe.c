@@ -248,6 +248,30 @@ static void every_problem_is_said_at_once(void **state)
     assert_non_null(strstr(said, "guests[1].recipe"));
 }
 
+static void bad_port_ranges_are_refused(void **state)
+{
+    (void)state;
+    static const char *const bad[] = {"0",     "0-5",   "9-8",  "1-65536", "5-",         "-5",
+                                      "1-2-3", "1 - 2", "1-+2", "ssh",     "4294967297", ""};
+    for (size_t i = 0; i < RF_COUNT(bad); i++) {
+        rf_autofree char *text = rf_format("recipe: 1\nports: [{protocol: tcp, port: '%s', title: t}]\n", bad[i]);
+        assert_says(text, "ports[0].port: a port from 1 to 65535 is needed, or an ascending range");
+    }
+}
+
+static void vpn_peers_reach_the_rpc_ports_of_the_shipped_domain_controller(void **state)
+{
+    (void)state;
+    static const unsigned needed[] = {135, 3268, 3269, 49152, 49200, 49407};
+    rf_autoproblems rf_problems problems = {0};
+    rf_autorecipe rf_recipe *recipe = rf_recipe_load("postinstall/recipes", "active-directory", &problems);
+    assert_non_null(recipe);
+    for (size_t i = 0; i < RF_COUNT(needed); i++)
+        assert_true(rf_recipe_opens_to_vpn(recipe, needed[i]));
+    assert_false(rf_recipe_opens_to_vpn(recipe, 49151));
+    assert_false(rf_recipe_opens_to_vpn(recipe, 49408));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -260,6 +284,8 @@ int main(void)
         cmocka_unit_test(mistakes_are_said_with_their_place),
         cmocka_unit_test(guests_are_checked_against_their_recipe),
         cmocka_unit_test(every_problem_is_said_at_once),
+        cmocka_unit_test(bad_port_ranges_are_refused),
+        cmocka_unit_test(vpn_peers_reach_the_rpc_ports_of_the_shipped_domain_controller),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
