@@ -29,13 +29,29 @@
 
 enum { QUEUES_MAX = 8 }; /* one per virtual CPU; more bring nothing on the machines that are rented */
 
-static void add_processor(xmlNode *root, const struct rf_node_guest *guest)
+static bool foreign_image(const struct rf_node_guest *guest)
 {
+    return guest->recipe->fetch.url != NULL;
+}
+
+/* libvirt's default is one socket per CPU, and desktop Windows uses two sockets at most. The digest covers the topology
+ * only if that can matter, so other guests defined without one are not snapshotted and marked for a restart. */
+static void add_topology(xmlNode *cpu, const struct rf_node_guest *guest, bool for_digest)
+{
+    rf_autofree char *cores = rf_format("%u", guest->cores);
+    if (guest->cores > 1 && (!for_digest || foreign_image(guest)))
+        rf_xml_add(cpu, "topology", "sockets", "1", "cores", cores, "threads", "1", NULL);
+}
+
+static void add_processor(xmlNode *root, const struct rf_node_guest *guest, bool for_digest)
+{
+    xmlNode *cpu;
     rf_xml_add_format(root, "vcpu", "%u", guest->cores);
     if (guest->node->kvm)
-        rf_xml_add(root, "cpu", "mode", "host-passthrough", "check", "none", "migratable", "on", NULL);
+        cpu = rf_xml_add(root, "cpu", "mode", "host-passthrough", "check", "none", "migratable", "on", NULL);
     else
-        rf_xml_add(root, "cpu", "mode", "maximum", NULL);
+        cpu = rf_xml_add(root, "cpu", "mode", "maximum", NULL);
+    add_topology(cpu, guest, for_digest);
 }
 
 static void add_memory(xmlNode *root, const struct rf_node_guest *guest)
@@ -173,6 +189,15 @@ static void add_screen(xmlNode *devices)
     rf_xml_add(rf_xml_add(devices, "video", NULL), "model", "type", "vga", NULL);
 }
 
+/* GRUB in Debian's cloud images resets in a loop without a video device. libvirt's default, slot 1, would move the PCIe
+ * root ports of a guest that had none, and with them the PCI paths of its disks and NICs. */
+static void add_headless_video(xmlNode *devices)
+{
+    xmlNode *video = rf_xml_add(devices, "video", NULL);
+    rf_xml_add(video, "model", "type", "vga", NULL);
+    rf_xml_add(video, "address", "type", "pci", "bus", "0x00", "slot", "0x10", NULL);
+}
+
 static void add_devices(xmlNode *root, const struct rf_node_guest *guest, bool with_seed, bool tuned)
 {
     xmlNode *devices = rf_xml_add(root, "devices", NULL);
@@ -188,6 +213,8 @@ static void add_devices(xmlNode *root, const struct rf_node_guest *guest, bool w
     add_console(devices, guest);
     if (guest->recipe->plain)
         add_screen(devices);
+    else if (foreign_image(guest))
+        add_headless_video(devices);
     xmlNode *rng = rf_xml_add(devices, "rng", "model", "virtio", NULL);
     xmlNode *backend = rf_xml_add_text(rng, "backend", "/dev/urandom");
     xmlNewProp(backend, (const xmlChar *)"model", (const xmlChar *)"random");
@@ -212,7 +239,7 @@ static xmlDoc *build(const struct rf_node_guest *guest, bool with_seed, const ch
                                digest, "tuning", tuning && *tuning ? tuning : NULL, NULL);
     xmlSetNs(mark, xmlNewNs(mark, (const xmlChar *)RF_DOMAIN_NAMESPACE, (const xmlChar *)"richtfest"));
     add_memory(root, guest);
-    add_processor(root, guest);
+    add_processor(root, guest, digest == NULL);
     if (digest)
         rf_tuning_add(root, guest);
     add_platform(root, guest);

@@ -7,7 +7,9 @@
   </metadata>
   <memory unit="KiB">1953792</memory>
   <vcpu>2</vcpu>
-  <cpu mode="host-passthrough" check="none" migratable="on"/>
+  <cpu mode="host-passthrough" check="none" migratable="on">
+    <topology sockets="1" cores="2" threads="1"/>
+  </cpu>
   <os>
     <type arch="x86_64" machine="q35">hvm</type>
     <loader readonly="yes" secure="yes" type="pflash">/usr/share/OVMF/OVMF_CODE_4M.ms.fd</loader>

@@ -84,6 +84,31 @@ static void values_are_escaped(void **state)
     fixture_close(&fixture);
 }
 
+static void a_cloud_image_has_one_socket_and_video_without_vnc(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    rf_autofree char *guests = rf_format("  - {name: web, recipe: image, cores: 4, settings: {format: qcow2, "
+                                         "url: 'https://images.example/a', sha256: a%063d}}\n",
+                                         0);
+    fixture_open_with(&fixture, guests, NULL, rf_runner_dry());
+    assert_domain(&fixture, 0, false, "domain-cloud-image.xml");
+    fixture_close(&fixture);
+}
+
+/* Another digest would snapshot every such guest of an upgraded node and ask for its restart. */
+static void guests_with_our_images_keep_their_released_digest(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    char digest[RF_SHA256_HEX];
+    fixture_open(&fixture, NULL, rf_runner_dry());
+    fixture.model->root[0] = '\0'; /* the digest covers paths */
+    rf_domain_digest(&fixture.model->guests[0], digest);
+    assert_string_equal(digest, "c68ceff8452afab37c64438bd5980267f451045fc8ca7a12f8b30942da96f1e2");
+    fixture_close(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -92,6 +117,8 @@ int main(void)
         cmocka_unit_test(without_kvm_the_guest_is_emulated),
         cmocka_unit_test(the_digest_covers_the_definition_but_not_the_seed),
         cmocka_unit_test(values_are_escaped),
+        cmocka_unit_test(a_cloud_image_has_one_socket_and_video_without_vnc),
+        cmocka_unit_test(guests_with_our_images_keep_their_released_digest),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
