@@ -9,14 +9,15 @@
 #include "installer/subcommand.h"
 #include "postinstall/login_look.h"
 #include "postinstall/outage.h"
+#include "postinstall/renewal.h"
 
 #define WHAT "richtfest watch-guests"
 #define SPOOL RF_STATE_DIR "/report-watch.spool" /* a run may be at work with the other one */
 
-static void tell(rf_events *events, const json_t *one)
+static void tell(rf_events *events, const json_t *one, const char *step_suffix)
 {
     const bool over = json_is_true(json_object_get(one, "over"));
-    rf_autofree char *step = rf_format("watch/%s", rf_json_string(one, "guest"));
+    rf_autofree char *step = rf_format("watch/%s%s", rf_json_string(one, "guest"), step_suffix);
     rf_autofree char *title = rf_format("Guest %s", rf_json_string(one, "guest"));
     rf_emit(events, &(struct rf_event){.step = step,
                                        .title = title,
@@ -27,17 +28,20 @@ static void tell(rf_events *events, const json_t *one)
 }
 
 /* Also what could not be delivered the last time, and what mdadm's monitor could not: the line may have been what was down. */
-static void report(const rf_profile *profile, const json_t *news)
+static void report(const rf_profile *profile, const json_t *news, const json_t *renewals)
 {
+    const bool changed = json_array_size(news) || json_array_size(renewals);
     rf_report_spool_move(RF_STATE_SPOOL_MD, SPOOL, NULL);
-    if (!json_array_size(news) && !rf_report_spool_count(SPOOL, NULL))
+    if (!changed && !rf_report_spool_count(SPOOL, NULL))
         return;
     rf_autosession struct rf_session session;
     rf_session_open(&session, RF_AUDIENCE_JSON, RF_STATE_EVENTS, profile->node.id);
     rf_session_report(&session, profile->node.id, profile->report.url, SPOOL);
     for (size_t i = 0; i < json_array_size(news); i++)
-        tell(session.events, json_array_get(news, i));
-    if (json_array_size(news))
+        tell(session.events, json_array_get(news, i), "");
+    for (size_t i = 0; i < json_array_size(renewals); i++)
+        tell(session.events, json_array_get(renewals, i), "/certificate");
+    if (changed)
         rf_session_end(&session, NULL, "what has changed of the guests' health is reported");
 }
 
@@ -62,7 +66,9 @@ static int watch(rf_error **err)
         return taken;
     rf_autojson json_t *news = rf_outage_judge(node.model, looks, alone);
     rf_lock_release(&node.lock);
-    report(node.profile, news);
+    rf_autojson json_t *renewals = rf_renewal_changes(node.model, time(NULL));
+    report(node.profile, news, renewals);
+    rf_renewal_reported(node.model, renewals);
     rf_outage_told(node.model, news);
     return 0;
 }

@@ -271,6 +271,18 @@ bool rf_certificate_in_force(const char *certificate_text)
            X509_cmp_current_time(X509_get0_notAfter(certificate)) > 0;
 }
 
+bool rf_certificate_validity(const char *certificate_text, time_t *ret_from, time_t *ret_until)
+{
+    autocertificate X509 *certificate = read_certificate(certificate_text);
+    struct tm from, until;
+    if (!certificate || ASN1_TIME_to_tm(X509_get0_notBefore(certificate), &from) != 1 ||
+        ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &until) != 1)
+        return false;
+    *ret_from = timegm(&from);
+    *ret_until = timegm(&until);
+    return true;
+}
+
 bool rf_certificate_signed_by(const char *certificate_text, const char *authority_text)
 {
     autocertificate X509 *certificate = read_certificate(certificate_text),

@@ -8,6 +8,7 @@
 #include "base/error.h"
 
 #include <stdbool.h>
+#include <time.h>
 
 enum rf_certificate_kind {
     RF_CERTIFICATE_ROOT,      /* signs itself and others */
@@ -40,6 +41,9 @@ bool rf_certificate_matches(const char *certificate, const char *key);
 
 /* Is it valid now, however little of its time is left? False for NULL and for what can't be read. */
 bool rf_certificate_in_force(const char *certificate);
+
+/* Reads the validity period. False for NULL or an unreadable certificate. */
+bool rf_certificate_validity(const char *certificate, time_t *ret_from, time_t *ret_until);
 
 /* Did the authority itself sign it? (One that another authority signed in between it did not.) False for NULL and for what can't be read. */
 bool rf_certificate_signed_by(const char *certificate, const char *authority);

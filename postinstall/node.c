@@ -168,6 +168,7 @@ rf_node_model *rf_node_model_new(const rf_profile *profile, const json_t *facts,
     model->libvirt = rf_libvirt_new(o->uri ? o->uri : RF_LIBVIRT_URI, o->patience);
     model->kvm = !json_is_false(json_object_get(facts, "kvm"));
     model->kvm_reason = rf_strdup(rf_json_string(facts, "kvm_reason"));
+    model->unattended = json_is_true(json_object_get(facts, "unattended"));
     model->emulated = json_is_true(json_object_get(facts, "emulated"));
     if (profile->network.guests.subnet && rf_subnet_parse(profile->network.guests.subnet, &model->subnet, NULL) < 0)
         return NULL;

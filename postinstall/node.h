@@ -82,6 +82,7 @@ typedef struct rf_node_model {
     bool kvm;
     char *kvm_reason; /* where kvm is false; or NULL */
     bool emulated;    /* the node's own processor is (base/kvm.h): with KVM or without, everything takes longer */
+    bool unattended;  /* a service started this run, not an administrator */
     struct rf_subnet subnet;
     struct rf_node_guest *guests;
     size_t guests_count;

@@ -87,15 +87,55 @@ static char *issuer_folder(const char *directory)
     return name;
 }
 
-bool rf_proxy_has_acme(const struct rf_node_guest *guest)
+char *rf_proxy_acme_certificate(const struct rf_node_guest *guest)
 {
     if (!guest->published)
-        return false;
+        return NULL;
     rf_autofree char *issuer = issuer_folder(guest->node->profile->access.acme_directory),
                      *file = rf_format(RF_PROXY_STATE "/certificates/%s/%s/%s.crt", issuer, guest->published,
-                                       guest->published),
-                     *certificate = read_text(guest->node, file);
+                                       guest->published);
+    return read_text(guest->node, file);
+}
+
+bool rf_proxy_has_acme(const struct rf_node_guest *guest)
+{
+    rf_autofree char *certificate = rf_proxy_acme_certificate(guest);
     return rf_certificate_in_force(certificate);
+}
+
+/* The directory of a fallback certificate that this run discards, or NULL. Caddy counts one as a success and asks ACME
+ * again only at its renewal, hours later. Unattended runs leave it: a restart drops connections. */
+static char *fallback_to_discard(const struct rf_node_guest *guest)
+{
+    const rf_node_model *model = guest->node;
+    if (model->unattended || model->profile->access.tls != RF_TLS_ACME || !guest->published || rf_proxy_has_acme(guest))
+        return NULL;
+    rf_autofree char *path = rf_node_path(model, RF_PROXY_STATE "/certificates/" AUTHORITY_ID "/%s", guest->published);
+    return rf_exists(path) ? RF_STEAL(path) : NULL;
+}
+
+static bool retries_acme(const rf_node_model *model)
+{
+    for (size_t i = 0; i < model->guests_count; i++) {
+        rf_autofree char *path = fallback_to_discard(&model->guests[i]);
+        if (path)
+            return true;
+    }
+    return false;
+}
+
+static int discard_fallbacks(struct rf_step_env *env, const rf_node_model *model, rf_error **err)
+{
+    for (size_t i = 0; i < model->guests_count; i++) {
+        rf_autofree char *path = fallback_to_discard(&model->guests[i]);
+        if (!path)
+            continue;
+        rf_step_note(env, "%s has a certificate from the node's CA; restarting Caddy to retry ACME",
+                     model->guests[i].published);
+        if (rf_remove_tree(path, err) < 0)
+            return -1;
+    }
+    return 0;
 }
 
 /* Caddy asks its issuers in this order, at each renewal too, and takes what it gets first. So the node's own CA is one of them only until
@@ -147,6 +187,8 @@ static const char drop_in[] = "# Written by richtfest.\n"
                               "RequiresMountsFor=" RF_PROXY_DIR " " RF_PROXY_STATE "\n"
                               "\n"
                               "[Service]\n"
+                              "Restart=on-failure\n"
+                              "RestartSec=5\n"
                               "RuntimeDirectory=caddy\n"
                               "RuntimeDirectoryMode=0700\n"
                               "ExecStart=\n"
@@ -203,9 +245,8 @@ static int active(struct rf_step_env *env, rf_error **err)
     return rf_run_status(env->runner, &command, &result, err) < 0 ? -1 : result.status == 0;
 }
 
-static enum rf_probe proxy_probe(struct rf_step_env *env, const void *arg, rf_error **err)
+static enum rf_probe probe_service(struct rf_step_env *env, const rf_node_model *model, rf_error **err)
 {
-    const rf_node_model *model = arg;
     rf_autofree char *wanted = rf_proxy_text(model), *path = rf_node_path(model, "%s", RF_PROXY_FILE);
     if (!rf_node_published(model))
         return rf_exists(path) ? RF_PROBE_TODO : RF_PROBE_DONE;
@@ -213,6 +254,11 @@ static enum rf_probe proxy_probe(struct rf_step_env *env, const void *arg, rf_er
         return RF_PROBE_TODO;
     int running = active(env, err);
     return running < 0 ? RF_PROBE_ERROR : running ? RF_PROBE_DONE : RF_PROBE_TODO;
+}
+
+static enum rf_probe proxy_probe(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    return retries_acme(arg) ? RF_PROBE_TODO : probe_service(env, arg, err);
 }
 
 static int write_text(const rf_node_model *model, const char *file, const char *text, unsigned mode, rf_error **err)
@@ -300,7 +346,10 @@ static int proxy_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     if (rf_account_find(model, ACCOUNT, &account, err) < 0 || make_places(model, &account, err) < 0 ||
         give_authority(model, account.gid, err) < 0 || write_configuration(env, model, err) < 0)
         return -1;
-    return take_over(env, err);
+    const bool retry = retries_acme(model); /* before Caddy starts: a fallback issued in this run stays */
+    if (take_over(env, err) < 0 || (retry && discard_fallbacks(env, model, err) < 0))
+        return -1;
+    return retry ? rf_run_service(env->runner, RF_ARGV("systemctl", "restart", UNIT), err) : 0;
 }
 
 int rf_proxy_write(const rf_node_model *model, rf_error **err)
@@ -349,7 +398,7 @@ static int proxy_verify(struct rf_step_env *env, const void *arg, rf_error **err
             return -1;
     if (follow_acme(env, model, err) < 0)
         return -1;
-    enum rf_probe found = proxy_probe(env, arg, err);
+    enum rf_probe found = probe_service(env, model, err);
     if (found == RF_PROBE_TODO)
         return rf_fail(err, RF_FAILED, "the proxy was set up, but looking again it is not");
     return found == RF_PROBE_ERROR ? -1 : 0;

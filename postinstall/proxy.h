@@ -17,6 +17,9 @@
 #define RF_PROXY_FILE RF_PROXY_DIR "/Caddyfile"
 #define RF_PROXY_STATE RF_STATE_DIR "/caddy" /* Caddy's own */
 
+/* The guest's ACME certificate from Caddy's storage (PEM, possibly expired), or NULL. The caller frees it. */
+char *rf_proxy_acme_certificate(const struct rf_node_guest *guest);
+
 /* Does Caddy hold a certificate for the guest's published name that it got by ACME and that is valid now? Reads Caddy's storage. */
 bool rf_proxy_has_acme(const struct rf_node_guest *guest);
 
@@ -30,5 +33,6 @@ int rf_proxy_write(const rf_node_model *model, rf_error **err);
 
 /* Writes the configuration (validated by Caddy itself before it takes the place of the old one), gives Caddy its authority, and lets it take
  * both over; its connections go on. Afterwards every name must answer by HTTPS with a certificate that is trusted, whatever
- * its guest says. Where nothing is published it stops Caddy and removes the files. Argument: rf_node_model. Repeatable. */
+ * its guest says. Where nothing is published it stops Caddy and removes the files. Argument: rf_node_model. Repeatable.
+ * Unless the run is unattended, it also discards fallback certificates and restarts Caddy, which then retries ACME. */
 extern const struct rf_step_ops rf_step_proxy;

@@ -19,6 +19,7 @@
 #include "postinstall/probe.h"
 #include "postinstall/programs.h"
 #include "postinstall/proxy.h"
+#include "postinstall/renewal.h"
 #include "postinstall/retire.h"
 #include "postinstall/status_ask.h"
 
@@ -88,6 +89,9 @@ static void add_published(json_t *json, const struct rf_node_guest *guest)
     json_object_set_new(json, "published", json_string(guest->published));
     if (guest->node->profile->access.tls == RF_TLS_ACME && !rf_proxy_has_acme(guest))
         json_object_set_new(json, "own_ca", json_true());
+    rf_autofree char *warning = rf_renewal_warning(guest, time(NULL));
+    if (warning)
+        json_object_set_new(json, "certificate_warning", json_string(warning));
 }
 
 /* The first passwords, and those of accounts that came later. */
@@ -234,6 +238,8 @@ static void append_guest(char **text, const json_t *guest)
     if (rf_json_string(guest, "published"))
         rf_append(text, "  published:               https://%s/%s\n", rf_json_string(guest, "published"),
                   json_is_true(json_object_get(guest, "own_ca")) ? " (own CA: ACME could not be reached yet)" : "");
+    if (rf_json_string(guest, "certificate_warning"))
+        rf_append(text, "  warning:                 %s\n", rf_json_string(guest, "certificate_warning"));
     if (json_is_true(json_object_get(guest, "restart_needed")))
         rf_append(text,
                   "  restart needed:          it runs with its former definition until it is shut down and started\n");

@@ -56,6 +56,7 @@ static void the_own_ca_is_no_issuer_beside_a_certificate_by_acme(void **state)
     struct fixture fixture;
     open_company(&fixture);
     assert_int_equal(rf_step_proxy.apply(&fixture.env, fixture.model, NULL), 0);
+    fixture.model->unattended = true;
     store(&fixture, "richtfest", 90);   /* the node's own */
     store(&fixture, "local", 90);       /* Caddy's own */
     store(&fixture, ACME_FOLDER, 0);    /* ended */
@@ -117,6 +118,7 @@ static void it_starts_when_its_files_can_be_read(void **state)
     assert_int_equal(rf_step_proxy.apply(&fixture.env, fixture.model, NULL), 0);
     rf_autofree char *unit = fixture_read(&fixture, "/etc/systemd/system/caddy.service.d/richtfest.conf");
     assert_non_null(strstr(unit, "[Unit]\nRequiresMountsFor=/etc/richtfest/proxy /var/lib/richtfest/caddy\n"));
+    assert_non_null(strstr(unit, "\nRestart=on-failure\n"));
     fixture_close(&fixture);
 }
 
@@ -214,6 +216,33 @@ static void its_files_alone_start_nothing(void **state)
     fixture_close(&fixture);
 }
 
+#define FALLBACK RF_PROXY_STATE "/certificates/richtfest/crm.musterkunde.example"
+
+static void only_a_manual_run_discards_the_fallback_and_restarts_caddy(void **state)
+{
+    (void)state;
+    static const struct {
+        bool unattended, own_tls, has_acme, retries;
+    } cases[] = {{.retries = true}, {.unattended = true}, {.own_tls = true}, {.has_acme = true}};
+    for (size_t i = 0; i < RF_COUNT(cases); i++) {
+        struct fixture fixture;
+        open_company(&fixture);
+        fixture.model->unattended = cases[i].unattended;
+        fixture.profile->access.tls = cases[i].own_tls ? RF_TLS_OWN : RF_TLS_ACME;
+        if (cases[i].has_acme)
+            store(&fixture, ACME_FOLDER, 90);
+        assert_int_equal(rf_step_proxy.apply(&fixture.env, fixture.model, NULL), 0);
+        store(&fixture, "richtfest", 1);
+        assert_int_equal(rf_step_proxy.probe(&fixture.env, fixture.model, NULL),
+                         cases[i].retries ? RF_PROBE_TODO : RF_PROBE_DONE);
+        assert_int_equal(rf_step_proxy.apply(&fixture.env, fixture.model, NULL), 0);
+        assert_int_equal(mode_of(&fixture, FALLBACK) == 0, cases[i].retries);
+        assert_int_equal(strstr(rf_runner_dry_text(fixture.runner), "systemctl restart caddy") != NULL,
+                         cases[i].retries);
+        fixture_close(&fixture);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -228,6 +257,7 @@ int main(void)
         cmocka_unit_test(without_names_it_is_stopped),
         cmocka_unit_test(a_node_without_caddy_says_so),
         cmocka_unit_test(its_files_alone_start_nothing),
+        cmocka_unit_test(only_a_manual_run_discards_the_fallback_and_restarts_caddy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
