@@ -45,11 +45,11 @@ artefacts:
 
   nextcloud-contacts:
     title: Nextcloud app Contacts
-    version: 8.7.4
+    version: 8.7.6
     licence: AGPL-3.0-or-later
-    url: https://github.com/nextcloud-releases/contacts/releases/download/v8.7.4/contacts-v8.7.4.tar.gz
-    # FreeBSD's ports tree (4999347 bytes)
-    sha256: da80ca01298a04e6a12aad9c0d2203afbb9ddbfa6534ad032f445e24aa47cc07
+    url: https://github.com/nextcloud-releases/contacts/releases/download/v8.7.6/contacts-v8.7.6.tar.gz
+    # helsinki-systems/nc4nix, 34.json; no second source
+    sha256: 078f023490cbb92c1a23a01675e181c472aefacc74d8eed3c17024d4c0a8ccf5
     size: 20 MB
     format: tar.gz
     strip: 1
@@ -67,17 +67,18 @@ artefacts:
 
   nextcloud-groupfolders:
     title: Nextcloud app Team folders (group folders)
-    version: 22.0.3
+    version: 22.0.6
     licence: AGPL-3.0-or-later
-    url: https://github.com/nextcloud-releases/groupfolders/releases/download/v22.0.3/groupfolders-v22.0.3.tar.gz
-    # FreeBSD's ports tree (3437041 bytes)
-    sha256: 4ecc6955a249b4047253046ed21f59a42d50619f08ce2924f0c81d10f5e552bc
+    url: https://github.com/nextcloud-releases/groupfolders/releases/download/v22.0.6/groupfolders-v22.0.6.tar.gz
+    # helsinki-systems/nc4nix, 34.json; no second source
+    sha256: bfff357b12bbd24257d8d127cf30e83a72256e7659f1cc3e32bd09fe647d2f9b
     size: 20 MB
     format: tar.gz
     strip: 1
 
   dolibarr:
     title: Dolibarr ERP and CRM
+    # outdated: update `publish.warning` in postinstall/recipes/dolibarr/recipe.yaml together with this pin
     version: 22.0.4
     licence: GPL-3.0-or-later
     url: https://github.com/Dolibarr/dolibarr/archive/refs/tags/22.0.4.tar.gz
