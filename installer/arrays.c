@@ -4,6 +4,7 @@
 #include "base/file.h"
 #include "base/memory.h"
 #include "base/units.h"
+#include "raid/grub_mask.h"
 #include "raid/inventory.h"
 
 #include <stdbool.h>
@@ -140,6 +141,25 @@ static json_t *patchy(const char *sysroot, const char *array)
     return list;
 }
 
+static bool is_in_sync(const char *slot, const char *state)
+{
+    (void)slot;
+    return strstr(state, "in_sync") != NULL;
+}
+
+/* Members whose rebuild has finished, but which GRUB still skips. */
+static json_t *still_masked(const char *sysroot, const char *array)
+{
+    rf_autojson json_t *complete = partitions(sysroot, array, is_in_sync);
+    json_t *list = json_array();
+    for (size_t i = 0; i < json_array_size(complete); i++) {
+        rf_autofree char *device = rf_format("%s/dev/%s", sysroot, json_string_value(json_array_get(complete, i)));
+        if (rf_grub_masked(device))
+            json_array_append(list, json_array_get(complete, i));
+    }
+    return list;
+}
+
 /* A resync leaves an array as it is: its data is whole, only not yet compared. */
 static const char *state_of(uint64_t degraded, unsigned missing, const char *action, const char *array_state)
 {
@@ -170,6 +190,9 @@ static json_t *array_json(const char *sysroot, const char *array, unsigned missi
     rf_autojson json_t *unwritten = patchy(sysroot, array);
     if (json_array_size(unwritten))
         json_object_set(object, "patchy", unwritten);
+    rf_autojson json_t *masked = strcmp(name, "system") == 0 ? still_masked(sysroot, array) : NULL;
+    if (json_array_size(masked))
+        json_object_set(object, "masked", masked);
     return object;
 }
 

@@ -13,6 +13,7 @@
 #include "installer/on_node.h"
 #include "installer/subcommand.h"
 #include "installer/trust.h"
+#include "raid/grub_mask.h"
 
 #include <string.h>
 
@@ -49,6 +50,8 @@ static int engage(struct rf_session *session, const struct options *options, con
     rf_automachine rf_machine *machine = NULL;
     if (rf_read_machine(NULL, &machine, err) < 0)
         return -1;
+    if (machine->environment == RF_ENV_NODE) /* now, as the run may take hours; its end reports a failure */
+        rf_grub_masks_update("", NULL);
     rf_autofree char *ca = NULL;
     if (rf_trust_read(options->medium, &ca, err) < 0)
         return -1;

@@ -8,6 +8,7 @@
 #include "installer/on_node.h"
 #include "installer/session.h"
 #include "installer/subcommand.h"
+#include "raid/grub_mask.h"
 
 #include <string.h>
 
@@ -54,6 +55,9 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     rf_autoprofile rf_profile *profile = NULL;
     rf_autoproblems rf_problems others = {0}; /* a disk that fails is reported whatever is wrong with guests */
     rf_error *error = NULL;
+    /* Before anything that can fail or wait: a rebuild may have finished. `status` reports a mask that stays. */
+    if (rf_node_check(NULL) == 0)
+        rf_grub_masks_update("", NULL);
     if (rf_node_profile(&profile, &others, &error) < 0)
         return rf_say_error(error);
     rf_autofree char *array = array_name(argv[2]), *component = argc > 3 ? rf_md_component("", argv[3]) : NULL;

@@ -6,6 +6,7 @@
 #include "base/units.h"
 #include "installer/arrays.h"
 #include "raid/array.h"
+#include "raid/grub_mask.h"
 #include "raid/inventory.h"
 
 #include <string.h>
@@ -56,11 +57,10 @@ static int watch(struct rf_step_env *env, const struct fill *fill, rf_error **er
             moved = rf_now();
         before = done;
         if (rf_now() - moved > fill->patience)
-            return rf_fail(
-                err, RF_FAILED,
-                "md has copied nothing for %u s, and the node may not start beside half a copy; take the new disk out, "
-                "restart this machine, and put it in when the node runs",
-                fill->patience);
+            return rf_fail(err, RF_FAILED,
+                           "the rebuild of array system has made no progress for %u s; take the new disk out, check "
+                           "it, and restart this machine",
+                           fill->patience);
     }
     return 0;
 }
@@ -71,14 +71,16 @@ static int apply(struct rf_step_env *env, const void *arg, rf_error **err)
     tell(fill->sysroot, "data", "frozen");
     const int outcome = watch(env, fill, err);
     tell(fill->sysroot, "data", "idle");
-    return outcome;
+    return outcome < 0 ? -1 : rf_grub_masks_update(fill->sysroot, err);
 }
 
 int rf_fill_wait(rf_events *events, const char *sysroot, unsigned patience, rf_error **err)
 {
     static const struct rf_step_ops ops = {.name = "fill", .apply = apply};
-    if (!rf_fill_pending(sysroot))
+    if (!rf_fill_pending(sysroot)) {
+        rf_grub_masks_update(sysroot, NULL); /* a short rebuild may have just ended */
         return 0;
+    }
     const struct fill fill = {sysroot, patience};
     struct rf_step_env env = {.events = events};
     rf_autoplan rf_plan *plan = rf_plan_new();

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * GRUB takes a member that md is still filling for a whole one (its mdraid1x_linux.c does not look at recovery_offset), and reads the mirror's
- * first member whatever disk it was started from. So no machine is restarted while array `system` fills a disk that has come in.
+ * The installer waits for a rebuild of the system array before it reboots: the new disk then boots on its own, even if
+ * the installed release is too old to remove its GRUB mask (raid/grub_mask.h).
  */
 #pragma once
 

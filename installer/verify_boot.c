@@ -9,6 +9,7 @@
 #include "installer/engine.h"
 #include "installer/loaders.h"
 #include "raid/bootable.h"
+#include "raid/grub_mask.h"
 #include "raid/inventory.h"
 #include "raid/present.h"
 
@@ -39,6 +40,8 @@ static char *out_of_step(const struct rf_layout_disk *disk)
     rf_autonames char **holders = rf_sys_names("", "/sys/class/block/%s/holders", name);
     rf_autofree char *state =
         holders && *holders ? rf_sys_text("", "/sys/block/%s/md/dev-%s/state", *holders, name) : NULL;
+    if (state && strstr(state, "in_sync") && rf_grub_masked(device))
+        return rf_strdup("rebuilt, but still hidden from GRUB: run `richtfest verify-boot --mend`");
     if (state && strstr(state, "in_sync"))
         return rf_array_is_patchy("", *holders, name)
                    ? rf_strdup(
@@ -104,6 +107,8 @@ int rf_verify_boot(struct rf_step_env *env, const rf_profile *profile, const rf_
     const struct rf_site_options options = {.target = RF_RUN_DIR "/verify-boot"};
     rf_autodeploy rf_deploy *deploy = rf_deploy_new(profile, machine, layout, &options);
     const struct look look = {env, profile, machine, deploy, mend};
+    if (mend) /* a mask that stays is a finding below */
+        rf_grub_masks_update("", NULL);
     rf_autojson json_t *list = json_array();
     for (size_t i = 0; i < layout->disks_count; i++)
         look_at(&look, &layout->disks[i], list);

@@ -3,6 +3,7 @@
 #include "base/memory.h"
 #include "raid/array.h"
 #include "raid/foreign.h"
+#include "raid/grub_mask.h"
 #include "raid/lost.h"
 #include "raid/superblock.h"
 
@@ -90,6 +91,16 @@ static int refuse_gone_on(const struct rf_layout_array *array, const struct rf_a
                    member->device, array->name);
 }
 
+/* The mask is on the disk before md can start a rebuild. A spare keeps it, because md activates spares on its own. */
+static int add_member(struct rf_step_env *env, const struct rf_layout_array *array, const char *device, rf_error **err)
+{
+    const int written = strcmp(array->device, RF_SYSTEM_DEVICE) == 0 ? rf_grub_mask_set(device, true, err) : 0;
+    /* The write makes udev probe the partition, and mdadm needs it exclusively. */
+    if (written < 0 || (written && rf_wait_devices(env, RF_ARGV(device), err) < 0))
+        return -1;
+    return rf_run_argv(env->runner, RF_ARGV("mdadm", "--manage", array->device, "--add", device), err);
+}
+
 /* --add serves a member that fell out, one that is new, and a spare: mdadm tries first whether a member can come back by the bitmap
  * (Manage_add in its Manage.c, before the superblock is written anew). */
 static int add_missing(struct rf_step_env *env, const struct rf_layout_array *array, rf_error **err)
@@ -103,7 +114,7 @@ static int add_missing(struct rf_step_env *env, const struct rf_layout_array *ar
             continue;
         if (member->content == RF_ARRAY_OURS && refuse_gone_on(array, &state, member, err) < 0)
             return -1;
-        if (rf_run_argv(env->runner, RF_ARGV("mdadm", "--manage", array->device, "--add", member->device), err) < 0)
+        if (add_member(env, array, member->device, err) < 0)
             return -1;
     }
     return 0;
@@ -166,8 +177,7 @@ static void let_go(struct rf_step_env *env, const struct rf_layout_array *array)
                 NULL);
 }
 
-/* GRUB takes a member that is still being filled for a whole one (mdraid1x_linux.c does not look at recovery_offset), so a node that loses its
- * power meanwhile may not come up. Beside guests at work md would take hours for the system (1 MB a second, md(4)); this makes it minutes. */
+/* Next to busy guests md rebuilds at 1 MB/s (md(4)). This makes the new disk bootable in minutes instead of hours. */
 #define SYSTEM_KIB "50000"
 
 /* Nothing runs on an array whose members mdadm did not take together at the start. All others that do not run are a person's. */
