@@ -2,8 +2,8 @@
 /*
  * The boot loaders of one disk, for BIOS and for UEFI, from the packages of the root that runs: Debian's signed shim and GRUB at the
  * distribution's and at the fallback path of the disk's own ESP, and GRUB for BIOS in its first sector and its BIOS boot partition. Every
- * disk has all of them. So no entry in the firmware's variables is needed (UEFI 2.10, 3.5.1.1), and firmware that is switched between
- * BIOS and UEFI, or has forgotten everything, boots any disk.
+ * disk has all of them, so firmware that is switched between BIOS and UEFI, or has lost its boot entries
+ * (installer/uefi_entry.h), can boot any disk (UEFI 2.10, 3.5.1.1).
  */
 #pragma once
 

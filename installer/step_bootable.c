@@ -7,6 +7,10 @@
 #include "installer/deploy.h"
 #include "installer/loaders.h"
 #include "raid/bootable.h"
+#include "raid/protective_mbr.h"
+
+#include <fcntl.h>
+#include <string.h>
 
 static struct rf_loaders loaders_of(const struct rf_deploy_disk *disk)
 {
@@ -34,13 +38,25 @@ static int read_back(struct rf_step_env *env, const struct rf_deploy_disk *disk,
     return wrong ? rf_fail(err, RF_FAILED, "disk %u does not hold what was written: %s", disk->disk->member, wrong) : 0;
 }
 
+/* Only under a BIOS: UEFI firmware gets the protective MBR exactly as its specification has it. */
+static int add_boot_flag(const struct rf_deploy_disk *disk, rf_error **err)
+{
+    const char *firmware = disk->deploy->machine->firmware;
+    rf_autofd int fd = -1;
+    if (!firmware || strcmp(firmware, "bios") != 0)
+        return 0;
+    if (rf_disk_open_checked(disk->disk, O_RDWR | O_CLOEXEC, &fd, err) < 0)
+        return -1;
+    return rf_mbr_add_boot_flag(fd, err);
+}
+
 /* Also where parts of array `system` can't be written on the disk (rf_array_is_patchy), which a run, `status` and `verify-boot` say. GRUB reads the mirror's first member that
  * answers, whatever disk it was started from: without loaders here it would read the same old bytes by another disk's, and a BIOS may stop at a disk without any. */
 static int bootable_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const struct rf_deploy_disk *disk = arg;
     const struct rf_loaders loaders = loaders_of(disk);
-    if (rf_loaders_write(env, &loaders, err) < 0 || read_back(env, disk, err) < 0)
+    if (rf_loaders_write(env, &loaders, err) < 0 || read_back(env, disk, err) < 0 || add_boot_flag(disk, err) < 0)
         return -1;
     return rf_bootable_mark(disk->disk, err);
 }

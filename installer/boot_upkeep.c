@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/boot_upkeep.h"
+
+#include "base/file.h"
+#include "base/memory.h"
+#include "installer/disks.h"
+#include "installer/uefi_entry.h"
+#include "raid/grub_mask.h"
+#include "raid/present.h"
+
+#include <string.h>
+
+static void update_masks(struct rf_step_env *env)
+{
+    rf_autoerror rf_error *error = NULL;
+    if (rf_grub_masks_update("", &error) == 0)
+        return;
+    rf_autofree char *cause = rf_error_text(error);
+    rf_emit_message(env->events, RF_PROGRESS, "warning: %s; check the disk, then run `richtfest verify-boot --mend`",
+                    cause);
+}
+
+static void ensure_entry(struct rf_step_env *env, const struct rf_layout_disk *disk)
+{
+    rf_autoerror rf_error *error = NULL;
+    if (rf_uefi_entry_ensure(env->runner, disk, &error) == 0)
+        return;
+    rf_autofree char *cause = rf_error_text(error);
+    rf_emit_message(env->events, RF_PROGRESS,
+                    "warning: cannot add a UEFI boot entry for disk %u: %s. If the server does not boot, select "
+                    "\\EFI\\BOOT\\BOOTX64.EFI on that disk in the firmware setup",
+                    disk->member, cause);
+}
+
+/* A fresh inventory: the run may have just made a disk bootable. */
+static void ensure_entries(struct rf_step_env *env, const rf_profile *profile)
+{
+    rf_autoproblems rf_problems problems = {0}; /* the plan has reported them */
+    rf_automachine rf_machine *machine = rf_disks_of_node();
+    rf_autolayout rf_layout *layout = rf_layout_present(profile, machine, &problems);
+    for (size_t i = 0; layout && i < layout->disks_count; i++)
+        if (layout->disks[i].committed && strncmp(layout->disks[i].name, "loop", 4) != 0) /* unknown to firmware */
+            ensure_entry(env, &layout->disks[i]);
+}
+
+void rf_boot_upkeep(struct rf_step_env *env, const rf_profile *profile, enum rf_environment environment)
+{
+    update_masks(env);
+    if (environment != RF_ENV_OTHER && rf_exists("/sys/firmware/efi/efivars"))
+        ensure_entries(env, profile);
+}
