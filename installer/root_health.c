@@ -53,13 +53,21 @@ int rf_root_health_keys(rf_runner *runner, const char *sysroot, enum rf_unlock u
     return rf_wrap(err, "the guests' disks are locked, and this root can't use the TPM");
 }
 
+/* The daemon does not run while the images volume is locked; its program and libraries must still load. */
+static int check_libvirt(rf_runner *runner, const char *sysroot, rf_error **err)
+{
+    if (rf_encryption_locked(sysroot))
+        return rf_run_argv(runner, RF_ARGV("libvirtd", "--version"), err);
+    return rf_run_argv(runner, RF_ARGV("virsh", "--connect", "qemu:///system", "version", "--daemon"), err);
+}
+
 int rf_root_health(rf_runner *runner, const char *sysroot, enum rf_unlock unlock, rf_error **err)
 {
     if (rf_root_health_disks(sysroot, err) < 0 || rf_root_health_keys(runner, sysroot, unlock, err) < 0)
         return -1;
     if (rf_run_argv(runner, RF_ARGV("systemctl", "is-active", "--quiet", "ssh.service"), err) < 0)
         return rf_wrap(err, "SSH does not run");
-    if (rf_run_argv(runner, RF_ARGV("virsh", "--connect", "qemu:///system", "version", "--daemon"), err) < 0)
+    if (check_libvirt(runner, sysroot, err) < 0)
         return rf_wrap(err, "libvirt does not answer");
     if (!rf_addresses_wait(ADDRESS_SECONDS))
         return rf_fail(err, RF_FAILED, "no network card has an address that others can reach");

@@ -3,12 +3,15 @@
 #include "postinstall/libvirt.h"
 
 #include "base/memory.h"
+#include "base/paths.h"
+#include "postinstall/pool.h"
 
 #include <libvirt/virterror.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdbool.h>
+#include <string.h>
 
 struct rf_libvirt {
     char *uri;
@@ -75,12 +78,18 @@ static bool answers(virConnectPtr connection)
     return connection && virConnectGetLibVersion(connection, &version) == 0;
 }
 
+static bool waits_for_volume(const rf_libvirt *libvirt)
+{
+    return strcmp(libvirt->uri, RF_LIBVIRT_URI) == 0 && rf_pool_unmounted("");
+}
+
 static void open_connection(rf_libvirt *libvirt)
 {
     if (answers(libvirt->connection))
         return;
     lose(libvirt);
-    for (unsigned i = 0; !libvirt->connection && i <= libvirt->patience; i++) {
+    const unsigned patience = waits_for_volume(libvirt) ? 0 : libvirt->patience;
+    for (unsigned i = 0; !libvirt->connection && i <= patience; i++) {
         if (i)
             sleep(1);
         libvirt->connection = virConnectOpen(libvirt->uri);
@@ -93,7 +102,11 @@ virConnectPtr rf_libvirt_connect(rf_libvirt *libvirt, rf_error **err)
     open_connection(libvirt);
     virConnectPtr connection = libvirt->connection;
     pthread_mutex_unlock(&libvirt->lock);
-    if (!connection)
+    if (!connection && waits_for_volume(libvirt))
+        rf_fail(err, RF_FAILED,
+                "libvirt and the guests are stopped because the images volume is not mounted at " RF_POOL_DIR
+                "; they start once it is (see: systemctl status var-lib-libvirt-images.mount)");
+    else if (!connection)
         rf_libvirt_fail(err, "no connection to libvirt at %s (see: systemctl status libvirtd)", libvirt->uri);
     return connection;
 }

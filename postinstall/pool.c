@@ -16,11 +16,11 @@ static void close_table(FILE **table)
 }
 
 /* Does the installation say that the pool is a file system of its own? */
-static bool is_volume(const rf_node_model *model)
+static bool is_volume(const char *root)
 {
     struct mntent entry;
     char line[4096];
-    rf_autofree char *path = rf_node_path(model, "%s", "/etc/fstab");
+    rf_autofree char *path = rf_format("%s/etc/fstab", root);
     RF_CLEANUP(close_table) FILE *table = setmntent(path, "re");
     while (table && getmntent_r(table, &entry, line, sizeof(line)))
         if (strcmp(entry.mnt_dir, RF_POOL_DIR) == 0)
@@ -28,16 +28,39 @@ static bool is_volume(const rf_node_model *model)
     return false;
 }
 
+bool rf_pool_unmounted(const char *root)
+{
+    rf_autofree char *path = rf_format("%s" RF_POOL_DIR, root);
+    return is_volume(root) && !rf_is_mounted(path);
+}
+
 int rf_pool_there(const rf_node_model *model, rf_error **err)
 {
-    rf_autofree char *path = rf_node_path(model, "%s", RF_POOL_DIR);
-    if (!is_volume(model) || rf_is_mounted(path))
+    if (!rf_pool_unmounted(model->root))
         return 0;
     return rf_fail(err, RF_FAILED,
                    "the guests' volume is not mounted at %s, so their disks can't be seen and nothing is made there; "
                    "look at 'systemctl status var-lib-libvirt-images.mount' and 'richtfest status', then 'richtfest "
                    "apply --node'",
                    RF_POOL_DIR);
+}
+
+/* Never succeeds: this plan lacks the guests' steps, so the service has to plan again. */
+static int unmounted_apply(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    (void)env;
+    if (rf_pool_there(arg, err) < 0)
+        return -1;
+    return rf_fail(err, RF_FAILED, RF_POOL_DIR " was mounted after this run began; run 'richtfest apply --node' again");
+}
+
+void rf_pool_unmounted_plan_add(const rf_node_model *model, rf_plan *plan)
+{
+    static const struct rf_step_ops ops = {.name = "pool-unmounted", .apply = unmounted_apply};
+    struct rf_step *step = rf_plan_add(plan, &ops, model, RF_PHASE_NODE, "pool/" RF_POOL_NAME,
+                                       "Wait for the images volume: libvirt and the guests need it");
+    step->lane = RF_LANE_LOCKED;
+    step->independent = true;
 }
 
 xmlDoc *rf_pool_xml(const rf_node_model *model)

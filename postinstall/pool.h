@@ -18,5 +18,12 @@ extern const struct rf_step_ops rf_step_pool;
  * only; does not wait for the volume. */
 int rf_pool_there(const rf_node_model *model, rf_error **err);
 
+/* Does fstab below `root` name a volume for the pool that is not mounted? systemd does not start libvirt then. */
+bool rf_pool_unmounted(const char *root);
+
+/* Adds the step that replaces everything that needs libvirt while the volume is missing. It fails with cause and
+ * remedy in a lane of its own, so disk repairs in the same plan still run. */
+void rf_pool_unmounted_plan_add(const rf_node_model *model, rf_plan *plan);
+
 /* Makes libvirt look at the directory again; failures do not matter. */
 void rf_pool_refresh(const rf_node_model *model);
