@@ -91,6 +91,25 @@ char *rf_size_text_binary(uint64_t bytes)
     return scaled(bytes, 1024, names, RF_COUNT(names));
 }
 
+static char *versus(char *(*format)(uint64_t), uint64_t bytes, uint64_t other)
+{
+    char *text = format(bytes);
+    rf_autofree char *other_text = format(other);
+    if (bytes != other && strcmp(text, other_text) == 0)
+        rf_append(&text, " (%ju bytes)", (uintmax_t)bytes);
+    return text;
+}
+
+char *rf_size_text_versus(uint64_t bytes, uint64_t other)
+{
+    return versus(rf_size_text, bytes, other);
+}
+
+char *rf_size_text_binary_versus(uint64_t bytes, uint64_t other)
+{
+    return versus(rf_size_text_binary, bytes, other);
+}
+
 char *rf_seconds_text(double seconds)
 {
     if (seconds < 59.95)

@@ -22,6 +22,11 @@ char *rf_size_text(uint64_t bytes);
 /* "1.5 GiB": binary; for memory and guests' disks. */
 char *rf_size_text_binary(uint64_t bytes);
 
+/* For a message that compares `bytes` with `other`: like the two above, plus the exact number if different sizes would
+ * be printed alike, as in "4.00 TB (4000787030016 bytes)". The caller frees it. */
+char *rf_size_text_versus(uint64_t bytes, uint64_t other);
+char *rf_size_text_binary_versus(uint64_t bytes, uint64_t other);
+
 /* "7.2 s", "3 min 05 s", "5 h 22 min", "12 days 3 h". */
 char *rf_seconds_text(double seconds);
 

@@ -82,7 +82,8 @@ void rf_need_room(const char *directory, uint64_t bytes, rf_problems *problems)
     const uint64_t free_bytes = rf_need_free(directory);
     if (free_bytes >= bytes)
         return;
-    rf_autofree char *path = nearest(directory), *there = rf_size_text(free_bytes), *wanted = rf_size_text(bytes);
+    rf_autofree char *path = nearest(directory), *there = rf_size_text_versus(free_bytes, bytes),
+                     *wanted = rf_size_text_versus(bytes, free_bytes);
     rf_problem(problems, NULL,
                "%s has %s free, the build may need %s: make room, or name another place by --cache and --output", path,
                there, wanted);

@@ -25,7 +25,7 @@ static int check_room(const rf_deploy *deploy, const char *top, rf_error **err)
     const uint64_t has = (uint64_t)room.f_bavail * room.f_frsize;
     if (has >= needed)
         return 0;
-    rf_autofree char *has_text = rf_size_text(has), *needed_text = rf_size_text(needed);
+    rf_autofree char *has_text = rf_size_text_versus(has, needed), *needed_text = rf_size_text_versus(needed, has);
     return rf_fail(
         err, RF_BAD_MACHINE,
         "the system volume has %s left, and another root needs %s; 'richtfest root prune' removes roots that "

@@ -243,7 +243,8 @@ static int enough_room(struct rf_step_env *env, const struct rf_node_guest *gues
         return -1;
     if (share->bytes == needs)
         return 0;
-    rf_autofree char *wanted = rf_size_text(needs), *left = rf_size_text(share->bytes);
+    rf_autofree char *wanted = rf_size_text_versus(needs, share->bytes),
+                     *left = rf_size_text_versus(share->bytes, needs);
     return rf_fail(
         err, RF_FAILED,
         "%s: its artefacts need %s in %s for the first boot, and %s are left beside what the other guests need; "

@@ -81,7 +81,8 @@ int rf_fetch_inspect(const struct rf_node_guest *guest, uint64_t *ret_size, rf_e
         return rf_wrap(err, "%s: settings.format: %s is said to be %s", name, shown, format);
     if (*ret_size <= guest->disk)
         return 0;
-    rf_autofree char *has = rf_size_text(*ret_size), *disk = rf_size_text(guest->disk);
+    rf_autofree char *has = rf_size_text_versus(*ret_size, guest->disk),
+                     *disk = rf_size_text_versus(guest->disk, *ret_size);
     return rf_fail(err, RF_FAILED,
                    "%s: disk: the image %s is a disk of %s, and the guest is given one of %s; write 'disk: %" PRIu64
                    " MiB' or more",

@@ -202,7 +202,7 @@ static int room_for(const rf_node_model *model, const char *disk, const char *di
     const uint64_t left = (uint64_t)status.f_bavail * status.f_frsize;
     if (left >= needed)
         return 0;
-    rf_autofree char *takes = rf_size_text(needed), *has = rf_size_text(left);
+    rf_autofree char *takes = rf_size_text_versus(needed, left), *has = rf_size_text_versus(left, needed);
     return rf_fail(err, RF_FAILED, "it may take %s, and %s has %s left; name a directory with more room", takes,
                    directory, has);
 }
@@ -472,7 +472,7 @@ int rf_guest_resize(rf_runner *runner, const rf_node_model *model, const char *n
     if (!disk || virDomainGetBlockInfo(domain, disk, &now, 0) < 0)
         return rf_libvirt_fail(err, "the disk of %s", name);
     if (bytes < now.capacity) {
-        rf_autofree char *has = rf_size_text(now.capacity);
+        rf_autofree char *has = rf_size_text_versus(now.capacity, bytes);
         return rf_fail(err, RF_FAILED, "the disk of %s has %s; a disk can't become smaller", name, has);
     }
     const int active = rf_domain_active(domain, err);

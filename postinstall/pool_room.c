@@ -115,7 +115,8 @@ int rf_pool_need(struct rf_step_env *env, const rf_node_model *model, const char
     if (ret_share->bytes == bytes)
         return 0;
     rf_autofree char *pool = rf_node_path(model, "%s", RF_POOL_DIR);
-    rf_autofree char *needs = rf_size_text(bytes), *has = rf_size_text(ret_share->bytes);
+    rf_autofree char *needs = rf_size_text_versus(bytes, ret_share->bytes),
+                     *has = rf_size_text_versus(ret_share->bytes, bytes);
     return rf_fail(
         err, RF_FAILED,
         "it takes %s to begin with, and the pool %s has %s left beside what is kept free for the guests that run; "

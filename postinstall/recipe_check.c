@@ -64,7 +64,7 @@ static void check_size(const struct check *check, const char *key, uint64_t aske
 {
     if (asked == 0 || asked >= minimum)
         return;
-    rf_autofree char *has = rf_size_text(asked), *needs = rf_size_text(minimum);
+    rf_autofree char *has = rf_size_text_versus(asked, minimum), *needs = rf_size_text_versus(minimum, asked);
     problem(check, key, "%s is too little for '%s'; give it %s or more", has, check->guest->recipe, needs);
 }
 
