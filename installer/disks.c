@@ -102,7 +102,7 @@ static char *lack_of(const rf_profile *profile, const rf_machine *machine, unsig
 static json_t *disk_json(const rf_profile *profile, const rf_machine *machine, unsigned member,
                          const struct rf_disk *disk, const json_t *arrays)
 {
-    rf_autofree char *label = disk ? rf_disk_label(disk) : NULL;
+    rf_autofree char *label = disk ? rf_disk_label_in(machine, disk) : NULL;
     rf_autofree char *why = lack_of(profile, machine, member, disk, arrays);
     bool lacks = why != NULL;
     if (!why && is_listed(disk, arrays, "spares"))

@@ -120,8 +120,7 @@ static char *sentence(const struct rf_layout_disk *disk, const rf_machine *machi
         {"spare", " and can stand by as disk %u (add spare)"},
         {"grow", ", and the arrays can grow onto it as disk %u (grow)"},
     };
-    const struct rf_disk view = {.serial = disk->serial, .wwn = disk->wwn, .by_path = disk->by_path};
-    rf_autofree char *label = rf_disk_label(&view);
+    rf_autofree char *label = rf_layout_disk_label(disk);
     if (strcmp(word, "readd") == 0)
         return rf_format("disk %s (%s) is disk %u of this node and was out: " COMMAND " takes it back (re-add)",
                          disk->name, label, disk->member);
@@ -142,8 +141,7 @@ json_t *rf_join_json(const rf_layout *layout, const rf_machine *machine)
             continue;
         const char *found = rf_raid_word(layout, i, machine), *word = found ? found : "finish";
         rf_autofree char *text = sentence(disk, machine, word);
-        const struct rf_disk view = {.serial = disk->serial, .wwn = disk->wwn, .by_path = disk->by_path};
-        rf_autofree char *label = rf_disk_label(&view);
+        rf_autofree char *label = rf_layout_disk_label(disk);
         json_array_append_new(list, json_pack("{s:I,s:s,s:s,s:s,s:s}", "member", (json_int_t)disk->member, "name",
                                               disk->name, "identity", label, "word", word, "text", text));
     }

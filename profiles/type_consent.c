@@ -40,7 +40,10 @@ static void parse_name(const struct rf_place *place, const rf_node *node)
     char ***names = RF_TARGET(place->field, place->object);
     rf_autofree char *name = rf_take_text(place, node);
     if (name && is_named(place, name))
-        rf_place_problem(place, node, "\"%s\" is named twice", name);
+        rf_place_problem(place, node,
+                         "\"%s\" is named twice; if disks share a serial number, remove `foreign` and paste the line "
+                         "that `richtfest plan` prints",
+                         name);
     else if (name)
         *(char **)rf_array_add(names, (size_t *)((char *)place->object + place->field->count_offset), sizeof(*names)) =
             RF_STEAL(name);

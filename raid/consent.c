@@ -5,10 +5,12 @@
 #include "base/units.h"
 #include "raid/foreign.h"
 #include "raid/holder.h"
+#include "raid/inventory.h"
 #include "raid/steps.h"
 
 #include <ctype.h>
 #include <string.h>
+#include <strings.h>
 
 struct rf_consent {
     const rf_layout *layout;           /* whose disks[] hold all consents of the profile */
@@ -16,33 +18,49 @@ struct rf_consent {
     char *findings, *list;
 };
 
-static bool is_called(const struct rf_disk *disk, const char *name)
+/* A bus path names a slot and not a disk, so it is accepted only if there is no better name. */
+static bool is_called(const rf_machine *machine, const struct rf_disk *disk, const char *name)
 {
     if ((disk->serial && strcmp(disk->serial, name) == 0) || (disk->wwn && strcmp(disk->wwn, name) == 0))
         return true;
-    return !disk->serial && !disk->wwn && disk->by_path && strcmp(disk->by_path, name) == 0;
+    if (!disk->by_path || strcmp(disk->by_path, name) != 0)
+        return false;
+    return (!disk->serial && !disk->wwn) || rf_disk_unique_name(machine, disk) == disk->by_path;
 }
 
-bool rf_consent_given(const rf_profile *profile, const struct rf_disk *disk)
+static bool is_ambiguous(const rf_machine *machine, const char *name)
 {
-    for (size_t i = 0; i < profile->storage.foreign.wipe_count; i++)
-        if (is_called(disk, profile->storage.foreign.wipe[i]))
+    size_t count = 0;
+    for (size_t i = 0; machine && i < machine->disks_count; i++)
+        count += is_called(machine, &machine->disks[i], name);
+    return count > 1;
+}
+
+bool rf_consent_given(const rf_profile *profile, const rf_machine *machine, const struct rf_disk *disk)
+{
+    for (size_t i = 0; i < profile->storage.foreign.wipe_count; i++) {
+        const char *name = profile->storage.foreign.wipe[i];
+        if (is_called(machine, disk, name) && !is_ambiguous(machine, name))
             return true;
+    }
     return false;
 }
 
-static const char *name_of(const struct rf_disk *disk)
+/* Includes the booleans of YAML 1.1, for editors and other tools that process the profile. */
+static bool is_yaml_keyword(const char *text)
 {
-    if (disk->serial)
-        return disk->serial;
-    return disk->wwn ? disk->wwn : disk->by_path;
+    static const char *const words[] = {"null", "true", "false", "yes", "no", "on", "off", "y", "n"};
+    for (size_t i = 0; i < RF_COUNT(words); i++)
+        if (strcasecmp(text, words[i]) == 0)
+            return true;
+    return false;
 }
 
 /* A YAML scalar; quoted where a plain one could mean something else (YAML 1.2, 7.3.3). */
 static char *as_yaml(const char *text)
 {
     static const char safe[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
-    if (text[strspn(text, safe)] == '\0' &&
+    if (text[strspn(text, safe)] == '\0' && !is_yaml_keyword(text) &&
         isalpha((unsigned char)*text)) /* what begins with a digit may be a number */
         return rf_strdup(text);
     char *quoted = rf_strdup("\"");
@@ -63,11 +81,12 @@ char *rf_consent_line(const rf_profile *profile, const struct rf_match *match)
     rf_autofree char *names = NULL;
     for (size_t i = 0; i < match->chosen_count; i++) {
         const struct rf_disk *disk = match->chosen[i];
-        if (!is_foreign(profile, disk) && !rf_consent_given(profile, disk))
+        if (!is_foreign(profile, disk) && !rf_consent_given(profile, match->machine, disk))
             continue;
-        if (!name_of(disk))
+        const char *unique = rf_disk_unique_name(match->machine, disk);
+        if (!unique)
             return NULL;
-        rf_autofree char *name = as_yaml(name_of(disk));
+        rf_autofree char *name = as_yaml(unique);
         rf_append(&names, "%s%s", names ? ", " : "", name);
     }
     return names ? rf_format("foreign: {wipe: [%s]}", names) : NULL;
@@ -101,7 +120,7 @@ static void report_absent(const rf_machine *machine, const char *name, rf_proble
 {
     rf_autofree char *here = NULL;
     for (size_t i = 0; i < machine->disks_count; i++) {
-        rf_autofree char *label = rf_disk_label(&machine->disks[i]);
+        rf_autofree char *label = rf_disk_label_in(machine, &machine->disks[i]);
         rf_append(&here, "%s%s (%s)", here ? ", " : "", machine->disks[i].name, label);
     }
     rf_problem(problems, "storage.foreign",
@@ -113,22 +132,26 @@ static void report_absent(const rf_machine *machine, const char *name, rf_proble
 static void check_name(const rf_profile *profile, const rf_machine *machine, const struct rf_match *match,
                        const char *name, rf_problems *problems)
 {
+    if (was_finished(profile, machine))
+        return;
     const struct rf_disk *found = NULL;
     for (size_t i = 0; i < machine->disks_count; i++) {
-        if (!is_called(&machine->disks[i], name))
+        if (!is_called(machine, &machine->disks[i], name))
             continue;
         if (found)
-            rf_problem(
-                problems, "storage.foreign",
-                "the consent names \"%s\", and both %s and %s are called that: disconnect one, or name them by WWN",
-                name, found->name, machine->disks[i].name);
+            rf_problem(problems, "storage.foreign",
+                       "the consent names \"%s\", and both %s and %s are called that: name each by its WWN, or by its "
+                       "bus path if it has no unique WWN",
+                       name, found->name, machine->disks[i].name);
         found = &machine->disks[i];
     }
-    bool spent = was_finished(profile, machine);
     const char *reason = found ? reason_against(match, found) : NULL;
-    if (!found && !spent)
+    if (!found)
         report_absent(machine, name, problems);
-    if (reason && !spent)
+    if (reason && strcmp(reason, RF_USE_MEDIUM) == 0)
+        rf_problem(problems, "storage.foreign", "the consent names disk %s (%s), the install medium: " RF_MEDIUM_REMEDY,
+                   found->name, name);
+    else if (reason)
         rf_problem(problems, "storage.foreign",
                    "the consent names disk %s (%s), which is not chosen (%s) and so is not written: match it too, or "
                    "take it out",
@@ -147,10 +170,10 @@ static void check_holder(const rf_profile *profile, const rf_machine *machine, c
     }
     for (size_t i = 0; i < machine->disks_count && !rf_holder_is_silent(volume); i++) {
         const struct rf_disk *other = &machine->disks[i];
-        bool consented = is_chosen(match, other) && rf_consent_given(profile, other);
+        bool consented = is_chosen(match, other) && rf_consent_given(profile, machine, other);
         if (other == disk || consented || !rf_holder_touches(volume, other->name))
             continue;
-        rf_autofree char *label = rf_disk_label(other);
+        rf_autofree char *label = rf_disk_label_in(machine, other);
         rf_problem(problems, "storage.foreign",
                    "on disk %s, which the consent names, runs %s; it also runs on disk %s (%s), which the consent does "
                    "not name, and "
@@ -209,7 +232,7 @@ void rf_consent_check(const rf_profile *profile, const rf_machine *machine, cons
         const struct rf_disk *disk = match->chosen[i];
         for (size_t j = 0; j < layout->disks_count; j++)
             if (!layout->disks[j].consent && rf_layout_disk_is(&layout->disks[j], disk) &&
-                rf_consent_given(profile, disk) && is_foreign(profile, disk))
+                rf_consent_given(profile, machine, disk) && is_foreign(profile, disk))
                 give(profile, machine, match, disk, layout, &layout->disks[j], problems);
     }
 }
@@ -252,9 +275,8 @@ void rf_clear_steps(const rf_layout *layout, rf_plan *plan)
         const struct rf_layout_disk *disk = &layout->disks[i];
         if (!disk->consent)
             continue;
-        const struct rf_disk view = {.serial = disk->serial, .wwn = disk->wwn, .by_path = disk->by_path};
         rf_autofree char *id = rf_format("clear/%u", disk->member);
-        rf_autofree char *label = rf_disk_label(&view);
+        rf_autofree char *label = rf_layout_disk_label(disk);
         rf_autofree char *size = rf_size_text(disk->size);
         struct rf_step *step =
             rf_plan_add(plan, &rf_step_clear, disk->consent, RF_PHASE_INSTALL, id, "Clear disk %u: %s, %s%s%s",

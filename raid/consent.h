@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * Consent: what the profile must say before anything that is not this node's is destroyed (storage.foreign.wipe). It names disks one by
- * one, by serial number or WWN, and by the bus path where a disk has neither; exactly, never by a pattern. It counts for a disk
- * that is named, exists once, and is chosen; for no other.
+ * one, by serial number or WWN, or by bus path if neither singles the disk out; never by a pattern. It counts for a
+ * disk that is named, exists once, and is chosen; for no other.
  *
  * struct rf_consent is made here and nowhere else, and is what the step that destroys takes (raid/step_clear.c).
  */
@@ -13,8 +13,8 @@
 
 struct rf_consent;
 
-/* Does the profile name this disk? Pure. */
-bool rf_consent_given(const rf_profile *profile, const struct rf_disk *disk);
+/* Does the profile name this disk, by a name that no other disk has? Pure. */
+bool rf_consent_given(const rf_profile *profile, const rf_machine *machine, const struct rf_disk *disk);
 
 /*
  * Checks the whole list against the machine: who is named but does not exist, exists twice, or is not chosen; and what runs on a

@@ -12,23 +12,15 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
-/* What was not known when the machine was recorded (udev may have been late) is not asked for. */
-static bool fits(const char *wanted, const char *has)
-{
-    return !wanted || (has && strcmp(wanted, has) == 0);
-}
-
 bool rf_layout_disk_is(const struct rf_layout_disk *wanted, const struct rf_disk *disk)
 {
-    if (disk->size != wanted->size || !fits(wanted->serial, disk->serial) || !fits(wanted->wwn, disk->wwn))
-        return false;
-    return wanted->serial || wanted->wwn || (wanted->by_path && fits(wanted->by_path, disk->by_path));
+    const struct rf_disk view = {.serial = wanted->serial, .wwn = wanted->wwn, .by_path = wanted->by_path};
+    return disk->size == wanted->size && rf_disk_answers_to(&view, wanted->qualifier, disk);
 }
 
 static char *title_of(const struct rf_layout_disk *wanted)
 {
-    const struct rf_disk view = {.serial = wanted->serial, .wwn = wanted->wwn, .by_path = wanted->by_path};
-    rf_autofree char *label = rf_disk_label(&view);
+    rf_autofree char *label = rf_layout_disk_label(wanted);
     return rf_format("disk %u (%s, recorded as %s)", wanted->member, label, wanted->name);
 }
 

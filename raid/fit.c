@@ -23,8 +23,8 @@ static void check_memory(const rf_profile *profile, const rf_machine *machine, r
     uint64_t least = exact ? asked : asked - asked / 100 * RF_FIT_MEMORY_PERCENT;
     if (machine->memory >= least)
         return;
-    rf_autofree char *have = rf_size_text(machine->memory);
-    rf_autofree char *want = rf_size_text(asked);
+    rf_autofree char *have = rf_size_text_versus(machine->memory, asked);
+    rf_autofree char *want = rf_size_text_versus(asked, machine->memory);
     rf_problem(problems, "requires.memory", "this machine has %s; the profile asks for %s", have, want);
 }
 
@@ -46,10 +46,11 @@ uint64_t rf_fit_storage(const rf_profile *profile, const struct rf_match *match)
 static void check_storage(const rf_profile *profile, const struct rf_match *match, rf_problems *problems)
 {
     uint64_t room = rf_fit_storage(profile, match);
-    if (match->chosen_count == 0 || room >= profile->requires.storage)
+    const uint64_t least = profile->requires.storage - rf_size_tolerance(profile->requires.storage);
+    if (match->chosen_count == 0 || room >= least)
         return;
-    rf_autofree char *have = rf_size_text(room);
-    rf_autofree char *want = rf_size_text(profile->requires.storage);
+    rf_autofree char *have = rf_size_text_versus(room, profile->requires.storage);
+    rf_autofree char *want = rf_size_text_versus(profile->requires.storage, room);
     rf_problem(problems, "requires.storage", "level %s on the matching disks gives %s; the profile asks for %s",
                rf_level_name(profile->storage.level), have, want);
 }
@@ -77,7 +78,7 @@ static void check_sectors(const rf_machine *machine, const struct rf_match *matc
         const struct rf_disk *disk = match->chosen[i];
         if (disk->logical_sector != SECTOR_4KN)
             continue;
-        rf_autofree char *label = rf_disk_label(disk);
+        rf_autofree char *label = rf_disk_label_in(machine, disk);
         rf_problem(problems, "storage.disks",
                    "disk %s (%s) has sectors of %u bytes, and this machine starts by BIOS, which boots no such disk: "
                    "switch its firmware to UEFI, or match other disks",

@@ -95,10 +95,10 @@ static char *contents_of(const char *node_id, const rf_machine *machine, const s
 static void add_disk(char **text, const rf_profile *profile, const rf_machine *machine, const struct rf_disk *disk)
 {
     rf_autofree char *findings = rf_foreign_findings(profile->node.id, disk, 8);
-    if (!findings || rf_consent_given(profile, disk))
+    if (!findings || rf_consent_given(profile, machine, disk))
         return;
     rf_autofree char *contents = contents_of(profile->node.id, machine, disk);
-    rf_autofree char *label = rf_disk_label(disk);
+    rf_autofree char *label = rf_disk_label_in(machine, disk);
     rf_autofree char *size = rf_size_text(disk->size);
     rf_append(text, "\n    disk %s (%s, %s%s%s):%s", disk->name, label, size, disk->model ? ", " : "",
               disk->model ? disk->model : "", contents ? contents : "");
@@ -118,7 +118,7 @@ static char *way_out(const rf_profile *profile, const struct rf_match *match)
     else
         rf_append(
             &text,
-            "  One of these disks has neither serial number nor WWN nor bus path to name it by: empty it from a rescue "
+            "  One of these disks has no unique serial number, WWN or bus path to name it by: empty it from a rescue "
             "system, or");
     rf_append(&text, " match other disks.");
     return text;
@@ -143,8 +143,8 @@ static void report_copy(const rf_profile *profile, const rf_machine *machine, co
                         const struct rf_disk *two, rf_problems *problems)
 {
     const struct rf_disk *runs = in_charge(machine, one, two);
-    rf_autofree char *first = rf_disk_label(one), *second = rf_disk_label(two);
-    rf_autofree char *label = runs ? rf_disk_label(runs == one ? two : one) : NULL;
+    rf_autofree char *first = rf_disk_label_in(machine, one), *second = rf_disk_label_in(machine, two);
+    rf_autofree char *label = runs ? rf_disk_label_in(machine, runs == one ? two : one) : NULL;
     rf_problem(problems, "storage.disks",
                "two disks say that they are disk %u of node %s (%s and %s): one is a copy, or was replaced by the "
                "other; disconnect %s%s",
@@ -172,7 +172,7 @@ static void check_left_out(const rf_profile *profile, const struct rf_match *mat
         unsigned member = row->reason ? rf_disk_member(profile->node.id, row->disk) : 0;
         if (!member)
             continue;
-        rf_autofree char *label = rf_disk_label(row->disk);
+        rf_autofree char *label = rf_disk_label_in(match->machine, row->disk);
         rf_problem(problems, "storage.disks",
                    "disk %s (%s) is disk %u of this node from an earlier installation, but is not chosen now (%s): "
                    "disconnect it, or match it too",

@@ -84,15 +84,16 @@ static char *table_of_sizes(const char *node_id, const struct rf_match *match, u
         if (!rows[i].reason && whole_mib(rows[i].disk->size) < least)
             rows[i].reason = small;
     }
-    return rf_match_table(node_id, rows, match->count);
+    return rf_match_table(node_id, match->machine, rows, match->count);
 }
 
 static void report_small(const char *node_id, const struct rf_match *match, uint64_t least, bool fresh,
                          rf_problems *problems)
 {
     const struct rf_disk *smallest = smallest_of(match);
-    rf_autofree char *have = rf_size_text_binary(smallest->size), *want = rf_size_text_binary(least);
-    rf_autofree char *label = rf_disk_label(smallest);
+    rf_autofree char *have = rf_size_text_binary_versus(smallest->size, least),
+                     *want = rf_size_text_binary_versus(least, smallest->size);
+    rf_autofree char *label = rf_disk_label_in(match->machine, smallest);
     rf_autofree char *table = fresh ? rf_strdup("") : table_of_sizes(node_id, match, least);
     rf_problem(problems, "storage.disks", "disk %s (%s) has %s; %s are needed %s%s", smallest->name, label, have, want,
                fresh ? "for system and data" : "beside the disks that this node already has; put in one as large",
@@ -131,7 +132,7 @@ static bool check_sectors(const struct rf_match *match, rf_problems *problems)
         const struct rf_disk *disk = match->chosen[i];
         if (disk->logical_sector && RF_LAYOUT_ALIGN % disk->logical_sector == 0)
             continue;
-        rf_autofree char *label = rf_disk_label(disk);
+        rf_autofree char *label = rf_disk_label_in(match->machine, disk);
         rf_problem(
             problems, "storage.disks",
             "disk %s (%s) has sectors of %u bytes, which nothing can be aligned to; format it with sectors of 512 "
@@ -219,6 +220,8 @@ static void fill_disks(rf_layout *layout, const struct rf_match *match, const st
             next++;
         struct rf_layout_disk *disk = rf_array_add(&layout->disks, &layout->disks_count, sizeof(*disk));
         fill_disk(layout, disk, match->chosen[i], member ? member : next++, sizes);
+        disk->qualifier = rf_disk_qualifier(match->machine, match->chosen[i]);
+        disk->has_lookalike = rf_disk_has_lookalike(match->machine, match->chosen[i]);
     }
     qsort(layout->disks, layout->disks_count, sizeof(*layout->disks), by_member);
 }

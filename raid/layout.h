@@ -73,6 +73,8 @@ struct rf_layout_disk {
     unsigned member;     /* from 1: which disk of the node; stays with the disk */
     char *name;          /* kernel name when it was recorded: for people */
     char *serial, *wwn, *by_path, *model;
+    enum rf_disk_qualifier qualifier;
+    bool has_lookalike; /* rf_disk_has_lookalike */
     uint64_t size;
     unsigned logical_sector, physical_sector; /* bytes; RF_LAYOUT_ALIGN is a multiple of both */
     uint64_t
@@ -172,6 +174,9 @@ const struct rf_layout_filesystem *rf_layout_filesystem(const rf_layout *layout,
 /* Is it this node's disk, and marked as bootable (raid/bootable.h)? The mark is set last, so whatever its arrays, volumes and
  * file systems have lost since then was the node's data, and not the rest of an interrupted run. Pure. */
 bool rf_disk_committed(const char *node_id, const struct rf_disk *disk);
+
+/* rf_disk_label_in for the disk as it was recorded. The caller frees it. */
+char *rf_layout_disk_label(const struct rf_layout_disk *disk);
 
 /* Does the disk carry exactly this table already? */
 bool rf_layout_disk_done(const struct rf_layout_disk *layout, const struct rf_disk *disk);

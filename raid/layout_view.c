@@ -17,6 +17,12 @@ const struct rf_layout_filesystem *rf_layout_filesystem(const rf_layout *layout,
     return NULL;
 }
 
+char *rf_layout_disk_label(const struct rf_layout_disk *disk)
+{
+    const struct rf_disk view = {.serial = disk->serial, .wwn = disk->wwn, .by_path = disk->by_path};
+    return rf_disk_label_qualified(&view, disk->qualifier);
+}
+
 static bool part_present(const struct rf_layout_part *part, const struct rf_disk *disk)
 {
     for (size_t i = 0; i < disk->partitions_count; i++) {

@@ -5,6 +5,7 @@
 #include "base/memory.h"
 #include "base/units.h"
 #include "raid/inventory.h"
+#include "raid/layout.h"
 
 #include <string.h>
 #include <strings.h>
@@ -34,15 +35,6 @@ unsigned rf_disk_member(const char *node_id, const struct rf_disk *disk)
             return member;
     }
     return 0;
-}
-
-char *rf_disk_label(const struct rf_disk *disk)
-{
-    if (disk->serial)
-        return rf_format("serial %s", disk->serial);
-    if (disk->wwn)
-        return rf_format("wwn %s", disk->wwn);
-    return disk->by_path ? rf_format("path %s", disk->by_path) : rf_strdup("no identity");
 }
 
 static bool starts_with(const char *text, const char *prefix)
@@ -79,15 +71,38 @@ static char *check_writable(const rf_profile *profile, const struct rf_disk *dis
     return disk->removable && !usb ? rf_strdup("removable") : NULL;
 }
 
-static char *check_size(const rf_profile *profile, const struct rf_disk *disk)
+/* A plain size ("4 TB") is parsed into a band that includes the tolerance already. */
+static struct rf_size_band with_tolerance(struct rf_size_band band)
 {
-    const struct rf_size_band *band = &profile->storage.match.size;
-    bool small = band->min && disk->size < band->min, large = band->max && disk->size > band->max;
+    const uint64_t half = (band.max - band.min) / 2;
+    if (band.min && band.max && half == rf_size_tolerance(band.min + half))
+        return band;
+    return (struct rf_size_band){band.min - rf_size_tolerance(band.min), band.max + rf_size_tolerance(band.max)};
+}
+
+/* The node's own disks keep matching: they may have been chosen with tolerance, or enlarged since. */
+static char *check_size(const rf_profile *profile, const struct rf_disk *disk, bool tolerant)
+{
+    const struct rf_size_band asked = profile->storage.match.size;
+    const struct rf_size_band band = tolerant || rf_disk_member(profile->node.id, disk) ? with_tolerance(asked) : asked;
+    const bool small = disk->size < band.min;
+    const bool large = band.max && disk->size > band.max && !rf_disk_committed(profile->node.id, disk);
     if (!small && !large)
         return NULL;
-    rf_autofree char *have = rf_size_text(disk->size);
-    rf_autofree char *bound = rf_size_text(small ? band->min : band->max);
+    const uint64_t limit = small ? asked.min : asked.max;
+    rf_autofree char *have = rf_size_text_versus(disk->size, limit);
+    rf_autofree char *bound = rf_size_text_versus(limit, disk->size);
     return rf_format("size %s is %s %s", have, small ? "below" : "above", bound);
+}
+
+static char *check_size_exact(const rf_profile *profile, const struct rf_disk *disk)
+{
+    return check_size(profile, disk, false);
+}
+
+static char *check_size_tolerant(const rf_profile *profile, const struct rf_disk *disk)
+{
+    return check_size(profile, disk, true);
 }
 
 static char *check_rotational(const rf_profile *profile, const struct rf_disk *disk)
@@ -127,10 +142,11 @@ static char *check_texts(const rf_profile *profile, const struct rf_disk *disk)
     return NULL;
 }
 
-static char *reason_against(const rf_profile *profile, const struct rf_disk *disk)
+static char *reason_against(const rf_profile *profile, const struct rf_disk *disk, bool tolerant)
 {
-    static char *(*const checks[])(const rf_profile *profile, const struct rf_disk *disk) = {
-        check_use, check_writable, check_identity, check_size, check_rotational, check_texts,
+    char *(*const checks[])(const rf_profile *profile, const struct rf_disk *disk) = {
+        check_use,        check_writable, check_identity, tolerant ? check_size_tolerant : check_size_exact,
+        check_rotational, check_texts,
     };
     for (size_t i = 0; i < RF_COUNT(checks); i++) {
         char *reason = checks[i](profile, disk);
@@ -147,12 +163,23 @@ static int row_order(const void *left, const void *right)
     return order ? order : strcmp(a->disk->name, b->disk->name); /* for the table only: twins are never chosen */
 }
 
+static size_t exact_matches(const rf_profile *profile, const rf_machine *machine)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < machine->disks_count; i++) {
+        rf_autofree char *reason = reason_against(profile, &machine->disks[i], false);
+        count += !reason;
+    }
+    return count;
+}
+
 static void make_rows(const rf_profile *profile, const rf_machine *machine, struct rf_match *match)
 {
+    const bool tolerant = exact_matches(profile, machine) < rf_profile_disks(profile);
     for (size_t i = 0; i < machine->disks_count; i++) {
         struct rf_match_row *row = rf_array_add(&match->rows, &match->count, sizeof(*row));
         row->disk = &machine->disks[i];
-        row->reason = reason_against(profile, row->disk);
+        row->reason = reason_against(profile, row->disk, tolerant);
     }
     if (match->count)
         qsort(match->rows, match->count, sizeof(*match->rows), row_order);
@@ -168,12 +195,12 @@ static char *verdict(const char *node_id, const struct rf_match_row *row)
     return member ? rf_format("matches, disk %u of this node", member) : rf_strdup("matches");
 }
 
-char *rf_match_table(const char *node_id, const struct rf_match_row *rows, size_t count)
+char *rf_match_table(const char *node_id, const rf_machine *machine, const struct rf_match_row *rows, size_t count)
 {
     int name = 0, size = 0, label = 0;
     for (size_t i = 0; i < count; i++) {
         rf_autofree char *text = rf_size_text(rows[i].disk->size);
-        rf_autofree char *identity = rf_disk_label(rows[i].disk);
+        rf_autofree char *identity = rf_disk_label_in(machine, rows[i].disk);
         name = (int)strlen(rows[i].disk->name) > name ? (int)strlen(rows[i].disk->name) : name;
         size = (int)strlen(text) > size ? (int)strlen(text) : size;
         label = (int)strlen(identity) > label ? (int)strlen(identity) : label;
@@ -182,30 +209,56 @@ char *rf_match_table(const char *node_id, const struct rf_match_row *rows, size_
     for (size_t i = 0; i < count; i++) {
         const struct rf_match_row *row = &rows[i];
         rf_autofree char *text = rf_size_text(row->disk->size);
-        rf_autofree char *identity = rf_disk_label(row->disk);
+        rf_autofree char *identity = rf_disk_label_in(machine, row->disk);
         rf_autofree char *what = verdict(node_id, row);
         rf_append(&table, "\n    %-*s  %*s  %-*s  %s", name, row->disk->name, size, text, label, identity, what);
     }
     return table ? table : rf_strdup("\n    (this machine has no disks)");
 }
 
-/* Two paths to one disk (multipath), or hardware that gives every disk the same serial. */
+/* Disks that are not chosen count too if they have the same size: the steps search all disks by identity and size. */
+static const struct rf_disk *twin_of(const struct rf_match *match, const struct rf_disk *disk)
+{
+    for (size_t i = 0; i < match->count; i++) {
+        const struct rf_match_row *row = &match->rows[i];
+        if ((!row->reason || row->disk->size == disk->size) && rf_disk_conflicts(match->machine, disk, row->disk))
+            return row->disk;
+    }
+    return NULL;
+}
+
 static bool twins(const struct rf_match *match, rf_problems *problems)
 {
-    for (size_t i = 1; i < match->chosen_count; i++) {
-        const struct rf_disk *left = match->chosen[i - 1], *right = match->chosen[i];
-        bool one_wwn = left->wwn && right->wwn && strcmp(left->wwn, right->wwn) == 0;
-        if (rf_disk_order(left, right) != 0 && !one_wwn)
+    for (size_t i = 0; i < match->chosen_count; i++) {
+        const struct rf_disk *disk = match->chosen[i], *twin = twin_of(match, disk);
+        if (!twin)
             continue;
-        rf_autofree char *label = rf_disk_label(left);
-        rf_problem(
-            problems, "storage.disks.match",
-            "%s and %s can't be told apart (%s): they may be two paths to one disk; match them by something else, "
-            "or disconnect one",
-            left->name, right->name, label);
+        const bool one_serial = text_order(disk->serial, twin->serial) == 0;
+        const struct rf_disk shared = {
+            .serial = one_serial ? disk->serial : NULL, .wwn = disk->wwn, .by_path = disk->by_path};
+        rf_autofree char *label = rf_disk_label(&shared);
+        rf_problem(problems, "storage.disks.match",
+                   "%s and %s can't be told apart (%s): they may be two paths to one disk; disconnect one path, or "
+                   "give each disk its own serial number and WWN",
+                   disk->name, twin->name, label);
         return true;
     }
     return false;
+}
+
+/* The advice if a disk would match but for being the install medium; else NULL. The caller frees it. */
+static char *medium_advice(const rf_profile *profile, const struct rf_match *match)
+{
+    for (size_t i = 0; i < match->count; i++) {
+        struct rf_disk disk = *match->rows[i].disk;
+        if (!disk.in_use || !starts_with(disk.in_use, RF_USE_MEDIUM))
+            continue;
+        disk.in_use = NULL;
+        rf_autofree char *reason = reason_against(profile, &disk, true);
+        if (!reason && disk.size > RF_LAYOUT_SYSTEM_MIN + RF_LAYOUT_DATA_MIN)
+            return rf_format("%s is the install medium: " RF_MEDIUM_REMEDY, disk.name);
+    }
+    return NULL;
 }
 
 /* " (4 members and 1 spare)": where it is not just members that are all there. */
@@ -224,13 +277,15 @@ static void report_number(const rf_profile *profile, const struct rf_match *matc
     unsigned asked = rf_profile_disks(profile), ours = 0;
     for (size_t i = 0; i < match->chosen_count; i++)
         ours += rf_disk_member(profile->node.id, match->chosen[i]) > 0;
+    rf_autofree char *medium = match->chosen_count + 1 == asked ? medium_advice(profile, match) : NULL;
     const char *advice =
-        match->chosen_count < asked ? "add disks or widen storage.disks.match"
+        medium                        ? medium
+        : match->chosen_count < asked ? "add disks or widen storage.disks.match"
         : profile->storage.missing
             ? "narrow storage.disks.match, or leave storage.missing out if the missing disk is there now"
         : ours ? "take out the one that is to be replaced, or narrow storage.disks.match until exactly these are left"
                : "narrow storage.disks.match until exactly these are left";
-    rf_autofree char *table = rf_match_table(profile->node.id, match->rows, match->count);
+    rf_autofree char *table = rf_match_table(profile->node.id, match->machine, match->rows, match->count);
     rf_autofree char *parts = composition(profile);
     rf_problem(problems, "storage.disks", "the profile asks for %u disk%s%s, and %zu of %zu match; %s%s", asked,
                asked == 1 ? "" : "s", parts, match->chosen_count, match->count, advice, table);
@@ -239,7 +294,7 @@ static void report_number(const rf_profile *profile, const struct rf_match *matc
 void rf_match_disks(const rf_profile *profile, const rf_machine *machine, struct rf_match *ret_match,
                     rf_problems *problems)
 {
-    struct rf_match match = {0};
+    struct rf_match match = {.machine = machine};
     make_rows(profile, machine, &match);
     for (size_t i = 0; i < match.count; i++)
         if (!match.rows[i].reason)

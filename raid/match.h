@@ -7,9 +7,22 @@
 
 #include "base/problem.h"
 #include "profiles/profile.h"
+#include "raid/disk_name.h"
 #include "raid/machine.h"
 
 #define RF_MEMBERS_MAX 64 /* disks of one node that are recognised as its own */
+
+/* The advice for a disk that is wanted as a target but holds the running installer. */
+#define RF_MEDIUM_REMEDY                                                                                               \
+    "the installer runs from this disk and cannot install onto it. Boot the provider's rescue system and run "         \
+    "`richtfest install root@HOST PROFILE` on your workstation (it installs from memory), or boot the ISO from "       \
+    "another drive"
+
+/* How far a disk may miss a size in the profile: 1 %. Vendors and hypervisors round "4 TB" differently. */
+static inline uint64_t rf_size_tolerance(uint64_t bytes)
+{
+    return bytes / 100;
+}
 
 struct rf_match_row {
     const struct rf_disk *disk;
@@ -22,6 +35,7 @@ struct rf_match {
     size_t count;
     const struct rf_disk **chosen; /* borrowed from the machine */
     size_t chosen_count;
+    const rf_machine *machine; /* borrowed */
 };
 
 /* Matches storage.disks against the machine's disks. A disk that is in use, read-only or unreadable can't be chosen; a
@@ -34,7 +48,7 @@ void rf_match_disks(const rf_profile *profile, const rf_machine *machine, struct
 
 /* The rows as a table for people, each on a line of its own behind a line break: name, size, identity, and "matches" (with "disk 2 of this
  * node" where it is one) or "no: REASON". The caller frees it. Pure. */
-char *rf_match_table(const char *node_id, const struct rf_match_row *rows, size_t count);
+char *rf_match_table(const char *node_id, const rf_machine *machine, const struct rf_match_row *rows, size_t count);
 
 /* Frees what it holds (not the disks) and leaves it empty. */
 void rf_match_clear(struct rf_match *match);
@@ -46,6 +60,3 @@ int rf_disk_order(const struct rf_disk *left, const struct rf_disk *right);
 
 /* Which member of this node the disk is (from 1), by its GPT disk GUID: rf_uuid(node_id, "disk/<n>"). 0: not ours. */
 unsigned rf_disk_member(const char *node_id, const struct rf_disk *disk);
-
-/* "serial S3Z1", "wwn 0x5000c5…", "path pci-…" or "no identity": what a person finds the disk by. The caller frees it. */
-char *rf_disk_label(const struct rf_disk *disk);

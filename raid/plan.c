@@ -20,7 +20,7 @@ const struct rf_disk *rf_raid_recorded(const struct rf_layout_disk *layout, cons
 {
     const struct rf_disk wanted = {.serial = layout->serial, .wwn = layout->wwn, .by_path = layout->by_path};
     for (size_t i = 0; i < machine->disks_count; i++)
-        if (rf_disk_order(&wanted, &machine->disks[i]) == 0)
+        if (rf_disk_order(&wanted, &machine->disks[i]) == 0 && machine->disks[i].size == layout->size)
             return &machine->disks[i];
     return NULL;
 }
@@ -90,6 +90,10 @@ static bool filesystem_done(const rf_layout *layout, const struct rf_layout_file
  * the ESPs. */
 enum { LANE_SYSTEM = 1, LANE_DATA, LANE_ESP };
 
+/* Lookalikes are partitioned one after the other. If two are paths to one disk after all, the second step finds the
+ * table of the first and stops before any array exists. */
+enum { LANE_LOOKALIKES = RF_MEMBERS_MAX + 1 };
+
 /* On a node, beside the lanes of raid/plan_grow.c and installer/join.c. */
 enum { LANE_KEYS = 80002 };
 
@@ -104,16 +108,15 @@ static void append_unused(const struct rf_layout_disk *disk, char **title)
 
 static void add_partition(const struct rf_layout_disk *disk, const rf_machine *machine, rf_plan *plan)
 {
-    const struct rf_disk view = {.serial = disk->serial, .wwn = disk->wwn, .by_path = disk->by_path};
     rf_autofree char *id = rf_format("partition/%u", disk->member);
-    rf_autofree char *label = rf_disk_label(&view);
+    rf_autofree char *label = rf_layout_disk_label(disk);
     rf_autofree char *size = rf_size_text(disk->size);
     struct rf_step *step =
         rf_plan_add(plan, &rf_step_partition, disk, RF_PHASE_INSTALL, id, "Partition disk %u: %s, %s%s%s", disk->member,
                     label, size, disk->model ? ", " : "", disk->model ? disk->model : "");
     append_unused(disk, &step->title);
     const struct rf_disk *is = rf_raid_recorded(disk, machine);
-    step->lane = disk->member;
+    step->lane = disk->has_lookalike ? LANE_LOOKALIKES : disk->member;
     step->done = partitioned(disk, machine);
     if (!step->done && is && is->table_uuid && !disk->consent) /* any other table is foreign, and cleared before */
         step->destroys = rf_strdup("the unfinished partition table of an earlier run");

@@ -24,7 +24,7 @@ static bool seen_before(const char *node_id, const struct rf_match *match, const
 
 rf_layout *rf_layout_present(const rf_profile *profile, const rf_machine *machine, rf_problems *problems)
 {
-    rf_automatch struct rf_match match = {0};
+    rf_automatch struct rf_match match = {.machine = machine};
     for (size_t i = 0; i < machine->disks_count; i++) {
         const struct rf_disk *disk = &machine->disks[i];
         if (!rf_disk_member(profile->node.id, disk))

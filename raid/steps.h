@@ -26,11 +26,10 @@ extern const struct rf_step_ops rf_step_grow_group;      /* arg: struct rf_layou
 extern const struct rf_step_ops rf_step_grow_volume;     /* arg: struct rf_layout_volume */
 extern const struct rf_step_ops rf_step_grow_filesystem; /* arg: struct rf_layout_filesystem */
 
-/* Is it that disk: the serial number and the WWN as far as they were recorded, and the size; the bus path where it has neither? Then what lies
- * on it is asked too, by whoever writes. Pure. */
+/* Is it that disk, by size and identity (rf_disk_answers_to)? Steps that write check its contents too. Pure. */
 bool rf_layout_disk_is(const struct rf_layout_disk *wanted, const struct rf_disk *disk);
 
-/* Finds the disk by its identity (serial, WWN; bus path where it has neither; and its size), opens its device with `flags`
+/* Finds the disk by its identity (rf_layout_disk_is), opens its device with `flags`
  * and looks again that the device behind the descriptor is that disk. Exactly one must be found. `ret_disk` gets a fresh
  * inventory of it, signatures and table included; the caller clears it and closes the descriptor. */
 int rf_disk_open(const struct rf_layout_disk *wanted, int flags, int *ret_fd, struct rf_disk *ret_disk, rf_error **err);

@@ -40,6 +40,21 @@ static inline rf_profile *profile_for(const char *name)
     return profile;
 }
 
+/* A minimal profile with these keys below `storage`, through the real parser, which must accept it. */
+static inline rf_profile *profile_with_storage(const char *storage)
+{
+    rf_autofree char *text =
+        rf_format("richtfest: 1\nnode:\n  id: n1\n  hostname: n1.test.example\n  admins:\n    - name: ops\n"
+                  "      ssh_keys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAILM+rvN+ot98qgEN796jTiQfZfG1KaT0PtFDJ/XFSFti]\n"
+                  "storage:\n  %s\n",
+                  storage);
+    rf_autoproblems rf_problems problems = {0};
+    rf_profile *profile = rf_profile_parse("test.yaml", text, strlen(text), &problems);
+    if (problems.count)
+        fail_msg("%s\n%s", storage, rf_problems_text(&problems));
+    return profile;
+}
+
 /* A blank virtio disk of `size` bytes. */
 static inline struct rf_disk *add_disk(rf_machine *machine, const char *name, const char *serial, uint64_t size)
 {

@@ -128,10 +128,46 @@ static void size_band_is_inclusive(void **state)
     self.profile.storage.match.size = (struct rf_size_band){TB, 2 * TB};
     run(&self);
     assert_int_equal(self.match.chosen_count, 2);
-    self.profile.storage.match.size = (struct rf_size_band){TB + 1, 2 * TB - 1};
+    self.profile.storage.match.size = (struct rf_size_band){TB + TB / 50, 2 * TB - TB / 25};
     run(&self);
     assert_problem(&self.problems, "is below");
     assert_problem(&self.problems, "is above");
+}
+
+static void sizes_have_one_percent_tolerance(void **state)
+{
+    static const struct {
+        const char *band;
+        uint64_t size;
+        bool matches;
+    } rows[] = {
+        {">= 4 TB", 3960000000000, true},  {">= 4 TB", 3959999999999, false},     {"<= 4 TB", 4040000000000, true},
+        {"<= 4 TB", 4040000000001, false}, {"1 TB .. 4 TB", 4000787030016, true}, {"4 TB .. 4 TB", 4000787030016, true},
+        {"4 TB", 4040000000000, true},     {"4 TB", 4040000000001, false},
+    };
+    for (size_t i = 0; i < RF_COUNT(rows); i++) {
+        FIXTURE(self);
+        rf_autofree char *storage = rf_format("level: single\n  disks: {match: {size: \"%s\"}}", rows[i].band);
+        rf_autoprofile rf_profile *profile = profile_with_storage(storage);
+        add_disk(self.machine, "vda", "S1", rows[i].size);
+        rf_match_disks(profile, self.machine, &self.match, &self.problems);
+        assert_int_equal(self.match.chosen_count, rows[i].matches);
+    }
+}
+
+static void exact_sizes_take_precedence(void **state)
+{
+    FIXTURE(self);
+    add_disk(self.machine, "vda", "S1", 4000787030016);
+    add_disk(self.machine, "vdb", "S2", 4 * TB);
+    self.profile.storage.match.size.max = 4 * TB;
+    run(&self);
+    assert_int_equal(self.match.chosen_count, 2);
+    self.profile.storage.count = 1;
+    run(&self);
+    assert_int_equal(self.match.chosen_count, 1);
+    assert_string_equal(self.match.rows[0].reason,
+                        "size 4.00 TB (4000787030016 bytes) is above 4.00 TB (4000000000000 bytes)");
 }
 
 static void used_ones_cant_be_chosen(void **state)
@@ -221,6 +257,8 @@ int main(void)
         cmocka_unit_test(missing_property_does_not_match),
         cmocka_unit_test(texts_are_exact_or_prefixes),
         cmocka_unit_test(size_band_is_inclusive),
+        cmocka_unit_test(sizes_have_one_percent_tolerance),
+        cmocka_unit_test(exact_sizes_take_precedence),
         cmocka_unit_test(used_ones_cant_be_chosen),
         cmocka_unit_test(ours_may_be_in_use_but_never_unreadable),
         cmocka_unit_test(removable_only_where_usb_is_asked_for),

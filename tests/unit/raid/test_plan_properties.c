@@ -116,8 +116,9 @@ static void check_choice(const rf_profile *profile, rf_machine *machine, const s
     assert_false(is->read_only || is->removable);
     if (!is->table_uuid)
         assert_true(!is->in_use && is->signatures_count == 0);
-    assert_true(is->size >= profile->storage.match.size.min);
-    assert_true(!profile->storage.match.size.max || is->size <= profile->storage.match.size.max);
+    assert_true(is->size >= profile->storage.match.size.min - profile->storage.match.size.min / 100);
+    assert_true(!profile->storage.match.size.max ||
+                is->size <= profile->storage.match.size.max + profile->storage.match.size.max / 100);
 }
 
 static void check_parts(const rf_layout *layout, const struct rf_layout_disk *disk)
