@@ -76,6 +76,25 @@ struct rf_guest {
     unsigned line, column;
 };
 
+struct rf_texts {
+    char **items;
+    size_t count;
+};
+
+/* The node's connection to the provider's network. Members that are not set are NULL, 0 or empty. */
+struct rf_uplink {
+    enum rf_tristate match_carrier;
+    char *match_mac;
+    char *address, *gateway;   /* IPv4: "dhcp", "none" or ADDRESS/LENGTH */
+    char *address6, *gateway6; /* IPv6: "auto", "none" or ADDRESS/LENGTH */
+    struct rf_texts extra_addresses, dns, ntp;
+    unsigned mtu, vlan;
+    struct {
+        struct rf_texts members; /* MAC addresses */
+        char *mode;
+    } bond;
+};
+
 struct rf_bridge {
     char *name;
     bool uplink; /* over the card that leads out; else over the card `mac` */
@@ -115,11 +134,9 @@ typedef struct rf_profile {
         bool kvm;
     } requires;
     struct {
-        struct {
-            enum rf_tristate match_carrier;
-            char *match_mac;
-            char *address; /* "dhcp" */
-        } uplink;
+        struct rf_uplink uplink;
+        char *proxy; /* URL of an HTTP proxy, possibly with credentials; or NULL */
+        struct rf_texts no_proxy;
         struct {
             char *subnet; /* "10.20.0.0/24" */
         } guests;

@@ -28,6 +28,9 @@ void rf_rule_addresses(const struct rf_rule_run *run);
 void rf_rule_reach(const struct rf_rule_run *run);
 void rf_rule_vpn(const struct rf_rule_run *run);
 
+/* Rules about the uplink and the HTTP proxy (rules_uplink.c). */
+void rf_rule_uplink(const struct rf_rule_run *run);
+
 /* Rules about storage (rules_storage.c). */
 void rf_rule_level(const struct rf_rule_run *run);
 void rf_rule_spares(const struct rf_rule_run *run);

@@ -285,6 +285,11 @@ const struct rf_rule rf_rules[] = {
      "`access.vpn.subnet` is a private network of its own with room for every peer; no two peers have the same name or "
      "key.",
      rf_rule_vpn},
+    {"uplink",
+     "A static `address` has a `gateway`; a gateway has a static address of its family; IPv4 and IPv6 are not both "
+     "`none`; no address appears twice; `bond` excludes `match.mac`; a bridge over the uplink excludes `bond` and "
+     "`vlan`.",
+     rf_rule_uplink},
     {"bridges",
      "Each of `network.bridges` has a name of its own and either `uplink: true` (one of them) or a card of its own "
      "(`mac`), which is not the uplink's; `network.uplink.match.mac` says which that is.",

@@ -21,6 +21,9 @@ static void check_uplink(const struct rf_rule_run *run, size_t index)
     rf_autofree char *path = rf_format("network.bridges[%zu].uplink", index);
     if (profile->network.bridges[index].mac)
         rf_rule_report(run, path, "a bridge is over the uplink or over a card of its own; leave `mac` or `uplink` out");
+    else if (profile->network.uplink.bond.members.count || profile->network.uplink.vlan)
+        rf_rule_report(run, path,
+                       "an uplink with `bond` or `vlan` cannot be bridged; give the bridge its own NIC (`mac`)");
     else if (!profile->network.uplink.match_mac)
         rf_rule_report(run, path,
                        "which card is put under the bridge must be certain, two on one switch would be a loop; write "
@@ -38,7 +41,7 @@ static void check_card(const struct rf_rule_run *run, size_t index)
                      *whole = rf_format("network.bridges[%zu]", index);
     if (!bridge->mac && !rf_rule_broken(run, path))
         rf_rule_report(run, whole, "over which card? write `mac: …`, or `uplink: true`");
-    if (bridge->mac && !profile->network.uplink.match_mac)
+    if (bridge->mac && !profile->network.uplink.match_mac && !profile->network.uplink.bond.members.count)
         rf_rule_report(run, path,
                        "without `network.uplink.match.mac` every card is an uplink, this one too before the bridge is "
                        "made: it would get an address, and the node a second way out; write which card the uplink is");

@@ -8,10 +8,6 @@
 
 const struct rf_unsupported rf_unsupported_table[] = {
     {"cluster", NULL, "leave it out: each node stands alone for now"},
-    {"network.uplink.address", "*", "static addresses come later; write `dhcp`"},
-    {"network.uplink.gateway", NULL, "leave it out: it comes by DHCP"},
-    {"network.uplink.dns", NULL, "leave it out: it comes by DHCP"},
-    {"network.uplink.vlan", NULL, "leave it out: the uplink must be untagged for now"},
     {"network.uplink.mac", NULL, "leave it out; to choose the card write `match: {mac: …}`"},
 };
 

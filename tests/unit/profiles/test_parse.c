@@ -69,7 +69,7 @@ static void defaults(void **state)
     (void)state;
     rf_autoprofile rf_profile *profile = good(MINIMAL "storage: {level: single}\n");
     assert_string_equal(profile->node.timezone, "UTC");
-    assert_string_equal(profile->network.uplink.address, "dhcp");
+    assert_null(profile->network.uplink.address);
     assert_int_equal(profile->network.uplink.match_carrier, RF_ANY);
     assert_null(profile->network.uplink.match_mac);
     assert_string_equal(profile->network.guests.subnet, "10.20.0.0/24");
