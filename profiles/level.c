@@ -6,13 +6,13 @@
 #include <stdlib.h>
 
 /*
- * At most 8 members: each holds a copy of the system array, and each write to it goes to all of them.
+ * At most 24 members, a full storage chassis: each holds a copy of the system array, so any one of them boots.
  * raid6 takes 4 because mdadm(8) asks for them; raid10 takes 3 because with two it is raid1 under another name.
  */
 static const struct rf_level_limits rows[] = {
-    [RF_LEVEL_SINGLE] = {"single", 1, 1, 1, 0}, [RF_LEVEL_RAID1] = {"raid1", 2, 8, 2, RF_COPES_BUT_ONE},
-    [RF_LEVEL_RAID5] = {"raid5", 3, 8, 3, 1},   [RF_LEVEL_RAID6] = {"raid6", 4, 8, 4, 2},
-    [RF_LEVEL_RAID10] = {"raid10", 3, 8, 4, 1},
+    [RF_LEVEL_SINGLE] = {"single", 1, 1, 1, 0},  [RF_LEVEL_RAID1] = {"raid1", 2, 24, 2, RF_COPES_BUT_ONE},
+    [RF_LEVEL_RAID5] = {"raid5", 3, 24, 3, 1},   [RF_LEVEL_RAID6] = {"raid6", 4, 24, 4, 2},
+    [RF_LEVEL_RAID10] = {"raid10", 3, 24, 4, 1},
 };
 
 const struct rf_level_limits *rf_level_limits(enum rf_level level)

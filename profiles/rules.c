@@ -252,7 +252,7 @@ const struct rf_rule rf_rules[] = {
      "Where there are guests, or `storage.encryption`, at least one admin has an ssh-ed25519 or ssh-rsa key.",
      check_handover},
     {"restore", "`node.restore` has both `url` and `sha256`, or neither.", check_restore},
-    {"level", "`single` takes exactly one disk, `raid1` 2 to 8, `raid5` and `raid10` 3 to 8, `raid6` 4 to 8.",
+    {"level", "`single` takes exactly one disk, `raid1` 2 to 24, `raid5` and `raid10` 3 to 24, `raid6` 4 to 24.",
      rf_rule_level},
     {"spares", "`single` has no spares; `storage.missing` and `storage.disks.spares` exclude each other.",
      rf_rule_spares},

@@ -311,7 +311,7 @@ static const struct rf_field profile_rows[] = {
      .fallback_note = "any",
      .help =
          "Its size: `\">= 1 TB\"`, `\"<= 5 TB\"`, `1 TB .. 5 TB` (both ends included), or `4 TB` for a disk that is "
-         "sold as that (within 1 %).",
+         "sold as that (within 1 %). If too few disks match a bound exactly, it gets 1 % tolerance too.",
      .example = "\">= 1 TB\""},
     {.name = "storage.disks.match.rotational",
      .type = &rf_type_tristate,
@@ -351,7 +351,7 @@ static const struct rf_field profile_rows[] = {
      .type = &rf_type_integer,
      .offset = PROFILE(storage.count),
      .min = 1,
-     .max = 8,
+     .max = 24,
      .fallback_note = "1 for `single`, 2 for `raid1`, 3 for `raid5`, 4 for `raid6` and `raid10`",
      .help = "How many disks are members. Of disks of several sizes the smallest counts. More than a node has: its "
              "arrays grow onto the new disks; fewer are refused.",
@@ -388,7 +388,7 @@ static const struct rf_field profile_rows[] = {
      .type = &rf_type_integer,
      .offset = PROFILE(storage.missing),
      .min = 0,
-     .max = 7,
+     .max = 23,
      .fallback = "0",
      .help = "So many of the members are not there yet: the arrays begin without them, as degraded as that makes them. "
              "When the disks are there, leave it out: they are added.",
@@ -445,7 +445,7 @@ static const struct rf_field profile_rows[] = {
              "all that was "
              "found is named. `{wipe: [SERIAL, …]}`: consent to destroy what lies on the disks with exactly these "
              "serial numbers "
-             "(or WWNs; a disk that has neither, by its bus path), and on no others.",
+             "(or WWNs; the bus path if neither is unique), and on no others.",
      .example = "{wipe: [S4EVNF0M123456, S4EVNF0M123457]}"},
 
     {.name = "guests",

@@ -12,7 +12,7 @@ network:
   uplink: {match: {carrier: true}, address: dhcp}
   guests: {subnet: 10.20.0.0/24}
 storage:
-  disks: {match: {size: ">= 1 TB"}, count: 9}
+  disks: {match: {size: ">= 1 TB"}, count: 25}
   level: raid1
   foreign: refuse
 guests:

@@ -71,13 +71,14 @@ static void levels(void **state)
     assert_fine("a", "10.0.0.0/24", "level: raid1, disks: {count: 8}", "");
     assert_said("a", "10.0.0.0/24", "level: single, disks: {count: 2}", "",
                 "storage.disks.count: `single` is one disk, not 2");
-    assert_said("a", "10.0.0.0/24", "level: raid1, disks: {count: 1}", "", "storage.disks.count: `raid1` needs 2 to 8");
+    assert_said("a", "10.0.0.0/24", "level: raid1, disks: {count: 1}", "",
+                "storage.disks.count: `raid1` needs 2 to 24");
     assert_said("a", "10.0.0.0/24", "level: raid5, disks: {count: 2}", "",
-                "storage.disks.count: `raid5` needs 3 to 8 disks, not 2; write 3, or `level: raid1`");
+                "storage.disks.count: `raid5` needs 3 to 24 disks, not 2; write 3, or `level: raid1`");
     assert_said("a", "10.0.0.0/24", "level: raid6, disks: {count: 3}", "",
-                "storage.disks.count: `raid6` needs 4 to 8 disks, not 3; write 4, or `level: raid5`");
-    assert_said("a", "10.0.0.0/24", "level: raid10, disks: {count: 2}", "", "`raid10` needs 3 to 8 disks, not 2");
-    assert_said("a", "10.0.0.0/24", "level: raid5, disks: {count: 9}", "", "9 is out of range; write 1 to 8");
+                "storage.disks.count: `raid6` needs 4 to 24 disks, not 3; write 4, or `level: raid5`");
+    assert_said("a", "10.0.0.0/24", "level: raid10, disks: {count: 2}", "", "`raid10` needs 3 to 24 disks, not 2");
+    assert_said("a", "10.0.0.0/24", "level: raid5, disks: {count: 25}", "", "25 is out of range; write 1 to 24");
     rf_autofree char *said =
         problems("a", "10.0.0.0/24", "level: raid7, disks: {count: 1}", ""); /* no second complaint */
     assert_string_equal(said, "storage.level: \"raid7\" is not known here; did you mean `raid1`?\n");

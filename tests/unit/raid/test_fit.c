@@ -92,7 +92,7 @@ static void level_and_count(void **state)
         const char *said;
     } rows[] = {{RF_LEVEL_RAID1, 1, "level raid1 needs at least 2 disks; the profile asks for 1"},
                 {RF_LEVEL_SINGLE, 2, "level single takes at most 1 disk; the profile asks for 2"},
-                {RF_LEVEL_RAID1, 9, "level raid1 takes at most 8 disks"},
+                {RF_LEVEL_RAID1, 25, "level raid1 takes at most 24 disks"},
                 {RF_LEVEL_RAID5, 2, "level raid5 needs at least 3 disks"},
                 {RF_LEVEL_RAID6, 0, "level raid6 needs at least 4 disks; the profile asks for 0"}};
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
