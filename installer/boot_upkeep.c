@@ -10,6 +10,8 @@
 
 #include <string.h>
 
+enum { ENTRIES_MAX = 4 }; /* NVRAM is small, and a node may have dozens of disks */
+
 static void update_masks(struct rf_step_env *env)
 {
     rf_autoerror rf_error *error = NULL;
@@ -38,7 +40,7 @@ static void ensure_entries(struct rf_step_env *env, const rf_profile *profile)
     rf_autoproblems rf_problems problems = {0}; /* the plan has reported them */
     rf_automachine rf_machine *machine = rf_disks_of_node();
     rf_autolayout rf_layout *layout = rf_layout_present(profile, machine, &problems);
-    for (size_t i = 0; layout && i < layout->disks_count; i++)
+    for (size_t i = 0; layout && i < layout->disks_count && i < ENTRIES_MAX; i++)
         if (layout->disks[i].committed && strncmp(layout->disks[i].name, "loop", 4) != 0) /* unknown to firmware */
             ensure_entry(env, &layout->disks[i]);
 }
