@@ -4,6 +4,7 @@
 #include "raid/foreign.h"
 #include "raid/inventory.h"
 #include "raid/lost.h"
+#include "raid/protective_mbr.h"
 #include "raid/steps.h"
 
 #include <errno.h>
@@ -104,7 +105,7 @@ static int write_disk(const struct rf_layout_disk *layout, rf_error **err)
     if (lock(fd, &disk, err) < 0)
         return -1;
     if (!mend)
-        return rf_partition_write(fd, disk.path, layout, err);
+        return rf_partition_write(fd, disk.path, layout, err) < 0 ? -1 : rf_mbr_skip_boot(fd, err);
     return rf_partition_mend(fd, disk.path, layout, err) < 0 ? -1 : rf_kernel_table_set(fd, layout, err);
 }
 
