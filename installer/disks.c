@@ -93,6 +93,8 @@ static char *lack_of(const rf_profile *profile, const rf_machine *machine, unsig
         return lack;
     if (is_out(profile, machine, member))
         return rf_strdup("it was out, and the system on it is an old one");
+    if (is_listed(disk, arrays, "masked"))
+        return rf_strdup("rebuilt, but still hidden from GRUB: run `richtfest verify-boot --mend`");
     if (is_listed(disk, arrays, "patchy"))
         return rf_strdup("parts of the system can't be written on it, and GRUB would read what stood there before: "
                          "replace this one");
