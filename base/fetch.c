@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "base/fetch.h"
 
+#include "base/config_file.h"
 #include "base/distrust.h"
 #include "base/memory.h"
+#include "base/paths.h"
 #include "base/units.h"
 
 #include <curl/curl.h>
@@ -12,13 +14,16 @@
 
 enum { STALLED_SECONDS = 30, STALLED_BYTES = 100 }; /* slower than this for so long is no transfer any more */
 
+enum { RETRY_AFTER_MAX = 600 }; /* seconds: one server must not stall a run for hours */
+
 struct body {
     char *text;
     int fd; /* where it goes instead; -1: into the text */
     size_t size, max;
     size_t before; /* bytes of it that came before this attempt */
     bool too_large;
-    int write_error; /* errno, or 0 */
+    int write_error;        /* errno, or 0 */
+    curl_off_t retry_after; /* seconds, from the last response's Retry-After header */
 };
 
 /* What goes on while it comes. */
@@ -179,12 +184,24 @@ static bool too_late(const struct rf_fetch *fetch)
     return fetch->deadline > 0 && rf_now() >= fetch->deadline;
 }
 
+/* A file instead of the environment: services, the reporter process and a run that changes the proxy all see it. */
+static void use_proxy(CURL *curl)
+{
+    rf_autosecret char *text = NULL;
+    if (rf_read_file(RF_HTTP_PROXY_FILE, 1 << 16, &text, NULL, NULL) < 0)
+        return;
+    rf_autosecret char *proxy = rf_config_value(text, "http_proxy"), *direct = rf_config_value(text, "no_proxy");
+    curl_easy_setopt(curl, CURLOPT_PROXY, proxy);
+    curl_easy_setopt(curl, CURLOPT_NOPROXY, direct);
+}
+
 static CURL *prepare(const struct rf_fetch *fetch, struct body *body)
 {
     CURL *curl = curl_easy_init();
     if (!curl)
         abort();
     curl_easy_setopt(curl, CURLOPT_URL, fetch->url);
+    use_proxy(curl);
     curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
     bool secure = strncasecmp(fetch->url, "https:", 6) == 0;
     curl_easy_setopt(curl, CURLOPT_REDIR_PROTOCOLS_STR, secure ? "https" : "http,https");
@@ -313,6 +330,7 @@ static enum outcome request(const struct rf_fetch *fetch, struct body *body, boo
         return FETCHED;
     long status = 0;
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
+    curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &body->retry_after);
     if (body->before && refuses_the_rest(code, status))
         return WHOLE;
     body->too_large |= code == CURLE_FILESIZE_EXCEEDED;
@@ -326,11 +344,20 @@ static enum outcome attempt(const struct rf_fetch *fetch, struct body *body, cha
     return outcome == WHOLE ? request(fetch, body, false, ret_why) : outcome;
 }
 
-static bool wait_for_next(const struct rf_fetch *fetch, unsigned number, const char *why)
+static unsigned requested_pause(const struct rf_fetch *fetch, const struct body *body)
+{
+    double seconds = body->retry_after < RETRY_AFTER_MAX ? (double)body->retry_after : RETRY_AFTER_MAX;
+    if (fetch->deadline > 0 && fetch->deadline - rf_now() < seconds)
+        seconds = fetch->deadline - rf_now();
+    return seconds > 0 ? (unsigned)seconds : 0;
+}
+
+static bool wait_for_next(const struct rf_fetch *fetch, unsigned number, const char *why, unsigned requested)
 {
     unsigned longest = fetch->pause_max ? fetch->pause_max : 16;
     unsigned pause = number > 16 ? longest : 1U << (number - 1);
     pause = pause < longest ? pause : longest;
+    pause = pause > requested ? pause : requested;
     if (fetch->waiting && !fetch->waiting(fetch->data, number, why, pause))
         return false;
     sleep(pause);
@@ -356,7 +383,7 @@ static int fetch_body(const struct rf_fetch *fetch, struct body *body, rf_error 
             return rf_fail(err, RF_FAILED, "%s can't be fetched: %s (%u attempts)", shown, why, number);
         if (too_late(fetch))
             return rf_fail(err, RF_FAILED, "%s can't be fetched: the time for it is up (%s)", shown, why);
-        if (!wait_for_next(fetch, number, why))
+        if (!wait_for_next(fetch, number, why, requested_pause(fetch, body)))
             return rf_fail(err, RF_FAILED, "%s can't be fetched: %s (given up)", shown, why);
     }
 }

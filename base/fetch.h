@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* Transfers by libcurl: http and https, bounded, retried. */
+/* Transfers by libcurl: http and https, bounded, retried. Retry-After is honoured up to ten minutes. The proxy is that
+ * of RF_HTTP_PROXY_FILE, or else of the environment. */
 #pragma once
 
 #include "base/error.h"

@@ -22,6 +22,8 @@
 #define RF_FURTHER_CA RF_FURTHER_CA_DIR "/richtfest-%u.crt" /* from 1 on: CAs that came with the medium */
 #define RF_RECIPES_DIR "/usr/share/richtfest/recipes"       /* in the image; RICHTFEST_RECIPES overrides it */
 #define RF_GUEST_PROGRAMS_DIR "/usr/share/richtfest/guest"  /* what the programs of all recipes share */
+#define RF_CONFIG_DIR "/etc/richtfest"                      /* generated; belongs to one root */
+#define RF_HTTP_PROXY_FILE RF_CONFIG_DIR "/proxy.env"       /* 0600: http_proxy= and no_proxy= */
 #define RF_RUN_DIR "/run/richtfest"                         /* 0700: of this boot only */
 #define RF_MEDIUM_DIR "/run/initramfs/live"                 /* where the initrd mounts the medium */
 #define RF_MEDIUM_MANIFEST RF_MEDIUM_DIR "/richtfest/manifest.json"

@@ -66,6 +66,36 @@ static void fetch_says(const char *status, const char *words)
     assert_true(!words || strlen(text) == strlen(expected));
 }
 
+static bool keep_pause(void *ret_pause, unsigned attempt, const char *why, unsigned pause)
+{
+    (void)attempt;
+    (void)why;
+    *(unsigned *)ret_pause = pause;
+    return false;
+}
+
+static unsigned pause_after(const char *status)
+{
+    struct receiver server;
+    unsigned pause = 0;
+    char *body = NULL;
+    receiver_open(&server, status);
+    rf_autofree char *url = rf_format("http://127.0.0.1:%u/", server.port);
+    const struct rf_fetch fetch = {.url = url, .max = 1000, .waiting = keep_pause, .data = &pause};
+    assert_int_equal(rf_fetch(&fetch, &body, NULL, NULL), -1);
+    receiver_close(&server);
+    return pause;
+}
+
+static void retry_after_sets_the_pause(void **state)
+{
+    (void)state;
+    assert_int_equal(pause_after("429 Slow down\r\nRetry-After: 90\r\n"), 90);
+    assert_int_equal(pause_after("503 Busy\r\nRetry-After: 7200\r\n"), 600);
+    assert_int_equal(pause_after("503 Busy\r\nRetry-After: Fri, 31 Dec 1999 23:59:59 GMT\r\n"), 1);
+    assert_int_equal(pause_after("503 Busy\r\nRetry-After: soon\r\n"), 1);
+}
+
 static void a_failed_fetch_tells_no_secret(void **state)
 {
     (void)state;
@@ -475,6 +505,7 @@ int main(void)
         cmocka_unit_test(what_is_shown_of_a_url),
         cmocka_unit_test(whose_certificate_it_is),
         cmocka_unit_test(a_failed_fetch_tells_no_secret),
+        cmocka_unit_test(retry_after_sets_the_pause),
         cmocka_unit_test(a_proxy_is_not_quoted),
         cmocka_unit_test(a_post_says_how_it_went),
         cmocka_unit_test(a_post_to_nobody),
