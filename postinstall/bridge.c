@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "base/units.h"
 #include "postinstall/card.h"
+#include "postinstall/uplink_config.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -22,7 +23,6 @@ enum { TEXT_MAX = 65536, APPEAR_SECONDS = 20, POLL_MS = 200 };
 /* Behind those: a bridge that comes back over that card has it. */
 #define LEFT_PREFIX "17-richtfest-left-"
 #define WRITTEN "# Written by richtfest; changes are overwritten.\n"
-#define UPLINK_WRITTEN "# Written by Richtfest from network.uplink.\n"
 #define UPLINK "uplink"
 
 const struct rf_bridge *rf_bridge_uplink(const rf_profile *profile)
@@ -35,7 +35,7 @@ const struct rf_bridge *rf_bridge_uplink(const rf_profile *profile)
 
 /* No spanning tree: guests can't make loops (their filter lets IP and ARP through only), and the first packets would wait half a
  * minute. The hardware address is the card's: DHCP knows the node by it, and a provider's switch accepts no other. */
-static char *netdev_text(const char *written, const struct rf_bridge *bridge, const char *mac)
+char *rf_bridge_netdev_text(const char *written, const struct rf_bridge *bridge, const char *mac)
 {
     char device[16];
     rf_bridge_device(bridge, device);
@@ -45,7 +45,7 @@ static char *netdev_text(const char *written, const struct rf_bridge *bridge, co
 }
 
 /* Untagged frames are the bridge's VLAN 1; every other one passes with its tag. "ether" is no bridge: that one has the same address. */
-static char *port_text(const char *written, const struct rf_bridge *bridge, const char *mac)
+char *rf_bridge_port_text(const char *written, const struct rf_bridge *bridge, const char *mac)
 {
     char device[16];
     rf_bridge_device(bridge, device);
@@ -61,36 +61,31 @@ char *rf_uplink_match(const char *mac)
     return mac ? rf_format("PermanentMACAddress=%s", mac) : rf_strdup("Type=ether\nName=en* eth*");
 }
 
-static char *dhcp_text(const char *match)
+static char *uplink_file(const rf_profile *profile, enum rf_uplink_file file)
 {
-    return rf_format(UPLINK_WRITTEN "[Match]\n%s\n\n"
-                                    "[Network]\nDHCP=yes\n\n"
-                                    "[DHCPv4]\nClientIdentifier=mac\nUseDomains=yes\n",
-                     match);
+    rf_autouplinkfiles struct rf_uplink_files files = rf_uplink_config(profile, &(struct rf_uplink_files){0});
+    return RF_STEAL(files.text[file]);
 }
 
 char *rf_uplink_network(const rf_profile *profile)
 {
-    const struct rf_bridge *bridge = rf_bridge_uplink(profile);
-    rf_autofree char *match = rf_uplink_match(profile->network.uplink.match_mac);
-    return bridge ? port_text(UPLINK_WRITTEN, bridge, profile->network.uplink.match_mac) : dhcp_text(match);
+    return uplink_file(profile, RF_FILE_NIC);
 }
 
 char *rf_uplink_netdev(const rf_profile *profile)
 {
-    const struct rf_bridge *bridge = rf_bridge_uplink(profile);
-    return bridge ? netdev_text(UPLINK_WRITTEN, bridge, profile->network.uplink.match_mac) : NULL;
+    return uplink_file(profile, RF_FILE_BRIDGE_NETDEV);
 }
 
 char *rf_uplink_bridge(const rf_profile *profile)
 {
-    const struct rf_bridge *bridge = rf_bridge_uplink(profile);
-    char device[16];
-    if (!bridge)
-        return NULL;
-    rf_bridge_device(bridge, device);
-    rf_autofree char *match = rf_format("Name=%s", device);
-    return dhcp_text(match);
+    return uplink_file(profile, RF_FILE_BRIDGE);
+}
+
+/* Of a bridge over the uplink only the first file, the netdev, is compared: step `uplink` maintains the others. */
+static size_t compared_files(const struct rf_bridge *bridge)
+{
+    return bridge->uplink ? 1 : RF_BRIDGE_FILES;
 }
 
 /* The node has no address there: it neither asks for one nor makes one. */
@@ -116,10 +111,10 @@ void rf_bridge_files(const struct rf_bridge *bridge, const rf_profile *profile,
     }
     static const char base[] = RF_NETWORKD_DIR "/" OWN_PREFIX;
     ret_files[0] = (struct rf_bridge_file){rf_format("%s%s.netdev", base, bridge->name),
-                                           netdev_text(WRITTEN, bridge, bridge->mac)};
+                                           rf_bridge_netdev_text(WRITTEN, bridge, bridge->mac)};
     ret_files[1] = (struct rf_bridge_file){rf_format("%s%s.network", base, bridge->name), silent_text(bridge)};
     ret_files[2] = (struct rf_bridge_file){rf_format(RF_NETWORKD_DIR "/" CARD_PREFIX "%s.network", bridge->name),
-                                           port_text(WRITTEN, bridge, bridge->mac)};
+                                           rf_bridge_port_text(WRITTEN, bridge, bridge->mac)};
 }
 
 void rf_bridge_files_clear(struct rf_bridge_file files[RF_BRIDGE_FILES])
@@ -135,7 +130,7 @@ void rf_bridge_digest(const struct rf_bridge *bridge, const rf_profile *profile,
     struct rf_bridge_file files[RF_BRIDGE_FILES];
     rf_autofree char *all = NULL;
     rf_bridge_files(bridge, profile, files);
-    for (size_t i = 0; i < RF_BRIDGE_FILES; i++)
+    for (size_t i = 0; i < compared_files(bridge); i++)
         rf_append(&all, "%s", files[i].text);
     rf_bridge_files_clear(files);
     rf_sha256(all, strlen(all), ret_hex);
@@ -146,7 +141,7 @@ static json_t *digest_of_files(const char *root, const char *const paths[RF_BRID
 {
     rf_autofree char *all = rf_strdup("");
     char hex[RF_SHA256_HEX];
-    for (size_t i = 0; i < RF_BRIDGE_FILES; i++) {
+    for (size_t i = 0; i < RF_BRIDGE_FILES && paths[i]; i++) {
         rf_autofree char *path = rf_format("%s%s", root, paths[i]), *text = NULL;
         if (rf_exists(path) && rf_read_file(path, TEXT_MAX, &text, NULL, NULL) == 0)
             rf_append(&all, "%s", text);
@@ -183,8 +178,7 @@ json_t *rf_bridge_facts(const char *root)
     netdev = rf_format("%s" RF_UPLINK_NETDEV, root);
     if (rf_exists(netdev))
         json_object_set_new(facts, UPLINK,
-                            digest_of_files(root, (const char *const[RF_BRIDGE_FILES]){
-                                                      RF_UPLINK_NETDEV, RF_UPLINK_BRIDGE, RF_UPLINK_NETWORK}));
+                            digest_of_files(root, (const char *const[RF_BRIDGE_FILES]){RF_UPLINK_NETDEV}));
     return facts;
 }
 
@@ -193,7 +187,7 @@ static bool written(const struct rf_node_bridge *bridge)
     struct rf_bridge_file files[RF_BRIDGE_FILES];
     bool all = true;
     rf_bridge_files(bridge->asked, bridge->node->profile, files);
-    for (size_t i = 0; i < RF_BRIDGE_FILES; i++) {
+    for (size_t i = 0; i < compared_files(bridge->asked); i++) {
         rf_autofree char *path = rf_node_path(bridge->node, "%s", files[i].path), *text = NULL;
         all = all && rf_exists(path) && rf_read_file(path, TEXT_MAX, &text, NULL, NULL) == 0 &&
               strcmp(text, files[i].text) == 0;

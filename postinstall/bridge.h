@@ -6,10 +6,8 @@
  * Over a further card: the node has no address there, and the files are made whenever the profile asks for them. A card that leads out is
  * refused, and where the way out is gone afterwards all is taken back.
  *
- * Over the uplink: the node's own address is the bridge's, so a mistake would cut the node off. Whether a server can be reached can't
- * be told from the server itself, so nothing here could decide to go back: these files are written by the installation only
- * (installer/system_files.c), when nothing is lost yet. Later the step only looks, and refuses what differs. That another card is under it is
- * written by postinstall/uplink.h.
+ * Over the uplink: the bridge holds the node's own addresses, and only the installation creates it. Later the step only
+ * checks that it exists. Changes of its addresses or its NIC belong to step `uplink` (postinstall/uplink.h).
  */
 #pragma once
 
@@ -30,6 +28,10 @@ const struct rf_bridge *rf_bridge_uplink(const rf_profile *profile);
 char *rf_uplink_network(const rf_profile *profile);
 char *rf_uplink_netdev(const rf_profile *profile);
 char *rf_uplink_bridge(const rf_profile *profile);
+
+/* The netdev of a bridge and the network file of its NIC, after the header `written`. The caller frees them. */
+char *rf_bridge_netdev_text(const char *written, const struct rf_bridge *bridge, const char *mac);
+char *rf_bridge_port_text(const char *written, const struct rf_bridge *bridge, const char *mac);
 
 /* The lines by which the uplink's file matches its card: this one, or, NULL, any. Pure; the caller frees it. */
 char *rf_uplink_match(const char *mac);

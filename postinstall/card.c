@@ -15,7 +15,8 @@ static char *address_of(const rf_node_model *model, const char *name)
 {
     rf_autofree char *device = rf_node_path(model, "/sys/class/net/%s/device", name);
     rf_autofree char *path = rf_node_path(model, "/sys/class/net/%s/address", name);
-    return name[0] != '.' && rf_exists(device) ? rf_read_line(path) : NULL;
+    rf_autofree char *bonded = rf_node_path(model, "/sys/class/net/%s/bonding_slave/perm_hwaddr", name);
+    return name[0] != '.' && rf_exists(device) ? rf_read_line(rf_exists(bonded) ? bonded : path) : NULL;
 }
 
 static int by_name(const void *left, const void *right)
@@ -47,7 +48,7 @@ char *rf_card_named(const rf_node_model *model, const char *mac)
     rf_autofree struct rf_card *cards = NULL;
     size_t count = mac ? rf_cards(model, &cards) : 0;
     for (size_t i = 0; i < count; i++)
-        if (strcasecmp(cards[i].mac, mac) == 0)
+        if (*cards[i].mac && strcasestr(mac, cards[i].mac))
             return rf_strdup(cards[i].name);
     return NULL;
 }
@@ -66,6 +67,13 @@ bool rf_card_carrier(const rf_node_model *model, const char *card)
 {
     rf_autofree char *path = rf_node_path(model, "/sys/class/net/%s/carrier", card), *line = rf_read_line(path);
     return line && strcmp(line, "1") == 0;
+}
+
+bool rf_nic_is_usb(const rf_node_model *model, const char *nic)
+{
+    rf_autofree char *path = rf_node_path(model, "/sys/class/net/%s/device/subsystem", nic);
+    rf_autofree char *real = realpath(path, NULL);
+    return real && strcmp(strrchr(real, '/'), "/usb") == 0;
 }
 
 char *rf_card_in_file(const rf_node_model *model, const char *file)

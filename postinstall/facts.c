@@ -19,6 +19,7 @@
 #include "postinstall/guest_address.h"
 #include "postinstall/guest_past.h"
 #include "postinstall/host.h"
+#include "postinstall/http_proxy.h"
 #include "postinstall/isolation.h"
 #include "postinstall/off.h"
 #include "postinstall/programs.h"
@@ -207,6 +208,9 @@ json_t *rf_node_facts(const struct rf_node_options *options)
     json_t *uplink = rf_uplink_facts(root);
     if (uplink)
         json_object_set_new(facts, "uplink", uplink);
+    rf_autofree char *http_proxy = rf_http_proxy_current(root);
+    if (http_proxy)
+        json_object_set_new(facts, "http_proxy", json_string(http_proxy));
     json_object_set_new(facts, "addresses", rf_guest_addresses(root));
     json_object_set_new(facts, "past", rf_guest_pasts(root));
     add_libvirt(facts, root, options);

@@ -14,6 +14,7 @@
 #include "postinstall/handover.h"
 #include "postinstall/health.h"
 #include "postinstall/host.h"
+#include "postinstall/http_proxy.h"
 #include "postinstall/isolation.h"
 #include "postinstall/isolation_lan.h"
 #include "postinstall/locked.h"
@@ -167,7 +168,7 @@ static void add_bridge(const struct rf_node_bridge *bridge, size_t index, const 
                           "See that the installation made the bridge %s over the uplink", bridge->asked->name)
             : rf_plan_add(plan, &rf_step_bridge, bridge, RF_PHASE_NODE, id, "Make the bridge %s over the card %s",
                           bridge->asked->name, bridge->asked->mac);
-    if (bridge->asked->uplink && rf_uplink_differs(bridge->node->profile, json_object_get(facts, "uplink")))
+    if (rf_uplink_differs(bridge->node->profile, json_object_get(facts, "uplink")))
         rf_step_after(step, "uplink", true);
     step->lane = RF_LANE_BRIDGES + (unsigned)index;
     step->independent = true;
@@ -198,11 +199,26 @@ static void add_uplink(const rf_node_model *model, const json_t *facts, rf_plan 
     const char *mac = model->profile->network.uplink.match_mac;
     if (!rf_uplink_differs(model->profile, json_object_get(facts, "uplink")))
         return;
-    struct rf_step *step =
-        rf_plan_add(plan, &rf_step_uplink, model, RF_PHASE_NODE, "uplink", "Take %s%s for the uplink from now on",
-                    mac ? "the card " : "any card", mac ? mac : "");
+    rf_autofree char *settings = rf_uplink_new_settings(model->profile, json_object_get(facts, "uplink"));
+    rf_autofree char *title =
+        settings ? rf_format("Reconfigure the uplink: %s", settings)
+                 : rf_format("Take %s%s for the uplink from now on", mac ? "the card " : "any card", mac ? mac : "");
+    const struct rf_step_ops *ops = is_true(facts, "unattended") ? &rf_step_uplink_unattended : &rf_step_uplink;
+    struct rf_step *step = rf_plan_add(plan, ops, model, RF_PHASE_NODE, "uplink", "%s", title);
     step->lane = RF_LANE_UPLINK;
     step->independent = true;
+}
+
+/* Before everything that downloads. The facts hold no digest of the settings, because those may include a password. */
+static void add_http_proxy(const rf_node_model *model, const json_t *facts, rf_plan *plan)
+{
+    rf_autofree char *proxy = rf_http_proxy_describe(model->profile);
+    const char *current = rf_json_string(facts, "http_proxy");
+    if (proxy)
+        rf_plan_add(plan, &rf_step_http_proxy, model, RF_PHASE_NODE, "http-proxy", "Use the HTTP proxy %s", proxy)
+            ->done = current && strcmp(current, proxy) == 0;
+    else if (current)
+        rf_plan_add(plan, &rf_step_http_proxy, model, RF_PHASE_NODE, "http-proxy", "Stop using the HTTP proxy");
 }
 
 /* Never anything to be done, so no plan shows it; but each run looks. */
@@ -267,6 +283,7 @@ void rf_node_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *
     step->done = same_digest(json_object_get(json_object_get(facts, "files"), RF_SSHD_CONFIG), sshd);
     add_admins(model, facts, plan);
     add_admins_old(model, facts, plan);
+    add_http_proxy(model, facts, plan);
     if (is_true(facts, "locked")) { /* people get in, with what `sudo richtfest unlock` takes */
         add_host(model, facts, plan);
         add_uplink(model, facts, plan);

@@ -7,6 +7,8 @@
 #include "base/units.h"
 #include "postinstall/bridge.h"
 #include "postinstall/card.h"
+#include "postinstall/uplink_activate.h"
+#include "postinstall/uplink_config.h"
 #include "profiles/yaml.h"
 
 #include <dirent.h>
@@ -28,7 +30,7 @@ static char *read_text(const rf_node_model *node, const char *file, size_t max)
     return rf_exists(path) && rf_read_file(path, max, &text, NULL, NULL) == 0 ? text : NULL;
 }
 
-static bool in_networkd(const rf_node_model *node, const char *mac)
+bool rf_nic_is_configured(const rf_node_model *node, const char *mac)
 {
     rf_autofree char *directory = rf_node_path(node, RF_NETWORKD_DIR);
     rf_autodir DIR *entries = opendir(directory);
@@ -68,13 +70,6 @@ static bool of_a_bridge(const rf_node *profile, const char *mac)
     return false;
 }
 
-static bool at_usb(const rf_node_model *node, const char *card)
-{
-    rf_autofree char *path = rf_node_path(node, "/sys/class/net/%s/device/subsystem", card);
-    rf_autofree char *real = realpath(path, NULL);
-    return real && strcmp(strrchr(real, '/'), "/usb") == 0;
-}
-
 /* Where the profile was changed before the hardware, it says which one it is. */
 static size_t find_candidates(const rf_node_model *node, struct candidate **ret_candidates)
 {
@@ -90,7 +85,7 @@ static size_t find_candidates(const rf_node_model *node, struct candidate **ret_
             (*ret_candidates)[0].card = cards[i];
             return 1;
         }
-        if (!at_usb(node, cards[i].name) && !in_networkd(node, mac) && !of_a_bridge(profile, mac))
+        if (!rf_nic_is_usb(node, cards[i].name) && !rf_nic_is_configured(node, mac) && !of_a_bridge(profile, mac))
             (*ret_candidates)[count++].card = cards[i];
     }
     return count;
@@ -157,26 +152,33 @@ static bool wait_for_card(const rf_node_model *node, const char *mac, double sec
     }
 }
 
-static int write_text(const rf_node_model *node, const char *file, const char *text, rf_error **err)
-{
-    rf_autofree char *path = rf_node_path(node, "%s", file);
-    return rf_write_file(path, text, strlen(text), 0644, err);
-}
-
 /* A bridge over the uplink had the named card's address, by which DHCP knows the node, and gets the new one's. */
 static int configure(rf_runner *runner, const rf_node_model *node, const char *named, const struct rf_card *card,
                      rf_error **err)
 {
-    rf_autofree char *directory = rf_node_path(node, RF_STAND_IN_DIR);
-    rf_autofree char *text = read_text(node, RF_UPLINK_NETWORK, TEXT_MAX),
-                     *bridge = read_text(node, RF_UPLINK_BRIDGE, TEXT_MAX);
-    rf_autofree char *own = rf_replace(text ? text : "", named, card->mac);
-    if (bridge)
-        rf_append(&bridge, "\n[Link]\nMACAddress=%s\n", card->mac);
-    if (rf_make_dirs(directory, 0755, err) < 0 || (bridge && write_text(node, RF_STAND_IN_BRIDGE, bridge, err) < 0) ||
-        write_text(node, RF_STAND_IN_CARD, own, err) < 0)
-        return -1;
-    return rf_run_argv(runner, RF_ARGV("networkctl", "reload"), err);
+    rf_autouplinkfiles struct rf_uplink_files files = rf_uplink_files_read(node->root);
+    const char *text = files.text[RF_FILE_NIC], *bridge = files.text[RF_FILE_BRIDGE];
+    rf_uplink_files_set(&files, RF_FILE_FALLBACK_NIC, card && text ? rf_replace(text, named, card->mac) : NULL);
+    rf_uplink_files_set(&files, RF_FILE_FALLBACK_BRIDGE,
+                        card && bridge ? rf_format("%s\n[Link]\nMACAddress=%s\n", bridge, card->mac) : NULL);
+    return rf_uplink_activate(runner, node, &files, err);
+}
+
+/* A static gateway answers on the right network only. Leaves the NIC that it returns configured; NULL: none. */
+static const struct rf_card *find_by_gateway(rf_runner *runner, const rf_node_model *node, const char *named,
+                                             const struct candidate *candidates, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        const struct rf_card *nic = &candidates[i].card;
+        if (!rf_card_carrier(node, nic->name) || configure(runner, node, named, nic, NULL) < 0)
+            continue;
+        rf_autouplinkfiles struct rf_uplink_files files = rf_uplink_files_read(node->root);
+        if (rf_uplink_wait(runner, node, &files, 0, rf_gateway_seconds() * 0.7, NULL) == 0)
+            return nic;
+        configure(runner, node, named, NULL, NULL);
+        rf_run_argv(runner, RF_ARGV("ip", "link", "set", "dev", nic->name, "nomaster"), NULL);
+    }
+    return NULL;
 }
 
 #define LOST "the uplink's card %s (network.uplink.match.mac) is not in this machine"
@@ -210,12 +212,16 @@ int rf_stand_in(rf_runner *runner, const rf_node_model *node, const struct rf_pa
     bring_up(runner, node, candidates, count);
     wait_for_carriers(node, candidates, count, patience);
     const size_t carriers = count_carriers(node, candidates, count, &names, &card);
-    take_down(runner, candidates, count, carriers == 1 ? card : NULL);
-    if (carriers != 1)
+    rf_autouplinkfiles struct rf_uplink_files files = rf_uplink_files_read(node->root);
+    if (carriers > 1)
+        card = rf_uplink_static_families(&files) ? find_by_gateway(runner, node, named, candidates, count) : NULL;
+    take_down(runner, candidates, count, card);
+    if (!card)
         return refuse(node, named, carriers ? names : NULL, err);
-    if (configure(runner, node, named, card, err) < 0)
+    if (carriers == 1 && configure(runner, node, named, card, err) < 0)
         return -1;
-    *ret_said = rf_format(LOST ": %s stands in. Write its address into the profile and apply that", named, names);
+    *ret_said = rf_format(LOST ": %s %s stands in. Write its address into the profile and apply that", named,
+                          card->name, card->mac);
     return 0;
 }
 

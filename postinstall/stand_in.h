@@ -3,7 +3,8 @@
  * Another card for the uplink. Where the profile names the card (`network.uplink.match.mac`), networkd configures that one only: with a new card,
  * or with the disks in another server, the node would have no network, and nobody could tell it the new address. So each start looks whether
  * the named card is there (richtfest-uplink.service). Where it is not, and exactly one other has a carrier, that one stands in; where the kept
- * profile names another by now, that one.
+ * profile names another by now, that one. With a static address and several carriers, the NIC on which the
+ * gateway answers is used.
  *
  * The node can ask nobody then. What is known comes from networkd's own files; what is written lies in /run, so the next start decides anew.
  * A card that any file of networkd names, or that the kept profile gives to a bridge, is the guests' and never taken; nor is one at USB, which
@@ -32,3 +33,6 @@ int rf_stand_in(rf_runner *runner, const rf_node_model *node, const struct rf_pa
 
 /* The hardware address of the card that stands in; NULL: none does. The caller frees it. */
 char *rf_stand_in_mac(const rf_node_model *node);
+
+/* Whether a networkd file in /etc names this MAC address. */
+bool rf_nic_is_configured(const rf_node_model *node, const char *mac);

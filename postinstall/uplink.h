@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/*
- * Which card the uplink is, when the profile says another one than networkd's files: a card was replaced, or all of the server. Only the card's
- * address is changed in them, so that what a person wrote there besides (a fixed address) stays.
- */
+/* Step `uplink`: applies a changed network.uplink to a running node. */
 #pragma once
 
 #include "base/step.h"
@@ -12,17 +9,25 @@
  *
  *   {"card": "52:54:…" where one is named, "used": the same while the node has its way out by that one,
  *    "instead": "52:54:…" where another stands in for it (postinstall/stand_in.h), "bridge": whether the uplink is under a bridge,
- *    "reload": whether the files were changed and networkd has not been told} */
+ *    "reload": whether the files were changed and networkd has not been told,
+ *    "bond": whether "card" lists a bond's members, "outdated": see rf_uplink_is_outdated(),
+ *    "settings", "boot_args": the records of postinstall/uplink_files.h} */
 json_t *rf_uplink_facts(const char *root);
 
 /* "the uplink's card … is not in this machine: … stands in …"; NULL: none does. `facts` may be NULL. Pure; the caller frees it. */
 char *rf_uplink_text(const json_t *facts);
 
-/* Do the files name another card than the profile, or does networkd not know it yet? `facts` as above, or NULL. A bridge over the uplink
- * stays with its card when the profile no longer names one. Pure. */
+/* The profile's effective settings (rf_uplink_describe) if the files must be regenerated for them, else NULL. `facts`
+ * may be NULL. Pure; the caller frees it. */
+char *rf_uplink_new_settings(const rf_profile *profile, const json_t *facts);
+
+/* Whether the step has work: new settings, another NIC, or a pending reload. A bridge over the uplink keeps its NIC
+ * when the profile no longer names one. Pure. */
 bool rf_uplink_differs(const rf_profile *profile, const json_t *facts);
 
-/* Names the profile's card in the files. Argument: rf_node_model. It must be in the machine and, where the node has a way out, be that way:
- * so nothing can be cut off, and a running network is not even touched. RF_BAD_MACHINE else, with nothing changed. Repeatable; a kill leaves
- * what the next run completes. */
+/* Argument: rf_node_model. Naming the NIC that is already in use only edits its MAC address in the files. Every other
+ * change regenerates them, and is rolled back if the gateway is lost (postinstall/uplink_change.h): RF_BAD_MACHINE. */
 extern const struct rf_step_ops rf_step_uplink;
+
+/* The same, but it does not retry settings that were rolled back while the current ones work. */
+extern const struct rf_step_ops rf_step_uplink_unattended;

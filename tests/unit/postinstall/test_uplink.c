@@ -107,7 +107,7 @@ static void nothing_is_cut_off(void **state)
 {
     (void)state;
     struct fixture fixture;
-    open_node(&fixture, false, FIXTURE_UPLINK_MAC, NEW_MAC);
+    open_node(&fixture, true, FIXTURE_UPLINK_MAC, NEW_MAC);
     refused(&fixture, "no network card has the address " NEW_MAC "; there are: eth0 " FIXTURE_UPLINK_MAC);
     make_card(&fixture, "eth1", NEW_MAC);
     refused(&fixture, NEW_MAC " (eth1) is not the card by which this node is reached now");
@@ -186,9 +186,26 @@ static void the_plan_has_it_where_it_differs(void **state)
     fixture_close(&fixture);
 }
 
+/* `root deploy` runs the old program, so an upgraded node starts with the released file. */
+static void only_an_unedited_released_file_is_regenerated(void **state)
+{
+    (void)state;
+#define RELEASED                                                                                                       \
+    "# Written by Richtfest from network.uplink.\n[Match]\nType=ether\nName=en* eth*\n\n"                              \
+    "[Network]\nDHCP=yes\n\n[DHCPv4]\nClientIdentifier=mac\nUseDomains=yes\n"
+    struct fixture fixture;
+    open_node(&fixture, false, NEW_MAC, NULL);
+    fixture_write(&fixture, RF_UPLINK_NETWORK, RELEASED, 0644);
+    assert_int_equal(rf_step_uplink.probe(&fixture.env, fixture.model, NULL), RF_PROBE_TODO);
+    fixture_write(&fixture, RF_UPLINK_NETWORK, RELEASED "[Address]\nAddress=203.0.113.4/24\n", 0644);
+    assert_int_equal(rf_step_uplink.probe(&fixture.env, fixture.model, NULL), RF_PROBE_DONE);
+    fixture_close(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_an_unedited_released_file_is_regenerated),
         cmocka_unit_test(the_new_card_is_named),
         cmocka_unit_test(no_card_is_named_any_more_and_again),
         cmocka_unit_test(what_a_person_wrote_stays),
