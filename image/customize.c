@@ -117,7 +117,7 @@ static int customize_copy(const struct rf_customize_options *options, const char
 /* Letters, digits, and what kernel-parameters.txt's own examples need. "--" and "---" end parts of the line. */
 static int check_arguments(const char *arguments, rf_error **err)
 {
-    static const char taken[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789 .,:;=_-+@/%~!*";
+    static const char taken[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789 .,:;=_-+@/%~!*[]";
     size_t size = strlen(arguments), good = strspn(arguments, taken);
     if (size > RF_KERNEL_ARGUMENTS_MAX)
         return rf_fail(err, RF_USAGE, "the kernel's arguments are %zu bytes long; there is room for %d", size,

@@ -8,6 +8,7 @@
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <net/if.h>
+#include <netdb.h>
 #include <string.h>
 
 static void release(struct ifaddrs **list)
@@ -21,17 +22,36 @@ static bool is_card(const struct ifaddrs *entry)
     return !(entry->ifa_flags & IFF_LOOPBACK) && entry->ifa_addr;
 }
 
+static bool is_global(const struct ifaddrs *entry)
+{
+    if (!is_card(entry))
+        return false;
+    if (entry->ifa_addr->sa_family == AF_INET) {
+        const struct sockaddr_in *address = (const void *)entry->ifa_addr;
+        return (ntohl(address->sin_addr.s_addr) >> 16) != 0xa9fe; /* 169.254/16: RFC 3927 */
+    }
+    if (entry->ifa_addr->sa_family == AF_INET6) {
+        const struct sockaddr_in6 *address = (const void *)entry->ifa_addr;
+        return !IN6_IS_ADDR_LINKLOCAL(&address->sin6_addr);
+    }
+    return false;
+}
+
+static char *addresses_in(const struct ifaddrs *list, const char *name, int family)
+{
+    char *text = NULL, host[NI_MAXHOST];
+    for (const struct ifaddrs *entry = list; entry; entry = entry->ifa_next)
+        if (is_global(entry) && strcmp(entry->ifa_name, name) == 0 && entry->ifa_addr->sa_family == family &&
+            getnameinfo(entry->ifa_addr, family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6),
+                        host, sizeof(host), NULL, 0, NI_NUMERICHOST) == 0)
+            rf_append(&text, "%s%s", text ? " " : "", host);
+    return text;
+}
+
 static char *address_of(const struct ifaddrs *list, const char *name)
 {
-    char text[INET_ADDRSTRLEN];
-    for (const struct ifaddrs *entry = list; entry; entry = entry->ifa_next) {
-        if (!is_card(entry) || strcmp(entry->ifa_name, name) != 0 || entry->ifa_addr->sa_family != AF_INET)
-            continue;
-        const struct sockaddr_in *address = (const void *)entry->ifa_addr;
-        if (inet_ntop(AF_INET, &address->sin_addr, text, sizeof(text)))
-            return rf_strdup(text);
-    }
-    return NULL;
+    char *text = addresses_in(list, name, AF_INET);
+    return text ? text : addresses_in(list, name, AF_INET6);
 }
 
 char *rf_addresses_text(void)
@@ -51,21 +71,6 @@ char *rf_addresses_text(void)
         rf_append(&text, "%s%s %s", text ? ", " : "", entry->ifa_name, address ? address : none);
     }
     return text ? text : rf_strdup("no network card found");
-}
-
-static bool is_global(const struct ifaddrs *entry)
-{
-    if (!is_card(entry))
-        return false;
-    if (entry->ifa_addr->sa_family == AF_INET) {
-        const struct sockaddr_in *address = (const void *)entry->ifa_addr;
-        return (ntohl(address->sin_addr.s_addr) >> 16) != 0xa9fe; /* 169.254/16: RFC 3927 */
-    }
-    if (entry->ifa_addr->sa_family == AF_INET6) {
-        const struct sockaddr_in6 *address = (const void *)entry->ifa_addr;
-        return !IN6_IS_ADDR_LINKLOCAL(&address->sin6_addr);
-    }
-    return false;
 }
 
 static bool any_global(void)

@@ -37,6 +37,7 @@ static int ask(rf_runner *runner, rf_error **err)
 {
     const struct rf_command command = {.argv = RF_ARGV("chronyd", "-q", "-t", ASK_SECONDS), .seconds = KILL_SECONDS};
     rf_autoresult struct rf_result result = {0};
+    rf_run_argv(runner, RF_ARGV("/usr/lib/richtfest/ntp-sources"), NULL); /* without it, the pool remains */
     return rf_run(runner, &command, &result, err);
 }
 

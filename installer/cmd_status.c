@@ -13,6 +13,7 @@
 #include "installer/join.h"
 #include "installer/last_run.h"
 #include "installer/md_news.h"
+#include "installer/network_status.h"
 #include "installer/on_node.h"
 #include "installer/root_change.h"
 #include "installer/subcommand.h"
@@ -65,6 +66,8 @@ static char *unwell(const json_t *status)
     const json_t *guests = json_object_get(json_object_get(status, "guests"), "guests");
     rf_autofree char *absent = rf_arrays_absent_text(arrays);
     char *text = rf_strdup("");
+    if (json_is_false(json_object_get(json_object_get(status, "network"), "healthy")))
+        append_unwell(&text, "the network", "");
     if (rf_json_string(status, "old_disk") || !rf_disks_boot(json_object_get(status, "disks")))
         append_unwell(&text, "a disk", "");
     if (*absent || !rf_arrays_well(arrays))
@@ -93,11 +96,13 @@ static void print_text(const json_t *status)
     rf_autofree char *report = rf_undelivered_text(json_object_get(status, "report"));
     rf_autofree char *joining = rf_join_text(json_object_get(status, "storage"));
     rf_autofree char *encryption = rf_encryption_text(json_object_get(status, "encryption"));
+    rf_autofree char *network = rf_network_status_text(json_object_get(status, "network"));
     const char *uplink = rf_json_string(node, "uplink");
-    printf("Node %s (%s), Richtfest %s, up %s, %s\n%s%s%s%s%s%s\n%s%s\n%s%s%s%s%s\n%s%s", rf_json_string(node, "id"),
+    printf("Node %s (%s), Richtfest %s, up %s, %s\n%s%s%s%s%s%s%s\n%s%s\n%s%s%s%s%s\n%s%s", rf_json_string(node, "id"),
            rf_json_string(node, "hostname"), rf_json_string(node, "version"), up, rf_json_string(node, "addresses"),
-           uplink ? uplink : "", uplink ? "\n" : "", old_disk ? old_disk : "", old_disk ? "\n" : "", roots, report,
-           disks, joining, arrays, absent, news, stopped ? stopped : "", stopped ? "\n" : "", encryption, guests);
+           network, uplink ? uplink : "", uplink ? "\n" : "", old_disk ? old_disk : "", old_disk ? "\n" : "", roots,
+           report, disks, joining, arrays, absent, news, stopped ? stopped : "", stopped ? "\n" : "", encryption,
+           guests);
     rf_autofree char *run = rf_last_run_text(json_object_get(status, "last_run"));
     rf_autofree char *what = unwell(status);
     printf("%s%s\n%s%s%s\n", *run ? "\n" : "", run, *what ? "NOT healthy: " : "All healthy.", what,
@@ -130,6 +135,7 @@ static json_t *ask(const rf_profile *profile, rf_error **err)
                   rf_undelivered_json(RF_STATE_SPOOL), "disks", disks, "storage", rf_join_look(profile, machine),
                   "arrays", arrays, "md_news", rf_md_news_json(RF_STATE_MD_NEWS), "stopped", stopped, "old_disk",
                   old_disk, "encryption", encryption, "guests", guests, "last_run", run, "roots", roots_json());
+    json_object_set_new(status, "network", rf_network_status());
     rf_autofree char *what = unwell(status);
     json_object_set_new(status, "healthy", json_boolean(!*what));
     return status;

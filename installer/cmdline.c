@@ -3,6 +3,7 @@
 
 #include "base/file.h"
 #include "base/memory.h"
+#include "profiles/uplink_args.h"
 
 #include <string.h>
 
@@ -50,7 +51,9 @@ char *rf_cmdline_kept_of(const char *cmdline)
     if (strncmp(start, grub, sizeof(grub) - 1) == 0)
         start += strcspn(start, " \n");
     start += strspn(start, " ");
-    return end && end > start ? rf_format("%.*s", (int)(end - start), start) : rf_strdup("");
+    rf_autofree char *kept = end && end > start ? rf_format("%.*s", (int)(end - start), start) : rf_strdup("");
+    /* The node inherits ip= and the like as files; systemd-network-generator would apply them a second time. */
+    return rf_uplink_args_filter(kept, false);
 }
 
 char *rf_cmdline_kept(void)

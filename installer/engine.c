@@ -6,6 +6,8 @@
 #include "installer/fallen.h"
 #include "installer/fill.h"
 #include "installer/keep_profile.h"
+#include "installer/network_status.h"
+#include "postinstall/uplink_activate.h"
 
 #include <string.h>
 
@@ -51,6 +53,14 @@ static void say_disks(struct rf_session *session, enum rf_phase phase, const rf_
                      "/proc/mdstat`)");
 }
 
+/* An unreachable node does not fulfil its profile. At boot, the lease may still be on its way. */
+static void report_network(struct rf_session *session)
+{
+    rf_autofree char *problem = rf_network_problem(session->runner, rf_gateway_seconds() / 3);
+    say(session, problem);
+    session->unfit |= problem != NULL;
+}
+
 int rf_engine_apply(struct rf_session *session, const rf_profile *profile, const rf_machine *machine,
                     const struct rf_site_options *options, struct rf_apply_summary *ret_summary, rf_error **err)
 {
@@ -61,6 +71,7 @@ int rf_engine_apply(struct rf_session *session, const rf_profile *profile, const
     if (problems.count)
         return rf_fail_problems(err, RF_BAD_MACHINE, &problems);
     announce(session, profile, site);
+    say(session, rf_site_warnings(site));
     if (options->keep && rf_profile_keep(session->events, profile, options->keep, err) < 0)
         return -1;
     rf_autofree char *kill_at = rf_session_kill_at();
@@ -68,6 +79,8 @@ int rf_engine_apply(struct rf_session *session, const rf_profile *profile, const
     struct rf_step_env env = {.runner = session->runner, .events = session->events};
     int outcome = rf_plan_apply(rf_site_plan(site), &env, &apply, ret_summary, err);
     say_disks(session, rf_site_phase(site), machine);
+    if (outcome == 0 && rf_site_phase(site) == RF_PHASE_NODE && machine->network)
+        report_network(session);
     json_decref(session->host_keys);
     session->host_keys = json_incref(rf_site_host_keys(site));
     return outcome;

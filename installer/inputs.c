@@ -6,6 +6,7 @@
 #include "base/kvm.h"
 #include "base/memory.h"
 #include "base/paths.h"
+#include "installer/live_network.h"
 #include "postinstall/facts.h"
 #include "postinstall/handover.h"
 #include "postinstall/recipe.h"
@@ -78,6 +79,7 @@ int rf_read_machine(const char *path, rf_machine **ret_machine, rf_error **err)
         load_kvm();
     if (rf_machine_probe("", &machine, err) < 0)
         return -1;
+    machine->network = rf_network_inventory();
     if (machine->environment == RF_ENV_NODE && !machine->node)
         machine->node = rf_node_facts(NULL);
     *ret_machine = RF_STEAL(machine);

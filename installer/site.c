@@ -6,6 +6,7 @@
 #include "installer/deploy.h"
 #include "installer/inputs.h"
 #include "installer/join.h"
+#include "installer/preflight.h"
 #include "postinstall/capacity.h"
 #include "postinstall/plan.h"
 #include "postinstall/unheeded.h"
@@ -20,8 +21,9 @@ struct rf_site {
     rf_deploy *deploy;
     rf_node_model *node;
     enum rf_phase phase;
-    char *disks;   /* what is wrong with a node's disks, or NULL */
-    char *waiting; /* what waits for a person: its disks, guests that were shut down; or NULL */
+    char *disks;    /* what is wrong with a node's disks, or NULL */
+    char *warnings; /* of the preflight check, or NULL */
+    char *waiting;  /* what waits for a person: its disks, guests that were shut down; or NULL */
 };
 
 /* The medium is checked first, then the disks are made, then they are filled. */
@@ -115,6 +117,27 @@ static void check_uplink(struct rf_site *site, const rf_profile *profile, const 
     add_unfit(site, text);
 }
 
+static enum rf_preflight_stage stage_of(const struct rf_site *site, const struct rf_site_options *options)
+{
+    if (site->phase == RF_PHASE_NODE)
+        return options->keep ? RF_PREFLIGHT_NEW_PROFILE : RF_PREFLIGHT_INSTALLED;
+    for (size_t i = 0; site->layout && i < site->layout->disks_count; i++)
+        if (site->layout->disks[i].committed)
+            return RF_PREFLIGHT_INSTALLED;
+    return RF_PREFLIGHT_INSTALL;
+}
+
+static void preflight(struct rf_site *site, const rf_profile *profile, const rf_machine *machine,
+                      const struct rf_site_options *options, rf_problems *problems)
+{
+    rf_autoproblems rf_problems warnings = {0};
+    rf_preflight(profile, machine, stage_of(site, options), problems, &warnings);
+    if (!warnings.count)
+        return;
+    site->warnings = rf_warnings_text(&warnings);
+    site->warnings[strlen(site->warnings) - 1] = '\0'; /* the last newline */
+}
+
 int rf_site_new(const rf_profile *profile, const rf_machine *machine, const struct rf_site_options *options,
                 struct rf_site **ret_site, rf_problems *problems, rf_error **err)
 {
@@ -123,6 +146,7 @@ int rf_site_new(const rf_profile *profile, const rf_machine *machine, const stru
     site->phase = machine->environment == RF_ENV_NODE ? RF_PHASE_NODE : RF_PHASE_INSTALL;
     if (plan_disks(site, profile, machine, problems, err) < 0)
         return -1;
+    preflight(site, profile, machine, options, problems);
     if (problems->count)
         return 0;
     if (site->layout)
@@ -159,6 +183,11 @@ const char *rf_site_disks(const struct rf_site *site)
     return site->disks;
 }
 
+const char *rf_site_warnings(const struct rf_site *site)
+{
+    return site->warnings;
+}
+
 const char *rf_site_waiting(const struct rf_site *site)
 {
     return site->waiting;
@@ -179,5 +208,6 @@ void rf_site_free(struct rf_site *site)
     rf_node_model_free(site->node);
     free(site->disks);
     free(site->waiting);
+    free(site->warnings);
     free(site);
 }

@@ -39,6 +39,9 @@ enum rf_phase rf_site_phase(const struct rf_site *site);
 /* On a node: what is wrong with its disks or its fit, a line each; NULL where nothing is. Borrowed. */
 const char *rf_site_disks(const struct rf_site *site);
 
+/* The warnings of the preflight check, a line each; or NULL. Borrowed. */
+const char *rf_site_warnings(const struct rf_site *site);
+
 /* On a node: what waits for a person (disks to be brought in, guests that were shut down), a sentence a line; NULL: nothing. Borrowed. */
 const char *rf_site_waiting(const struct rf_site *site);
 

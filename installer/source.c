@@ -7,6 +7,7 @@
 #include "installer/addresses.h"
 #include "installer/clock.h"
 #include "installer/cmdline.h"
+#include "installer/live_network.h"
 #include "profiles/profile.h"
 
 #include <string.h>
@@ -87,6 +88,7 @@ static bool tell(void *data, unsigned attempt, const char *why, unsigned pause)
     rf_emit_message(waiting->session->events, RF_WAITING,
                     "for the profile %s: %s (attempt %u, next in %u s; this machine: %s)", waiting->source->name, why,
                     attempt, pause, addresses);
+    rf_live_network_select(waiting->session); /* a cable may have been plugged in meanwhile */
     return true;
 }
 
@@ -101,9 +103,12 @@ int rf_source_fetch(struct rf_source *source, const char *medium, struct rf_sess
     if (source->text)
         return 0;
     struct waiting waiting = {source, medium, session};
+    rf_live_network_select(session);
     if (!rf_addresses_wait(NETWORK_SECONDS)) {
         rf_autofree char *addresses = rf_addresses_text();
-        rf_emit_message(session->events, RF_WAITING, "for a network: no address by DHCP yet (this machine: %s)",
+        rf_emit_message(session->events, RF_WAITING,
+                        "for a network: no address by DHCP yet (this machine: %s); without DHCP, boot with "
+                        "ip=ADDRESS::GATEWAY:PREFIX:::none or use `richtfest image customize --ip`",
                         addresses);
     }
     const struct rf_fetch fetch = {.url = source->url,

@@ -8,6 +8,7 @@
 #include "installer/deploy.h"
 #include "installer/fstab.h"
 #include "installer/private.h"
+#include "installer/root_network.h"
 #include "installer/trust.h"
 #include "postinstall/admins.h"
 #include "postinstall/host.h"
@@ -188,7 +189,7 @@ static enum rf_probe configure_probe(struct rf_step_env *env, const void *arg, r
     if (rf_deploy_open(env, deploy, err) < 0 || make_files(env, deploy, &files, err) < 0)
         return RF_PROBE_ERROR;
     rf_autofree char *root = rf_deploy_root(deploy, "");
-    if (!kernel_is_linked(deploy) || !rf_trust_is_installed(root, deploy->ca))
+    if (!kernel_is_linked(deploy) || !rf_trust_is_installed(root, deploy->ca) || !rf_root_network_is_written(deploy))
         return RF_PROBE_TODO;
     for (size_t i = 0; i < files.count; i++) {
         rf_autofree char *path = rf_deploy_root(deploy, files.files[i].path);
@@ -254,7 +255,7 @@ static int configure_apply(struct rf_step_env *env, const void *arg, rf_error **
         return -1;
     if (make_files(env, deploy, &files, err) < 0 || link_kernels(deploy, err) < 0 ||
         write_admins(env, deploy, err) < 0 || rf_timezone_link(root, deploy->profile, err) < 0 ||
-        rf_trust_install(root, deploy->ca, err) < 0)
+        rf_trust_install(root, deploy->ca, err) < 0 || rf_root_network_write(deploy, err) < 0)
         return -1;
     for (size_t i = 0; i < files.count; i++)
         if (write_one(deploy, files.files[i].path, files.files[i].text, files.files[i].mode, err) < 0)

@@ -7,7 +7,6 @@
 #include "installer/fstab.h"
 #include "installer/private.h"
 #include "postinstall/admins.h"
-#include "postinstall/bridge.h"
 #include "postinstall/firewall.h"
 #include "postinstall/host.h"
 
@@ -88,24 +87,6 @@ static char *hosts(const rf_profile *profile, const struct rf_system_ids *ids)
     return rf_hosts_text(profile, NULL);
 }
 
-static char *uplink(const rf_profile *profile, const struct rf_system_ids *ids)
-{
-    (void)ids;
-    return rf_uplink_network(profile);
-}
-
-static char *uplink_netdev(const rf_profile *profile, const struct rf_system_ids *ids)
-{
-    (void)ids;
-    return rf_uplink_netdev(profile);
-}
-
-static char *uplink_bridge(const rf_profile *profile, const struct rf_system_ids *ids)
-{
-    (void)ids;
-    return rf_uplink_bridge(profile);
-}
-
 static char *timezone_file(const rf_profile *profile, const struct rf_system_ids *ids)
 {
     (void)ids;
@@ -165,9 +146,6 @@ static const struct {
     {RF_HOSTNAME_FILE, 0644, hostname},
     {RF_HOSTS_FILE, 0644, hosts},
     {RF_TIMEZONE_FILE, 0644, timezone_file},
-    {RF_UPLINK_NETDEV, 0644, uplink_netdev},
-    {RF_UPLINK_NETWORK, 0644, uplink},
-    {RF_UPLINK_BRIDGE, 0644, uplink_bridge},
     {"/etc/ssh/sshd_config.d/05-host-keys.conf", 0644, host_keys},
     {RF_SSHD_CONFIG, 0644, sshd},
     {"/etc/sudoers.d/richtfest", 0440, sudoers},

@@ -94,6 +94,7 @@ void rf_machine_free(rf_machine *machine)
     free(machine->firmware);
     free(machine->memory_source);
     free(machine->kvm_reason);
+    json_decref(machine->network);
     json_decref(machine->node);
     free(machine);
 }

@@ -32,7 +32,7 @@ struct rf_signature {
     char *level;      /* md: of the array: "raid1" */
     char *layout;     /* md, RAID10: "n2", "f2", "o2" */
     unsigned members; /* md: how many the array is made for, spares not counted */
-    uint64_t size;    /* XFS: bytes that the file system fills */
+    uint64_t size;    /* XFS: bytes that the file system fills; md: bytes used of each member */
 };
 
 struct rf_partition {
@@ -107,7 +107,8 @@ typedef struct rf_machine {
     size_t volumes_count;
     struct rf_nic *nics;
     size_t nics_count;
-    json_t *node; /* facts of an installed node for postinstall's planner (postinstall/facts.h), or NULL */
+    json_t *network; /* addresses, default routes and DNS servers (installer/live_network.h), or NULL */
+    json_t *node;    /* facts of an installed node for postinstall's planner (postinstall/facts.h), or NULL */
 } rf_machine;
 
 /* Reads this machine from /sys, /proc, /dev and by libblkid; opens disks read-only and writes nothing. `sysroot` is ""

@@ -132,6 +132,7 @@ static const struct field machine_fields[] = {
     MEMBERS(rf_machine, disks, disk_object),
     MEMBERS(rf_machine, volumes, volume_object),
     MEMBERS(rf_machine, nics, nic_object),
+    MEMBER(rf_machine, network, ANY, false),
     MEMBER(rf_machine, node, ANY, false),
     {0},
 };
