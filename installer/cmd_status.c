@@ -19,6 +19,7 @@
 #include "installer/subcommand.h"
 #include "installer/undelivered.h"
 #include "installer/watch.h"
+#include "postinstall/pool.h"
 #include "postinstall/status.h"
 #include "postinstall/uplink.h"
 
@@ -74,6 +75,8 @@ static char *unwell(const json_t *status)
         append_unwell(&text, "an array", "");
     if (!rf_encryption_well(json_object_get(status, "encryption")))
         append_unwell(&text, "the encryption", "");
+    if (rf_pool_unmounted(""))
+        append_unwell(&text, "the images volume", "");
     for (size_t i = 0; i < json_array_size(guests); i++)
         if (!json_is_true(json_object_get(json_array_get(guests, i), "healthy")))
             append_unwell(&text, "guest ", rf_json_string(json_array_get(guests, i), "name"));

@@ -2,9 +2,9 @@
 #include "installer/engine.h"
 
 #include "base/memory.h"
+#include "installer/boot_upkeep.h"
 #include "installer/disk_errors.h"
 #include "installer/fallen.h"
-#include "installer/fill.h"
 #include "installer/keep_profile.h"
 #include "installer/network_status.h"
 #include "postinstall/uplink_activate.h"
@@ -48,9 +48,6 @@ static void say_disks(struct rf_session *session, enum rf_phase phase, const rf_
     say(session, errors);
     say(session, arrays);
     session->unfit |= arrays != NULL;
-    if (rf_fill_pending(""))
-        say(session, "array system is being copied onto a disk: do not restart this machine before that is done (`cat "
-                     "/proc/mdstat`)");
 }
 
 /* An unreachable node does not fulfil its profile. At boot, the lease may still be on its way. */
@@ -78,6 +75,8 @@ int rf_engine_apply(struct rf_session *session, const rf_profile *profile, const
     const struct rf_apply_options apply = {.phase = rf_site_phase(site), .kill_at = kill_at};
     struct rf_step_env env = {.runner = session->runner, .events = session->events};
     int outcome = rf_plan_apply(rf_site_plan(site), &env, &apply, ret_summary, err);
+    if (outcome == 0 || rf_site_phase(site) == RF_PHASE_NODE)
+        rf_boot_upkeep(&env, profile, machine->environment);
     say_disks(session, rf_site_phase(site), machine);
     if (outcome == 0 && rf_site_phase(site) == RF_PHASE_NODE && machine->network)
         report_network(session);

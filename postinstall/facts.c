@@ -22,6 +22,7 @@
 #include "postinstall/http_proxy.h"
 #include "postinstall/isolation.h"
 #include "postinstall/off.h"
+#include "postinstall/pool.h"
 #include "postinstall/programs.h"
 #include "postinstall/proxy.h"
 #include "postinstall/retire.h"
@@ -193,6 +194,8 @@ json_t *rf_node_facts(const struct rf_node_options *options)
     rf_processor_facts(facts, root);
     if (rf_private_locked(root)) /* else what is not seen below would count as never made */
         json_object_set_new(facts, "locked", json_true());
+    if (rf_pool_unmounted(root))
+        json_object_set_new(facts, "pool_unmounted", json_true());
     rf_autofree char *ca = rf_format("%s%s/ca.pem", root, RF_STATE_CA);
     json_object_set_new(facts, "files", files_json(root));
     json_object_set_new(facts, "ca", json_boolean(rf_exists(ca)));

@@ -98,7 +98,7 @@ static void add_node(const rf_node_model *model, const json_t *facts, rf_plan *p
         plan, &rf_step_firewall, model, RF_PHASE_NODE, "firewall", "Let in SSH and Cockpit%s%s, and nothing else",
         rf_node_published(model) ? ", the published names" : "", rf_node_vpn(model) ? ", the VPN" : "");
     step->done = same_digest(json_object_get(files, RF_FIREWALL_FILE), rules);
-    if (model->guests_count == 0)
+    if (model->guests_count == 0 || is_true(facts, "pool_unmounted"))
         return;
     step = rf_plan_add(plan, &rf_step_ca, model, RF_PHASE_NODE, "ca", "Make the node's own certificate authority");
     step->done = is_true(facts, "ca");
@@ -296,6 +296,10 @@ void rf_node_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *
     add_uplink(model, facts, plan);
     add_bridges(model, facts, plan);
     add_lan_addresses(model, plan);
+    if (is_true(facts, "pool_unmounted")) {
+        rf_pool_unmounted_plan_add(model, plan);
+        return;
+    }
     for (size_t i = 0; i < model->guests_count; i++)
         rf_guest_plan_add(&model->guests[i], facts, plan);
     if (json_is_true(json_object_get(facts, "emulated")))
