@@ -10,6 +10,7 @@
 #include "postinstall/login_look.h"
 #include "postinstall/outage.h"
 #include "postinstall/renewal.h"
+#include "raid/grub_mask.h"
 
 #define WHAT "richtfest watch-guests"
 #define SPOOL RF_STATE_DIR "/report-watch.spool" /* a run may be at work with the other one */
@@ -91,6 +92,8 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     rf_error *error = NULL;
     if (!rf_read_options_only(self, argc, argv, NULL))
         return RF_USAGE;
+    if (rf_node_check(NULL) == 0) /* in case mdadm's monitor missed the end of a rebuild */
+        rf_grub_masks_update("", NULL);
     return watch(&error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
