@@ -24,3 +24,12 @@ def test_an_array_that_comes_late_is_mounted_by_the_next_run():
     """systemd gives up after a minute, and every further run found the guests' volume not mounted until somebody did it by hand."""
     before = " ".join(values("richtfest-apply.service", "ExecStartPre"))
     assert before == '-/bin/sh -c "[ -e /etc/crypttab ] || exec /usr/bin/systemctl start var-lib-libvirt-images.mount"'
+
+
+def test_libvirt_follows_the_images_volume_and_does_not_delay_ssh():
+    sockets = ("libvirtd.socket", "libvirtd-ro.socket", "libvirtd-admin.socket")
+    for unit in ("libvirtd.service", *sockets):
+        assert values(f"{unit}.d/richtfest.conf", "RequiresMountsFor") == ["/var/lib/libvirt/images"]
+    for unit in sockets:
+        assert values(f"{unit}.d/richtfest.conf", "DefaultDependencies") == ["no"]
+    assert values("var-lib-libvirt-images.mount.d/richtfest.conf", "Wants") == ["libvirtd.service"]

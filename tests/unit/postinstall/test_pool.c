@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "base/paths.h"
+#include "postinstall/facts.h"
+#include "postinstall/plan.h"
 #include "postinstall/pool.h"
 #include "tests/unit/postinstall/fixture.h"
 
@@ -54,11 +56,35 @@ static void the_step_converges(void **state)
     fixture_close(&fixture);
 }
 
+static void an_unmounted_volume_replaces_the_steps_that_need_libvirt(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    rf_error *error = NULL;
+    fixture_open(&fixture, NULL, rf_runner_dry());
+    fixture_write(&fixture, "/etc/fstab", "UUID=1 " RF_POOL_DIR " xfs nofail 0 0\n", 0644);
+    const struct rf_node_options options = {.root = fixture.root, .uri = "test:///default"};
+    rf_autojson json_t *facts = rf_node_facts(&options);
+    rf_autoplan rf_plan *plan = rf_plan_new();
+    rf_node_plan_add(fixture.model, facts, plan);
+    for (size_t i = 0; i < plan->count; i++)
+        assert_true(!strstr(plan->steps[i].id, "network/") && !strstr(plan->steps[i].id, "dc1"));
+    const struct rf_step *last = &plan->steps[plan->count - 1];
+    assert_true(last->independent); /* a disk repair behind it may bring the volume back */
+    assert_int_equal(last->ops->apply(&fixture.env, last->arg, &error), -1);
+    assert_error_has(error, "not mounted at " RF_POOL_DIR);
+    fixture_write(&fixture, "/etc/fstab", "", 0644);
+    assert_int_equal(last->ops->apply(&fixture.env, last->arg, &error), -1);
+    assert_error_has(error, "was mounted after this run began");
+    fixture_close(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_pool_is_as_it_was_reviewed),
         cmocka_unit_test(the_step_converges),
+        cmocka_unit_test(an_unmounted_volume_replaces_the_steps_that_need_libvirt),
     };
     return cmocka_run_group_tests_name("postinstall/pool", tests, NULL, NULL);
 }
