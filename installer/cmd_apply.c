@@ -9,6 +9,7 @@
 #include "installer/keep_profile.h"
 #include "installer/last_run.h"
 #include "installer/live.h"
+#include "installer/live_network.h"
 #include "installer/node_lock.h"
 #include "installer/on_node.h"
 #include "installer/subcommand.h"
@@ -77,6 +78,7 @@ static int apply(const struct options *options, const rf_profile *profile, struc
         rf_events_add(session.events, rf_sink_last_run(RF_STATE_LAST_RUN));
     if (on_node) /* what mdadm's monitor could not deliver; left there where that fails */
         rf_report_spool_move(RF_STATE_SPOOL_MD, RF_STATE_SPOOL, NULL);
+    rf_live_network_profile(&session, profile);
     rf_session_report(&session, profile->node.id, profile->report.url,
                       on_node ? RF_STATE_SPOOL : RF_RUN_DIR "/report.spool");
     int outcome = engage(&session, options, profile, &error);
