@@ -12,6 +12,9 @@
 #include "installer/hold.h"
 #include "installer/host_keys.h"
 #include "installer/inputs.h"
+#include "installer/live_network.h"
+#include "installer/live_remote.h"
+#include "installer/live_ssh.h"
 #include "installer/medium_check.h"
 #include "installer/source.h"
 #include "installer/spool_keep.h"
@@ -65,6 +68,7 @@ static void tell_bad_profile(const char *name, const char *report, const rf_erro
 {
     rf_autosession struct rf_session session;
     rf_session_open(&session, RF_AUDIENCE_CONSOLES, EVENTS, name);
+    rf_live_remote_attach(&session);
     rf_session_report(&session, NULL, report, NULL);
     rf_session_end(&session, error, NULL);
 }
@@ -86,9 +90,10 @@ static rf_profile *wait_for_profile(struct rf_session *session, const char *medi
         free(told);
         told = RF_STEAL(why);
         if (!source->url) {
-            rf_emit_message(
-                session->events, RF_WAITING,
-                "nothing was written; mend the medium or the kernel's command line and restart this machine");
+            if (!rf_live_is_remote())
+                rf_emit_message(
+                    session->events, RF_WAITING,
+                    "nothing was written; mend the medium or the kernel's command line and restart this machine");
             *err = RF_STEAL(error);
             return NULL;
         }
@@ -199,6 +204,8 @@ static void set_clock_for_reports(struct rf_session *session, const char *medium
  * another one. False: no other profile will come, or it would not help. */
 static bool wait_for_another(struct rf_session *session, const struct rf_source *source, enum rf_code code)
 {
+    if (rf_live_is_remote())
+        return false;
     if ((code != RF_BAD_MACHINE && code != RF_BAD_PROFILE) || !source->url) {
         rf_emit_message(session->events, RF_WAITING,
                         "this machine stays as it is; mend what is said above and reboot it");
@@ -222,9 +229,13 @@ static int run(struct rf_session *session, const char *medium, const char *name,
     rf_autosource struct rf_source source = {0};
     rf_autoerror rf_error *error = NULL;
     rf_autofree char *ca = trust_medium(session, medium);
+    rf_live_ssh_prepare(session, medium); /* while the network comes up */
+    rf_live_network_boot(session);
     rf_autoprofile rf_profile *profile = wait_for_profile(session, medium, name, &source, &error);
     if (!profile)
         return rf_error_code(error); /* told already */
+    rf_live_ssh_offer(session, medium, profile);
+    rf_live_network_profile(session, profile);
     set_clock_for_reports(session, medium, profile);
     rf_session_report(session, profile->node.id, profile->report.url, SPOOL);
     rf_autofree char *kernel_arguments = rf_cmdline_kept();
@@ -262,12 +273,16 @@ static void *make_ready(void *data)
     return NULL;
 }
 
-int rf_live_run(const char *medium)
+static bool wait_for_workstation(const char *medium, const char *name)
 {
-    pthread_t helper;
-    bool helped = pthread_create(&helper, NULL, make_ready, NULL) == 0;
-    rf_make_dirs(RF_RUN_DIR, 0700, NULL);
-    rf_autofree char *name = machine_name();
+    rf_autosession struct rf_session session;
+    rf_session_open(&session, RF_AUDIENCE_CONSOLES, EVENTS, name);
+    rf_live_network_boot(&session);
+    return rf_live_remote_wait(&session, medium);
+}
+
+static int run_profiles(const char *medium, const char *name)
+{
     rf_autoprofile rf_profile *installed = NULL;
     int code;
     bool again;
@@ -275,10 +290,33 @@ int rf_live_run(const char *medium)
         again = false;
         rf_autosession struct rf_session session;
         rf_session_open(&session, RF_AUDIENCE_CONSOLES, EVENTS, name);
+        rf_live_remote_attach(&session);
         code = run(&session, medium, name, &installed, &again);
     } while (again);
     if (installed)
         keep_undelivered(installed);
+    return code;
+}
+
+/* Installs on each request of `richtfest install`. Returns when it is time to reboot: into the node, or back into the
+ * provider's system if the workstation cannot reach this one. */
+static int serve_workstation(const char *medium, const char *name)
+{
+    int code = RF_FAILED;
+    while (code != RF_OK && wait_for_workstation(medium, name)) {
+        code = run_profiles(medium, name);
+        rf_live_remote_finish(code);
+    }
+    return RF_OK;
+}
+
+int rf_live_run(const char *medium)
+{
+    pthread_t helper;
+    bool helped = pthread_create(&helper, NULL, make_ready, NULL) == 0;
+    rf_make_dirs(RF_RUN_DIR, 0700, NULL);
+    rf_autofree char *name = machine_name();
+    const int code = rf_live_is_remote() ? serve_workstation(medium, name) : run_profiles(medium, name);
     if (helped)
         pthread_join(helper, NULL);
     return code == RF_OK ? restart_machine() : code;

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/live_remote.h"
+
+#include "base/file.h"
+#include "base/units.h"
+#include "installer/cmdline.h"
+#include "installer/live_ssh.h"
+
+#include <fcntl.h>
+#include <math.h>
+
+enum { POLL_MICROSECONDS = 200000, RESULT_SECONDS = 60 };
+
+static int events_fd = -1; /* shared by all sessions of a run */
+
+bool rf_live_is_remote(void)
+{
+    rf_autofree char *value = rf_cmdline(RF_REMOTE_ARGUMENT);
+    return value != NULL;
+}
+
+static bool wait_for_file(const char *path, double seconds)
+{
+    const double deadline = rf_now() + seconds;
+    while (!rf_exists(path) && rf_now() < deadline)
+        usleep(POLL_MICROSECONDS);
+    return rf_exists(path);
+}
+
+bool rf_live_remote_wait(struct rf_session *session, const char *medium)
+{
+    rf_autofree char *seconds = rf_cmdline(RF_REMOTE_ARGUMENT);
+    if (!rf_exists(RF_REMOTE_CONTACT))
+        rf_live_ssh_offer(session, medium, NULL);
+    rf_emit_message(session->events, RF_WAITING, "for `richtfest install` to start the installation");
+    if (!wait_for_file(RF_REMOTE_CONTACT, seconds ? strtod(seconds, NULL) : 0)) {
+        rf_emit_message(session->events, RF_STATE_FAILED,
+                        "the workstation did not connect in time; nothing was written, rebooting");
+        return false;
+    }
+    wait_for_file(RF_REMOTE_START, INFINITY);
+    events_fd = open(RF_REMOTE_EVENTS, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    return true;
+}
+
+void rf_live_remote_attach(struct rf_session *session)
+{
+    if (events_fd >= 0)
+        rf_events_add(session->events, rf_sink_fd(events_fd));
+}
+
+void rf_live_remote_finish(int code)
+{
+    if (code != RF_OK)
+        unlink(RF_REMOTE_START);
+    dprintf(events_fd, "{\"exit\":%d}\n", code);
+    close(events_fd);
+    events_fd = -1;
+    if (code == RF_OK && wait_for_file(RF_REMOTE_SEEN, RESULT_SECONDS))
+        sleep(1); /* lets the acknowledging connection close */
+}
