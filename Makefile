@@ -72,11 +72,14 @@ recipe-lab: $(PROGRAM)
 	$(PYTHON) tests/lab/recipe_lab.py $(RECIPE) $(if $(PROFILE),--profile $(PROFILE)) $(if $(GUEST),--guest $(GUEST)) \
 	  $(if $(RECIPES),--recipes $(RECIPES)) $(if $(ONCE),--once) $(if $(KEEP),--keep)
 
-## make iso       build/richtfest.iso (MIRROR=URL, SUITE=trixie, CACHE=DIR, RECIPE=NAME,…, ARTEFACTS=DIR, ARTEFACT_MIRROR=URL)
+## make iso       build/richtfest.iso (MIRROR=URL, SUITE=trixie, CACHE=DIR, RECIPE=NAME,…, ARTEFACTS=DIR, ARTEFACT_MIRROR=URL,
+##                SECURITY_MIRROR=URL, NO_SECURITY=1, NO_FIRMWARE=1, REFRESH=1)
 iso:
 	@$(MAKE) $(PARALLEL) $(PROGRAM)
 	$(PROGRAM) image build --output $(BUILD)/richtfest.iso --cache $(or $(CACHE),$(BUILD)/cache) \
 	  $(if $(MIRROR),--mirror $(MIRROR)) $(if $(SUITE),--suite $(SUITE)) $(if $(RECIPE),--recipe $(RECIPE)) \
+	  $(if $(SECURITY_MIRROR),--security-mirror $(SECURITY_MIRROR)) $(if $(filter 1,$(NO_SECURITY)),--no-security) \
+	  $(if $(filter 1,$(NO_FIRMWARE)),--no-firmware) $(if $(filter 1,$(REFRESH)),--refresh) \
 	  $(if $(ARTEFACTS),--artefacts $(ARTEFACTS)) $(if $(ARTEFACT_MIRROR),--artefact-mirror $(ARTEFACT_MIRROR))
 
 ## make bench     the figures of docs/benchmarks.md

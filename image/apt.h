@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * Which archive this machine uses: sources.list(5) in both its forms, one-line and deb822. The image is built from the same
- * mirror, so that what works for the machine works for the build; no host name stands in this program.
+ * mirror, so that what works for the machine works for the build.
  */
 #pragma once
 

@@ -92,8 +92,14 @@ static int ask_all(const struct rf_archive_options *options, rf_runner *runner, 
     rf_autofree char *updates = rf_format("%s-updates", options->suite);
     rf_autofree char *security = rf_format("%s-security", options->suite);
     ask(options, runner, piece, options->mirror, updates, archive, NULL);
-    if (options->security)
-        ask(options, runner, piece, options->security, security, archive, NULL);
+    if (options->security && ask(options, runner, piece, options->security, security, archive, &error) < 0) {
+        rf_autofree char *why = rf_error_text(error);
+        rf_error_free(error);
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "cannot reach the security archive (%s); check the network, name another with "
+                       "--security-mirror URL, or build without security updates with --no-security: %s",
+                       security, why);
+    }
     char digest[RF_SHA256_HEX];
     rf_sha256(archive->state, strlen(archive->state), digest);
     free(archive->state);
@@ -116,6 +122,13 @@ static int renew(const struct rf_archive_options *options, rf_runner *runner, co
     return 0;
 }
 
+/* An older cache may have recorded an unreachable security archive as absent. */
+static bool is_complete(const struct rf_archive_options *options, const json_t *json)
+{
+    const char *sources = rf_json_string(json, "sources");
+    return !options->security || (sources && strstr(sources, "-security main\n"));
+}
+
 int rf_archive_open(const struct rf_archive_options *options, rf_runner *runner, struct rf_archive *ret_archive,
                     rf_error **err)
 {
@@ -127,7 +140,7 @@ int rf_archive_open(const struct rf_archive_options *options, rf_runner *runner,
     rf_piece_seal(&piece, options->cache, "archive");
     rf_autofree char *path = rf_piece_path(&piece, "archive.json");
     rf_autojson json_t *json = options->refresh ? NULL : rf_json_load(path, STATE_MAX, NULL);
-    const bool kept = json && from_json(json, ret_archive) == 0;
+    const bool kept = json && is_complete(options, json) && from_json(json, ret_archive) == 0;
     if (!kept && renew(options, runner, &piece, ret_archive, err) < 0)
         return -1;
     ret_archive->piece = piece;

@@ -12,9 +12,9 @@
 #include <time.h>
 
 struct rf_archive {
-    char *sources; /* lines for sources.list: suite, SUITE-updates and SUITE-security as far as they can be reached */
-    char *state;   /* SHA-256 over what the archive's InRelease files said */
-    time_t date;   /* the newest of their dates; 0: none was found */
+    char *sources;         /* lines for sources.list: suite, SUITE-updates if reachable, SUITE-security if requested */
+    char *state;           /* SHA-256 over what the archive's InRelease files said */
+    time_t date;           /* the newest of their dates; 0: none was found */
     struct rf_piece piece; /* where it is kept */
 };
 
@@ -28,7 +28,7 @@ struct rf_archive_options {
 };
 
 /* From the cache, or from the mirror through apt's own transport (so proxies and credentials of the machine count). Fails
- * (RF_BAD_MACHINE) where the suite itself can't be reached; without updates or security the build goes on without them. */
+ * (RF_BAD_MACHINE) if the suite or the given security archive is unreachable. SUITE-updates is optional. */
 int rf_archive_open(const struct rf_archive_options *options, rf_runner *runner, struct rf_archive *ret_archive,
                     rf_error **err);
 

@@ -9,6 +9,7 @@
 #include "image/iso_size.h"
 #include "image/mounted.h"
 #include "image/need.h"
+#include "image/sources.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -43,6 +44,7 @@ void rf_build_free(rf_build *build)
     rf_artefact_store_clear(&build->store);
     rf_artefacts_clear(&build->artefacts);
     rf_archive_clear(&build->archive);
+    free(build->installed_sources);
     free(build->folder);
     free(build->mirror);
     free(build->keys);
@@ -182,6 +184,8 @@ static int resolve(rf_build *build, const struct rf_image_options *options, rf_e
     rf_autofree char *found = options->source ? rf_strdup(options->source) : checkout();
     if (options->suite && check_suite(options->suite, err) < 0)
         return -1;
+    if (options->no_security && options->security_mirror)
+        return rf_fail(err, RF_USAGE, "--no-security and --security-mirror exclude each other");
     if (!found)
         return rf_fail(err, RF_USAGE, "the project's sources are not beside this program: name them by --source DIR");
     build->source = absolute(RF_STEAL(found));
@@ -189,7 +193,7 @@ static int resolve(rf_build *build, const struct rf_image_options *options, rf_e
     build->cache = given(options->cache, rf_format("%s/build/cache", build->source)); /* the Makefile's, too */
     build->recipes_dir = given(options->recipes, rf_format("%s/postinstall/recipes", build->source));
     build->data = given(options->data, rf_format("%s/image/data", build->source));
-    build->keyring = given(options->keyring, rf_strdup("/usr/share/keyrings/debian-archive-keyring.gpg"));
+    build->keyring = given(options->keyring, rf_strdup(RF_DEBIAN_KEYRING));
     build->folder = given(options->artefacts, beside(build->cache, "artefacts"));
     build->keys = rf_build_data(build, "keys");
     build->mirror = rf_strdup(options->artefact_mirror);
@@ -197,6 +201,8 @@ static int resolve(rf_build *build, const struct rf_image_options *options, rf_e
     build->suite = rf_strdup(options->suite ? options->suite : suites[0]);
     build->kill_at = options->kill_at;
     build->refresh = options->refresh;
+    rf_autofree char *firmware = rf_build_data(build, "firmware.packages"); /* optional in a --data directory */
+    build->firmware = !options->no_firmware && rf_exists(firmware);
     rf_autofree char *version = rf_format("%s/VERSION", build->source);
     build->version = rf_read_line(version);
     if (!build->version)
@@ -211,22 +217,32 @@ static char *security_of(const char *mirror)
     return length > 7 && strcmp(mirror + length - 7, "/debian") == 0 ? rf_format("%s-security", mirror) : NULL;
 }
 
-static int find_mirrors(const char *mirror, struct rf_mirrors *ret_mirrors, rf_error **err)
+static char *without_final_slashes(const char *url)
 {
-    if (!mirror)
-        return rf_apt_mirrors("", ret_mirrors, err);
-    size_t length = strlen(mirror);
-    while (length > 0 && mirror[length - 1] == '/')
+    size_t length = strlen(url);
+    while (length > 0 && url[length - 1] == '/')
         length--;
-    ret_mirrors->main = rf_format("%.*s", (int)length, mirror);
-    ret_mirrors->security = security_of(ret_mirrors->main);
+    return rf_format("%.*s", (int)length, url);
+}
+
+static int find_mirrors(const struct rf_image_options *wanted, struct rf_mirrors *ret_mirrors, rf_error **err)
+{
+    if (wanted->mirror) {
+        ret_mirrors->main = without_final_slashes(wanted->mirror);
+        ret_mirrors->security = security_of(ret_mirrors->main);
+    } else if (rf_apt_mirrors("", ret_mirrors, err) < 0)
+        return -1;
+    rf_autofree char *found = RF_STEAL(ret_mirrors->security);
+    const char *security = wanted->security_mirror ? wanted->security_mirror : found;
+    if (!wanted->no_security)
+        ret_mirrors->security = without_final_slashes(security ? security : RF_DEBIAN_SECURITY);
     return 0;
 }
 
-static int ask_archive(rf_build *build, const char *mirror, rf_runner *runner, rf_error **err)
+static int ask_archive(rf_build *build, const struct rf_image_options *wanted, rf_runner *runner, rf_error **err)
 {
     rf_automirrors struct rf_mirrors mirrors = {0};
-    if (find_mirrors(mirror, &mirrors, err) < 0)
+    if (find_mirrors(wanted, &mirrors, err) < 0)
         return -1;
     const struct rf_archive_options options = {.cache = build->cache,
                                                .suite = build->suite,
@@ -234,7 +250,13 @@ static int ask_archive(rf_build *build, const char *mirror, rf_runner *runner, r
                                                .mirror = mirrors.main,
                                                .security = mirrors.security,
                                                .refresh = build->refresh};
-    return rf_archive_open(&options, runner, &build->archive, err);
+    if (rf_archive_open(&options, runner, &build->archive, err) < 0)
+        return -1;
+    /* Only a mirror that was named explicitly is known to be meant for the finished systems. */
+    build->installed_sources = wanted->mirror
+                                   ? rf_strdup(build->archive.sources)
+                                   : rf_sources_public(build->suite, wanted->security_mirror ? mirrors.security : NULL);
+    return 0;
 }
 
 /* https://reproducible-builds.org/specs/source-date-epoch/ */
@@ -326,7 +348,7 @@ int rf_build_look(const struct rf_image_options *options, rf_build **ret_build, 
 int rf_build_open(const struct rf_image_options *options, rf_runner *runner, rf_build **ret_build, rf_error **err)
 {
     rf_autobuild rf_build *build = rf_alloc(sizeof(*build));
-    if (resolve(build, options, err) < 0 || ask_archive(build, options->mirror, runner, err) < 0)
+    if (resolve(build, options, err) < 0 || ask_archive(build, options, runner, err) < 0)
         return -1;
     if (set_date(build, err) < 0 || read_recipes(build, options->recipe, err) < 0)
         return -1;

@@ -47,6 +47,8 @@ struct rf_build {
     char *output, *cache, *suite, *keyring, *source, *recipes_dir, *data;
     char *guests_only; /* the directory that gets the guests' images, and no ISO is written; or NULL */
     const char *kill_at;
+    char *installed_sources; /* sources.list of the finished systems (image/sources.h) */
+    bool firmware;           /* the node gets firmware.packages */
     bool refresh;
     bool bare;     /* for tests with tools that are not real: nothing is mounted in a namespace of its own */
     char *version; /* of the program: the checkout's file VERSION */
@@ -95,6 +97,7 @@ struct rf_unpack {
     const char *name;  /* image/data/NAME.packages and NAME.dpkg */
     const char *early; /* the rest as in image/debstrap.h */
     bool keep_lists;
+    bool firmware; /* add firmware.packages, from non-free-firmware */
 };
 
 /* Unpacks the packages of image/data/NAME.packages with the dpkg options of NAME.dpkg into the new piece's "root", and writes

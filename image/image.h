@@ -27,6 +27,10 @@ struct rf_image_options {
     const char *artefact_mirror; /* URL/FILE is tried before the publisher's place; NULL: none */
     bool refresh;        /* take the archive's packages of today, even where the cache has older ones that fit */
     const char *kill_at; /* as in rf_apply_options: for tests */
+
+    const char *security_mirror; /* the security archive: beside `mirror`, else the machine's, else Debian's */
+    bool no_security;            /* build without a security archive */
+    bool no_firmware;            /* build from main alone: no device firmware, no CPU microcode */
 };
 
 /*

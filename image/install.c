@@ -63,6 +63,8 @@ static int write_config(struct session *session, const char *lists, rf_error **e
 {
     rf_autofree char *path = rf_format("%s/apt.conf", session->wanted->work);
     rf_autofree char *text = rf_install_config(session->wanted->root, lists, session->wanted->work);
+    if (session->wanted->sources)
+        rf_append(&text, "Dir::Etc::SourceList \"%s\";\n", session->wanted->sources);
     return rf_write_file(path, text, strlen(text), 0644, err);
 }
 

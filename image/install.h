@@ -16,6 +16,7 @@ struct rf_install {
     const char *work; /* a directory outside the root: packages, apt's log, newer lists */
     char *const *packages; /* NULL-terminated; none: nothing is done */
     time_t date;
+    const char *sources; /* the sources.list that `lists` came from; NULL: the root's own */
 };
 
 /*

@@ -9,6 +9,7 @@
 #include "image/chroot.h"
 #include "image/clean.h"
 #include "image/guest_disk.h"
+#include "image/sources.h"
 #include "image/text.h"
 #include "image/tree.h"
 
@@ -22,7 +23,7 @@ static const char identity[] = "base";
 
 static int inputs(const rf_build *build, rf_build_piece *piece, rf_error **err)
 {
-    (void)build;
+    rf_key_add(&piece->cached.key, "installed sources", build->installed_sources);
     rf_key_add(&piece->cached.key, "recipe", "1");
     rf_build_depends(piece, &rf_piece_guest_packages);
     rf_build_depends(piece, &rf_piece_build_root); /* the boot loaders */
@@ -57,6 +58,8 @@ static int fill_root(struct rf_step_env *env, const rf_build *build, const char 
         return -1;
     if (rf_run_argv(env->runner, RF_ARGV("cp", "--archive", "--link", "--no-target-directory", packages, root), err) <
         0)
+        return -1;
+    if (rf_sources_install(root, build->installed_sources, build->date, err) < 0)
         return -1;
     if (rf_tree_overlay(ours, root, build->date, err) < 0 || fill(build, root, err) < 0 ||
         rf_chroot_units(env->runner, root, enable, mask, err) < 0)

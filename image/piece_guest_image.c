@@ -84,8 +84,10 @@ static int copy_base(const struct work *work, rf_error **err)
 static int install(const struct work *work, rf_error **err)
 {
     rf_autofree char *lists = rf_build_path(work->build, &rf_piece_guest_packages, "root/var/lib/apt/lists");
+    rf_autofree char *sources = rf_build_path(work->build, &rf_piece_guest_packages, "root/etc/apt/sources.list");
     const struct rf_install wanted = {.root = work->root,
                                       .lists = lists,
+                                      .sources = sources,
                                       .work = work->directory,
                                       .packages = work->piece->recipe->packages,
                                       .date = work->build->date};

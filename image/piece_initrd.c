@@ -28,25 +28,30 @@ static int run_mkinitrd(struct rf_step_env *env, const rf_build *build, const ch
     rf_autofree char *release = rf_read_line(kernel_file);
     rf_autofree char *date = rf_format("SOURCE_DATE_EPOCH=%lld", (long long)build->date);
     const char *const envs[] = {date, "TMPDIR=/tmp", NULL};
-    const struct rf_command command = {
-        .argv = RF_CHROOT_ARGV(root, SCRATCH "/mkinitrd", release ? release : "KERNEL", SCRATCH "/initrd.img"),
-        .seconds = SECONDS,
-        .env = envs};
+    const struct rf_command command = {.argv = RF_CHROOT_ARGV(root, SCRATCH "/mkinitrd", release ? release : "KERNEL",
+                                                              SCRATCH "/node.img", SCRATCH "/initrd.img"),
+                                       .seconds = SECONDS,
+                                       .env = envs};
     rf_autoresult struct rf_result result = {0};
     return rf_run(env->runner, &command, &result, err);
+}
+
+static int keep(const rf_build_piece *piece, const char *scratch, const char *name, rf_error **err)
+{
+    rf_autofree char *made = rf_format("%s/%s", scratch, name), *kept = rf_piece_new_path(&piece->cached, name);
+    return rf_copy_file(made, kept, 0644, NULL, NULL, err);
 }
 
 static int make_in(struct rf_step_env *env, const rf_build *build, const rf_build_piece *piece, const char *root,
                    const char *scratch, rf_error **err)
 {
     rf_autofree char *files = rf_build_data(build, FILES);
-    rf_autofree char *made = rf_format("%s/initrd.img", scratch);
-    rf_autofree char *kept = rf_piece_new_path(&piece->cached, "initrd.img");
     if (rf_make_dirs(scratch, 0755, err) < 0 || rf_tree_overlay(files, scratch, build->date, err) < 0)
         return -1;
     if (run_mkinitrd(env, build, root, err) < 0)
         return -1;
-    return rf_copy_file(made, kept, 0644, NULL, NULL, err);
+    /* node.img is initrd.img with CPU microcode in front. */
+    return keep(piece, scratch, "node.img", err) < 0 ? -1 : keep(piece, scratch, "initrd.img", err);
 }
 
 static int make(struct rf_step_env *env, const rf_build *build, const rf_build_piece *piece, rf_error **err)

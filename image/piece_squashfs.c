@@ -10,6 +10,7 @@
 #include "image/chroot.h"
 #include "image/clean.h"
 #include "image/progress.h"
+#include "image/sources.h"
 #include "image/tree.h"
 
 #include <inttypes.h>
@@ -26,7 +27,7 @@ static const char *const data_files[] = {"root", "node.enable", "node.mask", "no
 
 static int inputs(const rf_build *build, rf_build_piece *piece, rf_error **err)
 {
-    (void)build;
+    rf_key_add(&piece->cached.key, "installed sources", build->installed_sources);
     for (size_t i = 0; packing[i]; i++)
         rf_key_add(&piece->cached.key, "packing", packing[i]);
     rf_key_add(&piece->cached.key, "recipe", "1");
@@ -43,7 +44,7 @@ static int add_initrd(const rf_build *build, const char *root, rf_error **err)
 {
     rf_autofree char *kernel_file = rf_build_path(build, &rf_piece_node_root, "kernel");
     rf_autofree char *release = rf_read_line(kernel_file);
-    rf_autofree char *from = rf_build_path(build, &rf_piece_initrd, "initrd.img");
+    rf_autofree char *from = rf_build_path(build, &rf_piece_initrd, "node.img");
     rf_autofree char *to = rf_format("%s/boot/initrd.img-%s", root, release ? release : "KERNEL");
     return rf_copy_file(from, to, 0644, NULL, NULL, err);
 }
@@ -59,6 +60,9 @@ static int fill_root(struct rf_step_env *env, const rf_build *build, const char 
         return -1;
     if (rf_run_argv(env->runner, RF_ARGV("cp", "--archive", "--link", "--no-target-directory", packages, root), err) <
         0)
+        return -1;
+    rf_autofree char *sources = rf_sources_for_node(build->installed_sources, build->firmware);
+    if (rf_sources_install(root, sources, build->date, err) < 0)
         return -1;
     if (rf_tree_overlay(ours, root, build->date, err) < 0 || rf_tree_overlay(program, root, build->date, err) < 0)
         return -1;

@@ -16,7 +16,12 @@ static const struct rf_option known[] = {
     RF_OPTION_TEXT(struct options, image.cache, "cache", "DIR",
                    "what is built once and used again (default: build/cache in the sources)"),
     RF_OPTION_TEXT(struct options, image.mirror, "mirror", "URL",
-                   "Debian's archive (default: what this machine's apt uses)"),
+                   "build from this Debian archive and keep it in node and guests (default: build from this "
+                   "machine's, keep Debian's public one)"),
+    RF_OPTION_TEXT(struct options, image.security_mirror, "security-mirror", "URL",
+                   "use this security archive, in the build and in node and guests"),
+    RF_OPTION_FLAG(struct options, image.no_security, "no-security", "build without the security archive"),
+    RF_OPTION_FLAG(struct options, image.no_firmware, "no-firmware", "omit non-free device firmware and CPU microcode"),
     RF_OPTION_TEXT(struct options, image.suite, "suite", "NAME",
                    "Debian's release (trixie, the only one that it was tried with)"),
     RF_OPTION_TEXT(struct options, image.keyring, "keyring", "FILE", "keys that may sign the archive"),

@@ -37,7 +37,9 @@ def night(guest, tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", f"{tools}:/usr/bin:/bin")
     monkeypatch.setattr(work, "WAIT_SECONDS", 0)
 
-    def run(update=0, upgrade=0, simulated=""):
+    def run(update=0, upgrade=0, simulated="", label="Debian-Security"):
+        (tools / "apt-cache").write_text(f"#!/bin/sh\necho '     release v=13,o=Debian,l={label},c=main,b=amd64'\n")
+        (tools / "apt-cache").chmod(0o755)
         log.write_text("")
         (tmp_path / "simulated").write_text(simulated)
         for name, text in {"apt-get": f"case \"$*\" in *update) echo no route >&2; exit {update};; *) cat {tmp_path}/simulated;; esac",
@@ -65,6 +67,16 @@ def test_what_is_left_to_do_is_written_down(night, tmp_path):
     (tmp_path / "required").unlink()
     (tmp_path / "proc/1/maps").unlink()
     assert run()[0] == 0 and work.updates.words() == "no security updates wait"
+
+
+def test_a_missing_security_archive_is_not_reported_as_up_to_date(night):
+    work, run = night
+    run(label="Debian")
+    assert work.updates.words() == "no security archive is configured: add it to /etc/apt/sources.list"
+    run(label="Debian", update=100)
+    assert "no route" in work.updates.words() and "configured" not in work.updates.words()
+    run()
+    assert work.updates.words() == "no security updates wait"
 
 
 @pytest.mark.parametrize("broken, words, installs", [

@@ -72,6 +72,7 @@ static inline void unpack(const char *root)
     put(root, "usr/lib/modules/6.12.1-amd64/modules.dep", "", 0);
     put(root, "boot/vmlinuz-6.12.1-amd64", "kernel", 6);
     put(root, "etc/dpkg/dpkg.cfg.d/99mmdebstrap", "force-unsafe-io\npath-exclude=x\n", 31);
+    put(root, "etc/apt/sources.list", "", 0);
     put(root, "tmp/x", "", 0);
     put(root, "usr/sbin/x", "", 0);
     put(root, "etc/initramfs-tools/update-initramfs.conf", "", 0);
@@ -90,8 +91,10 @@ static inline void in_root(const char *root, const char *const *argv)
     core[508] = 1; /* one further sector (base/bios_boot.c) */
     if (behind(argv, "-o") && has(argv, "grub-mkimage"))
         put(root, behind(argv, "-o"), core, sizeof(core));
-    if (has(argv, "mkinitrd"))
+    if (has(argv, "mkinitrd")) {
         put(root, last(argv), "initrd", 6);
+        put(root, behind(argv, "6.12.1-amd64"), "microcode initrd", 16);
+    }
     if (has(argv, "make"))
         put(root, "richtfest/stage/usr/bin/richtfest", "program", 7);
 }

@@ -151,9 +151,11 @@ static void archive_without_updates_is_enough(void **state)
     FIXTURE(self);
     const struct rf_image_options options = options_of(&self);
     rf_autobuild rf_build *build = NULL;
-    self.fake.failing = (char *)"trixie-";
+    self.fake.failing = (char *)"trixie-updates";
     assert_int_equal(new_build(&self, &options, &build, NULL), 0);
-    assert_string_equal(build->archive.sources, "deb [signed-by=/keyring.gpg] http://mirror/debian trixie main\n");
+    assert_string_equal(build->archive.sources,
+                        "deb [signed-by=/keyring.gpg] http://mirror/debian trixie main\n"
+                        "deb [signed-by=/keyring.gpg] http://mirror/debian-security trixie-security main\n");
 }
 
 static void unreachable_archive_is_said(void **state)

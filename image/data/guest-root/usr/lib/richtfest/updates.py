@@ -8,7 +8,7 @@ import time
 sys.path.insert(0, "/usr/lib/richtfest")
 import guest
 
-STATE = "/var/lib/richtfest/updates.json"  # {at, waiting: names, error}
+STATE = "/var/lib/richtfest/updates.json"  # {at, waiting: names, error, no_source}
 REBOOT_DUE = "/run/richtfest-reboot-due"  # a line for each program that runs in a version of before an update; a reboot settles it
 TIMER = "/usr/lib/systemd/system/richtfest-updates.timer"  # of the image: an older one has none
 DAYS = 4  # without an answer, after which that is said
@@ -23,6 +23,8 @@ def words():
         return "security updates: not asked yet" if os.path.exists(TIMER) else "no security updates come by themselves"
     day = time.strftime("%Y-%m-%d", time.localtime(at))
     text = f"{len(names)} security update{'s wait' if names[1:] else ' waits'} ({_some(names)})" if names else "no security updates wait"
+    if known.get("no_source"):
+        text = "no security archive is configured: add it to /etc/apt/sources.list"
     if error:
         text += f", {day} it failed: {error}"
     elif at + DAYS * 86400 < time.time():
