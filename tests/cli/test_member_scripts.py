@@ -576,3 +576,11 @@ def test_no_probe_gives_up_before_its_node(path):
     assert asked and 4 * max(asked) <= script.guest.PATIENCE
     limits = re.findall(r"timeout=([^,)]+)|create_connection\(\(.*?\), ([^,)]+)", path.read_text())
     assert limits and {one or other for one, other in limits} == {"guest.PATIENCE"}
+
+
+def test_a_setting_encrypted_with_the_builds_secret_fails_the_build(nextcloud_build, monkeypatch, capsys):
+    build, _ = nextcloud_build
+    monkeypatch.setattr(build.guest, "run", lambda *argv, **_: subprocess.CompletedProcess(argv, 0, "mail/token\n"))
+    with pytest.raises(SystemExit) as end:
+        build.forget_identity()
+    assert end.value.code == 2 and "mail/token" in capsys.readouterr().out

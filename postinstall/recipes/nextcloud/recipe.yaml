@@ -67,6 +67,10 @@ secrets:
   admin:
     title: password of Nextcloud's user ncadmin
     length: 20
+  share_probe:
+    title: password of the local accounts that test group shares
+    length: 32
+    keep: true
 
 ports:
   - {protocol: tcp, port: 80, title: "web interface, WebDAV, CalDAV"}
@@ -87,6 +91,8 @@ health:
     - {name: code untouched, type: exec, argv: [/usr/lib/richtfest/nextcloud-health, integrity]}
     - {name: web interface, type: http, port: 80, path: /status.php, status: 200, contains: '"installed":true', host: host, via: guest}
     - {name: login of a user, type: exec, argv: [/usr/lib/richtfest/nextcloud-health, login], secret: directory.probe, seconds: 120}
+    - {name: group share, type: exec, argv: [/usr/lib/richtfest/nextcloud-health, share], secret: share_probe,
+       seconds: 180}
     - {name: published, type: http, path: /status.php, status: 200, contains: '"installed":true', host: host, via: proxy}
     - {name: login from outside, type: exec, argv: [/usr/lib/richtfest/nextcloud-health, login], host: host, via: proxy,
        secret: directory.probe, seconds: 120}

@@ -14,6 +14,8 @@ ARTEFACTS = "/usr/share/richtfest/artefacts"
 APPS = ["calendar", "contacts", "tasks", "groupfolders"]
 INTEGRITY = "/usr/share/richtfest/nextcloud-integrity"  # what occ integrity:check-core said when the image was built
 ADMIN = "ncadmin"
+# Local to Nextcloud: the share probe works without a directory, and no real user receives its files.
+SHARE_GROUP, SHARE_OWNER, SHARE_MEMBER = "richtfest-share-probe", "richtfest-share-owner", "richtfest-share-member"
 
 
 def installed():
@@ -44,6 +46,20 @@ def occ(*words, check=True, **more):
     if status and check:
         guest.later(f"occ {words[0]}: {(error.strip() or out.strip())[-600:]}")
     return status, out, error
+
+
+def php_script(name: str, stdin: str = "") -> str:
+    """Runs a PHP script of this recipe and returns its output. Exits with "not yet" if it fails."""
+    argv = as_www("php", "-d", "apc.enable_cli=1", "-d", "memory_limit=512M", "/usr/lib/richtfest/" + name)
+    status, out, error = guest.ask(*argv, cwd=TREE, timeout=1800, input=stdin)
+    if status:
+        guest.later(f"{name}: {(error.strip() or out.strip())[-600:]}")
+    return out
+
+
+def probe_password(secret: str) -> str:
+    """The prefix satisfies any character-class rule of the password policy."""
+    return "Aa1-" + secret
 
 
 def occ_json(*words):
