@@ -84,6 +84,31 @@ static json_t *settings_json(const struct rf_node_guest *guest)
     return settings;
 }
 
+/* Whether an entry of lan.open ("tcp/443", "udp/5060-5070", "all") covers a port of the recipe. */
+static bool opens_service(const char *entry, const rf_recipe *recipe)
+{
+    const char *slash = strchr(entry, '/');
+    unsigned first, last;
+    if (!slash || !rf_port_range_parse(slash + 1, &first, &last))
+        return !slash;
+    for (size_t i = 0; i < recipe->ports_count; i++) {
+        const struct rf_recipe_port *port = &recipe->ports[i];
+        if (strncmp(entry, port->protocol, (size_t)(slash - entry)) == 0 && first <= port->last && port->port <= last)
+            return true;
+    }
+    return false;
+}
+
+/* Which addresses a bridged DNS server registers for itself. LAN clients reach only the LAN address, VPN peers only the
+ * private one. Other guests need neither record: the node's resolver answers for the server's name. */
+static json_t *announced_addresses(const struct rf_node_guest *guest)
+{
+    for (size_t i = 0; i < guest->asked->lan.open_count; i++)
+        if (opens_service(guest->asked->lan.open[i], guest->recipe))
+            return rf_node_vpn(guest->node) ? json_pack("[s,s]", "lan", "private") : json_pack("[s]", "lan");
+    return json_pack("[s]", "private");
+}
+
 /* Its card in the customer's own network, which the guest sets up itself: image/data/guest-root, guest.py. */
 static json_t *lan_json(const struct rf_node_guest *guest)
 {
@@ -93,6 +118,8 @@ static json_t *lan_json(const struct rf_node_guest *guest)
         json_object_set_new(lan, "address", json_string(guest->asked->lan.address));
     if (fixed && guest->asked->lan.gateway)
         json_object_set_new(lan, "gateway", json_string(guest->asked->lan.gateway));
+    if (guest->recipe->serves_directory)
+        json_object_set_new(lan, "announce", announced_addresses(guest));
     return lan;
 }
 
@@ -106,6 +133,19 @@ static json_t *further_authorities(const rf_node_model *node)
             return list;
         json_array_append_new(list, json_string(text));
     }
+}
+
+/* The URL may hold a password, so it travels with the secrets. Nothing in a foreign image would use it. */
+static void add_http_proxy(json_t *description, const struct rf_node_guest *guest)
+{
+    const rf_profile *profile = guest->node->profile;
+    if (!profile->network.proxy || guest->recipe->fetch.url)
+        return;
+    json_t *direct = json_array();
+    for (size_t i = 0; i < profile->network.no_proxy.count; i++)
+        json_array_append_new(direct, json_string(profile->network.no_proxy.items[i]));
+    json_object_set_new(description, "no_proxy", direct);
+    json_object_set_new(description, RF_CREDENTIALS, json_pack("{s:s}", "richtfest_proxy", profile->network.proxy));
 }
 
 json_t *rf_description(const struct rf_node_guest *guest)
@@ -128,6 +168,7 @@ json_t *rf_description(const struct rf_node_guest *guest)
         json_object_set(json, "further_ca", authorities);
     if (guest->published)
         json_object_set_new(json, "published", json_pack("[s]", guest->published));
+    add_http_proxy(json, guest);
     return json;
 }
 
@@ -137,6 +178,9 @@ void rf_description_add(json_t *description, const char *authority, const char *
         json_object_set_new(description, "ca", json_string(authority));
     if (certificate)
         json_object_set_new(description, "certificate", json_string(certificate));
-    if (secrets)
+    json_t *present = json_object_get(description, RF_CREDENTIALS);
+    if (secrets && present)
+        json_object_update(present, (json_t *)secrets);
+    else if (secrets)
         json_object_set(description, RF_CREDENTIALS, (json_t *)secrets);
 }

@@ -9,7 +9,8 @@
 
 #define RF_CREDENTIALS "security-credentials" /* cloud-init keeps what is below it out of its world-readable files */
 
-/* Everything but certificates and secrets. Reads which further CAs the node trusts, nothing else; the caller owns it. */
+/* Everything but certificates and generated secrets; the HTTP proxy's URL is below RF_CREDENTIALS, so never log it.
+ * Reads which further CAs the node trusts, nothing else; the caller owns it. */
 json_t *rf_description(const struct rf_node_guest *guest);
 
 /* Adds what was issued for it: the authority's and its own certificate (PEM; NULL is left out) and the secrets (NULL: none). */
