@@ -334,3 +334,20 @@ def test_accounts_of_before_the_policy_get_it(monkeypatch):
     for _ in range(2):
         ad.members_never_lock(db)
     assert db.policy["msDS-PSOAppliesTo"] == ["cn=svc-crm,ou=richtfest,dc=x"] and not db.locked
+
+
+def test_samba_options_reach_an_existing_controller_and_match_the_firewall(guest, tmp_path):
+    provision = load(RECIPES / "active-directory/files/usr/lib/richtfest/ad-provision", "provision")
+    conf, restart = tmp_path / "smb.conf", tmp_path / "OWED"
+    provision.SMB_CONF, provision.put = str(conf), guest.put
+    rest = "\trealm = AD.X\n\n[sysvol]\n\tread only = No\n"
+    conf.write_text("[global]\n" + rest)
+    provision.samba_options({})
+    ports = conf.read_text().split("rpc server dynamic port range = ")[1].split()[0]
+    assert f"port: {ports}," in (RECIPES / "active-directory/recipe.yaml").read_text()
+    assert restart.exists() and "dns update" not in conf.read_text()
+    for description, announced in (({"lan": {"announce": ["lan"]}}, "lan"), ({}, "private")):
+        provision.samba_options(description)
+        text = conf.read_text()
+        assert f"ad-dns-update {announced}\n" in text and text.endswith(rest)
+        assert text.count("dns update") == text.count("port range") == 1

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The directory without a node: what a computer that belongs to the domain does with it."""
 
+import json
+
 import pytest
 
 from richtfest_lab import dns, host, ldaps
@@ -58,3 +60,25 @@ def test_a_ticket_opens_a_file(dc1, anna, kinit, tmp_path):
     assert b"Version=" in share.read(POLICY)
     code, said = kerberos.tickets()
     assert f"krbtgt/{REALM}@{REALM}" in said, said
+
+
+def test_rpc_listens_only_on_ports_that_the_recipe_opens(dc1):
+    sockets = dc1.run("/usr/bin/ss", "-4Hltn").out.splitlines()
+    dynamic = {port for line in sockets if (port := int(line.split()[3].rpartition(":")[2])) > 3269}
+    assert dynamic and dynamic <= set(range(49152, 49408))
+
+
+def test_a_bridged_controller_registers_only_the_announced_address(dc1):
+    mac, lan = "52:54:00:00:00:77", "192.168.20.5"
+    public = json.loads(dc1.run("/usr/bin/cat", "/etc/richtfest/guest.json").out)
+    dc1.agent.check("/usr/sbin/ip", "link", "add", "lan0", "address", mac, "type", "dummy")
+    try:
+        dc1.agent.check("/usr/sbin/ip", "address", "add", f"{lan}/24", "dev", "lan0")
+        dc1.run("/usr/bin/tee", "/etc/richtfest/guest.json", input=json.dumps({**public, "lan": {"mac": mac}}))
+        for kind, address in (("lan", lan), ("private", public["address"])):
+            dc1.agent.check("/usr/lib/richtfest/ad-dns-update", kind, timeout=600)
+            for name in (DOMAIN, f"dc1.{DOMAIN}", f"gc._msdcs.{DOMAIN}"):
+                assert dc1.run("/usr/bin/host", "-t", "A", name).out == f"{name} has address {address}\n"
+    finally:
+        dc1.run("/usr/bin/tee", "/etc/richtfest/guest.json", input=json.dumps(public))
+        dc1.agent.check("/usr/sbin/ip", "link", "delete", "lan0")
