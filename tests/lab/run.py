@@ -80,11 +80,30 @@ def wanted_machine(text):
     return spec, changes
 
 
+def waits_for_download(event):
+    """Whether a guest's step failed for lack of an artefact. The node sets up the others and tries again later."""
+    return (event.get("state") == "failed" and str(event.get("step")).startswith("artefact/")
+            and "waiting for artefact" in event.get("message", ""))
+
+
+def first_failure(events):
+    """The first failed event, or None. Waiting for a download is no failure, nor is a run that ends with just that."""
+    waiting = False
+    for event in events:
+        if waits_for_download(event):
+            waiting = True
+        elif event.get("state") == "failed" and not (waiting and run_ends(event)):
+            return event
+        elif run_ends(event):
+            waiting = False
+    return None
+
+
 def keep_failure():
     """The logs of a run that failed, or never came to its end, go to run/failed, in the place of those of the one before."""
     events = SITE.read_events()[0]
     needed = 1 if (SITE.load() or {}).get("kept") else 2
-    went_well = sum(run_ends(event) for event in events) >= needed and all(event.get("state") != "failed" for event in events)
+    went_well = sum(run_ends(event) for event in events) >= needed and not first_failure(events)
     logs = [path for path in (SITE.events, SITE.console, SITE.path("machine", "qemu.log")) if os.path.exists(path)]
     if went_well or not logs:
         return
@@ -222,7 +241,7 @@ def follow(state):
             events, offset = SITE.read_events(offset)
             for event in events:
                 view.event(event, event_time(event))
-                if event.get("state") == "failed":
+                if event.get("state") == "failed" and not waits_for_download(event):
                     return event
                 ended += run_ends(event)
                 if ended >= needed:
@@ -263,8 +282,7 @@ def tell_failure(outcome):
 def tell_success(state, ended):
     """The status table, and how to get in."""
     key = Key(SITE.path("key"))
-    login = f"ssh -i {short(key.path)} -o UserKnownHostsFile={short(key.known_hosts)} -p {state['ssh']} " \
-            f"{state['user']}@localhost"
+    login = key.login_line(state["ssh"], state["user"], short)
     status = status_table(state, key)
     print(f"\n{'The server is ready' if status.returncode == 0 else 'The run has ended'}, "
           f"{clock(ended - state['since'])} minutes after power-on.\n")
@@ -274,6 +292,8 @@ def tell_success(state, ended):
     for path in SITE.handover_files():
         print(f"  password   age --decrypt --identity {short(key.path)} {short(path)}")
     print("  stop       make stop\n")
+    if status.returncode and any(map(waits_for_download, SITE.read_events()[0])):
+        print("A guest is waiting for a download (docs/how-to/artefacts.md); the other guests were set up.\n")
     return 0 if status.returncode == 0 else FAILED
 
 
@@ -299,7 +319,7 @@ def status_table(state, key):
 def start():
     """make run"""
     state = SITE.running()
-    if state and any(event.get("state") == "failed" for event in SITE.read_events()[0]):
+    if state and first_failure(SITE.read_events()[0]):
         print("The last run failed; beginning anew.")
         stop()
         state = None
@@ -308,7 +328,7 @@ def start():
     else:
         state = power_on()
     outcome = follow(state)
-    if isinstance(outcome, dict) and outcome.get("state") == "done":
+    if isinstance(outcome, dict) and (outcome.get("state") == "done" or not first_failure(SITE.read_events()[0])):
         return tell_success(state, event_time(outcome))
     return tell_failure(outcome)
 

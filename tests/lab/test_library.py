@@ -465,6 +465,24 @@ def test_make_run_keeps_the_logs_of_the_last_failure(tmp_path, monkeypatch):
     assert after("refused", "failed") == "refused"
 
 
+WAITS = {"step": "artefact/cloud", "state": "failed", "message": "cloud: waiting for artefact nextcloud 34.0.4"}
+
+
+@pytest.mark.parametrize("crm, shows_login", [("done", True), ("failed", False)])
+def test_make_run_follows_the_other_guests_while_one_waits(tmp_path, monkeypatch, capsys, crm, shows_login):
+    site = Site(str(tmp_path))
+    events = [{"state": "done"}, WAITS, {"step": "health/crm", "title": "CRM", "state": crm}, {"state": "failed"}]
+    pathlib.Path(site.events).write_text("".join(json.dumps(event) + "\n" for event in events))
+    state = {"since": time.time(), "kept": False, "ssh": 2222, "cockpit": 9090, "user": "jiku"}
+    monkeypatch.setattr(run, "SITE", site)
+    monkeypatch.setattr(run, "power_on", lambda: state)
+    monkeypatch.setattr(run, "status_table", lambda *_: run.subprocess.CompletedProcess((), 3, "table", ""))
+    assert run.start() == run.FAILED  # the node is not healthy either way
+    printed = capsys.readouterr().out
+    assert ("-p 2222 jiku@127.0.0.1\n" in printed) == shows_login
+    assert ("It failed at: CRM" in printed) != shows_login
+
+
 def test_what_the_lab_needs_is_installed_by_make_deps():
     """Every package that a message of the lab asks for is in one of the lists."""
     here = pathlib.Path(__file__).parent

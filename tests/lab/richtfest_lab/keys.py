@@ -2,6 +2,7 @@
 """A throwaway admin: an SSH key, and what can be done with it."""
 
 import os
+import shlex
 import subprocess
 
 from . import host
@@ -11,6 +12,7 @@ OPTIONS = (
     "StrictHostKeyChecking=no", "IdentitiesOnly=yes", "IdentityAgent=none", "ConnectTimeout=15", "LogLevel=ERROR",
     "ServerAliveInterval=10", "ServerAliveCountMax=6",
 )
+HOST = "127.0.0.1"  # known_hosts records this spelling, which "localhost" does not match
 
 
 class Key:
@@ -34,7 +36,7 @@ class Key:
 
     def ssh(self, port, command, user="jiku", timeout=60, check=True, input=None, **options):
         """Runs a command there (text for the remote shell) and returns the finished process, its output as text."""
-        argv = ["ssh", *self.options(BatchMode="yes", **options), "-p", str(port), f"{user}@127.0.0.1", command]
+        argv = ["ssh", *self.options(BatchMode="yes", **options), "-p", str(port), f"{user}@{HOST}", command]
         try:
             done = subprocess.run(argv, capture_output=True, text=True, timeout=timeout, input=input or "", check=False)
         except subprocess.TimeoutExpired:
@@ -43,9 +45,14 @@ class Key:
             raise LabError(f"ssh {command!r}: exit {done.returncode}\n{done.stdout}{done.stderr}")
         return done
 
+    def login_line(self, port, user, shorten=str):
+        """The ssh command for a person; it uses the host key that ssh() has recorded."""
+        return shlex.join(["ssh", "-i", shorten(self.path), "-o", f"UserKnownHostsFile={shorten(self.known_hosts)}",
+                           "-p", str(port), f"{user}@{HOST}"])
+
     def scp(self, port, source, target, user="jiku"):
         """Copies a file there."""
-        argv = ["scp", "-q", *self.options(BatchMode="yes"), "-P", str(port), source, f"{user}@127.0.0.1:{target}"]
+        argv = ["scp", "-q", *self.options(BatchMode="yes"), "-P", str(port), source, f"{user}@{HOST}:{target}"]
         subprocess.run(argv, check=True, timeout=300)
 
     def decrypt(self, text):
