@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../docs/reference/profile.schema.json
 #
 # Musterkunde: a rented server with 6 cores, 24 GB of memory and two disks, mirrored, that runs the customer's whole company: logins and
-# rights, a CRM, a terminal server for the home office, and (where its download is there) files and calendars. One login for all of it.
+# rights, a CRM, a terminal server for the home office, and files and calendars. One login for all of it.
 # profiles/examples has smaller ones.
 #
 # Copy this file, change what is the customer's, and check it before you boot anything:
@@ -36,11 +36,12 @@ requires:
   storage: 4 TB
   kvm: true       # hardware virtualization; some providers have to switch it on
 
-# The uplink is the card with a cable in it and takes its address by DHCP. The guests have a private network of their own.
+# The uplink is the NIC with a cable in it; the guests have a private network of their own. Without an address here,
+# the node keeps the network settings of the installer: DHCP, unless it was booted with ip=.
+# Static example: address: 203.0.113.10/32, gateway: 203.0.113.1, dns: [203.0.113.53]
 network:
   uplink:
     match: {carrier: true}
-    address: dhcp
   guests:
     subnet: 10.20.0.0/24
 
@@ -98,17 +99,17 @@ guests:
     settings:
       group: ts-users
 
-  # Files, calendars and tasks (Nextcloud). Remove the "#" to have it. Debian does not carry it: where the ISO was built without its download, the
-  # node fetches that, and this guest waits meanwhile (docs/how-to/artefacts.md).
-  # - name: cloud
-  #   recipe: nextcloud
-  #   cores: 2
-  #   memory: 6 GB
-  #   disk: 1 TB
-  #   directory: dc1
-  #   settings:
-  #     host: cloud.musterkunde.example
-  #     group: cloud-users
+  # Files, calendars and tasks (Nextcloud). Debian does not package it. If the ISO was built without the download,
+  # the node fetches it; until then this guest waits and the others are set up (docs/how-to/artefacts.md).
+  - name: cloud
+    recipe: nextcloud
+    cores: 2
+    memory: 6 GB
+    disk: 1 TB
+    directory: dc1
+    settings:
+      host: cloud.musterkunde.example
+      group: cloud-users
 
 # How people reach it. Published names (`host` above) must lead to this server in the DNS; their certificates come from Let's Encrypt,
 # and from the node's own CA as long as that can't be reached. RDP and file shares are reached through the VPN:

@@ -263,7 +263,8 @@ def test_plan_adds_up_what_the_guests_were_promised(tmp_path, machine, code):
     profile.write_text(PROFILE.read_text().replace("memory: 6 GB\n    disk: 100 GB", "memory: 20 GB\n    disk: 100 GB\n    cores: 6"))
     done = run("plan", profile, "--machine", MACHINES / f"{machine}.json")
     assert done.returncode == code
-    assert "guests: together they need" in done.stderr and "(dc1 1.86 GiB, crm 1.86 GiB, ts1 18.6 GiB, and 128 MiB each" in done.stderr
+    assert "guests: together they need" in done.stderr
+    assert "(dc1 1.86 GiB, crm 1.86 GiB, ts1 18.6 GiB, cloud 5.59 GiB, and 128 MiB each" in done.stderr
     assert "of which the node keeps 1.48 GiB (node.reserve.memory): " in done.stderr
     profile.write_text(profile.read_text().replace("memory: 20 GB", "memory: 6 GB"))
     assert run("plan", profile, "--machine", MACHINES / f"{machine}.json").returncode == 0
@@ -275,7 +276,7 @@ def test_plan_of_processors_and_what_is_kept_of_them(tmp_path):
     profile.write_text(text)
     done = run("plan", profile, "--machine", MACHINES / "musterkunde-blank.json")
     assert done.returncode == 2
-    assert "together they have 6 virtual processors; this machine has 6, of which the node keeps 1 (node.reserve.cores)" in done.stderr
+    assert "together they have 8 virtual processors; this machine has 6, of which the node keeps 1 (node.reserve.cores)" in done.stderr
 
 
 def test_plan_of_guests_in_the_customers_network(tmp_path):

@@ -52,22 +52,10 @@ def lacks(program, iso, recipes=tuple(RECIPES.values())):
     return reasons
 
 
-def with_nextcloud(text):
-    """The shipped profile with the guest that stands in it as a comment."""
-    block = re.search(r"^  # - name: cloud\n(?:  #.*\n)+", text, re.MULTILINE)
-    assert block, "the profile has no example of Nextcloud any more"
-    return text.replace(block.group(0), re.sub(r"^  # ", "  ", block.group(0), flags=re.MULTILINE))
-
-
 def company(lab, key, site, reasons):
     """The customer's profile, less what this ISO lacks; says what that is. Certificates are the node's own: nobody on the Internet is
     to be asked for one of a company that is not there."""
-    with open(PROFILE, encoding="utf-8") as file:
-        text = file.read()
-    path = lab.path("musterkunde.yaml")
-    with open(path, "w", encoding="utf-8") as file:
-        file.write(text if "nextcloud" in reasons else with_nextcloud(text))
-    made = profile.for_lab(path, key, site.url("/report")).set("access.tls", "own")
+    made = profile.for_lab(PROFILE, key, site.url("/report")).set("access.tls", "own")
     for number in reversed(range(made.get("guests"))):
         recipe = made.get(f"guests.{number}.recipe")
         if recipe in reasons:

@@ -239,9 +239,10 @@ class TestProfile:
         assert recipe_lab.recipes_of(text, "ts1") == {"active-directory", "terminal-server"}
 
     def test_another_recipe_is_added(self):
-        text, name = recipe_lab.profile_text(CUSTOMER, "nextcloud", AdminKey)
+        text, name = recipe_lab.profile_text(CUSTOMER, "dolibarr", AdminKey)
         added = yaml.safe_load(text)["guests"][-1]
-        assert (added["name"], added["directory"], added["settings"]["host"]) == (name, "dc1", "cloud.musterkunde.example")
+        assert (added["name"], added["directory"]) == (name, "dc1")
+        assert added["settings"]["host"] == "verkauf.musterkunde.example"
 
     def test_the_whole_house_is_a_valid_profile(self, program, tmp_path):
         path = tmp_path / "profile.yaml"

@@ -7,6 +7,8 @@ import datetime
 import json
 import os
 import pathlib
+import re
+import shutil
 import subprocess
 import time
 
@@ -103,6 +105,7 @@ class Node(Machine):
         profile.parent.mkdir(exist_ok=True)
         text = (TOP / "profiles/musterkunde.yaml").read_text()
         assert "  tls: acme\n" in text
+        text = re.sub(r"  - name: cloud\n(    .*\n)+", "", text)  # HOST is the only name in this test's DNS
         profile.write_text(text.replace("  tls: acme\n", f"  tls: acme\n  acme_directory: {DIRECTORY}\n  email: ops@msp.example\n"))
         run(PROGRAM, "recipe", "seed", profile, "crm", "--output", self.folder / "seed.iso", "--state", self.folder, "--proxy")
         lines = (self.folder / "etc/richtfest/proxy/Caddyfile").read_text().split()
@@ -196,3 +199,12 @@ def test_without_the_authority_the_own_ca_signs_and_status_says_so(world):
     node.until("no certificate at all", lambda: authority.shown(node.root))
     assert node.configure() == ["acme", "internal"]
     assert node.own_ca() == (True, True)
+
+    # What a manual `apply` does once the authority is reachable (postinstall/proxy.c).
+    authority.start()
+    trust(node, authority)
+    shutil.rmtree(node.folder / f"var/lib/richtfest/caddy/certificates/richtfest/{HOST}")
+    node.stop()
+    node.start()
+    node.until("ACME was not retried", lambda: authority.shown(authority.root))
+    assert node.own_ca() == (False, False)

@@ -24,14 +24,22 @@ EMULATED_FACTOR = 4  # postinstall/guest_exec.c: what a guest may take longer wi
 # What a guest of a recipe is told that the sample customer does not have; the directory is his.
 FURTHER = {
     "debian": {},
-    "nextcloud": {"host": "cloud.musterkunde.example", "group": "cloud-users"},
     "dolibarr": {"host": "verkauf.musterkunde.example", "group": "crm-users"},
 }
 
 
+def lab_profile(path, key, report_url=None):
+    """The customer's profile with the node's own CA and a small Nextcloud: growing to 1 TB is slow under emulation."""
+    profile = for_lab(path, key, report_url).set("access.tls", "own")
+    for number in range(profile.get("guests")):
+        if profile.get(f"guests.{number}.recipe") == "nextcloud":
+            profile.set(f"guests.{number}.cores", 1).set(f"guests.{number}.disk", "12 GB")
+    return profile
+
+
 def whole_text(path, key):
     """The customer's profile with a guest of every recipe; each is started when it is asked for."""
-    profile = for_lab(path, key).set("access.tls", "own")
+    profile = lab_profile(path, key)
     there = [profile.get(f"guests.{number}.recipe") for number in range(profile.get("guests"))]
     for recipe, settings in FURTHER.items():
         if recipe not in there:
@@ -48,7 +56,7 @@ def further_guest(recipe, settings, profile):
 
 def profile_text(path, recipe, key, report_url=None):
     """The customer's profile with his directory and one guest of that recipe; (text, the guest's name)."""
-    profile = for_lab(path, key, report_url).set("access.tls", "own")
+    profile = lab_profile(path, key, report_url)
     names = {profile.get(f"guests.{number}.recipe"): number for number in range(profile.get("guests"))}
     keep = {names["active-directory"], names.get(recipe)}
     name = profile.get(f"guests.{names[recipe]}.name") if recipe in names else recipe
