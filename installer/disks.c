@@ -2,7 +2,9 @@
 #include "installer/disks.h"
 
 #include "base/memory.h"
+#include "base/units.h"
 #include "raid/bootable.h"
+#include "raid/enlarge.h"
 #include "raid/inventory.h"
 #include "raid/match.h"
 #include "raid/plan.h"
@@ -113,6 +115,30 @@ static json_t *disk_json(const rf_profile *profile, const rf_machine *machine, u
                      "identity", label, "boots", why == NULL, "why", why, "well", !lacks);
 }
 
+static const char *unused_advice(const rf_profile *profile, const rf_layout *layout, const rf_machine *machine)
+{
+    if (layout->disks_count != rf_profile_disks(profile))
+        return "array data grows only when the node has exactly the disks of its profile";
+    const char *obstacle = rf_enlarge_obstacle(layout, machine);
+    return obstacle ? obstacle : "`richtfest apply --node` grows array data once it is in sync";
+}
+
+static void add_unused(const rf_profile *profile, const rf_machine *machine, json_t *list)
+{
+    rf_autoproblems rf_problems problems = {0};
+    rf_autolayout rf_layout *layout = rf_layout_present(profile, machine, &problems);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        json_t *disk = json_array_get(list, i);
+        uint64_t unused = 0;
+        for (size_t j = 0; layout && j < layout->disks_count; j++)
+            if (layout->disks[j].member == rf_json_integer(disk, "member", 0))
+                unused = rf_enlarge_unused(layout, &layout->disks[j], machine);
+        json_object_set_new(disk, "unused", json_integer((json_int_t)unused));
+        json_object_set_new(disk, "unused_advice",
+                            unused ? json_string(unused_advice(profile, layout, machine)) : json_null());
+    }
+}
+
 json_t *rf_disks_json(const rf_profile *profile, const rf_machine *machine, const json_t *arrays)
 {
     json_t *list = json_array();
@@ -121,6 +147,7 @@ json_t *rf_disks_json(const rf_profile *profile, const rf_machine *machine, cons
         if (disk || member <= rf_profile_disks(profile))
             json_array_append_new(list, disk_json(profile, machine, member, disk, arrays));
     }
+    add_unused(profile, machine, list);
     return list;
 }
 
@@ -137,15 +164,38 @@ static const char *or_dash(const char *text)
     return text ? text : "-";
 }
 
+static void append_unused(char **text, const json_t *disk)
+{
+    const char *advice = rf_json_string(disk, "unused_advice");
+    if (!advice)
+        return;
+    rf_autofree char *size = rf_size_text((uint64_t)rf_json_integer(disk, "unused", 0));
+    rf_append(text, "Notice: disk %lld (%s) has %s of unused space: %s\n",
+              (long long)rf_json_integer(disk, "member", 0), or_dash(rf_json_string(disk, "name")), size, advice);
+}
+
+static int identity_width(const json_t *disks)
+{
+    size_t width = 28;
+    for (size_t i = 0; i < json_array_size(disks); i++) {
+        const size_t length = strlen(or_dash(rf_json_string(json_array_get(disks, i), "identity")));
+        width = length > width ? length : width;
+    }
+    return (int)width;
+}
+
 char *rf_disks_text(const json_t *disks)
 {
-    char *text = rf_format("%-5s %-10s %-28s %s\n", "DISK", "NAME", "IDENTITY", "BOOTS ALONE");
+    const int width = identity_width(disks);
+    char *text = rf_format("%-5s %-10s %-*s %s\n", "DISK", "NAME", width, "IDENTITY", "BOOTS ALONE");
     for (size_t i = 0; i < json_array_size(disks); i++) {
         const json_t *disk = json_array_get(disks, i);
         const char *why = rf_json_string(disk, "why");
-        rf_append(&text, "%-5lld %-10s %-28s %s%s\n", (long long)rf_json_integer(disk, "member", 0),
-                  or_dash(rf_json_string(disk, "name")), or_dash(rf_json_string(disk, "identity")),
+        rf_append(&text, "%-5lld %-10s %-*s %s%s\n", (long long)rf_json_integer(disk, "member", 0),
+                  or_dash(rf_json_string(disk, "name")), width, or_dash(rf_json_string(disk, "identity")),
                   why ? "no: " : "yes", why ? why : "");
     }
+    for (size_t i = 0; i < json_array_size(disks); i++)
+        append_unused(&text, json_array_get(disks, i));
     return text;
 }

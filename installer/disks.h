@@ -13,7 +13,8 @@ bool rf_disk_has(const char *disk, const char *partition);
 
 /* [{"member", "name", "identity", "boots", "why", "well"}] by member number: "why" (or null) says what is missing, "name" and "identity"
  * are null where the disk was not found. "well" is whether that is as it should be: a spare of `arrays` (installer/arrays.h) does not boot
- * alone, and is well. From the machine's inventory of disks; pure. The caller owns the list. */
+ * alone, and is well. From the machine's inventory of disks; pure. The caller owns the list.
+ * Each also has "unused" (bytes) and "unused_advice" (null for 0 bytes), which do not affect "well". */
 json_t *rf_disks_json(const rf_profile *profile, const rf_machine *machine, const json_t *arrays);
 
 /* Is each of them well: does it boot, or is it a spare that is ready to? */

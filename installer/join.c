@@ -172,7 +172,8 @@ static bool takes(const struct rf_step *step, const rf_layout *layout, const rf_
 static bool stands_behind(const struct rf_step *step)
 {
     return step->phase == RF_PHASE_NODE &&
-           (step->ops == &rf_step_grow_encryption || step->ops == &rf_step_keys || step->ops == &rf_step_grow_group ||
+           (step->ops == &rf_step_grow_partition || step->ops == &rf_step_grow_array ||
+            step->ops == &rf_step_grow_encryption || step->ops == &rf_step_keys || step->ops == &rf_step_grow_group ||
             step->ops == &rf_step_grow_volume || step->ops == &rf_step_grow_filesystem);
 }
 

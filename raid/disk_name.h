@@ -10,6 +10,7 @@
 /* What is required, besides the serial number, to single a disk out. */
 enum rf_disk_qualifier { RF_QUALIFIER_NONE, RF_QUALIFIER_WWN, RF_QUALIFIER_PATH };
 
+/* The qualifier that the disk needs among the disks of this machine. */
 enum rf_disk_qualifier rf_disk_qualifier(const rf_machine *machine, const struct rf_disk *disk);
 
 /* Does `disk` have the serial number and WWN recorded in `wanted`? The bus path must match too if `qualifier` asks for

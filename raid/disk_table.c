@@ -6,6 +6,7 @@
  */
 #include "base/memory.h"
 #include "raid/bytes.h"
+#include "raid/gpt.h"
 #include "raid/inventory.h"
 
 /* UEFI 2.10, 5.3.2: offsets in the header; its CRC is made with its own field zero. */
@@ -19,17 +20,6 @@ enum { MBR_ENTRIES = 446, MBR_ENTRY = 16, MBR_TYPE = 4, MBR_MAGIC = 510, MBR_PRO
 
 enum header { NONE, WRONG, GOOD };
 
-static uint32_t crc32_of(const unsigned char *bytes, size_t size)
-{
-    uint32_t crc = UINT32_MAX;
-    for (size_t i = 0; i < size; i++) {
-        crc ^= bytes[i];
-        for (int bit = 0; bit < 8; bit++)
-            crc = crc >> 1 ^ (crc & 1 ? 0xedb88320U : 0); /* IEEE 802.3, as UEFI 2.10, 5.3.2 asks for */
-    }
-    return ~crc;
-}
-
 /* The header at sector `number`; its disk GUID, as libblkid writes it, where it is good. */
 static enum header header_at(int fd, unsigned sector, uint64_t number, char **ret_guid)
 {
@@ -39,7 +29,7 @@ static enum header header_at(int fd, unsigned sector, uint64_t number, char **re
         return NONE;
     uint32_t size = rf_le32(bytes + HEADER_SIZE), crc = rf_le32(bytes + HEADER_CRC);
     memset(bytes + HEADER_CRC, 0, 4);
-    if (size < HEADER_LEAST || size > sector || rf_le64(bytes + HEADER_OWN) != number || crc32_of(bytes, size) != crc)
+    if (size < HEADER_LEAST || size > sector || rf_le64(bytes + HEADER_OWN) != number || rf_gpt_crc(bytes, size) != crc)
         return WRONG;
     const unsigned char *guid =
         bytes + HEADER_GUID; /* the first three parts are little-endian: UEFI 2.10, appendix A */
@@ -103,7 +93,7 @@ static bool has_entries(int fd, unsigned sector, uint64_t number)
         return false;
     rf_autofree unsigned char *entries = rf_alloc(size);
     return pread(fd, entries, size, (off_t)(at * sector)) == (ssize_t)size &&
-           crc32_of(entries, size) == rf_le32(header + ENTRIES_CRC);
+           rf_gpt_crc(entries, size) == rf_le32(header + ENTRIES_CRC);
 }
 
 static bool is_whole(int fd, unsigned sector, uint64_t number, char **ret_guid)

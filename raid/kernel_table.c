@@ -47,6 +47,16 @@ int rf_kernel_table_set(int fd, const struct rf_layout_disk *layout, rf_error **
     return 0;
 }
 
+int rf_kernel_table_resize(int fd, const struct rf_layout_part *part, rf_error **err)
+{
+    struct blkpg_partition resized = {
+        .pno = (int)part->number, .start = (long long)part->start, .length = (long long)part->size};
+    if (tell(fd, BLKPG_RESIZE_PARTITION, &resized) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "the kernel cannot resize partition %u without a reboot",
+                             part->number);
+    return 0;
+}
+
 /* sysfs counts in these, whatever the disk's own are (Documentation/ABI/stable/sysfs-block). */
 enum { SYS_SECTOR = 512 };
 

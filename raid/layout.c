@@ -44,23 +44,30 @@ static uint64_t system_size(uint64_t disk)
     return half > RF_LAYOUT_SYSTEM_MIN ? half : RF_LAYOUT_SYSTEM_MIN;
 }
 
-/* What members of an earlier run already have; 0 where none has it. */
+/* The size of this node's partition on the disk; 0 if it has none. */
+static uint64_t size_present(const char *node_id, const struct rf_disk *disk, enum rf_part part)
+{
+    const unsigned member = rf_disk_member(node_id, disk);
+    char uuid[RF_UUID_TEXT];
+    part_uuid(node_id, member, part, uuid);
+    for (size_t i = 0; member && i < disk->partitions_count; i++)
+        if (disk->partitions[i].uuid && strcasecmp(disk->partitions[i].uuid, uuid) == 0)
+            return disk->partitions[i].size;
+    return 0;
+}
+
+/* What members of an earlier run already have; 0 where none has it. Data partitions differ while they are being grown
+ * one by one; the array still fits into the smallest. */
 static struct sizes sizes_present(const char *node_id, const struct rf_match *match)
 {
     struct sizes sizes = {0, 0};
     for (size_t i = 0; i < match->chosen_count; i++) {
-        const struct rf_disk *disk = match->chosen[i];
-        unsigned member = rf_disk_member(node_id, disk);
-        for (size_t j = 0; member && j < disk->partitions_count; j++) {
-            char system[RF_UUID_TEXT], data[RF_UUID_TEXT];
-            part_uuid(node_id, member, RF_PART_SYSTEM, system);
-            part_uuid(node_id, member, RF_PART_DATA, data);
-            const struct rf_partition *part = &disk->partitions[j];
-            if (part->uuid && strcasecmp(part->uuid, system) == 0)
-                sizes.system = part->size;
-            if (part->uuid && strcasecmp(part->uuid, data) == 0)
-                sizes.data = part->size;
-        }
+        const uint64_t system = size_present(node_id, match->chosen[i], RF_PART_SYSTEM);
+        const uint64_t data = size_present(node_id, match->chosen[i], RF_PART_DATA);
+        if (system)
+            sizes.system = system;
+        if (data && (!sizes.data || data < sizes.data))
+            sizes.data = data;
     }
     return sizes;
 }
@@ -198,8 +205,16 @@ static void fill_disk(rf_layout *layout, struct rf_layout_disk *disk, const stru
     disk->committed = rf_disk_committed(layout->node_id, from);
     rf_autofree char *what = rf_format("disk/%u", member);
     rf_uuid(layout->node_id, what, disk->table_uuid);
-    fill_parts(disk, sizes);
+    const uint64_t own = size_present(layout->node_id, from, RF_PART_DATA);
+    fill_parts(disk, &(struct sizes){sizes->system, own ? own : sizes->data});
     disk->unused = unused_of(disk);
+}
+
+/* The smallest disk decides, as in a new installation. */
+static uint64_t data_target(const struct rf_match *match, const struct sizes *sizes, uint64_t start)
+{
+    const uint64_t end = whole_mib(smallest_of(match)->size) - RF_LAYOUT_TAIL;
+    return end >= start + sizes->data + RF_LAYOUT_WORTH_SAYING ? end - start : sizes->data;
 }
 
 static int by_member(const void *left, const void *right)
@@ -220,6 +235,7 @@ static void fill_disks(rf_layout *layout, const struct rf_match *match, const st
             next++;
         struct rf_layout_disk *disk = rf_array_add(&layout->disks, &layout->disks_count, sizeof(*disk));
         fill_disk(layout, disk, match->chosen[i], member ? member : next++, sizes);
+        disk->data_target = data_target(match, sizes, disk->parts[RF_PART_DATA].start);
         disk->qualifier = rf_disk_qualifier(match->machine, match->chosen[i]);
         disk->has_lookalike = rf_disk_has_lookalike(match->machine, match->chosen[i]);
     }

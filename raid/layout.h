@@ -36,6 +36,9 @@
 /* A disk that is larger than what is used of it is said where it is by so much: less is what two makers' "same size" differ by. */
 #define RF_LAYOUT_WORTH_SAYING (UINT64_C(1) << 30)
 
+/* A data partition is fully used if md leaves less than this of it: metadata (64 MiB) and rounding to chunks. */
+#define RF_LAYOUT_MEMBER_SLACK (UINT64_C(512) << 20)
+
 /* Share of the volume group that the images get at first; the rest is for replicated volumes and snapshots. XFS grows
  * while mounted and never shrinks, so the cautious way is to start with less. */
 #define RF_LAYOUT_IMAGES_PERCENT 80
@@ -82,6 +85,7 @@ struct rf_layout_disk {
     bool committed; /* rf_disk_committed: an installation of this node was finished on it */
     char table_uuid[RF_UUID_TEXT];
     struct rf_layout_part parts[RF_PARTS];
+    uint64_t data_target; /* size that the data partition can grow to; the same for all disks */
     struct rf_consent
         *consent; /* what lies on it may be destroyed; NULL: nothing but this node's own is ever written over */
 };

@@ -44,7 +44,8 @@ static int check(const char *sysroot, const struct rf_layout_disk *disk, const s
     }
     uint64_t start = rf_sys_number(sysroot, 0, "/sys/block/%s/%s/start", under, name) * SECTOR;
     uint64_t size = rf_sys_number(sysroot, 0, "/sys/block/%s/%s/size", under, name) * SECTOR;
-    if (start != part->start || size != part->size)
+    const bool grown = part == &disk->parts[RF_PART_DATA] && size > part->size && size == disk->data_target;
+    if (start != part->start || (size != part->size && !grown))
         return rf_fail(
             err, RF_FAILED,
             "%s does not lie where it should: the kernel goes by another table of disk %u; restart this machine",

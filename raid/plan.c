@@ -100,9 +100,11 @@ enum { LANE_KEYS = 80002 };
 /* What mixed sizes cost: the smallest disk decides for all. */
 static void append_unused(const struct rf_layout_disk *disk, char **title)
 {
-    if (disk->unused < RF_LAYOUT_WORTH_SAYING)
+    const uint64_t data = disk->parts[RF_PART_DATA].size;
+    const uint64_t gain = disk->data_target > data ? disk->data_target - data : 0;
+    if (disk->unused < gain + RF_LAYOUT_WORTH_SAYING)
         return;
-    rf_autofree char *size = rf_size_text(disk->unused);
+    rf_autofree char *size = rf_size_text(disk->unused - gain);
     rf_append(title, " (%s of it stay unused: another disk is smaller)", size);
 }
 

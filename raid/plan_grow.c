@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "raid/plan_grow.h"
 
+#include "base/memory.h"
+#include "base/units.h"
+#include "raid/enlarge.h"
 #include "raid/inventory.h"
 #include "raid/level.h"
 #include "raid/plan_array.h"
 #include "raid/steps.h"
 
-/* Two roundings lie between an array and its file system: LVM's extents, and XFS's groups, of which the last may be too short to be
- * one. What is missing for other reasons is more than this. */
-enum { WORTH_PERCENT = 1 };
-
-/* Of a small array that is less than what LUKS2 and LVM keep at its beginning: what the steps (raid/step_grow.c) take for nothing, and less than an
- * array grows by. */
+/* More than LUKS2, LVM and XFS lose to headers and rounding, and less than an array grows by. Not a percentage: a large
+ * disk may be enlarged by little. */
 #define WORTH_LEAST (UINT64_C(512) << 20)
 
 /* On a node these run beside the guests, whose lanes begin at 1 and whose network's begin at 89999 (postinstall/node.h): a lane of their
@@ -20,8 +19,7 @@ enum { LANE_ON_NODE = 80000 };
 
 static bool clearly_less(uint64_t has, uint64_t could)
 {
-    const uint64_t part = could / 100 * WORTH_PERCENT;
-    return has + (part > WORTH_LEAST ? part : WORTH_LEAST) < could;
+    return has + WORTH_LEAST < could;
 }
 
 static bool array_gains(const struct rf_layout_array *array, const rf_machine *machine)
@@ -42,6 +40,26 @@ static bool room_is_unused(const rf_layout *layout, const rf_machine *machine)
            (xfs && xfs->size && clearly_less(xfs->size, volume->size));
 }
 
+static void add_partition(const struct rf_layout_disk *disk, enum rf_phase phase, rf_plan *plan)
+{
+    const uint64_t size = disk->parts[RF_PART_DATA].size;
+    rf_autofree char *id = rf_format("grow/partition-%u", disk->member);
+    rf_autofree char *label = rf_layout_disk_label(disk), *target = rf_size_text_binary(disk->data_target);
+    struct rf_step *step = rf_plan_add(plan, &rf_step_grow_partition, disk, phase, id,
+                                       "Grow the data partition of disk %u (%s) to %s", disk->member, label, target);
+    step->done = size >= disk->data_target;
+}
+
+static void add_enlargement(const rf_layout *layout, const rf_machine *machine, enum rf_phase phase, rf_plan *plan)
+{
+    for (size_t i = 0; i < layout->disks_count; i++)
+        add_partition(&layout->disks[i], phase, plan);
+    struct rf_step *step = rf_plan_add(plan, &rf_step_grow_array, &layout->data, phase, "grow/array",
+                                       "Grow array data into its larger partitions");
+    if (rf_array_view(&layout->data, machine).frozen)
+        rf_step_after(step, "array/data", false);
+}
+
 void rf_grow_steps(const rf_layout *layout, const rf_machine *machine, unsigned lane, rf_plan *plan)
 {
     static const struct {
@@ -55,7 +73,11 @@ void rf_grow_steps(const rf_layout *layout, const rf_machine *machine, unsigned 
     };
     bool node = machine->environment == RF_ENV_NODE;
     const struct rf_layout_filesystem *images = rf_layout_filesystem(layout, "images");
-    if (!room_is_unused(layout, machine) && (node || !array_gains(&layout->data, machine)))
+    const enum rf_phase phase = node ? RF_PHASE_NODE : RF_PHASE_INSTALL;
+    const size_t first = plan->count;
+    if (!rf_enlarge_obstacle(layout, machine))
+        add_enlargement(layout, machine, phase, plan);
+    else if (!room_is_unused(layout, machine) && (node || !array_gains(&layout->data, machine)))
         return;
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
         const void *arg = rows[i].ops == &rf_step_grow_filesystem ? (const void *)images : &layout->images;
@@ -63,9 +85,10 @@ void rf_grow_steps(const rf_layout *layout, const rf_machine *machine, unsigned 
             arg = &layout->encryption;
         if (rows[i].ops == &rf_step_grow_encryption && layout->encryption.unlock == RF_UNLOCK_NONE)
             continue;
-        struct rf_step *step = rf_plan_add(plan, rows[i].ops, arg, node ? RF_PHASE_NODE : RF_PHASE_INSTALL, rows[i].id,
-                                           "%s", rows[i].title);
-        step->lane = node ? LANE_ON_NODE : lane;
-        step->independent = node; /* guests start all the same */
+        rf_plan_add(plan, rows[i].ops, arg, phase, rows[i].id, "%s", rows[i].title);
+    }
+    for (size_t i = first; i < plan->count; i++) {
+        plan->steps[i].lane = node ? LANE_ON_NODE : lane;
+        plan->steps[i].independent = node; /* guests start all the same */
     }
 }

@@ -6,5 +6,6 @@
 #include "raid/layout.h"
 
 /* Adds grow/group, grow/volume and grow/filesystem where the data array grows, or has more room than is used; else nothing: a plan
- * for a machine that has no use for them does not name them. In the installer in lane `lane`, behind what is there. */
+ * for a machine that has no use for them does not name them. In the installer in lane `lane`, behind what is there.
+ * On enlarged disks (raid/enlarge.h), grow/partition-<member> and grow/array come first. */
 void rf_grow_steps(const rf_layout *layout, const rf_machine *machine, unsigned lane, rf_plan *plan);

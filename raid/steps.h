@@ -19,6 +19,10 @@ extern const struct rf_step_ops rf_step_keys;       /* the same; on a node: its 
 extern const struct rf_step_ops rf_step_volume;     /* arg: struct rf_layout_volume */
 extern const struct rf_step_ops rf_step_filesystem; /* arg: struct rf_layout_filesystem */
 
+/* Growing into enlarged disks, while they are in use. The array step waits for a later run if md is busy. */
+extern const struct rf_step_ops rf_step_grow_partition; /* arg: struct rf_layout_disk */
+extern const struct rf_step_ops rf_step_grow_array;     /* arg: struct rf_layout_array */
+
 /* What a larger array needs so that its room is used. Each looks what is there and does nothing where nothing is to be gained, also
  * while a reshape still goes on (the array has its new size only at its end). All work on file systems in use. */
 extern const struct rf_step_ops rf_step_grow_encryption; /* arg: struct rf_layout_encryption */
@@ -56,6 +60,9 @@ bool rf_kernel_table_is(const char *disk, const struct rf_layout_disk *layout);
 /* The kernel forgets whatever partitions it knew of the disk and takes the layout's (BLKPG), without reading the disk. `fd` is open for writing and
  * alone (O_EXCL). One that something has open is waited for, up to 10 s; then it fails, and the kernel has some of the old ones. Repeatable. */
 int rf_kernel_table_set(int fd, const struct rf_layout_disk *layout, rf_error **err);
+
+/* Gives the kernel the new size of one partition, which may be in use. Repeatable. */
+int rf_kernel_table_resize(int fd, const struct rf_layout_part *part, rf_error **err);
 
 /* Waits until udev has made these links (NULL-terminated), by udevadm(8). */
 int rf_wait_devices(struct rf_step_env *env, const char *const *devices, rf_error **err);

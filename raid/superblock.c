@@ -16,6 +16,8 @@ enum {
     MD_MADE = 64, /* ctime; up to MD_RAID_DISKS follows what mdadm compares besides (compare_super1 in its super1.c) */
     MD_LEVEL = 72,
     MD_LAYOUT = 76,
+    MD_USED_SECTORS = 80, /* of each member, 512 bytes each */
+    MD_CHUNK = 88,
     MD_RAID_DISKS = 92,
     MD_HEAD = 96,
     MD_RESHAPE_POSITION = 104,
@@ -59,6 +61,8 @@ static void fill_md(const unsigned char *head, struct rf_signature *signature)
     signature->level = level < 0 ? rf_strdup("linear") : rf_format("raid%d", level);
     signature->layout = level == 10 ? raid10_layout(rf_le32(head + MD_LAYOUT)) : NULL;
     signature->members = rf_le32(head + MD_RAID_DISKS);
+    const uint64_t sectors = rf_le64(head + MD_USED_SECTORS);
+    signature->size = sectors <= INT64_MAX / 512 ? sectors * 512 : 0;
 }
 
 static void fill_xfs(const unsigned char *head, struct rf_signature *signature)
@@ -194,7 +198,8 @@ static bool knows_newest(const unsigned char *block, char *const *members, const
 
 static enum rf_md_side side_of(const unsigned char *newest, const unsigned char *block)
 {
-    if (rf_le32(block + MD_RAID_DISKS) == rf_le32(newest + MD_RAID_DISKS))
+    if (rf_le32(block + MD_RAID_DISKS) == rf_le32(newest + MD_RAID_DISKS) &&
+        rf_le64(block + MD_USED_SECTORS) == rf_le64(newest + MD_USED_SECTORS))
         return RF_MD_NEWEST;
     return is_of_its_moment(newest, block) ? RF_MD_CUT_OFF : RF_MD_OLD;
 }
@@ -207,7 +212,8 @@ enum rf_md_split rf_superblock_split(char *const *members, enum rf_md_side *ret_
         ret_sides[i] = RF_MD_NEWEST;
         if (!known || read_md(members[i], block, NULL) < 0)
             continue;
-        known = memcmp(block + MD_MADE, newest + MD_MADE, MD_RAID_DISKS - MD_MADE) == 0;
+        known = memcmp(block + MD_MADE, newest + MD_MADE, MD_USED_SECTORS - MD_MADE) == 0 &&
+                rf_le32(block + MD_CHUNK) == rf_le32(newest + MD_CHUNK);
         ret_sides[i] = side_of(newest, block);
         apart |= ret_sides[i] != RF_MD_NEWEST;
         cut |= ret_sides[i] == RF_MD_CUT_OFF;

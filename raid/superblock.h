@@ -4,7 +4,8 @@
 
 #include "raid/machine.h"
 
-/* Fills level, layout and members of an md member's signature (metadata 1.x), and size of an XFS's, from the superblock in the device
+/* Fills level, layout, members and used size of an md member's signature (metadata 1.x), and size of an XFS's,
+ * from the superblock in the device
  * behind `fd`; the signature's offset counts from `base`, bytes from the device's start. Other types, and what can't be read, stay as
  * they are: the planner then knows less and plans less. Reads only. */
 void rf_superblock_fill(int fd, uint64_t base, struct rf_signature *signature);
@@ -25,7 +26,8 @@ bool rf_superblock_written(const char *member);
 bool rf_superblock_same(const char *member, const char *other);
 
 /*
- * How the members of one array go together: mdadm takes none together that say different numbers of members. RF_MD_UNDO: the newest had written down that
+ * How the members of one array go together: mdadm takes none together that differ in member count or used size.
+ * RF_MD_UNDO: the newest had written down that
  * the data moves onto more members (a reshape), and the power went before the others had, so before any of it moved. With that taken back they all go together.
  */
 enum rf_md_split {

@@ -165,18 +165,33 @@ static void strangers_are_not_listed(void **state)
     assert_int_equal(json_array_size(disks), 0);
 }
 
+static void unused_space_is_a_notice(void **state)
+{
+    (void)state;
+    static const char *const notices[] = {
+        "Notice: disk 1 (vda) has 150 GB of unused space: another disk is smaller",
+        "Notice: disk 2 (vdb) has 150 GB of unused space: `richtfest apply --node` grows array data",
+    };
+    rf_automachine rf_machine *machine = installed();
+    rf_profile profile = {.node = {.id = "musterkunde-n1"}, .storage = {.count = 2}};
+    for (size_t i = 0; i < RF_COUNT(notices); i++) {
+        machine->disks[i].size += UINT64_C(140) << 30;
+        rf_autojson json_t *disks = rf_disks_json(&profile, machine, NULL);
+        rf_autofree char *text = rf_disks_text(disks);
+        assert_non_null(strstr(text, notices[i]));
+        assert_int_equal(rf_json_integer(json_array_get(disks, 1), "unused", -1) >> 30, i ? 140 : 0);
+        assert_true(rf_disks_boot(disks));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_disk_of_a_finished_node_boots),
-        cmocka_unit_test(a_disk_without_loaders),
-        cmocka_unit_test(a_disk_that_lost_something),
-        cmocka_unit_test(a_disk_that_is_not_there),
-        cmocka_unit_test(a_spare_need_not_boot),
-        cmocka_unit_test(a_copy_that_is_none),
-        cmocka_unit_test(a_copy_with_old_places),
-        cmocka_unit_test(a_disk_that_failed),
-        cmocka_unit_test(strangers_are_not_listed),
+        cmocka_unit_test(unused_space_is_a_notice), cmocka_unit_test(each_disk_of_a_finished_node_boots),
+        cmocka_unit_test(a_disk_without_loaders),   cmocka_unit_test(a_disk_that_lost_something),
+        cmocka_unit_test(a_disk_that_is_not_there), cmocka_unit_test(a_spare_need_not_boot),
+        cmocka_unit_test(a_copy_that_is_none),      cmocka_unit_test(a_copy_with_old_places),
+        cmocka_unit_test(a_disk_that_failed),       cmocka_unit_test(strangers_are_not_listed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
