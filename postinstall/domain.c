@@ -288,7 +288,8 @@ static int enough_memory(const struct rf_node_guest *guest, virConnectPtr connec
     uint64_t own = room > taken ? room - taken : 0, left = own < available ? own : available;
     if (left >= guest->memory + RF_GUEST_OVERHEAD)
         return 0;
-    rf_autofree char *needs = rf_size_text_binary(guest->memory + RF_GUEST_OVERHEAD), *has = rf_size_text_binary(left),
+    rf_autofree char *needs = rf_size_text_binary_versus(guest->memory + RF_GUEST_OVERHEAD, left),
+                     *has = rf_size_text_binary_versus(left, guest->memory + RF_GUEST_OVERHEAD),
                      *others = rf_size_text_binary(taken);
     return rf_fail(
         err, RF_FAILED,

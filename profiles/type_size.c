@@ -31,7 +31,7 @@ static void parse_size(const struct rf_place *place, const rf_node *node)
     if (!text || take_size(place, node, text, &bytes))
         return;
     if (bytes < field->min || bytes > field->max) {
-        rf_autofree char *limit = rf_size_text_binary(bytes < field->min ? field->min : field->max);
+        rf_autofree char *limit = rf_size_text_binary_versus(bytes < field->min ? field->min : field->max, bytes);
         rf_place_problem(place, node, "%s is too %s; write %s %s", text, bytes < field->min ? "small" : "large",
                          bytes < field->min ? "at least" : "at most", limit);
         return;
