@@ -23,7 +23,6 @@ requires:
 network:
   uplink:
     match: {carrier: true}
-    address: dhcp
   guests:
     subnet: 10.20.0.0/24
 
