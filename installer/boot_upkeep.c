@@ -5,6 +5,7 @@
 #include "base/memory.h"
 #include "installer/disks.h"
 #include "installer/uefi_entry.h"
+#include "raid/bootable.h"
 #include "raid/grub_mask.h"
 #include "raid/present.h"
 
@@ -34,20 +35,33 @@ static void ensure_entry(struct rf_step_env *env, const struct rf_layout_disk *d
                     disk->member, cause);
 }
 
+/* An installation may have been interrupted between a disk's commit mark and its flag. */
+static void ensure_flag(struct rf_step_env *env, const struct rf_layout_disk *disk)
+{
+    rf_autoerror rf_error *error = NULL;
+    if (rf_bootable_flag(disk, &error) == 0)
+        return;
+    rf_autofree char *cause = rf_error_text(error);
+    rf_emit_message(env->events, RF_PROGRESS, "warning: cannot set the BIOS boot flag: %s; check the disk", cause);
+}
+
 /* A fresh inventory: the run may have just made a disk bootable. */
-static void ensure_entries(struct rf_step_env *env, const rf_profile *profile)
+static void for_boot_disks(struct rf_step_env *env, const rf_profile *profile,
+                           void (*ensure)(struct rf_step_env *, const struct rf_layout_disk *))
 {
     rf_autoproblems rf_problems problems = {0}; /* the plan has reported them */
     rf_automachine rf_machine *machine = rf_disks_of_node();
     rf_autolayout rf_layout *layout = rf_layout_present(profile, machine, &problems);
     for (size_t i = 0; layout && i < layout->disks_count && i < ENTRIES_MAX; i++)
         if (layout->disks[i].committed && strncmp(layout->disks[i].name, "loop", 4) != 0) /* unknown to firmware */
-            ensure_entry(env, &layout->disks[i]);
+            ensure(env, &layout->disks[i]);
 }
 
 void rf_boot_upkeep(struct rf_step_env *env, const rf_profile *profile, enum rf_environment environment)
 {
     update_masks(env);
     if (environment != RF_ENV_OTHER && rf_exists("/sys/firmware/efi/efivars"))
-        ensure_entries(env, profile);
+        for_boot_disks(env, profile, ensure_entry);
+    else if (environment == RF_ENV_LIVE && !rf_exists("/sys/firmware/efi"))
+        for_boot_disks(env, profile, ensure_flag);
 }

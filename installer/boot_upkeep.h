@@ -7,6 +7,6 @@
 #include "raid/machine.h"
 
 /* Updates the GRUB masks (raid/grub_mask.h) and, under UEFI, the boot entries of the node's first four disks.
- * A workstation's firmware (RF_ENV_OTHER) is left alone.
+ * Under a BIOS the installer restores their boot flag. A workstation's firmware (RF_ENV_OTHER) is left alone.
  * Failures are emitted as warnings: a read-only or full NVRAM must not fail an installation. */
 void rf_boot_upkeep(struct rf_step_env *env, const rf_profile *profile, enum rf_environment environment);

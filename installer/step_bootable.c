@@ -7,9 +7,7 @@
 #include "installer/deploy.h"
 #include "installer/loaders.h"
 #include "raid/bootable.h"
-#include "raid/protective_mbr.h"
 
-#include <fcntl.h>
 #include <string.h>
 
 static struct rf_loaders loaders_of(const struct rf_deploy_disk *disk)
@@ -42,12 +40,7 @@ static int read_back(struct rf_step_env *env, const struct rf_deploy_disk *disk,
 static int add_boot_flag(const struct rf_deploy_disk *disk, rf_error **err)
 {
     const char *firmware = disk->deploy->machine->firmware;
-    rf_autofd int fd = -1;
-    if (!firmware || strcmp(firmware, "bios") != 0)
-        return 0;
-    if (rf_disk_open_checked(disk->disk, O_RDWR | O_CLOEXEC, &fd, err) < 0)
-        return -1;
-    return rf_mbr_add_boot_flag(fd, err);
+    return firmware && strcmp(firmware, "bios") == 0 ? rf_bootable_flag(disk->disk, err) : 0;
 }
 
 /* Also where parts of array `system` can't be written on the disk (rf_array_is_patchy), which a run, `status` and `verify-boot` say. GRUB reads the mirror's first member that
@@ -56,9 +49,9 @@ static int bootable_apply(struct rf_step_env *env, const void *arg, rf_error **e
 {
     const struct rf_deploy_disk *disk = arg;
     const struct rf_loaders loaders = loaders_of(disk);
-    if (rf_loaders_write(env, &loaders, err) < 0 || read_back(env, disk, err) < 0 || add_boot_flag(disk, err) < 0)
+    if (rf_loaders_write(env, &loaders, err) < 0 || read_back(env, disk, err) < 0)
         return -1;
-    return rf_bootable_mark(disk->disk, err);
+    return rf_bootable_mark(disk->disk, err) < 0 ? -1 : add_boot_flag(disk, err);
 }
 
 const struct rf_step_ops rf_step_bootable = {.name = "bootable", .probe = bootable_probe, .apply = bootable_apply};

@@ -3,6 +3,7 @@
 
 #include "base/memory.h"
 #include "raid/inventory.h"
+#include "raid/protective_mbr.h"
 #include "raid/steps.h"
 
 #include <errno.h>
@@ -78,4 +79,12 @@ int rf_bootable_mark(const struct rf_layout_disk *disk, rf_error **err)
         return rf_fail_errno(err, RF_FAILED, outcome < 0 ? -outcome : errno, "disk %u can't be marked as bootable",
                              disk->member);
     return 0;
+}
+
+int rf_bootable_flag(const struct rf_layout_disk *disk, rf_error **err)
+{
+    rf_autofd int fd = -1;
+    if (rf_disk_open_checked(disk, O_RDWR | O_CLOEXEC, &fd, err) < 0)
+        return -1;
+    return rf_mbr_add_boot_flag(fd, err) < 0 ? rf_wrap(err, "disk %u", disk->member) : 0;
 }

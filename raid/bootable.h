@@ -28,3 +28,6 @@ int rf_bootable_read(const struct rf_layout_disk *disk, bool *ret_marked, rf_err
 
 /* Sets the mark and flushes. Repeatable; a kill leaves it set or not. */
 int rf_bootable_mark(const struct rf_layout_disk *disk, rf_error **err);
+
+/* Adds the BIOS boot flag (raid/protective_mbr.h). Call it after the mark: libfdisk clears it with every write. */
+int rf_bootable_flag(const struct rf_layout_disk *disk, rf_error **err);
