@@ -53,3 +53,36 @@ bool rf_artefacts_left(const char *medium, const char *file)
     rf_autofree char *text = text_of(medium), *is = NULL;
     return !text || (rf_read_file(file, RF_MANIFEST_MAX, &is, NULL, NULL) == 0 && strcmp(text, is) == 0);
 }
+
+static bool belongs_to(const json_t *artefact, const char *image)
+{
+    const char *recipes = rf_json_string(artefact, "recipes"); /* "nextcloud, dolibarr" */
+    rf_autofree char *all = rf_format(" %s,", recipes ? recipes : "");
+    rf_autofree char *one = rf_format(" %.*s,", (int)strcspn(image, "."), image);
+    return strstr(all, one) != NULL;
+}
+
+static void merge_one(json_t *list, json_t *artefact, const char *image)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (!json_equal(json_object_get(json_array_get(list, i), "name"), json_object_get(artefact, "name")))
+            continue;
+        if (belongs_to(artefact, image))
+            json_array_set(list, i, artefact);
+        return;
+    }
+    json_array_append(list, artefact);
+}
+
+int rf_artefacts_merge(const char *medium, const char *image, const char *file, rf_error **err)
+{
+    rf_autojson json_t *offered = of_medium(medium), *known = rf_json_load(file, RF_MANIFEST_MAX, NULL);
+    json_t *list = json_object_get(known, "artefacts");
+    if (!json_is_array(list))
+        return rf_artefacts_leave(medium, file, err);
+    rf_autojson json_t *before = json_copy(list);
+    for (size_t i = 0; i < json_array_size(offered); i++)
+        merge_one(list, json_array_get(offered, i), image);
+    rf_autofree char *text = rf_json_text(known);
+    return json_equal(before, list) ? 0 : rf_write_file(file, text, strlen(text), 0644, err);
+}

@@ -16,3 +16,7 @@ int rf_artefacts_leave(const char *medium, const char *file, rf_error **err);
 
 /* Does `file` hold the list of the medium? True where the medium has none. */
 bool rf_artefacts_left(const char *medium, const char *file);
+
+/* Updates the list at `file` for one image ("RECIPE.qcow2") that is imported from the medium: that recipe's artefacts
+ * take the medium's state, unknown ones are added, and the others are kept. Repeatable, atomic. */
+int rf_artefacts_merge(const char *medium, const char *image, const char *file, rf_error **err);

@@ -8,17 +8,14 @@
 #include "installer/cmdline.h"
 #include "installer/deploy.h"
 #include "installer/engine.h"
+#include "installer/medium_mount.h"
 #include "installer/on_node.h"
 #include "installer/root_command.h"
 #include "installer/session.h"
 #include "installer/subcommand.h"
 #include "installer/trust.h"
 
-#include <errno.h>
 #include <string.h>
-#include <sys/stat.h>
-
-#define MEDIUM RF_ROOTS_TARGET "/medium"
 
 struct options {
     const char *medium, *profile;
@@ -31,23 +28,6 @@ static const struct rf_option known[] = {
     RF_OPTION_FLAG(struct options, again, "again", "also where a root of this very medium is there"),
     RF_OPTION_FLAG(struct options, json, "json", "events as JSON lines on standard output"),
     {0}};
-
-/* An ISO or a drive is mounted where only this command sees it. *ret_dir is the mounted medium; the caller frees it. */
-static int open_medium(rf_runner *runner, const char *medium, char **ret_dir, rf_error **err)
-{
-    struct stat status;
-    if (stat(medium, &status) < 0)
-        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "the medium %s", medium);
-    if (S_ISDIR(status.st_mode)) {
-        *ret_dir = rf_strdup(medium);
-        return 0;
-    }
-    const char *options = S_ISBLK(status.st_mode) ? "ro,X-mount.mkdir=0700" : "ro,loop,X-mount.mkdir=0700";
-    if (rf_run_argv(runner, RF_ARGV("mount", "--types", "iso9660", "--options", options, medium, MEDIUM), err) < 0)
-        return rf_wrap(err, "the medium %s", medium);
-    *ret_dir = rf_strdup(MEDIUM);
-    return 0;
-}
 
 /* The newest root that was unpacked from that payload; NULL: none. */
 static const struct rf_root *same_payload(const rf_roots *roots, const char *digest)
@@ -165,7 +145,7 @@ static int deploy(const struct options *options, rf_error **err)
     /* Now, and not after minutes in which nobody else could say that it is good */
     if (rf_roots_on_trial(command.roots))
         return rf_root_fail_trial(command.roots, err);
-    if (open_medium(command.runner, options->medium, &medium_dir, err) < 0 ||
+    if (rf_medium_mount(command.runner, options->medium, &medium_dir, err) < 0 ||
         choose_number(options, medium_dir, command.roots, &number, &written, err) < 0)
         return -1;
     if (number)

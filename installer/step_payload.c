@@ -1,218 +1,96 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * The guests' images, the base and the recipes' overlays: from the medium to the images' volume, where the node finds them when no
- * medium is left. A base of an earlier medium stays: it has another name, and overlays of that medium may still stand on it.
+ * Copies guest images from the medium. An installation copies only what the profile needs, and the node imports the
+ * rest after its first boot (installer/image_import.h). `root deploy` causes no downtime and copies all of them.
  */
 #include "base/file.h"
-#include "base/memory.h"
 #include "base/paths.h"
-#include "image/medium.h"
 #include "installer/artefacts.h"
 #include "installer/deploy.h"
+#include "installer/guest_images.h"
 
-#include <errno.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <sys/xattr.h>
 
-/* Which bytes a copy holds, as the manifest of its medium said: two images can have one size. */
-#define DIGEST_ATTRIBUTE "user.richtfest.xxh3"
-
-struct copy {
-    struct rf_step_env *env;
-    const rf_deploy *deploy;
-    rf_medium *medium;
-    uint64_t before, total; /* bytes of all files */
-};
-
-typedef int visit(struct copy *copy, const char *from, const char *to, rf_error **err);
-
-/* Calls `each` for every image on the medium, in the order of the directory, until one says other than 0. A medium without any is
- * fine. */
-static int for_each(struct copy *copy, visit *each, rf_error **err)
+static bool is_required(const rf_deploy *deploy, const struct rf_guest_image *image)
 {
-    rf_autofree char *folder = rf_format("%s" RF_MEDIUM_GUESTS_DIR, copy->deploy->medium);
-    rf_autodir DIR *dir = opendir(folder);
-    if (!dir)
-        return errno == ENOENT ? 0 : rf_fail_errno(err, RF_FAILED, errno, "%s can't be read", folder);
-    for (struct dirent *entry; (entry = readdir(dir));) {
-        if (entry->d_name[0] == '.')
-            continue;
-        rf_autofree char *from = rf_format("%s/%s", folder, entry->d_name);
-        rf_autofree char *name = rf_format("/base/%s", entry->d_name);
-        rf_autofree char *to = rf_deploy_images(copy->deploy, name);
-        int outcome = each(copy, from, to, err);
-        if (outcome != 0)
-            return outcome;
-    }
-    return 0;
+    return image->is_base || rf_medium_named(deploy->images, image->name);
 }
 
-static uint64_t size_of(const char *path)
+/* An older version is replaced now, because the import never overwrites and the artefact list describes this medium. */
+static bool is_due(const rf_deploy *deploy, const struct rf_guest_image *image)
 {
-    struct stat status;
-    return stat(path, &status) == 0 ? (uint64_t)status.st_size : UINT64_MAX;
+    return !image->current && (is_required(deploy, image) || deploy->beside || image->exists);
 }
 
-/* What the manifest says of the image; NULL where it says nothing. */
-static const char *digest_of(const struct copy *copy, const char *from)
+static char *in_target(const rf_deploy *deploy, const char *path)
 {
-    rf_autofree char *path = rf_format(RF_MEDIUM_GUESTS_DIR "%s", strrchr(from, '/'));
-    const struct rf_payload *payload = rf_medium_payload(copy->medium, path);
-    return payload ? payload->xxh3 : NULL;
+    return rf_deploy_images(deploy, path + strlen(RF_POOL_DIR));
 }
 
-/* Copies get their names only when they are complete, and their mark after that. */
-static bool same(const struct copy *copy, const char *from, const char *to)
+static enum rf_probe look(struct rf_step_env *env, const rf_deploy *deploy, bool required_only, rf_error **err)
 {
-    const char *digest = digest_of(copy, from);
-    char marked[64] = "";
-    if (size_of(from) != size_of(to))
-        return false;
-    return !digest || (getxattr(to, DIGEST_ATTRIBUTE, marked, sizeof(marked) - 1) > 0 && strcmp(marked, digest) == 0);
-}
-
-static int missing(struct copy *copy, const char *from, const char *to, rf_error **err)
-{
-    (void)err;
-    return !same(copy, from, to);
-}
-
-static int add_size(struct copy *copy, const char *from, const char *to, rf_error **err)
-{
-    (void)to;
-    (void)err;
-    copy->total += size_of(from);
-    return 0;
-}
-
-static void progress(void *data, uint64_t done, uint64_t total)
-{
-    (void)total;
-    struct copy *copy = data;
-    rf_step_progress(copy->env, copy->before + done, copy->total, "bytes");
-}
-
-static int mark(const char *digest, const char *to, rf_error **err)
-{
-    if (setxattr(to, DIGEST_ATTRIBUTE, digest, strlen(digest), 0) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be marked", to);
-    return 0;
-}
-
-/* The medium was read once more for the copy, and may have been read wrong. */
-static int compare(const char *digest, const char *from, const char *to, rf_error **err)
-{
-    char found[33];
-    if (rf_xxh3_file(to, found, NULL, NULL, err) < 0)
-        return -1;
-    if (strcmp(found, digest) == 0)
-        return 0;
-    unlink(to);
-    return rf_fail(err, RF_FAILED, "the copy of %s has the checksum %s, the medium's manifest says %s", from, found,
-                   digest);
-}
-
-static int bring(struct copy *copy, const char *from, const char *to, rf_error **err)
-{
-    const char *digest = digest_of(copy, from);
-    if (rf_copy_file(from, to, 0644, progress, copy, err) < 0)
-        return -1;
-    return digest && (compare(digest, from, to, err) < 0 || mark(digest, to, err) < 0) ? -1 : 0;
-}
-
-static int copy_one(struct copy *copy, const char *from, const char *to, rf_error **err)
-{
-    if (!same(copy, from, to) && bring(copy, from, to, err) < 0)
-        return -1;
-    copy->before += size_of(from);
-    return 0;
-}
-
-static bool needed(const struct copy *copy, const char *from)
-{
-    rf_autofree char *path = rf_format(RF_MEDIUM_GUESTS_DIR "%s", strrchr(from, '/'));
-    return rf_medium_common(path) || rf_medium_named(copy->deploy->images, strrchr(path, '/') + 1);
-}
-
-static int copy_needed(struct copy *copy, const char *from, const char *to, rf_error **err)
-{
-    return needed(copy, from) ? copy_one(copy, from, to, err) : 0;
-}
-
-/* For guests that are added later, when no medium may be left. Nothing checked these before the first write; one that can't be read now
- * is no reason to leave half a server. */
-static int copy_spare(struct copy *copy, const char *from, const char *to, rf_error **err)
-{
-    (void)err;
-    rf_autoerror rf_error *error = NULL;
-    if (needed(copy, from) || copy_one(copy, from, to, &error) == 0)
-        return 0;
-    rf_autofree char *why = rf_error_text(error);
-    rf_emit_message(copy->env->events, RF_PROGRESS,
-                    "%s was not copied (%s); no guest of the profile needs it, and one that is added later will", from,
-                    why);
-    return 0;
-}
-
-static int lacking(struct copy *copy, const char *from, const char *to, rf_error **err)
-{
-    return needed(copy, from) ? missing(copy, from, to, err) : 0;
-}
-
-static enum rf_probe look(struct rf_step_env *env, const void *arg, visit *each, rf_error **err)
-{
-    rf_automedium rf_medium *medium = NULL;
-    struct copy copy = {.env = env, .deploy = arg};
-    if (rf_deploy_open(env, copy.deploy, err) < 0 || rf_medium_load(copy.deploy->medium, &medium, err) < 0)
+    rf_autofree char *directory = in_target(deploy, RF_BASE_IMAGES), *list = in_target(deploy, RF_ARTEFACTS_FILE);
+    rf_autoguestimages rf_guest_images *images = NULL;
+    if (rf_deploy_open(env, deploy, err) < 0 || rf_guest_images_open(deploy->medium, directory, &images, err) < 0)
         return RF_PROBE_ERROR;
-    copy.medium = medium;
-    const int found = for_each(&copy, each, err);
-    return found < 0 ? RF_PROBE_ERROR : found ? RF_PROBE_TODO : RF_PROBE_DONE;
-}
-
-/* Beside the images: what they lack. Belongs to the images' volume, as they do. */
-static char *list_path(const rf_deploy *deploy)
-{
-    return rf_deploy_images(deploy, &RF_ARTEFACTS_FILE[strlen(RF_POOL_DIR)]);
-}
-
-static bool list_is_there(const rf_deploy *deploy)
-{
-    rf_autofree char *list = list_path(deploy);
-    return rf_artefacts_left(deploy->medium, list);
+    for (size_t i = 0; i < images->count; i++)
+        if (is_due(deploy, &images->list[i]) && (!required_only || is_required(deploy, &images->list[i])))
+            return RF_PROBE_TODO;
+    if (rf_guest_images_incomplete(images) && !rf_guest_images_pending(images))
+        return RF_PROBE_TODO;
+    return rf_artefacts_left(deploy->medium, list) ? RF_PROBE_DONE : RF_PROBE_TODO;
 }
 
 static enum rf_probe payload_probe(struct rf_step_env *env, const void *arg, rf_error **err)
 {
-    const enum rf_probe found = look(env, arg, missing, err);
-    return found == RF_PROBE_DONE && !list_is_there(arg) ? RF_PROBE_TODO : found;
+    return look(env, arg, false, err);
 }
 
 static int payload_verify(struct rf_step_env *env, const void *arg, rf_error **err)
 {
-    const enum rf_probe found = look(env, arg, lacking, err);
+    const enum rf_probe found = look(env, arg, true, err);
     if (found == RF_PROBE_TODO)
-        return rf_fail(err, RF_FAILED, "an image that a guest needs was copied and is not there");
-    if (found == RF_PROBE_DONE && !list_is_there(arg))
-        return rf_fail(err, RF_FAILED, "the list of the images' artefacts was written and is not there");
+        return rf_fail(err, RF_FAILED, "verification failed: a required guest image or its metadata is missing");
     return found == RF_PROBE_DONE ? 0 : -1;
+}
+
+/* These were not checked before the first write, and an unreadable one is no reason to leave half a server. */
+static void copy_spare(struct rf_step_env *env, rf_guest_images *images, const struct rf_guest_image *image)
+{
+    rf_autoerror rf_error *error = NULL;
+    if (rf_guest_images_copy(env, images, image, &error) == 0)
+        return;
+    rf_autofree char *why = rf_error_text(error);
+    rf_emit_message(env->events, RF_PROGRESS,
+                    "%s was not copied (%s); no guest of the profile needs it, and one that is added later will",
+                    image->from, why);
+}
+
+static int copy_due(struct rf_step_env *env, const rf_deploy *deploy, rf_guest_images *images, rf_error **err)
+{
+    for (size_t i = 0; i < images->count; i++)
+        images->total += is_due(deploy, &images->list[i]) ? images->list[i].size : 0;
+    for (size_t i = 0; i < images->count; i++) {
+        const struct rf_guest_image *image = &images->list[i];
+        if (is_due(deploy, image) && is_required(deploy, image) && rf_guest_images_copy(env, images, image, err) < 0)
+            return -1;
+    }
+    for (size_t i = 0; i < images->count; i++)
+        if (is_due(deploy, &images->list[i]) && !is_required(deploy, &images->list[i]))
+            copy_spare(env, images, &images->list[i]);
+    return 0;
 }
 
 static int payload_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
-    rf_automedium rf_medium *medium = NULL;
-    struct copy copy = {.env = env, .deploy = arg};
-    rf_autofree char *base = rf_deploy_images(copy.deploy, "/base");
-    if (rf_medium_load(copy.deploy->medium, &medium, err) < 0)
+    const rf_deploy *deploy = arg;
+    rf_autofree char *directory = in_target(deploy, RF_BASE_IMAGES), *list = in_target(deploy, RF_ARTEFACTS_FILE);
+    rf_autoguestimages rf_guest_images *images = NULL;
+    if (rf_make_dirs(directory, 0755, err) < 0 || rf_guest_images_open(deploy->medium, directory, &images, err) < 0)
         return -1;
-    copy.medium = medium;
-    if (rf_make_dirs(base, 0755, err) < 0 || for_each(&copy, add_size, err) < 0)
+    if (copy_due(env, deploy, images, err) < 0 || rf_guest_images_update_pending(images, err) < 0)
         return -1;
-    rf_autofree char *list = list_path(copy.deploy);
-    if (for_each(&copy, copy_needed, err) < 0 || for_each(&copy, copy_spare, err) < 0)
-        return -1;
-    return rf_artefacts_leave(copy.deploy->medium, list, err);
+    return rf_artefacts_leave(deploy->medium, list, err);
 }
 
 const struct rf_step_ops rf_step_payload = {.name = "payload",

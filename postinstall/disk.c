@@ -8,6 +8,7 @@
 #include "base/paths.h"
 #include "base/qemu_img.h"
 #include "base/units.h"
+#include "postinstall/base_image.h"
 #include "postinstall/fetch.h"
 #include "postinstall/grow.h"
 #include "postinstall/handed_over.h"
@@ -235,12 +236,8 @@ static int grow_image(struct rf_step_env *env, const struct rf_node_guest *guest
 
 static int copy_base(struct rf_step_env *env, const struct rf_node_guest *guest, const char *to, rf_error **err)
 {
-    rf_autofree char *base = rf_node_path(guest->node, "%s/%s", RF_BASE_IMAGES, guest->recipe->image);
-    if (!rf_exists(base))
-        return rf_fail(err, RF_FAILED,
-                       "the base image of recipe '%s' is not on this node: %s; copy it there from the ISO",
-                       guest->recipe->name, base);
-    return copy_image(env, guest, base, to, err);
+    rf_autofree char *base = rf_base_image_require(env, guest, err);
+    return base ? copy_image(env, guest, base, to, err) : -1;
 }
 
 static int create(struct rf_step_env *env, const struct rf_node_guest *guest, const char *path, rf_error **err)

@@ -2,6 +2,7 @@
 /* What is copied from a medium, and what is not copied again. */
 #include "base/json.h"
 #include "image/medium.h"
+#include "installer/image_import.h"
 #include "tests/unit/installer/deploy.h"
 
 #include <errno.h>
@@ -30,7 +31,7 @@ static void put_manifest(const struct deployed *self, const char *const *files)
         rf_append(&rows, "%s%s", i ? "," : "", row);
     }
     rf_autofree char *manifest =
-        rf_format("{\"richtfest\":1,\"version\":\"0\",\"kernel\":\"k\",\"payloads\":[%s]}", rows);
+        rf_format("{\"richtfest\":1,\"version\":\"" RF_VERSION "\",\"kernel\":\"k\",\"payloads\":[%s]}", rows);
     deployed_put(self, "medium/richtfest/manifest.json", manifest);
 }
 
@@ -68,6 +69,7 @@ static void images_are_copied_once(void **state)
 {
     DEPLOYED(self, rf_runner_dry());
     NEEDS_ATTRIBUTES(&self);
+    rf_deploy_make_beside(self.deploy, 2, 1);
     deployed_put(&self, "medium/guests/ad.qcow2", "a guest's image");
     deployed_put(&self, "medium/guests/web.qcow2", "");
     deployed_put(&self, "medium/guests/.hidden", "x");
@@ -90,6 +92,7 @@ static void other_bytes_of_the_same_size_are_copied(void **state)
 {
     DEPLOYED(self, rf_runner_dry());
     NEEDS_ATTRIBUTES(&self);
+    deployed_put(&self, BASE "ad.qcow2", "old");
     put_image(&self, "ad.qcow2", "one");
     copied(&self);
     holds(&self, BASE "ad.qcow2", "one");
@@ -109,6 +112,7 @@ static void a_spare_image_that_is_damaged_is_left_out(void **state)
 {
     DEPLOYED(self, rf_runner_dry());
     NEEDS_ATTRIBUTES(&self);
+    rf_deploy_make_beside(self.deploy, 2, 1);
     needs(&self, "ad.qcow2");
     deployed_put(&self, "medium/guests/ad.qcow2", "one");
     deployed_put(&self, "medium/guests/crm.qcow2", "two");
@@ -189,6 +193,111 @@ static void the_list_of_artefacts_goes_along(void **state)
     assert_string_equal(again, left);
 }
 
+static void put_full_medium(struct deployed *self, const char *build)
+{
+    const char *const *files =
+        FILES("live/root.squashfs", "guests/base-1.qcow2", "guests/ad.qcow2", "guests/crm.qcow2", "guests/web.qcow2");
+    for (size_t i = 0; files[i]; i++) {
+        rf_autofree char *path = rf_format("medium/%s", files[i]);
+        deployed_put(self, path, build);
+    }
+    put_manifest(self, files);
+}
+
+static void install_for_one_guest(struct deployed *self)
+{
+    needs(self, "ad.qcow2");
+    put_full_medium(self, "one");
+    copied(self);
+}
+
+static void set_in_manifest(const struct deployed *self, const char *key, json_t *value)
+{
+    rf_autofree char *before = deployed_read(self, "medium/richtfest/manifest.json");
+    rf_autojson json_t *manifest = json_loads(before, 0, NULL);
+    json_object_set_new(manifest, key, value);
+    rf_autofree char *after = rf_json_text(manifest);
+    deployed_put(self, "medium/richtfest/manifest.json", after);
+}
+
+/* The number of imported images, or -1. */
+static int import(const struct deployed *self, bool pending_only, rf_error **err)
+{
+    rf_autofree char *directory = rf_deploy_images(self->deploy, "/base");
+    const struct rf_image_import wanted = {self->deploy->medium, directory, pending_only};
+    const struct rf_step step = {.id = (char *)"import", .title = (char *)"Import"};
+    struct rf_step_env env = {.step = &step};
+    size_t count = 0;
+    return rf_image_import(&env, &wanted, &count, err) < 0 ? -1 : (int)count;
+}
+
+static void spare_images_are_left_to_the_node(void **state)
+{
+    DEPLOYED(self, rf_runner_dry());
+    NEEDS_ATTRIBUTES(&self);
+    install_for_one_guest(&self);
+    holds(&self, BASE "base-1.qcow2", "one");
+    holds(&self, BASE "ad.qcow2", "one");
+    assert_null(deployed_read(&self, BASE "crm.qcow2"));
+    assert_int_equal(import(&self, true, NULL), 2);
+    holds(&self, BASE "crm.qcow2", "one");
+    assert_null(deployed_read(&self, BASE ".pending"));
+    assert_int_equal(import(&self, false, NULL), 0);
+}
+
+static void an_import_continues_after_a_damaged_image(void **state)
+{
+    DEPLOYED(self, rf_runner_dry());
+    NEEDS_ATTRIBUTES(&self);
+    install_for_one_guest(&self);
+    deployed_put(&self, "medium/guests/crm.qcow2", "oNe");
+    rf_error *error = NULL;
+    assert_int_equal(import(&self, true, &error), -1);
+    assert_error_has(error, "crm.qcow2 has the checksum");
+    assert_null(deployed_read(&self, BASE "crm.qcow2"));
+    assert_null(deployed_read(&self, BASE ".crm.qcow2.new"));
+    holds(&self, BASE "web.qcow2", "one");
+    deployed_put(&self, "medium/guests/crm.qcow2", "one");
+    assert_int_equal(import(&self, true, NULL), 1);
+}
+
+static json_t *artefacts(const char *of_ad, const char *of_crm)
+{
+    return json_pack("[{ssssss}{ssssss}]", "name", "a", "recipes", "ad", "state", of_ad, "name", "c", "recipes",
+                     "shop, crm", "state", of_crm);
+}
+
+static void another_build_is_imported_only_on_request_and_replaces_nothing(void **state)
+{
+    DEPLOYED(self, rf_runner_dry());
+    NEEDS_ATTRIBUTES(&self);
+    install_for_one_guest(&self);
+    set_in_manifest(&self, "artefacts", artefacts("waiting", "waiting"));
+    copied(&self);
+    deployed_put(&self, BASE ".pending", "the first build");
+    put_full_medium(&self, "two");
+    set_in_manifest(&self, "artefacts", artefacts("included", "included"));
+    assert_int_equal(import(&self, true, NULL), 0);
+    assert_int_equal(import(&self, false, NULL), 2);
+    holds(&self, BASE "ad.qcow2", "one");
+    holds(&self, BASE "crm.qcow2", "two");
+    rf_autofree char *text = deployed_read(&self, BASE "artefacts.json");
+    rf_autojson json_t *list = json_loads(text, 0, NULL), *expected = artefacts("waiting", "included");
+    assert_true(json_equal(json_object_get(list, "artefacts"), expected));
+}
+
+static void another_release_is_not_imported(void **state)
+{
+    DEPLOYED(self, rf_runner_dry());
+    put_full_medium(&self, "one");
+    set_in_manifest(&self, "version", json_string("99.0"));
+    rf_error *error = NULL;
+    assert_int_equal(import(&self, false, &error), -1);
+    assert_int_equal(rf_error_code(error), RF_BAD_MACHINE);
+    assert_error_has(error, "the medium holds Richtfest 99.0");
+    assert_null(deployed_read(&self, BASE "base-1.qcow2"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -200,6 +309,10 @@ int main(void)
         cmocka_unit_test(a_medium_without_guests_is_fine),
         cmocka_unit_test(a_medium_that_can_not_be_read_is_said),
         cmocka_unit_test(the_list_of_artefacts_goes_along),
+        cmocka_unit_test(spare_images_are_left_to_the_node),
+        cmocka_unit_test(an_import_continues_after_a_damaged_image),
+        cmocka_unit_test(another_build_is_imported_only_on_request_and_replaces_nothing),
+        cmocka_unit_test(another_release_is_not_imported),
     };
     return cmocka_run_group_tests_name("installer/step_payload", tests, NULL, NULL);
 }
