@@ -82,10 +82,10 @@ iso:
 	  $(if $(filter 1,$(NO_FIRMWARE)),--no-firmware) $(if $(filter 1,$(REFRESH)),--refresh) \
 	  $(if $(ARTEFACTS),--artefacts $(ARTEFACTS)) $(if $(ARTEFACT_MIRROR),--artefact-mirror $(ARTEFACT_MIRROR))
 
-## make bench     the figures of docs/benchmarks.md
+## make bench     the figures of docs/benchmarks.md (ROWS=quick: only the installation and the 512 MiB run)
 bench: deps
 	$(MAKE) iso
-	$(PYTHON) tests/bench/bench.py
+	$(PYTHON) tests/bench/bench.py $(if $(ROWS),--rows $(ROWS))
 
 ## make deps      installs the Debian packages of packages.txt and tests/lab/packages.txt that are missing, after saying which
 deps:
@@ -103,6 +103,10 @@ lint-now:
 	  --suppress=missingIncludeSystem --suppressions-list=tests/lint/cppcheck.txt -j2 $(ROOMS)
 	$(MAKE) CC=clang BUILD=$(BUILD)/clang all
 	$(MAKE) docs-check
+
+## make lint-new  quick: ruff, shellcheck, mypy and the C linters on the files not in tests/lint/exempt.txt
+lint-new:
+	$(PYTHON) tests/lint/new_files.py
 
 ## make format    rewrites the sources as clang-format wants them
 format:
@@ -159,6 +163,6 @@ unit-build: $(UNIT_TESTS)
 clean:
 	rm -rf $(BUILD)
 
-.PHONY: help all run stop test unit cli lab-core lab recipe-lab iso bench deps lint lint-now format asan docs docs-check install unit-build clean
+.PHONY: help all run stop test unit cli lab-core lab recipe-lab iso bench deps lint lint-now lint-new format asan docs docs-check install unit-build clean
 .DEFAULT_GOAL := help
 -include $(OBJECTS:.o=.d) $(UNIT_TESTS:=.d)

@@ -3,7 +3,7 @@
 """The rules of the house that no compiler knows: who includes whom, how long things get, what every file says on top.
 
 Prints one line per violation and ends with 1 where there is any. Needs Universal Ctags for the lengths of functions; without
-it that rule is reported as skipped.
+it that rule is reported as skipped. Arguments name the files to check; the default is all files known to git.
 """
 import json
 import pathlib
@@ -97,8 +97,9 @@ def function_lengths(paths):
 
 def main():
     found = 0
-    sources = tracked("*.c", "*.h")
-    for path in sources + tracked("*.py", "*.sh", "Makefile"):
+    paths = [pathlib.Path(name).resolve() for name in sys.argv[1:]] or tracked("*.c", "*.h", "*.py", "*.sh", "Makefile")
+    sources = [path for path in paths if path.suffix in (".c", ".h")]
+    for path in paths:
         text = path.read_text(encoding="utf-8")
         rules = [text_rules(path, text)]
         if path in sources:
