@@ -10,6 +10,7 @@
 #include "raid/encryption.h"
 #include "raid/mounts.h"
 
+#include <pthread.h>
 #include <string.h>
 
 rf_deploy *rf_deploy_new(const rf_profile *profile, const rf_machine *machine, const rf_layout *layout,
@@ -114,20 +115,28 @@ static void add_boot(const rf_deploy *deploy, size_t index, rf_plan *plan)
 
 void rf_deploy_steps(const rf_deploy *deploy, rf_plan *plan)
 {
+    enum { ALONE, LANE_SYSTEM, LANE_IMAGES }; /* the two volumes are filled in parallel */
     static const struct {
         const struct rf_step_ops *ops;
         const char *id, *title;
+        unsigned lane;
     } rows[] = {
-        {&rf_step_root, "root/unpack", "Unpack the root into subvolume " RF_ROOT_FIRST},
-        {&rf_step_configure, "root/configure", "Write the node's configuration"},
-        {&rf_step_state, "state", "Keep profile, machine record, machine-id and SSH host keys in subvolume state"},
-        {&rf_step_payload, "payload", "Copy the guests' images from the medium"},
-        {&rf_step_entry, "entry", "Say which root is booted"},
-        {&rf_step_flush, "flush", "Flush everything to the disks"},
+        {&rf_step_root, "root/unpack", "Unpack the root into subvolume " RF_ROOT_FIRST, LANE_SYSTEM},
+        {&rf_step_configure, "root/configure", "Write the node's configuration", LANE_SYSTEM},
+        {&rf_step_state, "state", "Keep profile, machine record, machine-id and SSH host keys in subvolume state",
+         LANE_SYSTEM},
+        {&rf_step_payload, "payload", "Copy the guests' images from the medium", LANE_IMAGES},
+        {&rf_step_entry, "entry", "Say which root is booted", ALONE},
+        {&rf_step_flush, "flush", "Flush everything to the disks", ALONE},
     };
     bool done = installed(deploy);
-    for (size_t i = 0; i < RF_COUNT(rows); i++)
-        rf_plan_add(plan, rows[i].ops, deploy, RF_PHASE_INSTALL, rows[i].id, "%s", rows[i].title)->done = done;
+    for (size_t i = 0; i < RF_COUNT(rows); i++) {
+        struct rf_step *step =
+            rf_plan_add(plan, rows[i].ops, deploy, RF_PHASE_INSTALL, rows[i].id, "%s", rows[i].title);
+        step->done = done;
+        step->lane = rows[i].lane;
+        step->barrier = i == 0;
+    }
     for (size_t i = 0; i < deploy->layout->disks_count; i++)
         add_boot(deploy, i, plan);
     rf_plan_add(plan, &rf_step_mark, deploy, RF_PHASE_INSTALL, "mark",
@@ -169,13 +178,23 @@ static void adopt_root(const rf_deploy *deploy)
         snprintf(deploy->root, RF_ROOT_NAME, RF_ROOTS_DIR "/%u", roots->choice.root);
 }
 
-int rf_deploy_open(struct rf_step_env *env, const rf_deploy *deploy, rf_error **err)
+int rf_deploy_mount(struct rf_step_env *env, const rf_deploy *deploy, rf_error **err)
 {
+    static pthread_mutex_t mounting = PTHREAD_MUTEX_INITIALIZER;
     if (deploy->beside)
         return 0;
-    if (rf_target_open(env, deploy->layout, deploy->target, err) < 0)
+    pthread_mutex_lock(&mounting);
+    const int outcome = rf_target_open(env, deploy->layout, deploy->target, err);
+    pthread_mutex_unlock(&mounting);
+    return outcome;
+}
+
+int rf_deploy_open(struct rf_step_env *env, const rf_deploy *deploy, rf_error **err)
+{
+    if (rf_deploy_mount(env, deploy, err) < 0)
         return -1;
-    adopt_root(deploy);
+    if (!deploy->beside)
+        adopt_root(deploy);
     return 0;
 }
 

@@ -80,6 +80,9 @@ char *rf_deploy_images(const rf_deploy *deploy, const char *path); /* on the ima
  * the installation was complete, and deploy->root is that one from then on: a repair must not make another. */
 int rf_deploy_open(struct rf_step_env *env, const rf_deploy *deploy, rf_error **err);
 
+/* Only mounts the target. Thread-safe, for a step that runs in parallel with the root's steps. */
+int rf_deploy_mount(struct rf_step_env *env, const rf_deploy *deploy, rf_error **err);
+
 /* Does it make the volume for the node's secrets (installer/private.h)? Only an installation does: a root beside others finds the links, or is of a node that an
  * earlier version encrypted. Pure. */
 bool rf_deploy_makes_private(const rf_deploy *deploy);

@@ -40,7 +40,7 @@ static int closed(const rf_deploy *deploy, int outcome, rf_error **err)
 static enum rf_probe mark_probe(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const rf_deploy *deploy = arg;
-    if (rf_deploy_open(env, deploy, err) < 0)
+    if (rf_target_open_system(env, deploy->layout, deploy->target, err) < 0)
         return RF_PROBE_ERROR;
     return closed(deploy, is_there(deploy) ? RF_PROBE_DONE : RF_PROBE_TODO, err);
 }
@@ -60,7 +60,7 @@ static int write_mark(const rf_deploy *deploy, rf_error **err)
 static int mark_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const rf_deploy *deploy = arg;
-    if (rf_deploy_open(env, deploy, err) < 0)
+    if (rf_target_open_system(env, deploy->layout, deploy->target, err) < 0)
         return -1;
     return closed(deploy, write_mark(deploy, err), err);
 }

@@ -31,7 +31,7 @@ static enum rf_probe look(struct rf_step_env *env, const rf_deploy *deploy, bool
 {
     rf_autofree char *directory = in_target(deploy, RF_BASE_IMAGES), *list = in_target(deploy, RF_ARTEFACTS_FILE);
     rf_autoguestimages rf_guest_images *images = NULL;
-    if (rf_deploy_open(env, deploy, err) < 0 || rf_guest_images_open(deploy->medium, directory, &images, err) < 0)
+    if (rf_deploy_mount(env, deploy, err) < 0 || rf_guest_images_open(deploy->medium, directory, &images, err) < 0)
         return RF_PROBE_ERROR;
     for (size_t i = 0; i < images->count; i++)
         if (is_due(deploy, &images->list[i]) && (!required_only || is_required(deploy, &images->list[i])))

@@ -188,3 +188,17 @@ int rf_target_open(struct rf_step_env *env, const rf_layout *layout, const char 
     rf_target_close(target, NULL);
     return -1;
 }
+
+int rf_target_open_system(struct rf_step_env *env, const rf_layout *layout, const char *target, rf_error **err)
+{
+    const struct rf_layout_filesystem *system = rf_layout_filesystem(layout, "system");
+    rf_autofree char *where = rf_format("%s/%s", target, place_of(system));
+    rf_autonames char **points = NULL;
+    if (points_now(target, &points, err) < 0)
+        return -1;
+    if (is_mounted(points, where))
+        return 0;
+    if (rf_array_assemble(env, &layout->system, err) < 0)
+        return -1;
+    return mount_one(env, system->type, options_for(system->type), system->device, target, place_of(system), err);
+}

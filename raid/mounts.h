@@ -18,6 +18,9 @@
  * again. Blocks until the devices are there. */
 int rf_target_open(struct rf_step_env *env, const rf_layout *layout, const char *target, rf_error **err);
 
+/* Mounts only TARGET/system, unless it is mounted. Much quicker: LVM, encryption and XFS are not involved. */
+int rf_target_open_system(struct rf_step_env *env, const rf_layout *layout, const char *target, rf_error **err);
+
 /* Unmounts everything below `target`, last mounted first. Every mount is tried; the first failure is the error, because a
  * mount that stays means data that may not be on the disk. No mounts: success. */
 int rf_target_close(const char *target, rf_error **err);

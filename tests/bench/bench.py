@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The figures of docs/benchmarks.md: what building, customising and installing cost, beside the floor of the same run.
 
-    tests/bench/bench.py [--cold] [--rows NAME,…] [--write]
+    tests/bench/bench.py [--cold] [--rows NAME,…] [--steps] [--write]
 
 --cold starts from nothing besides: the ISO with an empty cache, and `make run` in a fresh clone (minutes, downloads; a server
 of `make run` that is up already is left alone and takes the ports, so stop it first). --write puts the table into docs/benchmarks.md. The
@@ -160,6 +160,10 @@ class Installation:
         self.machine.wait_reboot(1, 400)
         return self.elapsed()
 
+    def print_steps(self):
+        for event in self.server.reports.find(state="done", run=1):
+            print(f"  {event['time']}  {event.get('seconds', 0):5.1f} s  {event.get('step', '')}", flush=True)
+
     def step_seconds(self, step):
         return sum(event.get("seconds", 0) for event in self.server.reports.find(step, "done"))
 
@@ -167,6 +171,8 @@ class Installation:
 def floor(installation):
     """Seconds of plain unsquashfs plus sync, on fresh disks of the same kind, with the same file system."""
     node = Node(installation.machine, installation.key).wait_ssh(240).learn(installation.server.reports)
+    # Waits for the background import, which would slow the floor down.
+    node.sudo("systemctl start richtfest-images.service", timeout=600)
     for name in ("f0", "f1"):
         installation.machine.plug(Disk(name))
     script = """set -e
@@ -184,12 +190,14 @@ echo $(( $(date +%s%N) - t ))
     return int(done.stdout.split()[-1]) / 1e9
 
 
-def rows_install(table, _options, folder):
+def rows_install(table, options, folder):
     with Installation(f"{folder}/install", memory=24000) as run:
         write = run.first_write()
         table.add("power-on to first disk write", f"{write:.1f} s", "30 s")
         installed = run.rebooting()
         table.add("power-on to installed and rebooting", f"{installed:.1f} s", "85 s")
+        if options.steps:
+            run.print_steps()
         unpack = run.step_seconds("root/unpack")
         run.machine.console.wait_for(r"Started .*libvirtd\.service", 300)
         table.add("reboot to the node's libvirtd", f"{run.elapsed() - installed:.1f} s", "60 s")
@@ -197,11 +205,11 @@ def rows_install(table, _options, folder):
         lowest = floor(run)
         table.add("floor: plain unsquashfs and sync onto RAID1 and btrfs", f"{lowest:.1f} s")
         table.add("unpacking by the installer / floor", f"{unpack / lowest:.2f}", "1.5, better 1.3")
-        table.add("first write to reboot / floor", f"{(installed - write) / lowest:.2f}")
+        table.add("first write to reboot / floor", f"{(installed - write) / lowest:.2f}", "1.3")
 
 
-def rows_memory(table, _options, folder):
-    for memory, goal in ((768, "must"), (512, "better")):
+def rows_memory(table, _options, folder, sizes=(768, 512)):
+    for memory in sizes:
         try:
             with Installation(f"{folder}/memory{memory}", memory=memory, cores=2) as run:
                 end = run.server.reports.wait_run_end(1, 600, run.trouble, allow_failed=True)
@@ -209,7 +217,12 @@ def rows_memory(table, _options, folder):
         except LabError as error:
             verdict = "failed"
             print(error, file=sys.stderr)
-        table.add(f"full install with {memory} MiB of memory", verdict, goal)
+        table.add(f"full install with {memory} MiB of memory", verdict, "must")
+
+
+def rows_quick(table, options, folder):
+    rows_install(table, options, folder)
+    rows_memory(table, options, folder, sizes=(512,))
 
 
 def rows_guests(table, _options, folder):
@@ -235,13 +248,14 @@ def write_page(table):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--cold", action="store_true")
+    parser.add_argument("--steps", action="store_true", help="print the end and duration of each installation step")
     parser.add_argument("--write", action="store_true")
     parser.add_argument("--rows", default=",".join(ROWS))
     options = parser.parse_args()
     table = Table()
     with tempfile.TemporaryDirectory(prefix="richtfest-bench-", dir=BUILD) as folder:
         for name in options.rows.split(","):
-            ROWS[name](table, options, folder)
+            {**ROWS, "quick": rows_quick}[name](table, options, folder)
     if options.write:
         write_page(table)
 
