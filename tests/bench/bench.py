@@ -173,6 +173,7 @@ def floor(installation):
     node = Node(installation.machine, installation.key).wait_ssh(240).learn(installation.server.reports)
     # Waits for the background import, which would slow the floor down.
     node.sudo("systemctl start richtfest-images.service", timeout=600)
+    node.sudo("test ! -e /var/lib/libvirt/images/base/.pending")
     for name in ("f0", "f1"):
         installation.machine.plug(Disk(name))
     script = """set -e

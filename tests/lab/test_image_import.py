@@ -18,6 +18,7 @@ SPARE = f"{POOL}/base/spare.qcow2"
 def make_medium(bench):
     """/run/m: the bench's medium plus an image that no guest needs. /run/m.iso: the same without the root."""
     manifest = json.loads(bench.run(f"cat {THIN_MEDIUM}/richtfest/manifest.json")[1])
+    manifest = {key: manifest[key] for key in ("richtfest", "version", "kernel", "payloads")}  # the console is slow
     manifest["payloads"].append({"path": "/guests/spare.qcow2", "size": 5, "sha256": "0" * 64, "xxh3": xxh3(b"spare")})
     bench.run(f"mkdir -p /run/m/richtfest && cp -r {THIN_MEDIUM}/guests /run/m && ln -s {THIN_MEDIUM}/live /run/m")
     bench.put("/run/m/guests/spare.qcow2", "spare")
