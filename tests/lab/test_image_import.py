@@ -50,6 +50,7 @@ def test_spare_images_are_imported_later(lab, built_iso, kernel):
         assert "1 image imported" in bench.run("richtfest image import --unattended")[1]
         bench.run(f"test ! -e {POOL}/base/.pending && rm {SPARE}")
 
+        bench.run("modprobe loop")  # on a node, the initrd loads it
         assert "1 image imported" in bench.run("richtfest image import /run/m.iso")[1]
         assert bench.run(f"cat {SPARE}")[1] == "spare"
         assert "iso9660" not in bench.run("cat /proc/mounts")[1]
