@@ -1,28 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "raid/enlarge.h"
 
-#include "raid/inventory.h"
 #include "raid/plan.h"
 #include "raid/plan_array.h"
-
-/* Bytes that the array uses of each member, by the newest superblock; 0 if the machine description does not say. */
-static uint64_t component_size(const rf_layout *layout, const rf_machine *machine)
-{
-    uint64_t size = 0;
-    for (size_t i = 0; i < layout->data.members_count; i++) {
-        const struct rf_partition *part = rf_recorded_partition(machine, layout->data.members[i]);
-        const struct rf_signature *member =
-            part ? rf_signature_find(part->signatures, part->signatures_count, "linux_raid_member") : NULL;
-        if (member && member->size > size)
-            size = member->size;
-    }
-    return size;
-}
 
 /* Space inside the data partition that an interrupted or postponed growth has left unused. */
 static uint64_t unused_inside(const rf_layout *layout, uint64_t partition, const rf_machine *machine)
 {
-    const uint64_t used = component_size(layout, machine);
+    const uint64_t used = rf_array_view(&layout->data, machine).used;
     return used && used + RF_LAYOUT_MEMBER_SLACK < partition ? partition - used : 0;
 }
 

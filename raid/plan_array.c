@@ -88,6 +88,9 @@ static void take(struct rf_array_view *view, const struct rf_signature *found)
 {
     view->ours++;
     view->apart |= view->raid_disks && found->members && found->members != view->raid_disks;
+    view->sizes_differ |= view->used && found->size && found->size != view->used;
+    view->apart |= view->sizes_differ;
+    view->used = found->size > view->used ? found->size : view->used;
     if (found->members < view->raid_disks)
         return;
     view->raid_disks = found->members;
@@ -308,6 +311,8 @@ static char *array_title(const rf_layout *layout, const struct rf_layout_array *
     *ret_word = "array";
     if (!changes && view->frozen)
         return rf_format("Let array %s fill its members: something that was killed has held it up", array->name);
+    if (!changes && view->sizes_differ)
+        return rf_format("Reassemble array %s: a power cut left its members with different sizes", array->name);
     if (!changes)
         return rf_format("Bring the members of array %s together: they do not agree on how many they are", array->name);
     return rf_format("Complete array %s: %zu of %zu members of %s are missing", array->name, all - view->ours, all,

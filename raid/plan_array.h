@@ -12,6 +12,8 @@ struct rf_array_view {
     bool out[RF_MEMBERS_MAX];   /* that do, while the array runs without them */
     size_t outs;
     bool apart;          /* its superblocks say different numbers of members, and it does not run with all of them */
+    bool sizes_differ;   /* its superblocks disagree on the used size, which makes it `apart` too */
+    uint64_t used;       /* bytes of each member, by the largest figure; 0: unknown */
     bool frozen;         /* it runs, and fills no member: an mdadm was killed while it gave it one (rf_array_thaw) */
     bool committed;      /* a disk of the node boots: there was a finished installation */
     unsigned raid_disks; /* members that it is made for now; the layout's number where nobody tells; 0: there is none */

@@ -65,9 +65,24 @@ static void a_degraded_array_does_not_grow(void **state)
     assert_growth(profile, machine, "");
 }
 
+/* udev does not start such an array, so the node's own run has to. */
+static void members_with_different_sizes_are_merged(void **state)
+{
+    GROWN_NODE;
+    rf_volumes_clear(machine);
+    machine->disks[0].partitions[RF_PART_DATA].signatures[0].size = 2 * TB;
+    machine->disks[1].partitions[RF_PART_DATA].signatures[0].size = 3 * TB;
+    rf_autoproblems rf_problems problems = {0};
+    rf_autolayout rf_layout *layout = NULL;
+    assert_int_equal(rf_raid_plan(profile, machine, &layout, &problems, NULL), 0);
+    assert_true(rf_raid_mends(&layout->data, machine));
+    assert_false(rf_raid_mends(&layout->system, machine));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(members_with_different_sizes_are_merged),
         cmocka_unit_test(an_interrupted_growth_continues),
         cmocka_unit_test(the_smallest_disk_decides),
         cmocka_unit_test(an_administrators_partition_is_left_alone),
