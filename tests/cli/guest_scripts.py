@@ -42,6 +42,7 @@ def guest(tmp_path, monkeypatch):
     for name in ("SEED", "PUBLIC", "DONE", "SAID", "LAN", "CA_SOURCE", "CA_BUNDLE", "OWED", "ANSWERS", "LOCALTIME", "TIMEZONE"):
         monkeypatch.setattr(module, name, str(tmp_path / name))
     monkeypatch.setattr(module, "FURTHER_CA", str(tmp_path / "further-{}.crt"))
+    monkeypatch.setattr(module, "APT_PROXY", str(tmp_path / "80richtfest-proxy"))
     monkeypatch.setattr(module, "TLS", str(tmp_path / "tls"))
     monkeypatch.setattr(os, "fchown", lambda *_: None)
     before = os.umask(0o022)

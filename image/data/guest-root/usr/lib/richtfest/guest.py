@@ -47,6 +47,7 @@ PATIENCE = 720  # seconds of a health script's one request: who asks has the las
 FRESH = 60  # seconds for which an answer that all is well may be given again
 PASSWD = "/etc/passwd"  # the accounts of this machine; a directory's are not in it
 ZONES, LOCALTIME, TIMEZONE = "/usr/share/zoneinfo", "/etc/localtime", "/etc/timezone"
+APT_PROXY = "/etc/apt/apt.conf.d/80richtfest-proxy"
 LAN = "/etc/systemd/network/05-richtfest-lan.network"
 LAN_TABLE = 20  # of routes: any number that nobody else uses
 LAN_RULES = 5000  # priorities of rules from here: before the kernel's own
@@ -321,6 +322,16 @@ def lan(g):
     return changed
 
 
+def http_proxy(g: dict) -> None:
+    """Sets or removes apt's proxy. A URL with credentials is readable by root only."""
+    if url := g["secrets"].get("richtfest_proxy"):
+        import apt_proxy
+        direct = ["localhost", g["subnet"], *g.get("no_proxy", [])]
+        put(APT_PROXY, apt_proxy.configuration(url, direct), 0o600 if "@" in url else 0o644)
+    elif os.path.exists(APT_PROXY):
+        os.unlink(APT_PROXY)
+
+
 def time_zone(g):
     """What runs keeps the former one until it is started again."""
     zone = g.get("timezone")
@@ -350,6 +361,7 @@ def basics(g, group=None):
         time_zone(g)
         admins.follow(g)
     lan(g)
+    http_proxy(g)
     trust_ca(g)
     trust_further(g)
     changed = tls_files(g, group)
