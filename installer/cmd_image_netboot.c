@@ -101,7 +101,9 @@ static int export_files(const char *iso, const char *directory, const struct opt
         rf_netboot_region(boot, &region, err) < 0 || rf_netboot_verify(boot, err) < 0)
         return -1;
     struct stat status;
-    const mode_t mode = stat(iso, &status) == 0 ? status.st_mode & 0644 : 0600;
+    mode_t mode = 0644;
+    if (region.profile || region.profile_url || region.state_key)
+        mode = stat(iso, &status) == 0 ? status.st_mode & 0644 : 0600;
     umask(022); /* the web server must be able to enter the directory */
     if (rf_make_dirs(directory, 0755, err) < 0 || publish(boot, directory, "initrd.img", mode, write_initrd, err) < 0 ||
         publish(boot, directory, "vmlinuz", 0644, write_kernel, err) < 0 ||

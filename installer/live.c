@@ -245,7 +245,7 @@ static int run(struct rf_session *session, const char *medium, const char *name,
                                             .source_id = source.id,
                                             .kernel_arguments = kernel_arguments,
                                             .ca = ca};
-    if (install(session, &options, profile, &error) < 0 ||
+    if (rf_live_remote_ping(&error) < 0 || install(session, &options, profile, &error) < 0 ||
         rf_fill_wait(session->events, "", FILL_SECONDS, &error) < 0) {
         explain(medium, &error);
         rf_session_end(session, error, NULL);

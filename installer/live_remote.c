@@ -12,6 +12,7 @@
 enum { POLL_MICROSECONDS = 200000, RESULT_SECONDS = 60 };
 
 static int events_fd = -1; /* shared by all sessions of a run */
+static bool cut_off;
 
 bool rf_live_is_remote(void)
 {
@@ -27,13 +28,20 @@ static bool wait_for_file(const char *path, double seconds)
     return rf_exists(path);
 }
 
-bool rf_live_remote_wait(struct rf_session *session, const char *medium)
+static bool wait_for_contact(void)
 {
     rf_autofree char *seconds = rf_cmdline(RF_REMOTE_ARGUMENT);
+    return wait_for_file(RF_REMOTE_CONTACT, seconds ? strtod(seconds, NULL) : 0);
+}
+
+bool rf_live_remote_wait(struct rf_session *session, const char *medium)
+{
+    if (cut_off)
+        return false;
     if (!rf_exists(RF_REMOTE_CONTACT))
         rf_live_ssh_offer(session, medium, NULL);
     rf_emit_message(session->events, RF_WAITING, "for `richtfest install` to start the installation");
-    if (!wait_for_file(RF_REMOTE_CONTACT, seconds ? strtod(seconds, NULL) : 0)) {
+    if (!wait_for_contact()) {
         rf_emit_message(session->events, RF_STATE_FAILED,
                         "the workstation did not connect in time; nothing was written, rebooting");
         return false;
@@ -47,6 +55,20 @@ void rf_live_remote_attach(struct rf_session *session)
 {
     if (events_fd >= 0)
         rf_events_add(session->events, rf_sink_fd(events_fd));
+}
+
+int rf_live_remote_ping(rf_error **err)
+{
+    if (events_fd < 0)
+        return 0;
+    unlink(RF_REMOTE_CONTACT);
+    dprintf(events_fd, "{\"ping\":true}\n");
+    if (wait_for_contact())
+        return 0;
+    cut_off = true;
+    return rf_fail(err, RF_BAD_MACHINE,
+                   "the workstation did not connect after the profile's network settings were applied; check "
+                   "network.uplink. Nothing was written, rebooting");
 }
 
 void rf_live_remote_finish(int code)

@@ -17,11 +17,15 @@
 /* Whether `richtfest install` booted this live system. */
 bool rf_live_is_remote(void);
 
-/* Offers SSH and blocks until the workstation starts a run. False if the workstation made no contact in time. */
+/* Offers SSH and blocks until the workstation starts a run. False if the workstation is out of reach. */
 bool rf_live_remote_wait(struct rf_session *session, const char *medium);
 
 /* Sends the session's events to the workstation too. Does nothing unless a remote run is in progress. */
 void rf_live_remote_attach(struct rf_session *session);
+
+/* Before the first write: sends {"ping": true} and waits for the workstation to make contact again, because the
+ * profile's network settings may have cut it off. RF_BAD_MACHINE on timeout. 0 unless a remote run is in progress. */
+int rf_live_remote_ping(rf_error **err);
 
 /* Publishes the run's result. After a success, gives the workstation up to a minute to read it. */
 void rf_live_remote_finish(int code);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/remote.h"
 
+#include "base/ip.h"
 #include "base/memory.h"
 #include "base/paths.h"
 #include "base/units.h"
@@ -125,19 +126,32 @@ static char *disk_steps(const rf_plan *plan)
     return text;
 }
 
-static void warn_about_uplink(const rf_profile *profile, const char *arguments)
+static bool keeps_address(const struct rf_uplink *uplink, const char *address)
+{
+    for (size_t i = 0; i < uplink->extra_addresses.count; i++)
+        if (rf_ip_equal(uplink->extra_addresses.items[i], address))
+            return true;
+    return rf_ip_equal(uplink->address, address) || rf_ip_equal(uplink->address6, address);
+}
+
+/* Refuses a profile that drops the server's static address. *ret_warning describes any other difference. */
+static int check_uplink(const rf_profile *profile, const char *arguments, char **ret_warning, rf_error **err)
 {
     rf_autouplinkargs struct rf_uplink_args args = {0};
-    if (rf_uplink_args_parse(arguments, &args, NULL) < 0)
-        return;
+    if (rf_uplink_args_parse(arguments, &args, err) < 0)
+        return -1;
     const struct rf_uplink merged = rf_uplink_merge(&profile->network.uplink, &args.uplink);
     rf_autofree char *current = rf_uplink_describe(&args.uplink), *wanted = rf_uplink_describe(&merged);
+    rf_autofree char *both = rf_format("\n  server:  %s\n  profile: %s", current, wanted);
+    const char *address = rf_uplink_families(&args.uplink) & RF_IPV4 ? args.uplink.address : args.uplink.address6;
+    if (rf_ip_family(address) && !keeps_address(&merged, address))
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "network.uplink would drop the server's address %s; remove `address` and `address6` from the "
+                       "profile to keep it, or pass matching settings with --network%s",
+                       address, both);
     if (strcmp(current, wanted) != 0)
-        fprintf(stderr,
-                "warning: network.uplink overrides the server's settings; remove it from the profile to keep them\n"
-                "  server: %s\n  node:   %s\n"
-                "  If the address changes, this command loses contact and the installation continues unattended.\n",
-                current, wanted);
+        *ret_warning = rf_format("network.uplink overrides the server's settings%s", both);
+    return 0;
 }
 
 static int ask(const struct rf_remote *remote, rf_error **err)
@@ -164,6 +178,9 @@ int rf_remote_confirm(struct rf_remote *remote, const json_t *inventory, const c
         return -1;
     if (problems.count)
         return rf_fail_problems(err, RF_BAD_MACHINE, &problems);
+    rf_autofree char *warning = NULL;
+    if (check_uplink(remote->profile, arguments, &warning, err) < 0)
+        return -1;
     rf_autofree char *before = RF_STEAL(remote->confirmed);
     remote->confirmed = disk_steps(rf_site_plan(site));
     if (before && strcmp(before, remote->confirmed) == 0)
@@ -174,7 +191,8 @@ int rf_remote_confirm(struct rf_remote *remote, const json_t *inventory, const c
     fflush(stdout);
     if (rf_site_warnings(site))
         fprintf(stderr, "%s\n", rf_site_warnings(site));
-    warn_about_uplink(remote->profile, arguments);
+    if (warning)
+        fprintf(stderr, "warning: %s\n", warning);
     return ask(remote, err);
 }
 

@@ -24,6 +24,7 @@ struct live {
     struct rf_ssh ssh;
     char *command_line;
     size_t lines; /* of the event stream, shown so far */
+    bool pinged;  /* the installer has applied the network settings */
     int exit_code;
     json_t *host_keys; /* of the installed node */
 };
@@ -203,6 +204,10 @@ static bool take_line(void *data, const char *line)
     struct live *self = data;
     rf_autojson json_t *json = json_loads(line, 0, NULL);
     self->lines++;
+    if (json_object_get(json, "ping")) {
+        self->pinged = true;
+        return false;
+    }
     show_event(self->remote->session.events, json);
     if (!self->host_keys)
         self->host_keys = json_incref(json_object_get(json, "host_keys"));
@@ -210,18 +215,28 @@ static bool take_line(void *data, const char *line)
     return self->exit_code < 0 && rf_remote_check_interrupt(NULL) == 0;
 }
 
+static const char *state_without_contact(const struct live *self)
+{
+    if (self->pinged)
+        return "The result is unknown: once begun, the installation continues unattended and then boots the node. "
+               "Repeat this command to watch it, or log in to the node.";
+    return "Contact ended while the server was applying network.uplink. Without contact it starts no installation and "
+           "reboots after the timeout; check these settings and " RESUME ".";
+}
+
+/* Each reconnection renews the contact, which is also the answer to a ping. */
 static int follow(struct live *self, rf_error **err)
 {
     for (;;) {
         rf_autofree char *script = rf_format("exec tail -f -n +%zu " RF_REMOTE_EVENTS, self->lines + 1);
-        rf_ssh_run(&self->ssh, &(struct rf_ssh_command){.script = script, .line = take_line, .data = self}, NULL);
+        const struct rf_ssh_command command = {.script = script, .line = take_line, .data = self};
+        const bool lost = rf_ssh_run(&self->ssh, &command, NULL) < 0;
         if (self->exit_code >= 0)
             break;
-        if (rf_remote_check_interrupt(NULL) == 0)
+        if (lost && rf_remote_check_interrupt(NULL) == 0)
             rf_emit_message(self->remote->session.events, RF_WAITING, "connection lost; reconnecting");
-        if (await(self->remote, &self->ssh, "test -e " RF_REMOTE_EVENTS, NULL, err) < 0)
-            return advise(err, "The result is unknown: the installation continues unattended and then boots the node. "
-                               "Repeat this command to watch it, or log in to the node.");
+        if (await(self->remote, &self->ssh, "test -e " RF_REMOTE_EVENTS " && : >" RF_REMOTE_CONTACT, NULL, err) < 0)
+            return advise(err, state_without_contact(self));
     }
     if (self->exit_code != RF_OK)
         return rf_fail(err, (enum rf_code)self->exit_code,

@@ -65,6 +65,13 @@ def test_the_initrd_carries_the_selected_payload_and_the_script_no_secret(tmp_pa
     assert b"p?token" in (medium / "richtfest/custom.json").read_bytes()
 
 
+def test_an_initrd_without_secrets_is_readable_by_the_web_server(tmp_path):
+    iso = make_iso(tmp_path)
+    iso.chmod(0o600)
+    assert "names no profile" in run("image", "netboot", iso, tmp_path).stdout
+    assert (tmp_path / "initrd.img").stat().st_mode & 0o777 == 0o644
+
+
 def test_a_damaged_iso_is_not_exported(tmp_path):
     iso = make_iso(tmp_path)
     iso.write_bytes(iso.read_bytes().replace(b"the root file", b"the ROOT file"))
