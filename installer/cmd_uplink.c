@@ -23,7 +23,7 @@ static int select_nic(rf_runner *runner, const rf_node_model *node, struct rf_up
     rf_run_argv(runner, RF_ARGV("udevadm", "settle", "--timeout=20"), NULL);
     if (!rf_uplink_needs_selection(node, files))
         return 0;
-    if (rf_uplink_select(runner, node, files, err) < 0)
+    if (rf_uplink_select(runner, node, files, false, err) < 0)
         return -1;
     rf_autofree char *after = rf_uplink_files_macs(files);
     if (after && (!before || strcmp(before, after) != 0))

@@ -3,7 +3,6 @@
 
 #include "base/config_file.h"
 #include "base/memory.h"
-#include "base/paths.h"
 #include "base/units.h"
 #include "installer/addresses.h"
 #include "postinstall/card.h"
@@ -17,11 +16,12 @@
 
 #include <string.h>
 
-#define FAILURE RF_RUN_DIR "/uplink-failure"
-
 enum { TEXT_MAX = 65536, POLL_US = 100000 };
 
 static const rf_node_model here = {.root = (char *)""};
+
+/* Why the last profile's uplink failed, or NULL. Per process: a later `plan` may be for a corrected profile. */
+static char *failure;
 
 static bool is_live(void)
 {
@@ -85,7 +85,7 @@ static int bring_up(struct rf_session *session, struct rf_uplink_files *files, r
 {
     announce(session, files);
     if (rf_uplink_needs_selection(&here, files))
-        return rf_uplink_select(session->runner, &here, files, err);
+        return rf_uplink_select(session->runner, &here, files, true, err);
     if (rf_uplink_activate(session->runner, &here, files, err) < 0)
         return -1;
     return rf_uplink_wait(session->runner, &here, files, 0, rf_gateway_seconds(), err);
@@ -125,13 +125,23 @@ void rf_live_network_boot(struct rf_session *session)
         warn(session, error);
 }
 
+static bool boot_nic_is_named(const struct rf_uplink_files *files)
+{
+    rf_autouplinkargs struct rf_uplink_args args = {0};
+    rf_uplink_args_parse(files->text[RF_FILE_BOOT_ARGS], &args, NULL);
+    rf_autofree char *mac = mac_of(args.nic);
+    return mac != NULL;
+}
+
 static int select_nic(struct rf_session *session, rf_error **err)
 {
     rf_autouplinkfiles struct rf_uplink_files current = rf_uplink_files_read("");
     const bool configured = current.text[RF_FILE_NIC] != NULL;
     rf_autouplinkfiles struct rf_uplink_files files =
         configured ? rf_uplink_files_copy(&current) : rf_uplink_config(&(rf_profile){0}, &current);
-    return rf_uplink_needs_selection(&here, &files) ? rf_uplink_select(session->runner, &here, &files, err) : 0;
+    if (!rf_uplink_needs_selection(&here, &files))
+        return 0;
+    return rf_uplink_select(session->runner, &here, &files, boot_nic_is_named(&files), err);
 }
 
 void rf_live_network_select(struct rf_session *session)
@@ -187,15 +197,20 @@ static int apply_profile(struct rf_session *session, const rf_profile *profile, 
         *err = RF_STEAL(unusable);
         return -1;
     }
+    rf_live_network_reset_proxy();
+    if (profile->network.proxy && rf_http_proxy_write("", profile, err) < 0)
+        return -1;
     if (!nic_count() || (macs && !nic)) /* the preflight check reports these by itself */
         return 0;
     const bool unchanged = is_in_effect(&current, &files);
     if (!unchanged && !rf_uplink_files_equal(&current, &files))
         announce(session, &files);
     if ((unchanged ? verify(session, &files, err) : rf_uplink_change(session->runner, &here, &files, err)) < 0)
-        return -1;
+        return rf_uplink_static_families(&current) && rf_uplink_uses_dhcp4(&files) && profile->network.uplink.address
+                   ? rf_wrap(err, "the profile overrides ip= (remove `address: dhcp` to keep it)")
+                   : -1;
     wait_for_lease(session, &files);
-    return profile->network.proxy ? rf_http_proxy_write("", profile, err) : 0;
+    return 0;
 }
 
 void rf_live_network_profile(struct rf_session *session, const rf_profile *profile)
@@ -206,8 +221,16 @@ void rf_live_network_profile(struct rf_session *session, const rf_profile *profi
         return;
     if (rf_uplink_lock(&here, &lock, &error) == 0)
         apply_profile(session, profile, &error);
-    rf_autofree char *why = rf_error_text(error);
-    rf_config_file_set("", FAILURE, why, 0600, NULL);
+    free(failure);
+    failure = rf_error_text(error);
+}
+
+void rf_live_network_reset_proxy(void)
+{
+    rf_autouplinkargs struct rf_uplink_args args = {0};
+    rf_autofree char *words = kernel_words();
+    if (is_live() && rf_uplink_args_parse(words, &args, NULL) == 0)
+        rf_http_proxy_write("", &(rf_profile){.network.proxy = args.proxy}, NULL);
 }
 
 static json_t *dns_servers(void)
@@ -224,14 +247,13 @@ static json_t *dns_servers(void)
 json_t *rf_network_inventory(void)
 {
     rf_autorunner rf_runner *runner = rf_runner_real();
-    rf_autofree char *failure = rf_read_line(FAILURE);
     json_t *network = rf_net_state(runner);
     if (!network)
         return NULL;
     json_object_set_new(network, "dns", dns_servers());
     if (is_live())
         json_object_set_new(network, "managed", json_true());
-    if (is_live() && failure)
+    if (failure)
         json_object_set_new(network, "failure", json_string(failure));
     return network;
 }

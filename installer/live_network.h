@@ -18,6 +18,9 @@ void rf_live_network_select(struct rf_session *session);
 /* Applies the profile's uplink and proxy. If the gateway does not answer, the previous uplink is restored. */
 void rf_live_network_profile(struct rf_session *session, const rf_profile *profile);
 
+/* Returns to the proxy of the kernel arguments: a profile's wrong proxy must not block its own correction. */
+void rf_live_network_reset_proxy(void);
+
 /* The member "network" of a machine description: postinstall/net_state.h, with "dns" (a list), and in the live system
  * "managed": true and possibly "failure" (a text). NULL if it cannot be read. The caller owns it. */
 json_t *rf_network_inventory(void);

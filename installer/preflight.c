@@ -81,15 +81,16 @@ static void check_choice(const struct check *check, const json_t *route)
 {
     const rf_machine *machine = check->machine;
     const char *interface = rf_json_string(route, "interface");
-    size_t addressed = 0;
+    const json_t *address = rf_net_next_address(machine->network, interface, &(size_t){0});
+    size_t connected = 0;
     for (size_t i = 0; i < machine->nics_count; i++)
-        addressed += rf_net_has_address(machine->network, machine->nics[i].name);
-    if (addressed > 1 && !check->uplink->match_mac && !check->uplink->gateway &&
-        !rf_net_has_public_address(machine->network, interface))
+        connected += machine->nics[i].carrier;
+    if (connected > 1 && !check->uplink->match_mac && !check->uplink->bond.members.count &&
+        json_is_true(json_object_get(address, "dynamic")) && !rf_net_has_public_address(machine->network, interface))
         rf_profile_problem(check->profile, check->warnings, UPLINK ".match",
-                           "several NICs have a private address, and %s holds the default route; set `match.mac` to "
-                           "choose another",
-                           interface);
+                           "several NICs are connected, and %s holds the default route with the private address %s; if "
+                           "another NIC is the uplink, set `match.mac` or its static `address`",
+                           interface, rf_json_string(address, "address"));
 }
 
 /* `plan` does not apply the profile, so a static address need not be assigned yet. */

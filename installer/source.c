@@ -127,6 +127,7 @@ bool rf_source_changed(const struct rf_source *source)
     size_t size = 0;
     const struct rf_fetch fetch = {
         .url = source->url, .max = RF_PROFILE_MAX, .seconds = ONE_TRY_SECONDS, .attempts = 1};
+    rf_live_network_reset_proxy();
     if (!source->url || rf_fetch(&fetch, &text, &size, NULL) < 0)
         return false;
     const bool same = source->text && size == source->size && memcmp(text, source->text, size) == 0;

@@ -6,6 +6,8 @@
 #include "base/memory.h"
 #include "base/paths.h"
 #include "postinstall/bridge.h"
+#include "postinstall/card.h"
+#include "postinstall/stand_in.h"
 #include "postinstall/uplink_config.h"
 #include "postinstall/uplink_select.h"
 
@@ -63,12 +65,33 @@ static unsigned new_gateways(const struct rf_uplink_files *previous, const struc
     return families;
 }
 
-static int try_files(rf_runner *runner, const rf_node_model *node, struct rf_uplink_files *files, unsigned required,
-                     rf_error **err)
+/* When the profile stops naming its NIC or bond, the selection starts from the NIC in use. */
+static void keep_nic(const rf_node_model *node, const struct rf_uplink_files *previous, struct rf_uplink_files *files)
 {
-    const int active = rf_uplink_needs_selection(node, files) ? rf_uplink_select(runner, node, files, err)
-                                                              : rf_uplink_activate(runner, node, files, err);
-    return active < 0 ? -1 : rf_uplink_wait(runner, node, files, required, rf_gateway_seconds(), err);
+    rf_autofree char *macs = rf_stand_in_mac(node);
+    if (!macs)
+        macs = rf_uplink_files_macs(previous);
+    for (char *rest = macs; rest;) {
+        const char *mac = strsep(&rest, " ");
+        rf_autofree char *nic = rf_card_named(node, mac);
+        if (nic && rf_card_carrier(node, nic)) {
+            rf_uplink_pin(files, mac);
+            return;
+        }
+    }
+}
+
+static int try_files(rf_runner *runner, const rf_node_model *node, const struct rf_uplink_files *previous,
+                     struct rf_uplink_files *files, unsigned worked, rf_error **err)
+{
+    const unsigned required = (worked & rf_uplink_enabled_families(files)) | new_gateways(previous, files);
+    const bool selects = rf_uplink_needs_selection(node, files);
+    if (selects)
+        keep_nic(node, previous, files);
+    const bool stay = worked || rf_uplink_static_families(previous);
+    if ((selects ? rf_uplink_select(runner, node, files, stay, err) : rf_uplink_activate(runner, node, files, err)) < 0)
+        return -1;
+    return rf_uplink_wait(runner, node, files, required, rf_gateway_seconds(), err);
 }
 
 int rf_uplink_change(rf_runner *runner, const rf_node_model *node, struct rf_uplink_files *files, rf_error **err)
@@ -76,11 +99,10 @@ int rf_uplink_change(rf_runner *runner, const rf_node_model *node, struct rf_upl
     rf_autouplinkfiles struct rf_uplink_files previous = rf_uplink_files_read(node->root);
     rf_autoerror rf_error *failure = NULL;
     const unsigned worked = rf_uplink_reachable(runner, node, &previous, RF_IPV4 | RF_IPV6);
-    const unsigned required = (worked & rf_uplink_enabled_families(files)) | new_gateways(&previous, files);
     if (write_journal(node, &previous, err) < 0)
         return -1;
     /* An isolated LAN has no gateway to lose: a lease is enough there. */
-    if (try_files(runner, node, files, required, &failure) == 0 ||
+    if (try_files(runner, node, &previous, files, worked, &failure) == 0 ||
         (!worked && !rf_uplink_static_families(files) && rf_uplink_has_address(runner, node, files)))
         return rf_config_file_set(node->root, JOURNAL, NULL, 0, err);
     rf_autofree char *why = rf_error_text(failure);

@@ -21,6 +21,7 @@ struct selection {
     struct rf_uplink_files *files;
     const char *preferred; /* MAC address, or NULL */
     bool by_lease;         /* the uplink is one of the untagged networks that hand out addresses */
+    bool stay;
     const json_t *state;
 };
 
@@ -35,16 +36,24 @@ static bool is_preferred(const struct selection *selection, const struct rf_card
     return selection->preferred && strcasecmp(selection->preferred, nic->mac) == 0;
 }
 
-/* Lower is better. */
+/* Unless a kernel argument chose it, a NIC with a private lease was selected for lack of a public one. */
+static bool was_guessed(const struct selection *selection, const struct rf_card *nic)
+{
+    return selection->by_lease && !selection->files->text[RF_FILE_BOOT_ARGS] &&
+           rf_net_has_address(selection->state, nic->name) && !rf_net_has_public_address(selection->state, nic->name);
+}
+
+enum rank { PREFERRED, PUBLIC, GUESSED, LIKELY, UNLIKELY, USB }; /* best first */
+
 static int rank(const struct selection *selection, const struct rf_card *nic)
 {
     if (is_preferred(selection, nic))
-        return 0;
+        return was_guessed(selection, nic) ? GUESSED : PREFERRED;
     if (rf_nic_is_usb(selection->node, nic->name))
-        return 4;
+        return USB;
     if (rf_net_has_public_address(selection->state, nic->name))
-        return 1;
-    return rf_net_has_address(selection->state, nic->name) == selection->by_lease ? 2 : 3;
+        return PUBLIC;
+    return rf_net_has_address(selection->state, nic->name) == selection->by_lease ? LIKELY : UNLIKELY;
 }
 
 static int by_rank(const void *left, const void *right, void *selection)
@@ -61,7 +70,7 @@ static bool is_candidate(const struct selection *selection, const struct rf_card
     rf_autofree char *pinned = rf_uplink_files_macs(selection->files);
     if (is_preferred(selection, nic))
         return true;
-    if (selection->by_lease && excluded && strcasestr(excluded, nic->mac) &&
+    if (selection->by_lease && (selection->stay || (excluded && strcasestr(excluded, nic->mac))) &&
         !rf_net_has_public_address(selection->state, nic->name))
         return false;
     return rf_card_carrier(selection->node, nic->name) &&
@@ -154,7 +163,8 @@ static int survey(const struct selection *selection, rf_error **err)
     return 0;
 }
 
-int rf_uplink_select(rf_runner *runner, const rf_node_model *node, struct rf_uplink_files *files, rf_error **err)
+int rf_uplink_select(rf_runner *runner, const rf_node_model *node, struct rf_uplink_files *files, bool stay,
+                     rf_error **err)
 {
     rf_autofree char *preferred = rf_uplink_files_macs(files), *best = NULL;
     rf_autoerror rf_error *why = NULL;
@@ -162,6 +172,7 @@ int rf_uplink_select(rf_runner *runner, const rf_node_model *node, struct rf_upl
                                         .node = node,
                                         .files = files,
                                         .preferred = preferred,
+                                        .stay = stay && preferred,
                                         .by_lease = !rf_uplink_static_families(files) && !files->text[RF_FILE_VLAN]};
     if (survey(&selection, err) < 0)
         return -1;

@@ -11,5 +11,7 @@
 bool rf_uplink_needs_selection(const rf_node_model *node, const struct rf_uplink_files *files);
 
 /* Activates `files`, pinned to the NIC on which the gateway answers; a NIC that they are pinned to is tried first.
+ * `stay`: that NIC is known to be the uplink, so a private lease on another NIC is no substitute.
  * RF_BAD_MACHINE after about rf_gateway_seconds() if there is none: the best candidate then stays active. */
-int rf_uplink_select(rf_runner *runner, const rf_node_model *node, struct rf_uplink_files *files, rf_error **err);
+int rf_uplink_select(rf_runner *runner, const rf_node_model *node, struct rf_uplink_files *files, bool stay,
+                     rf_error **err);

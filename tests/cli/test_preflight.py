@@ -17,7 +17,7 @@ ABSENT = "52:54:00:00:00:99"
 def network(address="203.0.113.10/24", gateway="203.0.113.1", dns=("203.0.113.53",), **more):
     return {"network": {
         "managed": True, "dns": dns, **more,
-        "addresses": [{"interface": "eth0", "address": address}] if address else [],
+        "addresses": [{"interface": "eth0", "address": address, "dynamic": True}] if address else [],
         "default_routes": [{"interface": "eth0", "gateway": gateway}] if gateway else []}}
 
 
@@ -67,6 +67,7 @@ def test_an_installed_node_goes_on(plan, case):
 @pytest.mark.parametrize("changes,message", [
     ({"kvm": False, "kvm_reason": "no vmx or svm"}, "emulated and very slow: no vmx or svm"),
     (network(gateway=None), "there is no default route"),
+    ({**network("192.168.7.5/24"), "nics": [NIC, {**NIC, "name": "eth1"}]}, "several NICs are connected"),
     (network(dns=[]), "no DNS server is known"),
     (network("2001:db8::10/64", "fe80::1"), "the guests cannot reach the internet"),
 ])

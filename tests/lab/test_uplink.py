@@ -154,9 +154,34 @@ def test_an_unreachable_server_is_not_installed(bench):
     assert "no DHCP server offered an address" in refused(bench, profile())
     bench.dhcp("port0", "10.21.0")
     assert f"gateway {GATEWAY} does not answer" in refused(bench, profile(STATIC))
+    bench.until("ip route | grep -q 10.21.0.1")
+    assert "partition/1" in bench.left(profile())
     assert "overlaps the provider's network" in refused(bench, profile(more="access: {vpn: {peers: [{name: a}]}}"))
     bench.put("/run/cmdline", f"ip={ADDRESS}\n")
     assert f"invalid kernel argument ip={ADDRESS}" in refused(bench, profile())
+
+
+@pytest.mark.long
+def test_dhcp_in_the_profile_does_not_move_a_working_uplink_to_the_private_nic(bench):
+    bench.dhcp("port0", "192.168.7")
+    route(bench, "port1")
+    bench.plug(0, 1)
+    bench.start_live(ARGUMENT)
+    assert "remove `address: dhcp`" in refused(bench, profile("address: dhcp"))
+    assert bench.default_routes() == {("eth1", GATEWAY)}
+
+
+@pytest.mark.long
+def test_a_late_public_lease_replaces_a_private_one(bench):
+    bench.dhcp("port0", "192.168.7")
+    bench.plug(0, 1)
+    bench.start_live()
+    bench.sh("richtfest uplink --live")
+    assert bench.default_routes() == {("eth0", "192.168.7.1")}
+    bench.dhcp("port1", "203.0.113")
+    bench.until("ip address | grep -q 203.0.113")
+    preflight(bench, profile())
+    assert bench.default_routes() == {("eth1", "203.0.113.1")}
 
 
 @pytest.mark.long

@@ -49,7 +49,7 @@ echo DefaultEnvironment=RICHTFEST_GATEWAY_SECONDS={GATEWAY_SECONDS} >>../system.
 echo 'DAEMON_OPTS=-x' >/etc/default/chrony
 cat >bench.service <<END
 [Unit]
-Wants=systemd-udevd.service
+Wants=systemd-udevd.service paths.target
 Wants=dbus.service systemd-networkd.service richtfest-uplink.service richtfest-ntp.service chrony.service
 After=dbus.service systemd-networkd.service richtfest-uplink.service richtfest-ntp.service
 [Service]
