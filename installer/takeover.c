@@ -111,7 +111,7 @@ static int check_system(struct takeover *self, rf_error **err)
         return rf_fail(err, RF_BAD_MACHINE, "the server runs %s, but Linux/x86_64 is required", platform);
     if (strcmp(richtfest, "node") == 0)
         return rf_fail(err, RF_BAD_MACHINE,
-                       "the server is already a Richtfest node; use `richtfest apply` or `richtfest root deploy` on "
+                       "the server is already a Richtfest node; use `richtfest apply PROFILE` on "
                        "it, or boot a rescue system to reinstall");
     if (*richtfest)
         return rf_fail(err, RF_BAD_MACHINE,
