@@ -168,6 +168,14 @@ class Installation:
         return sum(event.get("seconds", 0) for event in self.server.reports.find(step, "done"))
 
 
+def libvirt_started(installation):
+    """Seconds from power-on. Asks systemd, because its message does not always reach the console."""
+    node = Node(installation.machine, installation.key).wait_ssh(240)
+    command = "systemctl show --value -p ActiveEnterTimestampMonotonic libvirtd; cat /proc/uptime"
+    microseconds, uptime, _ = map(float, node.ssh(command).stdout.split())
+    return installation.elapsed() - uptime + microseconds / 1e6
+
+
 def floor(installation):
     """Seconds of plain unsquashfs plus sync, on fresh disks of the same kind, with the same file system."""
     node = Node(installation.machine, installation.key).wait_ssh(240).learn(installation.server.reports)
@@ -200,9 +208,8 @@ def rows_install(table, options, folder):
         if options.steps:
             run.print_steps()
         unpack = run.step_seconds("root/unpack")
-        run.machine.console.wait_for(r"Started .*libvirtd\.service", 300)
-        table.add("reboot to the node's libvirtd", f"{run.elapsed() - installed:.1f} s", "60 s")
         run.server.reports.wait_run_end(2, 300, run.trouble)
+        table.add("reboot to the node's libvirtd", f"{libvirt_started(run) - installed:.1f} s", "60 s")
         lowest = floor(run)
         table.add("floor: plain unsquashfs and sync onto RAID1 and btrfs", f"{lowest:.1f} s")
         table.add("unpacking by the installer / floor", f"{unpack / lowest:.2f}", "1.5, better 1.3")
