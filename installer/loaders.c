@@ -40,6 +40,17 @@ static const char *core_of(struct rf_step_env *env, const struct rf_loaders *loa
     return rf_bios_core_path(loaders->core, env->runner, stub, err);
 }
 
+void rf_loaders_prepare(struct rf_step_env *env, const struct rf_loaders *loaders)
+{
+    for (size_t i = 0; i < RF_COUNT(esp_files); i++) {
+        rf_autofd int fd = open(esp_files[i].from, O_RDONLY | O_CLOEXEC);
+        if (fd >= 0)
+            (void)posix_fadvise(fd, 0, 0, POSIX_FADV_WILLNEED);
+    }
+    rf_run_argv(env->runner, RF_ARGV("modprobe", "--all", "--quiet", "nls_cp437", "nls_ascii"), NULL); /* for vfat */
+    core_of(env, loaders, NULL);
+}
+
 static int write_bios(struct rf_step_env *env, const struct rf_loaders *loaders, rf_error **err)
 {
     const struct rf_layout_part *part = &loaders->disk->parts[RF_PART_BIOS];

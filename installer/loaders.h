@@ -19,6 +19,9 @@ struct rf_loaders {
     const char *target; /* a directory of this program: the ESP is mounted below it for as long as a call takes */
 };
 
+/* Does in advance the slow work that needs no disk. Optional: rf_loaders_write repeats and reports what fails. */
+void rf_loaders_prepare(struct rf_step_env *env, const struct rf_loaders *loaders);
+
 /* Writes all of them. What makes each side bootable (BOOTX64.EFI, the first sector) is written last on its side, and a file of the ESP is
  * replaced whole: a kill leaves what was there, what is wanted, or a disk that boots by one of the two sides. Flushed. Repeatable. */
 int rf_loaders_write(struct rf_step_env *env, const struct rf_loaders *loaders, rf_error **err);

@@ -8,6 +8,7 @@
 #include "installer/artefacts.h"
 #include "installer/deploy.h"
 #include "installer/guest_images.h"
+#include "installer/loaders.h"
 
 #include <string.h>
 
@@ -90,6 +91,8 @@ static int payload_apply(struct rf_step_env *env, const void *arg, rf_error **er
         return -1;
     if (copy_due(env, deploy, images, err) < 0 || rf_guest_images_update_pending(images, err) < 0)
         return -1;
+    if (deploy->check) /* in the live system, this lane would be idle until the root is unpacked */
+        rf_loaders_prepare(env, &(struct rf_loaders){.ids = &deploy->ids, .core = deploy->core});
     return rf_artefacts_leave(deploy->medium, list, err);
 }
 

@@ -18,15 +18,17 @@ static void unref_context(struct fdisk_context **context)
 
 int rf_disk_open_checked(const struct rf_layout_disk *disk, int flags, int *ret_fd, rf_error **err)
 {
-    struct rf_disk found = {0};
-    if (rf_disk_open(disk, flags, ret_fd, &found, err) < 0)
+    rf_autodisk struct rf_disk found = {0};
+    if (rf_disk_open(disk, flags, ret_fd, NULL, err) < 0)
         return -1;
-    bool ours = found.table_uuid && strcasecmp(found.table_uuid, disk->table_uuid) == 0;
-    rf_disk_clear(&found);
-    if (ours)
+    rf_autofree char *table = rf_disk_table_uuid(*ret_fd);
+    if (table && strcasecmp(table, disk->table_uuid) == 0)
         return 0;
     close(*ret_fd);
     *ret_fd = -1;
+    rf_autofd int fd = -1;
+    if (rf_disk_open(disk, O_RDONLY, &fd, &found, err) < 0) /* the full probe names a read error */
+        return -1;
     return rf_fail(err, RF_FAILED, "disk %u (recorded as %s) does not carry this node's partition table any more",
                    disk->member, disk->name);
 }

@@ -73,10 +73,12 @@ static int open_found(const struct rf_layout_disk *wanted, int flags, int *ret_f
     if (fd < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "%s can't be opened%s", disk.path,
                              errno == EBUSY ? "; `lsblk` shows who uses it" : "");
-    if (check_descriptor(fd, wanted, name, err) < 0 || rf_disk_probe(fd, &disk, err) < 0)
+    if (check_descriptor(fd, wanted, name, err) < 0 || (ret_disk && rf_disk_probe(fd, &disk, err) < 0))
         return -1;
     *ret_fd = fd;
     fd = -1;
+    if (!ret_disk)
+        return 0;
     *ret_disk = disk;
     disk = (struct rf_disk){0};
     return 0;

@@ -193,6 +193,17 @@ static int read_table(int fd, struct rf_disk *disk, bool leftover, rf_error **er
     return 0;
 }
 
+char *rf_disk_table_uuid(int fd)
+{
+    autoprobe blkid_probe probe = blkid_new_probe();
+    if (!probe || blkid_probe_set_device(probe, fd, 0, 0) < 0)
+        return NULL;
+    read_afresh(fd);
+    blkid_partlist list = blkid_probe_get_partitions(probe);
+    blkid_parttable table = list ? blkid_partlist_get_table(list) : NULL;
+    return table && strcmp(blkid_parttable_get_type(table), "gpt") == 0 ? lower(blkid_parttable_get_id(table)) : NULL;
+}
+
 int rf_disk_probe(int fd, struct rf_disk *disk, rf_error **err)
 {
     if (readable(fd, disk->size, err) < 0)

@@ -62,6 +62,9 @@ void rf_disk_identify(const char *sysroot, const char *name, struct rf_disk *ret
 /* Who uses the disk or one of its partitions (the caller frees it), or NULL. */
 char *rf_disk_usage(const char *sysroot, const char *name);
 
+/* Reads only the GPT's disk GUID; NULL if there is none or it is unreadable. The caller frees it. */
+char *rf_disk_table_uuid(int fd);
+
 /* Reads signatures, table and partitions of an open disk into `disk`, whose size is known. -1 where it can't be read. */
 int rf_disk_probe(int fd, struct rf_disk *disk, rf_error **err);
 

@@ -35,7 +35,8 @@ bool rf_layout_disk_is(const struct rf_layout_disk *wanted, const struct rf_disk
 
 /* Finds the disk by its identity (rf_layout_disk_is), opens its device with `flags`
  * and looks again that the device behind the descriptor is that disk. Exactly one must be found. `ret_disk` gets a fresh
- * inventory of it, signatures and table included; the caller clears it and closes the descriptor. */
+ * inventory of it, signatures and table included; the caller clears it and closes the descriptor. With NULL for
+ * `ret_disk`, the contents are not read. */
 int rf_disk_open(const struct rf_layout_disk *wanted, int flags, int *ret_fd, struct rf_disk *ret_disk, rf_error **err);
 
 /* For what takes a path: does the link `device` ("/dev/disk/by-partuuid/…") lead to that partition, where the layout has it, on the disk with
