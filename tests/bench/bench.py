@@ -161,7 +161,7 @@ class Installation:
         return self.elapsed()
 
     def print_steps(self):
-        for event in self.server.reports.find(state="done", run=1):
+        for event in self.server.reports.find(state="done", run=self.server.reports.runs()[0]):
             print(f"  {event['time']}  {event.get('seconds', 0):5.1f} s  {event.get('step', '')}", flush=True)
 
     def step_seconds(self, step):
