@@ -54,7 +54,7 @@ void rf_deploy_free(rf_deploy *deploy);
 RF_GUARD(rf_deploy, rf_deploy_free);
 #define rf_autodeploy RF_CLEANUP(rf_guard_rf_deploy)
 
-/* Says which images the node's guests need: those are checked before the first write and must be copied; the node imports
+/* Sets the images that the guests need: those are checked before the first write and must be copied; the node imports
  * the others after its first boot. */
 void rf_deploy_need_images(rf_deploy *deploy, const rf_node_model *node);
 

@@ -28,7 +28,7 @@ struct rf_remote {
     char *confirmed; /* the disk steps that the user has confirmed, or NULL */
 };
 
-/* Completes a remote whose options, profile, host and timeout are set: checks the ISO and catches SIGINT and SIGTERM. */
+/* Completes a remote whose options, profile, host and timeout are set: checks the ISO, catches SIGINT and SIGTERM. */
 int rf_remote_open(struct rf_remote *remote, const char *iso, rf_error **err);
 void rf_remote_clear(struct rf_remote *remote);
 #define rf_autoremote RF_CLEANUP(rf_remote_clear)
