@@ -163,10 +163,10 @@ void rf_uplink_pin(struct rf_uplink_files *files, const char *mac)
 {
     rf_autofree char *before = rf_uplink_files_macs(files), *any = rf_uplink_match(NULL);
     rf_autofree char *from = rf_uplink_match(before), *to = rf_uplink_match(mac);
-    rf_autofree char *others = rf_format("DHCP=yes\nDNSDefaultRoute=no\n" DHCP4
-                                         "UseMTU=yes\nUseGateway=no\nRoutesToDNS=no\nRoutesToNTP=no\nRouteMetric=%d\n\n"
-                                         "[IPv6AcceptRA]\nUseGateway=no\nRouteMetric=%d\n",
-                                         RF_OTHER_NIC_METRIC, RF_OTHER_NIC_METRIC);
+    rf_autofree char *others =
+        rf_format("DHCP=yes\n" DHCP4 "UseMTU=yes\nUseGateway=no\nRoutesToDNS=no\nRoutesToNTP=no\nRouteMetric=%d\n\n"
+                  "[IPv6AcceptRA]\nUseGateway=no\nRouteMetric=%d\n",
+                  RF_OTHER_NIC_METRIC, RF_OTHER_NIC_METRIC);
     rf_uplink_files_set(files, RF_FILE_NIC, rf_replace(files->text[RF_FILE_NIC], from, to));
     rf_uplink_files_set(files, RF_FILE_OTHER_NICS, network(any, others, 0));
 }
