@@ -39,6 +39,7 @@ echo $! >/run/networkd.pid
 NODE = f"""
 kill $(cat /run/networkd.pid); udevadm control --exit
 rm -r /run/networkd.pid /run/initramfs
+echo virtio0 >/sys/bus/virtio/drivers/virtio_blk/unbind # the node would take the blank disk for a replacement
 install -D -m 600 /run/profile.yaml /var/lib/richtfest/profile.yaml
 ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key; mkdir -p /run/sshd
 echo '#!/bin/sh
