@@ -22,10 +22,10 @@ PARALLEL  = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(shell nproc) --output-sync=targ
 ALL_CFLAGS = -std=gnu11 $(CFLAGS) $(WARN) $(HARDEN) -MMD -MP
 
 ROOMS    := base profiles raid postinstall image installer
-SOURCES  := $(foreach room,$(ROOMS),$(sort $(wildcard $(room)/*.c)))
-FORMATTED := $(foreach room,$(ROOMS),$(wildcard $(room)/*.[ch])) $(wildcard tests/unit/*.h tests/unit/*/*.[ch])
+SOURCES  := $(sort $(shell find $(ROOMS) -name '*.c'))
+FORMATTED = $(sort $(shell find $(ROOMS) tests/unit -name '*.[ch]'))
 OBJECTS  := $(SOURCES:%.c=$(BUILD)/%.o)
-MAIN     := $(BUILD)/installer/main.o
+MAIN     := $(BUILD)/installer/cli/main.o
 LIBRARY  := $(BUILD)/librichtfest.a
 PROGRAM  := $(BUILD)/richtfest
 
@@ -149,8 +149,8 @@ $(PROGRAM): $(MAIN) $(LIBRARY)
 	@echo "  LD $@"
 	@$(CC) $(ALL_CFLAGS) $^ $(LIBS) $(LDFLAGS) -o $@
 
-# One test program per tests/unit/<room>/test_<file>.c, named after the file that it tests.
-UNIT_SOURCES := $(sort $(wildcard tests/unit/*/test_*.c))
+# One test program per tests/unit/<folder>/test_<file>.c, named after the file that it tests.
+UNIT_SOURCES := $(if $(wildcard tests/unit),$(sort $(shell find tests/unit -name 'test_*.c')))
 UNIT_TESTS   := $(UNIT_SOURCES:%.c=$(BUILD)/%)
 
 $(BUILD)/tests/unit/%: tests/unit/%.c $(LIBRARY)

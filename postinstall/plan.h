@@ -5,8 +5,8 @@
  */
 #pragma once
 
-#include "base/step.h"
-#include "postinstall/node.h"
+#include "base/run/step.h"
+#include "postinstall/model/node.h"
 
 /* Appends the node's steps to `plan`. Pure but for reading the recipes: it connects to nothing. `facts` is what rf_node_facts
  * recorded on this node, or NULL where there is no node yet (then everything is still to do). `recipes_dir` NULL:

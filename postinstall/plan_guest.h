@@ -2,8 +2,8 @@
 /* A guest's part of the plan. Only postinstall/plan.c and its test include this. */
 #pragma once
 
-#include "base/step.h"
-#include "postinstall/node.h"
+#include "base/run/step.h"
+#include "postinstall/model/node.h"
 
 /* Appends the guest's steps, in a lane of its own. A member of a directory waits for it: before its first boot until the directory is
  * healthy, later only until that is decided, because a member that works must come up again whatever its directory does.

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/rollback.h"
 
-#include "base/file.h"
-#include "base/ident.h"
-#include "base/memory.h"
-#include "base/units.h"
-#include "postinstall/configure.h"
+#include "base/core/file.h"
+#include "base/core/ident.h"
+#include "base/core/memory.h"
+#include "base/core/units.h"
+#include "postinstall/guest/configure.h"
+#include "postinstall/guest/untold.h"
 #include "postinstall/guest_file.h"
-#include "postinstall/secret.h"
-#include "postinstall/snapshot.h"
-#include "postinstall/untold.h"
+#include "postinstall/libvirt/snapshot.h"
+#include "postinstall/secrets/secret.h"
 
 #include <errno.h>
 #include <libvirt/virterror.h>

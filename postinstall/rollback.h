@@ -2,7 +2,7 @@
 /* Bringing a guest back to a snapshot, and with it what the node believes of it, and its clock. For a command, not for the plan. */
 #pragma once
 
-#include "postinstall/node.h"
+#include "postinstall/model/node.h"
 
 /*
  * Back to the snapshot (`snapshot` NULL: the newest one), whose name goes to *ret_snapshot. What the node has told a guest that is in use since then

@@ -2,26 +2,26 @@
 /* The node's state, asked now. */
 #include "postinstall/status.h"
 
-#include "base/file.h"
-#include "base/json.h"
-#include "base/memory.h"
-#include "base/paths.h"
-#include "base/private.h"
-#include "base/units.h"
-#include "postinstall/artefact.h"
-#include "postinstall/configure.h"
-#include "postinstall/domain.h"
+#include "base/core/file.h"
+#include "base/core/json.h"
+#include "base/core/memory.h"
+#include "base/core/paths.h"
+#include "base/core/private.h"
+#include "base/core/units.h"
 #include "postinstall/facts.h"
-#include "postinstall/fetch.h"
-#include "postinstall/guest_address.h"
-#include "postinstall/handed_over.h"
-#include "postinstall/health.h"
-#include "postinstall/probe.h"
-#include "postinstall/programs.h"
-#include "postinstall/proxy.h"
-#include "postinstall/renewal.h"
-#include "postinstall/retire.h"
-#include "postinstall/status_ask.h"
+#include "postinstall/guest/artefact.h"
+#include "postinstall/guest/configure.h"
+#include "postinstall/guest/fetch.h"
+#include "postinstall/guest/programs.h"
+#include "postinstall/health/health.h"
+#include "postinstall/health/status_ask.h"
+#include "postinstall/libvirt/domain.h"
+#include "postinstall/libvirt/retire.h"
+#include "postinstall/model/guest_address.h"
+#include "postinstall/network/proxy.h"
+#include "postinstall/network/renewal.h"
+#include "postinstall/probe/probe.h"
+#include "postinstall/secrets/handed_over.h"
 
 #include <string.h>
 
@@ -109,7 +109,7 @@ static void add_handed_over(json_t *json, const struct rf_node_guest *guest)
         json_object_set(json, "handover_later", later);
 }
 
-/* What is known of it can't be read, so anything else would be a guess (base/private.h). */
+/* What is known of it can't be read, so anything else would be a guess (base/core/private.h). */
 static json_t *locked_json(const struct rf_node_guest *guest)
 {
     return json_pack("{s:s,s:s,s:s,s:b,s:[],s:[s]}", "name", guest->asked->name, "recipe", guest->recipe->name, "state",

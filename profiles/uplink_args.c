@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "profiles/uplink_args.h"
 
-#include "base/ip.h"
-#include "base/memory.h"
-#include "profiles/patterns_uplink.h"
-#include "profiles/text.h"
+#include "base/core/ip.h"
+#include "base/core/memory.h"
+#include "profiles/schema/patterns_uplink.h"
+#include "profiles/yaml/text.h"
 
 #include <arpa/inet.h>
 #include <string.h>

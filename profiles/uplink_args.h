@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "profiles/profile.h"
+#include "profiles/schema/profile.h"
 
 struct rf_uplink_args {
     struct rf_uplink uplink; /* a bond member that no ifname= resolves is still a name */

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "raid/plan.h"
 
-#include "base/memory.h"
-#include "base/units.h"
-#include "raid/consent.h"
-#include "raid/encryption.h"
-#include "raid/filesystem.h"
-#include "raid/fit.h"
-#include "raid/foreign.h"
-#include "raid/inventory.h"
-#include "raid/level.h"
-#include "raid/plan_array.h"
-#include "raid/plan_grow.h"
+#include "base/core/memory.h"
+#include "base/core/units.h"
+#include "raid/array/plan_array.h"
+#include "raid/disk/consent.h"
+#include "raid/disk/fit.h"
+#include "raid/disk/foreign.h"
+#include "raid/disk/level.h"
+#include "raid/inventory/inventory.h"
+#include "raid/volume/encryption.h"
+#include "raid/volume/filesystem.h"
+#include "raid/volume/plan_grow.h"
 
 #include <string.h>
 #include <strings.h>
@@ -94,7 +94,7 @@ enum { LANE_SYSTEM = 1, LANE_DATA, LANE_ESP };
  * table of the first and stops before any array exists. */
 enum { LANE_LOOKALIKES = RF_MEMBERS_MAX + 1 };
 
-/* On a node, beside the lanes of raid/plan_grow.c and installer/join.c. */
+/* On a node, beside the lanes of raid/volume/plan_grow.c and installer/deploy/join.c. */
 enum { LANE_KEYS = 80002 };
 
 /* What mixed sizes cost: the smallest disk decides for all. */
@@ -132,7 +132,7 @@ static void add_array(const rf_layout *layout, const struct rf_layout_array *arr
     step->barrier = lane == LANE_SYSTEM;
 }
 
-/* What a finished installation has on its arrays is never made again (raid/lost.h), and a live system that has not assembled them can't see it. So
+/* What a finished installation has on its arrays is never made again (raid/disk/lost.h), and a live system that has not assembled them can't see it. So
  * the encryption, the volume and the file systems count as done there. */
 static void add_encryption(const struct rf_layout_encryption *encryption, const rf_machine *machine, rf_plan *plan)
 {

@@ -2,8 +2,8 @@
 /* The room's planner: what stands between a profile and a machine's disks. Pure. */
 #pragma once
 
-#include "base/step.h"
-#include "raid/layout.h"
+#include "base/run/step.h"
+#include "raid/disk/layout.h"
 
 /* Fit, matching, foreign data and layout: everything that is wrong goes to `problems`, all at once. With none, *ret_layout is
  * the layout (the caller frees it, after the plan that was made from it); with at least one it is NULL, and nothing may be
@@ -16,7 +16,7 @@ int rf_raid_plan(const rf_profile *profile, const rf_machine *machine, rf_layout
  *
  * Three things that may happen to an array of a finished installation have three words, as step id and in the title: replace/data
  * puts a blank disk into an empty place, spare/data adds one that stands by, grow/data makes the array larger; and readd/data takes a
- * member back that was out while the array ran. On a running node they become the node's own (installer/join.h). Where that gives room
+ * member back that was out while the array ran. On a running node they become the node's own (installer/deploy/join.h). Where that gives room
  * (or gave it: a reshape takes hours and goes on by itself), grow/group, grow/volume and grow/filesystem pass it on; on a node they are
  * of phase node, because they need no reboot. */
 void rf_raid_steps(const rf_layout *layout, const rf_machine *machine, rf_plan *plan);

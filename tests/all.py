@@ -67,7 +67,7 @@ def unit_program(program, out):
 def unit(out):
     """The program of every source below tests/unit; one that is not built, or older than its source, is a failure."""
     counts = Counts()
-    for source in sorted((TOP / "tests/unit").glob("*/test_*.c")):
+    for source in sorted((TOP / "tests/unit").rglob("test_*.c")):
         program = BUILD / source.relative_to(TOP).with_suffix("")
         if not program.exists() or program.stat().st_mtime < source.stat().st_mtime:
             counts.failed.append(f"{program.name}: not built (make unit-build)")

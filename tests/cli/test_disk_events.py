@@ -11,7 +11,7 @@ APPLY = (ROOT / "systemd/system/richtfest-apply.service").read_text()
 
 
 def test_what_is_no_disk_to_the_program_is_none_to_udev():
-    source = (TOP / "raid/disk_identity.c").read_text()
+    source = (TOP / "raid/inventory/disk_identity.c").read_text()
     prefixes = re.findall(r'"([^"]+)"', re.search(r"virtual_prefixes\[\] = \{(.*?)\};", source, re.S).group(1))
     left_out = re.search(r'^KERNEL=="([^"]+)", GOTO=', RULE, re.M).group(1).split("|")
     assert len(prefixes) > 5
@@ -19,8 +19,8 @@ def test_what_is_no_disk_to_the_program_is_none_to_udev():
 
 
 def test_the_rule_waits_for_the_first_run_of_the_boot():
-    lock = (TOP / "installer/node_lock.c").read_text()
-    directory = re.search(r'#define RF_RUN_DIR "([^"]+)"', (TOP / "base/paths.h").read_text()).group(1)
+    lock = (TOP / "installer/run/node_lock.c").read_text()
+    directory = re.search(r'#define RF_RUN_DIR "([^"]+)"', (TOP / "base/core/paths.h").read_text()).group(1)
     assert '"%s/lock", directory' in lock
     assert f'TEST!="{directory}/lock", GOTO=' in RULE
 

@@ -39,7 +39,7 @@ def test_a_kernels_update_that_was_cut_off(tmp_path, cut_off, kernel):
 
 def test_the_menu_is_on_the_console_that_people_have():
     """docs/how-to/keep-guests-current.md sends them there for the kernel before; it was hidden, and on a screen that no guest has."""
-    text, core = CONFIG.read_text(), (TOP / "image/guest_disk.c").read_text().split('"grub-mkimage"')[1].split("NULL, err")[0]
+    text, core = CONFIG.read_text(), (TOP / "image/rootfs/guest_disk.c").read_text().split('"grub-mkimage"')[1].split("NULL, err")[0]
     assert "terminal_output serial\n" in text and int(re.search(r"^set timeout=(\d+)$", text, re.M).group(1)) > 0 and "hidden" not in text
     for module in ("serial", "terminal", "test"):  # there are none on the disk that could be loaded
         assert f'"{module}"' in core

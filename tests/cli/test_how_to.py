@@ -51,7 +51,7 @@ def test_the_architecture_knows_what_is_kept_of_a_guest():
     """Each file of its table has its name in the code, and each name that a header or source defines for one is in the table."""
     table = (TOP / "docs/architecture.md").read_text().split("lies in `/var/lib/richtfest/guests/NAME/`")[1].split("\n## ")[0]
     named = set(re.findall(r"`([\w.-]+)`", "".join(re.findall(r"^\| (`.*?) \|", table, re.M))))
-    code = "".join(path.read_text() for path in (TOP / "postinstall").glob("*.[ch]"))
+    code = "".join(path.read_text() for path in (TOP / "postinstall").rglob("*.[ch]"))
     used = set(re.findall(r'rf_guest_state_path\(\w+, "([^"]+)"\)', code)) | set(re.findall(r'^#define RF_\w+_FILE "(\w[\w.-]*)"', code, re.M))
     changes = set(re.findall(r'rf_snapshot_once\(env, guest, "(\w+)"', code))
     assert used | {f"before-{change}" for change in changes} <= named

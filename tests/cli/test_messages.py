@@ -7,7 +7,7 @@ import pytest
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 ROOMS = ["base", "profiles", "raid", "postinstall", "image", "installer"]
-SOURCES = sorted(path for room in ROOMS for path in (TOP / room).glob("*.c"))
+SOURCES = sorted(path for room in ROOMS for path in (TOP / room).rglob("*.c"))
 PAGES = sorted([TOP / "README.md", *(TOP / "docs").glob("*.md"), *(TOP / "docs/how-to").glob("*.md")])
 SCRIPTS = sorted(path for folder in ("postinstall/recipes", "image/data/guest-root") for path in (TOP / folder).glob("**/usr/lib/richtfest/*")
                  if path.is_file() and "guest." in path.read_text())

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The way of a node's identity, as docs/how-to/replace-hardware.md has it: exported on a node that is a /var/lib of our own, encrypted again by the
-page's own lines. What the installer makes of it is tests/unit/installer/test_step_restore.c."""
+page's own lines. What the installer makes of it is tests/unit/installer/deploy/test_step_restore.c."""
 import json
 import os
 import pathlib

@@ -200,7 +200,7 @@ def test_without_the_authority_the_own_ca_signs_and_status_says_so(world):
     assert node.configure() == ["acme", "internal"]
     assert node.own_ca() == (True, True)
 
-    # What a manual `apply` does once the authority is reachable (postinstall/proxy.c).
+    # What a manual `apply` does once the authority is reachable (postinstall/network/proxy.c).
     authority.start()
     trust(node, authority)
     shutil.rmtree(node.folder / f"var/lib/richtfest/caddy/certificates/richtfest/{HOST}")

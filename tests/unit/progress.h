@@ -2,7 +2,7 @@
 /* What is told of a tool's progress, kept as text. */
 #pragma once
 
-#include "base/step.h"
+#include "base/run/step.h"
 #include "tests/unit/unit.h"
 
 struct keeper {

@@ -2,9 +2,9 @@
 /* What every unit test includes: cmocka wants these before itself. */
 #pragma once
 
-#include "base/error.h"
-#include "base/file.h"
-#include "base/memory.h"
+#include "base/core/error.h"
+#include "base/core/file.h"
+#include "base/core/memory.h"
 
 /* cmocka.h needs these before itself. */
 /* clang-format off */

@@ -19,7 +19,7 @@ from .profile import Profile, for_lab
 from .web import Site
 
 DEAD_KERNEL = r"Kernel panic - not syncing.*|rcu: rcu_\w+ kthread timer wakeup didn't happen.*"
-EMULATED_FACTOR = 4  # postinstall/guest_exec.c: what a guest may take longer without KVM
+EMULATED_FACTOR = 4  # postinstall/health/guest_exec.c: what a guest may take longer without KVM
 
 # What a guest of a recipe is told that the sample customer does not have; the directory is his.
 FURTHER = {

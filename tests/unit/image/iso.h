@@ -2,12 +2,12 @@
 /* A real ISO, made by xorriso: one payload, a manifest, and the regions where they are wanted. */
 #pragma once
 
-#include "base/digest.h"
-#include "image/envblk.h"
-#include "image/image.h"
-#include "image/isofile.h"
-#include "image/manifest.h"
-#include "image/region.h"
+#include "base/core/digest.h"
+#include "image/medium/envblk.h"
+#include "image/medium/image.h"
+#include "image/medium/isofile.h"
+#include "image/medium/manifest.h"
+#include "image/medium/region.h"
 #include "tests/unit/unit.h"
 
 struct fixture {

@@ -2,8 +2,8 @@
 /* A build of a small checkout, with tools that only leave the files that the next one needs. */
 #pragma once
 
-#include "base/file.h"
-#include "image/build.h"
+#include "base/core/file.h"
+#include "image/builder/build.h"
 #include "tests/unit/unit.h"
 
 #include <pthread.h>
@@ -88,7 +88,7 @@ static inline void put_disk(const char *path)
 static inline void in_root(const char *root, const char *const *argv)
 {
     char core[1024] = "core";
-    core[508] = 1; /* one further sector (base/bios_boot.c) */
+    core[508] = 1; /* one further sector (base/tools/bios_boot.c) */
     if (behind(argv, "-o") && has(argv, "grub-mkimage"))
         put(root, behind(argv, "-o"), core, sizeof(core));
     if (has(argv, "mkinitrd")) {

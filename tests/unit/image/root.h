@@ -2,7 +2,7 @@
 /* A directory that stands for a root file system, beside one that stands for the building machine's. */
 #pragma once
 
-#include "base/file.h"
+#include "base/core/file.h"
 #include "tests/unit/unit.h"
 
 #include <sys/stat.h>

@@ -2,9 +2,9 @@
 /* A deployment of the sample customer onto a directory: what the steps write below the mounted target, without any mount. */
 #pragma once
 
-#include "installer/deploy.h"
-#include "raid/mounts.h"
+#include "installer/deploy/deploy.h"
 #include "raid/plan.h"
+#include "raid/volume/mounts.h"
 #include "tests/unit/unit.h"
 
 #include <sys/mount.h>

@@ -6,12 +6,12 @@
  */
 #pragma once
 
-#include "base/command.h"
-#include "base/units.h"
-#include "image/medium.h"
-#include "raid/inventory.h"
-#include "raid/layout.h"
-#include "raid/mounts.h"
+#include "base/core/units.h"
+#include "base/run/command.h"
+#include "image/medium/medium.h"
+#include "raid/disk/layout.h"
+#include "raid/inventory/inventory.h"
+#include "raid/volume/mounts.h"
 #include "tests/unit/unit.h"
 
 #include <errno.h>
@@ -38,7 +38,7 @@ enum { PLAYED_DISKS = 4, PLAYED_BROKEN = 99 };
 #define PLAYED_ARRAY (10 * RF_GIB)
 #define PLAYED_IMAGES (PLAYED_ARRAY / 100 * RF_LAYOUT_IMAGES_PERCENT / (4 * RF_MIB) * (4 * RF_MIB))
 
-/* The second volume of an encrypted machine, as large as raid/layout.c makes it of such a disk. */
+/* The second volume of an encrypted machine, as large as raid/disk/layout.c makes it of such a disk. */
 #define PLAYED_PRIVATE RF_LAYOUT_PRIVATE
 
 /* Slots and tokens of the encryption: tests/unit/installer/played_luks.h. */
@@ -148,7 +148,7 @@ static inline char *played_name(const char *device)
 }
 
 /* In the place of the C library's. The program has the kernel forget what it has read of a disk each time it looks, because some write past that
- * (raid/disk_probe.c); here they say when they do, and the disks are read once. */
+ * (raid/inventory/disk_probe.c); here they say when they do, and the disks are read once. */
 int posix_fadvise(int fd, off_t offset, off_t length, int advice)
 {
     (void)fd;

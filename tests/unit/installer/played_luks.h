@@ -5,8 +5,8 @@
  */
 #pragma once
 
-#include "base/ident.h"
-#include "base/json.h"
+#include "base/core/ident.h"
+#include "base/core/json.h"
 #include "tests/unit/installer/played.h"
 
 #define PLAYED_OPENED "dm-9"

@@ -2,7 +2,7 @@
 /* A run of the installer on a played machine. */
 #pragma once
 
-#include "installer/deploy.h"
+#include "installer/deploy/deploy.h"
 #include "raid/plan.h"
 #include "tests/unit/installer/played_tools.h"
 
@@ -14,7 +14,7 @@ struct played_run {
     rf_plan *plan;
 };
 
-/* As installer/site.c puts it together, without lanes: what was done when a run is killed must not depend on who was quicker. */
+/* As installer/engine/site.c puts it together, without lanes: what was done when a run is killed must not depend on who was quicker. */
 static inline void played_plan(const rf_profile *profile, struct played_run *run)
 {
     static const struct rf_site_options options = {.medium = "/medium", .target = "/target"};

@@ -249,7 +249,7 @@ static inline int play_ssh_keygen(struct played *self, const char *const *argv, 
     return 0;
 }
 
-/* Two sectors; the first one says that one more follows (base/bios_boot.c). */
+/* Two sectors; the first one says that one more follows (base/tools/bios_boot.c). */
 static inline int play_grub_mkimage(struct played *self, const char *const *argv, char **out)
 {
     (void)self;

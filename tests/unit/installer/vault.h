@@ -2,7 +2,7 @@
 /* Runs everything for real, but for cryptsetup: there is no encrypted array here. */
 #pragma once
 
-#include "base/command.h"
+#include "base/run/command.h"
 #include "tests/unit/unit.h"
 
 struct vault {

@@ -2,8 +2,8 @@
 /* A guest agent that answers from a list, in order, and keeps what it was asked; and what a probe makes of it. */
 #pragma once
 
-#include "base/json.h"
-#include "postinstall/probe.h"
+#include "base/core/json.h"
+#include "postinstall/probe/probe.h"
 #include "tests/unit/unit.h"
 
 struct fake_agent {

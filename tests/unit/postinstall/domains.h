@@ -2,7 +2,7 @@
 /* A fixture whose first guest is defined in libvirt's mock. */
 #pragma once
 
-#include "postinstall/domain.h"
+#include "postinstall/libvirt/domain.h"
 #include "tests/unit/postinstall/fixture.h"
 
 /* libvirt's mock knows no q35 with all of our devices' options on every release, so it may refuse the definition. */

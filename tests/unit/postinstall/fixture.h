@@ -2,11 +2,11 @@
 /* A small customer for this room's tests: a profile with a directory and a member, and the node's model below a root of its own. */
 #pragma once
 
-#include "base/event.h"
-#include "base/file.h"
-#include "base/json.h"
-#include "base/step.h"
-#include "postinstall/node.h"
+#include "base/core/file.h"
+#include "base/core/json.h"
+#include "base/run/event.h"
+#include "base/run/step.h"
+#include "postinstall/model/node.h"
 #include "tests/unit/unit.h"
 
 #define RECIPES "tests/recipes" /* of their own: the shipped ones may change without them */

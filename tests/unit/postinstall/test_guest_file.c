@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* On libvirt's mock; what qemu-img does is tried where it is installed. */
-#include "base/paths.h"
-#include "postinstall/ca.h"
-#include "postinstall/configure.h"
-#include "postinstall/disk.h"
+#include "base/core/paths.h"
+#include "postinstall/guest/configure.h"
+#include "postinstall/guest/disk.h"
 #include "postinstall/guest_file.h"
-#include "postinstall/secret.h"
+#include "postinstall/secrets/ca.h"
+#include "postinstall/secrets/secret.h"
 #include "tests/unit/postinstall/agent.h"
 #include "tests/unit/postinstall/fixture.h"
 #include "tests/unit/postinstall/flushes.h"

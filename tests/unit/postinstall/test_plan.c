@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/ca.h"
-#include "postinstall/configure.h"
-#include "postinstall/domain_xml.h"
 #include "postinstall/facts.h"
+#include "postinstall/guest/configure.h"
+#include "postinstall/libvirt/domain_xml.h"
 #include "postinstall/plan.h"
 #include "postinstall/plan_guest.h"
+#include "postinstall/secrets/ca.h"
 #include "tests/unit/postinstall/fixture.h"
 
 #define SUM "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"

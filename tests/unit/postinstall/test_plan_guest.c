@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* A guest's lane up to its definition, killed at each of its points: what comes behind needs a libvirt that outlives the kill, and is
  * tried on a node (tests/lab/test_seeding_kills.py). */
-#include "base/paths.h"
-#include "postinstall/ca.h"
-#include "postinstall/certificate.h"
-#include "postinstall/guest_tls.h"
+#include "base/core/paths.h"
+#include "base/tools/certificate.h"
 #include "postinstall/plan_guest.h"
-#include "postinstall/secret.h"
+#include "postinstall/secrets/ca.h"
+#include "postinstall/secrets/guest_tls.h"
+#include "postinstall/secrets/secret.h"
 #include "tests/unit/postinstall/fixture.h"
 
 #include <fts.h>

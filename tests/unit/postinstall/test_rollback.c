@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* On libvirt's mock; it has no agent, so the call that asks one is ours. */
-#include "base/paths.h"
-#include "postinstall/ca.h"
-#include "postinstall/configure.h"
-#include "postinstall/enrol.h"
+#include "base/core/paths.h"
+#include "postinstall/guest/configure.h"
+#include "postinstall/guest/enrol.h"
+#include "postinstall/guest/untold.h"
+#include "postinstall/libvirt/snapshot.h"
 #include "postinstall/rollback.h"
-#include "postinstall/secret.h"
-#include "postinstall/snapshot.h"
-#include "postinstall/untold.h"
+#include "postinstall/secrets/ca.h"
+#include "postinstall/secrets/secret.h"
 #include "tests/unit/postinstall/agent.h"
 #include "tests/unit/postinstall/fixture.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "base/paths.h"
-#include "postinstall/domain.h"
-#include "postinstall/network.h"
-#include "postinstall/programs.h"
+#include "base/core/paths.h"
+#include "postinstall/guest/programs.h"
+#include "postinstall/libvirt/domain.h"
+#include "postinstall/libvirt/network.h"
 #include "postinstall/status.h"
 #include "tests/unit/postinstall/fixture.h"
 #include "tests/unit/postinstall/libvirt_faults.h"

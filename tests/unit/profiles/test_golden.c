@@ -3,8 +3,8 @@
  * Every tests/golden/profiles/NAME.yaml yields exactly the text in NAME.expected; and the generated pages in docs/reference are what the
  * table makes. RF_GOLDEN_UPDATE=1 writes them anew: read the difference before it is committed.
  */
-#include "base/file.h"
-#include "profiles/profile.h"
+#include "base/core/file.h"
+#include "profiles/schema/profile.h"
 #include "tests/unit/unit.h"
 
 #include <glob.h>

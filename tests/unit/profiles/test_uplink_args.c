@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "profiles/uplink.h"
+#include "profiles/schema/uplink.h"
 #include "profiles/uplink_args.h"
 #include "tests/unit/unit.h"
 

@@ -2,10 +2,10 @@
 /* A machine after its plan was carried out: what an inventory would find then. */
 #pragma once
 
-#include "raid/bootable.h"
-#include "raid/level.h"
+#include "raid/disk/bootable.h"
+#include "raid/disk/level.h"
+#include "raid/disk/steps.h"
 #include "raid/plan.h"
-#include "raid/steps.h"
 #include "tests/unit/raid/raid.h"
 
 static inline struct rf_signature *put_signature(struct rf_signature **list, size_t *count, const char *type,

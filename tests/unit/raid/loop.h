@@ -2,8 +2,8 @@
 /* A sparse loop device that stands for a disk: found by its serial number, which is its file's name. As root only. */
 #pragma once
 
+#include "raid/disk/steps.h"
 #include "raid/plan.h"
-#include "raid/steps.h"
 #include "tests/unit/raid/raid.h"
 
 #include <errno.h>

@@ -2,7 +2,7 @@
 /* A real LUKS2 header (in a file), by the real cryptsetup and age. What needs a device-mapper, a TPM or a server is answered here. */
 #pragma once
 
-#include "raid/luks.h"
+#include "raid/volume/luks.h"
 #include "tests/unit/unit.h"
 
 #include <fcntl.h>

@@ -2,10 +2,10 @@
 /* What the room's tests share: machines of a few lines, profiles, golden files. */
 #pragma once
 
-#include "base/file.h"
-#include "base/units.h"
-#include "raid/inventory.h"
-#include "raid/match.h"
+#include "base/core/file.h"
+#include "base/core/units.h"
+#include "raid/disk/match.h"
+#include "raid/inventory/inventory.h"
 #include "tests/unit/unit.h"
 
 #define TB UINT64_C(1000000000000)

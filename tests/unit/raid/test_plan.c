@@ -3,9 +3,9 @@
  * For every recorded machine in tests/machines: what a person reads (tests/golden/plan/NAME.txt: the plan, or the problems), the
  * layout (NAME.layout) and the exact commands of a first run (NAME.commands). RF_GOLDEN_UPDATE=1 writes them anew.
  */
-#include "raid/bootable.h"
+#include "raid/disk/bootable.h"
+#include "raid/disk/steps.h"
 #include "raid/plan.h"
-#include "raid/steps.h"
 #include "tests/unit/raid/raid.h"
 
 #include <glob.h>

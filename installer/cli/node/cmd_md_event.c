@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest md-event EVENT ARRAY [COMPONENT]: what mdadm's monitor runs (mdadm.conf(5), PROGRAM). */
+#include "base/core/memory.h"
+#include "base/core/paths.h"
+#include "installer/cli/subcommand.h"
+#include "installer/engine/on_node.h"
+#include "installer/run/session.h"
+#include "installer/status/md_event.h"
+#include "installer/status/md_news.h"
+#include "raid/disk/arrays.h"
+#include "raid/disk/grub_mask.h"
+
+#include <string.h>
+
+/* One that lacks a member is started 30 s after its others came (mdadm-last-resort@.timer). */
+enum { APPEAR_SECONDS = 60 };
+
+static char *array_name(const char *device)
+{
+    const char *slash = strrchr(device, '/');
+    return rf_array_given_name("", slash ? slash + 1 : device);
+}
+
+static bool was_compared(const char *array)
+{
+    rf_autofree char *action = rf_array_attribute("", array, "md/last_sync_action");
+    return action && strcmp(action, "check") == 0;
+}
+
+static unsigned lacking(const char *array)
+{
+    rf_autofree char *degraded = rf_array_attribute("", array, "md/degraded");
+    return degraded ? (unsigned)strtoul(degraded, NULL, 10) : 0;
+}
+
+/* A session of its own, with a spool of its own: a run may be under way, and its reporter must not be disturbed. */
+static void report(const rf_profile *profile, const struct rf_md_news *news)
+{
+    rf_autofree char *step = NULL, *title = NULL, *message = NULL;
+    struct rf_event event;
+    if (!rf_md_event(news, &event, &step, &title, &message))
+        return;
+    rf_autosession struct rf_session session;
+    rf_session_open(&session, RF_AUDIENCE_JSON, RF_STATE_EVENTS, profile->node.id);
+    rf_events_add(session.events, rf_sink_md_news(RF_STATE_MD_NEWS, news->event));
+    rf_session_report(&session, profile->node.id, profile->report.url, RF_STATE_SPOOL_MD);
+    rf_emit(session.events, &event);
+    rf_session_end(&session, NULL, "what mdadm's monitor saw is reported");
+}
+
+static int run(const struct rf_subcommand *self, int argc, char **argv)
+{
+    if (argc < 3 || argc > 4)
+        return rf_say_usage(self, "an event, an array, and perhaps a component");
+    rf_autoprofile rf_profile *profile = NULL;
+    rf_autoproblems rf_problems others = {0}; /* a disk that fails is reported whatever is wrong with guests */
+    rf_error *error = NULL;
+    /* Before anything that can fail or wait: a rebuild may have finished. `status` reports a mask that stays. */
+    if (rf_node_check(NULL) == 0)
+        rf_grub_masks_update("", NULL);
+    if (rf_node_profile(&profile, &others, &error) < 0)
+        return rf_say_error(error);
+    rf_autofree char *array = array_name(argv[2]), *component = argc > 3 ? rf_md_component("", argv[3]) : NULL;
+    const struct rf_md_news news = {.event = argv[1],
+                                    .array = array,
+                                    .component = component,
+                                    .missing = profile->storage.missing,
+                                    .lacking = lacking(array),
+                                    .gone = rf_md_news_gone(RF_STATE_MD_NEWS, array),
+                                    .compared = was_compared(array)};
+    if (rf_md_event_holds("", &news, APPEAR_SECONDS))
+        report(profile, &news);
+    return RF_OK;
+}
+
+const struct rf_subcommand rf_cmd_md_event = {
+    .name = "md-event",
+    .usage = "EVENT ARRAY [COMPONENT]",
+    .summary = "on the node, for mdadm's monitor: reports what it saw",
+    .hidden = true,
+    .run = run,
+};

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest secrets show: what was handed over, still encrypted; whoever holds a key reads it. */
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/core/paths.h"
+#include "installer/cli/subcommand.h"
+#include "installer/engine/on_node.h"
+#include "postinstall/secrets/handed_over.h"
+#include "raid/volume/key.h"
+#include "raid/volume/luks.h"
+
+#include <string.h>
+
+enum { AGE_MAX = 1 << 20 };
+
+/* What the header of the encrypted array keeps (raid/volume/key.h) has no file. */
+#define RECOVERY "storage/data"
+
+/* The sealed recovery key; NULL where nothing is encrypted. The caller frees it. */
+static char *recovery_key(void)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autojson json_t *header = NULL;
+    if (!rf_exists(RF_DATA_DEVICE) || rf_luks_header(runner, RF_DATA_DEVICE, &header, NULL) < 0)
+        return NULL;
+    return rf_strdup(rf_key_sealed(header));
+}
+
+/* One file under its name. */
+static int print_one(const char *name, rf_error **err)
+{
+    rf_autofree char *recovery = strcmp(name, RECOVERY) == 0 ? recovery_key() : NULL;
+    if (recovery) {
+        printf("%s\n%s", name, recovery);
+        return 0;
+    }
+    rf_autofree char *path = rf_handed_over_path("", name), *text = NULL;
+    if (rf_read_file(path, AGE_MAX, &text, NULL, err) < 0)
+        return -1;
+    printf("%s\n%s", path, text);
+    return 0;
+}
+
+/* A name that was mistyped looks like one whose passwords are still to come: so those that are there are named. */
+static int nothing_for(const char *wanted, rf_error **err)
+{
+    rf_autojson json_t *all = rf_handed_over("", NULL);
+    rf_autofree char *names = NULL;
+    for (size_t i = 0; i < json_array_size(all); i++)
+        rf_append(&names, "%s%s", names ? ", " : "; there is: ", json_string_value(json_array_get(all, i)));
+    return rf_fail(
+        err, RF_FAILED,
+        "nothing was handed over%s%s: an admin's password comes with the node's first run, a guest's (where it "
+        "has any) when it is healthy%s",
+        wanted ? " for " : "", wanted ? wanted : "", names ? names : "");
+}
+
+/* One where a guest is asked for: age takes no two after each other, and the pipe of the help is for one. */
+static int print(const json_t *names, const char *wanted, rf_error **err)
+{
+    const size_t count = json_array_size(names), shown = wanted && count ? 1 : count;
+    if (count == 0)
+        return nothing_for(wanted, err);
+    for (size_t i = 0; i < shown; i++) {
+        printf("%s", i ? "\n" : "");
+        if (print_one(json_string_value(json_array_get(names, i)), err) < 0)
+            return -1;
+    }
+    for (size_t i = shown; i < count; i++)
+        fprintf(stderr, "richtfest: more was handed over later: richtfest secrets show %s\n",
+                json_string_value(json_array_get(names, i)));
+    return 0;
+}
+
+static int run(const struct rf_subcommand *self, int argc, char **argv)
+{
+    char **words;
+    int count = rf_read_options(self, argc, argv, NULL, &words);
+    if (count < 0)
+        return RF_USAGE;
+    const char *wanted = count ? words[0] : NULL;
+    rf_error *error = NULL;
+    if (count > 1)
+        return rf_say_usage(self, "one guest or admin, or all of them");
+    /* in a live system, too: a node that does not start may need it to be repaired */
+    rf_autofree char *recovery = !wanted || strcmp(wanted, RECOVERY) == 0 ? recovery_key() : NULL;
+    if (!recovery && rf_node_check(&error) < 0)
+        return rf_say_error(error);
+    rf_autojson json_t *names = rf_handed_over("", wanted);
+    if (recovery)
+        json_array_append_new(names, json_string(RECOVERY));
+    return print(names, wanted, &error) < 0 ? rf_say_error(error) : RF_OK;
+}
+
+const struct rf_subcommand rf_cmd_secrets_show = {
+    .name = "secrets show",
+    .usage = "[GUEST | GUEST.LATER | admins/ADMIN | storage/data]",
+    .summary = "on the node: the passwords that were handed over, encrypted to the admins' SSH keys",
+    .help =
+        "Pipe one to the machine that has your key:\n"
+        "    ssh NODE sudo richtfest secrets show dc1 | sed 1d | age -d -i ~/.ssh/id_ed25519\n"
+        "Passwords of accounts that came later have a name of their own, which is said beside the first ones (and by "
+        "richtfest status); without a name all are printed, which age does not take at once.\n"
+        "'storage/data' is the recovery key of the encrypted array ('richtfest unlock').\n"
+        "The node itself can't read them: nobody's private key is on it.\n",
+    .run = run,
+};

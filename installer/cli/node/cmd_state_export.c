@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest state export: the node's identity, encrypted to the admins' SSH keys, to be kept elsewhere. */
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/core/paths.h"
+#include "installer/cli/subcommand.h"
+#include "installer/engine/on_node.h"
+#include "installer/system/identity.h"
+#include "postinstall/secrets/handover.h"
+
+#include <string.h>
+
+static int seal(char **ret_armored, rf_error **err)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autosecret char *text = NULL;
+    if (rf_on_node_open(&node, err) < 0 || rf_identity_read(RF_STATE_DIR, node.profile, &text, err) < 0)
+        return -1;
+    rf_autofree char *recipients = rf_profile_recipients(node.profile, NULL);
+    return rf_handover_encrypt(runner, node.model, recipients, text, ret_armored, err);
+}
+
+static int export(const char *file, rf_error **err)
+{
+    rf_autofree char *armored = NULL;
+    if (seal(&armored, err) < 0 || (file && rf_write_file(file, armored, strlen(armored), 0600, err) < 0))
+        return -1;
+    if (!file)
+        fputs(armored, stdout);
+    fputs("richtfest: host keys, machine-id, certificate authority, VPN keys and profile, encrypted to the admins' SSH "
+          "keys. Keep it off this node. Guests are not in it: 'richtfest guest export'\n",
+          stderr);
+    return 0;
+}
+
+static int run(const struct rf_subcommand *self, int argc, char **argv)
+{
+    char **words;
+    int count = rf_read_options(self, argc, argv, NULL, &words);
+    rf_error *error = NULL;
+    if (count < 0)
+        return RF_USAGE;
+    if (count > 1)
+        return rf_say_usage(self, "one file, or none for standard output");
+    return export(count ? words[0] : NULL, &error) < 0 ? rf_say_error(error) : RF_OK;
+}
+
+const struct rf_subcommand rf_cmd_state_export = {
+    .name = "state export",
+    .usage = "[FILE]",
+    .summary = "on the node: a backup of its identity, encrypted to the admins' SSH keys",
+    .help =
+        "For a node that loses all of its disks: with it the new one has the same host keys, certificate authority\n"
+        "and VPN keys (profile: node.restore; docs/how-to/replace-hardware.md). Anew after each change of VPN peers:\n"
+        "    ssh NODE sudo richtfest state export >node.state.age\n"
+        "No guest is in it, nor anybody's password.\n",
+    .run = run,
+};

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/cli/prompt.h"
+
+#include "base/core/memory.h"
+
+#include <poll.h>
+#include <signal.h>
+#include <stdbool.h>
+#include <string.h>
+#include <sys/signalfd.h>
+#include <termios.h>
+
+static char *read_line(void)
+{
+    enum { LINE = 1024 };
+    char *line = rf_alloc(LINE);
+    if (!fgets(line, LINE, stdin))
+        line[0] = '\0';
+    line[strcspn(line, "\r\n")] = '\0';
+    return line;
+}
+
+static void show_again(struct termios *before)
+{
+    tcsetattr(STDIN_FILENO, TCSANOW, before);
+}
+
+static void let_through(sigset_t *before)
+{
+    sigprocmask(SIG_SETMASK, before, NULL);
+}
+
+/* False: a signal came first. It is only looked at, and so still to come. */
+static bool wait_for_line(const sigset_t *held)
+{
+    rf_autofd int signals = signalfd(-1, held, SFD_CLOEXEC);
+    struct pollfd both[] = {{.fd = STDIN_FILENO, .events = POLLIN}, {.fd = signals, .events = POLLIN}};
+    while (poll(both, RF_COUNT(both), -1) < 0)
+        ;
+    return !both[1].revents;
+}
+
+char *rf_ask_secret(const char *prompt)
+{
+    static const int ends[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
+    struct termios before, hidden;
+    sigset_t held, others;
+    if (tcgetattr(STDIN_FILENO, &before) < 0)
+        return read_line();
+    sigemptyset(&held);
+    for (size_t i = 0; i < RF_COUNT(ends); i++)
+        sigaddset(&held, ends[i]);
+    sigprocmask(SIG_BLOCK, &held, &others);
+    RF_CLEANUP(let_through) sigset_t passed = others; /* after the terminal */
+    RF_CLEANUP(show_again) struct termios shown = before;
+    hidden = before;
+    hidden.c_lflag &= ~(tcflag_t)ECHO;
+    tcsetattr(STDIN_FILENO, TCSANOW, &hidden);
+    fputs(prompt, stderr);
+    char *line = wait_for_line(&held) ? read_line() : rf_strdup("");
+    fputs("\n", stderr);
+    return line;
+}

@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest image customize: a profile, or its URL, into a finished ISO, in place. */
+#include "base/core/file.h"
+#include "base/core/ip.h"
+#include "base/core/memory.h"
+#include "image/medium/certificates.h"
+#include "image/medium/image.h"
+#include "installer/cli/subcommand.h"
+#include "installer/run/inputs.h"
+#include "profiles/uplink_args.h"
+
+#include <string.h>
+
+struct options {
+    struct rf_customize_options image;
+    const char *ip, *ip6, *nameserver;
+};
+
+static const struct rf_option known[] = {
+    RF_OPTION_TEXT(struct options, image.profile_url, "profile-url", "URL", "fetched at boot, http or https"),
+    RF_OPTION_TEXT(struct options, image.profile, "profile", "FILE", "embedded; it is checked first"),
+    RF_OPTION_FLAG(struct options, image.reset, "reset", "neither of the two, as it left the builder"),
+    RF_OPTION_TEXT(struct options, ip, "ip", "SPEC",
+                   "use a static address: ADDRESS/PREFIX,GATEWAY, or a value of dracut's ip="),
+    RF_OPTION_TEXT(struct options, ip6, "ip6", "SPEC", "add an IPv6 address, in the same format"),
+    RF_OPTION_TEXT(struct options, nameserver, "nameserver", "LIST", "use these DNS servers, separated by commas"),
+    RF_OPTION_TEXT(struct options, image.kernel_arguments, "kernel-arguments", "WORDS",
+                   "for the live system's kernel and the node's: \"console=ttyS1,115200\""),
+    RF_OPTION_TEXT(struct options, image.ca, "ca", "FILE",
+                   "PEM: further CAs that the installer and the node trust, for the profile's URL and report.url"),
+    RF_OPTION_TEXT(struct options, image.state_key, "state-key", "FILE",
+                   "of age-keygen: opens the identity that the profile's node.restore names"),
+    RF_OPTION_TEXT(struct options, image.output, "output", "COPY", "leave ISO as it is and customise a copy"),
+    {0}};
+
+static int read_given(const char *option, const char *path, char **ret_text, size_t *ret_size, rf_error **err)
+{
+    rf_autoerror rf_error *error = NULL;
+    if (!path || rf_read_file(path, RF_CA_MAX, ret_text, ret_size, &error) == 0)
+        return 0;
+    rf_autofree char *why = rf_error_text(error);
+    return rf_fail(err, RF_USAGE, "--%s: %s", option, why);
+}
+
+static int customize(struct rf_customize_options *options)
+{
+    rf_autofree char *ca = NULL;
+    rf_autosecret char *key = NULL;
+    rf_error *error = NULL;
+    if (read_given("ca", options->ca, &ca, &options->ca_size, &error) < 0 ||
+        read_given("state-key", options->state_key, &key, NULL, &error) < 0)
+        return rf_say_error(error);
+    options->ca_text = ca;
+    options->state_key_text = key;
+    if (rf_image_customize(options, &error) < 0)
+        return rf_say_error(error);
+    const bool more = options->ca || options->state_key || options->kernel_arguments;
+    const char *what = options->profile_url ? "fetches its profile by URL"
+                       : options->profile   ? "carries its profile"
+                       : more               ? "has no profile"
+                                            : "is as it left the builder";
+    printf("%s now %s%s%s\n", options->output ? options->output : options->iso, what,
+           options->ca ? " and trusts the CA of " : "", options->ca ? options->ca : "");
+    if (options->state_key)
+        printf("it carries the key of %s: with the file at node.restore.url whoever has this ISO can pose as the node; "
+               "delete both when it is installed\n",
+               options->state_key);
+    return RF_OK;
+}
+
+static int append_ip(char **words, const char *spec, rf_error **err)
+{
+    rf_autofree char *copy = rf_strdup(spec);
+    char *gateway = copy, *prefix = strsep(&gateway, ","), *address = strsep(&prefix, "/");
+    if (!spec)
+        return 0;
+    if (strpbrk(spec, " \t\n") || ((prefix || rf_ip_family(address)) && !(prefix && gateway && *gateway)))
+        return rf_fail(err, RF_USAGE, "--ip: expected ADDRESS/PREFIX,GATEWAY, for example 203.0.113.10/32,203.0.113.1");
+    if (!prefix)
+        rf_append(words, " ip=%s", spec);
+    else if (strchr(spec, ':'))
+        rf_append(words, " ip=[%s]::[%s]:%s:::none", address, gateway, prefix);
+    else
+        rf_append(words, " ip=%s::%s:%s:::none", address, gateway, prefix);
+    return 0;
+}
+
+/* The network options are shorthands for kernel arguments. *ret_words: each with a space in front; NULL: none. */
+static int kernel_arguments(const struct options *options, char **ret_words, rf_error **err)
+{
+    rf_autouplinkargs struct rf_uplink_args checked = {0};
+    rf_autofree char *servers = rf_strdup(options->nameserver);
+    if (options->image.kernel_arguments)
+        rf_append(ret_words, " %s", options->image.kernel_arguments);
+    if (append_ip(ret_words, options->ip, err) < 0 || append_ip(ret_words, options->ip6, err) < 0)
+        return -1;
+    for (char *rest = servers; rest;) {
+        const char *server = strsep(&rest, ", ");
+        if (*server)
+            rf_append(ret_words, " nameserver=%s", server);
+    }
+    return rf_uplink_args_parse(*ret_words, &checked, err);
+}
+
+static int run(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct options given = {0};
+    char **words;
+    int count = rf_read_options(self, argc, argv, &given, &words);
+    if (count < 0)
+        return RF_USAGE;
+    rf_autofree char *arguments = NULL;
+    rf_error *error = NULL;
+    if (kernel_arguments(&given, &arguments, &error) < 0)
+        return rf_say_error(error);
+    struct rf_customize_options options = given.image;
+    options.kernel_arguments = arguments ? arguments + 1 : NULL;
+    if (count != 1 || (options.profile_url != NULL) + (options.profile != NULL) + options.reset != 1)
+        return rf_say_usage(self, "one ISO, and one of --profile-url, --profile and --reset");
+    options.iso = words[0];
+    if (!options.profile)
+        return customize(&options);
+    rf_autoprofile rf_profile *profile = NULL;
+    int code = rf_command_profile(options.profile, true, &profile);
+    if (code != RF_OK)
+        return code;
+    options.profile_text = profile->text;
+    options.profile_size = strlen(profile->text);
+    options.profile_node_id = profile->node.id;
+    return customize(&options);
+}
+
+const struct rf_subcommand rf_cmd_image_customize = {
+    .name = "image customize",
+    .usage = "--profile-url URL | --profile FILE | --reset [--ca FILE] [--state-key FILE] [--kernel-arguments WORDS] "
+             "[--ip SPEC] [--ip6 SPEC] [--nameserver LIST] [--output COPY] ISO",
+    .summary = "puts a profile, or where to fetch it, into a finished ISO, in place",
+    .options = known,
+    .help = "1: the profile is wrong. 2: no ISO of ours. Nothing is written then.\n",
+    .run = run,
+};

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest image import: adds missing guest images to a node from an ISO. */
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/core/paths.h"
+#include "installer/boot/medium_mount.h"
+#include "installer/boot/root_change.h"
+#include "installer/cli/subcommand.h"
+#include "installer/deploy/image_import.h"
+#include "installer/engine/on_node.h"
+#include "installer/run/session.h"
+#include "raid/inventory/inventory.h"
+
+struct options {
+    bool unattended, json;
+};
+
+static const struct rf_option known[] = {
+    RF_OPTION_FLAG(struct options, unattended, "unattended",
+                   "use only the ISO that installed this node; succeed if it is not attached"),
+    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines"),
+    {0}};
+
+struct job {
+    char *const *media; /* NULL-terminated */
+    bool unattended;
+    size_t *count;
+};
+
+static int import_all(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    const struct job *job = arg;
+    for (char *const *medium = job->media; *medium; medium++) {
+        rf_autofree char *mounted = NULL;
+        if (rf_medium_mount(env->runner, *medium, &mounted, err) < 0)
+            return -1;
+        const struct rf_image_import import = {mounted, RF_BASE_IMAGES, job->unattended};
+        if (rf_image_import(env, &import, job->count, err) < 0)
+            return rf_wrap(err, "%s", *medium);
+    }
+    return 0;
+}
+
+static int import(struct rf_session *session, char *medium, bool unattended, size_t *count, rf_error **err)
+{
+    static const struct rf_step_ops ops = {.name = "import", .apply = import_all};
+    rf_autonames char **attached = NULL;
+    char *const named[] = {medium, NULL};
+    if (!rf_is_mounted(RF_POOL_DIR))
+        return rf_fail(err, RF_FAILED, "the guests' volume is not mounted at " RF_POOL_DIR "; see `richtfest status`");
+    if (!medium && rf_medium_attached(session->runner, &attached, err) < 0)
+        return -1;
+    const struct job job = {medium ? named : attached, unattended, count};
+    if (!job.media[0] && !unattended)
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "no Richtfest ISO is attached; attach it, or copy it to the node and run "
+                       "`richtfest image import FILE`");
+    struct rf_step_env env = {.runner = session->runner, .events = session->events};
+    rf_autoplan rf_plan *plan = rf_plan_new();
+    rf_plan_add(plan, &ops, &job, RF_PHASE_NODE, "import", "Import missing guest images");
+    return rf_plan_apply(plan, &env, &(struct rf_apply_options){.phase = RF_PHASE_NODE}, NULL, err);
+}
+
+static int run(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct options options = {0};
+    char **words;
+    const int given = rf_read_options(self, argc, argv, &options, &words);
+    if (given < 0)
+        return RF_USAGE;
+    if (given > 1)
+        return rf_say_usage(self, "name at most one medium");
+    rf_autoerror rf_error *error = NULL;
+    if (rf_node_check(&error) < 0 || rf_roots_own_mounts(&error) < 0)
+        return rf_say_error(RF_STEAL(error));
+    rf_autosession struct rf_session session;
+    rf_session_open(&session, options.json ? RF_AUDIENCE_JSON : RF_AUDIENCE_TERMINAL, NULL, "import");
+    size_t count = 0;
+    import(&session, given ? words[0] : NULL, options.unattended, &count, &error);
+    rf_autofree char *done = rf_format("%zu image%s imported", count, count == 1 ? "" : "s");
+    rf_session_end(&session, error, done);
+    return (int)rf_error_code(error);
+}
+
+const struct rf_subcommand rf_cmd_image_import = {
+    .name = "image import",
+    .usage = "[MEDIUM] [--unattended] [--json]",
+    .summary = "on the node: copies the guest images that it lacks from an ISO",
+    .options = known,
+    .help =
+        "MEDIUM is an ISO file, a drive or a mounted ISO; the default is the attached ISO. Existing images are kept.\n"
+        "Exit status 2: no ISO, or one of another release. Exit status 3: an image could not be copied.\n",
+    .run = run,
+};

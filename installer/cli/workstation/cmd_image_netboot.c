@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest image netboot: writes kernel, initrd and iPXE script for an HTTP server. */
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/core/units.h"
+#include "image/builder/build.h"
+#include "image/medium/netboot.h"
+#include "image/medium/region.h"
+#include "installer/cli/subcommand.h"
+#include "installer/run/cmdline.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+
+struct options {
+    const char *recipes;
+};
+
+static const struct rf_option known[] = {
+    RF_OPTION_TEXT(struct options, recipes, "recipe", "NAME,…", "include only these recipes' images, to save memory"),
+    {0}};
+
+static int select_recipes(rf_netboot *boot, const char *recipes, rf_error **err)
+{
+    rf_autofree char *copy = rf_strdup(recipes);
+    rf_autowords char **images = NULL;
+    size_t count = 0;
+    for (char *rest = copy, *name; (name = strsep(&rest, ","));)
+        *(char **)rf_array_add(&images, &count, sizeof(*images)) = rf_format("%s.qcow2", name);
+    rf_array_add(&images, &count, sizeof(*images));
+    rf_netboot_select(boot, images);
+    return rf_netboot_require(boot, images, err);
+}
+
+typedef int writer(const rf_netboot *boot, struct rf_netboot_output *output, rf_error **err);
+
+static int write_kernel(const rf_netboot *boot, struct rf_netboot_output *output, rf_error **err)
+{
+    return rf_netboot_write_file(boot, &boot->kernel, output, err);
+}
+
+static int write_initrd(const rf_netboot *boot, struct rf_netboot_output *output, rf_error **err)
+{
+    rf_autofree struct rf_netboot_file *files = rf_alloc((boot->images_count + 1) * sizeof(*files));
+    files[0] = boot->region;
+    for (size_t i = 0; i < boot->images_count; i++)
+        files[i + 1] = boot->images[i];
+    return rf_netboot_write_initrd(boot, files, boot->images_count + 1, output, err);
+}
+
+/* iPXE resolves the file names against the script's URL. Under UEFI, older iPXE versions require initrd=. */
+static int write_script(const rf_netboot *boot, struct rf_netboot_output *output, rf_error **err)
+{
+    rf_autofree char *ip = rf_cmdline_value(boot->custom_arguments, "ip");
+    rf_autofree char *extra =
+        rf_format("initrd=initrd.img%s ${richtfest-arguments}", ip ? "" : " BOOTIF=01-${netX/mac:hexhyp}");
+    rf_autofree char *arguments = rf_netboot_command_line(boot, boot->custom_arguments, extra);
+    rf_autofree char *text = rf_format("#!ipxe\nkernel vmlinuz %s\ninitrd initrd.img\nboot\n", arguments);
+    const struct rf_netboot_file script = rf_netboot_text(NULL, text);
+    return rf_netboot_write_file(boot, &script, output, err);
+}
+
+static int publish(const rf_netboot *boot, const char *directory, const char *name, mode_t mode, writer *fill,
+                   rf_error **err)
+{
+    rf_autofree char *path = rf_format("%s/%s", directory, name);
+    rf_autotemporary char *temporary = rf_format("%s/.%s.XXXXXX", directory, name);
+    rf_autofd int fd = mkostemp(temporary, O_CLOEXEC);
+    if (fd < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot create %s", path);
+    if (fill(boot, &(struct rf_netboot_output){.fd = fd}, err) < 0)
+        return rf_wrap(err, "%s", path);
+    if (fchmod(fd, mode) < 0 || fsync(fd) < 0 || rename(temporary, path) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", path);
+    return 0;
+}
+
+static void summarize(const rf_netboot *boot, const char *directory, const struct rf_region *region, mode_t mode)
+{
+    rf_autofree char *memory = rf_size_text_binary(rf_netboot_live_memory(boot, true));
+    printf("Wrote vmlinuz, initrd.img and boot.ipxe to %s.\n"
+           "Serve the directory by HTTP and chain boot.ipxe. The server needs %s of memory.\n",
+           directory, memory);
+    if (!region->profile && !region->profile_url)
+        puts("The ISO names no profile: run `set richtfest-arguments richtfest.profile=URL` in iPXE before chaining.");
+    else
+        printf("initrd.img contains the profile%s: restrict who can download it.\n", region->profile ? "" : "'s URL");
+    if (region->state_key)
+        puts("initrd.img contains the key for node.restore: delete the file after the installation.");
+    if (!(mode & S_IROTH))
+        printf("initrd.img has the ISO's mode %04o: give the web server read access.\n", mode);
+}
+
+static int export_files(const char *iso, const char *directory, const struct options *options, rf_error **err)
+{
+    rf_autonetboot rf_netboot *boot = NULL;
+    rf_autoregion struct rf_region region = {0};
+    if (rf_netboot_open(iso, &boot, err) < 0 || (options->recipes && select_recipes(boot, options->recipes, err) < 0) ||
+        rf_netboot_region(boot, &region, err) < 0 || rf_netboot_verify(boot, err) < 0)
+        return -1;
+    struct stat status;
+    mode_t mode = 0644;
+    if (region.profile || region.profile_url || region.state_key)
+        mode = stat(iso, &status) == 0 ? status.st_mode & 0644 : 0600;
+    umask(022); /* the web server must be able to enter the directory */
+    if (rf_make_dirs(directory, 0755, err) < 0 || publish(boot, directory, "initrd.img", mode, write_initrd, err) < 0 ||
+        publish(boot, directory, "vmlinuz", 0644, write_kernel, err) < 0 ||
+        publish(boot, directory, "boot.ipxe", 0644, write_script, err) < 0)
+        return -1;
+    summarize(boot, directory, &region, mode);
+    return 0;
+}
+
+static int run(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct options options = {0};
+    char **words;
+    const int count = rf_read_options(self, argc, argv, &options, &words);
+    if (count < 0)
+        return RF_USAGE;
+    if (count != 2)
+        return rf_say_usage(self, "expected an ISO and an output directory");
+    rf_error *error = NULL;
+    return export_files(words[0], words[1], &options, &error) < 0 ? rf_say_error(error) : RF_OK;
+}
+
+const struct rf_subcommand rf_cmd_image_netboot = {
+    .name = "image netboot",
+    .usage = "[--recipe NAME,…] ISO DIR",
+    .summary = "writes the kernel, initrd and iPXE script that boot an ISO's contents over HTTP",
+    .options = known,
+    .help = "Everything set by `richtfest image customize` is carried over.\n"
+            "Exit status 2: the ISO is unusable. Exit status 3: the files could not be written.\n",
+    .run = run,
+};

@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* Telling a guest what has changed. */
+#include "postinstall/guest/configure.h"
+
+#include "base/core/file.h"
+#include "base/core/json.h"
+#include "base/core/memory.h"
+#include "postinstall/guest/programs.h"
+#include "postinstall/health/guest_exec.h"
+#include "postinstall/health/health.h"
+#include "postinstall/libvirt/snapshot.h"
+#include "postinstall/model/description.h"
+#include "postinstall/secrets/ca.h"
+#include "postinstall/secrets/guest_tls.h"
+#include "postinstall/secrets/secret.h"
+
+#include <errno.h>
+#include <string.h>
+
+enum {
+    RECORD_MAX = 4096,
+    BACK_SECONDS = 60, /* for putting programs back: work of a moment, where the guest answers at all */
+};
+
+#define SEEDED "seeded.json"
+#define CONFIGURED RF_CONFIGURED_FILE
+
+void rf_configure_digest(const struct rf_node_guest *guest, char ret_hex[RF_SHA256_HEX])
+{
+    rf_autojson json_t *description = rf_description(guest);
+    rf_autofree char *text = rf_json_text(description);
+    rf_sha256(text, strlen(text), ret_hex);
+}
+
+static int record(const struct rf_node_guest *guest, const char *file, const char *digest, const char *programs,
+                  rf_error **err)
+{
+    rf_autofree char *path = rf_guest_state_path(guest, file), *state = rf_guest_state_path(guest, "");
+    char kept[RF_SHA256_HEX];
+    rf_secret_kept_digest(guest, kept);
+    rf_autojson json_t *json = json_pack("{s:s,s:s,s:s}", "digest", digest, "kept", kept, "programs", programs);
+    rf_autofree char *text = rf_json_text(json);
+    if (rf_make_dirs(state, 0700, err) < 0)
+        return -1;
+    return rf_write_file(path, text, strlen(text), 0600, err);
+}
+
+char *rf_configure_recorded(const char *path, const char *key)
+{
+    rf_autojson json_t *json = rf_exists(path) ? rf_json_load(path, RECORD_MAX, NULL) : NULL;
+    return rf_strdup(rf_json_string(json, key));
+}
+
+static char *recorded(const struct rf_node_guest *guest, const char *file, const char *key)
+{
+    rf_autofree char *path = rf_guest_state_path(guest, file);
+    return rf_configure_recorded(path, key);
+}
+
+int rf_configure_seeded(const struct rf_node_guest *guest, rf_error **err)
+{
+    char digest[RF_SHA256_HEX], programs[RF_SHA256_HEX];
+    rf_configure_digest(guest, digest);
+    rf_programs_digest(guest, programs); /* its image has them: both are of one medium */
+    return record(guest, SEEDED, digest, programs, err);
+}
+
+/* The profile may have changed while the guest came up: it knows what its seed said. */
+int rf_configure_settled(const struct rf_node_guest *guest, rf_error **err)
+{
+    rf_autofree char *digest = recorded(guest, SEEDED, "digest"), *programs = recorded(guest, SEEDED, "programs");
+    return record(guest, CONFIGURED, digest ? digest : "", programs ? programs : "", err);
+}
+
+/* Does it know the passwords that are kept for its probes? */
+static bool knows_kept(const struct rf_node_guest *guest)
+{
+    char kept[RF_SHA256_HEX];
+    rf_autofree char *known = recorded(guest, CONFIGURED, "kept");
+    rf_secret_kept_digest(guest, kept);
+    return known && strcmp(known, kept) == 0;
+}
+
+bool rf_configure_programs(const struct rf_node_guest *guest, const char *known)
+{
+    char wanted[RF_SHA256_HEX];
+    rf_programs_digest(guest, wanted);
+    return !*wanted || (known && strcmp(known, wanted) == 0);
+}
+
+/* Have those failed in it as often as they are tried? */
+static bool refused(const struct rf_node_guest *guest)
+{
+    rf_autofree char *path = rf_guest_state_path(guest, RF_REFUSED_FILE), *programs = rf_programs_refused(path);
+    return programs && rf_configure_programs(guest, programs);
+}
+
+/* Does it know all that it can be told? */
+static bool is_told(const struct rf_node_guest *guest)
+{
+    rf_autofree char *known = recorded(guest, CONFIGURED, "digest"), *certificate = rf_guest_certificate(guest),
+                     *programs = recorded(guest, CONFIGURED, "programs");
+    rf_autojson json_t *pending = rf_secret_pending(guest);
+    char digest[RF_SHA256_HEX];
+    rf_configure_digest(guest, digest);
+    return known && strcmp(known, digest) == 0 && !pending && knows_kept(guest) &&
+           (rf_configure_programs(guest, programs) || refused(guest)) && rf_guest_certificate_good(guest, certificate);
+}
+
+bool rf_configure_owed(const struct rf_node_guest *guest)
+{
+    return json_array_size(guest->recipe->configure) && rf_guest_settled(guest) && !rf_secret_seeding(guest) &&
+           !is_told(guest);
+}
+
+static enum rf_probe configure_probe(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    (void)env;
+    (void)err;
+    return is_told(arg) ? RF_PROBE_DONE : RF_PROBE_TODO;
+}
+
+/* The document, with a new key and certificate where the guest's own no longer does; *ret_certificate is NULL where it does. */
+static int document_of(const struct rf_node_guest *guest, char **ret_document, char **ret_certificate, rf_error **err)
+{
+    rf_autofree char *authority = rf_ca_certificate(guest->node), *certificate = rf_guest_certificate(guest);
+    rf_autosecret char *key = NULL;
+    rf_autojson json_t *description = rf_description(guest), *loaded = rf_secret_load(guest);
+    rf_autojson json_t *secrets = loaded ? json_incref(loaded) : json_object();
+    if (!rf_guest_certificate_good(guest, certificate)) {
+        free(RF_STEAL(certificate));
+        if (rf_guest_certificate_issue(guest, &key, &certificate, err) < 0)
+            return -1;
+        json_object_set_new(secrets, RF_SECRET_TLS_KEY, json_string(key));
+        *ret_certificate = rf_strdup(certificate);
+    }
+    rf_description_add(description, authority, certificate, secrets);
+    *ret_document = json_dumps(description, JSON_COMPACT);
+    return 0;
+}
+
+/* While it has newer ones on trial nobody may take it for having those of before: after a kill the node may boot its former root. */
+static int forget_programs(const struct rf_node_guest *guest, rf_error **err)
+{
+    rf_autofree char *path = rf_guest_state_path(guest, CONFIGURED);
+    rf_autojson json_t *known = rf_exists(path) ? rf_json_load(path, RECORD_MAX, NULL) : NULL;
+    if (!known)
+        return 0;
+    json_object_set_new(known, "programs", json_string(""));
+    rf_autofree char *text = rf_json_text(known);
+    return rf_write_file(path, text, strlen(text), 0600, err);
+}
+
+/* What the guest is told, and by whom. */
+struct telling {
+    struct rf_step_env *env;
+    const struct rf_node_guest *guest;
+    rf_agent *agent;
+    const char *document;
+    unsigned seconds;
+};
+
+static int tell(const struct telling *telling, rf_error **err)
+{
+    return rf_guest_exec(telling->env, telling->agent, telling->guest->recipe->configure, telling->document,
+                         telling->seconds, err);
+}
+
+/* `why` newer programs have failed. Where the former ones fail, too, it is not for the programs: the next run begins anew. */
+static int tell_by_former(const struct telling *telling, const rf_error *why, rf_error **err)
+{
+    rf_autofree char *first = rf_error_text(why);
+    const unsigned seconds = telling->seconds < BACK_SECONDS ? telling->seconds : BACK_SECONDS;
+    if (rf_programs_back(telling->env, telling->guest, telling->agent, seconds, err) < 0 || tell(telling, err) < 0)
+        return rf_wrap(err, "%s; then by its former programs", first);
+    return 0;
+}
+
+/* *ret_why: it was told by its former programs, because the newer ones have failed; else NULL. */
+static int tell_by_newer(const struct telling *telling, rf_error **ret_why, rf_error **err)
+{
+    if (forget_programs(telling->guest, err) < 0)
+        return -1;
+    if (rf_programs_bring(telling->env, telling->guest, telling->agent, telling->seconds, ret_why) < 0 ||
+        tell(telling, ret_why) < 0)
+        return tell_by_former(telling, *ret_why, err);
+    return rf_programs_keep(telling->env, telling->guest, telling->agent, telling->seconds, err);
+}
+
+/* All else is done. */
+static int say_refused(const struct rf_node_guest *guest, const rf_error *why, rf_error **err)
+{
+    bool again;
+    rf_autofree char *words = rf_error_text(why), *path = rf_guest_state_path(guest, RF_REFUSED_FILE);
+    if (rf_programs_refuse(guest, why, &again, err) < 0 || (!again && rf_snapshot_spent(guest, "configure", err) < 0))
+        return -1;
+    rf_autofree char *next =
+        again ? rf_strdup("the next run tries the newer ones again")
+              : rf_format("the newer ones are not tried again: mend in the guest what they miss, then 'sudo rm %s' and "
+                          "'sudo richtfest apply --node'",
+                          path);
+    return rf_fail(err, RF_FAILED,
+                   "%s has its former programs again, by which it was told what has changed: the newer ones of recipe "
+                   "'%s' fail in it (%s); %s",
+                   guest->asked->name, guest->recipe->name, words, next);
+}
+
+/* In this order: a kill before the end only makes the guest be told once more. */
+static int note_told(const struct rf_node_guest *guest, const char *certificate, const char *digest,
+                     const char *programs, rf_error **err)
+{
+    if (certificate && rf_guest_certificate_keep(guest, certificate, err) < 0)
+        return -1;
+    if (record(guest, CONFIGURED, digest, programs ? programs : "", err) < 0)
+        return -1;
+    return rf_secret_remove(guest, err);
+}
+
+int rf_configure_run(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, rf_error **err)
+{
+    rf_autosecret char *document = NULL;
+    rf_autoerror rf_error *why = NULL;
+    rf_autofree char *certificate = NULL, *former = recorded(guest, CONFIGURED, "programs");
+    char digest[RF_SHA256_HEX], programs[RF_SHA256_HEX];
+    const bool newer = !rf_configure_programs(guest, former) && !refused(guest);
+    rf_configure_digest(guest, digest);
+    rf_programs_digest(guest, programs);
+    if (document_of(guest, &document, &certificate, err) < 0)
+        return -1;
+    const struct telling telling = {env, guest, agent, document,
+                                    rf_guest_patience(guest, guest->recipe->health_seconds)};
+    if ((newer ? tell_by_newer(&telling, &why, err) : tell(&telling, err)) < 0)
+        return rf_wrap(err, "configuring %s", guest->asked->name);
+    if (note_told(guest, certificate, digest, newer && !why ? programs : former, err) < 0)
+        return -1;
+    if (why)
+        return say_refused(guest, why, err);
+    return newer ? rf_programs_taken(guest, err) : 0;
+}
+
+static int configure_apply(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    const struct rf_node_guest *guest = arg;
+    rf_autoagent rf_agent *agent = rf_agent_libvirt(guest->node->libvirt, guest->asked->name);
+    char digest[RF_SHA256_HEX], programs[RF_SHA256_HEX];
+    rf_configure_digest(guest, digest);
+    rf_programs_digest(guest, programs);
+    rf_autofree char *change = rf_format("%s%s", digest, programs);
+    if (rf_snapshot_once(env, guest, "configure", change, err) < 0 || rf_configure_run(env, guest, agent, err) < 0)
+        return -1;
+    return rf_snapshot_spent(guest, "configure", err);
+}
+
+static int configure_verify(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    const struct rf_node_guest *guest = arg;
+    rf_autoagent rf_agent *agent = rf_agent_libvirt(guest->node->libvirt, guest->asked->name);
+    if (configure_probe(env, arg, err) != RF_PROBE_DONE)
+        return rf_fail(err, RF_FAILED, "%s was configured, but looking again it is not", guest->asked->name);
+    return rf_health_wait(env, guest, agent, err);
+}
+
+const struct rf_step_ops rf_step_guest_configure = {"configure", configure_probe, configure_apply, configure_verify};

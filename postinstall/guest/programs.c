@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/guest/programs.h"
+
+#include "base/core/file.h"
+#include "base/core/json.h"
+#include "base/core/memory.h"
+#include "base/core/paths.h"
+#include "postinstall/health/guest_exec.h"
+#include "postinstall/probe/probe.h"
+
+#include <dirent.h>
+#include <string.h>
+#include <sys/stat.h>
+
+enum { TEXT_MAX = 256 << 10, RECORD_MAX = 4096, TRIES = 3 };
+
+#define PLACE "/usr/lib/richtfest"
+#define BRINGER                                                                                                        \
+    "guest-programs" /* among those that all share: writes them down in the guest, which may be older than it */
+
+static void add(json_t *programs, const char *directory, const char *name)
+{
+    struct stat status;
+    rf_autofree char *path = rf_format("%s/%s", directory, name), *text = NULL;
+    if (stat(path, &status) < 0 || !S_ISREG(status.st_mode) || rf_read_file(path, TEXT_MAX, &text, NULL, NULL) < 0)
+        return;
+    const int mode = status.st_mode & S_IXUSR ? 0755 : 0644; /* whatever umask this tree was made with */
+    json_t *program = json_pack("[i,s]", mode, text);        /* NULL where it is no text */
+    if (program)
+        json_object_set_new(programs, name, program);
+}
+
+static void add_all(json_t *programs, const char *directory)
+{
+    rf_autodir DIR *entries = opendir(directory);
+    for (struct dirent *entry; entries && (entry = readdir(entries));)
+        if (entry->d_name[0] != '.')
+            add(programs, directory, entry->d_name);
+}
+
+/* {"guest.py": [mode, text], …}; NULL where this machine does not have them. */
+static json_t *programs_of(const struct rf_node_guest *guest)
+{
+    json_t *programs = json_object();
+    rf_autofree char *shared = rf_node_path(guest->node, "%s", RF_GUEST_PROGRAMS_DIR),
+                     *own = rf_format("%s/files" PLACE, guest->recipe->directory);
+    add_all(programs, shared);
+    if (json_object_get(programs, BRINGER)) {
+        add_all(programs, own);
+        return programs;
+    }
+    json_decref(programs);
+    return NULL;
+}
+
+static char *text_of(const json_t *programs)
+{
+    return json_dumps(programs, JSON_COMPACT | JSON_SORT_KEYS);
+}
+
+void rf_programs_digest(const struct rf_node_guest *guest, char ret_hex[RF_SHA256_HEX])
+{
+    rf_autojson json_t *programs = programs_of(guest);
+    rf_autofree char *text = programs ? text_of(programs) : NULL;
+    *ret_hex = '\0';
+    if (text)
+        rf_sha256(text, strlen(text), ret_hex);
+}
+
+/* `word` NULL: puts them there. */
+static int change(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, const char *word,
+                  unsigned seconds, rf_error **err)
+{
+    rf_autojson json_t *programs = programs_of(guest);
+    if (!programs)
+        return 0;
+    rf_autofree char *text = text_of(programs);
+    rf_autojson json_t *argv =
+        json_pack("[s,s,O]", "/usr/bin/python3", "-c", json_array_get(json_object_get(programs, BRINGER), 1));
+    if (word)
+        json_array_append_new(argv, json_string(word));
+    return rf_guest_exec(env, agent, argv, word ? "" : text, seconds, err);
+}
+
+int rf_programs_bring(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, unsigned seconds,
+                      rf_error **err)
+{
+    if (change(env, guest, agent, NULL, seconds, err) < 0)
+        return rf_wrap(err, "bringing the programs of recipe '%s'", guest->recipe->name);
+    return 0;
+}
+
+int rf_programs_keep(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, unsigned seconds,
+                     rf_error **err)
+{
+    if (change(env, guest, agent, "keep", seconds, err) < 0)
+        return rf_wrap(err, "removing the former programs, which are no longer needed");
+    return 0;
+}
+
+int rf_programs_back(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, unsigned seconds,
+                     rf_error **err)
+{
+    if (change(env, guest, agent, "back", seconds, err) < 0)
+        return rf_wrap(err, "putting the former programs back");
+    return 0;
+}
+
+static json_t *load(const char *path)
+{
+    return rf_exists(path) ? rf_json_load(path, RECORD_MAX, NULL) : NULL;
+}
+
+char *rf_programs_refused(const char *path)
+{
+    rf_autojson json_t *known = load(path);
+    return rf_json_integer(known, "tries", 0) >= TRIES ? rf_strdup(rf_json_string(known, "programs")) : NULL;
+}
+
+int rf_programs_refuse(const struct rf_node_guest *guest, const rf_error *why, bool *ret_again, rf_error **err)
+{
+    char digest[RF_SHA256_HEX];
+    rf_programs_digest(guest, digest);
+    rf_autofree char *path = rf_guest_state_path(guest, RF_REFUSED_FILE), *words = rf_error_text(why),
+                     *line = rf_probe_last_line(words);
+    rf_autojson json_t *before = load(path);
+    const char *known = rf_json_string(before, "programs");
+    const json_int_t tries = known && strcmp(known, digest) == 0 ? rf_json_integer(before, "tries", 0) : 0;
+    rf_autojson json_t *now = json_pack("{s:s,s:I,s:s}", "programs", digest, "tries", tries + 1, "words", line);
+    rf_autofree char *text = rf_json_text(now);
+    *ret_again = tries + 1 < TRIES;
+    return rf_write_file(path, text, strlen(text), 0600, err);
+}
+
+int rf_programs_taken(const struct rf_node_guest *guest, rf_error **err)
+{
+    rf_autofree char *path = rf_guest_state_path(guest, RF_REFUSED_FILE);
+    return rf_remove_file(path, err);
+}

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/guest/untold.h"
+
+#include "base/core/file.h"
+#include "base/core/json.h"
+#include "base/core/memory.h"
+#include "postinstall/model/description.h"
+
+#include <string.h>
+
+enum { FILE_MAX = 1 << 20 };
+
+/* Of the guest's description, and how the profile calls it. */
+static const struct {
+    const char *key, *name;
+} parts[] = {{"admins", "node.admins"}, {"timezone", "node.timezone"}, {"fqdn", "its full name"}, {"lan", "its `lan`"}};
+
+static json_t *wanted(const struct rf_node_guest *guest)
+{
+    rf_autojson json_t *description = rf_description(guest);
+    json_t *some = json_object();
+    for (size_t i = 0; i < RF_COUNT(parts); i++)
+        if (json_object_get(description, parts[i].key))
+            json_object_set(some, parts[i].key, json_object_get(description, parts[i].key));
+    return some;
+}
+
+static json_t *recorded(const struct rf_node_guest *guest)
+{
+    rf_autofree char *path = rf_guest_state_path(guest, RF_UNTOLD_FILE);
+    return rf_exists(path) ? rf_json_load(path, FILE_MAX, NULL) : NULL;
+}
+
+static enum rf_probe untold_probe(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    (void)env;
+    (void)err;
+    rf_autojson json_t *now = wanted(arg), *then = recorded(arg);
+    return then && json_equal(then, now) ? RF_PROBE_DONE : RF_PROBE_TODO;
+}
+
+/* "node.admins, node.timezone"; the caller frees it. */
+static char *changed(const json_t *then, const json_t *now)
+{
+    char *names = NULL;
+    for (size_t i = 0; i < RF_COUNT(parts); i++) {
+        const json_t *old = json_object_get(then, parts[i].key), *new = json_object_get(now, parts[i].key);
+        if (old != new && !json_equal(old, new))
+            rf_append(&names, "%s%s", names ? ", " : "", parts[i].name);
+    }
+    return names;
+}
+
+/* Said before it is written down: a kill between them says it twice. */
+static int untold_apply(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    const struct rf_node_guest *guest = arg;
+    rf_autojson json_t *now = wanted(guest), *then = recorded(guest);
+    rf_autofree char *names = then ? changed(then, now) : NULL, *text = rf_json_text(now);
+    rf_autofree char *path = rf_guest_state_path(guest, RF_UNTOLD_FILE), *state = rf_guest_state_path(guest, "");
+    if (names)
+        rf_emit_message(env->events, RF_PROGRESS,
+                        "%s is not told what has changed in the profile (%s), because the recipe '%s' changes nothing "
+                        "in its guests: do it there by hand%s",
+                        guest->asked->name, names, guest->recipe->name,
+                        strstr(names, "node.admins") ? "; who has left node.admins still gets in" : "");
+    return rf_make_dirs(state, 0700, err) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0600, err);
+}
+
+const struct rf_step_ops rf_step_untold = {"untold", untold_probe, untold_apply, NULL};

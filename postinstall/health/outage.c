@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/health/outage.h"
+
+#include "base/core/file.h"
+#include "base/core/json.h"
+#include "base/core/memory.h"
+#include "postinstall/health/login_look.h"
+#include "postinstall/health/probe_record.h"
+#include "postinstall/health/status_ask.h"
+#include "postinstall/libvirt/domain.h"
+#include "postinstall/libvirt/off.h"
+#include "postinstall/probe/probe.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* How many looks in a row have found it not well, and one more when somebody was told; there is no file as long as it is well. */
+#define FILE_NAME "outage"
+
+static void write_count(const struct rf_node_guest *guest, unsigned long looks)
+{
+    rf_autofree char *path = rf_guest_state_path(guest, FILE_NAME), *text = rf_format("%lu\n", looks);
+    rf_write_file(path, text, strlen(text), 0600, NULL); /* else it is told again */
+}
+
+enum rf_outage rf_outage_note(const struct rf_node_guest *guest, bool well, bool at_once)
+{
+    rf_autofree char *path = rf_guest_state_path(guest, FILE_NAME), *known = rf_read_line(path);
+    const unsigned long before = known ? strtoul(known, NULL, 10) : 0;
+    if (well && before >= RF_OUTAGE_LOOKS)
+        return RF_OUTAGE_OVER;
+    if (well)
+        unlink(path);
+    if (well || before > RF_OUTAGE_LOOKS)
+        return RF_OUTAGE_NO_NEWS;
+    const unsigned long now = at_once || before + 1 > RF_OUTAGE_LOOKS ? RF_OUTAGE_LOOKS : before + 1;
+    write_count(guest, now);
+    return now == RF_OUTAGE_LOOKS ? RF_OUTAGE_BEGUN : RF_OUTAGE_NO_NEWS;
+}
+
+void rf_outage_told(const rf_node_model *model, const json_t *news)
+{
+    for (size_t i = 0; i < json_array_size(news); i++) {
+        const json_t *one = json_array_get(news, i);
+        const struct rf_node_guest *guest = rf_node_guest_named(model, rf_json_string(one, "guest"));
+        rf_autofree char *path = rf_guest_state_path(guest, FILE_NAME);
+        if (json_is_true(json_object_get(one, "over")))
+            unlink(path);
+        else
+            write_count(guest, RF_OUTAGE_LOOKS + 1);
+    }
+}
+
+/* None of its probes can be well, and since when is known afterwards. */
+static void record_off(const struct rf_node_guest *guest, const char *words)
+{
+    rf_autojson json_t *probes = json_array();
+    for (size_t i = 0; i < guest->recipe->probes_count; i++)
+        json_array_append_new(probes, json_pack("{s:s,s:s,s:s}", "probe", guest->recipe->probes[i].name, "state",
+                                                rf_health_name(RF_HEALTH_WAITING), "words", words));
+    rf_probe_record(guest, probes);
+}
+
+static json_t *look_at(const struct rf_node_guest *guest, virConnectPtr connection, const json_t *probes)
+{
+    rf_autodomain virDomainPtr domain = NULL;
+    const char *words;
+    if (!rf_guest_settled(guest) || rf_domain_find(connection, guest->asked->name, &domain, NULL) < 0)
+        return json_null();
+    const enum rf_off off = rf_off_why(domain, &words);
+    if (off != RF_OFF_RUNS) {
+        record_off(guest, words);
+        rf_login_forget(guest);
+        return json_pack("{s:b,s:s,s:b}", "well", 0, "words", words, "died", off == RF_OFF_DIED);
+    }
+    if (!json_array_size(probes) && rf_status_asks(guest, RF_ASK_BY_NODE))
+        return json_null(); /* it was started since it was to be asked: that it runs is not yet that it is well */
+    rf_autofree char *wrong = rf_login_first_wrong(guest, probes, false),
+                     *login = rf_login_wrong(guest, probes, wrong == NULL);
+    return json_pack("{s:b,s:s*}", "well", !wrong && !login, "words", wrong ? wrong : login);
+}
+
+/* Without libvirt nobody knows how a guest is, nor starts it again. */
+static json_t *look_in_vain(const struct rf_node_guest *guest, const char *why)
+{
+    if (!rf_guest_settled(guest))
+        return json_null();
+    return json_pack("{s:b,s:s+}", "well", 0, "words", "nobody can say, ", why);
+}
+
+static enum rf_ask quick(const struct rf_node_guest *guest)
+{
+    (void)guest;
+    return RF_ASK_BY_NODE;
+}
+
+json_t *rf_outage_look(const rf_node_model *model)
+{
+    json_t *looks = json_array();
+    rf_autoerror rf_error *why = NULL;
+    virConnectPtr connection = rf_libvirt_connect(model->libvirt, &why);
+    rf_autofree char *text = rf_error_text(why);
+    rf_autojson json_t *probes = connection ? rf_status_ask_all(model, quick) : NULL;
+    for (size_t i = 0; i < model->guests_count; i++)
+        json_array_append_new(looks, connection ? look_at(&model->guests[i], connection, json_array_get(probes, i))
+                                                : look_in_vain(&model->guests[i], text));
+    return looks;
+}
+
+json_t *rf_outage_look_dead(const rf_node_model *model)
+{
+    json_t *looks = json_array();
+    virConnectPtr connection = rf_libvirt_connect(model->libvirt, NULL);
+    for (size_t i = 0; connection && i < model->guests_count; i++) {
+        const struct rf_node_guest *guest = &model->guests[i];
+        rf_autodomain virDomainPtr domain = NULL;
+        const char *words;
+        const bool died = rf_guest_settled(guest) &&
+                          rf_domain_find(connection, guest->asked->name, &domain, NULL) == 1 &&
+                          rf_off_why(domain, &words) == RF_OFF_DIED;
+        json_array_append_new(looks,
+                              died ? json_pack("{s:b,s:s,s:b}", "well", 0, "words", words, "died", 1) : json_null());
+    }
+    return looks;
+}
+
+/* "; it was started again" */
+static char *start_again(const struct rf_node_guest *guest, bool alone)
+{
+    struct rf_step_env env = {0};
+    rf_autoerror rf_error *error = NULL;
+    if (!alone)
+        return rf_strdup("; it is started again when the run that changes this node now has ended");
+    if (rf_step_start.apply(&env, guest, &error) == 0)
+        return rf_strdup("; it was started again");
+    rf_autofree char *why = rf_error_text(error);
+    return rf_format("; starting it again has failed: %s", why);
+}
+
+json_t *rf_outage_judge(const rf_node_model *model, const json_t *looks, bool alone)
+{
+    json_t *news = json_array();
+    for (size_t i = 0; i < json_array_size(looks); i++) {
+        const struct rf_node_guest *guest = &model->guests[i];
+        const json_t *look = json_array_get(looks, i);
+        if (!json_is_object(look))
+            continue;
+        const bool well = json_is_true(json_object_get(look, "well")),
+                   died = json_is_true(json_object_get(look, "died"));
+        const enum rf_outage outage = rf_outage_note(guest, well, died); /* first: who runs again leaves no trace */
+        rf_autofree char *then = died ? start_again(guest, alone) : rf_strdup("");
+        if (outage == RF_OUTAGE_NO_NEWS)
+            continue;
+        rf_autofree char *message =
+            well ? rf_format("%s is healthy again", guest->asked->name)
+                 : rf_format("%s is not healthy: %s%s", guest->asked->name, rf_json_string(look, "words"), then);
+        json_array_append_new(
+            news, json_pack("{s:s,s:b,s:s}", "guest", guest->asked->name, "over", well, "message", message));
+    }
+    return news;
+}

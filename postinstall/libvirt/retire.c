@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/libvirt/retire.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/core/paths.h"
+#include "base/core/units.h"
+#include "postinstall/libvirt/domain.h"
+
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+
+enum { PATIENCE = 300, AGAIN = 60, POLL_MS = 1000 };
+
+bool rf_domain_ours(virDomainPtr domain)
+{
+    rf_autofree char *digest = rf_domain_digest_of(domain);
+    return digest != NULL;
+}
+
+static enum rf_probe retire_probe(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    (void)env;
+    const struct rf_node_retired *retired = arg;
+    virConnectPtr connection = rf_libvirt_connect(retired->node->libvirt, err);
+    if (!connection)
+        return RF_PROBE_ERROR;
+    rf_autodomain virDomainPtr domain = NULL;
+    int autostart = 0;
+    const int found = rf_domain_find(connection, retired->name, &domain, err);
+    if (found <= 0)
+        return found < 0 ? RF_PROBE_ERROR : RF_PROBE_DONE;
+    const int active = rf_domain_active(domain, err);
+    if (active < 0)
+        return RF_PROBE_ERROR;
+    bool still = !active && virDomainGetAutostart(domain, &autostart) == 0 && !autostart;
+    return still ? RF_PROBE_DONE : RF_PROBE_TODO;
+}
+
+/* From here on it was the node that shut it down, whatever becomes of this run. */
+static int leave_mark(const struct rf_node_retired *retired, virDomainPtr domain, rf_error **err)
+{
+    rf_autofree char *state = rf_node_path(retired->node, RF_STATE_GUESTS "/%s", retired->name),
+                     *mark = rf_format("%s/" RF_RETIRED_FILE, state), *asked = rf_format("%u", virDomainGetID(domain));
+    return rf_make_dirs(state, 0700, err) < 0 ? -1 : rf_write_file(mark, asked, strlen(asked), 0600, err);
+}
+
+static int shut_down(const struct rf_node_retired *retired, virDomainPtr domain, rf_error **err)
+{
+    double began = rf_now(), asked = 0;
+    int active;
+    while ((active = rf_domain_active(domain, err)) == 1) {
+        double now = rf_now();
+        if (now - began > PATIENCE)
+            return rf_fail(
+                err, RF_FAILED,
+                "%s does not shut down, and is not forced to; look at its console, or end it by 'sudo virsh destroy "
+                "%s'",
+                retired->name, retired->name);
+        if (asked == 0 || now - asked > AGAIN) { /* a guest that is still booting misses the first call */
+            if (leave_mark(retired, domain, err) < 0)
+                return -1;
+            virDomainShutdown(domain);
+            asked = now;
+        }
+        usleep(POLL_MS * 1000);
+    }
+    return active;
+}
+
+static int retire_apply(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    (void)env;
+    const struct rf_node_retired *retired = arg;
+    virConnectPtr connection = rf_libvirt_connect(retired->node->libvirt, err);
+    if (!connection)
+        return -1;
+    rf_autodomain virDomainPtr domain = NULL;
+    const int found = rf_domain_find(connection, retired->name, &domain, err);
+    if (found <= 0) /* deleted meanwhile: there is nothing to keep */
+        return found;
+    if (virDomainSetAutostart(domain, 0) < 0)
+        return rf_libvirt_fail(err, "keeping %s from starting with the node", retired->name);
+    return shut_down(retired, domain, err);
+}
+
+const struct rf_step_ops rf_step_retire = {"retire", retire_probe, retire_apply, NULL};
+
+/* A clock that was set back makes the call younger, never the waiting longer than the whole time. */
+static unsigned seconds_left(const struct rf_node_guest *guest, virDomainPtr domain)
+{
+    struct stat status;
+    rf_autofree char *mark = rf_guest_state_path(guest, RF_RETIRED_FILE), *asked = rf_read_line(mark),
+                     *runs = rf_format("%u", virDomainGetID(domain));
+    if (!asked || strcmp(asked, runs) != 0 || stat(mark, &status) < 0)
+        return 0;
+    const time_t now = time(NULL), age = now > status.st_mtime ? now - status.st_mtime : 0;
+    return age < PATIENCE ? (unsigned)(PATIENCE - age) : 0;
+}
+
+static void tell(struct rf_step_env *env, const struct rf_node_guest *guest, unsigned seconds)
+{
+    rf_step_note(env,
+                 "%s was told to shut down while the profile did not have it, and is started "
+                 "again when it is off; waiting for that for up to %u s",
+                 guest->asked->name, seconds);
+}
+
+int rf_retire_outlast(struct rf_step_env *env, const struct rf_node_guest *guest, virDomainPtr domain, rf_error **err)
+{
+    const unsigned left = seconds_left(guest, domain);
+    const double deadline = rf_now() + left;
+    int active = 1;
+    if (left)
+        tell(env, guest, left);
+    while (rf_now() < deadline && (active = rf_domain_active(domain, err)) == 1)
+        usleep(POLL_MS * 1000);
+    return active < 0 ? -1 : 0;
+}
+
+void rf_retire_forget(const struct rf_node_guest *guest)
+{
+    rf_autofree char *mark = rf_guest_state_path(guest, RF_RETIRED_FILE);
+    unlink(mark);
+}
