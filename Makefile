@@ -35,11 +35,11 @@ help:
 ## make run       installs what is missing, builds everything, and brings the sample customer's server up in QEMU
 run: deps
 	$(MAKE) iso
-	$(PYTHON) tests/lab/run.py start
+	$(PYTHON) -m demo.run start
 
 ## make stop      ends that server
 stop:
-	$(PYTHON) tests/lab/run.py stop
+	$(PYTHON) -m demo.run stop
 
 ## make all       the program alone: build/richtfest
 all: $(PROGRAM)

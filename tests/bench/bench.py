@@ -25,14 +25,15 @@ sys.path.insert(0, str(TOP / "tests/lab"))
 
 import guests  # noqa: E402
 import levels  # noqa: E402
-from richtfest_lab import host, profile  # noqa: E402
-from richtfest_lab.disks import Disk  # noqa: E402
+from richtfest_lab import host  # noqa: E402
 from richtfest_lab.errors import LabError  # noqa: E402
-from richtfest_lab.httpd import Server  # noqa: E402
-from richtfest_lab.iso import Iso  # noqa: E402
-from richtfest_lab.keys import Key  # noqa: E402
-from richtfest_lab.machine import Machine, Spec, forwards  # noqa: E402
-from richtfest_lab.node import SSH, Node  # noqa: E402
+from richtfest_lab.inputs import profile  # noqa: E402
+from richtfest_lab.inputs.iso import Iso  # noqa: E402
+from richtfest_lab.inputs.keys import Key  # noqa: E402
+from richtfest_lab.network.httpd import Server  # noqa: E402
+from richtfest_lab.nodes.node import SSH, Node  # noqa: E402
+from richtfest_lab.vm.disks import Disk  # noqa: E402
+from richtfest_lab.vm.machine import Machine, Spec, forwards  # noqa: E402
 
 BUILD = TOP / os.environ.get("BUILD", "build")
 PROGRAM = BUILD / "richtfest"

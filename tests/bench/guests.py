@@ -8,10 +8,11 @@ import subprocess
 import sys
 import time
 
-from richtfest_lab import host, recipe_lab
+from richtfest_lab import host
 from richtfest_lab.errors import LabError
-from richtfest_lab.guest import Guest
-from richtfest_lab.keys import Key
+from richtfest_lab.guests import recipe_lab
+from richtfest_lab.guests.guest import Guest
+from richtfest_lab.inputs.keys import Key
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 RECIPES = TOP / "postinstall/recipes"

@@ -4,11 +4,11 @@ by itself. The floor is as many bytes, written raw to the same disks side by sid
 import os
 import time
 
-from richtfest_lab.disks import GB, Disk
-from richtfest_lab.installation import KILLED, Bench, profile_of
-from richtfest_lab.machine import Spec
-from richtfest_lab.power import Power
-from richtfest_lab.powered import SECONDS
+from richtfest_lab.benches.installation import KILLED, Bench, profile_of
+from richtfest_lab.faults.power import Power
+from richtfest_lab.faults.powered import SECONDS
+from richtfest_lab.vm.disks import GB, Disk
+from richtfest_lab.vm.machine import Spec
 
 LEVELS = {"single": 1, "raid1": 2, "raid5": 3, "raid6": 4, "raid10": 4}
 EMPTY = "root/unpack:before"  # the arrays are there, and nothing in them but file systems

@@ -14,17 +14,20 @@ import time
 
 import pytest
 
-from richtfest_lab import caddy, drill, host, recipe_lab, uml
+from richtfest_lab import host
+from richtfest_lab.benches import uml
 from richtfest_lab.errors import LabMissing
-from richtfest_lab.httpd import Server
-from richtfest_lab.iso import Iso
-from richtfest_lab.kept import Kept
-from richtfest_lab.keys import Key
-from richtfest_lab.machine import Machine, free_port
-from richtfest_lab.pki import Authority
-from richtfest_lab.powered import QEMU, UML
-from richtfest_lab.reports import Reports
-from richtfest_lab.table import Table
+from richtfest_lab.faults.powered import QEMU, UML
+from richtfest_lab.faults.table import Table
+from richtfest_lab.guests import caddy, recipe_lab
+from richtfest_lab.inputs.iso import Iso
+from richtfest_lab.inputs.keys import Key
+from richtfest_lab.network.httpd import Server
+from richtfest_lab.network.pki import Authority
+from richtfest_lab.nodes import drill
+from richtfest_lab.nodes.kept import Kept
+from richtfest_lab.nodes.reports import Reports
+from richtfest_lab.vm.machine import Machine, free_port
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 # The second is a processor that the emulator has forgotten to wake (see richtfest_lab/host.py).

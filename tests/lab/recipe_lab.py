@@ -18,9 +18,10 @@ import time
 
 import yaml
 
-from richtfest_lab import host, recipe_lab
+from richtfest_lab import host
 from richtfest_lab.errors import LabError, LabMissing
-from richtfest_lab.keys import Key
+from richtfest_lab.guests import recipe_lab
+from richtfest_lab.inputs.keys import Key
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 BUILD = TOP / os.environ.get("BUILD", "build")

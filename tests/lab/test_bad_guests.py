@@ -13,10 +13,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from richtfest_lab import profile
-from richtfest_lab.disks import Disk
-from richtfest_lab.machine import Spec, forwards
-from richtfest_lab.node import SSH, Node
+from richtfest_lab.inputs import profile
+from richtfest_lab.nodes.node import SSH, Node
+from richtfest_lab.vm.disks import Disk
+from richtfest_lab.vm.machine import Spec, forwards
 
 pytestmark = pytest.mark.long
 

@@ -6,11 +6,12 @@ import time
 
 import pytest
 
-from richtfest_lab import disks, profile
-from richtfest_lab.disks import GB, Disk
-from richtfest_lab.httpd import Cut, Oversize, Redirect
-from richtfest_lab.iso import Iso, payload_place, payload_size
-from richtfest_lab.machine import Spec
+from richtfest_lab.inputs import profile
+from richtfest_lab.inputs.iso import Iso, payload_place, payload_size
+from richtfest_lab.network.httpd import Cut, Oversize, Redirect
+from richtfest_lab.vm import disks
+from richtfest_lab.vm.disks import GB, Disk
+from richtfest_lab.vm.machine import Spec
 
 pytestmark = pytest.mark.core
 

@@ -8,11 +8,11 @@ import re
 
 import pytest
 
-from richtfest_lab import small
-from richtfest_lab.httpd import GUEST_SEES, Server
-from richtfest_lab.iso import Iso
-from richtfest_lab.machine import free_port
-from richtfest_lab.reports import Reports
+from richtfest_lab.inputs.iso import Iso
+from richtfest_lab.network.httpd import GUEST_SEES, Server
+from richtfest_lab.nodes import small
+from richtfest_lab.nodes.reports import Reports
+from richtfest_lab.vm.machine import free_port
 
 pytestmark = pytest.mark.core
 

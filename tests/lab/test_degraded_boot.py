@@ -18,10 +18,11 @@ import time
 import pytest
 
 from conftest import KEPT, LOGS
-from richtfest_lab import kept, profile, small
-from richtfest_lab.degraded import LEVELS, removals, role
-from richtfest_lab.disks import GB, overlay
 from richtfest_lab.errors import LabError
+from richtfest_lab.faults.degraded import LEVELS, removals, role
+from richtfest_lab.inputs import profile
+from richtfest_lab.nodes import kept, small
+from richtfest_lab.vm.disks import GB, overlay
 
 pytestmark = pytest.mark.long
 

@@ -13,19 +13,21 @@ import time
 import pytest
 
 from conftest import LOGS
-from richtfest_lab import disks, keyboard, profile, small
-from richtfest_lab.console import plain
-from richtfest_lab.dirty import BLANK, MIRROR, PRELUDE, STACK, STATES
-from richtfest_lab.disks import GB, Disk
+from richtfest_lab.benches.installation import KILLED, text_of
+from richtfest_lab.benches.workbench import MEDIUM, PROGRAM, THIN_MEDIUM
 from richtfest_lab.errors import LabError
-from richtfest_lab.httpd import Server
-from richtfest_lab.installation import KILLED, text_of
-from richtfest_lab.iso import Iso
-from richtfest_lab.machine import Spec, forwards
-from richtfest_lab.node import SSH
-from richtfest_lab.powered import UML, bench_with
-from richtfest_lab.reports import Reports
-from richtfest_lab.workbench import MEDIUM, PROGRAM, THIN_MEDIUM
+from richtfest_lab.faults.dirty import BLANK, MIRROR, PRELUDE, STACK, STATES
+from richtfest_lab.faults.powered import UML, bench_with
+from richtfest_lab.inputs import profile
+from richtfest_lab.inputs.iso import Iso
+from richtfest_lab.network.httpd import Server
+from richtfest_lab.nodes import small
+from richtfest_lab.nodes.node import SSH
+from richtfest_lab.nodes.reports import Reports
+from richtfest_lab.vm import disks, keyboard
+from richtfest_lab.vm.console import plain
+from richtfest_lab.vm.disks import GB, Disk
+from richtfest_lab.vm.machine import Spec, forwards
 
 pytestmark = pytest.mark.long
 

@@ -9,14 +9,15 @@ import time
 
 import pytest
 
-from richtfest_lab import profile, small
-from richtfest_lab.disks import GB, Disk
+from richtfest_lab.benches.installation import KILLED, Bench, profile_of
 from richtfest_lab.errors import LabMissing
-from richtfest_lab.installation import KILLED, Bench, profile_of
-from richtfest_lab.machine import Spec, forwards, free_port
-from richtfest_lab.node import COCKPIT, SSH, Node
-from richtfest_lab.tang import Tang
-from richtfest_lab.tpm import Tpm
+from richtfest_lab.inputs import profile
+from richtfest_lab.network.tang import Tang
+from richtfest_lab.nodes import small
+from richtfest_lab.nodes.node import COCKPIT, SSH, Node
+from richtfest_lab.vm.disks import GB, Disk
+from richtfest_lab.vm.machine import Spec, forwards, free_port
+from richtfest_lab.vm.tpm import Tpm
 
 from test_levels import ASSEMBLE
 

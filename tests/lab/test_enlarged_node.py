@@ -6,8 +6,9 @@ import json
 import os
 
 import pytest
-from richtfest_lab import profile, small
-from richtfest_lab.disks import GB, Disk
+from richtfest_lab.inputs import profile
+from richtfest_lab.nodes import small
+from richtfest_lab.vm.disks import GB, Disk
 
 pytestmark = pytest.mark.long
 

@@ -8,14 +8,14 @@ import re
 
 import pytest
 
-from richtfest_lab import profile
-from richtfest_lab.command_line import nic_mac
-from richtfest_lab.disks import Disk
-from richtfest_lab.kerberos import Kerberos
-from richtfest_lab.machine import Spec, forwards
-from richtfest_lab.node import COCKPIT, SSH, Node, says_nothing
-from richtfest_lab.reports import passwords_in
-from richtfest_lab.wire import Wire
+from richtfest_lab.clients.kerberos import Kerberos
+from richtfest_lab.inputs import profile
+from richtfest_lab.network.wire import Wire
+from richtfest_lab.nodes.node import COCKPIT, SSH, Node, says_nothing
+from richtfest_lab.nodes.reports import passwords_in
+from richtfest_lab.vm.command_line import nic_mac
+from richtfest_lab.vm.disks import Disk
+from richtfest_lab.vm.machine import Spec, forwards
 
 MEMORY = int(os.environ.get("RF_LAB_MEMORY") or 24000)  # MiB; thin: the host gives what is touched
 CORES = int(os.environ.get("RF_LAB_CORES") or 6)

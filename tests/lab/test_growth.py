@@ -7,10 +7,10 @@ import time
 
 import pytest
 
-from richtfest_lab.disks import GB, Disk, allocated
-from richtfest_lab.installation import FILL_SECONDS, Bench, profile_of
-from richtfest_lab.machine import Spec
-from richtfest_lab.powered import SECONDS
+from richtfest_lab.benches.installation import FILL_SECONDS, Bench, profile_of
+from richtfest_lab.faults.powered import SECONDS
+from richtfest_lab.vm.disks import GB, Disk, allocated
+from richtfest_lab.vm.machine import Spec
 
 from test_levels import ASSEMBLE, IMAGES
 

@@ -13,14 +13,15 @@ import tarfile
 
 import pytest
 
-from richtfest_lab import host, profile
-from richtfest_lab.command_line import nic_mac
-from richtfest_lab.disks import Disk
-from richtfest_lab.httpd import GUEST_SEES
-from richtfest_lab.iso import extract
-from richtfest_lab.machine import Spec, forwards, free_port
-from richtfest_lab.node import SSH, Node
-from richtfest_lab.office import Office
+from richtfest_lab import host
+from richtfest_lab.inputs import profile
+from richtfest_lab.inputs.iso import extract
+from richtfest_lab.network.httpd import GUEST_SEES
+from richtfest_lab.network.office import Office
+from richtfest_lab.nodes.node import SSH, Node
+from richtfest_lab.vm.command_line import nic_mac
+from richtfest_lab.vm.disks import Disk
+from richtfest_lab.vm.machine import Spec, forwards, free_port
 
 from test_bad_guests import RUN_SECONDS, apply, health, put_profile
 

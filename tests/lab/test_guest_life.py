@@ -8,11 +8,11 @@ import time
 
 import pytest
 
-from richtfest_lab import profile
-from richtfest_lab.disks import Disk
 from richtfest_lab.errors import LabError
-from richtfest_lab.machine import Spec, forwards
-from richtfest_lab.node import SSH, Node
+from richtfest_lab.inputs import profile
+from richtfest_lab.nodes.node import SSH, Node
+from richtfest_lab.vm.disks import Disk
+from richtfest_lab.vm.machine import Spec, forwards
 
 from test_bad_guests import PROFILE, RUN_SECONDS
 

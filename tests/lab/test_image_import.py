@@ -4,10 +4,10 @@
 import json
 
 import pytest
-from richtfest_lab.installation import OTHER, text_of
-from richtfest_lab.powered import UML, bench_at_power
-from richtfest_lab.small_medium import xxh3
-from richtfest_lab.workbench import THIN_MEDIUM
+from richtfest_lab.benches.installation import OTHER, text_of
+from richtfest_lab.benches.small_medium import xxh3
+from richtfest_lab.benches.workbench import THIN_MEDIUM
+from richtfest_lab.faults.powered import UML, bench_at_power
 
 pytestmark = [pytest.mark.long, pytest.mark.parametrize("kernel", [UML], indirect=True)]
 

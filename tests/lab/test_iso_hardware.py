@@ -8,7 +8,7 @@ import shutil
 import subprocess
 
 import pytest
-from richtfest_lab.iso import extract
+from richtfest_lab.inputs.iso import extract
 
 pytestmark = pytest.mark.core
 

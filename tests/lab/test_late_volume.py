@@ -5,8 +5,9 @@ that is not in the profile, like one made in Cockpit, must start as soon as the 
 import re
 
 import pytest
-from richtfest_lab import profile, small
-from richtfest_lab.disks import GB, Disk
+from richtfest_lab.inputs import profile
+from richtfest_lab.nodes import small
+from richtfest_lab.vm.disks import GB, Disk
 
 pytestmark = pytest.mark.long
 

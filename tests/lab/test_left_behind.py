@@ -4,8 +4,8 @@ seconds."""
 
 import pytest
 
-from richtfest_lab.installation import KILLED, UNMOUNT, text_of
-from richtfest_lab.powered import UML, bench_at_power
+from richtfest_lab.benches.installation import KILLED, UNMOUNT, text_of
+from richtfest_lab.faults.powered import UML, bench_at_power
 
 pytestmark = [pytest.mark.core, pytest.mark.parametrize("kernel", [UML], indirect=True)]
 

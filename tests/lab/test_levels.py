@@ -8,9 +8,9 @@ import time
 
 import pytest
 
-from richtfest_lab.disks import GB, Disk
-from richtfest_lab.installation import KILLED, profile_of
-from richtfest_lab.powered import QEMU, SECONDS, UML, bench_with
+from richtfest_lab.benches.installation import KILLED, profile_of
+from richtfest_lab.faults.powered import QEMU, SECONDS, UML, bench_with
+from richtfest_lab.vm.disks import GB, Disk
 
 pytestmark = pytest.mark.long
 

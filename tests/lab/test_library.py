@@ -18,15 +18,18 @@ import urllib.request
 
 import pytest
 
-import run
-from richtfest_lab import command_line, disks, host, httpd, iso, profile, wire, yaml_spans
-from richtfest_lab.console import Console, plain
+from demo import run
+from demo.site import Site
+from richtfest_lab import host
 from richtfest_lab.errors import LabError
-from richtfest_lab.machine import Machine, Spec, free_port
-from richtfest_lab.node import parse_mdstat
-from richtfest_lab.qmp import QmpError
-from richtfest_lab.reports import AGE_HEADER, Reports, passwords_in
-from richtfest_lab.site import Site
+from richtfest_lab.inputs import iso, profile, yaml_spans
+from richtfest_lab.network import httpd, wire
+from richtfest_lab.nodes.node import parse_mdstat
+from richtfest_lab.nodes.reports import AGE_HEADER, Reports, passwords_in
+from richtfest_lab.vm import command_line, disks
+from richtfest_lab.vm.console import Console, plain
+from richtfest_lab.vm.machine import Machine, Spec, free_port
+from richtfest_lab.vm.qmp import QmpError
 
 pytestmark = pytest.mark.core
 
@@ -389,7 +392,7 @@ class TestMachine:
     def test_nobody_outlives_the_tests(self, tools, tmp_path):
         code = (
             "import sys, os, signal; sys.path.insert(0, sys.argv[1])\n"
-            "from richtfest_lab.machine import Machine, Spec\n"
+            "from richtfest_lab.vm.machine import Machine, Spec\n"
             "m = Machine(Spec(firmware='bios', memory=64, cores=1), sys.argv[2]).start()\n"
             "print(m.process.pid, flush=True); os.kill(os.getpid(), signal.SIGKILL)\n"
         )
@@ -487,7 +490,7 @@ def test_what_the_lab_needs_is_installed_by_make_deps():
     """Every package that a message of the lab asks for is in one of the lists."""
     here = pathlib.Path(__file__).parent
     asked = set()
-    for source in [*here.glob("*.py"), *here.glob("richtfest_lab/*.py")]:
+    for source in [*here.glob("*.py"), *here.glob("richtfest_lab/**/*.py")]:
         asked |= set(re.findall(r"""need\([^()]*, "([a-z0-9-]+)"\)""", source.read_text()))
         asked |= set(re.findall(r"apt install ([a-z0-9-]+)", source.read_text()))
     listed = set()

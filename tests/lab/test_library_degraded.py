@@ -7,8 +7,11 @@ import subprocess
 
 import pytest
 
-from richtfest_lab import degraded, disks, host, kept
+from richtfest_lab import host
 from richtfest_lab.errors import LabError, LabMissing
+from richtfest_lab.faults import degraded
+from richtfest_lab.nodes import kept
+from richtfest_lab.vm import disks
 
 pytestmark = pytest.mark.core
 

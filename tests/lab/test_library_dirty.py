@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from richtfest_lab.dirty import BLANK, PRELUDE, STATES
+from richtfest_lab.faults.dirty import BLANK, PRELUDE, STATES
 
 pytestmark = pytest.mark.core
 

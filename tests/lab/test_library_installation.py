@@ -8,9 +8,9 @@ import pytest
 
 import test_io_faults
 import test_power_cuts
-from richtfest_lab import installation, uml
-from richtfest_lab import kills as kills_of
-from richtfest_lab.kills import Kills
+from richtfest_lab.benches import installation, uml
+from richtfest_lab.faults import kills as kills_of
+from richtfest_lab.faults.kills import Kills
 
 pytestmark = pytest.mark.core
 

@@ -11,12 +11,14 @@ import threading
 
 import pytest
 
-from richtfest_lab import command_line, host, nbd
-from richtfest_lab.disks import Disk
+from richtfest_lab import host
 from richtfest_lab.errors import LabMissing
-from richtfest_lab.platter import Loss, Platter
-from richtfest_lab.power import Fault, Power
-from richtfest_lab.ranges import Ranges
+from richtfest_lab.faults import nbd
+from richtfest_lab.faults.platter import Loss, Platter
+from richtfest_lab.faults.power import Fault, Power
+from richtfest_lab.faults.ranges import Ranges
+from richtfest_lab.vm import command_line
+from richtfest_lab.vm.disks import Disk
 
 pytestmark = pytest.mark.core
 
@@ -212,7 +214,7 @@ class TestCut:
 
     @staticmethod
     def seed_that_loses_all():
-        from richtfest_lab.power import SHARES
+        from richtfest_lab.faults.power import SHARES
 
         return next(seed for seed in range(100) if random.Random(f"{seed}/share").choice(SHARES) == 1.0)
 

@@ -15,9 +15,12 @@ import yaml
 
 import conftest
 import recipe_lab as recipe_lab_command
-from richtfest_lab import agent, caddy, dolibarr, guest, health, lan, neighbour, qmp, recipe_lab
+from richtfest_lab.clients import dolibarr
 from richtfest_lab.errors import LabError, LabMissing
-from richtfest_lab.machine import free_port
+from richtfest_lab.guests import caddy, guest, health, recipe_lab
+from richtfest_lab.network import lan, neighbour
+from richtfest_lab.vm import agent, qmp
+from richtfest_lab.vm.machine import free_port
 
 pytestmark = pytest.mark.core
 

@@ -7,11 +7,13 @@ import struct
 
 import pytest
 
-from richtfest_lab import host, neighbour, region
+from richtfest_lab import host
 from richtfest_lab.errors import LabError, LabMissing
-from richtfest_lab.httpd import Server
-from richtfest_lab.iso import SECTOR
-from richtfest_lab.pki import Authority
+from richtfest_lab.inputs import region
+from richtfest_lab.inputs.iso import SECTOR
+from richtfest_lab.network import neighbour
+from richtfest_lab.network.httpd import Server
+from richtfest_lab.network.pki import Authority
 
 pytestmark = pytest.mark.core
 

@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from richtfest_lab.table import Table
+from richtfest_lab.faults.table import Table
 
 pytestmark = pytest.mark.core
 

@@ -4,11 +4,12 @@ skipped where the ISO was built without its artefact."""
 
 import pytest
 
-from richtfest_lab import profile, recipe_lab
-from richtfest_lab.disks import Disk
-from richtfest_lab.dolibarr import Dolibarr, Refused
-from richtfest_lab.machine import Spec, forwards
-from richtfest_lab.node import SSH, Node
+from richtfest_lab.clients.dolibarr import Dolibarr, Refused
+from richtfest_lab.guests import recipe_lab
+from richtfest_lab.inputs import profile
+from richtfest_lab.nodes.node import SSH, Node
+from richtfest_lab.vm.disks import Disk
+from richtfest_lab.vm.machine import Spec, forwards
 
 from test_customer import HTTPS, PROFILE, check_again, check_status, healthy_run, lacks, names_in, passwords, site_of
 

@@ -7,10 +7,12 @@ import struct
 import subprocess
 
 import pytest
-from richtfest_lab import disks, host, uml
-from richtfest_lab.disks import GB, Disk
-from richtfest_lab.installation import KILLED, SIZE, UNMOUNT, profile_of
-from richtfest_lab.powered import SECONDS, UML, bench_with
+from richtfest_lab import host
+from richtfest_lab.benches import uml
+from richtfest_lab.benches.installation import KILLED, SIZE, UNMOUNT, profile_of
+from richtfest_lab.faults.powered import SECONDS, UML, bench_with
+from richtfest_lab.vm import disks
+from richtfest_lab.vm.disks import GB, Disk
 
 pytestmark = [pytest.mark.long, pytest.mark.parametrize("kernel", [UML], indirect=True)]
 

@@ -5,10 +5,10 @@ md; the installed boot loaders then run under real firmware, up to the point whe
 import os
 
 import pytest
-from richtfest_lab.disks import Disk, overlay
-from richtfest_lab.installation import KILLED, SIZE, UNMOUNT, profile_of
-from richtfest_lab.machine import Spec
-from richtfest_lab.powered import UML, bench_with
+from richtfest_lab.benches.installation import KILLED, SIZE, UNMOUNT, profile_of
+from richtfest_lab.faults.powered import UML, bench_with
+from richtfest_lab.vm.disks import Disk, overlay
+from richtfest_lab.vm.machine import Spec
 
 pytestmark = [pytest.mark.long, pytest.mark.parametrize("kernel", [UML], indirect=True)]
 

@@ -5,10 +5,11 @@ import json
 
 import pytest
 
-from richtfest_lab import dns, host, ldaps
+from richtfest_lab import host
+from richtfest_lab.clients import dns, ldaps
+from richtfest_lab.clients.kerberos import Kerberos
+from richtfest_lab.clients.smb import Share
 from richtfest_lab.errors import LabError, LabMissing
-from richtfest_lab.kerberos import Kerberos
-from richtfest_lab.smb import Share
 
 pytestmark = pytest.mark.long
 

@@ -4,7 +4,7 @@
 import pytest
 
 from conftest import lacking_artefacts, published
-from richtfest_lab.dolibarr import Dolibarr, Refused
+from richtfest_lab.clients.dolibarr import Dolibarr, Refused
 
 pytestmark = pytest.mark.long
 

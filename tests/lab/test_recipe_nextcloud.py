@@ -10,8 +10,8 @@ import urllib.parse
 import pytest
 
 from conftest import lacking_artefacts, picture_path, published
-from richtfest_lab import browser, dav, logins, web
-from richtfest_lab.dav import Dav
+from richtfest_lab.clients import browser, dav, logins, web
+from richtfest_lab.clients.dav import Dav
 from richtfest_lab.errors import LabMissing
 
 pytestmark = pytest.mark.long

@@ -6,7 +6,7 @@ import time
 import pytest
 
 from conftest import alone, picture_path
-from richtfest_lab import rdp
+from richtfest_lab.clients import rdp
 from richtfest_lab.errors import LabMissing
 
 pytestmark = pytest.mark.long

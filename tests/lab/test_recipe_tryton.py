@@ -4,9 +4,9 @@
 import pytest
 
 from conftest import picture_path, published
-from richtfest_lab import browser, logins
+from richtfest_lab.clients import browser, logins
+from richtfest_lab.clients.tryton import Refused, Tryton
 from richtfest_lab.errors import LabMissing
-from richtfest_lab.tryton import Refused, Tryton
 
 pytestmark = pytest.mark.long
 

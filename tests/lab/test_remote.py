@@ -9,11 +9,11 @@ import signal
 import subprocess
 
 import pytest
-from richtfest_lab import provider, small
-from richtfest_lab.iso import EMULATED, Iso
-from richtfest_lab.keys import Key
-from richtfest_lab.node import SSH, Node
-from richtfest_lab.profile import Profile
+from richtfest_lab.inputs.iso import EMULATED, Iso
+from richtfest_lab.inputs.keys import Key
+from richtfest_lab.inputs.profile import Profile
+from richtfest_lab.nodes import provider, small
+from richtfest_lab.nodes.node import SSH, Node
 
 pytestmark = pytest.mark.long
 CONSENT = f"foreign: {{wipe: [{provider.OS_DISK_SERIAL}]}}"

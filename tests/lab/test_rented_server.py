@@ -5,9 +5,10 @@ import socket
 
 import pytest
 
-from richtfest_lab import drill, profile, provider
-from richtfest_lab.iso import Iso
-from richtfest_lab.node import Node
+from richtfest_lab.inputs import profile
+from richtfest_lab.inputs.iso import Iso
+from richtfest_lab.nodes import drill, provider
+from richtfest_lab.nodes.node import Node
 
 pytestmark = pytest.mark.long
 

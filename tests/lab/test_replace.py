@@ -10,11 +10,12 @@ import time
 
 import pytest
 
-from richtfest_lab import kept, profile, small
-from richtfest_lab.console import FAILURES
-from richtfest_lab.disks import GB, Disk, put_ext4
-from richtfest_lab.drill import NEW, PROFILE, SIZE, check_mark, in_guest, wait_filled
-from richtfest_lab.iso import Iso
+from richtfest_lab.inputs import profile
+from richtfest_lab.inputs.iso import Iso
+from richtfest_lab.nodes import kept, small
+from richtfest_lab.nodes.drill import NEW, PROFILE, SIZE, check_mark, in_guest, wait_filled
+from richtfest_lab.vm.console import FAILURES
+from richtfest_lab.vm.disks import GB, Disk, put_ext4
 
 pytestmark = pytest.mark.long
 

@@ -9,8 +9,8 @@ import time
 
 import pytest
 
-from richtfest_lab import small
 from richtfest_lab.errors import LabError
+from richtfest_lab.nodes import small
 
 from test_degraded_boot import installed_level
 

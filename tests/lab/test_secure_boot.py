@@ -4,8 +4,9 @@ that has never seen it."""
 
 import pytest
 
-from richtfest_lab import host, small
+from richtfest_lab import host
 from richtfest_lab.errors import LabMissing
+from richtfest_lab.nodes import small
 
 pytestmark = pytest.mark.long
 

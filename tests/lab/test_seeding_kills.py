@@ -15,12 +15,13 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from conftest import LOGS
-from richtfest_lab import profile, recipe_lab
-from richtfest_lab.disks import Disk
 from richtfest_lab.errors import LabError
-from richtfest_lab.machine import Spec, forwards
-from richtfest_lab.node import SSH, Node
-from richtfest_lab.reports import is_news
+from richtfest_lab.guests import recipe_lab
+from richtfest_lab.inputs import profile
+from richtfest_lab.nodes.node import SSH, Node
+from richtfest_lab.nodes.reports import is_news
+from richtfest_lab.vm.disks import Disk
+from richtfest_lab.vm.machine import Spec, forwards
 
 from test_bad_guests import PROFILE, put_profile
 

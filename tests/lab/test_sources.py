@@ -9,15 +9,17 @@ import time
 
 import pytest
 
-from richtfest_lab import disks, keyboard, neighbour, profile, region
-from richtfest_lab.console import plain
-from richtfest_lab.disks import GB, Disk
-from richtfest_lab.httpd import GUEST_SEES, Server
-from richtfest_lab.iso import Iso
-from richtfest_lab.machine import Spec, free_port
-from richtfest_lab.neighbour import Neighbour
-from richtfest_lab.pki import Authority
-from richtfest_lab.reports import Reports
+from richtfest_lab.inputs import profile, region
+from richtfest_lab.inputs.iso import Iso
+from richtfest_lab.network import neighbour
+from richtfest_lab.network.httpd import GUEST_SEES, Server
+from richtfest_lab.network.neighbour import Neighbour
+from richtfest_lab.network.pki import Authority
+from richtfest_lab.nodes.reports import Reports
+from richtfest_lab.vm import disks, keyboard
+from richtfest_lab.vm.console import plain
+from richtfest_lab.vm.disks import GB, Disk
+from richtfest_lab.vm.machine import Spec, free_port
 
 pytestmark = pytest.mark.core
 

@@ -10,11 +10,13 @@ import subprocess
 
 import pytest
 
-from richtfest_lab import host, kept, profile, small
-from richtfest_lab.command_line import nic_mac
-from richtfest_lab.disks import GB, Disk
-from richtfest_lab.drill import GUEST, NEW, PROFILE, check_mark
-from richtfest_lab.iso import Iso
+from richtfest_lab import host
+from richtfest_lab.inputs import profile
+from richtfest_lab.inputs.iso import Iso
+from richtfest_lab.nodes import kept, small
+from richtfest_lab.nodes.drill import GUEST, NEW, PROFILE, check_mark
+from richtfest_lab.vm.command_line import nic_mac
+from richtfest_lab.vm.disks import GB, Disk
 
 pytestmark = pytest.mark.long
 

@@ -5,12 +5,12 @@ import os
 import re
 
 import pytest
-from richtfest_lab import small_medium
-from richtfest_lab.disks import Disk
-from richtfest_lab.installation import SIZE, text_of
-from richtfest_lab.machine import Spec
-from richtfest_lab.powered import SmallBench
-from richtfest_lab.workbench import file_arguments
+from richtfest_lab.benches import small_medium
+from richtfest_lab.benches.installation import SIZE, text_of
+from richtfest_lab.benches.workbench import file_arguments
+from richtfest_lab.faults.powered import SmallBench
+from richtfest_lab.vm.disks import Disk
+from richtfest_lab.vm.machine import Spec
 
 pytestmark = pytest.mark.long
 

@@ -6,11 +6,11 @@ import os
 
 import pytest
 
-from richtfest_lab.command_line import Spec
-from richtfest_lab.disks import Disk
-from richtfest_lab.installation import HEAD, KILLED, SIZE
-from richtfest_lab.network_bench import NetworkBench, mac
-from richtfest_lab.powered import UML
+from richtfest_lab.benches.installation import HEAD, KILLED, SIZE
+from richtfest_lab.benches.network_bench import NetworkBench, mac
+from richtfest_lab.faults.powered import UML
+from richtfest_lab.vm.command_line import Spec
+from richtfest_lab.vm.disks import Disk
 
 pytestmark = pytest.mark.parametrize("kernel", [UML], indirect=True)
 

@@ -10,7 +10,7 @@ import shutil
 import subprocess
 import tempfile
 
-from .errors import LabMissing
+from richtfest_lab.errors import LabMissing
 
 # Debian 12 and 13 name them alike; Debian 12 has the 2 MB files besides. The plain ones come first: shim and
 # signatures are exercised by them too, and the ones with enrolled keys need SMM.
