@@ -15,6 +15,7 @@
 #include "postinstall/host/admins.h"
 #include "postinstall/host/host.h"
 #include "postinstall/libvirt/domain.h"
+#include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/off.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/retire.h"

@@ -4,6 +4,7 @@
 
 #include "base/core/lock.h"
 #include "base/run/step.h"
+#include "postinstall/libvirt/libvirt.h"
 #include "postinstall/model/node.h"
 
 /* The domain of a guest of this program, in the profile or kept from an earlier one; virDomainFree it. NULL and *err where there is none, or

@@ -6,6 +6,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/facts.h"
+#include "postinstall/guest/health_step.h"
 #include "postinstall/health/health.h"
 #include "postinstall/host/admins.h"
 #include "postinstall/host/host.h"

@@ -8,6 +8,7 @@
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/untold.h"
 #include "postinstall/guest_file.h"
+#include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/secrets/secret.h"
 

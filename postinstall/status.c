@@ -16,6 +16,7 @@
 #include "postinstall/health/health.h"
 #include "postinstall/health/status_ask.h"
 #include "postinstall/libvirt/domain.h"
+#include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/model/guest_address.h"
 #include "postinstall/network/proxy.h"

@@ -305,3 +305,12 @@ bool rf_is_mounted(const char *path)
     rf_autofree char *parent = rf_format("%s/..", path);
     return stat(path, &is) == 0 && stat(parent, &above) == 0 && is.st_dev != above.st_dev;
 }
+
+/* qemu-img leaves that to the kernel, and a disk that has its name must be whole. */
+int rf_disk_flush(const char *path, rf_error **err)
+{
+    rf_autofd int fd = open(path, O_WRONLY | O_CLOEXEC);
+    if (fd < 0 || fchmod(fd, 0600) < 0 || fsync(fd) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be flushed", path);
+    return 0;
+}

@@ -6,7 +6,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "installer/engine/encryption.h"
-#include "installer/status/addresses.h"
+#include "installer/run/addresses.h"
 #include "raid/disk/arrays.h"
 #include "raid/volume/key.h"
 

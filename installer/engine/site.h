@@ -6,23 +6,9 @@
 #pragma once
 
 #include "base/run/step.h"
+#include "installer/deploy/deploy.h"
 #include "profiles/schema/profile.h"
 #include "raid/inventory/machine.h"
-
-struct rf_site_options {
-    const char *medium; /* where the payload is: RF_MEDIUM_DIR, or what --medium says */
-    const char *target; /* where the new system is mounted while it is written */
-    struct rf_medium_check
-        *check; /* of the medium, under way already (installer/run/medium_check.h); NULL: made when its turn comes */
-    const char *source_id;        /* of the profile's source (image/medium/region.h), or NULL */
-    const char *kernel_arguments; /* further ones for the installed node's kernel, or NULL */
-    const json_t *artefacts;      /* that a medium's images hold and lack, for a machine that is no node yet; or NULL */
-    const char *ca;               /* further CAs that the node trusts (installer/system/trust.h), or NULL */
-    const char *
-        keep; /* where a node keeps its profile, which this one is to be (installer/run/keep_profile.h); NULL: it is already */
-    /* A service asks, and nobody sits there: storage.replace says what that means for disks; guests that were shut down stay off. */
-    bool unattended;
-};
 
 struct rf_site; /* owns what the steps point to */
 

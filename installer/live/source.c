@@ -5,9 +5,9 @@
 #include "base/http/fetch.h"
 #include "image/medium/region.h"
 #include "installer/live/clock.h"
-#include "installer/live/live_network.h"
+#include "installer/run/addresses.h"
 #include "installer/run/cmdline.h"
-#include "installer/status/addresses.h"
+#include "installer/run/live_network.h"
 #include "profiles/schema/profile.h"
 
 #include <string.h>

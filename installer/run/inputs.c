@@ -6,7 +6,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/run/command.h"
-#include "installer/live/live_network.h"
+#include "installer/run/live_network.h"
 #include "postinstall/catalog/recipe.h"
 #include "postinstall/facts.h"
 #include "postinstall/secrets/handover.h"

@@ -10,6 +10,7 @@
 
 #include "base/core/problem.h"
 #include "postinstall/catalog/setting.h"
+#include "postinstall/probe/probe.h"
 #include "profiles/schema/profile.h"
 
 #define RF_RECIPE_MAX (64U << 10) /* bytes of recipe.yaml and of user-data.j2, each */
@@ -46,23 +47,6 @@ struct rf_recipe_port {
 
 /* Parses "443" or "50000-50127". False unless 1 <= first <= last <= 65535. */
 bool rf_port_range_parse(const char *text, unsigned *ret_first, unsigned *ret_last);
-
-struct rf_recipe_probe {
-    char *name; /* "Kerberos": unique in the recipe */
-    const struct rf_probe_ops *ops;
-    json_t *argv;         /* array of strings (exec); else NULL */
-    char *secret;         /* exec: this secret on standard input, as long as it is kept; or NULL */
-    bool of_directory;    /* the secret is one of the guest's directory's; without a directory the probe is not asked */
-    char *service, *zone; /* dns_srv: "_ldap._tcp", and the setting that holds the zone */
-    char *path, *contains; /* http: what is asked for, what the answer holds */
-    char *host;            /* http, exec: the setting that names the site */
-    unsigned status;       /* http: 0: any of 200 to 399 */
-    bool via_proxy;        /* http, exec: by the published name over HTTPS, as people do; else the guest's own port */
-    unsigned port;
-    unsigned seconds; /* one attempt */
-    char *port_of;    /* tcp: the setting that holds the port; or NULL */
-    char *when, *is;  /* asked only where this setting has this value; or NULL: always */
-};
 
 /* The settings that say which image the node fetches; all NULL where the image comes with the ISO. */
 struct rf_recipe_fetch {

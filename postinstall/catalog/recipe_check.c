@@ -183,26 +183,3 @@ void rf_guests_check(const rf_profile *profile, const char *recipes_dir, rf_prob
     for (size_t i = 0; i < profile->guests_count; i++)
         rf_recipe_free(recipes[i]);
 }
-
-static json_t *derived(const struct rf_recipe_setting *setting, const json_t *settings)
-{
-    const char *from =
-        setting->first_label_of ? json_string_value(json_object_get(settings, setting->first_label_of)) : NULL;
-    if (!from)
-        return setting->fallback ? json_incref(setting->fallback) : NULL;
-    return json_stringn(from, strcspn(from, "."));
-}
-
-json_t *rf_recipe_settings(const rf_recipe *recipe, const struct rf_guest *guest)
-{
-    json_t *settings = guest->settings ? json_deep_copy(guest->settings) : json_object();
-    for (size_t i = 0; i < recipe->settings_count; i++) {
-        const struct rf_recipe_setting *setting = &recipe->settings[i];
-        if (json_object_get(settings, setting->name))
-            continue;
-        json_t *value = derived(setting, settings);
-        if (value)
-            json_object_set_new(settings, setting->name, value);
-    }
-    return settings;
-}

@@ -13,6 +13,7 @@
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest/fetch.h"
 #include "postinstall/guest/iso.h"
+#include "postinstall/libvirt/pool.h"
 #include "postinstall/model/pool_room.h"
 
 #include <string.h>

@@ -8,6 +8,7 @@
 #include "postinstall/guest/programs.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/health/health.h"
+#include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/description.h"
 #include "postinstall/secrets/ca.h"

@@ -11,6 +11,7 @@
 #include "postinstall/guest/base_image.h"
 #include "postinstall/guest/fetch.h"
 #include "postinstall/guest/grow.h"
+#include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/pool_room.h"
@@ -36,21 +37,6 @@ static json_t *image_info(struct rf_step_env *env, const char *path, rf_error **
     if (!info)
         rf_fail(err, RF_FAILED, "qemu-img info %s: its answer is not JSON", path);
     return info;
-}
-
-int rf_disk_may(const struct rf_node_guest *guest, rf_error **err)
-{
-    const char *name = guest->asked->name;
-    rf_autofree char *path = rf_guest_disk_path(guest);
-    if (rf_pool_there(guest->node, err) < 0)
-        return -1;
-    if (rf_exists(path) || !rf_guest_settled(guest))
-        return 0;
-    return rf_fail(err, RF_FAILED,
-                   "the disk of %s is gone (%s), and the guest was in use: it is not made anew by itself; put the file "
-                   "back, or bring an export in ('richtfest guest import %s FILE'), or, to begin with an empty one, "
-                   "'richtfest guest delete %s --with-its-disk'; then 'richtfest apply --node'",
-                   name, path, name, name);
 }
 
 static enum rf_probe disk_probe(struct rf_step_env *env, const void *arg, rf_error **err)
@@ -178,15 +164,6 @@ static int copy_image(struct rf_step_env *env, const struct rf_node_guest *guest
     if (rf_pool_need(env, guest->node, to, (uint64_t)status.st_size, &share, err) < 0)
         return -1;
     return rf_copy_file(from, to, 0600, copy_progress, env, err);
-}
-
-/* qemu-img leaves that to the kernel, and a disk that has its name must be whole. */
-int rf_disk_flush(const char *path, rf_error **err)
-{
-    rf_autofd int fd = open(path, O_WRONLY | O_CLOEXEC);
-    if (fd < 0 || fchmod(fd, 0600) < 0 || fsync(fd) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be flushed", path);
-    return 0;
 }
 
 int rf_disk_place(const char *from, const char *path, rf_error **err)

@@ -7,6 +7,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/health/guest_exec.h"
+#include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/model/description.h"
 #include "postinstall/secrets/secret.h"
 

@@ -9,8 +9,8 @@
 #include "base/core/units.h"
 #include "base/http/download.h"
 #include "base/http/fetch.h"
-#include "postinstall/guest/disk.h"
 #include "postinstall/guest/image_header.h"
+#include "postinstall/libvirt/pool.h"
 #include "postinstall/model/pool_room.h"
 
 #include <dirent.h>

@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/probe/probe.h"
 
 #include <errno.h>

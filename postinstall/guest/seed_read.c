@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/health/guest_exec.h"
+#include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/domain.h"
 
 #include <sys/stat.h>

@@ -9,6 +9,7 @@
 #include "postinstall/guest/seed_read.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/domain_xml.h"
+#include "postinstall/libvirt/libvirt.h"
 #include "postinstall/secrets/secret.h"
 
 #include <errno.h>

@@ -6,12 +6,9 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
-#include "postinstall/guest/configure.h"
 #include "postinstall/health/guest_exec.h"
-#include "postinstall/health/login_look.h"
 #include "postinstall/health/probe_record.h"
 #include "postinstall/health/silence.h"
-#include "postinstall/health/status_ask.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/probe/probe.h"
 #include "postinstall/secrets/ca.h"
@@ -224,44 +221,10 @@ int rf_health_wait(struct rf_step_env *env, const struct rf_node_guest *guest, r
     return record(guest, results, err);
 }
 
-int rf_health_come_up(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, rf_error **err)
+int rf_health_wait_agent(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, rf_error **err)
 {
-    if (!rf_configure_owed(guest))
-        return rf_health_wait(env, guest, agent, err);
     for (size_t i = 0; i < guest->recipe->probes_count; i++)
         if (guest->recipe->probes[i].ops == &rf_probe_agent && wait_for(env, guest, agent, i, NULL, err) < 0)
             return -1;
     return 0;
 }
-
-static enum rf_probe health_probe(struct rf_step_env *env, const void *arg, rf_error **err)
-{
-    (void)env;
-    (void)err;
-    const struct rf_node_guest *guest = arg;
-    rf_autojson json_t *recorded = rf_health_recorded(guest);
-    if (!recorded)
-        return RF_PROBE_TODO;
-    rf_autoagent rf_agent *agent = rf_agent_libvirt(guest->node->libvirt, guest->asked->name);
-    return rf_status_well(guest, agent) ? RF_PROBE_DONE : RF_PROBE_TODO;
-}
-
-static int health_apply(struct rf_step_env *env, const void *arg, rf_error **err)
-{
-    const struct rf_node_guest *guest = arg;
-    rf_autoagent rf_agent *agent = rf_agent_libvirt(guest->node->libvirt, guest->asked->name);
-    return rf_health_come_up(env, guest, agent, err);
-}
-
-/* apply has just seen every probe say ok; asking all of them again would only take time. */
-static int health_verify(struct rf_step_env *env, const void *arg, rf_error **err)
-{
-    (void)env;
-    const struct rf_node_guest *guest = arg;
-    int running = rf_domain_running(guest, err);
-    if (running < 0)
-        return -1;
-    return running ? 0 : rf_fail(err, RF_FAILED, "%s has stopped right after it was healthy", guest->asked->name);
-}
-
-const struct rf_step_ops rf_step_health = {"health", health_probe, health_apply, health_verify};

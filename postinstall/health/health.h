@@ -19,14 +19,8 @@ json_t *rf_health_recorded(const struct rf_node_guest *guest);
 /* The end of the guest's serial console, readable and bounded; the caller frees it. */
 char *rf_console_tail(const struct rf_node_guest *guest);
 
-/* Waits until every probe says ok, one after the other, for each of them up to the recipe's time (four times that without KVM; for the agent
- * as postinstall/health/silence.h counts it); each change is told as a progress event. A failure names the probe, its last words and the console's last
- * lines. Argument: rf_node_guest. Changes nothing in the guest and may be repeated. */
-extern const struct rf_step_ops rf_step_health;
-
-/* What the step does, with an agent of the caller's choice: all of its probes; or, where a guest in use is to be told something
- * (rf_configure_owed), whether its agent answers. All are asked when it was told. */
-int rf_health_come_up(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, rf_error **err);
-
 /* The waiting itself, with an agent of the caller's choice. */
 int rf_health_wait(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, rf_error **err);
+
+/* Waits only until the guest agent answers. Records nothing. */
+int rf_health_wait_agent(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, rf_error **err);

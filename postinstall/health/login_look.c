@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/health/probe_record.h"
 #include "postinstall/probe/probe.h"
 
 #include <stdlib.h>
@@ -19,11 +20,9 @@ enum {
     RECORD_MAX = 65536,
 };
 
-#define FILE_NAME "logins" /* {"at": seconds since 1970, "misses": in a row, "words": of the last one} */
-
 static json_t *load(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, FILE_NAME);
+    rf_autofree char *path = rf_guest_state_path(guest, RF_LOGINS_FILE);
     return rf_exists(path) ? rf_json_load(path, RECORD_MAX, NULL) : NULL;
 }
 
@@ -76,7 +75,7 @@ static bool asked(const struct rf_node_guest *guest, const json_t *probes)
 /* What can't be written is asked again by the next look: no failure. */
 static void note(const struct rf_node_guest *guest, json_int_t misses, const char *words)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, FILE_NAME);
+    rf_autofree char *path = rf_guest_state_path(guest, RF_LOGINS_FILE);
     rf_autojson json_t *record =
         json_pack("{s:I,s:I,s:s*}", "at", (json_int_t)time(NULL), "misses", misses, "words", words);
     rf_autofree char *text = rf_json_text(record);
@@ -106,10 +105,4 @@ void rf_login_look(const rf_node_model *model)
         rf_autofree char *others = rf_login_first_wrong(guest, probes, false);
         free(rf_login_wrong(guest, probes, others == NULL));
     }
-}
-
-void rf_login_forget(const struct rf_node_guest *guest)
-{
-    rf_autofree char *path = rf_guest_state_path(guest, FILE_NAME);
-    unlink(path);
 }

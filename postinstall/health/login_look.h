@@ -21,8 +21,5 @@ void rf_login_look(const rf_node_model *model);
  * its own. */
 char *rf_login_wrong(const struct rf_node_guest *guest, const json_t *probes, bool others_well);
 
-/* What was known of its logins says nothing any more: it does not run, or all of its probes have just said ok. */
-void rf_login_forget(const struct rf_node_guest *guest);
-
 /* The first thing that is wrong among the probes that log in, or among the others: "web: status 502"; NULL: nothing. The caller frees it. */
 char *rf_login_first_wrong(const struct rf_node_guest *guest, const json_t *probes, bool logins);

@@ -8,6 +8,7 @@
 #include "postinstall/health/probe_record.h"
 #include "postinstall/health/status_ask.h"
 #include "postinstall/libvirt/domain.h"
+#include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/off.h"
 #include "postinstall/probe/probe.h"
 

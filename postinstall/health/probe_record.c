@@ -69,3 +69,9 @@ void rf_probe_record(const struct rf_node_guest *guest, json_t *results)
     if (news && rf_make_dirs(state, 0700, NULL) == 0)
         rf_write_file(path, text, strlen(text), 0600, NULL);
 }
+
+void rf_login_forget(const struct rf_node_guest *guest)
+{
+    rf_autofree char *path = rf_guest_state_path(guest, RF_LOGINS_FILE);
+    unlink(path);
+}

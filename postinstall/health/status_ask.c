@@ -5,6 +5,7 @@
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/health/health.h"
 #include "postinstall/health/probe_record.h"
+#include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/probe/probe.h"
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/run/step.h"
+#include "postinstall/libvirt/libvirt.h"
 #include "postinstall/model/node.h"
 #include "postinstall/probe/agent.h"
 

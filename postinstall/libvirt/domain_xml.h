@@ -7,6 +7,7 @@
 #pragma once
 
 #include "base/core/digest.h"
+#include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/node.h"
 

@@ -3,6 +3,7 @@
 #include "postinstall/libvirt/network.h"
 
 #include "base/core/memory.h"
+#include "postinstall/libvirt/libvirt.h"
 
 #include <string.h>
 

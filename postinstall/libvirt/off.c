@@ -1,7 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/libvirt/off.h"
 
+#include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/core/units.h"
+#include "postinstall/libvirt/libvirt.h"
+
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
 
 static const struct {
     int state, reason; /* -1: any */
@@ -35,4 +42,44 @@ enum rf_off rf_off_why(virDomainPtr domain, const char **ret_words)
     }
     *ret_words = "libvirt does not know it";
     return RF_OFF_UNKNOWN;
+}
+
+enum { PATIENCE = RF_RETIRE_SECONDS, POLL_MS = 1000 };
+
+/* A clock that was set back makes the call younger, never the waiting longer than the whole time. */
+static unsigned seconds_left(const struct rf_node_guest *guest, virDomainPtr domain)
+{
+    struct stat status;
+    rf_autofree char *mark = rf_guest_state_path(guest, RF_RETIRED_FILE), *asked = rf_read_line(mark),
+                     *runs = rf_format("%u", virDomainGetID(domain));
+    if (!asked || strcmp(asked, runs) != 0 || stat(mark, &status) < 0)
+        return 0;
+    const time_t now = time(NULL), age = now > status.st_mtime ? now - status.st_mtime : 0;
+    return age < PATIENCE ? (unsigned)(PATIENCE - age) : 0;
+}
+
+static void tell(struct rf_step_env *env, const struct rf_node_guest *guest, unsigned seconds)
+{
+    rf_step_note(env,
+                 "%s was told to shut down while the profile did not have it, and is started "
+                 "again when it is off; waiting for that for up to %u s",
+                 guest->asked->name, seconds);
+}
+
+int rf_retire_outlast(struct rf_step_env *env, const struct rf_node_guest *guest, virDomainPtr domain, rf_error **err)
+{
+    const unsigned left = seconds_left(guest, domain);
+    const double deadline = rf_now() + left;
+    int active = 1;
+    if (left)
+        tell(env, guest, left);
+    while (rf_now() < deadline && (active = rf_domain_active(domain, err)) == 1)
+        usleep(POLL_MS * 1000);
+    return active < 0 ? -1 : 0;
+}
+
+void rf_retire_forget(const struct rf_node_guest *guest)
+{
+    rf_autofree char *mark = rf_guest_state_path(guest, RF_RETIRED_FILE);
+    unlink(mark);
 }

@@ -5,6 +5,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "postinstall/libvirt/libvirt.h"
 
 #include <mntent.h>
 #include <string.h>
@@ -129,4 +130,19 @@ void rf_pool_refresh(const rf_node_model *model)
     rf_autopool virStoragePoolPtr pool = connection ? find(model, connection) : NULL;
     if (pool)
         virStoragePoolRefresh(pool, 0);
+}
+
+int rf_disk_may(const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    rf_autofree char *path = rf_guest_disk_path(guest);
+    if (rf_pool_there(guest->node, err) < 0)
+        return -1;
+    if (rf_exists(path) || !rf_guest_settled(guest))
+        return 0;
+    return rf_fail(err, RF_FAILED,
+                   "the disk of %s is gone (%s), and the guest was in use: it is not made anew by itself; put the file "
+                   "back, or bring an export in ('richtfest guest import %s FILE'), or, to begin with an empty one, "
+                   "'richtfest guest delete %s --with-its-disk'; then 'richtfest apply --node'",
+                   name, path, name, name);
 }

@@ -27,3 +27,7 @@ void rf_pool_unmounted_plan_add(const rf_node_model *model, rf_plan *plan);
 
 /* Makes libvirt look at the directory again; failures do not matter. */
 void rf_pool_refresh(const rf_node_model *model);
+
+/* May a disk be made for it, or anything that goes before one? RF_FAILED where the guests' volume is not mounted (postinstall/libvirt/pool.h), or where a guest
+ * that has settled has lost its disk: it is never made anew by itself, since its secrets and what the node knows of it would go. Reads only. */
+int rf_disk_may(const struct rf_node_guest *guest, rf_error **err);

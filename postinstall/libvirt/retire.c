@@ -6,12 +6,11 @@
 #include "base/core/paths.h"
 #include "base/core/units.h"
 #include "postinstall/libvirt/domain.h"
+#include "postinstall/libvirt/libvirt.h"
 
 #include <string.h>
-#include <sys/stat.h>
-#include <time.h>
 
-enum { PATIENCE = 300, AGAIN = 60, POLL_MS = 1000 };
+enum { PATIENCE = RF_RETIRE_SECONDS, AGAIN = 60, POLL_MS = 1000 };
 
 bool rf_domain_ours(virDomainPtr domain)
 {
@@ -86,41 +85,3 @@ static int retire_apply(struct rf_step_env *env, const void *arg, rf_error **err
 }
 
 const struct rf_step_ops rf_step_retire = {"retire", retire_probe, retire_apply, NULL};
-
-/* A clock that was set back makes the call younger, never the waiting longer than the whole time. */
-static unsigned seconds_left(const struct rf_node_guest *guest, virDomainPtr domain)
-{
-    struct stat status;
-    rf_autofree char *mark = rf_guest_state_path(guest, RF_RETIRED_FILE), *asked = rf_read_line(mark),
-                     *runs = rf_format("%u", virDomainGetID(domain));
-    if (!asked || strcmp(asked, runs) != 0 || stat(mark, &status) < 0)
-        return 0;
-    const time_t now = time(NULL), age = now > status.st_mtime ? now - status.st_mtime : 0;
-    return age < PATIENCE ? (unsigned)(PATIENCE - age) : 0;
-}
-
-static void tell(struct rf_step_env *env, const struct rf_node_guest *guest, unsigned seconds)
-{
-    rf_step_note(env,
-                 "%s was told to shut down while the profile did not have it, and is started "
-                 "again when it is off; waiting for that for up to %u s",
-                 guest->asked->name, seconds);
-}
-
-int rf_retire_outlast(struct rf_step_env *env, const struct rf_node_guest *guest, virDomainPtr domain, rf_error **err)
-{
-    const unsigned left = seconds_left(guest, domain);
-    const double deadline = rf_now() + left;
-    int active = 1;
-    if (left)
-        tell(env, guest, left);
-    while (rf_now() < deadline && (active = rf_domain_active(domain, err)) == 1)
-        usleep(POLL_MS * 1000);
-    return active < 0 ? -1 : 0;
-}
-
-void rf_retire_forget(const struct rf_node_guest *guest)
-{
-    rf_autofree char *mark = rf_guest_state_path(guest, RF_RETIRED_FILE);
-    unlink(mark);
-}

@@ -7,6 +7,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/units.h"
+#include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/xml.h"
 
 #include <errno.h>

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "base/run/step.h"
+#include "postinstall/libvirt/libvirt.h"
 #include "postinstall/model/node.h"
 #include "postinstall/model/pool_room.h"
 

@@ -4,6 +4,7 @@
 
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/libvirt/libvirt.h"
 
 #include <inttypes.h>
 #include <string.h>

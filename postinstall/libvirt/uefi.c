@@ -3,7 +3,6 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
-#include "postinstall/guest/disk.h"
 
 #include <errno.h>
 #include <stdio.h>

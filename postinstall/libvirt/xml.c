@@ -3,6 +3,7 @@
 #include "postinstall/libvirt/xml.h"
 
 #include "base/core/memory.h"
+#include "postinstall/libvirt/libvirt.h"
 
 #include <libxml/parser.h>
 #include <stdarg.h>

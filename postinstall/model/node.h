@@ -8,7 +8,6 @@
 #include "base/core/address.h"
 #include "base/core/ident.h"
 #include "postinstall/catalog/recipe.h"
-#include "postinstall/libvirt/libvirt.h"
 #include "profiles/schema/profile.h"
 
 #define RF_NETWORK_NAME "guests"
@@ -34,6 +33,7 @@ enum rf_node_lane {
 };
 
 struct rf_node_model;
+typedef struct rf_libvirt rf_libvirt;
 
 struct rf_node_guest {
     const struct rf_node_model *node;

@@ -6,7 +6,6 @@
 #pragma once
 
 #include "base/core/error.h"
-#include "postinstall/libvirt/libvirt.h"
 
 #include <jansson.h>
 
@@ -24,8 +23,6 @@ struct rf_agent {
     const struct rf_agent_ops *ops;
 };
 
-/* The agent of a libvirt domain. `libvirt` is borrowed. */
-rf_agent *rf_agent_libvirt(rf_libvirt *libvirt, const char *domain);
 void rf_agent_free(rf_agent *agent);
 RF_GUARD(rf_agent, rf_agent_free);
 #define rf_autoagent RF_CLEANUP(rf_guard_rf_agent)

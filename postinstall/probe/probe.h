@@ -5,13 +5,31 @@
  */
 #pragma once
 
-#include "postinstall/catalog/recipe.h"
 #include "postinstall/probe/agent.h"
+
+#include <stdbool.h>
 
 enum rf_health {
     RF_HEALTH_WAITING, /* not yet; asking again may help */
     RF_HEALTH_OK,
     RF_HEALTH_BROKEN, /* it will not get better by waiting */
+};
+
+struct rf_recipe_probe {
+    char *name; /* "Kerberos": unique in the recipe */
+    const struct rf_probe_ops *ops;
+    json_t *argv;         /* array of strings (exec); else NULL */
+    char *secret;         /* exec: this secret on standard input, as long as it is kept; or NULL */
+    bool of_directory;    /* the secret is one of the guest's directory's; without a directory the probe is not asked */
+    char *service, *zone; /* dns_srv: "_ldap._tcp", and the setting that holds the zone */
+    char *path, *contains; /* http: what is asked for, what the answer holds */
+    char *host;            /* http, exec: the setting that names the site */
+    unsigned status;       /* http: 0: any of 200 to 399 */
+    bool via_proxy;        /* http, exec: by the published name over HTTPS, as people do; else the guest's own port */
+    unsigned port;
+    unsigned seconds; /* one attempt */
+    char *port_of;    /* tcp: the setting that holds the port; or NULL */
+    char *when, *is;  /* asked only where this setting has this value; or NULL: always */
 };
 
 /* What a probe may ask. */

@@ -7,6 +7,7 @@
 #include "raid/disk/gpt.h"
 
 #include "raid/inventory/bytes.h"
+#include "raid/inventory/inventory.h"
 
 #include <errno.h>
 #include <unistd.h>
@@ -23,17 +24,6 @@ struct table {
     unsigned sector;
     unsigned char header[HEADER_BYTES], entries[ENTRIES_BYTES];
 };
-
-uint32_t rf_gpt_crc(const unsigned char *bytes, size_t size)
-{
-    uint32_t crc = UINT32_MAX;
-    for (size_t i = 0; i < size; i++) {
-        crc ^= bytes[i];
-        for (int bit = 0; bit < 8; bit++)
-            crc = crc >> 1 ^ (crc & 1 ? 0xedb88320U : 0); /* IEEE 802.3, as UEFI 2.10, 5.3.2 asks for */
-    }
-    return ~crc;
-}
 
 static void put32(unsigned char *at, uint32_t value)
 {

@@ -4,9 +4,6 @@
 
 #include "raid/disk/layout.h"
 
-/* The checksum of GPT headers and entry arrays. */
-uint32_t rf_gpt_crc(const unsigned char *bytes, size_t size);
-
 /* Extends the data partition to at least `size` bytes and moves the backup GPT to the end of the disk. Refuses a table
  * that is damaged or has partitions besides the layout's. The primary table is valid after every single write, so a
  * power cut leaves the old or the new size. Repeatable. Does not inform the kernel. */

@@ -9,11 +9,6 @@
 #include "base/run/step.h"
 #include "raid/inventory/machine.h"
 
-/* Overwritten at both ends of everything that is cleared, whatever lies there. The first MiB holds all tables and nearly all
- * superblocks. The last: backup GPT, md 0.90 (64 to 128 KiB before the end) and 1.0 (8 KiB), the last two of ZFS' four labels (512 KiB,
- * and up to 256 KiB of rounding), DRBD's and nilfs2's last blocks, NTFS' second boot sector, the anchors of firmware RAID. */
-#define RF_WIPE_ENDS (UINT64_C(1) << 20)
-
 /* Further copies lie in the middle of the device: this much is overwritten at each of them. */
 #define RF_WIPE_SPOT 4096
 #define RF_WIPE_SPOTS 4

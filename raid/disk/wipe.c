@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "raid/disk/kind.h"
 #include "raid/disk/steps.h"
+#include "raid/inventory/inventory.h"
 
 #include <blkid/blkid.h>
 #include <errno.h>

@@ -4,7 +4,6 @@
  * bare disk. Nobody can say what it is, and it is somebody's all the same. What is looked at is what clearing overwrites.
  */
 #include "base/core/memory.h"
-#include "raid/disk/kind.h"
 #include "raid/inventory/inventory.h"
 
 #include <errno.h>

@@ -137,14 +137,6 @@ int rf_signatures_of(const char *path, struct rf_signature **ret_signatures, siz
     return 0;
 }
 
-const struct rf_signature *rf_signature_find(const struct rf_signature *signatures, size_t count, const char *type)
-{
-    for (size_t i = 0; i < count; i++)
-        if (strcmp(signatures[i].type, type) == 0)
-            return &signatures[i];
-    return NULL;
-}
-
 static char *lower(const char *text)
 {
     char *copy = rf_strdup(text);

@@ -5,7 +5,6 @@
  * of all that; and a disk that somebody "emptied" by zeros over its first MiB is not blank.
  */
 #include "base/core/memory.h"
-#include "raid/disk/gpt.h"
 #include "raid/inventory/bytes.h"
 #include "raid/inventory/inventory.h"
 
@@ -120,4 +119,15 @@ void rf_table_look(int fd, struct rf_disk *disk)
         look_seen(fd, disk);
     else
         look_unseen(fd, disk);
+}
+
+uint32_t rf_gpt_crc(const unsigned char *bytes, size_t size)
+{
+    uint32_t crc = UINT32_MAX;
+    for (size_t i = 0; i < size; i++) {
+        crc ^= bytes[i];
+        for (int bit = 0; bit < 8; bit++)
+            crc = crc >> 1 ^ (crc & 1 ? 0xedb88320U : 0); /* IEEE 802.3, as UEFI 2.10, 5.3.2 asks for */
+    }
+    return ~crc;
 }

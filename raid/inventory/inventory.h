@@ -106,3 +106,11 @@ const struct rf_signature *rf_signature_find(const struct rf_signature *signatur
 void rf_signatures_free(struct rf_signature *signatures, size_t count);
 void rf_disk_clear(struct rf_disk *disk);
 #define rf_autodisk RF_CLEANUP(rf_disk_clear)
+
+/* Overwritten at both ends of everything that is cleared, whatever lies there. The first MiB holds all tables and nearly all
+ * superblocks. The last: backup GPT, md 0.90 (64 to 128 KiB before the end) and 1.0 (8 KiB), the last two of ZFS' four labels (512 KiB,
+ * and up to 256 KiB of rounding), DRBD's and nilfs2's last blocks, NTFS' second boot sector, the anchors of firmware RAID. */
+#define RF_WIPE_ENDS (UINT64_C(1) << 20)
+
+/* The checksum of GPT headers and entry arrays. */
+uint32_t rf_gpt_crc(const unsigned char *bytes, size_t size);

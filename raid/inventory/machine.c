@@ -4,6 +4,8 @@
 
 #include "raid/inventory/inventory.h"
 
+#include <string.h>
+
 void rf_signatures_free(struct rf_signature *signatures, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
@@ -97,4 +99,12 @@ void rf_machine_free(rf_machine *machine)
     json_decref(machine->network);
     json_decref(machine->node);
     free(machine);
+}
+
+const struct rf_signature *rf_signature_find(const struct rf_signature *signatures, size_t count, const char *type)
+{
+    for (size_t i = 0; i < count; i++)
+        if (strcmp(signatures[i].type, type) == 0)
+            return &signatures[i];
+    return NULL;
 }

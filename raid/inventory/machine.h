@@ -108,7 +108,7 @@ typedef struct rf_machine {
     size_t volumes_count;
     struct rf_nic *nics;
     size_t nics_count;
-    json_t *network; /* addresses, default routes and DNS servers (installer/live/live_network.h), or NULL */
+    json_t *network; /* addresses, default routes and DNS servers (installer/run/live_network.h), or NULL */
     json_t *node;    /* facts of an installed node for postinstall's planner (postinstall/facts.h), or NULL */
 } rf_machine;
 

@@ -21,6 +21,22 @@ ROOMS = {
     "image": {"base", "profiles", "image"},
     "installer": {"base", "profiles", "raid", "postinstall", "image", "installer"},
 }
+# A file may include from its own folder and from those before it. "." is the top-level folder itself.
+FOLDERS = {
+    "base": "core run tools http",
+    "profiles": "yaml schema .",
+    "raid": "inventory disk array volume .",
+    "image": "rootfs medium cache builder",
+    "postinstall": "probe catalog model secrets network host libvirt health guest cluster ha move .",
+    "installer": "run system boot status deploy engine live remote cli cli/node cli/workstation cli/cluster",
+}
+# Files outside postinstall/libvirt/ that use libvirt directly. This list may only shrink.
+LIBVIRT_USERS = {
+    "installer/cli/node/cmd_guest.c", "postinstall/facts.c", "postinstall/guest/disk.c", "postinstall/guest/settle.c",
+    "postinstall/guest_file.c", "postinstall/guest_file.h", "postinstall/health/outage.c", "postinstall/plan_guest.c",
+    "postinstall/rollback.c", "postinstall/status.c",
+}
+FOLDER_FILES = 35
 FILE_LINES = 600
 FUNCTION_LINES = 100
 SPDX = "SPDX-License-Identifier: GPL-3.0-or-later"
@@ -32,18 +48,53 @@ def tracked(*patterns):
     return [TOP / line for line in out.splitlines() if (TOP / line).is_file()]
 
 
+def layer(name):
+    """The position of a file's folder within its top-level folder; None if FOLDERS does not list it."""
+    room, *folders, _ = name.split("/")
+    order = FOLDERS[room].split()
+    folder = "/".join(folders) or "."
+    return order.index(folder) if folder in order else None
+
+
 def include_rules(path, text):
-    room = path.relative_to(TOP).parts[0]
+    name = str(path.relative_to(TOP))
+    room = name.split("/")[0]
     allowed = ROOMS.get(room)
+    if allowed is None:
+        return
+    if layer(name) is None:
+        yield 1, "this folder is missing from FOLDERS in tests/lint/rooms.py"
+        return
     for number, line in enumerate(text.splitlines(), 1):
         match = re.match(r'\s*#include "([^"]+)"', line)
-        if not match or allowed is None:
+        if not match:
             continue
         other = match.group(1).split("/")[0]
         if "/" not in match.group(1):
             yield number, f'"{match.group(1)}" must be written from the top of the tree'
         elif other not in allowed:
             yield number, f"{room}/ must not include {other}/"
+        elif other == room and (layer(match.group(1)) or 0) > layer(name):
+            yield number, f"{match.group(1)} is in a later folder (see FOLDERS in tests/lint/rooms.py)"
+
+
+def libvirt_rules(path, text):
+    name = str(path.relative_to(TOP))
+    if name.startswith(("tests/", "postinstall/libvirt/")):
+        return
+    code = re.sub(r'/\*.*?\*/|"(\\.|[^"\n])*"', lambda match: "\n" * match[0].count("\n"), text, flags=re.S)
+    use = re.search(r"\b(vir[A-Z]\w+|VIR_\w+)", code)
+    if use and name not in LIBVIRT_USERS:
+        yield code.count("\n", 0, use.start()) + 1, f"{use[0]}: libvirt may be used only in postinstall/libvirt/"
+    if not use and name in LIBVIRT_USERS:
+        yield 1, "no longer uses libvirt: remove it from LIBVIRT_USERS in tests/lint/rooms.py"
+
+
+def size_rules(path):
+    """Reported once per folder, at its first file."""
+    sources = sorted(path.parent.glob("*.c"))
+    if len(sources) > FOLDER_FILES and path == sources[0]:
+        yield 1, f"this folder holds {len(sources)} .c files; split it by job"
 
 
 def text_rules(path, text):
@@ -103,7 +154,7 @@ def main():
         text = path.read_text(encoding="utf-8")
         rules = [text_rules(path, text)]
         if path in sources:
-            rules += [include_rules(path, text), contract_rules(path, text)]
+            rules += [include_rules(path, text), contract_rules(path, text), libvirt_rules(path, text), size_rules(path)]
         for rule in rules:
             for number, what in rule:
                 print(f"{path.relative_to(TOP)}:{number}: {what}")

@@ -6,6 +6,7 @@
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "postinstall/guest_file.h"
+#include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/rollback.h"
 

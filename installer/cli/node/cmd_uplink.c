@@ -4,7 +4,7 @@
 #include "base/core/paths.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
-#include "installer/live/live_network.h"
+#include "installer/run/live_network.h"
 #include "installer/run/session.h"
 #include "postinstall/network/stand_in.h"
 #include "postinstall/network/uplink_change.h"

@@ -6,6 +6,7 @@
 #include "base/core/json.h"
 #include "base/run/event.h"
 #include "base/run/step.h"
+#include "postinstall/libvirt/libvirt.h"
 #include "postinstall/model/node.h"
 #include "tests/unit/unit.h"
 

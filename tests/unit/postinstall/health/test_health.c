@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "base/core/paths.h"
 #include "postinstall/guest/configure.h"
+#include "postinstall/guest/health_step.h"
 #include "postinstall/health/health.h"
 #include "postinstall/health/login_look.h"
 #include "postinstall/health/probe_record.h"

@@ -2,6 +2,7 @@
 /* A login that breaks is told of within two hours, and looking for it locks no account. */
 #include "base/core/paths.h"
 #include "postinstall/health/login_look.h"
+#include "postinstall/health/probe_record.h"
 #include "tests/unit/postinstall/fixture.h"
 
 #include <time.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "installer/live/live_network.h"
+#include "installer/run/live_network.h"
 
 #include "base/core/config_file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
-#include "installer/status/addresses.h"
+#include "installer/run/addresses.h"
 #include "postinstall/network/card.h"
 #include "postinstall/network/http_proxy.h"
 #include "postinstall/network/net_state.h"

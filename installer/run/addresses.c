@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "installer/status/addresses.h"
+#include "installer/run/addresses.h"
 
 #include "base/core/file.h"
 #include "base/core/memory.h"

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/guest/health_step.h"
+
+#include "base/core/json.h"
+#include "postinstall/guest/configure.h"
+#include "postinstall/health/status_ask.h"
+#include "postinstall/libvirt/agent_libvirt.h"
+#include "postinstall/libvirt/domain.h"
+
+int rf_health_come_up(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, rf_error **err)
+{
+    if (!rf_configure_owed(guest))
+        return rf_health_wait(env, guest, agent, err);
+    return rf_health_wait_agent(env, guest, agent, err);
+}
+
+static enum rf_probe health_probe(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    (void)env;
+    (void)err;
+    const struct rf_node_guest *guest = arg;
+    rf_autojson json_t *recorded = rf_health_recorded(guest);
+    if (!recorded)
+        return RF_PROBE_TODO;
+    rf_autoagent rf_agent *agent = rf_agent_libvirt(guest->node->libvirt, guest->asked->name);
+    return rf_status_well(guest, agent) ? RF_PROBE_DONE : RF_PROBE_TODO;
+}
+
+static int health_apply(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    const struct rf_node_guest *guest = arg;
+    rf_autoagent rf_agent *agent = rf_agent_libvirt(guest->node->libvirt, guest->asked->name);
+    return rf_health_come_up(env, guest, agent, err);
+}
+
+/* apply has just seen every probe say ok; asking all of them again would only take time. */
+static int health_verify(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    (void)env;
+    const struct rf_node_guest *guest = arg;
+    int running = rf_domain_running(guest, err);
+    if (running < 0)
+        return -1;
+    return running ? 0 : rf_fail(err, RF_FAILED, "%s has stopped right after it was healthy", guest->asked->name);
+}
+
+const struct rf_step_ops rf_step_health = {"health", health_probe, health_apply, health_verify};
