@@ -494,7 +494,8 @@ static int remove_drives(const rf_node_model *model, const char *name, rf_error 
     rf_autofree char *wanted = rf_format("%s.wanted", drive),
                      *half_drive = rf_node_path(model, "%s/..%s.artefacts.iso.new", RF_POOL_DIR, name);
     rf_autofree char *half = rf_node_path(model, "%s/.%s.qcow2.new", RF_POOL_DIR, name);
-    const char *const paths[] = {seed, drive, wanted, half_drive, half};
+    rf_autofree char *installer = rf_node_installer_path(model, name);
+    const char *const paths[] = {seed, drive, wanted, half_drive, half, installer};
     for (size_t i = 0; i < RF_COUNT(paths); i++)
         if (rf_remove_file(paths[i], err) < 0)
             return -1;

@@ -170,7 +170,7 @@ static void add_making(rf_plan *plan, const struct rf_node_guest *guest, const j
 static void add_untold(rf_plan *plan, const struct rf_node_guest *guest)
 {
     rf_autofree char *title = rf_format("Say what has changed in the profile and %s is not told", guest->asked->name);
-    if (!json_array_size(guest->recipe->configure))
+    if (!json_array_size(guest->recipe->configure) && !guest->recipe->fetch.installer)
         add_step(plan, &rf_step_untold, guest, true, title);
 }
 

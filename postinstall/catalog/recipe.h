@@ -51,6 +51,7 @@ bool rf_port_range_parse(const char *text, unsigned *ret_first, unsigned *ret_la
 /* The settings that say which image the node fetches; all NULL where the image comes with the ISO. */
 struct rf_recipe_fetch {
     char *url, *sha256, *format;
+    bool installer; /* an ISO that installs the guest onto a blank disk; `format` is NULL */
 };
 
 /* The settings that choose the machine instead of the recipe; or NULL. */

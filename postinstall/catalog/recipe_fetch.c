@@ -41,12 +41,16 @@ static void check_choices(const rf_recipe *recipe, const struct rf_reader *at, c
 void rf_recipe_read_fetch(rf_recipe *recipe, const struct rf_reader *root)
 {
     struct rf_reader fetch = rf_reader_map(root, "fetch"), machine = rf_reader_map(root, "machine");
-    RF_READER_KNOWN(&fetch, "url", "sha256", "format");
+    RF_READER_KNOWN(&fetch, "url", "sha256", "format", "installer");
     RF_READER_KNOWN(&machine, "firmware", "tpm", "drivers");
     if (fetch.node) {
+        const bool installer = rf_reader_boolean(&fetch, "installer", false);
         recipe->fetch = (struct rf_recipe_fetch){.url = read_setting(recipe, &fetch, "url", "url", true),
                                                  .sha256 = read_setting(recipe, &fetch, "sha256", "sha256", true),
-                                                 .format = read_setting(recipe, &fetch, "format", "choice", true)};
+                                                 .format = read_setting(recipe, &fetch, "format", "choice", !installer),
+                                                 .installer = installer};
+        if (installer && recipe->fetch.format)
+            rf_reader_problem(&fetch, "format", "an installer is always an ISO; remove 'format'");
         check_choices(recipe, &fetch, "format", recipe->fetch.format, "qcow2", "raw");
     }
     if (machine.node) {

@@ -131,6 +131,8 @@ static int copy_fetched(struct rf_step_env *env, const struct rf_node_guest *gue
     uint64_t size;
     if (rf_fetch_inspect(guest, &size, err) < 0)
         return -1;
+    if (guest->recipe->fetch.installer) /* a blank disk, which the caller grows */
+        return rf_run_argv(env->runner, RF_ARGV("qemu-img", "create", "-q", "-f", "qcow2", to, "1M"), err);
     const bool raw = strcmp(rf_guest_fetch_format(guest), "raw") == 0;
     const int cloned = raw ? 1 : clone_file(from, to, err);
     if (cloned <= 0)

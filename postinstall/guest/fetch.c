@@ -77,6 +77,10 @@ int rf_fetch_inspect(const struct rf_node_guest *guest, uint64_t *ret_size, rf_e
 {
     const char *name = guest->asked->name, *format = rf_guest_fetch_format(guest);
     rf_autofree char *path = rf_guest_fetched_path(guest), *shown = rf_url_public(rf_guest_fetch_url(guest));
+    if (guest->recipe->fetch.installer) {
+        *ret_size = guest->disk;
+        return rf_image_check_iso(path, err) < 0 ? rf_wrap(err, "%s: settings.url: %s", name, shown) : 0;
+    }
     if (rf_image_header(path, format, ret_size, err) < 0)
         return rf_wrap(err, "%s: settings.format: %s is said to be %s", name, shown, format);
     if (*ret_size <= guest->disk)

@@ -109,6 +109,19 @@ static int check_raw(const unsigned char *header, uint64_t file_size, uint64_t *
     return 0;
 }
 
+/* El Torito, 2.0: the boot record is the volume descriptor in sector 17. */
+int rf_image_check_iso(const char *path, rf_error **err)
+{
+    static const char boot_record[] = "CD001\1EL TORITO SPECIFICATION";
+    char found[sizeof(boot_record)] = "";
+    rf_autofd int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    if (fd < 0 || pread(fd, found, sizeof(found) - 1, 17 * 2048 + 1) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", path);
+    if (strcmp(found, boot_record) != 0)
+        return rf_fail(err, RF_FAILED, "not a bootable ISO image; specify the URL of the uncompressed ISO");
+    return 0;
+}
+
 int rf_image_header(const char *path, const char *format, uint64_t *ret_size, rf_error **err)
 {
     unsigned char header[HEADER] = {0};

@@ -12,6 +12,7 @@
 #include "postinstall/secrets/guest_tls.h"
 #include "postinstall/secrets/secret.h"
 
+#include <errno.h>
 #include <libgen.h>
 #include <string.h>
 
@@ -61,6 +62,8 @@ static enum rf_probe seed_probe(struct rf_step_env *env, const void *arg, rf_err
 
 int rf_seed_write(const struct rf_node_guest *guest, const char *path, rf_error **err)
 {
+    if (guest->recipe->fetch.installer)
+        return rf_fail(err, RF_USAGE, "%s installs itself from an ISO and has no cloud-init seed", guest->asked->name);
     rf_autofree char *template = rf_format("%s/user-data.j2", guest->recipe->directory);
     rf_autofree char *user_data = NULL, *network = rf_seed_network_config(guest);
     rf_autofree char *authority = rf_ca_certificate(guest->node), *certificate = rf_guest_certificate(guest);
@@ -78,11 +81,22 @@ int rf_seed_write(const struct rf_node_guest *guest, const char *path, rf_error 
     return 0;
 }
 
+/* A hard link, because QEMU's user cannot enter the download directory. */
+static int link_installer(const struct rf_node_guest *guest, const char *path, rf_error **err)
+{
+    rf_autofree char *iso = rf_guest_fetched_path(guest);
+    if (!rf_exists(path) && link(iso, path) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot link the installer ISO %s to %s", iso, path);
+    return 0;
+}
+
 static int seed_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     (void)env;
     rf_autofree char *path = rf_guest_seed_path(arg), *directory = rf_strdup(path);
-    if (rf_make_dirs(dirname(directory), 0711, err) < 0 || rf_seed_write(arg, path, err) < 0)
+    const struct rf_node_guest *guest = arg;
+    if (rf_make_dirs(dirname(directory), 0711, err) < 0 ||
+        (guest->recipe->fetch.installer ? link_installer(guest, path, err) : rf_seed_write(guest, path, err)) < 0)
         return -1;
     return rf_configure_seeded(arg, err);
 }

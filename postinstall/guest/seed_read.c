@@ -67,7 +67,7 @@ int rf_seed_read_wait(struct rf_step_env *env, const struct rf_node_guest *guest
 
 int rf_seed_read(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
 {
-    if (!rf_guest_fetch_url(guest) || rf_guest_settled(guest))
+    if (!rf_guest_fetch_url(guest) || guest->recipe->fetch.installer || rf_guest_settled(guest))
         return 0;
     rf_autoagent rf_agent *agent = rf_agent_libvirt(guest->node->libvirt, guest->asked->name);
     return rf_seed_read_wait(env, guest, agent, rf_guest_patience(guest, READ_SECONDS), err);

@@ -9,6 +9,7 @@
 #include "postinstall/guest/seed_read.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/domain_xml.h"
+#include "postinstall/libvirt/installer_drive.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/secrets/secret.h"
 
@@ -77,6 +78,8 @@ static int settle_apply(struct rf_step_env *env, const void *arg, rf_error **err
         detach(domain, guest, seed, rf_domain_add_seed);
         detach(domain, guest, artefacts, rf_domain_add_artefacts);
     }
+    if (guest->recipe->fetch.installer && rf_installer_drive_eject(domain, seed, err) < 0)
+        return -1;
     if (redefine(connection, guest, err) < 0)
         return -1;
     if (rf_remove_file(seed, err) < 0 || rf_artefact_drop_drive(guest, err) < 0)

@@ -21,6 +21,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/libvirt/installer_drive.h"
 #include "postinstall/libvirt/tuning.h"
 #include "postinstall/libvirt/uefi.h"
 
@@ -75,6 +76,8 @@ static void add_platform(xmlNode *root, const struct rf_node_guest *guest)
         rf_xml_add(firmware, "feature", "enabled", "yes", "name", "enrolled-keys", NULL);
         rf_xml_add(firmware, "feature", "enabled", "yes", "name", "secure-boot", NULL);
     }
+    if (guest->recipe->fetch.installer) /* first: a half-installed disk would hang the BIOS */
+        rf_xml_add(os, "boot", "dev", "cdrom", NULL);
     rf_xml_add(os, "boot", "dev", "hd", NULL);
     xmlNode *features = rf_xml_add(root, "features", NULL);
     rf_xml_add(features, "acpi", NULL);
@@ -203,7 +206,10 @@ static void add_devices(xmlNode *root, const struct rf_node_guest *guest, bool w
     xmlNode *devices = rf_xml_add(root, "devices", NULL);
     add_disk(devices, guest, tuned);
     rf_autofree char *artefacts = rf_guest_artefacts_path(guest);
-    if (with_seed)
+    rf_autofree char *seed = with_seed ? rf_guest_seed_path(guest) : NULL;
+    if (guest->recipe->fetch.installer)
+        rf_installer_drive_add(devices, seed);
+    else if (with_seed)
         rf_domain_add_seed(devices, guest);
     if (with_seed && rf_exists(artefacts))
         rf_domain_add_artefacts(devices, guest);

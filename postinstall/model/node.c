@@ -101,8 +101,15 @@ char *rf_node_artefacts_path(const rf_node_model *model, const char *name)
     return rf_node_path(model, "%s/.%s.artefacts.iso", RF_POOL_DIR, name);
 }
 
+char *rf_node_installer_path(const rf_node_model *model, const char *name)
+{
+    return rf_node_path(model, "%s/.%s.installer.iso", RF_POOL_DIR, name);
+}
+
 char *rf_guest_seed_path(const struct rf_node_guest *guest)
 {
+    if (guest->recipe->fetch.installer)
+        return rf_node_installer_path(guest->node, guest->asked->name);
     return rf_node_seed_path(guest->node, guest->asked->name);
 }
 

@@ -505,7 +505,7 @@ def test_a_first_boot_that_was_cut_off_is_begun_again():
 
 
 def test_user_data_is_the_same_everywhere():
-    texts = {p.name: (p / "user-data.j2").read_text() for p in RECIPES.iterdir() if (p / "recipe.yaml").exists()}
+    texts = {p.name: (p / "user-data.j2").read_text() for p in RECIPES.iterdir() if (p / "user-data.j2").exists()}
     others = texts.pop("image")  # without the file for our own scripts
     assert len(set(texts.values())) == 1
     assert texts["debian"].startswith(others) and texts["debian"][len(others):].startswith("write_files:")
