@@ -216,6 +216,7 @@ json_t *rf_node_facts(const struct rf_node_options *options)
     if (http_proxy)
         json_object_set_new(facts, "http_proxy", json_string(http_proxy));
     json_object_set_new(facts, "addresses", rf_guest_addresses(root));
+    rf_cluster_facts(facts, root);
     json_object_set_new(facts, "past", rf_guest_pasts(root));
     add_libvirt(facts, root, options);
     return facts;

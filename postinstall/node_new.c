@@ -46,7 +46,7 @@ static void fill_lan(struct rf_node_guest *guest, const rf_profile *profile)
     for (size_t i = 0; guest->asked->bridge && i < profile->network.bridges_count; i++)
         if (bridges[i].name && strcmp(bridges[i].name, guest->asked->bridge) == 0) /* NULL: rf_profile_glean */
             guest->bridge = &bridges[i];
-    rf_mac(profile->node.id, what, guest->lan_mac);
+    rf_mac(rf_profile_identity(profile), what, guest->lan_mac);
     snprintf(guest->lan_port, sizeof(guest->lan_port), RF_LAN_PORT_PREFIX "%.8s", guest->uuid);
 }
 
@@ -66,8 +66,8 @@ static void fill_guest(struct rf_node_guest *guest, const rf_node_model *model, 
     const struct rf_guest *asked = guest->asked;
     const struct rf_recipe_size *defaults = &guest->recipe->defaults;
     rf_autofree char *what = rf_format("guest/%s", asked->name);
-    rf_uuid(model->profile->node.id, what, guest->uuid);
-    rf_mac(model->profile->node.id, what, guest->mac);
+    rf_uuid(rf_profile_identity(model->profile), what, guest->uuid);
+    rf_mac(rf_profile_identity(model->profile), what, guest->mac);
     snprintf(guest->port, sizeof(guest->port), RF_PORT_PREFIX "%.8s", guest->uuid);
     guest->cores = asked->cores ? asked->cores : defaults->cores;
     guest->memory = whole_mib(asked->memory ? asked->memory : defaults->memory);
@@ -100,6 +100,18 @@ static void add_guests(rf_node_model *model, const char *recipes_dir, rf_problem
         set_name(&model->guests[i], model);
         if (!model->guests[i].directory)
             rf_recipe_without_directory(model->guests[i].recipe);
+    }
+}
+
+static void place_guests(rf_node_model *model, const json_t *facts, rf_problems *problems)
+{
+    const json_t *local = json_object_get(facts, "addresses");
+    rf_autojson json_t *addresses = rf_cluster_addresses(model->cluster, local);
+    rf_guest_addresses_give(model, addresses, problems);
+    for (size_t i = 0; i < model->guests_count; i++) {
+        struct rf_node_guest *guest = &model->guests[i];
+        const bool exists_here = json_object_get(local, guest->asked->name) != NULL;
+        guest->host = rf_cluster_host(model->cluster, model->profile, guest->asked, exists_here);
     }
 }
 
@@ -157,7 +169,8 @@ rf_node_model *rf_node_model_new(const rf_profile *profile, const json_t *facts,
     if (profile->network.guests.subnet && rf_subnet_parse(profile->network.guests.subnet, &model->subnet, NULL) < 0)
         return NULL;
     add_guests(model, recipes_dir, problems);
-    rf_guest_addresses_give(model, json_object_get(facts, "addresses"), problems);
+    model->cluster = rf_cluster_new(profile, facts, model->root, problems);
+    place_guests(model, facts, problems);
     rf_guest_pasts_check(model, json_object_get(facts, "past"), problems);
     add_retired(model, facts);
     add_admins(model);
@@ -185,6 +198,7 @@ void rf_node_model_free(rf_node_model *model)
     free(model->admins);
     json_decref(model->artefacts);
     free(model->bridges);
+    rf_cluster_free(model->cluster);
     rf_libvirt_free(model->libvirt);
     rf_pool_room_free(model->room);
     free(model->kvm_reason);

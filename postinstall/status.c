@@ -168,6 +168,7 @@ static rf_node_model *model_for(const rf_profile *profile, const struct rf_node_
     if (artefacts)
         json_object_set_new(facts, "artefacts", artefacts);
     json_object_set_new(facts, "addresses", rf_guest_addresses(root));
+    rf_cluster_facts(facts, root);
     rf_processor_facts(facts, root);
     rf_node_model *model = rf_node_model_new(profile, facts, options, &problems);
     rf_autofree char *text = model ? NULL : rf_problems_text(&problems);

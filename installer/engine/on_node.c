@@ -42,6 +42,7 @@ int rf_on_node_look(struct rf_on_node *ret_node, rf_error **err)
     if (rf_read_profile(RF_STATE_PROFILE, &profile, &problems, err) < 0)
         return -1;
     rf_autojson json_t *facts = json_pack("{s:o}", "addresses", rf_guest_addresses(""));
+    rf_cluster_facts(facts, "");
     rf_node_model *model = profile ? rf_node_model_new(profile, facts, NULL, &problems) : NULL;
     if (!model)
         return rf_fail_problems(err, RF_BAD_PROFILE, &problems);
@@ -94,6 +95,7 @@ int rf_on_node_open_partly(struct rf_on_node *ret_node, rf_error **err)
         return -1;
     leave_out_unknown(profile);
     rf_autojson json_t *facts = json_pack("{s:o}", "addresses", rf_guest_addresses(""));
+    rf_cluster_facts(facts, "");
     while (!ret_node->model) {
         rf_autoproblems rf_problems problems = {0};
         ret_node->model = rf_node_model_new(profile, facts, NULL, &problems);

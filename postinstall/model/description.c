@@ -152,9 +152,10 @@ json_t *rf_description(const struct rf_node_guest *guest)
 {
     const rf_node_model *node = guest->node;
     rf_autofree char *gateway = rf_subnet_node(&node->subnet);
-    json_t *json = json_pack("{s:s,s:s,s:s,s:i,s:s,s:s,s:s}", "name", guest->asked->name, "fqdn", guest->fqdn,
-                             "address", guest->address, "prefix", (int)node->subnet.prefix, "gateway", gateway,
-                             "subnet", node->profile->network.guests.subnet, "node", node->profile->node.id);
+    json_t *json =
+        json_pack("{s:s,s:s,s:s,s:i,s:s,s:s,s:s}", "name", guest->asked->name, "fqdn", guest->fqdn, "address",
+                  guest->address, "prefix", (int)node->subnet.prefix, "gateway", gateway, "subnet",
+                  node->profile->network.guests.subnet, "node", rf_profile_identity(node->profile));
     if (node->profile->node.timezone)
         json_object_set_new(json, "timezone", json_string(node->profile->node.timezone));
     json_object_set_new(json, "admins", admins_json(node->profile));

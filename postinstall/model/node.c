@@ -41,6 +41,11 @@ const struct rf_node_guest *rf_node_guest_named(const rf_node_model *model, cons
     return NULL;
 }
 
+bool rf_guest_is_local(const struct rf_node_guest *guest)
+{
+    return !guest->node->cluster || strcmp(guest->host, guest->node->cluster->self->id) == 0;
+}
+
 bool rf_node_published(const rf_node_model *model)
 {
     for (size_t i = 0; i < model->guests_count; i++)

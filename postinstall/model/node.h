@@ -8,6 +8,7 @@
 #include "base/core/address.h"
 #include "base/core/ident.h"
 #include "postinstall/catalog/recipe.h"
+#include "postinstall/model/cluster.h"
 #include "profiles/schema/profile.h"
 
 #define RF_NETWORK_NAME "guests"
@@ -53,6 +54,7 @@ struct rf_node_guest {
     uint64_t memory, disk; /* bytes, whole MiB */
     json_t *settings;      /* with defaults */
     unsigned lane;         /* guests run side by side */
+    const char *host;      /* id of the node that hosts it, which may not have joined yet */
 };
 
 struct rf_node_admin {
@@ -93,6 +95,7 @@ typedef struct rf_node_model {
     json_t *artefacts; /* what the images hold and lack (postinstall/guest/artefact.h); NULL: nobody knows */
     struct rf_node_bridge *bridges;
     size_t bridges_count;
+    rf_cluster *cluster; /* NULL: a standalone node */
 } rf_node_model;
 
 /* What a model is made from beyond the profile; zeroes are a real node's values. */
@@ -121,6 +124,9 @@ char *rf_guest_lan_address(const struct rf_node_guest *guest);
 
 /* The guest of that name, or NULL. */
 const struct rf_node_guest *rf_node_guest_named(const rf_node_model *model, const char *name);
+
+/* Whether the guest is placed on this node; always true on a standalone node. */
+bool rf_guest_is_local(const struct rf_node_guest *guest);
 
 /* Does any guest have a published name; does the profile have peers of a VPN? */
 bool rf_node_published(const rf_node_model *model);

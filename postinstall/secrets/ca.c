@@ -38,7 +38,7 @@ char *rf_ca_certificate(const rf_node_model *model)
 
 static char *name_of(const rf_node_model *model)
 {
-    return rf_format("Richtfest CA of %s", model->profile->node.id);
+    return rf_format("Richtfest CA of %s", rf_profile_identity(model->profile));
 }
 
 static bool private_key(const rf_node_model *model)

@@ -91,6 +91,14 @@ const struct rf_pattern rf_pattern_extra_address = {
     .check = check_ip,
 };
 
+const struct rf_pattern rf_pattern_node_endpoint = {
+    .name = "host name or IP address",
+    .regex = "^(" HOST "|" IP ")$",
+    .max = 253,
+    .wants = "for example \"n1.musterkunde.example\" or \"192.0.2.1\", without a port",
+    .check = check_host,
+};
+
 const struct rf_pattern rf_pattern_time_server = {
     .name = "host name or IP address",
     .regex = "^(" HOST "|" IP ")$",

@@ -10,6 +10,7 @@ extern const struct rf_pattern rf_pattern_uplink_address;  /* "dhcp", "none" or 
 extern const struct rf_pattern rf_pattern_uplink_address6; /* "auto", "none" or IPv6 with its prefix length */
 extern const struct rf_pattern rf_pattern_ip;              /* either family, without a prefix length */
 extern const struct rf_pattern rf_pattern_extra_address;   /* either family, the prefix length is optional */
+extern const struct rf_pattern rf_pattern_node_endpoint;
 extern const struct rf_pattern rf_pattern_time_server;
 extern const struct rf_pattern rf_pattern_proxy;
 extern const struct rf_pattern rf_pattern_no_proxy;

@@ -109,6 +109,29 @@ char *rf_profile_recipients(const rf_profile *profile, const struct rf_admin *ad
     return text;
 }
 
+const char *rf_profile_identity(const rf_profile *profile)
+{
+    return profile->cluster.id ? profile->cluster.id : profile->node.id;
+}
+
+const struct rf_cluster_node *rf_profile_cluster_node(const rf_profile *profile, const char *id)
+{
+    for (size_t i = 0; id && i < profile->cluster.nodes_count; i++)
+        if (profile->cluster.nodes[i].id && strcmp(profile->cluster.nodes[i].id, id) == 0)
+            return &profile->cluster.nodes[i];
+    return NULL;
+}
+
+const char *rf_profile_home(const rf_profile *profile, const struct rf_guest *guest)
+{
+    if (!profile->cluster.id)
+        return profile->node.id;
+    if (guest->node)
+        return guest->node;
+    const char *first = profile->cluster.nodes_count ? profile->cluster.nodes[0].id : NULL;
+    return first && !rf_profile_cluster_node(profile, profile->cluster.id) ? first : profile->cluster.id;
+}
+
 unsigned rf_profile_disks(const rf_profile *profile)
 {
     return profile->storage.count - profile->storage.missing + profile->storage.spares;

@@ -13,6 +13,7 @@
 
 #define RF_PROFILE_MAX (256U << 10) /* bytes: a larger profile is rejected */
 #define RF_GUESTS_MAX 200
+#define RF_CLUSTER_NODES_MAX 16
 #define RF_PROFILE_FORMAT 1 /* the number behind `richtfest:` */
 
 /* The key in the shipped profiles. It spells what to do with it, and its curve point was chosen by that spelling: nobody has
@@ -73,6 +74,8 @@ struct rf_guest {
         unsigned iops;      /* requests a second; 0: no limit */
         uint64_t bandwidth; /* bytes a second; 0: no limit */
     } io;
+    char *node; /* initial placement in a cluster, or NULL; see rf_profile_home */
+    bool ha;
     unsigned line, column;
 };
 
@@ -106,6 +109,12 @@ enum rf_tls { RF_TLS_ACME, RF_TLS_OWN };
 struct rf_peer {
     char *name;
     char *public_key; /* base64; NULL: the node makes the peer's keys */
+};
+
+enum rf_fencing { RF_FENCING_WATCHDOG, RF_FENCING_SOFTDOG };
+
+struct rf_cluster_node {
+    char *id, *endpoint;
 };
 
 typedef struct rf_profile {
@@ -151,6 +160,7 @@ typedef struct rf_profile {
         enum rf_copies layout; /* of raid10 */
         unsigned missing;      /* members that are left out on purpose, for now */
         enum rf_replace replace;
+        unsigned images; /* percent of the volume group for the guests' disk images */
         struct {
             enum rf_unlock unlock;
             struct {
@@ -179,6 +189,19 @@ typedef struct rf_profile {
     struct {
         char *url; /* or NULL */
     } report;
+    struct {
+        char *id; /* NULL: a standalone node */
+        struct rf_cluster_node *nodes;
+        size_t nodes_count;
+        char *subnet; /* of the mesh */
+        struct {
+            char *endpoint; /* NULL: no witness */
+        } witness;
+        enum rf_fencing fencing;
+        struct {
+            char *switch_url; /* or NULL; may hold a token */
+        } front;
+    } cluster;
 } rf_profile;
 
 /* Parses and validates, defaults filled in. `name` is what messages call the text (a path or a URL without secrets). Every problem is added to
@@ -221,6 +244,15 @@ char *rf_profile_reference(void);
 /* The SSH keys of `admin` (NULL: of all admins) that age takes, one per line: who reads what is encrypted to them. All admins' where that one has none;
  * NULL where nobody has any. The caller frees it. Pure. */
 char *rf_profile_recipients(const rf_profile *profile, const struct rf_admin *admin);
+
+/* The id from which guest UUIDs, MAC addresses and CA names derive: cluster.id, else node.id. */
+const char *rf_profile_identity(const rf_profile *profile);
+
+/* The entry of cluster.nodes with this id (may be NULL), or NULL. */
+const struct rf_cluster_node *rf_profile_cluster_node(const rf_profile *profile, const char *id);
+
+/* The node on which a new guest is created: its `node`, else the founder, else the first of cluster.nodes. */
+const char *rf_profile_home(const rf_profile *profile, const struct rf_guest *guest);
 
 /* How many disks the profile means: members that are not missing, and spares. */
 unsigned rf_profile_disks(const rf_profile *profile);

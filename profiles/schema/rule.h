@@ -38,6 +38,11 @@ void rf_rule_missing(const struct rf_rule_run *run);
 void rf_rule_layout(const struct rf_rule_run *run);
 void rf_rule_encryption(const struct rf_rule_run *run);
 
+/* Rules about clusters (rules_cluster.c). */
+void rf_rule_cluster(const struct rf_rule_run *run);
+void rf_rule_placement(const struct rf_rule_run *run);
+void rf_rule_ha(const struct rf_rule_run *run);
+
 /* Rules about bridges (rules_bridge.c). */
 void rf_rule_bridges(const struct rf_rule_run *run);
 void rf_rule_bridged(const struct rf_rule_run *run);

@@ -298,6 +298,13 @@ const struct rf_rule rf_rules[] = {
      "`guests[].bridge` names a bridge; `vlan` and `lan` stand beside it; `vlan` 1 is reserved; a `lan.address` is no "
      "other guest's in the same network, none of the node's networks', and its `lan.gateway` lies in its network.",
      rf_rule_bridged},
+    {"cluster",
+     "`cluster.nodes` lists this node; ids and endpoints are unique; `cluster.subnet` is a private network of at least "
+     "32 addresses that overlaps neither another subnet nor an endpoint.",
+     rf_rule_cluster},
+    {"placement", "`guests[].node` names one of `cluster.nodes`.", rf_rule_placement},
+    {"ha", "`guests[].ha` requires three nodes, or two and a witness. It excludes `bridge` and `unlock: passphrase`.",
+     rf_rule_ha},
 };
 
 const size_t rf_rules_count = RF_COUNT(rf_rules);

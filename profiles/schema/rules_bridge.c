@@ -172,7 +172,8 @@ static void check_bridged(const struct rf_rule_run *run, size_t index)
             rf_rule_report(run, lan, "at which bridge? write `bridge: …` beside it");
         return;
     }
-    check_bridge_named(run, index);
+    if (!run->profile->cluster.id || same_text(rf_profile_home(run->profile, guest), run->profile->node.id))
+        check_bridge_named(run, index); /* each node of a cluster has its own bridges */
     if (guest->vlan == VLAN_UNTAGGED)
         rf_rule_report(run, vlan,
                        "1 is the bridge's own number for what is untagged; leave `vlan` out, or write 2 to "

@@ -18,6 +18,9 @@ static const struct rf_choice unlocks[] = {{"tpm2", RF_UNLOCK_TPM2},
                                            {"passphrase", RF_UNLOCK_PASSPHRASE},
                                            {NULL, 0}};
 static const struct rf_choice authorities[] = {{"acme", RF_TLS_ACME}, {"own", RF_TLS_OWN}, {NULL, 0}};
+static const struct rf_choice fencings[] = {{"watchdog", RF_FENCING_WATCHDOG},
+                                            {"softdog", RF_FENCING_SOFTDOG},
+                                            {NULL, 0}};
 /* As `lsblk -o TRAN` names them, and the paravirtual ones. */
 static const struct rf_choice transports[] = {{"ata", 0},  {"fc", 0},     {"iscsi", 0}, {"mmc", 0},
                                               {"nvme", 0}, {"sas", 0},    {"sata", 0},  {"scsi", 0},
@@ -403,6 +406,15 @@ static const struct rf_field profile_rows[] = {
          "(partitions, arrays, boot loaders), also one that takes a lost member's place; `ask`, it says so, and "
          "waits for `richtfest apply --node`. Blank disks only, but for those that `storage.foreign` names.",
      .example = "auto"},
+    {.name = "storage.images",
+     .type = &rf_type_percent,
+     .offset = PROFILE(storage.images),
+     .min = 5,
+     .max = 80,
+     .fallback = "80%",
+     .help = "The share of the data array for ordinary guest disks; the rest remains free for the replicated disks of "
+             "`ha` guests. The volume can grow later but never shrinks.",
+     .example = "30%"},
     {.name = "storage.encryption",
      .type = &rf_type_group,
      .help =
@@ -533,6 +545,8 @@ static const struct rf_field profile_rows[] = {
      .pattern = &rf_pattern_url,
      .help = "Every event (a step's start, progress and end) is sent there by POST as a JSON line.",
      .example = "https://hooks.msp.example/richtfest"},
+
+#include "profiles/schema/schema_cluster.h"
 };
 
 const struct rf_table rf_profile_table = {profile_rows, RF_COUNT(profile_rows), sizeof(rf_profile), 0, 0};

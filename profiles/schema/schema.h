@@ -50,6 +50,7 @@ extern const struct rf_type rf_type_texts;    /* char ** and a count, each by pa
 extern const struct rf_type rf_type_word;     /* char *, one of choices */
 extern const struct rf_type rf_type_choice;   /* an enum, one of choices */
 extern const struct rf_type rf_type_integer;  /* unsigned, min..max */
+extern const struct rf_type rf_type_percent;  /* unsigned, min..max, written with % */
 extern const struct rf_type rf_type_bool;     /* bool */
 extern const struct rf_type rf_type_tristate; /* enum rf_tristate */
 extern const struct rf_type rf_type_size;     /* uint64_t, bytes, min..max */

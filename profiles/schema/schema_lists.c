@@ -2,6 +2,7 @@
 #include "profiles/schema/schema_lists.h"
 
 #include "base/core/units.h"
+#include "profiles/schema/patterns_uplink.h"
 
 #define ADMIN(member) offsetof(struct rf_admin, member)
 #define GUEST(member) offsetof(struct rf_guest, member)
@@ -170,10 +171,43 @@ static const struct rf_field guest_rows[] = {
      .fallback_note = "no limit",
      .help = "Bytes a second, reading and writing together.",
      .example = "200 MB"},
+    {.name = "node",
+     .type = &rf_type_text,
+     .offset = GUEST(node),
+     .pattern = &rf_pattern_node_id,
+     .fallback_note = "the cluster's founder",
+     .help = "The cluster node on which the guest is created. Use `richtfest guest move` to move an existing guest.",
+     .example = "musterkunde-n1"},
+    {.name = "ha",
+     .type = &rf_type_bool,
+     .offset = GUEST(ha),
+     .fallback = "false",
+     .help = "Replicate the guest's disk synchronously and restart the guest on another node if its node fails. "
+             "Requires three votes and a watchdog on every node.",
+     .example = "true"},
 };
 
 const struct rf_table rf_guest_table = {guest_rows, RF_COUNT(guest_rows), sizeof(struct rf_guest), GUEST(line),
                                         GUEST(column)};
+
+static const struct rf_field member_rows[] = {
+    {.name = "id",
+     .type = &rf_type_text,
+     .offset = offsetof(struct rf_cluster_node, id),
+     .required = true,
+     .pattern = &rf_pattern_node_id,
+     .help = "That node's `node.id`.",
+     .example = "musterkunde-n1"},
+    {.name = "endpoint",
+     .type = &rf_type_text,
+     .offset = offsetof(struct rf_cluster_node, endpoint),
+     .required = true,
+     .pattern = &rf_pattern_node_endpoint,
+     .help = "The address or host name at which the other nodes reach it.",
+     .example = "192.0.2.1"},
+};
+
+const struct rf_table rf_member_table = {member_rows, RF_COUNT(member_rows), sizeof(struct rf_cluster_node), 0, 0};
 
 static const struct rf_field peer_rows[] = {
     {.name = "name",

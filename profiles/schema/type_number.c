@@ -56,6 +56,37 @@ static char *describe_integer(const struct rf_field *field)
 
 const struct rf_type rf_type_integer = {"integer", parse_integer, NULL, schema_integer, describe_integer};
 
+static void parse_percent(const struct rf_place *place, const rf_node *node)
+{
+    const struct rf_field *field = place->field;
+    const char *text = rf_scalar(place, node);
+    if (!text)
+        return;
+    const size_t digits = strspn(text, "0123456789");
+    const unsigned long value = strtoul(text, NULL, 10);
+    rf_autofree char *shown = rf_shown(text);
+    if (digits && strcmp(text + digits, "%") == 0 && value >= field->min && value <= field->max)
+        *(unsigned *)RF_TARGET(field, place->object) = (unsigned)value;
+    else
+        rf_place_problem(place, node,
+                         "\"%s\" is not a percentage from %" PRIu64 "%% to %" PRIu64 "%%; write for example %s", shown,
+                         field->min, field->max, field->example);
+}
+
+static json_t *schema_percent(const struct rf_table *table, const struct rf_field *field)
+{
+    (void)table;
+    (void)field;
+    return json_pack("{ss ss}", "type", "string", "pattern", "^[0-9]+%$");
+}
+
+static char *describe_percent(const struct rf_field *field)
+{
+    return rf_format("percentage, %" PRIu64 "%% to %" PRIu64 "%%", field->min, field->max);
+}
+
+const struct rf_type rf_type_percent = {"percent", parse_percent, NULL, schema_percent, describe_percent};
+
 /* RF_ANY with a problem. */
 static enum rf_tristate take_bool(const struct rf_place *place, const rf_node *node)
 {

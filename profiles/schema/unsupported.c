@@ -7,7 +7,6 @@
 #include <string.h>
 
 const struct rf_unsupported rf_unsupported_table[] = {
-    {"cluster", NULL, "leave it out: each node stands alone for now"},
     {"network.uplink.mac", NULL, "leave it out; to choose the card write `match: {mac: …}`"},
 };
 

@@ -15,7 +15,6 @@ storage:
   disks: {match: {size: ">= 1 TB"}, count: 2}
   level: raid1
   foreign: {wipe: [S1]}
-cluster: {name: muster, role: create}
 guests:
   - {name: dc1, recipe: active-directory, memory: 2 GB, disk: 40 GB, settings: {realm: AD.MUSTERKUNDE.EXAMPLE}}
   - {name: cloud, recipe: nextcloud, cores: 2, memory: 6 GB, disk: 2 TB, settings: {host: cloud.musterkunde.example}, directory: dc1}

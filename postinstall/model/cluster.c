@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/model/cluster.h"
+
+#include "base/core/address.h"
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/core/private.h"
+
+#include <string.h>
+
+json_t *rf_cluster_bundle_read(const char *root, rf_error **err)
+{
+    rf_autofree char *path = rf_format("%s" RF_CLUSTER_BUNDLE, root);
+    rf_autosecret char *text = NULL;
+    if (rf_read_file(path, RF_CLUSTER_BUNDLE_MAX, &text, NULL, err) < 0)
+        return NULL;
+    rf_autojson json_t *bundle = json_loads(text, 0, NULL); /* jansson's messages would quote secrets */
+    const json_int_t format = rf_json_integer(bundle, "format", 0);
+    if (format == RF_CLUSTER_FORMAT && rf_json_string(bundle, "id"))
+        return RF_STEAL(bundle);
+    if (format > RF_CLUSTER_FORMAT)
+        rf_fail(err, RF_FAILED, "%s has format %lld; upgrade Richtfest on this node", path, (long long)format);
+    else
+        rf_fail(err, RF_FAILED, "%s is damaged; replace it with a copy from another member", path);
+    return NULL;
+}
+
+json_t *rf_cluster_bundle_public(const json_t *bundle)
+{
+    static const char *const keys[] = {"id",        "epoch",   "serial", "leader",   "subnet",
+                                       "encrypted", "members", "guests", "settings", "profile_digest"};
+    json_t *shared = json_object();
+    for (size_t i = 0; i < RF_COUNT(keys); i++)
+        if (json_object_get(bundle, keys[i]))
+            json_object_set(shared, keys[i], json_object_get(bundle, keys[i]));
+    return shared;
+}
+
+void rf_cluster_facts(json_t *facts, const char *root)
+{
+    rf_autofree char *path = rf_format("%s" RF_CLUSTER_BUNDLE, root), *ticket = rf_format("%s" RF_CLUSTER_TICKET, root);
+    if (!rf_exists(path)) {
+        if (rf_exists(ticket))
+            json_object_set_new(facts, "cluster", json_pack("{s:b}", "ticket", true));
+        return;
+    }
+    rf_autoerror rf_error *error = NULL;
+    rf_autojson json_t *bundle = rf_cluster_bundle_read(root, &error);
+    rf_autofree char *why = rf_error_text(error);
+    json_object_set_new(facts, "cluster", bundle ? rf_cluster_bundle_public(bundle) : json_pack("{s:s}", "error", why));
+}
+
+/* A copy that lives as long as the view. */
+static const char *keep(rf_cluster *cluster, const char *text)
+{
+    json_t *copy = json_string_nocheck(text ? text : "");
+    json_array_append_new(cluster->strings, copy);
+    return json_string_value(copy);
+}
+
+static void mesh_address(const rf_profile *profile, unsigned index, char ret_address[16])
+{
+    const struct rf_subnet subnet = rf_subnet_read(profile->cluster.subnet ? profile->cluster.subnet : "");
+    rf_autofree char *address = rf_subnet_address(&subnet, index);
+    snprintf(ret_address, 16, "%s", address);
+}
+
+static void add_member(rf_cluster *cluster, const rf_profile *profile, const char *id, unsigned index,
+                       const json_t *entry)
+{
+    const struct rf_cluster_node *listed = rf_profile_cluster_node(profile, id);
+    struct rf_cluster_member *member = &cluster->members[cluster->members_count++];
+    *member = (struct rf_cluster_member){
+        .id = keep(cluster, id),
+        .index = index,
+        .generation = (unsigned)rf_json_integer(entry, "generation", 1),
+        /* The profile wins, so that a node whose address has changed can be reached to publish that change. */
+        .endpoint = keep(cluster, listed && listed->endpoint ? listed->endpoint : rf_json_string(entry, "endpoint")),
+        .mesh_key = rf_json_string(entry, "mesh_key"),
+        .host_key = rf_json_string(entry, "host_key"),
+        .client_key = rf_json_string(entry, "client_key"),
+    };
+    mesh_address(profile, index, member->address);
+}
+
+static void add_members(rf_cluster *cluster, const rf_profile *profile)
+{
+    const char *id;
+    json_t *entry;
+    for (unsigned index = 1; index <= RF_CLUSTER_NODES_MAX; index++)
+        json_object_foreach(json_object_get(cluster->shared, "members"), id, entry)
+        {
+            if (rf_json_integer(entry, "index", 0) == index && cluster->members_count < RF_CLUSTER_NODES_MAX)
+                add_member(cluster, profile, id, index, entry);
+        }
+    cluster->leader = rf_cluster_member(cluster, rf_json_string(cluster->shared, "leader"));
+    if (rf_cluster_member(cluster, profile->node.id))
+        return;
+    cluster->state = RF_CLUSTER_REMOVED;
+    cluster->members_count = 0;
+    cluster->leader = NULL;
+    add_member(cluster, profile, profile->node.id, 0, NULL);
+}
+
+static void add_newcomer(rf_cluster *cluster, const rf_profile *profile)
+{
+    const bool founds = strcmp(cluster->id, profile->node.id) == 0 && !json_object_get(cluster->shared, "ticket");
+    cluster->state = founds ? RF_CLUSTER_FOUNDING : RF_CLUSTER_JOINING;
+    add_member(cluster, profile, profile->node.id, founds ? 1 : 0, NULL);
+    cluster->leader = founds ? cluster->members : NULL;
+}
+
+static void add_witness(rf_cluster *cluster, const rf_profile *profile)
+{
+    cluster->witness_storage = (struct rf_cluster_member){
+        .id = "witness",
+        .index = RF_CLUSTER_WITNESS_INDEX,
+        .generation = 1,
+        .endpoint = keep(cluster, profile->cluster.witness.endpoint),
+        .mesh_key = rf_json_string(rf_cluster_setting(cluster, "witness"), "mesh_key"),
+    };
+    mesh_address(profile, RF_CLUSTER_WITNESS_INDEX, cluster->witness_storage.address);
+    cluster->witness = &cluster->witness_storage;
+}
+
+static void check_profile(const rf_cluster *cluster, const rf_profile *profile, rf_problems *problems)
+{
+    const char *subnet = rf_json_string(cluster->shared, "subnet");
+    if (!profile->cluster.id || strcmp(profile->cluster.id, cluster->id) != 0) {
+        rf_profile_problem(profile, problems, "cluster.id",
+                           "this node belongs to cluster %s; the id cannot be changed or removed", cluster->id);
+        return;
+    }
+    if (subnet && profile->cluster.subnet && strcmp(subnet, profile->cluster.subnet) != 0)
+        rf_profile_problem(profile, problems, "cluster.subnet", "the cluster uses %s, which cannot be changed", subnet);
+    for (size_t i = 0; i < cluster->members_count; i++)
+        if (!rf_profile_cluster_node(profile, cluster->members[i].id))
+            rf_profile_problem(profile, problems, "cluster.nodes",
+                               "%s is a member; list it, or run `richtfest cluster remove %s` first",
+                               cluster->members[i].id, cluster->members[i].id);
+}
+
+rf_cluster *rf_cluster_new(const rf_profile *profile, const json_t *facts, const char *root, rf_problems *problems)
+{
+    json_t *known = json_object_get(facts, "cluster");
+    const char *stored_id = rf_json_string(known, "id");
+    if (rf_json_string(known, "error"))
+        rf_problem(problems, "cluster", "%s", rf_json_string(known, "error"));
+    if (!profile->cluster.id && !stored_id)
+        return NULL;
+    rf_cluster *cluster = rf_alloc(sizeof(*cluster));
+    cluster->strings = json_array();
+    cluster->shared = known ? json_deep_copy(known) : json_object();
+    cluster->id = keep(cluster, stored_id ? stored_id : profile->cluster.id);
+    cluster->root = keep(cluster, root);
+    cluster->state = RF_CLUSTER_MEMBER;
+    if (stored_id) {
+        add_members(cluster, profile);
+        check_profile(cluster, profile, problems);
+    } else {
+        add_newcomer(cluster, profile);
+    }
+    cluster->self = rf_cluster_member(cluster, profile->node.id);
+    if (profile->cluster.witness.endpoint && cluster->leader)
+        add_witness(cluster, profile);
+    mesh_address(profile, RF_CLUSTER_FRONT_INDEX, cluster->front_address);
+    return cluster;
+}
+
+rf_cluster *rf_cluster_load(const char *root, rf_error **err)
+{
+    rf_autofree char *path = rf_format("%s" RF_STATE_PROFILE, root);
+    rf_autosecret char *text = NULL;
+    size_t size;
+    if (rf_private_there(root, err) < 0 || rf_read_file(path, RF_PROFILE_MAX, &text, &size, err) < 0)
+        return NULL;
+    rf_autoproblems rf_problems ignored = {0}; /* a mistake in the profile must not cut the node off from its peers */
+    rf_autoprofile rf_profile *profile = rf_profile_glean(path, text, size, &ignored);
+    rf_autojson json_t *facts = json_object();
+    rf_cluster_facts(facts, root);
+    rf_autocluster rf_cluster *cluster = profile ? rf_cluster_new(profile, facts, root, &ignored) : NULL;
+    const char *damage = rf_json_string(json_object_get(facts, "cluster"), "error");
+    if (!profile)
+        rf_fail(err, RF_BAD_PROFILE, "cannot read node.id; run `richtfest check %s`", path);
+    else if (damage)
+        rf_fail(err, RF_FAILED, "%s", damage);
+    else if (!cluster)
+        rf_fail(err, RF_BAD_MACHINE, "this node is standalone: its profile has no `cluster` section");
+    else if (cluster->state == RF_CLUSTER_REMOVED)
+        rf_fail(err, RF_BAD_MACHINE, "this node was removed from cluster %s", cluster->id);
+    else if (cluster->state != RF_CLUSTER_MEMBER || !cluster->leader)
+        rf_fail(err, RF_BAD_MACHINE, "this node is not a member of cluster %s yet; see `richtfest status`",
+                cluster->id);
+    else
+        return RF_STEAL(cluster);
+    return NULL;
+}
+
+void rf_cluster_free(rf_cluster *cluster)
+{
+    if (!cluster)
+        return;
+    json_decref(cluster->shared);
+    json_decref(cluster->strings);
+    free(cluster);
+}
+
+const struct rf_cluster_member *rf_cluster_member(const rf_cluster *cluster, const char *id)
+{
+    for (size_t i = 0; cluster && id && i < cluster->members_count; i++)
+        if (strcmp(cluster->members[i].id, id) == 0)
+            return &cluster->members[i];
+    return NULL;
+}
+
+const json_t *rf_cluster_guest(const rf_cluster *cluster, const char *name)
+{
+    return cluster ? json_object_get(json_object_get(cluster->shared, "guests"), name) : NULL;
+}
+
+const char *rf_cluster_placement(const rf_cluster *cluster, const char *name)
+{
+    return rf_json_string(rf_cluster_guest(cluster, name), "node");
+}
+
+const json_t *rf_cluster_setting(const rf_cluster *cluster, const char *key)
+{
+    return cluster ? json_object_get(json_object_get(cluster->shared, "settings"), key) : NULL;
+}
+
+const char *rf_cluster_host(const rf_cluster *cluster, const rf_profile *profile, const struct rf_guest *guest,
+                            bool exists_here)
+{
+    const char *recorded = rf_cluster_placement(cluster, guest->name);
+    /* A node that hosts guests cannot be removed. So a host that is no member has never joined or created the guest. */
+    if (recorded && json_object_get(json_object_get(cluster->shared, "members"), recorded))
+        return recorded;
+    if (cluster && cluster->state == RF_CLUSTER_FOUNDING && exists_here)
+        return cluster->self->id;
+    return rf_profile_home(profile, guest);
+}
+
+json_t *rf_cluster_addresses(const rf_cluster *cluster, const json_t *local)
+{
+    json_t *addresses = local ? json_deep_copy(local) : json_object(), *entry;
+    const char *name;
+    json_object_foreach(cluster ? json_object_get(cluster->shared, "guests") : NULL, name, entry)
+    {
+        if (rf_json_string(entry, "address"))
+            json_object_set(addresses, name, json_object_get(entry, "address"));
+    }
+    return addresses;
+}

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* The read-only view of a cluster: members, leader and guest placement. A snapshot without secrets. */
+#pragma once
+
+#include "base/core/paths.h"
+#include "profiles/schema/profile.h"
+
+#define RF_STATE_CLUSTER RF_STATE_DIR "/cluster" /* 0700; a link into the private volume on encrypted nodes */
+#define RF_CLUSTER_BUNDLE RF_STATE_CLUSTER "/bundle.json"
+#define RF_CLUSTER_MESH_KEY RF_STATE_CLUSTER "/mesh.key" /* this node's WireGuard private key, base64 */
+#define RF_CLUSTER_TICKET RF_STATE_DIR "/cluster-ticket" /* 0600; present until the node has joined */
+
+#define RF_CLUSTER_FORMAT 1 /* of bundles, tickets and RPC messages */
+#define RF_CLUSTER_BUNDLE_MAX (64U << 20)
+#define RF_CLUSTER_SSH_PORT 7022
+#define RF_CLUSTER_MESH_PORT 51900 /* a node listens for the peer with index N on this UDP port + N */
+#define RF_CLUSTER_WITNESS_INDEX (RF_CLUSTER_NODES_MAX + 1)
+#define RF_CLUSTER_FRONT_INDEX 30 /* host part of the front role's routed address */
+
+struct rf_cluster_member {
+    const char *id;
+    unsigned index;       /* 1 to 16; stable, also across a rebuild. 0: this node, while it is not a member */
+    unsigned generation;  /* 1, and one more after each rebuild */
+    const char *endpoint; /* host name, IPv4 or IPv6 address */
+    char address[16];     /* in the mesh: cluster.subnet + index */
+    const char *mesh_key, *host_key, *client_key; /* public keys; NULL before founding and while revoked */
+};
+
+enum rf_cluster_state {
+    RF_CLUSTER_FOUNDING, /* no bundle yet; the view shows what founding will create */
+    RF_CLUSTER_JOINING,  /* no bundle yet; this node needs a ticket */
+    RF_CLUSTER_MEMBER,
+    RF_CLUSTER_REMOVED,
+};
+
+typedef struct rf_cluster {
+    const char *id;
+    const char *root; /* "" on a node */
+    enum rf_cluster_state state;
+    struct rf_cluster_member members[RF_CLUSTER_NODES_MAX]; /* nodes that have joined, ordered by index */
+    size_t members_count;
+    const struct rf_cluster_member *self;    /* never NULL */
+    const struct rf_cluster_member *leader;  /* NULL unless founding or a member */
+    const struct rf_cluster_member *witness; /* or NULL; its key is settings.witness.mesh_key, NULL until set */
+    char front_address[16];
+    json_t *shared; /* the bundle's public part: epoch, serial, members, guests, settings */
+    /* private */
+    struct rf_cluster_member witness_storage;
+    json_t *strings;
+} rf_cluster;
+
+/* The stored bundle, including its secrets; the caller owns it. NULL and *err if it is missing or unusable. */
+json_t *rf_cluster_bundle_read(const char *root, rf_error **err);
+
+/* The part of a bundle that holds no secrets; the caller owns it. */
+json_t *rf_cluster_bundle_public(const json_t *bundle);
+
+/* Adds the key "cluster" to a node's facts, unless the node has neither a bundle nor a ticket. */
+void rf_cluster_facts(json_t *facts, const char *root);
+
+/* Builds the view from a profile and `facts` (may be NULL); it borrows from neither. NULL for a standalone node.
+ * Conflicts between the two are added to `problems`. Pure. */
+rf_cluster *rf_cluster_new(const rf_profile *profile, const json_t *facts, const char *root, rf_problems *problems);
+
+/* A fresh view from the stored profile and bundle. Fails unless this node is a member. */
+rf_cluster *rf_cluster_load(const char *root, rf_error **err);
+void rf_cluster_free(rf_cluster *cluster);
+RF_GUARD(rf_cluster, rf_cluster_free);
+#define rf_autocluster RF_CLEANUP(rf_guard_rf_cluster)
+
+/* The member with this id, or NULL. Both arguments may be NULL. */
+const struct rf_cluster_member *rf_cluster_member(const rf_cluster *cluster, const char *id);
+
+/* A guest's entry {"node", "address", ...} and the id of its recorded host; NULL if there is none or no cluster. */
+const json_t *rf_cluster_guest(const rf_cluster *cluster, const char *name);
+const char *rf_cluster_placement(const rf_cluster *cluster, const char *name);
+
+/* settings.KEY of the bundle, or NULL. */
+const json_t *rf_cluster_setting(const rf_cluster *cluster, const char *key);
+
+/* The node that hosts a guest, or will once the profile is published. `exists_here`: it has local state. */
+const char *rf_cluster_host(const rf_cluster *cluster, const rf_profile *profile, const struct rf_guest *guest,
+                            bool exists_here);
+
+/* `local` (guest name to address; may be NULL) plus the addresses reserved in the cluster. The caller owns it. */
+json_t *rf_cluster_addresses(const rf_cluster *cluster, const json_t *local);

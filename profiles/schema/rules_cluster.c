@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* Rules between fields: cluster members, guest placement and high availability. */
+#include "base/core/ip.h"
+#include "base/core/memory.h"
+#include "profiles/schema/rule.h"
+
+#include <string.h>
+#include <strings.h>
+
+enum { MESH_ADDRESSES = 32, HA_VOTES = 3 };
+
+static bool same_endpoint(const char *left, const char *right)
+{
+    return left && right && (strcasecmp(left, right) == 0 || rf_ip_equal(left, right));
+}
+
+/* Compares with the first `count` nodes. */
+static void check_endpoint(const struct rf_rule_run *run, const char *path, const char *endpoint, size_t count)
+{
+    const rf_profile *profile = run->profile;
+    for (size_t i = 0; i < count; i++)
+        if (same_endpoint(endpoint, profile->cluster.nodes[i].endpoint))
+            rf_rule_report(run, path, "%s is also the endpoint of cluster.nodes[%zu]; each host needs its own",
+                           endpoint, i);
+    if (rf_ip_overlap(endpoint, profile->cluster.subnet))
+        rf_rule_report(run, path, "%s is inside cluster.subnet (%s); choose another subnet", endpoint,
+                       profile->cluster.subnet);
+    if (rf_ip_overlap(endpoint, profile->network.guests.subnet))
+        rf_rule_report(run, path, "%s is inside network.guests.subnet (%s); choose another subnet", endpoint,
+                       profile->network.guests.subnet);
+}
+
+static void check_node(const struct rf_rule_run *run, size_t index)
+{
+    const struct rf_cluster_node *node = &run->profile->cluster.nodes[index];
+    rf_autofree char *id = rf_format("cluster.nodes[%zu].id", index);
+    rf_autofree char *endpoint = rf_format("cluster.nodes[%zu].endpoint", index);
+    if (node->id && rf_profile_cluster_node(run->profile, node->id) != node)
+        rf_rule_report(run, id, "\"%s\" is listed twice; each node needs its own id", node->id);
+    check_endpoint(run, endpoint, node->endpoint, index);
+}
+
+static void check_mesh_subnet(const struct rf_rule_run *run)
+{
+    static const char key[] = "cluster.subnet";
+    const rf_profile *profile = run->profile;
+    const char *subnet = profile->cluster.subnet;
+    struct rf_rule_subnet parsed;
+    if (!rf_rule_subnet(run, key, subnet, &parsed))
+        return;
+    if (~parsed.mask < MESH_ADDRESSES - 1)
+        rf_rule_report(run, key, "\"%s\" is too small; use a /27 or a larger network", subnet);
+    if (rf_ip_overlap(subnet, profile->network.guests.subnet))
+        rf_rule_report(run, key, "\"%s\" overlaps network.guests.subnet; choose another subnet", subnet);
+    if (profile->access.vpn.peers_count && rf_ip_overlap(subnet, profile->access.vpn.subnet))
+        rf_rule_report(run, key, "\"%s\" overlaps access.vpn.subnet; choose another subnet", subnet);
+}
+
+void rf_rule_cluster(const struct rf_rule_run *run)
+{
+    const rf_profile *profile = run->profile;
+    if (!profile->cluster.nodes_count)
+        return;
+    for (size_t i = 0; i < profile->cluster.nodes_count; i++)
+        check_node(run, i);
+    check_endpoint(run, "cluster.witness.endpoint", profile->cluster.witness.endpoint, profile->cluster.nodes_count);
+    if (profile->node.id && !rf_profile_cluster_node(profile, profile->node.id))
+        rf_rule_report(run, "cluster.nodes", "does not list this node; add `{id: %s, endpoint: ADDRESS}`",
+                       profile->node.id);
+    check_mesh_subnet(run);
+}
+
+void rf_rule_placement(const struct rf_rule_run *run)
+{
+    const rf_profile *profile = run->profile;
+    for (size_t i = 0; i < profile->guests_count; i++) {
+        const char *node = profile->guests[i].node;
+        rf_autofree char *path = rf_format("guests[%zu].node", i);
+        if (node && !rf_profile_cluster_node(profile, node))
+            rf_rule_report(run, path, "\"%s\" is not in cluster.nodes; add it there, or remove this key", node);
+    }
+}
+
+void rf_rule_ha(const struct rf_rule_run *run)
+{
+    const rf_profile *profile = run->profile;
+    const size_t nodes = profile->cluster.nodes_count ? profile->cluster.nodes_count : 1;
+    const size_t votes = nodes + (profile->cluster.witness.endpoint != NULL);
+    for (size_t i = 0; i < profile->guests_count; i++) {
+        if (!profile->guests[i].ha)
+            continue;
+        rf_autofree char *path = rf_format("guests[%zu].ha", i);
+        if (votes < HA_VOTES)
+            rf_rule_report(run, path,
+                           "needs three votes to tell a failed node from a broken link, but the profile has %zu; list "
+                           "three nodes in cluster.nodes, or two and a cluster.witness",
+                           votes);
+        if (profile->guests[i].bridge)
+            rf_rule_report(run, path, "a guest with a `bridge` cannot run on another node; remove one of the two keys");
+        if (profile->storage.encryption.unlock == RF_UNLOCK_PASSPHRASE)
+            rf_rule_report(run, path,
+                           "a fenced node must unlock its disks unattended; set storage.encryption.unlock to `tpm2` "
+                           "or `tang`");
+    }
+}
