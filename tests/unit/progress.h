@@ -38,3 +38,17 @@ static inline void assert_reads(void (*reader)(void *, const char *, size_t), co
     reader(&env, text, strlen(text));
     assert_string_equal(keeper.said, said);
 }
+
+/* Only the first `size` bytes count. They are read twice: followed by the rest of the text, which would change the
+ * result, and at the end of an allocation, where the sanitizer detects an overread. */
+static inline void assert_reads_chunk(void (*reader)(void *, const char *, size_t), const char *text, size_t size,
+                                      const char *said)
+{
+    rf_autofree char *exact = memcpy(rf_alloc(size), text, size);
+    const char *const chunks[] = {text, exact};
+    for (size_t i = 0; i < RF_COUNT(chunks); i++) {
+        LISTEN(keeper, env);
+        reader(&env, chunks[i], size);
+        assert_string_equal(keeper.said, said);
+    }
+}

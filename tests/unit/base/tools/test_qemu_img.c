@@ -21,13 +21,9 @@ static void anything_else_is_left_out(void **state)
 static void a_chunk_is_not_read_beyond(void **state)
 {
     (void)state;
-    struct rf_step step = {.id = (char *)"x", .title = (char *)"x"};
-    struct rf_step_env env = {.step = &step};
-    char *exact = rf_alloc(4); /* a reader that goes on is found by the sanitizer */
-    memcpy(exact, "(1/1", 4);
-    rf_qemu_img_progress(&env, exact, 4);
-    rf_qemu_img_progress(&env, exact, 0);
-    free(exact);
+    assert_reads_chunk(rf_qemu_img_progress, "(1/100%)(2/100%)", 4, "1/100 %\n");
+    assert_reads_chunk(rf_qemu_img_progress, "(12/100%)", 1, "");
+    assert_reads_chunk(rf_qemu_img_progress, "(12/100%)", 0, "");
 }
 
 int main(void)

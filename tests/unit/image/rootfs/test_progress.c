@@ -34,13 +34,9 @@ static void anything_else_is_left_out(void **state)
 static void a_chunk_is_not_read_beyond(void **state)
 {
     (void)state;
-    struct rf_step step = {.id = (char *)"x", .title = (char *)"x"};
-    struct rf_step_env env = {.step = &step};
-    char *exact = rf_alloc(5); /* a reader that goes on is found by the sanitizer */
-    memcpy(exact, "] 1/2", 5);
-    rf_progress_mksquashfs(&env, exact, 5);
-    rf_progress_xorriso(&env, exact, 0);
-    free(exact);
+    assert_reads_chunk(rf_progress_mksquashfs, "] 1/25", 5, "1/2 blocks\n");
+    assert_reads_chunk(rf_progress_xorriso, ": 12% done: 34% done", 10, "12/100 %\n");
+    assert_reads_chunk(rf_progress_xorriso, ": 12% done", 0, "");
 }
 
 static void apt_is_counted_in_chunks_of_any_size(void **state)
