@@ -28,6 +28,9 @@ OBJECTS  := $(SOURCES:%.c=$(BUILD)/%.o)
 MAIN     := $(BUILD)/installer/cli/main.o
 LIBRARY  := $(BUILD)/librichtfest.a
 PROGRAM  := $(BUILD)/richtfest
+ISO      := $(BUILD)/richtfest.iso
+# The ISO of `make test` has only one recipe, so it must not replace the one that users install from.
+TEST_ISO := $(BUILD)/test.iso
 
 help:
 	@sed -n 's/^## //p' Makefile
@@ -44,27 +47,41 @@ stop:
 ## make all       the program alone: build/richtfest
 all: $(PROGRAM)
 
-## make test      the whole suite: unit, command line, and whole machines in QEMU (three quarters of an hour on two cores)
-test: deps
-	$(MAKE) $(PARALLEL) $(PROGRAM) unit-build
-	$(MAKE) iso
-	$(PYTHON) tests/all.py
+## make check     the quick tests, without VMs: unit, command line and compatibility
+check:
+	@$(MAKE) $(PARALLEL) $(PROGRAM) unit-build
+	$(PYTHON) tests/all.py check
 
-## make unit | cli | lab-core   the parts of it
+## make test      make check, the network tests, and one ISO booted through to a healthy guest
+# The ISO build often waits for downloads, so the unit tests compile meanwhile.
+test: deps
+	$(MAKE) $(PARALLEL) $(PROGRAM)
+	$(MAKE) $(filter -j%,$(PARALLEL)) test-iso unit-build
+	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py
+
+test-iso:
+	$(MAKE) iso ISO=$(TEST_ISO) RECIPE=debian
+
+## make unit | cli | lab-core   parts of make test
 unit: unit-build
 	$(PYTHON) tests/all.py unit
 
 cli: $(PROGRAM)
 	$(PYTHON) tests/all.py cli
 
-lab-core: iso
-	$(PYTHON) tests/all.py lab
+lab-core: test-iso
+	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py smoke lab
 
-## make lab       every machine in QEMU: those of make test, and the long ones besides
+## make lab       all tests in VMs, including the upgrade from the last release (takes hours)
 lab: deps
 	@tests/deps.sh tests/lab/long-packages.txt
 	$(MAKE) iso
+	-$(MAKE) release-iso
 	$(PYTHON) -m pytest -q -rs -p no:cacheprovider tests/lab
+
+## make release-iso   the last release's ISO, built from git history; the upgrade tests are skipped without it
+release-iso:
+	tests/compat/build_release.sh iso RECIPE=debian
 
 ## make recipe-lab RECIPE=NAME   that recipe's image in QEMU with its seed, without a node; its directory beside it (PROFILE= GUEST= RECIPES=DIR KEEP=1)
 recipe-lab: $(PROGRAM)
@@ -76,7 +93,7 @@ recipe-lab: $(PROGRAM)
 ##                SECURITY_MIRROR=URL, NO_SECURITY=1, NO_FIRMWARE=1, REFRESH=1)
 iso:
 	@$(MAKE) $(PARALLEL) $(PROGRAM)
-	$(PROGRAM) image build --output $(BUILD)/richtfest.iso --cache $(or $(CACHE),$(BUILD)/cache) \
+	$(PROGRAM) image build --output $(ISO) --cache $(or $(CACHE),$(BUILD)/cache) \
 	  $(if $(MIRROR),--mirror $(MIRROR)) $(if $(SUITE),--suite $(SUITE)) $(if $(RECIPE),--recipe $(RECIPE)) \
 	  $(if $(SECURITY_MIRROR),--security-mirror $(SECURITY_MIRROR)) $(if $(filter 1,$(NO_SECURITY)),--no-security) \
 	  $(if $(filter 1,$(NO_FIRMWARE)),--no-firmware) $(if $(filter 1,$(REFRESH)),--refresh) \
@@ -91,7 +108,7 @@ bench: deps
 deps:
 	@tests/deps.sh
 
-## make lint      formatting, static analysis, the rules of the house
+## make lint      formatting, static analysis and the source layout rules
 lint:
 	@tests/deps.sh packages.txt tests/lint/packages.txt
 	$(MAKE) lint-now
@@ -99,10 +116,9 @@ lint:
 lint-now:
 	clang-format --dry-run -Werror $(FORMATTED)
 	$(PYTHON) tests/lint/rooms.py
-	cppcheck --quiet --error-exitcode=1 --inline-suppr --std=c11 -I. --enable=warning,performance,portability \
-	  --suppress=missingIncludeSystem --suppressions-list=tests/lint/cppcheck.txt -j2 $(ROOMS)
-	$(MAKE) CC=clang BUILD=$(BUILD)/clang all
-	$(MAKE) docs-check
+	cppcheck --quiet --error-exitcode=1 --inline-suppr --std=c11 -I. -DRF_VERSION='"0"' --enable=warning,performance,portability \
+	  --suppress=missingIncludeSystem --suppressions-list=tests/lint/cppcheck.txt -j$(shell nproc) $(ROOMS)
+	$(MAKE) $(PARALLEL) CC=clang BUILD=$(BUILD)/clang CFLAGS=-O0 HARDEN= docs-check
 
 ## make lint-new  quick: ruff, shellcheck, mypy and the C linters on the files not in tests/lint/exempt.txt
 lint-new:
@@ -114,7 +130,7 @@ format:
 
 ## make asan      the unit tests under AddressSanitizer and UBSan
 asan:
-	$(MAKE) BUILD=$(BUILD)/asan CFLAGS="-O1 -g -fsanitize=address,undefined -fno-omit-frame-pointer -fno-sanitize-recover" \
+	$(MAKE) $(PARALLEL) BUILD=$(BUILD)/asan CFLAGS="-O1 -g -fsanitize=address,undefined -fno-omit-frame-pointer -fno-sanitize-recover" \
 	  HARDEN= LDFLAGS="-fsanitize=address,undefined" unit
 
 ## make docs      the generated reference pages
@@ -163,6 +179,7 @@ unit-build: $(UNIT_TESTS)
 clean:
 	rm -rf $(BUILD)
 
+.PHONY: check test-iso release-iso
 .PHONY: help all run stop test unit cli lab-core lab recipe-lab iso bench deps lint lint-now lint-new format asan docs docs-check install unit-build clean
 .DEFAULT_GOAL := help
 -include $(OBJECTS:.o=.d) $(UNIT_TESTS:=.d)

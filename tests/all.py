@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The whole suite, with one line at the end that counts everything.
+"""Runs the tests of `make test` and prints one total.
 
-    tests/all.py [unit] [cli] [network] [lan] [lab]        parts; all of them by default
+    tests/all.py [PART...]      unit, cli, compat, network, lab, smoke, or check for the first three; default: all
 
-Those of the network mostly wait for packets that must not come, so the parts run side by side; the machines in QEMU then have both
-processors for themselves. Unit tests (cmocka) speak TAP; the others are pytest. A unit test that is not built counts as failed; a machine's test that lacks
-QEMU, firmware or the ISO is skipped and says why.
+Unit tests (cmocka) report in TAP; the others use pytest. A unit test that is not built counts as failed. A lab test
+that lacks QEMU, firmware or the ISO is skipped with its reason.
 """
 import concurrent.futures
 import os
@@ -15,6 +14,7 @@ import re
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 import xml.etree.ElementTree
 
@@ -98,17 +98,32 @@ def pytest_part(name, out, *options):
             counts.skipped.append(f"{test}: {case.find('skipped').get('message')}")
         else:
             counts.passed += 1
+    if run.returncode != 0 and not counts.failed:  # interrupted, or nothing was collected
+        counts.failed.append(f"{name}: pytest ended with {run.returncode}")
     return counts
 
 
-LAN = "tests/network/test_lan.py"  # the longest of them
-BESIDE = {  # these run side by side
-    "unit": unit,
-    "cli": lambda out: pytest_part("cli", out, "tests/cli"),
-    "network": lambda out: pytest_part("network", out, f"--ignore={LAN}", "tests/network"),
-    "lan": lambda out: pytest_part("lan", out, LAN),
-}
-ALONE = {"lab": lambda out: pytest_part("lab", out, "-m", "core", "tests/lab")}
+def pytest_job(name, *options):
+    """A job is (name, work). Its name up to the first hyphen is the part that it belongs to."""
+    return name, lambda out: pytest_part(name, out, *options)
+
+
+def network_jobs():
+    """One job per file, the largest first."""
+    files = sorted((TOP / "tests/network").rglob("test_*.py"), key=lambda path: -path.stat().st_size)
+    return [pytest_job(f"network-{path.stem.removeprefix('test_')}", path) for path in files]
+
+
+SMOKE = "tests/lab/test_smoke.py"
+CHECK = [("unit", unit), pytest_job("cli", "tests/cli"), pytest_job("compat", "tests/compat")]
+# Each queue is (jobs at a time, jobs), and all queues run at once. The smoke test takes longest and keeps about one
+# core busy. The network tests mostly wait for packets that must not arrive.
+QUEUES = [
+    (1, [pytest_job("smoke", SMOKE)]),
+    (2, [*CHECK, pytest_job("lab", "-m", "core", f"--ignore={SMOKE}", "tests/lab")]),
+    (2, network_jobs()),
+]
+PRINTING = threading.Lock()
 
 
 def counted(name, work, out):
@@ -125,28 +140,44 @@ def counted(name, work, out):
     return counts
 
 
-def side_by_side(parts):
-    """Each one's output is kept until it has ended, so that they don't mix."""
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        outs = [tempfile.TemporaryFile("w+", errors="replace") for _ in parts]
-        works = [pool.submit(counted, name, work, out) for (name, work), out in zip(parts, outs)]
-        for work, out in zip(works, outs):
-            work.result()
-            out.seek(0)
+def run_job(name, work):
+    """Prints the job's output in one piece when it has ended."""
+    with tempfile.TemporaryFile("w+", errors="replace") as out:
+        counts = counted(name, work, out)
+        out.seek(0)
+        with PRINTING:
             print(out.read(), end="", flush=True)
-    return [work.result() for work in works]
+    return counts
+
+
+def part_of(job):
+    return job[0].partition("-")[0]
+
+
+def run_parts(parts):
+    """Returns the total of these parts."""
+    total, pools, futures = Counts(), [], []
+    for width, jobs in QUEUES:
+        pools.append(concurrent.futures.ThreadPoolExecutor(width))
+        futures += [pools[-1].submit(run_job, *job) for job in jobs if part_of(job) in parts]
+    try:
+        for future in futures:
+            total.add(future.result())
+    finally:  # after Ctrl-C, start no more jobs
+        for pool in pools:
+            pool.shutdown(wait=False, cancel_futures=True)
+    return total
 
 
 def main(names):
-    unknown = set(names) - set(BESIDE) - set(ALONE)
-    if unknown:
-        sys.exit(f"there is no part {', '.join(sorted(unknown))}; there are: {', '.join([*BESIDE, *ALONE])}")
-    total = Counts()
-    for counts in side_by_side([part for part in BESIDE.items() if part[0] in names or not names]):
-        total.add(counts)
-    for name, work in ALONE.items():
-        if name in names or not names:
-            total.add(counted(name, work, sys.stdout))
+    known = {part_of(job) for _, jobs in QUEUES for job in jobs}
+    parts = set(names or known)
+    if "check" in parts:
+        parts = parts - {"check"} | set(map(part_of, CHECK))
+    if parts - known:
+        sys.exit(f"unknown part {', '.join(sorted(parts - known))}; choose from: check, {', '.join(sorted(known))}")
+    print(f"running: {', '.join(sorted(parts))}", flush=True)
+    total = run_parts(parts)
     for text in total.skipped:
         print("skipped:", text)
     for text in total.failed:

@@ -345,12 +345,25 @@ def site(url_iso, lab):
 
 
 @pytest.fixture
-def drilled(lab, built_iso, program, shipped_profile):
-    """(the Kept node of the drills, its web server)"""
-    node = Kept(os.path.join(KEPT, "drill"), 2, drill.SIZE, drill.MEMORY)
-    with node.taken(lab, built_iso, program, functools.partial(drill.profile_text, shipped_profile), drill.put_mark), node.site(lab) as server:
-        yield node, server
+def cached_node(lab, built_iso, program):
+    """Returns a function that gives (Kept node, its running web server) for a two-disk node. The node is installed on
+    first use and cached under its name until the ISO changes. `source` is another (ISO, program) to install with."""
+    with contextlib.ExitStack() as stack:
+
+        def take(name, profile_text, size, memory, furnish=lambda node: None, source=(built_iso, program)):
+            node = Kept(os.path.join(KEPT, name), 2, size, memory)
+            stack.enter_context(node.taken(lab, *source, profile_text, furnish))
+            return node, stack.enter_context(node.site(lab))
+
+        yield take
         lab.stop()  # before the next test has its port
+
+
+@pytest.fixture
+def drilled(cached_node, shipped_profile):
+    """(the Kept node of the drills, its web server)"""
+    profile_text = functools.partial(drill.profile_text, shipped_profile)
+    return cached_node("drill", profile_text, drill.SIZE, drill.MEMORY, drill.put_mark)
 
 
 @pytest.fixture

@@ -13,8 +13,6 @@ from richtfest_lab.vm import disks
 from richtfest_lab.vm.disks import GB, Disk
 from richtfest_lab.vm.machine import Spec
 
-pytestmark = pytest.mark.core
-
 FIRST_WORDS = 150  # seconds until the installer speaks, on a loaded host without KVM
 AGAIN = 90  # and until it has looked once more at a profile that was wrong
 
@@ -55,6 +53,7 @@ def with_error(text):
     return "\n".join(lines), found
 
 
+@pytest.mark.long
 def test_profiles_that_are_not_there_yet_wrong_or_too_much_for_the_machine(lab, url_iso, site, key, shipped_profile):
     """One boot, one mistake after the other, as a person would mend them: the machine asks again each time."""
     good = lab_profile(shipped_profile, site, key)
@@ -117,6 +116,7 @@ def test_profiles_that_are_not_there_yet_wrong_or_too_much_for_the_machine(lab, 
     untouched(machine, sums)
 
 
+@pytest.mark.long
 def test_a_medium_that_is_pulled_before_the_first_write(lab, url_iso, site, key, shipped_profile):
     """It was read whole and found good; then somebody detaches it, and the profile comes."""
     text = lab_profile(shipped_profile, site, key)
@@ -140,6 +140,7 @@ def test_a_medium_that_is_pulled_before_the_first_write(lab, url_iso, site, key,
     untouched(machine, sums)
 
 
+@pytest.mark.long
 def test_a_medium_with_a_sector_that_cannot_be_read(lab, url_iso, site, key, shipped_profile):
     """The drive says so instead of giving wrong bytes; the disks never hear of it."""
     text = lab_profile(shipped_profile, site, key)
@@ -159,6 +160,7 @@ def test_a_medium_with_a_sector_that_cannot_be_read(lab, url_iso, site, key, shi
     untouched(machine, sums)
 
 
+@pytest.mark.core
 def test_foreign_data_is_refused(lab, url_iso, site, key, shipped_profile):
     """A file system on one disk, a partition table on the other: both are named, neither is
     touched."""
@@ -182,6 +184,7 @@ def test_foreign_data_is_refused(lab, url_iso, site, key, shipped_profile):
     untouched(machine, sums)
 
 
+@pytest.mark.long
 def test_a_damaged_medium_is_stopped_before_the_first_write(lab, built_iso, program, site, key, shipped_profile):
     """Bytes flipped in the payload: the checksum finds them, and the disks never hear of it."""
     text = lab_profile(shipped_profile, site, key)

@@ -14,7 +14,7 @@ from richtfest_lab.nodes import small
 from richtfest_lab.nodes.reports import Reports
 from richtfest_lab.vm.machine import free_port
 
-pytestmark = pytest.mark.core
+pytestmark = pytest.mark.long
 
 
 @pytest.fixture

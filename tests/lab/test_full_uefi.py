@@ -190,10 +190,8 @@ def check_again(node, lab, reports):
     assert not unexpected, f"done once more: {unexpected}"
 
 
-@pytest.mark.parametrize("rebooted", [
-    pytest.param(False, id="first boot", marks=pytest.mark.core),
-    pytest.param(True, id="and a second", marks=pytest.mark.long),  # a guest's boot takes minutes here
-])
+@pytest.mark.long
+@pytest.mark.parametrize("rebooted", [False, True], ids=["first boot", "and a second"])
 def test_from_bare_disks_to_a_healthy_directory(lab, url_iso, site, key, kinit, shipped_profile, rebooted):
     node, realm = install(lab, url_iso, site, key, shipped_profile)
     reports, console = site.reports, node.machine.console

@@ -5,7 +5,7 @@ import os
 
 import pytest
 
-pytestmark = pytest.mark.core
+pytestmark = pytest.mark.long
 
 MOST = 1_600_000_000  # bytes, with the images of all recipes (image/builder/iso_size.h)
 

@@ -7,7 +7,7 @@ import pytest
 from richtfest_lab.benches.installation import KILLED, UNMOUNT, text_of
 from richtfest_lab.faults.powered import UML, bench_at_power
 
-pytestmark = [pytest.mark.core, pytest.mark.parametrize("kernel", [UML], indirect=True)]
+pytestmark = [pytest.mark.long, pytest.mark.parametrize("kernel", [UML], indirect=True)]
 
 SHAPE = "raid1x2"
 

@@ -21,7 +21,7 @@ from richtfest_lab.vm.console import plain
 from richtfest_lab.vm.disks import GB, Disk
 from richtfest_lab.vm.machine import Spec, free_port
 
-pytestmark = pytest.mark.core
+pytestmark = pytest.mark.long
 
 FIRST_WORDS = 150  # seconds until the installer speaks, on a loaded host without KVM
 AGAIN = 90  # and until it has looked once more at a profile that was wrong

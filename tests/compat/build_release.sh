@@ -1,0 +1,22 @@
+#!/bin/sh
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Builds the released version from git history, in build/release. The arguments go to its Makefile:
+#
+#     tests/compat/build_release.sh all                  build/release/build/richtfest
+#     tests/compat/build_release.sh iso RECIPE=debian    build/release/build/richtfest.iso
+set -eu
+release=f919ad0
+cd "$(dirname "$0")/../.."
+target=build/release
+if [ ! -e "$target/.commit-$release" ]; then
+    if ! git cat-file -e "$release^{commit}"; then
+        echo "cannot build release $release: this tree lacks that commit; use a full git clone" >&2
+        exit 2
+    fi
+    rm -rf "$target"
+    mkdir -p "$target"
+    git archive "$release" | tar -x -C "$target"
+    touch "$target/.commit-$release"
+fi
+# A build prunes its cache, so the release must not share one with the current version.
+exec make -C "$target" BUILD=build CACHE=build/cache "$@"

@@ -1,0 +1,39 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The whole-machine test of `make test`: one ISO, from blank disks to a mirrored node with a healthy Debian guest."""
+
+import dataclasses
+
+import pytest
+from richtfest_lab.inputs import profile
+from richtfest_lab.inputs.iso import Iso
+from richtfest_lab.network.httpd import Server
+from richtfest_lab.nodes import drill, kept, small
+from richtfest_lab.nodes.reports import Reports
+from richtfest_lab.vm.machine import free_port
+from test_full_uefi import check_disks, check_logins, check_secrets
+
+pytestmark = pytest.mark.core
+
+
+@pytest.fixture
+def site(lab):
+    """Independent of `url_iso`, whose file the other lab tests use at the same time."""
+    with Server(free_port(), reports=Reports(lab.path("events.jsonl"))) as server:
+        yield server
+
+
+def test_from_blank_disks_to_a_healthy_guest(lab, built_iso, program, site, key, shipped_profile):
+    text = profile.for_lab(shipped_profile, key, site.url("/report")).remove("guests")
+    profile.shrink(text, cores=2, memory=drill.MEMORY)
+    site.pages[kept.PAGE] = f"{text.text.rstrip()}\n{drill.GUESTS}"
+    iso = Iso(built_iso, lab.path("node.iso"), program).profile_url(site.url(kept.PAGE))
+    machine = lab.start(dataclasses.replace(small.spec(iso.path), memory=drill.MEMORY))
+    node = small.up_to_the_node(lab, machine, site, key, seconds=kept.RUN_SECONDS)
+
+    check_disks(node)
+    check_logins(node)
+    check_secrets(node, site.reports, machine.console, [node.password])
+    assert drill.in_guest(node, "uname -n").strip().partition(".")[0] == drill.GUEST
+    status = node.status()
+    assert status["healthy"], status
+    assert [(guest["name"], guest["healthy"]) for guest in status["guests"]["guests"]] == [(drill.GUEST, True)]
