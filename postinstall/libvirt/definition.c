@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/libvirt/definition.h"
+
+#include "base/core/file.h"
+#include "base/core/json.h"
+#include "base/core/memory.h"
+#include "base/core/paths.h"
+#include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/xml.h"
+
+#include <string.h>
+
+enum { FORMAT = 1, RECORD_MAX = 16 << 20 };
+
+struct snapshots {
+    virDomainSnapshotPtr *items;
+    int count;
+};
+
+static void snapshots_free(struct snapshots *snapshots)
+{
+    for (int i = 0; i < snapshots->count; i++)
+        virDomainSnapshotFree(snapshots->items[i]);
+    free(snapshots->items);
+}
+
+static int snapshots_list(virDomainPtr domain, struct snapshots *ret_snapshots, rf_error **err)
+{
+    ret_snapshots->count =
+        virDomainListAllSnapshots(domain, &ret_snapshots->items, VIR_DOMAIN_SNAPSHOT_LIST_TOPOLOGICAL);
+    if (ret_snapshots->count < 0)
+        return rf_libvirt_fail(err, "cannot list the snapshots of %s", virDomainGetName(domain));
+    return 0;
+}
+
+static int read_snapshots(virDomainPtr domain, json_t *list, rf_error **err)
+{
+    RF_CLEANUP(snapshots_free) struct snapshots snapshots = {0};
+    if (snapshots_list(domain, &snapshots, err) < 0)
+        return -1;
+    for (int i = 0; i < snapshots.count; i++) {
+        rf_autofree char *xml = virDomainSnapshotGetXMLDesc(snapshots.items[i], VIR_DOMAIN_SNAPSHOT_XML_SECURE);
+        const int current = xml ? virDomainSnapshotIsCurrent(snapshots.items[i], 0) : -1;
+        if (current < 0)
+            return rf_libvirt_fail(err, "cannot read a snapshot of %s", virDomainGetName(domain));
+        json_array_append_new(list, json_pack("{s:s,s:b}", "xml", xml, "current", current));
+    }
+    return 0;
+}
+
+json_t *rf_definition_read(rf_libvirt *libvirt, const char *name, rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
+    rf_autojson json_t *snapshots = json_array();
+    if (!domain || read_snapshots(domain, snapshots, err) < 0)
+        return NULL;
+    rf_autofree char *xml = virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE | VIR_DOMAIN_XML_SECURE);
+    if (xml)
+        return json_pack("{s:i,s:s,s:O}", "format", FORMAT, "domain", xml, "snapshots", snapshots);
+    rf_libvirt_fail(err, "cannot read the definition of %s", name);
+    return NULL;
+}
+
+static int forget_snapshots(virDomainPtr domain, rf_error **err)
+{
+    RF_CLEANUP(snapshots_free) struct snapshots snapshots = {0};
+    if (snapshots_list(domain, &snapshots, err) < 0)
+        return -1;
+    for (int i = snapshots.count; i-- > 0;)
+        if (virDomainSnapshotDelete(snapshots.items[i], VIR_DOMAIN_SNAPSHOT_DELETE_METADATA_ONLY) < 0)
+            return rf_libvirt_fail(err, "cannot remove the snapshot metadata of %s", virDomainGetName(domain));
+    return 0;
+}
+
+static int redefine_snapshot(virDomainPtr domain, const json_t *entry, rf_error **err)
+{
+    const unsigned current = json_is_true(json_object_get(entry, "current")) ? VIR_DOMAIN_SNAPSHOT_CREATE_CURRENT : 0;
+    virDomainSnapshotPtr snapshot =
+        virDomainSnapshotCreateXML(domain, rf_json_string(entry, "xml"), VIR_DOMAIN_SNAPSHOT_CREATE_REDEFINE | current);
+    if (!snapshot)
+        return rf_libvirt_fail(err, "cannot restore the snapshot metadata of %s", virDomainGetName(domain));
+    virDomainSnapshotFree(snapshot);
+    return 0;
+}
+
+int rf_definition_write(rf_libvirt *libvirt, const json_t *definition, rf_error **err)
+{
+    if (rf_json_integer(definition, "format", 0) != FORMAT)
+        return rf_fail(err, RF_FAILED, "the guest's definition has an unknown format; update Richtfest on this node");
+    virConnectPtr connection = rf_libvirt_connect(libvirt, err);
+    if (!connection)
+        return -1;
+    rf_autodomain virDomainPtr domain = virDomainDefineXML(connection, rf_json_string(definition, "domain"));
+    if (!domain)
+        return rf_libvirt_fail(err, "cannot define the guest");
+    if (forget_snapshots(domain, err) < 0)
+        return -1;
+    const json_t *snapshots = json_object_get(definition, "snapshots");
+    for (size_t i = 0; i < json_array_size(snapshots); i++)
+        if (redefine_snapshot(domain, json_array_get(snapshots, i), err) < 0)
+            return -1;
+    return 0;
+}
+
+int rf_definition_forget_snapshots(rf_libvirt *libvirt, const char *name, rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
+    return domain ? forget_snapshots(domain, err) : -1;
+}
+
+int rf_definition_forget(rf_libvirt *libvirt, const char *name, rf_error **err)
+{
+    struct rf_domain_status status;
+    if (rf_domain_status(libvirt, name, &status, err) < 0)
+        return -1;
+    if (!status.defined)
+        return 0;
+    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
+    if (!domain)
+        return -1;
+    if (virDomainUndefineFlags(domain, VIR_DOMAIN_UNDEFINE_MANAGED_SAVE | VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA |
+                                           VIR_DOMAIN_UNDEFINE_CHECKPOINTS_METADATA | VIR_DOMAIN_UNDEFINE_KEEP_NVRAM |
+                                           VIR_DOMAIN_UNDEFINE_KEEP_TPM) < 0)
+        return rf_libvirt_fail(err, "cannot undefine guest %s", name);
+    return 0;
+}
+
+char *rf_definition_nvram(const json_t *definition)
+{
+    const char *xml = rf_json_string(definition, "domain");
+    rf_autoxml xmlDoc *document = xml ? rf_xml_parse("domain", xml, NULL) : NULL;
+    const xmlNode *nvram = document ? rf_xml_child(rf_xml_child(rf_xml_root(document), "os"), "nvram") : NULL;
+    return nvram ? (char *)xmlNodeGetContent(nvram) : NULL;
+}
+
+static char *record_path(const char *root, const char *name, const char *file)
+{
+    return rf_format("%s" RF_STATE_GUESTS "/%s/%s", root, name, file);
+}
+
+int rf_definition_save(rf_libvirt *libvirt, const char *root, const char *name, rf_error **err)
+{
+    rf_autojson json_t *definition = rf_definition_read(libvirt, name, err);
+    if (!definition)
+        return -1;
+    rf_autofree char *path = record_path(root, name, "definition.json"), *text = rf_json_text(definition);
+    rf_autofree char *nvram = rf_definition_nvram(definition), *copy = record_path(root, name, "nvram");
+    if (nvram && rf_copy_file(nvram, copy, 0600, NULL, NULL, err) < 0)
+        return -1;
+    return rf_write_file(path, text, strlen(text), 0600, err);
+}
+
+static json_t *load(const char *root, const char *name, rf_error **err)
+{
+    rf_autofree char *path = record_path(root, name, "definition.json");
+    return rf_json_load(path, RECORD_MAX, err);
+}
+
+int rf_definition_restore_nvram(const char *root, const char *name, rf_error **err)
+{
+    rf_autojson json_t *definition = load(root, name, err);
+    if (!definition)
+        return -1;
+    rf_autofree char *nvram = rf_definition_nvram(definition), *copy = record_path(root, name, "nvram");
+    return nvram ? rf_copy_file(copy, nvram, 0600, NULL, NULL, err) : 0;
+}
+
+int rf_definition_restore(rf_libvirt *libvirt, const char *root, const char *name, rf_error **err)
+{
+    struct rf_domain_status status;
+    rf_autojson json_t *definition = load(root, name, err);
+    if (!definition || rf_domain_status(libvirt, name, &status, err) < 0 ||
+        (!status.active && rf_definition_restore_nvram(root, name, err) < 0))
+        return -1;
+    return rf_definition_write(libvirt, definition, err);
+}

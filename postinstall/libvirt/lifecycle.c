@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/libvirt/lifecycle.h"
+
+#include "base/core/memory.h"
+
+#include <libvirt/virterror.h>
+
+rf_libvirt *rf_libvirt_peer(const char *node)
+{
+    rf_autofree char *uri = rf_format("qemu+ssh://%s/system?command=/usr/lib/richtfest/libvirt-ssh", node);
+    return rf_libvirt_new(uri, 0);
+}
+
+static int find(rf_libvirt *libvirt, const char *name, virDomainPtr *ret_domain, rf_error **err)
+{
+    virConnectPtr connection = rf_libvirt_connect(libvirt, err);
+    return connection ? rf_domain_find(connection, name, ret_domain, err) : -1;
+}
+
+virDomainPtr rf_domain_require(rf_libvirt *libvirt, const char *name, rf_error **err)
+{
+    virDomainPtr domain = NULL;
+    if (find(libvirt, name, &domain, err) == 0)
+        rf_fail(err, RF_FAILED, "guest %s is not defined in libvirt", name);
+    return domain;
+}
+
+int rf_domain_status(rf_libvirt *libvirt, const char *name, struct rf_domain_status *ret_status, rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = NULL;
+    int state, reason;
+    *ret_status = (struct rf_domain_status){0};
+    const int found = find(libvirt, name, &domain, err);
+    if (found <= 0)
+        return found;
+    const int persistent = virDomainIsPersistent(domain);
+    if (persistent < 0 || virDomainGetState(domain, &state, &reason, 0) < 0)
+        return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN ? 0 : rf_libvirt_fail(err, "cannot query guest %s", name);
+    *ret_status = (struct rf_domain_status){
+        .defined = persistent,
+        .active = state != VIR_DOMAIN_SHUTOFF,
+        .running = state == VIR_DOMAIN_RUNNING || state == VIR_DOMAIN_BLOCKED,
+        .migrating = state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_MIGRATION,
+        .migrated = state == VIR_DOMAIN_SHUTOFF && reason == VIR_DOMAIN_SHUTOFF_MIGRATED,
+    };
+    return 0;
+}
+
+/* Runs `operation`. Its failure does not count if the domain is in the wanted state afterwards. */
+static int control(rf_libvirt *libvirt, const char *name, int (*operation)(virDomainPtr), bool to_running,
+                   const char *verb, rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = NULL;
+    struct rf_domain_status status;
+    if (find(libvirt, name, &domain, err) < 0)
+        return -1;
+    if (domain && operation(domain) == 0)
+        return 0;
+    rf_autofree char *cause = rf_strdup(virGetLastErrorMessage());
+    if (rf_domain_status(libvirt, name, &status, NULL) == 0 && (to_running ? status.running : !status.active))
+        return 0;
+    return rf_fail(err, RF_FAILED, "cannot %s guest %s: %s", verb, name, cause);
+}
+
+int rf_domain_resume(rf_libvirt *libvirt, const char *name, rf_error **err)
+{
+    return control(libvirt, name, virDomainResume, true, "resume", err);
+}
+
+int rf_domain_request_shutdown(rf_libvirt *libvirt, const char *name, rf_error **err)
+{
+    return control(libvirt, name, virDomainShutdown, false, "shut down", err);
+}
+
+int rf_domain_kill(rf_libvirt *libvirt, const char *name, rf_error **err)
+{
+    return control(libvirt, name, virDomainDestroy, false, "power off", err);
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* State and power control of a domain by name, on this node or on another cluster member. */
+#pragma once
+
+#include "postinstall/libvirt/libvirt.h"
+
+#include <stdbool.h>
+
+struct rf_domain_status {
+    bool defined;   /* has a persistent definition */
+    bool active;    /* has a QEMU process */
+    bool running;   /* executes instructions */
+    bool migrating; /* paused by a migration that has not completed */
+    bool migrated;  /* off because a migration completed */
+};
+
+/* libvirt on the member `node`, over the cluster's SSH service. Connects on first use; the caller frees it. */
+rf_libvirt *rf_libvirt_peer(const char *node);
+
+/* The caller frees the domain. NULL and *err if it does not exist. */
+virDomainPtr rf_domain_require(rf_libvirt *libvirt, const char *name, rf_error **err);
+
+/* All fields are false for a domain that does not exist. */
+int rf_domain_status(rf_libvirt *libvirt, const char *name, struct rf_domain_status *ret_status, rf_error **err);
+
+/* Resumes a paused domain; succeeds if it is running already. */
+int rf_domain_resume(rf_libvirt *libvirt, const char *name, rf_error **err);
+
+/* Presses the power button and returns; succeeds if the domain is off. */
+int rf_domain_request_shutdown(rf_libvirt *libvirt, const char *name, rf_error **err);
+
+/* Kills the domain's QEMU; succeeds if there is none. */
+int rf_domain_kill(rf_libvirt *libvirt, const char *name, rf_error **err);

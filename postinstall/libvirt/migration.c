@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/libvirt/migration.h"
+
+#include "base/core/memory.h"
+#include "base/core/units.h"
+#include "postinstall/libvirt/xml.h"
+
+#include <string.h>
+#include <time.h>
+
+enum {
+    STALL_SECONDS = 120, /* TCP alone would hold the guest's writes for a quarter of an hour after a link failure */
+    ABORT_SECONDS = 60,
+    POLL_MS = 200,
+};
+
+static int check_device(const xmlNode *device, const char *name, const char *disk, bool live, rf_error **err)
+{
+    const char *kind = (const char *)device->name;
+    const xmlNode *source = rf_xml_child(device, "source");
+    if (strcmp(kind, "hostdev") == 0 || strcmp(kind, "filesystem") == 0)
+        return rf_fail(err, RF_FAILED, "%s uses a device or directory of this node; detach it first", name);
+    if (strcmp(kind, "disk") != 0 || !source)
+        return 0;
+    static const char *const attributes[] = {"file", "dev", "volume", "dir"};
+    for (size_t i = 0; i < RF_COUNT(attributes); i++) {
+        rf_autofree char *path = rf_xml_attribute(source, attributes[i]);
+        if (path && strcmp(path, disk) != 0)
+            return rf_fail(err, RF_FAILED, "%s has another drive, %s, that cannot move; %s", name, path,
+                           live ? "it is detached at the next shutdown, so use --offline" : "detach it first");
+    }
+    return 0;
+}
+
+static int check_devices(virDomainPtr domain, const char *disk, bool live, rf_error **err)
+{
+    const char *name = virDomainGetName(domain);
+    rf_autofree char *xml = virDomainGetXMLDesc(domain, live ? 0 : VIR_DOMAIN_XML_INACTIVE);
+    if (!xml)
+        return rf_libvirt_fail(err, "cannot read the definition of %s", name);
+    rf_autoxml xmlDoc *document = rf_xml_parse("domain", xml, err);
+    if (!document)
+        return -1;
+    rf_autofree char *mode = rf_xml_attribute(rf_xml_child(rf_xml_root(document), "cpu"), "mode");
+    if (live && mode && strcmp(mode, "host-passthrough") == 0)
+        return rf_fail(err, RF_FAILED,
+                       "%s runs with this node's own CPU model instead of the cluster's; use --offline, or shut the "
+                       "guest down and start it once",
+                       name);
+    xmlNode *devices = rf_xml_child(rf_xml_root(document), "devices");
+    for (xmlNode *device = xmlFirstElementChild(devices); device; device = xmlNextElementSibling(device))
+        if (check_device(device, name, disk, live, err) < 0)
+            return -1;
+    return 0;
+}
+
+int rf_migration_check_source(rf_libvirt *libvirt, const char *name, const char *disk, bool live,
+                              uint64_t *ret_capacity, rf_error **err)
+{
+    virDomainBlockInfo info;
+    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
+    if (!domain || check_devices(domain, disk, false, err) < 0 || (live && check_devices(domain, disk, true, err) < 0))
+        return -1;
+    const int saved = virDomainHasManagedSaveImage(domain, 0);
+    if (saved > 0)
+        return rf_fail(err, RF_FAILED, "%s has a saved memory state on this node; start the guest first", name);
+    if (saved < 0 || (ret_capacity && virDomainGetBlockInfo(domain, disk, &info, 0) < 0))
+        return rf_libvirt_fail(err, "cannot inspect the disk of %s", name);
+    if (ret_capacity)
+        *ret_capacity = info.capacity;
+    return 0;
+}
+
+struct job {
+    const struct rf_migration *migration;
+    virDomainPtr domain;
+    virConnectPtr target;
+    rf_error *error;
+};
+
+static void *migrate(void *data)
+{
+    struct job *job = data;
+    const struct rf_migration *migration = job->migration;
+    rf_autofree char *uri = rf_format("tcp://%s", migration->address);
+    virTypedParameter parameters[] = {
+        {VIR_MIGRATE_PARAM_URI, VIR_TYPED_PARAM_STRING, {.s = uri}},
+        {VIR_MIGRATE_PARAM_LISTEN_ADDRESS, VIR_TYPED_PARAM_STRING, {.s = (char *)migration->address}},
+        {VIR_MIGRATE_PARAM_BANDWIDTH, VIR_TYPED_PARAM_ULLONG, {.ul = (migration->bandwidth + RF_MIB - 1) / RF_MIB}},
+    };
+    /* Throttling and synchronous writes make a busy guest converge. */
+    unsigned flags = VIR_MIGRATE_LIVE | VIR_MIGRATE_PAUSED | VIR_MIGRATE_AUTO_CONVERGE | VIR_MIGRATE_ABORT_ON_ERROR;
+    if (migration->copy_disk)
+        flags |= VIR_MIGRATE_NON_SHARED_DISK | VIR_MIGRATE_NON_SHARED_SYNCHRONOUS_WRITES;
+    rf_autodomain virDomainPtr arrived =
+        virDomainMigrate3(job->domain, job->target, parameters, RF_COUNT(parameters), flags);
+    if (!arrived)
+        rf_libvirt_fail(&job->error, "the migration of %s failed", migration->name);
+    else if (virDomainIsActive(job->domain) != 0)
+        rf_fail(&job->error, RF_FAILED, "libvirt did not stop %s on this node after the migration", migration->name);
+    return NULL;
+}
+
+static bool joined_within_a_second(pthread_t thread)
+{
+    struct timespec deadline;
+    clock_gettime(CLOCK_MONOTONIC, &deadline);
+    deadline.tv_sec++;
+    return pthread_clockjoin_np(thread, NULL, CLOCK_MONOTONIC, &deadline) == 0;
+}
+
+/* Waits for the job's thread. Returns why the job was aborted, or NULL. */
+static const char *supervise(struct rf_step_env *env, const struct job *job, pthread_t thread)
+{
+    const char *reason = NULL;
+    uint64_t sent = 0;
+    double advanced = rf_now();
+    while (!joined_within_a_second(thread)) {
+        virDomainJobInfo info;
+        if (virDomainGetJobInfo(job->domain, &info) == 0 && info.dataTotal && info.dataProcessed != sent) {
+            sent = info.dataProcessed;
+            advanced = rf_now();
+            rf_step_progress(env, sent, sent + info.dataRemaining, "bytes");
+        }
+        if (job->migration->cancelled && job->migration->cancelled())
+            reason = "cancelled";
+        else if (rf_now() - advanced > STALL_SECONDS)
+            reason = "no data reaches the target; check the mesh between the nodes";
+        if (reason)
+            virDomainAbortJob(job->domain);
+    }
+    return reason;
+}
+
+int rf_migration_run(struct rf_step_env *env, const struct rf_migration *migration, rf_error **err)
+{
+    pthread_t thread;
+    rf_autodomain virDomainPtr domain = rf_domain_require(migration->source, migration->name, err);
+    struct job job = {migration, domain, domain ? rf_libvirt_connect(migration->target, err) : NULL, NULL};
+    if (!job.target)
+        return -1;
+    const int failure = pthread_create(&thread, NULL, migrate, &job);
+    if (failure)
+        return rf_fail_errno(err, RF_FAILED, failure, "cannot start the migration thread");
+    const char *reason = supervise(env, &job, thread);
+    rf_autoerror rf_error *error = job.error;
+    if (!error)
+        return 0;
+    if (err)
+        *err = RF_STEAL(error);
+    return reason ? rf_wrap(err, "%s", reason) : -1;
+}
+
+static int end_job(rf_libvirt *libvirt, const char *name, rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
+    if (!domain)
+        return -1;
+    for (const double deadline = rf_now() + ABORT_SECONDS; rf_now() < deadline; usleep(POLL_MS * 1000)) {
+        virDomainJobInfo info;
+        const int active = rf_domain_active(domain, err);
+        if (active <= 0)
+            return active;
+        if (virDomainGetJobInfo(domain, &info) == 0 && info.type == VIR_DOMAIN_JOB_NONE)
+            return 0;
+        virDomainAbortJob(domain);
+    }
+    return rf_fail(err, RF_FAILED, "libvirt has not ended the migration of %s; see 'virsh domjobinfo %s'", name, name);
+}
+
+int rf_migration_abort(rf_libvirt *libvirt, const char *name, rf_error **err)
+{
+    struct rf_domain_status status;
+    if (rf_domain_status(libvirt, name, &status, err) < 0)
+        return -1;
+    if (status.active && (end_job(libvirt, name, err) < 0 || rf_domain_status(libvirt, name, &status, err) < 0))
+        return -1;
+    return status.migrating ? rf_domain_resume(libvirt, name, err) : 0;
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * Live migration to another cluster member: control over SSH, memory and disk over the mesh.
+ *
+ * The guest arrives paused and transient. If the target's last reply is lost, libvirt resumes the source although the
+ * target has the guest too, so the caller resumes the target only after the source is known to be off.
+ */
+#pragma once
+
+#include "base/run/step.h"
+#include "postinstall/libvirt/lifecycle.h"
+
+struct rf_migration {
+    rf_libvirt *source, *target;
+    const char *name;
+    const char *address;     /* the target's mesh address */
+    bool copy_disk;          /* into an existing image of the same path and size; otherwise the disk is shared */
+    uint64_t bandwidth;      /* bytes per second; 0: unlimited */
+    bool (*cancelled)(void); /* optional; polled while the migration runs */
+};
+
+/* Fails if the guest depends on anything of this node but `disk`. If `live`, its running configuration counts too.
+ * *ret_capacity (optional) is the disk's virtual size. */
+int rf_migration_check_source(rf_libvirt *libvirt, const char *name, const char *disk, bool live,
+                              uint64_t *ret_capacity, rf_error **err);
+
+/* Blocks and reports progress. The guest must have no snapshot metadata. On success the source's QEMU has exited and
+ * the caller resumes and defines the guest on the target. After a failure the guest has not run on the target, but a
+ * paused copy may remain there: call rf_migration_abort, then look at both sides. */
+int rf_migration_run(struct rf_step_env *env, const struct rf_migration *migration, rf_error **err);
+
+/* Ends an outgoing migration, also that of a killed process, and resumes the guest if it is still here. */
+int rf_migration_abort(rf_libvirt *libvirt, const char *name, rf_error **err);
