@@ -22,6 +22,7 @@
 #include "postinstall/model/guest_address.h"
 #include "postinstall/model/guest_past.h"
 #include "postinstall/network/bridge.h"
+#include "postinstall/network/cluster_steps.h"
 #include "postinstall/network/firewall.h"
 #include "postinstall/network/http_proxy.h"
 #include "postinstall/network/isolation.h"
@@ -58,6 +59,7 @@ static json_t *files_json(const char *root)
         if (digest)
             json_object_set_new(files, paths[i], digest);
     }
+    rf_cluster_network_facts(files, root);
     return files;
 }
 

@@ -15,6 +15,7 @@
 #include "postinstall/libvirt/network.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/network/bridge.h"
+#include "postinstall/network/cluster_steps.h"
 #include "postinstall/network/firewall.h"
 #include "postinstall/network/http_proxy.h"
 #include "postinstall/network/isolation.h"
@@ -99,6 +100,7 @@ static void add_node(const rf_node_model *model, const json_t *facts, rf_plan *p
         plan, &rf_step_firewall, model, RF_PHASE_NODE, "firewall", "Let in SSH and Cockpit%s%s, and nothing else",
         rf_node_published(model) ? ", the published names" : "", rf_node_vpn(model) ? ", the VPN" : "");
     step->done = same_digest(json_object_get(files, RF_FIREWALL_FILE), rules);
+    rf_cluster_network_plan_add(model, facts, plan);
     if (model->guests_count == 0 || is_true(facts, "pool_unmounted"))
         return;
     step = rf_plan_add(plan, &rf_step_ca, model, RF_PHASE_NODE, "ca", "Make the node's own certificate authority");

@@ -19,7 +19,7 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_artefact_verify, &rf_cmd_root_list,       &rf_cmd_root_deploy,   &rf_cmd_root_rollback,
     &rf_cmd_root_snapshot,   &rf_cmd_root_prune,      &rf_cmd_root_good,     &rf_cmd_docs,
     &rf_cmd_md_event,        &rf_cmd_watch_guests,    &rf_cmd_watch_logins,  &rf_cmd_uplink,
-    &rf_cmd_state_export,    &rf_cmd_takeover,
+    &rf_cmd_state_export,    &rf_cmd_takeover,        &rf_cmd_guest_routes,  &rf_cmd_front_switch,
 };
 
 static const char exit_codes[] =

@@ -39,15 +39,15 @@ static enum rf_health ask_one(const struct rf_node_guest *guest, const struct rf
     bounded.seconds = rf_guest_answer_seconds(guest, probe->seconds);
     if (seconds_max && bounded.seconds > seconds_max)
         bounded.seconds = seconds_max;
-    struct rf_probe_context context = {.agent = agent,
-                                       .address = guest->address,
-                                       .running =
-                                           probe->ops == &rf_probe_running && rf_domain_running(guest, NULL) == 1,
-                                       .settings = guest->settings,
-                                       .secrets = secrets,
-                                       .directory_secrets = directory_secrets,
-                                       .proxy = "127.0.0.1",
-                                       .ca_file = rf_exists(ca_file) ? ca_file : NULL};
+    struct rf_probe_context context = {
+        .agent = agent,
+        .address = guest->address,
+        .running = probe->ops == &rf_probe_running && rf_domain_running(guest, NULL) == 1,
+        .settings = guest->settings,
+        .secrets = secrets,
+        .directory_secrets = directory_secrets,
+        .proxy = guest->node->cluster ? guest->node->cluster->front_address : "127.0.0.1",
+        .ca_file = rf_exists(ca_file) ? ca_file : NULL};
     return probe->ops->ask(&bounded, &context, ret_words);
 }
 

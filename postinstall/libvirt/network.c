@@ -4,6 +4,7 @@
 
 #include "base/core/memory.h"
 #include "postinstall/libvirt/libvirt.h"
+#include "postinstall/network/routing.h"
 
 #include <string.h>
 
@@ -43,6 +44,17 @@ static void add_published(xmlNode *dns, const rf_node_model *model)
     }
 }
 
+/* The last member's pool ends with the broadcast address; in a /27 it holds nothing else. */
+static void add_member_range(xmlNode *dhcp, const rf_node_model *model)
+{
+    const struct rf_subnet pool = rf_routing_dhcp_pool(model);
+    const uint32_t count = (1U << (32 - pool.prefix)) - (model->cluster->self->index == RF_CLUSTER_NODES_MAX);
+    if (!count)
+        return;
+    rf_autofree char *first = rf_subnet_address(&pool, 0), *last = rf_subnet_address(&pool, count - 1);
+    rf_xml_add(dhcp, "range", "start", first, "end", last, NULL);
+}
+
 static void add_addresses(xmlNode *root, const rf_node_model *model)
 {
     rf_autofree char *node = rf_subnet_node(&model->subnet);
@@ -50,7 +62,10 @@ static void add_addresses(xmlNode *root, const rf_node_model *model)
     rf_autofree char *prefix = rf_format("%u", model->subnet.prefix);
     xmlNode *ip = rf_xml_add(root, "ip", "address", node, "prefix", prefix, NULL);
     xmlNode *dhcp = rf_xml_add(ip, "dhcp", NULL);
-    rf_xml_add(dhcp, "range", "start", first, "end", last, NULL);
+    if (model->cluster && model->cluster->self->index)
+        add_member_range(dhcp, model);
+    else
+        rf_xml_add(dhcp, "range", "start", first, "end", last, NULL);
     for (size_t i = 0; i < model->guests_count; i++) {
         const struct rf_node_guest *guest = &model->guests[i];
         rf_xml_add(dhcp, "host", "mac", guest->mac, "name", guest->asked->name, "ip", guest->address, NULL);
@@ -60,15 +75,15 @@ static void add_addresses(xmlNode *root, const rf_node_model *model)
 xmlDoc *rf_network_xml(const rf_node_model *model)
 {
     char uuid[RF_UUID_TEXT], mac[18];
-    rf_uuid(model->profile->node.id, "network/guests", uuid);
-    rf_mac(model->profile->node.id, "network/guests", mac);
+    rf_uuid(rf_profile_identity(model->profile), "network/guests", uuid);
+    rf_mac(rf_profile_identity(model->profile), "network/guests", mac);
     xmlDoc *document = rf_xml_new("network");
     xmlNode *root = rf_xml_root(document);
     rf_xml_add_text(root, "name", RF_NETWORK_NAME);
     rf_xml_add_text(root, "uuid", uuid);
     rf_xml_add(root, "forward", "mode", "open",
                NULL); /* what may pass is ours to say (postinstall/network/isolation.c) */
-    rf_xml_add(root, "bridge", "name", RF_NETWORK_BRIDGE, "stp", "on", "delay", "0", NULL);
+    rf_xml_add(root, "bridge", "name", RF_NETWORK_BRIDGE, "stp", model->cluster ? "off" : "on", "delay", "0", NULL);
     rf_xml_add(root, "mac", "address", mac, NULL);
     rf_xml_add(root, "port", "isolated", "yes", NULL);
     if (model->guests_count) {
@@ -85,6 +100,7 @@ static bool same(const xmlDoc *actual, const xmlDoc *wanted)
 {
     const xmlNode *a = rf_xml_root(actual), *w = rf_xml_root(wanted);
     return rf_xml_contains(a, w) && rf_xml_count(a, "host") == rf_xml_count(w, "host") &&
+           rf_xml_count(a, "range") == rf_xml_count(w, "range") &&
            rf_xml_count(a, "hostname") == rf_xml_count(w, "hostname") &&
            rf_xml_count(a, "forwarder") == rf_xml_count(w, "forwarder");
 }
@@ -93,6 +109,8 @@ bool rf_network_same(const rf_node_model *model, const char *actual_xml)
 {
     rf_autoxml xmlDoc *wanted = rf_network_xml(model);
     rf_autoxml xmlDoc *actual = rf_xml_parse("network", actual_xml, NULL);
+    if (model->cluster) /* richtfest-routes.service turns STP off without a restart of the network */
+        xmlUnsetProp((xmlNode *)rf_xml_child(rf_xml_root(wanted), "bridge"), (const xmlChar *)"stp");
     return actual && same(actual, wanted);
 }
 
@@ -159,6 +177,21 @@ static void update_hosts(virNetworkPtr network, const xmlDoc *live, const xmlDoc
     }
 }
 
+static const xmlNode *range_of(const xmlDoc *document)
+{
+    return rf_xml_child(rf_xml_child(rf_xml_child(rf_xml_root(document), "ip"), "dhcp"), "range");
+}
+
+/* Founding a cluster narrows the DHCP range, which must not disconnect the guests. */
+static void update_range(virNetworkPtr network, const xmlDoc *live, const xmlDoc *wanted)
+{
+    const xmlNode *old = range_of(live), *new = range_of(wanted);
+    if (!old || !new || rf_xml_contains(old, new))
+        return;
+    update(network, VIR_NETWORK_UPDATE_COMMAND_ADD_LAST, VIR_NETWORK_SECTION_IP_DHCP_RANGE, wanted, new);
+    update(network, VIR_NETWORK_UPDATE_COMMAND_DELETE, VIR_NETWORK_SECTION_IP_DHCP_RANGE, live, old);
+}
+
 /* Its bridge goes away with it. libvirt puts running guests' interfaces back into the new one when it starts itself. */
 static int restart(struct rf_step_env *env, virConnectPtr connection, virNetworkPtr network, rf_error **err)
 {
@@ -181,6 +214,7 @@ static int refresh_running(struct rf_step_env *env, virConnectPtr connection, vi
     if (!live)
         return -1;
     update_hosts(network, live, wanted);
+    update_range(network, live, wanted);
     return says_the_same(network, model, 0) ? 0 : restart(env, connection, network, err);
 }
 

@@ -3,6 +3,7 @@
 #include "postinstall/network/firewall.h"
 
 #include "base/core/memory.h"
+#include "postinstall/network/cluster_rules.h"
 #include "postinstall/network/isolation_lan.h"
 #include "postinstall/network/ruleset.h"
 
@@ -58,10 +59,13 @@ static char *node(const rf_node_model *model)
 {
     bool published = model && rf_node_published(model);
     rf_autofree char *silent = model ? rf_lan_silent(model) : rf_strdup("");
-    char *text = rf_format("%s%s%s%s", input, silent, world, published ? proxy : "");
+    char *text = rf_format("%s%s", input, silent);
+    rf_cluster_rules_input(&text, model);
+    rf_append(&text, "%s%s", world, published ? proxy : "");
     if (model && rf_node_vpn(model))
         rf_append(&text, "        udp dport %u accept comment \"WireGuard\"\n", model->profile->access.vpn.port);
     rf_append(&text, "    }\n\n%s%s        drop\n    }\n", guests, published ? proxy : "");
+    rf_cluster_rules_node(&text, model);
     return text;
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/network/cluster_rules.h"
 #include "postinstall/network/isolation_lan.h"
 #include "postinstall/network/ruleset.h"
 
@@ -43,6 +44,10 @@ static void append_port(char **text, const char *from, const struct rf_node_gues
         port->last > port->port ? rf_format("%u-%u", port->port, port->last) : rf_format("%u", port->port);
     rf_append(text, "        %sip daddr %s %s dport %s accept comment \"%s\"\n", from, to->address, port->protocol,
               range, comment);
+    if (to->node->cluster && strcmp(port->protocol, "tcp") == 0 && strstr(from, "saddr")) {
+        rf_autofree char *back = rf_replace(from, "saddr", "daddr");
+        rf_append(text, "        %sip saddr %s tcp sport %s " RF_TCP_REPLY " accept\n", back, to->address, range);
+    }
 }
 
 static void append_reached(char **text, const struct rf_node_guest *guest, const struct rf_node_guest *to)
@@ -78,11 +83,11 @@ static void append_between(char **text, const struct rf_node_guest *to)
     }
 }
 
-static void append_vpn(char **text, const struct rf_node_guest *to)
+static void append_vpn(char **text, const char *from, const struct rf_node_guest *to)
 {
     for (size_t i = 0; i < to->recipe->ports_count; i++)
         if (to->recipe->ports[i].to & RF_TO_VPN)
-            append_port(text, "iifname " VPN " ", to, &to->recipe->ports[i], "VPN");
+            append_port(text, from, to, &to->recipe->ports[i], "VPN");
 }
 
 static void append_reaches(char **text, const struct rf_node_guest *guest)
@@ -142,20 +147,33 @@ static void append_mss_clamp(char **text)
                     "    }\n");
 }
 
+static void append_cluster_chains(char **text, const rf_node_model *model)
+{
+    rf_autofree char *vpn_rules = rf_strdup("");
+    for (size_t i = 0; rf_node_vpn(model) && i < model->guests_count; i++) {
+        rf_autofree char *from = rf_format("ip saddr %s ", model->profile->access.vpn.subnet);
+        append_vpn(&vpn_rules, from, &model->guests[i]);
+    }
+    rf_cluster_rules_guests(text, model, vpn_rules);
+}
+
 /* What the node passes on. */
 static char *routed(const rf_node_model *model)
 {
     const char *subnet = model->profile->network.guests.subnet;
     char *text = NULL;
     append_owners(&text, model);
+    rf_cluster_rules_forward(&text, model);
     rf_append(&text, "        iifname " BRIDGE " oifname " BRIDGE " goto between\n"
                      "        oifname " BRIDGE " goto inward\n"
                      "        oifname " VPN " ct state new drop\n"
                      "        iifname " VPN " drop\n");
     rf_lan_routed(&text, model);
-    rf_append(&text, "    }\n\n"
-                     "    chain between {\n"
-                     "        ct state vmap { established : accept, related : accept, invalid : drop }\n");
+    rf_append(&text,
+              "    }\n\n"
+              "    chain between {\n"
+              "        %sct state vmap { established : accept, related : accept, invalid : drop }\n",
+              model->cluster ? "meta l4proto != tcp " : "");
     for (size_t i = 0; i < model->guests_count; i++)
         append_between(&text, &model->guests[i]);
     for (size_t i = 0; i < model->guests_count; i++)
@@ -166,15 +184,17 @@ static char *routed(const rf_node_model *model)
                      "    chain inward {\n"
                      "        ct state vmap { established : accept, related : accept, invalid : drop }\n");
     for (size_t i = 0; i < model->guests_count; i++)
-        append_vpn(&text, &model->guests[i]);
+        append_vpn(&text, "iifname " VPN " ", &model->guests[i]);
+    rf_append(&text, "        drop\n    }\n\n"
+                     "    chain postrouting {\n"
+                     "        type nat hook postrouting priority srcnat; policy accept;\n");
+    rf_cluster_rules_nat(&text, model);
     rf_append(&text,
-              "        drop\n    }\n\n"
-              "    chain postrouting {\n"
-              "        type nat hook postrouting priority srcnat; policy accept;\n"
               "        ip saddr %s ip daddr != %s oifname != { " BRIDGE ", " VPN " } masquerade\n"
               "    }\n",
               subnet, subnet);
     append_mss_clamp(&text);
+    append_cluster_chains(&text, model);
     return text;
 }
 

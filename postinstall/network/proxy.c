@@ -10,6 +10,7 @@
 #include "base/http/http.h"
 #include "base/tools/certificate.h"
 #include "postinstall/model/account.h"
+#include "postinstall/network/front.h"
 #include "postinstall/secrets/ca.h"
 
 #include <ctype.h>
@@ -108,6 +109,8 @@ bool rf_proxy_has_acme(const struct rf_node_guest *guest)
 static char *fallback_to_discard(const struct rf_node_guest *guest)
 {
     const rf_node_model *model = guest->node;
+    if (rf_front_standby(model))
+        return NULL;
     if (model->unattended || model->profile->access.tls != RF_TLS_ACME || !guest->published || rf_proxy_has_acme(guest))
         return NULL;
     rf_autofree char *path = rf_node_path(model, RF_PROXY_STATE "/certificates/" AUTHORITY_ID "/%s", guest->published);
@@ -211,7 +214,7 @@ static void clear_authority(struct authority *authority)
 static struct authority authority_of(const rf_node_model *model)
 {
     struct authority authority = {.hosts = rf_alloc((model->guests_count + 1) * sizeof(char *)),
-                                  .name = rf_format("Richtfest proxy of %s", model->profile->node.id)};
+                                  .name = rf_format("Richtfest proxy of %s", rf_profile_identity(model->profile))};
     size_t count = 0;
     for (size_t i = 0; i < model->guests_count; i++)
         if (model->guests[i].published)
@@ -252,6 +255,8 @@ static enum rf_probe probe_service(struct rf_step_env *env, const rf_node_model 
         return rf_exists(path) ? RF_PROBE_TODO : RF_PROBE_DONE;
     if (!holds(model, RF_PROXY_FILE, wanted) || !holds(model, DROP_IN, drop_in) || !authority_good(model))
         return RF_PROBE_TODO;
+    if (rf_front_standby(model))
+        return RF_PROBE_DONE;
     int running = active(env, err);
     return running < 0 ? RF_PROBE_ERROR : running ? RF_PROBE_DONE : RF_PROBE_TODO;
 }
@@ -394,7 +399,8 @@ static int proxy_verify(struct rf_step_env *env, const void *arg, rf_error **err
 {
     const rf_node_model *model = arg;
     for (size_t i = 0; i < model->guests_count; i++)
-        if (model->guests[i].published && wait_for(model, model->guests[i].published, err) < 0)
+        if (model->guests[i].published && !rf_front_standby(model) &&
+            wait_for(model, model->guests[i].published, err) < 0)
             return -1;
     if (follow_acme(env, model, err) < 0)
         return -1;

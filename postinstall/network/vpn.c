@@ -13,6 +13,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <string.h>
+#include <sys/stat.h>
 
 enum { TEXT_MAX = 65536, APPEAR_SECONDS = 60, POLL_MS = 200, KEEPALIVE = 25 };
 
@@ -79,6 +80,22 @@ static void public_of(const rf_node_model *model, const struct rf_peer *peer, ch
         rf_vpn_key_public(key, ret_public, NULL);
 }
 
+/* In a cluster the leader generates the keys, and the other members receive them. */
+static bool follower(const rf_node_model *model)
+{
+    return model->cluster && model->cluster->leader && model->cluster->leader != model->cluster->self;
+}
+
+/* Makes a key received from the leader count as a change of the interface. */
+static void append_server_key(char **text, const rf_node_model *model)
+{
+    char public[RF_VPN_KEY];
+    rf_autofree char *path = path_of(model, NODE_KEY);
+    rf_autosecret char *key = model->cluster ? rf_read_line(path) : NULL;
+    if (key && rf_vpn_key_public(key, public, NULL) == 0)
+        rf_append(text, "# Public key: %s\n", public);
+}
+
 static char *netdev_text(const rf_node_model *model)
 {
     const rf_profile *profile = model->profile;
@@ -91,6 +108,7 @@ static char *netdev_text(const rf_node_model *model)
                            "PrivateKeyFile=" NODE_KEY "\n"
                            "ListenPort=%u\n",
                            profile->access.vpn.port);
+    append_server_key(&text, model);
     rf_autovpnaddresses char **addresses = rf_vpn_addresses(model);
     for (size_t i = 0; i < profile->access.vpn.peers_count; i++) {
         char public[RF_VPN_KEY];
@@ -110,10 +128,11 @@ static char *network_text(const rf_node_model *model)
                      "Name=" RF_VPN_INTERFACE "\n"
                      "\n"
                      "[Link]\n"
-                     "RequiredForOnline=no\n"
+                     "RequiredForOnline=no\n%s"
                      "\n"
                      "[Network]\n"
                      "Address=%s/%u\n",
+                     model->cluster ? "ActivationPolicy=always-down\n" : "", /* overridden by the front role */
                      address, subnet.prefix);
 }
 
@@ -140,6 +159,13 @@ static bool keys_there(const rf_node_model *model)
     return all;
 }
 
+/* Such a member configures the VPN in a later run, at the latest when it becomes the leader. */
+static bool awaits_keys(const rf_node_model *model)
+{
+    rf_autofree char *node_key = path_of(model, NODE_KEY);
+    return follower(model) && !(rf_exists(node_key) && keys_there(model));
+}
+
 static enum rf_probe vpn_probe(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     (void)env;
@@ -148,6 +174,8 @@ static enum rf_probe vpn_probe(struct rf_step_env *env, const void *arg, rf_erro
     rf_autofree char *applied = rf_vpn_applied(model->root), *path = path_of(model, RF_VPN_NETDEV);
     if (!rf_node_vpn(model))
         return rf_exists(path) || interface_there(model) ? RF_PROBE_TODO : RF_PROBE_DONE;
+    if (awaits_keys(model))
+        return RF_PROBE_DONE;
     char digest[RF_SHA256_HEX];
     rf_vpn_digest(model->profile, digest);
     rf_autofree char *netdev = netdev_text(model), *network = network_text(model);
@@ -192,6 +220,8 @@ static int make_keys(const rf_node_model *model, rf_error **err)
         rf_account_give(state, 0, account.gid, err) < 0 || ready_key(node_key, 0640, key, err) < 0 ||
         rf_account_give(node_key, 0, account.gid, err) < 0 || remove_old_keys(model, err) < 0)
         return -1;
+    if (model->cluster && (chmod(state, 0750) < 0 || chmod(node_key, 0640) < 0))
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot make %s readable for networkd", node_key);
     for (size_t i = 0; i < model->profile->access.vpn.peers_count; i++) {
         const struct rf_peer *peer = &model->profile->access.vpn.peers[i];
         rf_autofree char *path = peer_key_path(model, peer);
@@ -274,6 +304,14 @@ static const struct rf_node_guest *resolver(const rf_node_model *model)
     return NULL;
 }
 
+static char *endpoint_of(const rf_node_model *model)
+{
+    if (model->profile->access.vpn.endpoint)
+        return rf_strdup(model->profile->access.vpn.endpoint);
+    const char *host = follower(model) ? model->cluster->leader->endpoint : model->profile->node.hostname;
+    return strchr(host, ':') ? rf_format("[%s]", host) : rf_strdup(host);
+}
+
 static char *peer_text(const rf_node_model *model, size_t index, const char *private_key, const char *node_public)
 {
     const rf_profile *profile = model->profile;
@@ -281,7 +319,7 @@ static char *peer_text(const rf_node_model *model, size_t index, const char *pri
     rf_autofree char *node = rf_subnet_node(&subnet);
     rf_autovpnaddresses char **addresses = rf_vpn_addresses(model);
     const struct rf_node_guest *dns = resolver(model);
-    const char *endpoint = profile->access.vpn.endpoint ? profile->access.vpn.endpoint : profile->node.hostname;
+    rf_autofree char *endpoint = endpoint_of(model);
     char *text = rf_format("[Interface]\n# %s at %s\n", profile->access.vpn.peers[index].name, profile->node.id);
     if (private_key)
         rf_append(&text, "PrivateKey = %s\n", private_key);
