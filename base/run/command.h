@@ -32,6 +32,7 @@ struct rf_command {
     const char *name;       /* of what argv[0] only starts, for messages; or NULL */
     void (*on_output)(void *data, const char *text, size_t size); /* each chunk of either stream as it comes, or NULL */
     void *data;
+    size_t output_max; /* to keep more output than RF_COMMAND_OUTPUT_MAX; or 0 */
 };
 
 struct rf_result {

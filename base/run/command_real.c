@@ -142,10 +142,10 @@ static int start(const struct rf_command *command, struct child *child, rf_error
     return 0;
 }
 
-static void keep(struct stream *stream, const char *text, size_t size)
+static void keep(struct stream *stream, const char *text, size_t size, size_t max)
 {
-    if (stream->size + size > RF_COMMAND_OUTPUT_MAX) { /* the front goes, the end explains */
-        size_t half = RF_COMMAND_OUTPUT_MAX / 2;
+    if (stream->size + size > max) { /* the front goes, the end explains */
+        size_t half = max / 2;
         if (stream->size > half) {
             memmove(stream->text, stream->text + stream->size - half, half);
             stream->size = half;
@@ -173,7 +173,7 @@ static void drain(const struct rf_command *command, struct stream *stream)
     }
     if (command->on_output)
         command->on_output(command->data, buffer, (size_t)got);
-    keep(stream, buffer, (size_t)got);
+    keep(stream, buffer, (size_t)got, command->output_max ? command->output_max : RF_COMMAND_OUTPUT_MAX);
 }
 
 static void feed(const struct rf_command *command, struct child *child, size_t *sent)

@@ -2,8 +2,7 @@
 /* Calls between nodes: one JSON request and reply over SSH with pinned keys, independent of the mesh. */
 #pragma once
 
-#include "base/run/command.h"
-#include "postinstall/model/cluster.h"
+#include "postinstall/cluster/ssh.h"
 
 /* `ssh -F RF_CLUSTER_SSH_CONFIG NODE-ID VERB [WORD...]` reaches a member. */
 #define RF_CLUSTER_SSH_CONFIG RF_STATE_CLUSTER "/ssh_config"
@@ -22,9 +21,16 @@ int rf_rpc(const rf_cluster *cluster, rf_runner *runner, const struct rf_cluster
 /* Calls all other members in parallel. Returns {ID: {"result": ...} or {"error": TEXT}}; the caller owns it. */
 json_t *rf_rpc_all(const rf_cluster *cluster, rf_runner *runner, const struct rf_rpc_call *call);
 
-/* Like rf_rpc, through the ssh command line `argv`, which ends with the verb. `peer` names the node in errors. */
-int rf_rpc_through(rf_runner *runner, const char *const *argv, const char *peer, const struct rf_rpc_call *call,
-                   json_t **ret_result, rf_error **err);
+/* The same, but only for the members that answered in `earlier`; the others keep their error. */
+json_t *rf_rpc_reachable(const rf_cluster *cluster, rf_runner *runner, const json_t *earlier,
+                         const struct rf_rpc_call *call);
+
+/* A member's result in such an object, borrowed; NULL if it failed. */
+json_t *rf_rpc_result(const json_t *answers, const char *id);
+
+/* Like rf_rpc, for a node that is not a member yet. */
+int rf_rpc_to(rf_runner *runner, const struct rf_ssh_target *target, const struct rf_rpc_call *call,
+              json_t **ret_result, rf_error **err);
 
 struct rf_rpc_request {
     const rf_cluster *cluster;

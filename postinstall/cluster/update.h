@@ -27,16 +27,19 @@ int rf_cluster_sync(const rf_cluster *cluster, rf_runner *runner, json_t **ret_a
  * reachable. Needs no majority. */
 int rf_cluster_lead(const rf_cluster *cluster, rf_runner *runner, rf_error **err);
 
+/* The same for a caller that has just received `answers` from rf_cluster_sync. */
+int rf_cluster_lead_after(const rf_cluster *cluster, rf_runner *runner, const json_t *answers, rf_error **err);
+
 /* Publishes the files that this node is responsible for, if they changed: the records of the guests placed on it
  * and, on the leader, the CA, the VPN keys and Caddy's certificates. */
 int rf_cluster_share(const rf_cluster *cluster, rf_runner *runner, rf_error **err);
 
-/* 64 hex digits that are the same on every member and differ for each `purpose`. They change when a member is
- * removed only if `purpose` does. Free with rf_free_secret. */
+/* 64 hex digits that are the same on every member and differ for each `purpose`. Free with rf_free_secret. */
 char *rf_cluster_secret(const rf_cluster *cluster, const char *purpose, rf_error **err);
 
-/* The verbs "version", "fetch", "store" and "update". */
+/* The verbs "version", "fetch", "store", "share" and "update". */
 int rf_verb_version(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
 int rf_verb_fetch(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
 int rf_verb_store(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
+int rf_verb_share(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
 int rf_verb_update(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);

@@ -1,0 +1,6 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/cli/cluster/hooks.h"
+
+rf_sync_hook *const rf_sync_hooks[] = {
+    NULL,
+};
