@@ -44,6 +44,11 @@ run: deps
 stop:
 	$(PYTHON) -m demo.run stop
 
+## make run-cluster   installs two nodes in QEMU, joins them and moves a running guest between them
+run-cluster: deps
+	$(MAKE) iso
+	$(PYTHON) -m demo.cluster
+
 ## make all       the program alone: build/richtfest
 all: $(PROGRAM)
 
@@ -179,7 +184,7 @@ unit-build: $(UNIT_TESTS)
 clean:
 	rm -rf $(BUILD)
 
-.PHONY: check test-iso release-iso
+.PHONY: run-cluster check test-iso release-iso
 .PHONY: help all run stop test unit cli lab-core lab recipe-lab iso bench deps lint lint-now lint-new format asan docs docs-check install unit-build clean
 .DEFAULT_GOAL := help
 -include $(OBJECTS:.o=.d) $(UNIT_TESTS:=.d)

@@ -28,6 +28,8 @@ class Spec:
     nics: int = 1
     nic_first: int = 0  # from where their addresses are counted: another number at the next start() is another card
     wire: bool = False  # the first card's cable leads to the lab too (wire.py), not to QEMU's user network alone
+    tap: str = None  # a tap device that replaces the user network and its port forwarding (internet.py)
+    namespace: str = None  # path of the network namespace that holds `tap`
     reboot: bool = True  # False: QEMU ends where the machine would reboot
     serial: str = "RF-LAB-1"  # of the machine itself (DMI)
     balloon: bool = False  # hand freed memory back to this host
@@ -116,7 +118,10 @@ def nic_arguments(spec):
         ports = {"tcp": spec.forwards, "udp": spec.datagrams} if number == 0 else {}
         pairs = [(kind, here, there) for kind, forwards in ports.items() for there, here in forwards.items()]
         rules = "".join(f",hostfwd={kind}:127.0.0.1:{here}-:{there}" for kind, here, there in pairs)
-        arguments += ["-netdev", f"user,id=net{number}{rules}"]
+        if spec.tap:
+            arguments += ["-netdev", f"tap,id=net{number},ifname={spec.tap},script=no,downscript=no"]
+        else:
+            arguments += ["-netdev", f"user,id=net{number}{rules}"]
         cable = f"net{number}"
         if number == 0 and spec.wire:
             arguments += wire_arguments(cable)
@@ -191,6 +196,8 @@ def arguments(spec):
     command += ["-serial", "chardev:serial", "-qmp", "unix:qmp.sock,server=on,wait=off", "-pidfile", "qemu.pid"]
     command += [] if spec.reboot else ["-no-reboot"]
     command += ["-device", "virtio-balloon-pci,free-page-reporting=on"] if spec.balloon else []
+    if spec.namespace:
+        command = [host.need("nsenter", "util-linux"), f"--net={spec.namespace}", *command]
     return command + firmware_arguments(spec) + storage_arguments(spec) + nic_arguments(spec) + list(spec.extra)
 
 
