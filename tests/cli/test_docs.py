@@ -8,7 +8,7 @@ import pytest
 import yaml
 from test_commands import COMMANDS, PROFILE, TOP, run
 
-PAGES = sorted([TOP / "README.md", TOP / "CHANGELOG.md", *(TOP / "docs").glob("**/*.md")])
+PAGES = sorted([*TOP.glob("*.md"), *(TOP / "docs").glob("**/*.md")])
 RECIPES = TOP / "postinstall/recipes"
 WRITE_A_RECIPE = "write-a-recipe.md"  # its recipe is there only while tests/cli/test_how_to.py runs
 by_name = pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
@@ -62,7 +62,7 @@ def with_snippet(snippet):
 
 @pytest.mark.parametrize("page", [page for page in PAGES if page.name != WRITE_A_RECIPE], ids=lambda page: page.name)
 def test_profiles_are_valid(page):
-    for snippet in re.findall(r"^```yaml\n(.*?)^```$", page.read_text(), re.M | re.S):
+    for snippet in re.findall(r"^ *```yaml\n(.*?)^ *```$", page.read_text(), re.M | re.S):
         whole = with_snippet(re.sub(r"(sha256: )\w+…", rf"\g<1>{'a' * 64}", snippet))
         done = run("check", "-", stdin=whole)
         assert done.returncode == 0, f"{snippet}\n{done.stderr}"

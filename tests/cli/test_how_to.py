@@ -47,9 +47,9 @@ def test_the_german_quick_start_knows_the_sample_customers_guests():
     assert [recipe for recipe in recipes if f"`{recipe}`" not in quick] == []
 
 
-def test_the_architecture_knows_what_is_kept_of_a_guest():
+def test_the_reference_lists_every_state_file_of_a_guest():
     """Each file of its table has its name in the code, and each name that a header or source defines for one is in the table."""
-    table = (TOP / "docs/architecture.md").read_text().split("lies in `/var/lib/richtfest/guests/NAME/`")[1].split("\n## ")[0]
+    table = (TOP / "docs/reference/guest-lifecycle.md").read_text().split("## State files\n")[1].split("\n## ")[0]
     named = set(re.findall(r"`([\w.-]+)`", "".join(re.findall(r"^\| (`.*?) \|", table, re.M))))
     code = "".join(path.read_text() for path in (TOP / "postinstall").rglob("*.[ch]"))
     used = set(re.findall(r'rf_guest_state_path\(\w+, "([^"]+)"\)', code)) | set(re.findall(r'^#define RF_\w+_FILE "(\w[\w.-]*)"', code, re.M))
@@ -58,28 +58,37 @@ def test_the_architecture_knows_what_is_kept_of_a_guest():
     assert [name for name in named if not name.startswith("before-") and f'"{name}"' not in code] == []
 
 
-def test_the_architecture_knows_what_runs_on_a_node():
+def test_the_reference_lists_every_service_of_a_node():
     """Each unit, behind the command that it runs."""
-    table = (TOP / "docs/architecture.md").read_text().split("## What runs on a node by itself\n")[1].split("\n## ")[0]
+    table = (TOP / "docs/reference/node.md").read_text().split("## Services\n")[1].split("\n## ")[0]
     units = TOP / "image/data/root/usr/lib/systemd/system"
     for path in units.glob("*.service"):
         row = next((line for line in table.splitlines() if f"`{path.name}`" in line), "")
         command = re.search(r"^ExecStart=/usr/bin/richtfest (.*)$", path.read_text(), re.M)
-        assert row and (not command or f"`{command.group(1)}`" in row or row.endswith("| the same |")), path.name
+        assert row and (not command or f"`{command.group(1)}`" in row), path.name
+
+
+def test_the_manual_uplink_bridge_matches_the_installers():
+    """The node compares the bridge's definition byte for byte before it starts guests on it."""
+    page = (TOP / "docs/how-to/bridge-guests.md").read_text()
+    golden = (TOP / "tests/golden/installer/system-files-bridge.txt").read_text()
+    written = re.findall(r"^--- /etc/systemd/network/(\S+) 0644\n(.*?)(?=^--- |\Z)", golden, re.M | re.S)
+    shown = re.findall(r"^`(\S+)`:\n\n```ini\n(.*?)^```$", page, re.M | re.S)
+    assert len(shown) == 3 and dict(shown) == dict(written)
 
 
 def test_the_page_on_telephones_says_that_its_address_is_no_secret():
     """The handler of tel: links works as the user who clicks, and put() writes 0644 where it is not told otherwise."""
     guest = (TOP / "image/data/guest-root/usr/lib/richtfest/guest.py").read_text()
     assert re.search(r"put\(PUBLIC, .*\+ \"\\n\"\)$", guest, re.M)
-    assert "No password belongs into this address" in (TOP / "docs/how-to/click-to-dial.md").read_text()
+    assert "Never put a password into `dial_url`" in (TOP / "docs/how-to/click-to-dial.md").read_text()
 
 
 def test_nobody_makes_a_guest_before_its_image_is_there(tmp_path):
     """The node's service may start at any time, and would make an empty guest of a profile whose images are still to be brought."""
     if not shutil.which("systemctl"):
         pytest.skip("needs systemctl")
-    page = (TOP / "docs/how-to/replace-hardware.md").read_text().split("### Its guests\n")[1]
+    page = (TOP / "docs/how-to/replace-hardware.md").read_text().split("### Restore the guests\n")[1]
     lines = [line.split("#")[0].strip() for line in re.search(r"^```\n(.*?)^```$", page, re.M | re.S).group(1).splitlines()]
     units = TOP / "image/data/root/usr/lib/systemd/system"
     makers = {path.name for path in units.glob("*.service") if re.search(r"^ExecStart=.* apply --node", path.read_text(), re.M)}
