@@ -54,8 +54,8 @@ virDomainPtr rf_guest_domain(const rf_node_model *model, const char *name, rf_er
     if (domain && rf_domain_ours(domain))
         return RF_STEAL(domain);
     rf_fail(err, RF_FAILED,
-            domain ? "%s was not made by this program; use virsh or Cockpit for it"
-                   : "there is no guest '%s'; 'richtfest guest list' shows them",
+            domain ? "%s was not created by Richtfest; manage it with virsh or Cockpit"
+                   : "there is no guest '%s'; 'richtfest guest list' lists the guests",
             name);
     return NULL;
 }
@@ -126,7 +126,7 @@ json_t *rf_guest_list(const rf_node_model *model, rf_error **err)
     int count = connection ? virConnectListAllDomains(connection, &domains, 0) : -1;
     if (count < 0) {
         if (connection)
-            rf_libvirt_fail(err, "listing the guests");
+            rf_libvirt_fail(err, "cannot list the guests");
         return NULL;
     }
     json_t *list = json_array();
@@ -161,7 +161,7 @@ static int clone_file(const char *from, int target, rf_error **err)
 {
     rf_autofd int source = open(from, O_RDONLY | O_CLOEXEC);
     if (source < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "opening %s", from);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot open %s", from);
     return ioctl(target, FICLONE, source) == 0 ? 0 : 1;
 }
 
@@ -173,10 +173,10 @@ static int clone_running(virDomainPtr domain, const char *from, int to, rf_error
     pause.frozen = virDomainFSFreeze(domain, NULL, 0, 0) >= 0;
     pause.suspended = virDomainSuspend(domain) == 0;
     if (!pause.suspended)
-        return rf_libvirt_fail(err, "holding %s still", virDomainGetName(domain));
+        return rf_libvirt_fail(err, "cannot pause %s", virDomainGetName(domain));
     int cloned = clone_file(from, to, err);
     if (cloned > 0)
-        return rf_fail(err, RF_FAILED, "%s can't be cloned while the guest runs; shut it down first", from);
+        return rf_fail(err, RF_FAILED, "cannot clone %s while the guest is running; shut the guest down first", from);
     return cloned;
 }
 
@@ -205,7 +205,8 @@ static int room_for(const rf_node_model *model, const char *disk, const char *di
     if (left >= needed)
         return 0;
     rf_autofree char *takes = rf_size_text_versus(needed, left), *has = rf_size_text_versus(left, needed);
-    return rf_fail(err, RF_FAILED, "it may take %s, and %s has %s left; name a directory with more room", takes,
+    return rf_fail(err, RF_FAILED,
+                   "the export may need %s, but %s has only %s free; choose a directory with more free space", takes,
                    directory, has);
 }
 
@@ -222,7 +223,7 @@ static int write_out(rf_runner *runner, const rf_node_model *model, virDomainPtr
         rf_disk_flush(new, err) < 0) /* before it replaces an export that is whole */
         return -1;
     if (rename(new, target) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "renaming %s to %s", new, target);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", new, target);
     return rf_write_file(words, xml, strlen(xml), 0600, err);
 }
 
@@ -242,12 +243,12 @@ static int check_target(const rf_node_model *model, const char *name, const char
         rf_autofree char *path = rf_node_path(model, "%s", own[i]);
         if (same_file(directory, path))
             return rf_fail(err, RF_FAILED,
-                           "%s holds the disks and images that guests are made of; name another directory (one of its "
-                           "own below %s will do)",
+                           "%s contains the guests' disks and base images; choose another directory (a new "
+                           "subdirectory of %s is allowed)",
                            directory, RF_POOL_DIR);
     }
     if (same_file(target, disk))
-        return rf_fail(err, RF_FAILED, "%s is the disk of %s itself; name another directory", target, name);
+        return rf_fail(err, RF_FAILED, "%s is the disk of %s itself; choose another directory", target, name);
     return 0;
 }
 
@@ -270,7 +271,7 @@ static int write_running(rf_runner *runner, const rf_node_model *model, virDomai
     rf_autofree char *pool = rf_node_path(model, "%s", RF_POOL_DIR);
     rf_autofd int clone = open(pool, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
     if (clone < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "a file for the clone in %s", pool);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot create a file for the clone in %s", pool);
     if (clone_running(domain, disk, clone, err) < 0)
         return -1;
     rf_autofree char *path = rf_format("/proc/%d/fd/%d", (int)getpid(), clone);
@@ -285,7 +286,7 @@ int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *n
     if (!domain)
         return -1;
     if (!disk)
-        return rf_fail(err, RF_FAILED, "%s has no disk in a file", name);
+        return rf_fail(err, RF_FAILED, "%s has no file-backed disk", name);
     rf_autolock struct rf_lock lock = {0};
     if (check_target(model, name, disk, directory, err) < 0 || alone(model, name, waiting, &lock, err) < 0)
         return -1;
@@ -303,13 +304,13 @@ static const char *format_of(const char *file, rf_error **err)
     uint64_t size;
     rf_autofd int fd = open(file, O_RDONLY | O_CLOEXEC);
     if (fd < 0 || pread(fd, magic, sizeof(magic), 0) < 0) {
-        rf_fail_errno(err, RF_FAILED, errno, "%s can't be read", file);
+        rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", file);
         return NULL;
     }
     const char *format = memcmp(magic, "QFI\xfb", sizeof(magic)) == 0 ? "qcow2" : "raw";
     if (rf_image_header(file, format, &size, err) == 0)
         return format;
-    rf_wrap(err, "%s can't be brought in", file);
+    rf_wrap(err, "cannot import %s", file);
     return NULL;
 }
 
@@ -343,7 +344,7 @@ static int undefine(virDomainPtr domain, rf_error **err)
     const unsigned flags =
         VIR_DOMAIN_UNDEFINE_MANAGED_SAVE | VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA | VIR_DOMAIN_UNDEFINE_NVRAM;
     if (virDomainUndefineFlags(domain, flags) < 0 && virDomainUndefine(domain) < 0)
-        return rf_libvirt_fail(err, "removing the definition of %s", virDomainGetName(domain));
+        return rf_libvirt_fail(err, "cannot undefine %s", virDomainGetName(domain));
     return 0;
 }
 
@@ -402,8 +403,8 @@ static int check_former(const struct rf_node_guest *guest, const char *disk, boo
         return 0;
     if (!replace)
         return rf_fail(err, RF_FAILED,
-                       "%s has a disk already (%s); --replace-its-disk puts the image in its place and keeps that one "
-                       "beside it",
+                       "%s already has a disk (%s); use --replace-its-disk to replace it and keep the old disk next to "
+                       "the new one",
                        name, disk);
     return find_off(guest, &domain, err);
 }
@@ -417,7 +418,7 @@ int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const 
     if (rf_pool_there(guest->node, err) < 0 || check_former(guest, disk, ret_kept != NULL, err) < 0)
         return -1;
     if (!real)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be read", file);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", file);
     const char *format = format_of(real, err);
     rf_autotemporary char *new = rf_node_path(guest->node, "%s/.%s.qcow2.new", RF_POOL_DIR, name);
     rf_autopoolshare struct rf_pool_share share = {0};
@@ -430,7 +431,7 @@ int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const 
     if (ret_kept && rf_exists(disk) && put_away(guest, disk, ret_kept, err) < 0)
         return -1;
     if (rf_exists(disk)) /* its secrets are not ours to replace */
-        return rf_fail(err, RF_FAILED, "%s appeared meanwhile: nothing is changed", disk);
+        return rf_fail(err, RF_FAILED, "%s was created during the import; nothing was changed", disk);
     if (mark_settled(guest, err) < 0) /* before the disk is there: it must never look like one without a seed */
         return -1;
     if (rf_disk_place(new, disk, err) < 0)
@@ -446,7 +447,7 @@ static int enlarge(rf_runner *runner, virDomainPtr domain, const char *disk, uin
     if (!active)
         return rf_run_argv(runner, RF_ARGV("qemu-img", "resize", "-q", "-f", "qcow2", disk, size), err);
     if (virDomainBlockResize(domain, disk, bytes, VIR_DOMAIN_BLOCK_RESIZE_BYTES) < 0)
-        return rf_libvirt_fail(err, "enlarging the disk of %s", virDomainGetName(domain));
+        return rf_libvirt_fail(err, "cannot grow the disk of %s", virDomainGetName(domain));
     return 0;
 }
 
@@ -457,7 +458,7 @@ static int take_space(const struct rf_node_guest *guest, uint64_t bytes, char **
     rf_autofree char *why = NULL;
     if (rf_grow_ask(agent, &why) == 1)
         return rf_grow_remember(guest, bytes, err);
-    *ret_words = rf_format("it has not taken the space yet (%s); 'richtfest apply --node' asks it again", why);
+    *ret_words = rf_format("the guest does not use the new space yet (%s); run 'richtfest apply --node' to retry", why);
     return 0;
 }
 
@@ -472,18 +473,18 @@ int rf_guest_resize(rf_runner *runner, const rf_node_model *model, const char *n
     if (!domain)
         return -1;
     if (!disk || virDomainGetBlockInfo(domain, disk, &now, 0) < 0)
-        return rf_libvirt_fail(err, "the disk of %s", name);
+        return rf_libvirt_fail(err, "cannot query the disk of %s", name);
     if (bytes < now.capacity) {
         rf_autofree char *has = rf_size_text_versus(now.capacity, bytes);
-        return rf_fail(err, RF_FAILED, "the disk of %s has %s; a disk can't become smaller", name, has);
+        return rf_fail(err, RF_FAILED, "the disk of %s is %s; a disk cannot be shrunk", name, has);
     }
     const int active = rf_domain_active(domain, err);
     if (active < 0 || (ours && rf_grow_forget(guest, err) < 0) || enlarge(runner, domain, disk, bytes, active, err) < 0)
         return -1;
     if (ours && active)
         return take_space(guest, bytes, ret_words, err);
-    *ret_words = ours ? rf_strdup("it takes the space when it runs and 'richtfest apply --node' asks it to")
-                      : rf_strdup("its partition and its file system are enlarged in the guest itself");
+    *ret_words = ours ? rf_strdup("to use the new space, start the guest and run 'richtfest apply --node'")
+                      : rf_strdup("to use the new space, grow the partition and the file system inside the guest");
     return 0;
 }
 
@@ -544,7 +545,7 @@ int rf_guest_delete(const rf_node_model *model, const char *name, rf_error **err
     if (!domain || refuse_running(domain, err) < 0)
         return -1;
     if (disk && strncmp(disk, pool, strlen(pool)) != 0)
-        return rf_fail(err, RF_FAILED, "the disk of %s is not in the pool (%s): nothing is removed", name, disk);
+        return rf_fail(err, RF_FAILED, "the disk of %s is not in the pool (%s); nothing was removed", name, disk);
     if (remove_files(model, name, disk, err) < 0 || undefine(domain, err) < 0)
         return -1;
     rf_pool_refresh(model);

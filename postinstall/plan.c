@@ -59,7 +59,7 @@ static void add_admins(const rf_node_model *model, const json_t *facts, rf_plan 
         rf_autofree char *id = rf_format("admin/%s", admin->asked->name);
         rf_autofree char *keys = rf_admin_keys(admin->asked);
         struct rf_step *step =
-            rf_plan_add(plan, &rf_step_admin, admin, RF_PHASE_NODE, id, "Make the account of %s with %zu SSH key%s",
+            rf_plan_add(plan, &rf_step_admin, admin, RF_PHASE_NODE, id, "Create account %s with %zu SSH key%s",
                         admin->asked->name, admin->asked->ssh_keys_count, admin->asked->ssh_keys_count == 1 ? "" : "s");
         step->done = same_digest(json_object_get(known, "keys"), keys);
     }
@@ -68,7 +68,7 @@ static void add_admins(const rf_node_model *model, const json_t *facts, rf_plan 
         const json_t *known = json_object_get(json_object_get(facts, "admins"), admin->asked->name);
         rf_autofree char *id = rf_format("password/%s", admin->asked->name);
         struct rf_step *step = rf_plan_add(plan, &rf_step_admin_password, admin, RF_PHASE_NODE, id,
-                                           "Hand a password for Cockpit and sudo over to %s", admin->asked->name);
+                                           "Deliver an encrypted Cockpit and sudo password to %s", admin->asked->name);
         step->done = is_true(known, "handed_over");
     }
 }
@@ -89,31 +89,32 @@ static void add_admins_old(const rf_node_model *model, const json_t *facts, rf_p
     }
     if (names)
         rf_plan_add(plan, &rf_step_admins_old, model, RF_PHASE_NODE, "admins-old",
-                    "Lock the account of %s and take the keys away: the profile no longer has it", names);
+                    "Lock the account and remove the SSH keys of %s: no longer in the profile", names);
 }
 
 static void add_node(const rf_node_model *model, const json_t *facts, rf_plan *plan)
 {
     const json_t *files = json_object_get(facts, "files"), *pool = json_object_get(facts, "pool");
     rf_autofree char *rules = rf_firewall_text(model);
-    struct rf_step *step = rf_plan_add(
-        plan, &rf_step_firewall, model, RF_PHASE_NODE, "firewall", "Let in SSH and Cockpit%s%s, and nothing else",
-        rf_node_published(model) ? ", the published names" : "", rf_node_vpn(model) ? ", the VPN" : "");
+    struct rf_step *step =
+        rf_plan_add(plan, &rf_step_firewall, model, RF_PHASE_NODE, "firewall",
+                    "Configure the firewall to allow only SSH, Cockpit%s%s",
+                    rf_node_published(model) ? ", the public hostnames" : "", rf_node_vpn(model) ? ", the VPN" : "");
     step->done = same_digest(json_object_get(files, RF_FIREWALL_FILE), rules);
     rf_cluster_network_plan_add(model, facts, plan);
     if (model->guests_count == 0 || is_true(facts, "pool_unmounted"))
         return;
-    step = rf_plan_add(plan, &rf_step_ca, model, RF_PHASE_NODE, "ca", "Make the node's own certificate authority");
+    step = rf_plan_add(plan, &rf_step_ca, model, RF_PHASE_NODE, "ca", "Create the node's certificate authority");
     step->done = is_true(facts, "ca");
     step = rf_plan_add(plan, &rf_step_network, model, RF_PHASE_NODE, "network/" RF_NETWORK_NAME,
-                       "Make the guests' network %s", model->profile->network.guests.subnet);
+                       "Create the guest network %s", model->profile->network.guests.subnet);
     step->done = network_done(model, facts);
     rf_autofree char *isolation = rf_isolation_text(model);
     step = rf_plan_add(plan, &rf_step_isolation, model, RF_PHASE_NODE, "isolation",
-                       "Keep the guests apart, but for the ports that they offer each other");
+                       "Isolate the guests from each other, except for their service ports");
     step->done = same_digest(json_object_get(files, RF_ISOLATION_FILE), isolation);
     step = rf_plan_add(plan, &rf_step_pool, model, RF_PHASE_NODE, "pool/" RF_POOL_NAME,
-                       "Make the pool of the guests' disk images");
+                       "Create the storage pool for guest disks");
     step->done = is_true(pool, "active") && is_true(pool, "autostart");
 }
 
@@ -125,8 +126,8 @@ static char *proxy_title(const rf_node_model *model)
         if (model->guests[i].published)
             rf_append(&text, "%s%s", text ? ", " : "Publish ", model->guests[i].published);
     if (!text)
-        return rf_strdup("Stop the reverse proxy: nothing is published any more");
-    rf_append(&text, " by HTTPS");
+        return rf_strdup("Stop the reverse proxy: no guest is published");
+    rf_append(&text, " over HTTPS");
     return text;
 }
 
@@ -148,7 +149,7 @@ static void add_access(const rf_node_model *model, const json_t *facts, rf_plan 
         rf_vpn_digest(model->profile, digest);
         struct rf_step *step =
             rf_plan_add(plan, &rf_step_vpn, model, RF_PHASE_NODE, "vpn",
-                        peers ? "Make the VPN for %zu peer%s" : "Take the VPN away: %zu peers%s", peers,
+                        peers ? "Configure the VPN for %zu peer%s" : "Remove the VPN: %zu peers%s", peers,
                         peers == 1 ? ""
                         : peers    ? "s"
                                    : "");
@@ -168,8 +169,8 @@ static void add_bridge(const struct rf_node_bridge *bridge, size_t index, const 
     struct rf_step *step =
         bridge->asked->uplink
             ? rf_plan_add(plan, &rf_step_bridge, bridge, RF_PHASE_NODE, id,
-                          "See that the installation made the bridge %s over the uplink", bridge->asked->name)
-            : rf_plan_add(plan, &rf_step_bridge, bridge, RF_PHASE_NODE, id, "Make the bridge %s over the card %s",
+                          "Verify that the installer created bridge %s on the uplink", bridge->asked->name)
+            : rf_plan_add(plan, &rf_step_bridge, bridge, RF_PHASE_NODE, id, "Create bridge %s on NIC %s",
                           bridge->asked->name, bridge->asked->mac);
     if (rf_uplink_differs(bridge->node->profile, json_object_get(facts, "uplink")))
         rf_step_after(step, "uplink", true);
@@ -184,7 +185,7 @@ static void add_host(const rf_node_model *model, const json_t *facts, rf_plan *p
     const json_t *host = json_object_get(facts, "host");
     if (rf_hostname_differs(model->profile, host)) {
         struct rf_step *step = rf_plan_add(plan, &rf_step_hostname, model, RF_PHASE_NODE, "hostname",
-                                           "Change the node's name to %s", model->profile->node.hostname);
+                                           "Change the node's hostname to %s", model->profile->node.hostname);
         step->lane = RF_LANE_HOSTNAME;
         step->independent = true;
     }
@@ -203,9 +204,8 @@ static void add_uplink(const rf_node_model *model, const json_t *facts, rf_plan 
     if (!rf_uplink_differs(model->profile, json_object_get(facts, "uplink")))
         return;
     rf_autofree char *settings = rf_uplink_new_settings(model->profile, json_object_get(facts, "uplink"));
-    rf_autofree char *title =
-        settings ? rf_format("Reconfigure the uplink: %s", settings)
-                 : rf_format("Take %s%s for the uplink from now on", mac ? "the card " : "any card", mac ? mac : "");
+    rf_autofree char *title = settings ? rf_format("Reconfigure the uplink: %s", settings)
+                                       : rf_format("Use %s%s as the uplink", mac ? "NIC " : "any NIC", mac ? mac : "");
     const struct rf_step_ops *ops = is_true(facts, "unattended") ? &rf_step_uplink_unattended : &rf_step_uplink;
     struct rf_step *step = rf_plan_add(plan, ops, model, RF_PHASE_NODE, "uplink", "%s", title);
     step->lane = RF_LANE_UPLINK;
@@ -235,7 +235,7 @@ static void add_lan_addresses(const rf_node_model *model, rf_plan *plan)
     if (!any)
         return;
     struct rf_step *step = rf_plan_add(plan, &rf_step_lan_addresses, model, RF_PHASE_NODE, "lan-addresses",
-                                       "See that no guest was given an address of the node's own");
+                                       "Check that no guest has one of the node's IP addresses");
     step->lane = RF_LANE_LAN_ADDRESSES;
     step->independent = true;
     step->done = true;
@@ -259,7 +259,7 @@ static void add_bridges(const rf_node_model *model, const json_t *facts, rf_plan
     if (!old)
         return;
     struct rf_step *step = rf_plan_add(plan, &rf_step_bridges_old, model, RF_PHASE_NODE, "bridges-old",
-                                       "Take bridges away that the profile no longer has");
+                                       "Remove bridges that are no longer in the profile");
     step->lane = RF_LANE_BRIDGES_OLD;
     step->independent = true;
 }
@@ -282,7 +282,7 @@ void rf_node_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *
 {
     rf_autofree char *sshd = rf_sshd_config();
     struct rf_step *step =
-        rf_plan_add(plan, &rf_step_sshd, model, RF_PHASE_NODE, "sshd", "Let SSH take the admins' keys only");
+        rf_plan_add(plan, &rf_step_sshd, model, RF_PHASE_NODE, "sshd", "Restrict SSH logins to the admins' keys");
     step->done = same_digest(json_object_get(json_object_get(facts, "files"), RF_SSHD_CONFIG), sshd);
     add_admins(model, facts, plan);
     add_admins_old(model, facts, plan);
@@ -316,10 +316,10 @@ char *rf_node_left_off(const rf_node_model *model, const json_t *facts)
     for (size_t i = 0; i < model->guests_count; i++) {
         const char *name = model->guests[i].asked->name;
         if (rf_guest_left_off(&model->guests[i], facts))
-            rf_append(&text,
-                      "%s%s was shut down and stays off; 'sudo virsh start %s' starts it, and so does 'richtfest apply "
-                      "--node'",
-                      text ? "\n" : "", name, name);
+            rf_append(
+                &text,
+                "%s%s was shut down and stays off; start it with 'sudo virsh start %s' or 'richtfest apply --node'",
+                text ? "\n" : "", name, name);
     }
     return text;
 }
@@ -332,7 +332,7 @@ int rf_node_plan(const rf_profile *profile, const json_t *facts, const char *rec
     rf_handover_check(profile, problems);
     rf_autonodemodel rf_node_model *model = rf_node_model_new(profile, facts, &options, problems);
     if (!model || problems->count > before)
-        return rf_fail(err, RF_BAD_PROFILE, "the profile's guests or admins are wrong");
+        return rf_fail(err, RF_BAD_PROFILE, "the profile's guests or admins are invalid");
     rf_node_plan_add(model, facts, plan);
     *ret_model = RF_STEAL(model);
     return 0;

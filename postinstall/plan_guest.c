@@ -101,7 +101,7 @@ static void add_enrol(rf_plan *plan, const struct rf_node_guest *guest, const js
     if (!guest->directory)
         return;
     rf_autofree char *title =
-        rf_format("Make room for %s in the directory %s", guest->asked->name, guest->directory->asked->name);
+        rf_format("Enrol %s in domain controller %s", guest->asked->name, guest->directory->asked->name);
     wait_for_directory(add_step(plan, &rf_step_enrol, guest, settled, title), guest, facts, false);
 }
 
@@ -112,7 +112,7 @@ static void add_fetch(rf_plan *plan, const struct rf_node_guest *guest, const st
     if (!url)
         return;
     rf_autofree char *shown = rf_url_public(url);
-    rf_autofree char *title = rf_format("Fetch the image of %s from %s", guest->asked->name, shown);
+    rf_autofree char *title = rf_format("Download the image of %s from %s", guest->asked->name, shown);
     add_step(plan, &rf_step_fetch, guest, view->made, title);
 }
 
@@ -122,7 +122,7 @@ static void add_artefacts(rf_plan *plan, const struct rf_node_guest *guest, bool
     rf_autofree char *names = rf_artefact_lacking(guest);
     if (!names)
         return;
-    rf_autofree char *title = rf_format("Fetch what the image of %s lacks: %s", guest->asked->name, names);
+    rf_autofree char *title = rf_format("Download the missing artefacts of %s: %s", guest->asked->name, names);
     add_step(plan, &rf_step_artefact, guest, settled, title);
 }
 
@@ -132,7 +132,8 @@ static char *domain_title(const struct rf_node_guest *guest, const struct guest_
     rf_autofree char *memory = rf_size_text_binary(guest->memory), *tuning = rf_tuning_text(guest);
     rf_autofree char *words = rf_tuning_words(guest);
     if (view->defined && !view->tuned)
-        return rf_format("Give %s %s%s", guest->asked->name, words, view->running ? ", while it runs" : "");
+        return rf_format("Set resource limits of %s: %s%s", guest->asked->name, words,
+                         view->running ? ", without a restart" : "");
     return rf_format("Define %s: %s, %u core%s, %s of memory, %s%s%s", guest->asked->name, guest->recipe->name,
                      guest->cores, guest->cores == 1 ? "" : "s", memory, guest->address, *tuning ? ", " : "",
                      *tuning ? words : "");
@@ -146,7 +147,7 @@ static void add_making(rf_plan *plan, const struct rf_node_guest *guest, const j
     bool passwords = rf_secret_for_people(guest);
     rf_autofree char *disk_size = rf_size_text(guest->disk);
     const char *image = guest->recipe->image ? guest->recipe->image : "that image";
-    rf_autofree char *disk = rf_format("Make the disk of %s (%s) from %s", name, disk_size, image);
+    rf_autofree char *disk = rf_format("Create the disk of %s (%s) from %s", name, disk_size, image);
     rf_autofree char *secret =
         rf_format("Generate the %scertificate of %s", passwords ? "passwords and the " : "", name);
     rf_autofree char *seed = rf_format("Write the seed of %s", name);
@@ -169,7 +170,7 @@ static void add_making(rf_plan *plan, const struct rf_node_guest *guest, const j
 /* Never anything to be done, so no plan shows it; but each run looks. */
 static void add_untold(rf_plan *plan, const struct rf_node_guest *guest)
 {
-    rf_autofree char *title = rf_format("Say what has changed in the profile and %s is not told", guest->asked->name);
+    rf_autofree char *title = rf_format("Report profile changes that are not applied to %s", guest->asked->name);
     if (!json_array_size(guest->recipe->configure) && !guest->recipe->fetch.installer)
         add_step(plan, &rf_step_untold, guest, true, title);
 }
@@ -183,11 +184,11 @@ static void add_running(rf_plan *plan, const struct rf_node_guest *guest, const 
     rf_autofree char *start = rf_format("Start %s", name);
     rf_autofree char *health = rf_format("Wait until %s is healthy (%zu probe%s)", name, guest->recipe->probes_count,
                                          guest->recipe->probes_count == 1 ? "" : "s");
-    rf_autofree char *grow = rf_format("Let %s take the space of its larger disk", name);
-    rf_autofree char *handover = rf_format("Hand the passwords of %s over to the admins", name);
-    rf_autofree char *unseed = rf_format("Switch cloud-init off in %s and remove what it kept of the seed", name);
-    rf_autofree char *settle = rf_format("Remove seed and passwords of %s; let it come up with the node", name);
-    rf_autofree char *configure = rf_format("Tell %s what has changed since it was set up", name);
+    rf_autofree char *grow = rf_format("Grow the file system of %s to fill its disk", name);
+    rf_autofree char *handover = rf_format("Deliver the encrypted passwords of %s to the admins", name);
+    rf_autofree char *unseed = rf_format("Disable cloud-init in %s and remove its copy of the seed", name);
+    rf_autofree char *settle = rf_format("Remove the seed and passwords of %s and enable autostart", name);
+    rf_autofree char *configure = rf_format("Reconfigure %s with the changes since provisioning", name);
     wait_for_directory(add_step(plan, &rf_step_start, guest, view->running, start), guest, facts, view->settled);
     add_step(plan, &rf_step_health, guest, view->healthy, health);
     if (view->settled && ours)
@@ -220,7 +221,7 @@ void rf_retired_plan_add(const rf_node_model *model, const json_t *facts, rf_pla
         const char *state = rf_json_string(known, "state");
         rf_autofree char *id = rf_format("retire/%s", retired->name);
         struct rf_step *step = rf_plan_add(plan, &rf_step_retire, retired, RF_PHASE_NODE, id,
-                                           "Shut %s down and keep it: the profile no longer has it", retired->name);
+                                           "Shut down %s and keep its disk: no longer in the profile", retired->name);
         step->lane = RF_LANE_RETIRED + (unsigned)i;
         step->independent = true;
         step->done =

@@ -50,7 +50,7 @@ static int set_clock(virDomainPtr domain, unsigned patience, rf_error **err)
         const int code = virGetLastErrorCode();
         const bool may_come = code == VIR_ERR_AGENT_UNRESPONSIVE || code == VIR_ERR_AGENT_UNSYNCED;
         if (!may_come || rf_now() > deadline)
-            return rf_libvirt_fail(err, "setting its clock by its agent");
+            return rf_libvirt_fail(err, "cannot set the clock through the guest agent");
         sleep(AGAIN_SECONDS);
     }
 }
@@ -63,8 +63,8 @@ static void tell_clock(virDomainPtr domain, unsigned patience, char **words)
         return;
     rf_autofree char *text = rf_error_text(why);
     rf_append(words,
-              "its clock still says the time of the snapshot, with which logins and certificates fail (%s): set it in "
-              "the guest, or start it anew ('sudo virsh shutdown %s', then 'sudo virsh start %s')\n",
+              "the guest's clock still shows the time of the snapshot, so logins and certificate checks fail (%s); set "
+              "the clock in the guest, or restart the guest ('sudo virsh shutdown %s', then 'sudo virsh start %s')\n",
               text, name, name);
 }
 
@@ -88,20 +88,20 @@ static void tell_rest(const struct rf_node_guest *guest, int64_t taken, char **w
 {
     const bool told = guest->recipe && json_array_size(guest->recipe->configure);
     if (told)
-        rf_append(words, "'richtfest apply --node' tells it what has changed since%s\n",
-                  guest->recipe->serves_directory ? ", and enrols its members anew" : "");
+        rf_append(words, "run 'richtfest apply --node' to reapply the profile changes made since the snapshot%s\n",
+                  guest->recipe->serves_directory ? " and to re-enrol the domain members" : "");
     else if (guest->recipe && older_than(guest, RF_UNTOLD_FILE, taken))
-        rf_append(words,
-                  "it is not told what has changed in the profile since: do it there by hand, again; who has left "
-                  "node.admins since then gets in again\n");
+        rf_append(words, "profile changes made since the snapshot are not applied to this guest; repeat them manually: "
+                         "admins removed from node.admins since then can log in again\n");
     if (has_accounts(guest))
-        rf_append(words, "passwords are those of that time; an account that was added later has none: set it in the "
-                         "guest\n");
+        rf_append(words, "passwords are back to those of the snapshot; accounts added later have no password until you "
+                         "set one in the guest\n");
     if (older_than(guest, "settled.json", taken))
-        rf_append(words,
-                  "this snapshot is older than the end of its first boot, whose seed is gone: if it does not come up, "
-                  "take a later one, or make it anew ('richtfest guest delete %s --with-its-disk')\n",
-                  guest->asked->name);
+        rf_append(
+            words,
+            "this snapshot was taken before the first boot finished, and the seed has been removed; if the guest does "
+            "not boot, use a later snapshot or recreate the guest ('richtfest guest delete %s --with-its-disk')\n",
+            guest->asked->name);
 }
 
 int rf_guest_rollback(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,

@@ -114,7 +114,7 @@ static void add_handed_over(json_t *json, const struct rf_node_guest *guest)
 static json_t *locked_json(const struct rf_node_guest *guest)
 {
     return json_pack("{s:s,s:s,s:s,s:b,s:[],s:[s]}", "name", guest->asked->name, "recipe", guest->recipe->name, "state",
-                     "locked", "healthy", 0, "probes", "waiting", "it waits until the encrypted disks are unlocked");
+                     "locked", "healthy", 0, "probes", "waiting", "waiting for the encrypted disks to be unlocked");
 }
 
 /* Newer programs have failed in it. */
@@ -173,7 +173,7 @@ static rf_node_model *model_for(const rf_profile *profile, const struct rf_node_
     rf_node_model *model = rf_node_model_new(profile, facts, options, &problems);
     rf_autofree char *text = model ? NULL : rf_problems_text(&problems);
     if (!model)
-        rf_fail(err, RF_BAD_PROFILE, "the node's profile does not fit this program:\n%s", text);
+        rf_fail(err, RF_BAD_PROFILE, "the node's profile is not valid for this version of Richtfest:\n%s", text);
     return model;
 }
 
@@ -221,13 +221,13 @@ static void append_probe(char **text, const json_t *probe)
               or_dash(rf_json_string(probe, "state")), or_dash(rf_json_string(probe, "since")),
               or_dash(rf_json_string(probe, "words")));
     if (fine && error)
-        rf_append(text, "  %-24s %-8s %-20s %s\n", "", "was not", or_dash(rf_json_string(error, "at")),
+        rf_append(text, "  %-24s %-8s %-20s %s\n", "", "failed", or_dash(rf_json_string(error, "at")),
                   or_dash(rf_json_string(error, "words")));
 }
 
 static void append_guest(char **text, const json_t *guest)
 {
-    const char *health = json_is_true(json_object_get(guest, "healthy")) ? "healthy" : "not healthy";
+    const char *health = json_is_true(json_object_get(guest, "healthy")) ? "healthy" : "unhealthy";
     rf_append(text, "%-12s %-18s %-12s %-15s %-12s %s\n", or_dash(rf_json_string(guest, "name")),
               or_dash(rf_json_string(guest, "recipe")), or_dash(rf_json_string(guest, "state")),
               or_dash(rf_json_string(guest, "address")), health, or_dash(rf_json_string(guest, "since")));
@@ -239,23 +239,24 @@ static void append_guest(char **text, const json_t *guest)
         rf_append(text, "  %s\n", json_string_value(json_array_get(waiting, i)));
     if (rf_json_string(guest, "published"))
         rf_append(text, "  published:               https://%s/%s\n", rf_json_string(guest, "published"),
-                  json_is_true(json_object_get(guest, "own_ca")) ? " (own CA: ACME could not be reached yet)" : "");
+                  json_is_true(json_object_get(guest, "own_ca")) ? " (node's CA: no ACME certificate yet)" : "");
     if (rf_json_string(guest, "certificate_warning"))
         rf_append(text, "  warning:                 %s\n", rf_json_string(guest, "certificate_warning"));
     if (json_is_true(json_object_get(guest, "restart_needed")))
-        rf_append(text,
-                  "  restart needed:          it runs with its former definition until it is shut down and started\n");
+        rf_append(
+            text,
+            "  restart needed:          the new definition takes effect after the guest is shut down and started\n");
     if (rf_json_string(guest, "tuning_refused"))
         rf_append(text, "  weight and limits:       %s\n", rf_json_string(guest, "tuning_refused"));
     if (rf_json_string(guest, "programs_refused"))
-        rf_append(text, "  programs:                its former ones, as newer ones fail in it: %s\n",
+        rf_append(text, "  programs:                previous version kept because the update failed: %s\n",
                   rf_json_string(guest, "programs_refused"));
     if (rf_json_string(guest, "other_image"))
         rf_append(text, "  image:                   %s\n", rf_json_string(guest, "other_image"));
     if (rf_json_string(guest, "handover"))
         rf_append(text, "  passwords, encrypted:    %s\n", rf_json_string(guest, "handover"));
     for (size_t i = 0; i < json_array_size(json_object_get(guest, "handover_later")); i++)
-        rf_append(text, "  of later accounts:       %s\n",
+        rf_append(text, "  of accounts added later: %s\n",
                   json_string_value(json_array_get(json_object_get(guest, "handover_later"), i)));
 }
 
@@ -274,12 +275,12 @@ static void append_node(char **text, const json_t *status)
     if (network)
         rf_append(text, "network %s (%s): %s\n", or_dash(rf_json_string(network, "name")),
                   or_dash(rf_json_string(network, "subnet")),
-                  json_is_true(json_object_get(network, "active")) ? "active" : "not active");
+                  json_is_true(json_object_get(network, "active")) ? "active" : "inactive");
     if (pool) {
         rf_autofree char *size = rf_size_text((uint64_t)rf_json_integer(pool, "size", 0));
         rf_autofree char *available = rf_size_text((uint64_t)rf_json_integer(pool, "free", 0));
         rf_append(text, "pool %s: %s, %s free of %s\n", or_dash(rf_json_string(pool, "path")),
-                  json_is_true(json_object_get(pool, "active")) ? "active" : "not active", available, size);
+                  json_is_true(json_object_get(pool, "active")) ? "active" : "inactive", available, size);
     }
     if (!network)
         rf_append(text, "%s\n", or_dash(rf_json_string(status, "libvirt")));

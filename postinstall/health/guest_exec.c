@@ -86,7 +86,7 @@ int rf_guest_exec(struct rf_step_env *env, rf_agent *agent, const json_t *argv, 
             return 0;
         if (outcome < 0 || rf_now() > deadline)
             return rf_fail(err, RF_FAILED, "%s in the guest: %s (%s)", program, words,
-                           outcome < 0 ? "asking again does not help" : "the time is up");
+                           outcome < 0 ? "retrying will not help" : "timed out");
         free(last);
         last = RF_STEAL(words);
         usleep(PAUSE_MS * 1000);

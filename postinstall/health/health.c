@@ -136,16 +136,15 @@ static int give_up(const struct rf_node_guest *guest, const struct rf_recipe_pro
 {
     const char *name = guest->asked->name;
     rf_autofree char *tail = rf_console_tail(guest);
-    rf_autofree char *anew =
-        rf_guest_settled(guest)
-            ? NULL
-            : rf_format(
-                  " (this one has never worked: it is made anew after 'sudo virsh destroy %s' and 'richtfest guest "
-                  "delete %s --with-its-disk')",
-                  name, name);
-    return rf_fail(err, RF_FAILED,
-                   "%s is not healthy: %s: %s (%s); 'richtfest apply --node' asks again%s; the end of its console:\n%s",
-                   name, probe->name, words, why, anew ? anew : "", tail);
+    rf_autofree char *anew = rf_guest_settled(guest)
+                                 ? NULL
+                                 : rf_format(" (provisioning never finished; to recreate the guest, first run 'sudo "
+                                             "virsh destroy %s' and 'richtfest guest delete %s --with-its-disk')",
+                                             name, name);
+    return rf_fail(
+        err, RF_FAILED,
+        "%s is unhealthy: %s: %s (%s); run 'richtfest apply --node' to check again%s; last console output:\n%s", name,
+        probe->name, words, why, anew ? anew : "", tail);
 }
 
 /* A reset that libvirt refuses ends no waiting: it is told, and the time goes on. */
@@ -198,9 +197,9 @@ static int wait_for(struct rf_step_env *env, const struct rf_node_guest *guest, 
             return 0;
         }
         if (health == RF_HEALTH_BROKEN)
-            return give_up(guest, probe, words, "waiting does not help", err);
+            return give_up(guest, probe, words, "waiting will not help", err);
         if (time_is_up(guest, probe, &silence, begun))
-            return give_up(guest, probe, words, "the time is up", err);
+            return give_up(guest, probe, words, "timed out", err);
         if (rf_domain_running(guest, NULL) == 0)
             return give_up(guest, probe, words, "the guest has stopped", err);
         listen(env, guest, probe, &silence);

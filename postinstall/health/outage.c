@@ -87,7 +87,7 @@ static json_t *look_in_vain(const struct rf_node_guest *guest, const char *why)
 {
     if (!rf_guest_settled(guest))
         return json_null();
-    return json_pack("{s:b,s:s+}", "well", 0, "words", "nobody can say, ", why);
+    return json_pack("{s:b,s:s+}", "well", 0, "words", "state unknown: ", why);
 }
 
 static enum rf_ask quick(const struct rf_node_guest *guest)
@@ -132,11 +132,11 @@ static char *start_again(const struct rf_node_guest *guest, bool alone)
     struct rf_step_env env = {0};
     rf_autoerror rf_error *error = NULL;
     if (!alone)
-        return rf_strdup("; it is started again when the run that changes this node now has ended");
+        return rf_strdup("; it will be restarted when the current run on this node has finished");
     if (rf_step_start.apply(&env, guest, &error) == 0)
-        return rf_strdup("; it was started again");
+        return rf_strdup("; it was restarted");
     rf_autofree char *why = rf_error_text(error);
-    return rf_format("; starting it again has failed: %s", why);
+    return rf_format("; the restart failed: %s", why);
 }
 
 json_t *rf_outage_judge(const rf_node_model *model, const json_t *looks, bool alone)
@@ -155,7 +155,7 @@ json_t *rf_outage_judge(const rf_node_model *model, const json_t *looks, bool al
             continue;
         rf_autofree char *message =
             well ? rf_format("%s is healthy again", guest->asked->name)
-                 : rf_format("%s is not healthy: %s%s", guest->asked->name, rf_json_string(look, "words"), then);
+                 : rf_format("%s is unhealthy: %s%s", guest->asked->name, rf_json_string(look, "words"), then);
         json_array_append_new(
             news, json_pack("{s:s,s:b,s:s}", "guest", guest->asked->name, "over", well, "message", message));
     }

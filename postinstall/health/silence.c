@@ -50,10 +50,10 @@ bool rf_silence_too_long(struct rf_silence *silence, const struct rf_node_guest 
 
 static void tell(struct rf_step_env *env, const struct rf_node_guest *guest, double seconds)
 {
-    rf_step_note(env,
-                 "%s has stood still in its first boot for %.0f s (nothing on its console or "
-                 "its disk, no agent): it is reset, once",
-                 guest->asked->name, seconds);
+    rf_step_note(
+        env,
+        "%s has hung in its first boot for %.0f s (no console output, disk writes or guest agent); resetting it once",
+        guest->asked->name, seconds);
 }
 
 int rf_silence_break(struct rf_silence *silence, struct rf_step_env *env, const struct rf_node_guest *guest, double now,

@@ -22,7 +22,7 @@ static int libvirt_command(rf_agent *agent, const char *json, unsigned seconds, 
         return -1;
     char *answer = domain ? virDomainQemuAgentCommand(domain, json, (int)seconds, 0) : NULL;
     if (!answer)
-        return rf_libvirt_fail(err, "the guest agent of %s does not answer", self->domain);
+        return rf_libvirt_fail(err, "the guest agent of %s does not respond", self->domain);
     *ret_answer = answer;
     return 0;
 }

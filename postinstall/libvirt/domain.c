@@ -42,7 +42,7 @@ int rf_domain_running(const struct rf_node_guest *guest, rf_error **err)
         return state == VIR_DOMAIN_RUNNING || state == VIR_DOMAIN_BLOCKED;
     if (virGetLastErrorCode() == VIR_ERR_NO_DOMAIN) /* undefined just now */
         return 0;
-    return rf_libvirt_fail(err, "whether %s is running could not be asked", guest->asked->name);
+    return rf_libvirt_fail(err, "cannot query whether %s is running", guest->asked->name);
 }
 
 int rf_domain_reset(const struct rf_node_guest *guest, rf_error **err)
@@ -51,7 +51,7 @@ int rf_domain_reset(const struct rf_node_guest *guest, rf_error **err)
     if (find(guest, &domain, err) < 0)
         return -1;
     if (!domain || virDomainReset(domain, 0) < 0)
-        return rf_libvirt_fail(err, "resetting the guest %s", guest->asked->name);
+        return rf_libvirt_fail(err, "cannot reset guest %s", guest->asked->name);
     return 0;
 }
 
@@ -91,7 +91,7 @@ char *rf_domain_tuning_of(virDomainPtr domain)
     const bool no = live && refused(domain, next);
     if (live && (no || strcmp(live, next) != 0))
         return rf_format("%s, but running with: %s%s", *next ? next : "none", *live ? live : "none",
-                         no ? " (the machine refuses the change until the next start)" : "");
+                         no ? " (the change was rejected while running and takes effect at the next start)" : "");
     return RF_STEAL(next);
 }
 
@@ -161,8 +161,8 @@ static enum rf_probe domain_probe(struct rf_step_env *env, const void *arg, rf_e
 static void tell_restart(struct rf_step_env *env, const struct rf_node_guest *guest)
 {
     rf_step_note(env,
-                 "%s runs on with its former definition; shut it down and start it when it suits "
-                 "(sudo virsh shutdown %s; sudo virsh start %s)",
+                 "%s is still running with its previous definition; restart it when convenient (sudo virsh shutdown "
+                 "%s; sudo virsh start %s)",
                  guest->asked->name, guest->asked->name, guest->asked->name);
 }
 
@@ -170,9 +170,10 @@ static void tell_refused(struct rf_step_env *env, const struct rf_node_guest *gu
                          const rf_error *why)
 {
     rf_autofree char *text = rf_error_text(why);
-    rf_step_note(env,
-                 "%s runs on with its former weight or limits (%s); it has the new ones when it is started again: %s",
-                 guest->asked->name, *now ? now : "none", text);
+    rf_step_note(
+        env,
+        "%s is still running with its previous weight or limits (%s); the new values take effect at the next start: %s",
+        guest->asked->name, *now ? now : "none", text);
 }
 
 /* The running domain's mark says what it runs with, so it is changed last. A machine that can't change a running guest is no failure: the
@@ -191,7 +192,7 @@ static int tune_running(struct rf_step_env *env, virDomainPtr domain, const stru
     rf_autofree char *mark = rf_domain_mark(guest, digest, now, why ? wanted : NULL);
     if (virDomainSetMetadata(domain, VIR_DOMAIN_METADATA_ELEMENT, mark, "richtfest", RF_DOMAIN_NAMESPACE,
                              VIR_DOMAIN_AFFECT_LIVE) < 0)
-        return rf_libvirt_fail(err, "noting the weight and the limits of %s", guest->asked->name);
+        return rf_libvirt_fail(err, "cannot record the weight and limits of %s", guest->asked->name);
     return 0;
 }
 
@@ -209,8 +210,8 @@ static int redefined(const struct rf_node_guest *guest, rf_error **err)
 
 static void tell_emulated(struct rf_step_env *env, const rf_node_model *model)
 {
-    rf_step_note(env, "no KVM on this node, so the guest is emulated, slowly%s%s", model->kvm_reason ? ": " : "",
-                 model->kvm_reason ? model->kvm_reason : "");
+    rf_step_note(env, "KVM is not available on this node, so the guest runs under slow emulation%s%s",
+                 model->kvm_reason ? ": " : "", model->kvm_reason ? model->kvm_reason : "");
 }
 
 static int domain_apply(struct rf_step_env *env, const void *arg, rf_error **err)
@@ -233,7 +234,7 @@ static int domain_apply(struct rf_step_env *env, const void *arg, rf_error **err
         return -1;
     rf_autodomain virDomainPtr domain = virDomainDefineXMLFlags(connection, text, VIR_DOMAIN_DEFINE_VALIDATE);
     if (!domain || virDomainSetAutostart(domain, rf_domain_autostart(guest)) < 0)
-        return rf_libvirt_fail(err, "defining the guest %s", guest->asked->name);
+        return rf_libvirt_fail(err, "cannot define guest %s", guest->asked->name);
     if (rf_snapshot_spent(guest, "define", err) < 0)
         return -1;
     if (rf_domain_restart_needed(domain))
@@ -263,7 +264,7 @@ static int given_out(virConnectPtr connection, uint64_t *ret_bytes, rf_error **e
     rf_autofree virDomainPtr *domains = NULL;
     int count = virConnectListAllDomains(connection, &domains, VIR_CONNECT_LIST_DOMAINS_ACTIVE);
     if (count < 0)
-        return rf_libvirt_fail(err, "the guests that run");
+        return rf_libvirt_fail(err, "cannot list the running guests");
     *ret_bytes = 0;
     for (int i = 0; i < count; i++) {
         rf_autodomain virDomainPtr domain = domains[i];
@@ -292,11 +293,10 @@ static int enough_memory(const struct rf_node_guest *guest, virConnectPtr connec
     rf_autofree char *needs = rf_size_text_binary_versus(guest->memory + RF_GUEST_OVERHEAD, left),
                      *has = rf_size_text_binary_versus(left, guest->memory + RF_GUEST_OVERHEAD),
                      *others = rf_size_text_binary(taken);
-    return rf_fail(
-        err, RF_FAILED,
-        "%s is not started: it needs %s of memory and this node has %s left (guests that run may take %s); give the "
-        "guests less in the profile, or shut one down",
-        guest->asked->name, needs, has, others);
+    return rf_fail(err, RF_FAILED,
+                   "cannot start %s: it needs %s of memory, but this node has only %s left (running guests may use "
+                   "%s); reduce the guests' memory in the profile, or shut down another guest",
+                   guest->asked->name, needs, has, others);
 }
 
 /* The memory is given out before the next one asks for it. */
@@ -316,13 +316,13 @@ static int state_of(const struct rf_node_guest *guest, virDomainPtr domain, int 
 {
     for (double deadline = rf_now() + ENDING_SECONDS; rf_now() < deadline; usleep(POLL_MS * 1000)) {
         if (virDomainGetState(domain, ret_state, NULL, 0) < 0)
-            return rf_libvirt_fail(err, "the guest %s", guest->asked->name);
+            return rf_libvirt_fail(err, "cannot query guest %s", guest->asked->name);
         if (*ret_state != VIR_DOMAIN_SHUTDOWN)
             return 0;
     }
     return rf_fail(err, RF_FAILED,
-                   "%s is not started: it has shut down, but its QEMU has not ended in %u s and may still be writing; "
-                   "look whether the node's disks are well (richtfest status), then 'richtfest apply --node' starts it",
+                   "cannot start %s: it has shut down, but its QEMU process has not exited after %u s and may still be "
+                   "writing; check the node's disks with 'richtfest status', then run 'richtfest apply --node'",
                    guest->asked->name, ENDING_SECONDS);
 }
 
@@ -338,7 +338,7 @@ static int bring_up(struct rf_step_env *env, const struct rf_node_guest *guest, 
     if (domain && rf_retire_outlast(env, guest, domain, err) < 0)
         return -1;
     if (!domain)
-        return rf_libvirt_fail(err, "the guest %s", guest->asked->name);
+        return rf_libvirt_fail(err, "cannot query guest %s", guest->asked->name);
     if (state_of(guest, domain, &state, err) < 0)
         return -1;
     switch (state) {
@@ -358,7 +358,7 @@ static int bring_up(struct rf_step_env *env, const struct rf_node_guest *guest, 
     if (result == 0)
         return 0;
     rf_autoerror rf_error *why = NULL;
-    rf_libvirt_fail(&why, "starting the guest %s", guest->asked->name);
+    rf_libvirt_fail(&why, "cannot start guest %s", guest->asked->name);
     if (rf_domain_running(guest, NULL) == 1)
         return 0; /* after a boot libvirt itself starts settled guests at the same time */
     if (err)

@@ -107,7 +107,7 @@ virConnectPtr rf_libvirt_connect(rf_libvirt *libvirt, rf_error **err)
                 "libvirt and the guests are stopped because the images volume is not mounted at " RF_POOL_DIR
                 "; they start once it is (see: systemctl status var-lib-libvirt-images.mount)");
     else if (!connection)
-        rf_libvirt_fail(err, "no connection to libvirt at %s (see: systemctl status libvirtd)", libvirt->uri);
+        rf_libvirt_fail(err, "cannot connect to libvirt at %s (see: systemctl status libvirtd)", libvirt->uri);
     return connection;
 }
 
@@ -118,14 +118,14 @@ int rf_domain_find(virConnectPtr connection, const char *name, virDomainPtr *ret
         return 1;
     if (virGetLastErrorCode() == VIR_ERR_NO_DOMAIN)
         return 0;
-    return rf_libvirt_fail(err, "whether there is a guest '%s' could not be asked", name);
+    return rf_libvirt_fail(err, "cannot query whether guest '%s' exists", name);
 }
 
 int rf_domain_active(virDomainPtr domain, rf_error **err)
 {
     const int active = virDomainIsActive(domain);
     if (active < 0)
-        return rf_libvirt_fail(err, "whether %s is running could not be asked, so nothing is changed",
+        return rf_libvirt_fail(err, "cannot query whether %s is running, so nothing was changed",
                                virDomainGetName(domain));
     return active;
 }

@@ -197,9 +197,9 @@ static int restart(struct rf_step_env *env, virConnectPtr connection, virNetwork
 {
     bool guests = virConnectNumOfDomains(connection) > 0;
     if (guests)
-        rf_step_note(env, "the guests are without their network for a few seconds: it is started anew");
+        rf_step_note(env, "restarting the guest network; guests lose connectivity for a few seconds");
     if (virNetworkDestroy(network) < 0 || virNetworkCreate(network) < 0)
-        return rf_libvirt_fail(err, "restarting the network '%s'", RF_NETWORK_NAME);
+        return rf_libvirt_fail(err, "cannot restart network '%s'", RF_NETWORK_NAME);
     return guests ? rf_run_service(env->runner, RF_ARGV("systemctl", "try-restart", "libvirtd.service"), err) : 0;
 }
 
@@ -228,13 +228,13 @@ static int network_apply(struct rf_step_env *env, const void *arg, rf_error **er
     rf_autofree char *text = rf_xml_text(document);
     rf_autonetwork virNetworkPtr network = virNetworkDefineXML(connection, text);
     if (!network)
-        return rf_libvirt_fail(err, "defining the network '%s'", RF_NETWORK_NAME);
+        return rf_libvirt_fail(err, "cannot define network '%s'", RF_NETWORK_NAME);
     if (virNetworkSetAutostart(network, 1) < 0)
-        return rf_libvirt_fail(err, "setting the network '%s' to start by itself", RF_NETWORK_NAME);
+        return rf_libvirt_fail(err, "cannot enable autostart for network '%s'", RF_NETWORK_NAME);
     if (virNetworkIsActive(network) == 1)
         return refresh_running(env, connection, network, model, err);
     if (virNetworkCreate(network) < 0)
-        return rf_libvirt_fail(err, "starting the network '%s'", RF_NETWORK_NAME);
+        return rf_libvirt_fail(err, "cannot start network '%s'", RF_NETWORK_NAME);
     return 0;
 }
 

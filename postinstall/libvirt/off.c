@@ -15,19 +15,19 @@ static const struct {
     enum rf_off off;
     const char *words;
 } rows[] = {
-    {VIR_DOMAIN_RUNNING, -1, RF_OFF_RUNS, "it runs"},
-    {VIR_DOMAIN_BLOCKED, -1, RF_OFF_RUNS, "it runs"},
-    {VIR_DOMAIN_SHUTDOWN, -1, RF_OFF_SHUT, "it is being shut down"},
-    {VIR_DOMAIN_SHUTOFF, VIR_DOMAIN_SHUTOFF_SHUTDOWN, RF_OFF_SHUT, "it was shut down"},
-    {VIR_DOMAIN_SHUTOFF, VIR_DOMAIN_SHUTOFF_DESTROYED, RF_OFF_SHUT, "it was switched off"},
-    {VIR_DOMAIN_SHUTOFF, VIR_DOMAIN_SHUTOFF_SAVED, RF_OFF_SHUT, "it was saved and switched off"},
-    {VIR_DOMAIN_SHUTOFF, VIR_DOMAIN_SHUTOFF_CRASHED, RF_OFF_DIED, "its QEMU has ended by itself"},
-    {VIR_DOMAIN_SHUTOFF, VIR_DOMAIN_SHUTOFF_FAILED, RF_OFF_UNKNOWN, "it could not be started"},
-    {VIR_DOMAIN_SHUTOFF, -1, RF_OFF_UNKNOWN, "it is off"},
-    {VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_IOERROR, RF_OFF_STOPPED, "it is paused: its disk can't be written"},
-    {VIR_DOMAIN_PAUSED, -1, RF_OFF_STOPPED, "it is paused"},
-    {VIR_DOMAIN_CRASHED, -1, RF_OFF_STOPPED, "it has crashed"},
-    {VIR_DOMAIN_PMSUSPENDED, -1, RF_OFF_STOPPED, "it is suspended"},
+    {VIR_DOMAIN_RUNNING, -1, RF_OFF_RUNS, "the guest is running"},
+    {VIR_DOMAIN_BLOCKED, -1, RF_OFF_RUNS, "the guest is running"},
+    {VIR_DOMAIN_SHUTDOWN, -1, RF_OFF_SHUT, "the guest is shutting down"},
+    {VIR_DOMAIN_SHUTOFF, VIR_DOMAIN_SHUTOFF_SHUTDOWN, RF_OFF_SHUT, "the guest was shut down"},
+    {VIR_DOMAIN_SHUTOFF, VIR_DOMAIN_SHUTOFF_DESTROYED, RF_OFF_SHUT, "the guest was powered off"},
+    {VIR_DOMAIN_SHUTOFF, VIR_DOMAIN_SHUTOFF_SAVED, RF_OFF_SHUT, "the guest was saved and powered off"},
+    {VIR_DOMAIN_SHUTOFF, VIR_DOMAIN_SHUTOFF_CRASHED, RF_OFF_DIED, "its QEMU process exited unexpectedly"},
+    {VIR_DOMAIN_SHUTOFF, VIR_DOMAIN_SHUTOFF_FAILED, RF_OFF_UNKNOWN, "the guest failed to start"},
+    {VIR_DOMAIN_SHUTOFF, -1, RF_OFF_UNKNOWN, "the guest is off"},
+    {VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_IOERROR, RF_OFF_STOPPED, "the guest is paused after a disk I/O error"},
+    {VIR_DOMAIN_PAUSED, -1, RF_OFF_STOPPED, "the guest is paused"},
+    {VIR_DOMAIN_CRASHED, -1, RF_OFF_STOPPED, "the guest has crashed"},
+    {VIR_DOMAIN_PMSUSPENDED, -1, RF_OFF_STOPPED, "the guest is suspended"},
 };
 
 enum rf_off rf_off_why(virDomainPtr domain, const char **ret_words)
@@ -40,7 +40,7 @@ enum rf_off rf_off_why(virDomainPtr domain, const char **ret_words)
         *ret_words = rows[i].words;
         return rows[i].off;
     }
-    *ret_words = "libvirt does not know it";
+    *ret_words = "the guest is not defined in libvirt";
     return RF_OFF_UNKNOWN;
 }
 
@@ -60,10 +60,10 @@ static unsigned seconds_left(const struct rf_node_guest *guest, virDomainPtr dom
 
 static void tell(struct rf_step_env *env, const struct rf_node_guest *guest, unsigned seconds)
 {
-    rf_step_note(env,
-                 "%s was told to shut down while the profile did not have it, and is started "
-                 "again when it is off; waiting for that for up to %u s",
-                 guest->asked->name, seconds);
+    rf_step_note(
+        env,
+        "%s is still shutting down after its earlier removal from the profile; waiting up to %u s to start it again",
+        guest->asked->name, seconds);
 }
 
 int rf_retire_outlast(struct rf_step_env *env, const struct rf_node_guest *guest, virDomainPtr domain, rf_error **err)

@@ -40,9 +40,8 @@ int rf_pool_there(const rf_node_model *model, rf_error **err)
     if (!rf_pool_unmounted(model->root))
         return 0;
     return rf_fail(err, RF_FAILED,
-                   "the guests' volume is not mounted at %s, so their disks can't be seen and nothing is made there; "
-                   "look at 'systemctl status var-lib-libvirt-images.mount' and 'richtfest status', then 'richtfest "
-                   "apply --node'",
+                   "the images volume is not mounted at %s, so guest disks cannot be read or created; check 'systemctl "
+                   "status var-lib-libvirt-images.mount' and 'richtfest status', then run 'richtfest apply --node'",
                    RF_POOL_DIR);
 }
 
@@ -114,11 +113,11 @@ static int pool_apply(struct rf_step_env *env, const void *arg, rf_error **err)
         pool = virStoragePoolDefineXML(connection, text, 0);
     }
     if (!pool)
-        return rf_libvirt_fail(err, "defining the pool '%s' on %s", RF_POOL_NAME, path);
+        return rf_libvirt_fail(err, "cannot define pool '%s' on %s", RF_POOL_NAME, path);
     if (virStoragePoolIsActive(pool) != 1 && virStoragePoolCreate(pool, 0) < 0)
-        return rf_libvirt_fail(err, "starting the pool '%s' on %s", RF_POOL_NAME, path);
+        return rf_libvirt_fail(err, "cannot start pool '%s' on %s", RF_POOL_NAME, path);
     if (virStoragePoolSetAutostart(pool, 1) < 0)
-        return rf_libvirt_fail(err, "setting the pool '%s' to start by itself", RF_POOL_NAME);
+        return rf_libvirt_fail(err, "cannot enable autostart for pool '%s'", RF_POOL_NAME);
     return 0;
 }
 
@@ -141,8 +140,8 @@ int rf_disk_may(const struct rf_node_guest *guest, rf_error **err)
     if (rf_exists(path) || !rf_guest_settled(guest))
         return 0;
     return rf_fail(err, RF_FAILED,
-                   "the disk of %s is gone (%s), and the guest was in use: it is not made anew by itself; put the file "
-                   "back, or bring an export in ('richtfest guest import %s FILE'), or, to begin with an empty one, "
-                   "'richtfest guest delete %s --with-its-disk'; then 'richtfest apply --node'",
+                   "the disk of %s is missing (%s) and is not recreated automatically because the guest was in use; "
+                   "restore the file, import an export ('richtfest guest import %s FILE') or start over with an empty "
+                   "disk ('richtfest guest delete %s --with-its-disk'), then run 'richtfest apply --node'",
                    name, path, name, name);
 }

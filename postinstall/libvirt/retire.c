@@ -52,11 +52,10 @@ static int shut_down(const struct rf_node_retired *retired, virDomainPtr domain,
     while ((active = rf_domain_active(domain, err)) == 1) {
         double now = rf_now();
         if (now - began > PATIENCE)
-            return rf_fail(
-                err, RF_FAILED,
-                "%s does not shut down, and is not forced to; look at its console, or end it by 'sudo virsh destroy "
-                "%s'",
-                retired->name, retired->name);
+            return rf_fail(err, RF_FAILED,
+                           "%s did not shut down and was not forced off; check its console, or power it off with 'sudo "
+                           "virsh destroy %s'",
+                           retired->name, retired->name);
         if (asked == 0 || now - asked > AGAIN) { /* a guest that is still booting misses the first call */
             if (leave_mark(retired, domain, err) < 0)
                 return -1;
@@ -80,7 +79,7 @@ static int retire_apply(struct rf_step_env *env, const void *arg, rf_error **err
     if (found <= 0) /* deleted meanwhile: there is nothing to keep */
         return found;
     if (virDomainSetAutostart(domain, 0) < 0)
-        return rf_libvirt_fail(err, "keeping %s from starting with the node", retired->name);
+        return rf_libvirt_fail(err, "cannot disable autostart for %s", retired->name);
     return shut_down(retired, domain, err);
 }
 

@@ -44,7 +44,7 @@ int rf_snapshot_take(virDomainPtr domain, const char *name, const char *descript
     autosnapshot virDomainSnapshotPtr snapshot =
         virDomainSnapshotCreateXML(domain, xml, VIR_DOMAIN_SNAPSHOT_CREATE_ATOMIC);
     if (!snapshot)
-        return rf_libvirt_fail(err, "taking a snapshot of %s", virDomainGetName(domain));
+        return rf_libvirt_fail(err, "cannot take a snapshot of %s", virDomainGetName(domain));
     if (ret_name)
         *ret_name = RF_STEAL(made);
     return 0;
@@ -59,10 +59,10 @@ int rf_snapshot_room(struct rf_step_env *env, const rf_node_model *model, virDom
     if (active <= 0)
         return active;
     if (virDomainGetInfo(domain, &info) < 0)
-        return rf_libvirt_fail(err, "how much memory %s has", name);
+        return rf_libvirt_fail(err, "cannot query the memory size of %s", name);
     rf_autofree char *disk = rf_node_path(model, "%s/%s.qcow2", RF_POOL_DIR, name);
     if (rf_pool_need(env, model, disk, info.memory * RF_KIB, ret_share, err) < 0)
-        return rf_wrap(err, "a snapshot of %s with its memory", name);
+        return rf_wrap(err, "cannot take a snapshot of %s with its memory", name);
     return 0;
 }
 
@@ -94,7 +94,7 @@ json_t *rf_snapshot_list(virDomainPtr domain, rf_error **err)
     virDomainSnapshotPtr *found = NULL;
     int count = virDomainListAllSnapshots(domain, &found, 0);
     if (count < 0) {
-        rf_libvirt_fail(err, "listing the snapshots of %s", virDomainGetName(domain));
+        rf_libvirt_fail(err, "cannot list the snapshots of %s", virDomainGetName(domain));
         return NULL;
     }
     rf_autofree json_t **sorted = rf_alloc(((size_t)count + 1) * sizeof(json_t *));
@@ -123,11 +123,11 @@ static int find(virDomainPtr domain, const char *name, virDomainSnapshotPtr *ret
     if (*ret_snapshot)
         return 0;
     if (virGetLastErrorCode() != VIR_ERR_NO_DOMAIN_SNAPSHOT)
-        return rf_libvirt_fail(err, "asking for the snapshot %s of %s", name ? name : newest, virDomainGetName(domain));
+        return rf_libvirt_fail(err, "cannot look up snapshot %s of %s", name ? name : newest, virDomainGetName(domain));
     rf_autofree char *all = NULL;
     for (size_t i = 0; i < count; i++)
         rf_append(&all, "%s%s", all ? ", " : "", rf_json_string(json_array_get(list, i), "name"));
-    return rf_fail(err, RF_FAILED, "%s has no snapshot '%s'; there are %s", virDomainGetName(domain),
+    return rf_fail(err, RF_FAILED, "%s has no snapshot '%s'; available snapshots: %s", virDomainGetName(domain),
                    name ? name : newest, all);
 }
 
@@ -148,7 +148,7 @@ int rf_snapshot_rollback(virDomainPtr domain, const char *name, char **ret_name,
     if (find(domain, name, &snapshot, err) < 0)
         return -1;
     if (virDomainRevertToSnapshot(snapshot, VIR_DOMAIN_SNAPSHOT_REVERT_FORCE) < 0)
-        return rf_libvirt_fail(err, "bringing %s back to %s", virDomainGetName(domain),
+        return rf_libvirt_fail(err, "cannot roll %s back to %s", virDomainGetName(domain),
                                virDomainSnapshotGetName(snapshot));
     if (ret_name)
         *ret_name = rf_strdup(virDomainSnapshotGetName(snapshot));
@@ -161,7 +161,7 @@ int rf_snapshot_delete(virDomainPtr domain, const char *name, rf_error **err)
     if (find(domain, name, &snapshot, err) < 0)
         return -1;
     if (virDomainSnapshotDelete(snapshot, 0) < 0)
-        return rf_libvirt_fail(err, "removing the snapshot %s of %s", name, virDomainGetName(domain));
+        return rf_libvirt_fail(err, "cannot remove snapshot %s of %s", name, virDomainGetName(domain));
     return 0;
 }
 
@@ -204,17 +204,17 @@ int rf_snapshot_before(struct rf_step_env *env, const struct rf_node_guest *gues
     rf_pool_turn_take(env, guest->node, &turn);
     rf_autofree char *time = now_text(), *name = rf_format(RF_SNAPSHOT_PREFIX "%s-%s", time, what), *taken = NULL;
     if (rf_snapshot_room(env, guest->node, domain, &share, err) < 0)
-        return rf_wrap(err, "nothing is changed without a snapshot");
+        return rf_wrap(err, "nothing was changed because the snapshot failed");
     if (rf_snapshot_take(domain, name, "taken before the engine changed the guest", &taken, &why) == 0) {
         rf_step_note(env, "snapshot taken: %s", taken);
         return prune(domain, err);
     }
     rf_autofree char *text = rf_error_text(why);
     if (unsupported()) {
-        rf_step_note(env, "changed without a snapshot, which this machine can't have: %s", text);
+        rf_step_note(env, "continuing without a snapshot, which this guest does not support: %s", text);
         return 0;
     }
-    return rf_fail(err, RF_FAILED, "nothing is changed without a snapshot: %s", text);
+    return rf_fail(err, RF_FAILED, "nothing was changed because the snapshot failed: %s", text);
 }
 
 /* The newest of our own that was taken before such a change; the caller frees it. NULL: there is none, or nobody can say. */

@@ -48,7 +48,7 @@ char *rf_tuning_words(const struct rf_node_guest *guest)
     rf_autofree char *bytes = rf_size_text(guest->asked->io.bandwidth);
     char *text = rf_format("weight %u, ", guest->asked->weight ? guest->asked->weight : WEIGHT);
     if (!limited(guest))
-        rf_append(&text, "its disk without limits");
+        rf_append(&text, "no disk I/O limits");
     else
         rf_append(&text, "at most ");
     if (guest->asked->io.iops)
@@ -56,7 +56,7 @@ char *rf_tuning_words(const struct rf_node_guest *guest)
     if (guest->asked->io.bandwidth)
         rf_append(&text, "%s", bytes);
     if (limited(guest))
-        rf_append(&text, " a second");
+        rf_append(&text, " per second");
     return text;
 }
 
@@ -106,9 +106,9 @@ static int give_weight(virDomainPtr domain, const struct rf_node_guest *guest, r
     virTypedParameter block = number(VIR_DOMAIN_BLKIO_WEIGHT, disk_weight(guest), VIR_TYPED_PARAM_UINT);
     rf_autoerror rf_error *cores = NULL;
     if (virDomainSetSchedulerParametersFlags(domain, &shares, 1, VIR_DOMAIN_AFFECT_LIVE) < 0)
-        rf_libvirt_fail(&cores, "the processors' weight of %s", guest->asked->name);
+        rf_libvirt_fail(&cores, "cannot set the CPU weight of %s", guest->asked->name);
     if (virDomainSetBlkioParameters(domain, &block, 1, VIR_DOMAIN_AFFECT_LIVE) < 0)
-        rf_libvirt_fail(err, "the disks' weight of %s", guest->asked->name);
+        rf_libvirt_fail(err, "cannot set the disk I/O weight of %s", guest->asked->name);
     else if (!cores)
         return 0;
     else if (err)
@@ -124,7 +124,7 @@ static int give_limits(virDomainPtr domain, const struct rf_node_guest *guest, r
         number(VIR_DOMAIN_BLOCK_IOTUNE_TOTAL_IOPS_SEC, guest->asked->io.iops, VIR_TYPED_PARAM_ULLONG)};
     const char *disk = guest->recipe->plain ? "sda" : "vda"; /* postinstall/libvirt/domain_xml.c */
     if (virDomainSetBlockIoTune(domain, disk, limits, (int)RF_COUNT(limits), VIR_DOMAIN_AFFECT_LIVE) < 0)
-        return rf_libvirt_fail(err, "the limits of the disk of %s", guest->asked->name);
+        return rf_libvirt_fail(err, "cannot set the disk I/O limits of %s", guest->asked->name);
     return 0;
 }
 

@@ -49,8 +49,8 @@ int rf_uefi_make(rf_runner *runner, const struct rf_node_guest *guest, rf_error 
     const char *first = files[guest->recipe->tpm].variables;
     if (rf_run_argv(runner, RF_ARGV("qemu-img", "convert", "-f", "raw", "-O", "qcow2", first, fresh), err) < 0 ||
         rf_disk_flush(fresh, err) < 0)
-        return rf_wrap(err, "the UEFI variables of %s", guest->asked->name);
+        return rf_wrap(err, "cannot create the UEFI variables of %s", guest->asked->name);
     if (rename(fresh, path) < 0) /* libvirt gives it to the guest's user when it starts */
-        return rf_fail_errno(err, RF_FAILED, errno, "naming %s", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot create %s", path);
     return 0;
 }

@@ -79,7 +79,7 @@ xmlDoc *rf_xml_parse(const char *what, const char *text, rf_error **err)
             xmlReadMemory(text, (int)size, what, NULL, XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
     if (!document || !rf_xml_root(document)) {
         xmlFreeDoc(document);
-        rf_fail(err, RF_FAILED, "%s: this is not XML that can be read", what);
+        rf_fail(err, RF_FAILED, "%s: invalid XML", what);
         return NULL;
     }
     return document;

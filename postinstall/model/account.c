@@ -15,11 +15,12 @@ int rf_account_find(const rf_node_model *model, const char *name, struct rf_acco
         *ret_account = (struct rf_account){entry->pw_uid, entry->pw_gid};
         return 0;
     }
-    return rf_fail(err, RF_FAILED, "this node has no account '%s'; is the package installed?", name);
+    return rf_fail(err, RF_FAILED, "account '%s' does not exist on this node; check that its package is installed",
+                   name);
 }
 
 /* Through links: where disks are encrypted, folders of the node's state are some (base/core/private.h). Nobody but root can put one in their place. */
 int rf_account_give(const char *path, uid_t uid, gid_t gid, rf_error **err)
 {
-    return chown(path, uid, gid) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "giving %s away", path) : 0;
+    return chown(path, uid, gid) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot change the owner of %s", path) : 0;
 }

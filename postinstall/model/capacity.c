@@ -38,8 +38,8 @@ static void check_memory(const rf_node_model *model, uint64_t memory, const char
                      *kept = rf_size_text_binary(rf_capacity_reserve(model->profile, memory)),
                      *more = rf_size_text_binary(sum - room);
     rf_profile_problem(model->profile, problems, "guests",
-                       "together they need %s of memory (%s, and 128 MiB each beside that); %s, of "
-                       "which the node keeps %s (node.reserve.memory): %s too much",
+                       "the guests need %s of memory in total (%s, plus 128 MiB of overhead each); %s, of which the "
+                       "node reserves %s (node.reserve.memory): %s too much",
                        together, each, has, kept, more);
 }
 
@@ -50,12 +50,11 @@ static void check_cores(const rf_node_model *model, unsigned cores, const char *
     for (size_t i = 0; i < model->guests_count; i++)
         sum += model->guests[i].cores;
     if (sum > own * profile->node.overcommit)
-        rf_profile_problem(profile, problems, "guests",
-                           "together they have %u virtual processors; %s %u, of which the node keeps %u "
-                           "(node.reserve.cores), and each of the others may be given out %u times (node.overcommit): "
-                           "at most %u",
-                           sum, has, cores, profile->node.reserve.cores, profile->node.overcommit,
-                           own * profile->node.overcommit);
+        rf_profile_problem(
+            profile, problems, "guests",
+            "the guests have %u virtual CPUs in total; %s %u, of which the node reserves %u (node.reserve.cores), and "
+            "each remaining core may be allocated %u times (node.overcommit): at most %u",
+            sum, has, cores, profile->node.reserve.cores, profile->node.overcommit, own * profile->node.overcommit);
 }
 
 void rf_capacity_check(const rf_node_model *model, uint64_t memory, unsigned cores, rf_problems *problems)
@@ -72,9 +71,9 @@ void rf_capacity_check_required(const rf_node_model *model, rf_problems *problem
     const uint64_t memory = model->profile->requires.memory;
     const unsigned cores = model->profile->requires.cores;
     rf_autofree char *written = rf_size_text(memory), *size = rf_size_text_binary(memory);
-    rf_autofree char *has = rf_format("requires.memory asks for no more than %s (%s)", written, size);
+    rf_autofree char *has = rf_format("requires.memory guarantees only %s (%s)", written, size);
     if (model->guests_count && memory)
         check_memory(model, memory, has, problems);
     if (model->guests_count && cores)
-        check_cores(model, cores, "requires.cores asks for no more than", problems);
+        check_cores(model, cores, "requires.cores guarantees only", problems);
 }

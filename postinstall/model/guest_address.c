@@ -60,13 +60,15 @@ static void check_kept(const struct rf_node_guest *guest, size_t index, const ch
     const char *asked = guest->asked->address, *name = guest->asked->name;
     rf_autofree char *path = rf_format("guests[%zu].address", index);
     if (asked && strcmp(asked, kept) != 0)
-        rf_profile_problem(guest->node->profile, problems, path,
-                           "%s was set up with %s on this node and keeps it; write that, or leave it out (a guest that "
-                           "is made anew gets another one: 'richtfest guest delete %s --with-its-disk')",
-                           name, kept, name);
+        rf_profile_problem(
+            guest->node->profile, problems, path,
+            "%s was provisioned with address %s on this node, which cannot be changed; use that address or omit the "
+            "key (to recreate the guest with another address, first run 'richtfest guest delete %s --with-its-disk')",
+            name, kept, name);
     else if (!rf_subnet_holds(&guest->node->subnet, kept))
         rf_profile_problem(guest->node->profile, problems, "network.guests.subnet",
-                           "%s was set up with %s on this node, which is not in this subnet; write the former one",
+                           "%s was provisioned with address %s on this node, which is outside this subnet; restore the "
+                           "previous subnet",
                            name, kept);
 }
 
@@ -75,11 +77,12 @@ static void check_asked(const struct rf_node_guest *guest, size_t index, const j
     const char *other = keeper_of(known, guest->asked->address);
     rf_autofree char *path = rf_format("guests[%zu].address", index);
     if (other && rf_node_guest_named(guest->node, other))
-        rf_profile_problem(guest->node->profile, problems, path, "%s is that of %s on this node; write another one",
-                           guest->asked->address, other);
+        rf_profile_problem(guest->node->profile, problems, path,
+                           "%s is already used by %s on this node; choose another address", guest->asked->address,
+                           other);
     else if (other)
         rf_profile_problem(guest->node->profile, problems, path,
-                           "%s is that of %s, which this node keeps; write another one, or remove that guest first "
+                           "%s is still used by the kept guest %s; choose another address, or remove that guest first "
                            "('richtfest guest delete %s --with-its-disk')",
                            guest->asked->address, other, other);
 }
@@ -114,10 +117,9 @@ void rf_guest_addresses_give(rf_node_model *model, const json_t *known, rf_probl
         for (size_t place = 0; place < places && !guest->address; place++)
             give_if_free(model, guest, place, known);
         if (!guest->address)
-            rf_profile_problem(
-                model->profile, problems, "network.guests.subnet",
-                "no address is left for %s; 'richtfest guest delete' frees those of guests that are kept",
-                guest->asked->name);
+            rf_profile_problem(model->profile, problems, "network.guests.subnet",
+                               "no free address for %s; 'richtfest guest delete' frees the addresses of kept guests",
+                               guest->asked->name);
     }
 }
 

@@ -40,9 +40,9 @@ static void check_recipe(const struct rf_node_guest *guest, size_t index, const 
     rf_autofree char *path = rf_format("guests[%zu].recipe", index);
     if (strcmp(was, now) != 0)
         rf_profile_problem(guest->node->profile, problems, path,
-                           "%s was set up with the recipe '%s' on this node, and its disk does not become one of '%s'; "
-                           "write that, or give the new guest another name (to make it anew, and lose what is on it: "
-                           "'richtfest guest delete %s --with-its-disk' first)",
+                           "%s was provisioned with recipe '%s' on this node and cannot be converted to '%s'; restore "
+                           "the recipe, or give the new guest another name (to recreate the guest and lose its data, "
+                           "first run 'richtfest guest delete %s --with-its-disk')",
                            name, was, now, name);
 }
 
@@ -52,9 +52,9 @@ static void check_zone(const struct rf_node_guest *guest, size_t index, const ch
     rf_autofree char *path = rf_format("guests[%zu].settings.%s", index, guest->recipe->zone);
     if (strcmp(was, guest->zone) != 0)
         rf_profile_problem(guest->node->profile, problems, path,
-                           "%s holds the domain %s on this node; a domain's name can't be changed: write that (a new "
-                           "domain is made in a new guest, or after 'richtfest guest delete %s --with-its-disk', which "
-                           "removes all of its accounts)",
+                           "%s serves the domain %s on this node, and a domain cannot be renamed; restore that name "
+                           "(for a new domain, add a new guest, or first run 'richtfest guest delete %s "
+                           "--with-its-disk', which removes all of the domain's accounts)",
                            name, was, name);
 }
 

@@ -84,7 +84,7 @@ static int wait_for_room(struct rf_step_env *env, const rf_node_model *model, ui
         if (*ret_left >= bytes || !model->room->shares)
             return 0;
         if (!told)
-            rf_step_note(env, "what others write at the moment may need the room; waiting for them");
+            rf_step_note(env, "waiting for other writes to the pool, which may need the free space");
         pthread_cond_wait(&model->room->given_back, &model->room->lock);
     }
 }
@@ -117,11 +117,10 @@ int rf_pool_need(struct rf_step_env *env, const rf_node_model *model, const char
     rf_autofree char *pool = rf_node_path(model, "%s", RF_POOL_DIR);
     rf_autofree char *needs = rf_size_text_versus(bytes, ret_share->bytes),
                      *has = rf_size_text_versus(ret_share->bytes, bytes);
-    return rf_fail(
-        err, RF_FAILED,
-        "it takes %s to begin with, and the pool %s has %s left beside what is kept free for the guests that run; "
-        "make room there ('richtfest guest delete' removes a guest that is not needed)",
-        needs, pool, has);
+    return rf_fail(err, RF_FAILED,
+                   "at least %s is required, but pool %s has only %s free beyond the reserve for running guests; free "
+                   "up space there ('richtfest guest delete' removes a guest that is no longer needed)",
+                   needs, pool, has);
 }
 
 void rf_pool_release(struct rf_pool_share *share)
@@ -144,8 +143,7 @@ void rf_pool_release(struct rf_pool_share *share)
 void rf_pool_turn_take(struct rf_step_env *env, const rf_node_model *model, struct rf_pool_turn *ret_turn)
 {
     if (pthread_mutex_trylock(&model->room->turn) != 0) {
-        rf_step_note(env,
-                     "another guest's snapshot is being taken, and guests stand still for theirs one after the other");
+        rf_step_note(env, "waiting for another guest's snapshot: guests are paused for snapshots one at a time");
         pthread_mutex_lock(&model->room->turn);
     }
     ret_turn->room = model->room;

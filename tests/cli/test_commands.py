@@ -132,7 +132,7 @@ def test_check_warns_of_guests_that_the_least_machine_cannot_carry():
     done = run("check", "-", stdin=text)
     assert done.returncode == 0 and "valid" in done.stdout
     line = text[:text.index("\n  - name: dc1\n")].count("\n") + 2
-    assert re.match(rf"[^:]+:{line}:\d+: warning: guests: together they need .* requires\.memory asks for no more than 8\.00 GB", done.stderr)
+    assert re.match(rf"[^:]+:{line}:\d+: warning: guests: the guests need .* requires\.memory guarantees only 8\.00 GB", done.stderr)
     assert done.stderr.count("\n") == 1
 
 
@@ -264,9 +264,9 @@ def test_plan_adds_up_what_the_guests_were_promised(tmp_path, machine, code):
     profile.write_text(PROFILE.read_text().replace("memory: 6 GB\n    disk: 100 GB", "memory: 20 GB\n    disk: 100 GB\n    cores: 6"))
     done = run("plan", profile, "--machine", MACHINES / f"{machine}.json")
     assert done.returncode == code
-    assert "guests: together they need" in done.stderr
-    assert "(dc1 1.86 GiB, crm 1.86 GiB, ts1 18.6 GiB, cloud 5.59 GiB, and 128 MiB each" in done.stderr
-    assert "of which the node keeps 1.48 GiB (node.reserve.memory): " in done.stderr
+    assert "guests: the guests need" in done.stderr
+    assert "(dc1 1.86 GiB, crm 1.86 GiB, ts1 18.6 GiB, cloud 5.59 GiB, plus 128 MiB of overhead each" in done.stderr
+    assert "of which the node reserves 1.48 GiB (node.reserve.memory): " in done.stderr
     profile.write_text(profile.read_text().replace("memory: 20 GB", "memory: 6 GB"))
     assert run("plan", profile, "--machine", MACHINES / f"{machine}.json").returncode == 0
 
@@ -277,7 +277,7 @@ def test_plan_of_processors_and_what_is_kept_of_them(tmp_path):
     profile.write_text(text)
     done = run("plan", profile, "--machine", MACHINES / "musterkunde-blank.json")
     assert done.returncode == 2
-    assert "together they have 8 virtual processors; this machine has 6, of which the node keeps 1 (node.reserve.cores)" in done.stderr
+    assert "the guests have 8 virtual CPUs in total; this machine has 6, of which the node reserves 1 (node.reserve.cores)" in done.stderr
 
 
 def test_plan_of_guests_in_the_customers_network(tmp_path):
@@ -287,7 +287,7 @@ def test_plan_of_guests_in_the_customers_network(tmp_path):
     profile.write_text(text.replace("    reach: [crm]\n", "    reach: [crm]\n    bridge: office\n    vlan: 20\n    weight: 200\n    io: {iops: 500}\n"))
     done = run("plan", profile, "--machine", MACHINES / "musterkunde-blank.json")
     assert (done.returncode, done.stderr) == (0, "")
-    assert "Make the bridge office over the card 52:54:00:12:34:57\n" in done.stdout
+    assert "Create bridge office on NIC 52:54:00:12:34:57\n" in done.stdout
     assert "10.20.0.12, weight 200, at most 500 requests a second\n" in done.stdout
 
 

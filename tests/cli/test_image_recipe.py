@@ -64,10 +64,10 @@ def test_the_plan_fetches_before_it_makes_the_disk():
     done = run("plan", "-", "--machine", MACHINE, settings=GOOD)
     assert done.returncode == 0, done.stderr
     steps = [line.split(None, 1)[1] for line in done.stdout.splitlines() if " web" in line]
-    assert steps[0] == "Fetch the image of web from https://images.example/web.qcow2"  # without its secrets
-    assert steps[1].startswith("Make the disk of web")
+    assert steps[0] == "Download the image of web from https://images.example/web.qcow2"  # without its secrets
+    assert steps[1].startswith("Create the disk of web")
     assert "secret" not in done.stdout
-    assert not any("cloud-init off" in step for step in steps)  # whose agent should do it?
+    assert not any("Disable cloud-init" in step for step in steps)  # whose agent should do it?
 
 
 def test_the_iso_has_no_image_for_it():

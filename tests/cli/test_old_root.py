@@ -32,5 +32,5 @@ def test_guests_that_are_understood_are_watched(node):
         (node.state / "guests" / name / "settled.json").write_text("{}")
     node("watch-guests")
     code, [said] = failures(node, "watch-guests")
-    assert code == 0 and said.startswith("dc1 is not healthy: nobody can say")
+    assert code == 0 and said.startswith("dc1 is unhealthy: state unknown")
     assert node("watch-logins").returncode == 0  # its timer's: without libvirt there is nobody to log in to

@@ -53,4 +53,4 @@ def test_what_changes_the_node_waits(node, words):
 def test_what_only_looks_does_not(node, words):
     out, err = node(*words).communicate(timeout=60)
     assert "waiting" not in out + err
-    assert "no connection to libvirt" in out + err  # it has come as far as its work
+    assert "cannot connect to libvirt" in out + err  # it has come as far as its work

@@ -63,7 +63,7 @@ def test_one_without_a_checksum_says_what_to_do(medium):
 def test_plan_has_the_step_and_the_reason(medium):
     done = run("plan", "-", "--machine", MACHINE, "--medium", medium("waiting"))
     assert done.returncode == 0, done.stderr
-    assert "  Fetch what the image of cloud lacks: nextcloud 34.0.4, nextcloud-tasks 34.0.4\n" in done.stdout
+    assert "  Download the missing artefacts of cloud: nextcloud 34.0.4, nextcloud-tasks 34.0.4\n" in done.stdout
     assert done.stdout.endswith("\nNot to be had yet:\n" + WAITING)
     assert "secret" not in done.stdout
     steps = json.loads(run("plan", "-", "--machine", MACHINE, "--medium", medium("waiting"), "--json").stdout)
@@ -83,7 +83,7 @@ def test_a_recorded_node_knows_itself(tmp_path):
     path = tmp_path / "machine.json"
     path.write_text(json.dumps(machine))
     done = run("plan", "-", "--machine", path)
-    assert "Fetch what the image of cloud lacks: nextcloud 34.0.4" in done.stdout and done.stdout.endswith(WAITING)
+    assert "Download the missing artefacts of cloud: nextcloud 34.0.4" in done.stdout and done.stdout.endswith(WAITING)
     machine["node"].setdefault("guests", {})["cloud"] = {"settled": True, "disk": 200 * 10**9}
     path.write_text(json.dumps(machine))
     text = run("plan", "-", "--machine", path).stdout  # it has come up without

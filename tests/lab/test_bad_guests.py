@@ -32,9 +32,9 @@ BAD = (  # none of their disks has any content, so that making them costs nothin
     "  - {name: orphan, recipe: broken, cores: 1, memory: 512 MB, disk: 8 GB, directory: dc9}\n"
 )
 REASONS = {
-    "start/huge": r"huge is not started: it needs \S+ GiB of memory and this node has \S+ \S+ left \(.*\); give the guests less",
-    "health/dead": r"dead is not healthy: guest agent: .* \(the time is up\)",
-    "health/dc9": r"dc9 is not healthy: guest agent: .* \(the time is up\)",
+    "start/huge": r"cannot start huge: it needs \S+ GiB of memory, but this node has only \S+ \S+ left \(.*\); reduce the guests' memory",
+    "health/dead": r"dead is unhealthy: guest agent: .* \(timed out\)",
+    "health/dc9": r"dc9 is unhealthy: guest agent: .* \(timed out\)",
     "enrol/orphan": r"not begun, because this has failed: Wait until dc9 is healthy",
 }
 DIRECTORY = "  - {name: dc1, recipe: active-directory, cores: 1, memory: 1536 MB, disk: 10 GB, settings: {realm: AD.MUSTERKUNDE.EXAMPLE}}\n"
@@ -42,9 +42,9 @@ MEMBER = (
     "  - {name: crm, recipe: impatient, cores: 1, memory: 1536 MB, disk: 10 GB, directory: dc1, settings: {host: crm.musterkunde.example}}\n"
 )
 IMPATIENT = 420  # seconds: an emulated guest is given up for a boot that takes three times as long
-MEMBER_WAITS = r"crm is not healthy: provisioned: .*the directory dc1\S* answers: not within 120 s, status 1 \(the time is up\)"
+MEMBER_WAITS = r"crm is unhealthy: provisioned: .*the directory dc1\S* answers: not within 120 s, status 1 \(timed out\)"
 FULL = "  - {name: fat, recipe: debian, cores: 1, memory: 512 MB, disk: 8 GB}\n"
-ROW = r"(?m)^(\S+) +\S+ +\S.*? +\d+(?:\.\d+){3} +(not healthy|healthy)\b"  # of a guest in the status
+ROW = r"(?m)^(\S+) +\S+ +\S.*? +\d+(?:\.\d+){3} +(unhealthy|healthy)\b"  # of a guest in the status
 ANSWER_SECONDS = 600  # until all probes of healthy guests answer in time: a busy node's may not at once
 WRONG = {
     "{name: x, recipe: nextclod}": r"recipe: .*nextclod.*nextcloud",
@@ -117,7 +117,7 @@ def check_bad_ones_are_said(node, head):
         assert re.search(reason, failed[step]), (step, failed[step])
     shown, code = health(node, {"good": True, "huge": False, "dead": False, "dc9": False, "orphan": False, "dc1": True})
     assert code == 3 and "NOT healthy" in shown
-    for reason in ("huge is not started: it needs", "dead is not healthy", "not begun, because this has failed: Wait until dc9"):
+    for reason in ("cannot start huge: it needs", "dead is unhealthy", "not begun, because this has failed: Wait until dc9"):
         assert reason in shown, shown
 
 
@@ -137,7 +137,7 @@ def check_a_full_pool(node, head):
     node.sudo(f"sh -c '{script}'")
     code, failed = apply(node)
     assert code == 3 and set(failed) == {"disk/fat"}, failed
-    assert re.search(r"the disk of fat: it takes \S+ [MG]B to begin with, and the pool \S+ has \S+ \S+ left", failed["disk/fat"]), failed
+    assert re.search(r"the disk of fat: at least \S+ [MG]B is required, but pool \S+ has only \S+ \S+ free", failed["disk/fat"]), failed
     shown, code = health(node, {"good": True, "dc1": True, "fat": False})
     assert code == 3 and "the disk of fat: it takes" in shown, shown
     assert node.sudo(f"find {IMAGES} -name '*.new'").stdout == ""
@@ -165,7 +165,7 @@ def check_a_directory_that_dies(node, head, reports):
     assert code == 3 and set(failed) == {"health/crm"}, failed
     assert re.search(MEMBER_WAITS, failed["health/crm"]), failed
     shown, code = health(node, {"good": True, "dc1": False, "crm": False, "fat": True})
-    assert code == 3 and "NOT healthy" in shown and "crm is not healthy: provisioned" in shown, shown
+    assert code == 3 and "NOT healthy" in shown and "crm is unhealthy: provisioned" in shown, shown
     patience(node, 900)
     code, failed = apply(node)
     assert code == 0, failed

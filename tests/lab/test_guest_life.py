@@ -104,7 +104,7 @@ def check_more(node, head):
     """The disk is larger at once, memory at the next start, and a snapshot of before is there."""
     before = root_bytes(node, "b")
     said = apply(node, head + NEW + GROWN)
-    assert "b runs on with its former definition" in said, said
+    assert "b is still running with its previous definition" in said, said
     assert root_bytes(node, "b") > before + 1_500_000_000
     assert "richtfest-" in node.sudo("richtfest guest snapshot --list b").stdout
     node.sudo(f"{VIRSH} shutdown b")

@@ -122,7 +122,7 @@ class Node(Machine):
         """What `status` says: as JSON, and to a person."""
         done = [subprocess.run(self.argv(PROGRAM, "status", *words), capture_output=True, text=True) for words in (["--json"], [])]
         guest = next(guest for guest in json.loads(done[0].stdout)["guests"]["guests"] if guest["name"] == "crm")
-        return guest.get("own_ca", False), "own CA: ACME could not be reached yet" in done[1].stdout
+        return guest.get("own_ca", False), "node's CA: no ACME certificate yet" in done[1].stdout
 
 
 @pytest.fixture

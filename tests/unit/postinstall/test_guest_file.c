@@ -127,9 +127,9 @@ static void somebody_elses_domain_is_left_alone(void **state)
     rf_error *error = NULL;
     fixture_open(&fixture, NULL, rf_runner_dry());
     assert_null(rf_guest_domain(fixture.model, "test", &error));
-    assert_error(error, "test was not made by this program; use virsh or Cockpit for it");
+    assert_error(error, "test was not created by Richtfest; manage it with virsh or Cockpit");
     assert_int_equal(rf_guest_delete(fixture.model, "nobody", &error), -1);
-    assert_error(error, "there is no guest 'nobody'; 'richtfest guest list' shows them");
+    assert_error(error, "there is no guest 'nobody'; 'richtfest guest list' lists the guests");
     fixture_close(&fixture);
 }
 
@@ -187,7 +187,7 @@ static void one_that_was_never_defined_is_deleted_too(void **state)
     assert_false(rf_exists(disk));
     assert_false(rf_exists(secrets));
     assert_int_equal(rf_guest_delete(fixture.model, "dc1", &error), -1);
-    assert_error(error, "there is no guest 'dc1'; 'richtfest guest list' shows them");
+    assert_error(error, "there is no guest 'dc1'; 'richtfest guest list' lists the guests");
     fixture_close(&fixture);
 }
 
@@ -213,9 +213,9 @@ static void nothing_is_deleted_or_brought_in_without_the_volume(void **state)
     fixture_write(&fixture, "/etc/fstab", "UUID=2 " POOL " xfs noatime,nofail 0 0\n", 0644);
     fixture_write(&fixture, RF_STATE_GUESTS "/dc1/kept.json", "{}", 0600);
     assert_int_equal(rf_guest_delete(fixture.model, "dc1", &error), -1);
-    assert_error_has(error, "the guests' volume is not mounted");
+    assert_error_has(error, "the images volume is not mounted");
     assert_int_equal(rf_guest_import(fixture.runner, &fixture.model->guests[0], "/etc/hostname", NULL, &error), -1);
-    assert_error_has(error, "the guests' volume is not mounted");
+    assert_error_has(error, "the images volume is not mounted");
     rf_autofree char *kept = fixture_read(&fixture, RF_STATE_GUESTS "/dc1/kept.json");
     assert_non_null(kept);
     virDomainUndefine(domain);
@@ -234,12 +234,12 @@ static void an_error_of_libvirt_is_not_taken_for_absent(void **state)
     assert_int_equal(virDomainCreate(domain), 0);
     *faults() = (struct faults){.lookup = true};
     assert_int_equal(rf_guest_delete(fixture.model, "dc1", &error), -1);
-    assert_error_has(error, "whether there is a guest 'dc1' could not be asked");
+    assert_error_has(error, "cannot query whether guest 'dc1' exists");
     assert_null(rf_guest_domain(fixture.model, "dc1", &error));
-    assert_error_has(error, "whether there is a guest 'dc1' could not be asked");
+    assert_error_has(error, "cannot query whether guest 'dc1' exists");
     *faults() = (struct faults){.active = true};
     assert_int_equal(rf_guest_delete(fixture.model, "dc1", &error), -1);
-    assert_error_has(error, "whether dc1 is running could not be asked, so nothing is changed");
+    assert_error_has(error, "cannot query whether dc1 is running, so nothing was changed");
     *faults() = (struct faults){0};
     assert_true(rf_exists(disk));
     assert_int_equal(virDomainDestroy(domain), 0);
@@ -265,7 +265,7 @@ static void a_disk_is_not_exported_onto_itself(void **state)
     const char *const refused[] = {pool, link, base};
     for (size_t i = 0; i < RF_COUNT(refused); i++) {
         assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", refused[i], nobody, &error), -1);
-        assert_error_has(error, "holds the disks and images that guests are made of");
+        assert_error_has(error, "contains the guests' disks and base images");
     }
     assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", other, nobody, &error), -1);
     assert_error_has(error, "/o/dc1.qcow2 is the disk of dc1 itself");
@@ -299,7 +299,7 @@ static void out_and_in_again(void **state)
     assert_non_null(strstr(xml, "<name>dc1</name>"));
     assert_true(rf_exists(file));
     assert_int_equal(rf_guest_import(fixture.runner, guest, file, NULL, &error), -1);
-    assert_error_has(error, "dc1 has a disk already");
+    assert_error_has(error, "dc1 already has a disk");
     assert_int_equal(unlink(disk), 0);
     assert_int_equal(rf_guest_import(fixture.runner, guest, file, NULL, &error), 0);
     assert_true(rf_exists(disk));
@@ -342,14 +342,14 @@ static void a_running_guest_takes_the_space_at_once(void **state)
     rf_autofree char *grown = fixture_read(&fixture, RF_STATE_GUESTS "/dc1/grown");
     assert_string_equal(grown, "64424509440\n");
     resize_running(&fixture, ENDED("2", ", \"err-data\": \"bm8K\""), NULL, &said);
-    assert_string_equal(said,
-                        "it has not taken the space yet (/usr/bin/growpart: no); 'richtfest apply --node' asks it "
-                        "again");
+    assert_string_equal(
+        said,
+        "the guest does not use the new space yet (/usr/bin/growpart: no); run 'richtfest apply --node' to retry");
     rf_autofree char *owed = fixture_read(&fixture, RF_STATE_GUESTS "/dc1/grown");
     assert_null(owed);
     assert_int_equal(virDomainDestroy(domain), 0);
     assert_int_equal(rf_guest_resize(fixture.runner, fixture.model, "dc1", UINT64_C(60) << 30, &later, NULL), 0);
-    assert_non_null(strstr(later, "it takes the space when it runs"));
+    assert_non_null(strstr(later, "to use the new space, start the guest"));
     assert_non_null(strstr(rf_runner_dry_text(fixture.runner), "qemu-img resize"));
     virDomainUndefine(domain);
     fixture_close(&fixture);
@@ -469,12 +469,12 @@ static void what_has_no_room_is_not_begun(void **state)
     assert_int_equal(rf_make_dirs(out, 0700, NULL), 0);
     *full_pool() = true;
     assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", out, nobody, &error), -1);
-    assert_error_has(error, "left beside what is kept free for the guests that run"); /* it is the pool's file system */
+    assert_error_has(error, "free beyond the reserve for running guests"); /* it is the pool's file system */
     assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", "/dev/shm", nobody, &error), -1);
-    assert_error_has(error, "and /dev/shm has 0 B left; name a directory with more room");
+    assert_error_has(error, "but /dev/shm has only 0 B free; choose a directory with more free space");
     assert_int_equal(unlink(disk), 0);
     assert_int_equal(rf_guest_import(fixture.runner, &fixture.model->guests[0], image, NULL, &error), -1);
-    assert_error_has(error, "left beside what is kept free for the guests that run");
+    assert_error_has(error, "free beyond the reserve for running guests");
     *full_pool() = false;
     assert_false(rf_exists(disk));
     assert_false(rf_guest_settled(&fixture.model->guests[0]));
@@ -511,7 +511,7 @@ static void half_images_are_refused(void **state)
     const char *const *create = RF_ARGV("qemu-img", "create", "-q", "-f", "qcow2", "-o", option, outside, "2M");
     assert_int_equal(rf_run_argv(fixture.runner, create, NULL), 0);
     assert_int_equal(rf_guest_import(fixture.runner, guest, outside, NULL, &error), -1);
-    assert_error_has(error, "outside.qcow2 can't be brought in: it keeps its data in another file");
+    assert_error_has(error, "outside.qcow2: it keeps its data in another file");
     assert_int_equal(rf_guest_import(fixture.runner, guest, "/nonexistent", NULL, &error), -1);
     rf_error_free(error);
     assert_false(rf_guest_settled(guest));

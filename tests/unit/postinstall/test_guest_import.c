@@ -24,7 +24,7 @@ static void one_that_has_a_disk_keeps_it_beside_the_new_one(void **state)
     assert_error(error, "dc1 is running; shut it down first ('sudo virsh shutdown dc1')");
     assert_int_equal(virDomainDestroy(domain), 0);
     assert_int_equal(rf_guest_import(fixture.runner, guest, "/nonexistent", &kept, &error), -1);
-    assert_error_has(error, "/nonexistent can't be read"); /* and nothing was touched */
+    assert_error_has(error, "cannot read /nonexistent"); /* and nothing was touched */
     rf_autofree char *untouched = fixture_read(&fixture, POOL "/dc1.qcow2");
     assert_string_equal(untouched, "made anew");
     assert_int_equal(rf_guest_import(fixture.runner, guest, file, &kept, &error), 0);

@@ -58,7 +58,7 @@ static void who_left_the_profile_is_locked(void **state)
     rf_node_plan_add(fixture.model, facts, plan);
     assert_string_equal(plan->steps[3].id, "admins-old"); /* before anything else can fail */
     assert_string_equal(plan->steps[3].title,
-                        "Lock the account of karl and take the keys away: the profile no longer has it");
+                        "Lock the account and remove the SSH keys of karl: no longer in the profile");
     fixture_close(&fixture);
 }
 
@@ -171,10 +171,9 @@ static void one_guests_failure_leaves_the_others(void **state)
     rf_error_free(error);
     assert_int_equal(strncmp(said, "4 things have failed:\n", 22), 0);
     assert_non_null(strstr(said, "the base image of recipe 'active-directory' is not on this node"));
-    assert_non_null(
-        strstr(said, "Make room for crm in the directory dc1: not begun, because this has failed: Wait until dc1 is "
-                     "healthy"));
-    assert_non_null(strstr(said, "Make room for ts1 in the directory dc1: not begun"));
+    assert_non_null(strstr(
+        said, "Enrol crm in domain controller dc1: not begun, because this has failed: Wait until dc1 is healthy"));
+    assert_non_null(strstr(said, "Enrol ts1 in domain controller dc1: not begun"));
     assert_non_null(strstr(events, "\"step\":\"secret/ts1\"")); /* what does not need the directory was done */
     assert_non_null(strstr(events, "\"step\":\"seed/shop\""));
     assert_null(strstr(events, "\"step\":\"seed/crm\""));
@@ -250,7 +249,7 @@ static void libvirt_that_is_not_there_is_a_fact(void **state)
     (void)state;
     struct rf_node_options options = {.root = "/nonexistent", .uri = "qemu+unix:///system?socket=/nonexistent"};
     rf_autojson json_t *facts = rf_node_facts(&options);
-    assert_non_null(strstr(rf_json_string(facts, "libvirt"), "no connection to libvirt"));
+    assert_non_null(strstr(rf_json_string(facts, "libvirt"), "cannot connect to libvirt"));
     assert_null(json_object_get(facts, "guests"));
 }
 

@@ -109,11 +109,11 @@ static void a_clock_that_can_not_be_set_is_said(void **state)
     assert_int_equal(rf_snapshot_take(domain, "s", NULL, NULL, NULL), 0);
     guests_clock()->failures = -1;
     rf_autofree char *words = bring_back(&fixture, "dc1", 30);
-    assert_non_null(strstr(words, "its clock still says the time of the snapshot"));
+    assert_non_null(strstr(words, "the guest's clock still shows the time of the snapshot"));
     assert_non_null(strstr(words, "'sudo virsh shutdown dc1', then 'sudo virsh start dc1'"));
     guests_clock()->failures = 1000;
     rf_autofree char *silent = bring_back(&fixture, "dc1", 0);
-    assert_non_null(strstr(silent, "its clock still says"));
+    assert_non_null(strstr(silent, "the guest's clock still shows"));
     finish(&fixture, domain);
 }
 
@@ -168,9 +168,10 @@ static void a_directorys_members_are_enrolled_anew(void **state)
     rf_autodomain virDomainPtr domain = define(&fixture, "dc1");
     assert_int_equal(rf_snapshot_take(domain, "s", NULL, NULL, NULL), 0);
     rf_autofree char *words = bring_back(&fixture, "dc1", 0);
-    assert_non_null(strstr(words, "'richtfest apply --node' tells it what has changed since, and enrols its members"));
-    assert_non_null(strstr(words, "an account that was added later has none"));
-    assert_null(strstr(words, "older than the end of its first boot"));
+    assert_non_null(strstr(words, "run 'richtfest apply --node' to reapply the profile changes made since the snapshot "
+                                  "and to re-enrol the domain members"));
+    assert_non_null(strstr(words, "accounts added later have no password"));
+    assert_null(strstr(words, "taken before the first boot finished"));
     assert_owed(&fixture, 0, &rf_step_guest_configure, true);
     assert_owed(&fixture, 0, &rf_step_secret, false); /* people have theirs */
     assert_owed(&fixture, 1, &rf_step_secret, true);
@@ -216,14 +217,14 @@ static void what_is_not_settled_keeps_what_it_has(void **state)
     assert_string_equal(nothing, "");
     fixture_write(&fixture, RF_STATE_GUESTS "/crm/settled.json", "{}\n", 0600);
     assert_int_equal(rf_guest_rollback(fixture.model, "crm", "other", 0, &back, &words, &error), -1);
-    assert_error(error, "crm has no snapshot 'other'; there are s");
+    assert_error(error, "crm has no snapshot 'other'; available snapshots: s");
     rf_autofree char *still = fixture_read(&fixture, RF_STATE_GUESTS "/crm/certificate.pem");
     assert_non_null(still);
     rf_autofree char *mark = rf_format("%s" RF_STATE_GUESTS "/crm/settled.json", fixture.root);
     const struct timespec later[2] = {{.tv_sec = time(NULL) + 1000}, {.tv_sec = time(NULL) + 1000}};
     assert_int_equal(utimensat(AT_FDCWD, mark, later, 0), 0);
     rf_autofree char *old = bring_back(&fixture, "crm", 0);
-    assert_non_null(strstr(old, "this snapshot is older than the end of its first boot"));
+    assert_non_null(strstr(old, "this snapshot was taken before the first boot finished"));
     finish(&fixture, domain);
 }
 
@@ -265,9 +266,8 @@ static void what_nobody_tells_it_is_a_persons_again(void **state)
     assert_string_equal(nothing, "");
     touch(&fixture, RF_STATE_GUESTS "/web/" RF_UNTOLD_FILE, time(NULL) + 1000);
     rf_autofree char *words = bring_back(&fixture, "web", 0);
-    assert_string_equal(words,
-                        "it is not told what has changed in the profile since: do it there by hand, again; who has "
-                        "left node.admins since then gets in again\n");
+    assert_string_equal(words, "profile changes made since the snapshot are not applied to this guest; repeat them "
+                               "manually: admins removed from node.admins since then can log in again\n");
     finish(&fixture, domain);
 }
 

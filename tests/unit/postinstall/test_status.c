@@ -16,8 +16,8 @@ static void status_tells_what_is_not_there(void **state)
         .recipes_dir = RECIPES, .root = root, .uri = "qemu+unix:///system?socket=/nonexistent"};
     rf_autojson json_t *status = rf_node_status_json(profile, &options, NULL);
     rf_autofree char *text = rf_node_status_text(status);
-    assert_non_null(strstr(text, "no connection to libvirt"));
-    assert_non_null(strstr(text, "dc1          active-directory   unknown      10.20.0.10      not healthy"));
+    assert_non_null(strstr(text, "cannot connect to libvirt"));
+    assert_non_null(strstr(text, "dc1          active-directory   unknown      10.20.0.10      unhealthy"));
     rf_remove_tree(root, NULL);
 }
 

@@ -281,7 +281,7 @@ static void the_step_comes_first(void **state)
     rf_autoplan rf_plan *plan = rf_plan_new();
     rf_guest_plan_add(desk.guest, NULL, plan);
     assert_string_equal(plan->steps[0].id, "artefact/box");
-    assert_string_equal(plan->steps[0].title, "Fetch what the image of box lacks: app 1.0, theme 1.0");
+    assert_string_equal(plan->steps[0].title, "Download the missing artefacts of box: app 1.0, theme 1.0");
     assert_true(plan->steps[0].independent);
     assert_string_equal(plan->steps[1].id, "disk/box");
 }

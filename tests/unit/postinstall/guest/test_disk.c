@@ -214,8 +214,8 @@ static void a_full_pool_is_said_and_not_kept_full(void **state)
         rf_autofree char *unfinished = rf_format("%s/.dc1.qcow2.new", pool);
         rf_autofree char *disk = rf_format("%s%s", fixture.root, DISK);
         rf_error_free(error);
-        assert_non_null(strstr(text, "the disk of dc1: it takes "));
-        assert_non_null(strstr(text, " left beside what is kept free for the guests that run; make room there"));
+        assert_non_null(strstr(text, "the disk of dc1: at least "));
+        assert_non_null(strstr(text, " free beyond the reserve for running guests; free up space there"));
         assert_false(rf_exists(unfinished));
         assert_false(rf_exists(disk));
         assert_int_equal(umount(pool), 0);
@@ -246,7 +246,7 @@ static void a_lost_disk_is_not_made_anew(void **state)
         skip();
     fixture_write(&fixture, RF_STATE_GUESTS "/dc1/settled.json", "{}", 0600);
     fixture_write(&fixture, RF_STATE_GUESTS "/dc1/kept.json", "{}", 0600);
-    assert_refused(&fixture, "the disk of dc1 is gone (");
+    assert_refused(&fixture, "the disk of dc1 is missing (");
     fixture_close(&fixture);
 }
 
@@ -261,7 +261,7 @@ static void nothing_is_made_on_a_volume_that_is_not_mounted(void **state)
     fixture_write(&fixture, "/etc/fstab",
                   "# made by hand\nUUID=1 / btrfs subvol=root 0 0\nUUID=2 " RF_POOL_DIR " xfs noatime,nofail 0 0\n",
                   0644);
-    assert_refused(&fixture, "the guests' volume is not mounted at " RF_POOL_DIR);
+    assert_refused(&fixture, "the images volume is not mounted at " RF_POOL_DIR);
     if (small_pool(&fixture) < 0) {
         fixture_close(&fixture);
         skip();

@@ -112,9 +112,8 @@ static void what_has_changed_is_told_by_the_former_ones(void **state)
     json_array_append_new(json_object_get(guest->settings, "groups"), json_string("einkauf"));
     fail_by_newer(&fixture, guest, NULL);
     fail_by_newer(&fixture, guest, &last);
-    assert_error_has(last,
-                     "(/usr/lib/richtfest/configure in the guest: status 2 (asking again does not help)); the newer "
-                     "ones are not tried again: mend in the guest what they miss, then 'sudo rm ");
+    assert_error_has(last, "(/usr/lib/richtfest/configure in the guest: status 2 (retrying will not help)); the newer "
+                           "ones are not tried again: mend in the guest what they miss, then 'sudo rm ");
     assert_int_equal(rf_step_guest_configure.probe(&fixture.env, guest, NULL), RF_PROBE_DONE);
     assert_false(rf_configure_owed(guest));
     json_array_append_new(json_object_get(guest->settings, "groups"), json_string("lager"));

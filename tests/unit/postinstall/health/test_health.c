@@ -197,7 +197,7 @@ static void a_failure_names_the_probe_and_shows_the_console(void **state)
     struct fake_agent fake = FAKE(PONG, PID, BROKE);
     assert_int_equal(rf_health_wait(&fixture.env, &fixture.model->guests[0], &fake.agent, &error), -1);
     rf_autofree char *text = rf_error_text(error);
-    assert_non_null(strstr(text, "dc1 is not healthy: cloud-init: finished with 1 error: it broke"));
+    assert_non_null(strstr(text, "dc1 is unhealthy: cloud-init: finished with 1 error: it broke"));
     assert_non_null(strstr(text, "Booting\n[1mno space left[0m"));
     assert_non_null(strstr(text, "'sudo virsh destroy dc1' and 'richtfest guest delete dc1 --with-its-disk'"));
     rf_error_free(error);
@@ -219,7 +219,7 @@ static void nobody_is_told_to_remove_what_was_in_use(void **state)
     struct fake_agent fake = FAKE(PONG, PID, BROKE);
     assert_int_equal(rf_health_wait(&fixture.env, &fixture.model->guests[0], &fake.agent, &error), -1);
     rf_autofree char *text = rf_error_text(error);
-    assert_non_null(strstr(text, "'richtfest apply --node' asks again; the end of its console"));
+    assert_non_null(strstr(text, "run 'richtfest apply --node' to check again; last console output"));
     assert_null(strstr(text, "delete"));
     assert_null(strstr(text, "destroy"));
     rf_error_free(error);

@@ -70,10 +70,10 @@ static void who_was_shut_down_stays_off(void **state)
     fixture_write(&fixture, SETTLED, "{}", 0600);
     rf_autojson json_t *first = look(&fixture), *second = look(&fixture), *third = look(&fixture);
     assert_int_equal(json_array_size(first) + json_array_size(third), 0);
-    assert_string_equal(message(second), "dc1 is not healthy: it was shut down");
+    assert_string_equal(message(second), "dc1 is unhealthy: the guest was shut down");
     assert_false(runs(&fixture));
     rf_autofree char *probes = fixture_read(&fixture, RF_STATE_GUESTS "/dc1/probes.json");
-    assert_non_null(strstr(probes, "it was shut down"));
+    assert_non_null(strstr(probes, "the guest was shut down"));
 }
 
 static void whose_qemu_died_is_started_again(void **state)
@@ -88,7 +88,7 @@ static void whose_qemu_died_is_started_again(void **state)
     assert_int_equal(virDomainCoreDump(domain, core, VIR_DUMP_CRASH), 0);
     assert_int_equal(rf_off_why(domain, &words), RF_OFF_DIED);
     rf_autojson json_t *news = look(&fixture);
-    assert_string_equal(message(news), "dc1 is not healthy: its QEMU has ended by itself; it was started again");
+    assert_string_equal(message(news), "dc1 is unhealthy: its QEMU process exited unexpectedly; it was restarted");
     assert_true(runs(&fixture));
 }
 
@@ -103,8 +103,8 @@ static void who_dies_while_the_node_is_changed_is_told_of(void **state)
     for (size_t died = 0; died < 2; died++) {
         rf_autojson json_t *looks = rf_outage_look_dead(fixture.model),
                            *news = rf_outage_judge(fixture.model, looks, false);
-        assert_string_equal(message(news), died ? "dc1 is not healthy: its QEMU has ended by itself; it is started "
-                                                  "again when the run that changes this node now has ended"
+        assert_string_equal(message(news), died ? "dc1 is unhealthy: its QEMU process exited unexpectedly; it will be "
+                                                  "restarted when the current run on this node has finished"
                                                 : "");
         rf_outage_told(fixture.model, news);
         assert_false(runs(&fixture));
@@ -163,7 +163,7 @@ static void without_libvirt_somebody_is_told(void **state)
     rf_autojson json_t *first = look(&fixture), *second = look(&fixture), *third = look(&fixture);
     assert_int_equal(json_array_size(first) + json_array_size(third), 0);
     assert_int_equal(json_array_size(second), 1); /* dc2 is still being made */
-    assert_non_null(strstr(message(second), "dc1 is not healthy: nobody can say, no connection to libvirt"));
+    assert_non_null(strstr(message(second), "dc1 is unhealthy: state unknown: cannot connect to libvirt"));
     fixture_close(&fixture);
 }
 

@@ -8,7 +8,7 @@
 static bool told(const struct fixture *fixture)
 {
     rf_autofree char *events = fixture_read(fixture, "/events.jsonl");
-    return events && strstr(events, "dc1 has stood still in its first boot for 180 s");
+    return events && strstr(events, "dc1 has hung in its first boot for 180 s");
 }
 
 static void one_that_says_nothing_is_reset_once(void **state)
@@ -102,7 +102,7 @@ static void a_refused_reset_is_an_error(void **state)
     assert_int_equal(rf_silence_break(&silence, &fixture.env, guest, 1000, NULL), 0);
     assert_int_equal(rf_silence_break(&silence, &fixture.env, guest, 1200, &error), -1);
     rf_autofree char *text = rf_error_text(error);
-    assert_non_null(strstr(text, "resetting the guest dc1"));
+    assert_non_null(strstr(text, "cannot reset guest dc1"));
     fixture_close(&fixture);
 }
 

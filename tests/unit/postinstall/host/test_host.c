@@ -157,8 +157,8 @@ static void the_plan_has_them_where_they_differ(void **state)
                                          "n1.musterkunde.example n1", "timezone", "Europe/Berlin");
     rf_autofree char *differs = planned(&fixture, facts), *none = planned(&fixture, same),
                      *blank = planned(&fixture, NULL);
-    assert_string_equal(differs, "hostname: Change the node's name to n1.musterkunde.example\n"
-                                 "timezone: Change the node's time zone to Europe/Berlin\n");
+    assert_string_equal(differs, "hostname: Change the node's hostname to n1.musterkunde.example\ntimezone: Change the "
+                                 "node's time zone to Europe/Berlin\n");
     assert_string_equal(none, "");
     assert_string_equal(blank, "");
     fixture_close(&fixture);

@@ -91,8 +91,8 @@ static void status_guesses_nothing(void **state)
     const struct rf_node_options options = {.recipes_dir = RECIPES, .root = fixture.root, .uri = "test:///default"};
     rf_autojson json_t *status = rf_node_status_json(fixture.profile, &options, NULL);
     rf_autofree char *text = rf_node_status_text(status);
-    assert_non_null(strstr(text, "dc1          active-directory   locked       -               not healthy  -\n"
-                                 "  it waits until the encrypted disks are unlocked\n"));
+    assert_non_null(strstr(text, "dc1          active-directory   locked       -               unhealthy    -\n  "
+                                 "waiting for the encrypted disks to be unlocked\n"));
     close_locked(&fixture);
 }
 

@@ -155,14 +155,13 @@ static void too_little_memory_is_said_before_the_start(void **state)
     const struct rf_node_guest *guest = &fixture.model->guests[0];
     fixture_write(&fixture, "/proc/meminfo", "MemTotal: 40000000 kB\nMemAvailable:   2000000 kB\n", 0444);
     assert_int_equal(rf_step_start.apply(&fixture.env, guest, &error), -1);
-    assert_error(
-        error,
-        "dc1 is not started: it needs 1.99 GiB of memory and this node has 1.91 GiB left (guests that run may take "
-        "8.12 GiB); give the guests less in the profile, or shut one down");
+    assert_error(error,
+                 "cannot start dc1: it needs 1.99 GiB of memory, but this node has only 1.91 GiB left (running guests "
+                 "may use 8.12 GiB); reduce the guests' memory in the profile, or shut down another guest");
     /* the mock's own domain runs, may have 8 GiB, and has not taken them yet */
     fixture_write(&fixture, "/proc/meminfo", "MemTotal: 11000000 kB\nMemAvailable:   10000000 kB\n", 0444);
     assert_int_equal(rf_step_start.apply(&fixture.env, guest, &error), -1);
-    assert_error_has(error, "it needs 1.99 GiB of memory and this node has 1.16 GiB left");
+    assert_error_has(error, "it needs 1.99 GiB of memory, but this node has only 1.16 GiB left");
     fixture_write(&fixture, "/proc/meminfo", "MemTotal: 13000000 kB\nMemAvailable:   3000000 kB\n", 0444);
     assert_int_equal(rf_step_start.apply(&fixture.env, guest, &error), 0);
 }
@@ -217,7 +216,7 @@ static void one_that_is_shutting_down_is_started_when_it_is_off(void **state)
 static void an_error_of_libvirt_is_not_taken_for_absent(void **state)
 {
     (void)state;
-    static const char words[] = "whether there is a guest 'dc1' could not be asked";
+    static const char words[] = "cannot query whether guest 'dc1' exists";
     static const struct rf_step_ops *const steps[] = {&rf_step_domain, &rf_step_start, &rf_step_settle};
     struct fixture fixture;
     rf_error *error = NULL;
@@ -247,7 +246,7 @@ static void a_state_that_libvirt_cannot_tell_is_not_taken_for_off(void **state)
     assert_int_equal(rf_domain_running(guest, &error), 1); /* the mock's own domain */
     *faults() = (struct faults){.state = true};
     assert_int_equal(rf_domain_running(guest, &error), -1);
-    assert_error_has(error, "whether test is running could not be asked");
+    assert_error_has(error, "cannot query whether test is running");
     *faults() = (struct faults){0};
     fixture_close(&fixture);
 }

@@ -128,7 +128,7 @@ static void what_can_not_be_added_restarts_it(void **state)
     assert_int_equal(rf_step_network.apply(&fixture.env, fixture.model, NULL), 0);
     assert_string_equal(rf_runner_dry_text(fixture.runner), "systemctl try-restart libvirtd.service\n");
     rf_autofree char *events = fixture_read(&fixture, "/events.jsonl");
-    assert_non_null(strstr(events, "without their network for a few seconds"));
+    assert_non_null(strstr(events, "guests lose connectivity for a few seconds"));
     fixture_close(&fixture);
 }
 

@@ -189,8 +189,8 @@ static void what_libvirt_cannot_say_is_an_error(void **state)
 {
     (void)state;
     static const struct faults kinds[] = {{.lookup = true}, {.active = true}};
-    static const char *const words[] = {"whether there is a guest 'old' could not be asked",
-                                        "whether old is running could not be asked"};
+    static const char *const words[] = {"cannot query whether guest 'old' exists",
+                                        "cannot query whether old is running"};
     struct fixture fixture;
     rf_error *error = NULL;
     rf_autojson json_t *facts = json_pack("{s:{s:{s:s}}}", "guests", "old", "digest", "x");

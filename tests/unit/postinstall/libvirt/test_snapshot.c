@@ -54,7 +54,7 @@ static void taken_listed_and_brought_back(void **state)
     assert_int_equal(rf_snapshot_rollback(domain, "a", &first, NULL), 0);
     assert_string_equal(first, "a");
     assert_int_equal(rf_snapshot_rollback(domain, "c", NULL, &error), -1);
-    assert_error(error, "x has no snapshot 'c'; there are a, b");
+    assert_error(error, "x has no snapshot 'c'; available snapshots: a, b");
     rf_autojson json_t *list = rf_snapshot_list(domain, NULL);
     assert_string_equal(rf_json_string(json_array_get(list, 0), "description"), "the first");
     assert_true(json_is_true(json_object_get(json_array_get(list, 0), "current")));
@@ -111,7 +111,7 @@ static void nothing_is_changed_where_nobody_knows_whether_there_is_a_guest(void 
     assert_int_equal(rf_snapshot_before(&fixture.env, guest, "define", &error), 0); /* not defined */
     *faults() = (struct faults){.lookup = true};
     assert_int_equal(rf_snapshot_before(&fixture.env, guest, "define", &error), -1);
-    assert_error_has(error, "whether there is a guest 'dc1' could not be asked");
+    assert_error_has(error, "cannot query whether guest 'dc1' exists");
     *faults() = (struct faults){0};
     fixture_close(&fixture);
 }
@@ -133,7 +133,9 @@ static void a_full_pool_gets_no_memory(void **state)
     assert_null(none.room);
     assert_int_equal(virDomainCreate(domain), 0);
     assert_int_equal(rf_snapshot_before(&fixture.env, guest, "define", &error), -1);
-    assert_error_has(error, "nothing is changed without a snapshot: a snapshot of dc1 with its memory: it takes ");
+    assert_error_has(
+        error,
+        "nothing was changed because the snapshot failed: cannot take a snapshot of dc1 with its memory: at least ");
     rf_autofree char *all = names(domain);
     assert_string_equal(all, "");
     *full_pool() = false;
@@ -159,7 +161,7 @@ static void *take(void *data)
 static bool waits(const struct fixture *fixture)
 {
     rf_autofree char *events = fixture_read(fixture, "/events.jsonl");
-    return events && strstr(events, "one after the other");
+    return events && strstr(events, "one at a time");
 }
 
 /* A new admin's key concerns every guest: none of them waits for the others' memory as well. */

@@ -83,8 +83,8 @@ static void in_words(void **state)
                      *words = rf_tuning_words(&fixture.model->guests[1]);
     assert_string_equal(none, "");
     assert_string_equal(all, "weight=200 iops=500 bandwidth=10000000");
-    assert_string_equal(plain, "weight 100, its disk without limits");
-    assert_string_equal(words, "weight 200, at most 500 requests and 10.0 MB a second");
+    assert_string_equal(plain, "weight 100, no disk I/O limits");
+    assert_string_equal(words, "weight 200, at most 500 requests and 10.0 MB per second");
     fixture_close(&fixture);
 }
 
@@ -109,8 +109,10 @@ static void the_plan_says_that_it_goes_on_running(void **state)
     fixture_open_with(&fixture, guests, NULL, rf_runner_dry());
     rf_autofree char *running = title_with(&fixture, "weight=50", true), *off = title_with(&fixture, "", false);
     rf_autofree char *done = title_with(&fixture, "weight=200 iops=500 bandwidth=10000000", true);
-    assert_string_equal(running, "Give b weight 200, at most 500 requests and 10.0 MB a second, while it runs");
-    assert_string_equal(off, "Give b weight 200, at most 500 requests and 10.0 MB a second");
+    assert_string_equal(
+        running,
+        "Set resource limits of b: weight 200, at most 500 requests and 10.0 MB per second, without a restart");
+    assert_string_equal(off, "Set resource limits of b: weight 200, at most 500 requests and 10.0 MB per second");
     assert_string_equal(done, "done");
     fixture_close(&fixture);
 }
@@ -149,7 +151,7 @@ static void change(struct fixture *fixture, unsigned weight, unsigned iops)
     assert_int_equal(rf_step_domain.probe(&fixture->env, guest, NULL), RF_PROBE_DONE);
 }
 
-#define REFUSED " (the machine refuses the change until the next start)"
+#define REFUSED " (the change was rejected while running and takes effect at the next start)"
 
 static unsigned long long live_iops(virDomainPtr domain)
 {
@@ -182,9 +184,9 @@ static void what_is_refused_is_no_reason_to_leave_the_rest_out(void **state)
     assert_int_equal(virDomainCreate(domain), 0);
     assert_runs_with(domain, "", "", false);
     rf_autofree char *events = fixture_read(&fixture, "/events.jsonl");
-    assert_non_null(strstr(events, "a runs on with its former weight or limits (none)"));
+    assert_non_null(strstr(events, "a is still running with its previous weight or limits (none)"));
     assert_null(strstr(events, "snapshot"));
-    assert_null(strstr(events, "former definition"));
+    assert_null(strstr(events, "previous definition"));
 }
 
 /* A machine that knows no weights is not asked for any where only the limits change. */

@@ -13,10 +13,10 @@ static void the_sums_are_named(void **state)
     assert_int_equal(problems.count, 0);
     rf_capacity_check(fixture.model, 4 * RF_GIB, 4, &problems);
     assert_int_equal(problems.count, 1);
-    assert_string_equal(problems.items[0].text,
-                        "together they need 3.98 GiB of memory (dc1 1.86 GiB, dc2 1.86 GiB, and 128 MiB each beside "
-                        "that); this machine has 4.00 GiB, of which the node keeps 1.08 GiB (node.reserve.memory): "
-                        "1.06 GiB too much");
+    assert_string_equal(
+        problems.items[0].text,
+        "the guests need 3.98 GiB of memory in total (dc1 1.86 GiB, dc2 1.86 GiB, plus 128 MiB of overhead each); this "
+        "machine has 4.00 GiB, of which the node reserves 1.08 GiB (node.reserve.memory): 1.06 GiB too much");
     assert_int_equal(problems.items[0].line, 16); /* where the list begins */
     fixture_close(&fixture);
 }
@@ -50,8 +50,9 @@ static void cores_may_be_given_out_several_times(void **state)
     fixture.profile->node.reserve.cores = 1;
     rf_capacity_check(fixture.model, 8 * RF_GIB, 3, &problems);
     assert_int_equal(problems.count, 1);
-    assert_non_null(strstr(problems.items[0].text, "together they have 3 virtual processors; this machine has 3, of "
-                                                   "which the node keeps 1"));
+    assert_non_null(
+        strstr(problems.items[0].text,
+               "the guests have 3 virtual CPUs in total; this machine has 3, of which the node reserves 1"));
     fixture_close(&fixture);
 }
 
@@ -75,8 +76,8 @@ static void the_least_machine_that_is_asked_for(void **state)
     fixture.profile->requires.cores = 2;
     rf_capacity_check_required(fixture.model, &problems);
     assert_int_equal(problems.count, 2);
-    assert_non_null(strstr(problems.items[0].text, "; requires.memory asks for no more than 4.00 GB (3.73 GiB), of "));
-    assert_non_null(strstr(problems.items[1].text, "; requires.cores asks for no more than 2, of which "));
+    assert_non_null(strstr(problems.items[0].text, "; requires.memory guarantees only 4.00 GB (3.73 GiB), of "));
+    assert_non_null(strstr(problems.items[1].text, "; requires.cores guarantees only 2, of which "));
     assert_int_equal(problems.items[0].line, 16);
     fixture_close(&fixture);
 }

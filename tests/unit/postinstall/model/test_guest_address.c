@@ -60,13 +60,15 @@ static void what_a_guest_would_have_to_change_is_refused(void **state)
     static const char moved[] = "  - {name: a, recipe: plain, address: 10.20.0.40}\n" B;
     assert_given(moved, "{\"a\": \"10.20.0.40\"}", "a=10.20.0.40 b=10.20.0.11");
     assert_refused(moved, "{\"a\": \"10.20.0.10\"}",
-                   "guests[0].address: a was set up with 10.20.0.10 on this node and keeps it; write that, or leave it "
-                   "out");
-    assert_refused(moved, "{\"b\": \"10.20.0.40\"}", "10.20.0.40 is that of b on this node; write another one");
+                   "guests[0].address: a was provisioned with address 10.20.0.10 on this node, which cannot be "
+                   "changed; use that address or omit the key");
+    assert_refused(moved, "{\"b\": \"10.20.0.40\"}",
+                   "10.20.0.40 is already used by b on this node; choose another address");
     assert_refused(moved, "{\"x\": \"10.20.0.40\"}",
-                   "10.20.0.40 is that of x, which this node keeps; write another one, or remove that");
-    assert_refused(A, "{\"a\": \"10.30.0.10\"}",
-                   "network.guests.subnet: a was set up with 10.30.0.10 on this node, which is not in this subnet");
+                   "10.20.0.40 is still used by the kept guest x; choose another address, or remove that");
+    assert_refused(
+        A, "{\"a\": \"10.30.0.10\"}",
+        "network.guests.subnet: a was provisioned with address 10.30.0.10 on this node, which is outside this subnet");
 }
 
 static void a_subnet_that_is_used_up_is_said(void **state)
@@ -78,7 +80,7 @@ static void a_subnet_that_is_used_up_is_said(void **state)
         json_object_set_new(known, name, json_string(address));
     }
     rf_autofree char *all = json_dumps(known, 0);
-    assert_refused(A, all, "network.guests.subnet: no address is left for a; 'richtfest guest delete' frees");
+    assert_refused(A, all, "network.guests.subnet: no free address for a; 'richtfest guest delete' frees");
 }
 
 /* From its definition on; a recorded node brings them to whoever plans elsewhere. */

@@ -34,7 +34,7 @@ static void another_domain_is_refused(void **state)
     (void)state;
     rf_autofree char *text = problems_with("{\"dc1\": {\"zone\": \"ad.other.example\"}}");
     assert_non_null(
-        strstr(text, "dc1 holds the domain ad.other.example on this node; a domain's name can't be changed"));
+        strstr(text, "dc1 serves the domain ad.other.example on this node, and a domain cannot be renamed"));
     assert_non_null(strstr(text, "test.yaml:16:")); /* the guest's own line */
 }
 
@@ -42,7 +42,7 @@ static void another_recipe_is_refused(void **state)
 {
     (void)state;
     rf_autofree char *text = problems_with("{\"dc2\": {\"recipe\": \"tryton\"}}");
-    assert_non_null(strstr(text, "guests[1].recipe: dc2 was set up with the recipe 'tryton' on this node"));
+    assert_non_null(strstr(text, "guests[1].recipe: dc2 was provisioned with recipe 'tryton' on this node"));
 }
 
 /* From its definition on; only one that has settled has a past. */

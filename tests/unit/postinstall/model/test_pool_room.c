@@ -39,7 +39,7 @@ static void open_pool(struct fixture *fixture)
 static bool told_to_wait(const struct fixture *fixture)
 {
     rf_autofree char *events = fixture_read(fixture, "/events.jsonl");
-    return events && strstr(events, "waiting for them");
+    return events && strstr(events, "waiting for other writes");
 }
 
 /* Both would fit alone, and each has looked before the other has written: the second waits, and has what is left then. */

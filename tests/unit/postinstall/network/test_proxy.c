@@ -199,7 +199,7 @@ static void a_node_without_caddy_says_so(void **state)
     rf_error *error = NULL;
     fixture_open_with(&fixture, fixture_company, NULL, rf_runner_dry());
     assert_int_equal(rf_step_proxy.apply(&fixture.env, fixture.model, &error), -1);
-    assert_error(error, "this node has no account 'caddy'; is the package installed?");
+    assert_error(error, "account 'caddy' does not exist on this node; check that its package is installed");
     fixture_close(&fixture);
 }
 

@@ -179,7 +179,7 @@ static void the_plan_has_it_where_it_differs(void **state)
     while (at < plan->count && strcmp(plan->steps[at].id, "uplink") != 0)
         at++;
     assert_true(at + 1 < plan->count);
-    assert_string_equal(plan->steps[at].title, "Take the card " NEW_MAC " for the uplink from now on");
+    assert_string_equal(plan->steps[at].title, "Use NIC " NEW_MAC " as the uplink");
     assert_true(plan->steps[at].independent);
     assert_string_equal(plan->steps[at + 1].id, "bridge/lan"); /* which compares the files with the profile */
     assert_string_equal(plan->steps[at + 1].after, "uplink");
