@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The built program still offers what interface.py recorded from the last release."""
+
+import json
+import os
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+import yaml
+
+import interface
+import shape
+
+TOP = interface.HERE.parents[1]
+BUILD = Path(os.environ.get("BUILD", TOP / "build"))
+PROGRAM = Path(os.environ.get("RF_PROGRAM", BUILD / "richtfest")).absolute()
+RECORDED = json.loads(interface.RECORDING.read_text())
+USAGE = 64
+
+
+@pytest.fixture(scope="module")
+def observed():
+    for tool in ("unshare", "age", "ssh-keygen"):
+        if not shutil.which(tool):
+            pytest.skip(f"{tool} is not installed (make deps)")
+    sandbox = subprocess.run([*interface.unshare(), "true"], capture_output=True, text=True)
+    if sandbox.returncode:
+        pytest.skip(f"cannot create mount and network namespaces: {sandbox.stderr.strip()}")
+    return interface.observe(PROGRAM, TOP)
+
+
+@pytest.mark.parametrize("command", RECORDED["flags"])
+def test_command_accepts_its_flags(command):
+    """The parser names the first flag that it rejects. Trailing unknown flags keep the command from running."""
+    flags = [f"{flag}value" if flag.endswith("=") else flag for flag in RECORDED["flags"][command]]
+    if not flags:
+        assert interface.run(PROGRAM, "help", *command.split()).returncode == 0
+    for flag in flags:
+        done = interface.run(PROGRAM, *command.split(), flag, "--zz-first", "--zz-second")
+        assert done.returncode == USAGE and "--zz-first" in done.stderr, f"{flag}: {done.stderr}"
+
+
+@pytest.mark.parametrize("case", RECORDED["cases"])
+def test_case_gives_the_same_result(case, observed):
+    old, new = RECORDED["cases"][case], observed[case]
+    assert new.get("exit") == old.get("exit"), new["stderr"]
+    lost = shape.missing(old["fields"], new["fields"])
+    assert not lost, "\n".join(lost)
+
+
+@pytest.mark.parametrize("name", sorted(os.listdir(interface.RELEASE / "recipes")))
+def test_shipped_recipe_keeps_its_settings(name):
+    """A profile may use any setting of the release's recipes, and omit any that was optional."""
+    old, new = (yaml.safe_load((top / "recipes" / name / "recipe.yaml").read_text()).get("settings", {})
+                for top in (interface.RELEASE, TOP / "postinstall"))
+    assert old.keys() <= new.keys()
+    for key, setting in new.items():
+        assert not setting.get("required") or old.get(key, {}).get("required"), f"{key} is now required"
+
+
+def test_every_case_is_recorded(observed):
+    assert observed.keys() == RECORDED["cases"].keys(), "record again: see docs/testing.md"
+
+
+def test_comparison_allows_additions_and_finds_removals():
+    old = shape.fields([{"steps": [{"id": "a", "title": "old words"}], "size": 1, "note": None}])
+    grown = {"steps": [{"id": "a", "title": "new words"}, {"id": "b"}], "size": 2.5, "note": "x", "more": 1}
+    assert shape.missing(old, shape.fields([grown])) == []
+    lost = shape.missing(old, shape.fields([{"steps": [{"id": "b"}], "size": "1", "note": None}]))
+    assert [line.split(":")[0] for line in lost] == [".size", ".steps[].id", ".steps[].title"]
