@@ -25,12 +25,12 @@ struct options {
 
 static const struct rf_option known[] = {
     RF_OPTION_TEXT(struct options, medium, "medium", "DIR",
-                   "the payload: where the ISO is mounted (default " RF_MEDIUM_DIR ")"),
-    RF_OPTION_FLAG(struct options, json, "json", "events as JSON lines on standard output"),
-    RF_OPTION_FLAG(struct options, live, "live", "in the live system: find the profile, install, reboot"),
-    RF_OPTION_FLAG(struct options, node, "node", "on the node: bring guests up, from the profile that it keeps"),
+                   "install from the ISO mounted at DIR (default: " RF_MEDIUM_DIR ")"),
+    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines on standard output"),
+    RF_OPTION_FLAG(struct options, live, "live", "find the profile, install and reboot (in the live system)"),
+    RF_OPTION_FLAG(struct options, node, "node", "apply the node's stored profile and start its guests"),
     RF_OPTION_FLAG(struct options, unattended, "unattended",
-                   "with --node, by a service: disks that came in are left to a person where the profile says so"),
+                   "run --node as a service: add new disks only if the profile allows it"),
     {0}};
 
 /* Exactly one of the three says where the profile comes from. */
@@ -84,8 +84,8 @@ static int apply(const struct options *options, const rf_profile *profile, struc
     int outcome = engage(&session, options, profile, &error);
     rf_lock_release(lock);
     rf_session_end(&session, error,
-                   session.unfit ? "done; what does not fit, or waits for a person, was said above"
-                                 : "the profile is fulfilled");
+                   session.unfit ? "finished with profile mismatches or actions for an administrator; see above"
+                                 : "the profile is applied");
     return outcome < 0 ? (int)rf_error_code(error) : RF_OK;
 }
 
@@ -101,8 +101,8 @@ static int report_profile(int code)
     rf_session_open(&session, RF_AUDIENCE_CONSOLES, RF_STATE_EVENTS, profile->node.id);
     rf_session_report(&session, profile->node.id, profile->report.url, NULL);
     rf_fail(&error, (enum rf_code)code,
-            "this root (Richtfest %s) does not take the node's profile, so nothing is done for its guests; why: "
-            "`richtfest check " RF_STATE_PROFILE "`",
+            "this boot environment (Richtfest %s) rejects the node's profile, so the guests are not managed; for "
+            "details run `richtfest check " RF_STATE_PROFILE "`",
             RF_VERSION);
     rf_session_end(&session, error, NULL);
     return code;
@@ -141,9 +141,9 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     if (count < 0)
         return RF_USAGE;
     if (!choose_profile(&options, count, words))
-        return rf_say_usage(self, "one profile, or --live, or --node");
+        return rf_say_usage(self, "expected one profile, --live or --node");
     if (options.unattended && !options.node)
-        return rf_say_usage(self, "--unattended with --node only");
+        return rf_say_usage(self, "--unattended requires --node");
     if (options.live)
         return rf_live_run(options.medium);
     return apply_alone(&options);
@@ -152,13 +152,12 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_apply = {
     .name = "apply",
     .usage = "PROFILE [--medium DIR] [--json] | --live | --node [--unattended]",
-    .summary = "walks the plan: installs, converges, repairs",
+    .summary = "execute the plan to install, update or repair a node",
     .options = known,
-    .help = "Repeating it is safe: every step looks first whether it is done.\n"
-            "On a node PROFILE is kept and counts from then on, at every boot too; it must be of that node (node.id).\n"
-            "On a node it also brings in a disk that was put in (a replacement, a spare, one more to grow onto); with "
-            "--unattended\n"
-            "only where the profile says 'storage.replace: auto'.\n"
-            "One at a time: it waits for another run, and for 'richtfest guest' commands that change something.\n",
+    .help = "Repeating the command is safe: completed steps are skipped.\n"
+            "On a node, PROFILE must have that node's node.id. It is stored and applied at every later boot.\n"
+            "New disks (replacements, spares, or disks to grow onto) are added too; with --unattended, only if the\n"
+            "profile sets 'storage.replace: auto'.\n"
+            "The command waits for any other run, and for 'richtfest guest' commands that make changes.\n",
     .run = run,
 };

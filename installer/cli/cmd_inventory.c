@@ -21,9 +21,9 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_inventory = {
     .name = "inventory",
     .usage = "",
-    .summary = "describes this machine as JSON (disks, signatures, memory, network)",
+    .summary = "describe this machine as JSON (disks, signatures, memory, network)",
     .help =
-        "Reads only; run it as root, or disks can't be opened. Keep the output as a file and plan with it elsewhere:\n"
+        "Changes nothing. Run it as root so that it can open the disks. Save the output to plan on another machine:\n"
         "  richtfest inventory >machine.json\n"
         "  richtfest plan PROFILE --machine machine.json\n",
     .run = run,

@@ -18,10 +18,10 @@ struct options {
 
 static const struct rf_option known[] = {
     RF_OPTION_TEXT(struct options, machine, "machine", "FILE",
-                   "plan for a machine recorded by `richtfest inventory`, instead of this one"),
+                   "plan for a machine recorded by `richtfest inventory` instead of this one"),
     RF_OPTION_TEXT(struct options, medium, "medium", "DIR",
-                   "an ISO that is mounted there: which artefacts its images lack (default: the one that runs)"),
-    RF_OPTION_FLAG(struct options, json, "json", "the same for programs"),
+                   "report the artefacts missing from the ISO mounted at DIR (default: the running ISO)"),
+    RF_OPTION_FLAG(struct options, json, "json", "print the plan as JSON"),
     {0}};
 
 /* Of the machine that is planned for: what it says itself, or the medium that is here. One that was recorded is not this one. */
@@ -58,7 +58,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     if (count < 0)
         return RF_USAGE;
     if (count != 1)
-        return rf_say_usage(self, "one profile, and perhaps a recorded machine");
+        return rf_say_usage(self, "expected one profile");
     rf_autoproblems rf_problems problems = {0};
     rf_autoprofile rf_profile *profile = NULL;
     rf_automachine rf_machine *machine = NULL;
@@ -78,20 +78,20 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     if (rf_site_warnings(site))
         fprintf(stderr, "%s\n", rf_site_warnings(site));
     if (rf_site_disks(site)) /* as apply says it, and goes on */
-        fprintf(stderr, "this node no longer fits its profile:\n%s\n", rf_site_disks(site));
+        fprintf(stderr, "this node no longer matches its profile:\n%s\n", rf_site_disks(site));
     print(rf_site_plan(site), options.json);
     rf_autofree char *waiting = options.json ? NULL : rf_artefacts_waiting_text(profile, artefacts, machine->node);
     if (waiting && *waiting)
-        printf("\nNot to be had yet:\n%s", waiting);
+        printf("\nNot available yet:\n%s", waiting);
     return RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_plan = {
     .name = "plan",
     .usage = "PROFILE [--machine FILE] [--medium DIR] [--json]",
-    .summary = "prints the steps that lead from this machine to the profile; writes nothing",
+    .summary = "print the steps needed to apply a profile, without changing anything",
     .options = known,
-    .help = "1: the profile is wrong. 2: the machine does not fit, or foreign data is in the way; all reasons are "
-            "listed.\n",
+    .help = "Exit status 1: the profile is invalid.\n"
+            "Exit status 2: the machine is unsuitable or a disk holds foreign data; all reasons are listed.\n",
     .run = run,
 };

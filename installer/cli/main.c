@@ -23,8 +23,8 @@ static const struct rf_subcommand *const commands[] = {
 };
 
 static const char exit_codes[] =
-    "Exit codes: 0 done, 1 the profile is wrong, 2 this machine does not fit or foreign data\n"
-    "is in the way, 3 it failed while working, 64 usage.\n";
+    "Exit status: 0 success, 1 invalid profile, 2 unsuitable machine or foreign data on a disk,\n"
+    "3 the operation failed, 64 usage error.\n";
 
 char *rf_help_text(void)
 {
@@ -34,8 +34,8 @@ char *rf_help_text(void)
     for (size_t i = 0; i < RF_COUNT(commands); i++)
         if (!commands[i]->hidden)
             rf_append(&text, "  %-16s %s\n", commands[i]->name, commands[i]->summary);
-    rf_append(&text, "  %-16s %s\n  %-16s %s\n\n%s", "help [COMMAND]", "this, or a command's options", "--version",
-              "prints the version", exit_codes);
+    rf_append(&text, "  %-16s %s\n  %-16s %s\n\n%s", "help [COMMAND]", "show this list, or a command's options",
+              "--version", "print the version", exit_codes);
     return text;
 }
 
@@ -82,7 +82,7 @@ static int unknown(int argc, char **argv)
     rf_autofree char *typed = argc > 1 && is_group(argv[0]) ? rf_format("%s %s", argv[0], argv[1]) : rf_strdup(argv[0]);
     const char *near = rf_suggest(typed, names, RF_COUNT(names));
     fprintf(stderr, "richtfest: error: unknown command `%s`", typed);
-    fprintf(stderr, near ? "; did you mean `%s`?\n" : "; `richtfest help` lists them\n", near);
+    fprintf(stderr, near ? "; did you mean `%s`?\n" : "; run `richtfest help` for a list\n", near);
     return RF_USAGE;
 }
 
@@ -176,6 +176,6 @@ int main(int argc, char **argv)
     int code = dispatch(argc - 1, argv + 1);
     if (fflush(stdout) == 0 && !ferror(stdout)) /* what went wrong before the last buffer is not flushed again */
         return code;
-    fputs("richtfest: error: not all of it could be written to standard output\n", stderr);
+    fputs("richtfest: error: cannot write all output to standard output\n", stderr);
     return code == RF_OK ? RF_FAILED : code; /* "state export >full-disk" must not look like a backup */
 }

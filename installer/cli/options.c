@@ -36,7 +36,7 @@ static int unknown(const struct rf_option *known, size_t count, const char *type
         begun += strncmp(known[i].name, word + 2, strlen(word + 2)) == 0;
     }
     if (begun > 1)
-        return rf_fail(err, RF_USAGE, "`%s` may be more than one option; write it out", word);
+        return rf_fail(err, RF_USAGE, "option `%s` is ambiguous; use its full name", word);
     const char *near = rf_suggest(word + 2, names, count);
     return near ? rf_fail(err, RF_USAGE, "unknown option `%s`; did you mean `--%s`?", word, near)
                 : rf_fail(err, RF_USAGE, "unknown option `%s`", word);
@@ -44,7 +44,7 @@ static int unknown(const struct rf_option *known, size_t count, const char *type
 
 static int without_value(const struct rf_option *option, rf_error **err)
 {
-    return rf_fail(err, RF_USAGE, "`--%s` needs its value: --%s %s", option->name, option->name, option->value);
+    return rf_fail(err, RF_USAGE, "`--%s` requires a value: --%s %s", option->name, option->name, option->value);
 }
 
 static int set(const struct rf_option *option, void *target, rf_error **err)
@@ -69,7 +69,7 @@ static int take(const struct rf_option *known, size_t count, int found, const ch
     if (optopt == 0)
         return unknown(known, count, before, err);
     if (optopt < FIRST)
-        return rf_fail(err, RF_USAGE, "unknown option `-%c`; options are whole words behind two dashes", optopt);
+        return rf_fail(err, RF_USAGE, "unknown option `-%c`; only long options (--name) are supported", optopt);
     const struct rf_option *option = &known[optopt - FIRST];
     return found == ':' ? without_value(option, err) : rf_fail(err, RF_USAGE, "`--%s` takes no value", option->name);
 }

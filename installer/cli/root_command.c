@@ -28,7 +28,7 @@ static int read_cmdline(struct rf_root_command *self, rf_error **err)
         return -1;
     rf_autofree char *root = rf_cmdline_value(self->cmdline, "root");
     if (!root || strncmp(root, "UUID=", 5) != 0)
-        return rf_fail(err, RF_BAD_MACHINE, "this system was not booted from a root of a node");
+        return rf_fail(err, RF_BAD_MACHINE, "this system was not booted from a node's boot environment");
     self->system_uuid = rf_strdup(root + 5);
     return 0;
 }
@@ -67,7 +67,7 @@ static void stand_in(rf_roots *roots)
 int rf_root_command_open_live(struct rf_root_command *ret, const char *path, const char *what, rf_error **err)
 {
     if (rf_exists(RF_STATE_PROFILE))
-        return rf_fail(err, RF_BAD_MACHINE, "this is a node, which has its own profile; leave --profile out");
+        return rf_fail(err, RF_BAD_MACHINE, "this node has its own profile; omit --profile");
     if (read_profile(ret, path, err) < 0 || rf_root_lock(what, &ret->lock, err) < 0)
         return -1;
     make_ready(ret);
@@ -89,7 +89,7 @@ int rf_root_command_disks(struct rf_root_command *self, rf_error **err)
     if (problems.count)
         return rf_fail_problems(err, RF_BAD_MACHINE, &problems);
     if (!self->layout)
-        return rf_fail(err, RF_BAD_MACHINE, "no disk of node %s is in this machine", self->profile->node.id);
+        return rf_fail(err, RF_BAD_MACHINE, "no disk of node %s was found in this machine", self->profile->node.id);
     return 0;
 }
 

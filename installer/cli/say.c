@@ -63,6 +63,6 @@ bool rf_read_options_only(const struct rf_subcommand *command, int argc, char **
     char **words;
     const int count = rf_read_options(command, argc, argv, target, &words);
     if (count > 0)
-        rf_say_usage(command, "it takes no word");
+        rf_say_usage(command, "expected no arguments");
     return count == 0;
 }

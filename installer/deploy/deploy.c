@@ -93,12 +93,12 @@ static bool installed(const rf_deploy *deploy)
 
 void rf_deploy_check_steps(const rf_deploy *deploy, rf_plan *plan)
 {
-    rf_plan_add(plan, &rf_step_medium, deploy, RF_PHASE_INSTALL, "medium", "Check the installation medium's checksums")
+    rf_plan_add(plan, &rf_step_medium, deploy, RF_PHASE_INSTALL, "medium", "Verify the installation medium's checksums")
         ->done = installed(deploy);
     if (installed(deploy) || !deploy->profile->node.restore.url) /* a node that is there keeps its own */
         return;
     rf_autofree char *url = rf_url_public(deploy->profile->node.restore.url);
-    rf_plan_add(plan, &rf_step_restore, deploy, RF_PHASE_INSTALL, "restore", "Fetch the node's former identity from %s",
+    rf_plan_add(plan, &rf_step_restore, deploy, RF_PHASE_INSTALL, "restore", "Fetch the node's identity backup from %s",
                 url);
 }
 
@@ -121,13 +121,13 @@ void rf_deploy_steps(const rf_deploy *deploy, rf_plan *plan)
         const char *id, *title;
         unsigned lane;
     } rows[] = {
-        {&rf_step_root, "root/unpack", "Unpack the root into subvolume " RF_ROOT_FIRST, LANE_SYSTEM},
+        {&rf_step_root, "root/unpack", "Unpack the root file system into subvolume " RF_ROOT_FIRST, LANE_SYSTEM},
         {&rf_step_configure, "root/configure", "Write the node's configuration", LANE_SYSTEM},
-        {&rf_step_state, "state", "Keep profile, machine record, machine-id and SSH host keys in subvolume state",
+        {&rf_step_state, "state", "Store profile, machine record, machine-id and SSH host keys in subvolume state",
          LANE_SYSTEM},
-        {&rf_step_payload, "payload", "Copy the guests' images from the medium", LANE_IMAGES},
-        {&rf_step_entry, "entry", "Say which root is booted", ALONE},
-        {&rf_step_flush, "flush", "Flush everything to the disks", ALONE},
+        {&rf_step_payload, "payload", "Copy the guest images from the installation medium", LANE_IMAGES},
+        {&rf_step_entry, "entry", "Set the default boot environment", ALONE},
+        {&rf_step_flush, "flush", "Flush all writes to disk", ALONE},
     };
     bool done = installed(deploy);
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
@@ -140,7 +140,7 @@ void rf_deploy_steps(const rf_deploy *deploy, rf_plan *plan)
     for (size_t i = 0; i < deploy->layout->disks_count; i++)
         add_boot(deploy, i, plan);
     rf_plan_add(plan, &rf_step_mark, deploy, RF_PHASE_INSTALL, "mark",
-                "Let an ISO that is left attached boot this node")
+                "Mark the node as installed, so that an attached ISO boots it")
         ->done = done;
 }
 
@@ -219,20 +219,21 @@ void rf_deploy_beside_steps(const rf_deploy *deploy, bool written, rf_plan *plan
         const char *id, *title;
         bool always; /* also for one that was written before */
     } rows[] = {
-        {&rf_step_medium, "medium", "Check the installation medium's checksums", false},
-        {&rf_step_clear_roots, "root/clear", "Remove what an interrupted deployment left, and look for room", false},
-        {&rf_step_root, "root/unpack", "Unpack the root beside the others", false},
+        {&rf_step_medium, "medium", "Verify the installation medium's checksums", false},
+        {&rf_step_clear_roots, "root/clear", "Clean up interrupted deployments and check free space", false},
+        {&rf_step_root, "root/unpack", "Unpack the new boot environment", false},
         {&rf_step_configure, "root/configure", "Write the node's configuration", false},
-        {&rf_step_state, "state", "Give the new root the node's identity, kept in subvolume state", false},
-        {&rf_step_carry, "root/carry", "Bring along what the running root has become", false},
-        {&rf_step_profile, "root/profile", "Let the new root check this node's profile, with the recipes of its own",
+        {&rf_step_state, "state", "Copy the node's identity from subvolume state to the new boot environment", false},
+        {&rf_step_carry, "root/carry", "Copy local changes from the running boot environment", false},
+        {&rf_step_profile, "root/profile", "Validate the node's profile with the new boot environment and its recipes",
          true},
-        {&rf_step_payload, "payload", "Copy the guests' images from the medium", false},
-        {&rf_step_flush, "flush", "Flush everything to the disks", false},
+        {&rf_step_payload, "payload", "Copy the guest images from the installation medium", false},
+        {&rf_step_flush, "flush", "Flush all writes to disk", false},
     };
     for (size_t i = 0; i < RF_COUNT(rows); i++)
         if (!written || rows[i].always)
             rf_plan_add(plan, rows[i].ops, deploy, RF_PHASE_NODE, rows[i].id, "%s", rows[i].title);
     rf_plan_add(plan, &rf_step_switch, deploy, RF_PHASE_NODE, "root/switch",
-                "Boot root %u next, on trial against root %u", deploy->beside->number, deploy->beside->running);
+                "Select boot environment %u for the next boot, with fallback to %u", deploy->beside->number,
+                deploy->beside->running);
 }

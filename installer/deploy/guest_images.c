@@ -70,7 +70,7 @@ static int list_images(rf_guest_images *images, const char *medium, rf_error **e
     rf_autofree char *folder = rf_format("%s" RF_MEDIUM_GUESTS_DIR, medium);
     rf_autodir DIR *dir = opendir(folder);
     if (!dir)
-        return errno == ENOENT ? 0 : rf_fail_errno(err, RF_FAILED, errno, "%s can't be read", folder);
+        return errno == ENOENT ? 0 : rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", folder);
     for (struct dirent *entry; (entry = readdir(dir));)
         if (entry->d_name[0] != '.')
             add_image(images, medium, entry->d_name);
@@ -111,8 +111,8 @@ static int verify(const struct rf_guest_image *image, const char *copy, rf_error
     if (rf_xxh3_file(copy, found, NULL, NULL, err) < 0)
         return -1;
     if (strcmp(found, image->xxh3) != 0)
-        return rf_fail(err, RF_FAILED, "the copy of %s has the checksum %s, the medium's manifest says %s", image->from,
-                       found, image->xxh3);
+        return rf_fail(err, RF_FAILED, "the copy of %s has the checksum %s, but the medium's manifest specifies %s",
+                       image->from, found, image->xxh3);
     if (setxattr(copy, DIGEST_ATTRIBUTE, found, strlen(found), 0) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot record the checksum of %s", image->to);
     return 0;

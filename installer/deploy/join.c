@@ -96,18 +96,19 @@ void rf_join_check(const rf_layout *layout, const rf_machine *machine, rf_proble
         const struct rf_disk *is = rf_raid_recorded(disk, machine);
         if (!is || !is->in_use || !rf_disk_member(layout->node_id, is) || has_table(disk, machine))
             continue;
-        rf_problem(problems, "storage.disks",
-                   "disk %s is disk %u of this node and in use (%s), but its partitions are not those that this node "
-                   "has; no table is written under what runs. Take it out, or let the installer bring it in",
-                   is->name, disk->member, is->in_use);
+        rf_problem(
+            problems, "storage.disks",
+            "disk %s is disk %u of this node and in use (%s), but its partitions do not match the node's layout, and a "
+            "disk in use cannot be repartitioned. Remove the disk, or boot the installer to add it",
+            is->name, disk->member, is->in_use);
     }
 }
 
 static const char *state_of(const struct rf_layout_disk *disk, const rf_machine *machine)
 {
     if (disk->consent)
-        return "holds what the profile consents to wipe";
-    return has_table(disk, machine) ? "is begun" : "is blank";
+        return "holds data that the profile allows wiping";
+    return has_table(disk, machine) ? "is partly set up" : "is blank";
 }
 
 /* "disk vdc (serial X) is blank and can take member 1's place (replace): … brings it in". The caller frees it. */
@@ -116,19 +117,19 @@ static char *sentence(const struct rf_layout_disk *disk, const rf_machine *machi
     static const struct {
         const char *word, *format;
     } uses[] = {
-        {"replace", " and can take member %u's place (replace)"},
-        {"spare", " and can stand by as disk %u (add spare)"},
+        {"replace", " and can replace member %u (replace)"},
+        {"spare", " and can become spare disk %u (add spare)"},
         {"grow", ", and the arrays can grow onto it as disk %u (grow)"},
     };
     rf_autofree char *label = rf_layout_disk_label(disk);
     if (strcmp(word, "readd") == 0)
-        return rf_format("disk %s (%s) is disk %u of this node and was out: " COMMAND " takes it back (re-add)",
+        return rf_format("disk %s (%s) is disk %u of this node and dropped out: " COMMAND " adds it again (re-add)",
                          disk->name, label, disk->member);
     char *text = rf_format("disk %s (%s) %s", disk->name, label, state_of(disk, machine));
     for (size_t i = 0; i < RF_COUNT(uses); i++)
         if (strcmp(uses[i].word, word) == 0)
             rf_append(&text, uses[i].format, disk->member);
-    rf_append(&text, ": " COMMAND " brings it in");
+    rf_append(&text, ": " COMMAND " adds it");
     return text;
 }
 
@@ -223,6 +224,6 @@ char *rf_join_text(const json_t *look)
     for (size_t i = 0; i < json_array_size(joining); i++)
         rf_append(&text, "%s\n", rf_json_string(json_array_get(joining, i), "text"));
     if (problems)
-        rf_append(&text, "The disks do not fit the profile:\n%s", problems);
+        rf_append(&text, "The disks do not match the profile:\n%s", problems);
     return text;
 }

@@ -32,8 +32,10 @@ static int read_back(struct rf_step_env *env, const struct rf_deploy_disk *disk,
     const struct rf_loaders loaders = loaders_of(disk);
     rf_autofree char *wrong = NULL;
     if (rf_loaders_check(env, &loaders, &wrong, err) < 0)
-        return rf_wrap(err, "reading back");
-    return wrong ? rf_fail(err, RF_FAILED, "disk %u does not hold what was written: %s", disk->disk->member, wrong) : 0;
+        return rf_wrap(err, "cannot verify the boot loaders");
+    return wrong
+               ? rf_fail(err, RF_FAILED, "verification of disk %u failed after writing: %s", disk->disk->member, wrong)
+               : 0;
 }
 
 /* Only under a BIOS: UEFI firmware gets the protective MBR exactly as its specification has it. */

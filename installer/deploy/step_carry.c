@@ -123,10 +123,10 @@ static int carry_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     const rf_deploy *deploy = arg;
     for (size_t i = 0; i < RF_COUNT(folders); i++)
         if (copy_folder(env, deploy, i, err) < 0)
-            return rf_wrap(err, "bringing %s along", folders[i].path);
+            return rf_wrap(err, "cannot copy %s to the new boot environment", folders[i].path);
     if (give_homes(env, deploy, err) < 0)
-        return rf_wrap(err, "the admins' homes");
-    return keep_passwords(env, deploy, err) < 0 ? rf_wrap(err, "the admins' passwords") : 0;
+        return rf_wrap(err, "cannot set the owners of the admins' home directories");
+    return keep_passwords(env, deploy, err) < 0 ? rf_wrap(err, "cannot copy the admins' passwords") : 0;
 }
 
 /* No probe: what the running root has become is brought as it is now. */

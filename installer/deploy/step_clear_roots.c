@@ -26,11 +26,10 @@ static int check_room(const rf_deploy *deploy, const char *top, rf_error **err)
     if (has >= needed)
         return 0;
     rf_autofree char *has_text = rf_size_text_versus(has, needed), *needed_text = rf_size_text_versus(needed, has);
-    return rf_fail(
-        err, RF_BAD_MACHINE,
-        "the system volume has %s left, and another root needs %s; 'richtfest root prune' removes roots that "
-        "are not needed",
-        has_text, needed_text);
+    return rf_fail(err, RF_BAD_MACHINE,
+                   "the system volume has %s free, but a new boot environment needs %s; run 'richtfest root prune' to "
+                   "remove unneeded ones",
+                   has_text, needed_text);
 }
 
 static int clear_apply(struct rf_step_env *env, const void *arg, rf_error **err)

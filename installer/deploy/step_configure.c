@@ -33,14 +33,15 @@ static int kernel_release(const rf_deploy *deploy, char **ret_release, rf_error 
     rf_autofree char *boot = rf_deploy_root(deploy, "/boot");
     rf_autodir DIR *dir = opendir(boot);
     if (!dir)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be read", boot);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", boot);
     for (struct dirent *entry; (entry = readdir(dir));) {
         if (strncmp(entry->d_name, "vmlinuz-", 8) == 0) {
             *ret_release = rf_strdup(entry->d_name + 8);
             return 0;
         }
     }
-    return rf_fail(err, RF_FAILED, "%s holds no kernel; the medium's root is not one of ours", boot);
+    return rf_fail(err, RF_FAILED, "%s contains no kernel; the medium does not hold a Richtfest root file system",
+                   boot);
 }
 
 struct node_files { /* the fixed ones, and GRUB's configuration */
@@ -161,7 +162,7 @@ static int link_kernel(const rf_deploy *deploy, const char *name, const char *re
         return 0;
     unlink(link); /* one that points nowhere */
     if (symlink(target, link) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be written", link);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", link);
     return 0;
 }
 
@@ -233,16 +234,15 @@ static void say_kept(struct rf_step_env *env, const struct rf_fstab_kept *kept)
 {
     if (kept->mounts)
         rf_emit_message(env->events, RF_PROGRESS,
-                        "what people added to " RF_FSTAB_FILE
-                        " stays, with 'nofail', so that the node starts without it, too: %s",
+                        "custom entries in " RF_FSTAB_FILE
+                        " are kept, with 'nofail' so that the node boots without them: %s",
                         kept->mounts);
     if (kept->options)
-        rf_emit_message(env->events, RF_PROGRESS,
-                        "options that people changed in " RF_FSTAB_FILE " stay as they are, at: %s", kept->options);
+        rf_emit_message(env->events, RF_PROGRESS, "custom mount options in " RF_FSTAB_FILE " are kept for: %s",
+                        kept->options);
     if (kept->refused)
         rf_emit_message(env->events, RF_PROGRESS,
-                        "options that people changed in " RF_FSTAB_FILE
-                        " are this node's own again, because nothing can be mounted with theirs, at: %s",
+                        "custom mount options in " RF_FSTAB_FILE " prevent mounting and were reset for: %s",
                         kept->refused);
 }
 

@@ -63,8 +63,7 @@ static void copy_spare(struct rf_step_env *env, rf_guest_images *images, const s
         return;
     rf_autofree char *why = rf_error_text(error);
     rf_emit_message(env->events, RF_PROGRESS,
-                    "%s was not copied (%s); no guest of the profile needs it, and one that is added later will",
-                    image->from, why);
+                    "%s was not copied (%s); no current guest needs it, but one added later may", image->from, why);
 }
 
 static int copy_due(struct rf_step_env *env, const rf_deploy *deploy, rf_guest_images *images, rf_error **err)

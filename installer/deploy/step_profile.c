@@ -32,7 +32,7 @@ static int profile_apply(struct rf_step_env *env, const void *arg, rf_error **er
     rf_autofree char *root = new_root(deploy);
     rf_autoprofile rf_profile *kept = kept_profile(deploy);
     if (rf_root_fit(env->runner, running, root, kept ? kept : deploy->profile, err) < 0)
-        return rf_wrap(err, "root %u is not booted", deploy->beside->number);
+        return rf_wrap(err, "boot environment %u will not be booted", deploy->beside->number);
     return 0;
 }
 

@@ -27,7 +27,7 @@ static enum rf_probe restore_probe(struct rf_step_env *env, const void *arg, rf_
 static bool tell(void *data, unsigned attempt, const char *why, unsigned pause)
 {
     const struct rf_step_env *env = data;
-    rf_emit_message(env->events, RF_WAITING, "for the node's identity: %s (attempt %u of %u, next in %u s)", why,
+    rf_emit_message(env->events, RF_WAITING, "for the node's identity backup: %s (attempt %u of %u, next in %u s)", why,
                     attempt, (unsigned)ATTEMPTS, pause);
     return true;
 }
@@ -47,8 +47,8 @@ static int fetch(struct rf_step_env *env, const rf_profile *profile, char **ret_
     rf_sha256(*ret_body, *ret_size, found);
     if (strcmp(found, profile->node.restore.sha256) == 0)
         return 0;
-    return rf_fail(err, RF_BAD_PROFILE, "node.restore.sha256: the file has %s, and the profile says %s", found,
-                   profile->node.restore.sha256);
+    return rf_fail(err, RF_BAD_PROFILE, "node.restore.sha256: the file's checksum is %s, but the profile specifies %s",
+                   found, profile->node.restore.sha256);
 }
 
 static int read_key(const rf_deploy *deploy, char **ret_key, rf_error **err)
@@ -59,8 +59,8 @@ static int read_key(const rf_deploy *deploy, char **ret_key, rf_error **err)
         return -1;
     if (!region.state_key)
         return rf_fail(err, RF_BAD_PROFILE,
-                       "node.restore: this medium carries no key for it; customise it with "
-                       "`richtfest image customize --state-key FILE`, or leave node.restore out for a new identity");
+                       "node.restore: the installation medium has no decryption key; add one with `richtfest image "
+                       "customize --state-key FILE`, or remove node.restore to create a new identity");
     *ret_key = RF_STEAL(region.state_key);
     return 0;
 }
@@ -92,7 +92,7 @@ static int restore_apply(struct rf_step_env *env, const void *arg, rf_error **er
         return -1;
     if (fetch(env, deploy->profile, &body, &size, err) < 0 ||
         open_identity(env->runner, body, size, key, deploy, err) < 0)
-        return rf_wrap(err, "node.restore; nothing was written to this machine's disks");
+        return rf_wrap(err, "node.restore failed; nothing was written to this machine's disks");
     return 0;
 }
 

@@ -64,14 +64,14 @@ static int open_filesystem(const rf_deploy *deploy, int *ret_fd, rf_error **err)
 {
     rf_autofree char *top = rf_deploy_top(deploy, "");
     *ret_fd = open(top, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return *ret_fd < 0 ? rf_fail_errno(err, RF_FAILED, errno, "%s can't be opened", top) : 0;
+    return *ret_fd < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot open %s", top) : 0;
 }
 
 static int check_written(int fd, rf_error **err)
 {
     if (syncfs(fd) < 0)
         return rf_fail_errno(err, RF_FAILED, errno,
-                             "not all of the root could be written to the system volume; replace the disk that fails");
+                             "cannot write the whole root file system to the system volume; replace the failing disk");
     return 0;
 }
 
@@ -84,7 +84,7 @@ static int root_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     if (open_filesystem(deploy, &fd, err) < 0)
         return -1;
     if (rf_exists(partial) && rf_run_argv(env->runner, RF_ARGV("btrfs", "subvolume", "delete", partial), err) < 0)
-        return rf_wrap(err, "removing what an interrupted run left");
+        return rf_wrap(err, "cannot remove the leftovers of an interrupted run");
     if (rf_run_argv(env->runner, RF_ARGV("btrfs", "subvolume", "create", partial), err) < 0 ||
         unpack(env, deploy, partial, err) < 0 || rf_accounts_make(env->runner, partial, deploy->profile, err) < 0)
         return -1;
@@ -92,7 +92,7 @@ static int root_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     if (sync_tree(env, partial, err) < 0 || check_written(fd, err) < 0)
         return -1;
     if (rename(partial, root) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "naming %s", root);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot rename the subvolume to %s", root);
     return 0;
 }
 

@@ -126,7 +126,7 @@ static int make_host_key(struct rf_step_env *env, const rf_deploy *deploy, const
         return -1;
     if (flush_file(fresh_public) < 0 || flush_file(fresh) < 0 || rename(fresh_public, public) < 0 ||
         rename(fresh, key) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be written", key);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", key);
     return 0;
 }
 
@@ -159,10 +159,10 @@ static int state_apply(struct rf_step_env *env, const void *arg, rf_error **err)
         rf_make_dirs(handover, 0700, err) < 0)
         return -1;
     if (*deploy->identity && rf_identity_write(*deploy->identity, top, err) < 0)
-        return rf_wrap(err, "the node's former identity");
+        return rf_wrap(err, "cannot restore the node's identity");
     for (size_t i = 0; i < RF_COUNT(key_types); i++)
         if (make_host_key(env, deploy, key_types[i], err) < 0)
-            return rf_wrap(err, "SSH host key (%s)", key_types[i]);
+            return rf_wrap(err, "cannot create the SSH host key (%s)", key_types[i]);
     if (save_machine(deploy, err) < 0 || show_host_keys(deploy, err) < 0 || give_machine_id(deploy, err) < 0)
         return -1;
     return save_profile(deploy, err);

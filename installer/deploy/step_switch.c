@@ -33,7 +33,7 @@ static int give_name(struct rf_step_env *env, const rf_deploy *deploy, const cha
     if (note(deploy, top, err) < 0 || rf_roots_commit(env, top, err) < 0)
         return -1;
     if (rename(fresh, root) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "naming %s", root);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot rename the subvolume to %s", root);
     return rf_roots_commit(env, top, err);
 }
 

@@ -33,7 +33,7 @@ int rf_encryption_layout(const rf_profile *profile, const rf_machine *machine, r
     if (problems.count)
         return rf_fail_problems(err, RF_BAD_MACHINE, &problems);
     if (!layout)
-        return rf_fail(err, RF_BAD_MACHINE, "no disk of node %s is there", profile->node.id);
+        return rf_fail(err, RF_BAD_MACHINE, "no disk of node %s was found", profile->node.id);
     if (rf_luks_look(&layout->encryption, &state, err) < 0)
         return -1;
     layout->encryption.unlock = profile->storage.encryption.unlock;
@@ -65,11 +65,12 @@ static int mount_private(struct rf_step_env *env, const rf_layout *layout, rf_er
         return -1;
     for (const char *missing, *tried = NULL; (missing = rf_private_missing("")); tried = missing) {
         if (missing == tried)
-            return rf_fail(
-                err, RF_FAILED,
-                "%s is mounted and not complete: an installation was cut off; start it again, and it goes on", missing);
+            return rf_fail(err, RF_FAILED,
+                           "%s is mounted but incomplete because an installation was interrupted; restart the "
+                           "installation to resume it",
+                           missing);
         if (start_mount(env, missing, err) < 0)
-            return rf_wrap(err, "mounting %s", missing);
+            return rf_wrap(err, "cannot mount %s", missing);
     }
     return 0;
 }
@@ -80,11 +81,11 @@ static int hold_guests(struct rf_step_env *env, const rf_layout *layout, const r
 {
     rf_autofree char *text = rf_error_text(why), *lines = rf_private_mounts(layout->private.device);
     rf_run_service(env->runner, RF_ARGV("systemctl", "stop", MOUNT), NULL);
-    return rf_fail(err, RF_FAILED,
-                   "%s is open, but this node's secrets are not all mounted, and no guest is started without them: %s. "
-                   "Where " RF_FSTAB_FILE " lacks one of these lines, add it, type `systemctl daemon-reload`, and "
-                   "unlock again\n%s",
-                   layout->encryption.array, text, lines);
+    return rf_fail(
+        err, RF_FAILED,
+        "%s is unlocked, but the node's secrets are not all mounted, so no guest is started: %s. If " RF_FSTAB_FILE
+        " lacks one of these lines, add it, run `systemctl daemon-reload` and unlock again\n%s",
+        layout->encryption.array, text, lines);
 }
 
 /* The run was begun while the guests' volume was not there: anew, or guests would wait for the next one. It stands behind this service at boot, so it
@@ -134,7 +135,7 @@ int rf_encryption_unlock(struct rf_step_env *env, const rf_layout *layout, const
         const enum rf_code code = rf_error_code(error);
         rf_autofree char *text = rf_error_text(error);
         rf_error_free(error);
-        return rf_fail(err, code, "%s stays locked: %s", layout->encryption.array, text);
+        return rf_fail(err, code, "cannot unlock %s: %s", layout->encryption.array, text);
     }
     unlink(WHY);
     return bring_up(env, layout, err);
@@ -196,8 +197,8 @@ char *rf_encryption_text(const json_t *encryption)
     char *text = rf_strdup("");
     const json_t *keys = json_object_get(encryption, "keys");
     const char *why = rf_json_string(encryption, "why"), *missing = rf_json_string(encryption, "missing");
-    const char *who =
-        is_private(encryption, "missing") ? "The guests, published names and the VPN wait" : "The guests wait";
+    const char *who = is_private(encryption, "missing") ? "The guests, public hostnames and the VPN are waiting"
+                                                        : "The guests are waiting";
     if (!json_is_object(encryption))
         return text;
     rf_append(&text, "Encryption of array data: %s; keys:",
@@ -207,11 +208,11 @@ char *rf_encryption_text(const json_t *encryption)
     rf_append(&text, "%s\n", json_array_size(keys) ? "" : " none could be read");
     if (!json_is_true(json_object_get(encryption, "open")))
         rf_append(&text,
-                  "  %s for it%s%s\n  `richtfest unlock` takes the recovery key (`richtfest secrets show "
-                  "storage/data`).\n",
+                  "  %s for it to be unlocked%s%s\n"
+                  "  Run `richtfest unlock` with the recovery key (`richtfest secrets show storage/data`).\n",
                   who, why ? ": " : "", why ? why : "");
     else if (missing)
-        rf_append(&text, "  %s for %s, where nothing is mounted: `richtfest unlock` does that, or says why not.\n", who,
-                  missing);
+        rf_append(&text, "  %s for %s, which is not mounted; run `richtfest unlock` to mount it or see the cause.\n",
+                  who, missing);
     return text;
 }

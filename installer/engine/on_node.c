@@ -12,13 +12,14 @@
 
 int rf_as_root(rf_error **err)
 {
-    return geteuid() == 0 ? 0 : rf_fail(err, RF_FAILED, "this takes root: put `sudo` in front of the command");
+    return geteuid() == 0 ? 0 : rf_fail(err, RF_FAILED, "this command requires root; run it with `sudo`");
 }
 
 int rf_node_check(rf_error **err)
 {
     if (!rf_exists(RF_STATE_PROFILE))
-        return rf_fail(err, RF_BAD_MACHINE, "this is no Richtfest node (%s is not there); type the command on one",
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "this machine is not a Richtfest node (%s does not exist); run the command on a node",
                        RF_STATE_PROFILE);
     return rf_as_root(err); /* who reads the node's files */
 }

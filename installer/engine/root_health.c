@@ -19,7 +19,7 @@ static int check_arrays(const char *sysroot, rf_error **err)
 {
     rf_autojson json_t *arrays = rf_arrays_json(sysroot, 0);
     if (json_array_size(arrays) < 2)
-        return rf_fail(err, RF_FAILED, "%zu of this node's two arrays run", json_array_size(arrays));
+        return rf_fail(err, RF_FAILED, "only %zu of the node's two arrays are active", json_array_size(arrays));
     for (size_t i = 0; i < json_array_size(arrays); i++) {
         const json_t *array = json_array_get(arrays, i);
         const char *state = rf_json_string(array, "state");
@@ -50,7 +50,7 @@ int rf_root_health_keys(rf_runner *runner, const char *sysroot, enum rf_unlock u
     struct rf_step_env env = {.runner = runner};
     if (unlock != RF_UNLOCK_TPM2 || !rf_encryption_locked(sysroot) || rf_keys_try(&env, &encryption, err) == 0)
         return 0;
-    return rf_wrap(err, "the guests' disks are locked, and this root can't use the TPM");
+    return rf_wrap(err, "the encrypted storage is locked and this boot environment cannot use the TPM");
 }
 
 /* The daemon does not run while the images volume is locked; its program and libraries must still load. */
@@ -66,10 +66,10 @@ int rf_root_health(rf_runner *runner, const char *sysroot, enum rf_unlock unlock
     if (rf_root_health_disks(sysroot, err) < 0 || rf_root_health_keys(runner, sysroot, unlock, err) < 0)
         return -1;
     if (rf_run_argv(runner, RF_ARGV("systemctl", "is-active", "--quiet", "ssh.service"), err) < 0)
-        return rf_wrap(err, "SSH does not run");
+        return rf_wrap(err, "SSH is not running");
     if (check_libvirt(runner, sysroot, err) < 0)
-        return rf_wrap(err, "libvirt does not answer");
+        return rf_wrap(err, "libvirt is not responding");
     if (!rf_addresses_wait(ADDRESS_SECONDS))
-        return rf_fail(err, RF_FAILED, "no network card has an address that others can reach");
+        return rf_fail(err, RF_FAILED, "no NIC has a reachable IP address");
     return 0;
 }

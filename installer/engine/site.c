@@ -90,7 +90,7 @@ static json_t *facts_of(const rf_machine *machine, const struct rf_site_options 
     return facts;
 }
 
-/* The run goes on, and does not end with "the profile is fulfilled". */
+/* The run goes on, and does not end with "the profile is applied". */
 static void add_unfit(struct rf_site *site, const char *text)
 {
     if (text)

@@ -44,10 +44,9 @@ static char *out_of_step(const struct rf_layout_disk *disk)
         return rf_strdup("rebuilt, but still hidden from GRUB: run `richtfest verify-boot --mend`");
     if (state && strstr(state, "in_sync"))
         return rf_array_is_patchy("", *holders, name)
-                   ? rf_strdup(
-                         "parts of array system can't be written on it, and GRUB would read what stood there before")
+                   ? rf_strdup("its member of array system has unwritable blocks, so GRUB would read stale data")
                    : NULL;
-    return rf_format("its part of array system is not in step with the others (%s)", state ? state : "in no array");
+    return rf_format("its member of array system is not in sync (%s)", state ? state : "not in an array");
 }
 
 static void add(json_t *wrong, const char *text)
@@ -103,7 +102,7 @@ int rf_verify_boot(struct rf_step_env *env, const rf_profile *profile, const rf_
     if (problems.count)
         return rf_fail_problems(err, RF_BAD_MACHINE, &problems);
     if (!layout)
-        return rf_fail(err, RF_BAD_MACHINE, "no disk of node %s is in this machine", profile->node.id);
+        return rf_fail(err, RF_BAD_MACHINE, "no disk of node %s was found in this machine", profile->node.id);
     const struct rf_site_options options = {.target = RF_RUN_DIR "/verify-boot"};
     rf_autodeploy rf_deploy *deploy = rf_deploy_new(profile, machine, layout, &options);
     const struct look look = {env, profile, machine, deploy, mend};
@@ -144,7 +143,7 @@ char *rf_verify_boot_text(const json_t *disks)
         const bool boots = json_is_true(json_object_get(disk, "boots"));
         rf_append(&text, "%-5lld %-10s %-28s %s%s\n", (long long)rf_json_integer(disk, "member", 0),
                   rf_json_string(disk, "name"), rf_json_string(disk, "identity"), boots ? "yes" : "no",
-                  json_is_true(json_object_get(disk, "mended")) ? ": its boot loaders were written anew" : "");
+                  json_is_true(json_object_get(disk, "mended")) ? ": boot loaders repaired" : "");
         add_wrong(&text, json_object_get(disk, "wrong"));
     }
     return text;

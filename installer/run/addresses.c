@@ -59,7 +59,7 @@ char *rf_addresses_text(void)
     RF_CLEANUP(release) struct ifaddrs *list = NULL;
     char *text = NULL;
     if (getifaddrs(&list) < 0)
-        return rf_strdup("its addresses can't be read");
+        return rf_strdup("cannot read the IP addresses");
     for (const struct ifaddrs *entry = list; entry; entry = entry->ifa_next) {
         if (!is_card(entry) || entry->ifa_addr->sa_family != AF_PACKET)
             continue;
@@ -70,7 +70,7 @@ char *rf_addresses_text(void)
         const char *none = entry->ifa_flags & IFF_RUNNING ? "no address yet" : "no carrier (cable?)";
         rf_append(&text, "%s%s %s", text ? ", " : "", entry->ifa_name, address ? address : none);
     }
-    return text ? text : rf_strdup("no network card found");
+    return text ? text : rf_strdup("no NIC found");
 }
 
 static bool any_global(void)

@@ -45,9 +45,10 @@ void rf_check_example_key(const rf_profile *profile, rf_problems *problems)
 {
     const struct rf_admin *admin = rf_profile_example_admin(profile);
     if (admin)
-        rf_profile_problem(profile, problems, "node.admins",
-                           "%s still has the example key, whose private half nobody has; put your own public key there",
-                           admin->name);
+        rf_profile_problem(
+            profile, problems, "node.admins",
+            "%s still has the example key, for which no private key exists; replace it with your own public key",
+            admin->name);
 }
 
 char *rf_report_url(const char *text, size_t size)

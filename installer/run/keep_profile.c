@@ -29,8 +29,8 @@ int rf_profile_check_node(const rf_profile *profile, const char *path, rf_error 
     if (!own || strcmp(own, profile->node.id) == 0)
         return 0;
     return rf_fail(err, RF_BAD_MACHINE,
-                   "%s is the profile of the node %s, and this is %s: nothing is changed; take the profile that has "
-                   "`id: %s` (this node's own is %s)",
+                   "%s is the profile of node %s, but this is node %s; nothing was changed. Use the profile with `id: "
+                   "%s` (the stored profile is %s)",
                    profile->file, profile->node.id, own, own, path);
 }
 
@@ -39,20 +39,19 @@ int rf_profile_keep(rf_events *events, const rf_profile *profile, const char *pa
     rf_autosecret char *former = NULL;
     rf_autofree char *before = rf_format("%s" RF_PROFILE_BEFORE, path);
     if (rf_exists(path) && rf_read_file(path, RF_PROFILE_MAX, &former, NULL, err) < 0)
-        return rf_wrap(err, "keeping the node's profile");
+        return rf_wrap(err, "cannot store the node's profile");
     if (former && strcmp(former, profile->text) == 0)
         return 0;
     if (rf_private_there("", err) < 0) /* what guests were made of, which a profile must not change, can't be read */
-        return rf_wrap(err, "keeping the node's profile");
+        return rf_wrap(err, "cannot store the node's profile");
     if ((former && rf_write_file(before, former, strlen(former), 0600, err) < 0) ||
         rf_write_file(path, profile->text, strlen(profile->text), 0600, err) < 0)
-        return rf_wrap(err, "keeping the node's profile");
-    rf_emit_message(events, RF_PROGRESS, "%s is this node's profile from now on (%s; the former one: %s)",
+        return rf_wrap(err, "cannot store the node's profile");
+    rf_emit_message(events, RF_PROGRESS, "%s is now this node's profile (stored as %s; previous profile: %s)",
                     profile->file, path, former ? before : "none");
     if (profile->node.restore.url)
-        rf_emit_message(
-            events, RF_PROGRESS,
-            "node.restore: only an installation reads it; this node keeps the identity that it has, and the "
-            "profile no longer needs it");
+        rf_emit_message(events, RF_PROGRESS,
+                        "node.restore applies only to an installation; this node keeps its identity, and you can "
+                        "remove the setting");
     return 0;
 }

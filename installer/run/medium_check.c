@@ -90,7 +90,9 @@ int rf_medium_check_wait(struct rf_medium_check *check, char *const *images, str
     if (rf_medium_verify(check->medium, &rest, progress, env, err) < 0)
         return -1;
     if (rf_medium_present(check->medium, err) < 0)
-        return rf_wrap(err, "the medium was pulled since it was checked (nothing was written; attach the ISO again)");
+        return rf_wrap(
+            err,
+            "the installation medium was removed after it was verified (nothing was written; attach the ISO again)");
     return 0;
 }
 

@@ -8,8 +8,8 @@ static void say(void *data, const char *holder)
 {
     (void)data;
     fprintf(stderr,
-            "richtfest: waiting for %s: one at a time changes this node. Ctrl-C ends the waiting; what a run of the "
-            "service does: journalctl -fu richtfest-apply\n",
+            "richtfest: waiting for %s, which holds the node lock; press Ctrl-C to cancel. To follow the service: "
+            "journalctl -fu richtfest-apply\n",
             holder);
 }
 

@@ -47,7 +47,7 @@ void rf_session_open(struct rf_session *session, enum rf_audience audience, cons
         return;
     }
     rf_autofree char *why = rf_error_text(error);
-    rf_emit_message(session->events, RF_PROGRESS, "%s; going on without it", why);
+    rf_emit_message(session->events, RF_PROGRESS, "%s; continuing without the event log", why);
 }
 
 void rf_session_report(struct rf_session *session, const char *node_id, const char *url, const char *spool)
@@ -63,7 +63,7 @@ void rf_session_report(struct rf_session *session, const char *node_id, const ch
         return;
     }
     rf_autofree char *why = rf_error_text(error);
-    rf_emit_message(session->events, RF_PROGRESS, "report.url: %s; going on without reports", why);
+    rf_emit_message(session->events, RF_PROGRESS, "report.url: %s; continuing without reports", why);
 }
 
 void rf_session_end(struct rf_session *session, const rf_error *error, const char *message)

@@ -148,7 +148,7 @@ def test_one_that_is_absent(desk):
     assert desk.run("verify", "app").returncode == 3
     done = desk.run("fetch")
     assert done.returncode == 3
-    assert "1 could not be fetched; an image that is built now waits for them" in done.stdout
+    assert "cannot fetch 1 of the artefacts; images built now will lack them" in done.stdout
 
 
 def test_pinning_is_a_persons_word(desk):

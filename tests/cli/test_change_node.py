@@ -52,9 +52,9 @@ def test_what_is_applied_is_the_nodes_profile_from_then_on(node, tmp_path):
     assert done.returncode == 3, done.stdout + done.stderr  # its first step could not write
     assert (node.state / "profile.yaml").read_text() == mine.read_text()
     assert (node.state / "profile.yaml.before").read_text() == EXAMPLE
-    assert f"{mine} is this node's profile from now on" in done.stdout
+    assert f"{mine} is now this node's profile" in done.stdout
     again = node("apply", mine)
-    assert again.returncode == 3 and "from now on" not in again.stdout
+    assert again.returncode == 3 and "is now this node's profile" not in again.stdout
     assert (node.state / "profile.yaml.before").read_text() == EXAMPLE
 
 
@@ -93,7 +93,7 @@ def test_another_nodes_profile_is_refused(node, tmp_path, command):
     other = changed(tmp_path, f"id: {OWN}", "id: another-n7")
     done = node(command, other)
     assert done.returncode == 2, done.stdout + done.stderr
-    assert f"is the profile of the node another-n7, and this is {OWN}: nothing is changed" in done.stderr
+    assert f"is the profile of node another-n7, but this is node {OWN}; nothing was changed" in done.stderr
     assert sorted(path.name for path in node.state.iterdir()) == ["profile.yaml"]
     assert (node.state / "profile.yaml").read_text() == EXAMPLE
 

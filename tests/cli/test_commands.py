@@ -193,7 +193,7 @@ def test_recipe_seed_of_nobody(tmp_path):
     assert "no guest 'dc9'" in done.stderr
     done = run("recipe", "seed", TOP / "profiles/examples/directory.yaml", "dc1", "--output", tmp_path / "x", "--enrol", tmp_path / "y")
     assert done.returncode == 64
-    assert "no directory" in done.stderr
+    assert "no domain controller" in done.stderr
 
 
 @pytest.mark.parametrize("words", [["secrets", "show"], ["vpn", "show", "laptop"], ["guest", "list"], ["guest", "console", "a"],
@@ -204,7 +204,7 @@ def test_recipe_seed_of_nobody(tmp_path):
 def test_commands_of_a_node_elsewhere(words):
     done = run(*words)
     assert done.returncode == 2
-    assert "no Richtfest node" in done.stderr
+    assert "not a Richtfest node" in done.stderr
 
 
 def test_check_of_a_file_that_is_not_there():
@@ -308,7 +308,7 @@ def test_apply_refuses_the_example_key():
 def test_status_elsewhere():
     done = run("status")
     assert done.returncode == 2
-    assert "no Richtfest node" in done.stderr
+    assert "not a Richtfest node" in done.stderr
 
 
 def test_inventory_is_what_plan_reads(tmp_path):

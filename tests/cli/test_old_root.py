@@ -20,7 +20,7 @@ def test_a_disk_that_fails_is_reported(node):
 
 def test_the_service_reports_that_it_does_nothing(node):
     code, [said] = failures(node, "apply", "--node", "--unattended")
-    assert code == 1 and "does not take the node's profile" in said
+    assert code == 1 and "rejects the node's profile" in said
 
 
 def test_guests_that_are_understood_are_watched(node):

@@ -45,7 +45,7 @@ def node(tmp_path):
 @pytest.mark.parametrize("words", CHANGING, ids=" ".join)
 def test_what_changes_the_node_waits(node, words):
     process = node(*words)
-    assert process.stderr.readline().startswith("richtfest: waiting for another one (process 1): one at a time changes this node.")
+    assert process.stderr.readline().startswith("richtfest: waiting for another one (process 1), which holds the node lock;")
     assert process.poll() is None
 
 

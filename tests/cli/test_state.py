@@ -52,7 +52,7 @@ def test_the_page_leads_from_the_export_to_the_installer(node, tmp_path):
     (node.state / "guests/dc1/settled.json").write_text("{}")
     done = node("state", "export")
     assert done.returncode == 0, done.stderr
-    assert done.stdout.startswith("-----BEGIN AGE ENCRYPTED FILE-----") and "Guests are not in it" in done.stderr
+    assert done.stdout.startswith("-----BEGIN AGE ENCRYPTED FILE-----") and "Guests are not included" in done.stderr
     (tmp_path / "n1.state.age").write_text(done.stdout)
     lines = re.search(r"^```\n(age-keygen .*?)^```$", PAGE, re.M | re.S).group(1)
     typed = subprocess.run(["bash", "-euo", "pipefail", "-c", lines], cwd=tmp_path, env=dict(os.environ, HOME=str(tmp_path)),
@@ -80,16 +80,16 @@ def test_who_forgot_sudo_is_told_that(node, tmp_path):
     for words in (("status",), ("secrets", "show", "dc1"), ("guest", "list"), ("guest", "snapshot", "dc1"), ("apply", "--node"),
                   ("plan", TOP / "profiles/examples/directory.yaml"), ("vpn", "show", "laptop")):
         done = node(*words, user=65534)
-        assert done.returncode == 3 and "put `sudo` in front" in done.stderr and done.stdout == "", (words, done)
+        assert done.returncode == 3 and "run it with `sudo`" in done.stderr and done.stdout == "", (words, done)
 
 
 def test_a_mistyped_name_has_no_passwords_to_come(node):
     done = node("secrets", "show", "dc2")
-    assert done.returncode == 3 and "nothing was handed over for dc2" in done.stderr and "there is" not in done.stderr, done
+    assert done.returncode == 3 and "no credentials are stored for dc2" in done.stderr and "; available:" not in done.stderr, done
     (node.state / "handover/admins").mkdir(parents=True)
     for name in ("dc1", "admins/jiku"):
         (node.state / f"handover/{name}.age").write_text("sealed\n")
-    assert node("secrets", "show", "dc2").stderr.endswith("; there is: admins/jiku, dc1\n")
+    assert node("secrets", "show", "dc2").stderr.endswith("; available: admins/jiku, dc1\n")
 
 
 def test_status_ends_with_what_is_not_well(node):

@@ -64,7 +64,7 @@ def test_plan_has_the_step_and_the_reason(medium):
     done = run("plan", "-", "--machine", MACHINE, "--medium", medium("waiting"))
     assert done.returncode == 0, done.stderr
     assert "  Download the missing artefacts of cloud: nextcloud 34.0.4, nextcloud-tasks 34.0.4\n" in done.stdout
-    assert done.stdout.endswith("\nNot to be had yet:\n" + WAITING)
+    assert done.stdout.endswith("\nNot available yet:\n" + WAITING)
     assert "secret" not in done.stdout
     steps = json.loads(run("plan", "-", "--machine", MACHINE, "--medium", medium("waiting"), "--json").stdout)
     assert [step["phase"] for step in steps if step["id"] == "artefact/cloud"] == ["node"]
@@ -72,7 +72,7 @@ def test_plan_has_the_step_and_the_reason(medium):
 
 def test_a_recorded_machine_is_planned_without_this_ones_medium():
     done = run("plan", "-", "--machine", MACHINE)
-    assert done.returncode == 0 and "lacks" not in done.stdout and "Not to be had" not in done.stdout
+    assert done.returncode == 0 and "lacks" not in done.stdout and "Not available" not in done.stdout
 
 
 def test_a_recorded_node_knows_itself(tmp_path):
@@ -87,4 +87,4 @@ def test_a_recorded_node_knows_itself(tmp_path):
     machine["node"].setdefault("guests", {})["cloud"] = {"settled": True, "disk": 200 * 10**9}
     path.write_text(json.dumps(machine))
     text = run("plan", "-", "--machine", path).stdout  # it has come up without
-    assert "lacks" not in text and "Not to be had" not in text
+    assert "lacks" not in text and "Not available" not in text

@@ -175,7 +175,7 @@ def check_locked(node, ended, why):
     assert ended["state"] == "failed" and "encrypted and locked" in ended["message"], ended
     said = node.sudo("richtfest status", check=False)
     assert said.returncode == 3 and "LOCKED" in said.stdout and "richtfest unlock" in said.stdout, said.stdout
-    assert re.search(why, said.stdout) and "published names and the VPN wait" in said.stdout, said.stdout
+    assert re.search(why, said.stdout) and "public hostnames and the VPN are waiting" in said.stdout, said.stdout
     for words in (f"vpn show {PEER}", "state export"):
         refused = node.sudo(f"richtfest {words}", check=False)
         assert refused.returncode == 3 and "nothing is mounted at /var/lib/richtfest/private" in refused.stderr, refused

@@ -22,7 +22,7 @@ def install(lab, site, text):
     site.reports.forgive()
     site.pages[PAGE] = text.set("storage.foreign", {"wipe": [provider.OS_DISK_SERIAL]}).text
     site.reports.wait_run_end(2, 1200, lab.trouble)
-    assert site.reports.wait_run_end(3, 2400, lab.trouble)["message"] == "the profile is fulfilled"
+    assert site.reports.wait_run_end(3, 2400, lab.trouble)["message"] == "the profile is applied"
 
 
 def check_reachable(node, site):

@@ -62,10 +62,10 @@ def check_ask(node, lab, site):
     """Said and left alone; then a used disk, which no `apply` writes to either."""
     machine = node.machine
     gone = after(site, lab, lambda: machine.pull("d0"))
-    assert "this node no longer fits its profile" in said(gone), said(gone)
+    assert "this node no longer matches its profile" in said(gone), said(gone)
     small.check_runs_on_one_disk(node)
     waiting = after(site, lab, lambda: machine.plug(Disk("d2", **NEW)))
-    assert re.search(r"RF-D2\) is blank and can take member 1's place \(replace\): `richtfest apply --node`", said(waiting)), said(waiting)
+    assert re.search(r"RF-D2\) is blank and can replace member 1 \(replace\): `richtfest apply --node`", said(waiting)), said(waiting)
     assert [word for word, _ in storage(node)[0]] == ["replace"]
     assert machine.writes("d2") == 0
     after(site, lab, lambda: machine.pull("d2"))

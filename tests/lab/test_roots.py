@@ -100,7 +100,7 @@ def check_apt_takes_snapshots(node):
     """One before each run, and the newest three stay; returns the newest one, which lacks only the last package."""
     for number in range(1, PACKAGES + 1):
         said = package(node, f"lab-{number}")
-        assert re.search(r"root \d+ is a snapshot of root 1", said.stdout), said.stdout + said.stderr
+        assert re.search(r"boot environment \d+ is a snapshot of boot environment 1", said.stdout), said.stdout + said.stderr
     listed, by_number = roots(node)
     assert listed["running"] == listed["default"] == 1
     taken = sorted(number for number, root in by_number.items() if root["how"] == "snapshot")
@@ -120,7 +120,7 @@ def check_apt_goes_on_without_one(node):
 def check_rollback(node, newest):
     """Back to before the last package; the profile and the identity are no part of it."""
     before = identity(node)
-    assert f"root {newest} is booted next, on trial" in node.sudo("richtfest root rollback").stdout
+    assert f"boot environment {newest} boots next, with boot counting" in node.sudo("richtfest root rollback").stdout
     assert "on trial" in node.sudo("richtfest status", check=False).stdout
     listed, by_number = boot_until(node, runs_well(newest), BOOT_SECONDS)
     assert listed["before"] == 1 and by_number[newest]["good"], listed
@@ -133,7 +133,7 @@ def check_rollback(node, newest):
 def deploy(node, medium, *more):
     """From a drive or an ISO; returns the number of the root that is booted next."""
     done = node.sudo(f"richtfest root deploy {medium} {' '.join(more)}", timeout=1200)
-    return int(re.search(r"root (\d+) is booted next, on trial", done.stdout).group(1))
+    return int(re.search(r"boot environment (\d+) boots next, with boot counting", done.stdout).group(1))
 
 
 def check_same_medium(node, running):
@@ -141,7 +141,7 @@ def check_same_medium(node, running):
     numbers = set(roots(node)[1])
     assert deploy(node, "/dev/sr0") == 1
     assert set(roots(node)[1]) == numbers
-    assert f"root {running} is booted from now on" in node.sudo(f"richtfest root rollback {running}").stdout
+    assert f"boot environment {running} is now the default" in node.sudo(f"richtfest root rollback {running}").stdout
     listed, _ = roots(node)
     assert listed["default"] == running and not listed["on_trial"], listed
 
@@ -178,7 +178,7 @@ def check_given_up(node, site, number, running, timeout):
     """The node came back by itself, says why, and reports it."""
 
     def told():
-        return [event for event in site.reports.find("", "failed") if f"root {number} did not" in event.get("message", "")]
+        return [event for event in site.reports.find("", "failed") if f"boot environment {number} did not" in event.get("message", "")]
 
     before = len(told())
     listed, by_number = boot_until(node, runs_well(running), timeout)
@@ -192,7 +192,7 @@ def check_given_up(node, site, number, running, timeout):
 def try_again(node, number, script):
     """The root that was given up, broken in another way, gets another trial."""
     in_root(node, number, script)
-    assert f"root {number} is booted next, on trial" in node.sudo(f"richtfest root rollback {number}").stdout
+    assert f"boot environment {number} boots next, with boot counting" in node.sudo(f"richtfest root rollback {number}").stdout
 
 
 def check_broken_roots(node, site, medium, running):

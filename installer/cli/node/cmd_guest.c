@@ -32,7 +32,7 @@ static void print_guest(const json_t *guest)
            json_is_true(json_object_get(guest, "in_profile")) ? "" : "  kept: not in the profile",
            rf_json_string(guest, "lan") ? "  at " : "",
            rf_json_string(guest, "lan") ? rf_json_string(guest, "lan") : "",
-           json_is_true(json_object_get(guest, "restart_needed")) ? "  changed: start it anew" : "");
+           json_is_true(json_object_get(guest, "restart_needed")) ? "  changed: restart required" : "");
 }
 
 static int list_guests(bool json, rf_error **err)
@@ -58,7 +58,7 @@ struct list_options {
 };
 
 static const struct rf_option list_known[] = {
-    RF_OPTION_FLAG(struct list_options, json, "json", "everything, for programs"),
+    RF_OPTION_FLAG(struct list_options, json, "json", "print all details as JSON"),
     {0}};
 
 static int list(const struct rf_subcommand *self, int argc, char **argv)
@@ -73,7 +73,7 @@ static int list(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_guest_list = {
     .name = "guest list",
     .usage = "[--json]",
-    .summary = "on the node: its guests, their sizes and snapshots",
+    .summary = "list the node's guests with their sizes and snapshots",
     .options = list_known,
     .help = "Guests, snapshots, the network `guests` and the pool `images` have the same names in Cockpit and virsh.\n",
     .run = list,
@@ -100,7 +100,7 @@ static int console(const struct rf_subcommand *self, int argc, char **argv)
     if (count < 0)
         return RF_USAGE;
     if (count != 1)
-        return rf_say_usage(self, "which guest?");
+        return rf_say_usage(self, "expected one guest");
     attach(words[0], &error);
     return rf_say_error(error);
 }
@@ -108,8 +108,8 @@ static int console(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_guest_console = {
     .name = "guest console",
     .usage = "GUEST",
-    .summary = "on the node: a guest's serial console",
-    .help = "Leave it by Ctrl and ]. Nobody has a password in a guest, so to log in there give yourself one before:\n"
+    .summary = "attach to a guest's serial console",
+    .help = "Press Ctrl-] to detach. Guest accounts have no password; to log in, set one first:\n"
             "    sudo virsh set-user-password GUEST ADMIN PASSWORD\n",
     .run = console,
 };
@@ -161,8 +161,8 @@ static int snapshot_guest(const struct snapshot_options *options, rf_error **err
 }
 
 static const struct rf_option snapshot_known[] = {
-    RF_OPTION_FLAG(struct snapshot_options, list, "list", "lists them"),
-    RF_OPTION_FLAG(struct snapshot_options, delete, "delete", "removes the one of that name"),
+    RF_OPTION_FLAG(struct snapshot_options, list, "list", "list the guest's snapshots"),
+    RF_OPTION_FLAG(struct snapshot_options, delete, "delete", "remove the snapshot NAME"),
     {0}};
 
 static bool snapshot_fits(const struct snapshot_options *options, int count)
@@ -181,26 +181,25 @@ static int snapshot(const struct rf_subcommand *self, int argc, char **argv)
     if (count < 0)
         return RF_USAGE;
     if (!snapshot_fits(&options, count))
-        return rf_say_usage(self, "a guest, and perhaps a name");
+        return rf_say_usage(self, "expected a guest and an optional snapshot name");
     options.guest = words[0];
     options.name = count == 2 ? words[1] : NULL;
     const bool own = options.name && strncmp(options.name, RF_SNAPSHOT_PREFIX, strlen(RF_SNAPSHOT_PREFIX)) == 0;
     if (own && !options.delete)
-        return rf_say_usage(self,
-                            "'%s': snapshots with names like that are the node's own, which it removes after a while; "
-                            "choose another name",
-                            options.name);
+        return rf_say_usage(
+            self, "'%s': this prefix is reserved for automatic snapshots, which the node removes; choose another name",
+            options.name);
     return snapshot_guest(&options, &error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_guest_snapshot = {
     .name = "guest snapshot",
     .usage = "GUEST [NAME] | --list GUEST | --delete GUEST NAME",
-    .summary = "on the node: takes a snapshot of a guest, lists them, or removes one",
+    .summary = "create, list or remove snapshots of a guest",
     .options = snapshot_known,
-    .help = "A running guest stands still while its memory is written. Cockpit shows the same snapshots.\n"
-            "Those that begin with " RF_SNAPSHOT_PREFIX
-            " were taken before the engine changed the guest; it keeps its last three.\n",
+    .help = "A running guest is paused while its memory is saved. Cockpit shows the same snapshots.\n"
+            "Snapshots whose names start with " RF_SNAPSHOT_PREFIX
+            " are taken automatically before a change; the last three are kept.\n",
     .run = snapshot,
 };
 
@@ -212,7 +211,7 @@ static int bring_back(const char *guest, const char *name, rf_error **err)
         return -1;
     if (rf_guest_rollback(node.model, guest, name, AGENT_SECONDS, &back, &words, err) < 0)
         return -1;
-    printf("%s is as it was at %s\n%s", guest, back, words);
+    printf("%s was rolled back to snapshot %s\n%s", guest, back, words);
     return 0;
 }
 
@@ -224,15 +223,15 @@ static int rollback(const struct rf_subcommand *self, int argc, char **argv)
     if (count < 0)
         return RF_USAGE;
     if (count < 1 || count > 2)
-        return rf_say_usage(self, "which guest?");
+        return rf_say_usage(self, "expected one guest");
     return bring_back(words[0], count == 2 ? words[1] : NULL, &error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_guest_rollback = {
     .name = "guest rollback",
     .usage = "GUEST [SNAPSHOT]",
-    .summary = "on the node: brings a guest back to a snapshot (the newest one)",
-    .help = "What the guest did since then is lost. A running one gets the time of the node; 'richtfest apply --node'\n"
-            "then tells it what has changed since, and enrols it anew where it is a member of a directory.\n",
+    .summary = "roll a guest back to a snapshot (default: the newest)",
+    .help = "All changes in the guest since the snapshot are lost. A running guest's clock is set from the node.\n"
+            "'richtfest apply --node' then reconfigures the guest and, if it is a domain member, enrols it again.\n",
     .run = rollback,
 };

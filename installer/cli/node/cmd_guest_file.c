@@ -20,7 +20,7 @@ static char **two_words(const struct rf_subcommand *self, int argc, char **argv,
 static void say_waiting(void *data, const char *holder)
 {
     (void)data;
-    fprintf(stderr, "richtfest: waiting for %s. Ctrl-C ends the waiting\n", holder);
+    fprintf(stderr, "richtfest: waiting for %s; press Ctrl-C to cancel\n", holder);
 }
 
 static int export_guest(const char *guest, const char *directory, rf_error **err)
@@ -33,17 +33,17 @@ static int export_guest(const char *guest, const char *directory, rf_error **err
     const struct rf_node_guest *known = rf_node_guest_named(node.model, guest);
     if (known && known->recipe->uefi)
         fprintf(stderr,
-                "richtfest: %s's UEFI variables%s are not part of it: where it is brought in they begin anew (the "
-                "firmware finds its boot loader by itself%s)\n",
-                guest, known->recipe->tpm ? " and its TPM" : "",
-                known->recipe->tpm ? "; a disk that is encrypted to the TPM wants its recovery key" : "");
+                "richtfest: the export omits %s's UEFI variables%s, which are reset on import (the firmware finds the "
+                "boot loader automatically%s)\n",
+                guest, known->recipe->tpm ? " and TPM state" : "",
+                known->recipe->tpm ? "; a disk encrypted with the TPM requires its recovery key" : "");
     return 0;
 }
 
 static int export(const struct rf_subcommand *self, int argc, char **argv)
 {
     rf_error *error = NULL;
-    char **words = two_words(self, argc, argv, NULL, "a guest and a directory");
+    char **words = two_words(self, argc, argv, NULL, "expected a guest and a directory");
     if (!words)
         return RF_USAGE;
     return export_guest(words[0], words[1], &error) < 0 ? rf_say_error(error) : RF_OK;
@@ -52,11 +52,10 @@ static int export(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_guest_export = {
     .name = "guest export",
     .usage = "GUEST DIR",
-    .summary = "on the node: writes a guest's disk and definition to a directory",
+    .summary = "export a guest's disk and definition to a directory",
     .help =
-        "A running guest stands still for about a second. Without its snapshots, and without what the node knows "
-        "of its passwords; the variables of a guest's UEFI and what its TPM holds are not part of it either: have the "
-        "recovery key of a disk that is encrypted to a TPM (BitLocker).\n",
+        "A running guest is paused for about a second. The export omits snapshots, the passwords stored on the node,\n"
+        "UEFI variables and TPM state. If the disk is encrypted with the TPM (BitLocker), keep its recovery key.\n",
     .run = export,
 };
 
@@ -66,7 +65,7 @@ struct import_options {
 
 static const struct rf_option import_known[] = {
     RF_OPTION_FLAG(struct import_options, replace, "replace-its-disk",
-                   "also where the guest has a disk: it is kept beside the new one"),
+                   "replace the guest's existing disk, keeping the old one as a file"),
     {0}};
 
 static int import_guest(const char *name, const char *file, bool replace, rf_error **err)
@@ -78,20 +77,19 @@ static int import_guest(const char *name, const char *file, bool replace, rf_err
         return -1;
     const struct rf_node_guest *guest = rf_node_guest_named(node.model, name);
     if (!guest)
-        return rf_fail(err, RF_FAILED, "the node's profile has no guest '%s'; add it there first", name);
+        return rf_fail(err, RF_FAILED, "the node's profile has no guest '%s'; add it to the profile first", name);
     if (rf_guest_import(runner, guest, file, replace ? &kept : NULL, err) < 0)
-        return kept ? rf_wrap(err, "%s has no disk now (the former one is kept as %s)", name, kept) : -1;
+        return kept ? rf_wrap(err, "%s has no disk now (the previous disk is kept as %s)", name, kept) : -1;
     if (kept)
-        printf("its former disk is kept as %s: remove it when nothing of it is missed\n", kept);
-    printf(
-        "%s has its disk; 'richtfest apply --node' defines and starts it\n"
-        "the packet filter lets it use %s; a system that was set up with another address has that one still: write it "
-        "into the profile first (`address:`)\n",
-        name, guest->address);
+        printf("the previous disk is kept as %s; remove it when you no longer need it\n", kept);
+    printf("imported the disk of %s; run 'richtfest apply --node' to define and start the guest\n"
+           "the firewall allows only the address %s; if the imported system uses another one, set `address:` in the "
+           "profile first\n",
+           name, guest->address);
     if (guest->directory)
-        printf("it is enrolled anew in the directory %s then\n", guest->directory->asked->name);
+        printf("that run also enrols it again with the domain controller %s\n", guest->directory->asked->name);
     if (guest->recipe->serves_directory)
-        printf("its members are enrolled anew then\n");
+        printf("that run also enrols its domain members again\n");
     return 0;
 }
 
@@ -99,7 +97,7 @@ static int import(const struct rf_subcommand *self, int argc, char **argv)
 {
     struct import_options options = {0};
     rf_error *error = NULL;
-    char **words = two_words(self, argc, argv, &options, "a guest and an image");
+    char **words = two_words(self, argc, argv, &options, "expected a guest and an image");
     if (!words)
         return RF_USAGE;
     return import_guest(words[0], words[1], options.replace, &error) < 0 ? rf_say_error(error) : RF_OK;
@@ -108,11 +106,11 @@ static int import(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_guest_import = {
     .name = "guest import",
     .usage = "GUEST FILE [--replace-its-disk]",
-    .summary = "on the node: makes an exported image the disk of a guest of the profile",
+    .summary = "import a disk image for a guest in the profile",
     .options = import_known,
     .help =
-        "FILE is qcow2 or raw, of a guest that was set up by the same recipe. A guest whose disk is replaced must be "
-        "shut down; its snapshots, UEFI variables and TPM go.\n",
+        "FILE is a qcow2 or raw image of a guest provisioned by the same recipe. Shut the guest down before replacing\n"
+        "its disk; its snapshots, UEFI variables and TPM state are removed.\n",
     .run = import,
 };
 
@@ -127,15 +125,14 @@ static int resize_guest(const char *guest, const char *size, rf_error **err)
         return -1;
     if (words)
         printf("%s\n", words);
-    printf("the disk of %s has %s; write `disk: %s` into the profile too, so that it says what is there\n", guest, size,
-           size);
+    printf("the disk of %s is now %s; set `disk: %s` in the profile to match\n", guest, size, size);
     return 0;
 }
 
 static int resize(const struct rf_subcommand *self, int argc, char **argv)
 {
     rf_error *error = NULL;
-    char **words = two_words(self, argc, argv, NULL, "a guest and a size");
+    char **words = two_words(self, argc, argv, NULL, "expected a guest and a size");
     if (!words)
         return RF_USAGE;
     return resize_guest(words[0], words[1], &error) < 0 ? rf_say_error(error) : RF_OK;
@@ -144,10 +141,10 @@ static int resize(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_guest_resize = {
     .name = "guest resize",
     .usage = "GUEST SIZE",
-    .summary = "on the node: enlarges a guest's disk, also while it runs",
-    .help =
-        "SIZE has a unit: \"80 GB\". A running guest is asked to take the space at once; where it does not, that is "
-        "said. Memory and cores are the profile's.\n",
+    .summary = "enlarge a guest's disk, even while it is running",
+    .help = "SIZE requires a unit, as in \"80 GB\". A running guest is asked to use the new space at once; the command "
+            "reports\n"
+            "if it does not. Set memory and cores in the profile.\n",
     .run = resize,
 };
 
@@ -156,11 +153,12 @@ static int delete_guest(const char *guest, rf_error **err)
     rf_autoonnode struct rf_on_node node = {0};
     if (rf_on_node_open_alone(&node, "richtfest guest delete", err) < 0 || rf_guest_delete(node.model, guest, err) < 0)
         return -1;
-    printf("%s and its disk are gone%s\n", guest,
-           rf_node_guest_named(node.model, guest) ? "; the profile has it still, so the next apply makes it anew" : "");
+    printf("deleted %s and its disk%s\n", guest,
+           rf_node_guest_named(node.model, guest) ? "; it is still in the profile, so the next apply recreates it"
+                                                  : "");
     rf_autofree char *kept = rf_guest_kept_disks(node.model, guest);
     if (kept)
-        printf("what 'guest import' kept of it is there still; remove it by hand:\n%s\n", kept);
+        printf("the disks kept by 'guest import' still exist; remove them manually:\n%s\n", kept);
     return 0;
 }
 
@@ -169,7 +167,7 @@ struct delete_options {
 };
 
 static const struct rf_option delete_known[] = {
-    RF_OPTION_FLAG(struct delete_options, meant, "with-its-disk", "it is meant: everything on the disk is lost"),
+    RF_OPTION_FLAG(struct delete_options, meant, "with-its-disk", "confirm permanent deletion of the guest's disk"),
     {0}};
 
 static int delete (const struct rf_subcommand *self, int argc, char **argv)
@@ -181,18 +179,18 @@ static int delete (const struct rf_subcommand *self, int argc, char **argv)
     if (count < 0)
         return RF_USAGE;
     if (count != 1)
-        return rf_say_usage(self, "which guest?");
+        return rf_say_usage(self, "expected one guest");
     if (!options.meant)
-        return rf_say_usage(self, "this destroys the disk of %s with everything on it; say so by --with-its-disk",
-                            words[0]);
+        return rf_say_usage(
+            self, "this permanently deletes the disk of %s and all its data; confirm with --with-its-disk", words[0]);
     return delete_guest(words[0], &error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_guest_delete = {
     .name = "guest delete",
     .usage = "GUEST --with-its-disk",
-    .summary = "on the node: removes a guest for good, with its disk, snapshots and passwords",
+    .summary = "permanently delete a guest with its disk, snapshots and passwords",
     .options = delete_known,
-    .help = "It must be shut down. A guest that only leaves the profile is kept.\n",
+    .help = "The guest must be shut down. Removing a guest from the profile does not delete it.\n",
     .run = delete,
 };

@@ -45,13 +45,13 @@ static void report(const rf_profile *profile, const struct rf_md_news *news)
     rf_events_add(session.events, rf_sink_md_news(RF_STATE_MD_NEWS, news->event));
     rf_session_report(&session, profile->node.id, profile->report.url, RF_STATE_SPOOL_MD);
     rf_emit(session.events, &event);
-    rf_session_end(&session, NULL, "what mdadm's monitor saw is reported");
+    rf_session_end(&session, NULL, "the mdadm event was reported");
 }
 
 static int run(const struct rf_subcommand *self, int argc, char **argv)
 {
     if (argc < 3 || argc > 4)
-        return rf_say_usage(self, "an event, an array, and perhaps a component");
+        return rf_say_usage(self, "expected an event, an array and an optional component");
     rf_autoprofile rf_profile *profile = NULL;
     rf_autoproblems rf_problems others = {0}; /* a disk that fails is reported whatever is wrong with guests */
     rf_error *error = NULL;
@@ -76,7 +76,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_md_event = {
     .name = "md-event",
     .usage = "EVENT ARRAY [COMPONENT]",
-    .summary = "on the node, for mdadm's monitor: reports what it saw",
+    .summary = "report an event from mdadm's monitor",
     .hidden = true,
     .run = run,
 };

@@ -13,7 +13,9 @@ struct list_options {
     bool json;
 };
 
-static const struct rf_option list_known[] = {RF_OPTION_FLAG(struct list_options, json, "json", "for programs"), {0}};
+static const struct rf_option list_known[] = {
+    RF_OPTION_FLAG(struct list_options, json, "json", "print the list as JSON"),
+    {0}};
 
 static int list_roots(bool as_json, rf_error **err)
 {
@@ -41,9 +43,10 @@ static int list(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_root_list = {
     .name = "root list",
     .usage = "[--json]",
-    .summary = "on the node: its roots, which of them runs and which is booted next",
+    .summary = "list the node's boot environments, showing which is running and which boots next",
     .options = list_known,
-    .help = "A root is a complete system beside others; data, guests and the node's identity belong to none of them.\n",
+    .help =
+        "A boot environment is a complete root file system. Data, guests and the node's identity are shared by all.\n",
     .run = list,
 };
 
@@ -67,7 +70,7 @@ static void make_fit(const struct rf_root_command *command, unsigned number)
         rf_root_fit(command->runner, running, root, command->profile, &error) == 0)
         return;
     rf_autofree char *why = rf_error_text(error);
-    rf_emit_message(command->events, RF_PROGRESS, "root %u will not bring guests up: %s", number, why);
+    rf_emit_message(command->events, RF_PROGRESS, "boot environment %u will not start the guests: %s", number, why);
 }
 
 /* 0: to the one that it is by itself. */
@@ -79,7 +82,7 @@ static int roll_back(unsigned number, rf_error **err)
         return -1;
     number = number ? number : rf_roots_back(command.roots);
     if (!number)
-        return rf_fail(err, RF_BAD_MACHINE, "there is no other root to go back to");
+        return rf_fail(err, RF_BAD_MACHINE, "there is no other boot environment to roll back to");
     if (rf_root_command_disks(&command, err) < 0)
         return -1;
     const struct rf_root_switch to = {.layout = command.layout,
@@ -91,11 +94,12 @@ static int roll_back(unsigned number, rf_error **err)
     if (rf_root_switch_to(&command.env, command.roots, &to, &trial, err) < 0)
         return -1;
     if (trial)
-        printf("root %u is booted next, on trial: where it is not healthy in %d boots, root %u runs again.\n"
-               "Restart this node when it suits you: systemctl reboot\n",
+        printf("boot environment %u boots next, with boot counting: if it is not healthy within %d boots, the node "
+               "falls back to boot environment %u.\n"
+               "Reboot when convenient: systemctl reboot\n",
                number, RF_TRIAL_TRIES, command.roots->running);
     else
-        printf("root %u is booted from now on\n", number);
+        printf("boot environment %u is now the default\n", number);
     return 0;
 }
 
@@ -108,17 +112,17 @@ static int rollback(const struct rf_subcommand *self, int argc, char **argv)
         return RF_USAGE;
     const unsigned number = count == 1 ? number_of(words[0]) : 0;
     if (count > 1 || (count == 1 && number == 0))
-        return rf_say_usage(self, "it takes the number of a root ('richtfest root list'), or nothing");
+        return rf_say_usage(self, "expected at most one boot environment number (see 'richtfest root list')");
     return roll_back(number, &error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_root_rollback = {
     .name = "root rollback",
     .usage = "[N]",
-    .summary = "on the node: boots another root from the next start on (the newest snapshot, or the one before)",
+    .summary = "select another boot environment for the next boot (default: the newest snapshot or the previous one)",
     .help =
-        "Data, guests and the profile stay as they are; what changed in the root since then is not in the other one.\n"
-        "The number of the root that runs takes back a switch that was not booted yet.\n",
+        "Data, guests and the profile are not affected. Later changes to the root file system are not carried over.\n"
+        "To cancel a switch before rebooting, pass the number of the running boot environment.\n",
     .run = rollback,
 };
 
@@ -128,7 +132,7 @@ struct snapshot_options {
 
 static const struct rf_option snapshot_known[] = {
     RF_OPTION_TEXT(struct snapshot_options, before_apt, "before-apt", "PID",
-                   "for the run of apt with that process id: one each, and a few are kept"),
+                   "take one snapshot for the apt run with this PID; only the newest are kept"),
     {0}};
 
 static int take_snapshot(const char *before_apt, rf_error **err)
@@ -139,8 +143,8 @@ static int take_snapshot(const char *before_apt, rf_error **err)
     if (rf_root_command_open(&command, "richtfest root snapshot", err) < 0 ||
         rf_root_snapshot(&command.env, RF_ROOTS_TOP, command.roots, run, &number, err) < 0)
         return -1;
-    printf("root %u is a snapshot of root %u, as it is now%s\n", number, command.roots->running,
-           before_apt ? "; 'richtfest root rollback' boots it" : "");
+    printf("boot environment %u is a snapshot of boot environment %u%s\n", number, command.roots->running,
+           before_apt ? "; run 'richtfest root rollback' to boot it" : "");
     return 0;
 }
 
@@ -156,10 +160,10 @@ static int snapshot(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_root_snapshot = {
     .name = "root snapshot",
     .usage = "[--before-apt PID]",
-    .summary = "on the node: keeps the running root as it is now, as another one that can be booted",
+    .summary = "snapshot the running system as a new boot environment",
     .options = snapshot_known,
-    .help = "apt takes one by itself before it changes packages; the newest three of those are kept.\n"
-            "One that a person took stays until 'richtfest root prune'.\n",
+    .help = "apt takes a snapshot automatically before it changes packages; the newest three are kept.\n"
+            "Manual snapshots are kept until 'richtfest root prune'.\n",
     .run = snapshot,
 };
 
@@ -167,7 +171,7 @@ static int remove_one(struct rf_root_command *command, unsigned number, rf_error
 {
     if (rf_root_remove(&command->env, RF_ROOTS_TOP, command->roots, number, err) < 0)
         return -1;
-    printf("root %u is removed\n", number);
+    printf("removed boot environment %u\n", number);
     return 0;
 }
 
@@ -179,7 +183,7 @@ static int remove_all(struct rf_root_command *command, rf_error **err)
         const unsigned number = command->roots->list[i].number;
         const char *needed = rf_root_needed(command->roots, number);
         if (needed)
-            printf("root %u stays: %s\n", number, needed);
+            printf("keeping boot environment %u: %s\n", number, needed);
         else if (remove_one(command, number, err) < 0)
             return -1;
     }
@@ -207,15 +211,15 @@ static int prune(const struct rf_subcommand *self, int argc, char **argv)
     rf_autofree unsigned *numbers = rf_alloc(((size_t)count + 1) * sizeof(*numbers));
     for (int i = 0; i < count; i++)
         if ((numbers[i] = number_of(words[i])) == 0)
-            return rf_say_usage(self, "it takes numbers of roots ('richtfest root list'), or nothing");
+            return rf_say_usage(self, "expected boot environment numbers (see 'richtfest root list') or no arguments");
     return prune_roots(numbers, (size_t)count, &error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_root_prune = {
     .name = "root prune",
     .usage = "[N …]",
-    .summary = "on the node: removes roots that are not needed, or those of that number",
-    .help =
-        "Never the one that runs, the one that is booted next, what it falls back to, and the last good one besides.\n",
+    .summary = "remove unneeded boot environments, or those given by number",
+    .help = "Always keeps the running boot environment, the one that boots next, its fallback, and the last other good "
+            "one.\n",
     .run = prune,
 };

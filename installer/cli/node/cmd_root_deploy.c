@@ -24,9 +24,9 @@ struct options {
 
 static const struct rf_option known[] = {
     RF_OPTION_TEXT(struct options, profile, "profile", "FILE",
-                   "in the ISO's shell: for the node of that profile, which does not start any more"),
-    RF_OPTION_FLAG(struct options, again, "again", "also where a root of this very medium is there"),
-    RF_OPTION_FLAG(struct options, json, "json", "events as JSON lines on standard output"),
+                   "repair the unbootable node of this profile from the ISO's shell"),
+    RF_OPTION_FLAG(struct options, again, "again", "deploy even if a boot environment from this medium exists"),
+    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines on standard output"),
     {0}};
 
 /* The newest root that was unpacked from that payload; NULL: none. */
@@ -44,16 +44,16 @@ static int choose_number(const struct options *options, const char *medium_dir, 
 {
     rf_automedium rf_medium *medium = NULL;
     if (rf_medium_load(medium_dir, &medium, err) < 0)
-        return rf_wrap(err, "%s is no medium of Richtfest", options->medium);
+        return rf_wrap(err, "%s is not a Richtfest installation medium", options->medium);
     const struct rf_payload *payload = rf_medium_payload(medium, RF_MEDIUM_ROOT_FILE);
     if (!payload || !payload->sha256)
-        return rf_fail(err, RF_BAD_MACHINE, "%s holds no root", options->medium);
+        return rf_fail(err, RF_BAD_MACHINE, "%s contains no root file system", options->medium);
     const struct rf_root *same = options->again ? NULL : same_payload(roots, payload->sha256);
     *ret_written = same != NULL;
     *ret_number = !same ? rf_roots_next(roots) : same->number == roots->choice.root ? 0 : same->number;
     if (same && same->failed)
         return rf_fail(err, RF_BAD_MACHINE,
-                       "root %u is of this medium and was given up on its trial; --again deploys it once more",
+                       "boot environment %u from this medium failed boot counting; use --again to redeploy it",
                        same->number);
     return 0;
 }
@@ -103,9 +103,11 @@ static int deploy_and_report(const struct options *options, struct rf_root_comma
     rf_session_open(&session, options->json ? RF_AUDIENCE_JSON : RF_AUDIENCE_TERMINAL,
                     live ? RF_RUN_DIR "/events.jsonl" : RF_STATE_EVENTS, profile->node.id);
     rf_session_report(&session, profile->node.id, profile->report.url, live ? NULL : RF_STATE_DIR "/report-root.spool");
-    rf_emit_message(session.events, RF_STARTED, "Richtfest %s: root %u beside root %u of node %s", RF_VERSION, number,
-                    command->roots->running, profile->node.id);
-    rf_autofree char *said = rf_format("root %u is booted next, on trial; restart this node when it suits you", number);
+    rf_emit_message(session.events, RF_STARTED,
+                    "Richtfest %s: deploying boot environment %u next to boot environment %u on node %s", RF_VERSION,
+                    number, command->roots->running, profile->node.id);
+    rf_autofree char *said =
+        rf_format("boot environment %u boots next, with boot counting; reboot when convenient", number);
     deploy_root(&session, command, medium_dir, number, written, &error);
     rf_lock_release(&command->lock);
     rf_session_end(&session, error, said);
@@ -119,10 +121,11 @@ static int need_volumes(rf_error **err)
         return -1;
     if (rf_is_mounted(RF_POOL_DIR))
         return 0;
-    return rf_fail(err, RF_FAILED,
-                   "the guests' volume is not mounted at " RF_POOL_DIR ", so a new root's images would go to the wrong "
-                   "disk; nothing was written. `richtfest status` says whether it is locked (`richtfest unlock`), "
-                   "'systemctl status var-lib-libvirt-images.mount' why it is not mounted");
+    return rf_fail(
+        err, RF_FAILED,
+        "the images volume is not mounted at " RF_POOL_DIR
+        ", so the new guest images would go to the wrong disk; nothing was written. Run `richtfest status` to see "
+        "whether it is locked (`richtfest unlock`), or `systemctl status var-lib-libvirt-images.mount` for the cause");
 }
 
 static int deploy(const struct options *options, rf_error **err)
@@ -141,7 +144,8 @@ static int deploy(const struct options *options, rf_error **err)
     if (command.problems.count)
         return rf_fail_problems(err, RF_BAD_PROFILE, &command.problems);
     if (!rf_roots_find(command.roots, command.roots->running))
-        return rf_fail(err, RF_BAD_MACHINE, "the system that runs is no root of this node's system volume");
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "the running system is not a boot environment on this node's system volume");
     /* Now, and not after minutes in which nobody else could say that it is good */
     if (rf_roots_on_trial(command.roots))
         return rf_root_fail_trial(command.roots, err);
@@ -150,8 +154,9 @@ static int deploy(const struct options *options, rf_error **err)
         return -1;
     if (number)
         return deploy_and_report(options, &command, medium_dir, number, written);
-    printf("root %u is of this medium, and is what this node boots; nothing to do (--again deploys a fresh one)\n",
-           command.roots->choice.root);
+    printf(
+        "boot environment %u is from this medium and is already the default; nothing to do (use --again to redeploy)\n",
+        command.roots->choice.root);
     return RF_OK;
 }
 
@@ -164,7 +169,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     if (count < 0)
         return RF_USAGE;
     if (count != 1)
-        return rf_say_usage(self, "which medium? An ISO, a drive, or where one is mounted");
+        return rf_say_usage(self, "expected one installation medium: an ISO file, a drive or a mount point");
     options.medium = words[0];
     const int outcome = deploy(&options, &error);
     return outcome < 0 ? rf_say_error(error) : outcome;
@@ -173,13 +178,14 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_root_deploy = {
     .name = "root deploy",
     .usage = "MEDIUM [--profile FILE] [--again] [--json]",
-    .summary = "on the node: unpacks the root of an ISO beside the running one; the next start boots it, on trial",
+    .summary = "upgrade the node by deploying an ISO as a new boot environment",
     .options = known,
-    .help = "MEDIUM is an ISO of Richtfest, the drive that it is in (/dev/sr0), or where one is mounted.\n"
-            "The node goes on working meanwhile, and restarts when a person restarts it. Where the new root is not\n"
-            "healthy in three boots, the one that runs now is booted again. Data, guests, host keys, machine-id and\n"
-            "profile are kept. Packages that were installed by hand are not in the new root.\n"
-            "Where no root starts any more: boot the ISO, choose its shell, get the profile (curl), and run\n"
+    .help = "MEDIUM is a Richtfest ISO file, a drive (/dev/sr0) or a mounted ISO.\n"
+            "The node keeps running until you reboot it. If the new boot environment is not healthy within three "
+            "boots, the\n"
+            "node falls back to the current one. Data, guests, host keys, machine-id and profile are kept. Manually\n"
+            "installed packages are not carried over.\n"
+            "If no boot environment starts: boot the ISO, choose its shell, download the profile (curl), and run\n"
             "'richtfest root deploy " RF_MEDIUM_DIR " --profile FILE --again'.\n",
     .run = run,
 };

@@ -17,23 +17,22 @@ static void report(const rf_profile *profile, const char *said, rf_error *given_
     rf_autosession struct rf_session session;
     rf_session_open(&session, RF_AUDIENCE_CONSOLES, RF_STATE_EVENTS, profile->node.id);
     rf_session_report(&session, profile->node.id, profile->report.url, SPOOL);
-    rf_emit_message(session.events, RF_STARTED, "Richtfest %s: the end of a root's trial", RF_VERSION);
+    rf_emit_message(session.events, RF_STARTED, "Richtfest %s: boot counting finished", RF_VERSION);
     rf_session_end(&session, given_up, said);
 }
 
 static void tell(const struct rf_root_command *command, enum rf_settled settled, unsigned number)
 {
-    rf_autofree char *said = rf_format("root %u is good", number);
+    rf_autofree char *said = rf_format("boot environment %u is marked good", number);
     rf_autoerror rf_error *given_up = NULL;
     if (settled == RF_SETTLED_GIVEN_UP)
-        rf_fail(
-            &given_up, RF_FAILED,
-            "root %u did not become healthy on its trial, or could not be started, and was given up; root %u runs "
-            "again. What it said is in the journal below /var/log of that root; where that has nothing of the trial, "
-            "GRUB never started it, because it could write to no ESP or not load its kernel",
-            number, command->roots->running);
+        rf_fail(&given_up, RF_FAILED,
+                "boot environment %u did not boot or did not become healthy, and was marked failed; boot environment "
+                "%u is running again. See the journal under /var/log of the failed one. If it has no entries for these "
+                "boots, GRUB could not write to any ESP or could not load the kernel",
+                number, command->roots->running);
     report(command->profile, said, given_up);
-    printf("%s\n", given_up ? "the trial is over" : said);
+    printf("%s\n", given_up ? "boot counting ended with a fallback" : said);
 }
 
 static int settle(rf_error **err)
@@ -44,14 +43,14 @@ static int settle(rf_error **err)
         return -1;
     if (rf_roots_on_trial(command.roots) &&
         rf_root_health(command.runner, "", command.profile->storage.encryption.unlock, err) < 0)
-        return rf_wrap(err, "root %u is not good yet", command.roots->running);
+        return rf_wrap(err, "boot environment %u is not healthy yet", command.roots->running);
     const enum rf_settled settled = rf_root_settle(&command.env, RF_ROOTS_TOP, command.roots, command.cmdline,
                                                    command.profile->node.id, command.system_uuid, &number, err);
     if (settled == RF_SETTLED_ERROR || rf_write_file(GOOD, "", 0, 0600, err) < 0)
         return -1;
     rf_lock_release(&command.lock); /* the report may take a minute */
     if (settled == RF_SETTLED_NOTHING)
-        printf("no root is on trial in this boot\n");
+        printf("boot counting is not active in this boot\n");
     else
         tell(&command, settled, number);
     return 0;
@@ -68,9 +67,11 @@ static int good(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_root_good = {
     .name = "root good",
     .usage = "",
-    .summary = "on the node: ends the trial of the root that runs, where it is healthy; the node does it by itself",
-    .help = "Healthy: SSH and libvirt answer, the arrays run, the images are mounted, and there is an address.\n"
-            "Encrypted disks may still be locked: that is no fault of a root, unless it can't use this machine's TPM.\n"
-            "3: it is not, and why. A root on trial that is not good 15 minutes after its start is restarted.\n",
+    .summary = "mark the running boot environment good if it is healthy (the node does this automatically)",
+    .help = "Healthy means that SSH and libvirt respond, the arrays are active, the images volume is mounted and the "
+            "node has\n"
+            "an IP address. Encrypted disks may still be locked, unless the boot environment cannot use the TPM.\n"
+            "During boot counting, the node reboots if it is not healthy 15 minutes after booting.\n"
+            "Exit status 3: the boot environment is not healthy; the reason is printed.\n",
     .run = good,
 };

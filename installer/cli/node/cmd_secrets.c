@@ -47,12 +47,11 @@ static int nothing_for(const char *wanted, rf_error **err)
     rf_autojson json_t *all = rf_handed_over("", NULL);
     rf_autofree char *names = NULL;
     for (size_t i = 0; i < json_array_size(all); i++)
-        rf_append(&names, "%s%s", names ? ", " : "; there is: ", json_string_value(json_array_get(all, i)));
-    return rf_fail(
-        err, RF_FAILED,
-        "nothing was handed over%s%s: an admin's password comes with the node's first run, a guest's (where it "
-        "has any) when it is healthy%s",
-        wanted ? " for " : "", wanted ? wanted : "", names ? names : "");
+        rf_append(&names, "%s%s", names ? ", " : "; available: ", json_string_value(json_array_get(all, i)));
+    return rf_fail(err, RF_FAILED,
+                   "no credentials are stored%s%s: an admin's password is available after the node's first run, and a "
+                   "guest's passwords (if any) once it is healthy%s",
+                   wanted ? " for " : "", wanted ? wanted : "", names ? names : "");
 }
 
 /* One where a guest is asked for: age takes no two after each other, and the pipe of the help is for one. */
@@ -67,7 +66,7 @@ static int print(const json_t *names, const char *wanted, rf_error **err)
             return -1;
     }
     for (size_t i = shown; i < count; i++)
-        fprintf(stderr, "richtfest: more was handed over later: richtfest secrets show %s\n",
+        fprintf(stderr, "richtfest: more credentials were added later: richtfest secrets show %s\n",
                 json_string_value(json_array_get(names, i)));
     return 0;
 }
@@ -81,7 +80,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     const char *wanted = count ? words[0] : NULL;
     rf_error *error = NULL;
     if (count > 1)
-        return rf_say_usage(self, "one guest or admin, or all of them");
+        return rf_say_usage(self, "expected at most one guest or admin");
     /* in a live system, too: a node that does not start may need it to be repaired */
     rf_autofree char *recovery = !wanted || strcmp(wanted, RECOVERY) == 0 ? recovery_key() : NULL;
     if (!recovery && rf_node_check(&error) < 0)
@@ -95,13 +94,13 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_secrets_show = {
     .name = "secrets show",
     .usage = "[GUEST | GUEST.LATER | admins/ADMIN | storage/data]",
-    .summary = "on the node: the passwords that were handed over, encrypted to the admins' SSH keys",
+    .summary = "print the node's generated passwords, encrypted to the admins' SSH keys",
     .help =
-        "Pipe one to the machine that has your key:\n"
+        "Decrypt one entry on the machine that has your private key:\n"
         "    ssh NODE sudo richtfest secrets show dc1 | sed 1d | age -d -i ~/.ssh/id_ed25519\n"
-        "Passwords of accounts that came later have a name of their own, which is said beside the first ones (and by "
-        "richtfest status); without a name all are printed, which age does not take at once.\n"
-        "'storage/data' is the recovery key of the encrypted array ('richtfest unlock').\n"
-        "The node itself can't read them: nobody's private key is on it.\n",
+        "Passwords of accounts added later are separate entries, listed with the first one and by 'richtfest status'.\n"
+        "Without a name, all entries are printed; age decrypts only one at a time.\n"
+        "'storage/data' is the recovery key of the encrypted array (see 'richtfest unlock').\n"
+        "The node cannot decrypt the entries, because it holds no admin's private key.\n",
     .run = run,
 };

@@ -28,8 +28,8 @@ static int export(const char *file, rf_error **err)
         return -1;
     if (!file)
         fputs(armored, stdout);
-    fputs("richtfest: host keys, machine-id, certificate authority, VPN keys and profile, encrypted to the admins' SSH "
-          "keys. Keep it off this node. Guests are not in it: 'richtfest guest export'\n",
+    fputs("richtfest: exported host keys, machine-id, certificate authority, VPN keys and profile, encrypted to the "
+          "admins' SSH keys. Store the export off this node. Guests are not included; use 'richtfest guest export'\n",
           stderr);
     return 0;
 }
@@ -42,18 +42,19 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     if (count < 0)
         return RF_USAGE;
     if (count > 1)
-        return rf_say_usage(self, "one file, or none for standard output");
+        return rf_say_usage(self, "expected at most one file (default: standard output)");
     return export(count ? words[0] : NULL, &error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_state_export = {
     .name = "state export",
     .usage = "[FILE]",
-    .summary = "on the node: a backup of its identity, encrypted to the admins' SSH keys",
+    .summary = "back up the node's identity, encrypted to the admins' SSH keys",
     .help =
-        "For a node that loses all of its disks: with it the new one has the same host keys, certificate authority\n"
-        "and VPN keys (profile: node.restore; docs/how-to/replace-hardware.md). Anew after each change of VPN peers:\n"
+        "If the node loses all its disks, this backup gives its replacement the same host keys, certificate authority\n"
+        "and VPN keys (profile: node.restore; docs/how-to/replace-hardware.md). Export again whenever VPN peers "
+        "change:\n"
         "    ssh NODE sudo richtfest state export >node.state.age\n"
-        "No guest is in it, nor anybody's password.\n",
+        "The backup contains no guests and no passwords.\n",
     .run = run,
 };

@@ -171,7 +171,7 @@ static bool draw(void *data, const json_t *status, double asking)
     if (status)
         print_text(status);
     if (asking >= 0)
-        printf("%sAsking%s, for %.0f s now.\n", status ? "\n" : "", status ? " again" : "", asking);
+        printf("%sChecking%s (%.0f s elapsed).\n", status ? "\n" : "", status ? " again" : "", asking);
     return fflush(stdout) == 0;
 }
 
@@ -189,8 +189,8 @@ struct options {
 };
 
 static const struct rf_option known[] = {
-    RF_OPTION_FLAG(struct options, json, "json", "everything, for programs"),
-    RF_OPTION_FLAG(struct options, watch, "watch", "again every few seconds, until it is interrupted"),
+    RF_OPTION_FLAG(struct options, json, "json", "print all details as JSON"),
+    RF_OPTION_FLAG(struct options, watch, "watch", "refresh every few seconds until interrupted"),
     {0}};
 
 static int run(const struct rf_subcommand *self, int argc, char **argv)
@@ -199,7 +199,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     if (!rf_read_options_only(self, argc, argv, &options))
         return RF_USAGE;
     if (options.json && options.watch)
-        return rf_say_usage(self, "--json or --watch, not both");
+        return rf_say_usage(self, "--json and --watch are mutually exclusive");
     rf_autoonnode struct rf_on_node node = {0};
     rf_error *error = NULL;
     if (rf_on_node_look(&node, &error) < 0)
@@ -211,10 +211,12 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_status = {
     .name = "status",
     .usage = "[--json | --watch]",
-    .summary = "on the node: itself, its disks and arrays, its guests and their health",
+    .summary = "show the health of the node, its disks, arrays and guests",
     .options = known,
-    .help = "Asks everything now; as root, because the profile is readable for root only.\n"
-            "Programs in the guests that log in as a user may take up to three minutes each where a guest is slow.\n"
-            "0: all healthy. 3: something is not. 2: this is no node.\n",
+    .help = "Runs all checks now. Requires root, because only root can read the profile.\n"
+            "Login checks can take up to three minutes each in a slow guest.\n"
+            "Exit status 0: everything is healthy.\n"
+            "Exit status 2: this machine is not a node.\n"
+            "Exit status 3: something is unhealthy.\n",
     .run = run,
 };

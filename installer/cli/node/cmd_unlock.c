@@ -19,7 +19,7 @@ struct options {
 
 static const struct rf_option known[] = {
     RF_OPTION_FLAG(struct options, unattended, "unattended",
-                   "by a service: by the TPM or the Tang server, as the profile says; no key is read"),
+                   "unlock with the TPM or Tang server set in the profile; read no key"),
     {0}};
 
 static int unlock(const struct options *options, const rf_profile *profile, rf_error **err)
@@ -34,16 +34,16 @@ static int unlock(const struct options *options, const rf_profile *profile, rf_e
     if (rf_encryption_layout(profile, machine, &layout, err) < 0)
         return -1;
     if (!layout) {
-        puts("Nothing of this node is encrypted.");
+        puts("This node has no encrypted storage.");
         return 0;
     }
     const bool asks = !options->unattended && !rf_luks_is_open("", &layout->encryption);
     rf_autosecret char *key = asks ? rf_ask_secret("Recovery key: ") : NULL;
     if (key && !*key)
-        return rf_fail(err, RF_USAGE, "no key came by standard input");
+        return rf_fail(err, RF_USAGE, "no recovery key was given on standard input");
     if (rf_encryption_unlock(&env, layout, key, err) < 0)
         return -1;
-    printf("%s is open; guests that waited for it are started now (`richtfest status`).\n", layout->encryption.array);
+    printf("%s is unlocked; the waiting guests are starting (see `richtfest status`).\n", layout->encryption.array);
     return 0;
 }
 
@@ -58,7 +58,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     if (count < 0)
         return RF_USAGE;
     if (count)
-        return rf_say_usage(self, "it takes no word; the key comes by standard input");
+        return rf_say_usage(self, "expected no arguments; pass the key on standard input");
     if (rf_node_profile(&profile, &others, &error) < 0 || unlock(&options, profile, &error) < 0)
         return rf_say_error(error);
     return RF_OK;
@@ -67,12 +67,14 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_unlock = {
     .name = "unlock",
     .usage = "[--unattended]",
-    .summary = "on the node: opens the encrypted disks of the guests with the recovery key, from standard input",
+    .summary = "unlock the node's encrypted storage with the recovery key from standard input",
     .options = known,
-    .help = "'richtfest secrets show storage/data' prints that key, encrypted; 'age -d -i ~/.ssh/id_ed25519' reads it, "
-            "on the\n"
-            "machine that has yours. Who types it here does not see it.\n"
-            "The next run of the node gives it new keys where the old ones do not work any more (another TPM).\n"
-            "0: open. 2: a person has to bring the key. 3: it did not work.\n",
+    .help =
+        "'richtfest secrets show storage/data' prints the encrypted recovery key; decrypt it on your own machine with\n"
+        "'age -d -i ~/.ssh/id_ed25519'. A key typed at the prompt is not echoed.\n"
+        "The node's next run replaces keys that no longer work, for example after a TPM change.\n"
+        "Exit status 0: the storage is unlocked.\n"
+        "Exit status 2: the recovery key is required.\n"
+        "Exit status 3: unlocking failed.\n",
     .run = run,
 };

@@ -50,7 +50,7 @@ struct options {
 };
 
 static const struct rf_option known[] = {
-    RF_OPTION_FLAG(struct options, live, "live", "in the live system: apply the kernel's network arguments"),
+    RF_OPTION_FLAG(struct options, live, "live", "apply the kernel's network arguments (in the live system)"),
     {0}};
 
 static int run_live(void)
@@ -88,7 +88,7 @@ const struct rf_subcommand rf_cmd_uplink = {
     .name = "uplink",
     .usage = "[--live]",
     .options = known,
-    .summary = "selects the uplink's NIC, and rolls back an interrupted network change",
+    .summary = "select the uplink NIC and roll back an interrupted network change",
     .hidden = true,
     .run = run,
 };

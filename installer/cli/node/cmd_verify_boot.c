@@ -15,9 +15,8 @@ struct options {
 };
 
 static const struct rf_option known[] = {
-    RF_OPTION_FLAG(struct options, mend, "mend",
-                   "write the boot loaders anew where they are not those of this node's packages"),
-    RF_OPTION_FLAG(struct options, json, "json", "as JSON"),
+    RF_OPTION_FLAG(struct options, mend, "mend", "repair boot loaders that differ from the node's installed packages"),
+    RF_OPTION_FLAG(struct options, json, "json", "print the result as JSON"),
     {0}};
 
 static int verify(const struct options *options, json_t **ret_disks, rf_error **err)
@@ -53,9 +52,10 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_verify_boot = {
     .name = "verify-boot",
     .usage = "[--mend] [--json]",
-    .summary = "on the node: proves from the bytes on each disk that it boots alone, by BIOS and UEFI",
+    .summary = "verify that each disk of the node can boot on its own, by BIOS and UEFI",
     .options = known,
-    .help = "Exit code 3: a disk does not. A disk that is not there is not in the list; 'richtfest status' says that.\n"
-            "A package upgrade of shim or GRUB runs it with --mend by itself.\n",
+    .help = "Missing disks are not listed; see 'richtfest status'.\n"
+            "Upgrading the shim or GRUB package runs this command with --mend automatically.\n"
+            "Exit status 3: at least one disk cannot boot on its own.\n",
     .run = run,
 };

@@ -13,7 +13,7 @@ struct options {
 };
 
 static const struct rf_option known[] = {
-    RF_OPTION_FLAG(struct options, qr, "qr", "as a code that a telephone's WireGuard app reads from the screen"),
+    RF_OPTION_FLAG(struct options, qr, "qr", "print a QR code for the WireGuard mobile app"),
     {0}};
 
 /* As blocks on the terminal, the text on standard input: it holds the peer's private key. */
@@ -51,7 +51,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     if (count < 0)
         return RF_USAGE;
     if (count != 1)
-        return rf_say_usage(self, count ? "one peer at a time" : "which peer?");
+        return rf_say_usage(self, count ? "expected only one peer" : "expected a peer");
     rf_error *error = NULL;
     return show(words[0], options.qr, &error) < 0 ? rf_say_error(error) : RF_OK;
 }
@@ -59,9 +59,9 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_vpn_show = {
     .name = "vpn show",
     .usage = "[--qr] PEER",
-    .summary = "on the node: the WireGuard configuration of a peer, or its QR code",
+    .summary = "print a VPN peer's WireGuard configuration or QR code",
     .options = known,
-    .help = "WireGuard imports it on a computer as a file, PEER.conf; a telephone's app reads the code.\n"
-            "Holds the peer's private key: show it to nobody else.\n",
+    .help = "On a computer, import the output into WireGuard as PEER.conf; on a phone, scan the QR code.\n"
+            "The output contains the peer's private key: do not share it with anyone else.\n",
     .run = run,
 };

@@ -43,7 +43,7 @@ static void report(const rf_profile *profile, const json_t *news, const json_t *
     for (size_t i = 0; i < json_array_size(renewals); i++)
         tell(session.events, json_array_get(renewals, i), "/certificate");
     if (changed)
-        rf_session_end(&session, NULL, "what has changed of the guests' health is reported");
+        rf_session_end(&session, NULL, "changes in guest health were reported");
 }
 
 /* 1: nobody changes guests now, 0: somebody does. */
@@ -108,7 +108,7 @@ static int run_logins(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_watch_guests = {
     .name = "watch-guests",
     .usage = "",
-    .summary = "on the node, for its timer: reports guests that are not healthy any more, and that are again",
+    .summary = "report guests that became unhealthy or recovered (run by a timer)",
     .hidden = true,
     .run = run,
 };
@@ -116,7 +116,7 @@ const struct rf_subcommand rf_cmd_watch_guests = {
 const struct rf_subcommand rf_cmd_watch_logins = {
     .name = "watch-logins",
     .usage = "",
-    .summary = "on the node, for its timer: sees whether people can log in; watch-guests reports it",
+    .summary = "check that users can log in to the guests, for watch-guests to report (run by a timer)",
     .hidden = true,
     .run = run_logins,
 };

@@ -14,25 +14,25 @@ struct options {
 };
 
 #define COMMON_OPTIONS                                                                                                 \
-    RF_OPTION_TEXT(struct options, image.cache, "cache", "DIR", "of the image build (default: that of `make iso`)"),   \
+    RF_OPTION_TEXT(struct options, image.cache, "cache", "DIR", "use this build cache (default: that of `make iso`)"), \
         RF_OPTION_TEXT(struct options, image.artefacts, "artefacts", "DIR",                                            \
-                       "files placed there by hand (default: artefacts beside the cache)"),                            \
+                       "read manually supplied files from DIR (default: artefacts next to the cache)"),                \
         RF_OPTION_TEXT(struct options, image.source, "source", "DIR",                                                  \
-                       "the project's sources, where they are not beside the program"),                                \
-        RF_OPTION_TEXT(struct options, image.recipes, "recipes", "DIR", "the guests' recipes from elsewhere"),         \
-        RF_OPTION_TEXT(struct options, image.data, "data", "DIR", "the image's own files from elsewhere")
+                       "use this source tree if it is not next to the program"),                                       \
+        RF_OPTION_TEXT(struct options, image.recipes, "recipes", "DIR", "read the guest recipes from DIR"),            \
+        RF_OPTION_TEXT(struct options, image.data, "data", "DIR", "read the image's data files from DIR")
 
 static const struct rf_option list_options[] = {
     COMMON_OPTIONS,
-    RF_OPTION_FLAG(struct options, json, "json", "everything about each, for programs"),
+    RF_OPTION_FLAG(struct options, json, "json", "print all details as JSON"),
     {0}};
 
 static const struct rf_option fetch_options[] = {
     COMMON_OPTIONS,
-    RF_OPTION_TEXT(struct options, image.artefact_mirror, "artefact-mirror", "URL", "look there first, as URL/FILE"),
+    RF_OPTION_TEXT(struct options, image.artefact_mirror, "artefact-mirror", "URL", "try URL/FILE first"),
     RF_OPTION_FLAG(struct options, pin, "pin",
-                   "write down the checksum of what is to be had now, for those NAMEs that have none"),
-    RF_OPTION_FLAG(struct options, json, "json", "events as JSON lines"),
+                   "record the checksum of the current download for each NAME that has none"),
+    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines"),
     {0}};
 
 static const struct rf_option verify_options[] = {COMMON_OPTIONS, {0}};
@@ -122,15 +122,14 @@ static int fetch(const struct rf_subcommand *self, int argc, char **argv)
     if (rf_read_options(self, argc, argv, &options, &options.names) < 0)
         return RF_USAGE;
     if (options.pin && !options.names[0])
-        return rf_say_usage(self, "--pin takes names: a checksum is written down for one artefact at a time, by a "
-                                  "person who means it");
+        return rf_say_usage(self, "--pin requires the name of each artefact to pin");
     if (open_shelf(&options, true, &shelf, &error) < 0)
         return rf_say_error(RF_STEAL(error));
     rf_autosession struct rf_session session;
     rf_session_open(&session, options.json ? RF_AUDIENCE_JSON : RF_AUDIENCE_TERMINAL, NULL, "build");
     const size_t failed = fetch_all(shelf, &options, &session);
     if (failed)
-        rf_fail(&error, RF_FAILED, "%zu could not be fetched; an image that is built now waits for them", failed);
+        rf_fail(&error, RF_FAILED, "cannot fetch %zu of the artefacts; images built now will lack them", failed);
     rf_session_end(&session, error, "all artefacts are in the cache");
     return (int)rf_error_code(error);
 }
@@ -175,7 +174,7 @@ static int verify(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_artefact_list = {
     .name = "artefact list",
     .usage = "[--json] [--cache DIR] … [NAME…]",
-    .summary = "what recipes need and Debian does not carry, and whether it is there",
+    .summary = "list the non-Debian files that recipes need, and whether they are available",
     .options = list_options,
     .run = list,
 };
@@ -183,17 +182,17 @@ const struct rf_subcommand rf_cmd_artefact_list = {
 const struct rf_subcommand rf_cmd_artefact_fetch = {
     .name = "artefact fetch",
     .usage = "[--pin] [--artefact-mirror URL] [--artefacts DIR] [--cache DIR] … [NAME…]",
-    .summary = "brings artefacts into the cache, each compared with its pinned checksum",
+    .summary = "download artefacts into the cache and verify their pinned checksums",
     .options = fetch_options,
-    .help = "3: at least one could not be fetched; the others were.\n",
+    .help = "Exit status 3: at least one artefact could not be fetched; the others were.\n",
     .run = fetch,
 };
 
 const struct rf_subcommand rf_cmd_artefact_verify = {
     .name = "artefact verify",
     .usage = "[--cache DIR] … [NAME…]",
-    .summary = "reads the cached artefacts again: checksums, and signatures where the key is there",
+    .summary = "verify the checksums of cached artefacts, and their signatures if the key is available",
     .options = verify_options,
-    .help = "3: one is wrong, or one of the NAMEs is not in the cache.\n",
+    .help = "Exit status 3: an artefact failed verification, or a NAME is not in the cache.\n",
     .run = verify,
 };

@@ -14,7 +14,7 @@ struct options {
 
 static const struct rf_option known[] = {
     RF_OPTION_TEXT(struct options, medium, "medium", "DIR",
-                   "an ISO that is mounted there: which artefacts its images lack (default: the one that runs)"),
+                   "report the artefacts missing from the ISO mounted at DIR (default: the running ISO)"),
     {0}};
 
 static void add_publish_warnings(const rf_node_model *model, rf_problems *warnings)
@@ -51,7 +51,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     if (count < 0)
         return RF_USAGE;
     if (count != 1 || !*words[0])
-        return rf_say_usage(self, count < 2 ? "which profile?" : "one profile at a time");
+        return rf_say_usage(self, count < 2 ? "expected a profile" : "expected only one profile");
     rf_autoprofile rf_profile *profile = NULL;
     int code = rf_command_profile(words[0], false, &profile);
     if (code != RF_OK)
@@ -68,11 +68,13 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_check = {
     .name = "check",
     .usage = "PROFILE [--medium DIR]",
-    .summary = "validates a profile; every problem with its position",
+    .summary = "validate a profile and report each problem with its position",
     .options = known,
     .help =
-        "PROFILE is a file, or - for standard input. Where an ISO or a node is at hand it says too what guests would "
-        "wait\nfor. A warning says that the guests need more than `requires` asks of the machine, or that a "
-        "published\napplication has known vulnerabilities. 0: valid, 1: not.\n",
+        "PROFILE is a file, or - for standard input. With an ISO or on a node, missing artefacts are reported too.\n"
+        "Warnings are printed if the guests need more resources than `requires` specifies, or if a published\n"
+        "application has known vulnerabilities.\n"
+        "Exit status 0: the profile is valid.\n"
+        "Exit status 1: the profile is invalid.\n",
     .run = run,
 };

@@ -30,13 +30,13 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
         fputs(text, stdout);
         return RF_OK;
     }
-    return rf_say_usage(self, "profile or profile-schema");
+    return rf_say_usage(self, "expected profile or profile-schema");
 }
 
 const struct rf_subcommand rf_cmd_docs = {
     .name = "docs",
     .usage = "profile|profile-schema",
-    .summary = "prints the profile's reference page, or its JSON Schema",
+    .summary = "print the profile reference or its JSON Schema",
     .hidden = true,
     .run = run,
 };

@@ -12,35 +12,34 @@ struct options {
 
 static const struct rf_option known[] = {
     RF_OPTION_TEXT(struct options, image.output, "output", "FILE",
-                   "the ISO (default richtfest.iso); FILE.sha256 and FILE.json come beside it"),
+                   "write the ISO to FILE, with FILE.sha256 and FILE.json (default: richtfest.iso)"),
     RF_OPTION_TEXT(struct options, image.cache, "cache", "DIR",
-                   "what is built once and used again (default: build/cache in the sources)"),
+                   "keep reusable build results in DIR (default: build/cache in the source tree)"),
     RF_OPTION_TEXT(struct options, image.mirror, "mirror", "URL",
-                   "build from this Debian archive and keep it in node and guests (default: build from this "
-                   "machine's, keep Debian's public one)"),
+                   "use this Debian archive in the build, node and guests (default: this machine's for the build, then "
+                   "Debian's public one)"),
     RF_OPTION_TEXT(struct options, image.security_mirror, "security-mirror", "URL",
-                   "use this security archive, in the build and in node and guests"),
+                   "use this security archive in the build, node and guests"),
     RF_OPTION_FLAG(struct options, image.no_security, "no-security", "build without the security archive"),
     RF_OPTION_FLAG(struct options, image.no_firmware, "no-firmware", "omit non-free device firmware and CPU microcode"),
-    RF_OPTION_TEXT(struct options, image.suite, "suite", "NAME",
-                   "Debian's release (trixie, the only one that it was tried with)"),
-    RF_OPTION_TEXT(struct options, image.keyring, "keyring", "FILE", "keys that may sign the archive"),
+    RF_OPTION_TEXT(struct options, image.suite, "suite", "NAME", "use this Debian release (only trixie is tested)"),
+    RF_OPTION_TEXT(struct options, image.keyring, "keyring", "FILE", "verify the archive with these keys"),
     RF_OPTION_TEXT(struct options, image.source, "source", "DIR",
-                   "the project's sources, where they are not beside the program"),
-    RF_OPTION_TEXT(struct options, image.recipes, "recipes", "DIR", "the guests' recipes from elsewhere"),
-    RF_OPTION_TEXT(struct options, image.data, "data", "DIR", "the image's own files from elsewhere"),
+                   "use this source tree if it is not next to the program"),
+    RF_OPTION_TEXT(struct options, image.recipes, "recipes", "DIR", "read the guest recipes from DIR"),
+    RF_OPTION_TEXT(struct options, image.data, "data", "DIR", "read the image's data files from DIR"),
     RF_OPTION_TEXT(struct options, image.recipe, "recipe", "NAMES",
-                   "only the images of these recipes, as NAME,NAME (default: all)"),
+                   "include only the images of these recipes, as NAME,NAME (default: all)"),
     RF_OPTION_TEXT(struct options, image.guests_only, "guests-only", "DIR",
-                   "no ISO: put the guests' images (base and overlays) into DIR"),
+                   "write the guest images (base and overlays) to DIR instead of building an ISO"),
     RF_OPTION_TEXT(struct options, image.artefacts, "artefacts", "DIR",
-                   "files that Debian does not carry, placed there by hand (default: artefacts beside the cache)"),
+                   "read manually supplied artefacts from DIR (default: artefacts next to the cache)"),
     RF_OPTION_TEXT(struct options, image.artefact_mirror, "artefact-mirror", "URL",
-                   "look for them there first, as URL/FILE"),
+                   "try URL/FILE first for each artefact"),
     RF_OPTION_FLAG(struct options, image.refresh, "refresh",
-                   "take today's packages, even where the cache has fitting ones"),
+                   "use current packages even if the cache has suitable ones"),
     RF_OPTION_FLAG(struct options, plan, "plan", "print the steps and build nothing"),
-    RF_OPTION_FLAG(struct options, json, "json", "events as JSON lines"),
+    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines"),
     {0}};
 
 static int build(struct options *options)
@@ -63,7 +62,7 @@ static int build(struct options *options)
                        : options->image.output    ? options->image.output
                                                   : "richtfest.iso";
     rf_autofree char *done =
-        rf_format("%s is ready (%zu steps done, %zu were done already)", made, summary.applied, summary.skipped);
+        rf_format("%s is ready (%zu steps done, %zu already up to date)", made, summary.applied, summary.skipped);
     rf_session_end(&session, error, done);
     return outcome < 0 ? (int)rf_error_code(error) : RF_OK;
 }
@@ -79,9 +78,9 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_image_build = {
     .name = "image build",
     .usage = "[--output FILE] [--cache DIR] [--mirror URL] [--suite NAME] …",
-    .summary = "builds the ISO: node root, guests' images, boot loaders, manifest",
+    .summary = "build the ISO: node root file system, guest images, boot loaders and manifest",
     .options = known,
-    .help = "What artefacts there are says richtfest artefact list. Needs root. 2: this machine lacks tools, room or "
-            "the suite's key; all reasons are listed.\n",
+    .help = "Requires root. 'richtfest artefact list' shows the artefacts.\n"
+            "Exit status 2: this machine lacks tools, free space or the suite's key; all reasons are listed.\n",
     .run = run,
 };

@@ -17,20 +17,22 @@ struct options {
 };
 
 static const struct rf_option known[] = {
-    RF_OPTION_TEXT(struct options, image.profile_url, "profile-url", "URL", "fetched at boot, http or https"),
-    RF_OPTION_TEXT(struct options, image.profile, "profile", "FILE", "embedded; it is checked first"),
-    RF_OPTION_FLAG(struct options, image.reset, "reset", "neither of the two, as it left the builder"),
+    RF_OPTION_TEXT(struct options, image.profile_url, "profile-url", "URL",
+                   "fetch the profile from this HTTP or HTTPS URL at boot"),
+    RF_OPTION_TEXT(struct options, image.profile, "profile", "FILE", "validate and embed this profile"),
+    RF_OPTION_FLAG(struct options, image.reset, "reset",
+                   "remove the profile or profile URL, restoring the ISO as built"),
     RF_OPTION_TEXT(struct options, ip, "ip", "SPEC",
                    "use a static address: ADDRESS/PREFIX,GATEWAY, or a value of dracut's ip="),
     RF_OPTION_TEXT(struct options, ip6, "ip6", "SPEC", "add an IPv6 address, in the same format"),
     RF_OPTION_TEXT(struct options, nameserver, "nameserver", "LIST", "use these DNS servers, separated by commas"),
     RF_OPTION_TEXT(struct options, image.kernel_arguments, "kernel-arguments", "WORDS",
-                   "for the live system's kernel and the node's: \"console=ttyS1,115200\""),
+                   "add kernel arguments for the live system and the node: \"console=ttyS1,115200\""),
     RF_OPTION_TEXT(struct options, image.ca, "ca", "FILE",
-                   "PEM: further CAs that the installer and the node trust, for the profile's URL and report.url"),
+                   "trust these additional CAs (PEM) for the profile URL and report.url"),
     RF_OPTION_TEXT(struct options, image.state_key, "state-key", "FILE",
-                   "of age-keygen: opens the identity that the profile's node.restore names"),
-    RF_OPTION_TEXT(struct options, image.output, "output", "COPY", "leave ISO as it is and customise a copy"),
+                   "embed this age-keygen key to decrypt the backup named by node.restore"),
+    RF_OPTION_TEXT(struct options, image.output, "output", "COPY", "customise a copy and leave ISO unchanged"),
     {0}};
 
 static int read_given(const char *option, const char *path, char **ret_text, size_t *ret_size, rf_error **err)
@@ -55,15 +57,15 @@ static int customize(struct rf_customize_options *options)
     if (rf_image_customize(options, &error) < 0)
         return rf_say_error(error);
     const bool more = options->ca || options->state_key || options->kernel_arguments;
-    const char *what = options->profile_url ? "fetches its profile by URL"
-                       : options->profile   ? "carries its profile"
+    const char *what = options->profile_url ? "fetches its profile from a URL"
+                       : options->profile   ? "contains its profile"
                        : more               ? "has no profile"
-                                            : "is as it left the builder";
+                                            : "has no customisation";
     printf("%s now %s%s%s\n", options->output ? options->output : options->iso, what,
            options->ca ? " and trusts the CA of " : "", options->ca ? options->ca : "");
     if (options->state_key)
-        printf("it carries the key of %s: with the file at node.restore.url whoever has this ISO can pose as the node; "
-               "delete both when it is installed\n",
+        printf("the ISO contains the key from %s: anyone with this ISO and the file at node.restore.url can "
+               "impersonate the node; delete both after the installation\n",
                options->state_key);
     return RF_OK;
 }
@@ -116,7 +118,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     struct rf_customize_options options = given.image;
     options.kernel_arguments = arguments ? arguments + 1 : NULL;
     if (count != 1 || (options.profile_url != NULL) + (options.profile != NULL) + options.reset != 1)
-        return rf_say_usage(self, "one ISO, and one of --profile-url, --profile and --reset");
+        return rf_say_usage(self, "expected one ISO and one of --profile-url, --profile or --reset");
     options.iso = words[0];
     if (!options.profile)
         return customize(&options);
@@ -134,8 +136,9 @@ const struct rf_subcommand rf_cmd_image_customize = {
     .name = "image customize",
     .usage = "--profile-url URL | --profile FILE | --reset [--ca FILE] [--state-key FILE] [--kernel-arguments WORDS] "
              "[--ip SPEC] [--ip6 SPEC] [--nameserver LIST] [--output COPY] ISO",
-    .summary = "puts a profile, or where to fetch it, into a finished ISO, in place",
+    .summary = "embed a profile or a profile URL in an existing ISO",
     .options = known,
-    .help = "1: the profile is wrong. 2: no ISO of ours. Nothing is written then.\n",
+    .help = "Exit status 1: the profile is invalid; nothing was written.\n"
+            "Exit status 2: ISO is not a Richtfest ISO; nothing was written.\n",
     .run = run,
 };

@@ -47,7 +47,7 @@ static int import(struct rf_session *session, char *medium, bool unattended, siz
     rf_autonames char **attached = NULL;
     char *const named[] = {medium, NULL};
     if (!rf_is_mounted(RF_POOL_DIR))
-        return rf_fail(err, RF_FAILED, "the guests' volume is not mounted at " RF_POOL_DIR "; see `richtfest status`");
+        return rf_fail(err, RF_FAILED, "the images volume is not mounted at " RF_POOL_DIR "; see `richtfest status`");
     if (!medium && rf_medium_attached(session->runner, &attached, err) < 0)
         return -1;
     const struct job job = {medium ? named : attached, unattended, count};
@@ -85,7 +85,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_image_import = {
     .name = "image import",
     .usage = "[MEDIUM] [--unattended] [--json]",
-    .summary = "on the node: copies the guest images that it lacks from an ISO",
+    .summary = "copy missing guest images from an ISO to the node",
     .options = known,
     .help =
         "MEDIUM is an ISO file, a drive or a mounted ISO; the default is the attached ISO. Existing images are kept.\n"

@@ -9,8 +9,8 @@ struct options {
 };
 
 static const struct rf_option known[] = {
-    RF_OPTION_FLAG(struct options, json, "json", "everything, for programs"),
-    RF_OPTION_FLAG(struct options, verify, "verify", "reads every payload and compares its SHA-256"),
+    RF_OPTION_FLAG(struct options, json, "json", "print all details as JSON"),
+    RF_OPTION_FLAG(struct options, verify, "verify", "verify the SHA-256 checksum of every payload"),
     {0}};
 
 static int run(const struct rf_subcommand *self, int argc, char **argv)
@@ -21,7 +21,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     if (count < 0)
         return RF_USAGE;
     if (count != 1)
-        return rf_say_usage(self, "which ISO?");
+        return rf_say_usage(self, "expected one ISO");
     const struct rf_inspect_options asked = {.iso = words[0], .verify = options.verify};
     rf_autojson json_t *inspected = NULL;
     rf_error *error = NULL;
@@ -35,7 +35,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_image_inspect = {
     .name = "image inspect",
     .usage = "[--json] [--verify] ISO",
-    .summary = "shows what an ISO holds: versions, checksums, its profile (secrets redacted)",
+    .summary = "show an ISO's versions, checksums and profile (secrets redacted)",
     .options = known,
     .run = run,
 };

@@ -129,7 +129,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_image_netboot = {
     .name = "image netboot",
     .usage = "[--recipe NAME,…] ISO DIR",
-    .summary = "writes the kernel, initrd and iPXE script that boot an ISO's contents over HTTP",
+    .summary = "write the kernel, initrd and iPXE script that boot an ISO's contents over HTTP",
     .options = known,
     .help = "Everything set by `richtfest image customize` is carried over.\n"
             "Exit status 2: the ISO is unusable. Exit status 3: the files could not be written.\n",

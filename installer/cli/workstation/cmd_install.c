@@ -120,7 +120,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_install = {
     .name = "install",
     .usage = "[USER@]HOST PROFILE [--iso FILE] [--yes | --dry-run] [OPTION…]",
-    .summary = "installs a server over SSH, replacing its rescue system or OS by kexec",
+    .summary = "install a server over SSH, replacing its rescue system or OS by kexec",
     .options = known,
     .help = "The server needs x86-64 Linux, root or passwordless sudo, and about 1.3 GiB of available memory.\n"
             "Repeat the command to resume after an interruption.\n"

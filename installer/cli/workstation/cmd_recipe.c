@@ -11,7 +11,7 @@ static int check(const struct rf_subcommand *self, int argc, char **argv)
     if (count < 0)
         return RF_USAGE;
     if (count != 1 || !*words[0])
-        return rf_say_usage(self, count < 2 ? "which folder?" : "one folder at a time");
+        return rf_say_usage(self, count < 2 ? "expected a recipe directory" : "expected only one recipe directory");
     rf_autoproblems rf_problems problems = {0};
     rf_autorecipe rf_recipe *recipe = rf_recipe_check_folder(words[0], &problems);
     if (problems.count)
@@ -25,8 +25,10 @@ static int check(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_recipe_check = {
     .name = "recipe check",
     .usage = "DIR",
-    .summary = "validates a recipe's folder; every problem with its position",
-    .help = "DIR holds recipe.yaml, user-data.j2 and files/. 0: valid, 1: not.\n",
+    .summary = "validate a recipe directory and report each problem with its position",
+    .help = "DIR contains recipe.yaml, user-data.j2 and files/.\n"
+            "Exit status 0: the recipe is valid.\n"
+            "Exit status 1: the recipe is invalid.\n",
     .run = check,
 };
 
@@ -34,7 +36,7 @@ static int list(const struct rf_subcommand *self, int argc, char **argv)
 {
     if (!rf_read_options_only(self, argc, argv, NULL))
         return RF_USAGE;
-    static const char *const wants[] = {"", "; may have a directory", "; needs a directory"};
+    static const char *const wants[] = {"", "; can join a domain", "; requires a domain controller"};
     rf_autoproblems rf_problems problems = {0};
     json_t *names = rf_recipe_names(rf_recipes_dir());
     size_t index;
@@ -44,8 +46,8 @@ static int list(const struct rf_subcommand *self, int argc, char **argv)
         rf_autorecipe rf_recipe *recipe = rf_recipe_load(rf_recipes_dir(), json_string_value(name), &problems);
         if (recipe)
             printf("%-18s %s%s%s%s\n", recipe->name, recipe->title, wants[recipe->wants_directory],
-                   recipe->serves_directory ? "; is a directory" : "",
-                   recipe->publish.host ? "; published by HTTPS" : "");
+                   recipe->serves_directory ? "; is a domain controller" : "",
+                   recipe->publish.host ? "; published over HTTPS" : "");
     }
     json_decref(names);
     return problems.count ? rf_say_problems(&problems, RF_BAD_PROFILE) : RF_OK;
@@ -54,6 +56,6 @@ static int list(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_recipe_list = {
     .name = "recipe list",
     .usage = "",
-    .summary = "the recipes that guests can have",
+    .summary = "list the available guest recipes",
     .run = list,
 };

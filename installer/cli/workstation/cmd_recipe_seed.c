@@ -21,15 +21,15 @@ struct options {
 
 static const struct rf_option known[] = {
     RF_OPTION_TEXT(struct options, output, "output", "FILE",
-                   "the seed: an ISO labelled cidata, readable for its owner only"),
+                   "write the seed to FILE: an ISO labelled cidata, readable only by its owner"),
     RF_OPTION_TEXT(struct options, state, "state", "DIR",
-                   "stands for the node: keeps its CA and the guest's passwords (default: thrown away)"),
+                   "keep the node's CA and the guest's passwords in DIR (default: discard them)"),
     RF_OPTION_TEXT(struct options, enrol, "enrol", "FILE",
-                   "what a node would ask the guest's directory: standard input of /usr/lib/richtfest/enrol there"),
+                   "write the enrolment request, the input of /usr/lib/richtfest/enrol on the domain controller"),
     RF_OPTION_TEXT(struct options, describe, "describe", "FILE",
-                   "the machine that the seed is for, as JSON: image, cores, memory, disk, network card, address"),
+                   "write the guest's image, cores, memory, disk, NIC and address as JSON"),
     RF_OPTION_FLAG(struct options, proxy, "proxy",
-                   "write the reverse proxy's configuration and authority into DIR/etc/richtfest/proxy (with --state)"),
+                   "write the reverse proxy's configuration and CA to DIR/etc/richtfest/proxy (with --state)"),
     {0}};
 
 /* The directory that stands for a node; one of our own is removed when it goes out of scope. */
@@ -60,7 +60,7 @@ static int make_place(const char *asked, struct place *place, rf_error **err)
 static int write_enrol(const struct rf_node_guest *guest, const char *path, rf_error **err)
 {
     if (!guest->directory)
-        return rf_fail(err, RF_USAGE, "%s has no directory to be enrolled in", guest->asked->name);
+        return rf_fail(err, RF_USAGE, "%s has no domain controller to enrol with", guest->asked->name);
     rf_autojson json_t *secrets = rf_secret_load(guest), *request = rf_enrol_request(guest, secrets);
     rf_autosecret char *text = rf_json_text(request);
     return rf_write_file(path, text, strlen(text), 0600, err);
@@ -111,9 +111,9 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     if (count < 0)
         return RF_USAGE;
     if (count != 2 || !options.output)
-        return rf_say_usage(self, "a profile, one of its guests, and --output");
+        return rf_say_usage(self, "expected a profile, one of its guests and --output");
     if (options.proxy && !options.state)
-        return rf_say_usage(self, "--proxy needs --state, where the files are to lie");
+        return rf_say_usage(self, "--proxy requires --state for its output files");
     options.profile = words[0];
     options.guest = words[1];
     rf_autoproblems rf_problems problems = {0};
@@ -135,10 +135,10 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_recipe_seed = {
     .name = "recipe seed",
     .usage = "PROFILE GUEST --output FILE [--state DIR] [--enrol FILE] [--describe FILE] [--proxy]",
-    .summary = "writes a guest's seed as a node would: to boot its image without one",
+    .summary = "write a guest's seed, to boot its image without a node",
     .options = known,
-    .help = "Seeds that are written with the same --state DIR trust each other. The passwords are as good as a node's: "
-            "what\n"
-            "they open is as safe as these files are kept.\n",
+    .help =
+        "Seeds written with the same --state DIR trust each other. They contain real passwords: protect these files\n"
+        "as you would a node.\n",
     .run = run,
 };

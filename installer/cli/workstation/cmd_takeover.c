@@ -46,7 +46,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_takeover = {
     .name = "takeover",
     .usage = "probe | boot ARGUMENTS",
-    .summary = "inspects or replaces the running system on behalf of `richtfest install`",
+    .summary = "inspect or replace the running system on behalf of `richtfest install`",
     .hidden = true,
     .run = run,
 };

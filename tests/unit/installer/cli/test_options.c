@@ -66,12 +66,12 @@ static void each_slip_is_said(void **state)
         {{"x", "--profil-url=http://u:pw@h/", "y"}, "unknown option `--profil-url`; did you mean `--profile-url`?"},
         {{"--jsno", "x"}, "unknown option `--jsno`; did you mean `--json`?"},
         {{"x", "--frobnicate"}, "unknown option `--frobnicate`"},
-        {{"--pro", "x"}, "`--pro` may be more than one option; write it out"},
-        {{"x", "-o", "y"}, "unknown option `-o`; options are whole words behind two dashes"},
-        {{"x", "-oj"}, "unknown option `-o`; options are whole words behind two dashes"},
-        {{"x", "--output"}, "`--output` needs its value: --output FILE"},
-        {{"x", "--output="}, "`--output` needs its value: --output FILE"},
-        {{"--output", "", "x"}, "`--output` needs its value: --output FILE"},
+        {{"--pro", "x"}, "option `--pro` is ambiguous; use its full name"},
+        {{"x", "-o", "y"}, "unknown option `-o`; only long options (--name) are supported"},
+        {{"x", "-oj"}, "unknown option `-o`; only long options (--name) are supported"},
+        {{"x", "--output"}, "`--output` requires a value: --output FILE"},
+        {{"x", "--output="}, "`--output` requires a value: --output FILE"},
+        {{"--output", "", "x"}, "`--output` requires a value: --output FILE"},
         {{"--json=yes", "x"}, "`--json` takes no value"},
     };
     for (size_t i = 0; i < RF_COUNT(rows); i++) {

@@ -191,8 +191,8 @@ static void what_was_begun_is_gone_on_with(void **state)
     assert_true(step_of(&self, "partition/2")->done);
     plan(&self, &service);
     assert_string_equal(rf_site_waiting(self.site),
-                        "disk vdb (serial RF-DISK-2) is begun and can take member 2's place "
-                        "(replace): `richtfest apply --node` brings it in");
+                        "disk vdb (serial RF-DISK-2) is partly set up and can replace member 2 "
+                        "(replace): `richtfest apply --node` adds it");
     assert_int_equal(step_of(&self, "boot/2")->phase, RF_PHASE_INSTALL);
 }
 
@@ -254,7 +254,7 @@ static void no_table_is_written_under_what_runs(void **state)
     assert_true(all->count > 0);
     assert_non_null(strstr(rf_site_disks(self.site), "disk vdb is disk 2 of this node and in use (holder md127)"));
     rf_autojson json_t *look = rf_join_look(self.profile, self.machine);
-    assert_non_null(strstr(rf_json_string(look, "problems"), "no table is written under what runs"));
+    assert_non_null(strstr(rf_json_string(look, "problems"), "a disk in use cannot be repartitioned"));
 }
 
 /* Too little memory for the profile is said, and is no reason to stay without a mirror. */

@@ -194,7 +194,7 @@ static void a_root_without_a_kernel_is_none_of_ours(void **state)
     deployed_put(&self, ROOT "/boot/config", "x");
     rf_error *error = NULL;
     assert_int_equal(deployed_apply(&self, &rf_step_configure, &error), -1);
-    assert_error_has(error, "holds no kernel");
+    assert_error_has(error, "contains no kernel");
 }
 
 int main(void)

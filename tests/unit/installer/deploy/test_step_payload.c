@@ -132,7 +132,7 @@ static void a_needed_image_that_is_damaged_is_said(void **state)
     deployed_put(&self, "medium/guests/crm.qcow2", "tWo");
     rf_error *error = NULL;
     assert_int_equal(deployed_apply(&self, &rf_step_payload, &error), -1);
-    assert_error_has(error, "the medium's manifest says");
+    assert_error_has(error, "the medium's manifest specifies");
     assert_null(deployed_read(&self, BASE "crm.qcow2"));
 }
 
@@ -167,7 +167,7 @@ static void a_medium_that_can_not_be_read_is_said(void **state)
     deployed_put(&self, "medium/guests", "no directory");
     put_manifest(&self, FILES("guests"));
     assert_int_equal(deployed_apply(&self, &rf_step_payload, &error), -1);
-    assert_error_has(error, "medium/guests can't be read: Not a directory");
+    assert_error_has(error, "medium/guests: Not a directory");
 }
 
 /* What the images lack goes along: the node fetches it. */

@@ -105,9 +105,9 @@ static void nothing_else_is_taken(void **state)
         !sealed(self.runner, IDENTITY("another-n1"), &other_key, &other))
         skip();
     customise(&self, NULL);
-    refused(&self, file, file, "this medium carries no key for it");
+    refused(&self, file, file, "the installation medium has no decryption key");
     customise(&self, key);
-    refused(&self, file, "another file", "node.restore.sha256: the file has ");
+    refused(&self, file, "another file", "node.restore.sha256: the file's checksum is ");
     refused(&self, other, other, "age ended with status 1: ");
     customise(&self, other_key);
     refused(&self, other, other, "this is the identity of the node another-n1, and the profile is for musterkunde-n1");
@@ -125,7 +125,7 @@ static void only_a_new_node_asks_for_it(void **state)
         assert_int_equal(plan->count, installed ? 1 : 2);
         if (!installed)
             assert_string_equal(plan->steps[1].title,
-                                "Fetch the node's former identity from https://you.example/n1.restore.age");
+                                "Fetch the node's identity backup from https://you.example/n1.restore.age");
     }
 }
 

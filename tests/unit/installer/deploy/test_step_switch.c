@@ -99,7 +99,7 @@ static void without_room_nothing_is_unpacked(void **state)
     rf_error *error = NULL;
     assert_int_equal(deployed_apply(&self, &rf_step_clear_roots, &error), -1);
     assert_int_equal(rf_error_code(error), RF_BAD_MACHINE);
-    assert_error_has(error, "'richtfest root prune' removes roots that are not needed");
+    assert_error_has(error, "run 'richtfest root prune' to remove unneeded ones");
 }
 
 /* On a running node both file systems stay mounted elsewhere, and unmounting would flush nothing. */

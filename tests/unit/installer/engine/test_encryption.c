@@ -24,28 +24,28 @@ static void what_a_person_reads(void **state)
     said(json_pack("{s:s,s:b,s:[s],s:s}", "unlock", "passphrase", "open", 0, "keys", "recovery", "why",
                    "only a person opens it, with the recovery key"),
          "Encryption of array data: LOCKED; keys: recovery\n"
-         "  The guests wait for it: only a person opens it, with the recovery key\n  `richtfest unlock` takes the "
-         "recovery "
-         "key (`richtfest secrets show storage/data`).\n");
+         "  The guests are waiting for it to be unlocked: only a person opens it, with the recovery key\n"
+         "  Run `richtfest unlock` with the recovery key (`richtfest secrets show storage/data`).\n");
     said(json_pack("{s:s,s:b,s:s,s:s,s:[s],s:n}", "unlock", "tpm2", "open", 1, "private", "missing", "missing",
                    RF_STATE_PRIVATE, "keys", "tpm2", "why"),
          "Encryption of array data: open; keys: tpm2\n"
-         "  The guests, published names and the VPN wait for /var/lib/richtfest/private, where nothing is mounted: "
-         "`richtfest unlock` does that, or says why not.\n");
-    said(
-        json_pack("{s:s,s:b,s:s,s:s,s:[s],s:n}", "unlock", "tpm2", "open", 1, "private", "mounted", "missing",
-                  "/var/lib/libvirt/swtpm", "keys", "tpm2", "why"),
-        "Encryption of array data: open; keys: tpm2\n"
-        "  The guests wait for /var/lib/libvirt/swtpm, where nothing is mounted: `richtfest unlock` does that, or says "
-        "why not.\n");
+         "  The guests, public hostnames and the VPN are waiting for /var/lib/richtfest/private, which is not mounted; "
+         "run `richtfest unlock` to mount it or see the cause.\n");
+    said(json_pack("{s:s,s:b,s:s,s:s,s:[s],s:n}", "unlock", "tpm2", "open", 1, "private", "mounted", "missing",
+                   "/var/lib/libvirt/swtpm", "keys", "tpm2", "why"),
+         "Encryption of array data: open; keys: tpm2\n"
+         "  The guests are waiting for /var/lib/libvirt/swtpm, which is not mounted; run `richtfest unlock` to mount "
+         "it or see the cause.\n");
     said(json_pack("{s:s,s:b,s:s,s:[s],s:n}", "unlock", "tang", "open", 0, "private", "missing", "keys", "recovery",
                    "why"),
          "Encryption of array data: LOCKED; keys: recovery\n"
-         "  The guests, published names and the VPN wait for it\n  `richtfest unlock` takes the recovery key "
+         "  The guests, public hostnames and the VPN are waiting for it to be unlocked\n  Run `richtfest unlock` with "
+         "the recovery key "
          "(`richtfest secrets show storage/data`).\n");
     said(json_pack("{s:s,s:b,s:[],s:n}", "unlock", "tang", "open", 0, "keys", "why"),
          "Encryption of array data: LOCKED; keys: none could be read\n"
-         "  The guests wait for it\n  `richtfest unlock` takes the recovery key (`richtfest secrets show "
+         "  The guests are waiting for it to be unlocked\n  Run `richtfest unlock` with the recovery key (`richtfest "
+         "secrets show "
          "storage/data`).\n");
 }
 
@@ -161,10 +161,10 @@ static void nothing_is_said_to_be_well_without_the_secrets(void **state)
     rf_autofree char *well = unlocked(NULL, false), *cut_off = unlocked("", false);
     assert_string_equal(well, "a run, guests; open");
     assert_int_equal(strncmp(cut_off, "no guests; ", strlen("no guests; ")), 0);
-    assert_non_null(strstr(cut_off, ": " RF_STATE_PRIVATE " is mounted and not complete"));
+    assert_non_null(strstr(cut_off, ": " RF_STATE_PRIVATE " is mounted but incomplete"));
     for (size_t i = 0; i < RF_COUNT(places) - 1; i++) { /* but the guests' volume */
         rf_autofree char *said = unlocked(places[i], false), *again = unlocked(places[i], true),
-                         *why = rf_format("no guest is started without them: mounting %s: ", places[i]),
+                         *why = rf_format("no guest is started: cannot mount %s: ", places[i]),
                          *line = rf_format(" %s ", places[i]);
         assert_int_equal(strncmp(said, "no guests; ", strlen("no guests; ")), 0);
         assert_non_null(strstr(said, why));

@@ -40,7 +40,7 @@ static void assert_sick(const char *why)
 static void each_lack_is_named(void **state)
 {
     (void)state;
-    assert_sick("0 of this node's two arrays run");
+    assert_sick("only 0 of the node's two arrays are active");
     array("md126", "inactive", "0");
     array("md127", "active", "1");
     assert_sick("array md126 is inactive");
@@ -95,7 +95,7 @@ static void a_tpm_that_a_root_cant_use_is_its_fault(void **state)
             assert_int_equal(unlink(why), 0);
         assert_int_equal(rf_root_health_keys(runner, unit_scratch(), rows[i].unlock, &error), rows[i].health);
         if (error)
-            assert_error_has(error, "this root can't use the TPM");
+            assert_error_has(error, "this boot environment cannot use the TPM");
     }
     unlink(why);
 }

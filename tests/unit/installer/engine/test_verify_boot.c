@@ -11,16 +11,15 @@ static void the_table_names_what_is_wrong(void **state)
         json_pack("[{s:i,s:s,s:s,s:b,s:b,s:[]},{s:i,s:s,s:s,s:b,s:b,s:[s,s]},{s:i,s:s,s:s,s:b,s:b,s:[]}]", "member", 1,
                   "name", "sda", "identity", "serial S1", "boots", 1, "mended", 0, "wrong", "member", 2, "name", "sdb",
                   "identity", "serial S2", "boots", 0, "mended", 0, "wrong", "/EFI/BOOT/BOOTX64.EFI is not there",
-                  "its part of array system is not in step with the others (spare)", "member", 3, "name", "sdc",
-                  "identity", "serial S3", "boots", 1, "mended", 1, "wrong");
+                  "its member of array system is not in sync (spare)", "member", 3, "name", "sdc", "identity",
+                  "serial S3", "boots", 1, "mended", 1, "wrong");
     rf_autofree char *text = rf_verify_boot_text(disks);
-    assert_string_equal(text,
-                        "DISK  NAME       IDENTITY                     BOOTS ALONE\n"
-                        "1     sda        serial S1                    yes\n"
-                        "2     sdb        serial S2                    no\n"
-                        "      /EFI/BOOT/BOOTX64.EFI is not there\n"
-                        "      its part of array system is not in step with the others (spare)\n"
-                        "3     sdc        serial S3                    yes: its boot loaders were written anew\n");
+    assert_string_equal(text, "DISK  NAME       IDENTITY                     BOOTS ALONE\n"
+                              "1     sda        serial S1                    yes\n"
+                              "2     sdb        serial S2                    no\n"
+                              "      /EFI/BOOT/BOOTX64.EFI is not there\n"
+                              "      its member of array system is not in sync (spare)\n"
+                              "3     sdc        serial S3                    yes: boot loaders repaired\n");
 }
 
 static void one_that_does_not_boot_counts(void **state)

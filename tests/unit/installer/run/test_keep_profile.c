@@ -38,7 +38,7 @@ static void another_nodes_profile_is_refused(void **state)
     write_kept(path, "richtfest: 1\nnode:\n  id: another-n7\n");
     assert_int_equal(rf_profile_check_node(profile, path, &error), -1);
     assert_int_equal(rf_error_code(error), RF_BAD_MACHINE);
-    assert_error_has(error, "and this is another-n7: nothing is changed; take the profile that has `id: another-n7`");
+    assert_error_has(error, "but this is node another-n7; nothing was changed. Use the profile with `id: another-n7`");
     write_kept(path, own);
     assert_int_equal(rf_profile_check_node(profile, path, &error), 0);
     write_kept(path, "node: [\n"); /* broken: a right one must be able to take its place */
@@ -64,10 +64,10 @@ static void the_former_one_is_kept_beside_it(void **state)
     assert_int_equal(unit_mode(path), 0600);
     assert_int_equal(unit_mode(before), 0600);
     assert_int_equal(rf_read_file(stream, 1U << 20, &said, NULL, NULL), 0);
-    const char *first = strstr(said, EXAMPLE " is this node's profile from now on");
+    const char *first = strstr(said, EXAMPLE " is now this node's profile");
     assert_non_null(first);
     assert_null(strstr(first + strlen(EXAMPLE), EXAMPLE));
-    assert_non_null(strstr(first, "node.restore: only an installation reads it"));
+    assert_non_null(strstr(first, "node.restore applies only to an installation"));
     unlink(path);
 }
 

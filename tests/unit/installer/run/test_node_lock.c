@@ -42,7 +42,7 @@ static void who_has_to_wait_is_told_for_whom(void **state)
     rf_autofree char *begin =
         rf_format("richtfest: waiting for richtfest apply --node (process %d, since ", (int)getpid());
     assert_int_equal(strncmp(text, begin, strlen(begin)), 0);
-    assert_non_null(strstr(text, "Ctrl-C ends the waiting"));
+    assert_non_null(strstr(text, "press Ctrl-C to cancel"));
 }
 
 int main(void)

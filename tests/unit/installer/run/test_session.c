@@ -64,13 +64,13 @@ static void both_get_the_last_word(void **state)
     (void)state;
     autodesk struct desk desk;
     open_desk(&desk, "events.jsonl");
-    rf_session_end(&desk.session, NULL, "the profile is fulfilled");
+    rf_session_end(&desk.session, NULL, "the profile is applied");
     end(&desk);
     const char *const files[] = {desk.out, desk.events};
     for (size_t i = 0; i < RF_COUNT(files); i++) {
         rf_autojson json_t *last = last_of(files[i]);
         assert_string_equal(rf_json_string(last, "state"), "done");
-        assert_string_equal(rf_json_string(last, "message"), "the profile is fulfilled");
+        assert_string_equal(rf_json_string(last, "message"), "the profile is applied");
         assert_string_equal(rf_json_string(last, "machine"), "unnamed");
     }
 }
@@ -112,7 +112,7 @@ static void a_place_that_cannot_be_written_ends_no_run(void **state)
     end(&desk);
     rf_autojson json_t *last = last_of(desk.out);
     assert_string_equal(rf_json_string(last, "state"), "progress");
-    assert_non_null(strstr(rf_json_string(last, "message"), "; going on without it"));
+    assert_non_null(strstr(rf_json_string(last, "message"), "; continuing without the event log"));
 }
 
 /* Until there is a profile the machine has the name that its firmware knows. */

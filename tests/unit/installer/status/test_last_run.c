@@ -44,7 +44,7 @@ static void good_run(const char *path)
     rf_autoevents rf_events *events = rf_events_new("n1");
     rf_events_add(events, rf_sink_last_run(path));
     rf_emit(events, &(struct rf_event){.step = "start/good", .title = "Start good", .state = RF_DONE});
-    rf_emit_message(events, RF_DONE, "the profile is fulfilled");
+    rf_emit_message(events, RF_DONE, "the profile is applied");
 }
 
 static void assert_says(const char *path, bool well, const char *expected)

@@ -18,7 +18,7 @@ static void say_lacking(const char *path, const char *event, const char *array, 
     rf_autoevents rf_events *events = rf_events_new("n1");
     rf_events_add(events, rf_sink_md_news(path, event));
     rf_emit(events, &one);
-    rf_emit_message(events, RF_DONE, "what mdadm's monitor saw is reported");
+    rf_emit_message(events, RF_DONE, "the mdadm event was reported");
 }
 
 static void say(const char *path, const char *event, const char *array, const char *component)
