@@ -83,15 +83,20 @@ static char *amount(const struct rf_event *event)
 {
     if (!event->unit)
         return rf_strdup("");
+    if (strcmp(event->unit, "%") == 0)
+        return rf_format(", %ju %%", (uintmax_t)event->done);
     bool bytes = strcmp(event->unit, "bytes") == 0;
     double rate = event->seconds > 0.5 ? (double)event->done / event->seconds : 0;
-    rf_autofree char *done =
-        bytes ? rf_size_text(event->done) : rf_format("%ju %s", (uintmax_t)event->done, event->unit);
+    rf_autofree char *done = bytes ? rf_size_text(event->done) : rf_format("%ju", (uintmax_t)event->done);
     char *text = rf_format(", %s", done);
     if (event->total) {
         rf_autofree char *total = bytes ? rf_size_text(event->total) : rf_format("%ju", (uintmax_t)event->total);
-        rf_append(&text, " of %s (%u %%)", total, (unsigned)(event->done * 100 / event->total));
+        rf_append(&text, " of %s", total);
     }
+    if (!bytes)
+        rf_append(&text, " %s", event->unit);
+    if (event->total)
+        rf_append(&text, " (%u %%)", (unsigned)(event->done * 100 / event->total));
     if (bytes && rate > 0) {
         rf_autofree char *speed = rf_size_text((uint64_t)rate);
         rf_append(&text, ", %s/s", speed);

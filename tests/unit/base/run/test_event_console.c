@@ -66,6 +66,23 @@ static void lines_where_nothing_is_redrawn(void **state)
     rf_remove_tree(directory, NULL);
 }
 
+static void a_percentage(rf_events *events)
+{
+    progress(events, "root", "Unpack", 1, 26, 100, "%");
+    progress(events, "root", "Unpack", 2, 100, 100, "%");
+}
+
+static void a_percentage_is_printed_once(void **state)
+{
+    (void)state;
+    rf_autofree char *directory = unit_directory(), *path = rf_format("%s/console", directory), *text = NULL;
+    rf_autofd int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    run_on(fd, a_percentage);
+    assert_int_equal(rf_read_file(path, 1 << 16, &text, NULL, NULL), 0);
+    assert_string_equal(text, "[  ..  ] Unpack, 26 %\n[  ..  ] Unpack, 100 %\n");
+    rf_remove_tree(directory, NULL);
+}
+
 /* Two lanes tell their progress in turns: each event became a line. Whoever is tried again begins anew. */
 static void lanes_do_not_repeat_each_other(void **state)
 {
@@ -82,10 +99,10 @@ static void lanes_do_not_repeat_each_other(void **state)
     progress(events, "a", "A", 1, 10, 100, "blocks");
     rf_events_free(events);
     assert_int_equal(rf_read_file(path, 1 << 16, &text, NULL, NULL), 0);
-    assert_string_equal(text, "[  ..  ] A, 40 blocks of 100 (40 %)\n"
-                              "[  ..  ] B, 48 blocks of 100 (48 %)\n"
-                              "[  ..  ] B, 50 blocks of 100 (50 %)\n"
-                              "[  ..  ] A, 10 blocks of 100 (10 %)\n");
+    assert_string_equal(text, "[  ..  ] A, 40 of 100 blocks (40 %)\n"
+                              "[  ..  ] B, 48 of 100 blocks (48 %)\n"
+                              "[  ..  ] B, 50 of 100 blocks (50 %)\n"
+                              "[  ..  ] A, 10 of 100 blocks (10 %)\n");
     rf_remove_tree(directory, NULL);
 }
 
@@ -182,9 +199,9 @@ static void lanes_do_not_fight_for_the_line(void **state)
         skip();
     }
     assert_string_equal(text, "[  ..  ] A<redrawn>\n"
-                              "[  ..  ] A, 1 stages of 9 (11 %)<redrawn>\n"
+                              "[  ..  ] A, 1 of 9 stages (11 %)<redrawn>\n"
                               "[  ok  ] A (1.0 s)<CR>\n"
-                              "[  ..  ] B, 2 stages of 9 (22 %)\n");
+                              "[  ..  ] B, 2 of 9 stages (22 %)\n");
 }
 
 static void a_note(rf_events *events)
@@ -254,6 +271,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(lines_where_nothing_is_redrawn),
+        cmocka_unit_test(a_percentage_is_printed_once),
         cmocka_unit_test(lanes_do_not_repeat_each_other),
         cmocka_unit_test(lanes_do_not_fight_for_the_line),
         cmocka_unit_test(what_people_have_to_know_stays),
