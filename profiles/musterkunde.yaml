@@ -1,42 +1,42 @@
 # yaml-language-server: $schema=../docs/reference/profile.schema.json
 #
-# Musterkunde: a rented server with 6 cores, 24 GB of memory and two disks, mirrored, that runs the customer's whole company: logins and
-# rights, a CRM, a terminal server for the home office, and files and calendars. One login for all of it.
-# profiles/examples has smaller ones.
+# Sample customer: a rented server with 6 cores, 24 GB of memory and two mirrored disks. It runs a domain controller,
+# a CRM, a terminal server, and files and calendars, all with one login.
+# Smaller profiles are in profiles/examples.
 #
-# Copy this file, change what is the customer's, and check it before you boot anything:
+# Copy this file, enter the customer's values, and validate it before booting:
 #
 #     richtfest check musterkunde.yaml
 #
 # Every key is explained in docs/reference/profile.md.
 
-# The format of this file. It must come first.
+# The profile format version. Must be the first key.
 richtfest: 1
 
-# Who the node is.
+# The node's identity and administrators.
 node:
-  # Its identity: names and UUIDs on the disks derive from it. Choose it once and keep it, also when hardware is replaced:
-  # disks that carry another id are foreign, and foreign disks are never written to.
+  # Names and UUIDs on the disks derive from the id. Keep it even when hardware is replaced:
+  # disks with another id are foreign and are not written to without consent.
   id: musterkunde-n1
-  # The full host name, with the domain.
+  # The fully qualified host name.
   hostname: n1.musterkunde.example
   timezone: Europe/Berlin
-  # Who may log in: by SSH with these keys. There is no other way in; root has no password.
+  # The only accounts that can log in, by SSH with these keys. root has no password.
   admins:
     - name: jiku
       ssh_keys:
-        # EXAMPLE KEY: REPLACE IT. Nobody has its private half, so the installer refuses it and writes nothing. Write the
-        # line of your own public key here; `ssh-keygen -t ed25519` makes one, and it stands in ~/.ssh/id_ed25519.pub.
+        # EXAMPLE KEY: REPLACE IT. It has no private key, so the installer rejects it and writes nothing. Paste your
+        # own public key here; `ssh-keygen -t ed25519` creates one in ~/.ssh/id_ed25519.pub.
         - ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIEXAMPLE/REPLACE/THIS/BY/YOUR/OWN/PUBLIC/KEY example-replace-me
 
-# What the machine must have. Checked before anything is touched: on a smaller one nothing is written.
+# Minimum hardware. On a smaller machine the installer stops before writing anything.
 requires:
   cores: 6
   memory: 24 GB
   storage: 4 TB
-  kvm: true       # hardware virtualization; some providers have to switch it on
+  kvm: true       # hardware virtualization; some providers must enable it first
 
-# The uplink is the NIC with a cable in it; the guests have a private network of their own. Without an address here,
+# The uplink is the NIC with a link; the guests have their own private network. Without an address here,
 # the node keeps the network settings of the installer: DHCP, unless it was booted with ip=.
 # Static example: address: 203.0.113.10/32, gateway: 203.0.113.1, dns: [203.0.113.53]
 network:
@@ -45,9 +45,9 @@ network:
   guests:
     subnet: 10.20.0.0/24
 
-# Exactly two disks of 1 TB or more, as a mirror: each holds everything, and the node boots with either.
-# Where a third disk matches too, or one of them holds somebody's data, the installer stops and writes nothing; what it says then has the
-# line that would consent to wipe them, disk by disk (docs/how-to/dirty-disks.md).
+# Exactly two disks of 1 TB or more, mirrored; the node boots from either.
+# If a third disk matches, or a disk holds foreign data, the installer stops and writes nothing. For foreign data it
+# prints the consent line that allows wiping those disks (docs/how-to/dirty-disks.md).
 storage:
   disks:
     match: {size: ">= 1 TB"}
@@ -55,10 +55,10 @@ storage:
   level: raid1
   foreign: refuse
 
-# The virtual machines. They do not reach each other but for what their recipes open; a guest with a `directory` is set up after it
-# and takes its logins from there. Generated passwords are handed over, encrypted to the admins' keys.
+# The virtual machines, isolated from each other by default. A guest with a `directory` is provisioned after that
+# domain controller and uses its accounts. Generated passwords are delivered encrypted to the admins' keys.
 guests:
-  # The directory (Active Directory by Samba). The realm is the customer's domain in capitals; it can't be changed later.
+  # The domain controller (Samba AD). The realm is the customer's domain in upper case and cannot change later.
   - name: dc1
     recipe: active-directory
     memory: 2 GB
@@ -89,7 +89,7 @@ guests:
       company: Musterkunde GmbH
       group: crm-users
 
-  # The terminal server (RDP, through the VPN only). It may open the CRM's port directly.
+  # The terminal server (RDP, through the VPN only). It may connect to the CRM's port directly.
   - name: ts1
     recipe: terminal-server
     memory: 6 GB
@@ -111,9 +111,9 @@ guests:
       host: cloud.musterkunde.example
       group: cloud-users
 
-# How people reach it. Published names (`host` above) must lead to this server in the DNS; their certificates come from Let's Encrypt,
-# and from the node's own CA as long as that can't be reached. RDP and file shares are reached through the VPN:
-# `sudo richtfest vpn show laptop-anna` on the node gives what that laptop needs.
+# External access. Public hostnames (`host` above) must resolve to this server. Their certificates come from Let's
+# Encrypt, or from the node's own CA while that is unreachable. RDP and file shares require the VPN:
+# `sudo richtfest vpn show laptop-anna` on the node prints that laptop's configuration.
 access:
   tls: acme
   vpn:
@@ -121,6 +121,6 @@ access:
     peers:
       - name: laptop-anna
 
-# Where every step is reported (an HTTP POST each). Remove the "#" and write your own address.
+# To receive every event as an HTTP POST, uncomment these lines and enter your URL.
 # report:
 #   url: https://hooks.msp.example/richtfest

@@ -80,7 +80,7 @@ static char **list_of(const rf_node *above, const char *key, bool (*valid)(const
         if (item->kind == RF_NODE_TEXT && valid(item->text))
             words[used++] = rf_strdup(item->text);
         else
-            rf_problem_at(problems, file, item->line, item->column, key, "this can't be a name or a path");
+            rf_problem_at(problems, file, item->line, item->column, key, "not a valid name or path");
     }
     return words;
 }
@@ -116,10 +116,10 @@ static void read_file_name(struct rf_image_recipe *recipe, const char *file, con
 {
     const rf_node *name = rf_node_child(image, "file"), *at = name ? name : image;
     if (!file_valid(name))
-        rf_problem_at(problems, file, at->line, at->column, "image.file", "a plain file name is wanted");
+        rf_problem_at(problems, file, at->line, at->column, "image.file", "expected a plain file name");
     else if (strncmp(name->text, RF_GUEST_BASE_PREFIX, strlen(RF_GUEST_BASE_PREFIX)) == 0)
         rf_problem_at(problems, file, at->line, at->column, "image.file",
-                      "names that begin with '" RF_GUEST_BASE_PREFIX "' belong to the base of all images");
+                      "names that begin with '" RF_GUEST_BASE_PREFIX "' are reserved for the base image");
     else
         recipe->file = rf_strdup(name->text);
 }
@@ -129,7 +129,7 @@ static void check_file_names(const struct rf_image_recipe *recipes, size_t count
     for (size_t i = 0; i < count; i++)
         for (size_t j = 0; recipes[i].file && j < i; j++)
             if (recipes[j].file && strcmp(recipes[i].file, recipes[j].file) == 0)
-                rf_problem(problems, recipes[i].name, "recipe %s has an image of that name, too: %s", recipes[j].name,
+                rf_problem(problems, recipes[i].name, "recipe %s uses the same image file name: %s", recipes[j].name,
                            recipes[i].file);
 }
 
@@ -186,7 +186,7 @@ int rf_image_recipes(const char *directory, struct rf_image_recipe **ret_recipes
     struct dirent **names = NULL;
     int found = scandir(directory, &names, is_name, alphasort);
     if (found < 0)
-        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "the recipes in %s can't be read", directory);
+        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "cannot read the recipes in %s", directory);
     struct rf_image_recipe *recipes = NULL;
     size_t count = 0;
     for (int i = 0; i < found; i++) {
@@ -218,7 +218,7 @@ static int unknown_recipe(const struct rf_image_recipe *recipes, size_t count, c
     }
     const char *near = rf_suggest(name, names, count);
     return near ? rf_fail(err, RF_USAGE, "there is no recipe '%s' with an image; did you mean '%s'?", name, near)
-                : rf_fail(err, RF_USAGE, "there is no recipe '%s' with an image; there are %s", name,
+                : rf_fail(err, RF_USAGE, "there is no recipe '%s' with an image; available: %s", name,
                           all ? all : "none");
 }
 

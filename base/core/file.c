@@ -34,15 +34,15 @@ int rf_read_file(const char *path, size_t max, char **ret_text, size_t *ret_size
 {
     rf_autofd int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be opened", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot open %s", path);
     rf_autofree char *buffer = NULL;
     size_t used = 0, room = 0;
     int more;
     while ((more = read_some(fd, &buffer, &used, &room)) > 0)
         if (used > max)
-            return rf_fail(err, RF_FAILED, "%s is larger than the %zu bytes allowed", path, max);
+            return rf_fail(err, RF_FAILED, "%s exceeds the limit of %zu bytes", path, max);
     if (more < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be read", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", path);
     buffer[used] = '\0';
     *ret_text = RF_STEAL(buffer);
     if (ret_size)
@@ -70,9 +70,9 @@ int rf_read_chunks(const char *path, uint64_t offset, uint64_t size, const struc
 {
     rf_autofd int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be opened", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot open %s", path);
     if (offset && lseek(fd, (off_t)offset, SEEK_SET) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be read", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", path);
     posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL);
     rf_autofree char *buffer = rf_alloc(LARGE_CHUNK);
     uint64_t left = size, done = 0;
@@ -80,7 +80,7 @@ int rf_read_chunks(const char *path, uint64_t offset, uint64_t size, const struc
     while ((more = read_chunk(fd, buffer, &left, &done, chunks)) > 0)
         ;
     if (more < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be read", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", path);
     if (left && size != RF_TO_THE_END)
         return rf_fail(err, RF_FAILED, "%s ends %" PRIu64 " bytes early", path, left);
     return 0;
@@ -191,7 +191,7 @@ static int check_target(const char *path, rf_error **err)
     struct stat status;
     if (stat(path, &status) < 0 || S_ISREG(status.st_mode))
         return 0;
-    return rf_fail(err, RF_FAILED, "%s can't be written: it is there already, and no regular file", path);
+    return rf_fail(err, RF_FAILED, "cannot write %s: it exists and is not a regular file", path);
 }
 
 int rf_write_file(const char *path, const void *data, size_t size, mode_t mode, rf_error **err)
@@ -201,11 +201,11 @@ int rf_write_file(const char *path, const void *data, size_t size, mode_t mode, 
     rf_autofree char *temporary = temporary_beside(path);
     rf_autofd int fd = open_temporary(temporary);
     if (fd < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be written", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", path);
     if (write_all(fd, data, size) < 0 || finish_temporary(fd, temporary, path, mode) < 0) {
         int why = errno;
         drop_temporary(fd, temporary);
-        return rf_fail_errno(err, RF_FAILED, why, "%s can't be written", path);
+        return rf_fail_errno(err, RF_FAILED, why, "cannot write %s", path);
     }
     return 0;
 }
@@ -218,7 +218,7 @@ int rf_make_dirs(const char *path, mode_t mode, rf_error **err)
         bool last = *slash == '\0';
         *slash = '\0';
         if (mkdir(copy, mode) == 0 ? chmod(copy, mode) < 0 : errno != EEXIST) /* chmod: whatever the umask */
-            return rf_fail_errno(err, RF_FAILED, errno, "directory %s can't be made", copy);
+            return rf_fail_errno(err, RF_FAILED, errno, "cannot create directory %s", copy);
         if (last)
             break;
         *slash = '/';
@@ -238,7 +238,7 @@ int rf_remove_file(const char *path, rf_error **err)
 {
     rf_autofree char *temporary = temporary_beside(path);
     if (remove_left(temporary) < 0 || (unlink(path) < 0 && errno != ENOENT))
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be removed", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot remove %s", path);
     return 0;
 }
 
@@ -252,7 +252,7 @@ void rf_guard_temporary(char **path)
 int rf_remove_tree(const char *path, rf_error **err)
 {
     if (nftw(path, remove_one, 32, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) < 0 && errno != ENOENT)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be removed", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot remove %s", path);
     return 0;
 }
 
@@ -277,19 +277,19 @@ int rf_copy_file(const char *from, const char *to, mode_t mode,
     rf_autofd int in = open(from, O_RDONLY | O_CLOEXEC);
     struct stat status;
     if (in < 0 || fstat(in, &status) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be opened", from);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot open %s", from);
     if (check_target(to, err) < 0)
         return -1;
     rf_autofree char *temporary = temporary_beside(to);
     rf_autofd int out = open_temporary(temporary);
     if (out < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be written", to);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", to);
     errno = EIO; /* a source that ended early sets none */
     if (copy_data(in, out, (uint64_t)status.st_size, progress, data) < 0 ||
         finish_temporary(out, temporary, to, mode) < 0) {
         int why = errno;
         drop_temporary(out, temporary);
-        return rf_fail_errno(err, RF_FAILED, why, "copying %s to %s", from, to);
+        return rf_fail_errno(err, RF_FAILED, why, "cannot copy %s to %s", from, to);
     }
     return 0;
 }
@@ -311,6 +311,6 @@ int rf_disk_flush(const char *path, rf_error **err)
 {
     rf_autofd int fd = open(path, O_WRONLY | O_CLOEXEC);
     if (fd < 0 || fchmod(fd, 0600) < 0 || fsync(fd) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be flushed", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot flush %s", path);
     return 0;
 }

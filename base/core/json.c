@@ -13,7 +13,7 @@ json_t *rf_json_load(const char *path, size_t max, rf_error **err)
     json_error_t why;
     json_t *json = json_loadb(text, size, JSON_REJECT_DUPLICATES, &why);
     if (!json)
-        rf_fail(err, RF_FAILED, "%s:%d:%d: not JSON: %s", path, why.line, why.column, why.text);
+        rf_fail(err, RF_FAILED, "%s:%d:%d: invalid JSON: %s", path, why.line, why.column, why.text);
     return json;
 }
 

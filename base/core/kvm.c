@@ -49,14 +49,14 @@ static bool there(const char *root, const char *name)
 static char *device_problem(const char *root)
 {
     if (!there(root, "/dev/kvm"))
-        return rf_strdup("/dev/kvm is missing although the kernel has the module: see dmesg");
+        return rf_strdup("/dev/kvm is missing although the kernel module is loaded; check dmesg");
     if (*root)
         return NULL;
     rf_autofd int fd = open("/dev/kvm", O_RDWR | O_CLOEXEC);
     if (fd < 0)
-        return rf_format("/dev/kvm can't be opened: %s", strerror(errno));
+        return rf_format("cannot open /dev/kvm: %s", strerror(errno));
     int version = ioctl(fd, KVM_GET_API_VERSION, 0);
-    return version == KVM_API_VERSION ? NULL : rf_format("/dev/kvm answers with API version %d, not 12", version);
+    return version == KVM_API_VERSION ? NULL : rf_format("/dev/kvm reports API version %d, expected 12", version);
 }
 
 const char *rf_kvm_module(const char *root)
@@ -69,14 +69,12 @@ char *rf_kvm_problem(const char *root)
 {
     const char *module = rf_kvm_module(root);
     if (!module)
-        return rf_strdup(
-            "the processor shows neither svm nor vmx: switch virtualization on in the firmware, or ask the "
-            "provider for nested virtualization");
+        return rf_strdup("the CPU has neither the svm nor the vmx flag; enable virtualization in the firmware, or ask "
+                         "the provider for nested virtualization");
     rf_autofree char *loaded = rf_format("/sys/module/%s", module);
     if (!there(root, loaded) && !there(root, "/dev/kvm"))
-        return rf_format(
-            "the kernel module %s is not loaded: load it by `modprobe %s`; dmesg says why where it refuses", module,
-            module);
+        return rf_format("the kernel module %s is not loaded; run `modprobe %s` and check dmesg if that fails", module,
+                         module);
     return device_problem(root);
 }
 

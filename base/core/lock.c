@@ -47,12 +47,10 @@ static int try_lock(const char *path, int *ret_fd, rf_error **err)
 {
     rf_autofd int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s, which keeps two from changing one node, can't be opened",
-                             path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot open lock file %s", path);
     const bool taken = flock(fd, LOCK_EX | LOCK_NB) < 0;
     if (taken && errno != EWOULDBLOCK)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s, which keeps two from changing one node, can't be locked",
-                             path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot lock %s", path);
     *ret_fd = fd;
     fd = -1;
     return !taken;

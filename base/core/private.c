@@ -26,9 +26,8 @@ int rf_private_there(const char *root, rf_error **err)
         return 0;
     return rf_fail(
         err, RF_FAILED,
-        "what this node keeps of its guests, its CA and its VPN is encrypted, and not there: nothing is mounted "
-        "at %s, so nothing is made there. `richtfest status` says whether it is locked; `richtfest unlock` "
-        "opens and mounts it",
+        "the encrypted state (guests, CA and VPN) is unavailable: nothing is mounted at %s, so nothing was created "
+        "there. Check with `richtfest status` whether it is locked; `richtfest unlock` unlocks and mounts it",
         RF_STATE_PRIVATE);
 }
 
@@ -37,9 +36,8 @@ int rf_private_mounted(const char *root, const char *folder, rf_error **err)
     rf_autofree char *path = rf_format("%s%s", root, folder);
     if (!has_private(root) || rf_is_mounted(path))
         return 0;
-    return rf_fail(
-        err, RF_FAILED,
-        "nothing is mounted at %s, so keys would lie there readable for who has a disk; nothing was written. "
-        "`richtfest unlock` mounts it, or says why not",
-        folder);
+    return rf_fail(err, RF_FAILED,
+                   "nothing is mounted at %s, so keys would be stored unencrypted; nothing was written. Run `richtfest "
+                   "unlock` to mount it",
+                   folder);
 }

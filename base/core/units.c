@@ -59,7 +59,7 @@ int rf_parse_size(const char *text, uint64_t *ret_bytes, rf_error **err)
             continue;
         double bytes = strtod(text, NULL) * (double)units[i].bytes;
         if (bytes >= 0x1p63)
-            return rf_fail(err, RF_BAD_PROFILE, "\"%s\" is larger than any disk", text);
+            return rf_fail(err, RF_BAD_PROFILE, "\"%s\" is too large for a size", text);
         *ret_bytes = (uint64_t)(bytes + 0.5);
         return 0;
     }

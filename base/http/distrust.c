@@ -40,22 +40,19 @@ char *rf_distrust_text(const char *host, long verdict, const char *detail, time_
     rf_autofree char *clock = rf_date_text(now);
     const char *why = bare(detail);
     if (rf_distrust_is_date(verdict))
-        return rf_format(
-            "the certificate of %s is not valid at this machine's time, %s (%s): where that time is wrong, set "
-            "the clock in the firmware's setup; where it is right, the server needs a new certificate",
-            host, clock, why);
+        return rf_format("the certificate of %s is not valid at this machine's time, %s (%s); if that time is wrong, "
+                         "set the clock in the firmware setup; otherwise renew the server's certificate",
+                         host, clock, why);
     if (is_issuer(verdict))
-        return rf_format(
-            "the certificate of %s is signed by nobody whom this system trusts (%s): give its CA by `richtfest "
-            "image customize --ca FILE`, on an installed node by update-ca-certificates(8), or have the "
-            "server use a certificate of a public CA",
-            host, why);
+        return rf_format("the certificate of %s is not signed by a trusted CA (%s); add its CA with `richtfest image "
+                         "customize --ca FILE` (on an installed node: update-ca-certificates(8)), or use a certificate "
+                         "from a public CA on the server",
+                         host, why);
     if (verdict == X509_V_OK)
-        return rf_format(
-            "the certificate of %s is for another name (%s): write a name that it holds into the URL, or have "
-            "the server use one for this name",
-            host, why);
+        return rf_format("the certificate of %s does not match the host name (%s); use one of its names in the URL, or "
+                         "install a certificate for this name on the server",
+                         host, why);
     return rf_format(
-        "the certificate of %s can't be accepted (%s; this machine's clock says %s): the server needs another", host,
+        "cannot accept the certificate of %s (%s; this machine's time is %s); replace the server's certificate", host,
         why, clock);
 }

@@ -78,7 +78,7 @@ static void note(struct work *work, rf_error *error)
 static void tell_waiting(struct rf_step_env *env)
 {
     if (env->step)
-        rf_step_note(env, "the same file is being fetched already; waiting for that");
+        rf_step_note(env, "waiting for another download of the same file");
 }
 
 static int fail_writing(const struct work *work, rf_error **err)
@@ -86,7 +86,7 @@ static int fail_writing(const struct work *work, rf_error **err)
     const int why = errno;
     if (why == ENOSPC || why == EDQUOT)
         *work->fault = RF_FETCH_NO_ROOM;
-    return rf_fail_errno(err, RF_FAILED, why, "%s can't be written", work->part);
+    return rf_fail_errno(err, RF_FAILED, why, "cannot write %s", work->part);
 }
 
 /* The part, locked: one at a time works on it. */
@@ -100,10 +100,9 @@ static int open_part(struct work *work, rf_error **err)
     tell_waiting(work->env);
     while (flock(work->fd, LOCK_EX | LOCK_NB) < 0) {
         if (errno != EINTR && errno != EWOULDBLOCK)
-            return rf_fail_errno(err, RF_FAILED, errno, "%s can't be locked", work->part);
+            return rf_fail_errno(err, RF_FAILED, errno, "cannot lock %s", work->part);
         if (rf_now() >= work->deadline)
-            return rf_fail(err, RF_FAILED, "another transfer of the same file (%s) does not come to its end",
-                           work->part);
+            return rf_fail(err, RF_FAILED, "timed out waiting for another download of the same file (%s)", work->part);
         sleep(1);
     }
     return 0;
@@ -198,11 +197,10 @@ static int refuse_wrong(const struct work *work, const char *url, rf_error **err
         return 0;
     *work->fault = RF_FETCH_WRONG;
     rf_autofree char *shown = rf_url_public(url);
-    return rf_fail(
-        err, RF_FAILED,
-        "the checksum of %s was wrong (not SHA-256 %s) less than a day ago: not fetched again until tomorrow, "
-        "or until %s is removed",
-        shown, work->download->sha256, path);
+    return rf_fail(err, RF_FAILED,
+                   "the checksum of %s was wrong (expected SHA-256 %s) less than a day ago; wait a day or remove %s to "
+                   "download it again",
+                   shown, work->download->sha256, path);
 }
 
 /* A beginning of another file (of an older version, of another place) makes the whole wrong: then once more, from the start. */
@@ -227,8 +225,8 @@ static int take(struct work *work, const char *url, rf_error **err)
         note_wrong(work, url);
     *work->fault = RF_FETCH_WRONG;
     rf_autofree char *shown = rf_url_public(url);
-    return rf_fail(err, RF_FAILED, "the checksum of %s is wrong (SHA-256 %s instead of %s): not used", shown, sha256,
-                   work->download->sha256);
+    return rf_fail(err, RF_FAILED, "the checksum of %s is wrong (SHA-256 %s instead of %s); file rejected", shown,
+                   sha256, work->download->sha256);
 }
 
 static int name_it(const struct work *work, rf_error **err)
@@ -236,7 +234,7 @@ static int name_it(const struct work *work, rf_error **err)
     rf_autofree char *wrong = wrong_path(work);
     unlink(wrong);
     if (rename(work->part, work->download->path) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "renaming %s to %s", work->part, work->download->path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", work->part, work->download->path);
     return 0;
 }
 
@@ -248,7 +246,7 @@ static int take_any(struct work *work, rf_error **err)
             return name_it(work, err) < 0 ? -1 : 1;
         note(work, error);
     }
-    return rf_fail(err, RF_FAILED, "%s", work->tried ? work->tried : "there is no place to fetch it from");
+    return rf_fail(err, RF_FAILED, "%s", work->tried ? work->tried : "no download URL is configured");
 }
 
 char *rf_download_part(const char *path)

@@ -115,7 +115,7 @@ static void save(struct reporter *self)
     rf_autoerror rf_error *error = NULL;
     self->saved = rf_report_queue_save(self->queue, &error) == 0 && self->spool;
     if (error)
-        complain(self, error, "the events are in memory only");
+        complain(self, error, "events are queued in memory only");
 }
 
 static void send_next(struct reporter *self)
@@ -128,12 +128,12 @@ static void send_next(struct reporter *self)
         return;
     }
     if (rf_error_code(error) == RF_BAD_PROFILE) { /* one event that the receiver refuses must not hold up the rest */
-        complain(self, error, "this event is not sent again");
+        complain(self, error, "this event will not be retried");
         rf_report_queue_drop(self->queue);
         self->refused++;
         return;
     }
-    complain(self, error, "the events are kept and sent again");
+    complain(self, error, "events are queued and will be retried");
     save(self);
     self->pause = self->pause ? self->pause * 2 : 1;
     if (self->pause > PAUSE_MAX)
@@ -243,7 +243,7 @@ rf_sink *rf_sink_report(const char *url, const char *spool, unsigned flush_secon
     static const struct rf_sink_ops ops = {"report", report_emit, report_release};
     int ends[2];
     if (pipe2(ends, O_CLOEXEC) < 0) {
-        rf_fail_errno(err, RF_FAILED, errno, "no pipe for the reporter");
+        rf_fail_errno(err, RF_FAILED, errno, "cannot create a pipe for the event reporter");
         return NULL;
     }
     fcntl(ends[1], F_SETPIPE_SZ, PIPE_ROOM);
@@ -255,7 +255,7 @@ rf_sink *rf_sink_report(const char *url, const char *spool, unsigned flush_secon
     close(ends[0]);
     if (child < 0) {
         close(ends[1]);
-        rf_fail_errno(err, RF_FAILED, errno, "the reporter can't be started");
+        rf_fail_errno(err, RF_FAILED, errno, "cannot start the event reporter");
         return NULL;
     }
     fcntl(ends[1], F_SETFL, O_NONBLOCK);

@@ -273,11 +273,11 @@ static char *reason(CURL *curl, CURLcode code, const char *detail)
 static char *why_not(CURL *curl, CURLcode code, long status, const struct body *body, const char *detail)
 {
     if (body->too_large)
-        return rf_format("the answer is larger than the %zu bytes allowed", body->max);
+        return rf_format("the response exceeds the limit of %zu bytes", body->max);
     if (body->write_error)
-        return rf_format("it can't be stored: %s", strerror(body->write_error));
+        return rf_format("cannot store the response: %s", strerror(body->write_error));
     if (code == CURLE_HTTP_RETURNED_ERROR)
-        return rf_format("the server answered with status %ld", status);
+        return rf_format("the server returned HTTP status %ld", status);
     return reason(curl, code, detail);
 }
 
@@ -378,13 +378,13 @@ static int fetch_body(const struct rf_fetch *fetch, struct body *body, rf_error 
             continue;
         }
         if (outcome != AGAIN)
-            return rf_fail(err, RF_BAD_PROFILE, "%s can't be fetched: %s", shown, why);
+            return rf_fail(err, RF_BAD_PROFILE, "cannot fetch %s: %s", shown, why);
         if (fetch->attempts && number >= fetch->attempts)
-            return rf_fail(err, RF_FAILED, "%s can't be fetched: %s (%u attempts)", shown, why, number);
+            return rf_fail(err, RF_FAILED, "cannot fetch %s: %s (%u attempts)", shown, why, number);
         if (too_late(fetch))
-            return rf_fail(err, RF_FAILED, "%s can't be fetched: the time for it is up (%s)", shown, why);
+            return rf_fail(err, RF_FAILED, "cannot fetch %s: time limit reached (%s)", shown, why);
         if (!wait_for_next(fetch, number, why, requested_pause(fetch, body)))
-            return rf_fail(err, RF_FAILED, "%s can't be fetched: %s (given up)", shown, why);
+            return rf_fail(err, RF_FAILED, "cannot fetch %s: %s (gave up)", shown, why);
     }
 }
 
@@ -449,7 +449,7 @@ int rf_post_json(const char *url, const char *json, unsigned seconds, rf_error *
         return 0;
     bool refused = status == 400 || status == 413 || status == 415 || status == 422;
     if (code == CURLE_OK || code == CURLE_HTTP_RETURNED_ERROR)
-        return rf_fail(err, refused ? RF_BAD_PROFILE : RF_FAILED, "%s answered with status %ld", shown, status);
+        return rf_fail(err, refused ? RF_BAD_PROFILE : RF_FAILED, "%s returned HTTP status %ld", shown, status);
     rf_autofree char *why = reason(curl, code, detail);
     return rf_fail(err, RF_FAILED, "%s: %s", shown, why);
 }

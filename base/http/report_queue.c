@@ -161,7 +161,7 @@ static void add_last_word(struct rf_report_queue *queue)
     json_object_set_new(failed, "state", json_string("failed"));
     json_object_set_new(failed, "code", json_integer(RF_FAILED));
     json_object_set_new(failed, "message",
-                        json_string("the program ended without a last word (killed, or out of memory)"));
+                        json_string("the program ended without reporting a result (killed, or out of memory)"));
     add_log(queue, failed);
     push_event(queue, failed);
     json_decref(queue->open_run);

@@ -45,8 +45,8 @@ int rf_run(rf_runner *runner, const struct rf_command *command, struct rf_result
     if (run.status != 0) {
         rf_autofree char *words = last_words(command, &run);
         if (*words == '\0')
-            return rf_fail(err, RF_FAILED, "%s ended with status %d and said nothing", command->argv[0], run.status);
-        return rf_fail(err, RF_FAILED, "%s ended with status %d: %s", command->argv[0], run.status, words);
+            return rf_fail(err, RF_FAILED, "%s exited with status %d and no output", command->argv[0], run.status);
+        return rf_fail(err, RF_FAILED, "%s exited with status %d: %s", command->argv[0], run.status, words);
     }
     *result = run;
     run = (struct rf_result){0};

@@ -101,7 +101,7 @@ static char **environment(const struct rf_command *command)
 static int make_pipe(int ends[2], rf_error **err)
 {
     if (pipe2(ends, O_CLOEXEC) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "no pipe");
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot create a pipe");
     return 0;
 }
 
@@ -137,7 +137,7 @@ static int start(const struct rf_command *command, struct child *child, rf_error
     if (child->pid == 0)
         become(command, env, in, out, error, report, parent);
     if (child->pid < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be started", command->argv[0]);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot start %s", command->argv[0]);
     setpgid(child->pid, child->pid);
     return 0;
 }
@@ -200,7 +200,7 @@ static int converse(const struct rf_command *command, struct child *child, rf_er
     while (child->out.fd >= 0 || child->err.fd >= 0) {
         double left = deadline - rf_now();
         if (left <= 0)
-            return rf_fail(err, RF_FAILED, "%s did not end within %u s and was killed",
+            return rf_fail(err, RF_FAILED, "%s timed out after %u s and was killed",
                            command->name ? command->name : command->argv[0], limit);
         struct pollfd fds[] = {{child->out.fd, POLLIN, 0}, {child->err.fd, POLLIN, 0}, {child->in, POLLOUT, 0}};
         if (poll(fds, RF_COUNT(fds), (int)(left * 1000) + 1) < 0 && errno != EINTR)
@@ -234,7 +234,7 @@ static int real_run(rf_runner *runner, const struct rf_command *command, struct 
         return -1;
     int why;
     if (read(child.exec_error, &why, sizeof(why)) == sizeof(why))
-        return rf_fail_errno(err, RF_FAILED, why, "%s can't be started", command->argv[0]);
+        return rf_fail_errno(err, RF_FAILED, why, "cannot start %s", command->argv[0]);
     int status = 0;
     if (converse(command, &child, err) < 0 || reap(command, &child, &status, err) < 0)
         return -1;

@@ -45,7 +45,7 @@ static int record_run(rf_runner *runner, const struct rf_command *command, struc
         return 0;
     rf_autofree char *line = rf_format("%s\n", text);
     if (write(self->fd, line, strlen(line)) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "the recording can't be written");
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot write the recording");
     return 0;
 }
 
@@ -80,7 +80,7 @@ static int differs(const struct replay *self, const json_t *argv, const struct r
     rf_autofree char *wanted = argv_line(command->argv);
     if (recorded && strcmp(recorded, wanted) == 0)
         return 0;
-    return rf_fail(err, RF_FAILED, "%s:%u: recorded `%s`, but `%s` was to be run", self->path, self->line,
+    return rf_fail(err, RF_FAILED, "%s:%u: recorded `%s`, but `%s` was requested", self->path, self->line,
                    recorded ? recorded : "", wanted);
 }
 

@@ -62,7 +62,7 @@ rf_sink *rf_sink_file(const char *path, rf_error **err)
     turn(path);
     int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     if (fd < 0) {
-        rf_fail_errno(err, RF_FAILED, errno, "the event log %s can't be opened", path);
+        rf_fail_errno(err, RF_FAILED, errno, "cannot open the event log %s", path);
         return NULL;
     }
     return make(fd, true);

@@ -56,7 +56,7 @@ static int verify(struct rf_step_env *env, rf_error **err)
         return 0;
     enum rf_probe found = step->ops->probe(env, step->arg, err);
     if (found == RF_PROBE_TODO)
-        return rf_fail(err, RF_FAILED, "it was done, but looking again it is not there");
+        return rf_fail(err, RF_FAILED, "verification failed: the step ran, but its result is missing");
     return found == RF_PROBE_ERROR ? -1 : 0;
 }
 
@@ -128,7 +128,7 @@ static int wait_for(struct walk *walk, const struct rf_step *step, rf_error **er
     if (!step->after)
         return 0;
     if (!other)
-        return rf_fail(err, RF_FAILED, "not begun: there is no step '%s' before it", step->after);
+        return rf_fail(err, RF_FAILED, "not started: no earlier step has the id '%s'", step->after);
     if (other->phase != walk->options->phase)
         return 0; /* another run's: it was done before this one */
     pthread_mutex_lock(&walk->lock);
@@ -141,7 +141,7 @@ static int wait_for(struct walk *walk, const struct rf_step *step, rf_error **er
         return 1;
     if (ending == WELL || step->after_any)
         return 0;
-    return rf_fail(err, RF_FAILED, "not begun, because this has failed: %s", other->title);
+    return rf_fail(err, RF_FAILED, "not started because a prerequisite failed: %s", other->title);
 }
 
 /* Nothing but the bound keeps it. */
@@ -272,7 +272,7 @@ static int join_errors(struct lane *lanes, size_t count, rf_error **err)
             first = lanes[i].error;
     }
     if (failed > 1)
-        return rf_fail(err, code, "%zu things have failed:%s", failed, text);
+        return rf_fail(err, code, "%zu steps failed:%s", failed, text);
     if (failed && err)
         *err = RF_STEAL(first);
     return failed ? -1 : 0;

@@ -22,7 +22,7 @@ int rf_age_encrypt(rf_runner *runner, const char *directory, const char *recipie
     };
     rf_autoresult struct rf_result result = {0};
     if (rf_run(runner, &command, &result, err) < 0)
-        return rf_wrap(err, "encrypting to the admins' keys");
+        return rf_wrap(err, "cannot encrypt to the admins' keys");
     *ret_armored = RF_STEAL(result.out);
     return 0;
 }

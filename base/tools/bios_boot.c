@@ -41,7 +41,7 @@ int rf_bios_boot_core(uint8_t *core, size_t size, uint64_t core_lba, rf_error **
     if (size > RF_SECTOR)
         memcpy(&length, core + LIST_LENGTH, sizeof(length));
     if (le16toh(length) == 0 || le16toh(length) != (size - 1) / RF_SECTOR)
-        return rf_fail(err, RF_FAILED, "this is no core image of grub-mkimage -O i386-pc");
+        return rf_fail(err, RF_FAILED, "not a core image from grub-mkimage -O i386-pc");
     uint64_t rest = htole64(core_lba + 1);
     memcpy(core + LIST_START, &rest, sizeof(rest));
     return 0;
@@ -68,14 +68,14 @@ static int prepare(struct pieces *pieces, int fd, uint64_t start, uint64_t size,
         rf_read_file(core_path, CORE_MAX, (char **)&pieces->core, &pieces->core_size, err) < 0)
         return -1;
     if (boot_size != RF_SECTOR)
-        return rf_fail(err, RF_FAILED, "%s is not one sector", boot_path);
+        return rf_fail(err, RF_FAILED, "%s is not exactly one sector long", boot_path);
     if (pieces->core_size > size)
         return rf_fail(err, RF_FAILED, "%s (%zu bytes) does not fit into the BIOS boot partition (%ju bytes)",
                        core_path, pieces->core_size, (uintmax_t)size);
     if (rf_bios_boot_core(pieces->core, pieces->core_size, start / RF_SECTOR, err) < 0)
         return rf_wrap(err, "%s", core_path);
     if (pread(fd, pieces->before, RF_SECTOR, 0) != RF_SECTOR)
-        return rf_fail_errno(err, RF_FAILED, errno, "the boot sector can't be read");
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read the boot sector");
     memcpy(pieces->sector, pieces->before, RF_SECTOR);
     rf_bios_boot_sector(pieces->sector, pieces->boot, start / RF_SECTOR);
     return 0;
@@ -104,8 +104,8 @@ int rf_bios_boot_write(int fd, uint64_t start, uint64_t size, const char *boot_p
     if (prepare(&pieces, fd, start, size, boot_path, core_path, err) < 0)
         return -1;
     if (pwrite(fd, pieces.core, pieces.core_size, (off_t)start) != (ssize_t)pieces.core_size || fsync(fd) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "GRUB's core can't be written");
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot write the GRUB core image");
     if (pwrite(fd, pieces.sector, RF_SECTOR, 0) != RF_SECTOR || fsync(fd) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "the boot sector can't be written");
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot write the boot sector");
     return 0;
 }

@@ -49,7 +49,7 @@ static int crypto_fail(rf_error **err, const char *what)
     unsigned long code = ERR_get_error();
     const char *why = code ? ERR_reason_error_string(code) : NULL;
     ERR_clear_error();
-    return rf_fail(err, RF_FAILED, "%s: %s", what, why ? why : "libcrypto gives no reason");
+    return rf_fail(err, RF_FAILED, "%s: %s", what, why ? why : "unknown libcrypto error");
 }
 
 static char *text_of(BIO *bio)
@@ -80,7 +80,7 @@ int rf_certificate_key(char **ret_key, rf_error **err)
     autokey EVP_PKEY *key = EVP_EC_gen("P-256");
     autobio BIO *bio = BIO_new(BIO_s_secmem());
     if (!key || !bio || PEM_write_bio_PrivateKey(bio, key, NULL, NULL, 0, NULL, NULL) != 1)
-        return crypto_fail(err, "making a private key");
+        return crypto_fail(err, "cannot generate a private key");
     *ret_key = text_of(bio);
     return 0;
 }
@@ -192,10 +192,10 @@ int rf_certificate_make(const struct rf_certificate_request *request, const char
     autocertificate X509 *authority = read_certificate(authority_text), *certificate = X509_new();
     autobio BIO *bio = BIO_new(BIO_s_mem());
     if (!key || (authority_text && (!authority || !authority_key)))
-        return rf_fail(err, RF_FAILED, "the certificate of %s: %s can't be read", request->name,
-                       key ? "the authority" : "the key");
+        return rf_fail(err, RF_FAILED, "cannot issue the certificate of %s: cannot read %s", request->name,
+                       key ? "the CA" : "the key");
     if (authority && X509_check_private_key(authority, authority_key) != 1)
-        return crypto_fail(err, "the authority's certificate and key do not belong together");
+        return crypto_fail(err, "the CA's certificate and key do not match");
     if (!certificate || !bio ||
         !fill(certificate, request, key, authority ? authority : certificate, authority ? authority_key : key) ||
         PEM_write_bio_X509(bio, certificate) != 1)

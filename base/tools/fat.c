@@ -23,7 +23,7 @@ static int read_mark(const char *device, bool *ret_dirty, rf_error **err)
     uint8_t state = 0;
     const ssize_t count = fd < 0 ? -1 : pread(fd, &state, 1, STATE);
     if (count != 1)
-        return rf_fail_errno(err, RF_FAILED, count < 0 ? errno : EIO, "%s can't be read", device);
+        return rf_fail_errno(err, RF_FAILED, count < 0 ? errno : EIO, "cannot read %s", device);
     *ret_dirty = state & DIRTY;
     return 0;
 }
@@ -51,19 +51,20 @@ int rf_fat_mend(rf_runner *runner, const char *device, rf_error **err)
         return -1;
     if (result.status <= MENDED && !dirty)
         return 0;
-    return rf_fail(err, RF_FAILED,
-                   "the file system on %s was written when the power went, and fsck.fat can't mend it (exit %d): %s%s",
-                   device, result.status, result.out, result.err);
+    return rf_fail(
+        err, RF_FAILED,
+        "the file system on %s was not cleanly unmounted, and fsck.fat cannot repair it (exit status %d): %s%s", device,
+        result.status, result.out, result.err);
 }
 
 int rf_fat_tidy(const char *where, rf_error **err)
 {
     rf_autodir DIR *top = opendir(where);
     if (!top)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be read", where);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", where);
     for (struct dirent *entry; (entry = readdir(top));)
         if (fnmatch("FSCK[0-9][0-9][0-9][0-9].REC", entry->d_name, FNM_CASEFOLD) == 0 &&
             unlinkat(dirfd(top), entry->d_name, 0) < 0)
-            return rf_fail_errno(err, RF_FAILED, errno, "%s/%s can't be removed", where, entry->d_name);
+            return rf_fail_errno(err, RF_FAILED, errno, "cannot remove %s/%s", where, entry->d_name);
     return 0;
 }

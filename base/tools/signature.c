@@ -16,9 +16,10 @@ static int run_sqv(rf_runner *runner, const struct rf_signature *self, const cha
                                        .seconds = SECONDS};
     rf_autoresult struct rf_result result = {0};
     if (rf_run(runner, &command, &result, err) < 0)
-        return rf_wrap(err, "the signature of %s is not good: not used", self->name);
+        return rf_wrap(err, "the signature of %s is invalid; file rejected", self->name);
     if (!strcasestr(result.out, self->fingerprint))
-        return rf_fail(err, RF_FAILED, "%s is signed, but not by the key %s: not used", self->name, self->fingerprint);
+        return rf_fail(err, RF_FAILED, "%s is signed, but not by the key %s; file rejected", self->name,
+                       self->fingerprint);
     return 1;
 }
 
@@ -31,7 +32,7 @@ char *rf_signature_hindrance(rf_runner *runner, const char *keys, const char *fi
 {
     rf_autofree char *key = key_path(keys, fingerprint);
     if (!rf_exists(key))
-        return rf_format("the key is not in %s", key);
+        return rf_format("the key file %s is missing", key);
     if (rf_run_argv(runner, RF_ARGV("sqv", "--version"), NULL) < 0)
         return rf_strdup("sqv is missing: apt-get install sqv");
     return NULL;
@@ -42,6 +43,6 @@ int rf_signature_check(rf_runner *runner, const struct rf_signature *self, char 
     rf_autofree char *key = key_path(self->keys, self->fingerprint);
     *ret_why = rf_signature_hindrance(runner, self->keys, self->fingerprint);
     if (!*ret_why && !rf_exists(self->signature))
-        *ret_why = rf_strdup("the signature can't be had");
+        *ret_why = rf_strdup("the signature is unavailable");
     return *ret_why ? 0 : run_sqv(runner, self, key, err);
 }

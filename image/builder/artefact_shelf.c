@@ -66,7 +66,7 @@ char *rf_artefact_shelf_text(const rf_artefact_shelf *shelf, const struct rf_art
     rf_autofree char *recipes = rf_build_wanted_by(shelf->build, artefact);
     char *text = rf_format("%-24s %-10s %-9s %s, %s\n", artefact->name, artefact->version,
                            rf_artefact_state_name(state), artefact->title, artefact->licence);
-    rf_append(&text, "    for %s\n", recipes ? recipes : "no recipe that is here");
+    rf_append(&text, "    for %s\n", recipes ? recipes : "no available recipe");
     rf_autofree char *path = state == RF_ARTEFACT_READY ? rf_artefact_path(store, artefact) : NULL;
     rf_autofree char *advice = rf_artefact_advice(store, artefact);
     rf_append(&text, "    %s\n", path ? path : advice);
@@ -74,7 +74,7 @@ char *rf_artefact_shelf_text(const rf_artefact_shelf *shelf, const struct rf_art
     if (state != RF_ARTEFACT_UNPINNED)
         rf_append(&text, "    checked by %s\n", checks);
     else
-        rf_append(&text, "    no checksum in %s yet: `richtfest artefact fetch --pin %s`\n",
+        rf_append(&text, "    no checksum in %s yet; run `richtfest artefact fetch --pin %s`\n",
                   shelf->build->artefacts.file, artefact->name);
     return text;
 }
@@ -87,10 +87,10 @@ static int fetch_and_pin(rf_artefact_shelf *shelf, const struct rf_artefact *art
     if (rf_artefact_fetch_unpinned(&shelf->build->store, artefact, env, sha256, &is_signed, err) < 0 ||
         rf_artefact_pin(&shelf->build->artefacts, artefact, sha256, err) < 0)
         return -1;
-    *ret_note = rf_format("%s %s is pinned to SHA-256 %s in %s: %s", artefact->name, artefact->version, sha256,
-                          shelf->build->artefacts.file,
-                          is_signed ? "its signature is good"
-                                    : "NOTHING has confirmed it; compare it with what its publisher says");
+    *ret_note =
+        rf_format("%s %s is pinned to SHA-256 %s in %s: %s", artefact->name, artefact->version, sha256,
+                  shelf->build->artefacts.file,
+                  is_signed ? "its signature is valid" : "NOT VERIFIED; compare it with the publisher's checksum");
     return 0;
 }
 

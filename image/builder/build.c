@@ -116,7 +116,7 @@ int rf_build_depends_data(rf_build_piece *piece, const char *below, rf_error **e
     rf_autofree char *path = rf_build_data(piece->build, below);
     struct stat status;
     if (stat(path, &status) < 0)
-        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "%s can't be read", path);
+        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "cannot read %s", path);
     return S_ISDIR(status.st_mode) ? rf_key_add_tree(&piece->cached.key, below, path, err)
                                    : rf_key_add_file(&piece->cached.key, below, path, err);
 }
@@ -173,10 +173,9 @@ static int check_suite(const char *suite, rf_error **err)
             return 0;
         rf_append(&known, "%s%s", i ? ", " : "", suites[i]);
     }
-    return rf_fail(
-        err, RF_USAGE,
-        "--suite %s: the image was not tried with that suite, and its lists of packages are not for it; known: %s",
-        suite, known);
+    return rf_fail(err, RF_USAGE,
+                   "--suite %s is not supported: the package lists are not tested with it; supported: %s", suite,
+                   known);
 }
 
 static int resolve(rf_build *build, const struct rf_image_options *options, rf_error **err)
@@ -185,9 +184,9 @@ static int resolve(rf_build *build, const struct rf_image_options *options, rf_e
     if (options->suite && check_suite(options->suite, err) < 0)
         return -1;
     if (options->no_security && options->security_mirror)
-        return rf_fail(err, RF_USAGE, "--no-security and --security-mirror exclude each other");
+        return rf_fail(err, RF_USAGE, "--no-security and --security-mirror are mutually exclusive");
     if (!found)
-        return rf_fail(err, RF_USAGE, "the project's sources are not beside this program: name them by --source DIR");
+        return rf_fail(err, RF_USAGE, "cannot find the source tree next to this program; specify it with --source DIR");
     build->source = absolute(RF_STEAL(found));
     build->output = given(options->output, rf_strdup("richtfest.iso"));
     build->cache = given(options->cache, rf_format("%s/build/cache", build->source)); /* the Makefile's, too */
@@ -206,7 +205,8 @@ static int resolve(rf_build *build, const struct rf_image_options *options, rf_e
     rf_autofree char *version = rf_format("%s/VERSION", build->source);
     build->version = rf_read_line(version);
     if (!build->version)
-        return rf_fail(err, RF_USAGE, "%s can't be read: is %s a checkout of the project?", version, build->source);
+        return rf_fail(err, RF_USAGE, "cannot read %s; check that %s is a Richtfest source tree", version,
+                       build->source);
     return 0;
 }
 
@@ -306,7 +306,7 @@ static int read_recipes(rf_build *build, const char *chosen, rf_error **err)
     if (problems.count == 0)
         check_artefacts(build, &problems);
     if (problems.count)
-        return fail_problems("the recipes are wrong", RF_BAD_MACHINE, &problems, err);
+        return fail_problems("invalid recipes", RF_BAD_MACHINE, &problems, err);
     return chosen ? rf_image_recipes_choose(build->recipes, build->recipes_count, chosen, err) : 0;
 }
 
@@ -402,12 +402,12 @@ rf_plan *rf_build_plan(const rf_build *build)
         step->done = rf_piece_done(&piece->cached);
     }
     if (build->guests_only) {
-        rf_plan_add(plan, &rf_step_guests, build, RF_PHASE_BUILD, "guests", "Put the guests' images into %s",
+        rf_plan_add(plan, &rf_step_guests, build, RF_PHASE_BUILD, "guests", "Export the guest images to %s",
                     build->guests_only);
         return plan;
     }
     rf_plan_add(plan, &rf_step_iso, build, RF_PHASE_BUILD, "iso", "Write the ISO");
-    rf_plan_add(plan, &rf_step_checksum, build, RF_PHASE_BUILD, "checksum", "Write its checksum");
+    rf_plan_add(plan, &rf_step_checksum, build, RF_PHASE_BUILD, "checksum", "Write the ISO's checksum");
     return plan;
 }
 
@@ -419,10 +419,11 @@ static int check_needs(const struct rf_image_options *options, rf_error **err)
         return -1;
     rf_need_root(geteuid(), &problems);
     rf_need_tools(getenv("PATH"), &problems);
-    rf_need_file(build->keyring, "apt-get install debian-archive-keyring, or name another one by --keyring", &problems);
+    rf_need_file(build->keyring, "apt-get install debian-archive-keyring, or specify a keyring with --keyring",
+                 &problems);
     rf_need_file("/usr/lib/apt/apt-helper", "apt-get install apt", &problems);
     rf_need_room(build->cache, rf_exists(build->cache) ? ROOM_WARM : ROOM_COLD, &problems);
-    return problems.count ? fail_problems("this machine can't build the image", RF_BAD_MACHINE, &problems, err) : 0;
+    return problems.count ? fail_problems("cannot build the image on this machine", RF_BAD_MACHINE, &problems, err) : 0;
 }
 
 /* How many images are still to be made, each on a disk that is mounted for it. */
@@ -494,11 +495,10 @@ static unsigned at_once(const rf_build *build, rf_events *events)
                    loops = rf_loop_count(wanted, NULL);
     if (loops >= wanted || !loops) /* none any more: the piece that needs it says so */
         return lanes;
-    rf_emit_message(
-        events, RF_PROGRESS,
-        "free loop devices here: %u, so no more pieces of the image than that are made at a time. It is quicker "
-        "with %u: give the container more of /dev/loopN",
-        loops, wanted);
+    rf_emit_message(events, RF_PROGRESS,
+                    "free loop devices: %u, which limits the parallel build jobs; to run %u, give the container more "
+                    "/dev/loopN devices",
+                    loops, wanted);
     return loops;
 }
 

@@ -76,9 +76,8 @@ void rf_build_say_waiting(const rf_build *build, rf_events *events)
         const struct rf_artefact *artefact = &build->artefacts.items[i];
         rf_autofree char *recipes = rf_build_wanted_by(build, artefact);
         rf_autofree char *advice = rf_artefact_advice(&build->store, artefact);
-        rf_emit_message(events, RF_WAITING,
-                        "waiting for artefact %s %s (%s), without which the image of %s was built: %s", artefact->name,
-                        artefact->version, advice, recipes, build->waiting[i]);
+        rf_emit_message(events, RF_WAITING, "waiting for artefact %s %s (%s); the image of %s was built without it: %s",
+                        artefact->name, artefact->version, advice, recipes, build->waiting[i]);
     }
 }
 

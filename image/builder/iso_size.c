@@ -13,8 +13,7 @@ char *rf_iso_size_note(const char *iso, uint64_t most)
         return NULL;
     rf_autofree char *size = rf_size_text_versus((uint64_t)status.st_size, most),
                      *limit = rf_size_text_versus(most, (uint64_t)status.st_size);
-    return rf_format(
-        "%s has %s, more than %s: it is read slowly from a provider's virtual medium, and some panels refuse it; "
-        "`--recipe NAME,NAME` builds it with the images that the customer needs",
-        iso, size, limit);
+    return rf_format("%s is %s, more than %s: providers' virtual media are slow, and some reject an ISO of this size; "
+                     "use `--recipe NAME,NAME` to include only the required guest images",
+                     iso, size, limit);
 }

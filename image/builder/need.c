@@ -46,7 +46,7 @@ void rf_need_root(unsigned user, rf_problems *problems)
 {
     if (user != 0)
         rf_problem(problems, NULL,
-                   "an image is built by root: its root file systems hold other users' files and devices");
+                   "building an image requires root: its file systems contain device nodes and files of other users");
 }
 
 /* The nearest that exists, upwards. */
@@ -85,8 +85,9 @@ void rf_need_room(const char *directory, uint64_t bytes, rf_problems *problems)
     rf_autofree char *path = nearest(directory), *there = rf_size_text_versus(free_bytes, bytes),
                      *wanted = rf_size_text_versus(bytes, free_bytes);
     rf_problem(problems, NULL,
-               "%s has %s free, the build may need %s: make room, or name another place by --cache and --output", path,
-               there, wanted);
+               "%s has %s free, but the build may need %s; free some space, or choose other directories with --cache "
+               "and --output",
+               path, there, wanted);
 }
 
 void rf_need_file(const char *path, const char *advice, rf_problems *problems)

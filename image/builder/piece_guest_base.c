@@ -77,7 +77,7 @@ static int name_it(const rf_build_piece *piece, const char *packed, rf_error **e
     rf_autofree char *named = rf_piece_new_path(&piece->cached, name);
     rf_autofree char *file = rf_piece_new_path(&piece->cached, "name");
     if (rename(packed, named) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be renamed to %s", packed, named);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", packed, named);
     return rf_write_file(file, name, strlen(name), 0644, err);
 }
 
@@ -100,12 +100,12 @@ char *rf_build_base_name(const rf_build *build, rf_error **err)
     rf_autofree char *file = rf_build_path(build, &rf_piece_guest_base, "name");
     char *name = rf_read_line(file);
     if (!name)
-        rf_fail(err, RF_FAILED, "%s can't be read", file);
+        rf_fail(err, RF_FAILED, "cannot read %s", file);
     return name;
 }
 
 const struct rf_piece_ops rf_piece_guest_base = {.name = "guest-base",
-                                                 .title = "Make the guests' base",
+                                                 .title = "Build the guest base image",
                                                  .lane = RF_LANE_GUESTS,
                                                  .after = &rf_piece_build_root,
                                                  .for_guests = true,

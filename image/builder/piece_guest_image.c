@@ -147,7 +147,7 @@ static int run_build(const struct work *work, struct rf_mounted *mounted, rf_err
         return -1;
     int outcome = rf_run(work->env->runner, &command, &result, err);
     rf_sandbox_online(&mounted->sandbox);
-    return outcome < 0 ? rf_wrap(err, "the command of recipe %s", work->piece->recipe->name) : 0;
+    return outcome < 0 ? rf_wrap(err, "the build command of recipe %s", work->piece->recipe->name) : 0;
 }
 
 static int add_files(const struct work *work, rf_error **err)
@@ -186,7 +186,7 @@ static int change_mounted(const struct work *work, rf_error **err)
 {
     struct stat status;
     if (stat(work->raw, &status) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be looked at", work->raw);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot stat %s", work->raw);
     const struct rf_guest_disk_part part = rf_guest_disk_root((uint64_t)status.st_size);
     rf_automounted struct rf_mounted mounted = RF_MOUNTED_NOT;
     if (rf_mounted_open(work->env, work->raw, part.offset, part.size, work->root, work->build->bare, &mounted, err) < 0)
@@ -227,7 +227,7 @@ static int make(struct rf_step_env *env, const rf_build *build, const rf_build_p
 }
 
 const struct rf_piece_ops rf_piece_guest_image = {.name = "guest-image",
-                                                  .title = "Make the guests' image",
+                                                  .title = "Build the guest image",
                                                   .lane = RF_LANE_IMAGES,
                                                   .per_recipe = true,
                                                   .after = &rf_piece_guest_base,

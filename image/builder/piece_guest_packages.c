@@ -32,7 +32,7 @@ static int make(struct rf_step_env *env, const rf_build *build, const rf_build_p
 }
 
 const struct rf_piece_ops rf_piece_guest_packages = {.name = "guest-packages",
-                                                     .title = "Unpack the guests' packages",
+                                                     .title = "Unpack the guest packages",
                                                      .lane = RF_LANE_GUESTS,
                                                      .for_guests = true,
                                                      .inputs = inputs,

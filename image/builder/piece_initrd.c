@@ -66,7 +66,7 @@ static int make(struct rf_step_env *env, const rf_build *build, const rf_build_p
 }
 
 const struct rf_piece_ops rf_piece_initrd = {.name = "initrd",
-                                             .title = "Make the initrd",
+                                             .title = "Build the initrd",
                                              .lane = RF_LANE_NODE,
                                              .inputs = inputs,
                                              .make = make};

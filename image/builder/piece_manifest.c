@@ -55,7 +55,7 @@ static int add_payload(struct payloads *payloads, const char *path, const char *
     if (rf_sha256_file(file, sha256, NULL, NULL, err) < 0 || rf_xxh3_file(file, xxh3, NULL, NULL, err) < 0)
         return -1;
     if (stat(file, &status) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be looked at", file);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot stat %s", file);
     struct rf_payload *payload = rf_array_add(&payloads->rows, &payloads->count, sizeof(*payload));
     *payload = (struct rf_payload){.path = rf_strdup(path),
                                    .size = (uint64_t)status.st_size,
@@ -158,7 +158,7 @@ static int make(struct rf_step_env *env, const rf_build *build, const rf_build_p
     RF_CLEANUP(free_payloads) struct payloads payloads = {0};
     RF_CLEANUP(free_lists) struct lists lists = {0};
     if (!kernel)
-        return rf_fail(err, RF_FAILED, "%s can't be read", kernel_file);
+        return rf_fail(err, RF_FAILED, "cannot read %s", kernel_file);
     if (add_all(build, kernel, &payloads, err) < 0 || add_lists(build, &lists, err) < 0)
         return -1;
     rf_autojson json_t *artefacts = rf_build_artefacts_json(build);

@@ -26,17 +26,18 @@ static int write_release(const char *root, const rf_build_piece *piece, rf_error
     rf_autofree char *path = rf_piece_new_path(&piece->cached, "kernel");
     rf_autodir DIR *directory = opendir(modules);
     if (!directory)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be read", modules);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", modules);
     rf_autofree char *release = NULL;
     for (struct dirent *entry; (entry = readdir(directory));) {
         if (entry->d_name[0] == '.')
             continue;
         if (release)
-            return rf_fail(err, RF_FAILED, "%s holds more than one kernel: %s and %s", modules, release, entry->d_name);
+            return rf_fail(err, RF_FAILED, "%s contains more than one kernel: %s and %s", modules, release,
+                           entry->d_name);
         release = rf_strdup(entry->d_name);
     }
     if (!release)
-        return rf_fail(err, RF_FAILED, "%s holds no kernel", modules);
+        return rf_fail(err, RF_FAILED, "%s contains no kernel", modules);
     return rf_write_file(path, release, strlen(release), 0644, err);
 }
 

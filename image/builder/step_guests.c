@@ -12,7 +12,7 @@ typedef int put(const char *from, const char *to, rf_error **err);
 static int put_link(const char *from, const char *to, rf_error **err)
 {
     if (link(from, to) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be linked to %s", from, to);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot link %s to %s", from, to);
     return 0;
 }
 

@@ -92,7 +92,7 @@ static int add_link(const struct staging *staging, const char *from, const char 
 {
     rf_autofree char *to = rf_format("%s%s", staging->tree, path);
     if (link(from, to) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be linked to %s", from, to);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot link %s to %s", from, to);
     return 0;
 }
 
@@ -251,7 +251,7 @@ static int fill_and_write(struct rf_step_env *env, const rf_build *build, const 
     if (run_xorriso(env, build, staging, err) < 0)
         return -1;
     if (rename(staging->image, build->output) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be written", build->output);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", build->output);
     return 0;
 }
 

@@ -84,10 +84,10 @@ static int ask_all(const struct rf_archive_options *options, rf_runner *runner, 
     if (ask(options, runner, piece, options->mirror, options->suite, archive, &error) < 0) {
         rf_autofree char *why = rf_error_text(error);
         rf_error_free(error);
-        return rf_fail(err, RF_BAD_MACHINE,
-                       "the archive has no suite %s that can be reached; name another archive by --mirror, or "
-                       "see to the network: %s",
-                       options->suite, why);
+        return rf_fail(
+            err, RF_BAD_MACHINE,
+            "cannot reach suite %s in the archive; check the network, or choose another archive with --mirror: %s",
+            options->suite, why);
     }
     rf_autofree char *updates = rf_format("%s-updates", options->suite);
     rf_autofree char *security = rf_format("%s-security", options->suite);

@@ -96,7 +96,7 @@ static char **mirrors_of(const struct reader *at)
     if (!list)
         return mirrors;
     if (list->kind != RF_NODE_LIST || list->count > MIRRORS_MAX) {
-        complain(at, "mirrors", "a list of at most 16 URLs is wanted here");
+        complain(at, "mirrors", "expected a list of at most 16 URLs");
         return mirrors;
     }
     size_t used = 0;
@@ -121,7 +121,7 @@ static char *sha256_of(const struct reader *at, struct rf_artefact *artefact)
         return NULL;
     if (strlen(text) == RF_SHA256_HEX - 1 && strspn(text, "0123456789abcdef") == RF_SHA256_HEX - 1)
         return RF_STEAL(text);
-    complain(at, "sha256", "64 hexadecimal digits in small letters are wanted, or `unknown`");
+    complain(at, "sha256", "expected 64 lower-case hexadecimal digits, or `unknown`");
     return NULL;
 }
 
@@ -141,7 +141,7 @@ static uint64_t size_of(const struct reader *at)
     rf_autofree char *text = text_of(at, "size", false);
     uint64_t size = DEFAULT_SIZE;
     if (text && (rf_parse_size(text, &size, NULL) < 0 || size == 0 || size > RF_ARTEFACT_MAX))
-        complain(at, "size", "a size like `300 MB` is wanted, at most 2 GiB");
+        complain(at, "size", "expected a size such as `300 MB`, at most 2 GiB");
     return size;
 }
 
@@ -164,7 +164,8 @@ static void read_signature(const struct reader *at, struct rf_artefact *artefact
     const rf_node *url = rf_node_child(node, "url"), *key = rf_node_child(node, "key");
     const bool whole = url && key && url->kind == RF_NODE_TEXT && key->kind == RF_NODE_TEXT && node->count == 2;
     if (!whole || strlen(key->text) != 40 || strspn(key->text, "0123456789ABCDEF") != 40) {
-        complain(at, "signature", "{url: URL, key: FINGERPRINT} is wanted, the fingerprint as 40 digits and capitals");
+        complain(at, "signature",
+                 "expected {url: URL, key: FINGERPRINT}, with the fingerprint as 40 upper-case hexadecimal digits");
         return;
     }
     check_url(at, "signature", url->text);
@@ -202,9 +203,9 @@ static void read_artefact(const struct reader *at, struct rf_artefact *artefact)
     check_url(at, "url", artefact->url);
     read_signature(at, artefact);
     if (!plain(artefact->name) || strchr(artefact->name, '.'))
-        complain(at, "name", "a name is made of letters, digits and `-`");
+        complain(at, "name", "a name may contain only letters, digits and `-`");
     if (artefact->version && !plain(artefact->version))
-        complain(at, "version", "a version is made of letters, digits and `.+-_~`");
+        complain(at, "version", "a version may contain only letters, digits and `.+-_~`");
     artefact->file = rf_format("%s-%s.%s", artefact->name, artefact->version ? artefact->version : "",
                                artefact->format ? artefact->format : "");
 }
@@ -275,14 +276,14 @@ int rf_artefact_pin(const struct rf_artefacts *artefacts, const struct rf_artefa
                     rf_error **err)
 {
     if (artefact->sha256)
-        return rf_fail(err, RF_FAILED, "%s already has a checksum in %s; to take another one, write it there",
-                       artefact->name, artefacts->file);
+        return rf_fail(err, RF_FAILED, "%s already has a checksum in %s; edit that file to change it", artefact->name,
+                       artefacts->file);
     rf_autofree char *text = NULL;
     if (rf_read_file(artefacts->file, MANIFEST_MAX, &text, NULL, err) < 0)
         return -1;
     const char *place = place_of(text, artefact);
     if (!place)
-        return rf_fail(err, RF_FAILED, "%s: line %u no longer says `sha256: unknown`; write sha256: %s there yourself",
+        return rf_fail(err, RF_FAILED, "%s: line %u no longer reads `sha256: unknown`; enter sha256: %s manually",
                        artefacts->file, artefact->line, sha256);
     rf_autofree char *new = rf_format("%.*s%s%s", (int)(place - text), text, sha256, place + strlen(UNKNOWN));
     return rf_write_file(artefacts->file, new, strlen(new), 0644, err);

@@ -106,10 +106,10 @@ static int download(struct rf_artefact_store *store, const char *url, uint64_t m
 {
     rf_autofree char *host = host_of(url);
     if (is_dead(store, host))
-        return rf_fail(err, RF_FAILED, "%s does not answer", host);
+        return rf_fail(err, RF_FAILED, "%s is unreachable", host);
     rf_autofd int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
     if (fd < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be written", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", path);
     const struct rf_fetch fetch = {.url = url,
                                    .max = max,
                                    .seconds = TRANSFER_SECONDS,
@@ -124,7 +124,7 @@ static int download(struct rf_artefact_store *store, const char *url, uint64_t m
         rf_autofree char *why = rf_error_text(error);
         return rf_fail(err, RF_FAILED, "%s", why);
     }
-    return fsync(fd) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "%s can't be written", path) : 0;
+    return fsync(fd) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", path) : 0;
 }
 
 /* The right bytes, or what is wrong with them. Without a checksum in the manifest: any, and which. */
@@ -135,8 +135,8 @@ static int check_sum(const struct rf_artefact *artefact, const char *path, const
         return -1;
     if (!artefact->sha256 || strcmp(ret_sha256, artefact->sha256) == 0)
         return 0;
-    return rf_fail(err, RF_FAILED, "the checksum of %s is wrong (SHA-256 %s instead of %s): not used", from, ret_sha256,
-                   artefact->sha256);
+    return rf_fail(err, RF_FAILED, "the checksum of %s is wrong (SHA-256 %s instead of %s); file rejected", from,
+                   ret_sha256, artefact->sha256);
 }
 
 /* One attempt to fill the new piece. */
@@ -224,10 +224,10 @@ static int check_signature(rf_runner *runner, const struct rf_artefact_store *st
 char *rf_artefact_checks(const struct rf_artefact_store *store, const struct rf_artefact *artefact, rf_runner *runner)
 {
     if (!artefact->signature_key)
-        return rf_strdup("its SHA-256; no signature of it is known");
+        return rf_strdup("SHA-256; no signature is configured");
     rf_autofree char *why = rf_signature_hindrance(runner, store->keys, artefact->signature_key);
-    return why ? rf_format("its SHA-256 alone; its signature is not (%s)", why)
-               : rf_format("its SHA-256 and the signature of %s", artefact->signature_key);
+    return why ? rf_format("SHA-256 only; cannot check the signature (%s)", why)
+               : rf_format("SHA-256 and the signature of %s", artefact->signature_key);
 }
 
 static void say_unchecked(const struct attempt *attempt, const char *why)
@@ -272,8 +272,8 @@ int rf_artefact_fetch(struct rf_artefact_store *store, const struct rf_artefact 
 {
     if (!artefact->sha256)
         return rf_fail(err, RF_FAILED,
-                       "the manifest has no checksum for it: look it up at the publisher and write it there, or let "
-                       "`richtfest artefact fetch --pin %s` write down what is to be had now",
+                       "the manifest has no checksum for it; enter the publisher's checksum there, or run `richtfest "
+                       "artefact fetch --pin %s` to record that of the current download",
                        artefact->name);
     RF_CLEANUP(rf_piece_clear) struct rf_piece piece = {0};
     RF_CLEANUP(clear_attempt) struct attempt attempt = {.store = store, .artefact = artefact, .env = env};
@@ -324,13 +324,13 @@ int rf_artefact_verify(const struct rf_artefact_store *store, const struct rf_ar
     if (check_sum(artefact, path, path, sha256, err) < 0)
         return -1;
     if (!artefact->signature_key) {
-        *ret_note = rf_strdup("the checksum is right; no signature of it is known");
+        *ret_note = rf_strdup("the checksum is correct; no signature is configured");
         return 0;
     }
     const int good = check_signature(runner, store, artefact, signature, path, &why, err);
     if (good < 0)
         return -1;
-    *ret_note = good ? rf_strdup("the checksum and the signature are right")
-                     : rf_format("the checksum is right; the signature was not checked (%s)", why);
+    *ret_note = good ? rf_strdup("the checksum and the signature are correct")
+                     : rf_format("the checksum is correct; the signature was not checked (%s)", why);
     return 0;
 }

@@ -64,7 +64,7 @@ int rf_piece_commit(const struct rf_piece *piece, rf_error **err)
     if (rf_remove_tree(piece->path, err) < 0) /* one that was to be refreshed */
         return -1;
     if (rename(piece->new, piece->path) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be renamed to %s", piece->new, piece->path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", piece->new, piece->path);
     return 0;
 }
 
@@ -98,11 +98,12 @@ static int refuse_strangers(const char *cache, rf_error **err)
 {
     struct dirent **names = NULL;
     int count = scandir(cache, &names, other_entry, alphasort);
-    int outcome = count > 0 ? rf_fail(err, RF_USAGE,
-                                      "the cache must be a directory of its own, because old pieces in it are removed; "
-                                      "%s holds %s too",
-                                      cache, names[0]->d_name)
-                            : 0;
+    int outcome =
+        count > 0
+            ? rf_fail(err, RF_USAGE,
+                      "the cache needs a dedicated directory because stale entries are removed; %s also contains %s",
+                      cache, names[0]->d_name)
+            : 0;
     if (count > 0)
         free_names(names, count);
     return outcome;
@@ -112,7 +113,7 @@ static int remove_new(const char *cache, rf_error **err)
 {
     rf_autodir DIR *directory = opendir(cache);
     if (!directory)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be read", cache);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", cache);
     for (struct dirent *entry; (entry = readdir(directory));) {
         rf_autofree char *path = rf_format("%s/%s", cache, entry->d_name);
         if (strncmp(entry->d_name, new_prefix, strlen(new_prefix)) == 0 && rf_remove_tree(path, err) < 0)
@@ -128,9 +129,10 @@ int rf_cache_open(const char *cache, int *ret_fd, rf_error **err)
     rf_autofree char *lock = rf_format("%s/%s", cache, lock_name);
     rf_autofd int fd = open(lock, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
     if (fd < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be made", lock);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot create %s", lock);
     if (flock(fd, LOCK_EX | LOCK_NB) < 0)
-        return rf_fail(err, RF_FAILED, "another build works in %s: wait for it, or name another cache", cache);
+        return rf_fail(err, RF_FAILED, "another build is using %s; wait for it, or choose another cache directory",
+                       cache);
     if (remove_new(cache, err) < 0)
         return -1;
     *ret_fd = fd;
@@ -150,7 +152,7 @@ int rf_cache_prune(const char *cache, const struct rf_piece *const *pieces, size
 {
     rf_autodir DIR *directory = opendir(cache);
     if (!directory)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be read", cache);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", cache);
     for (struct dirent *entry; (entry = readdir(directory));) {
         rf_autofree char *path = rf_format("%s/%s", cache, entry->d_name);
         if (piece_name(entry->d_name) && !wanted(entry->d_name, pieces, count) && rf_remove_tree(path, err) < 0)

@@ -42,7 +42,7 @@ static int describe(void *data, const char *path, const char *below, const struc
     if (S_ISREG(status->st_mode) && rf_sha256_file(path, digest, NULL, NULL, err) < 0)
         return -1;
     if (S_ISLNK(status->st_mode) && readlink(path, target, sizeof(target) - 1) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "link %s can't be read", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read link %s", path);
     const char kind = S_ISDIR(status->st_mode) ? 'd' : S_ISLNK(status->st_mode) ? 'l' : 'f';
     rf_append(text, "%c %d %s %s%s\n", kind, kind == 'f' && (status->st_mode & S_IXUSR), below, digest, target);
     return 0;

@@ -87,23 +87,26 @@ static int read_all(const char *text, size_t size, rf_certificates *certificates
     while (more > 0 && certificates->count <= RF_CERTIFICATES_MAX)
         more = read_next(in, certificates);
     if (more < 0)
-        return rf_fail(err, RF_USAGE, "certificate %zu in it can't be read", certificates->count + 1);
+        return rf_fail(err, RF_USAGE, "cannot parse certificate %zu in the file", certificates->count + 1);
     if (certificates->count > RF_CERTIFICATES_MAX)
-        return rf_fail(err, RF_USAGE, "it holds more than %d certificates: only the CA's own is needed",
+        return rf_fail(err, RF_USAGE,
+                       "the file contains more than %d certificates; only the CA certificate is required",
                        RF_CERTIFICATES_MAX);
     if (certificates->count == 0)
         return rf_fail(err, RF_USAGE,
-                       "it holds no certificate in PEM (-----BEGIN CERTIFICATE-----); "
-                       "`openssl x509 -inform DER -in FILE` converts one in DER");
+                       "the file contains no PEM certificate (-----BEGIN CERTIFICATE-----); convert DER with `openssl "
+                       "x509 -inform DER -in FILE`");
     return 0;
 }
 
 int rf_certificates_read(const char *text, size_t size, rf_certificates *ret, rf_error **err)
 {
     if (size > RF_CA_MAX)
-        return rf_fail(err, RF_USAGE, "it is larger than the %u bytes that the ISO has room for", RF_CA_MAX);
+        return rf_fail(err, RF_USAGE, "the file exceeds the %u bytes reserved in the ISO", RF_CA_MAX);
     if (memmem(text, size, "PRIVATE KEY-----", 16))
-        return rf_fail(err, RF_USAGE, "it holds a private key, which belongs on no medium: give the certificate alone");
+        return rf_fail(err, RF_USAGE,
+                       "the file contains a private key, which must not be stored on the installation medium; provide "
+                       "only the certificate");
     rf_autocertificates rf_certificates found = {0};
     if (read_all(text, size, &found, err) < 0)
         return -1;

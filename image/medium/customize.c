@@ -25,7 +25,7 @@ static int write_at(int fd, const char *iso, const void *data, size_t size, uint
     for (size_t done = 0; done < size;) {
         ssize_t wrote = pwrite(fd, (const char *)data + done, size - done, (off_t)(offset + done));
         if (wrote < 0 && errno != EINTR)
-            return rf_fail_errno(err, RF_FAILED, errno, "%s can't be written", iso);
+            return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", iso);
         done += wrote > 0 ? (size_t)wrote : 0;
     }
     return 0;
@@ -33,7 +33,7 @@ static int write_at(int fd, const char *iso, const void *data, size_t size, uint
 
 static int flush(int fd, const char *iso, rf_error **err)
 {
-    return fdatasync(fd) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "%s can't be flushed", iso) : 0;
+    return fdatasync(fd) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot flush %s", iso) : 0;
 }
 
 /* Is it an ISO of ours, with regions of the sizes that this program writes? Looked at before anything is written. */
@@ -43,20 +43,20 @@ static int find_regions(struct target *target, rf_error **err)
     if (rf_isofile_find(target->iso, files, RF_COUNT(files), err) < 0)
         return -1;
     if (!files[2].offset)
-        return rf_fail(err, RF_BAD_MACHINE, "%s is no Richtfest image: it holds no %s", target->iso,
+        return rf_fail(err, RF_BAD_MACHINE, "%s is not a Richtfest ISO: %s is missing", target->iso,
                        RF_MEDIUM_MANIFEST_FILE);
     if (files[0].size != RF_REGION_SIZE || files[1].size != RF_ENVBLK_SIZE)
-        return rf_fail(err, RF_BAD_MACHINE,
-                       "%s has no reserved region that this program can write (it was built by another "
-                       "version): build it again, or use the program of its version",
-                       target->iso);
+        return rf_fail(
+            err, RF_BAD_MACHINE,
+            "%s has no reserved region that this version can write; rebuild the ISO, or use the version that built it",
+            target->iso);
     target->region = files[0];
     target->envblk = files[1];
     rf_autofree char *envblk = NULL;
     if (rf_isofile_read(target->iso, &target->envblk, RF_ENVBLK_SIZE, &envblk, err) < 0)
         return -1;
     if (!rf_envblk_valid(envblk, target->envblk.size))
-        return rf_fail(err, RF_BAD_MACHINE, "%s is damaged: %s in it is no environment block of GRUB; build it again",
+        return rf_fail(err, RF_BAD_MACHINE, "%s is damaged: %s is not a GRUB environment block; rebuild the ISO",
                        target->iso, RF_ENVBLK_FILE);
     return 0;
 }
@@ -86,9 +86,9 @@ static int customize_file(const char *iso, bool closed, const char *bytes, const
         return -1;
     rf_autofd int fd = open(iso, O_RDWR | O_CLOEXEC);
     if (fd < 0)
-        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "%s can't be opened for writing", iso);
+        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "cannot open %s for writing", iso);
     if (closed && fchmod(fd, 0600) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be closed to others", iso);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot restrict the permissions of %s", iso);
     return write_regions(fd, &target, bytes, envblk, err);
 }
 
@@ -109,7 +109,7 @@ static int customize_copy(const struct rf_customize_options *options, const char
     if (rename(temporary, options->output) < 0) {
         int why = errno;
         unlink(temporary);
-        return rf_fail_errno(err, RF_FAILED, why, "%s can't be written", options->output);
+        return rf_fail_errno(err, RF_FAILED, why, "cannot write %s", options->output);
     }
     return 0;
 }
@@ -120,20 +120,20 @@ static int check_arguments(const char *arguments, rf_error **err)
     static const char taken[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789 .,:;=_-+@/%~!*[]";
     size_t size = strlen(arguments), good = strspn(arguments, taken);
     if (size > RF_KERNEL_ARGUMENTS_MAX)
-        return rf_fail(err, RF_USAGE, "the kernel's arguments are %zu bytes long; there is room for %d", size,
+        return rf_fail(err, RF_USAGE, "the kernel arguments are %zu bytes long; the limit is %d", size,
                        RF_KERNEL_ARGUMENTS_MAX);
     if (good < size)
-        return rf_fail(err, RF_USAGE, "the kernel's arguments can't hold the character '%c' (byte %zu)",
+        return rf_fail(err, RF_USAGE, "the kernel arguments must not contain the character '%c' (byte %zu)",
                        arguments[good] >= ' ' && arguments[good] < 127 ? arguments[good] : '?', good + 1);
     if (strncmp(arguments, "--", 2) == 0 || strstr(arguments, " --"))
-        return rf_fail(err, RF_USAGE, "the kernel's arguments can't hold a word that begins with --");
+        return rf_fail(err, RF_USAGE, "the kernel arguments must not contain a word that begins with --");
     return 0;
 }
 
 static int check_options(const struct rf_customize_options *options, rf_error **err)
 {
     if (!!options->profile_url + !!options->profile_text + options->reset != 1)
-        return rf_fail(err, RF_USAGE, "exactly one of a profile's URL, a profile, and a reset is wanted");
+        return rf_fail(err, RF_USAGE, "specify exactly one of a profile URL, a profile file or a reset");
     if (options->kernel_arguments && check_arguments(options->kernel_arguments, err) < 0)
         return -1;
     return options->profile_url ? rf_url_check(options->profile_url, err) : 0;
@@ -164,7 +164,7 @@ static int read_ca(const struct rf_customize_options *options, char **ret_pem, r
         rf_autofree char *until = rf_date_text(certificate->until);
         if (certificate->until < time(NULL))
             return rf_fail(err, RF_USAGE,
-                           "%s: the certificate %s has expired (%s): leave it out, or get the CA's new one",
+                           "%s: the certificate %s has expired (%s); remove it, or use the CA's current certificate",
                            options->ca, certificate->subject, until);
     }
     *ret_pem = rf_certificates_pem(&certificates);
@@ -179,7 +179,8 @@ static int read_state_key(const struct rf_customize_options *options, char **ret
     if (!options->state_key_text)
         return 0;
     if (!at || strstr(at + 1, prefix))
-        return rf_fail(err, RF_USAGE, "%s: one key is wanted, as `age-keygen -o FILE` writes it", options->state_key);
+        return rf_fail(err, RF_USAGE, "%s: expected exactly one key, as written by `age-keygen -o FILE`",
+                       options->state_key);
     *ret_key = rf_format("%.*s", (int)strcspn(at, " \t\r\n"), at);
     return 0;
 }

@@ -27,15 +27,15 @@ int rf_envblk_format(const struct rf_envblk_variable *variables, size_t count, c
     rf_autofree char *text = rf_strdup(signature);
     for (size_t i = 0; i < count; i++) {
         if (!name_valid(variables[i].name))
-            return rf_fail(err, RF_FAILED, "\"%s\" is no name of a GRUB variable", variables[i].name);
+            return rf_fail(err, RF_FAILED, "\"%s\" is not a valid GRUB variable name", variables[i].name);
         rf_append(&text, "%s=", variables[i].name);
         append_escaped(&text, variables[i].value);
         rf_append(&text, "\n");
     }
     size_t used = strlen(text);
     if (used > RF_ENVBLK_SIZE)
-        return rf_fail(err, RF_FAILED, "GRUB's environment block has room for %d bytes; these are %zu", RF_ENVBLK_SIZE,
-                       used);
+        return rf_fail(err, RF_FAILED, "the GRUB environment block is limited to %d bytes, but %zu are required",
+                       RF_ENVBLK_SIZE, used);
     memset(ret_block, '#', RF_ENVBLK_SIZE);
     memcpy(ret_block, text, used);
     return 0;

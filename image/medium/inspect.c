@@ -107,13 +107,13 @@ static int verify_payloads(const char *iso, const rf_medium *medium, rf_error **
 static int read_manifest(const char *iso, const struct rf_isofile *file, json_t **ret_manifest, rf_error **err)
 {
     if (!file->offset)
-        return rf_fail(err, RF_BAD_MACHINE, "%s is no Richtfest image: it holds no %s", iso, file->path);
+        return rf_fail(err, RF_BAD_MACHINE, "%s is not a Richtfest ISO: %s is missing", iso, file->path);
     rf_autofree char *text = NULL;
     if (rf_isofile_read(iso, file, RF_MANIFEST_MAX, &text, err) < 0)
         return -1;
     json_error_t where;
     *ret_manifest = json_loads(text, JSON_REJECT_DUPLICATES, &where);
-    return *ret_manifest ? 0 : rf_fail(err, RF_FAILED, "%s: %s is no JSON: %s", iso, file->path, where.text);
+    return *ret_manifest ? 0 : rf_fail(err, RF_FAILED, "%s: %s is not valid JSON: %s", iso, file->path, where.text);
 }
 
 /* NULL where there are none. */
@@ -158,13 +158,14 @@ static void append_custom(char **text, const json_t *custom)
     const char *state = rf_json_string(custom, "state");
     const json_t *profile = json_object_get(custom, "profile");
     if (strcmp(state, "none") == 0)
-        rf_append(text, "profile     none: give it by `image customize`, or as richtfest.profile=URL to the kernel\n");
+        rf_append(text,
+                  "profile     none: set one with `image customize` or the kernel argument richtfest.profile=URL\n");
     else if (strcmp(state, "url") == 0)
         rf_append(text, "profile     from %s\n", rf_json_string(custom, "profile_url"));
     else if (strcmp(state, "damaged") == 0)
         rf_append(text, "profile     damaged: %s\n", rf_json_string(custom, "message"));
     else if (!json_is_true(json_object_get(profile, "valid")))
-        rf_append(text, "profile     %s, embedded, NOT VALID for this program\n", rf_json_string(profile, "name"));
+        rf_append(text, "profile     %s, embedded, NOT VALID for this version\n", rf_json_string(profile, "name"));
     else
         rf_append(text, "profile     %s, embedded: node %s, %zu guest(s)\n", rf_json_string(profile, "name"),
                   rf_json_string(profile, "node"), json_array_size(json_object_get(profile, "guests")));
@@ -199,8 +200,8 @@ char *rf_image_inspect_text(const json_t *inspected)
     append_custom(&text, json_object_get(inspected, "custom"));
     append_ca(&text, json_object_get(json_object_get(inspected, "custom"), "ca"));
     if (json_is_true(json_object_get(json_object_get(inspected, "custom"), "state_key")))
-        rf_append(&text,
-                  "SECRET      the key to a node's identity (node.restore): delete this ISO when it is installed\n");
+        rf_append(&text, "SECRET      contains the key to a node's state backup (node.restore); delete this ISO after "
+                         "installation\n");
     const char *arguments = rf_json_string(json_object_get(inspected, "custom"), "kernel_arguments");
     if (arguments)
         rf_append(&text, "kernel      %s\n", arguments);
@@ -218,6 +219,6 @@ char *rf_image_inspect_text(const json_t *inspected)
                   text_or(artefact, "recipes"), text_or(artefact, "state"));
     }
     if (json_is_true(json_object_get(inspected, "verified")))
-        rf_append(&text, "verified    every payload's checksum is right\n");
+        rf_append(&text, "verified    all payload checksums are correct\n");
     return text;
 }

@@ -32,7 +32,7 @@ static void free_options(IsoReadOpts **options)
 
 static int not_an_iso(const char *iso, int code, rf_error **err)
 {
-    return rf_fail(err, RF_BAD_MACHINE, "%s is no ISO image that can be read: %s", iso, iso_error_to_msg(code));
+    return rf_fail(err, RF_BAD_MACHINE, "cannot read %s as an ISO image: %s", iso, iso_error_to_msg(code));
 }
 
 static int import(const char *iso, IsoImage **ret_image, IsoDataSource **ret_source, rf_error **err)
@@ -73,7 +73,7 @@ int rf_isofile_find(const char *iso, struct rf_isofile *files, size_t count, rf_
 {
     rf_autofd int fd = open(iso, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
-        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "%s can't be opened", iso);
+        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "cannot open %s", iso);
     RF_CLEANUP(free_data_source) IsoDataSource *source = NULL;
     RF_CLEANUP(free_image) IsoImage *image = NULL;
     if (import(iso, &image, &source, err) < 0)
@@ -86,15 +86,15 @@ int rf_isofile_find(const char *iso, struct rf_isofile *files, size_t count, rf_
 int rf_isofile_read(const char *iso, const struct rf_isofile *file, size_t max, char **ret_bytes, rf_error **err)
 {
     if (file->size > max)
-        return rf_fail(err, RF_BAD_MACHINE, "%s in %s is larger than the %zu bytes allowed", file->path, iso, max);
+        return rf_fail(err, RF_BAD_MACHINE, "%s in %s exceeds the limit of %zu bytes", file->path, iso, max);
     rf_autofd int fd = open(iso, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
-        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "%s can't be opened", iso);
+        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "cannot open %s", iso);
     rf_autofree char *bytes = rf_alloc(file->size + 1);
     for (size_t done = 0; done < file->size;) {
         ssize_t got = pread(fd, bytes + done, file->size - done, (off_t)(file->offset + done));
         if (got == 0 || (got < 0 && errno != EINTR))
-            return rf_fail_errno(err, RF_BAD_MACHINE, got ? errno : EIO, "%s in %s can't be read", file->path, iso);
+            return rf_fail_errno(err, RF_BAD_MACHINE, got ? errno : EIO, "cannot read %s in %s", file->path, iso);
         done += got > 0 ? (size_t)got : 0;
     }
     *ret_bytes = RF_STEAL(bytes);

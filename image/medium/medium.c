@@ -47,7 +47,7 @@ static int add_payload(rf_medium *medium, const json_t *row, rf_error **err)
                      files = rf_json_integer(row, "files", 0);
     if (!path_valid(path) || size < 0 || unpacked < 0 || files < 0 || !hexadecimal(sha256, 64) ||
         !hexadecimal(xxh3, 32))
-        return rf_fail(err, RF_FAILED, "the manifest's entry for %s is not as it must be", path ? path : "a payload");
+        return rf_fail(err, RF_FAILED, "the manifest entry for %s is invalid", path ? path : "a payload");
     struct rf_payload *payload = rf_array_add(&medium->payloads, &medium->payloads_count, sizeof(*payload));
     *payload = (struct rf_payload){.path = rf_strdup(path),
                                    .size = (uint64_t)size,
@@ -62,17 +62,17 @@ int rf_medium_from_json(const json_t *manifest, rf_medium **ret_medium, rf_error
 {
     const json_int_t format = rf_json_integer(manifest, "richtfest", 0);
     if (format != RF_MANIFEST_FORMAT)
-        return rf_fail(err, RF_FAILED, "the manifest has format %" JSON_INTEGER_FORMAT ", this program knows %d",
+        return rf_fail(err, RF_FAILED, "the manifest has format %" JSON_INTEGER_FORMAT ", but this version supports %d",
                        format, RF_MANIFEST_FORMAT);
     const json_t *payloads = json_object_get(manifest, "payloads");
     const size_t count = json_array_size(payloads);
     if (count == 0 || count > RF_PAYLOADS_MAX)
-        return rf_fail(err, RF_FAILED, "the manifest lists %zu payloads; 1 to %d are possible", count, RF_PAYLOADS_MAX);
+        return rf_fail(err, RF_FAILED, "the manifest lists %zu payloads; expected 1 to %d", count, RF_PAYLOADS_MAX);
     rf_automedium rf_medium *medium = rf_alloc(sizeof(*medium));
     medium->version = rf_strdup(rf_json_string(manifest, "version"));
     medium->kernel = rf_strdup(rf_json_string(manifest, "kernel"));
     if (!medium->version || !medium->kernel)
-        return rf_fail(err, RF_FAILED, "the manifest does not say its version and kernel");
+        return rf_fail(err, RF_FAILED, "the manifest lacks its version or kernel");
     for (size_t i = 0; i < count; i++)
         if (add_payload(medium, json_array_get(payloads, i), err) < 0)
             return -1;
@@ -155,15 +155,16 @@ static int verify_payload(const char *medium_dir, const struct rf_payload *paylo
     static const char advice[] = "nothing was written; write or attach the ISO again";
     struct stat status;
     if (stat(path, &status) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s is missing on the medium (%s)", payload->path, advice);
+        return rf_fail_errno(err, RF_FAILED, errno, "%s is missing from the installation medium (%s)", payload->path,
+                             advice);
     if ((uint64_t)status.st_size != payload->size)
-        return rf_fail(err, RF_FAILED, "%s on the medium has %" PRIu64 " bytes instead of %" PRIu64 "; %s",
+        return rf_fail(err, RF_FAILED, "%s on the installation medium has %" PRIu64 " bytes instead of %" PRIu64 "; %s",
                        payload->path, (uint64_t)status.st_size, payload->size, advice);
     char found[33];
     if (rf_xxh3_file(path, found, tell, self, err) < 0)
-        return rf_wrap(err, "the medium is unreadable (%s)", advice);
+        return rf_wrap(err, "cannot read the installation medium (%s)", advice);
     if (strcmp(found, payload->xxh3) != 0)
-        return rf_fail(err, RF_FAILED, "the checksum of %s on the medium is wrong (%s instead of %s); %s",
+        return rf_fail(err, RF_FAILED, "the checksum of %s on the installation medium is wrong (%s instead of %s); %s",
                        payload->path, found, payload->xxh3, advice);
     self->before += payload->size;
     return 0;
@@ -182,11 +183,10 @@ static int has_images(const rf_medium *medium, const struct rf_medium_choice *ch
     for (char *const *name = choice ? choice->images : NULL; name && *name; name++) {
         rf_autofree char *path = rf_format(RF_MEDIUM_GUESTS_DIR "/%s", *name);
         if (!rf_medium_payload(medium, path))
-            return rf_fail(
-                err, RF_FAILED,
-                "a guest of the profile needs the image %s, which is not on this medium; nothing was written; "
-                "attach an ISO that was built with that recipe",
-                *name);
+            return rf_fail(err, RF_FAILED,
+                           "a guest in the profile needs the image %s, which is not on the installation medium; "
+                           "nothing was written; attach an ISO built with that recipe",
+                           *name);
     }
     return 0;
 }

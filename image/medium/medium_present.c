@@ -32,7 +32,7 @@ int rf_medium_present(const char *medium_dir, rf_error **err)
         rf_autofree char *path = rf_format("%s%s", medium_dir, payload->path);
         rf_autofd int fd = open(path, O_RDONLY | O_CLOEXEC);
         if (fd < 0 || read_past_cache(fd, (off_t)payload->size) < 0)
-            return rf_fail_errno(err, RF_FAILED, errno, "%s on the medium can't be read", payload->path);
+            return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s on the installation medium", payload->path);
     }
     return 0;
 }

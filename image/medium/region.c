@@ -52,7 +52,7 @@ static char *content_of(const struct rf_region *region, rf_error **err)
         json_object_set_new(json, "state_key", json_string(region->state_key));
     char *text = json ? json_dumps(json, JSON_COMPACT) : NULL;
     if (!text)
-        rf_fail(err, RF_USAGE, "the profile is no UTF-8 text");
+        rf_fail(err, RF_USAGE, "the profile is not UTF-8 text");
     return text;
 }
 
@@ -64,7 +64,7 @@ int rf_region_format(const struct rf_region *region, char **ret_bytes, rf_error 
     const size_t length = strlen(content), room = RF_REGION_SIZE - RF_REGION_HEADER;
     if (length > room)
         return rf_fail(err, RF_USAGE,
-                       "the profile%s needs %zu bytes in the ISO, which has room for %zu; give its URL instead",
+                       "the profile%s needs %zu bytes, but the ISO reserves only %zu; use a profile URL instead",
                        region->ca ? " with the CA" : "", length, room);
     char digest[RF_SHA256_HEX];
     rf_sha256(content, length, digest);
@@ -99,8 +99,7 @@ static int read_content(const char *content, size_t length, struct rf_region *re
     if (!json || rf_json_integer(json, "format", 0) != RF_REGION_FORMAT ||
         (!url && !json_is_string(profile) && !ca && !key))
         return rf_fail(err, RF_BAD_PROFILE,
-                       "what the medium was customised with can't be understood: "
-                       "customise the ISO again with the program of its own version");
+                       "cannot parse the ISO's customization; customize the ISO again with the version that built it");
     *ret_region = (struct rf_region){.profile_url = rf_strdup(url),
                                      .name = rf_strdup(rf_json_string(json, "name")),
                                      .ca = rf_strdup(ca),
@@ -117,12 +116,12 @@ int rf_region_parse(const char *bytes, size_t size, struct rf_region *ret_region
 {
     if (size < RF_REGION_HEADER || memcmp(bytes, magic, sizeof(magic) - 1) != 0 || bytes[NEWLINE_AT] != '\n')
         return rf_fail(err, RF_BAD_PROFILE,
-                       "the medium's reserved region is damaged: write the ISO again and customise it");
+                       "the ISO's reserved region is damaged; write the ISO again and customize it");
     const long format = digits(bytes + FORMAT_AT, 2), length = digits(bytes + LENGTH_AT, 8);
     if (format != RF_REGION_FORMAT)
         return rf_fail(err, RF_BAD_PROFILE,
-                       "the medium's reserved region has format %ld, this program knows %d: "
-                       "customise the ISO again with the program of its own version",
+                       "the ISO's reserved region has format %ld, but this version supports %d; customize the ISO "
+                       "again with the version that built it",
                        format, RF_REGION_FORMAT);
     char digest[RF_SHA256_HEX];
     const bool fits = length >= 0 && (size_t)length <= size - RF_REGION_HEADER;
@@ -130,8 +129,8 @@ int rf_region_parse(const char *bytes, size_t size, struct rf_region *ret_region
         rf_sha256(bytes + RF_REGION_HEADER, (size_t)length, digest);
     if (!fits || memcmp(digest, bytes + DIGEST_AT, DIGEST_LENGTH) != 0)
         return rf_fail(err, RF_BAD_PROFILE,
-                       "the checksum of what the medium was customised with is wrong, "
-                       "as after a customising that was interrupted: customise the ISO again");
+                       "the checksum of the ISO's customization is wrong, possibly after an interrupted `image "
+                       "customize`; customize the ISO again");
     if (length > 0)
         return read_content(bytes + RF_REGION_HEADER, (size_t)length, ret_region, err);
     *ret_region = (struct rf_region){0};
@@ -166,7 +165,7 @@ int rf_url_check(const char *url, rf_error **err)
         return rf_fail(err, RF_USAGE, "the URL is longer than %d bytes", RF_URL_MAX);
     for (const char *c = url; *c; c++)
         if (*c <= ' ' || *c > '~')
-            return rf_fail(err, RF_USAGE, "the URL holds a blank or another character that must be written as %%XX");
+            return rf_fail(err, RF_USAGE, "the URL contains a space or another character that must be encoded as %%XX");
     const char *host = strncasecmp(url, "https://", 8) == 0  ? url + 8
                        : strncasecmp(url, "http://", 7) == 0 ? url + 7
                                                              : NULL;
@@ -176,6 +175,6 @@ int rf_url_check(const char *url, rf_error **err)
     const char *at = memrchr(host, '@', authority);
     const char *name = at ? at + 1 : host;
     if (name == host + authority || *name == ':')
-        return rf_fail(err, RF_USAGE, "the URL names no host");
+        return rf_fail(err, RF_USAGE, "the URL has no host");
     return 0;
 }

@@ -197,8 +197,8 @@ int rf_apt_mirrors(const char *sysroot, struct rf_mirrors *ret_mirrors, rf_error
     rf_autofree char *codename = machine_codename(sysroot);
     if (!codename)
         return rf_fail(err, RF_BAD_MACHINE,
-                       "this is no Debian system (no VERSION_CODENAME in /etc/os-release): "
-                       "name the archive with --mirror URL");
+                       "this is not a Debian system (no VERSION_CODENAME in /etc/os-release); specify the archive with "
+                       "--mirror URL");
     rf_automirrors struct rf_mirrors found = {0};
     rf_autofree char *list = rf_format("%s/etc/apt/sources.list", sysroot);
     rf_autofree char *directory = rf_format("%s/etc/apt/sources.list.d", sysroot);
@@ -206,7 +206,7 @@ int rf_apt_mirrors(const char *sysroot, struct rf_mirrors *ret_mirrors, rf_error
     read_directory(directory, codename, &found);
     if (!found.main)
         return rf_fail(err, RF_BAD_MACHINE,
-                       "apt's sources name no mirror of %s main: name the archive with --mirror URL", codename);
+                       "the apt sources list no mirror for %s main; specify the archive with --mirror URL", codename);
     *ret_mirrors = found;
     found = (struct rf_mirrors){0};
     return 0;

@@ -21,7 +21,8 @@ static int remove_matches(const char *root, const char *pattern, rf_error **err)
                 continue;
             outcome = rf_tree_inside(root, found.gl_pathv[i])
                           ? rf_remove_tree(found.gl_pathv[i], err)
-                          : rf_fail(err, RF_FAILED, "%s can't be removed: a link on the way leads out of the root",
+                          : rf_fail(err, RF_FAILED,
+                                    "cannot remove %s: a symbolic link in its path leads outside the root file system",
                                     found.gl_pathv[i]);
         }
     globfree(&found);
@@ -33,7 +34,7 @@ static int remove_file(void *data, const char *path, const char *below, const st
     (void)data;
     (void)below;
     if (S_ISREG(status->st_mode) && unlink(path) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be removed", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot remove %s", path);
     return 0;
 }
 

@@ -141,12 +141,12 @@ static int fail_run(const struct rf_debstrap *wanted, const struct rf_result *re
     const char *output = result->err[strspn(result->err, " \n")] ? result->err : result->out;
     rf_autofree char *lines = telling_lines(output);
     rf_error *error = NULL;
-    rf_fail(&error, RF_FAILED, "mmdebstrap ended with status %d%s%s", result->status,
-            *lines ? ":" : " and said nothing", lines);
+    rf_fail(&error, RF_FAILED, "mmdebstrap exited with status %d%s%s", result->status, *lines ? ":" : " and no output",
+            lines);
     if (about_a_key(output))
         rf_fail(&error, RF_BAD_MACHINE,
-                "%s lacks the key that signs suite %s: apt-get update && apt-get install debian-archive-keyring (the "
-                "newest there is for this machine), or name another keyring by --keyring",
+                "%s lacks the signing key of suite %s; run apt-get update && apt-get install debian-archive-keyring, "
+                "or specify another keyring with --keyring",
                 wanted->keyring, wanted->suite);
     if (err)
         *err = RF_STEAL(error);

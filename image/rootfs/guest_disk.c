@@ -73,7 +73,7 @@ static int make_table(struct rf_step_env *env, const struct rf_guest_disk *disk,
 {
     rf_autofd int fd = open(disk->raw, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
     if (fd < 0 || ftruncate(fd, (off_t)size) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be made", disk->raw);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot create %s", disk->raw);
     rf_autofree char *table = rf_guest_disk_table(disk->name, size);
     return run(env, disk->date, RF_ARGV("sfdisk", "--quiet", "--no-reread", "--no-tell-kernel", disk->raw), table, err);
 }
@@ -141,7 +141,7 @@ static int make_bios(struct rf_step_env *env, const struct rf_guest_disk *disk, 
         return -1;
     rf_autofd int fd = open(disk->raw, O_RDWR | O_CLOEXEC);
     if (fd < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be opened", disk->raw);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot open %s", disk->raw);
     return rf_bios_boot_write(fd, BIOS_AT_MIB * RF_MIB, RF_MIB, boot, core, err);
 }
 
@@ -226,13 +226,13 @@ static int compare(struct rf_step_env *env, const struct rf_guest_overlay *overl
     rf_autofree char *beside =
         rf_format("%.*s/%s", (int)(strrchr(overlay->output, '/') - overlay->output), overlay->output, name);
     if (link(overlay->base, beside) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be linked to %s", overlay->base, beside);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot link %s to %s", overlay->base, beside);
     int outcome = convert(env,
                           RF_ARGV("qemu-img", "compare", "-p", "-T", cache_mode(overlay), "-f", "qcow2", "-F", "raw",
                                   overlay->output, overlay->raw),
                           err);
     unlink(beside);
-    return outcome < 0 ? rf_wrap(err, "%s does not hold what it was made of", overlay->output) : 0;
+    return outcome < 0 ? rf_wrap(err, "verification failed: %s differs from its source image", overlay->output) : 0;
 }
 
 int rf_guest_disk_overlay(struct rf_step_env *env, const struct rf_guest_overlay *overlay, rf_error **err)
@@ -241,5 +241,5 @@ int rf_guest_disk_overlay(struct rf_step_env *env, const struct rf_guest_overlay
     if (forget_mount(env, overlay, err) < 0 || differ(env, overlay, thin, err) < 0 ||
         pack_difference(env, overlay, thin, err) < 0 || compare(env, overlay, err) < 0)
         return -1;
-    return unlink(thin) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "%s can't be removed", thin) : 0;
+    return unlink(thin) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot remove %s", thin) : 0;
 }

@@ -144,7 +144,7 @@ static int finish(struct session *session, rf_error **err)
         return -1;
     if (rf_exists(there) && rf_run_argv(session->env->runner, RF_ARGV("umount", there), err) < 0)
         return -1;
-    return unlink(policy) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "%s can't be removed", policy) : 0;
+    return unlink(policy) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot remove %s", policy) : 0;
 }
 
 int rf_install_packages(struct rf_step_env *env, const struct rf_install *wanted, rf_error **err)
@@ -161,7 +161,7 @@ int rf_install_packages(struct rf_step_env *env, const struct rf_install *wanted
     if (prepare(&session, err) < 0 || write_config(&session, wanted->lists, err) < 0)
         return -1;
     if (download(&session, NULL) < 0 && download_newer(&session, err) < 0)
-        return rf_wrap(err, "the archive lacks a package of %s, or can't be reached", wanted->packages[0]);
+        return rf_wrap(err, "the archive is unreachable or lacks a package of %s", wanted->packages[0]);
     if (set_up(&session, err) < 0)
         return -1;
     return finish(&session, err);

@@ -11,8 +11,8 @@
 #include <sys/ioctl.h>
 
 #define LOOP_ADVICE                                                                                                    \
-    "a recipe's image is made on a mounted disk, which takes a loop device: `modprobe loop`; in a container, give it " \
-    "/dev/loop-control and some /dev/loopN, or build on a machine"
+    "building a recipe's image requires a loop device: run `modprobe loop`; in a container, pass in "                  \
+    "/dev/loop-control and some /dev/loopN, or build on the host"
 
 /* Somebody's, also where this container does not see whose. */
 static bool is_taken(int number)
@@ -28,7 +28,7 @@ static int try_loop(int control, int number, rf_error **err)
     ioctl(control, LOOP_CTL_ADD, number);
     rf_autofd int fd = open(path, O_RDWR | O_CLOEXEC);
     if (fd < 0)
-        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "the loop device %s can't be opened (" LOOP_ADVICE ")", path);
+        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "cannot open loop device %s (" LOOP_ADVICE ")", path);
     return 0;
 }
 
@@ -38,7 +38,7 @@ unsigned rf_loop_count(unsigned most, rf_error **err)
     rf_autofd int control = open("/dev/loop-control", O_RDWR | O_CLOEXEC);
     int number = control < 0 ? -1 : ioctl(control, LOOP_CTL_GET_FREE);
     if (number < 0) {
-        rf_fail_errno(err, RF_BAD_MACHINE, errno, "there is no loop device (" LOOP_ADVICE ")");
+        rf_fail_errno(err, RF_BAD_MACHINE, errno, "no loop device is available (" LOOP_ADVICE ")");
         return 0;
     }
     unsigned count = 0;
@@ -57,7 +57,7 @@ static int mount_disk(const struct rf_mounted *mounted, const char *raw, uint64_
     rf_autofree char *options =
         rf_format("loop,offset=%" PRIu64 ",sizelimit=%" PRIu64 ",noload,noatime,discard,noinit_itable", offset, size);
     if (rf_run_argv(mounted->env->runner, RF_ARGV("mount", "-t", "ext4", "-o", options, raw, mounted->root), err) < 0)
-        return rf_wrap(err, "%s can't be mounted (" LOOP_ADVICE ")", raw);
+        return rf_wrap(err, "cannot mount %s (" LOOP_ADVICE ")", raw);
     return 0;
 }
 

@@ -33,14 +33,14 @@ int rf_sandbox_enter(struct rf_sandbox *self, rf_error **err)
     rf_autofd int mounts = open_self("mnt"), directory = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (mounts < 0 || directory < 0 || unshare(CLONE_NEWNS) < 0)
         return rf_fail_errno(err, RF_BAD_MACHINE, errno,
-                             "no mount namespace can be had (it takes root, and in a container CAP_SYS_ADMIN)");
+                             "cannot create a mount namespace (requires root and, in a container, CAP_SYS_ADMIN)");
     *self = (struct rf_sandbox){.mounts = mounts, .net = -1, .directory = directory, .mask = umask(022)};
     mounts = directory = -1;
     /* Ours stay inside; what the system unmounts outside still goes away in here, so that nothing of it is held. */
     if (mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) < 0) {
         int why = errno;
         rf_sandbox_leave(self);
-        return rf_fail_errno(err, RF_BAD_MACHINE, why, "mounts can't be kept apart from the system's");
+        return rf_fail_errno(err, RF_BAD_MACHINE, why, "cannot make the mount namespace private");
     }
     return 0;
 }
@@ -71,13 +71,13 @@ int rf_sandbox_offline(struct rf_sandbox *self, rf_error **err)
 {
     rf_autofd int net = open_self("net");
     if (net < 0 || unshare(CLONE_NEWNET) < 0)
-        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "no network namespace can be had");
+        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "cannot create a network namespace");
     self->net = net;
     net = -1;
     rf_autofd int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     struct ifreq request = {.ifr_name = "lo", .ifr_flags = IFF_UP | IFF_RUNNING};
     if (fd < 0 || ioctl(fd, SIOCSIFFLAGS, &request) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "the loopback device can't be brought up");
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot bring up the loopback interface");
     return 0;
 }
 
@@ -88,7 +88,7 @@ static int mount_new(const char *type, const char *root, const char *below, unsi
     if (rf_make_dirs(at, 0755, err) < 0)
         return -1;
     if (mount(type, at, type, flags, options) < 0)
-        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "%s can't be mounted at %s", type, at);
+        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "cannot mount %s at %s", type, at);
     return 0;
 }
 
@@ -98,7 +98,7 @@ static int add_device(const char *root, const char *name, rf_error **err)
     rf_autofree char *from = rf_format("/dev/%s", name), *to = rf_format("%s/dev/%s", root, name);
     rf_autofd int fd = open(to, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
     if (fd < 0 || mount(from, to, NULL, MS_BIND, NULL) < 0)
-        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "%s can't be given to %s", from, root);
+        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "cannot bind-mount %s into %s", from, root);
     return 0;
 }
 
@@ -118,7 +118,7 @@ static int add_devices(const char *root, rf_error **err)
     for (size_t i = 0; i < RF_COUNT(links); i++) {
         rf_autofree char *path = rf_format("%s/dev/%s", root, links[i].name);
         if (symlink(links[i].target, path) < 0)
-            return rf_fail_errno(err, RF_FAILED, errno, "link %s can't be made", path);
+            return rf_fail_errno(err, RF_FAILED, errno, "cannot create link %s", path);
     }
     rf_autofree char *shared = rf_format("%s/dev/shm", root);
     return rf_make_dirs(shared, 01777, err);
@@ -144,7 +144,7 @@ int rf_sandbox_empty(const char *root, rf_error **err)
     for (size_t i = 0; i < RF_COUNT(below); i++) {
         rf_autofree char *at = rf_format("%s%s", root, below[i]);
         if (umount2(at, MNT_DETACH) < 0) /* with what is mounted below it */
-            return rf_fail_errno(err, RF_FAILED, errno, "%s can't be unmounted", at);
+            return rf_fail_errno(err, RF_FAILED, errno, "cannot unmount %s", at);
     }
     return 0;
 }

@@ -30,7 +30,7 @@ static int walk_entry(const char *top, const char *below, const char *name, rf_t
     rf_autofree char *path = rf_format("%s/%s", top, deeper);
     struct stat status;
     if (lstat(path, &status) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be looked at", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot stat %s", path);
     if (visit(data, path, deeper, &status, err) < 0)
         return -1;
     return S_ISDIR(status.st_mode) ? walk(top, deeper, visit, data, err) : 0;
@@ -42,7 +42,7 @@ static int walk(const char *top, const char *below, rf_tree_visit *visit, void *
     struct dirent **names = NULL;
     int count = scandir(path, &names, no_dots, by_name);
     if (count < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "directory %s can't be read", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read directory %s", path);
     int outcome = 0;
     for (int i = 0; i < count; i++) {
         if (outcome == 0)
@@ -69,7 +69,7 @@ static int set_date(const char *path, time_t date, rf_error **err)
 {
     const struct timespec times[2] = {{.tv_sec = date}, {.tv_sec = date}};
     if (utimensat(AT_FDCWD, path, times, AT_SYMLINK_NOFOLLOW) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be dated", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot set the modification time of %s", path);
     return 0;
 }
 
@@ -77,12 +77,12 @@ static int put_link(const char *from, const char *to, rf_error **err)
 {
     rf_autofree char *target = link_target(from);
     if (!target)
-        return rf_fail_errno(err, RF_FAILED, errno, "link %s can't be read", from);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read link %s", from);
     rf_autofree char *old = link_target(to);
     if (old && strcmp(old, target) == 0)
         return 0;
     if ((unlink(to) < 0 && errno != ENOENT) || symlink(target, to) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "link %s can't be made", to);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot create link %s", to);
     return 0;
 }
 
@@ -98,7 +98,7 @@ static int put_file(const char *from, const char *to, const struct stat *status,
     if (rf_read_file(from, FILE_MAX, &text, &size, err) < 0)
         return -1;
     if (unlink(to) < 0 && errno != ENOENT)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be replaced", to);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot replace %s", to);
     return rf_write_file(to, text, size, mode_of(status), err);
 }
 
@@ -123,7 +123,7 @@ static int overlay_entry(void *data, const char *path, const char *below, const 
         return 0;
     rf_autofree char *to = rf_format("%s/%s", self->to, below);
     if (!rf_tree_inside(self->to, to))
-        return rf_fail(err, RF_FAILED, "%s can't be written: a link on the way leads out of %s", to, self->to);
+        return rf_fail(err, RF_FAILED, "cannot write %s: a symbolic link in its path leads outside %s", to, self->to);
     if (S_ISDIR(status->st_mode))
         return rf_make_dirs(to, 0755, err);
     if (S_ISLNK(status->st_mode) ? put_link(path, to, err) < 0 : put_file(path, to, status, err) < 0)
@@ -232,7 +232,7 @@ static int normalise_entry(void *data, const char *path, const char *below, cons
     (void)below;
     const mode_t mode = S_ISDIR(status->st_mode) ? 0755 : mode_of(status);
     if (lchown(path, 0, 0) < 0 || (!S_ISLNK(status->st_mode) && chmod(path, mode) < 0))
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be given to root", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot change the owner of %s to root", path);
     return set_date(path, *(const time_t *)data, err);
 }
 

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../docs/reference/profile.schema.json
 #
-# A mirrored server that runs the customer's directory and nothing else: the least that is useful, and quick to install. What each block
-# means is explained in ../musterkunde.yaml and docs/reference/profile.md.
+# A mirrored server that runs only a domain controller: minimal and quick to install.
+# The keys are explained in ../musterkunde.yaml and docs/reference/profile.md.
 richtfest: 1
 
 node:
@@ -11,7 +11,7 @@ node:
   admins:
     - name: jiku
       ssh_keys:
-        # EXAMPLE KEY: REPLACE IT by the line of your own public key. Nobody has its private half.
+        # EXAMPLE KEY: REPLACE IT with your own public key. The installer rejects this one.
         - ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIEXAMPLE/REPLACE/THIS/BY/YOUR/OWN/PUBLIC/KEY example-replace-me
 
 requires:

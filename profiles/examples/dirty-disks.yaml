@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../docs/reference/profile.schema.json
 #
-# A rented server that comes with a system of the provider's, or the customer's before, on both disks: they are named, and what lies on
-# them is destroyed (docs/how-to/dirty-disks.md). What each block means is explained in ../musterkunde.yaml and docs/reference/profile.md.
+# A rented server with a previous system on both disks. The profile consents to wiping them
+# (docs/how-to/dirty-disks.md). The keys are explained in ../musterkunde.yaml and docs/reference/profile.md.
 richtfest: 1
 
 node:
@@ -11,7 +11,7 @@ node:
   admins:
     - name: jiku
       ssh_keys:
-        # EXAMPLE KEY: REPLACE IT by the line of your own public key. Nobody has its private half.
+        # EXAMPLE KEY: REPLACE IT with your own public key. The installer rejects this one.
         - ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIEXAMPLE/REPLACE/THIS/BY/YOUR/OWN/PUBLIC/KEY example-replace-me
 
 requires:
@@ -20,7 +20,7 @@ requires:
   storage: 1 TB
   kvm: true
 
-# The serial numbers are those that `richtfest inventory`, or the refusal of the first try, shows. Any other disk stays as it is.
+# Take the serial numbers from `richtfest inventory` or the installer's refusal. Other disks are left untouched.
 storage:
   disks:
     match: {size: ">= 1 TB"}

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../docs/reference/profile.schema.json
 #
-# A small rented virtual server (VDS) with one disk: no mirror, so keep a backup elsewhere. What each block means is explained in
-# ../musterkunde.yaml and docs/reference/profile.md.
+# A small virtual server (VDS) with one disk. There is no redundancy, so keep a backup elsewhere.
+# The keys are explained in ../musterkunde.yaml and docs/reference/profile.md.
 richtfest: 1
 
 node:
@@ -11,7 +11,7 @@ node:
   admins:
     - name: jiku
       ssh_keys:
-        # EXAMPLE KEY: REPLACE IT by the line of your own public key. Nobody has its private half.
+        # EXAMPLE KEY: REPLACE IT with your own public key. The installer rejects this one.
         - ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIEXAMPLE/REPLACE/THIS/BY/YOUR/OWN/PUBLIC/KEY example-replace-me
 
 requires:
@@ -20,7 +20,7 @@ requires:
   storage: 60 GB
   kvm: true
 
-# The only disk there is. `count` is 1 for `single`, the network's defaults are DHCP and 10.20.0.0/24 for the guests.
+# `count` defaults to 1 for `single`. The network defaults to DHCP, with 10.20.0.0/24 for the guests.
 storage:
   level: single
 

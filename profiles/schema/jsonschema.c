@@ -47,7 +47,7 @@ json_t *rf_profile_json_schema(void)
 {
     json_t *schema =
         json_pack("{ss ss ss}", "$schema", "https://json-schema.org/draft/2020-12/schema", "title", "Richtfest profile",
-                  "description", "What a node should be. Rules between fields are checked by `richtfest check`.");
+                  "description", "The desired state of a node. Rules between fields are checked by `richtfest check`.");
     rf_autojson json_t *map = rf_schema_map(&rf_profile_table, NULL);
     json_object_update(schema, map);
     return schema;

@@ -50,7 +50,7 @@ const char *rf_scalar(const struct rf_place *place, const rf_node *node)
 {
     const struct rf_field *field = place->field;
     if (node->kind != RF_NODE_TEXT)
-        rf_place_problem(place, node, "must be one value, not %s; write for example %s", kind_name(node),
+        rf_place_problem(place, node, "must be a single value, not %s; write for example %s", kind_name(node),
                          field->example);
     else if ((rf_node_empty(node) || !*node->text) && field->type == &rf_type_texts)
         rf_place_problem(place, node, "has no value; write %s", field->pattern->wants);
@@ -134,12 +134,12 @@ static const struct rf_field *report_unknown(struct rf_parse *parse, const struc
     } else if (unsupported) {
         rf_parse_problem(parse, line, column, full, "not supported by this version; %s", unsupported->instead);
     } else if (elsewhere) {
-        rf_parse_problem(parse, line, column, full, "unknown key here; its place is `%s`", elsewhere->name);
+        rf_parse_problem(parse, line, column, full, "unknown key here; it belongs at `%s`", elsewhere->name);
     } else if ((meant = find_meant(table, group, child->key))) {
         rf_parse_problem(parse, line, column, full, "unknown key; did you mean `%s`?", rf_field_key(meant));
     } else {
         rf_autofree char *known = known_keys(table, group);
-        rf_parse_problem(parse, line, column, full, "unknown key; known here: %s", known);
+        rf_parse_problem(parse, line, column, full, "unknown key; valid keys: %s", known);
     }
     return meant;
 }
@@ -184,7 +184,7 @@ static void report_twice(struct rf_parse *parse, const char *path, const rf_node
 {
     rf_autofree char *shown = rf_shown(child->key);
     rf_autofree char *full = join(path, shown);
-    rf_parse_problem(parse, child->key_line, child->key_column, full, "given twice; the first is in line %u",
+    rf_parse_problem(parse, child->key_line, child->key_column, full, "duplicate key; first defined in line %u",
                      first->key_line);
 }
 
@@ -235,8 +235,7 @@ void rf_parse_map(struct rf_parse *parse, const struct rf_table *table, const st
 static bool check_format(struct rf_parse *parse, const rf_node *root)
 {
     if (root->kind != RF_NODE_MAP) {
-        rf_parse_problem(parse, root->line, root->column, "",
-                         "this is no profile; a profile begins with `richtfest: 1`");
+        rf_parse_problem(parse, root->line, root->column, "", "not a profile; a profile begins with `richtfest: 1`");
         return false;
     }
     const rf_node *format = rf_node_child(root, "richtfest");
@@ -249,7 +248,7 @@ static bool check_format(struct rf_parse *parse, const rf_node *root)
     rf_autofree char *shown = other ? rf_shown(format->text) : NULL;
     if (other)
         rf_parse_problem(parse, format->line, format->column, "richtfest",
-                         "this is a profile of format %s, and this version reads format %d only", shown,
+                         "the profile has format %s, but this version supports only format %d", shown,
                          RF_PROFILE_FORMAT);
     return !other;
 }
@@ -273,7 +272,7 @@ static void report_left_out(const struct rf_parse *parse)
 static rf_profile *read_text(const char *name, const char *text, size_t size, rf_problems *problems)
 {
     if (size > RF_PROFILE_MAX) {
-        rf_problem_at(problems, name, 0, 0, NULL, "larger than %u KiB; this is no profile", RF_PROFILE_MAX >> 10);
+        rf_problem_at(problems, name, 0, 0, NULL, "exceeds the limit of %u KiB for a profile", RF_PROFILE_MAX >> 10);
         return NULL;
     }
     rf_autonode rf_node *root = rf_yaml_read(name, text, size, problems);

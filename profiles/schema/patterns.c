@@ -27,7 +27,7 @@ static char *check_hostname(const char *text)
     const char *dot = strrchr(text, '.');
     const char *last = dot ? dot + 1 : text;
     if (strspn(last, "0123456789") == strlen(last)) /* RFC 1123, 2.1: it would read as an address */
-        return rf_format("\"%s\" is not a host name; its last part can't be a number", text);
+        return rf_format("\"%s\" is not a host name; its last label must not be a number", text);
     return NULL;
 }
 
@@ -59,8 +59,8 @@ static char *check_ports(const char *text)
     const char *slash = strchr(text, '/'), *dash = strchr(text, '-');
     unsigned long first = slash ? strtoul(slash + 1, NULL, 10) : 1, last = dash ? strtoul(dash + 1, NULL, 10) : first;
     if (first > 65535 || last > 65535)
-        return rf_format("\"%s\": ports end at 65535", text);
-    return first > last ? rf_format("\"%s\": the smaller port comes first", text) : NULL;
+        return rf_format("\"%s\": the highest port is 65535", text);
+    return first > last ? rf_format("\"%s\": the lower port must come first", text) : NULL;
 }
 
 static char *check_port(const char *text)
@@ -81,14 +81,14 @@ const struct rf_pattern rf_pattern_node_id = {
     .name = "node id",
     .regex = "^[a-z]([a-z0-9-]{0,30}[a-z0-9])?$",
     .max = 32,
-    .wants = "1 to 32 lower-case letters, digits and hyphens, the first a letter, the last no hyphen",
+    .wants = "1 to 32 lower-case letters, digits and hyphens, starting with a letter and not ending with a hyphen",
 };
 
 const struct rf_pattern rf_pattern_hostname = {
     .name = "host name",
     .regex = "^" LABEL "([.]" LABEL ")*$",
     .max = 64, /* HOST_NAME_MAX of Linux: sethostname(2) takes no more */
-    .wants = "lower-case letters, digits and hyphens in parts joined by dots, at most 64 characters together",
+    .wants = "dot-separated labels of lower-case letters, digits and hyphens, at most 64 characters in total",
     .check = check_hostname,
 };
 
@@ -96,14 +96,14 @@ const struct rf_pattern rf_pattern_user = {
     .name = "user name",
     .regex = "^[a-z_][a-z0-9_-]*$", /* Debian's NAME_REGEX (adduser.conf(5)), without dots and capitals */
     .max = 32,                      /* useradd(8) */
-    .wants = "1 to 32 lower-case letters, digits, \"_\" and \"-\", the first a letter or \"_\"",
+    .wants = "1 to 32 lower-case letters, digits, \"_\" and \"-\", starting with a letter or \"_\"",
 };
 
 const struct rf_pattern rf_pattern_ssh_key = {
     .name = "SSH public key",
     .regex = "^(ssh-|ecdsa-|sk-)[a-z0-9@.-]+ [A-Za-z0-9+/]+={0,2}( [^\n\r]*)?$",
     .max = 4096,
-    .wants = "one line as it stands in a .pub file, for example \"ssh-ed25519 AAAA… name@place\"",
+    .wants = "one line of a .pub file, for example \"ssh-ed25519 AAAA… name@place\"",
     .secret = true, /* a private key pasted by mistake */
     .mistake = rf_ssh_key_mistake,
     .check = rf_ssh_key_check,
@@ -113,7 +113,7 @@ const struct rf_pattern rf_pattern_timezone = {
     .name = "time zone",
     .regex = "^[A-Za-z]+(/[A-Za-z0-9_+-]+){0,2}$",
     .max = 64,
-    .wants = "a name of the tz database, for example \"Europe/Berlin\" or \"UTC\"",
+    .wants = "a name from the tz database, for example \"Europe/Berlin\" or \"UTC\"",
     .check = check_timezone,
 };
 
@@ -144,7 +144,7 @@ const struct rf_pattern rf_pattern_bridge = {
     .name = "bridge name",
     .regex = "^[a-z]([a-z0-9-]{0,9}[a-z0-9])?$",
     .max = 11, /* with "rfb-" before it an interface's name: IFNAMSIZ, netdevice(7) */
-    .wants = "1 to 11 lower-case letters, digits and hyphens, the first a letter, for example \"lan\"",
+    .wants = "1 to 11 lower-case letters, digits and hyphens, starting with a letter, for example \"lan\"",
 };
 
 const struct rf_pattern rf_pattern_open = {
@@ -159,7 +159,7 @@ const struct rf_pattern rf_pattern_endpoint = {
     .name = "host name or IPv4 address",
     .regex = "^" LABEL "([.]" LABEL ")*$",
     .max = 253, /* RFC 1035, 2.3.4 */
-    .wants = "what the peers find the node by, for example \"vpn.musterkunde.example\" or \"203.0.113.10\"",
+    .wants = "the name or address that peers connect to, for example \"vpn.musterkunde.example\" or \"203.0.113.10\"",
     .check = check_endpoint,
 };
 
@@ -189,7 +189,7 @@ const struct rf_pattern rf_pattern_url = {
     .name = "URL",
     .regex = "^https?://([!-.0-;=A-~]+@)?([A-Za-z0-9.-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?([/?#][!-~]*)?$",
     .max = 2048,
-    .wants = "a whole http or https address, for example \"https://hooks.msp.example/richtfest\"",
+    .wants = "a complete http or https URL, for example \"https://hooks.msp.example/richtfest\"",
     .secret = true, /* hooks carry their token in the path */
     .check = check_port,
 };
@@ -202,10 +202,10 @@ const struct rf_pattern rf_pattern_sha256 = {
 };
 
 const struct rf_pattern rf_pattern_server = {
-    .name = "server's URL",
+    .name = "server URL",
     .regex = "^https?://([A-Za-z0-9.-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?(/[A-Za-z0-9._~/-]*)?$",
     .max = 512,
-    .wants = "an http or https address without user or password, for example \"http://tang.msp.example\"",
+    .wants = "an http or https URL without credentials, for example \"http://tang.msp.example\"",
     .secret = true, /* where one was written all the same */
     .check = check_port,
 };
@@ -222,8 +222,8 @@ const struct rf_pattern rf_pattern_acme_directory = {
     .name = "directory URL",
     .regex = "^https://" LABEL "([.]" LABEL ")*(:[0-9]{1,5})?(/[A-Za-z0-9._~-]+)*/?$",
     .max = 253,
-    .wants = "the authority's https address for ACME clients, for example "
-             "\"https://ca.musterkunde.example/acme/acme/directory\"",
+    .wants =
+        "the https URL of the CA's ACME directory, for example \"https://ca.musterkunde.example/acme/acme/directory\"",
     .check = check_port,
 };
 
@@ -231,7 +231,7 @@ const struct rf_pattern rf_pattern_glob = {
     .name = "text",
     .regex = "^[^*]+[*]?$",
     .max = 128,
-    .wants = "the exact text; a \"*\" may stand at the end for any rest",
+    .wants = "the exact text, optionally ending with the wildcard \"*\"",
 };
 
 /* Who consents to lose data says of which disks, one by one. */
@@ -240,7 +240,7 @@ static char *mistake_disk(const char *text)
     if (!strchr(text, '*'))
         return NULL;
     rf_autofree char *shown = rf_shown(text);
-    return rf_format("\"%s\" may mean several disks; write the whole serial number of each disk", shown);
+    return rf_format("\"%s\" may match several disks; write the full serial number of each disk", shown);
 }
 
 const struct rf_pattern rf_pattern_disk = {
@@ -248,7 +248,7 @@ const struct rf_pattern rf_pattern_disk = {
     .regex =
         "^[!-)+-~]([ -)+-~]*[!-)+-~])?$", /* printable ASCII but "*", as raid/inventory/sysfs.c cleans what the hardware says */
     .max = 256,
-    .wants = "what `richtfest inventory` shows as the disk's serial, or wwn, for example \"S4EVNF0M123456\"",
+    .wants = "the disk's serial or wwn as shown by `richtfest inventory`, for example \"S4EVNF0M123456\"",
     .mistake = mistake_disk,
 };
 
@@ -256,7 +256,7 @@ const struct rf_pattern rf_pattern_guest = {
     .name = "guest name",
     .regex = "^" LABEL "$",
     .max = 63,
-    .wants = "one part of a host name: lower-case letters, digits and hyphens, at most 63",
+    .wants = "a host name label: at most 63 lower-case letters, digits and hyphens",
     .check = check_hostname,
 };
 
@@ -271,7 +271,7 @@ const struct rf_pattern rf_pattern_peer = {
     .name = "peer name",
     .regex = "^" LABEL "$",
     .max = 63,
-    .wants = "lower-case letters, digits and hyphens, at most 63, for example \"laptop-anna\"",
+    .wants = "at most 63 lower-case letters, digits and hyphens, for example \"laptop-anna\"",
 };
 
 const struct rf_pattern rf_pattern_recipe = {
@@ -284,7 +284,7 @@ const struct rf_pattern rf_pattern_recipe = {
 const struct rf_pattern rf_pattern_size = {.name = "size", .regex = "^" SIZE "$", .max = 32};
 
 const struct rf_pattern rf_pattern_band = {
-    .name = "size band",
+    .name = "size range",
     .regex = "^((>=|<=) ?)?" SIZE "$|^" SIZE " ?[.][.] ?" SIZE "$",
     .max = 64,
 };
@@ -306,7 +306,7 @@ char *rf_pattern_check(const struct rf_pattern *pattern, const char *text)
         return mistake;
     for (const char *c = text; *c; c++)
         if ((unsigned char)*c < 0x20 || *c == 0x7F) /* double quotes let one write "\e" or "\n" */
-            return rf_format("not a valid %s: it holds a control character", pattern->name);
+            return rf_format("not a valid %s: it contains a control character", pattern->name);
     if (strlen(text) <= pattern->max && matches(pattern->regex, text))
         return pattern->check ? pattern->check(text) : NULL;
     if (pattern->secret)

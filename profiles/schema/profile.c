@@ -20,7 +20,7 @@ static int read_bounded(int fd, const char *name, char *text, size_t *ret_size, 
         if (got < 0 && errno == EINTR)
             continue;
         if (got < 0)
-            return rf_fail_errno(err, RF_BAD_PROFILE, errno, "reading %s", name);
+            return rf_fail_errno(err, RF_BAD_PROFILE, errno, "cannot read %s", name);
         if (got == 0)
             break;
         size += (size_t)got;
@@ -35,7 +35,7 @@ int rf_profile_load(const char *path, rf_profile **ret_profile, rf_problems *pro
     const char *name = standard ? "<stdin>" : path;
     rf_autofd int opened = standard ? -1 : open(path, O_RDONLY | O_CLOEXEC);
     if (!standard && opened < 0)
-        return rf_fail_errno(err, RF_BAD_PROFILE, errno, "opening %s", path);
+        return rf_fail_errno(err, RF_BAD_PROFILE, errno, "cannot open %s", path);
     rf_autofree char *text = rf_alloc(RF_PROFILE_MAX + 1);
     size_t size = 0;
     if (read_bounded(standard ? STDIN_FILENO : opened, name, text, &size, err))

@@ -62,12 +62,11 @@ static void check_admin_names(const struct rf_rule_run *run)
         const char *name = profile->node.admins[i].name;
         rf_autofree char *path = rf_format("node.admins[%zu].name", i);
         if (name && system_account(name))
-            rf_rule_report(run, path, "\"%s\" is an account of the system; choose another name", name);
+            rf_rule_report(run, path, "\"%s\" is a system account; choose another name", name);
         for (size_t j = 0; name && j < i; j++)
             if (profile->node.admins[j].name && !strcmp(name, profile->node.admins[j].name)) {
                 rf_rule_report(run, path,
-                               "\"%s\" is also node.admins[%zu]; give each person one entry with all their keys", name,
-                               j);
+                               "\"%s\" duplicates node.admins[%zu]; list all of a person's keys in one entry", name, j);
                 break;
             }
     }
@@ -85,7 +84,7 @@ static void check_handover(const struct rf_rule_run *run)
                 return;
     if (keys && (profile->guests_count || encrypted))
         rf_rule_report(run, "node.admins",
-                       "no key here can receive %s encrypted by age; add an ssh-ed25519 or ssh-rsa key",
+                       "none of these keys can receive %s encrypted with age; add an ssh-ed25519 or ssh-rsa key",
                        profile->guests_count ? "the guests' passwords, which are"
                                              : "the recovery key of `storage.encryption`, which is");
 }
@@ -95,9 +94,9 @@ static void check_restore(const struct rf_rule_run *run)
 {
     const char *url = run->profile->node.restore.url, *sha256 = run->profile->node.restore.sha256;
     if (url && !sha256 && !rf_rule_broken(run, "node.restore.sha256"))
-        rf_rule_report(run, "node.restore", "which file is it? write `sha256: …` beside it, as `sha256sum` prints it");
+        rf_rule_report(run, "node.restore", "`url` requires `sha256`; add the checksum that `sha256sum` prints");
     if (sha256 && !url && !rf_rule_broken(run, "node.restore.url"))
-        rf_rule_report(run, "node.restore", "where does it lie? write `url: …` beside it");
+        rf_rule_report(run, "node.restore", "`sha256` requires `url`; add the URL of the backup");
 }
 
 /* RFC 1918, 3, and the shared addresses of RFC 6598. */
@@ -125,13 +124,12 @@ bool rf_rule_subnet(const struct rf_rule_run *run, const char *key, const char *
     uint32_t mask = prefix ? UINT32_MAX << (32 - prefix) : 0;
     if (address & ~mask) {
         parsed.s_addr = htonl(address & mask);
-        rf_rule_report(run, key, "\"%s\" is an address inside a network; write \"%s/%u\"", subnet, inet_ntoa(parsed),
-                       prefix);
+        rf_rule_report(run, key, "\"%s\" has host bits set; write \"%s/%u\"", subnet, inet_ntoa(parsed), prefix);
         return false;
     }
     if (!private_network(address, prefix))
-        rf_rule_report(run, key, "\"%s\" is not private; take one out of 10.0.0.0/8, 172.16.0.0/12 or 192.168.0.0/16",
-                       subnet);
+        rf_rule_report(run, key,
+                       "\"%s\" is not private; choose a subnet of 10.0.0.0/8, 172.16.0.0/12 or 192.168.0.0/16", subnet);
     *ret = (struct rf_rule_subnet){address, mask};
     return true;
 }
@@ -164,7 +162,7 @@ static void check_guest_names(const struct rf_rule_run *run)
         const struct rf_guest *first = rf_rule_guest(profile, profile->guests[i].name);
         rf_autofree char *path = rf_format("guests[%zu].name", i);
         if (first && first != &profile->guests[i])
-            rf_rule_report(run, path, "\"%s\" is also guests[%zu]; each guest needs a name of its own", first->name,
+            rf_rule_report(run, path, "\"%s\" duplicates guests[%zu]; guest names must be unique", first->name,
                            (size_t)(first - profile->guests));
     }
 }
@@ -181,7 +179,7 @@ static void check_computer_names(const struct rf_rule_run *run)
         if (!known || !guest->name || strlen(guest->name) <= COMPUTER_NAME_MAX)
             continue;
         rf_autofree char *path = rf_format("guests[%zu].name", i);
-        rf_rule_report(run, path, "\"%s\" is too long for a computer in a directory; at most %d characters",
+        rf_rule_report(run, path, "\"%s\" is too long for a domain computer name; the limit is %d characters",
                        guest->name, COMPUTER_NAME_MAX);
     }
 }
@@ -198,7 +196,8 @@ void rf_rule_no_guest(const struct rf_rule_run *run, const struct rf_guest *aski
     if (meant)
         rf_rule_report(run, path, "no guest is named \"%s\"; did you mean `%s`?", name, meant);
     else
-        rf_rule_report(run, path, "no guest is named \"%s\"; write the `name` of one, or leave it out", name);
+        rf_rule_report(run, path, "no guest is named \"%s\"; use the `name` of a guest in this profile, or remove it",
+                       name);
 }
 
 static void check_directory(const struct rf_rule_run *run)
@@ -240,50 +239,44 @@ static void check_cycles(const struct rf_rule_run *run)
             rf_append(&way, " → %s", at->name);
         } while (at != start);
         rf_autofree char *path = rf_format("guests[%zu].directory", i);
-        rf_rule_report(run, path, "goes round in a circle (%s); one of them must have no directory", way);
+        rf_rule_report(run, path, "circular dependency (%s); remove `directory` from one of these guests", way);
     }
 }
 
 const struct rf_rule rf_rules[] = {
-    {"hostname", "`node.hostname` has a domain, so at least one dot.", check_hostname},
-    {"admin-names", "No two admins have the same name, and none has that of an account of the system.",
-     check_admin_names},
-    {"handover",
-     "Where there are guests, or `storage.encryption`, at least one admin has an ssh-ed25519 or ssh-rsa key.",
+    {"hostname", "`node.hostname` includes a domain, so it contains at least one dot.", check_hostname},
+    {"admin-names", "Admin names are unique and are not those of system accounts.", check_admin_names},
+    {"handover", "With guests or `storage.encryption`, at least one admin has an ssh-ed25519 or ssh-rsa key.",
      check_handover},
     {"restore", "`node.restore` has both `url` and `sha256`, or neither.", check_restore},
     {"level", "`single` takes exactly one disk, `raid1` 2 to 24, `raid5` and `raid10` 3 to 24, `raid6` 4 to 24.",
      rf_rule_level},
-    {"spares", "`single` has no spares; `storage.missing` and `storage.disks.spares` exclude each other.",
+    {"spares", "`single` has no spares; `storage.missing` and `storage.disks.spares` are mutually exclusive.",
      rf_rule_spares},
     {"missing",
-     "`storage.missing` is no more than the level survives: of `raid1` all members but one, of `raid5` and `raid10` "
-     "one, "
-     "of `raid6` two; `single` has none to miss.",
+     "`storage.missing` does not exceed what the level tolerates: all members but one for `raid1`, one for `raid5` and "
+     "`raid10`, two for `raid6`, none for `single`.",
      rf_rule_missing},
-    {"layout", "`storage.layout` stands with `raid10` only.", rf_rule_layout},
+    {"layout", "`storage.layout` requires `raid10`.", rf_rule_layout},
     {"encryption",
-     "`storage.encryption` says what unlocks it; `tang` stands with `unlock: tang`, and has both `url` and "
-     "`thumbprint`.",
+     "`storage.encryption` requires `unlock`; `tang` goes with `unlock: tang` and has both `url` and `thumbprint`.",
      rf_rule_encryption},
     {"subnet",
-     "`network.guests.subnet` is a private network (RFC 1918 or 6598) written without host bits, of at least 8 "
-     "addresses and "
-     "with room for every guest.",
+     "`network.guests.subnet` is a private network (RFC 1918 or 6598) without host bits, with at least 8 addresses and "
+     "enough for every guest.",
      check_subnet},
-    {"guest-names", "No two guests have the same name.", check_guest_names},
-    {"computer-names", "A guest that has a `directory`, or is one, has a name of at most 15 characters.",
+    {"guest-names", "Guest names are unique.", check_guest_names},
+    {"computer-names", "The name of a domain controller, or of a guest with a `directory`, has at most 15 characters.",
      check_computer_names},
     {"directory", "`directory` names a guest of this profile.", check_directory},
-    {"directory-cycle", "No guest is its own directory, not even by way of others.", check_cycles},
+    {"directory-cycle", "No guest is its own `directory`, directly or indirectly.", check_cycles},
     {"addresses",
-     "`guests[].address` lies in `network.guests.subnet`, is not the node's (the first), and no two guests have the "
-     "same.",
+     "`guests[].address` is unique, is in `network.guests.subnet`, and is not the node's address (the first).",
      rf_rule_addresses},
     {"reach", "`reach` names other guests of this profile, each once.", rf_rule_reach},
     {"vpn",
-     "`access.vpn.subnet` is a private network of its own with room for every peer; no two peers have the same name or "
-     "key.",
+     "`access.vpn.subnet` is a separate private network with an address for every peer; peer names and keys are "
+     "unique.",
      rf_rule_vpn},
     {"uplink",
      "A static `address` has a `gateway`; a gateway has a static address of its family; IPv4 and IPv6 are not both "
@@ -291,12 +284,12 @@ const struct rf_rule rf_rules[] = {
      "`vlan`.",
      rf_rule_uplink},
     {"bridges",
-     "Each of `network.bridges` has a name of its own and either `uplink: true` (one of them) or a card of its own "
-     "(`mac`), which is not the uplink's; `network.uplink.match.mac` says which that is.",
+     "Each of `network.bridges` has a unique name and either `uplink: true` (at most one) or a dedicated NIC (`mac`) "
+     "other than the uplink's; `network.uplink.match.mac` identifies the uplink.",
      rf_rule_bridges},
     {"bridged",
-     "`guests[].bridge` names a bridge; `vlan` and `lan` stand beside it; `vlan` 1 is reserved; a `lan.address` is no "
-     "other guest's in the same network, none of the node's networks', and its `lan.gateway` lies in its network.",
+     "`guests[].bridge` names a bridge; `vlan` and `lan` require it; `vlan` 1 is reserved; a `lan.address` is unique "
+     "in its network and outside the node's networks, and `lan.gateway` is in its network.",
      rf_rule_bridged},
     {"cluster",
      "`cluster.nodes` lists this node; ids and endpoints are unique; `cluster.subnet` is a private network of at least "

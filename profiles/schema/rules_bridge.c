@@ -20,17 +20,17 @@ static void check_uplink(const struct rf_rule_run *run, size_t index)
     const rf_profile *profile = run->profile;
     rf_autofree char *path = rf_format("network.bridges[%zu].uplink", index);
     if (profile->network.bridges[index].mac)
-        rf_rule_report(run, path, "a bridge is over the uplink or over a card of its own; leave `mac` or `uplink` out");
+        rf_rule_report(run, path, "a bridge uses either the uplink or a dedicated NIC; remove `mac` or `uplink`");
     else if (profile->network.uplink.bond.members.count || profile->network.uplink.vlan)
         rf_rule_report(run, path,
                        "an uplink with `bond` or `vlan` cannot be bridged; give the bridge its own NIC (`mac`)");
     else if (!profile->network.uplink.match_mac)
         rf_rule_report(run, path,
-                       "which card is put under the bridge must be certain, two on one switch would be a loop; write "
+                       "the bridged NIC must be unambiguous, because two NICs on one switch would form a loop; set "
                        "`network.uplink.match.mac`");
     for (size_t i = 0; i < index; i++)
         if (profile->network.bridges[i].uplink)
-            rf_rule_report(run, path, "network.bridges[%zu] is over the uplink already", i);
+            rf_rule_report(run, path, "network.bridges[%zu] already uses the uplink", i);
 }
 
 static void check_card(const struct rf_rule_run *run, size_t index)
@@ -40,16 +40,17 @@ static void check_card(const struct rf_rule_run *run, size_t index)
     rf_autofree char *path = rf_format("network.bridges[%zu].mac", index),
                      *whole = rf_format("network.bridges[%zu]", index);
     if (!bridge->mac && !rf_rule_broken(run, path))
-        rf_rule_report(run, whole, "over which card? write `mac: …`, or `uplink: true`");
+        rf_rule_report(run, whole, "the bridge has no NIC; set `mac: …` or `uplink: true`");
     if (bridge->mac && !profile->network.uplink.match_mac && !profile->network.uplink.bond.members.count)
-        rf_rule_report(run, path,
-                       "without `network.uplink.match.mac` every card is an uplink, this one too before the bridge is "
-                       "made: it would get an address, and the node a second way out; write which card the uplink is");
+        rf_rule_report(
+            run, path,
+            "without `network.uplink.match.mac` every NIC is an uplink, so this one would get an address and a second "
+            "default route before the bridge is created; set that key to the uplink's MAC address");
     if (same_text(bridge->mac, profile->network.uplink.match_mac))
-        rf_rule_report(run, path, "this is the uplink's card; write `uplink: true` instead");
+        rf_rule_report(run, path, "this is the uplink's NIC; write `uplink: true` instead");
     for (size_t i = 0; i < index; i++)
         if (same_text(bridge->mac, profile->network.bridges[i].mac))
-            rf_rule_report(run, path, "network.bridges[%zu] has that card already; one bridge carries every VLAN", i);
+            rf_rule_report(run, path, "network.bridges[%zu] already uses that NIC; one bridge carries every VLAN", i);
 }
 
 void rf_rule_bridges(const struct rf_rule_run *run)
@@ -59,7 +60,7 @@ void rf_rule_bridges(const struct rf_rule_run *run)
         rf_autofree char *path = rf_format("network.bridges[%zu].name", i);
         for (size_t k = 0; k < i; k++)
             if (same_text(bridges[i].name, bridges[k].name))
-                rf_rule_report(run, path, "\"%s\" is also network.bridges[%zu]; each needs a name of its own",
+                rf_rule_report(run, path, "\"%s\" duplicates network.bridges[%zu]; bridge names must be unique",
                                bridges[i].name, k);
         if (bridges[i].uplink)
             check_uplink(run, i);
@@ -101,8 +102,8 @@ static void check_apart(const struct rf_rule_run *run, const char *path, const s
     for (size_t i = 0; i < RF_COUNT(networks); i++) {
         struct lan other;
         if (read_lan(networks[i].subnet, &other) && overlap(lan, &other))
-            rf_rule_report(run, path, "its network overlaps with %s (%s); give that one another subnet",
-                           networks[i].key, networks[i].subnet);
+            rf_rule_report(run, path, "its network overlaps %s (%s); change that subnet", networks[i].key,
+                           networks[i].subnet);
     }
 }
 
@@ -112,14 +113,14 @@ static void check_lan_address(const struct rf_rule_run *run, size_t index, const
     rf_autofree char *path = rf_format("guests[%zu].lan.address", index);
     uint32_t host = lan->address & ~lan->mask;
     if (host == 0 || host == ~lan->mask)
-        rf_rule_report(run, path, "%s is the network's own %s; write another one", guest->lan.address,
+        rf_rule_report(run, path, "%s is the network's own %s; choose another address", guest->lan.address,
                        host ? "broadcast address" : "address");
     check_apart(run, path, lan);
     for (size_t i = 0; i < index; i++) {
         struct lan other;
         if (guests[i].vlan == guest->vlan && same_text(guests[i].bridge, guest->bridge) &&
             read_lan(guests[i].lan.address, &other) && other.address == lan->address)
-            rf_rule_report(run, path, "guests[%zu] has that address in the same network", i);
+            rf_rule_report(run, path, "guests[%zu] already uses that address in the same network", i);
     }
 }
 
@@ -131,9 +132,9 @@ static void check_gateway(const struct rf_rule_run *run, size_t index, const str
     if (!read_lan(guest->lan.gateway, &gateway))
         return;
     if (!lan)
-        rf_rule_report(run, path, "by DHCP the router comes along; leave it out, or write `lan.address`");
+        rf_rule_report(run, path, "DHCP provides the gateway; remove this key, or set a static `lan.address`");
     else if (gateway.address == lan->address)
-        rf_rule_report(run, path, "this is the guest itself");
+        rf_rule_report(run, path, "this is the guest's own address");
     else if ((gateway.address & lan->mask) != (lan->address & lan->mask))
         rf_rule_report(run, path, "%s is not in the network of %s", guest->lan.gateway, guest->lan.address);
 }
@@ -155,7 +156,7 @@ static void check_bridge_named(const struct rf_rule_run *run, size_t index)
     if (meant)
         rf_rule_report(run, path, "no bridge is named \"%s\"; did you mean `%s`?", name, meant);
     else
-        rf_rule_report(run, path, "no bridge is named \"%s\"; describe it in `network.bridges`", name);
+        rf_rule_report(run, path, "no bridge is named \"%s\"; define it in `network.bridges`", name);
 }
 
 static void check_bridged(const struct rf_rule_run *run, size_t index)
@@ -167,17 +168,15 @@ static void check_bridged(const struct rf_rule_run *run, size_t index)
     if (!guest->bridge) {
         bool said = rf_rule_broken(run, bridge);
         if (guest->vlan && !said)
-            rf_rule_report(run, vlan, "of which bridge? write `bridge: …` beside it");
+            rf_rule_report(run, vlan, "`vlan` requires a bridge; add `bridge: …`");
         if ((guest->lan.address || guest->lan.gateway || guest->lan.open_count) && !said)
-            rf_rule_report(run, lan, "at which bridge? write `bridge: …` beside it");
+            rf_rule_report(run, lan, "`lan` requires a bridge; add `bridge: …`");
         return;
     }
     if (!run->profile->cluster.id || same_text(rf_profile_home(run->profile, guest), run->profile->node.id))
         check_bridge_named(run, index); /* each node of a cluster has its own bridges */
     if (guest->vlan == VLAN_UNTAGGED)
-        rf_rule_report(run, vlan,
-                       "1 is the bridge's own number for what is untagged; leave `vlan` out, or write 2 to "
-                       "4094");
+        rf_rule_report(run, vlan, "VLAN 1 is reserved for untagged traffic; remove `vlan`, or use 2 to 4094");
     bool fixed = read_lan(guest->lan.address, &own);
     if (fixed)
         check_lan_address(run, index, &own);

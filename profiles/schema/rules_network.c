@@ -32,13 +32,13 @@ static void check_address(const struct rf_rule_run *run, size_t index, const str
         return;
     }
     if (address == subnet->address || address == last)
-        rf_rule_report(run, path, "%s is the %s of the network itself; write another one", text,
+        rf_rule_report(run, path, "%s is the %s of the network itself; choose another address", text,
                        address == last ? "broadcast address" : "address");
     else if (address == subnet->address + 1)
-        rf_rule_report(run, path, "%s is the node's own address there; write another one", text);
+        rf_rule_report(run, path, "%s is the node's own address; choose another address", text);
     for (size_t i = 0; i < index; i++)
         if (profile->guests[i].address && !strcmp(profile->guests[i].address, text)) {
-            rf_rule_report(run, path, "%s is also guests[%zu]'s; each guest needs an address of its own", text, i);
+            rf_rule_report(run, path, "%s is already used by guests[%zu]; guest addresses must be unique", text, i);
             break;
         }
 }
@@ -63,9 +63,9 @@ static void check_reach(const struct rf_rule_run *run, size_t index)
         for (size_t j = 0; j < i; j++)
             twice |= !strcmp(guest->reach[j], name);
         if (twice)
-            rf_rule_report(run, path, "\"%s\" is given twice", name);
+            rf_rule_report(run, path, "\"%s\" is listed twice", name);
         else if (guest->name && !strcmp(guest->name, name))
-            rf_rule_report(run, path, "a guest reaches itself anyway; leave it out");
+            rf_rule_report(run, path, "a guest can always reach itself; remove this entry");
         else if (!rf_rule_guest(run->profile, name))
             rf_rule_no_guest(run, guest, path, name);
     }
@@ -85,7 +85,7 @@ static void check_peers(const struct rf_rule_run *run)
             rf_autofree char *name = rf_format("access.vpn.peers[%zu].name", i);
             rf_autofree char *key = rf_format("access.vpn.peers[%zu].public_key", i);
             if (peers[i].name && peers[j].name && !strcmp(peers[i].name, peers[j].name))
-                rf_rule_report(run, name, "\"%s\" is also access.vpn.peers[%zu]; each peer needs a name of its own",
+                rf_rule_report(run, name, "\"%s\" duplicates access.vpn.peers[%zu]; peer names must be unique",
                                peers[i].name, j);
             if (peers[i].public_key && peers[j].public_key && !strcmp(peers[i].public_key, peers[j].public_key))
                 rf_rule_report(run, key, "access.vpn.peers[%zu] has the same key; each device needs its own", j);
@@ -110,6 +110,6 @@ void rf_rule_vpn(const struct rf_rule_run *run)
         return;
     uint32_t wider = vpn.mask & guests.mask;
     if ((vpn.address & wider) == (guests.address & wider))
-        rf_rule_report(run, key, "\"%s\" and network.guests.subnet (%s) overlap; write another one",
+        rf_rule_report(run, key, "\"%s\" overlaps network.guests.subnet (%s); choose another subnet",
                        profile->access.vpn.subnet, profile->network.guests.subnet);
 }

@@ -39,9 +39,9 @@ void rf_rule_spares(const struct rf_rule_run *run)
         return;
     if (run->profile->storage.level == RF_LEVEL_SINGLE)
         rf_rule_report(run, key,
-                       "`single` has no copy that a spare could be filled from; leave it out, or write `level: raid1`");
+                       "`single` has no redundancy to rebuild a spare from; remove this key, or write `level: raid1`");
     else if (run->profile->storage.missing)
-        rf_rule_report(run, key, "a spare would at once take the place of the member that is missing; write 0");
+        rf_rule_report(run, key, "a spare would immediately replace the missing member; write 0");
 }
 
 void rf_rule_missing(const struct rf_rule_run *run)
@@ -53,9 +53,9 @@ void rf_rule_missing(const struct rf_rule_run *run)
         return;
     unsigned copes = rf_level_copes(level, count);
     if (level == RF_LEVEL_SINGLE)
-        rf_rule_report(run, key, "`single` has no member that it could be without; leave it out");
+        rf_rule_report(run, key, "`single` cannot run with a missing member; remove this key");
     else if (missing > copes)
-        rf_rule_report(run, key, "`%s` of %u disks may be without %u of them, not %u; write at most %u",
+        rf_rule_report(run, key, "`%s` with %u disks tolerates %u missing, not %u; write at most %u",
                        rf_level_name(level), count, copes, missing, copes);
 }
 
@@ -64,7 +64,7 @@ void rf_rule_layout(const struct rf_rule_run *run)
     const rf_node *storage = rf_node_child(run->root, "storage");
     bool written = storage && rf_node_child(storage, "layout");
     if (written && level_is_known(run) && run->profile->storage.level != RF_LEVEL_RAID10)
-        rf_rule_report(run, "storage.layout", "only `raid10` has one; leave it out, or write `level: raid10`");
+        rf_rule_report(run, "storage.layout", "only `raid10` has a layout; remove this key, or write `level: raid10`");
 }
 
 /* A group that is written without its one word would silently leave the data as it is. */
@@ -77,11 +77,11 @@ void rf_rule_encryption(const struct rf_rule_run *run)
     if (!written || rf_rule_broken(run, "storage.encryption") || rf_rule_broken(run, unlock))
         return;
     if (run->profile->storage.encryption.unlock == RF_UNLOCK_NONE)
-        rf_rule_report(run, unlock, "is missing; write `tpm2`, `tang` or `passphrase`, or leave `encryption` out");
+        rf_rule_report(run, unlock, "is missing; write `tpm2`, `tang` or `passphrase`, or remove `encryption`");
     else if (run->profile->storage.encryption.unlock != RF_UNLOCK_TANG && server)
-        rf_rule_report(run, tang, "stands with `unlock: tang` only; leave it out, or write that");
+        rf_rule_report(run, tang, "requires `unlock: tang`; set that, or remove this key");
     else if (run->profile->storage.encryption.unlock == RF_UNLOCK_TANG &&
              (!server || !rf_node_child(server, "url") || !rf_node_child(server, "thumbprint")))
         rf_rule_report(run, tang,
-                       "needs the server's `url` and its key's `thumbprint` (`tang-show-keys` prints it there)");
+                       "needs the server's `url` and its key's `thumbprint` (run `tang-show-keys` on the server)");
 }

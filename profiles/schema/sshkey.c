@@ -9,7 +9,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#define NEW_KEY "make one by `ssh-keygen -t ed25519` and write the line of its .pub file"
+#define NEW_KEY "generate one with `ssh-keygen -t ed25519` and paste the line from its .pub file"
 
 /* What follows the type's name in the blob: strings (RFC 4251, 5), each a length and that many bytes. */
 static const struct key_type {
@@ -57,11 +57,10 @@ static char *check_blob(const struct key_type *type, const unsigned char *at, si
     const unsigned char *string = NULL;
     size_t length = 0;
     if (!take(&at, &left, &string, &length) || length != strlen(type->name) || memcmp(string, type->name, length) != 0)
-        return rf_format("the key does not hold what its type %s says; copy the whole line of the .pub file",
-                         type->name);
+        return rf_format("the key data does not match its type %s; copy the whole line of the .pub file", type->name);
     for (unsigned i = 0; i < type->count; i++)
         if (!take(&at, &left, &string, &length) || !length || (type->lengths[i] && length != type->lengths[i]))
-            return rf_format("the %s key is damaged or cut; copy the whole line of the .pub file", type->name);
+            return rf_format("the %s key is damaged or truncated; copy the whole line of the .pub file", type->name);
     if (left)
         return rf_format("the %s key is too long; copy the line of the .pub file again", type->name);
     if (length < type->last_min)
@@ -89,25 +88,24 @@ char *rf_ssh_key_check(const char *line)
     if (!type) {
         rf_autofree char *name = rf_format("%.*s", (int)strcspn(line, " "), line);
         rf_autofree char *shown = rf_shown(name);
-        return rf_format("\"%s\" is not a type of SSH keys that is accepted; " NEW_KEY, shown);
+        return rf_format("\"%s\" is not a supported SSH key type; " NEW_KEY, shown);
     }
     size_t size;
     rf_autofree unsigned char *blob = decode(line + strlen(type->name) + 1, &size);
     if (!blob)
-        return rf_format("the %s key is damaged or cut; copy the whole line of the .pub file", type->name);
+        return rf_format("the %s key is damaged or truncated; copy the whole line of the .pub file", type->name);
     return check_blob(type, blob, size);
 }
 
 char *rf_ssh_key_mistake(const char *line)
 {
     if (strstr(line, "PRIVATE KEY") || !strncmp(line, "AGE-SECRET-KEY-", 15))
-        return rf_format(
-            "this is a private key, which must never leave its owner: replace it by a new one, and write the "
-            "line of the .pub file here");
+        return rf_format("this is a private key, which must stay secret; generate a new key pair and paste the line "
+                         "from its .pub file here");
     if (!strncmp(line, "ssh-dss ", 8))
         return rf_format("ssh-dss keys are no longer accepted by sshd; " NEW_KEY);
     if (strpbrk(line, "\r\n"))
-        return rf_format("more than one line; write each key as an entry of its own");
+        return rf_format("more than one line; list each key as a separate entry");
     const char *key = strstr(line, " ssh-");
     if (key && strchr(line, '=') && strchr(line, '=') < key && !find_type(line))
         return rf_format("options in front of a key are not supported; begin with its type");

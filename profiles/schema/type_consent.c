@@ -19,9 +19,9 @@ static void parse_word(const struct rf_place *place, const rf_node *node)
         return;
     rf_autofree char *shown = rf_shown(text);
     if (rf_suggest(text, (const char **)words, RF_COUNT(words)))
-        rf_place_problem(place, node, "\"%s\" is not known here; did you mean `" REFUSE "`?", shown);
+        rf_place_problem(place, node, "unknown value \"%s\"; did you mean `" REFUSE "`?", shown);
     else
-        rf_place_problem(place, node, "\"%s\" is not known here; write `" REFUSE "`, or for example %s", shown,
+        rf_place_problem(place, node, "unknown value \"%s\"; write `" REFUSE "`, or for example %s", shown,
                          place->field->example);
 }
 
@@ -41,7 +41,7 @@ static void parse_name(const struct rf_place *place, const rf_node *node)
     rf_autofree char *name = rf_take_text(place, node);
     if (name && is_named(place, name))
         rf_place_problem(place, node,
-                         "\"%s\" is named twice; if disks share a serial number, remove `foreign` and paste the line "
+                         "\"%s\" is listed twice; if disks share a serial number, remove `foreign` and paste the line "
                          "that `richtfest plan` prints",
                          name);
     else if (name)
@@ -69,12 +69,12 @@ static void parse_key(const struct rf_place *place, const rf_node *map, const rf
     rf_autofree char *shown = rf_shown(child->key);
     rf_autofree char *path = rf_format("%s.%s", place->path, shown);
     if (rf_node_child(map, child->key) != child)
-        rf_parse_problem(place->parse, child->key_line, child->key_column, path, "given twice; the first is in line %u",
-                         rf_node_child(map, child->key)->key_line);
+        rf_parse_problem(place->parse, child->key_line, child->key_column, path,
+                         "duplicate key; first defined in line %u", rf_node_child(map, child->key)->key_line);
     else if (!strcmp(child->key, WIPE))
         parse_list(place, child);
     else
-        rf_parse_problem(place->parse, child->key_line, child->key_column, path, "unknown key; known here: " WIPE);
+        rf_parse_problem(place->parse, child->key_line, child->key_column, path, "unknown key; valid keys: " WIPE);
 }
 
 static void parse_consent(const struct rf_place *place, const rf_node *node)
@@ -86,7 +86,7 @@ static void parse_consent(const struct rf_place *place, const rf_node *node)
     for (size_t i = 0; i < node->count; i++)
         parse_key(place, node, &node->children[i]);
     if (node->count == 0)
-        rf_place_problem(place, node, "consents to nothing; write `" REFUSE "`, or for example %s",
+        rf_place_problem(place, node, "names no disk to wipe; write `" REFUSE "`, or for example %s",
                          place->field->example);
 }
 

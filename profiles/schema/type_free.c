@@ -15,13 +15,13 @@ static bool good_key(const struct rf_place *place, const rf_node *map, const rf_
 {
     const char *key = child->key;
     if (rf_node_child(map, key) != child) {
-        rf_parse_problem(place->parse, child->key_line, child->key_column, place->path, "given twice");
+        rf_parse_problem(place->parse, child->key_line, child->key_column, place->path, "duplicate key");
         return false;
     }
     if (*key && strlen(key) <= 64 && strspn(key, KEY_LETTERS) == strlen(key))
         return true;
     rf_parse_problem(place->parse, child->key_line, child->key_column, place->path,
-                     "a key of settings has 1 to 64 letters, digits, \"_\" and \"-\"");
+                     "a settings key must be 1 to 64 letters, digits, \"_\" and \"-\"");
     return false;
 }
 
@@ -60,7 +60,7 @@ static json_t *node_json(const struct rf_place *place, const rf_node *node)
     if (node->kind == RF_NODE_LIST)
         return list_json(place, node);
     if (rf_node_empty(node))
-        rf_place_problem(place, node, "has no value; write one or leave the key out");
+        rf_place_problem(place, node, "has no value; set one or remove the key");
     return rf_scalar_json(node);
 }
 
@@ -89,7 +89,7 @@ static json_t *schema_free(const struct rf_table *table, const struct rf_field *
 static char *describe_free(const struct rf_field *field)
 {
     (void)field;
-    return rf_strdup("mapping of the recipe's own settings");
+    return rf_strdup("mapping of recipe-specific settings");
 }
 
 const struct rf_type rf_type_free = {"free", parse_free, release_free, schema_free, describe_free};

@@ -9,7 +9,7 @@ static void parse_group(const struct rf_place *place, const rf_node *node)
 {
     const struct rf_field *field = place->field;
     if (rf_node_empty(node))
-        rf_place_problem(place, node, "nothing is written here; indent its keys below it, or leave it out");
+        rf_place_problem(place, node, "is empty; indent its keys below it, or remove it");
     else if (node->kind != RF_NODE_MAP)
         rf_place_problem(place, node, "must be a mapping; write `%s:` and its keys indented below it",
                          rf_field_key(field));

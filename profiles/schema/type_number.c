@@ -14,7 +14,7 @@ static const char *plain_scalar(const struct rf_place *place, const rf_node *nod
     if (!text || node->plain)
         return text;
     rf_autofree char *shown = rf_shown(text);
-    rf_place_problem(place, node, "\"%s\" is quoted, which makes it text; write it without quotes", shown);
+    rf_place_problem(place, node, "\"%s\" is quoted, which makes it a string; remove the quotes", shown);
     return NULL;
 }
 

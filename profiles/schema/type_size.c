@@ -72,7 +72,8 @@ static int take_range(const struct rf_place *place, const rf_node *node, const c
     if (take_size(place, node, low, &band.min) || take_size(place, node, skip_blanks(dots + 2), &band.max))
         return -1;
     if (band.min > band.max) {
-        rf_place_problem(place, node, "the smaller size comes first; write \"%s .. %s\"", skip_blanks(dots + 2), low);
+        rf_place_problem(place, node, "the smaller size must come first; write \"%s .. %s\"", skip_blanks(dots + 2),
+                         low);
         return -1;
     }
     *ret_band = band;
@@ -87,7 +88,7 @@ static int take_band(const struct rf_place *place, const rf_node *node, const ch
         return take_range(place, node, dots, ret_band);
     bool least = !strncmp(text, ">=", 2), most = !strncmp(text, "<=", 2);
     if (!least && !most && (*text == '>' || *text == '<')) {
-        rf_place_problem(place, node, "write \"%c= %.*s\": a band includes its ends", *text, RF_SHOWN_MAX,
+        rf_place_problem(place, node, "write \"%c= %.*s\": size ranges are inclusive", *text, RF_SHOWN_MAX,
                          skip_blanks(text + 1));
         return -1;
     }
@@ -121,7 +122,7 @@ static json_t *schema_band(const struct rf_table *table, const struct rf_field *
 static char *describe_band(const struct rf_field *field)
 {
     (void)field;
-    return rf_strdup("size band");
+    return rf_strdup("size range");
 }
 
 const struct rf_type rf_type_band = {"band", parse_band, NULL, schema_band, describe_band};

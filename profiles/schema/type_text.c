@@ -82,9 +82,9 @@ static const struct rf_choice *take_choice(const struct rf_place *place, const r
     rf_autofree char *choices = choices_text(place->field);
     const char *meant = suggest_choice(place->field, text);
     if (meant)
-        rf_place_problem(place, node, "\"%s\" is not known here; did you mean `%s`?", shown, meant);
+        rf_place_problem(place, node, "unknown value \"%s\"; did you mean `%s`?", shown, meant);
     else if (!rf_unsupported_any(place, node))
-        rf_place_problem(place, node, "\"%s\" is not known here; write %s", shown, choices);
+        rf_place_problem(place, node, "unknown value \"%s\"; write %s", shown, choices);
     return NULL;
 }
 

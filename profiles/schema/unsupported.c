@@ -7,7 +7,7 @@
 #include <string.h>
 
 const struct rf_unsupported rf_unsupported_table[] = {
-    {"network.uplink.mac", NULL, "leave it out; to choose the card write `match: {mac: …}`"},
+    {"network.uplink.mac", NULL, "remove it; to select the NIC, write `match: {mac: …}`"},
 };
 
 const size_t rf_unsupported_count = RF_COUNT(rf_unsupported_table);

@@ -40,7 +40,7 @@ void rf_reader_known(const struct rf_reader *at, const char *const *known, size_
         const char *near = found ? NULL : rf_suggest(key, known, count);
         if (rf_node_child(at->node, key) != entry.node)
             rf_problem_at(at->problems, at->file, entry.node->key_line, entry.node->key_column, entry.path,
-                          "given twice");
+                          "duplicate key");
         if (!found)
             rf_problem_at(at->problems, at->file, entry.node->key_line, entry.node->key_column, entry.path,
                           near ? "unknown key; did you mean '%s'?" : "unknown key%s", near ? near : "");
@@ -71,7 +71,7 @@ struct rf_reader rf_reader_list(const struct rf_reader *at, const char *key)
 
 const char *rf_reader_string(const struct rf_reader *at, const char *key, bool required)
 {
-    struct rf_reader found = inside(at, key, RF_NODE_TEXT, "a text");
+    struct rf_reader found = inside(at, key, RF_NODE_TEXT, "a string");
     if (required && (!at->node || !rf_node_child(at->node, key)))
         rf_reader_problem(at, NULL, "the key '%s' is missing", key);
     return found.node ? found.node->text : NULL;
@@ -133,7 +133,7 @@ json_t *rf_reader_strings(const struct rf_reader *at, const char *key)
         if (entry.node->kind == RF_NODE_TEXT)
             json_array_append_new(strings, json_string(entry.node->text));
         else
-            rf_reader_problem(&entry, NULL, "a text is expected here");
+            rf_reader_problem(&entry, NULL, "a string is expected here");
     }
     return strings;
 }
@@ -143,7 +143,7 @@ json_t *rf_reader_argv(const struct rf_reader *at, const char *key)
     json_t *argv = rf_reader_strings(at, key);
     const char *program = json_string_value(json_array_get(argv, 0));
     if (program && program[0] != '/')
-        rf_reader_problem(at, key, "'%s' is no absolute path; nothing else finds the program", program);
+        rf_reader_problem(at, key, "'%s' is not an absolute path; PATH is not searched", program);
     else if (at->node && rf_node_child(at->node, key) && !program)
         rf_reader_problem(at, key, "the command is empty");
     return argv;
@@ -169,8 +169,8 @@ size_t rf_reader_word(const struct rf_reader *at, const char *key, const char *c
     }
     const char *near = rf_suggest(text, words, count);
     if (near)
-        rf_reader_problem(at, key, "'%s' is not known here; did you mean '%s'?", text, near);
+        rf_reader_problem(at, key, "unknown value '%s'; did you mean '%s'?", text, near);
     else
-        rf_reader_problem(at, key, "'%s' is not known here; write %s", text, all);
+        rf_reader_problem(at, key, "unknown value '%s'; write %s", text, all);
     return fallback;
 }

@@ -42,9 +42,10 @@ static void report(rf_problems *problems, const char *name, unsigned line, unsig
     if (!length)
         rf_problem_at(problems, name, line, column, NULL, "not UTF-8; save the profile as UTF-8 text");
     else if (!point)
-        rf_problem_at(problems, name, line, column, NULL, "a NUL byte: this is not a text file");
+        rf_problem_at(problems, name, line, column, NULL, "contains a NUL byte; this is not a text file");
     else
-        rf_problem_at(problems, name, line, column, NULL, "the control character U+%04X; remove it", (unsigned)point);
+        rf_problem_at(problems, name, line, column, NULL, "contains the control character U+%04X; remove it",
+                      (unsigned)point);
 }
 
 bool rf_text_check(const char *name, const char *text, size_t size, rf_problems *problems)

@@ -44,9 +44,9 @@ static int complain_syntax(struct reader *reader)
 {
     yaml_parser_t *parser = &reader->parser;
     yaml_mark_t mark = parser->problem_mark;
-    rf_autofree char *text = rf_format("not YAML: %s", parser->problem ? parser->problem : "unreadable");
+    rf_autofree char *text = rf_format("invalid YAML: %s", parser->problem ? parser->problem : "unreadable");
     if (indented_by_tab(reader, mark.line))
-        rf_append(&text, "; the line is indented by a tab: use blanks");
+        rf_append(&text, "; the line is indented with a tab: use spaces");
     else if (parser->context && strstr(parser->context, "block scalar"))
         rf_append(&text, "; put a value that begins with `>` or `|` in quotes");
     else if (parser->context && parser->context_mark.line != mark.line)
@@ -100,7 +100,7 @@ static rf_node *add_child(struct reader *reader, const yaml_event_t *event, rf_n
 static int set_key(struct reader *reader, const yaml_event_t *event, rf_node *child)
 {
     if (event->type != YAML_SCALAR_EVENT)
-        return complain(reader, event->start_mark, "a list or mapping can't be a key; write `key: value`");
+        return complain(reader, event->start_mark, "a list or mapping cannot be a key; write `key: value`");
     child->key = rf_strdup((const char *)event->data.scalar.value);
     child->key_line = (unsigned)event->start_mark.line + 1;
     child->key_column = (unsigned)event->start_mark.column + 1;
@@ -159,14 +159,14 @@ static int expect(struct reader *reader, yaml_event_type_t type, const char *oth
 
 static int read_document(struct reader *reader, rf_node *root)
 {
-    if (expect(reader, YAML_STREAM_START_EVENT, "not YAML"))
+    if (expect(reader, YAML_STREAM_START_EVENT, "invalid YAML"))
         return -1;
     if (expect(reader, YAML_DOCUMENT_START_EVENT, "empty; a profile begins with `richtfest: 1`"))
         return -1;
     autoevent yaml_event_t event = {0};
     if (next_event(reader, &event) || read_value(reader, &event, 0, root))
         return -1;
-    if (expect(reader, YAML_DOCUMENT_END_EVENT, "not YAML"))
+    if (expect(reader, YAML_DOCUMENT_END_EVENT, "invalid YAML"))
         return -1;
     return expect(reader, YAML_STREAM_END_EVENT, "a second document begins here; a profile is one document");
 }

@@ -39,7 +39,7 @@ def test_it_takes_a_snapshot_for_its_run(hook):
 def test_a_failure_is_said_and_stops_nothing(hook, code):
     exit_code, _, said = hook(code)
     assert exit_code == 0
-    assert "no snapshot of the root was taken; apt goes on" in said and "wrong" in said
+    assert "cannot snapshot the boot environment; apt continues" in said and "wrong" in said
 
 
 def test_elsewhere_it_does_nothing(hook):

@@ -81,7 +81,7 @@ def test_wrong_bytes_on_the_mirror_are_not_used(desk):
     (desk.mirror / "app-1.0.tar.gz").write_bytes(b"something else")
     done = desk.run("fetch", "--artefact-mirror", desk.serve())
     assert done.returncode == 3
-    assert "the checksum of" in done.stdout and "not used" in done.stdout
+    assert "the checksum of" in done.stdout and "file rejected" in done.stdout
     assert desk.state() == "absent"
 
 
@@ -125,22 +125,22 @@ def test_a_signature_is_checked_where_the_key_is_there(desk, signers):
                              publisher.fingerprint + "}\n")
     file.write_bytes(CONTENT)
     stranger.sign(file)
-    assert f"checked by its SHA-256 alone; its signature is not (the key is not in {key})" in desk.run("list").stdout
+    assert f"checked by SHA-256 only; cannot check the signature (the key file {key} is missing)" in desk.run("list").stdout
     key.parent.mkdir()
     key.write_text(publisher.gpg("--armor", "--export").stdout)
-    assert f"checked by its SHA-256 and the signature of {publisher.fingerprint}" in desk.run("list").stdout
+    assert f"checked by SHA-256 and the signature of {publisher.fingerprint}" in desk.run("list").stdout
     done = desk.run("fetch")
-    assert done.returncode == 3 and "the signature of app-1.0.tar.gz is not good: not used" in done.stdout
+    assert done.returncode == 3 and "the signature of app-1.0.tar.gz is invalid; file rejected" in done.stdout
     publisher.sign(file)
     assert desk.run("fetch").returncode == 0
-    assert "the checksum and the signature are right" in desk.run("verify").stdout
+    assert "the checksum and the signature are correct" in desk.run("verify").stdout
 
 
 def test_an_unchecked_signature_is_said(desk):
     desk.manifest.write_text(desk.manifest.read_text() + f"    signature: {{url: http://127.0.0.1:1/app.asc, key: {'A' * 40}}}\n")
     (desk.folder / "app-1.0.tar.gz").write_bytes(CONTENT)
     done = desk.run("fetch")
-    assert done.returncode == 0 and "the signature of app-1.0.tar.gz was not checked (the key is not in " in done.stdout
+    assert done.returncode == 0 and "the signature of app-1.0.tar.gz was not checked (the key file " in done.stdout
 
 
 def test_one_that_is_absent(desk):
@@ -160,7 +160,7 @@ def test_pinning_is_a_persons_word(desk):
     assert "unknown" in desk.manifest.read_text()
     done = desk.run("fetch", "--pin", "app")
     assert done.returncode == 0, done.stdout
-    assert "NOTHING has confirmed it" in done.stdout
+    assert "NOT VERIFIED" in done.stdout
     assert f"sha256: {SHA256}\n" in desk.manifest.read_text()
     assert desk.state() == "ready"
 

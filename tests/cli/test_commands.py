@@ -83,7 +83,7 @@ def test_wrong_usage_is_64_and_says_so_on_stderr(words):
 def test_a_suite_that_was_not_tried_is_refused():
     done = run("image", "build", "--suite", "bookworm", "--plan")
     assert done.returncode == 64
-    assert "known: trixie" in done.stderr
+    assert "supported: trixie" in done.stderr
 
 
 def test_a_group_lists_its_commands():
@@ -296,7 +296,7 @@ def test_plan_of_a_machine_that_is_no_json(tmp_path):
     bad.write_text("{")
     done = run("plan", PROFILE, "--machine", bad)
     assert done.returncode == 3
-    assert "not JSON" in done.stderr
+    assert "invalid JSON" in done.stderr
 
 
 def test_apply_refuses_the_example_key():

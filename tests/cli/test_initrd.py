@@ -95,7 +95,7 @@ def machine(tmp_path):
 
 
 TRIAL = "7d2f0c1e-2222-4333-8444-555566667777"
-OLD = "GRUB has read a disk that was out meanwhile, sda3 (S3Z1NB0K): kernel 6.12.1 is of that time"
+OLD = "GRUB booted from an out-of-date disk, sda3 (S3Z1NB0K): kernel 6.12.1 is from that disk"
 
 
 @pytest.mark.parametrize("choice, word", [
@@ -116,18 +116,18 @@ def test_the_root_that_was_asked_for(machine, choice, word):
 def test_an_old_choice_does_not_count(machine, tmp_path, choice, there, word):
     """The volume says which one is booted now; one that is on trial is not: GRUB has counted no boot of it."""
     said = machine({root: ["6.12.1"] for root in there}, CHOICE % choice, word)
-    assert OLD + ". Restart" in said and "mounted: roots/12\nstarted: /sysroot" in said
+    assert OLD + ". Reboot" in said and "mounted: roots/12\nstarted: /sysroot" in said
     assert (tmp_path / "run/richtfest/old-disk").read_text().startswith(OLD)
 
 
 def test_an_old_root_runs_where_the_new_one_has_no_modules(machine):
     said = machine({"1": ["6.12.1"], "2": ["6.12.2"]}, CHOICE % (2, 1, ""), "richtfest.chosen=1")
-    assert f"{OLD}, and so is root 1, which runs because root 2 has no modules" in said and "mounted: roots/1\nstarted" in said
+    assert f"{OLD}, and boot environment 1 is out of date too; it runs because boot environment 2 has no modules" in said and "mounted: roots/1\nstarted" in said
 
 
 def test_an_old_kernel_of_the_right_root(machine):
     said = machine({"1": ["6.12.1", "6.12.2"]}, CHOICE % (1, 0, ""), "richtfest.chosen=1")
-    assert OLD + ". Restart" in said and "mounted: roots/1\nstarted" in said
+    assert OLD + ". Reboot" in said and "mounted: roots/1\nstarted" in said
 
 
 def test_the_kernel_before_may_be_asked_for(machine):
@@ -137,12 +137,12 @@ def test_the_kernel_before_may_be_asked_for(machine):
 
 def test_a_volume_that_names_no_other(machine):
     said = machine({"12": ["6.12.1"]}, "something else\n")
-    assert "the system volume UUID=1-2 can't be mounted" in said and "started" not in said
+    assert "cannot mount the system volume UUID=1-2" in said and "started" not in said
 
 
 def test_a_kernel_without_modules_names_the_disk(machine):
     said = machine({"1": ["6.12.2"]}, CHOICE % (1, 0, ""))
-    assert "no modules for this kernel, 6.12.1" in said and "pull that disk: sda3 (S3Z1NB0K)\n" in said
+    assert "no modules for this kernel, 6.12.1" in said and "remove that disk: sda3 (S3Z1NB0K)\n" in said
     assert "started" not in said
 
 
@@ -156,7 +156,7 @@ def test_the_modules_come_from_the_disk_that_the_kernel_came_from(machine, tmp_p
     old.mkdir(parents=True)
     (old / "modules.dep").write_text("of that time")
     said = machine(there, CHOICE % choice, "richtfest.chosen=1")
-    assert OLD + ". Restart" in said and f"mounted: roots/{choice[0]}\n" in said and "started: /sysroot" in said and "--detach /dev/loop9" in said
+    assert OLD + ". Reboot" in said and f"mounted: roots/{choice[0]}\n" in said and "started: /sysroot" in said and "--detach /dev/loop9" in said
     link = tmp_path / "sysroot/usr/lib/modules/6.12.1"
     assert os.readlink(link) == "/run/richtfest/modules/6.12.1"
     assert (tmp_path / "run/richtfest/modules/6.12.1/modules.dep").read_text() == "of that time"
@@ -191,7 +191,7 @@ set -- /slept*
 echo "$(($# * %d)).5 1.0" >/proc/uptime
 [ $# -ne %d ] || echo "   8       19   33488896 sdb3" >>/proc/partitions
 """
-WAITING = "richtfest: waiting for a member of the system array that is missing; what is there may be older\n"
+WAITING = "richtfest: waiting for a missing member of the system array; the available members may be out of date\n"
 
 
 @pytest.mark.parametrize("looks, started", [
@@ -242,7 +242,7 @@ def test_members_that_do_not_start_are_not_called_missing(machine, tmp_path):
     (tmp_path / "bin/mdadm").write_text(MDADM.replace("*--run* | *partitions*) ;;", fails))
     (tmp_path / "bin/sleep").write_text(LATE % (16, 99))
     said = machine({"1": ["6.12.1"]}, CHOICE % (1, 0, ""), "richtfest.chosen=1")
-    assert "the system array a:b:c:d can't be started from the members that are there: failed to RUN_ARRAY /dev/md/system: Input/output error\n" in said
+    assert "cannot start the system array a:b:c:d from the available members: failed to RUN_ARRAY /dev/md/system: Input/output error\n" in said
     assert "no disk" not in said and "started: /sysroot" not in said
 
 
@@ -251,7 +251,7 @@ def test_disks_of_two_installations_are_named(machine, tmp_path):
     (tmp_path / "bin/mdadm").write_text("#!/bin/dash\necho \"mdadm: superblock on /dev/sdb3 doesn't match others - assembly aborted\" >&2; exit 1\n")
     (tmp_path / "sys/devices/sdb/sdb3/holders/md127").unlink()
     said = machine({"1": ["6.12.1"]}, CHOICE % (1, 0, ""))
-    assert "do not go together as this node's system: sda3 (S3Z1NB0K), sdb3 (). Pull one from before the node was installed anew" in said
+    assert "do not form one system array: sda3 (S3Z1NB0K), sdb3 (). Remove the disk from an earlier installation" in said
     assert "started" not in said
 
 
@@ -297,9 +297,9 @@ def test_a_mirror_that_the_power_left_apart(machine, tmp_path, members, started)
     if started:
         *newest, other = started
         did = [*(f"--incremental {device}" for device in newest), f"--assemble /dev/md/system --uuid=a:b:c:d --run {other}", "--run /dev/md/system"]
-        assert re.findall("did: (.*)", said) == did and "started: /sysroot" in said and "they are together again" in said
+        assert re.findall("did: (.*)", said) == did and "started: /sysroot" in said and "its members are reassembled" in said
     else:
-        assert "do not go together" in said and "started" not in said
+        assert "do not form one system array" in said and "started" not in said
 
 
 def test_a_member_that_was_out_while_the_mirror_grew(machine, tmp_path):
@@ -372,5 +372,5 @@ def test_no_initrd_is_made_without_one_of_its_programs(tmp_path):
     for program in ("sh", "dash", "kmod", "ldd", "bash", "readlink", "dirname", "mktemp", "mkdir", "ln", "sed", "cp", "grep", "sort", "rm", "cat"):
         (tmp_path / "bin" / program).symlink_to(shutil.which(program) or "/bin/true")
     done = subprocess.run([INIT.parent / "mkinitrd", "6.12.1", tmp_path / "initrd"], env={"PATH": str(tmp_path / "bin"), "TMPDIR": str(tmp_path)}, text=True, capture_output=True, check=False, timeout=60)
-    assert done.returncode == 1 and f"mount is not installed, or there is no room for it in {tmp_path}; {tmp_path}/initrd was not written" in done.stderr
+    assert done.returncode == 1 and f"mount is not installed, or there is no free space for it in {tmp_path}; {tmp_path}/initrd was not written" in done.stderr
     assert [path.name for path in tmp_path.iterdir()] == ["bin"]

@@ -35,7 +35,7 @@ REASONS = {
     "start/huge": r"cannot start huge: it needs \S+ GiB of memory, but this node has only \S+ \S+ left \(.*\); reduce the guests' memory",
     "health/dead": r"dead is unhealthy: guest agent: .* \(timed out\)",
     "health/dc9": r"dc9 is unhealthy: guest agent: .* \(timed out\)",
-    "enrol/orphan": r"not begun, because this has failed: Wait until dc9 is healthy",
+    "enrol/orphan": r"not started because a prerequisite failed: Wait until dc9 is healthy",
 }
 DIRECTORY = "  - {name: dc1, recipe: active-directory, cores: 1, memory: 1536 MB, disk: 10 GB, settings: {realm: AD.MUSTERKUNDE.EXAMPLE}}\n"
 MEMBER = (
@@ -117,7 +117,7 @@ def check_bad_ones_are_said(node, head):
         assert re.search(reason, failed[step]), (step, failed[step])
     shown, code = health(node, {"good": True, "huge": False, "dead": False, "dc9": False, "orphan": False, "dc1": True})
     assert code == 3 and "NOT healthy" in shown
-    for reason in ("cannot start huge: it needs", "dead is unhealthy", "not begun, because this has failed: Wait until dc9"):
+    for reason in ("cannot start huge: it needs", "dead is unhealthy", "not started because a prerequisite failed: Wait until dc9"):
         assert reason in shown, shown
 
 

@@ -79,7 +79,7 @@ def test_profiles_that_are_not_there_yet_wrong_or_too_much_for_the_machine(lab, 
     site.pages[page] = "<!DOCTYPE html>\n<html><body>Please log in: {</body></html>\n"
     console.wait_for(r"profile\.yaml:\d+:\d+: error: ", AGAIN, failures=())
     site.pages[page] = Oversize(300 << 10, announced=False)
-    console.wait_for(r"FAILED.*larger than", AGAIN, failures=())
+    console.wait_for(r"FAILED.*exceeds the limit", AGAIN, failures=())
 
     # Wrong, but its report address can be read: told there too, with the positions.
     text, mistakes = with_error(good.text)
@@ -101,7 +101,7 @@ def test_profiles_that_are_not_there_yet_wrong_or_too_much_for_the_machine(lab, 
     assert refused["code"] == 2
     for key_of_problem in ("requires.cores", "requires.memory", "requires.kvm", "storage.disks"):
         assert key_of_problem in refused["message"]
-    assert "neither svm nor vmx" in refused["message"]
+    assert "neither the svm nor the vmx flag" in refused["message"]
     console.wait_for(r"requires\.memory", 30, failures=())
 
     # The same machine may be meant by another profile: it is tried without a restart.
@@ -156,7 +156,7 @@ def test_a_medium_with_a_sector_that_cannot_be_read(lab, url_iso, site, key, shi
     )
     failed = site.reports.wait_event("", "failed", FIRST_WORDS + 150, lab.trouble)
     assert failed["code"] == 3
-    assert re.search(r"the medium is unreadable \(nothing was written", failed["message"]), failed["message"]
+    assert re.search(r"cannot read the installation medium \(nothing was written", failed["message"]), failed["message"]
     untouched(machine, sums)
 
 

@@ -113,7 +113,7 @@ def check_apt_goes_on_without_one(node):
     node.sudo("mv /usr/bin/btrfs /usr/bin/btrfs.away")
     said = package(node, "lab")
     node.sudo("mv /usr/bin/btrfs.away /usr/bin/btrfs")
-    assert "no snapshot of the root was taken" in said.stdout + said.stderr
+    assert "cannot snapshot the boot environment" in said.stdout + said.stderr
     node.ssh("test -e /usr/share/lab/mark")
 
 
@@ -266,7 +266,7 @@ def test_a_disk_that_was_out_does_not_choose(lab, site, installed, firmware):
     listed, _ = roots(node)
     assert "richtfest.chosen=1" in node.ssh("cat /proc/cmdline").stdout
     assert listed["running"] == listed["default"] == number, listed
-    assert "GRUB has read a disk that was out meanwhile" in node.sudo("richtfest status", check=False).stdout
+    assert "GRUB booted from an out-of-date disk" in node.sudo("richtfest status", check=False).stdout
     node.sudo("richtfest apply --node", timeout=BOOT_SECONDS)
     wait_in_step(node)
     boot_until(node, runs_well(number), BOOT_SECONDS)

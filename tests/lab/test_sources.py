@@ -68,7 +68,7 @@ def test_by_name_and_https_on_a_machine_with_a_wrong_clock(lab, built_iso, progr
 
         console.wait_for(rf"wait.*{NAME}.*resolve", FIRST_WORDS)
         cable.names[NAME] = GUEST_SEES
-        said = console.wait_for(rf"FAILED.*the certificate of {NAME}:{site.port} is signed by nobody", 60, failures=())
+        said = console.wait_for(rf"FAILED.*the certificate of {NAME}:{site.port} is not signed by a trusted CA", 60, failures=())
         console.wait_for(r"fetched again", 10, failures=())
         assert "image customize --ca FILE" in said.string
         assert NAME in cable.asked
@@ -77,7 +77,7 @@ def test_by_name_and_https_on_a_machine_with_a_wrong_clock(lab, built_iso, progr
         said = console.wait_for(r"wait.*time servers.*certificate of .* is not valid at this machine's time, 2001-01-01", AGAIN)
         assert "not yet valid" in said.string
         console.wait_for(r"no time server answered.*clock stays", 60)
-        console.wait_for(r"FAILED.*2001-01-01 .*set the clock in the firmware's setup", 30, failures=())
+        console.wait_for(r"FAILED.*2001-01-01 .*set the clock in the firmware setup", 30, failures=())
         assert cable.asked_time, "nobody asked for the time"
 
         cable.knows_time = True

@@ -169,11 +169,12 @@ static void one_guests_failure_leaves_the_others(void **state)
     assert_int_equal(rf_error_code(error), RF_FAILED);
     rf_autofree char *said = rf_error_text(error), *events = fixture_read(&fixture, "/events.jsonl");
     rf_error_free(error);
-    assert_int_equal(strncmp(said, "4 things have failed:\n", 22), 0);
+    assert_int_equal(strncmp(said, "4 steps failed:\n", 16), 0);
     assert_non_null(strstr(said, "the base image of recipe 'active-directory' is not on this node"));
     assert_non_null(strstr(
-        said, "Enrol crm in domain controller dc1: not begun, because this has failed: Wait until dc1 is healthy"));
-    assert_non_null(strstr(said, "Enrol ts1 in domain controller dc1: not begun"));
+        said,
+        "Enrol crm in domain controller dc1: not started because a prerequisite failed: Wait until dc1 is healthy"));
+    assert_non_null(strstr(said, "Enrol ts1 in domain controller dc1: not started"));
     assert_non_null(strstr(events, "\"step\":\"secret/ts1\"")); /* what does not need the directory was done */
     assert_non_null(strstr(events, "\"step\":\"seed/shop\""));
     assert_null(strstr(events, "\"step\":\"seed/crm\""));

@@ -82,12 +82,11 @@ static void mistakes_are_said(void **state)
     add(&self, "c", "image:\n  file: same.qcow2\n");
     add(&self, "d", "image:\n  file: same.qcow2\n");
     read_all(&self);
-    says(&self,
-         "/a/recipe.yaml:2:9: error: image.file: names that begin with 'base-' belong to the base of all images");
+    says(&self, "/a/recipe.yaml:2:9: error: image.file: names that begin with 'base-' are reserved for the base image");
     says(&self, "/b/recipe.yaml:3:10: error: image.build: the command is named by its whole path");
-    says(&self, "/b/recipe.yaml:4:14: error: packages: this can't be a name or a path");
-    says(&self, "/b/recipe.yaml:5:13: error: artefacts: this can't be a name or a path");
-    says(&self, "d: recipe c has an image of that name, too: same.qcow2");
+    says(&self, "/b/recipe.yaml:4:14: error: packages: not a valid name or path");
+    says(&self, "/b/recipe.yaml:5:13: error: artefacts: not a valid name or path");
+    says(&self, "d: recipe c uses the same image file name: same.qcow2");
 }
 
 static void some_are_chosen(void **state)
@@ -106,7 +105,7 @@ static void some_are_chosen(void **state)
     assert_int_equal(rf_error_code(error), RF_USAGE);
     assert_error(error, "there is no recipe 'direktory' with an image; did you mean 'directory'?");
     assert_int_equal(rf_image_recipes_choose(self.recipes, self.count, "zzzzzz", &error), -1);
-    assert_error(error, "there is no recipe 'zzzzzz' with an image; there are crm, directory, files");
+    assert_error(error, "there is no recipe 'zzzzzz' with an image; available: crm, directory, files");
 }
 
 int main(void)

@@ -71,7 +71,7 @@ static void what_can_not_be_read_has_no_checksum(void **state)
     assert_int_equal(rf_sha256_part(path, 1, 3, found, &error), -1);
     assert_error_has(error, "short ends 1 bytes early");
     assert_int_equal(rf_sha256_file("/no/such/file", found, NULL, NULL, &error), -1);
-    assert_error(error, "/no/such/file can't be opened: No such file or directory");
+    assert_error(error, "cannot open /no/such/file: No such file or directory");
     assert_string_equal(found, "untouched");
 }
 

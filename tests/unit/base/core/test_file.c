@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "base/core/file.h"
+#include "tests/unit/error_match.h"
 #include "tests/unit/unit.h"
 
 #include <signal.h>
@@ -36,7 +37,7 @@ static void test_too_large_is_no_cut(void **state)
     rf_error *error = NULL;
     assert_int_equal(rf_read_file(path, 4, &text, NULL, &error), -1);
     assert_null(text);
-    assert_error_has(error, "is larger than the 4 bytes allowed");
+    assert_error_has(error, "exceeds the limit of 4 bytes");
 }
 
 static void test_failure_leaves_no_rubbish(void **state)
@@ -46,7 +47,7 @@ static void test_failure_leaves_no_rubbish(void **state)
     rf_make_dirs(path, 0755, NULL);
     rf_error *error = NULL;
     assert_int_equal(rf_write_file(path, "x", 1, 0600, &error), -1); /* a directory stands there */
-    assert_error_has(error, "can't be written");
+    assert_error_has(error, "cannot write");
     rf_autodir DIR *dir = opendir(unit_scratch());
     for (struct dirent *entry; (entry = readdir(dir));)
         assert_null(strstr(entry->d_name, ".folder."));
@@ -61,7 +62,7 @@ static void test_what_is_no_file_stays(void **state)
     assert_int_equal(symlink("pipe", link), 0);
     rf_error *error = NULL;
     assert_int_equal(rf_write_file(path, "x", 1, 0600, &error), -1);
-    assert_error_has(error, "pipe can't be written: it is there already, and no regular file");
+    assert_error_matches(error, "cannot write */pipe: it exists and is not a regular file");
     assert_int_equal(rf_write_file(link, "x", 1, 0600, NULL), -1);
     assert_int_equal(rf_copy_file("/dev/null", path, 0600, NULL, NULL, NULL), -1);
     struct stat status;
@@ -169,7 +170,7 @@ static void test_chunks(void **state)
     assert_int_equal(rf_read_chunks(path, SIZE - 10, 30, &for_none, &error), -1);
     assert_error_has(error, "chunks ends 20 bytes early");
     assert_int_equal(rf_read_chunks(unit_scratch(), 0, RF_TO_THE_END, &for_none, &error), -1);
-    assert_error_has(error, "can't be read: Is a directory");
+    assert_error_matches(error, "cannot read *: Is a directory");
 }
 
 static void test_remove_tree(void **state)
@@ -197,7 +198,7 @@ static void test_temporary(void **state)
     assert_int_equal(rf_remove_file(whole, NULL), 0);
     rf_error *error = NULL;
     assert_int_equal(rf_remove_file(unit_scratch(), &error), -1);
-    assert_error_has(error, "can't be removed");
+    assert_error_has(error, "cannot remove");
 }
 
 static void die(void *data, uint64_t done, uint64_t total)

@@ -39,12 +39,12 @@ static void what_is_no_document_is_said_with_its_place(void **state)
     static const struct {
         const char *text, *said;
     } rows[] = {
-        {"{\n  \"a\": 1,\n}", "a.json:3:1: not JSON: "},
-        {"{\"a\": 1, \"a\": 2}", "not JSON: duplicate object key"},
-        {"{} {}", "not JSON: end of file expected"},
-        {"", "not JSON: "},
-        {"\"\xff\"", "not JSON: "},
-        {"                                         ", "a.json is larger than the 40 bytes allowed"},
+        {"{\n  \"a\": 1,\n}", "a.json:3:1: invalid JSON: "},
+        {"{\"a\": 1, \"a\": 2}", "invalid JSON: duplicate object key"},
+        {"{} {}", "invalid JSON: end of file expected"},
+        {"", "invalid JSON: "},
+        {"\"\xff\"", "invalid JSON: "},
+        {"                                         ", "a.json exceeds the limit of 40 bytes"},
     };
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
         rf_autofree char *path = file_of(rows[i].text, strlen(rows[i].text));
@@ -55,7 +55,7 @@ static void what_is_no_document_is_said_with_its_place(void **state)
     }
     rf_error *error = NULL;
     assert_null(rf_json_load("/no/such/file.json", 40, &error));
-    assert_error(error, "/no/such/file.json can't be opened: No such file or directory");
+    assert_error(error, "cannot open /no/such/file.json: No such file or directory");
 }
 
 static void members_of_another_kind_are_absent(void **state)

@@ -22,11 +22,11 @@ static void assert_problem(const char *part)
 static void what_is_missing_is_said(void **state)
 {
     (void)state;
-    assert_problem("neither svm nor vmx"); /* no /proc at all */
+    assert_problem("neither the svm nor the vmx flag"); /* no /proc at all */
     put("/proc/cpuinfo", "model name : vmxlike\nflags : fpu svmx xvmx nx\nvmx flags : vnmi\n");
-    assert_problem("neither svm nor vmx");
+    assert_problem("neither the svm nor the vmx flag");
     put("/proc/cpuinfo", "flags : fpu svm nx\n");
-    assert_problem("the kernel module kvm_amd is not loaded: load it by `modprobe kvm_amd`");
+    assert_problem("the kernel module kvm_amd is not loaded; run `modprobe kvm_amd`");
     put("/sys/module/kvm_amd/version", "");
     assert_problem("/dev/kvm is missing");
     put("/dev/kvm", "");

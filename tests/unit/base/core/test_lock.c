@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "base/core/lock.h"
 #include "base/run/command.h"
+#include "tests/unit/error_match.h"
 #include "tests/unit/unit.h"
 
 #include <fcntl.h>
@@ -114,7 +115,7 @@ static void what_can_not_be_locked_is_an_error(void **state)
     rf_error *error = NULL;
     struct rf_lock lock = {0};
     assert_int_equal(rf_lock_take(path, "me", nobody, NULL, &lock, NULL, &error), -1);
-    assert_error_has(error, "not/there, which keeps two from changing one node, can't be opened");
+    assert_error_matches(error, "cannot open lock file */not/there");
     assert_false(lock.held);
 }
 

@@ -20,7 +20,7 @@ static void only_a_link_that_leads_nowhere_is_locked(void **state)
     assert_true(rf_private_locked(root));
     assert_int_equal(rf_private_there(root, &error), -1);
     assert_int_equal(rf_error_code(error), RF_FAILED);
-    assert_error_has(error, "nothing is mounted at /var/lib/richtfest/private, so nothing is made there");
+    assert_error_has(error, "nothing is mounted at /var/lib/richtfest/private, so nothing was created there");
     assert_int_equal(rf_make_dirs(behind, 0700, NULL), 0);
     assert_false(rf_private_locked(root));
     assert_int_equal(rf_private_there(root, NULL), 0);

@@ -16,23 +16,20 @@ static void reasons(void **state)
     (void)state;
     says(X509_V_ERR_CERT_NOT_YET_VALID, "SSL certificate problem: certificate is not yet valid",
          "the certificate of ca.example:8443 is not valid at this machine's time, 2001-01-01 00:00 UTC (certificate is "
-         "not yet "
-         "valid): where that time is wrong, set the clock in the firmware's setup; where it is right, the server needs "
-         "a new "
+         "not yet valid); if that time is wrong, set the clock in the firmware setup; otherwise renew the server's "
          "certificate");
     says(X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY,
          "SSL certificate problem: unable to get local issuer certificate",
-         "the certificate of ca.example:8443 is signed by nobody whom this system trusts (unable to get local issuer "
-         "certificate): give its CA by `richtfest image customize --ca FILE`, on an installed node by "
-         "update-ca-certificates(8), or have the server use a certificate of a public CA");
+         "the certificate of ca.example:8443 is not signed by a trusted CA (unable to get local issuer certificate); "
+         "add its CA with `richtfest image customize --ca FILE` (on an installed node: update-ca-certificates(8)), or "
+         "use a certificate from a public CA on the server");
     says(X509_V_OK, "SSL: no alternative certificate subject name matches target host name 'ca.example'",
-         "the certificate of ca.example:8443 is for another name (no alternative certificate subject name matches "
-         "target "
-         "host name 'ca.example'): write a name that it holds into the URL, or have the server use one for this name");
+         "the certificate of ca.example:8443 does not match the host name (no alternative certificate subject name "
+         "matches target host name 'ca.example'); use one of its names in the URL, or install a certificate for this "
+         "name on the server");
     says(X509_V_ERR_CERT_REVOKED, "SSL certificate problem: certificate revoked",
-         "the certificate of ca.example:8443 can't be accepted (certificate revoked; this machine's clock says "
-         "2001-01-01 "
-         "00:00 UTC): the server needs another");
+         "cannot accept the certificate of ca.example:8443 (certificate revoked; this machine's time is 2001-01-01 "
+         "00:00 UTC); replace the server's certificate");
 }
 
 static void only_dates_are_a_matter_of_the_clock(void **state)

@@ -192,7 +192,7 @@ static void too_large_is_refused_before_it_comes(void **state)
     open_desk(&desk, ANSWERS(OK("10", CONTENT), OK("10", CONTENT)));
     desk.max = 9;
     assert_int_equal(bring(&desk, &error), -1);
-    assert_error_has(error, "larger than the 9 bytes allowed");
+    assert_error_has(error, "exceeds the limit of 9 bytes");
 }
 
 /* What an earlier run has left is no longer to be written. */
@@ -205,7 +205,7 @@ static void room_counts_what_is_still_to_come(void **state)
     write_text(desk.part, "0123");
     desk.room = 5;
     assert_int_equal(bring(&desk, &error), -1);
-    assert_error_has(error, "larger than the 9 bytes allowed");
+    assert_error_has(error, "exceeds the limit of 9 bytes");
     desk.room = 6;
     assert_int_equal(bring(&desk, NULL), 1);
     assert_brought(&desk);
@@ -250,7 +250,7 @@ static void what_is_heavy_and_wrong_is_not_fetched_again_today(void **state)
     rf_autofree char *text = rf_error_text(error);
     rf_error_free(error);
     assert_null(strstr(text, "secret"));
-    assert_non_null(strstr(text, "less than a day ago: not fetched again until tomorrow, or until "));
+    assert_non_null(strstr(text, "less than a day ago; wait a day or remove "));
     assert_non_null(strstr(text, "the checksum of "));
     const struct timespec long_ago[2] = {0};
     assert_int_equal(utimensat(AT_FDCWD, wrong, long_ago, 0), 0);
@@ -283,7 +283,7 @@ static void somebody_elses_transfer_is_not_waited_for_without_end(void **state)
     rf_autofd int other = open(desk.part, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     assert_int_equal(flock(other, LOCK_EX), 0);
     assert_int_equal(bring(&desk, &error), -1);
-    assert_error_has(error, "does not come to its end");
+    assert_error_has(error, "timed out waiting for another download");
     assert_int_equal(desk.server.count, 0);
 }
 
@@ -297,7 +297,7 @@ static void all_of_it_has_one_deadline(void **state)
     const double before = rf_now();
     assert_int_equal(bring(&desk, &error), -1);
     assert_true(rf_now() - before < 8); /* two places, three attempts each */
-    assert_error_has(error, "the time for it is up");
+    assert_error_has(error, "time limit reached");
 }
 
 int main(void)

@@ -130,7 +130,7 @@ static void a_run_without_receiver_is_spooled(void **state)
     rf_autofree char *address = rf_format("report.url: http://127.0.0.1:%u/…: ", self.port);
     rf_autofree char *end = rf_format("report.url: 3 events not delivered; kept for the next run in %s\n", self.spool);
     assert_said(&self, address);
-    assert_said(&self, "; the events are kept and sent again\n");
+    assert_said(&self, "; events are queued and will be retried\n");
     assert_said(&self, end);
 
     come_up(&self, "200 OK\r\n");
@@ -205,7 +205,7 @@ static void refused_events_are_counted(void **state)
     rf_events_free(events);
     assert_int_equal(self.receiver.count, 2);
     assert_false(rf_exists(self.spool));
-    assert_said(&self, "answered with status 400; this event is not sent again\n");
+    assert_said(&self, "returned HTTP status 400; this event will not be retried\n");
     assert_said(&self, "report.url: 2 events refused by the receiver and lost\n");
 }
 
@@ -228,7 +228,7 @@ static void a_killed_run_is_reported_as_failed(void **state)
         if (strstr(self.receiver.bodies[i], "\"failed\""))
             failed = self.receiver.bodies[i];
     assert_non_null(failed);
-    assert_event(failed, "failed", "the program ended without a last word (killed, or out of memory)");
+    assert_event(failed, "failed", "the program ended without reporting a result (killed, or out of memory)");
     rf_autojson json_t *event = json_loads(failed, 0, NULL);
     assert_string_equal(rf_json_string(event, "machine"), "n1");
     assert_int_equal(rf_json_integer(event, "code", 0), RF_FAILED);

@@ -3,6 +3,7 @@
 #include "base/core/units.h"
 #include "base/http/fetch.h"
 #include "tests/unit/base/receiver.h"
+#include "tests/unit/error_match.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -54,7 +55,7 @@ static void fetch_says(const char *status, const char *words)
     receiver_open(&server, status);
     rf_autofree char *url = rf_format("http://user:secret@127.0.0.1:%u/p.yaml?token=secret", server.port);
     rf_autofree char *expected =
-        rf_format("http://127.0.0.1:%u/p.yaml can't be fetched: %s", server.port, words ? words : "");
+        rf_format("cannot fetch http://127.0.0.1:%u/p.yaml: %s", server.port, words ? words : "");
     const struct rf_fetch fetch = {.url = url, .max = 1000, .seconds = 10, .attempts = 1};
     char *body = NULL;
     rf_autoerror rf_error *err = NULL;
@@ -99,8 +100,8 @@ static void retry_after_sets_the_pause(void **state)
 static void a_failed_fetch_tells_no_secret(void **state)
 {
     (void)state;
-    fetch_says("404 Not Found\r\n", "the server answered with status 404");
-    fetch_says("503 Busy\r\n", "the server answered with status 503 (1 attempts)");
+    fetch_says("404 Not Found\r\n", "the server returned HTTP status 404");
+    fetch_says("503 Busy\r\n", "the server returned HTTP status 503 (1 attempts)");
     fetch_says("302 Found\r\nLocation: gopher://user:secret@h/\r\n", NULL);
     fetch_says("302 Found\r\nLocation: http://user:secret@:1x/\r\n", NULL);
     fetch_says("302 Found\r\nLocation: http://user:secret@127.0.0.1:1/\r\n", NULL);
@@ -130,14 +131,14 @@ static void a_post_says_how_it_went(void **state)
         {"204 No Content\r\n", NULL, RF_OK},
         {"200 OK\r\n", NULL, RF_OK},
         {"202 Accepted\r\n", NULL, RF_OK},
-        {"400 Bad Request\r\n", "answered with status 400", RF_BAD_PROFILE},
-        {"413 Too Large\r\n", "answered with status 413", RF_BAD_PROFILE},
-        {"415 Unsupported\r\n", "answered with status 415", RF_BAD_PROFILE},
-        {"422 Unprocessable\r\n", "answered with status 422", RF_BAD_PROFILE},
-        {"401 Unauthorized\r\n", "answered with status 401", RF_FAILED},
-        {"404 Not Found\r\n", "answered with status 404", RF_FAILED},
-        {"302 Found\r\nLocation: http://127.0.0.1/secret\r\n", "answered with status 302", RF_FAILED},
-        {"500 Broken\r\n", "answered with status 500", RF_FAILED},
+        {"400 Bad Request\r\n", "returned HTTP status 400", RF_BAD_PROFILE},
+        {"413 Too Large\r\n", "returned HTTP status 413", RF_BAD_PROFILE},
+        {"415 Unsupported\r\n", "returned HTTP status 415", RF_BAD_PROFILE},
+        {"422 Unprocessable\r\n", "returned HTTP status 422", RF_BAD_PROFILE},
+        {"401 Unauthorized\r\n", "returned HTTP status 401", RF_FAILED},
+        {"404 Not Found\r\n", "returned HTTP status 404", RF_FAILED},
+        {"302 Found\r\nLocation: http://127.0.0.1/secret\r\n", "returned HTTP status 302", RF_FAILED},
+        {"500 Broken\r\n", "returned HTTP status 500", RF_FAILED},
     };
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
         struct receiver server;
@@ -239,7 +240,7 @@ static void too_large_is_refused_and_not_asked_for_again(void **state)
         rf_error *error = NULL;
         assert_int_equal(fetch_once(url, &told, &body, &error), -1);
         assert_int_equal(rf_error_code(error), RF_BAD_PROFILE);
-        assert_error_has(error, "the answer is larger than the 10 bytes allowed");
+        assert_error_has(error, "the response exceeds the limit of 10 bytes");
         assert_int_equal(told.times, 0);
         assert_null(body);
     }
@@ -302,7 +303,7 @@ static void attempts_are_counted(void **state)
     char *body = NULL;
     rf_error *error = NULL;
     rf_autofree char *said = rf_format(
-        "http://127.0.0.1:%u/a.yaml can't be fetched: the server answered with status 503 (2 attempts)", self.port);
+        "cannot fetch http://127.0.0.1:%u/a.yaml: the server returned HTTP status 503 (2 attempts)", self.port);
     assert_int_equal(rf_fetch(&fetch, &body, NULL, &error), -1);
     assert_int_equal(rf_error_code(error), RF_FAILED);
     assert_error(error, said); /* no user, no password, no token */
@@ -379,7 +380,7 @@ static void nobody_there_is_worth_another_try(void **state)
     assert_int_equal(told.times, 1);
     assert_int_equal(told.pause, 1);
     assert_int_equal(rf_error_code(error), RF_FAILED);
-    assert_error_has(error, "(given up)");
+    assert_error_has(error, "(gave up)");
     static const char *const odd[] = {"file:///etc/hostname", "gopher://127.0.0.1/x", "not a url", ""};
     for (size_t i = 0; i < RF_COUNT(odd); i++) {
         told = (struct told){0};
@@ -441,7 +442,7 @@ static void too_much_for_a_file_is_refused(void **state)
     rf_error *error = NULL;
     assert_null(fetched_file(ANSWERS(OK("5", "hello")), 4, &told, &error));
     assert_int_equal(rf_error_code(error), RF_BAD_PROFILE);
-    assert_error_has(error, "the answer is larger than the 4 bytes allowed");
+    assert_error_has(error, "the response exceeds the limit of 4 bytes");
 }
 
 /* The file whose disk is full; /dev/full can't be cut as a file can. */
@@ -472,7 +473,7 @@ static void a_full_disk_is_said_at_once(void **state)
     assert_int_equal(rf_fetch_file(&fetch, fd, &fault, &error), -1);
     *full() = -1;
     assert_int_equal(fault, RF_FETCH_NO_ROOM);
-    assert_error_has(error, "/a.yaml can't be fetched: it can't be stored: No space left");
+    assert_error_matches(error, "cannot fetch */a.yaml: cannot store the response: No space left");
     rf_remove_tree(top, NULL);
 }
 

@@ -2,6 +2,7 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/http/report_queue.h"
+#include "tests/unit/error_match.h"
 #include "tests/unit/unit.h"
 
 #include <sys/stat.h>
@@ -146,7 +147,7 @@ static void test_a_spool_that_cannot_move_stays(void **state)
     rf_write_file(from, "{}\n", 3, 0600, NULL);
     rf_error *err = NULL;
     assert_int_equal(rf_report_spool_move(from, to, &err), -1);
-    assert_error_has(err, "absent/to can't be written: No such file or directory");
+    assert_error_matches(err, "cannot write */absent/to: No such file or directory");
     assert_true(rf_exists(from));
     rf_remove_tree(directory, NULL);
 }

@@ -14,7 +14,7 @@ static int run(rf_runner *runner, const struct rf_command *command, struct rf_re
     struct fake *self = (struct fake *)runner;
     self->seconds = command->seconds;
     if (!self->answer.out)
-        return rf_fail(err, RF_FAILED, "%s can't be started", command->argv[0]);
+        return rf_fail(err, RF_FAILED, "cannot start %s", command->argv[0]);
     *result = (struct rf_result){self->answer.status, rf_strdup(self->answer.out), strlen(self->answer.out),
                                  rf_strdup(self->answer.err)};
     return 0;
@@ -30,10 +30,10 @@ static void a_failure_has_the_commands_last_words(void **state)
         const char *said;
     } rows[] = {
         {{1, (char *)"out\n", 0, (char *)"warning\nno space left\n\n  \r\n"},
-         "tool ended with status 1: no space left"},
-        {{2, (char *)"one\ntwo", 0, (char *)" \n"}, "tool ended with status 2: two"},
-        {{137, (char *)"", 0, (char *)""}, "tool ended with status 137 and said nothing"},
-        {{0, NULL, 0, NULL}, "tool can't be started"},
+         "tool exited with status 1: no space left"},
+        {{2, (char *)"one\ntwo", 0, (char *)" \n"}, "tool exited with status 2: two"},
+        {{137, (char *)"", 0, (char *)""}, "tool exited with status 137 and no output"},
+        {{0, NULL, 0, NULL}, "cannot start tool"},
     };
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
         struct fake fake = {{&ops}, rows[i].answer, 0};

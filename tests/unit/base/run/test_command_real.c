@@ -22,9 +22,9 @@ static void test_failure_has_last_words(void **state)
     rf_error *error = NULL;
     assert_int_equal(
         rf_run_argv(runner, RF_ARGV("sh", "-c", "echo first >&2; echo device is busy >&2; exit 2"), &error), -1);
-    assert_error(error, "sh ended with status 2: device is busy");
+    assert_error(error, "sh exited with status 2: device is busy");
     assert_int_equal(rf_run_argv(runner, RF_ARGV("sh", "-c", "kill -9 $$"), &error), -1);
-    assert_error(error, "sh ended with status 137 and said nothing");
+    assert_error(error, "sh exited with status 137 and no output");
 }
 
 static void test_not_there(void **state)
@@ -32,7 +32,7 @@ static void test_not_there(void **state)
     (void)state;
     rf_error *error = NULL;
     assert_int_equal(rf_run_argv(runner, RF_ARGV("no-such-tool"), &error), -1);
-    assert_error(error, "no-such-tool can't be started: No such file or directory");
+    assert_error(error, "cannot start no-such-tool: No such file or directory");
 }
 
 static void test_input_is_fed(void **state)
@@ -76,7 +76,7 @@ static void test_time_is_up_for_the_whole_group(void **state)
         .argv = RF_ARGV("sh", "-c", "sleep 60 & sleep 60"), .seconds = 1, .name = "sleep"};
     assert_int_equal(rf_run(runner, &command, &result, &error), -1);
     assert_true(rf_now() - before < 20);
-    assert_error(error, "sleep did not end within 1 s and was killed");
+    assert_error(error, "sleep timed out after 1 s and was killed");
 }
 
 static void test_descriptors_do_not_leak(void **state)

@@ -21,7 +21,7 @@ static void test_replay_says_what_was_recorded(void **state)
     assert_int_equal(rf_run_output(replay, RF_ARGV("echo", "a b"), &out, NULL), 0);
     assert_string_equal(out, "a b\n");
     assert_int_equal(rf_run_argv(replay, RF_ARGV("false"), &error), -1);
-    assert_error(error, "false ended with status 1 and said nothing");
+    assert_error(error, "false exited with status 1 and no output");
     assert_int_equal(rf_run_argv(replay, RF_ARGV("rm", "-r", "/"), &error), -1);
     assert_error_has(error, "the recording ends before `rm -r /`");
     rf_remove_tree(directory, NULL);
@@ -37,7 +37,7 @@ static void test_replay_refuses_another_command(void **state)
     rf_error *error = NULL;
     rf_autorunner rf_runner *replay = rf_runner_replay(path, NULL);
     assert_int_equal(rf_run_argv(replay, RF_ARGV("echo", "two"), &error), -1);
-    assert_error_has(error, "recorded `echo one`, but `echo two` was to be run");
+    assert_error_has(error, "recorded `echo one`, but `echo two` was requested");
     rf_remove_tree(directory, NULL);
 }
 
@@ -71,7 +71,7 @@ static void test_a_key_that_comes_out_stays_out(void **state)
     const struct rf_command failing = {
         .argv = RF_ARGV("sh", "-c", "rev; exit 1"), .input = "321-mieheg", .input_size = 10, .secret = true};
     assert_int_equal(rf_run(recorder, &failing, &none, &error), -1);
-    assert_error(error, "sh ended with status 1 and said nothing");
+    assert_error(error, "sh exited with status 1 and no output");
     assert_int_equal(rf_read_file(path, 4096, &text, NULL, NULL), 0);
     assert_null(strstr(text, "geheim"));
     rf_remove_tree(directory, NULL);
@@ -93,7 +93,7 @@ static void test_nth_command_fails(void **state)
     rf_autorunner rf_runner *fault = rf_runner_fault(rf_runner_dry(), 2, 5);
     assert_int_equal(rf_run_argv(fault, RF_ARGV("one"), NULL), 0);
     assert_int_equal(rf_run_argv(fault, RF_ARGV("two"), &error), -1);
-    assert_error(error, "two ended with status 5: fault injected at command 2");
+    assert_error(error, "two exited with status 5: fault injected at command 2");
     assert_int_equal(rf_run_argv(fault, RF_ARGV("three"), NULL), 0);
 }
 

@@ -164,7 +164,7 @@ static void a_file_gets_a_line_each_and_is_kept(void **state)
     rf_remove_tree(directory, NULL);
     rf_error *error = NULL;
     assert_null(rf_sink_file("/no/such/events.jsonl", &error));
-    assert_error(error, "the event log /no/such/events.jsonl can't be opened: No such file or directory");
+    assert_error(error, "cannot open the event log /no/such/events.jsonl: No such file or directory");
 }
 
 static off_t size_of(const char *path)

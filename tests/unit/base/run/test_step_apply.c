@@ -127,7 +127,7 @@ static void test_what_did_not_stick_is_a_failure(void **state)
     rf_autoplan rf_plan *plan = plan_of(fakes, 1);
     rf_error *error = NULL;
     assert_int_equal(walk(plan, NULL, NULL, &error), -1);
-    assert_error(error, "Step 0: verifying: it was done, but looking again it is not there");
+    assert_error(error, "Step 0: verifying: verification failed: the step ran, but its result is missing");
     free(collected);
 }
 
@@ -330,10 +330,10 @@ static void test_who_waits_for_a_failure_says_so(void **state)
     rf_step_after(&plan->steps[6], "s9", false);
     rf_error *error = NULL;
     assert_int_equal(walk(plan, NULL, NULL, &error), -1);
-    assert_error(error, "3 things have failed:\n"
+    assert_error(error, "3 steps failed:\n"
                         "Step 0: the disk is gone\n"
-                        "Step 3: not begun, because this has failed: Step 1\n"
-                        "Step 6: not begun: there is no step 's9' before it");
+                        "Step 3: not started because a prerequisite failed: Step 1\n"
+                        "Step 6: not started: no earlier step has the id 's9'");
     assert_non_null(strstr(collected, "s3:failed"));
     assert_int_equal(fakes[2].applies, 1);
     assert_int_equal(fakes[3].probes, 0);

@@ -31,7 +31,7 @@ static void for_nobody(void **state)
     rf_autofree char *armored = NULL;
     rf_error *error = NULL;
     assert_int_equal(rf_age_encrypt(runner, unit_scratch(), "no key\n", SECRET, &armored, &error), -1);
-    assert_error_has(error, "encrypting to the admins' keys");
+    assert_error_has(error, "cannot encrypt to the admins' keys");
 }
 
 int main(void)

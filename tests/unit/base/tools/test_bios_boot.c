@@ -52,7 +52,7 @@ static void test_rubbish_is_refused(void **state)
     uint8_t core[CORE_SIZE] = {0};
     rf_error *error = NULL;
     assert_int_equal(rf_bios_boot_core(core, CORE_SIZE, 2048, &error), -1);
-    assert_error(error, "this is no core image of grub-mkimage -O i386-pc");
+    assert_error(error, "not a core image from grub-mkimage -O i386-pc");
     assert_int_equal(rf_bios_boot_core(core, 100, 2048, NULL), -1);
 }
 

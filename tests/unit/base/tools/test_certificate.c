@@ -112,12 +112,12 @@ static void mistakes_are_said(void **state)
     autoauthority struct authority root = make_root(), stranger = make_root();
     assert_int_equal(rf_certificate_make(&server_request, "no key", root.certificate, root.key, &certificate, &error),
                      -1);
-    assert_error(error, "the certificate of crm: the key can't be read");
+    assert_error(error, "cannot issue the certificate of crm: cannot read the key");
     assert_int_equal(rf_certificate_make(&server_request, root.key, "x", root.key, &certificate, &error), -1);
-    assert_error(error, "the certificate of crm: the authority can't be read");
+    assert_error(error, "cannot issue the certificate of crm: cannot read the CA");
     assert_int_equal(
         rf_certificate_make(&server_request, root.key, root.certificate, stranger.key, &certificate, &error), -1);
-    assert_error_has(error, "the authority's certificate and key do not belong together");
+    assert_error_has(error, "the CA's certificate and key do not match");
 }
 
 static char *write_text(const char *directory, const char *name, const char *text)

@@ -72,10 +72,10 @@ static void one_that_cannot_be_mended_is_said(void **state)
     put_byte(path, 0x41, 1);
     put_byte(path, 0x0b, 3); /* bytes in a sector */
     assert_int_equal(rf_fat_mend(real, path, &error), -1);
-    rf_autofree char *wanted = rf_format("%s was written when the power went, and fsck.fat can't mend it", path);
+    rf_autofree char *wanted = rf_format("%s was not cleanly unmounted, and fsck.fat cannot repair it", path);
     assert_error_has(error, wanted);
     assert_int_equal(rf_fat_mend(real, "/nonexistent", &none), -1);
-    assert_error_has(none, "/nonexistent can't be read");
+    assert_error_has(none, "cannot read /nonexistent");
 }
 
 static void what_fsck_has_salvaged_goes(void **state)

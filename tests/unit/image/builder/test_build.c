@@ -78,7 +78,7 @@ static void a_failure_leaves_nothing_half_made(void **state)
     const struct rf_image_options options = options_of(&self);
     rf_error *error = NULL;
     assert_int_equal(build_all(&self, &options, NULL, NULL, &error), -1);
-    assert_error(error, "Pack the root file system: mksquashfs ended with status 1: no luck");
+    assert_error(error, "Pack the root file system: mksquashfs exited with status 1: no luck");
     rf_autofree char *rubbish = rf_format("%s/.new-squashfs", self.cache);
     assert_false(rf_exists(rubbish));
     assert_false(rf_exists(self.output));
@@ -137,8 +137,7 @@ static void only_suites_that_were_tried(void **state)
         options.suite = others[i];
         assert_int_equal(new_build(&self, &options, &build, &error), -1);
         assert_int_equal(rf_error_code(error), RF_USAGE);
-        assert_error_has(error,
-                         "was not tried with that suite, and its lists of packages are not for it; known: trixie");
+        assert_error_has(error, "is not supported: the package lists are not tested with it; supported: trixie");
     }
     assert_string_equal(self.fake.text, ""); /* nobody was asked */
     options.suite = "trixie";
@@ -167,7 +166,7 @@ static void unreachable_archive_is_said(void **state)
     rf_error *error = NULL;
     assert_int_equal(new_build(&self, &options, &build, &error), -1);
     assert_int_equal(rf_error_code(error), RF_BAD_MACHINE);
-    assert_error_has(error, "the archive has no suite trixie that can be reached");
+    assert_error_has(error, "cannot reach suite trixie in the archive");
 }
 
 static void wrong_recipes_are_said(void **state)
@@ -181,9 +180,9 @@ static void wrong_recipes_are_said(void **state)
     assert_int_equal(new_build(&self, &options, &build, &error), -1);
     rf_autofree char *said = rf_error_text(error);
     rf_error_free(error);
-    static const char *const parts[] = {"bad/recipe.yaml:3:14: error: packages: this can't be a name or a path",
+    static const char *const parts[] = {"bad/recipe.yaml:3:14: error: packages: not a valid name or path",
                                         "bad/recipe.yaml:4:11: error: enable: a list is wanted here",
-                                        "error: image.file: a plain file name is wanted"};
+                                        "error: image.file: expected a plain file name"};
     for (size_t i = 0; i < RF_COUNT(parts); i++)
         if (!strstr(said, parts[i]))
             fail_msg("\"%s\" does not say \"%s\"", said, parts[i]);
@@ -298,7 +297,7 @@ static void a_failed_image_leaves_the_other(void **state)
     const struct rf_image_options options = options_of(&self);
     rf_error *error = NULL;
     assert_int_equal(build_all(&self, &options, NULL, NULL, &error), -1);
-    assert_error_has(error, "Make the guests' image: ad: the archive lacks a package of samba-ad-dc");
+    assert_error_has(error, "Build the guest image: ad: the archive is unreachable or lacks a package of samba-ad-dc");
     rf_autofree char *rubbish = rf_format("%s/.new-guest-image-ad", self.cache);
     assert_false(rf_exists(rubbish));
     assert_false(self.fake.in_vain);

@@ -14,7 +14,7 @@ static void only_a_large_one_is_said(void **state)
     rf_autofree char *note = rf_iso_size_note(iso, RF_ISO_MOST);
     rf_remove_tree(directory, NULL);
     assert_non_null(note);
-    assert_non_null(strstr(note, "x.iso has 1.71 GB, more than 1.60 GB: "));
+    assert_non_null(strstr(note, "x.iso is 1.71 GB, more than 1.60 GB: "));
     assert_non_null(strstr(note, "`--recipe NAME,NAME`"));
 }
 

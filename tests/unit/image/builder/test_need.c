@@ -42,7 +42,7 @@ static void only_root_builds(void **state)
     assert_int_equal(problems.count, 0);
     rf_need_root(1000, &problems);
     rf_autofree char *text = text_of(&problems);
-    assert_non_null(strstr(text, "an image is built by root"));
+    assert_non_null(strstr(text, "building an image requires root"));
 }
 
 static void room_is_asked_where_it_will_be(void **state)
@@ -59,7 +59,7 @@ static void room_is_asked_where_it_will_be(void **state)
     assert_int_equal(problems.count, 2);
     rf_autofree char *text = text_of(&problems), *begin = rf_format("error: %s has ", directory);
     assert_int_equal(strncmp(text, begin, strlen(begin)), 0);
-    assert_non_null(strstr(text, "make room, or name another place by --cache and --output"));
+    assert_non_null(strstr(text, "free some space, or choose other directories with --cache and --output"));
     rf_remove_tree(directory, NULL);
 }
 

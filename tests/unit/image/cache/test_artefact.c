@@ -64,20 +64,21 @@ static void mistakes_have_their_place(void **state)
 {
     (void)state;
     wrong("manifest: 1", "manifest: 2", "m.yaml:1:1: error: manifest: write `manifest: 1`");
-    wrong("sha256: 00f2", "sha256: 00F2", "m.yaml:9:13: error: artefacts.cloud.sha256: 64 hexadecimal digits");
+    wrong("sha256: 00f2", "sha256: 00F2",
+          "m.yaml:9:13: error: artefacts.cloud.sha256: expected 64 lower-case hexadecimal digits");
     wrong("sha256: 00", "sha256: 0", "artefacts.cloud.sha256");
     wrong("title: A cloud", "titel: A cloud", "m.yaml:4:5: error: titel: unknown key; did you mean `title`?");
     wrong("    version: 34.0.4\n", "", "artefacts.cloud.version: this is missing");
-    wrong("version: 34.0.4", "version: ../34", "artefacts.cloud.version: a version is made of letters");
+    wrong("version: 34.0.4", "version: ../34", "artefacts.cloud.version: a version may contain only letters");
     wrong("https://a.example/cloud.tar.bz2", "ftp://a.example/x", "artefacts.cloud.url");
     wrong("https://b.example/cloud.tar.bz2", "file:///etc/passwd", "artefacts.cloud.mirrors");
-    wrong("size: 300 MB", "size: 300", "artefacts.cloud.size: a size like `300 MB`");
-    wrong("size: 300 MB", "size: 300 GB", "artefacts.cloud.size: a size like `300 MB`");
+    wrong("size: 300 MB", "size: 300", "artefacts.cloud.size: expected a size such as `300 MB`");
+    wrong("size: 300 MB", "size: 300 GB", "artefacts.cloud.size: expected a size such as `300 MB`");
     wrong("format: tar.bz2", "format: rar", "artefacts.cloud.format: one of tar.bz2");
     wrong("strip: 1", "strip: 10", "artefacts.cloud.strip: a number from 0 to 9");
     wrong("key: 28806A878AE423A28372792ED75899B9A724937A", "key: A724937A",
-          "artefacts.cloud.signature: {url: URL, key");
-    wrong("  cloud:", "  ../cloud:", "artefacts.../cloud.name: a name is made of letters");
+          "artefacts.cloud.signature: expected {url: URL, key");
+    wrong("  cloud:", "  ../cloud:", "artefacts.../cloud.name: a name may contain only letters");
 }
 
 static void an_absent_manifest_is_an_empty_one(void **state)
@@ -126,7 +127,7 @@ static void pinning_changes_one_word(void **state)
     assert_string_equal(rf_artefact_named(&after, "app")->sha256, SUM);
     rf_error *error = NULL; /* the manifest as it was read is no longer the file's */
     assert_int_equal(rf_artefact_pin(&artefacts, rf_artefact_named(&artefacts, "app"), SUM, &error), -1);
-    assert_error_has(error, "line 14 no longer says `sha256: unknown`");
+    assert_error_has(error, "line 14 no longer reads `sha256: unknown`");
     assert_int_equal(rf_artefact_pin(&after, rf_artefact_named(&after, "cloud"), SUM, &error), -1);
     assert_error_has(error, "cloud already has a checksum");
     rf_remove_tree(top, NULL);

@@ -101,7 +101,7 @@ static void by_hand_is_enough(void **state)
     assert_string_equal(text, CONTENT);
     assert_int_equal(fetch(&self, NULL), 0); /* again: nothing to do */
     assert_int_equal(rf_artefact_verify(&self.store, &self.artefact, &self.fake.runner, &note, NULL), 0);
-    assert_string_equal(note, "the checksum is right; no signature of it is known");
+    assert_string_equal(note, "the checksum is correct; no signature is configured");
 }
 
 static void wrong_bytes_are_never_used(void **state)
@@ -114,7 +114,7 @@ static void wrong_bytes_are_never_used(void **state)
     rf_error_free(error);
     assert_non_null(strstr(said, "the checksum of "));
     assert_non_null(strstr(said, "/hand/app-1.0.tar.gz is wrong (SHA-256 "));
-    assert_non_null(strstr(said, "; http://127.0.0.1:1/app.tar.gz can't be fetched")); /* what else was tried */
+    assert_non_null(strstr(said, "; cannot fetch http://127.0.0.1:1/app.tar.gz")); /* what else was tried */
     assert_int_not_equal(rf_artefact_look(&self.store, &self.artefact), RF_ARTEFACT_READY);
     assert_false(rf_exists(new));
 }
@@ -128,7 +128,7 @@ static void a_dead_host_is_asked_once(void **state)
     assert_int_equal(self.store.dead_count, 1);
     self.artefact.url = (char *)"http://127.0.0.1:1/other.tar.gz";
     assert_int_equal(fetch(&self, &error), -1);
-    assert_error(error, "http://127.0.0.1:1 does not answer");
+    assert_error(error, "http://127.0.0.1:1 is unreachable");
 }
 
 static void without_a_checksum_nothing_is_fetched(void **state)
@@ -156,11 +156,11 @@ static void signatures(void **state)
         bool key, signature;
         const char *note, *error;
     } cases[] = {
-        {"28806a878ae423a28372792ed75899b9a724937a\n", true, true, "the checksum and the signature are right", NULL},
+        {"28806a878ae423a28372792ed75899b9a724937a\n", true, true, "the checksum and the signature are correct", NULL},
         {"0000000000000000000000000000000000000000\n", true, true, NULL, "is signed, but not by the key " KEY},
-        {NULL, true, true, NULL, "the signature of app-1.0.tar.gz is not good: not used"},
-        {"x", false, true, "the signature was not checked (the key is not in ", NULL},
-        {"x", true, false, "the signature was not checked (the signature can't be had)", NULL},
+        {NULL, true, true, NULL, "the signature of app-1.0.tar.gz is invalid; file rejected"},
+        {"x", false, true, "the signature was not checked (the key file ", NULL},
+        {"x", true, false, "the signature was not checked (the signature is unavailable)", NULL},
     };
     for (size_t i = 0; i < RF_COUNT(cases); i++) {
         FIXTURE(self);

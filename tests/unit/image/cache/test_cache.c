@@ -73,7 +73,7 @@ static void two_builds_do_not_share_it(void **state)
     assert_int_equal(rf_cache_open(self.cache, &lock, NULL), 0);
     rf_error *error = NULL;
     assert_int_equal(rf_cache_open(self.cache, &second, &error), -1);
-    assert_error_has(error, "another build works in");
+    assert_error_has(error, "another build is using");
     assert_int_equal(second, -1);
 }
 
@@ -87,7 +87,7 @@ static void strangers_are_not_touched(void **state)
     rf_error *error = NULL;
     assert_int_equal(rf_cache_open(self.cache, &lock, &error), -1);
     assert_int_equal(rf_error_code(error), RF_USAGE);
-    assert_error_has(error, "holds thesis.txt too");
+    assert_error_has(error, "also contains thesis.txt");
     assert_true(rf_exists(mine));
 }
 

@@ -34,13 +34,13 @@ static void refuse(const char *text, const char *why)
 static void everything_else_is_refused(void **state)
 {
     (void)state;
-    refuse("", "no certificate in PEM");
-    refuse("\x30\x82\x01\x0a", "no certificate in PEM");
-    refuse(UNIT_CA_ONE "-----BEGIN PRIVATE KEY-----\nMIGH\n-----END PRIVATE KEY-----\n", "holds a private key");
-    refuse("-----BEGIN RSA PRIVATE KEY-----\n", "holds a private key");
+    refuse("", "no PEM certificate");
+    refuse("\x30\x82\x01\x0a", "no PEM certificate");
+    refuse(UNIT_CA_ONE "-----BEGIN PRIVATE KEY-----\nMIGH\n-----END PRIVATE KEY-----\n", "contains a private key");
+    refuse("-----BEGIN RSA PRIVATE KEY-----\n", "contains a private key");
     refuse(UNIT_CA_ONE "-----BEGIN CERTIFICATE-----\nMIGH\n-----END CERTIFICATE-----\n",
-           "certificate 2 in it can't be read");
-    refuse("-----BEGIN CERTIFICATE-----\nMIGH\n", "certificate 1 in it can't be read");
+           "cannot parse certificate 2 in the file");
+    refuse("-----BEGIN CERTIFICATE-----\nMIGH\n", "cannot parse certificate 1 in the file");
 }
 
 static void limits(void **state)
@@ -56,7 +56,7 @@ static void limits(void **state)
     refuse(many, "more than 32 certificates");
     rf_autofree char *large = rf_alloc(RF_CA_MAX + 2);
     memset(large, '\n', RF_CA_MAX + 1);
-    refuse(large, "larger than the 49152 bytes");
+    refuse(large, "exceeds the 49152 bytes");
 }
 
 int main(void)

@@ -72,7 +72,7 @@ static void arguments_that_are_no_words(void **state)
     const struct rf_customize_options options = {
         .iso = "/nonexistent", .profile_url = "http://h/", .kernel_arguments = many};
     assert_int_equal(rf_image_customize(&options, &error), -1);
-    assert_error_has(error, "there is room for 512");
+    assert_error_has(error, "the limit is 512");
 }
 
 static void a_copy_leaves_the_original(void **state)
@@ -97,8 +97,8 @@ static void a_ca_that_is_none_leaves_the_iso_alone(void **state)
     static const struct {
         const char *text, *why;
     } rows[] = {
-        {"hello", "ca.pem: it holds no certificate in PEM"},
-        {UNIT_CA_ONE "-----BEGIN PRIVATE KEY-----", "ca.pem: it holds a private key"},
+        {"hello", "ca.pem: the file contains no PEM certificate"},
+        {UNIT_CA_ONE "-----BEGIN PRIVATE KEY-----", "ca.pem: the file contains a private key"},
         {UNIT_CA_ONE UNIT_CA_OLD, "the certificate CN=CA old,O=Musterfirma has expired (2002-01-01 00:00 UTC)"},
     };
     size_t size;
@@ -135,14 +135,14 @@ static void a_states_key_closes_the_iso(void **state)
     assert_int_equal(rf_image_inspect_json(&(struct rf_inspect_options){.iso = self.iso}, &json, NULL), 0);
     rf_autofree char *all = rf_json_text(json), *text = rf_image_inspect_text(json);
     assert_null(strstr(all, "AGE-SECRET"));
-    assert_non_null(strstr(text, "SECRET      the key to a node's identity"));
+    assert_non_null(strstr(text, "SECRET      contains the key to a node's state backup"));
     static const char *const wrong[] = {"ssh-ed25519 AAAA", "AGE-SECRET-KEY-1A\nAGE-SECRET-KEY-1B\n"};
     for (size_t i = 0; i < RF_COUNT(wrong); i++) {
         rf_error *error = NULL;
         options.state_key_text = wrong[i];
         assert_int_equal(rf_image_customize(&options, &error), -1);
         assert_int_equal(rf_error_code(error), RF_USAGE);
-        assert_error_has(error, "n1.key: one key is wanted, as `age-keygen -o FILE` writes it");
+        assert_error_has(error, "n1.key: expected exactly one key, as written by `age-keygen -o FILE`");
     }
 }
 
@@ -153,14 +153,14 @@ static void others_are_refused(void **state)
     rf_error *error = NULL;
     assert_int_equal(rf_image_customize(&url, &error), -1);
     assert_int_equal(rf_error_code(error), RF_BAD_MACHINE);
-    assert_error_has(error, "has no reserved region that this program can write");
+    assert_error_has(error, "has no reserved region that this version can write");
     const struct rf_customize_options text = {.iso = "profiles/musterkunde.yaml", .profile_url = "http://h/"};
     assert_int_equal(rf_image_customize(&text, &error), -1);
     assert_int_equal(rf_error_code(error), RF_BAD_MACHINE);
-    assert_error_has(error, "is no ISO image that can be read");
+    assert_error_has(error, "as an ISO image");
     const struct rf_customize_options absent = {.iso = "/nonexistent.iso", .profile_url = "http://h/"};
     assert_int_equal(rf_image_customize(&absent, &error), -1);
-    assert_error_has(error, "/nonexistent.iso can't be opened");
+    assert_error_has(error, "cannot open /nonexistent.iso");
 }
 
 static void wrong_usage_is_told_before_the_iso_is_opened(void **state)

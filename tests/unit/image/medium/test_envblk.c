@@ -42,7 +42,7 @@ static void what_does_not_fit_is_refused(void **state)
     strcpy(block, "untouched");
     rf_error *error = NULL;
     assert_int_equal(rf_envblk_format(&(struct rf_envblk_variable){"x", value}, 1, block, &error), -1);
-    assert_error(error, "GRUB's environment block has room for 1024 bytes; these are 1025");
+    assert_error(error, "the GRUB environment block is limited to 1024 bytes, but 1025 are required");
     assert_string_equal(block, "untouched");
 }
 

@@ -170,7 +170,7 @@ static void a_profile_of_another_program_is_said(void **state)
     rf_autojson json_t *json = inspected(&self, false);
     rf_autofree char *all = rf_json_text(json), *text = text_of(&self, json);
     assert_null(strstr(all, "hush"));
-    assert_non_null(strstr(text, "\nprofile     later.yaml, embedded, NOT VALID for this program\n"));
+    assert_non_null(strstr(text, "\nprofile     later.yaml, embedded, NOT VALID for this version\n"));
 }
 
 static void others_are_refused(void **state)
@@ -182,23 +182,23 @@ static void others_are_refused(void **state)
                                     ours = {.iso = self.iso};
     assert_int_equal(rf_image_inspect_json(&absent, &json, &error), -1);
     assert_int_equal(rf_error_code(error), RF_BAD_MACHINE);
-    assert_error_has(error, "/nonexistent.iso can't be opened");
+    assert_error_has(error, "cannot open /nonexistent.iso");
     assert_int_equal(rf_image_inspect_json(&text, &json, &error), -1);
     assert_int_equal(rf_error_code(error), RF_BAD_MACHINE);
-    assert_error_has(error, "is no ISO image that can be read");
+    assert_error_has(error, "as an ISO image");
     overwrite(&self, RF_MEDIUM_MANIFEST_FILE, 0, "]");
     assert_int_equal(rf_image_inspect_json(&ours, &json, &error), -1);
-    assert_error_has(error, "/richtfest/manifest.json is no JSON");
+    assert_error_has(error, "/richtfest/manifest.json is not valid JSON");
     overwrite(&self, RF_MEDIUM_MANIFEST_FILE, 0, "{\n  \"richtfest\": 9");
     assert_int_equal(rf_image_inspect_json(&ours, &json, &error), -1);
-    assert_error_has(error, "the manifest has format 9, this program knows 1");
+    assert_error_has(error, "the manifest has format 9, but this version supports 1");
     rf_autofree char *manifest = rf_format("%s/tree%s", self.directory, RF_MEDIUM_MANIFEST_FILE);
     unlink(manifest);
     unlink(self.iso);
     make_iso(&self);
     assert_int_equal(rf_image_inspect_json(&ours, &json, &error), -1);
     assert_int_equal(rf_error_code(error), RF_BAD_MACHINE);
-    assert_error_has(error, "is no Richtfest image: it holds no /richtfest/manifest.json");
+    assert_error_has(error, "is not a Richtfest ISO: /richtfest/manifest.json is missing");
     assert_null(json);
 }
 

@@ -94,7 +94,7 @@ static void a_wrong_byte_is_named(void **state)
     rf_error *error = NULL;
     assert_int_equal(rf_medium_verify(self.directory, NULL, NULL, NULL, &error), -1);
     assert_int_equal(rf_error_code(error), RF_FAILED);
-    assert_error_has(error, "the checksum of /guests/a.qcow2 on the medium is wrong");
+    assert_error_has(error, "the checksum of /guests/a.qcow2 on the installation medium is wrong");
 }
 
 static void a_wrong_size_is_named(void **state)
@@ -103,9 +103,8 @@ static void a_wrong_size_is_named(void **state)
     put(&self, "/guests/a.qcow2", "gues");
     rf_error *error = NULL;
     assert_int_equal(rf_medium_verify(self.directory, NULL, NULL, NULL, &error), -1);
-    assert_error(
-        error,
-        "/guests/a.qcow2 on the medium has 4 bytes instead of 5; nothing was written; write or attach the ISO again");
+    assert_error(error, "/guests/a.qcow2 on the installation medium has 4 bytes instead of 5; nothing was written; "
+                        "write or attach the ISO again");
 }
 
 static void a_missing_one_is_named(void **state)
@@ -115,7 +114,7 @@ static void a_missing_one_is_named(void **state)
     unlink(root);
     rf_error *error = NULL;
     assert_int_equal(rf_medium_verify(self.directory, NULL, NULL, NULL, &error), -1);
-    assert_error_has(error, "/live/root.squashfs is missing on the medium");
+    assert_error_has(error, "/live/root.squashfs is missing from the installation medium");
 }
 
 /* A base beside the recipe's image. */
@@ -153,7 +152,7 @@ static void an_image_that_the_medium_does_not_have(void **state)
     rf_error *error = NULL;
     assert_int_equal(rf_medium_verify(self.directory, &(struct rf_medium_choice){.images = images}, NULL, NULL, &error),
                      -1);
-    assert_error_has(error, "needs the image crm.qcow2, which is not on this medium; nothing was written");
+    assert_error_has(error, "needs the image crm.qcow2, which is not on the installation medium; nothing was written");
 }
 
 static void odd_manifests_are_refused(void **state)
@@ -184,7 +183,7 @@ static void odd_manifests_are_refused(void **state)
     rf_medium *medium = NULL;
     rf_error *error = NULL;
     assert_int_equal(rf_medium_from_json(later, &medium, &error), -1);
-    assert_error(error, "the manifest has format 2, this program knows 1");
+    assert_error(error, "the manifest has format 2, but this version supports 1");
 }
 
 int main(void)

@@ -71,7 +71,7 @@ static void a_payload_that_is_gone(void **state)
     rf_error *error = NULL;
     unlink(path);
     assert_int_equal(rf_medium_present(self.directory, &error), -1);
-    assert_error(error, "/small on the medium can't be read: No such file or directory");
+    assert_error(error, "cannot read /small on the installation medium: No such file or directory");
 }
 
 static void a_payload_that_ends_too_early(void **state)
@@ -80,7 +80,7 @@ static void a_payload_that_ends_too_early(void **state)
     rf_error *error = NULL;
     put(&self, "/large", "abc", 3);
     assert_int_equal(rf_medium_present(self.directory, &error), -1);
-    assert_error(error, "/large on the medium can't be read: Input/output error");
+    assert_error(error, "cannot read /large on the installation medium: Input/output error");
 }
 
 int main(void)

@@ -91,7 +91,7 @@ static void limits(void **state)
                      -1);
     assert_null(none);
     assert_int_equal(rf_error_code(error), RF_USAGE);
-    assert_error_has(error, "which has room for 327616; give its URL instead");
+    assert_error_has(error, "but the ISO reserves only 327616; use a profile URL instead");
 }
 
 static void no_utf8_is_refused(void **state)
@@ -101,7 +101,7 @@ static void no_utf8_is_refused(void **state)
     char *bytes = NULL;
     rf_error *error = NULL;
     assert_int_equal(rf_region_format(&(struct rf_region){.profile = text, .profile_size = 12}, &bytes, &error), -1);
-    assert_error(error, "the profile is no UTF-8 text");
+    assert_error(error, "the profile is not UTF-8 text");
 }
 
 /* Every single flipped byte of header and content is found. */
@@ -147,7 +147,7 @@ static void later_format_is_said(void **state)
     struct rf_region found = {0};
     rf_error *error = NULL;
     assert_int_equal(rf_region_parse(bytes, RF_REGION_SIZE, &found, &error), -1);
-    assert_error_has(error, "has format 2, this program knows 1");
+    assert_error_has(error, "has format 2, but this version supports 1");
 }
 
 static void file_is_read(void **state)

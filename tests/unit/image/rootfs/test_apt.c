@@ -73,7 +73,7 @@ static void whole_machine(void **state)
     assert_error_has(error, "--mirror URL");
     put(directory, "etc/os-release", "ID=debian\nVERSION_CODENAME=\"bookworm\"\n");
     assert_int_equal(rf_apt_mirrors(directory, &found, &error), -1);
-    assert_error_has(error, "apt's sources name no mirror of bookworm main");
+    assert_error_has(error, "the apt sources list no mirror for bookworm main");
     put(directory, "etc/apt/sources.list.d/b.list", "deb http://second/debian bookworm main\n");
     put(directory, "etc/apt/sources.list.d/a.sources",
         "Types: deb\nURIs: http://first/debian\nSuites: bookworm\nComponents: main\n");

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "image/rootfs/clean.h"
+#include "tests/unit/error_match.h"
 #include "tests/unit/image/root.h"
 
 #define PATTERNS(...) ((char *[]){__VA_ARGS__, NULL})
@@ -44,7 +45,8 @@ static void nothing_outside_of_the_root_is_touched(void **state)
     roots_link(self.root, "tmp/to-host", self.host);
     rf_error *error = NULL;
     assert_int_equal(rf_root_clean(self.root, PATTERNS((char *)"var/lock/*"), 1, &error), -1);
-    assert_error_has(error, "var/lock/keep can't be removed: a link on the way leads out of the root");
+    assert_error_matches(
+        error, "cannot remove */var/lock/keep: a symbolic link in its path leads outside the root file system");
     assert_int_equal(rf_root_clean(self.root, PATTERNS((char *)"tmp/*"), 1, NULL), 0); /* the link itself goes */
     assert_false(roots_has(self.root, "tmp/to-host"));
     assert_true(roots_has(self.host, "keep"));

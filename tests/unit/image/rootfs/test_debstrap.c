@@ -78,11 +78,10 @@ static void a_missing_key_says_what_to_install(void **state)
         "I: main() received signal PIPE: waiting for setup...\n"
         "E: mmdebstrap failed to run\n",
         RF_BAD_MACHINE,
-        "/k.gpg lacks the key that signs suite trixie: apt-get update && apt-get install "
-        "debian-archive-keyring (the newest there is for this machine), or name another keyring by --keyring: "
-        "mmdebstrap ended with status 25:\n"
-        "  W: GPG error: http://mirror/debian trixie InRelease: The following signatures couldn't be verified "
-        "because the public key is not available: NO_PUBKEY 6ED0\n"
+        "/k.gpg lacks the signing key of suite trixie; run apt-get update && apt-get install debian-archive-keyring, "
+        "or specify another keyring with --keyring: mmdebstrap exited with status 25:\n"
+        "  W: GPG error: http://mirror/debian trixie InRelease: The following signatures couldn't be verified because "
+        "the public key is not available: NO_PUBKEY 6ED0\n"
         "  E: The repository 'http://mirror/debian trixie InRelease' is not signed.\n"
         "  E: apt-get update --error-on=any failed\n"
         "  E: mmdebstrap failed to run");
@@ -117,7 +116,7 @@ static void packages_that_are_not_there_are_named(void **state)
                 "I: main() received signal PIPE: waiting for setup...\n"
                 "E: mmdebstrap failed to run\n",
                 RF_FAILED,
-                "mmdebstrap ended with status 25:\n"
+                "mmdebstrap exited with status 25:\n"
                 "  E: Unable to locate package one\n"
                 "  E: Package 'two' has no installation candidate\n"
                 "  E: setup failed: E: apt-get failed\n"
@@ -140,7 +139,7 @@ static void what_belongs_to_an_error_is_shown(void **state)
                 "E: Sub-process env returned an error code (1)\n"
                 "a\nb\nc\n",
                 RF_FAILED,
-                "mmdebstrap ended with status 25:\n"
+                "mmdebstrap exited with status 25:\n"
                 "  Setting up one (1.0) ...\n"
                 "  mkdir: cannot create directory '/x': No space left on device\n"
                 "  dpkg: error processing package one (--configure):\n"
@@ -149,7 +148,9 @@ static void what_belongs_to_an_error_is_shown(void **state)
                 "   one : Depends: three but it is not installable\n"
                 "         Depends: four but it is not installable\n"
                 "  E: Sub-process env returned an error code (1)\n"
-                "  a\n  b\n  c");
+                "  a\n"
+                "  b\n"
+                "  c");
 }
 
 static void the_text_is_bounded(void **state)
@@ -159,27 +160,35 @@ static void the_text_is_bounded(void **state)
     for (unsigned i = 1; i <= 100; i++)
         rf_append(&many, "E: number %u\nE: number %u\n", i, i); /* each said twice */
     assert_said(many, RF_FAILED,
-                "mmdebstrap ended with status 25:\n"
-                "  E: number 1\n  E: number 2\n  E: number 3\n  E: number 4\n  E: number 5\n  E: number 6\n"
-                "  E: number 7\n  E: number 8\n"
+                "mmdebstrap exited with status 25:\n"
+                "  E: number 1\n"
+                "  E: number 2\n"
+                "  E: number 3\n"
+                "  E: number 4\n"
+                "  E: number 5\n"
+                "  E: number 6\n"
+                "  E: number 7\n"
+                "  E: number 8\n"
                 "  (89 more lines)\n"
-                "  E: number 98\n  E: number 99\n  E: number 100");
+                "  E: number 98\n"
+                "  E: number 99\n"
+                "  E: number 100");
     /* a long line is cut between two characters, and escapes do not reach the console */
     rf_autofree char *longer = rf_alloc(400), *line = NULL, *said = NULL;
     memset(longer, 'x', 297);
     rf_append(&line, "E: \033%.295söö", longer);
-    rf_append(&said, "mmdebstrap ended with status 25:\n  E:  %.295s…", longer);
+    rf_append(&said, "mmdebstrap exited with status 25:\n  E:  %.295s…", longer);
     assert_said(line, RF_FAILED, said);
 }
 
 static void silence_is_said_too(void **state)
 {
     (void)state;
-    assert_said("\n", RF_FAILED, "mmdebstrap ended with status 25 and said nothing");
+    assert_said("\n", RF_FAILED, "mmdebstrap exited with status 25 and no output");
     RF_CLEANUP(finish) struct fake fake = {.status = 1, .err = "", .out = "E: on the other stream\n"};
     rf_error *error = NULL;
     assert_int_equal(run(&fake, NULL, &error), -1);
-    assert_error(error, "mmdebstrap ended with status 1:\n  E: on the other stream");
+    assert_error(error, "mmdebstrap exited with status 1:\n  E: on the other stream");
     assert_int_equal(run(&fake, NULL, NULL), -1);
 }
 

@@ -4,6 +4,7 @@
 #include "base/core/json.h"
 #include "base/core/units.h"
 #include "image/rootfs/guest_disk.h"
+#include "tests/unit/error_match.h"
 #include "tests/unit/unit.h"
 
 #include <fcntl.h>
@@ -117,7 +118,7 @@ static void a_base_of_other_content_is_found(void **state)
     write_at(self.base_raw, OFFSET + (10 << 20), 100, 3); /* the packed one is no longer what the raw one is, */
     write_at(self.raw, OFFSET + (10 << 20), 100, 3);      /* and the recipe changed nothing there */
     assert_int_equal(make(&self, &error), -1);
-    assert_error_has(error, "ad.qcow2 does not hold what it was made of");
+    assert_error_matches(error, "verification failed: */ad.qcow2 differs from its source image");
 }
 
 int main(void)

@@ -102,7 +102,7 @@ static void an_archive_without_it_is_an_error(void **state)
     rf_error *error = NULL;
     self.fake.moved = "12";
     assert_int_equal(install(&self, &error), -1);
-    assert_error_has(error, "the archive lacks a package of samba, or can't be reached");
+    assert_error_has(error, "the archive is unreachable or lacks a package of samba");
     assert_null(strstr(self.fake.text, "set up"));
 }
 

@@ -3,6 +3,7 @@
 #include "base/core/file.h"
 #include "base/core/units.h"
 #include "image/rootfs/mounted.h"
+#include "tests/unit/error_match.h"
 #include "tests/unit/unit.h"
 
 #include <fcntl.h>
@@ -139,8 +140,7 @@ static void a_failure_leaves_nothing(void **state)
     struct rf_mounted mounted;
     assert_int_equal(truncate(self.raw, OFFSET), 0); /* no file system there */
     assert_int_equal(open_it(&self, &mounted, &error), -1);
-    assert_error_has(
-        error, "disk.raw can't be mounted (a recipe's image is made on a mounted disk, which takes a loop device");
+    assert_error_matches(error, "cannot mount */disk.raw (building a recipe's image requires a loop device");
     assert_false(loop_is_left(&self));
 }
 

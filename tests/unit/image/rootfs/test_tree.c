@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "image/rootfs/tree.h"
+#include "tests/unit/error_match.h"
 #include "tests/unit/image/root.h"
 
 #include <fcntl.h>
@@ -29,7 +30,7 @@ static void a_walk_has_an_order(void **state)
     assert_error(error, "stopped");
     assert_null(strstr(shorter, "zzz"));
     assert_int_equal(rf_tree_walk("/no/such/tree", list, &shorter, &error), -1);
-    assert_error_has(error, "directory /no/such/tree can't be read");
+    assert_error_has(error, "cannot read directory /no/such/tree");
 }
 
 static void an_overlay_replaces_and_never_writes_into(void **state)
@@ -74,7 +75,7 @@ static void an_overlay_stays_inside(void **state)
     roots_put(from, "var/run/pid", "x", 0644);
     rf_error *error = NULL;
     assert_int_equal(rf_tree_overlay(from, self.root, 1, &error), -1);
-    assert_error_has(error, "var/run/pid can't be written: a link on the way leads out of");
+    assert_error_matches(error, "cannot write */var/run/pid: a symbolic link in its path leads outside");
     assert_false(roots_has(self.host, "pid"));
 }
 

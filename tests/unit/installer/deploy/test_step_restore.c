@@ -108,7 +108,7 @@ static void nothing_else_is_taken(void **state)
     refused(&self, file, file, "the installation medium has no decryption key");
     customise(&self, key);
     refused(&self, file, "another file", "node.restore.sha256: the file's checksum is ");
-    refused(&self, other, other, "age ended with status 1: ");
+    refused(&self, other, other, "age exited with status 1: ");
     customise(&self, other_key);
     refused(&self, other, other, "this is the identity of the node another-n1, and the profile is for musterkunde-n1");
 }

@@ -90,7 +90,7 @@ static void a_tpm_that_a_root_cant_use_is_its_fault(void **state)
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
         rf_autoerror rf_error *error = NULL;
         rf_autorunner rf_runner *runner = rf_runner_fault(rf_runner_dry(), rows[i].works ? 99 : 1, 1);
-        put("run/richtfest/locked", "tpm2: clevis ended with status 1");
+        put("run/richtfest/locked", "tpm2: clevis exited with status 1");
         if (!rows[i].locked)
             assert_int_equal(unlink(why), 0);
         assert_int_equal(rf_root_health_keys(runner, unit_scratch(), rows[i].unlock, &error), rows[i].health);

@@ -66,7 +66,7 @@ static void a_damaged_one_is_not(void **state)
     assert_int_equal(rf_write_file(self.payload, "ROOT", 4, 0644, NULL), 0);
     rf_automediumcheck struct rf_medium_check *check = rf_medium_check_start(self.directory);
     assert_int_equal(rf_medium_check_wait(check, NULL, &self.env, &error), -1);
-    assert_error_has(error, "the checksum of /root on the medium is wrong");
+    assert_error_has(error, "the checksum of /root on the installation medium is wrong");
 }
 
 static void a_medium_that_was_pulled_after_it_was_read(void **state)

@@ -36,7 +36,7 @@ static void failed_run(const char *path, bool ends)
     rf_events_add(events, rf_sink_last_run(path));
     steps_fail(events);
     if (ends)
-        rf_emit_message(events, RF_STATE_FAILED, "2 things have failed");
+        rf_emit_message(events, RF_STATE_FAILED, "2 steps failed");
 }
 
 static void good_run(const char *path)

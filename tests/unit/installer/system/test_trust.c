@@ -114,7 +114,7 @@ static void a_bundle_that_cannot_be_read_is_never_replaced(void **state)
     assert_int_equal(rf_write_file(path, large, TOO_LARGE, 0644, NULL), 0);
     rf_error *error = NULL;
     assert_int_equal(rf_trust_install(root, UNIT_CA_ONE, &error), -1);
-    assert_error_has(error, "larger than");
+    assert_error_has(error, "exceeds the");
     struct stat status;
     assert_int_equal(stat(path, &status), 0);
     assert_int_equal(status.st_size, TOO_LARGE);

@@ -106,12 +106,12 @@ static void mistakes_are_said_with_their_place(void **state)
                 "there is no setting 'z'");
     assert_says("recipe: 1\nzone: nowhere\n", "zone: there is no setting 'nowhere'");
     assert_says("recipe: 1\nhealth: {}\n", "a recipe needs at least one probe");
-    assert_says("recipe: 1\nrecipe: 1\n", "recipe.yaml:2:1: error: recipe: given twice");
+    assert_says("recipe: 1\nrecipe: 1\n", "recipe.yaml:2:1: error: recipe: duplicate key");
     assert_says("recipe: 1\nimage: {file: x, build: [mkfs]}\n",
-                "recipe.yaml:2:25: error: image.build: 'mkfs' is no absolute path");
+                "recipe.yaml:2:25: error: image.build: 'mkfs' is not an absolute path");
     assert_says("recipe: 1\nconfigure: []\n", "recipe.yaml:2:12: error: configure: the command is empty");
     assert_says("recipe: 1\nimage: {file: x, overlay: false}\n", "image.overlay: every recipe's image is an overlay");
-    assert_says("recipe: 1\nfirmware: efi\n", "firmware: 'efi' is not known here; did you mean 'uefi'?");
+    assert_says("recipe: 1\nfirmware: efi\n", "firmware: unknown value 'efi'; did you mean 'uefi'?");
     assert_says("recipe: 1\ntpm: true\n", "tpm: systems that want a TPM want UEFI too");
     assert_says("recipe: 1\ndefaults: {memory: 1 GB, disk: 1 GB}\nminimums: {memory: 2 GB}\n",
                 "defaults: they are below the minimums");
@@ -168,13 +168,11 @@ static void mistakes_in_services(void **state)
                 "recipe.yaml:2:48: error: ports[0].to: 'all' is not known here; write members, guests or vpn");
     assert_says("recipe: 1\nports: [{protocol: tcp, port: 1, title: t, to: [members]}]\n",
                 "only a directory has members");
-    assert_says("recipe: 1\nports: [{protocol: icmp, port: 1, title: t}]\n",
-                "'icmp' is not known here; write tcp, udp");
+    assert_says("recipe: 1\nports: [{protocol: icmp, port: 1, title: t}]\n", "unknown value 'icmp'; write tcp, udp");
     assert_says("recipe: 1\nports: [{port: 1, title: t}]\n", "ports[0]: the key 'protocol' is missing");
     assert_says("recipe: 1\npublish: {host: name}\n", "publish.host: there is no setting 'name' of type host");
     assert_says("recipe: 1\nserves: directory\n", "serves: a directory answers DNS for its zone");
-    assert_says("recipe: 1\ndirectory: maybe\n",
-                "directory: 'maybe' is not known here; write none, optional, required");
+    assert_says("recipe: 1\ndirectory: maybe\n", "directory: unknown value 'maybe'; write none, optional, required");
     assert_says("recipe: 1\nbackup: {paths: [etc]}\n", "backup.paths: 'etc' is no absolute path");
     assert_says("recipe: 1\nbackup: {quiesce: [/bin/x]}\n", "what is held still must be let go again");
 }

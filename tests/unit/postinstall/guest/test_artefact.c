@@ -227,7 +227,7 @@ static void a_wrong_signature_is_not_used(void **state)
     open_desk(&desk, ANSWERS(SIGNATURE), "included", true);
     sign(&desk, &fake);
     assert_int_equal(apply(&desk, &error), -1);
-    assert_error_has(error, "is signed, but not by the key " KEY ": not used");
+    assert_error_has(error, "is signed, but not by the key " KEY "; file rejected");
     rf_autofree char *hand = rf_format("%s" RF_ARTEFACTS_HAND "/app-1.0.tar.gz", desk.fixture.root);
     rf_autofree char *beside = rf_format("%s.asc", hand);
     assert_true(rf_exists(hand)); /* a person's file is a person's to remove */

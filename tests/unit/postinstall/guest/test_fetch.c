@@ -116,7 +116,7 @@ static void every_trouble_names_guest_key_and_what_to_do(void **state)
     static const char *const not_found[] = {NOT_FOUND, NULL};
     static const char *const other[] = {"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 5\r\n\r\nother", NULL};
     (void)state;
-    assert_fails(not_found, "raw", 0, "settings.url: http://127.0.0.1:");
+    assert_fails(not_found, "raw", 0, "settings.url: cannot fetch http://127.0.0.1:");
     assert_fails(not_found, "raw", 0, "status 404; correct the address, or let this node reach it");
     assert_fails(other, "raw", 0, "settings.sha256: the checksum of http://127.0.0.1:");
     assert_fails(other, "raw", 0, "compare with what the publisher says");
@@ -299,7 +299,7 @@ static void one_image_that_is_not_there_spoils_nothing(void **state)
         const struct rf_apply_options options = {.phase = RF_PHASE_NODE};
         assert_int_equal(rf_plan_apply(plan, &fixture.env, &options, NULL, &error), -1);
         assert_int_equal(rf_error_code(error), RF_FAILED);
-        assert_error_has(error, "Fetch: bad: settings.url: http://127.0.0.1:");
+        assert_error_has(error, "Fetch: bad: settings.url: cannot fetch http://127.0.0.1:");
         rf_autofree char *bad = rf_guest_disk_path(&fixture.model->guests[0]),
                          *good = rf_guest_disk_path(&fixture.model->guests[1]);
         assert_false(rf_exists(bad));

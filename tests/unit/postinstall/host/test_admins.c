@@ -69,7 +69,7 @@ static void a_kill_before_the_handover_keeps_the_password(void **state)
     fixture_open(&fixture, NULL, rf_runner_fault(rf_runner_dry(), 2, 1)); /* age fails */
     const struct rf_node_admin *admin = &fixture.model->admins[0];
     assert_int_equal(rf_step_admin_password.apply(&fixture.env, admin, &error), -1);
-    assert_error_has(error, "encrypting to the admins' keys");
+    assert_error_has(error, "cannot encrypt to the admins' keys");
     rf_autofree char *first = fixture_read(&fixture, STASH), *handover = fixture_read(&fixture, HANDOVER);
     assert_non_null(first);
     assert_null(handover);

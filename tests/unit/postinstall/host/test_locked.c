@@ -58,7 +58,7 @@ static void the_run_stops_before_them(void **state)
     const struct rf_step *last = &plan->steps[plan->count - 1];
     assert_int_equal(last->ops->probe(&fixture.env, last->arg, NULL), RF_PROBE_TODO);
     assert_int_equal(last->ops->apply(&fixture.env, last->arg, &error), -1);
-    assert_error_has(error, "`richtfest unlock` opens and mounts it");
+    assert_error_has(error, "`richtfest unlock` unlocks and mounts it");
     close_locked(&fixture);
 }
 

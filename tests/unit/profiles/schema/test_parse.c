@@ -168,7 +168,7 @@ static void size_is_bounded(void **state)
     rf_autofree char *text = rf_alloc(size + 1);
     memset(text, '#', size);
     rf_autofree char *said = bad(text, size);
-    assert_string_equal(said, "p.yaml: error: larger than 256 KiB; this is no profile\n");
+    assert_string_equal(said, "p.yaml: error: exceeds the limit of 256 KiB for a profile\n");
     rf_autofree char *comment = bad(text, size - 1);
     assert_non_null(strstr(comment, "empty"));
 }

@@ -81,7 +81,7 @@ static void levels(void **state)
     assert_said("a", "10.0.0.0/24", "level: raid5, disks: {count: 25}", "", "25 is out of range; write 1 to 24");
     rf_autofree char *said =
         problems("a", "10.0.0.0/24", "level: raid7, disks: {count: 1}", ""); /* no second complaint */
-    assert_string_equal(said, "storage.level: \"raid7\" is not known here; did you mean `raid1`?\n");
+    assert_string_equal(said, "storage.level: unknown value \"raid7\"; did you mean `raid1`?\n");
 }
 
 /* Each level takes its default, its least and its most. */
@@ -111,23 +111,24 @@ static void spares_missing_and_layout(void **state)
     } rows[] = {
         {"level: raid1, disks: {spares: 1}", NULL},
         {"level: raid6, disks: {count: 8, spares: 8}", NULL},
-        {"level: single, disks: {spares: 1}", "storage.disks.spares: `single` has no copy"},
+        {"level: single, disks: {spares: 1}", "storage.disks.spares: `single` has no redundancy"},
         {"level: single, disks: {spares: 0}, missing: 0", NULL},
         {"level: raid1, missing: 1", NULL},
         {"level: raid1, disks: {count: 4}, missing: 3", NULL},
-        {"level: raid1, missing: 2", "storage.missing: `raid1` of 2 disks may be without 1 of them, not 2"},
+        {"level: raid1, missing: 2", "storage.missing: `raid1` with 2 disks tolerates 1 missing, not 2"},
         {"level: raid5, missing: 1", NULL},
-        {"level: raid5, missing: 2", "storage.missing: `raid5` of 3 disks may be without 1 of them, not 2"},
+        {"level: raid5, missing: 2", "storage.missing: `raid5` with 3 disks tolerates 1 missing, not 2"},
         {"level: raid6, missing: 2", NULL},
-        {"level: raid6, missing: 3", "may be without 2 of them, not 3; write at most 2"},
+        {"level: raid6, missing: 3", "tolerates 2 missing, not 3; write at most 2"},
         {"level: raid10, missing: 1", NULL},
-        {"level: raid10, missing: 2", "`raid10` of 4 disks may be without 1 of them, not 2"},
-        {"level: single, missing: 1", "storage.missing: `single` has no member that it could be without"},
-        {"level: raid1, disks: {count: 3, spares: 1}, missing: 1", "storage.disks.spares: a spare would at once take"},
+        {"level: raid10, missing: 2", "`raid10` with 4 disks tolerates 1 missing, not 2"},
+        {"level: single, missing: 1", "storage.missing: `single` cannot run with a missing member"},
+        {"level: raid1, disks: {count: 3, spares: 1}, missing: 1",
+         "storage.disks.spares: a spare would immediately replace"},
         {"level: raid10, layout: near", NULL},
         {"level: raid10, layout: far, disks: {count: 5}", NULL},
-        {"level: raid1, layout: near", "storage.layout: only `raid10` has one"},
-        {"level: raid10, layout: offset", "storage.layout: \"offset\" is not known here"},
+        {"level: raid1, layout: near", "storage.layout: only `raid10` has a layout"},
+        {"level: raid10, layout: offset", "storage.layout: unknown value \"offset\""},
     };
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
         if (rows[i].said)
@@ -140,9 +141,9 @@ static void spares_missing_and_layout(void **state)
 static void admins(void **state)
 {
     (void)state;
-    assert_said("root", "10.0.0.0/24", "level: single", "", "account of the system");
-    assert_said("backup", "10.0.0.0/24", "level: single", "", "account of the system");
-    assert_said("systemd-network", "10.0.0.0/24", "level: single", "", "account of the system");
+    assert_said("root", "10.0.0.0/24", "level: single", "", "system account");
+    assert_said("backup", "10.0.0.0/24", "level: single", "", "system account");
+    assert_said("systemd-network", "10.0.0.0/24", "level: single", "", "system account");
 }
 
 static void names_of_computers(void **state)
@@ -170,7 +171,8 @@ static void circles(void **state)
                                        "{name: x, recipe: r, directory: a}, {name: c, recipe: r, directory: a}, "
                                        "{name: a, recipe: r, directory: b}, {name: b, recipe: r, directory: c}");
     assert_string_equal(
-        three, "guests[1].directory: goes round in a circle (c → a → b → c); one of them must have no directory\n");
+        three,
+        "guests[1].directory: circular dependency (c → a → b → c); remove `directory` from one of these guests\n");
 }
 
 static void broken_guests_do_not_hide_others(void **state)
@@ -181,7 +183,7 @@ static void broken_guests_do_not_hide_others(void **state)
                                       "B, recipe: r, directory: nobody}");
     assert_non_null(strstr(said, "guests[0].name: missing"));
     assert_non_null(strstr(said, "guests[1].memory"));
-    assert_non_null(strstr(said, "guests[2].name: \"a\" is also guests[1]"));
+    assert_non_null(strstr(said, "guests[2].name: \"a\" duplicates guests[1]"));
     assert_non_null(strstr(said, "guests[3]: must be a mapping"));
     assert_non_null(strstr(said, "guests[4].name: \"B\""));
     assert_non_null(strstr(said, "guests[4].directory: no guest is named \"nobody\""));

@@ -40,10 +40,10 @@ static void invalid_sequences(void **state)
 static void positions_count_characters(void **state)
 {
     (void)state;
-    assert_check("\xC3\xA4\xC3\xA4\x01", "f:1:3: error: the control character U+0001; remove it\n");
-    assert_check("a\r\nb\rc\n\x7F", "f:4:1: error: the control character U+007F; remove it\n");
-    assert_check("a\0", "f:1:2: error: a NUL byte: this is not a text file\n");
-    assert_check("a\xEF\xBB\xBF", "f:1:2: error: the control character U+FEFF; remove it\n");
+    assert_check("\xC3\xA4\xC3\xA4\x01", "f:1:3: error: contains the control character U+0001; remove it\n");
+    assert_check("a\r\nb\rc\n\x7F", "f:4:1: error: contains the control character U+007F; remove it\n");
+    assert_check("a\0", "f:1:2: error: contains a NUL byte; this is not a text file\n");
+    assert_check("a\xEF\xBB\xBF", "f:1:2: error: contains the control character U+FEFF; remove it\n");
 }
 
 static void shown_values(void **state)

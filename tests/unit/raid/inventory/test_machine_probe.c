@@ -150,7 +150,7 @@ static void kvm_reasons(void **state)
     put(&tree, "/proc/cpuinfo", "flags\t: fpu svm_lock vmxx\nvmx flags : vnmi\n"); /* words that only begin alike */
     probe(&tree);
     assert_false(tree.machine->kvm);
-    assert_non_null(strstr(tree.machine->kvm_reason, "neither svm nor vmx"));
+    assert_non_null(strstr(tree.machine->kvm_reason, "neither the svm nor the vmx flag"));
 }
 
 static const struct rf_disk *disk_named(const rf_machine *machine, const char *name)

@@ -115,7 +115,7 @@ static void a_server_that_is_away(void **state)
     assert_error_has(error, "Error communicating with server http://tang.example");
     assert_int_equal(rf_keys_open(&house.env, &house.encryption, &error), -1);
     assert_int_equal(rf_error_code(error), RF_FAILED);
-    assert_error_has(error, "tang: clevis ended with status 1: Error communicating");
+    assert_error_has(error, "tang: clevis exited with status 1: Error communicating");
     house.away = false;
     assert_int_equal(rf_keys_open(&house.env, &house.encryption, NULL), 0);
     rf_autofree char *keys = keys_of(&house);

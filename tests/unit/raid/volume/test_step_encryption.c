@@ -60,7 +60,7 @@ static void a_key_that_can_not_be_had(void **state)
     house.away = true;
     assert_int_equal(rf_step_try_keys.apply(&house.env, &house.encryption, &error), -1);
     assert_error_has(error, "storage.encryption; nothing was written to this machine's disks: sealing and unsealing a "
-                            "key (tpm2): clevis ended with status 1");
+                            "key (tpm2): clevis exited with status 1");
     house.encryption.unlock = RF_UNLOCK_PASSPHRASE;
     assert_int_equal(rf_step_try_keys.apply(&house.env, &house.encryption, NULL), 0);
     close_house(&house);
