@@ -9,17 +9,22 @@
 #include <sys/stat.h>
 
 static const struct rf_subcommand *const commands[] = {
-    &rf_cmd_check,           &rf_cmd_inventory,       &rf_cmd_plan,          &rf_cmd_apply,
-    &rf_cmd_install,         &rf_cmd_status,          &rf_cmd_unlock,        &rf_cmd_verify_boot,
-    &rf_cmd_image_build,     &rf_cmd_image_customize, &rf_cmd_image_netboot, &rf_cmd_image_inspect,
-    &rf_cmd_image_import,    &rf_cmd_recipe_check,    &rf_cmd_recipe_list,   &rf_cmd_recipe_seed,
-    &rf_cmd_secrets_show,    &rf_cmd_vpn_show,        &rf_cmd_guest_list,    &rf_cmd_guest_console,
-    &rf_cmd_guest_snapshot,  &rf_cmd_guest_rollback,  &rf_cmd_guest_export,  &rf_cmd_guest_import,
-    &rf_cmd_guest_resize,    &rf_cmd_guest_delete,    &rf_cmd_artefact_list, &rf_cmd_artefact_fetch,
-    &rf_cmd_artefact_verify, &rf_cmd_root_list,       &rf_cmd_root_deploy,   &rf_cmd_root_rollback,
-    &rf_cmd_root_snapshot,   &rf_cmd_root_prune,      &rf_cmd_root_good,     &rf_cmd_docs,
-    &rf_cmd_md_event,        &rf_cmd_watch_guests,    &rf_cmd_watch_logins,  &rf_cmd_uplink,
-    &rf_cmd_state_export,    &rf_cmd_takeover,        &rf_cmd_guest_routes,  &rf_cmd_front_switch,
+    &rf_cmd_check,           &rf_cmd_inventory,     &rf_cmd_plan,
+    &rf_cmd_apply,           &rf_cmd_install,       &rf_cmd_status,
+    &rf_cmd_unlock,          &rf_cmd_verify_boot,   &rf_cmd_image_build,
+    &rf_cmd_image_customize, &rf_cmd_image_netboot, &rf_cmd_image_inspect,
+    &rf_cmd_image_import,    &rf_cmd_recipe_check,  &rf_cmd_recipe_list,
+    &rf_cmd_recipe_seed,     &rf_cmd_secrets_show,  &rf_cmd_vpn_show,
+    &rf_cmd_guest_list,      &rf_cmd_guest_console, &rf_cmd_guest_snapshot,
+    &rf_cmd_guest_rollback,  &rf_cmd_guest_export,  &rf_cmd_guest_import,
+    &rf_cmd_guest_resize,    &rf_cmd_guest_delete,  &rf_cmd_guest_move,
+    &rf_cmd_cluster_drain,   &rf_cmd_artefact_list, &rf_cmd_artefact_fetch,
+    &rf_cmd_artefact_verify, &rf_cmd_root_list,     &rf_cmd_root_deploy,
+    &rf_cmd_root_rollback,   &rf_cmd_root_snapshot, &rf_cmd_root_prune,
+    &rf_cmd_root_good,       &rf_cmd_docs,          &rf_cmd_md_event,
+    &rf_cmd_watch_guests,    &rf_cmd_watch_logins,  &rf_cmd_uplink,
+    &rf_cmd_state_export,    &rf_cmd_takeover,      &rf_cmd_guest_routes,
+    &rf_cmd_front_switch,
 };
 
 static const char exit_codes[] =

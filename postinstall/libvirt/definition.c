@@ -6,6 +6,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/snapshot.h"
 #include "postinstall/libvirt/xml.h"
 
 #include <string.h>
@@ -131,6 +132,21 @@ char *rf_definition_nvram(const json_t *definition)
     rf_autoxml xmlDoc *document = xml ? rf_xml_parse("domain", xml, NULL) : NULL;
     const xmlNode *nvram = document ? rf_xml_child(rf_xml_child(rf_xml_root(document), "os"), "nvram") : NULL;
     return nvram ? (char *)xmlNodeGetContent(nvram) : NULL;
+}
+
+char *rf_definition_snapshots(const json_t *definition, bool automatic)
+{
+    char *names = NULL;
+    const json_t *snapshots = json_object_get(definition, "snapshots");
+    for (size_t i = 0; i < json_array_size(snapshots); i++) {
+        const char *xml = rf_json_string(json_array_get(snapshots, i), "xml");
+        rf_autoxml xmlDoc *document = xml ? rf_xml_parse("snapshot", xml, NULL) : NULL;
+        rf_autofree char *name =
+            document ? (char *)xmlNodeGetContent(rf_xml_child(rf_xml_root(document), "name")) : NULL;
+        if (name && (automatic || strncmp(name, RF_SNAPSHOT_PREFIX, strlen(RF_SNAPSHOT_PREFIX)) != 0))
+            rf_append(&names, "%s%s", names ? ", " : "", name);
+    }
+    return names;
 }
 
 static char *record_path(const char *root, const char *name, const char *file)

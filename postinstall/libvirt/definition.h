@@ -9,6 +9,7 @@
 #include "postinstall/libvirt/libvirt.h"
 
 #include <jansson.h>
+#include <stdbool.h>
 
 /* The caller owns the result, which may hold a console password. */
 json_t *rf_definition_read(rf_libvirt *libvirt, const char *name, rf_error **err);
@@ -24,6 +25,10 @@ int rf_definition_forget(rf_libvirt *libvirt, const char *name, rf_error **err);
 
 /* The path of the UEFI variables, or NULL. The caller frees it. */
 char *rf_definition_nvram(const json_t *definition);
+
+/* The snapshots' names, separated by commas, or NULL; those that Richtfest took only if `automatic`. The caller frees
+ * the text. */
+char *rf_definition_snapshots(const json_t *definition, bool automatic);
 
 /* Stores the definition and the UEFI variables among the guest's records below `root`, which the cluster shares. */
 int rf_definition_save(rf_libvirt *libvirt, const char *root, const char *name, rf_error **err);

@@ -278,16 +278,32 @@ static int given_out(virConnectPtr connection, uint64_t *ret_bytes, rf_error **e
 /* Its memory is taken as it is used, so nothing would fail now; but later the kernel would end some guest or other. So what those that run may
  * take counts as taken, and what others than guests have, too; no guest gets what the node keeps. What a guest has of its host's page
  * cache counts as free. */
-static int enough_memory(const struct rf_node_guest *guest, virConnectPtr connection, rf_error **err)
+static int memory_left(const rf_node_model *model, virConnectPtr connection, uint64_t *ret_taken, uint64_t *ret_left,
+                       rf_error **err)
 {
-    rf_autofree char *path = rf_node_path(guest->node, "/proc/meminfo"), *text = NULL;
-    uint64_t taken = 0;
+    rf_autofree char *path = rf_node_path(model, "/proc/meminfo"), *text = NULL;
     rf_read_file(path, MEMINFO_MAX, &text, NULL, NULL);
     uint64_t available = meminfo(text, "MemAvailable:"), total = meminfo(text, "MemTotal:");
-    uint64_t room = total == UINT64_MAX ? total : rf_capacity_room(guest->node->profile, total);
-    if (given_out(connection, &taken, err) < 0)
+    uint64_t room = total == UINT64_MAX ? total : rf_capacity_room(model->profile, total);
+    if (given_out(connection, ret_taken, err) < 0)
         return -1;
-    uint64_t own = room > taken ? room - taken : 0, left = own < available ? own : available;
+    uint64_t own = room > *ret_taken ? room - *ret_taken : 0;
+    *ret_left = own < available ? own : available;
+    return 0;
+}
+
+int rf_domain_memory_left(const rf_node_model *model, uint64_t *ret_bytes, rf_error **err)
+{
+    uint64_t taken = 0;
+    virConnectPtr connection = rf_libvirt_connect(model->libvirt, err);
+    return connection ? memory_left(model, connection, &taken, ret_bytes, err) : -1;
+}
+
+static int enough_memory(const struct rf_node_guest *guest, virConnectPtr connection, rf_error **err)
+{
+    uint64_t taken = 0, left = 0;
+    if (memory_left(guest->node, connection, &taken, &left, err) < 0)
+        return -1;
     if (left >= guest->memory + RF_GUEST_OVERHEAD)
         return 0;
     rf_autofree char *needs = rf_size_text_binary_versus(guest->memory + RF_GUEST_OVERHEAD, left),

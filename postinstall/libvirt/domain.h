@@ -10,6 +10,9 @@
 /* 1 running, 0 not running or not defined, -1 and *err where libvirt can't be asked. */
 int rf_domain_running(const struct rf_node_guest *guest, rf_error **err);
 
+/* The memory that further guests may take on this node, including their overhead. */
+int rf_domain_memory_left(const rf_node_model *model, uint64_t *ret_bytes, rf_error **err);
+
 /* Presses its reset button: what it had not yet written to its disk is lost. -1 and *err where libvirt refuses. */
 int rf_domain_reset(const struct rf_node_guest *guest, rf_error **err);
 

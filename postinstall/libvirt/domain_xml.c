@@ -22,6 +22,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/libvirt/installer_drive.h"
+#include "postinstall/libvirt/platform.h"
 #include "postinstall/libvirt/tuning.h"
 #include "postinstall/libvirt/uefi.h"
 
@@ -44,13 +45,19 @@ static void add_topology(xmlNode *cpu, const struct rf_node_guest *guest, bool f
         rf_xml_add(cpu, "topology", "sockets", "1", "cores", cores, "threads", "1", NULL);
 }
 
+/* A guest that can never move keeps this node's own CPU, so joining a cluster costs it no restart. */
+static const json_t *cluster_platform(const struct rf_node_guest *guest)
+{
+    return guest->asked->bridge || guest->recipe->tpm ? NULL : rf_platform_recorded(guest->node);
+}
+
 static void add_processor(xmlNode *root, const struct rf_node_guest *guest, bool for_digest)
 {
-    xmlNode *cpu;
     rf_xml_add_format(root, "vcpu", "%u", guest->cores);
-    if (guest->node->kvm)
+    xmlNode *cpu = rf_platform_add_cpu(root, cluster_platform(guest));
+    if (!cpu && guest->node->kvm)
         cpu = rf_xml_add(root, "cpu", "mode", "host-passthrough", "check", "none", "migratable", "on", NULL);
-    else
+    else if (!cpu)
         cpu = rf_xml_add(root, "cpu", "mode", "maximum", NULL);
     add_topology(cpu, guest, for_digest);
 }
@@ -68,7 +75,8 @@ static void add_platform(xmlNode *root, const struct rf_node_guest *guest)
     xmlNode *os = rf_xml_add(root, "os", "firmware", raw ? "efi" : NULL, NULL);
     xmlNode *type = rf_xml_add_text(os, "type", "hvm");
     xmlNewProp(type, (const xmlChar *)"arch", (const xmlChar *)"x86_64");
-    xmlNewProp(type, (const xmlChar *)"machine", (const xmlChar *)"q35");
+    const char *machine = rf_json_string(cluster_platform(guest), "machine");
+    xmlNewProp(type, (const xmlChar *)"machine", (const xmlChar *)(machine ? machine : "q35"));
     if (guest->recipe->uefi && !raw)
         rf_uefi_add(os, guest);
     if (secure && raw) {

@@ -2,6 +2,8 @@
 #include "postinstall/libvirt/lifecycle.h"
 
 #include "base/core/memory.h"
+#include "base/core/units.h"
+#include "postinstall/libvirt/xml.h"
 
 #include <libvirt/virterror.h>
 
@@ -41,8 +43,23 @@ int rf_domain_status(rf_libvirt *libvirt, const char *name, struct rf_domain_sta
         .active = state != VIR_DOMAIN_SHUTOFF,
         .running = state == VIR_DOMAIN_RUNNING || state == VIR_DOMAIN_BLOCKED,
         .migrating = state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_MIGRATION,
+        .received = state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_USER,
         .migrated = state == VIR_DOMAIN_SHUTOFF && reason == VIR_DOMAIN_SHUTOFF_MIGRATED,
     };
+    return 0;
+}
+
+int rf_domain_memory(rf_libvirt *libvirt, const char *name, bool live, uint64_t *ret_bytes, rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
+    if (!domain)
+        return -1;
+    rf_autofree char *xml = virDomainGetXMLDesc(domain, live ? 0 : VIR_DOMAIN_XML_INACTIVE);
+    rf_autoxml xmlDoc *document = xml ? rf_xml_parse("domain", xml, NULL) : NULL;
+    rf_autofree char *kib = document ? (char *)xmlNodeGetContent(rf_xml_child(rf_xml_root(document), "memory")) : NULL;
+    if (!kib)
+        return rf_libvirt_fail(err, "cannot read the definition of %s", name);
+    *ret_bytes = strtoull(kib, NULL, 10) * RF_KIB;
     return 0;
 }
 
@@ -75,4 +92,19 @@ int rf_domain_request_shutdown(rf_libvirt *libvirt, const char *name, rf_error *
 int rf_domain_kill(rf_libvirt *libvirt, const char *name, rf_error **err)
 {
     return control(libvirt, name, virDomainDestroy, false, "power off", err);
+}
+
+int rf_domain_boot(rf_libvirt *libvirt, const char *name, rf_error **err)
+{
+    return control(libvirt, name, virDomainCreate, true, "start", err);
+}
+
+int rf_domain_mark_off(rf_libvirt *libvirt, const char *name, rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
+    if (!domain)
+        return -1;
+    if (virDomainCreateWithFlags(domain, VIR_DOMAIN_START_PAUSED | VIR_DOMAIN_START_AUTODESTROY) < 0)
+        return rf_libvirt_fail(err, "cannot start guest %s", name);
+    return rf_domain_kill(libvirt, name, err);
 }

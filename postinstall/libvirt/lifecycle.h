@@ -5,12 +5,14 @@
 #include "postinstall/libvirt/libvirt.h"
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct rf_domain_status {
     bool defined;   /* has a persistent definition */
     bool active;    /* has a QEMU process */
     bool running;   /* executes instructions */
     bool migrating; /* paused by a migration that has not completed */
+    bool received;  /* paused on request, as after an incoming migration that completed */
     bool migrated;  /* off because a migration completed */
 };
 
@@ -23,6 +25,9 @@ virDomainPtr rf_domain_require(rf_libvirt *libvirt, const char *name, rf_error *
 /* All fields are false for a domain that does not exist. */
 int rf_domain_status(rf_libvirt *libvirt, const char *name, struct rf_domain_status *ret_status, rf_error **err);
 
+/* The domain's memory in bytes: now (`live`) or at its next start. */
+int rf_domain_memory(rf_libvirt *libvirt, const char *name, bool live, uint64_t *ret_bytes, rf_error **err);
+
 /* Resumes a paused domain; succeeds if it is running already. */
 int rf_domain_resume(rf_libvirt *libvirt, const char *name, rf_error **err);
 
@@ -31,3 +36,10 @@ int rf_domain_request_shutdown(rf_libvirt *libvirt, const char *name, rf_error *
 
 /* Kills the domain's QEMU; succeeds if there is none. */
 int rf_domain_kill(rf_libvirt *libvirt, const char *name, rf_error **err);
+
+/* Boots a defined domain; succeeds if it is running already. */
+int rf_domain_boot(rf_libvirt *libvirt, const char *name, rf_error **err);
+
+/* Makes libvirt report a newly defined domain as switched off, which unattended runs leave off. The guest executes
+ * nothing. */
+int rf_domain_mark_off(rf_libvirt *libvirt, const char *name, rf_error **err);

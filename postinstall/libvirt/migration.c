@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/libvirt/xml.h"
+#include "postinstall/model/node.h"
 
 #include <string.h>
 #include <time.h>
@@ -68,6 +69,19 @@ int rf_migration_check_source(rf_libvirt *libvirt, const char *name, const char 
         return rf_libvirt_fail(err, "cannot inspect the disk of %s", name);
     if (ret_capacity)
         *ret_capacity = info.capacity;
+    return 0;
+}
+
+int rf_migration_check_target(rf_libvirt *libvirt, rf_error **err)
+{
+    virConnectPtr connection = rf_libvirt_connect(libvirt, err);
+    if (!connection)
+        return -1;
+    rf_autonetwork virNetworkPtr network = virNetworkLookupByName(connection, RF_NETWORK_NAME);
+    rf_autopool virStoragePoolPtr pool = virStoragePoolLookupByTargetPath(connection, RF_POOL_DIR);
+    if (!network || !pool || virNetworkIsActive(network) != 1 || virStoragePoolIsActive(pool) != 1)
+        return rf_fail(err, RF_FAILED,
+                       "the guest network or the image pool is down; run 'richtfest apply --node' there");
     return 0;
 }
 

@@ -24,6 +24,9 @@ struct rf_migration {
 int rf_migration_check_source(rf_libvirt *libvirt, const char *name, const char *disk, bool live,
                               uint64_t *ret_capacity, rf_error **err);
 
+/* Fails unless the guest network and the image pool are active. */
+int rf_migration_check_target(rf_libvirt *libvirt, rf_error **err);
+
 /* Blocks and reports progress. The guest must have no snapshot metadata. On success the source's QEMU has exited and
  * the caller resumes and defines the guest on the target. After a failure the guest has not run on the target, but a
  * paused copy may remain there: call rf_migration_abort, then look at both sides. */

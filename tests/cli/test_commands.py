@@ -15,7 +15,8 @@ PROFILE = TOP / "profiles/musterkunde.yaml"
 COMMANDS = ["check", "inventory", "plan", "apply", "status", "image build", "image customize", "image inspect", "recipe check",
             "image import",
             "recipe list", "recipe seed", "secrets show", "vpn show", "guest list", "guest console", "guest snapshot",
-            "guest rollback", "guest export", "guest import", "guest resize", "guest delete", "artefact list", "artefact fetch", "artefact verify",
+            "guest rollback", "guest export", "guest import", "guest resize", "guest delete",
+            "guest move", "cluster drain", "artefact list", "artefact fetch", "artefact verify",
             "root list", "root deploy", "root rollback", "root snapshot", "root prune", "root good", "state export", "unlock", "verify-boot",
             "install", "image netboot"]
 

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/cli/cluster/hooks.h"
 
+#include "postinstall/move/move.h"
+
 rf_sync_hook *const rf_sync_hooks[] = {
+    rf_move_recover,
     NULL,
 };

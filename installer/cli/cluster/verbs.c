@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/cli/cluster/verbs.h"
 
+#include "installer/cli/cluster/move_client.h"
+#include "installer/cli/cluster/move_verbs.h"
 #include "postinstall/cluster/update.h"
 
 const struct rf_rpc_verb rf_member_verbs[] = {
@@ -9,6 +11,16 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = "store", .handle = rf_verb_store},
     {.name = "update", .handle = rf_verb_update},
     {.name = "share", .handle = rf_verb_share},
+    {.name = "move", .stream = rf_verb_move},
+    {.name = "move-check", .handle = rf_verb_move_check},
+    {.name = "move-prepare", .handle = rf_verb_move_prepare},
+    {.name = "move-checksum", .handle = rf_verb_move_checksum},
+    {.name = "move-state", .handle = rf_verb_move_state},
+    {.name = "move-arrive", .handle = rf_verb_move_arrive},
+    {.name = "move-discard", .handle = rf_verb_move_discard},
+    {.name = "move-room", .handle = rf_verb_move_room},
+    {.name = "drain-lead", .handle = rf_verb_drain_lead},
+    {.name = "libvirt", .stream = rf_verb_libvirt},
     /* end */
     {0},
 };

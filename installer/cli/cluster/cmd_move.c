@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest guest move and cluster drain. */
+#include "base/core/memory.h"
+#include "base/core/units.h"
+#include "installer/cli/cluster/move_client.h"
+#include "installer/cli/subcommand.h"
+#include "installer/engine/on_node.h"
+#include "installer/run/session.h"
+#include "postinstall/cluster/update.h"
+#include "postinstall/move/drain.h"
+
+struct options {
+    bool offline, drop_snapshots, undo;
+    const char *bandwidth;
+};
+
+#define MOVE_OPTIONS                                                                                                   \
+    RF_OPTION_FLAG(struct options, offline, "offline", "shut a running guest down for the move; keeps its snapshots"), \
+        RF_OPTION_FLAG(struct options, drop_snapshots, "drop-snapshots",                                               \
+                       "allow a live move to discard your snapshots"),                                                 \
+        RF_OPTION_TEXT(struct options, bandwidth, "bandwidth", "SIZE", "copy at most SIZE per second, such as 50MB")
+
+static const struct rf_option move_known[] = {MOVE_OPTIONS, {0}};
+static const struct rf_option drain_known[] = {
+    MOVE_OPTIONS,
+    RF_OPTION_FLAG(struct options, undo, "undo", "let the node take guests again; moves none back"),
+    {0}};
+
+/* Returns the words, or NULL after a usage message. */
+static char **parse(const struct rf_subcommand *self, int argc, char **argv, int wanted, struct options *options,
+                    struct rf_move_request *request)
+{
+    char **words;
+    const int count = rf_read_options(self, argc, argv, options, &words);
+    *request = (struct rf_move_request){.offline = options->offline, .drop_snapshots = options->drop_snapshots};
+    if (count < 0)
+        return NULL;
+    if (count != wanted)
+        rf_say_usage(self, "expected %s", wanted == 1 ? "a node" : "a guest and a node");
+    else if (options->bandwidth &&
+             (rf_parse_size(options->bandwidth, &request->bandwidth, NULL) < 0 || request->bandwidth < RF_MIB))
+        rf_say_usage(self, "--bandwidth needs a size of at least 1MiB, such as 50MB");
+    else
+        return words;
+    return NULL;
+}
+
+static int move_and_report(struct rf_step_env *env, const struct rf_move_request *request, rf_error **err)
+{
+    if (rf_move_dispatch(env, request, err) < 0)
+        return -1;
+    printf("%s is on %s\n", request->guest, request->target);
+    fflush(stdout);
+    return 0;
+}
+
+static int move(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct options options = {0};
+    struct rf_move_request request;
+    char **words = parse(self, argc, argv, 2, &options, &request);
+    if (!words)
+        return RF_USAGE;
+    request.guest = words[0];
+    request.target = words[1];
+    rf_error *error = NULL;
+    rf_autosession struct rf_session session;
+    rf_session_open(&session, RF_AUDIENCE_TERMINAL, NULL, "cluster");
+    struct rf_step_env env = {.runner = session.runner, .events = session.events};
+    return move_and_report(&env, &request, &error) < 0 ? rf_say_error(error) : RF_OK;
+}
+
+const struct rf_subcommand rf_cmd_guest_move = {
+    .name = "guest move",
+    .usage = "GUEST NODE [--offline] [--drop-snapshots] [--bandwidth SIZE]",
+    .summary = "move a guest to another cluster member",
+    .options = move_known,
+    .help =
+        "A running guest keeps running, with its address and its connections inside the cluster. Unless it has\n"
+        "`ha: true`, a live move discards its snapshots; your own need --drop-snapshots. Ctrl-C undoes the move.\n"
+        "Exit status 2: the move was refused and nothing changed. Exit status 3: it failed; the message says where\n"
+        "the guest is.\n",
+    .run = move,
+};
+
+static int drain_node(const struct rf_drain *drain, bool undo, rf_error **err)
+{
+    rf_autosession struct rf_session session;
+    rf_session_open(&session, RF_AUDIENCE_TERMINAL, NULL, "cluster");
+    struct rf_step_env env = {.runner = session.runner, .events = session.events};
+    rf_autocluster rf_cluster *cluster = rf_node_check(err) < 0 ? NULL : rf_cluster_load("", err);
+    if (!cluster)
+        return -1;
+    if ((undo ? rf_drain_mark(cluster, env.runner, drain->node, false, err) : rf_drain_run(cluster, &env, drain, err)) <
+        0)
+        return -1;
+    printf(undo ? "%s takes guests again\n" : "%s is drained\n", drain->node);
+    return 0;
+}
+
+static int drain(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct options options = {0};
+    struct rf_drain job = {.move = move_and_report, .cancelled = rf_move_cancelled};
+    char **words = parse(self, argc, argv, 1, &options, &job.options);
+    rf_error *error = NULL;
+    if (!words)
+        return RF_USAGE;
+    job.node = words[0];
+    return drain_node(&job, options.undo, &error) < 0 ? rf_say_error(error) : RF_OK;
+}
+
+const struct rf_subcommand rf_cmd_cluster_drain = {
+    .name = "cluster drain",
+    .usage = "NODE [--offline] [--drop-snapshots] [--bandwidth SIZE] | NODE --undo",
+    .summary = "move all guests and the leadership away from a member",
+    .options = drain_known,
+    .help = "Each guest goes to the member with the most free memory that accepts it. The node takes no guests until\n"
+            "--undo. Exit status 3: some guests could not move; fix the listed causes and run the command again.\n",
+    .run = drain,
+};

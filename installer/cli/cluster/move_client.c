@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/cli/cluster/move_client.h"
+
+#include "base/core/json.h"
+#include "base/core/memory.h"
+#include "installer/engine/on_node.h"
+#include "installer/run/session.h"
+#include "postinstall/cluster/keys.h"
+#include "postinstall/cluster/update.h"
+#include "postinstall/move/move.h"
+
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+
+enum { REMOTE_SECONDS = 7 * 24 * 3600 };
+
+static const int cancel_signals[] = {SIGINT, SIGTERM, SIGHUP};
+static volatile sig_atomic_t signalled;
+
+static void on_signal(int number)
+{
+    (void)number;
+    signalled = 1;
+}
+
+static void handle_signals(void (*handler)(int))
+{
+    const struct sigaction action = {.sa_handler = handler, .sa_flags = (int)(SA_RESTART | SA_RESETHAND)};
+    for (size_t i = 0; i < RF_COUNT(cancel_signals); i++)
+        sigaction(cancel_signals[i], &action, NULL);
+}
+
+bool rf_move_cancelled(void)
+{
+    return signalled;
+}
+
+static bool caller_gone(void)
+{
+    struct pollfd output = {.fd = STDOUT_FILENO};
+    return signalled || poll(&output, 1, 0) > 0;
+}
+
+/* While the move waits for the lock, a signal still ends the process. */
+static int move_from_here(struct rf_step_env *env, const struct rf_move_request *request, bool (*cancelled)(void),
+                          rf_error **err)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    rf_autofree char *kill_at = rf_session_kill_at();
+    if (rf_on_node_open_alone(&node, "richtfest guest move", err) < 0)
+        return -1;
+    handle_signals(on_signal);
+    const int outcome = rf_move_guest(node.model, env, request, &(struct rf_move_options){cancelled, kill_at}, err);
+    handle_signals(SIG_DFL);
+    return outcome;
+}
+
+int rf_verb_move(const struct rf_rpc_request *rpc, rf_error **err)
+{
+    rf_autoerror rf_error *error = NULL;
+    rf_autojson json_t *args = json_loadf(stdin, 0, NULL);
+    const struct rf_move_request request = {
+        .guest = rf_json_string(args, "guest"),
+        .target = rf_json_string(args, "target"),
+        .offline = json_is_true(json_object_get(args, "offline")),
+        .drop_snapshots = json_is_true(json_object_get(args, "drop_snapshots")),
+        .bandwidth = (uint64_t)rf_json_integer(args, "bandwidth", 0),
+    };
+    if (!request.guest || !request.target)
+        return rf_fail(err, RF_FAILED, "the request is incomplete");
+    signal(SIGPIPE, SIG_IGN);
+    rf_autosession struct rf_session session;
+    rf_session_open(&session, RF_AUDIENCE_JSON, NULL, rpc->cluster->self->id);
+    struct rf_step_env env = {.runner = session.runner, .events = session.events};
+    if (rf_cluster_sync(rpc->cluster, env.runner, NULL, &error) == 0)
+        move_from_here(&env, &request, caller_gone, &error);
+    rf_session_end(&session, error, NULL);
+    return 0;
+}
+
+struct relay {
+    rf_events *events;
+    char *pending; /* an incomplete line */
+    json_t *end;   /* the run's last event */
+};
+
+static enum rf_state state_named(const char *name)
+{
+    for (enum rf_state state = RF_STARTED; state <= RF_WAITING; state++)
+        if (strcmp(rf_state_name(state), name) == 0)
+            return state;
+    return RF_PROGRESS;
+}
+
+static void relay_line(struct relay *relay, const char *line)
+{
+    rf_autojson json_t *json = json_loads(line, 0, NULL);
+    const json_t *seconds = json_object_get(json, "seconds");
+    if (!rf_json_string(json, "state")) { /* standard error: whom the move waits for, or SSH's complaint */
+        fprintf(stderr, "%s\n", line);
+        return;
+    }
+    const struct rf_event event = {
+        .step = rf_json_string(json, "step"),
+        .title = rf_json_string(json, "title"),
+        .state = state_named(rf_json_string(json, "state")),
+        .message = rf_json_string(json, "message"),
+        .seconds = seconds ? json_number_value(seconds) : -1,
+        .done = (uint64_t)rf_json_integer(json, "done", 0),
+        .total = (uint64_t)rf_json_integer(json, "total", 0),
+        .unit = rf_json_string(json, "unit"),
+        .code = (enum rf_code)rf_json_integer(json, "code", RF_OK),
+    };
+    if (!event.step && !relay->end && (event.state == RF_DONE || event.state == RF_STATE_FAILED))
+        relay->end = RF_STEAL(json);
+    else
+        rf_emit(relay->events, &event);
+}
+
+static void relay_output(void *data, const char *text, size_t size)
+{
+    struct relay *relay = data;
+    rf_append(&relay->pending, "%.*s", (int)size, text);
+    for (char *end; (end = strchr(relay->pending, '\n')); memmove(relay->pending, end + 1, strlen(end + 1) + 1)) {
+        *end = '\0';
+        relay_line(relay, relay->pending);
+    }
+}
+
+static int move_from(const rf_cluster *cluster, const struct rf_cluster_member *source, struct rf_step_env *env,
+                     const struct rf_move_request *request, rf_error **err)
+{
+    const struct rf_ssh_target target = {source->id, source->endpoint, source->host_key, RF_CLUSTER_CLIENT_KEY};
+    rf_autojson json_t *args = json_pack("{s:s,s:s,s:b,s:b,s:I}", "guest", request->guest, "target", request->target,
+                                         "offline", request->offline, "drop_snapshots", request->drop_snapshots,
+                                         "bandwidth", (json_int_t)request->bandwidth);
+    rf_autofree char *input = rf_json_text(args);
+    struct relay relay = {.events = env->events};
+    const struct rf_command command = {.input = input,
+                                       .input_size = strlen(input),
+                                       .seconds = REMOTE_SECONDS,
+                                       .on_output = relay_output,
+                                       .data = &relay};
+    rf_autoresult struct rf_result result = {0};
+    const int ran = rf_cluster_ssh(env->runner, &target, "move", command, &result, err);
+    rf_autojson json_t *end = relay.end;
+    free(relay.pending);
+    if (ran < 0)
+        return -1;
+    if (!end)
+        return rf_fail(
+            err, RF_FAILED,
+            "lost the connection to %s, which completes or undoes the move; see 'richtfest status --cluster'",
+            source->id);
+    if (json_object_get(end, "code"))
+        return rf_fail(err, (enum rf_code)rf_json_integer(end, "code", RF_FAILED), "%s",
+                       rf_json_string(end, "message"));
+    return rf_cluster_sync(cluster, env->runner, NULL, err);
+}
+
+static rf_cluster *current_view(rf_runner *runner, json_t **ret_answers, rf_error **err)
+{
+    rf_autocluster rf_cluster *stored = rf_node_check(err) < 0 ? NULL : rf_cluster_load("", err);
+    return !stored || rf_cluster_sync(stored, runner, ret_answers, err) < 0 ? NULL : rf_cluster_load("", err);
+}
+
+static int require_answer(const rf_cluster *cluster, const json_t *answers, const struct rf_cluster_member *member,
+                          const char *guest, rf_error **err)
+{
+    const char *why = member ? rf_json_string(json_object_get(answers, member->id), "error") : NULL;
+    return why && member != cluster->self ? rf_fail(err, RF_BAD_MACHINE, "cannot move %s: %s", guest, why) : 0;
+}
+
+int rf_move_dispatch(struct rf_step_env *env, const struct rf_move_request *request, rf_error **err)
+{
+    rf_autojson json_t *answers = NULL;
+    rf_autocluster rf_cluster *cluster = current_view(env->runner, &answers, err);
+    if (!cluster)
+        return -1;
+    const struct rf_cluster_member *source = rf_cluster_member(cluster, rf_cluster_placement(cluster, request->guest));
+    const struct rf_cluster_member *target = rf_cluster_member(cluster, request->target);
+    if (!source || !target)
+        return rf_move_check_request(cluster, request, err);
+    if (require_answer(cluster, answers, source, request->guest, err) < 0 ||
+        require_answer(cluster, answers, target, request->guest, err) < 0 ||
+        require_answer(cluster, answers, cluster->leader, request->guest, err) < 0)
+        return -1;
+    if (source == cluster->self)
+        return move_from_here(env, request, rf_move_cancelled, err);
+    return move_from(cluster, source, env, request, err);
+}

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/move/move.h"
+
+#include "base/core/json.h"
+#include "base/core/memory.h"
+#include "postinstall/cluster/update.h"
+#include "postinstall/libvirt/definition.h"
+#include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/move/source.h"
+#include "postinstall/move/target.h"
+
+#include <string.h>
+
+enum { STAGES_MAX = 16 };
+
+/* A source without a journal was rebuilt, or was killed while the leader recorded its intent. */
+static int recover_source(struct rf_move *move, rf_error **err)
+{
+    json_t *intent = json_object_get(rf_cluster_guest(move->cluster, move->name), "move");
+    const char *source = rf_json_string(intent, "from");
+    if (!move->journal && source && strcmp(source, move->cluster->self->id) == 0)
+        move->journal = json_deep_copy(intent);
+    if (!move->journal)
+        return 0;
+    return rf_move_identify(move, move->journal, err) < 0 ? -1 : rf_source_recover(move, err);
+}
+
+static int recover_side(const rf_node_model *model, struct rf_step_env *env, const char *name, enum rf_move_side side,
+                        bool wait, rf_error **err)
+{
+    rf_automove struct rf_move move = {.model = model, .env = env, .side = side, .name = name};
+    const int opened = rf_move_open(&move, wait, err);
+    if (opened <= 0)
+        return opened;
+    if (side == RF_MOVE_TARGET ? move.journal && rf_target_recover(&move, err) < 0 : recover_source(&move, err) < 0)
+        return rf_wrap(err, "cannot resolve the interrupted move of %s", name);
+    if (side == RF_MOVE_SOURCE && move.journal)
+        rf_step_note(env, "resolved the interrupted move of %s: it is on %s", name,
+                     rf_move_placed(&move, move.cluster->self->id) ? move.cluster->self->id
+                                                                   : rf_move_text(&move, "to"));
+    return 0;
+}
+
+int rf_move_recover(const rf_node_model *model, struct rf_step_env *env, rf_error **err)
+{
+    if (!model->cluster || model->cluster->state != RF_CLUSTER_MEMBER)
+        return 0;
+    rf_autojson json_t *incoming = rf_move_journals(model->root, RF_MOVE_TARGET);
+    rf_autojson json_t *outgoing = rf_move_journals(model->root, RF_MOVE_SOURCE);
+    const char *name;
+    json_t *entry;
+    int outcome = 0;
+    json_object_foreach(json_object_get(model->cluster->shared, "guests"), name, entry)
+    {
+        if (json_object_get(entry, "move"))
+            json_object_set(outgoing, name, json_true());
+    }
+    json_object_foreach(incoming, name, entry)
+    {
+        outcome |= recover_side(model, env, name, RF_MOVE_TARGET, false, outcome ? NULL : err);
+    }
+    json_object_foreach(outgoing, name, entry)
+    {
+        outcome |= recover_side(model, env, name, RF_MOVE_SOURCE, false, outcome ? NULL : err);
+    }
+    return outcome;
+}
+
+/* Chooses the variant and drafts the journal. */
+static int draft(struct rf_move *move, rf_error **err)
+{
+    const struct rf_node_guest *guest = rf_node_guest_named(move->model, move->name);
+    struct rf_domain_status status;
+    char id[RF_UUID_TEXT];
+    if (!guest)
+        return rf_fail(err, RF_BAD_MACHINE, "%s is not in the profile; add it again, or delete it", move->name);
+    const bool settled = rf_guest_settled(guest);
+    rf_autojson json_t *definition = settled ? rf_definition_read(move->model->libvirt, move->name, err) : NULL;
+    if ((settled && !definition) || rf_domain_status(move->model->libvirt, move->name, &status, err) < 0)
+        return -1;
+    rf_autofree char *snapshots = rf_definition_snapshots(definition, false);
+    const struct rf_move_subject subject = {
+        .settled = settled,
+        .bridge = guest->asked->bridge != NULL,
+        .tpm = guest->recipe->tpm,
+        .replicated = json_object_get(rf_cluster_guest(move->cluster, move->name), "ha") != NULL,
+        .active = status.active,
+        .running = status.running,
+        .snapshots = snapshots,
+    };
+    const int kind = rf_move_choose(move->request, &subject, err);
+    if (kind < 0)
+        return -1;
+    rf_uuid_random(id);
+    move->ops = rf_move_variant(kind);
+    if (!move->ops)
+        return rf_fail(err, RF_BAD_MACHINE, "%s has a replicated disk", move->name);
+    move->journal =
+        json_pack("{s:s,s:s,s:s,s:s,s:b,s:O}", "id", id, "from", move->cluster->self->id, "to", move->request->target,
+                  "kind", move->ops->kind, "running", status.active, "definition", definition);
+    return 0;
+}
+
+static int admit(struct rf_move *move, rf_error **err)
+{
+    if (rf_move_check_request(move->cluster, move->request, err) < 0)
+        return -1;
+    if (move->journal || !rf_move_placed(move, move->cluster->self->id))
+        return rf_fail(err, RF_BAD_MACHINE, "%s has been moved in the meantime; try again", move->name);
+    return draft(move, err) < 0 ? -1 : rf_source_check(move, err);
+}
+
+/* The records go first: they are what tells the target that the guest must not be created again. */
+static int record(struct rf_move *move, rf_error **err)
+{
+    if (rf_cluster_share(move->cluster, move->env->runner, err) < 0 ||
+        rf_move_note(move, "released", json_false(), err) < 0)
+        return -1;
+    return rf_move_announce(move, err);
+}
+
+struct step {
+    struct rf_move *move;
+    const struct rf_move_stage *stage;
+};
+
+static int run_step(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    const struct step *step = arg;
+    struct rf_step_env *outer = step->move->env;
+    step->move->env = env;
+    const int outcome = step->stage->run(step->move, err);
+    step->move->env = outer;
+    return outcome;
+}
+
+static void add_step(rf_plan *plan, const struct step *step)
+{
+    static const struct rf_step_ops ops = {"move", NULL, run_step, NULL};
+    rf_autofree char *id = rf_format("move/%s", step->stage->id);
+    rf_autofree char *named = rf_replace(step->stage->title, "GUEST", step->move->name);
+    rf_autofree char *title = rf_replace(named, "NODE", step->move->request->target);
+    rf_plan_add(plan, &ops, step, RF_PHASE_NODE, id, "%s", title);
+}
+
+static int run_stages(struct rf_move *move, const char *kill_at, rf_error **err)
+{
+    static const struct rf_move_stage first = {"record", "Record the move of GUEST to NODE", record};
+    struct step steps[STAGES_MAX] = {{move, &first}};
+    struct rf_step_env env = *move->env;
+    rf_autoplan rf_plan *plan = rf_plan_new();
+    add_step(plan, &steps[0]);
+    for (size_t i = 1; i < STAGES_MAX && move->ops->stages[i - 1].id; i++) {
+        steps[i] = (struct step){move, &move->ops->stages[i - 1]};
+        add_step(plan, &steps[i]);
+    }
+    return rf_plan_apply(plan, &env, &(struct rf_apply_options){.phase = RF_PHASE_NODE, .kill_at = kill_at}, NULL, err);
+}
+
+static int resolve(struct rf_move *move, const rf_error *failure, rf_error **err)
+{
+    rf_autoerror rf_error *error = NULL;
+    rf_autofree char *cause = rf_error_text(failure);
+    move->cancelled = NULL;
+    if (rf_move_reload(move, &error) < 0 || rf_source_recover(move, &error) < 0) {
+        rf_autofree char *why = rf_error_text(error);
+        return rf_fail(err, RF_FAILED, "%s; the move is unfinished (%s); 'richtfest cluster sync' retries every minute",
+                       cause, why);
+    }
+    if (rf_move_placed(move, move->request->target))
+        return 0;
+    return rf_fail(err, RF_FAILED, "%s; %s stays on %s", cause, move->name,
+                   rf_cluster_placement(move->cluster, move->name));
+}
+
+int rf_move_guest(const rf_node_model *model, struct rf_step_env *env, const struct rf_move_request *request,
+                  const struct rf_move_options *options, rf_error **err)
+{
+    rf_autoerror rf_error *error = NULL;
+    rf_automove struct rf_move move = {
+        .model = model, .env = env, .name = request->guest, .request = request, .cancelled = options->cancelled};
+    if (recover_side(model, env, move.name, RF_MOVE_TARGET, true, err) < 0 ||
+        recover_side(model, env, move.name, RF_MOVE_SOURCE, true, err) < 0 || rf_move_open(&move, true, err) < 0)
+        return -1;
+    if (rf_move_placed(&move, request->target))
+        return 0;
+    if (admit(&move, &error) < 0) {
+        rf_autofree char *why = rf_error_text(error);
+        return rf_fail(err, RF_BAD_MACHINE, "cannot move %s to %s: %s", move.name, request->target, why);
+    }
+    if (run_stages(&move, options->kill_at, &error) < 0 && resolve(&move, error, err) < 0)
+        return -1;
+    if (*rf_move_text(&move, "not_started"))
+        return rf_fail(err, RF_FAILED, "%s is on %s now, but is not running: %s", move.name, request->target,
+                       rf_move_text(&move, "not_started"));
+    return 0;
+}

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* Moves a guest that is off, or is shut down for it, by copying its disk image with all snapshots. */
+#include "base/core/digest.h"
+#include "base/core/json.h"
+#include "base/core/memory.h"
+#include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/upload.h"
+#include "postinstall/move/source.h"
+
+#include <pthread.h>
+#include <string.h>
+#include <sys/stat.h>
+
+enum { VERIFY_SECONDS = 24 * 3600 };
+
+static int transfer(struct rf_move *move, rf_error **err)
+{
+    rf_autofree char *disk = rf_move_disk(move);
+    move->peer = rf_libvirt_peer(rf_move_text(move, "to"));
+    const struct rf_upload upload = {move->peer, disk, move->request->bandwidth, move->cancelled};
+    return rf_upload_run(move->env, &upload, err);
+}
+
+struct checksum {
+    struct rf_move *move;
+    uint64_t size;
+    json_t *remote;
+    rf_error *error;
+};
+
+static void *ask_checksum(void *data)
+{
+    struct checksum *checksum = data;
+    rf_move_call(checksum->move, "move-checksum", NULL, VERIFY_SECONDS, &checksum->remote, &checksum->error);
+    return NULL;
+}
+
+static void report(void *data, uint64_t done)
+{
+    const struct checksum *checksum = data;
+    rf_step_progress(checksum->move->env, done, checksum->size, "bytes");
+}
+
+/* Both nodes read at once, because the guest is down meanwhile. */
+static int verify(struct rf_move *move, rf_error **err)
+{
+    char own[RF_SHA256_HEX];
+    pthread_t thread;
+    struct stat status = {0};
+    rf_autofree char *disk = rf_move_disk(move);
+    stat(disk, &status);
+    struct checksum checksum = {.move = move, .size = (uint64_t)status.st_size};
+    const int failure = pthread_create(&thread, NULL, ask_checksum, &checksum);
+    if (failure)
+        return rf_fail_errno(err, RF_FAILED, failure, "cannot start a thread");
+    const int outcome = rf_sha256_file(disk, own, report, &checksum, err);
+    pthread_join(thread, NULL);
+    rf_autojson json_t *remote = checksum.remote;
+    rf_autoerror rf_error *error = checksum.error;
+    rf_autofree char *why = rf_error_text(error);
+    const char *copy = rf_json_string(remote, "sha256");
+    if (outcome < 0)
+        return -1;
+    if (!copy || strcmp(copy, own) != 0)
+        return rf_fail(err, RF_FAILED, "%s",
+                       why ? why : "the copy differs from the original; check the target's disks");
+    return rf_move_proceed(move, err);
+}
+
+static const struct rf_move_stage stages[] = {
+    {"shutdown", "Make sure that GUEST is shut down", rf_source_shut_down},
+    {"prepare", "Create the disk of GUEST on NODE", rf_source_prepare},
+    {"transfer", "Copy the disk of GUEST with its snapshots", transfer},
+    {"verify", "Verify the copy on NODE", verify},
+    {"release", "Hand GUEST over to NODE", rf_source_release},
+    {"arrive", "Define GUEST on NODE", rf_source_arrive},
+    {"commit", "Record NODE as the host of GUEST", rf_source_commit},
+    {"clean", "Delete the old disk of GUEST", rf_source_clean},
+    {0},
+};
+
+const struct rf_move_ops rf_move_offline = {.kind = "offline", .stages = stages};

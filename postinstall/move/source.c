@@ -1,0 +1,297 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/move/source.h"
+
+#include "base/core/base64.h"
+#include "base/core/file.h"
+#include "base/core/json.h"
+#include "base/core/memory.h"
+#include "postinstall/guest/disk.h"
+#include "postinstall/libvirt/definition.h"
+#include "postinstall/libvirt/migration.h"
+#include "postinstall/libvirt/off.h"
+#include "postinstall/libvirt/platform.h"
+#include "postinstall/libvirt/pool.h"
+#include "postinstall/model/pool_room.h"
+
+#include <string.h>
+#include <time.h>
+
+enum { NVRAM_MAX = 32 << 20, POLL_MS = 500 };
+
+static char *released_disk(const struct rf_move *move)
+{
+    return rf_node_path(move->model, RF_POOL_DIR "/.%s.qcow2.moved", move->name);
+}
+
+/* What the target must provide. */
+static json_t *needs(const struct rf_move *move, rf_error **err)
+{
+    rf_libvirt *libvirt = move->model->libvirt;
+    rf_autofree char *disk = rf_guest_disk_path(rf_node_guest_named(move->model, move->name));
+    uint64_t capacity = 0, memory = 0;
+    if (rf_migration_check_source(libvirt, move->name, disk, move->ops->live, move->ops->shared ? NULL : &capacity,
+                                  err) < 0 ||
+        rf_domain_memory(libvirt, move->name, move->ops->live, &memory, err) < 0)
+        return NULL;
+    json_t *platform = rf_platform_of_domain(libvirt, move->name, move->ops->live, err);
+    if (!platform)
+        return NULL;
+    /* libvirt's comparison can reject the very CPU that a guest runs on; then the migration itself decides. */
+    if (rf_platform_check(libvirt, platform, NULL) < 0)
+        json_object_del(platform, "cpu");
+    const uint64_t taken = move->ops->shared ? 0 : rf_pool_taken_by(disk);
+    return json_pack("{s:I,s:I,s:I,s:o,s:b}", "capacity", (json_int_t)capacity, "bytes", (json_int_t)taken, "memory",
+                     (json_int_t)memory, "platform", platform, "running", rf_move_flag(move, "running"));
+}
+
+int rf_source_check(struct rf_move *move, rf_error **err)
+{
+    json_t *args = needs(move, err);
+    return args ? rf_move_call(move, "move-check", args, RF_MOVE_CALL_SECONDS, NULL, err) : -1;
+}
+
+static int add_nvram(json_t *args, const json_t *definition, rf_error **err)
+{
+    rf_autofree char *path = rf_definition_nvram(definition), *data = NULL;
+    size_t size;
+    if (!path || !rf_exists(path))
+        return 0;
+    if (rf_read_file(path, NVRAM_MAX, &data, &size, err) < 0)
+        return -1;
+    rf_autofree char *text = rf_base64_encode(data, size);
+    return json_object_set_new(args, "nvram", json_string(text));
+}
+
+int rf_source_prepare(struct rf_move *move, rf_error **err)
+{
+    rf_autojson json_t *args = needs(move, err), *definition = json_copy(json_object_get(move->journal, "definition"));
+    if (!args || add_nvram(args, definition, err) < 0)
+        return -1;
+    if (move->ops->live && !move->ops->shared)
+        json_object_set_new(definition, "snapshots", json_array());
+    json_object_set(args, "definition", definition);
+    return rf_move_call(move, "move-prepare", RF_STEAL(args), RF_MOVE_CALL_SECONDS, NULL, err);
+}
+
+/* Returns 1 if the guest is off. Waits only after a shutdown request. */
+static int await_shutdown(const struct rf_move *move, rf_error **err)
+{
+    const json_int_t deadline = rf_json_integer(move->journal, "shutdown_by", 0);
+    for (;; usleep(POLL_MS * 1000)) {
+        struct rf_domain_status status;
+        const json_int_t left = deadline - time(NULL);
+        if (rf_domain_status(move->model->libvirt, move->name, &status, err) < 0)
+            return -1;
+        if (!status.active || left <= 0 || left > RF_RETIRE_SECONDS) /* the clock may have been set back */
+            return !status.active;
+    }
+}
+
+int rf_source_shut_down(struct rf_move *move, rf_error **err)
+{
+    if (!rf_move_flag(move, "running"))
+        return 0;
+    if (rf_move_proceed(move, err) < 0 ||
+        rf_move_note(move, "shutdown_by", json_integer(time(NULL) + RF_RETIRE_SECONDS), err) < 0 ||
+        rf_domain_request_shutdown(move->model->libvirt, move->name, err) < 0)
+        return -1;
+    const int off = await_shutdown(move, err);
+    if (off == 0)
+        return rf_fail(err, RF_FAILED, "%s did not shut down within %d minutes; shut it down yourself and try again",
+                       move->name, RF_RETIRE_SECONDS / 60);
+    return off < 0 ? -1 : rf_move_note(move, "shutdown_by", json_integer(0), err);
+}
+
+int rf_source_migrate(struct rf_move *move, rf_error **err)
+{
+    const char *target = rf_move_text(move, "to");
+    rf_autofree char *dropped = rf_definition_snapshots(json_object_get(move->journal, "definition"), true);
+    const struct rf_cluster_member *member = rf_cluster_member(move->cluster, target);
+    if (!member)
+        return rf_fail(err, RF_FAILED, "%s is no longer a member of the cluster", target);
+    move->peer = rf_libvirt_peer(target);
+    const struct rf_migration migration = {
+        .source = move->model->libvirt,
+        .target = move->peer,
+        .name = move->name,
+        .address = member->address,
+        .copy_disk = !move->ops->shared,
+        .bandwidth = move->request->bandwidth,
+        .cancelled = move->cancelled,
+    };
+    if (dropped && migration.copy_disk)
+        rf_step_note(move->env, "these snapshots are discarded when the move completes: %s", dropped);
+    if (rf_move_proceed(move, err) < 0 || rf_definition_forget_snapshots(migration.source, move->name, err) < 0)
+        return -1;
+    return rf_migration_run(move->env, &migration, err);
+}
+
+/* The open connection keeps the pause short. If it is lost, the target resumes the guest on arrival. */
+int rf_source_resume(struct rf_move *move, rf_error **err)
+{
+    (void)err;
+    rf_domain_resume(move->peer, move->name, NULL);
+    return 0;
+}
+
+static int require_off(const struct rf_move *move, rf_error **err)
+{
+    struct rf_domain_status status;
+    if (rf_domain_status(move->model->libvirt, move->name, &status, err) < 0)
+        return -1;
+    if (status.active)
+        return rf_fail(err, RF_FAILED, "%s was started on %s during the move; shut it down there", move->name,
+                       rf_move_text(move, "from"));
+    return 0;
+}
+
+int rf_source_release(struct rf_move *move, rf_error **err)
+{
+    return require_off(move, err) < 0 ? -1 : rf_move_note(move, "released", json_true(), err);
+}
+
+/* Afterwards nothing can start the guest here, not even virsh or Cockpit. */
+static int disable_here(const struct rf_move *move, rf_error **err)
+{
+    rf_autofree char *disk = rf_move_disk(move), *released = released_disk(move);
+    if (rf_pool_there(move->model, err) < 0 || require_off(move, err) < 0 ||
+        rf_definition_forget(move->model->libvirt, move->name, err) < 0)
+        return -1;
+    return !move->ops->shared && rf_exists(disk) ? rf_disk_place(disk, released, err) : 0;
+}
+
+int rf_source_arrive(struct rf_move *move, rf_error **err)
+{
+    rf_autojson json_t *result = NULL;
+    if (disable_here(move, err) < 0 || rf_move_call(move, "move-arrive", NULL, RF_MOVE_CALL_SECONDS, &result, err) < 0)
+        return -1;
+    if (json_object_get(result, "not_started"))
+        json_object_set(move->journal, "not_started", json_object_get(result, "not_started"));
+    return 0;
+}
+
+static int finish(const struct rf_move *move, const char *host_key, rf_error **err)
+{
+    return move->ops->finish ? move->ops->finish(move, rf_move_text(move, host_key), err) : 0;
+}
+
+int rf_source_commit(struct rf_move *move, rf_error **err)
+{
+    return finish(move, "to", err) < 0 ? -1 : rf_move_commit(move, err);
+}
+
+/* These would pass for current if the guest came back. */
+static int remove_observations(const struct rf_move *move, rf_error **err)
+{
+    static const char *const files[] = {"health.json", "probes.json", "outage"};
+    for (size_t i = 0; i < RF_COUNT(files); i++) {
+        rf_autofree char *path = rf_node_path(move->model, RF_STATE_GUESTS "/%s/%s", move->name, files[i]);
+        if (rf_remove_file(path, err) < 0)
+            return -1;
+    }
+    return 0;
+}
+
+int rf_source_clean(struct rf_move *move, rf_error **err)
+{
+    rf_autofree char *released = released_disk(move);
+    rf_autofree char *nvram = rf_definition_nvram(json_object_get(move->journal, "definition"));
+    if (move->ops->shared) /* Pacemaker may have brought the guest back already */
+        return remove_observations(move, err) < 0 ? -1 : rf_move_forget(move, err);
+    if (!rf_move_flag(move, "released")) /* not this move's doing, so the disk may be the only copy */
+        return rf_move_forget(move, err);
+    if (disable_here(move, err) < 0 || rf_remove_file(released, err) < 0 || (nvram && rf_remove_file(nvram, err) < 0) ||
+        remove_observations(move, err) < 0)
+        return -1;
+    rf_pool_refresh(move->model);
+    return rf_move_forget(move, err);
+}
+
+/* Once per boot, so that a later attempt to withdraw the intent does not start a guest that was shut down since. */
+static int restore_here(struct rf_move *move, rf_error **err)
+{
+    rf_libvirt *libvirt = move->model->libvirt;
+    const json_t *definition = json_object_get(move->journal, "definition");
+    rf_autofree char *disk = rf_move_disk(move), *released = released_disk(move);
+    rf_autofree char *boot = rf_read_line("/proc/sys/kernel/random/boot_id");
+    if (!definition || (boot && strcmp(boot, rf_move_text(move, "restored")) == 0))
+        return 0;
+    if (rf_move_flag(move, "released") && rf_move_note(move, "released", json_false(), err) < 0)
+        return -1;
+    if (rf_pool_there(move->model, err) < 0 || (rf_exists(released) && rf_disk_place(released, disk, err) < 0) ||
+        rf_migration_abort(libvirt, move->name, err) < 0 || rf_definition_write(libvirt, definition, err) < 0)
+        return -1;
+    const int off = await_shutdown(move, err);
+    const bool start = off > 0 && rf_move_flag(move, "running") && !move->ops->shared;
+    if (off < 0 || (start && rf_domain_boot(libvirt, move->name, err) < 0))
+        return -1;
+    return rf_move_note(move, "restored", json_string(boot ? boot : ""), err);
+}
+
+static int undo(struct rf_move *move, rf_error **err)
+{
+    rf_autofree char *disk = rf_move_disk(move);
+    if (restore_here(move, err) < 0)
+        return -1;
+    /* A target that misses this call deletes its copy once the intent is gone, which must not hit the last one. */
+    const bool last = !move->ops->shared && !rf_exists(disk);
+    if (rf_move_call(move, "move-discard", json_pack("{s:b}", "keep", last), 0, NULL, last ? err : NULL) < 0 && last &&
+        rf_cluster_member(move->cluster, rf_move_text(move, "to")))
+        return -1;
+    if (finish(move, "from", err) < 0 || rf_move_withdraw(move, err) < 0)
+        return -1;
+    return rf_move_forget(move, err);
+}
+
+static int complete(struct rf_move *move, rf_error **err)
+{
+    if (rf_source_release(move, err) < 0 || rf_source_arrive(move, err) < 0 || rf_source_commit(move, err) < 0)
+        return -1;
+    return rf_source_clean(move, err);
+}
+
+static enum rf_move_peer ask_peer(const struct rf_move *move, rf_error **err)
+{
+    rf_autojson json_t *result = NULL;
+    if (!rf_cluster_member(move->cluster, rf_move_text(move, "to")))
+        return RF_PEER_NOTHING;
+    rf_move_call(move, "move-state", NULL, 0, &result, err);
+    return (enum rf_move_peer)rf_json_integer(result, "state", RF_PEER_UNKNOWN);
+}
+
+static enum rf_move_phase phase_of(const struct rf_move *move)
+{
+    if (rf_move_flag(move, "released"))
+        return RF_MOVE_RELEASED;
+    return json_object_get(move->journal, "definition") ? RF_MOVE_BEGUN : RF_MOVE_UNRECORDED;
+}
+
+int rf_source_recover(struct rf_move *move, rf_error **err)
+{
+    rf_autoerror rf_error *silence = NULL;
+    struct rf_domain_status status;
+    if (rf_domain_status(move->model->libvirt, move->name, &status, err) < 0)
+        return -1;
+    struct rf_move_source_state state = {
+        .phase = phase_of(move),
+        .revoked = move->ops->shared && !rf_move_intended(move),
+        .placed = rf_move_placed(move, rf_move_text(move, "from")),
+        .migrated = status.migrated,
+    };
+    /* A guest that is paused here must not wait for a target whose answer cannot matter. */
+    if (state.placed && (state.phase != RF_MOVE_BEGUN || state.migrated))
+        state.peer = ask_peer(move, &silence);
+    switch (rf_move_source_action(&state)) {
+    case RF_MOVE_CLEAN:
+        return rf_source_clean(move, err);
+    case RF_MOVE_COMPLETE:
+        return complete(move, err);
+    case RF_MOVE_UNDO:
+        return undo(move, err);
+    case RF_MOVE_WAIT:
+        break;
+    }
+    rf_autofree char *why = rf_error_text(silence);
+    return rf_fail(err, RF_FAILED, "%s may be running on %s, so it stays off here until that node answers: %s",
+                   move->name, rf_move_text(move, "to"), why ? why : "invalid reply");
+}

@@ -1,0 +1,276 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/move/target.h"
+
+#include "base/core/base64.h"
+#include "base/core/digest.h"
+#include "base/core/file.h"
+#include "base/core/json.h"
+#include "base/core/memory.h"
+#include "base/core/units.h"
+#include "postinstall/guest/disk.h"
+#include "postinstall/libvirt/definition.h"
+#include "postinstall/libvirt/domain.h"
+#include "postinstall/libvirt/domain_xml.h"
+#include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/migration.h"
+#include "postinstall/libvirt/platform.h"
+#include "postinstall/libvirt/pool.h"
+#include "postinstall/model/capacity.h"
+#include "postinstall/model/pool_room.h"
+
+#include <fcntl.h>
+#include <string.h>
+
+static bool same_move(const struct rf_move *move, const json_t *args)
+{
+    return json_equal(json_object_get(move->journal, "id"), json_object_get(args, "id"));
+}
+
+static int require_move(const struct rf_move *move, const json_t *args, rf_error **err)
+{
+    return same_move(move, args) ? 0 : rf_fail(err, RF_FAILED, "there is no copy of %s from this move", move->name);
+}
+
+/* A placement that has left the source proves that the move was recorded, wherever the guest is by now. */
+static bool recorded(const struct rf_move *move, const json_t *args)
+{
+    const char *source = rf_json_string(args, "from"), *placement = rf_cluster_placement(move->cluster, move->name);
+    return source && placement && strcmp(source, placement) != 0;
+}
+
+static int refuse_shortage(const struct rf_move *move, const char *what, uint64_t needed, uint64_t left, rf_error **err)
+{
+    rf_autofree char *needs = rf_size_text_binary_versus(needed, left), *has = rf_size_text_binary_versus(left, needed);
+    return rf_fail(err, RF_BAD_MACHINE, "not enough %s: %s needs %s, and %s is available", what, move->name, needs,
+                   has);
+}
+
+static int check_room(const struct rf_move *move, const json_t *args, rf_error **err)
+{
+    const uint64_t bytes = (uint64_t)rf_json_integer(args, "bytes", 0);
+    const uint64_t memory = (uint64_t)rf_json_integer(args, "memory", 0) + RF_GUEST_OVERHEAD;
+    rf_autofree char *disk = rf_move_disk(move);
+    rf_autopoolshare struct rf_pool_share share = {0};
+    uint64_t left = 0;
+    if (rf_pool_reserve(move->env, move->model, disk, bytes, &share, err) < 0 ||
+        rf_domain_memory_left(move->model, &left, err) < 0)
+        return -1;
+    if (share.bytes < bytes)
+        return refuse_shortage(move, "disk space", bytes, share.bytes, err);
+    if (json_is_true(json_object_get(args, "running")) && left < memory)
+        return refuse_shortage(move, "memory", memory, left, err);
+    return 0;
+}
+
+static int check_vacant(const struct rf_move *move, rf_error **err)
+{
+    struct rf_domain_status status;
+    rf_autofree char *disk = rf_move_disk(move);
+    if (rf_domain_status(move->model->libvirt, move->name, &status, err) < 0)
+        return -1;
+    if (rf_move_has_journal(move, RF_MOVE_SOURCE) || rf_move_has_journal(move, RF_MOVE_TARGET))
+        return rf_fail(err, RF_BAD_MACHINE, "an earlier move of %s is unfinished; run 'richtfest cluster sync' there",
+                       move->name);
+    if (status.active || (status.defined && !move->ops->shared))
+        return rf_fail(err, RF_BAD_MACHINE, "another virtual machine is named %s; rename or remove it", move->name);
+    if (rf_exists(disk) && !move->ops->shared)
+        return rf_fail(err, RF_BAD_MACHINE, "%s exists already; rename or remove it", disk);
+    return 0;
+}
+
+int rf_target_check(struct rf_move *move, const json_t *args, json_t **ret_result, rf_error **err)
+{
+    (void)ret_result;
+    rf_libvirt *libvirt = move->model->libvirt;
+    if (!rf_node_guest_named(move->model, move->name))
+        return rf_fail(err, RF_BAD_MACHINE, "the profile has no usable guest %s; run 'richtfest apply --node' there",
+                       move->name);
+    if ((move->journal && rf_target_recover(move, err) < 0) || rf_move_identify(move, args, err) < 0 ||
+        rf_pool_there(move->model, err) < 0 || rf_migration_check_target(libvirt, err) < 0 ||
+        check_vacant(move, err) < 0)
+        return -1;
+    if (move->ops->live && rf_platform_check(libvirt, json_object_get(args, "platform"), err) < 0)
+        return rf_wrap(err, "%s can only move here with --offline", move->name);
+    return check_room(move, args, err);
+}
+
+/* A guest that was off boots with this node's CPU and machine type if its former ones are not available. */
+static void adapt_definition(const struct rf_move *move, json_t *journal)
+{
+    if (move->ops->live || rf_platform_check(move->model->libvirt, json_object_get(journal, "platform"), NULL) == 0)
+        return;
+    rf_autoxml xmlDoc *document = rf_domain_xml(rf_node_guest_named(move->model, move->name), false);
+    rf_autofree char *xml = rf_xml_text(document);
+    json_object_set_new(json_object_get(journal, "definition"), "domain", json_string(xml));
+}
+
+static int write_nvram(const json_t *args, rf_error **err)
+{
+    size_t size = 0;
+    const char *text = rf_json_string(args, "nvram");
+    rf_autofree char *path = rf_definition_nvram(json_object_get(args, "definition"));
+    if (!text || !path)
+        return 0;
+    rf_autofree char *data = rf_base64_decode(text, &size);
+    return data ? rf_write_file(path, data, size, 0600, err) : rf_fail(err, RF_FAILED, "invalid UEFI variables");
+}
+
+static int create_disk(const struct rf_move *move, const json_t *args, rf_error **err)
+{
+    rf_autofree char *disk = rf_move_disk(move);
+    rf_autofree char *size = rf_format("%lld", (long long)rf_json_integer(args, "capacity", 0));
+    if (rf_write_file(disk, "", 0, 0600, err) < 0)
+        return -1;
+    if (!move->ops->live)
+        return 0;
+    return rf_run_argv(move->env->runner, RF_ARGV("qemu-img", "create", "-q", "-f", "qcow2", disk, size), err);
+}
+
+int rf_target_prepare(struct rf_move *move, const json_t *args, json_t **ret_result, rf_error **err)
+{
+    if (rf_target_check(move, args, ret_result, err) < 0)
+        return -1;
+    json_decref(move->journal);
+    move->journal = json_deep_copy(args);
+    json_object_del(move->journal, "nvram");
+    if (!rf_move_intended(move))
+        return rf_fail(err, RF_FAILED, "the cluster does not list this move of %s", move->name);
+    if (!rf_guest_settled(rf_node_guest_named(move->model, move->name))) /* it would be provisioned again */
+        return rf_fail(err, RF_FAILED, "the records of %s have not arrived; run 'richtfest cluster sync'", move->name);
+    if (rf_move_note(move, "arrived", json_false(), err) < 0 || write_nvram(args, err) < 0)
+        return -1;
+    return move->ops->shared ? 0 : create_disk(move, args, err);
+}
+
+int rf_target_checksum(struct rf_move *move, const json_t *args, json_t **ret_result, rf_error **err)
+{
+    char hex[RF_SHA256_HEX];
+    rf_autofree char *disk = rf_move_disk(move);
+    if (require_move(move, args, err) < 0 || rf_disk_flush(disk, err) < 0)
+        return -1;
+    rf_lock_release(&move->lock); /* a source that has given up must not wait for this */
+    rf_autofd int fd = open(disk, O_RDONLY | O_CLOEXEC);
+    posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED); /* read the disks, not the page cache */
+    if (rf_sha256_file(disk, hex, NULL, NULL, err) < 0)
+        return -1;
+    *ret_result = json_pack("{s:s}", "sha256", hex);
+    return 0;
+}
+
+static int own_state(const struct rf_move *move, rf_error **err)
+{
+    struct rf_domain_status status;
+    if (rf_move_flag(move, "arrived"))
+        return RF_PEER_ARRIVED;
+    if (rf_domain_status(move->model->libvirt, move->name, &status, err) < 0)
+        return -1;
+    if (status.running)
+        return RF_PEER_ARRIVED;
+    return status.received ? RF_PEER_PAUSED : RF_PEER_RECEIVING;
+}
+
+int rf_target_state(struct rf_move *move, const json_t *args, json_t **ret_result, rf_error **err)
+{
+    int state = recorded(move, args) ? RF_PEER_ARRIVED : RF_PEER_NOTHING;
+    if (state == RF_PEER_NOTHING && same_move(move, args) && (state = own_state(move, err)) < 0)
+        return -1;
+    *ret_result = json_pack("{s:i}", "state", state);
+    return 0;
+}
+
+static int start(const struct rf_move *move, bool first, rf_error **err)
+{
+    rf_libvirt *libvirt = move->model->libvirt;
+    struct rf_domain_status status;
+    if (rf_domain_status(libvirt, move->name, &status, err) < 0)
+        return -1;
+    if (status.active)
+        return rf_domain_resume(libvirt, move->name, err);
+    if (move->ops->shared)
+        return 0;
+    if (rf_move_flag(move, "running"))
+        return rf_domain_boot(libvirt, move->name, err);
+    if (first) /* at worst the guest is started by the next run */
+        rf_domain_mark_off(libvirt, move->name, NULL);
+    return 0;
+}
+
+/* A guest that fails to start has arrived all the same: its disk may have been written here. */
+static int take_over(struct rf_move *move, json_t **ret_result, rf_error **err)
+{
+    rf_autoerror rf_error *error = NULL;
+    const bool first = !rf_move_flag(move, "arrived");
+    rf_autojson json_t *adapted = json_deep_copy(move->journal);
+    if (rf_pool_there(move->model, err) < 0 || (first && rf_move_note(move, "arrived", json_true(), err) < 0))
+        return -1;
+    if (rf_node_guest_named(move->model, move->name))
+        adapt_definition(move, adapted);
+    if (rf_definition_write(move->model->libvirt, json_object_get(adapted, "definition"), err) < 0)
+        return -1;
+    if (start(move, first, &error) < 0 && ret_result) {
+        rf_autofree char *why = rf_error_text(error);
+        *ret_result = json_pack("{s:s}", "not_started", why);
+    }
+    rf_pool_refresh(move->model);
+    return 0;
+}
+
+int rf_target_arrive(struct rf_move *move, const json_t *args, json_t **ret_result, rf_error **err)
+{
+    if (recorded(move, args))
+        return 0;
+    return require_move(move, args, err) < 0 ? -1 : take_over(move, ret_result, err);
+}
+
+static int discard(const struct rf_move *move, bool keep, rf_error **err)
+{
+    rf_autofree char *disk = rf_move_disk(move);
+    rf_autofree char *nvram = rf_definition_nvram(json_object_get(move->journal, "definition"));
+    rf_autofree char *kept =
+        rf_node_path(move->model, RF_POOL_DIR "/%s.before-move-%s.qcow2", move->name, rf_move_text(move, "id"));
+    if (rf_domain_kill(move->model->libvirt, move->name, err) < 0)
+        return -1;
+    if (move->ops->shared)
+        return rf_move_forget(move, err);
+    if (rf_pool_there(move->model, err) < 0 || (keep && rf_exists(disk) && rf_disk_place(disk, kept, err) < 0) ||
+        rf_remove_file(disk, err) < 0 || (nvram && rf_remove_file(nvram, err) < 0))
+        return -1;
+    rf_pool_refresh(move->model);
+    return rf_move_forget(move, err);
+}
+
+int rf_target_discard(struct rf_move *move, const json_t *args, json_t **ret_result, rf_error **err)
+{
+    (void)ret_result;
+    if (!same_move(move, args))
+        return 0;
+    const int state = own_state(move, err);
+    if (state == RF_PEER_ARRIVED)
+        return rf_fail(err, RF_FAILED, "%s has been taken over here", move->name);
+    return state < 0 ? -1 : discard(move, json_is_true(json_object_get(args, "keep")), err);
+}
+
+int rf_target_recover(struct rf_move *move, rf_error **err)
+{
+    const int own = own_state(move, err);
+    if (own < 0)
+        return -1;
+    const struct rf_move_target_state state = {
+        .shared = move->ops->shared,
+        .arrived = own == RF_PEER_ARRIVED,
+        .intended = rf_move_intended(move),
+        .at_source = rf_move_placed(move, rf_move_text(move, "from")),
+        .here = rf_move_placed(move, move->cluster->self->id),
+    };
+    switch (rf_move_target_action(&state)) {
+    case RF_MOVE_COMPLETE:
+        return take_over(move, NULL, err) < 0 || rf_move_commit(move, err) < 0 ? -1 : rf_move_forget(move, err);
+    case RF_MOVE_UNDO:
+        return discard(move, false, err);
+    case RF_MOVE_CLEAN:
+        return rf_move_forget(move, err);
+    case RF_MOVE_WAIT:
+        break;
+    }
+    return 0;
+}

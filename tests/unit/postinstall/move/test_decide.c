@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "base/core/json.h"
+#include "postinstall/move/decide.h"
+#include "tests/unit/unit.h"
+
+static rf_cluster four_nodes(json_t *shared)
+{
+    return (rf_cluster){
+        .members = {{.id = "n1"}, {.id = "n2"}, {.id = "n3"}, {.id = "n4"}}, .members_count = 4, .shared = shared};
+}
+
+static void impossible_requests_are_refused(void **state)
+{
+    (void)state;
+    static const struct {
+        struct rf_move_request request;
+        const char *refusal;
+    } rows[] = {
+        {{.guest = "nobody", .target = "n2"}, "no member hosts a guest 'nobody'"},
+        {{.guest = "early", .target = "n2"}, "no member hosts a guest 'early'"},
+        {{.guest = "crm", .target = "n9"}, "'n9' is not a member"},
+        {{.guest = "busy", .target = "n2"}, "busy is being moved to n3"},
+        {{.guest = "crm", .target = "n4"}, "richtfest cluster drain n4 --undo"},
+    };
+    rf_autojson json_t *shared =
+        json_pack("{s:{s:{s:s},s:{s:s},s:{s:s,s:{s:s}}},s:{s:{s:b}}}", "guests", "crm", "node", "n1", "early", "node",
+                  "n5", "busy", "node", "n1", "move", "to", "n3", "settings", "drained", "n4", true);
+    const rf_cluster cluster = four_nodes(shared);
+    for (size_t i = 0; i < RF_COUNT(rows); i++) {
+        rf_error *error = NULL;
+        assert_int_equal(rf_move_check_request(&cluster, &rows[i].request, &error), -1);
+        assert_int_equal(rf_error_code(error), RF_BAD_MACHINE);
+        assert_error_has(error, rows[i].refusal);
+    }
+    assert_int_equal(rf_move_check_request(&cluster, &(struct rf_move_request){.guest = "crm", .target = "n2"}, NULL),
+                     0);
+}
+
+#define STOPPED .settled = true
+#define RUNNING .settled = true, .active = true, .running = true
+
+static void the_variant_follows_the_guest_and_the_flags(void **state)
+{
+    (void)state;
+    static const struct {
+        struct rf_move_subject subject;
+        bool offline, drop_snapshots;
+        int kind;
+    } rows[] = {
+        {{RUNNING}, false, false, RF_MOVE_LIVE},
+        {{RUNNING}, true, false, RF_MOVE_OFFLINE},
+        {{STOPPED}, false, false, RF_MOVE_OFFLINE},
+        {{RUNNING, .snapshots = "mine"}, false, true, RF_MOVE_LIVE},
+        {{RUNNING, .snapshots = "mine"}, true, false, RF_MOVE_OFFLINE},
+        {{STOPPED, .snapshots = "mine"}, false, false, RF_MOVE_OFFLINE},
+        {{RUNNING, .replicated = true, .snapshots = "mine"}, false, false, RF_MOVE_REPLICATED},
+        {{RUNNING, .replicated = true}, true, false, RF_MOVE_REPLICATED_OFFLINE},
+        {{STOPPED, .replicated = true}, false, false, RF_MOVE_REPLICATED_OFFLINE},
+    };
+    for (size_t i = 0; i < RF_COUNT(rows); i++) {
+        const struct rf_move_request request = {"crm", "n2", rows[i].offline, rows[i].drop_snapshots, 0};
+        assert_int_equal(rf_move_choose(&request, &rows[i].subject, NULL), rows[i].kind);
+    }
+}
+
+static void guests_that_cannot_move_are_refused(void **state)
+{
+    (void)state;
+    static const struct {
+        struct rf_move_subject subject;
+        const char *refusal;
+    } rows[] = {
+        {{RUNNING, .bridge = true}, "has a `bridge`"},
+        {{STOPPED, .tpm = true}, "has a TPM"},
+        {{.active = true, .running = true}, "still being provisioned"},
+        {{STOPPED, .active = true}, "is paused"},
+        {{RUNNING, .snapshots = "one, two"}, "snapshots of crm (one, two); keep them with --offline"},
+    };
+    for (size_t i = 0; i < RF_COUNT(rows); i++) {
+        rf_error *error = NULL;
+        assert_int_equal(rf_move_choose(&(struct rf_move_request){.guest = "crm"}, &rows[i].subject, &error), -1);
+        assert_int_equal(rf_error_code(error), RF_BAD_MACHINE);
+        assert_error_has(error, rows[i].refusal);
+    }
+}
+
+static void the_source_resolves_each_state(void **state)
+{
+    (void)state;
+    enum { W = RF_MOVE_WAIT, C = RF_MOVE_COMPLETE, U = RF_MOVE_UNDO };
+    static const struct {
+        enum rf_move_phase phase;
+        bool migrated;
+        int actions[5]; /* the target is unknown, has nothing, is receiving, is paused, has arrived */
+    } rows[] = {
+        {RF_MOVE_BEGUN, false, {U, U, U, U, C}},      {RF_MOVE_BEGUN, true, {U, U, U, C, C}},
+        {RF_MOVE_RELEASED, false, {W, U, C, C, C}},   {RF_MOVE_RELEASED, true, {W, U, C, C, C}},
+        {RF_MOVE_UNRECORDED, false, {W, U, U, U, C}},
+    };
+    for (size_t i = 0; i < RF_COUNT(rows); i++)
+        for (enum rf_move_peer peer = RF_PEER_UNKNOWN; peer <= RF_PEER_ARRIVED; peer++) {
+            struct rf_move_source_state known = {
+                .phase = rows[i].phase, .placed = true, .migrated = rows[i].migrated, .peer = peer};
+            assert_int_equal(rf_move_source_action(&known), rows[i].actions[peer]);
+            known.revoked = true;
+            assert_int_equal(rf_move_source_action(&known), RF_MOVE_CLEAN);
+            known.revoked = known.placed = false;
+            assert_int_equal(rf_move_source_action(&known), RF_MOVE_CLEAN);
+        }
+}
+
+static void the_target_resolves_each_state(void **state)
+{
+    (void)state;
+    static const struct {
+        struct rf_move_target_state known;
+        enum rf_move_action action;
+    } rows[] = {
+        {{.intended = true, .at_source = true}, RF_MOVE_WAIT},
+        {{.at_source = true}, RF_MOVE_UNDO},
+        {{.here = true}, RF_MOVE_CLEAN},
+        {{.arrived = true, .intended = true, .at_source = true}, RF_MOVE_COMPLETE},
+        {{.arrived = true, .at_source = true}, RF_MOVE_COMPLETE}, /* a takeover has lost the intent */
+        {{.arrived = true, .here = true}, RF_MOVE_CLEAN},
+        {{.shared = true, .arrived = true, .intended = true, .at_source = true}, RF_MOVE_WAIT},
+        {{.shared = true, .arrived = true, .at_source = true}, RF_MOVE_CLEAN},
+        {{.shared = true, .here = true}, RF_MOVE_CLEAN},
+    };
+    for (size_t i = 0; i < RF_COUNT(rows); i++)
+        assert_int_equal(rf_move_target_action(&rows[i].known), rows[i].action);
+}
+
+static void assert_targets(const char *drained, const char *room_text, const char *expected)
+{
+    rf_autojson json_t *shared = json_pack("{s:{s:{s:b}}}", "settings", "drained", drained, true);
+    const rf_cluster cluster = four_nodes(shared);
+    rf_autojson json_t *room = json_loads(room_text, 0, NULL), *targets = rf_drain_targets(&cluster, "n1", room);
+    rf_autofree char *text = json_dumps(targets, JSON_COMPACT);
+    assert_string_equal(text, expected);
+}
+
+static void a_drain_prefers_the_most_free_memory(void **state)
+{
+    (void)state;
+    assert_targets("n1", "{\"n1\":9,\"n2\":1,\"n3\":5,\"n4\":3}", "[\"n3\",\"n4\",\"n2\"]");
+    assert_targets("n3", "{\"n1\":9,\"n2\":0,\"n3\":5,\"n4\":0}", "[\"n2\",\"n4\"]");
+    assert_targets("n2", "{\"n1\":9,\"n2\":1}", "[]");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(impossible_requests_are_refused),
+        cmocka_unit_test(the_variant_follows_the_guest_and_the_flags),
+        cmocka_unit_test(guests_that_cannot_move_are_refused),
+        cmocka_unit_test(the_source_resolves_each_state),
+        cmocka_unit_test(the_target_resolves_each_state),
+        cmocka_unit_test(a_drain_prefers_the_most_free_memory),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
