@@ -98,4 +98,4 @@ class Stream(threading.Thread):
             time.sleep(0.2)
 
     def longest_gap(self):
-        return max(after - before for before, after in zip(self.times, self.times[1:]))
+        return max(after - before for before, after in itertools.pairwise(self.times))
