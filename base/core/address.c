@@ -2,6 +2,7 @@
 /* IPv4 arithmetic of the guests' subnet. */
 #include "base/core/address.h"
 
+#include "base/core/ip.h"
 #include "base/core/memory.h"
 
 #include <arpa/inet.h>
@@ -14,21 +15,29 @@ static uint32_t size_of(const struct rf_subnet *subnet)
     return UINT32_C(1) << (32 - subnet->prefix);
 }
 
+bool rf_prefix_parse(const char *text, struct rf_prefix *ret)
+{
+    struct rf_ip ip;
+    uint32_t address;
+    if (!rf_ip_parse(text, &ip) || ip.family != RF_IPV4)
+        return false;
+    memcpy(&address, ip.bytes, sizeof(address));
+    *ret = (struct rf_prefix){
+        .address = ntohl(address), .mask = ip.prefix ? UINT32_MAX << (32 - ip.prefix) : 0, .length = ip.prefix};
+    return true;
+}
+
 int rf_subnet_parse(const char *text, struct rf_subnet *ret_subnet, rf_error **err)
 {
-    char address[INET_ADDRSTRLEN] = "";
-    unsigned prefix = 0;
-    char rest = 0;
-    struct in_addr parsed;
-    if (sscanf(text, "%15[0-9.]/%2u%c", address, &prefix, &rest) != 2 || inet_pton(AF_INET, address, &parsed) != 1)
+    struct rf_prefix parsed;
+    if (!rf_prefix_parse(text, &parsed) || !strchr(text, '/'))
         return rf_fail(err, RF_BAD_PROFILE, "'%s' is not an IPv4 subnet; write it like 10.20.0.0/24", text);
-    if (prefix < PREFIX_MIN || prefix > PREFIX_MAX)
+    if (parsed.length < PREFIX_MIN || parsed.length > PREFIX_MAX)
         return rf_fail(err, RF_BAD_PROFILE, "the prefix of '%s' must be from /%d to /%d", text, PREFIX_MIN, PREFIX_MAX);
-    struct rf_subnet subnet = {.network = ntohl(parsed.s_addr), .prefix = prefix};
-    if (subnet.network & (size_of(&subnet) - 1)) {
-        subnet.network &= ~(size_of(&subnet) - 1);
+    const struct rf_subnet subnet = {.network = parsed.address & parsed.mask, .prefix = parsed.length};
+    if (subnet.network != parsed.address) {
         rf_autofree char *base = rf_subnet_address(&subnet, 0);
-        return rf_fail(err, RF_BAD_PROFILE, "'%s' has host bits set; write %s/%u", text, base, prefix);
+        return rf_fail(err, RF_BAD_PROFILE, "'%s' has host bits set; write %s/%u", text, base, subnet.prefix);
     }
     *ret_subnet = subnet;
     return 0;
@@ -36,12 +45,10 @@ int rf_subnet_parse(const char *text, struct rf_subnet *ret_subnet, rf_error **e
 
 struct rf_subnet rf_subnet_read(const char *text)
 {
-    struct in_addr parsed = {0};
-    const char *slash = strchr(text, '/');
-    rf_autofree char *address = rf_format("%.*s", (int)strcspn(text, "/"), text);
-    inet_pton(AF_INET, address, &parsed);
-    return (struct rf_subnet){.network = ntohl(parsed.s_addr),
-                              .prefix = slash ? (unsigned)strtoul(slash + 1, NULL, 10) : 0};
+    struct rf_prefix parsed;
+    if (!rf_prefix_parse(text, &parsed))
+        return (struct rf_subnet){0};
+    return (struct rf_subnet){.network = parsed.address, .prefix = parsed.length};
 }
 
 bool rf_subnet_holds(const struct rf_subnet *subnet, const char *address)

@@ -18,6 +18,15 @@ struct rf_subnet {
     unsigned prefix;
 };
 
+/* An IPv4 address, which may have host bits, and its netmask; both in host byte order. */
+struct rf_prefix {
+    uint32_t address, mask;
+    unsigned length;
+};
+
+/* Parses "ADDRESS/LENGTH", or "ADDRESS" as a /32. False for anything else, and for NULL. */
+bool rf_prefix_parse(const char *text, struct rf_prefix *ret);
+
 /* "10.20.0.0/24": IPv4, prefix 16 to 27, no host bits. RF_BAD_PROFILE otherwise. */
 int rf_subnet_parse(const char *text, struct rf_subnet *ret_subnet, rf_error **err);
 

@@ -2,6 +2,7 @@
 /* What the rules share. Only rules*.c include this. */
 #pragma once
 
+#include "base/core/address.h"
 #include "profiles/schema/rules.h"
 
 /* Adds a problem at the place of `path` in the text. */
@@ -10,12 +11,8 @@ void rf_rule_report(const struct rf_rule_run *run, const char *path, const char 
 /* Was something already said about that very key? Then its value is not there to be checked. */
 bool rf_rule_broken(const struct rf_rule_run *run, const char *path);
 
-struct rf_rule_subnet {
-    uint32_t address, mask; /* host byte order */
-};
-
 /* Reads a subnet whose pattern was checked; says where it has host bits (then false) or is not private. NULL is false. */
-bool rf_rule_subnet(const struct rf_rule_run *run, const char *key, const char *subnet, struct rf_rule_subnet *ret);
+bool rf_rule_subnet(const struct rf_rule_run *run, const char *key, const char *subnet, struct rf_prefix *ret);
 
 /* The guest of that name, or NULL; NULL has none. */
 const struct rf_guest *rf_rule_guest(const rf_profile *profile, const char *name);

@@ -5,7 +5,6 @@
 #include "profiles/schema/sshkey.h"
 #include "profiles/yaml/suggest.h"
 
-#include <arpa/inet.h>
 #include <stdarg.h>
 #include <string.h>
 
@@ -112,25 +111,20 @@ static bool private_network(uint32_t address, unsigned prefix)
     return false;
 }
 
-bool rf_rule_subnet(const struct rf_rule_run *run, const char *key, const char *subnet, struct rf_rule_subnet *ret)
+bool rf_rule_subnet(const struct rf_rule_run *run, const char *key, const char *subnet, struct rf_prefix *ret)
 {
-    if (!subnet)
+    struct rf_prefix parsed;
+    if (!rf_prefix_parse(subnet, &parsed))
         return false;
-    rf_autofree char *text = rf_format("%.*s", (int)strcspn(subnet, "/"), subnet);
-    unsigned prefix = (unsigned)strtoul(strchr(subnet, '/') + 1, NULL, 10);
-    struct in_addr parsed = {0};
-    inet_pton(AF_INET, text, &parsed); /* its pattern was checked */
-    uint32_t address = ntohl(parsed.s_addr);
-    uint32_t mask = prefix ? UINT32_MAX << (32 - prefix) : 0;
-    if (address & ~mask) {
-        parsed.s_addr = htonl(address & mask);
-        rf_rule_report(run, key, "\"%s\" has host bits set; write \"%s/%u\"", subnet, inet_ntoa(parsed), prefix);
+    if (parsed.address & ~parsed.mask) {
+        rf_autofree char *network = rf_subnet_address(&(struct rf_subnet){.network = parsed.address & parsed.mask}, 0);
+        rf_rule_report(run, key, "\"%s\" has host bits set; write \"%s/%u\"", subnet, network, parsed.length);
         return false;
     }
-    if (!private_network(address, prefix))
+    if (!private_network(parsed.address, parsed.length))
         rf_rule_report(run, key,
                        "\"%s\" is not private; choose a subnet of 10.0.0.0/8, 172.16.0.0/12 or 192.168.0.0/16", subnet);
-    *ret = (struct rf_rule_subnet){address, mask};
+    *ret = parsed;
     return true;
 }
 
@@ -138,7 +132,7 @@ static void check_subnet(const struct rf_rule_run *run)
 {
     static const char key[] = "network.guests.subnet";
     const char *subnet = run->profile->network.guests.subnet;
-    struct rf_rule_subnet parsed;
+    struct rf_prefix parsed;
     if (!rf_rule_subnet(run, key, subnet, &parsed))
         return;
     uint64_t room = (uint64_t)~parsed.mask + 1;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* Rules between fields: the customer's own networks. */
+#include "base/core/ip.h"
 #include "base/core/memory.h"
 #include "profiles/schema/rule.h"
 #include "profiles/yaml/suggest.h"
 
-#include <arpa/inet.h>
 #include <string.h>
 #include <strings.h>
 
@@ -69,45 +69,21 @@ void rf_rule_bridges(const struct rf_rule_run *run)
     }
 }
 
-struct lan { /* host byte order */
-    uint32_t address, mask;
-};
-
-static bool read_lan(const char *text, struct lan *ret)
-{
-    struct in_addr parsed;
-    rf_autofree char *address = text ? rf_format("%.*s", (int)strcspn(text, "/"), text) : NULL;
-    if (!address || inet_pton(AF_INET, address, &parsed) != 1)
-        return false;
-    const char *slash = strchr(text, '/');
-    unsigned prefix = slash ? (unsigned)strtoul(slash + 1, NULL, 10) : 32;
-    *ret = (struct lan){ntohl(parsed.s_addr), prefix ? UINT32_MAX << (32 - prefix) : 0};
-    return true;
-}
-
-static bool overlap(const struct lan *left, const struct lan *right)
-{
-    uint32_t wider = left->mask & right->mask;
-    return (left->address & wider) == (right->address & wider);
-}
-
 /* The guest would not know by which of its cards to go. */
-static void check_apart(const struct rf_rule_run *run, const char *path, const struct lan *lan)
+static void check_apart(const struct rf_rule_run *run, const char *path, const char *address)
 {
     const rf_profile *profile = run->profile;
     const struct {
         const char *key, *subnet;
     } networks[] = {{"network.guests.subnet", profile->network.guests.subnet},
                     {"access.vpn.subnet", profile->access.vpn.peers_count ? profile->access.vpn.subnet : NULL}};
-    for (size_t i = 0; i < RF_COUNT(networks); i++) {
-        struct lan other;
-        if (read_lan(networks[i].subnet, &other) && overlap(lan, &other))
+    for (size_t i = 0; i < RF_COUNT(networks); i++)
+        if (rf_ip_overlap(address, networks[i].subnet))
             rf_rule_report(run, path, "its network overlaps %s (%s); change that subnet", networks[i].key,
                            networks[i].subnet);
-    }
 }
 
-static void check_lan_address(const struct rf_rule_run *run, size_t index, const struct lan *lan)
+static void check_lan_address(const struct rf_rule_run *run, size_t index, const struct rf_prefix *lan)
 {
     const struct rf_guest *guests = run->profile->guests, *guest = &guests[index];
     rf_autofree char *path = rf_format("guests[%zu].lan.address", index);
@@ -115,21 +91,21 @@ static void check_lan_address(const struct rf_rule_run *run, size_t index, const
     if (host == 0 || host == ~lan->mask)
         rf_rule_report(run, path, "%s is the network's own %s; choose another address", guest->lan.address,
                        host ? "broadcast address" : "address");
-    check_apart(run, path, lan);
+    check_apart(run, path, guest->lan.address);
     for (size_t i = 0; i < index; i++) {
-        struct lan other;
+        struct rf_prefix other;
         if (guests[i].vlan == guest->vlan && same_text(guests[i].bridge, guest->bridge) &&
-            read_lan(guests[i].lan.address, &other) && other.address == lan->address)
+            rf_prefix_parse(guests[i].lan.address, &other) && other.address == lan->address)
             rf_rule_report(run, path, "guests[%zu] already uses that address in the same network", i);
     }
 }
 
-static void check_gateway(const struct rf_rule_run *run, size_t index, const struct lan *lan)
+static void check_gateway(const struct rf_rule_run *run, size_t index, const struct rf_prefix *lan)
 {
     const struct rf_guest *guest = &run->profile->guests[index];
     rf_autofree char *path = rf_format("guests[%zu].lan.gateway", index);
-    struct lan gateway;
-    if (!read_lan(guest->lan.gateway, &gateway))
+    struct rf_prefix gateway;
+    if (!rf_prefix_parse(guest->lan.gateway, &gateway))
         return;
     if (!lan)
         rf_rule_report(run, path, "DHCP provides the gateway; remove this key, or set a static `lan.address`");
@@ -164,7 +140,7 @@ static void check_bridged(const struct rf_rule_run *run, size_t index)
     const struct rf_guest *guest = &run->profile->guests[index];
     rf_autofree char *vlan = rf_format("guests[%zu].vlan", index), *lan = rf_format("guests[%zu].lan", index),
                      *bridge = rf_format("guests[%zu].bridge", index);
-    struct lan own;
+    struct rf_prefix own;
     if (!guest->bridge) {
         bool said = rf_rule_broken(run, bridge);
         if (guest->vlan && !said)
@@ -177,7 +153,7 @@ static void check_bridged(const struct rf_rule_run *run, size_t index)
         check_bridge_named(run, index); /* each node of a cluster has its own bridges */
     if (guest->vlan == VLAN_UNTAGGED)
         rf_rule_report(run, vlan, "VLAN 1 is reserved for untagged traffic; remove `vlan`, or use 2 to 4094");
-    bool fixed = read_lan(guest->lan.address, &own);
+    bool fixed = rf_prefix_parse(guest->lan.address, &own);
     if (fixed)
         check_lan_address(run, index, &own);
     check_gateway(run, index, fixed ? &own : NULL);

@@ -45,7 +45,7 @@ static void check_mesh_subnet(const struct rf_rule_run *run)
     static const char key[] = "cluster.subnet";
     const rf_profile *profile = run->profile;
     const char *subnet = profile->cluster.subnet;
-    struct rf_rule_subnet parsed;
+    struct rf_prefix parsed;
     if (!rf_rule_subnet(run, key, subnet, &parsed))
         return;
     if (~parsed.mask < MESH_ADDRESSES - 1)

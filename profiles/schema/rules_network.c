@@ -1,40 +1,27 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* Rules between fields: addresses, who reaches whom, the VPN. */
+#include "base/core/ip.h"
 #include "base/core/memory.h"
 #include "profiles/schema/rule.h"
 
-#include <arpa/inet.h>
 #include <string.h>
 
-/* A subnet without a word about it: its own rule has said what is wrong. */
-static bool quiet_subnet(const char *subnet, struct rf_rule_subnet *ret)
-{
-    rf_autofree char *text = subnet ? rf_format("%.*s", (int)strcspn(subnet, "/"), subnet) : NULL;
-    struct in_addr parsed = {0};
-    if (!text || inet_pton(AF_INET, text, &parsed) != 1)
-        return false;
-    unsigned prefix = (unsigned)strtoul(strchr(subnet, '/') + 1, NULL, 10);
-    uint32_t mask = prefix ? UINT32_MAX << (32 - prefix) : 0;
-    *ret = (struct rf_rule_subnet){ntohl(parsed.s_addr) & mask, mask};
-    return true;
-}
-
-static void check_address(const struct rf_rule_run *run, size_t index, const struct rf_rule_subnet *subnet)
+static void check_address(const struct rf_rule_run *run, size_t index, const struct rf_prefix *subnet)
 {
     const rf_profile *profile = run->profile;
     const char *text = profile->guests[index].address;
     rf_autofree char *path = rf_format("guests[%zu].address", index);
-    struct in_addr parsed = {0};
-    inet_pton(AF_INET, text, &parsed); /* its pattern was checked */
-    uint32_t address = ntohl(parsed.s_addr), last = subnet->address | ~subnet->mask;
-    if ((address & subnet->mask) != subnet->address) {
+    struct rf_prefix parsed = {0};
+    rf_prefix_parse(text, &parsed); /* its pattern was checked */
+    const uint32_t address = parsed.address, network = subnet->address & subnet->mask, last = network | ~subnet->mask;
+    if ((address & subnet->mask) != network) {
         rf_rule_report(run, path, "%s is not in network.guests.subnet (%s)", text, profile->network.guests.subnet);
         return;
     }
-    if (address == subnet->address || address == last)
+    if (address == network || address == last)
         rf_rule_report(run, path, "%s is the %s of the network itself; choose another address", text,
                        address == last ? "broadcast address" : "address");
-    else if (address == subnet->address + 1)
+    else if (address == network + 1)
         rf_rule_report(run, path, "%s is the node's own address; choose another address", text);
     for (size_t i = 0; i < index; i++)
         if (profile->guests[i].address && !strcmp(profile->guests[i].address, text)) {
@@ -45,8 +32,8 @@ static void check_address(const struct rf_rule_run *run, size_t index, const str
 
 void rf_rule_addresses(const struct rf_rule_run *run)
 {
-    struct rf_rule_subnet subnet;
-    if (!quiet_subnet(run->profile->network.guests.subnet, &subnet))
+    struct rf_prefix subnet;
+    if (!rf_prefix_parse(run->profile->network.guests.subnet, &subnet))
         return;
     for (size_t i = 0; i < run->profile->guests_count; i++)
         if (run->profile->guests[i].address)
@@ -96,7 +83,7 @@ void rf_rule_vpn(const struct rf_rule_run *run)
 {
     static const char key[] = "access.vpn.subnet";
     const rf_profile *profile = run->profile;
-    struct rf_rule_subnet vpn, guests;
+    struct rf_prefix vpn;
     if (!profile->access.vpn.peers_count && !profile->access.vpn.subnet)
         return;
     check_peers(run);
@@ -106,10 +93,7 @@ void rf_rule_vpn(const struct rf_rule_run *run)
     if (room < profile->access.vpn.peers_count + 3)
         rf_rule_report(run, key, "\"%s\" is too small for %zu peers and the node; write for example \"10.21.0.0/24\"",
                        profile->access.vpn.subnet, profile->access.vpn.peers_count);
-    if (!quiet_subnet(profile->network.guests.subnet, &guests) || !profile->access.vpn.peers_count)
-        return;
-    uint32_t wider = vpn.mask & guests.mask;
-    if ((vpn.address & wider) == (guests.address & wider))
+    if (profile->access.vpn.peers_count && rf_ip_overlap(profile->access.vpn.subnet, profile->network.guests.subnet))
         rf_rule_report(run, key, "\"%s\" overlaps network.guests.subnet (%s); choose another subnet",
                        profile->access.vpn.subnet, profile->network.guests.subnet);
 }

@@ -42,12 +42,33 @@ static void wrong_subnets_are_refused(void **state)
     assert_error_has(error, "write 10.20.0.0/24");
 }
 
+static void prefixes_keep_their_host_bits(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text;
+        struct rf_prefix expected;
+    } cases[] = {{"192.168.20.5/24", {0xC0A81405, 0xFFFFFF00, 24}},
+                 {"10.0.0.1", {0x0A000001, UINT32_MAX, 32}},
+                 {"0.0.0.0/0", {0, 0, 0}}};
+    static const char *const invalid[] = {NULL, "dhcp", "10.0.0.0/", "10.0.0.0/33", "10.0.0.0/8x", "fd00::/8"};
+    struct rf_prefix parsed;
+    for (size_t i = 0; i < RF_COUNT(cases); i++) {
+        assert_true(rf_prefix_parse(cases[i].text, &parsed));
+        assert_memory_equal(&parsed, &cases[i].expected, sizeof(parsed));
+    }
+    for (size_t i = 0; i < RF_COUNT(invalid); i++)
+        assert_false(rf_prefix_parse(invalid[i], &parsed));
+    assert_int_equal(rf_subnet_read("10.0.0.0/33").prefix, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(addresses_follow_from_the_subnet),
         cmocka_unit_test(the_smallest_subnet_keeps_guests_and_dhcp_apart),
         cmocka_unit_test(wrong_subnets_are_refused),
+        cmocka_unit_test(prefixes_keep_their_host_bits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
