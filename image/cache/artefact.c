@@ -6,7 +6,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "image/medium/region.h"
-#include "profiles/yaml/suggest.h"
+#include "profiles/yaml/reader.h"
 #include "profiles/yaml/yaml.h"
 
 #include <ctype.h>
@@ -47,29 +47,13 @@ void rf_artefacts_clear(struct rf_artefacts *artefacts)
     *artefacts = (struct rf_artefacts){0};
 }
 
-/* One entry of the manifest while it is read. */
-struct reader {
-    const char *file;
-    const rf_node *node;
-    rf_problems *problems;
-};
-
-static void complain(const struct reader *at, const char *key, const char *what)
+/* A copy of the required, non-empty string at `key`; NULL after reporting a problem. */
+static char *text_of(const struct rf_reader *at, const char *key)
 {
-    const rf_node *child = rf_node_child(at->node, key), *node = child ? child : at->node;
-    rf_autofree char *path = rf_format("artefacts.%s.%s", at->node->key, key);
-    rf_problem_at(at->problems, at->file, node->line, node->column, path, "%s", what);
-}
-
-/* The text below `key`; NULL where it is absent, or wrong (and said). */
-static char *text_of(const struct reader *at, const char *key, bool needed)
-{
-    const rf_node *child = rf_node_child(at->node, key);
-    if (child && child->kind == RF_NODE_TEXT && child->text[0])
-        return rf_strdup(child->text);
-    if (child || needed)
-        complain(at, key, child ? "a text is wanted here" : "this is missing");
-    return NULL;
+    const char *text = rf_reader_string(at, key, true);
+    if (text && !text[0])
+        rf_reader_problem(at, key, "must not be empty");
+    return text && text[0] ? rf_strdup(text) : NULL;
 }
 
 /* Names and versions become names of files and directories. */
@@ -80,40 +64,31 @@ static bool plain(const char *text)
            !strstr(text, "..");
 }
 
-static void check_url(const struct reader *at, const char *key, const char *url)
+static void check_url(const struct rf_reader *at, const char *key, const char *url)
 {
     rf_autoerror rf_error *error = NULL;
     if (!url || rf_url_check(url, &error) == 0)
         return;
     rf_autofree char *why = rf_error_text(error);
-    complain(at, key, why);
+    rf_reader_problem(at, key, "%s", why);
 }
 
-static char **mirrors_of(const struct reader *at)
+static char **mirrors_of(const struct rf_reader *at)
 {
-    const rf_node *list = rf_node_child(at->node, "mirrors");
+    rf_autojson json_t *urls = rf_reader_strings(at, "mirrors");
     char **mirrors = rf_alloc((MIRRORS_MAX + 1) * sizeof(*mirrors));
-    if (!list)
-        return mirrors;
-    if (list->kind != RF_NODE_LIST || list->count > MIRRORS_MAX) {
-        complain(at, "mirrors", "expected a list of at most 16 URLs");
-        return mirrors;
-    }
-    size_t used = 0;
-    for (size_t i = 0; i < list->count; i++) {
-        if (list->children[i].kind != RF_NODE_TEXT) {
-            complain(at, "mirrors", "a list of URLs is wanted here");
-            continue;
-        }
-        check_url(at, "mirrors", list->children[i].text);
-        mirrors[used++] = rf_strdup(list->children[i].text);
+    if (json_array_size(urls) > MIRRORS_MAX)
+        rf_reader_problem(at, "mirrors", "expected a list of at most %d URLs", MIRRORS_MAX);
+    for (size_t i = 0; i < json_array_size(urls) && i < MIRRORS_MAX; i++) {
+        mirrors[i] = rf_strdup(json_string_value(json_array_get(urls, i)));
+        check_url(at, "mirrors", mirrors[i]);
     }
     return mirrors;
 }
 
-static char *sha256_of(const struct reader *at, struct rf_artefact *artefact)
+static char *sha256_of(const struct rf_reader *at, struct rf_artefact *artefact)
 {
-    rf_autofree char *text = text_of(at, "sha256", true);
+    rf_autofree char *text = text_of(at, "sha256");
     const rf_node *node = rf_node_child(at->node, "sha256");
     artefact->line = node ? node->line : 0;
     artefact->column = node ? node->column : 0;
@@ -121,91 +96,60 @@ static char *sha256_of(const struct reader *at, struct rf_artefact *artefact)
         return NULL;
     if (strlen(text) == RF_SHA256_HEX - 1 && strspn(text, "0123456789abcdef") == RF_SHA256_HEX - 1)
         return RF_STEAL(text);
-    complain(at, "sha256", "expected 64 lower-case hexadecimal digits, or `unknown`");
+    rf_reader_problem(at, "sha256", "expected 64 lower-case hexadecimal digits, or `unknown`");
     return NULL;
 }
 
-static char *format_of(const struct reader *at)
+static char *format_of(const struct rf_reader *at)
 {
-    rf_autofree char *text = text_of(at, "format", true);
-    for (size_t i = 0; text && i < RF_COUNT(formats); i++)
-        if (strcmp(text, formats[i]) == 0)
-            return RF_STEAL(text);
-    if (text)
-        complain(at, "format", "one of tar.bz2, tar.gz, tar.xz, zip, file is wanted here");
-    return NULL;
+    if (!rf_reader_string(at, "format", true))
+        return NULL;
+    const size_t index = rf_reader_word(at, "format", formats, RF_COUNT(formats), RF_COUNT(formats));
+    return index < RF_COUNT(formats) ? rf_strdup(formats[index]) : NULL;
 }
 
-static uint64_t size_of(const struct reader *at)
+static uint64_t size_of(const struct rf_reader *at)
 {
-    rf_autofree char *text = text_of(at, "size", false);
+    const char *text = rf_reader_string(at, "size", false);
     uint64_t size = DEFAULT_SIZE;
     if (text && (rf_parse_size(text, &size, NULL) < 0 || size == 0 || size > RF_ARTEFACT_MAX))
-        complain(at, "size", "expected a size such as `300 MB`, at most 2 GiB");
+        rf_reader_problem(at, "size", "expected a size such as `300 MB`, at most 2 GiB");
     return size;
 }
 
-static unsigned strip_of(const struct reader *at)
+static void read_signature(const struct rf_reader *at, struct rf_artefact *artefact)
 {
-    rf_autofree char *text = text_of(at, "strip", false);
-    if (!text)
-        return 0;
-    if (text[1] == '\0' && isdigit((unsigned char)text[0]))
-        return (unsigned)(text[0] - '0');
-    complain(at, "strip", "a number from 0 to 9 is wanted: how many leading directories are left out");
-    return 0;
-}
-
-static void read_signature(const struct reader *at, struct rf_artefact *artefact)
-{
-    const rf_node *node = rf_node_child(at->node, "signature");
-    if (!node)
+    const struct rf_reader signature = rf_reader_map(at, "signature");
+    if (!signature.node)
         return;
-    const rf_node *url = rf_node_child(node, "url"), *key = rf_node_child(node, "key");
-    const bool whole = url && key && url->kind == RF_NODE_TEXT && key->kind == RF_NODE_TEXT && node->count == 2;
-    if (!whole || strlen(key->text) != 40 || strspn(key->text, "0123456789ABCDEF") != 40) {
-        complain(at, "signature",
-                 "expected {url: URL, key: FINGERPRINT}, with the fingerprint as 40 upper-case hexadecimal digits");
-        return;
-    }
-    check_url(at, "signature", url->text);
-    artefact->signature_url = rf_strdup(url->text);
-    artefact->signature_key = rf_strdup(key->text);
+    RF_READER_KNOWN(&signature, "url", "key");
+    artefact->signature_url = text_of(&signature, "url");
+    artefact->signature_key = text_of(&signature, "key");
+    check_url(&signature, "url", artefact->signature_url);
+    const char *key = artefact->signature_key;
+    if (key && (strlen(key) != 40 || strspn(key, "0123456789ABCDEF") != 40))
+        rf_reader_problem(&signature, "key", "expected a fingerprint of 40 upper-case hexadecimal digits");
 }
 
-static void check_keys(const struct reader *at)
+static void read_artefact(const struct rf_reader *at, struct rf_artefact *artefact)
 {
-    for (size_t i = 0; i < at->node->count; i++) {
-        const rf_node *child = &at->node->children[i];
-        bool known = false;
-        for (size_t j = 0; j < RF_COUNT(keys); j++)
-            known |= strcmp(child->key, keys[j]) == 0;
-        const char *near = known ? NULL : rf_suggest(child->key, keys, RF_COUNT(keys));
-        if (!known)
-            rf_problem_at(at->problems, at->file, child->key_line, child->key_column, child->key,
-                          near ? "unknown key; did you mean `%s`?" : "unknown key", near);
-    }
-}
-
-static void read_artefact(const struct reader *at, struct rf_artefact *artefact)
-{
-    check_keys(at);
+    rf_reader_known(at, keys, RF_COUNT(keys));
     artefact->name = rf_strdup(at->node->key);
-    artefact->title = text_of(at, "title", true);
-    artefact->version = text_of(at, "version", true);
-    artefact->licence = text_of(at, "licence", true);
-    artefact->url = text_of(at, "url", true);
+    artefact->title = text_of(at, "title");
+    artefact->version = text_of(at, "version");
+    artefact->licence = text_of(at, "licence");
+    artefact->url = text_of(at, "url");
     artefact->mirrors = mirrors_of(at);
     artefact->sha256 = sha256_of(at, artefact);
     artefact->format = format_of(at);
-    artefact->strip = strip_of(at);
+    artefact->strip = (unsigned)rf_reader_integer(at, "strip", 0, STRIP_MAX);
     artefact->size = size_of(at);
     check_url(at, "url", artefact->url);
     read_signature(at, artefact);
     if (!plain(artefact->name) || strchr(artefact->name, '.'))
-        complain(at, "name", "a name may contain only letters, digits and `-`");
+        rf_reader_problem(at, "name", "a name may contain only letters, digits and `-`");
     if (artefact->version && !plain(artefact->version))
-        complain(at, "version", "a version may contain only letters, digits and `.+-_~`");
+        rf_reader_problem(at, "version", "a version may contain only letters, digits and `.+-_~`");
     artefact->file = rf_format("%s-%s.%s", artefact->name, artefact->version ? artefact->version : "",
                                artefact->format ? artefact->format : "");
 }
@@ -217,21 +161,20 @@ void rf_artefacts_parse(const char *file, const char *text, size_t size, struct 
     rf_autonode rf_node *root = rf_yaml_read(file, text, size, problems);
     if (!root)
         return;
-    const rf_node *version = rf_node_child(root, "manifest"), *list = rf_node_child(root, "artefacts");
-    if (!version || version->kind != RF_NODE_TEXT || strcmp(version->text, "1") != 0)
-        rf_problem_at(problems, file, root->line, root->column, "manifest", "write `manifest: 1`");
-    if (!list || rf_node_empty(list))
+    const struct rf_reader top = {.file = file, .problems = problems, .node = root};
+    const char *version = rf_reader_string(&top, "manifest", false);
+    if (!version || strcmp(version, "1") != 0)
+        rf_reader_problem(&top, "manifest", "write `manifest: 1`");
+    const rf_node *entries = rf_node_child(root, "artefacts");
+    if (!entries || rf_node_empty(entries))
         return;
-    if (list->kind != RF_NODE_MAP) {
-        rf_problem_at(problems, file, list->line, list->column, "artefacts", "a mapping of names is wanted here");
-        return;
-    }
-    for (size_t i = 0; i < list->count; i++) {
-        const struct reader at = {.file = file, .node = &list->children[i], .problems = problems};
-        if (at.node->kind != RF_NODE_MAP)
-            rf_problem_at(problems, file, at.node->line, at.node->column, at.node->key, "a mapping is wanted here");
+    struct rf_reader list = rf_reader_map(&top, "artefacts"), entry;
+    for (size_t i = 0; rf_reader_entry(&list, i, &entry); i++) {
+        if (entry.node->kind != RF_NODE_MAP)
+            rf_reader_problem(&entry, NULL, "a mapping (key: value) is expected here");
         else
-            read_artefact(&at, rf_array_add(&ret_artefacts->items, &ret_artefacts->count, sizeof(struct rf_artefact)));
+            read_artefact(&entry,
+                          rf_array_add(&ret_artefacts->items, &ret_artefacts->count, sizeof(struct rf_artefact)));
     }
 }
 

@@ -170,4 +170,4 @@ def test_unknown_names_and_manifests(desk):
     assert "there is no artefact 'ap'" in desk.run("list", "ap").stderr
     desk.manifest.write_text("manifest: 1\nartefacts: {app: {titel: x}}\n")
     done = desk.run("list")
-    assert done.returncode == 2 and "did you mean `title`?" in done.stderr
+    assert done.returncode == 2 and "did you mean 'title'?" in done.stderr

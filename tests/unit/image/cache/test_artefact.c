@@ -63,21 +63,24 @@ static void wrong(const char *from, const char *to, const char *said)
 static void mistakes_have_their_place(void **state)
 {
     (void)state;
-    wrong("manifest: 1", "manifest: 2", "m.yaml:1:1: error: manifest: write `manifest: 1`");
+    wrong("manifest: 1", "manifest: 2", "m.yaml:1:11: error: manifest: write `manifest: 1`");
     wrong("sha256: 00f2", "sha256: 00F2",
           "m.yaml:9:13: error: artefacts.cloud.sha256: expected 64 lower-case hexadecimal digits");
     wrong("sha256: 00", "sha256: 0", "artefacts.cloud.sha256");
-    wrong("title: A cloud", "titel: A cloud", "m.yaml:4:5: error: titel: unknown key; did you mean `title`?");
-    wrong("    version: 34.0.4\n", "", "artefacts.cloud.version: this is missing");
+    wrong("title: A cloud", "titel: A cloud",
+          "m.yaml:4:5: error: artefacts.cloud.titel: unknown key; did you mean 'title'?");
+    wrong("    version: 34.0.4\n", "", "artefacts.cloud: the key 'version' is missing");
     wrong("version: 34.0.4", "version: ../34", "artefacts.cloud.version: a version may contain only letters");
     wrong("https://a.example/cloud.tar.bz2", "ftp://a.example/x", "artefacts.cloud.url");
     wrong("https://b.example/cloud.tar.bz2", "file:///etc/passwd", "artefacts.cloud.mirrors");
     wrong("size: 300 MB", "size: 300", "artefacts.cloud.size: expected a size such as `300 MB`");
     wrong("size: 300 MB", "size: 300 GB", "artefacts.cloud.size: expected a size such as `300 MB`");
-    wrong("format: tar.bz2", "format: rar", "artefacts.cloud.format: one of tar.bz2");
-    wrong("strip: 1", "strip: 10", "artefacts.cloud.strip: a number from 0 to 9");
+    wrong("format: tar.bz2", "format: rar", "artefacts.cloud.format: unknown value 'rar'");
+    wrong("strip: 1", "sha256: unknown", "m.yaml:12:5: error: artefacts.cloud.sha256: duplicate key");
+    wrong("title: A cloud", "title: ''", "artefacts.cloud.title: must not be empty");
+    wrong("strip: 1", "strip: 10", "artefacts.cloud.strip: '10' is not a number from 0 to 9");
     wrong("key: 28806A878AE423A28372792ED75899B9A724937A", "key: A724937A",
-          "artefacts.cloud.signature: expected {url: URL, key");
+          "artefacts.cloud.signature.key: expected a fingerprint");
     wrong("  cloud:", "  ../cloud:", "artefacts.../cloud.name: a name may contain only letters");
 }
 
