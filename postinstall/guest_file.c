@@ -18,6 +18,7 @@
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/guest_address.h"
+#include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/secrets/handed_over.h"
 #include "postinstall/secrets/secret.h"
@@ -45,6 +46,8 @@ static bool own_disk(const char *target)
 
 virDomainPtr rf_guest_domain(const rf_node_model *model, const char *name, rf_error **err)
 {
+    if (rf_placement_refuse(model, name, RF_PLACEMENT_AWAY, err) < 0)
+        return NULL;
     virConnectPtr connection = rf_libvirt_connect(model->libvirt, err);
     if (!connection)
         return NULL;
@@ -53,6 +56,8 @@ virDomainPtr rf_guest_domain(const rf_node_model *model, const char *name, rf_er
         return NULL;
     if (domain && rf_domain_ours(domain))
         return RF_STEAL(domain);
+    if (!domain && rf_placement_refuse(model, name, ~RF_PLACEMENT(RF_GUEST_HERE), err) < 0)
+        return NULL;
     rf_fail(err, RF_FAILED,
             domain ? "%s was not created by Richtfest; manage it with virsh or Cockpit"
                    : "there is no guest '%s'; 'richtfest guest list' lists the guests",
@@ -415,7 +420,8 @@ int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const 
     const char *name = guest->asked->name;
     rf_autofree char *disk = rf_guest_disk_path(guest),
                      *real = realpath(file, NULL); /* the header is read without links */
-    if (rf_pool_there(guest->node, err) < 0 || check_former(guest, disk, ret_kept != NULL, err) < 0)
+    if (rf_placement_refuse(guest->node, name, RF_PLACEMENT_UNSURE, err) < 0 || rf_pool_there(guest->node, err) < 0 ||
+        check_former(guest, disk, ret_kept != NULL, err) < 0)
         return -1;
     if (!real)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", file);
@@ -525,7 +531,8 @@ static int delete_undefined(const rf_node_model *model, const char *name, rf_err
     if (rf_domain_find(connection, name, &domain, err) < 0)
         return -1;
     rf_autofree char *disk = guest ? rf_guest_disk_path(guest) : NULL;
-    if (domain || !disk || (!rf_exists(disk) && !rf_guest_settled(guest)))
+    const bool known = rf_cluster_guest(model->cluster, name) || (disk && (rf_exists(disk) || rf_guest_settled(guest)));
+    if (domain || !known)
         return 1;
     if (remove_files(model, name, disk, err) < 0)
         return -1;

@@ -8,6 +8,7 @@
 #include "postinstall/model/guest_address.h"
 #include "postinstall/model/guest_past.h"
 #include "postinstall/model/node.h"
+#include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
 
 #include <ctype.h>
@@ -124,7 +125,8 @@ static void add_retired(rf_node_model *model, const json_t *facts)
     model->retired = rf_alloc(sizeof(*model->retired) * (allocated + 1));
     json_object_foreach(json_object_get(facts, "guests"), name, known)
     {
-        if (rf_json_string(known, "digest") && !rf_node_guest_named(model, name))
+        if (rf_json_string(known, "digest") && !rf_node_guest_named(model, name) &&
+            rf_placement_of(model, name) == RF_GUEST_HERE)
             model->retired[model->retired_count++] = (struct rf_node_retired){model, rf_strdup(name)};
     }
 }

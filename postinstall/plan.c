@@ -5,6 +5,7 @@
 #include "base/core/digest.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/cluster/steps.h"
 #include "postinstall/facts.h"
 #include "postinstall/guest/health_step.h"
 #include "postinstall/health/health.h"
@@ -293,6 +294,9 @@ void rf_node_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *
         rf_locked_plan_add(model, plan);
         return;
     }
+    rf_cluster_plan_add(model, plan);
+    if (!rf_cluster_ready(model)) /* the CA, the VPN and the guests come with the cluster's bundle */
+        return;
     add_node(model, facts, plan);
     add_access(model, facts, plan);
     add_host(model, facts, plan);

@@ -6,6 +6,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "base/http/fetch.h"
+#include "postinstall/cluster/steps.h"
 #include "postinstall/facts.h"
 #include "postinstall/guest/artefact.h"
 #include "postinstall/guest/configure.h"
@@ -22,6 +23,7 @@
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/libvirt/tuning.h"
+#include "postinstall/model/placement.h"
 #include "postinstall/secrets/handover.h"
 #include "postinstall/secrets/secret.h"
 
@@ -84,13 +86,14 @@ static struct rf_step *add_step(rf_plan *plan, const struct rf_step_ops *ops, co
 bool rf_guest_left_off(const struct rf_node_guest *guest, const json_t *facts)
 {
     const json_t *known = json_object_get(json_object_get(facts, "guests"), guest->asked->name);
-    return is_true(facts, "unattended") && is_true(known, "settled") && is_true(known, "shut");
+    return is_true(facts, "unattended") && is_true(known, "settled") && is_true(known, "shut") &&
+           rf_guest_placement(guest) == RF_GUEST_HERE;
 }
 
 /* One that is left off has no such step; who can't do without it says so itself. */
 static void wait_for_directory(struct rf_step *step, const struct rf_node_guest *guest, const json_t *facts, bool any)
 {
-    if (!guest->directory || rf_guest_left_off(guest->directory, facts))
+    if (!guest->directory || !rf_placement_planned(guest->directory) || rf_guest_left_off(guest->directory, facts))
         return;
     rf_autofree char *id = rf_format("health/%s", guest->directory->asked->name);
     rf_step_after(step, id, any);
@@ -208,6 +211,9 @@ static void add_running(rf_plan *plan, const struct rf_node_guest *guest, const 
 void rf_guest_plan_add(const struct rf_node_guest *guest, const json_t *facts, rf_plan *plan)
 {
     struct guest_view view = view_of(guest, facts);
+    if (!rf_placement_plan_add(guest, plan))
+        return;
+    rf_remote_directory_plan_add(guest, view.settled, plan);
     add_making(plan, guest, facts, &view);
     if (!rf_guest_left_off(guest, facts))
         add_running(plan, guest, facts, &view);

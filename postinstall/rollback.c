@@ -10,6 +10,7 @@
 #include "postinstall/guest_file.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/snapshot.h"
+#include "postinstall/model/placement.h"
 #include "postinstall/secrets/secret.h"
 
 #include <errno.h>
@@ -113,7 +114,8 @@ int rf_guest_rollback(const rf_node_model *model, const char *name, const char *
     int64_t taken = 0;
     rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
     rf_autofree char *chosen = NULL, *words = rf_strdup("");
-    if (!domain || rf_snapshot_choose(domain, snapshot, &chosen, &taken, err) < 0)
+    if (!domain || rf_placement_refuse(model, name, RF_PLACEMENT_UNSURE, err) < 0 || /* it may start the guest */
+        rf_snapshot_choose(domain, snapshot, &chosen, &taken, err) < 0)
         return -1;
     const bool settled = rf_guest_settled(guest);
     if (settled && forget(guest, err) < 0) /* before: what is forgotten for nothing is only told once more */

@@ -19,6 +19,7 @@
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/model/guest_address.h"
+#include "postinstall/model/placement.h"
 #include "postinstall/network/proxy.h"
 #include "postinstall/network/renewal.h"
 #include "postinstall/probe/probe.h"
@@ -147,6 +148,12 @@ static json_t *guest_json(const struct rf_node_guest *guest, virConnectPtr conne
     rf_autofree char *image = rf_fetch_waiting(guest);
     if (image)
         json_array_append_new(waiting, json_string(image));
+    const enum rf_placement placement = rf_guest_placement(guest);
+    rf_autofree char *reason = rf_placement_reason(guest->node, guest->asked->name);
+    if (placement != RF_GUEST_HERE)
+        json_object_set_new(json, "placement", json_string(rf_placement_name(placement)));
+    if (reason && placement != RF_GUEST_HA && state != VIR_DOMAIN_RUNNING)
+        json_array_append_new(waiting, json_string(reason));
     if (json_array_size(waiting))
         json_object_set(json, "waiting", waiting);
     json_decref(waiting);
@@ -184,6 +191,19 @@ static enum rf_ask everything(const struct rf_node_guest *guest)
     return RF_ASK_ALL;
 }
 
+/* A moving or highly available guest may run here before the bundle says so. */
+static bool is_elsewhere(const struct rf_node_guest *guest)
+{
+    const enum rf_placement placement = rf_guest_placement(guest);
+    return placement == RF_GUEST_ELSEWHERE || (!rf_guest_is_local(guest) && rf_domain_running(guest, NULL) != 1);
+}
+
+static json_t *elsewhere_json(const struct rf_node_guest *guest)
+{
+    return json_pack("{s:s,s:s,s:s,s:s}", "name", guest->asked->name, "recipe", guest->recipe->name, "node",
+                     guest->host, "address", guest->address);
+}
+
 json_t *rf_node_status_json(const rf_profile *profile, const struct rf_node_options *options, rf_error **err)
 {
     rf_autonodemodel rf_node_model *model = model_for(profile, options, err);
@@ -200,10 +220,19 @@ json_t *rf_node_status_json(const rf_profile *profile, const struct rf_node_opti
     }
     const bool locked = rf_private_locked(model->root);
     rf_autojson json_t *probes = locked ? NULL : rf_status_ask_all(model, everything);
-    for (size_t i = 0; i < model->guests_count; i++)
-        json_array_append_new(guests, locked ? locked_json(&model->guests[i])
-                                             : guest_json(&model->guests[i], connection, json_array_get(probes, i)));
+    rf_autojson json_t *elsewhere = json_array();
+    for (size_t i = 0; i < model->guests_count; i++) {
+        const struct rf_node_guest *guest = &model->guests[i];
+        if (locked)
+            json_array_append_new(guests, locked_json(guest));
+        else if (is_elsewhere(guest))
+            json_array_append_new(elsewhere, elsewhere_json(guest));
+        else
+            json_array_append_new(guests, guest_json(guest, connection, json_array_get(probes, i)));
+    }
     json_object_set_new(status, "guests", guests);
+    if (model->cluster)
+        json_object_set(status, "elsewhere", elsewhere);
     json_object_set_new(status, "kept", kept_json(model, connection));
     return status;
 }
@@ -269,6 +298,16 @@ static void append_kept(char **text, const json_t *kept)
     }
 }
 
+static void append_elsewhere(char **text, const json_t *elsewhere)
+{
+    for (size_t i = 0; i < json_array_size(elsewhere); i++) {
+        const json_t *one = json_array_get(elsewhere, i);
+        rf_append(text, "%-12s %-18s %-12s %-15s on node %s\n", or_dash(rf_json_string(one, "name")),
+                  or_dash(rf_json_string(one, "recipe")), "-", or_dash(rf_json_string(one, "address")),
+                  or_dash(rf_json_string(one, "node")));
+    }
+}
+
 static void append_node(char **text, const json_t *status)
 {
     const json_t *network = json_object_get(status, "network"), *pool = json_object_get(status, "pool");
@@ -291,11 +330,12 @@ char *rf_node_status_text(const json_t *status)
     const json_t *guests = json_object_get(status, "guests");
     char *text = NULL;
     append_node(&text, status);
-    if (json_array_size(guests))
+    if (json_array_size(guests) || json_array_size(json_object_get(status, "elsewhere")))
         rf_append(&text, "\n%-12s %-18s %-12s %-15s %-12s %s\n", "GUEST", "RECIPE", "STATE", "ADDRESS", "HEALTH",
                   "SINCE");
     for (size_t i = 0; i < json_array_size(guests); i++)
         append_guest(&text, json_array_get(guests, i));
+    append_elsewhere(&text, json_object_get(status, "elsewhere"));
     append_kept(&text, json_object_get(status, "kept"));
     return text ? text : rf_strdup("");
 }

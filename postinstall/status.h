@@ -12,7 +12,8 @@
  *    "guests": [{"name", "recipe", "state", "address", "fqdn", "healthy", "since", "published", "own_ca": true where ACME has
  *                brought no certificate although the profile asks for one, "restart_needed", "handover": PATH,
  *                "probes": [{"probe", "state", "words", "since", "error": {"words", "at"}}]}],
- *    "kept": [{"name", "state"}]}
+ *    "kept": [{"name", "state"}],
+ *    "elsewhere": [{"name", "recipe", "node", "address"}]: in a cluster, the guests of the other nodes}
  */
 json_t *rf_node_status_json(const rf_profile *profile, const struct rf_node_options *options, rf_error **err);
 

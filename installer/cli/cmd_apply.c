@@ -5,6 +5,7 @@
 #include "base/core/paths.h"
 #include "base/http/report_queue.h"
 #include "installer/cli/subcommand.h"
+#include "installer/engine/cluster_apply.h"
 #include "installer/engine/engine.h"
 #include "installer/engine/on_node.h"
 #include "installer/live/live.h"
@@ -48,11 +49,6 @@ static const char *keep_at(const struct options *options)
 
 static int engage(struct rf_session *session, const struct options *options, const rf_profile *profile, rf_error **err)
 {
-    rf_automachine rf_machine *machine = NULL;
-    if (rf_read_machine(NULL, &machine, err) < 0)
-        return -1;
-    if (machine->environment == RF_ENV_NODE) /* now, as the run may take hours; its end reports a failure */
-        rf_grub_masks_update("", NULL);
     rf_autofree char *ca = NULL;
     if (rf_trust_read(options->medium, &ca, err) < 0)
         return -1;
@@ -61,7 +57,13 @@ static int engage(struct rf_session *session, const struct options *options, con
                                           .ca = ca,
                                           .keep = keep_at(options),
                                           .unattended = options->unattended};
-    return rf_engine_apply(session, profile, machine, &where, NULL, err);
+    rf_autoprofile rf_profile *merged = NULL;
+    rf_automachine rf_machine *machine = NULL;
+    if (rf_cluster_before_apply(session, profile, &where, &merged, err) < 0 || rf_read_machine(NULL, &machine, err) < 0)
+        return -1;
+    if (machine->environment == RF_ENV_NODE) /* now, as the run may take hours; its end reports a failure */
+        rf_grub_masks_update("", NULL);
+    return rf_engine_apply(session, merged ? merged : profile, machine, &where, NULL, err);
 }
 
 /* Lets the next one on before the last reports are delivered, which may take a minute. */
@@ -83,6 +85,7 @@ static int apply(const struct options *options, const rf_profile *profile, struc
                       on_node ? RF_STATE_SPOOL : RF_RUN_DIR "/report.spool");
     int outcome = engage(&session, options, profile, &error);
     rf_lock_release(lock);
+    rf_cluster_after_apply(&session);
     rf_session_end(&session, error,
                    session.unfit ? "finished with profile mismatches or actions for an administrator; see above"
                                  : "the profile is applied");

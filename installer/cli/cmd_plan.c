@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "installer/cli/subcommand.h"
+#include "installer/engine/cluster_apply.h"
 #include "installer/engine/on_node.h"
 #include "installer/engine/site.h"
 #include "installer/run/artefacts.h"
@@ -69,6 +70,13 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
         return code;
     if ((!options.machine && check_node(profile, &error) < 0) || rf_read_machine(options.machine, &machine, &error) < 0)
         return rf_say_error(error);
+    rf_autoprofile rf_profile *completed = NULL;
+    if (!options.machine && rf_cluster_complete_profile(profile, &completed, &error) < 0)
+        return rf_say_error(error);
+    if (completed) {
+        rf_profile_free(profile);
+        profile = RF_STEAL(completed);
+    }
     rf_autojson json_t *artefacts = artefacts_for(&options, machine);
     struct rf_site_options where = {.medium = RF_MEDIUM_DIR, .target = RF_RUN_DIR "/target", .artefacts = artefacts};
     if (rf_site_new(profile, machine, &where, &site, &problems, &error) < 0)

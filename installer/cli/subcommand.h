@@ -29,6 +29,8 @@ extern const struct rf_subcommand rf_cmd_check, rf_cmd_inventory, rf_cmd_plan, r
     rf_cmd_root_prune, rf_cmd_root_good, rf_cmd_docs, rf_cmd_md_event, rf_cmd_watch_guests, rf_cmd_watch_logins,
     rf_cmd_uplink, rf_cmd_state_export, rf_cmd_unlock, rf_cmd_install, rf_cmd_takeover, rf_cmd_image_netboot;
 
+extern const struct rf_subcommand rf_cmd_cluster_ticket, rf_cmd_cluster_join, rf_cmd_cluster_sync,
+    rf_cmd_cluster_confirm, rf_cmd_cluster_takeover, rf_cmd_cluster_remove, rf_cmd_cluster_serve;
 extern const struct rf_subcommand rf_cmd_guest_move, rf_cmd_cluster_drain;
 extern const struct rf_subcommand rf_cmd_guest_routes, rf_cmd_front_switch, rf_cmd_cluster_witness;
 

@@ -72,11 +72,29 @@ char *rf_bundle_mismatch(const json_t *actual, const json_t *expect)
     return NULL;
 }
 
+/* A domain member is created once its controller is provisioned, and enrolled again if that was restored. */
+static json_t *provisioned_guests(const json_t *bundle)
+{
+    json_t *guests = json_object(), *value;
+    const char *set;
+    json_object_foreach(json_object_get(bundle, "files"), set, value)
+    {
+        rf_autofree char *settled = rf_format("%s/settled.json", set), *born = rf_format("%s/born", set);
+        if (rf_bundle_entry(value, "entries", settled))
+            json_object_set_new(guests, set,
+                                json_pack("s?", rf_json_string(rf_bundle_entry(value, "entries", born), "data")));
+    }
+    return guests;
+}
+
 char *rf_bundle_digest(const json_t *bundle)
 {
     rf_autojson json_t *shared = rf_cluster_bundle_public(bundle);
     json_object_del(shared, "serial");
-    rf_autofree char *text = json_dumps(shared, JSON_COMPACT | JSON_SORT_KEYS);
+    json_object_del(shared, "joining");
+    json_object_set_new(shared, "provisioned", provisioned_guests(bundle));
+    json_object_set(shared, "vpn", rf_bundle_entry(bundle, "files", "vpn"));
+    rf_autosecret char *text = json_dumps(shared, JSON_COMPACT | JSON_SORT_KEYS);
     char *digest = rf_alloc(RF_SHA256_HEX);
     rf_sha256(text, strlen(text), digest);
     return digest;

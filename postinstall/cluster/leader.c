@@ -11,21 +11,21 @@
 enum { COMMIT_SECONDS = 300 }; /* includes waiting for other changes */
 
 /* A node counts from its first answer on, so an abandoned join cannot block the cluster. */
-static bool counts(const json_t *bundle, const struct rf_cluster_member *member, const char *without)
+static bool counts(const rf_cluster *cluster, const struct rf_cluster_member *member, const json_t *answers)
 {
-    return member->client_key && !rf_bundle_entry(bundle, "joining", member->id) &&
-           !(without && strcmp(without, member->id) == 0);
+    return member->client_key &&
+           (!rf_bundle_entry(cluster->shared, "joining", member->id) || rf_rpc_result(answers, member->id));
 }
 
-static int check_majority(const rf_cluster *cluster, const struct rf_change *change, const json_t *answers,
-                          rf_error **err)
+int rf_cluster_majority(const rf_cluster *cluster, const json_t *answers, const char *without, rf_error **err)
 {
     size_t total = 1, present = 1;
     rf_autofree char *reasons = NULL;
     for (size_t i = 0; i < cluster->members_count; i++) {
         const struct rf_cluster_member *member = &cluster->members[i];
         const char *why = rf_json_string(json_object_get(answers, member->id), "error");
-        if (member == cluster->self || !counts(change->bundle, member, rf_json_string(change->args, "without")))
+        if (member == cluster->self || !counts(cluster, member, answers) ||
+            (without && strcmp(without, member->id) == 0))
             continue;
         total++;
         if (rf_rpc_result(answers, member->id))
@@ -33,9 +33,17 @@ static int check_majority(const rf_cluster *cluster, const struct rf_change *cha
         else
             rf_append(&reasons, "; %s", why ? why : member->id);
     }
-    if (2 * present > total || json_is_true(json_object_get(change->args, "minority")))
+    if (2 * present > total)
         return 0;
     return rf_fail(err, RF_FAILED, "no majority: only %zu of %zu nodes answered%s", present, total, reasons);
+}
+
+static int check_majority(const rf_cluster *cluster, const struct rf_change *change, const json_t *answers,
+                          rf_error **err)
+{
+    if (json_is_true(json_object_get(change->args, "minority")))
+        return 0;
+    return rf_cluster_majority(cluster, answers, rf_json_string(change->args, "without"), err);
 }
 
 static void tidy(json_t *bundle, const json_t *answers)

@@ -13,6 +13,9 @@ struct rf_change {
 /* Edits change->bundle, or refuses. */
 typedef int rf_edit(const struct rf_change *change, rf_error **err);
 
+/* Fails unless this node and those in `answers` are a majority of the members, not counting `without` (or NULL). */
+int rf_cluster_majority(const rf_cluster *cluster, const json_t *answers, const char *without, rf_error **err);
+
 /* Runs `edit` on this node, which must be the leader, and distributes the result. The body of a verb. */
 int rf_leader_commit(const struct rf_rpc_request *request, rf_edit *edit, json_t **ret_version, rf_error **err);
 

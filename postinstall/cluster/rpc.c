@@ -10,6 +10,8 @@
 #include <signal.h>
 #include <string.h>
 
+#define KEY_REFUSED "refused the key: it is unknown there, or was replaced or revoked"
+
 enum { SSH_FAILED = 255, MESSAGE_MAX = 2 * RF_CLUSTER_BUNDLE_MAX, TICKET_MESSAGE_MAX = 4096 };
 
 static const char *last_line(char *text)
@@ -29,8 +31,7 @@ static int fail_transport(const struct rf_ssh_target *target, struct rf_result *
         return rf_fail(err, RF_FAILED, "%s presented a host key that is not the pinned key of %s; nothing was sent",
                        target->endpoint, target->name);
     if (strstr(result->err, "Permission denied (publickey"))
-        return rf_fail(err, RF_FAILED, "%s refused the key: it is unknown there, or was replaced or revoked",
-                       target->name);
+        return rf_fail(err, RF_FAILED, "%s " KEY_REFUSED, target->name);
     return rf_fail(err, RF_FAILED, "cannot reach %s: %s", target->name, last_line(result->err));
 }
 
@@ -106,6 +107,11 @@ static void *run_job(void *data)
 json_t *rf_rpc_result(const json_t *answers, const char *id)
 {
     return json_object_get(json_object_get(answers, id), "result");
+}
+
+bool rf_rpc_key_refused(const json_t *answer)
+{
+    return rf_json_string(answer, "error") && strstr(rf_json_string(answer, "error"), KEY_REFUSED);
 }
 
 json_t *rf_rpc_reachable(const rf_cluster *cluster, rf_runner *runner, const json_t *earlier,

@@ -74,7 +74,7 @@ static char *server_config(const json_t *bundle)
 static void authorize(char **text, const char *role, const char *id, const char *key)
 {
     if (id && rf_key_is_ssh(key))
-        rf_append(text, "restrict,command=\"exec richtfest cluster rpc --%s %s\" %s\n", role, id, key);
+        rf_append(text, "restrict,command=\"exec richtfest cluster serve --%s %s\" %s\n", role, id, key);
 }
 
 /* Used and expired tickets stay listed, so that their holder is told why the join is refused. */

@@ -10,6 +10,7 @@
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/off.h"
+#include "postinstall/model/placement.h"
 #include "postinstall/probe/probe.h"
 
 #include <stdlib.h>
@@ -63,11 +64,17 @@ static void record_off(const struct rf_node_guest *guest, const char *words)
     rf_probe_record(guest, probes);
 }
 
+/* Every member has the records of all guests, but only a guest's host monitors it. */
+static bool monitored(const struct rf_node_guest *guest)
+{
+    return rf_guest_settled(guest) && rf_guest_is_local(guest) && rf_guest_placement(guest) != RF_GUEST_MOVING;
+}
+
 static json_t *look_at(const struct rf_node_guest *guest, virConnectPtr connection, const json_t *probes)
 {
     rf_autodomain virDomainPtr domain = NULL;
     const char *words;
-    if (!rf_guest_settled(guest) || rf_domain_find(connection, guest->asked->name, &domain, NULL) < 0)
+    if (!monitored(guest) || rf_domain_find(connection, guest->asked->name, &domain, NULL) < 0)
         return json_null();
     const enum rf_off off = rf_off_why(domain, &words);
     if (off != RF_OFF_RUNS) {
@@ -85,7 +92,7 @@ static json_t *look_at(const struct rf_node_guest *guest, virConnectPtr connecti
 /* Without libvirt nobody knows how a guest is, nor starts it again. */
 static json_t *look_in_vain(const struct rf_node_guest *guest, const char *why)
 {
-    if (!rf_guest_settled(guest))
+    if (!monitored(guest))
         return json_null();
     return json_pack("{s:b,s:s+}", "well", 0, "words", "state unknown: ", why);
 }
@@ -117,8 +124,7 @@ json_t *rf_outage_look_dead(const rf_node_model *model)
         const struct rf_node_guest *guest = &model->guests[i];
         rf_autodomain virDomainPtr domain = NULL;
         const char *words;
-        const bool died = rf_guest_settled(guest) &&
-                          rf_domain_find(connection, guest->asked->name, &domain, NULL) == 1 &&
+        const bool died = monitored(guest) && rf_domain_find(connection, guest->asked->name, &domain, NULL) == 1 &&
                           rf_off_why(domain, &words) == RF_OFF_DIED;
         json_array_append_new(looks,
                               died ? json_pack("{s:b,s:s,s:b}", "well", 0, "words", words, "died", 1) : json_null());
@@ -131,6 +137,8 @@ static char *start_again(const struct rf_node_guest *guest, bool alone)
 {
     struct rf_step_env env = {0};
     rf_autoerror rf_error *error = NULL;
+    if (rf_guest_placement(guest) == RF_GUEST_HA)
+        return rf_strdup("; Pacemaker restarts it");
     if (!alone)
         return rf_strdup("; it will be restarted when the current run on this node has finished");
     if (rf_step_start.apply(&env, guest, &error) == 0)

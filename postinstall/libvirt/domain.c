@@ -14,6 +14,7 @@
 #include "postinstall/model/capacity.h"
 #include "postinstall/model/guest_address.h"
 #include "postinstall/model/guest_past.h"
+#include "postinstall/model/placement.h"
 
 #include <libvirt/virterror.h>
 #include <string.h>
@@ -124,7 +125,8 @@ bool rf_domain_restart_needed(virDomainPtr domain)
 
 bool rf_domain_autostart(const struct rf_node_guest *guest)
 {
-    return !guest->directory && rf_guest_settled(guest);
+    /* A cluster node that boots does not know yet whether the guest is still placed on it. */
+    return !guest->node->cluster && !guest->directory && rf_guest_settled(guest);
 }
 
 static bool starts_as_wanted(virDomainPtr domain, const struct rf_node_guest *guest)
@@ -217,6 +219,8 @@ static void tell_emulated(struct rf_step_env *env, const rf_node_model *model)
 static int domain_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const struct rf_node_guest *guest = arg;
+    if (rf_guest_require_here(guest, err) < 0)
+        return -1;
     virConnectPtr connection = rf_libvirt_connect(guest->node->libvirt, err);
     if (!connection)
         return -1;
@@ -384,7 +388,7 @@ static int bring_up(struct rf_step_env *env, const struct rf_node_guest *guest, 
 
 static int start_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
-    if (bring_up(env, arg, err) < 0)
+    if (rf_guest_require_here(arg, err) < 0 || bring_up(env, arg, err) < 0)
         return -1;
     rf_retire_forget(arg);
     return 0;

@@ -6,6 +6,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "postinstall/libvirt/libvirt.h"
+#include "postinstall/model/placement.h"
 
 #include <mntent.h>
 #include <string.h>
@@ -137,8 +138,10 @@ int rf_disk_may(const struct rf_node_guest *guest, rf_error **err)
     rf_autofree char *path = rf_guest_disk_path(guest);
     if (rf_pool_there(guest->node, err) < 0)
         return -1;
-    if (rf_exists(path) || !rf_guest_settled(guest))
+    if (rf_exists(path))
         return 0;
+    if (!rf_guest_settled(guest))
+        return rf_guest_require_here(guest, err);
     return rf_fail(err, RF_FAILED,
                    "the disk of %s is missing (%s) and is not recreated automatically because the guest was in use; "
                    "restore the file, import an export ('richtfest guest import %s FILE') or start over with an empty "

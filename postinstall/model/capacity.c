@@ -28,6 +28,8 @@ static void check_memory(const rf_node_model *model, uint64_t memory, const char
     uint64_t sum = 0, room = rf_capacity_room(model->profile, memory);
     rf_autofree char *each = NULL;
     for (size_t i = 0; i < model->guests_count; i++) {
+        if (!rf_guest_is_local(&model->guests[i]))
+            continue;
         rf_autofree char *own = rf_size_text_binary(model->guests[i].memory);
         sum += needs(&model->guests[i]);
         rf_append(&each, "%s%s %s", each ? ", " : "", model->guests[i].asked->name, own);
@@ -48,7 +50,7 @@ static void check_cores(const rf_node_model *model, unsigned cores, const char *
     const rf_profile *profile = model->profile;
     unsigned sum = 0, own = cores > profile->node.reserve.cores ? cores - profile->node.reserve.cores : 0;
     for (size_t i = 0; i < model->guests_count; i++)
-        sum += model->guests[i].cores;
+        sum += rf_guest_is_local(&model->guests[i]) ? model->guests[i].cores : 0;
     if (sum > own * profile->node.overcommit)
         rf_profile_problem(
             profile, problems, "guests",

@@ -27,8 +27,8 @@ json_t *rf_cluster_bundle_read(const char *root, rf_error **err)
 
 json_t *rf_cluster_bundle_public(const json_t *bundle)
 {
-    static const char *const keys[] = {"id",        "epoch",   "serial", "leader",   "subnet",
-                                       "encrypted", "members", "guests", "settings", "profile_digest"};
+    static const char *const keys[] = {"id",      "epoch",  "serial",   "leader",         "subnet", "encrypted",
+                                       "members", "guests", "settings", "profile_digest", "nodes",  "joining"};
     json_t *shared = json_object();
     for (size_t i = 0; i < RF_COUNT(keys); i++)
         if (json_object_get(bundle, keys[i]))
@@ -48,6 +48,9 @@ void rf_cluster_facts(json_t *facts, const char *root)
     rf_autojson json_t *bundle = rf_cluster_bundle_read(root, &error);
     rf_autofree char *why = rf_error_text(error);
     json_object_set_new(facts, "cluster", bundle ? rf_cluster_bundle_public(bundle) : json_pack("{s:s}", "error", why));
+    rf_autofree char *confirmed = rf_format("%s" RF_CLUSTER_CONFIRMED, root);
+    if (!rf_exists(confirmed))
+        json_object_set_new(json_object_get(facts, "cluster"), "unconfirmed", json_true());
 }
 
 /* A copy that lives as long as the view. */
@@ -205,6 +208,11 @@ void rf_cluster_free(rf_cluster *cluster)
     free(cluster);
 }
 
+bool rf_cluster_confirmed(const rf_cluster *cluster)
+{
+    return cluster->leader && !json_object_get(cluster->shared, "unconfirmed");
+}
+
 const struct rf_cluster_member *rf_cluster_member(const rf_cluster *cluster, const char *id)
 {
     for (size_t i = 0; cluster && id && i < cluster->members_count; i++)
@@ -228,6 +236,15 @@ const json_t *rf_cluster_setting(const rf_cluster *cluster, const char *key)
     return cluster ? json_object_get(json_object_get(cluster->shared, "settings"), key) : NULL;
 }
 
+static const char *avoid_drained(const rf_cluster *cluster, const char *home)
+{
+    const json_t *drained = rf_cluster_setting(cluster, "drained");
+    for (size_t i = 0; json_object_get(drained, home) && i < cluster->members_count; i++)
+        if (!json_object_get(drained, cluster->members[i].id))
+            return cluster->members[i].id;
+    return home;
+}
+
 const char *rf_cluster_host(const rf_cluster *cluster, const rf_profile *profile, const struct rf_guest *guest,
                             bool exists_here)
 {
@@ -237,7 +254,8 @@ const char *rf_cluster_host(const rf_cluster *cluster, const rf_profile *profile
         return recorded;
     if (cluster && cluster->state == RF_CLUSTER_FOUNDING && exists_here)
         return cluster->self->id;
-    return rf_profile_home(profile, guest);
+    const char *home = rf_profile_home(profile, guest);
+    return guest->node || guest->bridge ? home : avoid_drained(cluster, home);
 }
 
 json_t *rf_cluster_addresses(const rf_cluster *cluster, const json_t *local)

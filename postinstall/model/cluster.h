@@ -7,8 +7,9 @@
 
 #define RF_STATE_CLUSTER RF_STATE_DIR "/cluster" /* 0700; a link into the private volume on encrypted nodes */
 #define RF_CLUSTER_BUNDLE RF_STATE_CLUSTER "/bundle.json"
-#define RF_CLUSTER_MESH_KEY RF_STATE_CLUSTER "/mesh.key" /* this node's WireGuard private key, base64 */
-#define RF_CLUSTER_TICKET RF_STATE_DIR "/cluster-ticket" /* 0600; present until the node has joined */
+#define RF_CLUSTER_MESH_KEY RF_STATE_CLUSTER "/mesh.key"     /* this node's WireGuard private key, base64 */
+#define RF_CLUSTER_TICKET RF_STATE_DIR "/cluster-ticket"     /* 0600; present until the node has joined */
+#define RF_CLUSTER_CONFIRMED RF_RUN_DIR "/cluster-confirmed" /* the placement has been confirmed since boot */
 
 #define RF_CLUSTER_FORMAT 1 /* of bundles, tickets and RPC messages */
 #define RF_CLUSTER_BUNDLE_MAX (64U << 20)
@@ -67,6 +68,9 @@ rf_cluster *rf_cluster_load(const char *root, rf_error **err);
 void rf_cluster_free(rf_cluster *cluster);
 RF_GUARD(rf_cluster, rf_cluster_free);
 #define rf_autocluster RF_CLEANUP(rf_guard_rf_cluster)
+
+/* Whether this node may rely on the recorded placement: it is founding, or a member that has been confirmed. */
+bool rf_cluster_confirmed(const rf_cluster *cluster);
 
 /* The member with this id, or NULL. Both arguments may be NULL. */
 const struct rf_cluster_member *rf_cluster_member(const rf_cluster *cluster, const char *id);

@@ -2,8 +2,10 @@
 #include "installer/cli/cluster/hooks.h"
 
 #include "postinstall/move/move.h"
+#include "postinstall/network/cluster_steps.h"
 
 rf_sync_hook *const rf_sync_hooks[] = {
+    rf_cluster_network_follow,
     rf_move_recover,
     NULL,
 };

@@ -3,6 +3,8 @@
 
 #include "installer/cli/cluster/move_client.h"
 #include "installer/cli/cluster/move_verbs.h"
+#include "installer/status/cluster_status.h"
+#include "postinstall/cluster/membership.h"
 #include "postinstall/cluster/update.h"
 
 const struct rf_rpc_verb rf_member_verbs[] = {
@@ -11,6 +13,10 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = "store", .handle = rf_verb_store},
     {.name = "update", .handle = rf_verb_update},
     {.name = "share", .handle = rf_verb_share},
+    {.name = "status", .handle = rf_verb_status},
+    {.name = "ticket", .handle = rf_verb_ticket},
+    {.name = "admit", .handle = rf_verb_admit},
+    {.name = "remove", .handle = rf_verb_remove},
     {.name = "move", .stream = rf_verb_move},
     {.name = "move-check", .handle = rf_verb_move_check},
     {.name = "move-prepare", .handle = rf_verb_move_prepare},
@@ -22,5 +28,10 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = "drain-lead", .handle = rf_verb_drain_lead},
     {.name = "libvirt", .stream = rf_verb_libvirt},
     /* end */
+    {0},
+};
+
+const struct rf_rpc_verb rf_ticket_verbs[] = {
+    {.name = "join", .handle = rf_verb_join},
     {0},
 };

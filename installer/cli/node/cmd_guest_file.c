@@ -5,7 +5,9 @@
 #include "base/run/command.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
+#include "postinstall/cluster/refresh.h"
 #include "postinstall/guest_file.h"
+#include "postinstall/model/placement.h"
 
 /* NULL where there are others than two, which was said. */
 static char **two_words(const struct rf_subcommand *self, int argc, char **argv, void *options, const char *wanted)
@@ -148,10 +150,24 @@ const struct rf_subcommand rf_cmd_guest_resize = {
     .run = resize,
 };
 
+/* A guest whose node has never joined exists only as an entry in the bundle. */
+static int delete_everywhere(const rf_node_model *model, const char *guest, rf_error **err)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    const char *host = rf_cluster_placement(model->cluster, guest);
+    if (host && !rf_cluster_member(model->cluster, host))
+        return rf_cluster_forget_guest(model->cluster, runner, guest, err);
+    const unsigned refused = RF_PLACEMENT_UNSURE | RF_PLACEMENT(RF_GUEST_HA);
+    if (rf_placement_refuse(model, guest, refused, err) < 0 || rf_guest_delete(model, guest, err) < 0)
+        return -1;
+    return rf_cluster_forget_guest(model->cluster, runner, guest, err);
+}
+
 static int delete_guest(const char *guest, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
-    if (rf_on_node_open_alone(&node, "richtfest guest delete", err) < 0 || rf_guest_delete(node.model, guest, err) < 0)
+    if (rf_on_node_open_alone(&node, "richtfest guest delete", err) < 0 ||
+        delete_everywhere(node.model, guest, err) < 0)
         return -1;
     printf("deleted %s and its disk%s\n", guest,
            rf_node_guest_named(node.model, guest) ? "; it is still in the profile, so the next apply recreates it"

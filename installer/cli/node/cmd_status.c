@@ -12,6 +12,7 @@
 #include "installer/engine/on_node.h"
 #include "installer/run/addresses.h"
 #include "installer/run/inputs.h"
+#include "installer/status/cluster_status.h"
 #include "installer/status/disks.h"
 #include "installer/status/fallen.h"
 #include "installer/status/last_run.h"
@@ -69,6 +70,8 @@ static char *unwell(const json_t *status)
     char *text = rf_strdup("");
     if (json_is_false(json_object_get(json_object_get(status, "network"), "healthy")))
         append_unwell(&text, "the network", "");
+    if (json_is_false(json_object_get(json_object_get(status, "cluster"), "healthy")))
+        append_unwell(&text, "the cluster membership", "");
     if (rf_json_string(status, "old_disk") || !rf_disks_boot(json_object_get(status, "disks")))
         append_unwell(&text, "a disk", "");
     if (*absent || !rf_arrays_well(arrays))
@@ -100,7 +103,9 @@ static void print_text(const json_t *status)
     rf_autofree char *joining = rf_join_text(json_object_get(status, "storage"));
     rf_autofree char *encryption = rf_encryption_text(json_object_get(status, "encryption"));
     rf_autofree char *network = rf_network_status_text(json_object_get(status, "network"));
+    rf_autofree char *membership = rf_membership_text(json_object_get(status, "cluster"));
     const char *uplink = rf_json_string(node, "uplink");
+    rf_append(&network, "%s", membership);
     printf("Node %s (%s), Richtfest %s, up %s, %s\n%s%s%s%s%s%s%s\n%s%s\n%s%s%s%s%s\n%s%s", rf_json_string(node, "id"),
            rf_json_string(node, "hostname"), rf_json_string(node, "version"), up, rf_json_string(node, "addresses"),
            network, uplink ? uplink : "", uplink ? "\n" : "", old_disk ? old_disk : "", old_disk ? "\n" : "", roots,
@@ -139,18 +144,34 @@ static json_t *ask(const rf_profile *profile, rf_error **err)
                   "arrays", arrays, "md_news", rf_md_news_json(RF_STATE_MD_NEWS), "stopped", stopped, "old_disk",
                   old_disk, "encryption", encryption, "guests", guests, "last_run", run, "roots", roots_json());
     json_object_set_new(status, "network", rf_network_status());
+    json_t *membership = rf_membership_json(profile);
+    if (membership)
+        json_object_set_new(status, "cluster", membership);
     rf_autofree char *what = unwell(status);
     json_object_set_new(status, "healthy", json_boolean(!*what));
+    if (*what)
+        json_object_set_new(status, "unhealthy", json_string(what));
     return status;
 }
 
-static int show(const rf_profile *profile, bool as_json, rf_error **err)
+static json_t *ask_cluster(const rf_profile *profile, rf_error **err)
 {
-    rf_autojson json_t *status = ask(profile, err);
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
+    rf_autojson json_t *own = cluster ? ask(profile, err) : NULL;
+    return own ? rf_cluster_status(profile, cluster, runner, own) : NULL;
+}
+
+static int show(const rf_profile *profile, bool as_json, bool cluster, rf_error **err)
+{
+    rf_autojson json_t *status = cluster ? ask_cluster(profile, err) : ask(profile, err);
     if (!status)
         return -1;
     if (as_json) {
         rf_autofree char *text = rf_json_text(status);
+        fputs(text, stdout);
+    } else if (cluster) {
+        rf_autofree char *text = rf_cluster_status_text(status);
         fputs(text, stdout);
     } else {
         print_text(status);
@@ -185,12 +206,13 @@ static int watch(rf_profile *profile, rf_error **err)
 }
 
 struct options {
-    bool json, watch;
+    bool json, watch, cluster;
 };
 
 static const struct rf_option known[] = {
     RF_OPTION_FLAG(struct options, json, "json", "print all details as JSON"),
     RF_OPTION_FLAG(struct options, watch, "watch", "refresh every few seconds until interrupted"),
+    RF_OPTION_FLAG(struct options, cluster, "cluster", "show all nodes and guests of the cluster"),
     {0}};
 
 static int run(const struct rf_subcommand *self, int argc, char **argv)
@@ -200,17 +222,20 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
         return RF_USAGE;
     if (options.json && options.watch)
         return rf_say_usage(self, "--json and --watch are mutually exclusive");
+    if (options.cluster && options.watch)
+        return rf_say_usage(self, "--cluster and --watch are mutually exclusive");
     rf_autoonnode struct rf_on_node node = {0};
     rf_error *error = NULL;
     if (rf_on_node_look(&node, &error) < 0)
         return rf_say_error(error);
-    int outcome = options.watch ? watch(node.profile, &error) : show(node.profile, options.json, &error);
+    int outcome =
+        options.watch ? watch(node.profile, &error) : show(node.profile, options.json, options.cluster, &error);
     return outcome < 0 ? rf_say_error(error) : outcome;
 }
 
 const struct rf_subcommand rf_cmd_status = {
     .name = "status",
-    .usage = "[--json | --watch]",
+    .usage = "[--cluster] [--json] | --watch",
     .summary = "show the health of the node, its disks, arrays and guests",
     .options = known,
     .help = "Runs all checks now. Requires root, because only root can read the profile.\n"

@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest cluster sync, join, confirm and takeover: the commands that end by synchronizing this node. */
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/core/private.h"
+#include "installer/cli/cluster/hooks.h"
+#include "installer/cli/subcommand.h"
+#include "installer/engine/on_node.h"
+#include "installer/run/node_lock.h"
+#include "postinstall/cluster/bundle.h"
+#include "postinstall/cluster/join.h"
+#include "postinstall/cluster/leader.h"
+#include "postinstall/cluster/refresh.h"
+#include "postinstall/cluster/state.h"
+#include "postinstall/cluster/update.h"
+
+#include <string.h>
+
+#define APPLY_UNIT "richtfest-apply.service"
+
+/* Prints the error, if any, and keeps the first exit status. */
+static void report(int *code, rf_error **error)
+{
+    const int failure = *error ? rf_say_error(RF_STEAL(*error)) : RF_OK;
+    if (*code == RF_OK)
+        *code = failure;
+}
+
+static void warn_unreachable(const json_t *answers)
+{
+    const char *id;
+    json_t *answer;
+    json_object_foreach((json_t *)answers, id, answer)
+    {
+        if (rf_json_string(answer, "error"))
+            fprintf(stderr, "richtfest: warning: %s\n", rf_json_string(answer, "error"));
+    }
+}
+
+static void run_hooks(rf_runner *runner, int *code)
+{
+    rf_error *error = NULL;
+    rf_events *events = rf_events_new(NULL);
+    rf_events_add(events, rf_sink_console(STDERR_FILENO));
+    struct rf_step_env env = {.runner = runner, .events = events};
+    for (rf_sync_hook *const *hook = rf_sync_hooks; *hook; hook++) {
+        rf_autoonnode struct rf_on_node node = {0}; /* the previous hook may have changed the bundle */
+        if (rf_on_node_open(&node, &error) == 0 && node.model->cluster)
+            (*hook)(node.model, &env, &error);
+        report(code, &error);
+        if (!node.model)
+            break;
+    }
+    rf_events_free(events);
+}
+
+/* Starting a unit that is running does nothing, so the change stays pending until that run has ended. */
+static int start_apply(rf_runner *runner, rf_error **err)
+{
+    rf_autofree char *state = NULL;
+    if (!rf_cluster_needs_apply(""))
+        return 0;
+    if (rf_run_output(runner, RF_ARGV("systemctl", "show", "-P", "SubState", APPLY_UNIT), &state, err) < 0)
+        return -1;
+    if (strncmp(state, "start", strlen("start")) == 0)
+        return 0;
+    if (rf_cluster_mark_applied("", err) < 0) /* a profile that `apply` refuses is tried once, not every minute */
+        return -1;
+    return rf_run_argv(runner, RF_ARGV("systemctl", "start", "--no-block", APPLY_UNIT), err);
+}
+
+static char *stored_digest(void)
+{
+    rf_autojson json_t *bundle = rf_cluster_bundle_read("", NULL);
+    return rf_bundle_digest(bundle);
+}
+
+/* Repeats if a bundle arrived meanwhile: its attempt to start this service had no effect. */
+static void follow(rf_runner *runner, int *code)
+{
+    rf_error *error = NULL;
+    for (bool changed = true; changed && *code == RF_OK;) {
+        rf_autofree char *before = stored_digest();
+        run_hooks(runner, code);
+        rf_autofree char *after = stored_digest();
+        changed = strcmp(before, after) != 0;
+    }
+    start_apply(runner, &error);
+    report(code, &error);
+}
+
+static int synchronize(rf_runner *runner)
+{
+    rf_autolock struct rf_lock lock = {0};
+    rf_autojson json_t *answers = NULL;
+    rf_error *error = NULL;
+    int code = RF_OK, hooks = RF_OK;
+    if (rf_node_check(&error) < 0 || rf_private_there("", &error) < 0 || rf_bundle_lock("", "sync", &lock, &error) < 0)
+        return rf_say_error(error);
+    if (rf_cluster_refresh("", runner, &answers, &error) == 0)
+        warn_unreachable(answers);
+    report(&code, &error);
+    rf_autocluster rf_cluster *cluster = rf_cluster_load("", code == RF_OK ? &error : NULL);
+    if (cluster && rf_cluster_confirmed(cluster) && rf_cluster_report_restored(cluster, runner, &error) == 0)
+        rf_cluster_share(cluster, runner, &error);
+    report(&code, &error);
+    if (rf_exists(RF_CLUSTER_BUNDLE))
+        follow(runner, &hooks);
+    return code == RF_OK ? hooks : code;
+}
+
+static int run_sync(const struct rf_subcommand *self, int argc, char **argv)
+{
+    if (!rf_read_options_only(self, argc, argv, NULL))
+        return RF_USAGE;
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    const int code = synchronize(runner);
+    rf_autocluster rf_cluster *cluster = code == RF_OK ? rf_cluster_load("", NULL) : NULL;
+    if (cluster)
+        printf("%s has bundle %lld of cluster %s; the leader is %s.\n", cluster->self->id,
+               (long long)rf_json_integer(cluster->shared, "serial", 0), cluster->id, cluster->leader->id);
+    return code;
+}
+
+const struct rf_subcommand rf_cmd_cluster_sync = {
+    .name = "cluster sync",
+    .usage = "",
+    .summary = "exchange shared state with the other nodes now",
+    .help = "A timer does this every minute. If anything has changed, `apply --node` follows in the background.\n"
+            "Exit status 2: this node is not a member. Exit status 3: it could not synchronize.\n",
+    .run = run_sync,
+};
+
+/* The command has succeeded; the service does the rest, and retries it. */
+static int sync_in_background(rf_runner *runner)
+{
+    rf_run_argv(runner, RF_ARGV("systemctl", "start", "--no-block", RF_CLUSTER_SYNC_UNIT), NULL);
+    return RF_OK;
+}
+
+static int run_join(const struct rf_subcommand *self, int argc, char **argv)
+{
+    rf_autoticket struct rf_ticket ticket = {0};
+    rf_autolock struct rf_lock lock = {0};
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_error *error = NULL;
+    char **words;
+    const int count = rf_read_options(self, argc, argv, NULL, &words);
+    if (count != 1)
+        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected the ticket's file, or - for standard input");
+    if (rf_node_check(&error) < 0 || rf_ticket_read(words[0], &ticket, &error) < 0 ||
+        rf_node_lock(RF_RUN_DIR, "richtfest cluster join", &lock, NULL, &error) < 0 ||
+        rf_cluster_join("", runner, &ticket, &error) < 0 || rf_cluster_listen("", runner, &error) < 0)
+        return rf_say_error(error);
+    printf("%s has joined cluster %s and is being configured; see `richtfest status --cluster`.\n", ticket.node,
+           ticket.cluster);
+    return sync_in_background(runner);
+}
+
+const struct rf_subcommand rf_cmd_cluster_join = {
+    .name = "cluster join",
+    .usage = "FILE|-",
+    .summary = "join a cluster with a ticket",
+    .help = "The node must have no guests. The cluster's admins, guests, access settings and CA replace its own.\n"
+            "If the join is interrupted, repeat it with the same ticket.\n"
+            "Exit status 1 or 2: the ticket or the node was refused. Exit status 3: it failed; try again.\n",
+    .run = run_join,
+};
+
+static rf_cluster *survey(rf_runner *runner, json_t **ret_answers, rf_error **err)
+{
+    rf_autocluster rf_cluster *cluster = rf_node_check(err) == 0 ? rf_cluster_load("", err) : NULL;
+    return cluster && rf_cluster_sync(cluster, runner, ret_answers, err) == 0 ? rf_cluster_load("", err) : NULL;
+}
+
+/* A node that refuses this node's key is not off, and has probably replaced or removed it. */
+static int check_not_revoked(const json_t *answers, rf_error **err)
+{
+    const char *id;
+    json_t *answer;
+    json_object_foreach((json_t *)answers, id, answer)
+    {
+        if (rf_rpc_key_refused(answer))
+            return rf_fail(err, RF_BAD_MACHINE,
+                           "%s is running and refuses this node's key, so this node was replaced or removed; export "
+                           "any guest that you need and reinstall it",
+                           id);
+    }
+    return 0;
+}
+
+static int run_confirm(const struct rf_subcommand *self, int argc, char **argv)
+{
+    if (!rf_read_options_only(self, argc, argv, NULL))
+        return RF_USAGE;
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autojson json_t *answers = NULL;
+    rf_error *error = NULL;
+    rf_autocluster rf_cluster *cluster = survey(runner, &answers, &error);
+    if (!cluster || check_not_revoked(answers, &error) < 0 || rf_cluster_confirm("", &error) < 0)
+        return rf_say_error(error);
+    printf("The guests placed on %s are being started; see `richtfest status`.\n", cluster->self->id);
+    return sync_in_background(runner);
+}
+
+const struct rf_subcommand rf_cmd_cluster_confirm = {
+    .name = "cluster confirm",
+    .usage = "",
+    .summary = "start this node's guests although no majority has answered since it booted",
+    .help = "Use it only if no other node has taken over this node's guests while it was off.\n",
+    .run = run_confirm,
+};
+
+struct takeover_options {
+    bool off, force;
+};
+
+static const struct rf_option takeover_known[] = {
+    RF_OPTION_FLAG(struct takeover_options, off, "leader-is-off", "confirm that the unreachable leader is powered off"),
+    RF_OPTION_FLAG(struct takeover_options, force, "force",
+                   "proceed without a majority of the other nodes; their newer changes are lost"),
+    {0}};
+
+static int take_over(const rf_cluster *cluster, rf_runner *runner, const json_t *answers,
+                     const struct takeover_options *options, rf_error **err)
+{
+    const char *leader = cluster->leader->id;
+    if (cluster->leader == cluster->self)
+        return 0;
+    if (rf_rpc_result(answers, leader))
+        return rf_cluster_lead_after(cluster, runner, answers, err);
+    if (check_not_revoked(answers, err) < 0)
+        return -1;
+    if (!options->off)
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "the leader %s does not answer; make sure that it is powered off, then add --leader-is-off",
+                       leader);
+    if (!options->force && rf_cluster_majority(cluster, answers, leader, err) < 0)
+        return rf_wrap(err, "this node may lack recent changes; start more nodes, or add --force");
+    return rf_cluster_lead_after(cluster, runner, answers, err) < 0 ? -1 : rf_cluster_confirm("", err);
+}
+
+static int run_takeover(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct takeover_options options = {0};
+    if (!rf_read_options_only(self, argc, argv, &options))
+        return RF_USAGE;
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autojson json_t *answers = NULL;
+    rf_error *error = NULL;
+    rf_autocluster rf_cluster *cluster = survey(runner, &answers, &error);
+    if (!cluster || take_over(cluster, runner, answers, &options, &error) < 0)
+        return rf_say_error(error);
+    printf("%s is the leader of cluster %s.\n", cluster->self->id, cluster->id);
+    return sync_in_background(runner);
+}
+
+const struct rf_subcommand rf_cmd_cluster_takeover = {
+    .name = "cluster takeover",
+    .usage = "[--leader-is-off [--force]]",
+    .summary = "make this node the cluster's leader",
+    .options = takeover_known,
+    .help = "The leader records all changes and serves HTTPS and the VPN. No guest moves.\n"
+            "A running leader hands over by itself; a former leader follows the new one when it returns.\n",
+    .run = run_takeover,
+};

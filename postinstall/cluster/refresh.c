@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/cluster/refresh.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "postinstall/cluster/bundle.h"
+#include "postinstall/cluster/join.h"
+#include "postinstall/cluster/leader.h"
+#include "postinstall/cluster/state.h"
+#include "postinstall/cluster/update.h"
+
+#include <string.h>
+
+static bool is_removed(const char *root)
+{
+    rf_autojson json_t *bundle = rf_cluster_bundle_read(root, NULL);
+    return bundle && !json_object_get(bundle, "members");
+}
+
+int rf_cluster_listen(const char *root, rf_runner *runner, rf_error **err)
+{
+    if (rf_bundle_restore_ssh(root, err) < 0)
+        return -1;
+    return rf_run_service(runner, RF_ARGV("systemctl", is_removed(root) ? "stop" : "start", RF_CLUSTER_SSH_UNIT), err);
+}
+
+/* Any decision that was made without this node is known to at least one node of a majority. */
+static int confirm(const char *root, const json_t *answers, rf_error **err)
+{
+    rf_autocluster rf_cluster *cluster = rf_cluster_load(root, err);
+    if (!cluster)
+        return -1;
+    if (rf_cluster_confirmed(cluster))
+        return 0;
+    if (rf_cluster_majority(cluster, answers, NULL, err) < 0)
+        return rf_wrap(err, "the guests' placement is unconfirmed since this node booted");
+    return rf_cluster_confirm(root, err);
+}
+
+static int refresh(const char *root, rf_runner *runner, json_t **ret_answers, rf_error **err)
+{
+    rf_autofree char *path = rf_format("%s" RF_CLUSTER_BUNDLE, root);
+    if (rf_bundle_resume(root, err) < 0 || rf_cluster_join_stored(root, runner, err) < 0)
+        return -1;
+    if (!rf_exists(path))
+        return 0;
+    if (rf_cluster_listen(root, runner, err) < 0)
+        return -1;
+    if (is_removed(root))
+        return 0;
+    rf_autocluster rf_cluster *cluster = rf_cluster_load(root, err);
+    if (!cluster || rf_cluster_sync(cluster, runner, ret_answers, err) < 0)
+        return -1;
+    return confirm(root, *ret_answers, err);
+}
+
+int rf_cluster_refresh(const char *root, rf_runner *runner, json_t **ret_answers, rf_error **err)
+{
+    rf_autojson json_t *answers = NULL;
+    rf_autoerror rf_error *error = NULL;
+    const int outcome = refresh(root, runner, &answers, &error);
+    if (outcome < 0)
+        rf_cluster_problem_record(root, error);
+    if (ret_answers)
+        *ret_answers = RF_STEAL(answers);
+    if (err && error)
+        *err = RF_STEAL(error);
+    return outcome;
+}
+
+static int update_guest(const rf_cluster *cluster, rf_runner *runner, const char *name, const json_t *patch,
+                        rf_error **err)
+{
+    rf_autojson json_t *expect =
+        json_pack("{s:{s:{s:s?,s:n}}}", "guests", name, "node", rf_cluster_placement(cluster, name), "move");
+    const struct rf_cluster_update update = {.patch = patch, .expect = expect, .minority = true};
+    return rf_cluster_update(cluster, runner, &update, err);
+}
+
+int rf_cluster_report_restored(const rf_cluster *cluster, rf_runner *runner, rf_error **err)
+{
+    const char *name;
+    json_t *guest;
+    json_object_foreach(json_object_get(cluster->shared, "guests"), name, guest)
+    {
+        const char *host = rf_json_string(guest, "node");
+        rf_autofree char *disk = rf_format("%s" RF_POOL_DIR "/%s.qcow2", cluster->root, name);
+        rf_autojson json_t *patch = json_pack("{s:{s:{s:n}}}", "guests", name, "lost");
+        if (json_object_get(guest, "lost") && host && strcmp(host, cluster->self->id) == 0 && rf_exists(disk) &&
+            update_guest(cluster, runner, name, patch, err) < 0)
+            return rf_wrap(err, "cannot record that %s has a disk again", name);
+    }
+    return 0;
+}
+
+int rf_cluster_forget_guest(const rf_cluster *cluster, rf_runner *runner, const char *name, rf_error **err)
+{
+    rf_autojson json_t *patch = json_pack("{s:{s:n}}", "guests", name);
+    if (rf_cluster_guest(cluster, name) && update_guest(cluster, runner, name, patch, err) < 0)
+        return rf_wrap(err, "%s is deleted here, but the cluster still lists it; repeat the command", name);
+    return 0;
+}
