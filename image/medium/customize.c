@@ -189,7 +189,8 @@ int rf_image_customize(const struct rf_customize_options *options, rf_error **er
 {
     if (check_options(options, err) < 0)
         return -1;
-    rf_autoregion struct rf_region region = {.profile_url = rf_strdup(options->profile_url)};
+    rf_autoregion struct rf_region region = {.profile_url = rf_strdup(options->profile_url),
+                                             .ticket = rf_strdup(options->ticket_text)};
     if (options->profile_text) {
         region.profile = rf_strdup(options->profile_text);
         region.profile_size = options->profile_size;
@@ -202,5 +203,5 @@ int rf_image_customize(const struct rf_customize_options *options, rf_error **er
     if (rf_region_format(&region, &bytes, err) < 0 || make_envblk(options, envblk, err) < 0)
         return -1;
     return options->output ? customize_copy(options, bytes, envblk, err)
-                           : customize_file(options->iso, region.state_key, bytes, envblk, err);
+                           : customize_file(options->iso, region.state_key || region.ticket, bytes, envblk, err);
 }

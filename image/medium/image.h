@@ -72,6 +72,7 @@ struct rf_customize_options {
     /* What opens the file at the profile's node.restore.url: a file of age-keygen(1) as messages call it, and its text; NULL: none. */
     const char *state_key;
     const char *state_key_text;
+    const char *ticket_text; /* a cluster ticket that the caller has checked; or NULL */
 };
 
 /*

@@ -79,6 +79,8 @@ static json_t *custom_summary(const char *bytes, size_t size)
         json_object_set_new(summary, "ca", ca_summary(&certificates));
     if (region.state_key)
         json_object_set_new(summary, "state_key", json_true());
+    if (region.ticket)
+        json_object_set_new(summary, "ticket", json_true());
     return summary;
 }
 
@@ -202,6 +204,8 @@ char *rf_image_inspect_text(const json_t *inspected)
     if (json_is_true(json_object_get(json_object_get(inspected, "custom"), "state_key")))
         rf_append(&text, "SECRET      contains the key to a node's state backup (node.restore); delete this ISO after "
                          "installation\n");
+    if (json_is_true(json_object_get(json_object_get(inspected, "custom"), "ticket")))
+        rf_append(&text, "SECRET      contains a cluster ticket; keep this ISO private until the node has joined\n");
     const char *arguments = rf_json_string(json_object_get(inspected, "custom"), "kernel_arguments");
     if (arguments)
         rf_append(&text, "kernel      %s\n", arguments);

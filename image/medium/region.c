@@ -27,6 +27,7 @@ void rf_region_clear(struct rf_region *region)
     free(region->name);
     free(region->ca);
     rf_free_secret(region->state_key);
+    rf_free_secret(region->ticket);
     *region = (struct rf_region){0};
 }
 
@@ -43,13 +44,15 @@ static json_t *source_of(const struct rf_region *region)
 
 static char *content_of(const struct rf_region *region, rf_error **err)
 {
-    if (!region->profile_url && !region->profile && !region->ca && !region->state_key)
+    if (!region->profile_url && !region->profile && !region->ca && !region->state_key && !region->ticket)
         return rf_strdup("");
     rf_autojson json_t *json = source_of(region);
     if (json && region->ca)
         json_object_set_new(json, "ca", json_string(region->ca));
     if (json && region->state_key)
         json_object_set_new(json, "state_key", json_string(region->state_key));
+    if (json && region->ticket)
+        json_object_set_new(json, "ticket", json_string(region->ticket));
     char *text = json ? json_dumps(json, JSON_COMPACT) : NULL;
     if (!text)
         rf_fail(err, RF_USAGE, "the profile is not UTF-8 text");
@@ -95,15 +98,17 @@ static int read_content(const char *content, size_t length, struct rf_region *re
     rf_autojson json_t *json = json_loadb(content, length, JSON_REJECT_DUPLICATES, NULL);
     const char *url = json ? rf_json_string(json, "profile_url") : NULL, *ca = json ? rf_json_string(json, "ca") : NULL,
                *key = json ? rf_json_string(json, "state_key") : NULL;
+    const char *ticket = rf_json_string(json, "ticket");
     const json_t *profile = json ? json_object_get(json, "profile") : NULL;
     if (!json || rf_json_integer(json, "format", 0) != RF_REGION_FORMAT ||
-        (!url && !json_is_string(profile) && !ca && !key))
+        (!url && !json_is_string(profile) && !ca && !key && !ticket))
         return rf_fail(err, RF_BAD_PROFILE,
                        "cannot parse the ISO's customization; customize the ISO again with the version that built it");
     *ret_region = (struct rf_region){.profile_url = rf_strdup(url),
                                      .name = rf_strdup(rf_json_string(json, "name")),
                                      .ca = rf_strdup(ca),
-                                     .state_key = rf_strdup(key)};
+                                     .state_key = rf_strdup(key),
+                                     .ticket = rf_strdup(ticket)};
     if (!url && json_is_string(profile)) {
         ret_region->profile_size = json_string_length(profile);
         ret_region->profile = rf_alloc(ret_region->profile_size + 1);

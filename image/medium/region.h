@@ -13,7 +13,8 @@
  *   {"format": 1, "profile_url": "https://…"}      or      {"format": 1, "profile": "…text…", "name": "musterkunde.yaml"}
  *
  * and with either, or alone, "ca": "-----BEGIN CERTIFICATE-----…", the certificates of further CAs that are trusted, and
- * "state_key": "AGE-SECRET-KEY-1…", which opens the file at the profile's `node.restore.url`.
+ * "state_key": "AGE-SECRET-KEY-1…", which opens the file at the profile's `node.restore.url`, and
+ * "ticket": "RICHTFEST-TICKET-1.…", with which the node joins its cluster.
  */
 #pragma once
 
@@ -46,6 +47,7 @@ struct rf_region {
     char *name;      /* of the profile's file, for messages */
     char *ca;        /* PEM (image/medium/certificates.h), NUL-terminated */
     char *state_key; /* an identity of age; a secret */
+    char *ticket;    /* a cluster ticket; a secret */
 };
 
 void rf_region_clear(struct rf_region *region);

@@ -6,6 +6,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "installer/deploy/cluster_ticket.h"
 #include "installer/deploy/deploy.h"
 #include "installer/system/host_keys.h"
 #include "installer/system/identity.h"
@@ -164,6 +165,8 @@ static int state_apply(struct rf_step_env *env, const void *arg, rf_error **err)
         if (make_host_key(env, deploy, key_types[i], err) < 0)
             return rf_wrap(err, "cannot create the SSH host key (%s)", key_types[i]);
     if (save_machine(deploy, err) < 0 || show_host_keys(deploy, err) < 0 || give_machine_id(deploy, err) < 0)
+        return -1;
+    if (rf_deploy_ticket_store(deploy, err) < 0) /* before the profile, which completes this step */
         return -1;
     return save_profile(deploy, err);
 }

@@ -10,6 +10,7 @@
 #include "installer/run/artefacts.h"
 #include "installer/run/cmdline.h"
 #include "postinstall/catalog/recipe.h"
+#include "postinstall/cluster/ticket.h"
 #include "profiles/schema/uplink.h"
 #include "profiles/uplink_args.h"
 
@@ -44,11 +45,26 @@ static int select_images(const struct rf_remote *remote, rf_error **err)
     return rf_netboot_require(remote->boot, images, err);
 }
 
+/* From --ticket, or else from the ISO if its ticket is for this node. */
+static int choose_ticket(const struct rf_remote *remote, const char *embedded, char **ret_text, rf_error **err)
+{
+    rf_autoticket struct rf_ticket ticket = {0};
+    if (remote->options->ticket)
+        return rf_ticket_for_medium(remote->options->ticket, remote->profile, ret_text, err);
+    if (embedded && rf_ticket_parse(embedded, &ticket, NULL) == 0 &&
+        strcmp(ticket.node, remote->profile->node.id) == 0) {
+        *ret_text = rf_strdup(embedded);
+        return rf_ticket_check_profile(&ticket, remote->profile, err);
+    }
+    return 0;
+}
+
 /* The ISO may be customised for another server: its profile stays here, and so does a state key that is not needed. */
 static int make_region(struct rf_remote *remote, rf_error **err)
 {
     rf_autoregion struct rf_region iso = {0};
-    if (rf_netboot_region(remote->boot, &iso, err) < 0)
+    rf_autosecret char *ticket = NULL;
+    if (rf_netboot_region(remote->boot, &iso, err) < 0 || choose_ticket(remote, iso.ticket, &ticket, err) < 0)
         return -1;
     const rf_profile *profile = remote->profile;
     if (profile->node.restore.url && !iso.state_key)
@@ -58,6 +74,7 @@ static int make_region(struct rf_remote *remote, rf_error **err)
     const struct rf_region region = {.profile = profile->text,
                                      .profile_size = strlen(profile->text),
                                      .ca = iso.ca,
+                                     .ticket = ticket,
                                      .state_key = profile->node.restore.url ? iso.state_key : NULL};
     return rf_region_format(&region, &remote->region, err);
 }

@@ -11,7 +11,7 @@
 #include "raid/inventory/machine.h"
 
 struct rf_remote_options {
-    const char *iso, *port, *identity, *ssh_config, *network, *timeout;
+    const char *iso, *port, *identity, *ssh_config, *network, *timeout, *ticket;
     bool yes, dry_run, no_wait;
 };
 

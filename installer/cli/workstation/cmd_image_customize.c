@@ -7,13 +7,14 @@
 #include "image/medium/image.h"
 #include "installer/cli/subcommand.h"
 #include "installer/run/inputs.h"
+#include "postinstall/cluster/ticket.h"
 #include "profiles/uplink_args.h"
 
 #include <string.h>
 
 struct options {
     struct rf_customize_options image;
-    const char *ip, *ip6, *nameserver;
+    const char *ip, *ip6, *nameserver, *ticket;
 };
 
 static const struct rf_option known[] = {
@@ -32,6 +33,7 @@ static const struct rf_option known[] = {
                    "trust these additional CAs (PEM) for the profile URL and report.url"),
     RF_OPTION_TEXT(struct options, image.state_key, "state-key", "FILE",
                    "embed this age-keygen key to decrypt the backup named by node.restore"),
+    RF_OPTION_TEXT(struct options, ticket, "ticket", "FILE", "embed this cluster ticket; the node joins at first boot"),
     RF_OPTION_TEXT(struct options, image.output, "output", "COPY", "customise a copy and leave ISO unchanged"),
     {0}};
 
@@ -44,19 +46,22 @@ static int read_given(const char *option, const char *path, char **ret_text, siz
     return rf_fail(err, RF_USAGE, "--%s: %s", option, why);
 }
 
-static int customize(struct rf_customize_options *options)
+static int customize(struct rf_customize_options *options, const char *ticket_file, const rf_profile *profile)
 {
+    rf_autosecret char *ticket = NULL;
     rf_autofree char *ca = NULL;
     rf_autosecret char *key = NULL;
     rf_error *error = NULL;
     if (read_given("ca", options->ca, &ca, &options->ca_size, &error) < 0 ||
-        read_given("state-key", options->state_key, &key, NULL, &error) < 0)
+        read_given("state-key", options->state_key, &key, NULL, &error) < 0 ||
+        (ticket_file && rf_ticket_for_medium(ticket_file, profile, &ticket, &error) < 0))
         return rf_say_error(error);
     options->ca_text = ca;
+    options->ticket_text = ticket;
     options->state_key_text = key;
     if (rf_image_customize(options, &error) < 0)
         return rf_say_error(error);
-    const bool more = options->ca || options->state_key || options->kernel_arguments;
+    const bool more = options->ca || options->state_key || ticket || options->kernel_arguments;
     const char *what = options->profile_url ? "fetches its profile from a URL"
                        : options->profile   ? "contains its profile"
                        : more               ? "has no profile"
@@ -67,6 +72,8 @@ static int customize(struct rf_customize_options *options)
         printf("the ISO contains the key from %s: anyone with this ISO and the file at node.restore.url can "
                "impersonate the node; delete both after the installation\n",
                options->state_key);
+    if (ticket)
+        puts("the ISO contains a cluster ticket: keep it private until the node has joined");
     return RF_OK;
 }
 
@@ -121,7 +128,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
         return rf_say_usage(self, "expected one ISO and one of --profile-url, --profile or --reset");
     options.iso = words[0];
     if (!options.profile)
-        return customize(&options);
+        return customize(&options, given.ticket, NULL);
     rf_autoprofile rf_profile *profile = NULL;
     int code = rf_command_profile(options.profile, true, &profile);
     if (code != RF_OK)
@@ -129,13 +136,13 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     options.profile_text = profile->text;
     options.profile_size = strlen(profile->text);
     options.profile_node_id = profile->node.id;
-    return customize(&options);
+    return customize(&options, given.ticket, profile);
 }
 
 const struct rf_subcommand rf_cmd_image_customize = {
     .name = "image customize",
     .usage = "--profile-url URL | --profile FILE | --reset [--ca FILE] [--state-key FILE] [--kernel-arguments WORDS] "
-             "[--ip SPEC] [--ip6 SPEC] [--nameserver LIST] [--output COPY] ISO",
+             "[--ip SPEC] [--ip6 SPEC] [--nameserver LIST] [--ticket FILE] [--output COPY] ISO",
     .summary = "embed a profile or a profile URL in an existing ISO",
     .options = known,
     .help = "Exit status 1: the profile is invalid; nothing was written.\n"

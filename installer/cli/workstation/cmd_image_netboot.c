@@ -89,6 +89,8 @@ static void summarize(const rf_netboot *boot, const char *directory, const struc
         printf("initrd.img contains the profile%s: restrict who can download it.\n", region->profile ? "" : "'s URL");
     if (region->state_key)
         puts("initrd.img contains the key for node.restore: delete the file after the installation.");
+    if (region->ticket)
+        puts("initrd.img contains a cluster ticket: keep the file private until the node has joined.");
     if (!(mode & S_IROTH))
         printf("initrd.img has the ISO's mode %04o: give the web server read access.\n", mode);
 }
@@ -102,7 +104,7 @@ static int export_files(const char *iso, const char *directory, const struct opt
         return -1;
     struct stat status;
     mode_t mode = 0644;
-    if (region.profile || region.profile_url || region.state_key)
+    if (region.profile || region.profile_url || region.state_key || region.ticket)
         mode = stat(iso, &status) == 0 ? status.st_mode & 0644 : 0600;
     umask(022); /* the web server must be able to enter the directory */
     if (rf_make_dirs(directory, 0755, err) < 0 || publish(boot, directory, "initrd.img", mode, write_initrd, err) < 0 ||

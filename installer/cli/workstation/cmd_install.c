@@ -26,6 +26,7 @@ static const struct rf_option known[] = {
                    "use these kernel arguments (ip=, vlan=, …) instead of the server's settings"),
     RF_OPTION_TEXT(struct rf_remote_options, timeout, "timeout", "SECONDS",
                    "wait this long for each boot or lost connection (default: 900)"),
+    RF_OPTION_TEXT(struct rf_remote_options, ticket, "ticket", "FILE", "join a cluster with this ticket at first boot"),
     RF_OPTION_FLAG(struct rf_remote_options, no_wait, "no-wait", "exit without waiting for the node to boot"),
     {0}};
 
