@@ -335,8 +335,12 @@ int rf_node_plan(const rf_profile *profile, const json_t *facts, const char *rec
     size_t before = problems->count;
     rf_handover_check(profile, problems);
     rf_autonodemodel rf_node_model *model = rf_node_model_new(profile, facts, &options, problems);
-    if (!model || problems->count > before)
-        return rf_fail(err, RF_BAD_PROFILE, "the profile's guests or admins are invalid");
+    if (!model || problems->count > before) {
+        rf_autofree char *text = rf_problems_text(problems);
+        const size_t length = strlen(text);
+        return rf_fail(err, RF_BAD_PROFILE, "the profile conflicts with this node's state or recipes:\n%.*s",
+                       (int)(length ? length - 1 : 0), text);
+    }
     rf_node_plan_add(model, facts, plan);
     *ret_model = RF_STEAL(model);
     return 0;

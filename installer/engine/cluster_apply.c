@@ -84,15 +84,9 @@ static int validate(const rf_profile *profile, const struct rf_site_options *opt
     rf_automachine rf_machine *machine = NULL;
     rf_autoproblems rf_problems problems = {0};
     rf_autosite struct rf_site *site = NULL;
-    rf_autoerror rf_error *error = NULL;
-    if (rf_read_machine(NULL, &machine, err) < 0)
+    if (rf_read_machine(NULL, &machine, err) < 0 || rf_site_new(profile, machine, options, &site, &problems, err) < 0)
         return -1;
-    rf_site_new(profile, machine, options, &site, &problems, &error);
-    if (problems.count)
-        return rf_fail_problems(err, error ? rf_error_code(error) : RF_BAD_MACHINE, &problems);
-    if (error && err)
-        *err = RF_STEAL(error);
-    return site ? 0 : -1;
+    return problems.count ? rf_fail_problems(err, RF_BAD_MACHINE, &problems) : 0;
 }
 
 /* Activating the bundle has merged the shared sections into the stored profile, and saved the former one. */
