@@ -24,6 +24,7 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests/lab"))
 
 import guests  # noqa: E402
+import join  # noqa: E402
 import levels  # noqa: E402
 from richtfest_lab import host  # noqa: E402
 from richtfest_lab.errors import LabError  # noqa: E402
@@ -242,8 +243,12 @@ def rows_levels(table, _options, folder):
     levels.rows(table, f"{folder}/levels", os.environ.get("RF_ISO") or ISO)
 
 
+def rows_join(table, _options, _folder):
+    join.rows(table.add)
+
+
 ROWS = {"run": rows_run, "build": rows_build, "iso": rows_iso, "install": rows_install, "levels": rows_levels, "memory": rows_memory,
-        "guests": rows_guests}
+        "guests": rows_guests, "join": rows_join}
 
 
 def write_page(table):
