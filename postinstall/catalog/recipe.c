@@ -17,7 +17,7 @@ static void read_recipe(rf_recipe *recipe, const struct rf_reader *root)
                     "minimums", "settings", "secrets", "directory", "serves", "zone", "ports", "publish", "configure",
                     "backup", "health", "fetch", "machine");
     if (rf_reader_integer(root, "recipe", 0, UINT32_MAX) != 1)
-        rf_reader_problem(root, "recipe", "this program reads recipes of version 1; write 'recipe: 1'");
+        rf_reader_problem(root, "recipe", "only recipe format version 1 is supported; set 'recipe: 1'");
     recipe->title = rf_strdup(rf_reader_string(root, "title", true));
     rf_recipe_read_image(recipe, root);
     rf_recipe_read_settings(recipe, root);
@@ -35,7 +35,7 @@ rf_recipe *rf_recipe_parse(const char *file, const char *directory, const char *
         return NULL;
     struct rf_reader root = {.file = file, .problems = problems, .node = document};
     if (document->kind != RF_NODE_MAP) {
-        rf_reader_problem(&root, NULL, "a mapping (key: value) is expected here");
+        rf_reader_problem(&root, NULL, "expected a mapping (key: value)");
         return NULL;
     }
     rf_autorecipe rf_recipe *recipe = rf_alloc(sizeof(*recipe));

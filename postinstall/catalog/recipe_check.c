@@ -55,7 +55,8 @@ static bool known_recipe(const struct check *check, const char *recipes_dir)
     if (!known && near)
         problem(check, "recipe", "there is no recipe '%s'; did you mean '%s'?", check->guest->recipe, near);
     else if (!known)
-        problem(check, "recipe", "there is no recipe '%s'; there are: %s", check->guest->recipe, all ? all : "none");
+        problem(check, "recipe", "there is no recipe '%s'; available recipes: %s", check->guest->recipe,
+                all ? all : "none");
     json_decref(names);
     return known;
 }
@@ -65,14 +66,14 @@ static void check_size(const struct check *check, const char *key, uint64_t aske
     if (asked == 0 || asked >= minimum)
         return;
     rf_autofree char *has = rf_size_text_versus(asked, minimum), *needs = rf_size_text_versus(minimum, asked);
-    problem(check, key, "%s is too little for '%s'; give it %s or more", has, check->guest->recipe, needs);
+    problem(check, key, "%s is too little for '%s'; the minimum is %s", has, check->guest->recipe, needs);
 }
 
 static void check_sizes(const struct check *check, const rf_recipe *recipe)
 {
     if (check->guest->cores && check->guest->cores < recipe->minimums.cores)
-        problem(check, "cores", "%u is too little for '%s'; give it %u or more", check->guest->cores,
-                check->guest->recipe, recipe->minimums.cores);
+        problem(check, "cores", "%u is too few for '%s'; the minimum is %u", check->guest->cores, check->guest->recipe,
+                recipe->minimums.cores);
     check_size(check, "memory", check->guest->memory, recipe->minimums.memory);
     check_size(check, "disk", check->guest->disk, recipe->minimums.disk);
 }
@@ -118,8 +119,7 @@ static void say_missing(const struct check *check, const struct rf_recipe_settin
     const char *first = json_string_value(json_array_get(setting->choices, 0));
     const char *example = first ? first : setting->type->example;
     rf_autofree char *path = rf_format("settings.%s", setting->name);
-    problem(check, path, "this setting is missing (%s); write for example '%s: %s'", setting->title, setting->name,
-            example);
+    problem(check, path, "this setting is required (%s); for example '%s: %s'", setting->title, setting->name, example);
 }
 
 static void check_settings(const struct check *check, const rf_recipe *recipe)
@@ -149,7 +149,7 @@ static void check_derived(const struct check *check, const rf_recipe *recipe)
         rf_autofree char *wrong = rf_setting_wrong(setting, value);
         rf_autofree char *path = rf_format("settings.%s", setting->name);
         if (wrong)
-            problem(check, path, "its default, made from %s, does not do: %s", setting->first_label_of, wrong);
+            problem(check, path, "the default derived from %s is invalid: %s", setting->first_label_of, wrong);
     }
 }
 

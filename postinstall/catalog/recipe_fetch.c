@@ -35,7 +35,7 @@ static void check_choices(const rf_recipe *recipe, const struct rf_reader *at, c
     const struct rf_recipe_setting *setting = name ? rf_recipe_setting_named(recipe, name) : NULL;
     const size_t known = setting ? (size_t)offers(setting, one) + (size_t)offers(setting, other) : 0;
     if (setting && known != json_array_size(setting->choices))
-        rf_reader_problem(at, key, "the setting '%s' may offer %s and %s, and nothing else", name, one, other);
+        rf_reader_problem(at, key, "the setting '%s' may only have the choices %s and %s", name, one, other);
 }
 
 void rf_recipe_read_fetch(rf_recipe *recipe, const struct rf_reader *root)
@@ -100,7 +100,7 @@ void rf_recipe_check_machine(const rf_recipe *recipe, const json_t *settings,
 {
     const struct machine machine = machine_of(recipe, settings);
     if (machine.tpm && !machine.uefi && recipe->machine.tpm)
-        problem(data, recipe->machine.tpm, "systems that want a TPM want UEFI too; write 'firmware: uefi' beside it");
+        problem(data, recipe->machine.tpm, "a TPM requires UEFI; also set 'firmware: uefi'");
 }
 
 static bool wanted(const struct rf_recipe_probe *probe, const json_t *settings)

@@ -40,8 +40,9 @@ static void check_template(const struct folder *folder)
     else if (strncmp(text + strlen(JINJA), "#cloud-config\n", 14) != 0)
         rf_problem_at(folder->problems, path, 2, 1, NULL, "the second line must be '#cloud-config'");
     if (!strstr(text, "ds.meta_data.richtfest"))
-        rf_problem_at(folder->problems, path, 0, 0, NULL,
-                      "it never uses ds.meta_data.richtfest, so the guest would not learn who it is");
+        rf_problem_at(
+            folder->problems, path, 0, 0, NULL,
+            "the template never uses ds.meta_data.richtfest, so the guest would not receive its configuration");
 }
 
 static void check_program(const struct folder *folder, const char *program, const char *key)
@@ -51,10 +52,10 @@ static void check_program(const struct folder *folder, const char *program, cons
     if (strncmp(program, PROGRAMS, strlen(PROGRAMS)) != 0 || strncmp(program + strlen(PROGRAMS), "guest", 5) == 0)
         return;
     if (stat(path, &status) < 0)
-        rf_problem_at(folder->problems, path, 0, 0, NULL, "this program is named by %s and is not there", key);
+        rf_problem_at(folder->problems, path, 0, 0, NULL, "this program is referenced by %s but does not exist", key);
     else if (!S_ISREG(status.st_mode) || !(status.st_mode & S_IXUSR))
-        rf_problem_at(folder->problems, path, 0, 0, NULL, "this program is named by %s and can't be executed; chmod +x",
-                      key);
+        rf_problem_at(folder->problems, path, 0, 0, NULL,
+                      "this program is referenced by %s but is not executable; run chmod +x", key);
 }
 
 static void check_argv(const struct folder *folder, const json_t *argv, const char *key)
@@ -88,7 +89,7 @@ static void check_units(const struct folder *folder)
         const char *name = json_string_value(unit);
         rf_autofree char *file = rf_format(UNITS "%s", name), *path = path_of(folder, file);
         if (strncmp(name, own, strlen(own)) == 0 && !rf_exists(path))
-            rf_problem_at(folder->problems, path, 0, 0, NULL, "this unit is named by image.enable and is not there");
+            rf_problem_at(folder->problems, path, 0, 0, NULL, "this unit is listed in image.enable but does not exist");
     }
 }
 
@@ -104,7 +105,7 @@ static void check_modes(const struct folder *folder, int directory, const char *
             continue;
         bool sticky = S_ISDIR(status.st_mode) && (status.st_mode & S_ISVTX);
         if ((status.st_mode & S_IWOTH) && !sticky)
-            rf_problem_at(folder->problems, path, 0, 0, NULL, "everybody may write it; chmod o-w");
+            rf_problem_at(folder->problems, path, 0, 0, NULL, "world-writable; run chmod o-w");
         if (!S_ISDIR(status.st_mode))
             continue;
         int below = openat(dirfd(entries), entry->d_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -117,7 +118,7 @@ static void check_name(const struct folder *folder)
 {
     rf_autofree char *wrong = rf_pattern_check(&rf_pattern_recipe, folder->recipe->name);
     if (wrong)
-        rf_problem_at(folder->problems, folder->recipe->directory, 0, 0, NULL, "the folder's name: %s", wrong);
+        rf_problem_at(folder->problems, folder->recipe->directory, 0, 0, NULL, "invalid directory name: %s", wrong);
 }
 
 /* "." and "x/" are folders too: the name is that of the real one. */

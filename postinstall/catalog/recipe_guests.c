@@ -42,20 +42,21 @@ static void check_directory(const struct together *all, size_t index)
     const char *example = some_directory(all);
     rf_autofree char *path = rf_format("guests[%zu].directory", index);
     if (!guest->directory && recipe->wants_directory == RF_DIRECTORY_REQUIRED) {
-        rf_profile_problem(all->profile, all->problems, path, "'%s' needs one; write for example `directory: %s`",
-                           recipe->name, example ? example : "dc1");
+        rf_profile_problem(all->profile, all->problems, path,
+                           "'%s' requires a domain controller; for example `directory: %s`", recipe->name,
+                           example ? example : "dc1");
         return;
     }
     size_t named = guest->directory ? index_of(all->profile, guest->directory) : all->profile->guests_count;
     if (named == all->profile->guests_count || !all->recipes[named])
         return; /* none, or the profile's own rules have said that it is unknown */
     if (recipe->wants_directory == RF_DIRECTORY_NONE)
-        rf_profile_problem_key(all->profile, all->problems, path, "'%s' has no use for a directory; leave it out",
-                               recipe->name);
+        rf_profile_problem_key(all->profile, all->problems, path,
+                               "'%s' does not use a domain controller; remove this key", recipe->name);
     else if (!all->recipes[named]->serves_directory)
         rf_profile_problem(all->profile, all->problems, path,
-                           example ? "\"%s\" (%s) is no directory; write for example `%s`"
-                                   : "\"%s\" (%s) is no directory, and no guest of this profile is one%s",
+                           example ? "\"%s\" (%s) is not a domain controller; use for example `%s`"
+                                   : "\"%s\" (%s) is not a domain controller, and this profile has none%s",
                            guest->directory, all->recipes[named]->name, example ? example : "");
 }
 
@@ -95,13 +96,12 @@ static void check_machine_name(const struct together *all, size_t index)
     rf_autofree char *domain = domain_of(all, directory);
     if (strlen(name) > NETBIOS_MAX && directory == index)
         rf_profile_problem(all->profile, all->problems, path,
-                           "\"%s\" has %zu characters; machines of a directory have at most %d (NetBIOS)", name,
+                           "\"%s\" has %zu characters; names of domain members may have at most %d (NetBIOS)", name,
                            strlen(name), NETBIOS_MAX);
     if (domain && strcasecmp(domain, name) == 0)
         rf_profile_problem(
             all->profile, all->problems, path,
-            "\"%s\" is the short name of the domain itself (guests[%zu]); a machine of that domain needs "
-            "another one",
+            "\"%s\" is the NetBIOS name of the domain (guests[%zu]); a machine in that domain needs a different name",
             name, directory);
 }
 
@@ -129,7 +129,7 @@ static void say_no_group(const struct together *all, size_t index, size_t direct
 {
     rf_autofree char *path = rf_format("guests[%zu].settings." GROUP, index);
     rf_autofree char *advice = near ? rf_format("did you mean \"%s\"?", near)
-                                    : rf_format("write it into guests[%zu].settings.groups too", directory);
+                                    : rf_format("also add it to guests[%zu].settings.groups", directory);
     rf_profile_problem(all->profile, all->problems, path, "%s has no group \"%s\", so nobody could log in; %s",
                        all->profile->guests[directory].name, group, advice);
 }
@@ -180,7 +180,7 @@ static void check_own(const struct together *all, size_t index, const char *(*se
         if (!other || strcasecmp(other, value) != 0)
             continue;
         rf_profile_problem(all->profile, all->problems, path,
-                           "%s is also guests[%zu]'s; each guest needs %s of its own", value, i, what);
+                           "%s is already used by guests[%zu]; each guest needs %s of its own", value, i, what);
         return;
     }
 }
@@ -205,11 +205,10 @@ static void check_users(const struct together *all, size_t index)
             const char *name = rf_json_string(json_array_get(users, k), "name");
             rf_autofree char *path = rf_format("guests[%zu].settings.%s[%zu].name", index, setting->name, k);
             if (is_admin(all->profile, name))
-                rf_profile_problem(
-                    all->profile, all->problems, path,
-                    "%s is an admin of the node (node.admins), who is root in every guest, and a user of "
-                    "that name would be, too; give one of them another name",
-                    name);
+                rf_profile_problem(all->profile, all->problems, path,
+                                   "%s is a node admin (node.admins) with root access to every guest, which a user of "
+                                   "the same name would also get; rename one of them",
+                                   name);
         }
     }
 }
@@ -241,9 +240,8 @@ static void check_peers_names(const struct together *all, size_t index)
         rf_autofree char *path = rf_format("guests[%zu].settings.%s", index, published(all->recipes[index]));
         rf_profile_problem(
             all->profile, all->problems, path,
-            "%s lies in the domain of %s (%s), which the VPN's peers ask for names and which would not lead "
-            "them to the node; write a name outside of it, or give a new domain one of its own (for "
-            "example AD.%s)",
+            "%s is inside the DNS domain of %s (%s), which VPN peers query and which would not resolve it to the node; "
+            "choose a name outside that domain, or use a subdomain for a new domain (for example AD.%s)",
             host, all->profile->guests[i].name, theirs, theirs);
         return;
     }
@@ -256,7 +254,7 @@ static void check_cores(const struct together *all, size_t index)
     rf_autofree char *path = rf_format("guests[%zu].cores", index);
     if (all->profile->requires.cores && cores > all->profile->requires.cores)
         rf_profile_problem(all->profile, all->problems, path,
-                           "%u are more than the machine must have (requires.cores: %u)", cores,
+                           "%u is more cores than the machine is required to have (requires.cores: %u)", cores,
                            all->profile->requires.cores);
 }
 
@@ -268,17 +266,17 @@ static void check_place(const struct together *all, const struct rf_subnet *subn
     rf_autofree char *first = rf_subnet_dhcp_first(subnet), *last = rf_subnet_dhcp_last(subnet);
     for (size_t i = 0; !address && i < profile->guests_count; i++)
         if (profile->guests[i].address && strcmp(profile->guests[i].address, own) == 0)
-            rf_profile_problem(profile, all->problems, path,
-                               "its place in the list gives it %s, which guests[%zu] has; write an address here too",
-                               own, i);
+            rf_profile_problem(
+                profile, all->problems, path,
+                "this guest's position in the list gives it %s, which guests[%zu] already has; set an address here too",
+                own, i);
     if (!address && index == rf_subnet_guests_max(subnet)) /* the first without room says it for all */
         rf_profile_problem(profile, all->problems, "network.guests.subnet",
-                           "%s has room for %zu guests and the profile has %zu; choose a larger subnet",
+                           "%s has addresses for %zu guests, but the profile has %zu; choose a larger subnet",
                            profile->network.guests.subnet, rf_subnet_guests_max(subnet), profile->guests_count);
     if (address && rf_subnet_in_dhcp(subnet, address))
-        rf_profile_problem(profile, all->problems, path,
-                           "%s may be given to somebody else: DHCP has %s to %s; write a lower one", address, first,
-                           last);
+        rf_profile_problem(profile, all->problems, path, "%s is inside the DHCP range %s to %s; choose a lower address",
+                           address, first, last);
 }
 
 static void check_addresses(const struct together *all)
@@ -289,7 +287,7 @@ static void check_addresses(const struct together *all)
         rf_subnet_parse(all->profile->network.guests.subnet, &subnet, &why) < 0) {
         rf_autofree char *text = rf_error_text(why);
         rf_profile_problem(all->profile, all->problems, "network.guests.subnet", "%s",
-                           text ? text : "guests need a network; write for example 'subnet: 10.20.0.0/24'");
+                           text ? text : "guests need a network; for example 'subnet: 10.20.0.0/24'");
         return;
     }
     for (size_t i = 0; i < all->profile->guests_count; i++)
@@ -311,7 +309,7 @@ void rf_recipe_check_together(const rf_profile *profile, const rf_recipe *const 
         check_group(&all, i);
         check_users(&all, i);
         check_peers_names(&all, i);
-        check_own(&all, i, published, "a published name");
+        check_own(&all, i, published, "a public hostname");
         check_own(&all, i, zone, "a zone");
     }
 }

@@ -22,7 +22,7 @@ static void read_machine(rf_recipe *recipe, const struct rf_reader *root)
     recipe->uefi = rf_reader_word(root, "firmware", firmwares, RF_COUNT(firmwares), 0) == 1;
     recipe->tpm = rf_reader_boolean(root, "tpm", false);
     if (recipe->tpm && !recipe->uefi)
-        rf_reader_problem(root, "tpm", "systems that want a TPM want UEFI too; write 'firmware: uefi'");
+        rf_reader_problem(root, "tpm", "a TPM requires UEFI; set 'firmware: uefi'");
 }
 
 void rf_recipe_read_image(rf_recipe *recipe, const struct rf_reader *root)
@@ -33,7 +33,7 @@ void rf_recipe_read_image(rf_recipe *recipe, const struct rf_reader *root)
     if (!at.node && !fetched)
         rf_reader_problem(root, NULL, "the key 'image' is missing");
     else if (at.node && fetched)
-        rf_reader_problem(root, "fetch", "a guest's image is built or fetched, not both; leave out 'image' or 'fetch'");
+        rf_reader_problem(root, "fetch", "an image is either built or downloaded; remove 'image' or 'fetch'");
     else if (at.node)
         recipe->image = rf_strdup(rf_reader_string(&at, "file", true));
     recipe->image_packages = rf_reader_strings(&at, "packages");
@@ -44,17 +44,17 @@ void rf_recipe_read_image(rf_recipe *recipe, const struct rf_reader *root)
     recipe->artefacts = rf_reader_strings(root, "artefacts");
     recipe->more_artefacts = rf_reader_strings(root, "more_artefacts");
     if (!rf_reader_boolean(&at, "overlay", true))
-        rf_reader_problem(&at, "overlay", "every recipe's image is an overlay; leave it out");
+        rf_reader_problem(&at, "overlay", "every recipe's image is an overlay; remove this key");
     if (recipe->image && (strchr(recipe->image, '/') || recipe->image[0] == '.'))
         rf_reader_problem(&at, "file", "'%s' must be a plain file name", recipe->image);
     read_machine(recipe, root);
     recipe->defaults = read_size(root, "defaults");
     recipe->minimums = read_size(root, "minimums");
     if (recipe->defaults.memory == 0 || recipe->defaults.disk == 0)
-        rf_reader_problem(root, "defaults", "memory and disk are needed");
+        rf_reader_problem(root, "defaults", "memory and disk are required");
     else if (recipe->defaults.memory < recipe->minimums.memory || recipe->defaults.disk < recipe->minimums.disk ||
              recipe->defaults.cores < recipe->minimums.cores)
-        rf_reader_problem(root, "defaults", "they are below the minimums");
+        rf_reader_problem(root, "defaults", "the defaults are below the minimums");
 }
 
 void rf_recipe_free_image(rf_recipe *recipe)

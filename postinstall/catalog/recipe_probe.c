@@ -36,7 +36,8 @@ static void read_secret(const rf_recipe *recipe, struct rf_recipe_probe *probe, 
     probe->of_directory = strncmp(name, OF_DIRECTORY, strlen(OF_DIRECTORY)) == 0;
     probe->secret = rf_strdup(name + (probe->of_directory ? strlen(OF_DIRECTORY) : 0));
     if (probe->of_directory && recipe->wants_directory == RF_DIRECTORY_NONE)
-        rf_reader_problem(at, "secret", "this guest has no directory; write 'directory: optional' or 'required'");
+        rf_reader_problem(at, "secret",
+                          "this recipe uses no domain controller; set 'directory: optional' or 'required'");
     if (!probe->of_directory && !rf_recipe_secret_named(recipe, name))
         rf_reader_problem(at, "secret", "there is no secret '%s'", name);
 }
@@ -58,14 +59,15 @@ static void read_http(struct rf_recipe_probe *probe, const struct rf_reader *at)
     if (probe->path && probe->path[0] != '/')
         rf_reader_problem(at, "path", "'%s' must begin with a slash", probe->path);
     if (probe->via_proxy && probe->port)
-        rf_reader_problem(at, "port", "people come to the proxy by HTTPS: without `port`, or `via: guest`");
+        rf_reader_problem(at, "port",
+                          "the reverse proxy is always probed over HTTPS; remove `port`, or set `via: guest`");
 }
 
 static void check_name(const rf_recipe *recipe, const struct rf_recipe_probe *probe, const struct rf_reader *at)
 {
     for (size_t i = 0; i + 1 < recipe->probes_count; i++)
         if (probe->name && recipe->probes[i].name && strcmp(recipe->probes[i].name, probe->name) == 0)
-            rf_reader_problem(at, "name", "there is another probe '%s'", probe->name);
+            rf_reader_problem(at, "name", "duplicate probe name '%s'", probe->name);
 }
 
 /* `when: {SETTING: VALUE}` */
@@ -75,7 +77,7 @@ static void read_when(const rf_recipe *recipe, struct rf_recipe_probe *probe, co
     if (!when.node)
         return;
     if (!rf_reader_entry(&when, 0, &entry) || when.node->count != 1 || entry.node->kind != RF_NODE_TEXT) {
-        rf_reader_problem(at, "when", "one setting and its value are wanted here: {health: agent}");
+        rf_reader_problem(at, "when", "expected one setting and its value, for example {health: agent}");
         return;
     }
     probe->when = rf_strdup(entry.node->key);
@@ -100,7 +102,7 @@ static void read_probe(rf_recipe *recipe, const struct rf_reader *at)
     read_http(probe, at);
     if (type && !probe->ops) {
         rf_autofree char *names = rf_probe_names();
-        rf_reader_problem(at, "type", "unknown probe '%s'; there are %s", type, names);
+        rf_reader_problem(at, "type", "unknown probe '%s'; valid types: %s", type, names);
     }
     check_keys(probe, at);
     check_name(recipe, probe, at);
@@ -122,7 +124,7 @@ void rf_recipe_read_health(rf_recipe *recipe, const struct rf_reader *root)
         read_probe(recipe, &at);
     if (recipe->probes_count == 0)
         rf_reader_problem(root, "health",
-                          "a recipe needs at least one probe: nobody could say whether the guest works");
+                          "a recipe needs at least one probe to determine whether the guest is healthy");
 }
 
 void rf_recipe_free_probe(struct rf_recipe_probe *probe)

@@ -21,8 +21,8 @@ static unsigned read_audience(const struct rf_reader *at, const rf_node *node)
     for (size_t i = 0; i < RF_COUNT(audiences); i++)
         if (node->kind == RF_NODE_TEXT && strcmp(audiences[i].word, node->text) == 0)
             return audiences[i].to;
-    rf_reader_problem(at, "to", "'%s' is not known here; write members, guests or vpn",
-                      node->kind == RF_NODE_TEXT ? node->text : "a list in a list");
+    rf_reader_problem(at, "to", "unknown value '%s'; use members, guests or vpn",
+                      node->kind == RF_NODE_TEXT ? node->text : "a nested list");
     return 0;
 }
 
@@ -74,9 +74,10 @@ static void read_port(rf_recipe *recipe, const struct rf_reader *at)
     if (at->node->kind == RF_NODE_MAP && !rf_node_child(at->node, "protocol"))
         rf_reader_problem(at, NULL, "the key 'protocol' is missing");
     if (!range || !rf_port_range_parse(range, &port->port, &port->last))
-        rf_reader_problem(at, "port", "a port from 1 to 65535 is needed, or an ascending range such as 50000-50127");
+        rf_reader_problem(at, "port", "expected a port from 1 to 65535, or an ascending range such as 50000-50127");
     if ((port->to & RF_TO_MEMBERS) && !recipe->serves_directory)
-        rf_reader_problem(at, "to", "only a directory has members; write 'serves: directory', or guests or vpn here");
+        rf_reader_problem(at, "to",
+                          "only a domain controller has members; set 'serves: directory', or use guests or vpn here");
 }
 
 static void read_publish(rf_recipe *recipe, const struct rf_reader *root)
@@ -96,7 +97,7 @@ static void read_publish(rf_recipe *recipe, const struct rf_reader *root)
     if (recipe->publish.host && (!host || !host->type || strcmp(host->type->name, "host") != 0))
         rf_reader_problem(&at, "host", "there is no setting '%s' of type host", recipe->publish.host);
     if (recipe->publish.port == 0)
-        rf_reader_problem(&at, "port", "a port from 1 to 65535 is needed");
+        rf_reader_problem(&at, "port", "expected a port from 1 to 65535");
 }
 
 static void read_directory(rf_recipe *recipe, const struct rf_reader *root)
@@ -109,9 +110,11 @@ static void read_directory(rf_recipe *recipe, const struct rf_reader *root)
     if (recipe->zone && !rf_recipe_setting_named(recipe, recipe->zone))
         rf_reader_problem(root, "zone", "there is no setting '%s'", recipe->zone);
     if (recipe->serves_directory && !recipe->zone)
-        rf_reader_problem(root, "serves", "a directory answers DNS for its zone; name the setting by 'zone'");
+        rf_reader_problem(
+            root, "serves",
+            "a domain controller serves DNS for its zone; set 'zone' to the setting that holds the zone name");
     if (recipe->serves_directory && recipe->wants_directory != RF_DIRECTORY_NONE)
-        rf_reader_problem(root, "directory", "a directory is no member of another one here");
+        rf_reader_problem(root, "directory", "a domain controller cannot be a member of another domain");
 }
 
 static void read_backup(rf_recipe *recipe, const struct rf_reader *root)
@@ -124,10 +127,10 @@ static void read_backup(rf_recipe *recipe, const struct rf_reader *root)
     for (size_t i = 0; i < json_array_size(recipe->backup.paths); i++) {
         const char *path = json_string_value(json_array_get(recipe->backup.paths, i));
         if (path[0] != '/')
-            rf_reader_problem(&at, "paths", "'%s' is no absolute path", path);
+            rf_reader_problem(&at, "paths", "'%s' is not an absolute path", path);
     }
     if (json_array_size(recipe->backup.quiesce) && json_array_size(recipe->backup.thaw) == 0)
-        rf_reader_problem(&at, "quiesce", "what is held still must be let go again; write 'thaw' too");
+        rf_reader_problem(&at, "quiesce", "'quiesce' requires 'thaw' to resume the service");
 }
 
 void rf_recipe_read_service(rf_recipe *recipe, const struct rf_reader *root)

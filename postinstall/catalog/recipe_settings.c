@@ -43,21 +43,21 @@ static void read_parameters(struct rf_recipe_setting *setting, const struct rf_r
     setting->groups = rf_strdup(rf_reader_string(at, "groups", false));
     setting->more_groups = rf_reader_strings(at, "more_groups");
     if (setting->min > setting->max)
-        rf_reader_problem(at, "max", "it is smaller than min");
+        rf_reader_problem(at, "max", "max is smaller than min");
     if (choice && json_array_size(setting->choices) == 0)
         rf_reader_problem(at, NULL, "a choice needs 'choices', a list of words");
     if (!choice && json_array_size(setting->choices))
-        rf_reader_problem(at, "choices", "only a setting of type choice has them");
+        rf_reader_problem(at, "choices", "only a setting of type choice has 'choices'");
     if (dial != (json_array_size(setting->places) > 0))
         rf_reader_problem(at, dial ? NULL : "places",
-                          dial ? "a setting of type dial needs 'places', the number's first"
-                               : "only a setting of type dial has them");
+                          dial ? "a setting of type dial needs 'places', with the placeholder for the number first"
+                               : "only a setting of type dial has 'places'");
     if (!integer && (setting->min || setting->max != INT_MAX))
         rf_reader_problem(at, "min", "only a setting of type integer has min and max");
     if (!accounts && setting->groups)
-        rf_reader_problem(at, "groups", "only a setting of type accounts has it");
+        rf_reader_problem(at, "groups", "only a setting of type accounts has 'groups'");
     if (!accounts && setting->type != &rf_setting_names && json_array_size(setting->more_groups))
-        rf_reader_problem(at, "more_groups", "only settings of the types accounts and names have it");
+        rf_reader_problem(at, "more_groups", "only settings of type accounts or names have 'more_groups'");
 }
 
 /* Where a problem of a default is told. */
@@ -74,7 +74,7 @@ static void read_default(struct rf_recipe_setting *setting, const struct rf_read
     if (setting->fallback && setting->type)
         rf_setting_check(&check, setting->fallback);
     if (setting->fallback && setting->required)
-        rf_reader_problem(at, "required", "a setting with a default is not required");
+        rf_reader_problem(at, "required", "a setting with a default cannot be required");
 }
 
 static void read_setting(rf_recipe *recipe, const char *name, const struct rf_reader *at)
@@ -91,7 +91,7 @@ static void read_setting(rf_recipe *recipe, const char *name, const struct rf_re
     setting->first_label_of = rf_strdup(rf_reader_string(at, "first_label_of", false));
     if (type && !setting->type) {
         rf_autofree char *names = rf_setting_type_names();
-        rf_reader_problem(at, "type", "unknown type '%s'; there are %s", type, names);
+        rf_reader_problem(at, "type", "unknown type '%s'; valid types: %s", type, names);
     }
     read_parameters(setting, at);
     read_default(setting, at);
@@ -136,17 +136,19 @@ static void read_secret(rf_recipe *recipe, const char *name, const struct rf_rea
     if (secret->at_least && (!least || strcmp(least->type ? least->type->name : "", "integer") != 0))
         rf_reader_problem(at, "at_least", "there is no setting '%s' of type integer", secret->at_least);
     else if (least && least->max > SECRET_MAX)
-        rf_reader_problem(at, "at_least", "'%s' may ask for more than %d characters; give it a 'max'", secret->at_least,
-                          SECRET_MAX);
+        rf_reader_problem(at, "at_least", "'%s' could require more than %d characters; give it a 'max'",
+                          secret->at_least, SECRET_MAX);
     if (secret->each && secret->keep)
-        rf_reader_problem(at, "keep", "people's passwords do not stay on the node");
+        rf_reader_problem(at, "keep", "users' passwords cannot be kept on the node");
     if (secret->length < SECRET_MIN)
-        rf_reader_problem(at, "length", "a password shorter than %d characters is none", SECRET_MIN);
+        rf_reader_problem(at, "length", "a password must have at least %d characters", SECRET_MIN);
     if (!good_secret_name(name))
-        rf_reader_problem(at, NULL, "a secret's name has lower-case letters, digits and '_', the first a letter");
+        rf_reader_problem(
+            at, NULL, "a secret's name must start with a letter and contain only lower-case letters, digits and '_'");
     for (size_t i = 0; i < RF_COUNT(taken); i++)
         if (strcmp(name, taken[i]) == 0)
-            rf_reader_problem(at, NULL, "the node itself hands a secret of this name in; choose another one");
+            rf_reader_problem(at, NULL,
+                              "this name is reserved for a secret that the node provides; choose another name");
 }
 
 void rf_recipe_read_settings(rf_recipe *recipe, const struct rf_reader *root)

@@ -51,17 +51,17 @@ static const char *wrong_text(const json_t *value)
 {
     const char *text = json_string_value(value);
     if (!text || !*text || strlen(text) > TEXT_MAX)
-        return "is not a text of 1 to 1024 bytes";
+        return "is not a string of 1 to 1024 bytes";
     for (; *text; text++)
         if (iscntrl((unsigned char)*text))
-            return "holds a control character";
+            return "contains a control character";
     return NULL;
 }
 
 static const char *wrong_host(const json_t *value)
 {
     const char *text = json_string_value(value);
-    return text && rf_setting_is_name(text) ? NULL : "is not a full DNS name";
+    return text && rf_setting_is_name(text) ? NULL : "is not a fully qualified domain name";
 }
 
 static const char *wrong_realm(const json_t *value)
@@ -71,9 +71,9 @@ static const char *wrong_realm(const json_t *value)
         return "is not a Kerberos realm";
     for (const char *c = text; *c; c++)
         if (islower((unsigned char)*c))
-            return "must be in capital letters";
+            return "must be in upper case";
     if (strlen(text) > 6 && strcmp(text + strlen(text) - 6, ".LOCAL") == 0)
-        return "ends in .LOCAL, which mDNS has taken (RFC 6762); use a sub-domain of the company's own domain, or "
+        return "ends in .LOCAL, which is reserved for mDNS (RFC 6762); use a subdomain of the company's domain, or "
                ".INTERNAL";
     return NULL;
 }
@@ -108,7 +108,7 @@ static const char *wrong_url(const json_t *value)
 {
     const char *text = json_string_value(value);
     rf_autofree char *wrong = text ? rf_pattern_check(&rf_pattern_url, text) : NULL;
-    return !text || wrong ? "is not a whole http or https address" : NULL;
+    return !text || wrong ? "is not a complete http or https URL" : NULL;
 }
 
 static const char *wrong_sha256(const json_t *value)
@@ -124,11 +124,11 @@ static void check_integer(const struct rf_setting_check *check, const json_t *va
     json_int_t number = json_integer_value(value);
     if (!json_is_integer(value)) {
         rf_autofree char *example = rf_format("%" JSON_INTEGER_FORMAT, setting->min);
-        rf_setting_say(check, "", value, "is not a whole number", example);
+        rf_setting_say(check, "", value, "is not an integer", example);
     } else if (number < setting->min || number > setting->max) {
-        rf_autofree char *text = rf_format("%" JSON_INTEGER_FORMAT " is out of range; write %" JSON_INTEGER_FORMAT
-                                           " to %" JSON_INTEGER_FORMAT,
-                                           number, setting->min, setting->max);
+        rf_autofree char *text =
+            rf_format("%" JSON_INTEGER_FORMAT " is out of range; use %" JSON_INTEGER_FORMAT " to %" JSON_INTEGER_FORMAT,
+                      number, setting->min, setting->max);
         check->problem(check->data, "", text);
     }
 }
@@ -148,8 +148,8 @@ static void check_choice(const struct rf_setting_check *check, const json_t *val
             words[count++] = json_string_value(word);
     }
     const char *near = text ? rf_suggest(text, words, count) : NULL;
-    rf_autofree char *wrong =
-        near ? rf_format("is not known here; did you mean '%s'?", near) : rf_format("is not known here; write %s", all);
+    rf_autofree char *wrong = near ? rf_format("is not a valid choice; did you mean '%s'?", near)
+                                   : rf_format("is not a valid choice; use %s", all);
     rf_setting_say(check, "", value, wrong, NULL);
 }
 
@@ -190,14 +190,14 @@ static void check_dial(const struct rf_setting_check *check, const json_t *value
         return;
     }
     if (number && !strstr(text, number)) {
-        rf_autofree char *none = rf_format("has no %s, where the number belongs", number);
+        rf_autofree char *none = rf_format("lacks the placeholder %s for the number", number);
         rf_setting_say(check, "", value, none, example);
     }
     for (size_t length; *text; text += length ? length : 1) {
         length = place_at(text);
         if (!length || known_place(places, text, length))
             continue;
-        rf_autofree char *unknown = rf_format("holds %.*s, which nobody fills in", (int)length, text);
+        rf_autofree char *unknown = rf_format("contains the unknown placeholder %.*s", (int)length, text);
         rf_setting_say(check, "", value, unknown, example);
     }
 }
@@ -243,9 +243,8 @@ void rf_setting_say(const struct rf_setting_check *check, const char *where, con
 {
     rf_autofree char *all = value ? json_dumps(value, JSON_ENCODE_ANY) : NULL;
     rf_autofree char *shown = all ? rf_shown(all) : NULL;
-    rf_autofree char *text =
-        rf_format("%s %s%s%s%s", shown ? shown : "this", wrong, example ? "; write for example '" : "",
-                  example ? example : "", example ? "'" : "");
+    rf_autofree char *text = rf_format("%s %s%s%s%s", shown ? shown : "this", wrong, example ? "; for example '" : "",
+                                       example ? example : "", example ? "'" : "");
     check->problem(check->data, where, text);
 }
 

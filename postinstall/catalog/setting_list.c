@@ -24,12 +24,13 @@ static const char *wrong_name(const char *text, size_t length)
     if (length == 0 || length > NAME_BYTES)
         return "is not a name of 1 to 64 bytes";
     if (text[0] == ' ' || text[length - 1] == ' ' || text[length - 1] == '.')
-        return "begins or ends in a way that a name can't";
+        return "begins or ends with a character that is not allowed there";
     for (size_t i = 0; i < length; i++) {
         if (iscntrl((unsigned char)text[i]))
-            return "holds a control character";
+            return "contains a control character";
         if (strchr("\"/\\[]:;|=,+*?<>@#", text[i]))
-            return "holds one of the signs \" / \\ [ ] : ; | = , + * ? < > @ #, which a name can't have";
+            return "contains one of the characters \" / \\ [ ] : ; | = , + * ? < > @ #, which are not allowed in a "
+                   "name";
     }
     return NULL;
 }
@@ -37,14 +38,14 @@ static const char *wrong_name(const char *text, size_t length)
 static const char *wrong_one(const json_t *value)
 {
     const char *text = json_string_value(value);
-    return text ? wrong_name(text, strlen(text)) : "is not a text";
+    return text ? wrong_name(text, strlen(text)) : "is not a string";
 }
 
 static const char *wrong_path(const json_t *value)
 {
     const char *text = json_string_value(value);
     if (!text)
-        return "is not a text";
+        return "is not a string";
     for (unsigned depth = 1;; depth++) {
         size_t length = strcspn(text, "/");
         const char *wrong = wrong_name(text, length);
@@ -109,13 +110,13 @@ static const char *wrong_account(const json_t *value)
                "or digit";
     for (size_t i = 0; i < length; i++)
         if (!isalnum((unsigned char)text[i]) && !strchr("._-", text[i]))
-            return "is not an account name: it holds something else than letters, digits, dots, hyphens and "
-                   "underscores";
+            return "is not an account name: only letters, digits, dots, hyphens and underscores are allowed";
     for (size_t i = 0; i < RF_COUNT(taken); i++)
         if (strcasecmp(text, taken[i]) == 0)
-            return "is taken by the system; choose another name";
-    return strncasecmp(text, "svc-", 4) == 0 ? "begins with svc-, as the accounts of guests do; choose another name"
-                                             : NULL;
+            return "is reserved for the system; choose another name";
+    return strncasecmp(text, "svc-", 4) == 0
+               ? "begins with svc-, which is reserved for guests' service accounts; choose another name"
+               : NULL;
 }
 
 static const char *wrong_mail(const json_t *value)
@@ -159,7 +160,7 @@ static void check_members(const struct rf_setting_check *check, const char *wher
             rf_setting_say(check, at, value, wrong, members[i].example);
     }
     if (!json_object_get(user, "name"))
-        check->problem(check->data, where, "a user needs a name; write for example '" USER_EXAMPLE "'");
+        check->problem(check->data, where, "a user needs a name; for example '" USER_EXAMPLE "'");
 }
 
 /* NULL where the recipe lets users be in any group. */
@@ -191,8 +192,8 @@ static void check_groups(const struct rf_setting_check *check, const char *where
         rf_autofree char *at = rf_format("%s[%zu]", where, i);
         const char *near = rf_suggest(json_string_value(group), words, count);
         rf_autofree char *wrong =
-            near ? rf_format("is no group of settings.%s; did you mean '%s'?", check->setting->groups, near)
-                 : rf_format("is no group of settings.%s; add it there", check->setting->groups);
+            near ? rf_format("is not a group in settings.%s; did you mean '%s'?", check->setting->groups, near)
+                 : rf_format("is not a group in settings.%s; add it there", check->setting->groups);
         rf_setting_say(check, at, group, wrong, NULL);
     }
 }
@@ -210,13 +211,13 @@ static void check_account(const struct rf_setting_check *check, const json_t *us
     check_members(check, where, user);
     for (size_t i = 0; i < index; i++)
         if (same_text(name, json_object_get(json_array_get(users, i), "name"))) {
-            rf_setting_say(check, at_name, name, "is given twice; each user needs a name of his own", NULL);
+            rf_setting_say(check, at_name, name, "is given twice; user names must be unique", NULL);
             break;
         }
     for (size_t i = 0; i < json_array_size(known);
          i++) /* both are accounts of the directory, whose names are its own */
         if (same_text(name, json_array_get(known, i))) {
-            rf_setting_say(check, at_name, name, "is also the name of a group; a directory has each name once", NULL);
+            rf_setting_say(check, at_name, name, "is also the name of a group; names must be unique in a domain", NULL);
             break;
         }
     if (groups && !json_is_array(groups))

@@ -144,8 +144,8 @@ static bool at_hand(const rf_node_model *model, const json_t *artefact)
 static char *unpinned_text(const json_t *artefact)
 {
     const char *name = rf_json_string(artefact, "name");
-    return rf_format("waiting for artefact %s %s: it has no confirmed checksum, so no node fetches it; pin it "
-                     "(richtfest artefact fetch --pin %s) and build the ISO again",
+    return rf_format("waiting for artefact %s %s: it has no pinned checksum, so nodes do not download it; pin it "
+                     "(richtfest artefact fetch --pin %s) and rebuild the ISO",
                      name, or_empty(rf_json_string(artefact, "version")), name);
 }
 
@@ -161,7 +161,7 @@ char *rf_artefact_text(const json_t *artefact)
 /* Whether it is the right one that run will see: here nobody waits for a checksum. */
 static char *at_hand_text(const json_t *artefact)
 {
-    return rf_format("artefact %s %s is here; the next run takes it if its checksum is right (richtfest apply --node)",
+    return rf_format("artefact %s %s is present; the next run uses it if its checksum matches (richtfest apply --node)",
                      rf_json_string(artefact, "name"), rf_json_string(artefact, "version"));
 }
 

@@ -59,7 +59,7 @@ static bool take_by_hand(struct bringing *self)
         return false;
     const int right = rf_download_right(path, text_of(self, "sha256"), self->env, &error);
     if (right == 0)
-        rf_fail(&error, RF_FAILED, "the checksum of %s is wrong: not used", path);
+        rf_fail(&error, RF_FAILED, "checksum mismatch for %s; the file was not used", path);
     if (right <= 0) {
         note(self, error);
         return false;
@@ -93,7 +93,7 @@ static bool take_from_afar(struct bringing *self)
     if (rf_download(&download, self->env, NULL, &error) < 0) {
         rf_autofree char *left = rf_size_text(share.bytes);
         if (share.bytes < max)
-            rf_wrap(&error, "%s are left in %s beside what the other guests need", left, RF_POOL_DIR);
+            rf_wrap(&error, "only %s is free in %s after the other guests' needs", left, RF_POOL_DIR);
         note(self, error);
         return false;
     }
@@ -125,7 +125,7 @@ static void fetch_signature(const char *url, const char *to, char **ret_why)
     if (rf_fetch(&fetch, &body, &size, &error) < 0)
         *ret_why = rf_error_text(error);
     else if (!is_signature(body, size))
-        *ret_why = rf_format("what %s answers is no signature", shown);
+        *ret_why = rf_format("the response from %s is not a signature", shown);
     else if (rf_write_file(to, body, size, 0600, &error) < 0)
         *ret_why = rf_error_text(error);
 }
@@ -140,7 +140,7 @@ static int refuse(struct bringing *self)
 
 static void say_unchecked(const struct bringing *self, const char *why)
 {
-    rf_step_note(self->env, "%s: the signature of %s was not checked (%s); its checksum is right",
+    rf_step_note(self->env, "%s: the signature of %s was not checked (%s); its checksum matches",
                  self->guest->asked->name, text_of(self, "file"), why);
 }
 
@@ -246,11 +246,10 @@ static int enough_room(struct rf_step_env *env, const struct rf_node_guest *gues
         return 0;
     rf_autofree char *wanted = rf_size_text_versus(needs, share->bytes),
                      *left = rf_size_text_versus(share->bytes, needs);
-    return rf_fail(
-        err, RF_FAILED,
-        "%s: its artefacts need %s in %s for the first boot, and %s are left beside what the other guests need; "
-        "remove what is not needed there, then 'richtfest apply --node'",
-        guest->asked->name, wanted, RF_POOL_DIR, left);
+    return rf_fail(err, RF_FAILED,
+                   "%s: its artefacts need %s in %s for the first boot, but only %s is free after the other guests' "
+                   "needs; free up space there, then run 'richtfest apply --node'",
+                   guest->asked->name, wanted, RF_POOL_DIR, left);
 }
 
 static int write_drive(struct rf_step_env *env, const struct rf_node_guest *guest, struct drive *drive, rf_error **err)
@@ -263,7 +262,7 @@ static int write_drive(struct rf_step_env *env, const struct rf_node_guest *gues
     if (enough_room(env, guest, path, drive, &share, err) < 0 || rf_artefact_note_drive(guest, false, err) < 0)
         return -1;
     if (rf_iso_write(path, RF_ARTEFACTS_LABEL, drive->files, drive->count + 1, err) < 0)
-        return rf_wrap(err, "the artefacts of %s", guest->asked->name);
+        return rf_wrap(err, "cannot prepare the artefacts of %s", guest->asked->name);
     return rf_artefact_note_drive(guest, true, err);
 }
 

@@ -13,7 +13,7 @@ static void await_import(struct rf_step_env *env)
     const struct rf_command command = {.argv = RF_ARGV("systemctl", "start", "richtfest-images.service"),
                                        .seconds = IMPORT_SECONDS};
     rf_autoresult struct rf_result result = {0};
-    rf_step_note(env, "looking for the recipe's image on the installation ISO");
+    rf_step_note(env, "looking for the recipe's image on the installation medium");
     rf_run(env->runner, &command, &result, NULL);
 }
 

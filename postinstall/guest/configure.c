@@ -173,7 +173,7 @@ static int tell_by_former(const struct telling *telling, const rf_error *why, rf
     rf_autofree char *first = rf_error_text(why);
     const unsigned seconds = telling->seconds < BACK_SECONDS ? telling->seconds : BACK_SECONDS;
     if (rf_programs_back(telling->env, telling->guest, telling->agent, seconds, err) < 0 || tell(telling, err) < 0)
-        return rf_wrap(err, "%s; then by its former programs", first);
+        return rf_wrap(err, "%s; the retry with the previous programs also failed", first);
     return 0;
 }
 
@@ -195,15 +195,14 @@ static int say_refused(const struct rf_node_guest *guest, const rf_error *why, r
     rf_autofree char *words = rf_error_text(why), *path = rf_guest_state_path(guest, RF_REFUSED_FILE);
     if (rf_programs_refuse(guest, why, &again, err) < 0 || (!again && rf_snapshot_spent(guest, "configure", err) < 0))
         return -1;
-    rf_autofree char *next =
-        again ? rf_strdup("the next run tries the newer ones again")
-              : rf_format("the newer ones are not tried again: mend in the guest what they miss, then 'sudo rm %s' and "
-                          "'sudo richtfest apply --node'",
-                          path);
-    return rf_fail(err, RF_FAILED,
-                   "%s has its former programs again, by which it was told what has changed: the newer ones of recipe "
-                   "'%s' fail in it (%s); %s",
-                   guest->asked->name, guest->recipe->name, words, next);
+    rf_autofree char *next = again ? rf_strdup("the next run retries the new programs")
+                                   : rf_format("the new programs are not retried: fix the cause in the guest, then run "
+                                               "'sudo rm %s' and 'sudo richtfest apply --node'",
+                                               path);
+    return rf_fail(
+        err, RF_FAILED,
+        "%s was reconfigured with its previous programs because the new programs of recipe '%s' failed (%s); %s",
+        guest->asked->name, guest->recipe->name, words, next);
 }
 
 /* In this order: a kill before the end only makes the guest be told once more. */
@@ -231,7 +230,7 @@ int rf_configure_run(struct rf_step_env *env, const struct rf_node_guest *guest,
     const struct telling telling = {env, guest, agent, document,
                                     rf_guest_patience(guest, guest->recipe->health_seconds)};
     if ((newer ? tell_by_newer(&telling, &why, err) : tell(&telling, err)) < 0)
-        return rf_wrap(err, "configuring %s", guest->asked->name);
+        return rf_wrap(err, "cannot reconfigure %s", guest->asked->name);
     if (note_told(guest, certificate, digest, newer && !why ? programs : former, err) < 0)
         return -1;
     if (why)
@@ -257,7 +256,8 @@ static int configure_verify(struct rf_step_env *env, const void *arg, rf_error *
     const struct rf_node_guest *guest = arg;
     rf_autoagent rf_agent *agent = rf_agent_libvirt(guest->node->libvirt, guest->asked->name);
     if (configure_probe(env, arg, err) != RF_PROBE_DONE)
-        return rf_fail(err, RF_FAILED, "%s was configured, but looking again it is not", guest->asked->name);
+        return rf_fail(err, RF_FAILED, "verification failed: %s was reconfigured, but the change is not recorded",
+                       guest->asked->name);
     return rf_health_wait(env, guest, agent, err);
 }
 

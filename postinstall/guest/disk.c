@@ -35,7 +35,7 @@ static json_t *image_info(struct rf_step_env *env, const char *path, rf_error **
         return NULL;
     json_t *info = json_loads(text, 0, NULL);
     if (!info)
-        rf_fail(err, RF_FAILED, "qemu-img info %s: its answer is not JSON", path);
+        rf_fail(err, RF_FAILED, "qemu-img info %s: the output is not JSON", path);
     return info;
 }
 
@@ -63,10 +63,10 @@ static int clone_file(const char *from, const char *to, rf_error **err)
 {
     rf_autofd int source = open(from, O_RDONLY | O_CLOEXEC);
     if (source < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "the base image %s can't be opened", from);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot open base image %s", from);
     rf_autofd int target = open(to, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (target < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "creating %s", to);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot create %s", to);
     return ioctl(target, FICLONE, source) == 0 && fsync(target) == 0 ? 0 : 1;
 }
 
@@ -80,7 +80,7 @@ int rf_disk_measure(rf_runner *runner, const char *format, const char *from, uin
         return -1;
     rf_autojson json_t *answer = json_loads(text, 0, NULL);
     *ret_needed = (uint64_t)rf_json_integer(answer, "required", 0);
-    return *ret_needed ? 0 : rf_fail(err, RF_FAILED, "qemu-img measure %s: it does not say how much is required", from);
+    return *ret_needed ? 0 : rf_fail(err, RF_FAILED, "qemu-img measure %s: the output lacks the required size", from);
 }
 
 /* A recipe's image holds only what differs from the base of all, which lies beside it: both are written out as one disk. An image
@@ -91,11 +91,13 @@ static int flatten(struct rf_step_env *env, const struct rf_node_guest *guest, c
     uint64_t needed;
     rf_autopoolshare struct rf_pool_share share = {0};
     if (strchr(base, '/') || strchr(base, ':'))
-        return rf_fail(err, RF_FAILED, "the image %s refers to '%s', which is no file beside it: not used", from, base);
+        return rf_fail(err, RF_FAILED, "cannot use image %s: its backing file '%s' is not in the same directory", from,
+                       base);
     rf_autofree char *beside = rf_format("%.*s/%s", (int)(strrchr(from, '/') - from), from, base);
     if (!rf_exists(beside))
-        return rf_fail(err, RF_FAILED, "the image %s stands on %s, which is not on this node; copy both from the ISO",
-                       from, beside);
+        return rf_fail(err, RF_FAILED,
+                       "image %s needs the backing file %s, which is not on this node; copy both from the ISO", from,
+                       beside);
     if (rf_disk_measure(env->runner, NULL, from, &needed, err) < 0 ||
         rf_pool_need(env, guest->node, to, needed, &share, err) < 0)
         return -1;
@@ -140,7 +142,7 @@ static int copy_fetched(struct rf_step_env *env, const struct rf_node_guest *gue
     struct stat status;
     rf_autopoolshare struct rf_pool_share share = {0};
     if (stat(from, &status) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be looked at", from);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot stat %s", from);
     /* where blocks can't be shared it takes room of its own; stat(2) counts in 512 bytes, whatever the file system's block is */
     if (rf_pool_need(env, guest->node, to, (uint64_t)status.st_blocks * 512, &share, err) < 0)
         return -1;
@@ -173,17 +175,19 @@ int rf_disk_place(const char *from, const char *path, rf_error **err)
     if (renameat2(AT_FDCWD, from, AT_FDCWD, path, RENAME_NOREPLACE) == 0)
         return 0;
     if (errno == EEXIST)
-        return rf_fail(err, RF_FAILED, "%s appeared while its disk was being made: it is kept, and the new one is not",
-                       path);
-    return rf_fail_errno(err, RF_FAILED, errno, "renaming %s to %s", from, path);
+        return rf_fail(
+            err, RF_FAILED,
+            "%s appeared while the guest's disk was being created; that file was kept and the new disk discarded",
+            path);
+    return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", from, path);
 }
 
 /* Before secrets are taken from a guest: they may be those of a disk that is there by now. */
 static int still_absent(const char *path, rf_error **err)
 {
-    return rf_exists(path)
-               ? rf_fail(err, RF_FAILED, "%s appeared while its disk was being made: nothing is changed", path)
-               : 0;
+    return rf_exists(path) ? rf_fail(err, RF_FAILED,
+                                     "%s appeared while the guest's disk was being created; nothing was changed", path)
+                           : 0;
 }
 
 /* What an unfinished one has left (secrets, a hand-over) does not fit the new disk. Removed before that appears. */
@@ -226,7 +230,7 @@ static int create(struct rf_step_env *env, const struct rf_node_guest *guest, co
     const bool fetched = rf_guest_fetch_url(guest);
     if ((fetched ? copy_fetched(env, guest, new, err) : copy_base(env, guest, new, err)) < 0 ||
         (fetched && modernise(env, new, err) < 0) || grow_image(env, guest, new, err) < 0)
-        return rf_wrap(err, "the disk of %s", guest->asked->name);
+        return rf_wrap(err, "cannot create the disk of %s", guest->asked->name);
     if (rf_disk_flush(new, err) < 0 || still_absent(path, err) < 0 || unsettle(guest, err) < 0 ||
         (fetched && rf_fetch_remember(guest, err) < 0))
         return -1;
@@ -246,7 +250,7 @@ static int grow_running(const struct rf_node_guest *guest, const char *path, rf_
     if (active <= 0)
         return active < 0 ? -1 : 1;
     if (virDomainBlockResize(domain, path, guest->disk, VIR_DOMAIN_BLOCK_RESIZE_BYTES) < 0)
-        return rf_libvirt_fail(err, "growing the disk of the running guest %s", guest->asked->name);
+        return rf_libvirt_fail(err, "cannot grow the disk of running guest %s", guest->asked->name);
     return 0;
 }
 

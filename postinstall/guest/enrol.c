@@ -85,7 +85,7 @@ int rf_enrol_ask(struct rf_step_env *env, const struct rf_node_guest *guest, rf_
     rf_autosecret char *input = json_dumps(request, JSON_COMPACT);
     rf_autofree char *text = rf_json_text(now);
     if (rf_guest_exec(env, directory, argv, input, seconds, err) < 0)
-        return rf_wrap(err, "the directory %s", guest->directory->asked->name);
+        return rf_wrap(err, "domain controller %s", guest->directory->asked->name);
     if (rf_make_dirs(state, 0700, err) < 0)
         return -1;
     return rf_write_file(path, text, strlen(text), 0600, err);

@@ -55,9 +55,9 @@ char *rf_fetch_changed(const struct rf_node_guest *guest)
     rf_autofree char *known = rf_fetch_remembered(guest);
     if (!wanted || !known || strcmp(known, wanted) == 0)
         return NULL;
-    return rf_format("%s keeps its disk, which was made of another image (SHA-256 %.12s…) than its settings name now "
-                     "(%.12s…); to make it anew, and lose what is on it: richtfest guest delete %s --with-its-disk, "
-                     "then richtfest apply --node",
+    return rf_format("%s keeps its disk, which was created from a different image (SHA-256 %.12s…) than its settings "
+                     "now specify (%.12s…); to recreate the guest and lose its data, run 'richtfest guest delete %s "
+                     "--with-its-disk', then 'richtfest apply --node'",
                      name, known, wanted, name);
 }
 
@@ -67,10 +67,9 @@ char *rf_fetch_waiting(const struct rf_node_guest *guest)
     rf_autofree char *disk = rf_guest_disk_path(guest), *shown = url ? rf_url_public(url) : NULL;
     if (!url || rf_exists(disk))
         return NULL;
-    return rf_format(
-        "waiting for its image (%s); the next run goes on with it; what hindered the last one: journalctl -u "
-        "richtfest-apply",
-        shown);
+    return rf_format("waiting for its image (%s); the next run resumes the download; for the last error, see: "
+                     "journalctl -u richtfest-apply",
+                     shown);
 }
 
 int rf_fetch_inspect(const struct rf_node_guest *guest, uint64_t *ret_size, rf_error **err)
@@ -82,13 +81,13 @@ int rf_fetch_inspect(const struct rf_node_guest *guest, uint64_t *ret_size, rf_e
         return rf_image_check_iso(path, err) < 0 ? rf_wrap(err, "%s: settings.url: %s", name, shown) : 0;
     }
     if (rf_image_header(path, format, ret_size, err) < 0)
-        return rf_wrap(err, "%s: settings.format: %s is said to be %s", name, shown, format);
+        return rf_wrap(err, "%s: settings.format: cannot use %s as %s", name, shown, format);
     if (*ret_size <= guest->disk)
         return 0;
     rf_autofree char *has = rf_size_text_versus(*ret_size, guest->disk),
                      *disk = rf_size_text_versus(guest->disk, *ret_size);
     return rf_fail(err, RF_FAILED,
-                   "%s: disk: the image %s is a disk of %s, and the guest is given one of %s; write 'disk: %" PRIu64
+                   "%s: disk: image %s has a virtual size of %s, but the guest's disk is only %s; set 'disk: %" PRIu64
                    " MiB' or more",
                    name, shown, has, disk,
                    (*ret_size + RF_MIB - 1) / RF_MIB); /* rounded, "2.36 GB" would be too little */
@@ -142,23 +141,23 @@ static int explain(const struct rf_node_guest *guest, uint64_t room, enum rf_fet
     rf_autofree char *text = rf_error_text(why), *disk = rf_size_text(guest->disk), *left = rf_size_text(room);
     rf_error_free(why);
     if (fault == RF_FETCH_NO_ROOM || (fault == RF_FETCH_TOO_LARGE && room < largest_file(guest)))
-        return rf_fail(
-            err, RF_FAILED,
-            "%s: settings.url: there is no room for the image: %s are left beside what the other guests need "
-            "(%s); remove what is not needed in %s, then 'richtfest apply --node'",
-            name, left, text, RF_POOL_DIR);
+        return rf_fail(err, RF_FAILED,
+                       "%s: settings.url: not enough free space for the image: only %s is free after the other guests' "
+                       "needs (%s); free up space in %s, then run 'richtfest apply --node'",
+                       name, left, text, RF_POOL_DIR);
     if (fault == RF_FETCH_TOO_LARGE)
-        return rf_fail(err, RF_FAILED, "%s: disk: the image is larger than the guest's disk of %s (%s); give it more",
-                       name, disk, text);
+        return rf_fail(err, RF_FAILED,
+                       "%s: disk: the image is larger than the guest's disk of %s (%s); increase the disk size", name,
+                       disk, text);
     if (fault == RF_FETCH_WRONG)
         return rf_fail(err, RF_FAILED,
-                       "%s: settings.sha256: %s; compare with what the publisher says, and write that checksum, or "
-                       "the address of that very version",
+                       "%s: settings.sha256: %s; compare with the publisher's checksum, then correct the checksum or "
+                       "use the URL of that exact version",
                        name, text);
-    return rf_fail(err, RF_FAILED,
-                   "%s: settings.url: %s; correct the address, or let this node reach it; the next run goes on where "
-                   "this one ended",
-                   name, text);
+    return rf_fail(
+        err, RF_FAILED,
+        "%s: settings.url: %s; correct the URL, or make it reachable from this node; the next run resumes the download",
+        name, text);
 }
 
 static int bring(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
@@ -176,7 +175,7 @@ static int bring(struct rf_step_env *env, const struct rf_node_guest *guest, rf_
     enum rf_fetch_fault fault = RF_FETCH_NO_ROOM;
     rf_error *why = NULL;
     if (share.bytes == 0)
-        rf_fail(&why, RF_FAILED, "no bytes allowed");
+        rf_fail(&why, RF_FAILED, "no free space");
     if (why || rf_download(&download, env, &fault, &why) < 0)
         return explain(guest, share.bytes, fault, why, err);
     return 0;
@@ -197,7 +196,7 @@ static int fetch_verify(struct rf_step_env *env, const void *arg, rf_error **err
 {
     (void)env;
     rf_autofree char *path = rf_guest_fetched_path(arg);
-    return rf_exists(path) ? 0 : rf_fail(err, RF_FAILED, "%s is not there", path);
+    return rf_exists(path) ? 0 : rf_fail(err, RF_FAILED, "%s is missing", path);
 }
 
 const struct rf_step_ops rf_step_fetch = {"fetch", fetch_probe, fetch_apply, fetch_verify};

@@ -76,8 +76,8 @@ static int grow_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     rf_autofree char *words = NULL;
     const int taken = rf_grow_ask(agent, &words);
     if (taken <= 0)
-        rf_step_note(env, "%s has a larger disk, but did not take the space itself%s: %s", guest->asked->name,
-                     taken < 0 ? " (the next run asks it again)" : "", words);
+        rf_step_note(env, "the disk of %s was grown, but the guest did not grow its file system%s: %s",
+                     guest->asked->name, taken < 0 ? " (the next run retries)" : "", words);
     return taken < 0 ? 0 : rf_grow_remember(guest, guest->disk, err);
 }
 

@@ -41,7 +41,7 @@ static int health_verify(struct rf_step_env *env, const void *arg, rf_error **er
     int running = rf_domain_running(guest, err);
     if (running < 0)
         return -1;
-    return running ? 0 : rf_fail(err, RF_FAILED, "%s has stopped right after it was healthy", guest->asked->name);
+    return running ? 0 : rf_fail(err, RF_FAILED, "%s stopped right after it became healthy", guest->asked->name);
 }
 
 const struct rf_step_ops rf_step_health = {"health", health_probe, health_apply, health_verify};

@@ -27,22 +27,22 @@ static const struct {
     size_t at, size;
     const char *bytes, *name;
 } others[] = {
-    {0, 4, "QFI\xfb", "a qcow2 image; write 'format: qcow2'"},
+    {0, 4, "QFI\xfb", "a qcow2 image; set 'format: qcow2'"},
     {0, 6,
      "\xfd"
      "7zXZ\0",
-     "compressed by xz; unpack it, offer that, and give its checksum"},
-    {0, 2, "\x1f\x8b", "compressed by gzip; unpack it, offer that, and give its checksum"},
-    {0, 3, "BZh", "compressed by bzip2; unpack it, offer that, and give its checksum"},
-    {0, 4, "\x28\xb5\x2f\xfd", "compressed by zstd; unpack it, offer that, and give its checksum"},
-    {0, 4, "PK\x03\x04", "a ZIP archive; unpack it, offer the image in it, and give its checksum"},
-    {0, 4, "KDMV", "a VMDK image; convert it by qemu-img and give the new file's checksum"},
-    {0, 8, "vhdxfile", "a VHDX image; convert it by qemu-img and give the new file's checksum"},
-    {0, 8, "conectix", "a VHD image; convert it by qemu-img and give the new file's checksum"},
-    {64, 4, "\x7f\x10\xda\xbe", "a VDI image; convert it by qemu-img and give the new file's checksum"},
-    {257, 5, "ustar", "a tar archive (an OVA?); unpack it, offer the image in it, and give its checksum"},
-    {0, 5, "<!DOC", "a web page, not an image; give the address of the file itself"},
-    {0, 5, "<html", "a web page, not an image; give the address of the file itself"},
+     "an xz-compressed file; decompress it and specify the URL and checksum of the result"},
+    {0, 2, "\x1f\x8b", "a gzip-compressed file; decompress it and specify the URL and checksum of the result"},
+    {0, 3, "BZh", "a bzip2-compressed file; decompress it and specify the URL and checksum of the result"},
+    {0, 4, "\x28\xb5\x2f\xfd", "a zstd-compressed file; decompress it and specify the URL and checksum of the result"},
+    {0, 4, "PK\x03\x04", "a ZIP archive; extract the image and specify its URL and checksum"},
+    {0, 4, "KDMV", "a VMDK image; convert it with qemu-img and specify the new file's URL and checksum"},
+    {0, 8, "vhdxfile", "a VHDX image; convert it with qemu-img and specify the new file's URL and checksum"},
+    {0, 8, "conectix", "a VHD image; convert it with qemu-img and specify the new file's URL and checksum"},
+    {64, 4, "\x7f\x10\xda\xbe", "a VDI image; convert it with qemu-img and specify the new file's URL and checksum"},
+    {257, 5, "ustar", "a tar archive (possibly an OVA); extract the image and specify its URL and checksum"},
+    {0, 5, "<!DOC", "a web page; specify the URL of the image file itself"},
+    {0, 5, "<html", "a web page; specify the URL of the image file itself"},
 };
 
 /* What it is instead; NULL: nothing that is known. */
@@ -76,21 +76,20 @@ static bool boots(const unsigned char *header)
 
 static int check_qcow2(const unsigned char *header, uint64_t *ret_size, rf_error **err)
 {
-    const char *known = other_name(header), *raw = boots(header) ? "a raw one; write 'format: raw'" : NULL;
+    const char *known = other_name(header), *raw = boots(header) ? "a raw image; set 'format: raw'" : NULL;
     const char *other = known ? known : raw;
     if (memcmp(header, qcow2_magic, sizeof(qcow2_magic)) != 0)
-        return rf_fail(err, RF_FAILED, "it is no qcow2 image%s%s", other ? ", but " : "; write the format that it has",
+        return rf_fail(err, RF_FAILED, "not a qcow2 image%s%s", other ? ", but " : "; specify its actual format",
                        other ? other : "");
     const uint32_t version = small_number(header, 4);
     if (version != 2 && version != 3)
-        return rf_fail(err, RF_FAILED, "it is a qcow2 image of version %u; versions 2 and 3 are known", version);
+        return rf_fail(err, RF_FAILED, "unsupported qcow2 version %u; versions 2 and 3 are supported", version);
     if (number(header, BACKING_OFFSET) != 0)
-        return rf_fail(err, RF_FAILED,
-                       "it is only the difference to another image (its backing file); offer the whole");
+        return rf_fail(err, RF_FAILED, "the image depends on a backing file; provide a standalone image");
     if (version >= 3 && (number(header, INCOMPATIBLE) & EXTERNAL_DATA))
-        return rf_fail(err, RF_FAILED, "it keeps its data in another file; offer an image that stands for itself");
+        return rf_fail(err, RF_FAILED, "the image uses an external data file; provide a standalone image");
     if (small_number(header, CRYPT_METHOD) != 0)
-        return rf_fail(err, RF_FAILED, "it is encrypted; offer one that is not");
+        return rf_fail(err, RF_FAILED, "the image is encrypted; provide an unencrypted image");
     *ret_size = number(header, VIRTUAL_SIZE);
     return 0;
 }
@@ -100,11 +99,11 @@ static int check_raw(const unsigned char *header, uint64_t file_size, uint64_t *
 {
     const char *other = other_name(header);
     if (other)
-        return rf_fail(err, RF_FAILED, "it is no raw image, but %s", other);
+        return rf_fail(err, RF_FAILED, "not a raw image, but %s", other);
     if (!boots(header))
-        return rf_fail(err, RF_FAILED,
-                       "it is no raw image of a disk that boots: its first sector has no boot signature; write the "
-                       "format that it has");
+        return rf_fail(
+            err, RF_FAILED,
+            "not a bootable raw disk image: the first sector has no boot signature; specify its actual format");
     *ret_size = file_size;
     return 0;
 }
@@ -128,12 +127,14 @@ int rf_image_header(const char *path, const char *format, uint64_t *ret_size, rf
     struct stat status;
     rf_autofd int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0 || fstat(fd, &status) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be read", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", path);
     const ssize_t got = pread(fd, header, sizeof(header), 0);
     if (got < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be read", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", path);
     if (got < HEADER)
-        return rf_fail(err, RF_FAILED, "it has %zd bytes, which is no disk; give the address of the image itself", got);
+        return rf_fail(
+            err, RF_FAILED,
+            "the file has only %zd bytes, too few for a disk image; specify the URL of the image file itself", got);
     if (strcmp(format, "qcow2") == 0)
         return check_qcow2(header, ret_size, err);
     return check_raw(header, (uint64_t)status.st_size, ret_size, err);

@@ -79,11 +79,11 @@ static int write_blocks(struct burn_source *source, int fd, const char *path, rf
     int got;
     while ((got = source->read_xt ? source->read_xt(source, block, BLOCK) : source->read(source, block, BLOCK)) > 0)
         if (write(fd, block, (size_t)got) != got)
-            return rf_fail_errno(err, RF_FAILED, errno, "writing %s", path);
+            return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", path);
     explicit_bzero(block, sizeof(block));
     if (got < 0)
-        return rf_fail(err, RF_FAILED, "making %s: libisofs stopped", path);
-    return fsync(fd) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "flushing %s", path) : 0;
+        return rf_fail(err, RF_FAILED, "cannot create %s: libisofs failed", path);
+    return fsync(fd) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot flush %s", path) : 0;
 }
 
 static int write_image(IsoImage *image, const char *path, rf_error **err)
@@ -102,7 +102,7 @@ static int write_image(IsoImage *image, const char *path, rf_error **err)
         return iso_fail(err, code, path);
     rf_autofd int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "creating %s", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot create %s", path);
     return write_blocks(source, fd, path, err);
 }
 
@@ -124,6 +124,6 @@ int rf_iso_write(const char *path, const char *label, const struct rf_iso_file *
     if (write_image(image, new, err) < 0)
         return -1;
     if (rename(new, path) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "renaming %s to %s", new, path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", new, path);
     return 0;
 }

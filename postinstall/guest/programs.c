@@ -86,7 +86,7 @@ int rf_programs_bring(struct rf_step_env *env, const struct rf_node_guest *guest
                       rf_error **err)
 {
     if (change(env, guest, agent, NULL, seconds, err) < 0)
-        return rf_wrap(err, "bringing the programs of recipe '%s'", guest->recipe->name);
+        return rf_wrap(err, "cannot install the programs of recipe '%s'", guest->recipe->name);
     return 0;
 }
 
@@ -94,7 +94,7 @@ int rf_programs_keep(struct rf_step_env *env, const struct rf_node_guest *guest,
                      rf_error **err)
 {
     if (change(env, guest, agent, "keep", seconds, err) < 0)
-        return rf_wrap(err, "removing the former programs, which are no longer needed");
+        return rf_wrap(err, "cannot remove the previous programs");
     return 0;
 }
 
@@ -102,7 +102,7 @@ int rf_programs_back(struct rf_step_env *env, const struct rf_node_guest *guest,
                      rf_error **err)
 {
     if (change(env, guest, agent, "back", seconds, err) < 0)
-        return rf_wrap(err, "putting the former programs back");
+        return rf_wrap(err, "cannot restore the previous programs");
     return 0;
 }
 

@@ -70,14 +70,14 @@ int rf_seed_write(const struct rf_node_guest *guest, const char *path, rf_error 
     rf_autojson json_t *secrets = rf_secret_load(guest);
     rf_autosecret char *meta = rf_seed_meta_data(guest, authority, certificate, secrets);
     if (!authority || !certificate || !rf_json_string(secrets, RF_SECRET_TLS_KEY))
-        return rf_fail(err, RF_FAILED, "the seed of %s: its certificate is not there", guest->asked->name);
+        return rf_fail(err, RF_FAILED, "cannot write the seed of %s: its certificate is missing", guest->asked->name);
     if (rf_read_file(template, RF_RECIPE_MAX, &user_data, NULL, err) < 0)
         return -1;
     const struct rf_iso_file files[] = {{.name = "meta-data", .text = meta},
                                         {.name = "user-data", .text = user_data},
                                         {.name = "network-config", .text = network}};
     if (rf_iso_write(path, "cidata", files, RF_COUNT(files), err) < 0)
-        return rf_wrap(err, "the seed of %s", guest->asked->name);
+        return rf_wrap(err, "cannot write the seed of %s", guest->asked->name);
     return 0;
 }
 
@@ -106,7 +106,7 @@ static int seed_verify(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     (void)env;
     rf_autofree char *path = rf_guest_seed_path(arg);
-    return rf_exists(path) ? 0 : rf_fail(err, RF_FAILED, "%s is not there", path);
+    return rf_exists(path) ? 0 : rf_fail(err, RF_FAILED, "%s is missing", path);
 }
 
 const struct rf_step_ops rf_step_seed = {"seed", seed_probe, seed_apply, seed_verify};

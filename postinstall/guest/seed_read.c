@@ -38,7 +38,7 @@ static unsigned seed_age(const struct rf_node_guest *guest)
 
 static void tell(struct rf_step_env *env, const struct rf_node_guest *guest, unsigned seconds)
 {
-    rf_step_note(env, "%s keeps its seed for %u more seconds: whether a system of others has read it yet is not known",
+    rf_step_note(env, "%s keeps its seed for %u more seconds: a third-party image may not have read it yet",
                  guest->asked->name, seconds);
 }
 
@@ -52,11 +52,10 @@ int rf_seed_read_wait(struct rf_step_env *env, const struct rf_node_guest *guest
         if (running < 0)
             return -1;
         if (running == 0)
-            return rf_fail(
-                err, RF_FAILED,
-                "%s has stopped before it was certain that it has read its seed; 'richtfest apply --node' starts "
-                "it again, with the seed",
-                guest->asked->name);
+            return rf_fail(err, RF_FAILED,
+                           "%s stopped, possibly before reading its seed; run 'richtfest apply --node' to start it "
+                           "again with the seed",
+                           guest->asked->name);
         if (rf_now() >= deadline || says_so(agent))
             return 0;
         if (!told)

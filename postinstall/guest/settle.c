@@ -48,7 +48,7 @@ static int redefine(virConnectPtr connection, const struct rf_node_guest *guest,
     rf_autofree char *text = rf_xml_text(document);
     rf_autodomain virDomainPtr domain = virDomainDefineXML(connection, text);
     if (!domain || virDomainSetAutostart(domain, guest->directory == NULL) < 0)
-        return rf_libvirt_fail(err, "defining the guest %s without its seed", guest->asked->name);
+        return rf_libvirt_fail(err, "cannot redefine guest %s without its seed", guest->asked->name);
     return 0;
 }
 
@@ -73,7 +73,7 @@ static int settle_apply(struct rf_step_env *env, const void *arg, rf_error **err
     if (rf_domain_find(connection, guest->asked->name, &domain, err) < 0)
         return -1;
     if (!domain)
-        return rf_libvirt_fail(err, "the guest %s", guest->asked->name);
+        return rf_libvirt_fail(err, "cannot query guest %s", guest->asked->name);
     if (!rf_guest_fetch_url(guest)) { /* else: a system of others may look at it again; it is not asked to let go */
         detach(domain, guest, seed, rf_domain_add_seed);
         detach(domain, guest, artefacts, rf_domain_add_artefacts);

@@ -13,7 +13,7 @@ enum { FILE_MAX = 1 << 20 };
 /* Of the guest's description, and how the profile calls it. */
 static const struct {
     const char *key, *name;
-} parts[] = {{"admins", "node.admins"}, {"timezone", "node.timezone"}, {"fqdn", "its full name"}, {"lan", "its `lan`"}};
+} parts[] = {{"admins", "node.admins"}, {"timezone", "node.timezone"}, {"fqdn", "its FQDN"}, {"lan", "its `lan`"}};
 
 static json_t *wanted(const struct rf_node_guest *guest)
 {
@@ -60,10 +60,10 @@ static int untold_apply(struct rf_step_env *env, const void *arg, rf_error **err
     rf_autofree char *path = rf_guest_state_path(guest, RF_UNTOLD_FILE), *state = rf_guest_state_path(guest, "");
     if (names)
         rf_emit_message(env->events, RF_PROGRESS,
-                        "%s is not told what has changed in the profile (%s), because the recipe '%s' changes nothing "
-                        "in its guests: do it there by hand%s",
+                        "profile changes are not applied to %s (%s), because recipe '%s' does not reconfigure its "
+                        "guests; apply them manually in the guest%s",
                         guest->asked->name, names, guest->recipe->name,
-                        strstr(names, "node.admins") ? "; who has left node.admins still gets in" : "");
+                        strstr(names, "node.admins") ? "; admins removed from node.admins can still log in" : "");
     return rf_make_dirs(state, 0700, err) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0600, err);
 }
 

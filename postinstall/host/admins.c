@@ -209,9 +209,9 @@ static int old_apply(struct rf_step_env *env, const void *arg, rf_error **err)
         const struct rf_node_admin admin = {.node = arg, .asked = &asked};
         rf_autofree char *path = keys_path(&admin);
         if (lock_account(env, &admin, err) < 0)
-            return rf_wrap(err, "the account of %s, who left the profile", held);
+            return rf_wrap(err, "cannot lock the account of %s, who is no longer in the profile", held);
         if (unlink(path) < 0)
-            return rf_fail_errno(err, RF_FAILED, errno, "removing %s", path);
+            return rf_fail_errno(err, RF_FAILED, errno, "cannot remove %s", path);
     }
     return 0;
 }

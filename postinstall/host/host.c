@@ -146,9 +146,10 @@ static int drop_cockpit_certificate(const rf_node_model *model, rf_error **err)
 static void remind_of_peers(struct rf_step_env *env, const rf_node_model *model)
 {
     if (rf_node_vpn(model) && !model->profile->access.vpn.endpoint)
-        rf_emit_message(env->events, RF_PROGRESS,
-                        "the VPN's peers look for this node at its former name; as long as that leads here they reach "
-                        "it, and 'richtfest vpn show PEER' has the new one for them (or write `access.vpn.endpoint`)");
+        rf_emit_message(
+            env->events, RF_PROGRESS,
+            "VPN peers still use this node's previous hostname and can connect only while it resolves to this node; "
+            "'richtfest vpn show PEER' prints their new configuration (or set `access.vpn.endpoint`)");
 }
 
 /* /etc/hosts first: sudo looks up the name that the kernel has. */
@@ -176,11 +177,11 @@ int rf_timezone_link(const char *root, const rf_profile *profile, rf_error **err
     rf_autofree char *there = rf_format("%s%s", root, zone), *link = rf_format("%s" LOCALTIME, root);
     rf_autofree char *temporary = rf_format("%s.new", link);
     if (!rf_exists(there))
-        return rf_fail(err, RF_BAD_PROFILE, "node.timezone: %s is not a time zone of this image",
+        return rf_fail(err, RF_BAD_PROFILE, "node.timezone: time zone %s is not available in this image",
                        profile->node.timezone);
     unlink(temporary);
     if (symlink(zone, temporary) < 0 || rename(temporary, link) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be written", link);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", link);
     return 0;
 }
 

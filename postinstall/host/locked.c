@@ -24,7 +24,7 @@ const struct rf_step_ops rf_step_locked = {"locked", locked_probe, locked_apply,
 void rf_locked_plan_add(const rf_node_model *model, rf_plan *plan)
 {
     struct rf_step *step = rf_plan_add(plan, &rf_step_locked, model, RF_PHASE_NODE, "locked",
-                                       "Wait for the encrypted disks: guests, published names and the VPN");
+                                       "Wait for the encrypted disks: guests, public hostnames and the VPN need them");
     step->lane = RF_LANE_LOCKED;
     step->independent = true;
 }

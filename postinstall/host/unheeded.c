@@ -13,11 +13,10 @@ static void add_bridge(const rf_node_model *model, const json_t *facts, char **t
 {
     const json_t *uplink = json_object_get(facts, "uplink");
     if (json_is_true(json_object_get(uplink, "bridge")) && !rf_bridge_uplink(model->profile))
-        rf_append(
-            text,
-            "%snetwork.bridges: the bridge over the uplink stays, because a mistake would cut the node off; write "
-            "it into the profile again, or take it away by hand (docs/how-to/bridge-guests.md)",
-            *text ? "\n" : "");
+        rf_append(text,
+                  "%snetwork.bridges: the bridge over the uplink is not removed, because a mistake would disconnect "
+                  "the node; add it to the profile again, or remove it manually (docs/how-to/bridge-guests.md)",
+                  *text ? "\n" : "");
 }
 
 /* `true` holds by itself: networkd gives no address to a card without a cable. */
@@ -25,8 +24,8 @@ static void add_carrier(const rf_node_model *model, const json_t *facts, char **
 {
     if (facts && model->profile->network.uplink.match_carrier == RF_NO)
         rf_append(text,
-                  "%snetwork.uplink.match.carrier: `false` chooses no card, because one without a cable leads nowhere; "
-                  "leave it out, or name the card by `mac`",
+                  "%snetwork.uplink.match.carrier: `false` is ignored, because a NIC without a link cannot be the "
+                  "uplink; omit the key, or select the NIC with `mac`",
                   *text ? "\n" : "");
 }
 
@@ -40,7 +39,8 @@ static void add_disk(const struct rf_node_guest *guest, size_t index, const json
         return;
     rf_autofree char *size = rf_size_text(has);
     rf_append(text,
-              "%sguests[%zu].disk: %s keeps its disk of %s, because none ever shrinks; write 'disk: %" PRIu64 " MiB'",
+              "%sguests[%zu].disk: %s keeps its disk of %s, because disks are never shrunk; set 'disk: %" PRIu64
+              " MiB'",
               *text ? "\n" : "", index, name, size, (has + RF_MIB - 1) / RF_MIB);
 }
 
@@ -51,12 +51,11 @@ static void add_accounts(const struct rf_node_guest *guest, size_t index, char *
         const struct rf_recipe_setting *setting = &guest->recipe->settings[i];
         if (!setting->without_directory || !json_object_get(guest->asked->settings, setting->name))
             continue;
-        rf_append(
-            text,
-            "%sguests[%zu].settings.%s: %s is in the directory %s, and has no such thing of its own; leave it out, "
-            "and write people into the settings of %s",
-            *text ? "\n" : "", index, setting->name, guest->asked->name, guest->directory->asked->name,
-            guest->directory->asked->name);
+        rf_append(text,
+                  "%sguests[%zu].settings.%s: ignored, because %s gets its accounts from domain controller %s; remove "
+                  "this setting and add the users to the settings of %s",
+                  *text ? "\n" : "", index, setting->name, guest->asked->name, guest->directory->asked->name,
+                  guest->directory->asked->name);
     }
 }
 

@@ -238,11 +238,10 @@ static int refuse_in_use(const rf_node_model *model, const char *device, rf_erro
     rf_autofree char *names = guests_at(model, device);
     if (!names)
         return 0;
-    return rf_fail(
-        err, RF_FAILED,
-        "the bridge %s is kept, because guests run with a card at it: %s; shut them down (sudo virsh shutdown "
-        "NAME), then `richtfest apply --node` changes the bridge and starts them",
-        device, names);
+    return rf_fail(err, RF_FAILED,
+                   "bridge %s was not changed because running guests are attached to it: %s; shut them down (sudo "
+                   "virsh shutdown NAME), then run `richtfest apply --node` to change the bridge and start them",
+                   device, names);
 }
 
 /* The card is in another bridge of ours until the profile's change is done: not while guests are at that one. */
@@ -269,14 +268,12 @@ static enum rf_probe bridge_probe(struct rf_step_env *env, const void *arg, rf_e
 static int refuse_uplink(const struct rf_node_bridge *bridge, rf_error **err)
 {
     if (!written(bridge))
-        return rf_fail(
-            err, RF_BAD_MACHINE,
-            "the bridge %s over the uplink is made at the installation only, because a mistake would cut the "
-            "node off; nothing is changed. docs/how-to/bridge-guests.md tells how to do it by hand, from the "
-            "provider's console",
-            bridge->asked->name);
-    return rf_fail(err, RF_FAILED,
-                   "the bridge %s is not there, or the card %s is not in it (see: networkctl status %s)",
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "bridge %s over the uplink can only be created during installation, because a mistake would "
+                       "disconnect the node; nothing was changed. To create it manually from the provider's console, "
+                       "see docs/how-to/bridge-guests.md",
+                       bridge->asked->name);
+    return rf_fail(err, RF_FAILED, "bridge %s is missing, or NIC %s is not attached to it (see: networkctl status %s)",
                    bridge->asked->name, bridge->node->uplink_mac, bridge->device);
 }
 
@@ -339,7 +336,7 @@ static int wait_for(const struct rf_node_bridge *bridge, rf_error **err)
     double deadline = rf_now() + APPEAR_SECONDS;
     while (!complete(bridge)) {
         if (rf_now() > deadline)
-            return rf_fail(err, RF_FAILED, "the bridge %s does not appear (see: journalctl -u systemd-networkd)",
+            return rf_fail(err, RF_FAILED, "bridge %s did not appear (see: journalctl -u systemd-networkd)",
                            bridge->device);
         usleep(POLL_MS * 1000);
     }
@@ -354,7 +351,7 @@ static int take_back(struct rf_step_env *env, const struct rf_node_bridge *bridg
     bool back = remove_files(bridge, &also) == 0 && delete_interface(env, bridge->node, bridge->device, &also) == 0;
     rf_autofree char *more = back ? NULL : rf_error_text(also);
     return rf_fail(err, RF_FAILED, "%s; %s%s", text,
-                   back ? "it was taken back" : "taking it back failed: ", more ? more : "");
+                   back ? "the change was rolled back" : "the rollback failed: ", more ? more : "");
 }
 
 static int make(struct rf_step_env *env, const struct rf_node_bridge *bridge, rf_error **err)
@@ -367,7 +364,7 @@ static int make(struct rf_step_env *env, const struct rf_node_bridge *bridge, rf
     if (made == 0)
         made = wait_for(bridge, &why);
     if (made == 0 && out && !rf_way_out(bridge->node, NULL))
-        made = rf_fail(&why, RF_FAILED, "with the bridge %s the node has lost its way out", bridge->device);
+        made = rf_fail(&why, RF_FAILED, "the node lost its default route after creating bridge %s", bridge->device);
     return made == 0 ? 0 : take_back(env, bridge, why, err);
 }
 
@@ -379,15 +376,14 @@ static int bridge_apply(struct rf_step_env *env, const void *arg, rf_error **err
     rf_autofree char *card = rf_card_named(bridge->node, bridge->asked->mac);
     if (!card) {
         rf_autofree char *all = rf_cards_text(bridge->node);
-        return rf_fail(err, RF_BAD_MACHINE, "no network card has the address %s of the bridge %s; there are: %s",
+        return rf_fail(err, RF_BAD_MACHINE, "no NIC has the MAC address %s of bridge %s; available NICs: %s",
                        bridge->asked->mac, bridge->asked->name, all);
     }
     if (rf_way_out(bridge->node, card))
-        return rf_fail(
-            err, RF_BAD_MACHINE,
-            "the card %s (%s) of the bridge %s is the node's way out, and the bridge would cut it off; write "
-            "another card's `mac`, or install the node with `uplink: true`",
-            card, bridge->asked->mac, bridge->asked->name);
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "NIC %s (%s) of bridge %s carries the node's default route, so the bridge would disconnect the "
+                       "node; set `mac` to another NIC, or install the node with `uplink: true`",
+                       card, bridge->asked->mac, bridge->asked->name);
     if (refuse_moving(bridge, card, err) < 0)
         return -1;
     return make(env, bridge, err);

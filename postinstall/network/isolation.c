@@ -326,7 +326,7 @@ static int set_switch(const char *path, char value, rf_error **err)
 {
     rf_autofd int fd = open(path, O_WRONLY | O_CLOEXEC);
     if (fd < 0 || write(fd, &value, 1) != 1)
-        return rf_fail_errno(err, RF_FAILED, errno, "setting %s", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot set %s", path);
     return 0;
 }
 

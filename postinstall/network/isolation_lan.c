@@ -372,7 +372,7 @@ int rf_lan_taught(const rf_node_model *model, struct rf_step_env *env, rf_error 
     if (list_taught(env, &text, err) < 0)
         return -1;
     if (getifaddrs(&list) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "the node's own addresses");
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot list the node's IP addresses");
     for (const struct ifaddrs *entry = list; entry; entry = entry->ifa_next)
         if (own_address(entry, one) && !(text && listed(text, one)))
             return 0;
@@ -391,7 +391,7 @@ int rf_lan_teach(const rf_node_model *model, struct rf_step_env *env, rf_error *
     if (!known) /* rules of a profile without such guests, which the isolation step replaces */
         return 0;
     if (getifaddrs(&list) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "the node's own addresses");
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot list the node's IP addresses");
     for (const struct ifaddrs *entry = list; entry; entry = entry->ifa_next)
         if (own_address(entry, one))
             rf_append(&addresses, "%s%s", addresses ? ", " : "{ ", one);
@@ -420,13 +420,13 @@ static int check(const rf_node_model *model, rf_error **err)
     if (!to_be_taught(model))
         return 0;
     if (getifaddrs(&list) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "the node's own addresses");
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot list the node's IP addresses");
     for (const struct ifaddrs *entry = list; entry; entry = entry->ifa_next) {
         const struct rf_node_guest *guest = own_address(entry, one) ? given_to(model, one) : NULL;
         if (guest)
             return rf_fail(err, RF_BAD_MACHINE,
-                           "lan.address of %s is %s, which is the node's own (%s): nothing of that card passes; "
-                           "write another address into the profile",
+                           "lan.address of %s is %s, which is also the node's address (%s), so all traffic of that "
+                           "guest NIC is dropped; set another address in the profile",
                            guest->asked->name, one, entry->ifa_name);
     }
     return 0;

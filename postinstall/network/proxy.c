@@ -304,9 +304,9 @@ static int write_configuration(struct rf_step_env *env, const rf_node_model *mod
     if (rf_write_file(new, text, strlen(text), 0644, err) < 0)
         return -1;
     if (validate(env, new, err) < 0)
-        return rf_wrap(err, "the proxy's configuration is not taken over");
+        return rf_wrap(err, "the new reverse proxy configuration was not applied");
     if (rename(new, path) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "renaming %s to %s", new, path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", new, path);
     return rf_make_dirs(directory, 0755, err) < 0 ? -1 : write_text(model, DROP_IN, drop_in, 0644, err);
 }
 
@@ -378,8 +378,8 @@ static int wait_for(const rf_node_model *model, const char *host, rf_error **err
             return 0;
         if (rf_now() > deadline) {
             rf_autofree char *text = rf_error_text(why);
-            return rf_fail(err, RF_FAILED, "the proxy does not answer for %s: %s (see: journalctl -u caddy)", host,
-                           text);
+            return rf_fail(err, RF_FAILED, "the reverse proxy does not respond for %s: %s (see: journalctl -u caddy)",
+                           host, text);
         }
         usleep(PAUSE_MS * 1000);
     }
@@ -406,7 +406,8 @@ static int proxy_verify(struct rf_step_env *env, const void *arg, rf_error **err
         return -1;
     enum rf_probe found = probe_service(env, model, err);
     if (found == RF_PROBE_TODO)
-        return rf_fail(err, RF_FAILED, "the proxy was set up, but looking again it is not");
+        return rf_fail(err, RF_FAILED,
+                       "verification failed: the reverse proxy was configured, but is not in the expected state");
     return found == RF_PROBE_ERROR ? -1 : 0;
 }
 

@@ -181,19 +181,19 @@ static const struct rf_card *find_by_gateway(rf_runner *runner, const rf_node_mo
     return NULL;
 }
 
-#define LOST "the uplink's card %s (network.uplink.match.mac) is not in this machine"
+#define LOST "the uplink NIC %s (network.uplink.match.mac) is not in this machine"
 
 static int refuse(const rf_node_model *node, const char *named, const char *several, rf_error **err)
 {
     rf_autofree char *all = rf_cards_text(node);
     if (several)
         return rf_fail(err, RF_FAILED,
-                       LOST ", and several others have a carrier: %s; leave the uplink's cable alone in, or name the "
-                            "right card: docs/how-to/replace-hardware.md",
+                       LOST ", and several other NICs have a carrier: %s; disconnect all cables except the uplink's, "
+                            "or specify the correct NIC: docs/how-to/replace-hardware.md",
                        named, several);
     return rf_fail(err, RF_FAILED,
-                   LOST ", and no other has a carrier that could stand in (there are: %s; cards of the guests' bridges "
-                        "and at USB are not taken); is the cable in?",
+                   LOST ", and no fallback NIC has a carrier (available NICs: %s; USB NICs and those of guest bridges "
+                        "are excluded); check the cable",
                    named, all);
 }
 
@@ -220,8 +220,9 @@ int rf_stand_in(rf_runner *runner, const rf_node_model *node, const struct rf_pa
         return refuse(node, named, carriers ? names : NULL, err);
     if (carriers == 1 && configure(runner, node, named, card, err) < 0)
         return -1;
-    *ret_said = rf_format(LOST ": %s %s stands in. Write its address into the profile and apply that", named,
-                          card->name, card->mac);
+    *ret_said =
+        rf_format(LOST ": %s %s is used as the fallback NIC. Put its MAC address in the profile and apply the profile",
+                  named, card->name, card->mac);
     return 0;
 }
 

@@ -74,8 +74,8 @@ char *rf_uplink_text(const json_t *facts)
         return rf_format("the bond's NICs (%s) are missing, and the fallback NIC %s is used instead; update "
                          "`network.uplink.bond.members` and apply the profile",
                          rf_json_string(facts, "card"), instead);
-    return rf_format("the uplink's card %s is not in this machine, and %s stands in for it: write \"%s\" as "
-                     "`network.uplink.match.mac` into the profile and apply it",
+    return rf_format("the uplink NIC %s is not in this machine, and %s is used as the fallback NIC: set \"%s\" as "
+                     "`network.uplink.match.mac` in the profile and apply it",
                      rf_json_string(facts, "card"), instead, instead);
 }
 
@@ -132,15 +132,15 @@ static int check_card(const rf_node_model *model, const char *wanted, bool bridg
     if (!wanted)
         return 0;
     if (!card)
-        return rf_fail(err, RF_BAD_MACHINE,
-                       "network.uplink.match.mac: no network card has the address %s; there are: %s. The uplink stays "
-                       "as it is",
-                       wanted, all);
+        return rf_fail(
+            err, RF_BAD_MACHINE,
+            "network.uplink.match.mac: no NIC has the MAC address %s; available NICs: %s. The uplink was not changed",
+            wanted, all);
     if (bridged && moves_to(model, wanted))
         return rf_fail(err, RF_BAD_MACHINE,
-                       "network.uplink.match.mac: %s (%s) is not the card by which this node is reached now, and "
-                       "changing over could cut it off; nothing is changed. docs/how-to/replace-hardware.md tells how "
-                       "to do it by hand, from the provider's console",
+                       "network.uplink.match.mac: %s (%s) is not the node's current uplink NIC, and switching could "
+                       "disconnect the node; nothing was changed. To switch manually from the provider's console, see "
+                       "docs/how-to/replace-hardware.md",
                        wanted, card);
     return 0;
 }
@@ -176,7 +176,7 @@ static int name_card(const rf_node_model *model, const char *wanted, rf_error **
     rf_autojson json_t *after = rf_uplink_facts(model->root);
     if (names_another(model->profile, after))
         return rf_fail(err, RF_BAD_MACHINE,
-                       "%s was changed by hand, and where it names its card can't be told; write %s there yourself",
+                       "%s was edited manually and its NIC match cannot be found; enter %s there yourself",
                        RF_UPLINK_NETWORK, to);
     return 0;
 }

@@ -206,7 +206,7 @@ static int remove_old_keys(const rf_node_model *model, rf_error **err)
     rf_autodir DIR *entries = opendir(state);
     for (struct dirent *entry; entries && (entry = readdir(entries));) {
         if (of_former_peer(model->profile, entry->d_name) && unlinkat(dirfd(entries), entry->d_name, 0) < 0)
-            return rf_fail_errno(err, RF_FAILED, errno, "removing %s/%s", state, entry->d_name);
+            return rf_fail_errno(err, RF_FAILED, errno, "cannot remove %s/%s", state, entry->d_name);
     }
     return 0;
 }
@@ -267,7 +267,7 @@ static int wait_for_interface(const rf_node_model *model, rf_error **err)
     double deadline = rf_now() + APPEAR_SECONDS;
     while (!interface_there(model)) {
         if (rf_now() > deadline)
-            return rf_fail(err, RF_FAILED, "the interface %s does not appear (see: journalctl -u systemd-networkd)",
+            return rf_fail(err, RF_FAILED, "interface %s did not appear (see: journalctl -u systemd-networkd)",
                            RF_VPN_INTERFACE);
         usleep(POLL_MS * 1000);
     }
@@ -347,7 +347,7 @@ int rf_vpn_peer_text(const rf_node_model *model, const char *name, char **ret_te
     rf_autofree char *path = peer_key_path(model, peer);
     rf_autosecret char *node_private = rf_read_line(node_key), *key = peer->public_key ? NULL : rf_read_line(path);
     if (!node_private || (!key && !peer->public_key))
-        return rf_fail(err, RF_FAILED, "the keys of %s are not there; 'richtfest apply --node' makes them", name);
+        return rf_fail(err, RF_FAILED, "the keys of %s are missing; run 'richtfest apply --node' to create them", name);
     if (rf_vpn_key_public(node_private, node_public, err) < 0)
         return rf_wrap(err, "%s", node_key);
     *ret_text = peer_text(model, i, key, node_public);

@@ -34,7 +34,7 @@ static json_t *ask(rf_agent *agent, const char *name, json_t *arguments, unsigne
     rf_autojson json_t *parsed = json_loads(answer, 0, NULL);
     json_t *value = json_object_get(parsed, "return");
     if (!value)
-        rf_fail(err, RF_FAILED, "the guest agent answered %s with something else than a result", name);
+        rf_fail(err, RF_FAILED, "the guest agent's response to %s has no result", name);
     return json_incref(value);
 }
 
@@ -108,16 +108,16 @@ static int run(rf_agent *agent, const char *program, const json_t *argv, const c
     double deadline = rf_now() + seconds;
     rf_autojson json_t *started = ask(agent, "guest-exec", exec_arguments(argv, input), COMMAND_SECONDS, err);
     if (!started)
-        return rf_wrap(err, "starting %s in the guest", program);
+        return rf_wrap(err, "cannot start %s in the guest", program);
     json_int_t pid = rf_json_integer(started, "pid", 0);
     for (;;) {
         int ended = exec_ended(agent, pid, ret_result, err);
         if (ended < 0)
-            return rf_wrap(err, "waiting for %s in the guest", program);
+            return rf_wrap(err, "cannot wait for %s in the guest", program);
         if (ended)
             return 0;
         if (rf_now() > deadline)
-            return rf_fail(err, RF_FAILED, "%s did not end within %u s in the guest", program, seconds);
+            return rf_fail(err, RF_FAILED, "%s did not finish within %u s in the guest", program, seconds);
         usleep(POLL_MS * 1000);
     }
 }

@@ -13,7 +13,7 @@ static enum rf_health judge(const char *text, char **ret_words)
     const json_t *result = json_object_get(document, "v1");
     const json_t *errors = json_object_get(result, "errors");
     if (!json_is_array(errors)) {
-        *ret_words = rf_strdup("its result can't be read");
+        *ret_words = rf_strdup("cannot read its result");
         return RF_HEALTH_WAITING;
     }
     if (json_array_size(errors)) {
@@ -36,7 +36,7 @@ static enum rf_health after_first_boot(const struct rf_recipe_probe *probe, cons
     rf_autoagentresult struct rf_agent_result result = {0};
     if (rf_agent_exec(context->agent, argv, NULL, probe->seconds, &result, &why) < 0)
         return rf_probe_error(why, ret_words);
-    *ret_words = rf_strdup(result.status == 0 ? "finished at the first boot" : "still at work");
+    *ret_words = rf_strdup(result.status == 0 ? "finished at the first boot" : "still running");
     return result.status == 0 ? RF_HEALTH_OK : RF_HEALTH_WAITING;
 }
 

@@ -24,15 +24,15 @@ static enum rf_health judge(const struct rf_recipe_probe *probe, const struct rf
     bool fine =
         probe->status ? answer->status == probe->status : answer->status >= STATUS_FINE && answer->status < STATUS_BAD;
     if (!fine) {
-        *ret_words = rf_format("%s answers with status %u", url, answer->status);
+        *ret_words = rf_format("%s responds with status %u", url, answer->status);
         return RF_HEALTH_WAITING;
     }
     if (probe->contains && !strstr(answer->body, probe->contains)) {
-        *ret_words = rf_format("%s answers, but without \"%s\"", url, probe->contains);
+        *ret_words = rf_format("%s responds, but without \"%s\"", url, probe->contains);
         return RF_HEALTH_WAITING;
     }
-    *ret_words = rf_format("%s answers with status %u%s", url, answer->status,
-                           answer->by_ca_file ? ", with a certificate of the node's own CA" : "");
+    *ret_words = rf_format("%s responds with status %u%s", url, answer->status,
+                           answer->by_ca_file ? ", with a certificate from the node's CA" : "");
     return RF_HEALTH_OK;
 }
 

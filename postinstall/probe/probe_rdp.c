@@ -58,8 +58,8 @@ static const char *greet(int fd)
     unsigned char answer[CONFIRM_SIZE];
     if (send(fd, hello, sizeof(hello), MSG_NOSIGNAL) != (ssize_t)sizeof(hello) ||
         recv(fd, answer, sizeof(answer), MSG_WAITALL) != (ssize_t)sizeof(answer))
-        return "it does not answer as RDP does";
-    return answer[5] == 0xd0 && answer[11] == 2 && answer[15] == 1 ? NULL : "it does not agree to TLS";
+        return "the response is not RDP";
+    return answer[5] == 0xd0 && answer[11] == 2 && answer[15] == 1 ? NULL : "the server refuses TLS";
 }
 
 /* Has the handshake something to go on with before `end`? */
@@ -90,16 +90,16 @@ static const char *shake_hands(int fd, const char *address, unsigned seconds, co
 {
     RF_CLEANUP(free_context) SSL_CTX *context = SSL_CTX_new(TLS_client_method());
     if (!context || !ca_file || SSL_CTX_load_verify_file(context, ca_file) != 1)
-        return "the node's own CA can't be read";
+        return "cannot read the node's CA certificate";
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
     RF_CLEANUP(free_connection) SSL *connection = SSL_new(context);
     if (!connection || X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(connection), address) != 1 ||
         SSL_set_fd(connection, fd) != 1 || fcntl(fd, F_SETFL, O_NONBLOCK) < 0)
-        return "TLS can't be begun";
+        return "cannot start TLS";
     if (connect_within(connection, seconds) == 1)
         return NULL;
     const long verdict = SSL_get_verify_result(connection);
-    return verdict == X509_V_OK ? "it does not begin TLS" : X509_verify_cert_error_string(verdict);
+    return verdict == X509_V_OK ? "the TLS handshake failed" : X509_verify_cert_error_string(verdict);
 }
 
 static enum rf_health ask(const struct rf_recipe_probe *probe, const struct rf_probe_context *context, char **ret_words)

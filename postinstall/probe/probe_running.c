@@ -6,7 +6,8 @@
 static enum rf_health ask(const struct rf_recipe_probe *probe, const struct rf_probe_context *context, char **ret_words)
 {
     (void)probe;
-    *ret_words = rf_strdup(context->running ? "its machine runs; nothing in it is asked" : "its machine does not run");
+    *ret_words =
+        rf_strdup(context->running ? "the VM is running; nothing inside it is checked" : "the VM is not running");
     return context->running ? RF_HEALTH_OK : RF_HEALTH_WAITING;
 }
 

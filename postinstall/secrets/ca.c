@@ -100,7 +100,7 @@ int rf_ca_issue(const rf_node_model *model, const struct rf_certificate_request 
     rf_autofree char *authority = rf_ca_certificate(model), *certificate = NULL;
     rf_autosecret char *authority_key = read_text(model, "key.pem"), *key = NULL;
     if (!authority || !authority_key)
-        return rf_fail(err, RF_FAILED, "the node's own CA is not there (%s)", RF_STATE_CA);
+        return rf_fail(err, RF_FAILED, "the node's CA is missing (%s)", RF_STATE_CA);
     if (rf_certificate_key(&key, err) < 0 ||
         rf_certificate_make(request, key, authority, authority_key, &certificate, err) < 0)
         return -1;

@@ -20,8 +20,8 @@ void rf_handover_check(const rf_profile *profile, rf_problems *problems)
     rf_autofree char *keys = rf_profile_recipients(profile, NULL);
     if (!keys)
         rf_problem_at(problems, profile->file, 0, 0, "node.admins",
-                      "no admin has a key that passwords can be encrypted to; add one of type ssh-ed25519 or ssh-rsa "
-                      "(age does not take ecdsa and hardware-backed sk- keys)");
+                      "no admin has a key that passwords can be encrypted to; add an ssh-ed25519 or ssh-rsa key (age "
+                      "does not support ecdsa or hardware-backed sk- keys)");
 }
 
 int rf_handover_encrypt(rf_runner *runner, const rf_node_model *model, const char *recipients, const char *secret,
@@ -119,7 +119,7 @@ static int handover_apply(struct rf_step_env *env, const void *arg, rf_error **e
     rf_autofree char *recipients = rf_profile_recipients(guest->node->profile, NULL);
     rf_autofree char *path = handover_path(guest), *armored = NULL;
     if (!pending || !path)
-        return rf_fail(err, RF_FAILED, "the passwords of %s are not on this node any more", guest->asked->name);
+        return rf_fail(err, RF_FAILED, "the passwords of %s are no longer stored on this node", guest->asked->name);
     if (rf_handover_encrypt(env->runner, guest->node, recipients, text, &armored, err) < 0)
         return -1;
     return rf_handover_deliver(env, path, "guest", guest->asked->name, armored, err);

@@ -290,7 +290,7 @@ def test_plan_of_guests_in_the_customers_network(tmp_path):
     done = run("plan", profile, "--machine", MACHINES / "musterkunde-blank.json")
     assert (done.returncode, done.stderr) == (0, "")
     assert "Create bridge office on NIC 52:54:00:12:34:57\n" in done.stdout
-    assert "10.20.0.12, weight 200, at most 500 requests a second\n" in done.stdout
+    assert "10.20.0.12, weight 200, at most 500 requests per second\n" in done.stdout
 
 
 def test_plan_of_a_machine_that_is_no_json(tmp_path):

@@ -33,15 +33,15 @@ def test_a_good_one_is_valid():
 
 
 @pytest.mark.parametrize("key, value, says", [
-    ("url", "ftp://images.example/x", "is not a whole http or https address"),
+    ("url", "ftp://images.example/x", "is not a complete http or https URL"),
     ("sha256", "deadbeef", "is not a SHA-256 of 64 lower-case hexadecimal digits"),
-    ("format", "vmdk", "is not known here; write qcow2, raw"),
+    ("format", "vmdk", "is not a valid choice; use qcow2, raw"),
     ("format", "qcow", "did you mean 'qcow2'?"),
     ("firmware", "efi", "did you mean 'uefi'?"),
-    ("tpm", "true", "systems that want a TPM want UEFI too; write 'firmware: uefi' beside it"),
+    ("tpm", "true", "a TPM requires UEFI; also set 'firmware: uefi'"),
     ("tpm", "yes please", "is neither true nor false"),
-    ("drivers", "ide", "write virtio, plain"),
-    ("port", "0", "0 is out of range; write 1 to 65535"),
+    ("drivers", "ide", "use virtio, plain"),
+    ("port", "0", "0 is out of range; use 1 to 65535"),
     ("healthy", "tcp", "did you mean 'health'?"),
 ])
 def test_each_wrong_setting_has_its_place(key, value, says):
@@ -57,7 +57,7 @@ def test_each_wrong_setting_has_its_place(key, value, says):
 @pytest.mark.parametrize("key", GOOD)
 def test_what_is_needed(key):
     done = run("check", "-", settings={k: v for k, v in GOOD.items() if k != key})
-    assert done.returncode == 1 and f"guests[0].settings.{key}: this setting is missing" in done.stderr
+    assert done.returncode == 1 and f"guests[0].settings.{key}: this setting is required" in done.stderr
 
 
 def test_the_plan_fetches_before_it_makes_the_disk():

@@ -56,7 +56,7 @@ def test_check_without_an_iso_knows_nothing(tmp_path):
 
 def test_one_without_a_checksum_says_what_to_do(medium):
     done = run("check", "-", "--medium", medium("waiting", sha256=None))
-    assert "cloud: waiting for artefact nextcloud 34.0.4: it has no confirmed checksum" in done.stdout
+    assert "cloud: waiting for artefact nextcloud 34.0.4: it has no pinned checksum" in done.stdout
     assert "richtfest artefact fetch --pin nextcloud" in done.stdout
 
 

@@ -46,7 +46,7 @@ def check_another_server(installed, lab, site):
     and says so."""
     disks = [dataclasses.replace(disk, bus="sata") for disk in reversed(installed.overlays(lab.folder))]
     node = installed.start(lab, site, installed.spec(disks, "another-server", firmware="bios", serial="RF-LAB-2", nic_first=ANOTHER_SERVER, iso=installed.iso))
-    words = f"the uplink's card {nic_mac(0)} is not in this machine, and {nic_mac(ANOTHER_SERVER)} stands in for it"
+    words = f"the uplink NIC {nic_mac(0)} is not in this machine, and {nic_mac(ANOTHER_SERVER)} is used as the fallback NIC"
     assert words in last_words(site) and words in stands_in(node)
     with open(node.key.known_hosts, encoding="ascii") as known:
         assert known.readline().split()[2] in node.sudo("cat /var/lib/richtfest/ssh/ssh_host_ed25519_key.pub").stdout
@@ -70,7 +70,7 @@ def check_new_system(node, lab, site):
     node.sudo("richtfest root deploy /dev/sr0 --again", timeout=kept.RUN_SECONDS)
     node.machine.eject()
     small.back_after(node, lab, site, lambda: node.sudo("systemctl reboot", check=False), kept.RUN_SECONDS)
-    assert "stands in" not in last_words(site)
+    assert "fallback NIC" not in last_words(site)
     roots = json.loads(node.sudo("richtfest root list --json").stdout)
     assert (roots["running"], roots["before"], roots["on_trial"]) == (2, 1, False), roots
     assert identity(node) == before

@@ -94,7 +94,7 @@ def test_the_only_card_with_a_carrier_gets_the_address(start):
     guests = {name: text for name, text in files_of("bridges.networkd").items() if "dmz" in name}
     status, addresses, _, events = start({"20-uplink.network": plain, **guests}, {"n0": NEW, "c0": GUESTS})
     assert status == 0 and list(addresses) == ["n0"], (addresses, events)
-    assert f"{NAMED} (network.uplink.match.mac) is not in this machine: n0 {NEW} stands in" in events[-1]["message"]
+    assert f"{NAMED} (network.uplink.match.mac) is not in this machine: n0 {NEW} is used as the fallback NIC" in events[-1]["message"]
 
 
 def test_under_the_uplinks_bridge(start):

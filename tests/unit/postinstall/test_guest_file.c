@@ -503,15 +503,15 @@ static void half_images_are_refused(void **state)
                                  NULL),
                      0);
     assert_int_equal(rf_guest_import(fixture.runner, guest, thin, NULL, &error), -1);
-    assert_error_has(error, "is only the difference to another image");
+    assert_error_has(error, "depends on a backing file");
     assert_int_equal(rf_guest_import(fixture.runner, guest, vdi, NULL, &error), -1);
-    assert_error_has(error, "it is no raw image, but a VDI image");
+    assert_error_has(error, "not a raw image, but a VDI image");
     rf_autofree char *outside = rf_format("%s/outside.qcow2", fixture.root),
                      *option = rf_format("data_file=%s/secret,data_file_raw=on", fixture.root);
     const char *const *create = RF_ARGV("qemu-img", "create", "-q", "-f", "qcow2", "-o", option, outside, "2M");
     assert_int_equal(rf_run_argv(fixture.runner, create, NULL), 0);
     assert_int_equal(rf_guest_import(fixture.runner, guest, outside, NULL, &error), -1);
-    assert_error_has(error, "outside.qcow2: it keeps its data in another file");
+    assert_error_has(error, "outside.qcow2: the image uses an external data file");
     assert_int_equal(rf_guest_import(fixture.runner, guest, "/nonexistent", NULL, &error), -1);
     rf_error_free(error);
     assert_false(rf_guest_settled(guest));
@@ -529,7 +529,7 @@ static void a_disk_that_appeared_is_kept(void **state)
     rf_autofree char *new = rf_format("%s" POOL "/.dc1.qcow2.new", fixture.root);
     rf_autofree char *disk = rf_format("%s" POOL "/dc1.qcow2", fixture.root);
     assert_int_equal(rf_disk_place(new, disk, &error), -1);
-    assert_error_has(error, "it is kept, and the new one is not");
+    assert_error_has(error, "that file was kept and the new disk discarded");
     rf_autofree char *kept = fixture_read(&fixture, POOL "/dc1.qcow2");
     assert_string_equal(kept, "in use");
     assert_int_equal(unlink(disk), 0);

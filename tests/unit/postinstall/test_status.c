@@ -136,7 +136,7 @@ static void a_profile_that_does_not_fit_is_said(void **state)
     rf_error *error = NULL;
     assert_null(rf_node_status_json(profile, &options, &error));
     assert_int_equal(rf_error_code(error), RF_BAD_PROFILE);
-    assert_error_has(error, "guests[0].settings.realm: this setting is missing");
+    assert_error_has(error, "guests[0].settings.realm: this setting is required");
 }
 
 int main(void)

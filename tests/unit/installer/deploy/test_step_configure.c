@@ -185,7 +185,7 @@ static void what_is_missing_is_named(void **state)
     rf_autofree char *zone = rf_format("%s/" ROOT "/usr/share/zoneinfo/Europe/Berlin", self.top);
     assert_int_equal(unlink(zone), 0);
     assert_int_equal(deployed_apply(&self, &rf_step_configure, &error), -1);
-    assert_error(error, "node.timezone: Europe/Berlin is not a time zone of this image");
+    assert_error(error, "node.timezone: time zone Europe/Berlin is not available in this image");
 }
 
 static void a_root_without_a_kernel_is_none_of_ours(void **state)

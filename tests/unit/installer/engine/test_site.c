@@ -121,7 +121,7 @@ static void another_card_stands_in(void **state)
         self.profile->network.uplink.match_mac = rf_strdup(named ? "ac:1f:6b:00:00:01" : "52:54:00:12:34:56");
         plan(&self);
         const char *said = rf_site_disks(self.site);
-        assert_int_equal(said && strstr(said, "ac:1f:6b:00:00:01 stands in for it"), !named);
+        assert_int_equal(said && strstr(said, "ac:1f:6b:00:00:01 is used as the fallback NIC"), !named);
         assert_int_equal(step_of(&self, "uplink") != NULL, named);
     }
 }
@@ -132,7 +132,7 @@ static void what_is_not_heeded_is_said(void **state)
     FIXTURE(self);
     self.machine->node = json_pack("{s:{s:b}}", "uplink", "bridge", 1);
     plan(&self);
-    assert_non_null(strstr(rf_site_disks(self.site), "network.bridges: the bridge over the uplink stays"));
+    assert_non_null(strstr(rf_site_disks(self.site), "network.bridges: the bridge over the uplink is not removed"));
 }
 
 /* "PHASE LANE ID: TITLE" of each step of a machine's whole plan, in its order; "|" a barrier, "-" what is done already. */

@@ -34,7 +34,7 @@ static void a_profile_is_checked_beyond_its_schema(void **state)
     assert_non_null(profile);
     assert_int_equal(problems.count, 0);
     assert_refused(recipe, "there is no recipe 'active-directroy'; did you mean 'active-directory'?");
-    assert_refused(realm, "settings.realm: this setting is missing");
+    assert_refused(realm, "settings.realm: this setting is required");
     assert_refused(schema, "did you mean `hostname`?");
     assert_refused("", "error: ");
 }

@@ -90,17 +90,18 @@ static void mistakes_are_said_with_their_place(void **state)
 {
     (void)state;
     assert_says("recipe: 1\nhelth: {}\n", "recipe.yaml:2:1: error: helth: unknown key; did you mean 'health'?");
-    assert_says("recipe: 2\n", "recipe.yaml:1:9: error: recipe: this program reads recipes of version 1");
+    assert_says("recipe: 2\n", "recipe.yaml:1:9: error: recipe: only recipe format version 1 is supported");
     assert_says("recipe: 1\ndefaults: 5\n",
                 "recipe.yaml:2:11: error: defaults: a mapping (key: value) is expected here");
     assert_says("recipe: 1\ndefaults: {memory: 5}\n", "recipe.yaml:2:20: error: defaults.memory: ");
     assert_says("recipe: 1\nimage: {file: ../x}\n",
                 "recipe.yaml:2:15: error: image.file: '../x' must be a plain file name");
     assert_says("recipe: 1\nsettings: {a: {type: colour, title: t}}\n",
-                "recipe.yaml:2:22: error: settings.a.type: unknown type 'colour'; there are boolean, email, ");
-    assert_says("recipe: 1\nsecrets: {a: {title: t, length: 4}}\n", "secrets.a.length: a password shorter than 12");
+                "recipe.yaml:2:22: error: settings.a.type: unknown type 'colour'; valid types: boolean, email, ");
+    assert_says("recipe: 1\nsecrets: {a: {title: t, length: 4}}\n",
+                "secrets.a.length: a password must have at least 12");
     assert_says("recipe: 1\nhealth: {probes: [{name: x, type: ping}]}\n",
-                "recipe.yaml:2:35: error: health.probes[0].type: unknown probe 'ping'; there are agent, cloud_init");
+                "recipe.yaml:2:35: error: health.probes[0].type: unknown probe 'ping'; valid types: agent, cloud_init");
     assert_says("recipe: 1\nhealth: {probes: [{name: x, type: exec}]}\n", "a probe of type exec needs 'argv'");
     assert_says("recipe: 1\nhealth: {probes: [{name: x, type: dns_srv, service: _a._tcp, zone: z}]}\n",
                 "there is no setting 'z'");
@@ -112,10 +113,10 @@ static void mistakes_are_said_with_their_place(void **state)
     assert_says("recipe: 1\nconfigure: []\n", "recipe.yaml:2:12: error: configure: the command is empty");
     assert_says("recipe: 1\nimage: {file: x, overlay: false}\n", "image.overlay: every recipe's image is an overlay");
     assert_says("recipe: 1\nfirmware: efi\n", "firmware: unknown value 'efi'; did you mean 'uefi'?");
-    assert_says("recipe: 1\ntpm: true\n", "tpm: systems that want a TPM want UEFI too");
+    assert_says("recipe: 1\ntpm: true\n", "tpm: a TPM requires UEFI");
     assert_says("recipe: 1\ndefaults: {memory: 1 GB, disk: 1 GB}\nminimums: {memory: 2 GB}\n",
-                "defaults: they are below the minimums");
-    assert_says("- a\n", "a mapping (key: value) is expected here");
+                "defaults: the defaults are below the minimums");
+    assert_says("- a\n", "expected a mapping (key: value)");
     assert_says("a: [\n", "recipe.yaml:");
     assert_says("", "recipe.yaml");
 }
@@ -142,39 +143,39 @@ static void mistakes_in_settings_and_secrets(void **state)
     assert_says("recipe: 1\nsettings: {a: {type: choice, title: t}}\n", "settings.a: a choice needs 'choices'");
     assert_says("recipe: 1\nsettings: {a: {type: text, title: t, choices: [b]}}\n", "only a setting of type choice");
     assert_says("recipe: 1\nsettings: {a: {type: text, title: t, min: 3}}\n", "only a setting of type integer");
-    assert_says("recipe: 1\nsettings: {a: {type: integer, title: t, min: 3, max: 2}}\n", "it is smaller than min");
+    assert_says("recipe: 1\nsettings: {a: {type: integer, title: t, min: 3, max: 2}}\n", "max is smaller than min");
     assert_says("recipe: 1\nsettings: {a: {type: integer, title: t, max: 9, default: 10}}\n",
-                "recipe.yaml:2:58: error: settings.a.default: 10 is out of range; write 0 to 9");
+                "recipe.yaml:2:58: error: settings.a.default: 10 is out of range; use 0 to 9");
     assert_says("recipe: 1\nsettings: {a: {type: names, title: t, default: [b, 'c/d']}}\n",
-                "settings.a.default: [1]: \"c/d\" holds one of the signs");
+                "settings.a.default: [1]: \"c/d\" contains one of the characters");
     assert_says("recipe: 1\nsettings: {a: {type: text, title: t, default: b, required: true}}\n",
-                "settings.a.required: a setting with a default is not required");
+                "settings.a.required: a setting with a default cannot be required");
     assert_says("recipe: 1\nsettings: {a: {type: netbios, title: t, first_label_of: b}}\n",
                 "settings.a.first_label_of: there is no setting 'b'");
     assert_says("recipe: 1\nsettings: {a: {type: accounts, title: t, groups: b}, b: {type: text, title: t}}\n",
                 "settings.a.groups: there is no setting 'b' of type names");
-    assert_says("recipe: 1\nsecrets: {tls_key: {title: t}}\n", "secrets.tls_key: the node itself hands a secret");
-    assert_says("recipe: 1\nsecrets: {A: {title: t}}\n", "secrets.A: a secret's name has lower-case letters");
+    assert_says("recipe: 1\nsecrets: {tls_key: {title: t}}\n", "secrets.tls_key: this name is reserved for a secret");
+    assert_says("recipe: 1\nsecrets: {A: {title: t}}\n", "secrets.A: a secret's name must start with a letter");
     assert_says("recipe: 1\nsecrets: {a: {title: t, each: b}}\n", "there is no setting 'b' of type accounts");
     assert_says("recipe: 1\nsecrets: {a: {title: t, at_least: b}}\n", "there is no setting 'b' of type integer");
     assert_says("recipe: 1\nsettings: {b: {type: integer, title: t}}\nsecrets: {a: {title: t, at_least: b}}\n",
-                "'b' may ask for more than 64 characters; give it a 'max'");
+                "'b' could require more than 64 characters; give it a 'max'");
 }
 
 static void mistakes_in_services(void **state)
 {
     (void)state;
     assert_says("recipe: 1\nports: [{protocol: tcp, port: 1, title: t, to: all}]\n",
-                "recipe.yaml:2:48: error: ports[0].to: 'all' is not known here; write members, guests or vpn");
+                "recipe.yaml:2:48: error: ports[0].to: unknown value 'all'; use members, guests or vpn");
     assert_says("recipe: 1\nports: [{protocol: tcp, port: 1, title: t, to: [members]}]\n",
-                "only a directory has members");
+                "only a domain controller has members");
     assert_says("recipe: 1\nports: [{protocol: icmp, port: 1, title: t}]\n", "unknown value 'icmp'; write tcp, udp");
     assert_says("recipe: 1\nports: [{port: 1, title: t}]\n", "ports[0]: the key 'protocol' is missing");
     assert_says("recipe: 1\npublish: {host: name}\n", "publish.host: there is no setting 'name' of type host");
-    assert_says("recipe: 1\nserves: directory\n", "serves: a directory answers DNS for its zone");
+    assert_says("recipe: 1\nserves: directory\n", "serves: a domain controller serves DNS for its zone");
     assert_says("recipe: 1\ndirectory: maybe\n", "directory: unknown value 'maybe'; write none, optional, required");
-    assert_says("recipe: 1\nbackup: {paths: [etc]}\n", "backup.paths: 'etc' is no absolute path");
-    assert_says("recipe: 1\nbackup: {quiesce: [/bin/x]}\n", "what is held still must be let go again");
+    assert_says("recipe: 1\nbackup: {paths: [etc]}\n", "backup.paths: 'etc' is not an absolute path");
+    assert_says("recipe: 1\nbackup: {quiesce: [/bin/x]}\n", "'quiesce' requires 'thaw'");
 }
 
 static void mistakes_in_probes(void **state)
@@ -185,7 +186,7 @@ static void mistakes_in_probes(void **state)
     assert_says("recipe: 1\nhealth: {probes: [{name: x, type: tcp}]}\n", "a probe of type tcp needs 'port'");
     assert_says("recipe: 1\nsettings: {h: {type: host, title: t}}\n"
                 "health: {probes: [{name: x, type: http, via: proxy, host: h, port: 8000}]}\n",
-                "people come to the proxy by HTTPS: without `port`, or `via: guest`");
+                "the reverse proxy is always probed over HTTPS; remove `port`, or set `via: guest`");
     assert_says("recipe: 1\nhealth: {probes: [{name: x, type: http, via: proxy}]}\n",
                 "a probe of type http needs 'host'");
     assert_says("recipe: 1\nhealth: {probes: [{name: x, type: http, path: a}]}\n", "'a' must begin with a slash");
@@ -193,9 +194,9 @@ static void mistakes_in_probes(void **state)
                 "a probe of type exec needs 'host'");
     assert_says("recipe: 1\nhealth: {probes: [{name: x, type: http, via: moon}]}\n", "write guest, proxy");
     assert_says("recipe: 1\nhealth: {probes: [{name: x, type: exec, argv: [/x], secret: directory.probe}]}\n",
-                "this guest has no directory; write 'directory: optional' or 'required'");
+                "this recipe uses no domain controller; set 'directory: optional' or 'required'");
     assert_says("recipe: 1\nhealth: {probes: [{name: x, type: agent}, {name: x, type: agent}]}\n",
-                "there is another probe 'x'");
+                "duplicate probe name 'x'");
 }
 
 static void guests_are_checked_against_their_recipe(void **state)
@@ -207,22 +208,22 @@ static void guests_are_checked_against_their_recipe(void **state)
                  "test.yaml:16:23: error: guests[0].recipe: there is no recipe 'activ-directory'; did you mean "
                  "'active-directory'?");
     assert_check("  - {name: a, recipe: toaster}\n",
-                 "there is no recipe 'toaster'; there are: active-directory, box, crm, desk, image, plain");
-    assert_check("  - {name: a, recipe: active-directory}\n", "guests[0].settings.realm: this setting is missing");
+                 "there is no recipe 'toaster'; available recipes: active-directory, box, crm, desk, image, plain");
+    assert_check("  - {name: a, recipe: active-directory}\n", "guests[0].settings.realm: this setting is required");
     assert_check("  - {name: a, recipe: active-directory, settings: {relm: A.B, realm: A.B}}\n",
                  "test.yaml:16:52: error: guests[0].settings.relm: the recipe 'active-directory' has no such setting; "
                  "did you mean 'realm'?");
     assert_check("  - name: a\n    recipe: active-directory\n    settings:\n      realm: ad.x\n",
                  "test.yaml:19:14: error: guests[0].settings.realm: ");
     assert_check("  - {name: a, recipe: active-directory, settings: {realm: ad.firma.example}}\n",
-                 "\"ad.firma.example\" must be in capital letters");
+                 "\"ad.firma.example\" must be in upper case");
     assert_check("  - {name: a, recipe: active-directory, settings: {realm: AD.FIRMA.LOCAL}}\n", "mDNS");
     assert_check("  - {name: a, recipe: active-directory, settings: {realm: [A]}}\n", "is not a Kerberos realm");
     assert_check("  - {name: a, recipe: active-directory, memory: 512 MB, disk: 2 GB, settings: {realm: A.B}}\n",
-                 "guests[0].memory: 512 MB is too little for 'active-directory'; give it 1.00 GB or more");
+                 "guests[0].memory: 512 MB is too little for 'active-directory'; the minimum is 1.00 GB");
     assert_check(
         "  - {name: a, recipe: active-directory, settings: {realm: SIXTEENCHARSLONG.EXAMPLE}}\n",
-        "guests[0].settings.domain: its default, made from realm, does not do: \"SIXTEENCHARSLONG\" is not a NetBIOS");
+        "guests[0].settings.domain: the default derived from realm is invalid: \"SIXTEENCHARSLONG\" is not a NetBIOS");
     assert_check(
         "  - name: a\n    recipe: active-directory\n    settings:\n      realm: A.B\n      groups: [Vertrieb]\n"
         "      users:\n        - name: anna\n          mail: anna\n          groups: [Vertreib, Domain Admins]\n",
@@ -230,7 +231,7 @@ static void guests_are_checked_against_their_recipe(void **state)
     assert_check(
         "  - name: a\n    recipe: active-directory\n    settings:\n      realm: A.B\n      groups: [Vertrieb]\n"
         "      users:\n        - name: anna\n          groups: [Vertreib, Domain Admins]\n",
-        "test.yaml:23:20: error: guests[0].settings.users[0].groups[0]: \"Vertreib\" is no group of "
+        "test.yaml:23:20: error: guests[0].settings.users[0].groups[0]: \"Vertreib\" is not a group in "
         "settings.groups; did you mean 'Vertrieb'?");
 }
 
@@ -253,7 +254,7 @@ static void bad_port_ranges_are_refused(void **state)
                                       "1-2-3", "1 - 2", "1-+2", "ssh",     "4294967297", ""};
     for (size_t i = 0; i < RF_COUNT(bad); i++) {
         rf_autofree char *text = rf_format("recipe: 1\nports: [{protocol: tcp, port: '%s', title: t}]\n", bad[i]);
-        assert_says(text, "ports[0].port: a port from 1 to 65535 is needed, or an ascending range");
+        assert_says(text, "ports[0].port: expected a port from 1 to 65535, or an ascending range");
     }
 }
 

@@ -28,17 +28,17 @@ static void what_is_wrong_in_a_recipe(void **state)
     assert_recipe(HEAD HEALTH "fetch: {url: u, sha256: s, format: f}\n", "");
     assert_recipe(HEAD HEALTH, "the key 'image' is missing");
     assert_recipe(HEAD HEALTH "image: {file: x}\nfetch: {url: u, sha256: s, format: f}\n",
-                  "built or fetched, not both");
+                  "either built or downloaded");
     assert_recipe(HEAD HEALTH "fetch: {url: u, sha256: s}\n", "format");
     assert_recipe(HEAD HEALTH "fetch: {url: s, sha256: s, format: f}\n",
                   "fetch.url: there is no setting 's' of type url");
     assert_recipe(HEAD HEALTH "fetch: {url: u, sha256: x, format: f}\n",
                   "fetch.sha256: there is no setting 'x' of type sha256");
     assert_recipe(HEAD HEALTH "fetch: {url: u, sha256: s, format: w}\n",
-                  "fetch.format: the setting 'w' may offer qcow2 and raw, and nothing else");
+                  "fetch.format: the setting 'w' may only have the choices qcow2 and raw");
     assert_recipe(HEAD HEALTH "fetch: {url: u, sha256: s, format: f, size: x}\n", "size");
     assert_recipe(HEAD HEALTH "fetch: {url: u, sha256: s, format: f}\nmachine: {firmware: w}\n",
-                  "machine.firmware: the setting 'w' may offer bios and uefi, and nothing else");
+                  "machine.firmware: the setting 'w' may only have the choices bios and uefi");
     assert_recipe(HEAD HEALTH "fetch: {url: u, sha256: s, format: f}\nmachine: {tpm: w}\n",
                   "machine.tpm: there is no setting 'w' of type boolean");
     assert_recipe(HEAD "fetch: {url: u, sha256: s, format: f}\n"
@@ -46,7 +46,7 @@ static void what_is_wrong_in_a_recipe(void **state)
                   "there is no setting 'x'");
     assert_recipe(HEAD "fetch: {url: u, sha256: s, format: f}\n"
                        "health: {probes: [{name: a, type: agent, when: {w: bios, b: true}}]}\n",
-                  "one setting and its value are wanted here");
+                  "expected one setting and its value");
     assert_recipe(HEAD "fetch: {url: u, sha256: s, format: f}\nhealth: {probes: [{name: a, type: tcp, port_of: x}]}\n",
                   "there is no setting 'x'");
 }
@@ -66,8 +66,7 @@ static void what_is_wrong_in_a_profile(void **state)
     assert_check(IMAGE "}}\n", "");
     assert_check(IMAGE ", firmware: uefi, tpm: true, drivers: plain, health: running}}\n", "");
     assert_check(IMAGE ", tpm: true}}\n",
-                 "test.yaml:16:174: error: guests[0].settings.tpm: systems that want a TPM want UEFI too; write "
-                 "'firmware: uefi' beside it\n");
+                 "test.yaml:16:174: error: guests[0].settings.tpm: a TPM requires UEFI; also set 'firmware: uefi'\n");
 }
 
 static void settings_choose_the_machine(void **state)

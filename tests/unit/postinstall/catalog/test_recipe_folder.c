@@ -51,16 +51,16 @@ static void everything_that_is_wrong_is_said(void **state)
     assert_int_equal(chmod(open, 0666), 0);
     rf_autofree char *said = problems_of(&fixture, "/Test_1/");
     assert_string_equal(
-        said, "/Test_1: error: the folder's name: \"Test_1\" is not a valid recipe name; write lower-case "
+        said, "/Test_1: error: invalid directory name: \"Test_1\" is not a valid recipe name; write lower-case "
               "letters, digits and hyphens, for example \"active-directory\"\n"
-              "/Test_1/user-data.j2: error: it never uses ds.meta_data.richtfest, so the guest would not learn "
-              "who it is\n"
-              "/Test_1/files/usr/lib/richtfest/x: error: this program is named by configure and is not there\n"
-              "/Test_1/files/usr/lib/richtfest/y: error: this program is named by b and can't be executed; "
+              "/Test_1/user-data.j2: error: the template never uses ds.meta_data.richtfest, so the guest would not "
+              "receive its configuration\n"
+              "/Test_1/files/usr/lib/richtfest/x: error: this program is referenced by configure but does not exist\n"
+              "/Test_1/files/usr/lib/richtfest/y: error: this program is referenced by b but is not executable; run "
               "chmod +x\n"
-              "/Test_1/files/etc/systemd/system/richtfest-x.service: error: this unit is named by image.enable "
-              "and is not there\n"
-              "/Test_1/files/etc/open: error: everybody may write it; chmod o-w\n"
+              "/Test_1/files/etc/systemd/system/richtfest-x.service: error: this unit is listed in image.enable but "
+              "does not exist\n"
+              "/Test_1/files/etc/open: error: world-writable; run chmod o-w\n"
               "/Test_1/user-data.j2:1:1: error: the first line must be '## template: jinja'\n");
     fixture_close(&fixture);
 }

@@ -15,22 +15,23 @@ static const struct {
     {"boolean", "\"true\"", "is neither true nor false"},
     {"boolean", "1", "is neither true nor false"},
     {"integer", "-3", NULL},
-    {"integer", "3.0", "is not a whole number"},
-    {"integer", "\"3\"", "is not a whole number"},
+    {"integer", "3.0", "is not an integer"},
+    {"integer", "\"3\"", "is not an integer"},
     {"host", "\"cloud.firma.example\"", NULL},
     {"host", "\"a-1.b\"", NULL},
-    {"host", "\"cloud\"", "is not a full DNS name"},
-    {"host", "\"cloud.firma.example.\"", "is not a full DNS name"},
-    {"host", "\"cloud..example\"", "is not a full DNS name"},
-    {"host", "\"-a.example\"", "is not a full DNS name"},
-    {"host", "\"a-.example\"", "is not a full DNS name"},
-    {"host", "\"a_b.example\"", "is not a full DNS name"},
+    {"host", "\"cloud\"", "is not a fully qualified domain name"},
+    {"host", "\"cloud.firma.example.\"", "is not a fully qualified domain name"},
+    {"host", "\"cloud..example\"", "is not a fully qualified domain name"},
+    {"host", "\"-a.example\"", "is not a fully qualified domain name"},
+    {"host", "\"a-.example\"", "is not a fully qualified domain name"},
+    {"host", "\"a_b.example\"", "is not a fully qualified domain name"},
     {"host", "\"" LABEL_63 ".example\"", NULL},
-    {"host", "\"" LABEL_63 "a.example\"", "is not a full DNS name"},
-    {"host", "\"" LABEL_63 "." LABEL_63 "." LABEL_63 "." LABEL_63 "\"", "is not a full DNS name"}, /* 255 bytes */
-    {"host", "5", "is not a full DNS name"},
+    {"host", "\"" LABEL_63 "a.example\"", "is not a fully qualified domain name"},
+    {"host", "\"" LABEL_63 "." LABEL_63 "." LABEL_63 "." LABEL_63 "\"",
+     "is not a fully qualified domain name"}, /* 255 bytes */
+    {"host", "5", "is not a fully qualified domain name"},
     {"realm", "\"AD.FIRMA.EXAMPLE\"", NULL},
-    {"realm", "\"AD.firma.EXAMPLE\"", "must be in capital letters"},
+    {"realm", "\"AD.firma.EXAMPLE\"", "must be in upper case"},
     {"realm", "\"FIRMA.LOCAL\"", "ends in .LOCAL"},
     {"realm", "\"AD.LOCALS\"", NULL},
     {"realm", "\"AD\"", "is not a Kerberos realm"},
@@ -41,9 +42,9 @@ static const struct {
     {"netbios", "\"\"", "is not a NetBIOS name"},
     {"netbios", "\"A.B\"", "is not a NetBIOS name"},
     {"text", "\"some words, \u00fc too\"", NULL},
-    {"text", "\"\"", "is not a text of 1 to 1024 bytes"},
-    {"text", "\"two\\nlines\"", "holds a control character"},
-    {"text", "[]", "is not a text of 1 to 1024 bytes"},
+    {"text", "\"\"", "is not a string of 1 to 1024 bytes"},
+    {"text", "\"two\\nlines\"", "contains a control character"},
+    {"text", "[]", "is not a string of 1 to 1024 bytes"},
 };
 
 static char *wrong(struct rf_recipe_setting setting, const char *type, const char *value)
@@ -137,13 +138,13 @@ static void an_address_to_dial_has_a_place_for_the_number(void **state)
         const char *value, *said; /* NULL: it is fine */
     } samples[] = {
         {desk, "\"https://p.example/c?to={number}&from={user}\"", NULL},
-        {desk, "\"https://p.example/c?to={nummer}\"", "has no {number}, where the number belongs"},
-        {desk, "\"https://p.example/c?to={number}&from={extension}\"", "holds {extension}, which nobody fills in"},
-        {desk, "\"https://p.example/c?to=__PHONETO__\"", "has no {number}"},
-        {desk, "\"p.example/c?to={number}\"", "is not a whole http or https address"},
-        {desk, "7", "is not a whole http or https address"},
+        {desk, "\"https://p.example/c?to={nummer}\"", "lacks the placeholder {number} for the number"},
+        {desk, "\"https://p.example/c?to={number}&from={extension}\"", "contains the unknown placeholder {extension}"},
+        {desk, "\"https://p.example/c?to=__PHONETO__\"", "lacks the placeholder {number}"},
+        {desk, "\"p.example/c?to={number}\"", "is not a complete http or https URL"},
+        {desk, "7", "is not a complete http or https URL"},
         {crm, "\"https://p.example/c?to=__PHONETO__&u=__LOGIN__&p=__PASS__&a__b=1\"", NULL},
-        {crm, "\"https://p.example/c?to=__PHONETO__&u=__USER__\"", "holds __USER__, which nobody fills in"},
+        {crm, "\"https://p.example/c?to=__PHONETO__&u=__USER__\"", "contains the unknown placeholder __USER__"},
     };
     for (size_t i = 0; i < RF_COUNT(samples); i++) {
         const struct rf_recipe_setting setting = {.places = samples[i].places};
@@ -161,9 +162,9 @@ static void numbers_have_a_range(void **state)
     rf_autofree char *fine = wrong(setting, "integer", "8"), *low = wrong(setting, "integer", "7");
     rf_autofree char *high = wrong(setting, "integer", "65"), *text = wrong(setting, "integer", "\"a\"");
     assert_null(fine);
-    assert_string_equal(low, "7 is out of range; write 8 to 64");
-    assert_string_equal(high, "65 is out of range; write 8 to 64");
-    assert_string_equal(text, "\"a\" is not a whole number; write for example '8'");
+    assert_string_equal(low, "7 is out of range; use 8 to 64");
+    assert_string_equal(high, "65 is out of range; use 8 to 64");
+    assert_string_equal(text, "\"a\" is not an integer; for example '8'");
 }
 
 static void a_choice_suggests(void **state)
@@ -174,9 +175,9 @@ static void a_choice_suggests(void **state)
     rf_autofree char *fine = wrong(setting, "choice", "\"lxqt\""), *near = wrong(setting, "choice", "\"xfce4\"");
     rf_autofree char *far = wrong(setting, "choice", "\"windows\""), *number = wrong(setting, "choice", "3");
     assert_null(fine);
-    assert_string_equal(near, "\"xfce4\" is not known here; did you mean 'xfce'?");
-    assert_string_equal(far, "\"windows\" is not known here; write xfce, lxqt");
-    assert_string_equal(number, "3 is not known here; write xfce, lxqt");
+    assert_string_equal(near, "\"xfce4\" is not a valid choice; did you mean 'xfce'?");
+    assert_string_equal(far, "\"windows\" is not a valid choice; use xfce, lxqt");
+    assert_string_equal(number, "3 is not a valid choice; use xfce, lxqt");
 }
 
 static void types_are_listed(void **state)

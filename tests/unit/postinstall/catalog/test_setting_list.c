@@ -26,15 +26,15 @@ static void names_are_names(void **state)
     rf_autofree char *bad = problems(any, "names", "[\"a/b\", \"\", \" a\", 3, \"x\", \"X\", \"tab\\t\"]", "{}");
     rf_autofree char *none = problems(any, "names", "\"a\"", "{}");
     assert_string_equal(fine, "");
-    assert_string_equal(bad,
-                        "[0]: \"a/b\" holds one of the signs \" / \\ [ ] : ; | = , + * ? < > @ #, which a name can't "
-                        "have; write for example 'Vertrieb'\n"
-                        "[1]: \"\" is not a name of 1 to 64 bytes; write for example 'Vertrieb'\n"
-                        "[2]: \" a\" begins or ends in a way that a name can't; write for example 'Vertrieb'\n"
-                        "[3]: 3 is not a text; write for example 'Vertrieb'\n"
-                        "[5]: \"X\" is given twice\n"
-                        "[6]: \"tab\\t\" holds a control character; write for example 'Vertrieb'\n");
-    assert_string_equal(none, ": \"a\" is not a list; write for example '[Vertrieb]'\n");
+    assert_string_equal(
+        bad, "[0]: \"a/b\" contains one of the characters \" / \\ [ ] : ; | = , + * ? < > @ #, which are not allowed "
+             "in a name; for example 'Vertrieb'\n"
+             "[1]: \"\" is not a name of 1 to 64 bytes; for example 'Vertrieb'\n"
+             "[2]: \" a\" begins or ends with a character that is not allowed there; for example 'Vertrieb'\n"
+             "[3]: 3 is not a string; for example 'Vertrieb'\n"
+             "[5]: \"X\" is given twice\n"
+             "[6]: \"tab\\t\" contains a control character; for example 'Vertrieb'\n");
+    assert_string_equal(none, ": \"a\" is not a list; for example '[Vertrieb]'\n");
 }
 
 static void paths_have_parts(void **state)
@@ -66,11 +66,11 @@ static void accounts_are_checked_part_by_part(void **state)
                  "{\"name\": \"d\", \"password\": \"x\"}]",
                  "{}");
     assert_string_equal(fine, "");
-    assert_non_null(strstr(bad, "[0]: 5 is not a user; write for example '{name: anna, "));
+    assert_non_null(strstr(bad, "[0]: 5 is not a user; for example '{name: anna, "));
     assert_non_null(strstr(bad, "[1]: a user needs a name"));
-    assert_non_null(strstr(bad, "[2].name: \"Administrator\" is taken by the system"));
+    assert_non_null(strstr(bad, "[2].name: \"Administrator\" is reserved for the system"));
     assert_non_null(strstr(bad, "[3].name: \"svc-x\" begins with svc-"));
-    assert_non_null(strstr(bad, "[4].name: \"a b\" is not an account name: it holds"));
+    assert_non_null(strstr(bad, "[4].name: \"a b\" is not an account name: only letters"));
     assert_non_null(strstr(bad, "[5].maill: unknown key; did you mean 'mail'?"));
     assert_non_null(strstr(bad, "[5].mail: \"x\" is not an e-mail address"));
     assert_non_null(strstr(bad, "[6].name: \"ANNA\" is given twice"));
@@ -90,9 +90,9 @@ static void users_and_groups_share_their_names(void **state)
                                       "{\"groups\": [\"Vertrieb\"]}");
     rf_autofree char *own = problems(setting, "accounts", "[{\"name\": \"Admin\"}, {\"name\": \"richtfest-stranger\"}]",
                                      "{\"groups\": []}");
-    assert_string_equal(said, "[0].name: \"vertrieb\" is also the name of a group; a directory has each name once\n");
-    assert_non_null(strstr(own, "[0].name: \"Admin\" is taken by the system"));
-    assert_non_null(strstr(own, "[1].name: \"richtfest-stranger\" is taken by the system"));
+    assert_string_equal(said, "[0].name: \"vertrieb\" is also the name of a group; names must be unique in a domain\n");
+    assert_non_null(strstr(own, "[0].name: \"Admin\" is reserved for the system"));
+    assert_non_null(strstr(own, "[1].name: \"richtfest-stranger\" is reserved for the system"));
 }
 
 static void groups_must_be_there(void **state)
@@ -103,8 +103,8 @@ static void groups_must_be_there(void **state)
     static const char users[] =
         "[{\"name\": \"a\", \"groups\": [\"TS-Users\", \"domain admins\", \"ts-user\", \"zzz\"]}]";
     rf_autofree char *said = problems(setting, "accounts", users, "{\"groups\": [\"ts-users\"]}");
-    assert_string_equal(said, "[0].groups[2]: \"ts-user\" is no group of settings.groups; did you mean 'ts-users'?\n"
-                              "[0].groups[3]: \"zzz\" is no group of settings.groups; add it there\n");
+    assert_string_equal(said, "[0].groups[2]: \"ts-user\" is not a group in settings.groups; did you mean "
+                              "'ts-users'?\n[0].groups[3]: \"zzz\" is not a group in settings.groups; add it there\n");
 }
 
 int main(void)

@@ -88,9 +88,9 @@ static void what_it_waits_for_is_said(void **state)
     assert_null(other);
     fixture_write(&desk.fixture, RF_ARTEFACTS_HAND "/app-1.0.tar.gz", CONTENT, 0600);
     rf_autofree char *at_hand = waiting(&desk);
-    assert_string_equal(at_hand,
-                        "artefact app 1.0 is here; the next run takes it if its checksum is right (richtfest apply "
-                        "--node)\n");
+    assert_string_equal(
+        at_hand,
+        "artefact app 1.0 is present; the next run uses it if its checksum matches (richtfest apply --node)\n");
     assert_int_equal(apply(&desk, NULL), 0);
     rf_autofree char *on_its_way = waiting(&desk);
     assert_string_equal(on_its_way, "");
@@ -130,7 +130,7 @@ static void what_nobody_has_confirmed_is_never_fetched(void **state)
     rf_error *error = NULL;
     open_desk(&desk, ANSWERS(OK(CONTENT)), "included", false);
     assert_int_equal(apply(&desk, &error), -1);
-    assert_error_has(error, "box: waiting for artefact app 1.0: it has no confirmed checksum");
+    assert_error_has(error, "box: waiting for artefact app 1.0: it has no pinned checksum");
     assert_int_equal(desk.server.count, 0);
 }
 
@@ -186,7 +186,7 @@ static void what_can_not_be_had_ends_this_guest(void **state)
     rf_autofree char *text = rf_error_text(error);
     assert_null(strstr(text, "secret"));
     assert_non_null(strstr(text, "box: waiting for artefact app 1.0 (http://127.0.0.1:"));
-    assert_non_null(strstr(text, "/artefacts/app-1.0.tar.gz is wrong: not used"));
+    assert_non_null(strstr(text, "/artefacts/app-1.0.tar.gz; the file was not used"));
     assert_error_has(error, "status 404");
     assert_int_equal(probe(&desk), RF_PROBE_TODO);
     assert_int_equal(desk.server.count, 1); /* where what it needs is not to be had, the rest is not asked for */
@@ -246,8 +246,9 @@ static void a_portals_page_is_no_signature(void **state)
     sign(&desk, &fake);
     assert_int_equal(apply(&desk, &error), 0);
     rf_autofree char *events = fixture_read(&desk.fixture, "/events.jsonl");
-    assert_non_null(strstr(events, "box: the signature of app-1.0.tar.gz was not checked (what http://127.0.0.1:"));
-    assert_non_null(strstr(events, "/app.asc answers is no signature); its checksum is right"));
+    assert_non_null(
+        strstr(events, "box: the signature of app-1.0.tar.gz was not checked (the response from http://127.0.0.1:"));
+    assert_non_null(strstr(events, "/app.asc is not a signature); its checksum matches"));
     rf_autofree char *drive = rf_guest_artefacts_path(desk.guest);
     assert_int_equal(unlink(drive), 0);
     assert_int_equal(apply(&desk, &error),
@@ -325,7 +326,7 @@ static void a_list_that_is_odd(void **state)
         json_t *artefact = json_array_get(desk.fixture.model->artefacts, 0);
         json_object_set_new(artefact, rows[i].key, rows[i].value ? json_string(rows[i].value) : json_null());
         assert_int_equal(apply(&desk, &error), -1);
-        assert_error_has(error, "no node fetches it");
+        assert_error_has(error, "nodes do not download it");
         assert_int_equal(desk.server.count, 0);
     }
 }

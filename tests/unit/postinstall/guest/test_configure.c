@@ -96,7 +96,7 @@ static void who_is_given_up_does_not_go_on(void **state)
     struct fake_agent fake = FAKE(PID, RUNS, RUNS, RUNS, RUNS, RUNS, RUNS);
     rf_error *error = NULL;
     assert_int_equal(rf_configure_run(&fixture.env, guest, &fake.agent, &error), -1);
-    assert_error_has(error, "did not end within 1 s in the guest (timed out)");
+    assert_error_has(error, "did not finish within 1 s in the guest (timed out)");
     assert_non_null(strstr(fake.asked, BOUNDED("6", "/usr/lib/richtfest/configure")));
     rf_agent_free(&fake.agent);
     fixture_close(&fixture);
@@ -164,8 +164,8 @@ static void a_failure_leaves_it_to_be_done(void **state)
     guest->published = rf_strdup("new.musterkunde.example");
     struct fake_agent fake = FAKE(PID, ENDED("2", ""));
     assert_int_equal(rf_configure_run(&fixture.env, guest, &fake.agent, &error), -1);
-    assert_error(error,
-                 "configuring dc1: /usr/lib/richtfest/configure in the guest: status 2 (retrying will not help)");
+    assert_error(
+        error, "cannot reconfigure dc1: /usr/lib/richtfest/configure in the guest: status 2 (retrying will not help)");
     assert_int_equal(rf_step_guest_configure.probe(&fixture.env, guest, NULL), RF_PROBE_TODO);
     rf_autofree char *after = rf_guest_certificate(guest);
     assert_string_equal(before, after);

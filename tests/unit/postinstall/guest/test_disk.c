@@ -177,7 +177,7 @@ static void an_image_gets_no_file_of_the_node(void **state)
             skip();
         make_overlay(&fixture, named[i]);
         assert_int_equal(rf_step_disk.apply(&fixture.env, &fixture.model->guests[0], &error), -1);
-        assert_error_has(error, "which is no file beside it: not used");
+        assert_error_has(error, "is not in the same directory");
         rf_autofree char *disk = rf_format("%s%s", fixture.root, DISK);
         assert_false(rf_exists(disk));
         fixture_close(&fixture);

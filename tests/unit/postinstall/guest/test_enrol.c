@@ -61,7 +61,7 @@ static void never_ends_it(void **state)
     struct fake_agent fake = FAKE(PID, ENDED("2", ", \"err-data\": \"bm8K\""));
     assert_int_equal(rf_enrol_ask(&fixture.env, guest, &fake.agent, 20, &error), -1);
     assert_error(error,
-                 "the directory dc1: /usr/lib/richtfest/enrol in the guest: no, status 2 (retrying will not help)");
+                 "domain controller dc1: /usr/lib/richtfest/enrol in the guest: no, status 2 (retrying will not help)");
     assert_int_equal(rf_step_enrol.probe(&fixture.env, guest, NULL), RF_PROBE_TODO);
     rf_agent_free(&fake.agent);
     fixture_close(&fixture);

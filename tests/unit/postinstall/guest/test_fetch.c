@@ -117,14 +117,14 @@ static void every_trouble_names_guest_key_and_what_to_do(void **state)
     static const char *const other[] = {"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 5\r\n\r\nother", NULL};
     (void)state;
     assert_fails(not_found, "raw", 0, "settings.url: cannot fetch http://127.0.0.1:");
-    assert_fails(not_found, "raw", 0, "status 404; correct the address, or let this node reach it");
+    assert_fails(not_found, "raw", 0, "status 404; correct the URL, or make it reachable from this node");
     assert_fails(other, "raw", 0, "settings.sha256: the checksum of http://127.0.0.1:");
-    assert_fails(other, "raw", 0, "compare with what the publisher says");
-    assert_fails(NULL, "qcow2", 0, "settings.format: http://127.0.0.1:");
-    assert_fails(NULL, "qcow2", 0, "it is no qcow2 image, but a raw one; write 'format: raw'");
-    assert_fails(NULL, "raw", SIZE / 2, "disk: the image http://127.0.0.1:");
+    assert_fails(other, "raw", 0, "compare with the publisher's checksum");
+    assert_fails(NULL, "qcow2", 0, "settings.format: cannot use http://127.0.0.1:");
+    assert_fails(NULL, "qcow2", 0, "not a qcow2 image, but a raw image; set 'format: raw'");
+    assert_fails(NULL, "raw", SIZE / 2, "disk: image http://127.0.0.1:");
     assert_fails(NULL, "raw", SIZE / 2,
-                 "is a disk of 4.10 kB, and the guest is given one of 2.05 kB; write 'disk: 1 MiB' or more");
+                 "has a virtual size of 4.10 kB, but the guest's disk is only 2.05 kB; set 'disk: 1 MiB' or more");
 }
 
 /* More than any disk of ours has: refused by its announced size, before a byte of it is here. */
@@ -133,8 +133,8 @@ static void no_room_is_said_before_it_is_used_up(void **state)
     static const char *const huge[] = {
         "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 9000000000000000\r\n\r\n", NULL};
     (void)state;
-    assert_fails(huge, "raw", UINT64_C(1) << 60, "web: settings.url: there is no room for the image: ");
-    assert_fails(huge, "raw", UINT64_C(1) << 60, "are left beside what the other guests need");
+    assert_fails(huge, "raw", UINT64_C(1) << 60, "web: settings.url: not enough free space for the image: ");
+    assert_fails(huge, "raw", UINT64_C(1) << 60, "is free after the other guests' needs");
     assert_fails(huge, "raw", 0, "web: disk: the image is larger than the guest's disk of 1.07 GB");
 }
 
@@ -154,7 +154,7 @@ static void a_guest_keeps_its_disk(void **state)
     assert_false(said(&desk, "keeps its disk"));
     fixture_write(&desk.fixture, RF_STATE_GUESTS "/web/image.json", "{\"sha256\": \"00112233445566\"}", 0600);
     assert_int_equal(probe(&desk), RF_PROBE_DONE); /* never replaced */
-    assert_true(said(&desk, "web keeps its disk, which was made of another image (SHA-256 001122334455…)"));
+    assert_true(said(&desk, "web keeps its disk, which was created from a different image (SHA-256 001122334455…)"));
     assert_true(said(&desk, "richtfest guest delete web --with-its-disk"));
     assert_int_equal(desk.server.count, 0);
 }
@@ -190,7 +190,8 @@ static void status_says_that_an_image_is_waited_for(void **state)
     rf_autojson json_t *after = rf_node_status_json(desk.fixture.profile, &options, NULL);
     rf_autofree char *later = rf_node_status_text(after);
     assert_null(strstr(later, "waiting for its image"));
-    assert_non_null(strstr(later, "  image:                   web keeps its disk, which was made of another image"));
+    assert_non_null(
+        strstr(later, "  image:                   web keeps its disk, which was created from a different image"));
 }
 
 static void images_that_nobody_names_go(void **state)
@@ -257,7 +258,7 @@ static void a_qcow2_is_cloned(void **state)
                      0);
     rf_error *error = NULL;
     assert_int_equal(rf_step_disk.apply(env, desk.guest, &error), -1);
-    assert_error_has(error, "only the difference to another image (its backing file); offer the whole");
+    assert_error_has(error, "depends on a backing file; provide a standalone image");
     assert_false(rf_exists(path));
 }
 
@@ -315,7 +316,7 @@ static void without_an_image_there_is_no_disk(void **state)
     rf_error *error = NULL;
     open_desk(&desk, NULL, "raw", rf_runner_dry());
     assert_int_equal(rf_step_disk.apply(&desk.fixture.env, desk.guest, &error), -1);
-    assert_error_has(error, "can't be read");
+    assert_error_has(error, "cannot read");
 }
 
 int main(void)

@@ -58,7 +58,7 @@ static void one_that_could_not_be_asked_is_asked_again(void **state)
     assert_int_equal(rf_step_grow.verify(&fixture.env, guest, NULL), 0);
     assert_int_equal(rf_step_grow.probe(&fixture.env, guest, NULL), RF_PROBE_TODO);
     rf_autofree char *events = fixture_read(&fixture, "/events.jsonl");
-    assert_non_null(strstr(events, "did not take the space itself (the next run asks it again): "));
+    assert_non_null(strstr(events, "did not grow its file system (the next run retries): "));
     rf_agent_free(&mute.agent);
     fixture_close(&fixture);
 }

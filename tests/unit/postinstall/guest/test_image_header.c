@@ -68,10 +68,10 @@ static void an_image_that_names_other_files_is_refused(void **state)
     put64(&outside, 72, 1 << 2);
     put64(&old, 72, 1 << 2); /* version 2 has no such field: anything may stand there */
     secret.bytes[35] = 2;
-    assert_refused(backed.bytes, sizeof(backed), "qcow2", "only the difference to another image");
-    assert_refused(outside.bytes, sizeof(outside), "qcow2", "keeps its data in another file");
-    assert_refused(secret.bytes, sizeof(secret), "qcow2", "it is encrypted");
-    assert_refused(later.bytes, sizeof(later), "qcow2", "of version 4");
+    assert_refused(backed.bytes, sizeof(backed), "qcow2", "depends on a backing file");
+    assert_refused(outside.bytes, sizeof(outside), "qcow2", "uses an external data file");
+    assert_refused(secret.bytes, sizeof(secret), "qcow2", "the image is encrypted");
+    assert_refused(later.bytes, sizeof(later), "qcow2", "unsupported qcow2 version 4");
     uint64_t size;
     assert_int_equal(look(old.bytes, sizeof(old), "qcow2", &size, NULL), 0);
 }
@@ -81,19 +81,19 @@ static void another_format_is_named(void **state)
     static const struct {
         const char *bytes, *format, *says;
     } rows[] = {
-        {"QFI\xfb", "raw", "it is no raw image, but a qcow2 image; write 'format: qcow2'"},
-        {"\x1f\x8b", "raw", "it is no raw image, but compressed by gzip"},
-        {"\x1f\x8b", "qcow2", "it is no qcow2 image, but compressed by gzip"},
-        {"BZh9", "qcow2", "compressed by bzip2"},
+        {"QFI\xfb", "raw", "not a raw image, but a qcow2 image; set 'format: qcow2'"},
+        {"\x1f\x8b", "raw", "not a raw image, but a gzip-compressed file"},
+        {"\x1f\x8b", "qcow2", "not a qcow2 image, but a gzip-compressed file"},
+        {"BZh9", "qcow2", "a bzip2-compressed file"},
         {"PK\x03\x04", "raw", "a ZIP archive"},
         {"KDMV", "qcow2", "a VMDK image"},
         {"vhdxfile", "raw", "a VHDX image"},
         {"conectix", "raw", "a VHD image"},
-        {"\x28\xb5\x2f\xfd", "raw", "compressed by zstd"},
+        {"\x28\xb5\x2f\xfd", "raw", "a zstd-compressed file"},
         {"<html><body>404", "raw", "a web page"},
         {"<!DOCTYPE html>", "qcow2", "a web page"},
-        {"something", "qcow2", "it is no qcow2 image; write the format that it has"},
-        {"something", "raw", "its first sector has no boot signature"},
+        {"something", "qcow2", "not a qcow2 image; specify its actual format"},
+        {"something", "raw", "the first sector has no boot signature"},
     };
     (void)state;
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
@@ -104,9 +104,9 @@ static void another_format_is_named(void **state)
     struct image xz = {.bytes = "\xfd"
                                 "7zXZ\0"},
                  disk = raw();
-    assert_refused(xz.bytes, sizeof(xz), "raw", "compressed by xz; unpack it");
-    assert_refused(disk.bytes, sizeof(disk), "qcow2", "it is no qcow2 image, but a raw one; write 'format: raw'");
-    assert_refused("short", 5, "raw", "it has 5 bytes, which is no disk");
+    assert_refused(xz.bytes, sizeof(xz), "raw", "an xz-compressed file; decompress it");
+    assert_refused(disk.bytes, sizeof(disk), "qcow2", "not a qcow2 image, but a raw image; set 'format: raw'");
+    assert_refused("short", 5, "raw", "the file has only 5 bytes, too few for a disk image");
 }
 
 int main(void)

@@ -82,7 +82,7 @@ static void what_fails_is_brought_again(void **state)
     guest->recipe->health_seconds = 0;
     struct fake_agent fake = FAKE(FAILS);
     assert_int_equal(rf_configure_run(&fixture.env, guest, &fake.agent, &error), -1);
-    assert_error_has(error, "configuring dc1: bringing the programs of recipe 'active-directory'");
+    assert_error_has(error, "cannot reconfigure dc1: cannot install the programs of recipe 'active-directory'");
     assert_int_equal(rf_step_guest_configure.probe(&fixture.env, guest, NULL), RF_PROBE_TODO);
     rf_agent_free(&fake.agent);
     fixture_close(&fixture);
@@ -107,13 +107,13 @@ static void what_has_changed_is_told_by_the_former_ones(void **state)
     rf_error *first = NULL, *last = NULL;
     fixture_write(&fixture, SHARED "guest.py", "newer", 0644);
     fail_by_newer(&fixture, guest, &first);
-    assert_error_has(first, "the next run tries the newer ones again");
+    assert_error_has(first, "the next run retries the new programs");
     assert_int_equal(rf_step_guest_configure.probe(&fixture.env, guest, NULL), RF_PROBE_TODO);
     json_array_append_new(json_object_get(guest->settings, "groups"), json_string("einkauf"));
     fail_by_newer(&fixture, guest, NULL);
     fail_by_newer(&fixture, guest, &last);
-    assert_error_has(last, "(/usr/lib/richtfest/configure in the guest: status 2 (retrying will not help)); the newer "
-                           "ones are not tried again: mend in the guest what they miss, then 'sudo rm ");
+    assert_error_has(last, "(/usr/lib/richtfest/configure in the guest: status 2 (retrying will not help)); the new "
+                           "programs are not retried: fix the cause in the guest, then run 'sudo rm ");
     assert_int_equal(rf_step_guest_configure.probe(&fixture.env, guest, NULL), RF_PROBE_DONE);
     assert_false(rf_configure_owed(guest));
     json_array_append_new(json_object_get(guest->settings, "groups"), json_string("lager"));
@@ -162,7 +162,9 @@ static void where_the_former_ones_fail_too_nothing_is_held_against_the_newer(voi
     fixture_write(&fixture, SHARED "guest.py", "newer", 0644);
     struct fake_agent fake = FAKE(WORKS, FAILS, WORKS, FAILS);
     assert_int_equal(rf_configure_run(&fixture.env, guest, &fake.agent, &error), -1);
-    assert_error_has(error, "; then by its former programs: /usr/lib/richtfest/configure in the guest: status 2");
+    assert_error_has(
+        error,
+        "; the retry with the previous programs also failed: /usr/lib/richtfest/configure in the guest: status 2");
     rf_autofree char *refused = fixture_read(&fixture, RF_STATE_GUESTS "/dc1/" RF_REFUSED_FILE);
     assert_null(refused);
     rf_agent_free(&fake.agent);

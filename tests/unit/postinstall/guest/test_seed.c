@@ -40,7 +40,7 @@ static void the_seed_holds_the_texts_and_nobody_else_reads_it(void **state)
     fixture_open(&fixture, NULL, rf_runner_dry());
     const struct rf_node_guest *guest = &fixture.model->guests[0];
     assert_int_equal(rf_step_seed.apply(&fixture.env, guest, &error), -1); /* nothing to be seeded yet */
-    assert_error(error, "the seed of dc1: its certificate is not there");
+    assert_error(error, "cannot write the seed of dc1: its certificate is missing");
     assert_int_equal(rf_step_ca.apply(&fixture.env, fixture.model, NULL), 0);
     assert_int_equal(rf_step_secret.apply(&fixture.env, guest, NULL), 0);
     assert_int_equal(rf_step_seed.probe(&fixture.env, guest, &error), RF_PROBE_TODO);

@@ -31,9 +31,10 @@ static void a_change_is_said_once(void **state)
     free(fixture.profile->node.timezone);
     fixture.profile->node.timezone = rf_strdup("UTC");
     second = said(&fixture);
-    assert_non_null(strstr(second, "web is not told what has changed in the profile (node.admins, node.timezone), "
-                                   "because the recipe 'plain' changes nothing in its guests: do it there by hand; who "
-                                   "has left node.admins still gets in"));
+    assert_non_null(strstr(
+        second,
+        "profile changes are not applied to web (node.admins, node.timezone), because recipe 'plain' does not "
+        "reconfigure its guests; apply them manually in the guest; admins removed from node.admins can still log in"));
     fixture_close(&fixture);
 }
 

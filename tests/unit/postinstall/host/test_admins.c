@@ -210,7 +210,7 @@ static void who_could_not_be_locked_is_tried_again(void **state)
     fixture_write(&fixture, RF_SSH_KEYS_DIR "/karl", keys, 0644);
     fixture_write(&fixture, "/etc/passwd", "karl:x:1001:1001::/home/karl:/bin/bash\n", 0644);
     assert_int_equal(rf_step_admins_old.apply(&fixture.env, fixture.model, &error), -1);
-    assert_error_has(error, "the account of karl, who left the profile");
+    assert_error_has(error, "cannot lock the account of karl, who is no longer in the profile");
     assert_int_equal(rf_step_admins_old.probe(&fixture.env, fixture.model, NULL), RF_PROBE_TODO);
     const size_t admins = fixture.model->admins_count;
     fixture.model->admins_count = 0; /* a profile without any would lock everybody out */

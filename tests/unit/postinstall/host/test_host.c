@@ -129,7 +129,7 @@ static void a_zone_that_this_root_lacks_changes_nothing(void **state)
     free(fixture.profile->node.timezone);
     fixture.profile->node.timezone = rf_strdup("Europe/Nowhere");
     assert_int_equal(rf_step_timezone.apply(&fixture.env, fixture.model, &error), -1);
-    assert_error(error, "node.timezone: Europe/Nowhere is not a time zone of this image");
+    assert_error(error, "node.timezone: time zone Europe/Nowhere is not available in this image");
     rf_autojson json_t *facts = rf_host_facts(fixture.root);
     assert_string_equal(rf_json_string(facts, "timezone"), "UTC");
     fixture_close(&fixture);

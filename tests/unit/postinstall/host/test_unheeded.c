@@ -23,11 +23,10 @@ static void a_bridge_that_stays_and_a_smaller_disk_are_said(void **state)
     rf_autojson json_t *facts =
         json_pack("{s:{s:b}, s:{s:{s:I}}}", "uplink", "bridge", 1, "guests", "dc1", "disk", (json_int_t)80 << 30);
     rf_autofree char *said = rf_node_unheeded(fixture.model, facts);
-    assert_string_equal(said,
-                        "network.bridges: the bridge over the uplink stays, because a mistake would cut the node off; "
-                        "write it into the profile again, or take it away by hand (docs/how-to/bridge-guests.md)\n"
-                        "guests[0].disk: dc1 keeps its disk of 85.9 GB, because none ever shrinks; write 'disk: 81920 "
-                        "MiB'");
+    assert_string_equal(
+        said, "network.bridges: the bridge over the uplink is not removed, because a mistake would disconnect the "
+              "node; add it to the profile again, or remove it manually (docs/how-to/bridge-guests.md)\n"
+              "guests[0].disk: dc1 keeps its disk of 85.9 GB, because disks are never shrunk; set 'disk: 81920 MiB'");
     fixture_close(&fixture);
 }
 
@@ -49,9 +48,8 @@ static void people_of_a_machine_in_a_directory(void **state)
     rf_secrets_free(secrets, after);
     assert_int_equal(after, before); /* without anna and bernd, but with the two that each member has */
     rf_autofree char *said = rf_node_unheeded(fixture.model, NULL);
-    assert_string_equal(said,
-                        "guests[0].settings.users: dc1 is in the directory shop, and has no such thing of its own; "
-                        "leave it out, and write people into the settings of shop");
+    assert_string_equal(said, "guests[0].settings.users: ignored, because dc1 gets its accounts from domain controller "
+                              "shop; remove this setting and add the users to the settings of shop");
     fixture_close(&fixture);
 }
 
@@ -64,7 +62,7 @@ static void an_uplink_without_a_cable_is_none(void **state)
     rf_autojson json_t *facts = json_object();
     rf_autofree char *said = rf_node_unheeded(fixture.model, facts);
     assert_non_null(said);
-    assert_non_null(strstr(said, "network.uplink.match.carrier: `false` chooses no card"));
+    assert_non_null(strstr(said, "network.uplink.match.carrier: `false` is ignored"));
     fixture_close(&fixture);
 }
 

@@ -106,7 +106,7 @@ static void a_system_of_others_keeps_its_seed_until_it_has_read_it(void **state)
     rf_autofree char *seed = rf_guest_seed_path(guest);
     fixture_write(&fixture, seed + strlen(fixture.root), "x", 0600);
     assert_int_equal(rf_step_settle.apply(&fixture.env, guest, &error), -1);
-    assert_error_has(error, "web has stopped before it was certain that it has read its seed");
+    assert_error_has(error, "web stopped, possibly before reading its seed");
     assert_false(rf_guest_settled(guest));
     assert_true(rf_exists(seed));
     assert_int_equal(rf_step_domain.probe(&fixture.env, guest, NULL), RF_PROBE_DONE); /* with the seed's drive */

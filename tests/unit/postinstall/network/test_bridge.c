@@ -58,7 +58,7 @@ static void the_card_that_leads_out_is_refused(void **state)
     fixture_write(&fixture, "/proc/net/route", ROUTES "eth1\t00000000\t0971CB00\t0003\t0\t0\t0\t00000000\t0\t0\t0\n",
                   0644);
     assert_int_equal(rf_step_bridge.apply(&fixture.env, &fixture.model->bridges[1], &error), -1);
-    assert_error_has(error, "the card eth1 (52:54:00:12:34:57) of the bridge dmz is the node's way out");
+    assert_error_has(error, "NIC eth1 (52:54:00:12:34:57) of bridge dmz carries the node's default route");
     error = NULL;
     fixture_write(&fixture, "/proc/net/route", ROUTES, 0644); /* by IPv6 only */
     fixture_write(&fixture, "/proc/net/ipv6_route",
@@ -66,7 +66,7 @@ static void the_card_that_leads_out_is_refused(void **state)
                   "fe800000000000000000000000000001 00000400 00000001 00000000 00000003     eth1\n",
                   0644);
     assert_int_equal(rf_step_bridge.apply(&fixture.env, &fixture.model->bridges[1], &error), -1);
-    assert_error_has(error, "is the node's way out");
+    assert_error_has(error, "carries the node's default route");
     assert_string_equal(rf_runner_dry_text(fixture.runner), "");
     rf_autojson json_t *facts = rf_bridge_facts(fixture.root);
     assert_int_equal(json_object_size(facts), 0); /* nothing was written */
@@ -81,7 +81,7 @@ static void a_card_that_is_not_there_is_named(void **state)
     open_machine(&fixture);
     fixture_write(&fixture, NET "eth1/address", "52:54:00:00:00:01\n", 0644);
     assert_int_equal(rf_step_bridge.apply(&fixture.env, &fixture.model->bridges[1], &error), -1);
-    assert_error_has(error, "no network card has the address 52:54:00:12:34:57 of the bridge dmz; there are: ");
+    assert_error_has(error, "no NIC has the MAC address 52:54:00:12:34:57 of bridge dmz; available NICs: ");
     fixture_close(&fixture);
 }
 
@@ -114,7 +114,8 @@ static void without_a_way_out_it_is_taken_back(void **state)
     struct rf_step_env env = fixture.env;
     env.runner = &thief.runner;
     assert_int_equal(rf_step_bridge.apply(&env, &fixture.model->bridges[1], &error), -1);
-    assert_error_has(error, "with the bridge rfb-dmz the node has lost its way out; it was taken back");
+    assert_error_has(error,
+                     "the node lost its default route after creating bridge rfb-dmz; the change was rolled back");
     rf_autojson json_t *facts = rf_bridge_facts(fixture.root);
     assert_int_equal(json_object_size(facts), 0);
     fixture_close(&fixture);
@@ -129,7 +130,7 @@ static void the_uplinks_is_only_looked_at(void **state)
     const struct rf_node_bridge *bridge = &fixture.model->bridges[0];
     assert_int_equal(rf_step_bridge.probe(&fixture.env, bridge, NULL), RF_PROBE_TODO);
     assert_int_equal(rf_step_bridge.apply(&fixture.env, bridge, &error), -1);
-    assert_error_has(error, "the bridge lan over the uplink is made at the installation only");
+    assert_error_has(error, "bridge lan over the uplink can only be created during installation");
     error = NULL;
     rf_autofree char *netdev = rf_uplink_netdev(fixture.profile), *network = rf_uplink_network(fixture.profile),
                      *itself = rf_uplink_bridge(fixture.profile);
@@ -137,7 +138,7 @@ static void the_uplinks_is_only_looked_at(void **state)
     fixture_write(&fixture, RF_UPLINK_NETWORK, network, 0644);
     fixture_write(&fixture, RF_UPLINK_BRIDGE, itself, 0644);
     assert_int_equal(rf_step_bridge.apply(&fixture.env, bridge, &error), -1);
-    assert_error_has(error, "or the card 52:54:00:12:34:56 is not in it");
+    assert_error_has(error, "or NIC 52:54:00:12:34:56 is not attached to it");
     made_by_networkd(&fixture, "rfb-lan", "eth0");
     assert_int_equal(rf_step_bridge.probe(&fixture.env, bridge, NULL), RF_PROBE_DONE);
     assert_string_equal(rf_runner_dry_text(fixture.runner), "");
@@ -189,9 +190,9 @@ static void a_bridge_with_running_guests_is_kept(void **state)
     rf_autofree char *said = rf_error_text(error);
     assert_non_null(strstr(said, "v20"));
     assert_non_null(strstr(said, "rfl-12345678"));
-    assert_error_has(error, "the bridge rfb-dmz is kept, because guests run with a card at it: ");
+    assert_error_has(error, "bridge rfb-dmz was not changed because running guests are attached to it: ");
     assert_int_equal(rf_step_bridge.apply(&fixture.env, &model->bridges[1], &error), -1);
-    assert_error_has(error, "the bridge rfb-dmz is kept");
+    assert_error_has(error, "bridge rfb-dmz was not changed");
     assert_string_equal(rf_runner_dry_text(fixture.runner), "networkctl reload\n"); /* of its making */
     rf_autojson json_t *facts = rf_bridge_facts(fixture.root);
     assert_non_null(rf_json_string(facts, "dmz"));

@@ -150,7 +150,7 @@ static void what_caddy_refuses_leaves_the_old_one(void **state)
     fixture_write(&fixture, RF_PROXY_FILE, "the old one\n", 0644);
     fixture.env.runner = rf_runner_fault(rf_runner_dry(), 1, 1);
     assert_int_equal(rf_step_proxy.apply(&fixture.env, fixture.model, &error), -1);
-    assert_error_has(error, "the proxy's configuration is not taken over");
+    assert_error_has(error, "the new reverse proxy configuration was not applied");
     rf_autofree char *text = fixture_read(&fixture, RF_PROXY_FILE);
     assert_string_equal(text, "the old one\n");
     rf_runner_free(fixture.env.runner);

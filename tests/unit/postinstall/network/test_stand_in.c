@@ -57,8 +57,9 @@ static void the_only_one_with_a_carrier_stands_in(void **state)
     plug(&fixture, "eth0", NEW_MAC, "1\n");
     plug(&fixture, "eth1", OTHER_MAC, "0\n");
     rf_autofree char *said = look(&fixture, NULL), *file = fixture_read(&fixture, RF_STAND_IN_CARD);
-    assert_string_equal(said, "the uplink's card " FIXTURE_UPLINK_MAC " (network.uplink.match.mac) is not in this "
-                              "machine: eth0 " NEW_MAC " stands in. Write its address into the profile and apply that");
+    assert_string_equal(said, "the uplink NIC " FIXTURE_UPLINK_MAC
+                              " (network.uplink.match.mac) is not in this machine: eth0 " NEW_MAC
+                              " is used as the fallback NIC. Put its MAC address in the profile and apply the profile");
     assert_string_equal(rf_runner_dry_text(fixture.runner), "ip link set dev eth0 up\nip link set dev eth1 up\n"
                                                             "ip link set dev eth1 down\nnetworkctl reload\n");
     rf_autofree char *mac = rf_stand_in_mac(fixture.model);
@@ -81,7 +82,7 @@ static void networkd_hears_of_it_in_the_end(void **state)
     plug(&fixture, "eth0", NEW_MAC, "1\n");
     rf_autorunner rf_runner *busy = rf_runner_fault(rf_runner_dry(), 2, 1);
     assert_int_equal(rf_stand_in(busy, fixture.model, &none, &said, &error), -1);
-    assert_error_has(error, "networkctl ended");
+    assert_error_has(error, "networkctl exited");
     assert_null(look(&fixture, NULL));
     assert_string_equal(rf_runner_dry_text(fixture.runner), "networkctl reload\n");
     fixture_close(&fixture);
@@ -121,10 +122,10 @@ static void of_several_none_is_taken(void **state)
     (void)state;
     struct fixture fixture;
     open_node(&fixture, false);
-    refused(&fixture, "no other has a carrier that could stand in (there are: none;");
+    refused(&fixture, "no fallback NIC has a carrier (available NICs: none;");
     plug(&fixture, "eth0", NEW_MAC, "1\n");
     plug(&fixture, "eth1", OTHER_MAC, "1\n");
-    refused(&fixture, "several others have a carrier: eth0 " NEW_MAC ", eth1 " OTHER_MAC);
+    refused(&fixture, "several other NICs have a carrier: eth0 " NEW_MAC ", eth1 " OTHER_MAC);
     assert_non_null(strstr(rf_runner_dry_text(fixture.runner), "ip link set dev eth0 down\n"));
     fixture_close(&fixture);
 }
@@ -138,12 +139,12 @@ static void the_guests_cards_are_never_taken(void **state)
     plug(&fixture, "eth1", OTHER_MAC, "1\n");
     fixture_write(&fixture, RF_NETWORKD_DIR "/16-richtfest-card-dmz.network",
                   "[Match]\nPermanentMACAddress=" OTHER_MAC "\n", 0644);
-    refused(&fixture, "no other has a carrier");
+    refused(&fixture, "no fallback NIC has a carrier");
     plug(&fixture, "eth2", NEW_MAC, "1\n");
     fixture_write(&fixture, RF_STATE_PROFILE,
                   "what: is this\nnetwork:\n  bridges:\n    - {name: a, uplink: true}\n    - {mac: '" NEW_MAC "'}\n",
                   0600);
-    refused(&fixture, "no other has a carrier");
+    refused(&fixture, "no fallback NIC has a carrier");
     assert_string_equal(rf_runner_dry_text(fixture.runner), ""); /* nor touched */
     fixture_close(&fixture);
 }
@@ -157,7 +158,7 @@ static void the_profile_may_be_changed_first(void **state)
     plug(&fixture, "eth1", NEW_MAC, "1\n");
     fixture_write(&fixture, RF_STATE_PROFILE, "network:\n  uplink: {match: {mac: '" NEW_MAC "'}}\n", 0600);
     rf_autofree char *said = look(&fixture, NULL);
-    assert_non_null(strstr(said, "eth1 " NEW_MAC " stands in"));
+    assert_non_null(strstr(said, "eth1 " NEW_MAC " is used as the fallback NIC"));
     assert_null(strstr(rf_runner_dry_text(fixture.runner), "eth0"));
     fixture_close(&fixture);
 }
@@ -174,7 +175,7 @@ static void a_card_at_usb_is_not_taken(void **state)
     rf_autofree char *link = rf_format("%s" NET "usb0/device/subsystem", fixture.root);
     assert_int_equal(symlink("../../../../bus/usb", link), 0);
     rf_autofree char *said = look(&fixture, NULL);
-    assert_non_null(strstr(said, "eth0 " NEW_MAC " stands in"));
+    assert_non_null(strstr(said, "eth0 " NEW_MAC " is used as the fallback NIC"));
     fixture_close(&fixture);
 }
 

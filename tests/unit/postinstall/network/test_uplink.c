@@ -87,8 +87,8 @@ static void what_a_person_wrote_stays(void **state)
     fixture_write(&fixture, RF_UPLINK_NETWORK, "[Match]\nName=eth0\n", 0644);
     rf_error *error = NULL;
     assert_int_equal(rf_step_uplink.apply(&fixture.env, fixture.model, &error), -1);
-    assert_error_has(error, "was changed by hand, and where it names its card can't be told; write "
-                            "PermanentMACAddress=" NEW_MAC " there yourself");
+    assert_error_has(error, "was edited manually and its NIC match cannot be found; enter PermanentMACAddress=" NEW_MAC
+                            " there yourself");
     fixture_close(&fixture);
 }
 
@@ -108,9 +108,9 @@ static void nothing_is_cut_off(void **state)
     (void)state;
     struct fixture fixture;
     open_node(&fixture, true, FIXTURE_UPLINK_MAC, NEW_MAC);
-    refused(&fixture, "no network card has the address " NEW_MAC "; there are: eth0 " FIXTURE_UPLINK_MAC);
+    refused(&fixture, "no NIC has the MAC address " NEW_MAC "; available NICs: eth0 " FIXTURE_UPLINK_MAC);
     make_card(&fixture, "eth1", NEW_MAC);
-    refused(&fixture, NEW_MAC " (eth1) is not the card by which this node is reached now");
+    refused(&fixture, NEW_MAC " (eth1) is not the node's current uplink NIC");
     fixture_write(&fixture, "/proc/net/route", ROUTES, 0644); /* from the console, without any network */
     rf_autorunner rf_runner *busy = rf_runner_fault(rf_runner_dry(), 1, 1);
     struct rf_step_env env = fixture.env;
@@ -133,9 +133,9 @@ static void a_card_that_stands_in_is_said(void **state)
     fixture_write(&fixture, RF_STAND_IN_CARD, "[Match]\nPermanentMACAddress=" NEW_MAC "\n", 0644);
     rf_autojson json_t *uplink = rf_uplink_facts(fixture.root), *facts = json_pack("{s:O}", "uplink", uplink);
     rf_autofree char *said = rf_uplink_text(uplink);
-    assert_string_equal(said, "the uplink's card " FIXTURE_UPLINK_MAC " is not in this machine, and " NEW_MAC
-                              " stands in for it: write \"" NEW_MAC "\" as `network.uplink.match.mac` into the "
-                              "profile and apply it");
+    assert_string_equal(said, "the uplink NIC " FIXTURE_UPLINK_MAC " is not in this machine, and " NEW_MAC
+                              " is used as the fallback NIC: set \"" NEW_MAC
+                              "\" as `network.uplink.match.mac` in the profile and apply it");
     assert_false(rf_uplink_differs(fixture.profile, uplink));
     rf_autoproblems rf_problems problems = {0};
     const struct rf_node_options options = {.recipes_dir = RECIPES, .root = fixture.root, .uri = "test:///default"};

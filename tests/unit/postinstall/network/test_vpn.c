@@ -81,7 +81,7 @@ static void new_keys_are_private(void **state)
     fixture_write(&fixture, "/sys/class/net/rf-vpn/ifindex", "7\n", 0644);
     rf_autosecret char *text = NULL;
     assert_int_equal(rf_vpn_peer_text(fixture.model, "laptop-anna", &text, &error), -1);
-    assert_error_has(error, "the keys of laptop-anna are not there");
+    assert_error_has(error, "the keys of laptop-anna are missing");
     assert_int_equal(rf_step_vpn.apply(&fixture.env, fixture.model, NULL), 0);
     assert_int_equal(mode_of(&fixture, RF_STATE_VPN), 0750);
     assert_int_equal(mode_of(&fixture, RF_STATE_VPN "/node.key"), 0640);

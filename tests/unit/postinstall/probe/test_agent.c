@@ -26,7 +26,7 @@ static void a_program_that_does_not_end_is_left(void **state)
     rf_error *error = NULL;
     assert_int_equal(rf_agent_exec(&fake.agent, argv, NULL, 1, &result, &error), -1);
     assert_null(result.out);
-    assert_error(error, "/bin/x did not end within 1 s in the guest");
+    assert_error(error, "/bin/x did not finish within 1 s in the guest");
     assert_null(strstr(fake.asked, "input-data"));
     rf_agent_free(&fake.agent);
 }
@@ -40,7 +40,7 @@ static void who_only_looks_is_ended_in_the_guest_too(void **state)
     rf_autoagentresult struct rf_agent_result result = {0};
     rf_error *error = NULL;
     assert_int_equal(rf_agent_ask(&fake.agent, argv, NULL, 1, &result, &error), -1);
-    assert_error(error, "/bin/x did not end within 1 s in the guest");
+    assert_error(error, "/bin/x did not finish within 1 s in the guest");
     assert_non_null(strstr(fake.asked, BOUNDED("6", "/bin/x") ",\"-y\"]"));
     assert_int_equal(rf_agent_ask(&windows.agent, there, NULL, 5, &result, NULL), 0);
     assert_non_null(strstr(windows.asked, "\"path\":\"C:\\\\x.exe\",\"arg\":[]"));
@@ -59,7 +59,7 @@ static void odd_answers_of_an_agent_are_failures(void **state)
         rf_error *error = NULL;
         assert_int_equal(rf_agent_ping(&fake.agent, 1, NULL), -1);
         assert_int_equal(rf_agent_exec(&fake.agent, argv, NULL, 5, &result, &error), -1);
-        assert_error_has(error, "waiting for /bin/x in the guest: ");
+        assert_error_has(error, "cannot wait for /bin/x in the guest: ");
         rf_agent_free(&fake.agent);
     }
     struct fake_agent fake = FAKE(PID, "{\"return\": {\"exited\": true, \"out-data\": \"***\", \"signal\": 9}}");

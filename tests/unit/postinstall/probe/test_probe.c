@@ -41,8 +41,8 @@ static void a_machine_that_runs_is_all_that_one_may_know(void **state)
     const struct rf_probe_context up = {.running = true}, down = {0};
     assert_int_equal(rf_probe_running.ask(NULL, &up, &runs), RF_HEALTH_OK);
     assert_int_equal(rf_probe_running.ask(NULL, &down, &does_not), RF_HEALTH_WAITING);
-    assert_string_equal(runs, "its machine runs; nothing in it is asked");
-    assert_string_equal(does_not, "its machine does not run");
+    assert_string_equal(runs, "the VM is running; nothing inside it is checked");
+    assert_string_equal(does_not, "the VM is not running");
 }
 
 static void last_lines_are_readable(void **state)

@@ -8,7 +8,7 @@ static void it_answers_or_it_does_not_yet(void **state)
     assert_probe(&rf_probe_agent, &probe, FAKE(PONG), RF_HEALTH_OK, "answers");
     assert_probe(&rf_probe_agent, &probe, FAKE(""), RF_HEALTH_WAITING, "it does not answer");
     assert_probe(&rf_probe_agent, &probe, FAKE("{}"), RF_HEALTH_WAITING,
-                 "the guest agent answered guest-ping with something else than a result");
+                 "the guest agent's response to guest-ping has no result");
 }
 
 int main(void)

@@ -23,20 +23,19 @@ static void it_is_judged_by_its_result(void **state)
 static void what_can_not_be_read_is_asked_for_again(void **state)
 {
     (void)state;
-    assert_probe(&rf_probe_cloud_init, &probe, FAKE(PID, YES), RF_HEALTH_WAITING, "its result can't be read");
-    assert_probe(&rf_probe_cloud_init, &probe, FAKE(PID, NO_ERRORS_LIST), RF_HEALTH_WAITING,
-                 "its result can't be read");
-    assert_probe(&rf_probe_cloud_init, &probe, FAKE(PID, NO_OBJECT), RF_HEALTH_WAITING, "its result can't be read");
+    assert_probe(&rf_probe_cloud_init, &probe, FAKE(PID, YES), RF_HEALTH_WAITING, "cannot read its result");
+    assert_probe(&rf_probe_cloud_init, &probe, FAKE(PID, NO_ERRORS_LIST), RF_HEALTH_WAITING, "cannot read its result");
+    assert_probe(&rf_probe_cloud_init, &probe, FAKE(PID, NO_OBJECT), RF_HEALTH_WAITING, "cannot read its result");
     assert_probe(&rf_probe_cloud_init, &probe, FAKE(""), RF_HEALTH_WAITING,
-                 "starting /bin/cat in the guest: it does not answer");
+                 "cannot start /bin/cat in the guest: it does not answer");
     assert_probe(&rf_probe_cloud_init, &probe, FAKE(PID, NO, PID, ""), RF_HEALTH_WAITING,
-                 "waiting for /usr/bin/test in the guest: it does not answer");
+                 "cannot wait for /usr/bin/test in the guest: it does not answer");
 }
 
 static void without_a_result_it_is_at_work_or_switched_off(void **state)
 {
     (void)state;
-    assert_probe(&rf_probe_cloud_init, &probe, FAKE(PID, NO, PID, NO), RF_HEALTH_WAITING, "still at work");
+    assert_probe(&rf_probe_cloud_init, &probe, FAKE(PID, NO, PID, NO), RF_HEALTH_WAITING, "still running");
     struct fake_agent fake = FAKE(PID, NO, PID, YES);
     rf_autofree char *words = NULL;
     assert_int_equal(ask_probe(&rf_probe_cloud_init, &probe, &fake, NULL, &words), RF_HEALTH_OK);

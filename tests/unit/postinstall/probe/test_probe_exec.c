@@ -17,7 +17,7 @@ static void the_status_says_whether_it_works(void **state)
     assert_probe(&rf_probe_exec, &probe, FAKE(PID, ENDED("2", ERR)), RF_HEALTH_BROKEN, "no, status 2");
     assert_probe(&rf_probe_exec, &probe, FAKE(PID, ENDED("127", "")), RF_HEALTH_WAITING, "status 127");
     assert_probe(&rf_probe_exec, &probe, FAKE(""), RF_HEALTH_WAITING,
-                 "starting /bin/x in the guest: it does not answer");
+                 "cannot start /bin/x in the guest: it does not answer");
 }
 
 static void a_secret_goes_in_by_standard_input_only(void **state)

@@ -69,7 +69,7 @@ static void a_page_is_judged(void **state)
         unsigned status;
         enum rf_health health;
     } samples[] = {
-        {"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello", "ell", "answers with status 200", 0, RF_HEALTH_OK},
+        {"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello", "ell", "responds with status 200", 0, RF_HEALTH_OK},
         {"HTTP/1.1 302 Found\r\nLocation: /login\r\nContent-Length: 0\r\n\r\n", NULL, "status 302", 0, RF_HEALTH_OK},
         {"HTTP/1.1 302 Found\r\nContent-Length: 0\r\n\r\n", NULL, "status 302", 200, RF_HEALTH_WAITING},
         {"HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n", NULL, "status 503", 0, RF_HEALTH_WAITING},
@@ -188,8 +188,8 @@ static void the_own_ca_is_said(void **state)
     kill(server, SIGKILL);
     waitpid(server, NULL, 0);
     rf_remove_tree(directory, NULL);
-    assert_string_equal(words, "https://crm.firma.example/ answers with status 200, with a certificate of the node's "
-                               "own CA");
+    assert_string_equal(words,
+                        "https://crm.firma.example/ responds with status 200, with a certificate from the node's CA");
     assert_int_equal(health, RF_HEALTH_OK);
 }
 
@@ -223,7 +223,7 @@ static void a_ca_of_the_systems_bundle_is_trusted_beside_the_own(void **state)
     free(unused[1]);
     if (!server)
         skip();
-    assert_string_equal(words, "https://crm.firma.example/ answers with status 200");
+    assert_string_equal(words, "https://crm.firma.example/ responds with status 200");
     assert_int_equal(health, RF_HEALTH_OK);
 }
 

@@ -90,11 +90,11 @@ static void who_does_not_agree_is_told(void **state)
     (void)state;
     static const struct {
         const char *answer, *words;
-    } samples[] = {{REFUSES, "it does not agree to TLS"},
-                   {OLD, "it does not agree to TLS"},
-                   {"HTTP/1.1 400 Bad Request", "it does not agree to TLS"},
-                   {NULL, "it does not answer as RDP does"},
-                   {AGREES, "the node's own CA can't be read"}};
+    } samples[] = {{REFUSES, "the server refuses TLS"},
+                   {OLD, "the server refuses TLS"},
+                   {"HTTP/1.1 400 Bad Request", "the server refuses TLS"},
+                   {NULL, "the response is not RDP"},
+                   {AGREES, "cannot read the node's CA certificate"}};
     for (size_t i = 0; i < RF_COUNT(samples); i++) {
         struct server server = {.answer = samples[i].answer};
         rf_autofree char *words = NULL;
@@ -169,7 +169,7 @@ static void a_guest_can_not_hold_or_end_who_asks(void **state)
         rf_autofree char *words = NULL;
         const double begun = rf_now();
         assert_int_equal(ask(&server, root, &words), RF_HEALTH_WAITING);
-        assert_non_null(strstr(words, "it does not begin TLS"));
+        assert_non_null(strstr(words, "the TLS handshake failed"));
         assert_true(rf_now() - begun < 7);
     }
     rf_remove_tree(directory, NULL);

@@ -66,7 +66,7 @@ static void it_signs(void **state)
     rf_autosecret char *key = NULL;
     fixture_open(&fixture, NULL, rf_runner_dry());
     assert_int_equal(rf_ca_issue(fixture.model, &request, &key, &certificate, &error), -1);
-    assert_error(error, "the node's own CA is not there (/var/lib/richtfest/ca)");
+    assert_error(error, "the node's CA is missing (/var/lib/richtfest/ca)");
     assert_false(rf_ca_good(fixture.model, "x", &request));
     assert_int_equal(rf_step_ca.apply(&fixture.env, fixture.model, NULL), 0);
     assert_int_equal(rf_ca_issue(fixture.model, &request, &key, &certificate, &error), 0);

@@ -89,7 +89,7 @@ static void without_secrets_nothing_is_handed_over(void **state)
     rf_error *error = NULL;
     fixture_open(&fixture, NULL, rf_runner_dry());
     assert_int_equal(rf_step_handover.apply(&fixture.env, &fixture.model->guests[0], &error), -1);
-    assert_error_has(error, "the passwords of dc1 are not on this node any more");
+    assert_error_has(error, "the passwords of dc1 are no longer stored on this node");
     fixture_close(&fixture);
 }
 
