@@ -28,6 +28,7 @@ OBJECTS  := $(SOURCES:%.c=$(BUILD)/%.o)
 MAIN     := $(BUILD)/installer/cli/main.o
 LIBRARY  := $(BUILD)/librichtfest.a
 PROGRAM  := $(BUILD)/richtfest
+USER_DATA := postinstall/catalog/user-data.j2
 ISO      := $(BUILD)/richtfest.iso
 # The ISO of `make test` has only one recipe, so it must not replace the one that users install from.
 TEST_ISO := $(BUILD)/test.iso
@@ -153,6 +154,7 @@ install: $(PROGRAM)
 	install -D -m 0755 $(PROGRAM) $(DESTDIR)$(PREFIX)/bin/richtfest
 	install -d $(DESTDIR)$(PREFIX)/share/richtfest
 	cp -a postinstall/recipes $(DESTDIR)$(PREFIX)/share/richtfest/
+	install -D -m 0644 $(USER_DATA) $(DESTDIR)$(PREFIX)/share/richtfest/examples/user-data.j2
 	install -d $(DESTDIR)$(PREFIX)/share/richtfest/guest
 	cp -a image/data/guest-root/usr/lib/richtfest/. $(DESTDIR)$(PREFIX)/share/richtfest/guest/
 	if [ -d image/data/keys ]; then cp -a image/data/keys $(DESTDIR)$(PREFIX)/share/richtfest/; fi
@@ -161,6 +163,9 @@ $(BUILD)/%.o: %.c
 	@mkdir -p $(@D)
 	@echo "  CC -c $<"
 	@$(CC) $(CPPFLAGS) $(ALL_CFLAGS) -c $< -o $@
+
+# Embedded by the assembler, which -MMD does not track.
+$(BUILD)/postinstall/catalog/user_data.o: $(USER_DATA)
 
 $(LIBRARY): $(filter-out $(MAIN),$(OBJECTS))
 	@rm -f $@

@@ -3,7 +3,7 @@
  * A recipe: one folder of data per kind of guest, no C.
  *
  *   recipe.yaml      what this file reads; every key is explained in docs/reference/recipe.md
- *   user-data.j2     cloud-init's user data; cloud-init's own Jinja fills it in from the seed's meta-data
+ *   user-data.j2     optional: replaces the default cloud-init user data (user_data.h)
  *   files/           a tree that the image builder copies into the guest's image, modes included
  */
 #pragma once

@@ -3,6 +3,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "postinstall/catalog/recipe.h"
+#include "postinstall/catalog/user_data.h"
 #include "profiles/schema/patterns.h"
 
 #include <dirent.h>
@@ -28,9 +29,9 @@ static char *path_of(const struct folder *folder, const char *file)
 
 static void check_template(const struct folder *folder)
 {
-    rf_autofree char *path = path_of(folder, "user-data.j2"), *text = NULL;
     rf_autoerror rf_error *why = NULL;
-    if (rf_read_file(path, RF_RECIPE_MAX, &text, NULL, &why) < 0) {
+    rf_autofree char *path = path_of(folder, "user-data.j2"), *text = rf_recipe_user_data(folder->recipe, &why);
+    if (!text) {
         rf_autofree char *line = rf_error_text(why);
         rf_problem_at(folder->problems, path, 0, 0, NULL, "%s", line);
         return;

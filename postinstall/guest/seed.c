@@ -5,6 +5,7 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/catalog/user_data.h"
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/iso.h"
 #include "postinstall/libvirt/domain.h"
@@ -64,14 +65,14 @@ int rf_seed_write(const struct rf_node_guest *guest, const char *path, rf_error 
 {
     if (guest->recipe->fetch.installer)
         return rf_fail(err, RF_USAGE, "%s installs itself from an ISO and has no cloud-init seed", guest->asked->name);
-    rf_autofree char *template = rf_format("%s/user-data.j2", guest->recipe->directory);
-    rf_autofree char *user_data = NULL, *network = rf_seed_network_config(guest);
+    rf_autofree char *network = rf_seed_network_config(guest);
     rf_autofree char *authority = rf_ca_certificate(guest->node), *certificate = rf_guest_certificate(guest);
     rf_autojson json_t *secrets = rf_secret_load(guest);
     rf_autosecret char *meta = rf_seed_meta_data(guest, authority, certificate, secrets);
     if (!authority || !certificate || !rf_json_string(secrets, RF_SECRET_TLS_KEY))
         return rf_fail(err, RF_FAILED, "cannot write the seed of %s: its certificate is missing", guest->asked->name);
-    if (rf_read_file(template, RF_RECIPE_MAX, &user_data, NULL, err) < 0)
+    rf_autofree char *user_data = rf_recipe_user_data(guest->recipe, err);
+    if (!user_data)
         return -1;
     const struct rf_iso_file files[] = {{.name = "meta-data", .text = meta},
                                         {.name = "user-data", .text = user_data},

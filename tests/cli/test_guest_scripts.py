@@ -504,20 +504,23 @@ def test_a_first_boot_that_was_cut_off_is_begun_again():
     assert "/etc/ssh/ssh_host_ed25519_key" in gone
 
 
-def test_user_data_is_the_same_everywhere():
-    texts = {p.name: (p / "user-data.j2").read_text() for p in RECIPES.iterdir() if (p / "user-data.j2").exists()}
-    others = texts.pop("image")  # without the file for our own scripts
-    assert len(set(texts.values())) == 1
-    assert texts["debian"].startswith(others) and texts["debian"][len(others):].startswith("write_files:")
+TEMPLATES = {"default": TOP / "postinstall/catalog/user-data.j2", **{p.parent.name: p for p in RECIPES.glob("*/user-data.j2")}}
 
 
-USER_DATA = pytest.mark.parametrize("recipe", sorted(p.parent.name for p in RECIPES.glob("*/user-data.j2")))
+def test_no_recipe_copies_the_default_user_data():
+    texts = {name: path.read_text() for name, path in TEMPLATES.items()}
+    assert len(set(texts.values())) == len(texts)
+    others = texts["image"]  # without the file for our own scripts
+    assert texts["default"].startswith(others) and texts["default"][len(others):].startswith("write_files:")
+
+
+USER_DATA = pytest.mark.parametrize("recipe", sorted(TEMPLATES))
 
 
 @USER_DATA
 def test_what_the_seed_fills_in_is_quoted(recipe):
     """An admin `no`, a guest `0x10` or `on`: unquoted, YAML reads a truth or a number, and cloud-init makes no such account."""
-    text = (RECIPES / recipe / "user-data.j2").read_text()
+    text = TEMPLATES[recipe].read_text()
     assert [found for found in re.findall(r"{{(.*?)}}", text) if not found.rstrip().endswith("| tojson")] == []
 
 
@@ -525,7 +528,7 @@ def test_what_the_seed_fills_in_is_quoted(recipe):
 def test_names_are_words_whatever_they_are_called(recipe):
     jinja = pytest.importorskip("jinja2")  # with which cloud-init fills it in
     rf = {"name": "0x10", "fqdn": "0x10.on", "timezone": "Europe/Berlin", "admins": [{"name": "no", "ssh_keys": ["ssh-a 1"]}]}
-    made = yaml.safe_load(jinja.Template((RECIPES / recipe / "user-data.j2").read_text()).render(ds={"meta_data": {"richtfest": rf}}))
+    made = yaml.safe_load(jinja.Template(TEMPLATES[recipe].read_text()).render(ds={"meta_data": {"richtfest": rf}}))
     assert (made["hostname"], made["fqdn"], made["timezone"], made["users"][0]["name"]) == ("0x10", "0x10.on", "Europe/Berlin", "no")
 
 

@@ -37,7 +37,7 @@ def test_the_page_makes_a_valid_recipe(tmp_path):
 
 
 def test_its_user_data_is_that_of_our_own():
-    assert files_of(PAGE)["website/user-data.j2"] == (TOP / "postinstall/recipes/debian/user-data.j2").read_text()
+    assert files_of(PAGE)["website/user-data.j2"] == (TOP / "postinstall/catalog/user-data.j2").read_text()
 
 
 def test_the_german_quick_start_knows_the_sample_customers_guests():

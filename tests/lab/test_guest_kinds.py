@@ -187,6 +187,7 @@ def late_recipe(node, site, packed):
     more = f"\nruncmd:\n  - [/usr/bin/python3, -c, '{run}']\n"
     node.sudo(f"cp -a {RECIPES}/debian {RECIPES}/late")
     node.sudo(f"sh -c 'cat >>{RECIPES}/late/recipe.yaml'", input="artefacts: [greeting]\n")
+    node.sudo(f"cp /usr/share/richtfest/examples/user-data.j2 {RECIPES}/late/")
     node.sudo(f"sh -c 'cat >>{RECIPES}/late/user-data.j2'", input=more)
 
 

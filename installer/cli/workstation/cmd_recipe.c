@@ -26,7 +26,7 @@ const struct rf_subcommand rf_cmd_recipe_check = {
     .name = "recipe check",
     .usage = "DIR",
     .summary = "validate a recipe directory and report each problem with its position",
-    .help = "DIR contains recipe.yaml, user-data.j2 and files/.\n"
+    .help = "DIR contains recipe.yaml, files/ and optionally user-data.j2.\n"
             "Exit status 0: the recipe is valid.\n"
             "Exit status 1: the recipe is invalid.\n",
     .run = check,
