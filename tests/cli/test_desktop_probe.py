@@ -8,8 +8,8 @@ from guest_scripts import RECIPES, load
 
 
 @pytest.mark.parametrize("login, comes, answer", [
-    (2, 50, (0, "richtfest-probe: a desktop")), (60, 500, (0, "richtfest-probe: a desktop")),
-    (2, 500, (1, "richtfest-probe: a session, but no desktop in it within 100 s"))])
+    (2, 50, (0, "richtfest-probe: desktop started")), (60, 500, (0, "richtfest-probe: desktop started")),
+    (2, 500, (1, "richtfest-probe: logged in, but no desktop started within 100 s"))])
 def test_a_desktop_may_be_as_slow_as_its_login(monkeypatch, login, comes, answer):
     script = load(RECIPES / "terminal-server/files/usr/lib/richtfest/ts-health", "health")
     clock, ended = [0], []

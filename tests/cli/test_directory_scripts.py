@@ -183,7 +183,7 @@ def test_nobody_gets_a_password_that_nobody_knows(directory, capsys):
     assert waiting == ["anna", "bernd"] and set(directory.users) == {"clara"} and not directory.groups
     with pytest.raises(SystemExit) as end:
         directory.provision.nobody_waits(waiting)
-    assert end.value.code == 1 and "no password was given for anna, bernd" in capsys.readouterr().out
+    assert end.value.code == 1 and "no password was provided for anna, bernd" in capsys.readouterr().out
     assert directory.configure(users=users) == [] and set(directory.users) == {"anna", "bernd", "clara"}
     assert directory.configure(users=users, without=["anna", "bernd", "clara"]) == []
     directory.provision.nobody_waits([])
@@ -220,7 +220,7 @@ def test_a_group_gets_no_users_memberships(directory, capsys, before, settings):
     assert end.value.code == 2 and directory.groups == groups and directory.groups.get("Domain Admins") is None
 
 
-@pytest.mark.parametrize("was, basics, ends", [("AD.X", 1, None), (None, 1, None), ("OLD.X", 0, "holds the domain OLD.X, not AD.X")])
+@pytest.mark.parametrize("was, basics, ends", [("AD.X", 1, None), (None, 1, None), ("OLD.X", 0, "serves the domain OLD.X, not AD.X")])
 def test_another_realm_changes_nothing(monkeypatch, tmp_path, capsys, was, basics, ends):
     """It was refused when names, resolver and certificate had become the other realm's."""
     provision = load(RECIPES / "active-directory/files/usr/lib/richtfest/ad-provision", "provision")

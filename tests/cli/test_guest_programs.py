@@ -38,7 +38,7 @@ OLD, NEW = {"guest.py": "old", "by-hand": "stays"}, {"guest.py": "new \u00fc", "
 
 def test_an_older_guest_gets_its_recipes_programs(programs, tmp_path):
     _, run = programs
-    assert run(NEWER) == "note: it has newer programs of its recipe now: guest.py, enrol\ndone\n"
+    assert run(NEWER) == "note: updated the recipe's programs: guest.py, enrol\ndone\n"
     assert run(NEWER) == "done\n"
     assert texts(tmp_path / "place") == NEW and (tmp_path / "place/enrol").stat().st_mode & 0o777 == 0o755
     assert run(None, "keep") == "done\n"

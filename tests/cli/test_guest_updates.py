@@ -54,19 +54,19 @@ def night(guest, tmp_path, monkeypatch):
 def test_what_is_left_to_do_is_written_down(night, tmp_path):
     work, run = night
     (tmp_path / "proc/1/maps").write_bytes(b"7f00 r-xp 0 08:01 7 /usr/lib/libssl.so.3\n7f01 r-xp 0 00:01 8 /memfd:x (deleted)\n/\xff\n")
-    assert work.updates.words() == "security updates: not asked yet"
+    assert work.updates.words() == "security updates: not checked yet"
     assert run() == (0, ["apt-get update", "unattended-upgrade unattended-upgrade", "apt-get dist-upgrade"])
-    assert work.updates.words() == "no security updates wait" and not os.path.exists(work.updates.REBOOT_DUE)
+    assert work.updates.words() == "no security updates pending" and not os.path.exists(work.updates.REBOOT_DUE)
     (tmp_path / "proc/1/maps").write_text("7f00 r-xp 0 08:01 7                  /usr/lib/libssl.so.3 (deleted)\n")
     (tmp_path / "proc/1/comm").write_text("apache2\n")
     (tmp_path / "required").write_text("")
     assert run(simulated=SIMULATED)[0] == 0
-    assert work.updates.words() == "2 security updates wait (libssl3t64, samba-libs); a reboot is due for apache2, the kernel"
+    assert work.updates.words() == "2 security updates pending (libssl3t64, samba-libs); a reboot is required for apache2, the kernel"
     run(simulated=SIMULATED.splitlines()[0])
-    assert work.updates.words().startswith("1 security update waits (libssl3t64); a reboot")
+    assert work.updates.words().startswith("1 security update pending (libssl3t64); a reboot")
     (tmp_path / "required").unlink()
     (tmp_path / "proc/1/maps").unlink()
-    assert run()[0] == 0 and work.updates.words() == "no security updates wait"
+    assert run()[0] == 0 and work.updates.words() == "no security updates pending"
 
 
 def test_a_missing_security_archive_is_not_reported_as_up_to_date(night):
@@ -76,7 +76,7 @@ def test_a_missing_security_archive_is_not_reported_as_up_to_date(night):
     run(label="Debian", update=100)
     assert "no route" in work.updates.words() and "configured" not in work.updates.words()
     run()
-    assert work.updates.words() == "no security updates wait"
+    assert work.updates.words() == "no security updates pending"
 
 
 @pytest.mark.parametrize("broken, words, installs", [
@@ -86,18 +86,18 @@ def test_what_went_wrong_is_said(night, broken, words, installs):
     status, told = run(**broken, simulated=SIMULATED)
     today = time.strftime("%Y-%m-%d")
     assert status == 1 and ("unattended-upgrade unattended-upgrade" in told) == installs
-    assert work.updates.words() == f"2 security updates wait (libssl3t64, samba-libs), {today} it failed: {words}"
+    assert work.updates.words() == f"2 security updates pending (libssl3t64, samba-libs), update failed {today}: {words}"
 
 
 def test_an_old_answer_says_its_age_and_a_broken_one_harms_nobody(night, tmp_path, monkeypatch):
     work, _ = night
     (tmp_path / "STATE").write_text(json.dumps({"at": 86400 * 365, "waiting": [], "error": ""}))
-    assert "last asked 1971-01-0" in work.updates.words()
+    assert "last checked 1971-01-0" in work.updates.words()
     for text in ("{", "{}", ""):
         (tmp_path / "STATE").write_text(text)
-        assert work.updates.words() == "security updates: not asked yet"
+        assert work.updates.words() == "security updates: not checked yet"
     monkeypatch.setattr(work.updates, "TIMER", str(tmp_path / "none"))  # an image of before, whose programs are newer
-    assert work.updates.words() == "no security updates come by themselves"
+    assert work.updates.words() == "automatic security updates are off"
 
 
 def test_nothing_is_installed_while_settings_are_changed(night, capsys):
@@ -164,6 +164,6 @@ def test_status_says_it_where_it_says_that_a_guest_is_configured(night, tmp_path
     health = load(SHARED / "guest-health", "health")
     monkeypatch.setattr(health.updates, "STATE", str(tmp_path / "STATE"))
     run(simulated=SIMULATED)
-    for status, words in ((0, "configured; 2 security updates wait (libssl3t64, samba-libs)"), (1, "configured")):
+    for status, words in ((0, "configured; 2 security updates pending (libssl3t64, samba-libs)"), (1, "configured")):
         monkeypatch.setattr(health.guest, "provisioned", lambda unit, status=status: (status, "configured"))
         assert health.provisioned("x.service") == (status, words)

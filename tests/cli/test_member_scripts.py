@@ -306,7 +306,7 @@ def test_people_of_a_directory_that_left_the_profile_get_no_desktop(monkeypatch,
 
 
 @pytest.mark.parametrize("keytab, answers, asked, status, words", [
-    (True, [1, 1, 0], 3, None, ""), (True, [1] * 9, 4, 1, "does not confirm"), (False, [], 0, 2, "is not joined to X")])
+    (True, [1, 1, 0], 3, None, ""), (True, [1] * 9, 4, 1, "did not confirm"), (False, [], 0, 2, "is not joined to X")])
 def test_a_terminal_server_is_not_given_up_for_a_kdc_that_starts(monkeypatch, tmp_path, capsys, keytab, answers, asked, status, words):
     """It said `never` to a directory that was restarting, and told nobody what to do."""
     ts = load(RECIPES / "terminal-server/files/usr/lib/richtfest/ts-provision", "ts")
@@ -324,7 +324,7 @@ def test_a_terminal_server_is_not_given_up_for_a_kdc_that_starts(monkeypatch, tm
         with pytest.raises(SystemExit) as end:
             ts.join(g)
         said = capsys.readouterr().out
-        assert end.value.code == status and words in said and "take `directory` of this guest out of the profile" in said
+        assert end.value.code == status and words in said and "remove this guest's `directory` from the profile" in said
     assert told == ["testjoin"] * asked
 
 
@@ -391,7 +391,7 @@ def test_an_artefact_that_is_something_else_is_not_waited_for(recipe, names, lac
     (tmp_path / recipe / "lib").mkdir(parents=True)
     with pytest.raises(SystemExit) as end:
         module.brought()
-    assert end.value.code == 2 and f"there is no {tmp_path}/{lacks}" in capsys.readouterr().out
+    assert end.value.code == 2 and f"{tmp_path}/{lacks} is missing" in capsys.readouterr().out
     (tmp_path / recipe).rename(tmp_path / "www")
     assert not module.brought()
     for tree in (tmp_path / "www", tmp_path / recipe):
@@ -421,7 +421,7 @@ def test_a_group_folder_is_made_where_its_app_is_enabled(monkeypatch, capsys, tm
     monkeypatch.setattr(os, "fchown", lambda *_: None)
     provision.folder({"settings": {"folder": "Firma"}})
     made = told[1:] == ["groupfolders:list", "groupfolders:create", "groupfolders:group"]
-    assert made == ("groupfolders" in enabled) and ("Firma is not made" in capsys.readouterr().out) != made
+    assert made == ("groupfolders" in enabled) and ("cannot create the group folder Firma" in capsys.readouterr().out) != made
     told.clear()
     provision.folder({"settings": {"folder": "Firma"}})
     assert (told == []) == made  # who has renamed or removed it got another one with each change of the profile

@@ -31,49 +31,49 @@ minimums: {cores: 1, memory: 1 GB, disk: 8 GB}
 settings:
   realm:
     type: realm
-    title: the Kerberos realm, which is the DNS domain in capitals; it can't be changed later
+    title: Kerberos realm, which is the DNS domain in upper case; cannot be changed later
     required: true
   domain:
     type: netbios
-    title: the short (NetBIOS) name of the domain
+    title: short (NetBIOS) name of the domain
     first_label_of: realm
   units:
     type: paths
-    title: organisation units that are made; a path like Company/Workshop makes one inside the other
+    title: organisational units (OUs) to create; a path such as Company/Workshop creates nested OUs
   groups:
     type: names
-    title: groups that are made
+    title: groups to create
     # What every domain has, and a member may let in. (Not Domain Users: everybody is in it, and no search for members finds them.)
     more_groups: [Domain Admins, Enterprise Admins, Schema Admins, Group Policy Creator Owners, DnsAdmins, Administrators,
       Remote Desktop Users, Backup Operators, Print Operators, Server Operators, Account Operators]
   users:
     type: accounts
-    title: first users; their passwords are generated and handed over
+    title: initial users; their passwords are generated and delivered encrypted
     groups: groups
     more_groups: [Domain Admins]
   password_length:
     type: integer
     min: 8
     max: 32   # as many as this program's own accounts have
-    title: the fewest characters of a password
+    title: minimum password length
     default: 12
   password_history:
     type: integer
     min: 0
     max: 1024
-    title: how many former passwords can't be used again
+    title: number of previous passwords that cannot be reused
     default: 24
   password_age_days:
     type: integer
     min: 0
     max: 999
-    title: days after which a password that was not changed lets nobody in any more; nobody is warned; 0 is never
+    title: maximum password age in days; users get no warning before expiry; 0 disables expiry
     default: 0
   lockout:
     type: integer
     min: 0
     max: 999
-    title: wrong passwords until an account is locked for 15 minutes; 0 is never
+    title: failed logins after which an account is locked for 15 minutes; 0 disables lockout
     default: 10
 
 secrets:

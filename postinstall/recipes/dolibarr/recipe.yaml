@@ -36,30 +36,30 @@ directory: optional
 settings:
   host:
     type: host
-    title: the name under which the CRM is published
+    title: public hostname of the CRM
     required: true
   company:
     type: text
-    title: the company's name
+    title: company name
     default: Company
   group:
     type: text
-    title: only members of this group of the directory become users
+    title: domain group whose members become users
   language:
     type: choice
     choices: [de_DE, de_AT, de_CH, en_GB, en_US, cs_CZ, da_DK, es_ES, fr_CH, fr_FR, it_CH, it_IT, nl_NL, pl_PL, pt_PT, sv_SE, tr_TR, uk_UA]
-    title: the default language
+    title: default language
     default: de_DE
   dial_url:
     type: dial
     places: [__PHONETO__, __PHONEFROM__, __LOGIN__, __PASS__]
     title: >-
-      what a click on a telephone number asks for, with __PHONETO__, __PHONEFROM__ (the user's extension), __LOGIN__ and __PASS__;
-      without it a number is a tel: link
+      click-to-dial URL, with the placeholders __PHONETO__, __PHONEFROM__ (the user's extension), __LOGIN__ and __PASS__;
+      if unset, numbers are tel: links
 
   country_code:
     type: integer
-    title: the country's telephone code, for numbers that are written without one
+    title: country calling code for phone numbers that have none
     default: 49
     min: 1
     max: 999

@@ -12,45 +12,45 @@ minimums: {cores: 1, memory: 128 MB, disk: 64 MB}
 settings:
   url:
     type: url
-    title: where the image is
+    title: URL of the image
     required: true
   sha256:
     type: sha256
-    title: the image's checksum
+    title: SHA-256 checksum of the image
     required: true
   format:
     type: choice
     choices: [qcow2, raw]
-    title: what the image is
+    title: image format
     required: true
   firmware:
     type: choice
     choices: [bios, uefi]
-    title: what boots it
+    title: boot firmware
     default: bios
   tpm:
     type: boolean
-    title: a TPM 2.0 and Secure Boot with Microsoft's keys, as Windows wants them
+    title: add a TPM 2.0 and Secure Boot with Microsoft's keys, as Windows requires
     default: false
   drivers:
     type: choice
     choices: [virtio, plain]
-    title: plain for systems without virtio drivers, as Windows is
+    title: device models; use plain for systems without virtio drivers, such as Windows
     default: virtio
   health:
     type: choice
     choices: [tcp, agent, running]
-    title: what says that it works
+    title: health check
     default: tcp
   port:
     type: integer
-    title: the TCP port that answers when it works
+    title: TCP port for the health check
     min: 1
     max: 65535
     default: 22
   host:
     type: host
-    title: the name under which its port 80 is published
+    title: public hostname under which the guest's port 80 is published
 
 publish: {host: host, port: 80, title: web site}
 

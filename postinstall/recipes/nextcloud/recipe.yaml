@@ -42,23 +42,23 @@ directory: optional
 settings:
   host:
     type: host
-    title: the name under which Nextcloud is published
+    title: public hostname of Nextcloud
     required: true
   group:
     type: text
-    title: only members of this group of the directory may log in, and it owns the group folder
+    title: domain group whose members may log in; it also owns the group folder
   folder:
     type: text
-    title: a group folder that is made for everybody who may log in
+    title: name of a group folder created for all users who may log in
     default: Firma
   language:
     type: choice
     choices: [de, de_DE, en, en_GB, cs, da, es, fr, it, nl, pl, pt_PT, sv, tr, uk]
-    title: the default language (de says du, de_DE says Sie)
+    title: default language (de is informal German, de_DE is formal)
     default: de
   phone_region:
     type: text
-    title: the country (ISO 3166) of telephone numbers without a prefix
+    title: country (ISO 3166) of phone numbers without a country code
     default: DE
 
 publish: {host: host, port: 80, title: Nextcloud, body: 16 GB}

@@ -48,24 +48,24 @@ directory: optional
 settings:
   group:
     type: text
-    title: only members of this group of the directory may log in; without it, everybody in the directory
+    title: domain group whose members may log in; if unset, all domain users may
   users:
     type: accounts
     without_directory: true
-    title: accounts of this machine alone, where there is no directory; their passwords are generated and handed over
+    title: local accounts for a guest without a domain controller; their passwords are generated and delivered encrypted
   language:
     type: choice
     choices: [de_DE.UTF-8, de_AT.UTF-8, de_CH.UTF-8, en_GB.UTF-8, en_US.UTF-8]
-    title: the desktop's language
+    title: desktop language
     default: de_DE.UTF-8
   redirection:
     type: boolean
-    title: drives and clipboard of the user's own machine are let in
+    title: allow drive and clipboard redirection from the client
     default: true
   dial_url:
     type: dial
     places: ["{number}", "{user}"]
-    title: what a click on a telephone number asks for, with {number} and {user}; without it a message shows the number
+    title: click-to-dial URL, with the placeholders {number} and {user}; if unset, a notification shows the number
 
 secrets:
   user:

@@ -35,24 +35,24 @@ directory: optional
 settings:
   host:
     type: host
-    title: the name under which the CRM is published
+    title: public hostname of the CRM
     required: true
   company:
     type: text
-    title: the company's name
+    title: company name
     default: Company
   group:
     type: text
-    title: only members of this group of the directory may log in
+    title: domain group whose members may log in
   dial_url:
     type: dial
     places: [__PHONETO__, __PHONEFROM__, __LOGIN__]
     title: >-
-      what a click on a telephone number asks for, with __PHONETO__, __PHONEFROM__ (the user's extension) and __LOGIN__; without it, and for
-      users who have no extension, a number is a tel: link
+      click-to-dial URL, with the placeholders __PHONETO__, __PHONEFROM__ (the user's extension) and __LOGIN__; if unset, and for
+      users without an extension, numbers are tel: links
   country_code:
     type: integer
-    title: the country's telephone code, for numbers that are written without one
+    title: country calling code for phone numbers that have none
     default: 49
     min: 1
     max: 999

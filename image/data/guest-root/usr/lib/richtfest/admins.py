@@ -27,7 +27,7 @@ def give_account(name, keys, former, ours):
     if not home:
         status, _, error = guest.ask("useradd", "--create-home", "--shell=/bin/bash", "--groups=adm,sudo", name)
         if status:  # the directory may have somebody of that name; the guest's other settings need not wait for it
-            guest.say(f"the admin {name} gets no account here: {error}")
+            guest.say(f"cannot create an account for admin {name}: {error}")
             return
         home = guest.homes()[name]
     elif name in ours:

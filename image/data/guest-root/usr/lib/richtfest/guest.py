@@ -198,7 +198,7 @@ def load():
     elif os.path.exists(DONE):
         sys.exit(0)
     else:
-        never(f"{SEED} is not there: cloud-init did not write it")
+        never(f"{SEED} is missing: cloud-init did not write it")
     if os.path.exists(DONE) and not os.path.exists(SAID):  # the scripts of that time did not write it down: said_anew()
         put(SAID, json.dumps(public().get("settings", {})) + "\n", 0o600)
     g["secrets"] = g.pop(CREDENTIALS, None) or {}
@@ -339,7 +339,7 @@ def time_zone(g):
     if not zone or (os.path.islink(LOCALTIME) and os.readlink(LOCALTIME) == target):
         return
     if not os.path.exists(target):
-        say(f"this guest does not know the time zone {zone}; it keeps its own")
+        say(f"time zone {zone} is not available in this guest; keeping the current one")
         return
     if os.path.lexists(LOCALTIME + ".new"):
         os.unlink(LOCALTIME + ".new")
@@ -435,14 +435,14 @@ def wait_for(what, works, seconds=120):
     until = time.monotonic() + seconds
     while not works():
         if time.monotonic() > until:
-            later(f"{what}: not within {seconds} s")
+            later(f"timed out after {seconds} s waiting for {what}")
         time.sleep(0.5)
 
 
 def wait_for_directory(g):
     """The directory is healthy before its members start, but it may be restarting."""
     d = g["directory"]
-    wait_for(f"the directory {d['fqdn']} answers", lambda: port_open(d["fqdn"], 636))
+    wait_for(f"domain controller {d['fqdn']}", lambda: port_open(d["fqdn"], 636))
 
 
 def ldap_escaped(text):
@@ -461,7 +461,7 @@ def ldap_search(g, password, filter_, *attributes):
     finally:
         os.unlink(path)
     if status:
-        later(f"searching the directory: {error.strip()}")
+        later(f"LDAP search failed: {error.strip()}")
     entries = []
     for block in out.split("\n\n"):
         entry = {}
@@ -489,7 +489,7 @@ def group_filter(g, password):
         return ""
     found = ldap_search(g, password, f"(&(objectClass=group)(sAMAccountName={ldap_escaped(name)}))", "objectGUID")
     if not found:
-        later(f"the directory has no group {name} yet")
+        later(f"the domain has no group {name} yet")
     number = uuid.UUID(bytes_le=found[0]["objectGUID"][0].encode("utf-8", "surrogateescape"))
     return members_filter(found[0]["dn"][0], number)
 
@@ -501,7 +501,7 @@ def provisioned(unit):
     if os.path.exists(DONE) and not os.path.exists(SEED):
         return 0, "configured"
     status, out, _ = ask("journalctl", "--unit", unit, "_TRANSPORT=stdout", "--output", "cat", "--lines", "1")
-    last = out.strip() or "no word from it yet"
+    last = out.strip() or "no output yet"
     if subprocess.run(["systemctl", "is-failed", "--quiet", unit], stdin=subprocess.DEVNULL).returncode == 0:
         return 2, f"{unit} has failed: {last}"
     return 1, last
@@ -524,7 +524,7 @@ def through_proxy(url):
 
 def by_way_of(url):
     """For a probe's words."""
-    return f", by {url}" if url else ""
+    return f", through {url}" if url else ""
 
 
 def once(name, question):
@@ -549,7 +549,7 @@ def health(questions):
     """Asks the question that the first argument names and ends the script."""
     name = sys.argv[1] if len(sys.argv) > 1 else ""
     if name not in questions:
-        print(f"{_script}: there are {', '.join(sorted(questions))}", file=sys.stderr)
+        print(f"{_script}: valid checks: {', '.join(sorted(questions))}", file=sys.stderr)
         sys.exit(2)
     os.umask(0o077)
     try:

@@ -18,7 +18,7 @@ def archive(kind, source, strip, target):
             shutil.copyfileobj(packed, tar.stdin, 1 << 20)
             tar.stdin.close()
             if tar.wait():
-                raise OSError(f"tar ended with {tar.returncode}")
+                raise OSError(f"tar exited with status {tar.returncode}")
     elif kind == "zip":
         with zipfile.ZipFile(source) as packed:
             for entry in packed.infolist():

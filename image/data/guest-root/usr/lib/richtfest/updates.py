@@ -20,17 +20,17 @@ def words():
         known = json.loads(guest.get(STATE) or "{}")
         names, error, at = known["waiting"], known["error"], known["at"]
     except (ValueError, KeyError):
-        return "security updates: not asked yet" if os.path.exists(TIMER) else "no security updates come by themselves"
+        return "security updates: not checked yet" if os.path.exists(TIMER) else "automatic security updates are off"
     day = time.strftime("%Y-%m-%d", time.localtime(at))
-    text = f"{len(names)} security update{'s wait' if names[1:] else ' waits'} ({_some(names)})" if names else "no security updates wait"
+    text = f"{len(names)} security update{'s' if names[1:] else ''} pending ({_some(names)})" if names else "no security updates pending"
     if known.get("no_source"):
         text = "no security archive is configured: add it to /etc/apt/sources.list"
     if error:
-        text += f", {day} it failed: {error}"
+        text += f", update failed {day}: {error}"
     elif at + DAYS * 86400 < time.time():
-        text += f", last asked {day}"
+        text += f", last checked {day}"
     due = (guest.get(REBOOT_DUE) or "").splitlines()
-    return text + (f"; a reboot is due for {_some(due)}" if due else "")
+    return text + (f"; a reboot is required for {_some(due)}" if due else "")
 
 
 def _some(names):

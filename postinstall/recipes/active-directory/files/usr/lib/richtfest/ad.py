@@ -39,7 +39,7 @@ def find(db, name, attrs=(), kind="user"):
     if not len(found):
         return None
     if kind not in [str(c).lower() for c in found[0]["objectClass"]]:
-        raise OtherKind(f"the directory can't have a {kind} {name}: that is the account name of {found[0].dn}, which is none. Give one of "
+        raise OtherKind(f"cannot create {kind} {name}: the account name is used by {found[0].dn}, which is not a {kind}. Give one of "
                         "the two another name in the profile")
     return found[0]
 
@@ -79,7 +79,7 @@ def unit(db, path):
             if why.args[0] != ldb.ERR_NO_SUCH_OBJECT:
                 raise
             db.create_ou(dn)
-            guest.say(f"unit {path} made")
+            guest.say(f"created OU {path}")
     return dn
 
 
@@ -100,7 +100,7 @@ def change(db, dn, **values):
 def group(db, name):
     if find(db, name, kind="group") is None:
         db.newgroup(name)
-        guest.say(f"group {name} made")
+        guest.say(f"created group {name}")
 
 
 def logs_in(db, name):

@@ -103,7 +103,7 @@ function settings(): void
     }
     if (!empty($wanted['password'])) {
         $admin = administrator();
-        is_string($admin->setPassword($admin, $wanted['password'], 0, 1)) || fail('the password of admin: ' . $admin->error);
+        is_string($admin->setPassword($admin, $wanted['password'], 0, 1)) || fail('cannot set the password of admin: ' . $admin->error);
     }
 }
 
@@ -117,7 +117,7 @@ function people(): array
     ldap_set_option($ldap, LDAP_OPT_REFERRALS, 0);
     ldap_set_option($ldap, LDAP_OPT_NETWORK_TIMEOUT, 15);
     @ldap_bind($ldap, $dolibarr_main_auth_ldap_admin_login, $dolibarr_main_auth_ldap_admin_pass)
-        || fail('the directory refuses the service account: ' . ldap_error($ldap));
+        || fail('the domain controller rejected the service account: ' . ldap_error($ldap));
     $filter = str_replace('%1%', '*', $dolibarr_main_auth_ldap_filter);
     $found = [];
     $cookie = '';
@@ -125,7 +125,7 @@ function people(): array
         $result = ldap_search($ldap, $dolibarr_main_auth_ldap_dn, $filter, ['samaccountname', 'givenname', 'sn', 'mail', 'telephonenumber'],
             0, 0, 0, LDAP_DEREF_NEVER,
             [['oid' => LDAP_CONTROL_PAGEDRESULTS, 'value' => ['size' => 500, 'cookie' => $cookie]]]);
-        $result || fail('searching the directory: ' . ldap_error($ldap));
+        $result || fail('LDAP search failed: ' . ldap_error($ldap));
         ldap_parse_result($ldap, $result, $code, $dn, $message, $referrals, $controls);
         foreach (ldap_get_entries($ldap, $result) as $entry) {
             if (is_array($entry)) {
@@ -194,4 +194,4 @@ function users(): void
 }
 
 $work = ['modules' => 'modules', 'settings' => 'settings', 'users' => 'users'][$argv[1] ?? ''] ?? null;
-$work ? $work() : fail('modules, settings or users');
+$work ? $work() : fail('expected one of: modules, settings, users');

@@ -19,7 +19,7 @@ def brought():
     """Whether its code is here, as the artefact or in its place. Ends the script where the artefact is something else: waiting would not
     help."""
     if os.path.isdir(ARTEFACT) and not os.path.exists(ARTEFACT + INSTALLER):
-        guest.never(f"the artefact dolibarr is no Dolibarr: there is no {ARTEFACT}{INSTALLER}")
+        guest.never(f"the artefact dolibarr is not a Dolibarr release: {ARTEFACT}{INSTALLER} is missing")
     return any(os.path.exists(tree + INSTALLER) for tree in (ARTEFACT, TREE))
 
 

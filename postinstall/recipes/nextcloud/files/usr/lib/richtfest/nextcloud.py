@@ -22,7 +22,7 @@ def installed():
     """The mark is written last: from there on files and tables belong to people. Ends the script where they are there, and only the
     configuration is gone."""
     if os.path.exists(INTEGRITY) and not os.path.exists(CONFIG):
-        guest.never(f"Nextcloud was installed here, but {CONFIG} is gone: bring it back from a backup; nothing is installed over it")
+        guest.never(f"Nextcloud was installed here, but {CONFIG} is missing: restore it from a backup; the installation is not overwritten")
     return os.path.exists(INTEGRITY)
 
 
@@ -31,7 +31,7 @@ def brought():
     help."""
     artefact = ARTEFACTS + "/nextcloud"
     if os.path.isdir(artefact) and not os.path.exists(artefact + "/occ"):
-        guest.never(f"the artefact nextcloud is no Nextcloud: there is no {artefact}/occ")
+        guest.never(f"the artefact nextcloud is not a Nextcloud release: {artefact}/occ is missing")
     return any(os.path.exists(tree + "/occ") for tree in (artefact, TREE))
 
 
