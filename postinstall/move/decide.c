@@ -3,6 +3,22 @@
 
 #include "base/core/json.h"
 
+#include <string.h>
+
+static int check_replicas(const json_t *ha, const struct rf_move_request *request, rf_error **err)
+{
+    const char *state = rf_json_string(ha, "state");
+    const char *first = json_string_value(json_array_get(json_object_get(ha, "nodes"), 0));
+    const char *second = json_string_value(json_array_get(json_object_get(ha, "nodes"), 1));
+    if (!state || !first || !second || strcmp(state, "active") != 0)
+        return rf_fail(err, RF_BAD_MACHINE, "high availability is being turned on or off for %s; try again afterwards",
+                       request->guest);
+    if (strcmp(first, request->target) != 0 && strcmp(second, request->target) != 0)
+        return rf_fail(err, RF_BAD_MACHINE, "%s can only move between its replicas on %s and %s", request->guest, first,
+                       second);
+    return 0;
+}
+
 int rf_move_check_request(const rf_cluster *cluster, const struct rf_move_request *request, rf_error **err)
 {
     const char *name = request->guest, *target = request->target;
@@ -19,7 +35,8 @@ int rf_move_check_request(const rf_cluster *cluster, const struct rf_move_reques
     if (rf_node_drained(cluster, target))
         return rf_fail(err, RF_BAD_MACHINE, "%s is drained; run 'richtfest cluster drain %s --undo' first", target,
                        target);
-    return 0;
+    const json_t *ha = json_object_get(rf_cluster_guest(cluster, name), "ha");
+    return ha ? check_replicas(ha, request, err) : 0;
 }
 
 int rf_move_choose(const struct rf_move_request *request, const struct rf_move_subject *subject, rf_error **err)

@@ -176,7 +176,7 @@ int rf_move_announce(struct rf_move *move, rf_error **err)
 int rf_move_commit(struct rf_move *move, rf_error **err)
 {
     rf_autoerror rf_error *error = NULL;
-    if (change_entry(move, json_pack("{s:s,s:n}", "node", rf_move_text(move, "to"), "move"),
+    if (change_entry(move, json_pack("{s:s,s:n,s:n}", "node", rf_move_text(move, "to"), "move", "lost"),
                      json_pack("{s:s}", "node", rf_move_text(move, "from")), false, &error) == 0 ||
         (!rf_move_placed(move, rf_move_text(move, "from")) && !rf_move_intended(move)))
         return 0;

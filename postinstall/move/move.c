@@ -6,6 +6,7 @@
 #include "postinstall/cluster/update.h"
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/model/placement.h"
 #include "postinstall/move/source.h"
 #include "postinstall/move/target.h"
 
@@ -74,6 +75,8 @@ static int draft(struct rf_move *move, rf_error **err)
     char id[RF_UUID_TEXT];
     if (!guest)
         return rf_fail(err, RF_BAD_MACHINE, "%s is not in the profile; add it again, or delete it", move->name);
+    if (rf_placement_refuse(move->model, move->name, RF_PLACEMENT(RF_GUEST_LOST), err) < 0)
+        return -1;
     const bool settled = rf_guest_settled(guest);
     rf_autojson json_t *definition = settled ? rf_definition_read(move->model->libvirt, move->name, err) : NULL;
     if ((settled && !definition) || rf_domain_status(move->model->libvirt, move->name, &status, err) < 0)
@@ -169,7 +172,7 @@ static int resolve(struct rf_move *move, const rf_error *failure, rf_error **err
     }
     if (rf_move_placed(move, move->request->target))
         return 0;
-    return rf_fail(err, RF_FAILED, "%s; %s stays on %s", cause, move->name,
+    return rf_fail(err, rf_error_code(failure), "%s; %s stays on %s", cause, move->name,
                    rf_cluster_placement(move->cluster, move->name));
 }
 

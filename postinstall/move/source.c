@@ -192,12 +192,23 @@ static int remove_observations(const struct rf_move *move, rf_error **err)
     return 0;
 }
 
+/* If high availability has ended the move and kept the guest here, its snapshot metadata is still missing. */
+static int clean_shared(const struct rf_move *move, rf_error **err)
+{
+    const json_t *definition = json_object_get(move->journal, "definition");
+    const bool kept = rf_move_placed(move, rf_move_text(move, "from"));
+    if (kept && definition && !*rf_move_text(move, "restored") &&
+        rf_definition_write(move->model->libvirt, definition, err) < 0)
+        return -1;
+    return !kept && remove_observations(move, err) < 0 ? -1 : rf_move_forget(move, err);
+}
+
 int rf_source_clean(struct rf_move *move, rf_error **err)
 {
     rf_autofree char *released = released_disk(move);
     rf_autofree char *nvram = rf_definition_nvram(json_object_get(move->journal, "definition"));
-    if (move->ops->shared) /* Pacemaker may have brought the guest back already */
-        return remove_observations(move, err) < 0 ? -1 : rf_move_forget(move, err);
+    if (move->ops->shared)
+        return clean_shared(move, err);
     if (!rf_move_flag(move, "released")) /* not this move's doing, so the disk may be the only copy */
         return rf_move_forget(move, err);
     if (disable_here(move, err) < 0 || rf_remove_file(released, err) < 0 || (nvram && rf_remove_file(nvram, err) < 0) ||
@@ -223,6 +234,8 @@ static int restore_here(struct rf_move *move, rf_error **err)
         return -1;
     const int off = await_shutdown(move, err);
     const bool start = off > 0 && rf_move_flag(move, "running") && !move->ops->shared;
+    if (start && !rf_cluster_confirmed(move->cluster)) /* then `apply` starts it once the placement is confirmed */
+        return 0;
     if (off < 0 || (start && rf_domain_boot(libvirt, move->name, err) < 0))
         return -1;
     return rf_move_note(move, "restored", json_string(boot ? boot : ""), err);

@@ -264,6 +264,8 @@ int rf_target_recover(struct rf_move *move, rf_error **err)
     };
     switch (rf_move_target_action(&state)) {
     case RF_MOVE_COMPLETE:
+        if (!rf_cluster_confirmed(move->cluster))
+            break;
         return take_over(move, NULL, err) < 0 || rf_move_commit(move, err) < 0 ? -1 : rf_move_forget(move, err);
     case RF_MOVE_UNDO:
         return discard(move, false, err);

@@ -21,11 +21,19 @@ static void impossible_requests_are_refused(void **state)
         {{.guest = "crm", .target = "n9"}, "'n9' is not a member"},
         {{.guest = "busy", .target = "n2"}, "busy is being moved to n3"},
         {{.guest = "crm", .target = "n4"}, "richtfest cluster drain n4 --undo"},
+        {{.guest = "safe", .target = "n3"}, "only move between its replicas on n1 and n2"},
+        {{.guest = "soon", .target = "n2"}, "being turned on or off"},
     };
     rf_autojson json_t *shared =
         json_pack("{s:{s:{s:s},s:{s:s},s:{s:s,s:{s:s}}},s:{s:{s:b}}}", "guests", "crm", "node", "n1", "early", "node",
                   "n5", "busy", "node", "n1", "move", "to", "n3", "settings", "drained", "n4", true);
+    json_object_update_new(json_object_get(shared, "guests"),
+                           json_pack("{s:{s:s,s:{s:s,s:[s,s]}},s:{s:s,s:{s:s,s:[s,s]}}}", "safe", "node", "n1", "ha",
+                                     "state", "active", "nodes", "n1", "n2", "soon", "node", "n1", "ha", "state",
+                                     "enabling", "nodes", "n1", "n2"));
     const rf_cluster cluster = four_nodes(shared);
+    assert_int_equal(rf_move_check_request(&cluster, &(struct rf_move_request){.guest = "safe", .target = "n2"}, NULL),
+                     0);
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
         rf_error *error = NULL;
         assert_int_equal(rf_move_check_request(&cluster, &rows[i].request, &error), -1);
