@@ -38,12 +38,11 @@ static void check_tables(const rf_layout *layout, const rf_machine *machine, rf_
         const struct rf_layout_disk *disk = &layout->disks[i];
         if (!disk->committed || partitioned(disk, machine))
             continue;
-        rf_problem(
-            problems, "storage.disks",
-            "disk %s is disk %u of node %s and boots it, but its partitions are not those that this node has: it "
-            "holds the node's data and is not written; bring its table back from a rescue system, or, if nobody "
-            "needs the data, empty each of this node's disks there (" RF_FOREIGN_EMPTY ")",
-            disk->name, disk->member, disk->node_id);
+        rf_problem(problems, "storage.disks",
+                   "disk %s is disk %u of node %s and is bootable, but its partitions do not match the node's layout; "
+                   "it holds the node's data and will not be written. Restore its partition table from a rescue system "
+                   "or, if the data is not needed, wipe all of this node's disks there (" RF_FOREIGN_EMPTY ")",
+                   disk->name, disk->member, disk->node_id);
     }
 }
 
@@ -51,7 +50,7 @@ int rf_raid_plan(const rf_profile *profile, const rf_machine *machine, rf_layout
                  rf_error **err)
 {
     if (!profile->node.id || !*profile->node.id)
-        return rf_fail(err, RF_BAD_PROFILE, "node.id: is missing; every name on the disks derives from it");
+        return rf_fail(err, RF_BAD_PROFILE, "node.id: is missing; all names on the disks derive from it");
     size_t before = problems->count;
     rf_automatch struct rf_match match = {0};
     rf_match_disks(profile, machine, &match, problems);
@@ -105,7 +104,7 @@ static void append_unused(const struct rf_layout_disk *disk, char **title)
     if (disk->unused < gain + RF_LAYOUT_WORTH_SAYING)
         return;
     rf_autofree char *size = rf_size_text(disk->unused - gain);
-    rf_append(title, " (%s of it stay unused: another disk is smaller)", size);
+    rf_append(title, " (%s stay unused because another disk is smaller)", size);
 }
 
 static void add_partition(const struct rf_layout_disk *disk, const rf_machine *machine, rf_plan *plan)
@@ -139,7 +138,7 @@ static void add_encryption(const struct rf_layout_encryption *encryption, const 
     static const char *const by[] = {
         [RF_UNLOCK_TPM2] = "unlocked by this machine's TPM",
         [RF_UNLOCK_TANG] = "unlocked by the Tang server",
-        [RF_UNLOCK_PASSPHRASE] = "unlocked by a person",
+        [RF_UNLOCK_PASSPHRASE] = "unlocked manually",
     };
     if (encryption->unlock == RF_UNLOCK_NONE)
         return;
@@ -156,7 +155,7 @@ static void add_try(const struct rf_layout_encryption *encryption, const rf_mach
         encryption->committed || rf_encryption_recorded(encryption, machine))
         return;
     rf_plan_add(plan, &rf_step_try_keys, encryption, RF_PHASE_INSTALL, "encryption/try",
-                "See that %s can keep the key of array data", tang ? "the Tang server" : "this machine's TPM");
+                "Test that %s can protect the key of array data", tang ? "the Tang server" : "this machine's TPM");
 }
 
 /* Nothing that a plan shows, because a machine's description does not tell it; but each run looks. Behind the guests, which start all the same. */
@@ -165,7 +164,7 @@ static void add_keys(const struct rf_layout_encryption *encryption, const rf_mac
     if (encryption->unlock == RF_UNLOCK_NONE || machine->environment != RF_ENV_NODE)
         return;
     struct rf_step *step = rf_plan_add(plan, &rf_step_keys, encryption, RF_PHASE_NODE, "encryption/keys",
-                                       "See that the encryption of array data has its keys, and that they work");
+                                       "Verify the encryption keys of array data");
     step->lane = LANE_KEYS;
     step->independent = true;
     step->done = true;
@@ -174,7 +173,7 @@ static void add_keys(const struct rf_layout_encryption *encryption, const rf_mac
 static void add_volume(const struct rf_layout_volume *volume, const rf_machine *machine, rf_plan *plan)
 {
     struct rf_step *step = rf_plan_add(plan, &rf_step_volume, volume, RF_PHASE_INSTALL, "volume/images",
-                                       "Create volume group %s on array data, and in it %s (%d %% of the room)",
+                                       "Create volume group %s on array data with volume %s (%d %% of the space)",
                                        volume->group, volume->name, RF_LAYOUT_IMAGES_PERCENT);
     step->lane = LANE_DATA;
     step->done = volume->committed || rf_recorded_volume(machine, volume);
@@ -186,9 +185,9 @@ static void add_private(const rf_layout *layout, const rf_machine *machine, rf_p
     if (!rf_layout_filesystem(layout, volume->name))
         return;
     rf_autofree char *size = rf_size_text_binary(volume->size);
-    struct rf_step *step = rf_plan_add(plan, &rf_step_volume, volume, RF_PHASE_INSTALL, "volume/private",
-                                       "Create in %s a volume %s of %s, for the node's own keys and secrets",
-                                       volume->group, volume->name, size);
+    struct rf_step *step =
+        rf_plan_add(plan, &rf_step_volume, volume, RF_PHASE_INSTALL, "volume/private",
+                    "Create volume %s/%s of %s for the node's keys and secrets", volume->group, volume->name, size);
     step->lane = LANE_DATA;
     step->done = rf_recorded_volume(machine, volume);
 }
@@ -198,7 +197,7 @@ static void add_filesystem(const rf_layout *layout, size_t index, const rf_machi
     const struct rf_layout_filesystem *filesystem = &layout->filesystems[index];
     rf_autofree char *id = rf_format("filesystem/%s", filesystem->id);
     struct rf_step *step = rf_plan_add(plan, &rf_step_filesystem, filesystem, RF_PHASE_INSTALL, id,
-                                       "Make file system %s (%s)", filesystem->id, filesystem->type);
+                                       "Create file system %s (%s)", filesystem->id, filesystem->type);
     if (strcmp(filesystem->device, layout->system.device) == 0)
         step->lane = LANE_SYSTEM;
     else if (!filesystem->disk)

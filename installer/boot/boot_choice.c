@@ -128,7 +128,7 @@ int rf_boot_choice_parse(const char *text, struct rf_boot_choice *ret, rf_error 
     const json_int_t root = rf_json_integer(json, "root", 0), before = rf_json_integer(json, "before", -1);
     if (!json || !trial || !fits(root) || root == 0 || !fits(before) || strlen(trial) >= sizeof(ret->trial) ||
         (*trial && before == 0))
-        return rf_fail(err, RF_FAILED, "it does not say which root is booted");
+        return rf_fail(err, RF_FAILED, "the boot configuration names no default boot environment");
     *ret = (struct rf_boot_choice){.root = (unsigned)root, .before = (unsigned)before};
     strcpy(ret->trial, trial);
     return 0;

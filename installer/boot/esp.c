@@ -16,7 +16,7 @@ enum { MOUNTINFO_MAX = 4 << 20 };
 
 static void say(void *data, const char *holder)
 {
-    fprintf(stderr, "richtfest: waiting for %s: one at a time is at the boot loaders of disk %u\n", holder,
+    fprintf(stderr, "richtfest: waiting for %s, which holds the boot loader lock of disk %u\n", holder,
             *(unsigned *)data);
 }
 
@@ -37,7 +37,7 @@ static int unmount_left(const char *directory, unsigned member, rf_error **err)
     rf_autonames char **points = rf_mounts_below(mountinfo, directory);
     for (char **point = points; *point; point++)
         if (is_esp(*point, member) && rf_unmount(*point, err) < 0)
-            return rf_wrap(err, "the ESP, which a run that was killed has left mounted");
+            return rf_wrap(err, "cannot unmount the ESP left mounted by an interrupted run");
     return 0;
 }
 
@@ -59,7 +59,7 @@ static int flush_mark(const char *device, const char *where, rf_error **err)
 {
     rf_autofd int fd = open(where, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 || fsync(fd) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "the ESP %s can't be written", device);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot write to the ESP %s", device);
     return 0;
 }
 
@@ -71,9 +71,9 @@ int rf_esp_mount(const struct rf_layout_disk *disk, const char *target, unsigned
     if (rf_make_dirs(ret->where, 0700, err) < 0 || rf_part_check("", disk, 1, device, err) < 0)
         return -1;
     if (mount(device, ret->where, "vfat", flags | MS_NODEV | MS_NOEXEC | MS_NOSUID, "umask=0077") < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "the ESP %s can't be mounted%s", device,
-                             errno == EBUSY ? " (somebody has it mounted, see `findmnt --types vfat`; unmount it)"
-                                            : "");
+        return rf_fail_errno(
+            err, RF_FAILED, errno, "cannot mount the ESP %s%s", device,
+            errno == EBUSY ? " (it is already mounted; find it with `findmnt --types vfat` and unmount it)" : "");
     ret->mounted = true;
     return flags & MS_RDONLY ? 0 : flush_mark(device, ret->where, err);
 }
@@ -81,7 +81,7 @@ int rf_esp_mount(const struct rf_layout_disk *disk, const char *target, unsigned
 int rf_esp_unmount(struct rf_esp *esp, rf_error **err)
 {
     if (rf_unmount(esp->where, err) < 0)
-        return rf_wrap(err, "the ESP");
+        return rf_wrap(err, "cannot release the ESP");
     esp->mounted = false;
     return 0;
 }

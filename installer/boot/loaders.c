@@ -74,7 +74,7 @@ static int mend_esp(struct rf_step_env *env, const struct rf_loaders *loaders, r
     const char *device = loaders->disk->parts[RF_PART_ESP].device;
     if (rf_part_check("", loaders->disk, 1, device, err) < 0)
         return -1;
-    return rf_fat_mend(env->runner, device, err) < 0 ? rf_wrap(err, "the ESP") : 0;
+    return rf_fat_mend(env->runner, device, err) < 0 ? rf_wrap(err, "cannot repair the ESP") : 0;
 }
 
 static int write_esp(struct rf_step_env *env, const struct rf_loaders *loaders, rf_error **err)
@@ -117,11 +117,11 @@ static void compare(const char *path, const char *name, const char *wanted, size
     rf_autofree char *is = NULL;
     size_t is_size = 0;
     if (!rf_exists(path))
-        add_wrong(wrong, name, "is not there");
+        add_wrong(wrong, name, "is missing");
     else if (rf_read_file(path, LOADER_MAX, &is, &is_size, NULL) < 0)
-        add_wrong(wrong, name, "can't be read");
+        add_wrong(wrong, name, "is unreadable");
     else if (is_size != size || memcmp(is, wanted, size) != 0)
-        add_wrong(wrong, name, "is another one than this node's packages have");
+        add_wrong(wrong, name, "differs from the node's installed packages");
 }
 
 static int check_esp_files(const struct rf_loaders *loaders, const char *where, char **wrong, rf_error **err)
@@ -160,7 +160,7 @@ static int check_bios(struct rf_step_env *env, const struct rf_loaders *loaders,
         return -1;
     int same = rf_bios_boot_check(fd, part->start, part->size, RF_GRUB_PC "/boot.img", core, err);
     if (same == 0)
-        add_wrong(wrong, "GRUB for BIOS", "(first sector and BIOS boot partition) is another one than this node's");
+        add_wrong(wrong, "GRUB for BIOS", "(first sector and BIOS boot partition) differs from the node's version");
     return same < 0 ? -1 : 0;
 }
 

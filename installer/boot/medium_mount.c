@@ -14,14 +14,14 @@ int rf_medium_mount(rf_runner *runner, const char *medium, char **ret_dir, rf_er
 {
     struct stat status;
     if (stat(medium, &status) < 0)
-        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "the medium %s", medium);
+        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "cannot mount the installation medium %s", medium);
     if (S_ISDIR(status.st_mode)) {
         *ret_dir = rf_strdup(medium);
         return 0;
     }
     const char *options = S_ISBLK(status.st_mode) ? "ro,X-mount.mkdir=0700" : "ro,loop,X-mount.mkdir=0700";
     if (rf_run_argv(runner, RF_ARGV("mount", "--types", "iso9660", "--options", options, medium, MEDIUM), err) < 0)
-        return rf_wrap(err, "the medium %s", medium);
+        return rf_wrap(err, "cannot mount the installation medium %s", medium);
     *ret_dir = rf_strdup(MEDIUM);
     return 0;
 }

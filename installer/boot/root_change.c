@@ -28,7 +28,7 @@ int rf_root_lock(const char *what, struct rf_lock *ret_lock, rf_error **err)
 int rf_roots_own_mounts(rf_error **err)
 {
     if (unshare(CLONE_NEWNS) < 0 || mount("none", "/", NULL, MS_REC | MS_SLAVE, NULL) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "no mount namespace can be had");
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot create a mount namespace");
     return 0;
 }
 
@@ -40,7 +40,7 @@ int rf_roots_enter(rf_runner *runner, rf_error **err)
                     RF_ARGV("mount", "--types", "btrfs", "--options", "noatime,subvolid=5,X-mount.mkdir=0700",
                             RF_SYSTEM_DEVICE, RF_ROOTS_TOP),
                     err) < 0)
-        return rf_wrap(err, "the system volume");
+        return rf_wrap(err, "cannot mount the system volume");
     return rf_run_argv(
         runner, RF_ARGV("mount", "--bind", "--options", "X-mount.mkdir=0700", RF_POOL_DIR, RF_ROOTS_TARGET "/images"),
         err);
@@ -69,13 +69,13 @@ int rf_roots_clear(struct rf_step_env *env, const char *top, rf_error **err)
     rf_autofree char *path = rf_format("%s/" RF_ROOTS_DIR, top);
     rf_autodir DIR *dir = opendir(path);
     if (!dir)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be read", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", path);
     for (struct dirent *entry; (entry = readdir(dir));) {
         if (!strstr(entry->d_name, RF_ROOT_NEW))
             continue;
         rf_autofree char *rest = rf_format("%s/%s", path, entry->d_name);
         if (delete_subvolume(env, rest, err) < 0)
-            return rf_wrap(err, "removing what an interrupted command left");
+            return rf_wrap(err, "cannot remove the leftovers of an interrupted command");
     }
     return 0;
 }
@@ -107,7 +107,7 @@ static int readdress(const char *root, unsigned from, unsigned to, rf_error **er
         if (rf_read_file(path, TEXT_MAX, &text, NULL, err) < 0)
             return -1;
         if (stat(path, &found) < 0)
-            return rf_fail_errno(err, RF_FAILED, errno, "%s can't be read", path);
+            return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", path);
         rf_autofree char *wanted = rf_root_readdress(text, from, to);
         if (rf_write_file(path, wanted, strlen(wanted), found.st_mode & 0777, err) < 0)
             return -1;
@@ -140,7 +140,7 @@ static int make_snapshot(struct rf_step_env *env, const char *top, const rf_root
         rf_roots_commit(env, top, err) < 0)
         return -1;
     if (rename(fresh, to) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "naming %s", to);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot rename the subvolume to %s", to);
     return rf_roots_commit(env, top, err);
 }
 
@@ -164,7 +164,7 @@ static void remove_surplus(struct rf_step_env *env, const char *top, const rf_ro
         if (remove_one(env, top, surplus[i], &error) == 0)
             continue;
         rf_autofree char *why = rf_error_text(error);
-        rf_emit_message(env->events, RF_PROGRESS, "the old snapshot %u stays: %s", surplus[i], why);
+        rf_emit_message(env->events, RF_PROGRESS, "cannot remove the old snapshot %u: %s", surplus[i], why);
     }
 }
 
@@ -178,10 +178,11 @@ int rf_root_snapshot(struct rf_step_env *env, const char *top, rf_roots *roots, 
         }
     }
     if (!rf_roots_find(roots, roots->running))
-        return rf_fail(err, RF_BAD_MACHINE, "the system that runs is no root of this node's system volume");
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "the running system is not a boot environment on this node's system volume");
     const unsigned number = rf_roots_next(roots);
     if (make_snapshot(env, top, roots, number, run, err) < 0)
-        return rf_wrap(err, "root %u, a snapshot of root %u", number, roots->running);
+        return rf_wrap(err, "cannot create boot environment %u as a snapshot of %u", number, roots->running);
     if (run)
         remove_surplus(env, top, roots);
     *ret_number = number;
@@ -192,9 +193,9 @@ int rf_root_remove(struct rf_step_env *env, const char *top, const rf_roots *roo
 {
     const char *needed = rf_root_needed(roots, number);
     if (!rf_roots_find(roots, number))
-        return rf_fail(err, RF_BAD_MACHINE, "there is no root %u; 'richtfest root list' has them", number);
+        return rf_fail(err, RF_BAD_MACHINE, "boot environment %u does not exist; see 'richtfest root list'", number);
     if (needed)
-        return rf_fail(err, RF_BAD_MACHINE, "root %u stays: %s", number, needed);
+        return rf_fail(err, RF_BAD_MACHINE, "cannot remove boot environment %u: %s", number, needed);
     return remove_one(env, top, number, err);
 }
 
@@ -210,7 +211,8 @@ static int forget_failure(const char *top, const rf_roots *roots, unsigned numbe
 int rf_root_fail_trial(const rf_roots *roots, rf_error **err)
 {
     return rf_fail(err, RF_BAD_MACHINE,
-                   "root %u, which runs, is on trial itself; when it is good ('richtfest root list'), try again",
+                   "boot counting is still active for the running boot environment %u; try again when it is marked "
+                   "good (see 'richtfest root list')",
                    roots->running);
 }
 
@@ -219,7 +221,7 @@ static int choose(const rf_roots *roots, unsigned number, struct rf_boot_choice 
 {
     *choice = roots->choice;
     if (!rf_roots_find(roots, number))
-        return rf_fail(err, RF_BAD_MACHINE, "there is no root %u; 'richtfest root list' has them", number);
+        return rf_fail(err, RF_BAD_MACHINE, "boot environment %u does not exist; see 'richtfest root list'", number);
     if (rf_roots_on_trial(roots) && number == roots->choice.before)
         *choice = (struct rf_boot_choice){.root = number, .before = rf_roots_good(roots, number)};
     else if (rf_roots_on_trial(roots))

@@ -28,7 +28,8 @@ static int bring_recipes(rf_runner *runner, const char *from, const char *to, rf
     size_t i;
     json_t *name;
     json_array_foreach(names, i, name) if (bring_one(runner, source, recipes, json_string_value(name), err) <
-                                           0) return rf_wrap(err, "bringing recipe %s along", json_string_value(name));
+                                           0) return rf_wrap(err, "cannot copy recipe %s to the new boot environment",
+                                                             json_string_value(name));
     return 0;
 }
 
@@ -47,8 +48,8 @@ static int check_profile(rf_runner *runner, const char *root, const rf_profile *
     while (length && result.err[length - 1] == '\n')
         length--;
     return rf_fail(err, result.status == RF_BAD_PROFILE ? RF_BAD_PROFILE : RF_FAILED,
-                   "the program of that root does not take this node's profile (%s):\n%.*s", profile->file, (int)length,
-                   result.err);
+                   "the Richtfest version in that boot environment rejects this node's profile (%s):\n%.*s",
+                   profile->file, (int)length, result.err);
 }
 
 int rf_root_fit(rf_runner *runner, const char *running, const char *root, const rf_profile *profile, rf_error **err)

@@ -70,7 +70,7 @@ static int read_list(const char *top, rf_roots *roots, rf_error **err)
     rf_autofree char *path = rf_format("%s/" RF_ROOTS_DIR, top);
     rf_autodir DIR *dir = opendir(path);
     if (!dir)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be read", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", path);
     for (struct dirent *entry; (entry = readdir(dir));) {
         const unsigned number = number_of(entry->d_name);
         if (!number)
@@ -92,7 +92,7 @@ int rf_roots_read(const char *top, unsigned running, rf_roots **ret_roots, rf_er
     roots->running = running;
     if (rf_read_file(path, CONFIG_MAX, &text, NULL, &why) < 0 || rf_boot_choice_parse(text, &roots->choice, &why) < 0)
         return rf_fail(err, RF_BAD_MACHINE,
-                       "the system volume does not say which root is booted: it was installed by an older Richtfest");
+                       "the system volume names no default boot environment: it was installed by an older Richtfest");
     if (read_list(top, roots, err) < 0)
         return -1;
     *ret_roots = RF_STEAL(roots);
@@ -153,12 +153,12 @@ unsigned rf_roots_good(const rf_roots *roots, unsigned number)
 const char *rf_root_needed(const rf_roots *roots, unsigned number)
 {
     if (number == roots->running)
-        return "it runs";
+        return "it is running";
     if (number == roots->choice.root)
-        return "it is booted next";
+        return "it boots next";
     if (number == roots->choice.before)
-        return "it is what the node falls back to";
-    return number == rf_roots_good(roots, roots->running) ? "it is the last good one besides the one that runs" : NULL;
+        return "it is the fallback";
+    return number == rf_roots_good(roots, roots->running) ? "it is the last good one apart from the running one" : NULL;
 }
 
 unsigned *rf_roots_surplus(const rf_roots *roots, unsigned keep, size_t *ret_count)

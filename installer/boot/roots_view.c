@@ -38,13 +38,13 @@ static char *part_of(const rf_roots *roots, const struct rf_root *root)
     char *text = NULL;
     const bool chosen = root->number == roots->choice.root, on_trial = chosen && *roots->choice.trial;
     if (root->number == roots->running)
-        add_word(&text, "runs");
+        add_word(&text, "running");
     if (chosen)
-        add_word(&text, on_trial ? "booted next, on trial" : "booted by default");
+        add_word(&text, on_trial ? "boots next, boot counting" : "default boot");
     if (root->number == roots->choice.before)
-        add_word(&text, "the one before");
+        add_word(&text, "fallback");
     if (root->failed)
-        add_word(&text, "failed its trial");
+        add_word(&text, "failed boot counting");
     else if (root->good && !on_trial)
         add_word(&text, "good");
     return text;
@@ -52,7 +52,7 @@ static char *part_of(const rf_roots *roots, const struct rf_root *root)
 
 char *rf_roots_text(const rf_roots *roots)
 {
-    char *text = rf_format("%-5s %-21s %-34s %s\n", "ROOT", "MADE", "ORIGIN", "STATE");
+    char *text = rf_format("%-5s %-21s %-34s %s\n", "ROOT", "CREATED", "ORIGIN", "STATE");
     for (size_t i = 0; i < roots->count; i++) {
         rf_autofree char *made = time_text(roots->list[i].made), *from = origin(&roots->list[i]);
         rf_autofree char *part = part_of(roots, &roots->list[i]);
@@ -85,18 +85,19 @@ char *rf_roots_news(const json_t *roots)
     const json_int_t running = rf_json_integer(roots, "running", 0), chosen = rf_json_integer(roots, "default", 0);
     const bool on_trial = json_is_true(json_object_get(roots, "on_trial"));
     if (on_trial && running == chosen)
-        rf_append(&text, "Root %lld runs on trial; it is not good yet.\n", (long long)running);
+        rf_append(&text, "Boot environment %lld is running with boot counting; it is not marked good yet.\n",
+                  (long long)running);
     else if (running != chosen)
-        rf_append(&text, "Root %lld runs; the next boot is of root %lld%s.\n", (long long)running, (long long)chosen,
-                  on_trial ? ", on trial" : "");
+        rf_append(&text, "Boot environment %lld is running; boot environment %lld boots next%s.\n", (long long)running,
+                  (long long)chosen, on_trial ? ", with boot counting" : "");
     const json_t *list = json_object_get(roots, "roots");
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *root = json_array_get(list, i);
         rf_autofree char *when = time_text(rf_json_integer(root, "failed", 0));
         if (rf_json_integer(root, "failed", 0))
             rf_append(&text,
-                      "Root %lld did not become healthy on its trial, or could not be started, and was given up (%s); "
-                      "root %lld runs.\n",
+                      "Boot environment %lld did not boot or did not become healthy, and was marked failed (%s); boot "
+                      "environment %lld is running.\n",
                       (long long)rf_json_integer(root, "number", 0), when, (long long)running);
     }
     return text;

@@ -44,11 +44,11 @@ int rf_trial_arm(struct rf_step_env *env, const rf_layout *layout, const char *t
             continue;
         }
         rf_autofree char *why = rf_error_text(error);
-        rf_emit_message(env->events, RF_PROGRESS, "boots are not counted on disk %u: %s", layout->disks[i].member, why);
+        rf_emit_message(env->events, RF_PROGRESS, "cannot count boots on disk %u: %s", layout->disks[i].member, why);
     }
     if (armed)
         return 0;
     return rf_fail(err, RF_FAILED,
-                   "the ESP of no disk could be written, so GRUB could not count this root's boots and "
-                   "would never boot it; nothing was switched");
+                   "cannot write to any ESP, so GRUB could not count boots and would never start this boot "
+                   "environment; nothing was switched");
 }

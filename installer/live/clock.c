@@ -50,18 +50,17 @@ bool rf_clock_mend(struct rf_session *session, const char *medium, const char *w
                     why);
     if (ask(session->runner, &error) < 0) {
         rf_autofree char *reason = rf_error_text(error);
-        rf_emit_message(session->events, RF_WAITING, "no time server answered, so the clock stays as it is: %s",
-                        reason);
+        rf_emit_message(session->events, RF_WAITING, "no time server responded, so the clock is unchanged: %s", reason);
         return false;
     }
     rf_autofree char *was = rf_date_text(before + (time_t)(rf_now() - since)), *is = rf_date_text(time(NULL));
     if (time(NULL) < oldest) {
         put_back(before, since);
         rf_emit_message(session->events, RF_WAITING,
-                        "the time servers say %s, before this medium was made: not believed, the clock stays as it is",
+                        "ignoring the network time %s, which predates this installation medium; the clock is unchanged",
                         is);
         return false;
     }
-    rf_emit_message(session->events, RF_PROGRESS, "the clock was set by network time: from %s to %s", was, is);
+    rf_emit_message(session->events, RF_PROGRESS, "the clock was set from %s to %s by network time", was, is);
     return true;
 }

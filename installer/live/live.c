@@ -93,7 +93,7 @@ static rf_profile *wait_for_profile(struct rf_session *session, const char *medi
             if (!rf_live_is_remote())
                 rf_emit_message(
                     session->events, RF_WAITING,
-                    "nothing was written; mend the medium or the kernel's command line and restart this machine");
+                    "nothing was written; correct the installation medium or the kernel command line and reboot");
             *err = RF_STEAL(error);
             return NULL;
         }
@@ -112,10 +112,10 @@ static int try_install(struct rf_session *session, const struct rf_site_options 
     /* Drivers may still be finding disks, and one that is missing now would be missing in the plan. */
     if (rf_run_argv(session->runner, RF_ARGV("udevadm", "settle", "--timeout=50"), NULL) < 0)
         rf_emit_message(session->events, RF_PROGRESS,
-                        "drivers are still at work after 50 s; going on with what is there");
+                        "device detection is still running after 50 s; continuing with the devices found");
     /* Drivers that can't be loaded any more would look like a machine that does not fit. */
     if (rf_medium_present(options->medium, err) < 0)
-        return rf_wrap(err, "the medium was pulled (nothing was written; attach the ISO again)");
+        return rf_wrap(err, "the installation medium was removed (nothing was written; attach the ISO again)");
     if (rf_read_machine(NULL, &machine, err) < 0)
         return -1;
     *ret_disks = machine->disks_count;
@@ -146,8 +146,8 @@ static int install(struct rf_session *session, const struct rf_site_options *opt
 static void explain(const char *medium, rf_error **err)
 {
     if (rf_error_code(*err) == RF_FAILED && rf_medium_present(medium, NULL) < 0)
-        rf_wrap(err, "the installation medium can't be read any more; attach it again and restart this machine, which "
-                     "goes on where it stopped");
+        rf_wrap(err,
+                "the installation medium is no longer readable; attach it again and reboot to resume the installation");
 }
 
 /* The spool lies in memory, and the node reads its own. That the events are late is no failure of the installation, but is said. */
@@ -163,8 +163,7 @@ static void keep_undelivered(const rf_profile *profile)
     rf_autosession struct rf_session session;
     rf_session_open(&session, RF_AUDIENCE_CONSOLES, EVENTS, profile->node.id);
     rf_emit_message(session.events, RF_PROGRESS, "%zu event%s not delivered to report.url: %s%s", count,
-                    count == 1 ? "" : "s", error ? "they may be lost now, because " : "the node sends them",
-                    error ? why : "");
+                    count == 1 ? "" : "s", error ? "they may be lost: " : "the node will send them", error ? why : "");
 }
 
 /* Directly, without the live system's own shutdown: everything of ours is unmounted, and the rest lies in memory. */
@@ -187,7 +186,7 @@ static char *trust_medium(struct rf_session *session, const char *medium)
     if (rf_trust_read(medium, &ca, &error) == 0 && (!ca || rf_trust_install("", ca, &error) == 0))
         return RF_STEAL(ca);
     rf_autofree char *why = rf_error_text(error);
-    rf_emit_message(session->events, RF_PROGRESS, "%s; going on without the medium's CA", why);
+    rf_emit_message(session->events, RF_PROGRESS, "%s; continuing without the medium's CA", why);
     return NULL;
 }
 
@@ -197,7 +196,7 @@ static void set_clock_for_reports(struct rf_session *session, const char *medium
     const char *url = profile->report.url;
     if (url && strncasecmp(url, "https:", 6) == 0 && rf_clock_is_impossible(medium))
         rf_clock_mend(session, medium,
-                      "it says a time before this medium was made, and report.url needs the right one");
+                      "the clock predates this installation medium, and report.url requires the correct time");
 }
 
 /* What speaks against this machine may be mended in its profile: a consent, other disks, the checksum of node.restore. Blocks until the server has
@@ -207,13 +206,12 @@ static bool wait_for_another(struct rf_session *session, const struct rf_source 
     if (rf_live_is_remote())
         return false;
     if ((code != RF_BAD_MACHINE && code != RF_BAD_PROFILE) || !source->url) {
-        rf_emit_message(session->events, RF_WAITING,
-                        "this machine stays as it is; mend what is said above and reboot it");
+        rf_emit_message(session->events, RF_WAITING, "the installation has stopped; fix the problem above and reboot");
         return false;
     }
     rf_emit_message(session->events, RF_WAITING,
-                    "this machine stays as it is; the profile is fetched again every %d s, and goes on where it was "
-                    "changed. Who mends the machine reboots it",
+                    "the installation has stopped; the profile is fetched again every %d s, and the installation "
+                    "continues when it changes. If you fix the machine instead, reboot it",
                     AGAIN_SECONDS);
     do
         sleep(AGAIN_SECONDS);

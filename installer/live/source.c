@@ -17,8 +17,8 @@ enum { NETWORK_SECONDS = 20 }; /* what DHCP may take without a word on the conso
 enum { ONE_TRY_SECONDS = 30 };
 
 #define HOW_TO                                                                                                         \
-    "restart this machine, press the key e in the boot menu and add richtfest.profile=URL to the end of the line "     \
-    "beginning with linux; or put it into the ISO by `richtfest image customize --profile-url URL ISO`"
+    "reboot, press e in the boot menu and append richtfest.profile=URL to the line "                                   \
+    "that starts with linux; or embed the URL with `richtfest image customize --profile-url URL ISO`"
 
 /* 1 found, 0 has nothing, -1 has something that can't be used. */
 struct source_ops {
@@ -40,7 +40,7 @@ static int from_kernel(const char *medium, struct rf_source *ret_source, rf_erro
 {
     (void)medium;
     rf_autofree char *url = rf_cmdline("richtfest.profile");
-    return url ? use_url(url, "richtfest.profile on the kernel's command line", ret_source, err) : 0;
+    return url ? use_url(url, "richtfest.profile on the kernel command line", ret_source, err) : 0;
 }
 
 static int from_region(const char *medium, struct rf_source *ret_source, rf_error **err)

@@ -24,7 +24,7 @@ static int check_owner(const char *where, const char *profile, rf_error **err)
     if (rf_read_file(path, RF_PROFILE_MAX, &found, NULL, err) < 0)
         return -1;
     if (strcmp(found, profile) != 0)
-        return rf_fail(err, RF_FAILED, "%s is another node's", path);
+        return rf_fail(err, RF_FAILED, "%s belongs to another node", path);
     return 0;
 }
 
@@ -44,10 +44,9 @@ int rf_spool_keep(const char *spool, const struct rf_state_volume *volume, const
     if (rf_make_dirs(where, 0700, err) < 0)
         return -1;
     if (mount(volume->device, where, volume->type, MS_NOATIME | MS_NODEV | MS_NOEXEC | MS_NOSUID, volume->options) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "the node's state on %s can't be mounted", volume->device);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot mount the node's state on %s", volume->device);
     int moved = move(spool, where, profile, err);
     if (umount(where) < 0) /* what went wrong first is what gets said */
-        return rf_fail_errno(moved < 0 ? NULL : err, RF_FAILED, errno, "the node's state at %s can't be unmounted",
-                             where);
+        return rf_fail_errno(moved < 0 ? NULL : err, RF_FAILED, errno, "cannot unmount the node's state at %s", where);
     return moved;
 }

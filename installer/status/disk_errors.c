@@ -64,7 +64,8 @@ char *rf_disk_errors_text(const char *path, double since, const rf_machine *mach
         const unsigned count = count_of(log, since, disk->name);
         rf_autofree char *label = rf_disk_label(disk);
         if (count)
-            rf_append(&text, "%sthe kernel reports %u I/O error%s of disk %s (%s); replace it if that goes on",
+            rf_append(&text,
+                      "%sthe kernel reports %u I/O error%s on disk %s (%s); replace the disk if the errors continue",
                       text ? "\n" : "", count, count == 1 ? "" : "s", disk->name, label);
     }
     return text;

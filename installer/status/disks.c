@@ -87,20 +87,20 @@ static char *lack_of(const rf_profile *profile, const rf_machine *machine, unsig
                      const json_t *arrays)
 {
     if (!disk)
-        return rf_strdup("it is not there, or its partition table can't be read");
+        return rf_strdup("the disk is missing or its partition table is unreadable");
     if (has_failed(disk, arrays))
-        return rf_strdup("it has failed, and md has thrown it out: replace this one");
+        return rf_strdup("the disk is marked faulty; replace it");
     char *lack = rf_disk_boot_lack(profile->node.id, disk);
     if (lack)
         return lack;
     if (is_out(profile, machine, member))
-        return rf_strdup("it was out, and the system on it is an old one");
+        return rf_strdup("the disk dropped out of the array, and its copy of the system is stale");
     if (is_listed(disk, arrays, "masked"))
         return rf_strdup("rebuilt, but still hidden from GRUB: run `richtfest verify-boot --mend`");
     if (is_listed(disk, arrays, "patchy"))
-        return rf_strdup("parts of the system can't be written on it, and GRUB would read what stood there before: "
-                         "replace this one");
-    return is_listed(disk, arrays, "onto") ? rf_strdup("its part of the system is still being filled") : NULL;
+        return rf_strdup(
+            "its member of array system has unwritable blocks, so GRUB would read stale data; replace the disk");
+    return is_listed(disk, arrays, "onto") ? rf_strdup("its member of array system is still rebuilding") : NULL;
 }
 
 static json_t *disk_json(const rf_profile *profile, const rf_machine *machine, unsigned member,
@@ -110,7 +110,7 @@ static json_t *disk_json(const rf_profile *profile, const rf_machine *machine, u
     rf_autofree char *why = lack_of(profile, machine, member, disk, arrays);
     bool lacks = why != NULL;
     if (!why && is_listed(disk, arrays, "spares"))
-        why = rf_strdup("it is a spare, and will when it has taken a member's place");
+        why = rf_strdup("it is a spare, and becomes bootable when it replaces a member");
     return json_pack("{s:I,s:s?,s:s?,s:b,s:s?,s:b}", "member", (json_int_t)member, "name", disk ? disk->name : NULL,
                      "identity", label, "boots", why == NULL, "why", why, "well", !lacks);
 }

@@ -25,8 +25,9 @@ static void add_member(char **text, const char *array, const char *partition, bo
     const struct rf_disk *disk = disk_of(machine, partition);
     rf_autofree char *label = disk ? rf_disk_label(disk) : NULL;
     rf_append(text, "%sarray %s %s %s%s%s%s, %s; replace that disk", *text ? "\n" : "", array,
-              faulty ? "goes on without" : "has no whole copy on", partition, label ? " (" : "", label ? label : "",
-              label ? ")" : "", faulty ? "which failed while it was written to" : "parts of which can't be written");
+              faulty ? "continues without" : "has an incomplete copy on", partition, label ? " (" : "",
+              label ? label : "", label ? ")" : "",
+              faulty ? "which failed during a write" : "which has unwritable blocks");
 }
 
 static void add_array(char **text, const char *sysroot, const char *array, const rf_machine *machine)
@@ -102,18 +103,18 @@ static void take_refused(struct members *self, const char *sysroot)
 
 static char *apart_text(const char *there)
 {
-    return rf_format("its members that are there (%s) do not agree on how many they are, because the power went "
-                     "while that was changed. Nothing is lost; leave all of them in. `richtfest apply "
-                     "--node` brings them together, and `systemctl restart richtfest-apply` then starts the guests",
+    return rf_format("its available members (%s) disagree on the member count after a power failure during a reshape. "
+                     "No data is lost; leave all disks connected. Run `richtfest apply --node` to reassemble the "
+                     "array, then `systemctl restart richtfest-apply` to start the guests",
                      there);
 }
 
 /* `which`: mdadm's words for the members to start it from. */
 static char *unclean_text(const char *array, const char *there, const char *which)
 {
-    return rf_format("enough of its members are there (%s), but the power went while it was written to without the "
-                     "others, and what was written last may be damaged. `mdadm --stop /dev/%s` and `mdadm --assemble "
-                     "%s --force` start it; look at its file system before guests use it (`xfs_repair -n`)",
+    return rf_format("enough members are available (%s), but power failed during a write while it was degraded, so the "
+                     "latest writes may be corrupt. Start it with `mdadm --stop /dev/%s` and `mdadm --assemble %s "
+                     "--force`, and check its file system before guests use it (`xfs_repair -n`)",
                      there, array, which);
 }
 
@@ -150,7 +151,7 @@ static char *reason_of(const char *sysroot, const char *array)
                                                                 : apart_text(there);
     }
     return unclean ? unclean_text(array, there, "--scan")
-                   : rf_format("too few of its members are there (%s); what it holds can't be reached", there);
+                   : rf_format("too few members are available (%s); its data is inaccessible", there);
 }
 
 char *rf_stopped_text(const char *sysroot)
@@ -162,7 +163,7 @@ char *rf_stopped_text(const char *sysroot)
         if (!state || (strcmp(state, "inactive") != 0 && strcmp(state, "broken") != 0))
             continue;
         rf_autofree char *given = rf_array_given_name(sysroot, *name), *reason = reason_of(sysroot, *name);
-        rf_append(&text, "%sarray %s does not run: %s", text ? "\n" : "", given, reason);
+        rf_append(&text, "%sarray %s is not running: %s", text ? "\n" : "", given, reason);
     }
     return text;
 }

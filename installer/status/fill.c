@@ -57,10 +57,10 @@ static int watch(struct rf_step_env *env, const struct fill *fill, rf_error **er
             moved = rf_now();
         before = done;
         if (rf_now() - moved > fill->patience)
-            return rf_fail(err, RF_FAILED,
-                           "the rebuild of array system has made no progress for %u s; take the new disk out, check "
-                           "it, and restart this machine",
-                           fill->patience);
+            return rf_fail(
+                err, RF_FAILED,
+                "the rebuild of array system has made no progress for %u s; remove the new disk, check it, and reboot",
+                fill->patience);
     }
     return 0;
 }
@@ -84,6 +84,6 @@ int rf_fill_wait(rf_events *events, const char *sysroot, unsigned patience, rf_e
     const struct fill fill = {sysroot, patience};
     struct rf_step_env env = {.events = events};
     rf_autoplan rf_plan *plan = rf_plan_new();
-    rf_plan_add(plan, &ops, &fill, RF_PHASE_INSTALL, "fill/system", "Copy the system onto the disk that has come in");
+    rf_plan_add(plan, &ops, &fill, RF_PHASE_INSTALL, "fill/system", "Rebuild array system onto the added disk");
     return rf_plan_apply(plan, &env, &(struct rf_apply_options){.phase = RF_PHASE_INSTALL}, NULL, err);
 }

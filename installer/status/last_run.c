@@ -35,8 +35,8 @@ static void complain(const char *path, rf_error *error)
 {
     rf_autofree char *why = rf_error_text(error);
     const bool gone = unlink(path) == 0 || errno == ENOENT;
-    fprintf(stderr, "richtfest: how this run has ended can't be noted, so 'richtfest status' %s: %s\n",
-            gone ? "says nothing of it" : "speaks of an earlier one", why);
+    fprintf(stderr, "richtfest: cannot record the result of this run, so 'richtfest status' %s: %s\n",
+            gone ? "will not show it" : "will show an earlier run", why);
     rf_error_free(error);
 }
 
@@ -90,7 +90,7 @@ json_t *rf_last_run_json(const char *path)
     if (record && rf_json_string(record, "state"))
         return record;
     json_decref(record);
-    rf_autofree char *why = error ? rf_error_text(error) : rf_format("%s does not say how it ended", path);
+    rf_autofree char *why = error ? rf_error_text(error) : rf_format("%s contains no result", path);
     return json_pack("{s:s,s:s,s:[{s:s}]}", "at", "-", "state", "unknown", "failures", "message", why);
 }
 
@@ -104,7 +104,7 @@ char *rf_last_run_text(const json_t *run)
     if (rf_last_run_well(run))
         return rf_strdup("");
     const char *at = rf_json_string(run, "at");
-    char *text = rf_format("The last run (%s) has failed; 'richtfest apply --node' tries again:\n", at ? at : "-");
+    char *text = rf_format("The last run (%s) failed; retry with 'richtfest apply --node':\n", at ? at : "-");
     const json_t *failures = json_object_get(run, "failures");
     for (size_t i = 0; i < json_array_size(failures); i++) {
         const json_t *one = json_array_get(failures, i);

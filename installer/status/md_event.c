@@ -15,14 +15,14 @@ static const struct {
     enum rf_state state;
     const char *words; /* behind "array data"; %s is the component */
 } rows[] = {
-    {"Fail", RF_STATE_FAILED, "has lost its member %s; the others go on"},
-    {"FailSpare", RF_STATE_FAILED, "has lost %s, a spare or what was taking a member's place"},
-    {"DegradedArray", RF_STATE_FAILED, "runs without all of its members"},
-    {"DeviceDisappeared", RF_STATE_FAILED, "does not run any more"},
-    {"RebuildStarted", RF_STARTED, "is being rebuilt or compared"},
-    {"RebuildFinished", RF_DONE, "is rebuilt or compared"},
-    {"SpareActive", RF_DONE, "has %s as a whole member now"},
-    {"NewArray", RF_DONE, "runs again"},
+    {"Fail", RF_STATE_FAILED, "has lost its member %s and continues with the others"},
+    {"FailSpare", RF_STATE_FAILED, "has lost %s, a spare or a member being rebuilt"},
+    {"DegradedArray", RF_STATE_FAILED, "is degraded"},
+    {"DeviceDisappeared", RF_STATE_FAILED, "has stopped"},
+    {"RebuildStarted", RF_STARTED, "has started a rebuild or check"},
+    {"RebuildFinished", RF_DONE, "has finished a rebuild or check"},
+    {"SpareActive", RF_DONE, "now has %s in sync"},
+    {"NewArray", RF_DONE, "is running again"},
 };
 
 /* "Rebuild20", "Rebuild40", …: how far it is, in percent; 0 where it is none of them. */
@@ -53,9 +53,9 @@ static char *mismatch_of(const struct rf_md_news *news)
         sscanf(news->component, " mismatches found: %u (on raid level %u)", &sectors, &level) != 2 || !sectors ||
         level < 4 || level > 6)
         return NULL;
-    return rf_format("array %s was compared: in %u sectors data and parity do not fit, so one of its disks gives back "
-                     "other data than it got",
-                     news->array, sectors);
+    return rf_format(
+        "the check of array %s found %u sectors whose data and parity differ; one of its disks returns corrupt data",
+        news->array, sectors);
 }
 
 /* By its row. An event that is in none is passed on by its name: a later mdadm may know more of them. */
@@ -69,10 +69,10 @@ static char *row_text(const struct rf_md_news *news, const char *event, enum rf_
         if (rows[i].state != RF_DONE || news->lacking <= news->missing)
             return rf_format("array %s %s" RF_MD_HINT, news->array, words);
         *ret_state = RF_PROGRESS; /* what was said of the other members is still true */
-        return rf_format("array %s %s, and still lacks %u" RF_MD_HINT, news->array, words,
+        return rf_format("array %s %s; members still missing: %u" RF_MD_HINT, news->array, words,
                          news->lacking - news->missing);
     }
-    return rf_format("array %s: mdadm says %s%s%s", news->array, event, news->component ? " of " : "",
+    return rf_format("array %s: mdadm reports %s%s%s", news->array, event, news->component ? " for " : "",
                      news->component ? news->component : "");
 }
 
@@ -85,10 +85,10 @@ static char *message_of(const struct rf_md_news *news, enum rf_state *ret_state)
     bool partly = strcmp(news->event, "NewArray") == 0 && news->lacking > news->missing;
     *ret_state = RF_PROGRESS;
     if (percent)
-        return rf_format("array %s: %u %% rebuilt or compared", news->array, percent);
+        return rf_format("array %s: rebuild or check is %u %% complete", news->array, percent);
     if (known)
-        return rf_format("array %s runs without %u member%s, as its profile says", news->array, news->missing,
-                         news->missing == 1 ? "" : "s");
+        return rf_format("array %s is running without %u member%s, as its profile specifies", news->array,
+                         news->missing, news->missing == 1 ? "" : "s");
     if (mismatch) {
         *ret_state = RF_STATE_FAILED;
         return mismatch;

@@ -66,7 +66,7 @@ static void news_emit(rf_sink *sink, const struct rf_event *event, const char *l
     if (remember((struct news_sink *)sink, event, line, &error) == 0)
         return;
     rf_autofree char *why = rf_error_text(error);
-    fprintf(stderr, "richtfest: 'richtfest status' will not know what mdadm's monitor said: %s\n", why);
+    fprintf(stderr, "richtfest: cannot record the mdadm event for 'richtfest status': %s\n", why);
 }
 
 static void news_release(rf_sink *sink)

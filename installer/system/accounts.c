@@ -41,7 +41,7 @@ int rf_accounts_make(rf_runner *runner, const char *root, const rf_profile *prof
                                                     RF_ARGV("useradd", "--root", root, "--create-home", "--shell",
                                                             "/bin/bash", "--groups", "sudo,libvirt", name),
                                                     err) < 0)
-            return rf_wrap(err, "node.admins: the account %s", name);
+            return rf_wrap(err, "node.admins: cannot create the account %s", name);
     }
     return 0;
 }

@@ -45,7 +45,7 @@ static int read_one(const char *path, const char *name, json_t *files, rf_error 
     if (rf_read_file(path, FILE_MAX, &text, &size, err) < 0)
         return -1;
     if (strlen(text) != size || json_object_set_new(files, name, json_string(text)) < 0)
-        return rf_fail(err, RF_FAILED, "%s is damaged: it is no text", path);
+        return rf_fail(err, RF_FAILED, "%s is damaged: it is not a text file", path);
     return 0;
 }
 
@@ -62,7 +62,7 @@ static int read_row(const char *state, const char *pattern, json_t *files, rf_er
     rf_autofree char *whole = rf_format("%s/%s", state, pattern);
     const int outcome = glob(whole, 0, stop_at, &found);
     if (outcome != 0 && outcome != GLOB_NOMATCH)
-        return rf_fail(err, RF_FAILED, "%s can't be read (this runs as root)", whole);
+        return rf_fail(err, RF_FAILED, "cannot read %s (root is required)", whole);
     for (size_t i = 0; i < found.gl_pathc; i++)
         if (read_one(found.gl_pathv[i], found.gl_pathv[i] + strlen(state) + 1, files, err) < 0)
             return -1;
@@ -76,7 +76,7 @@ int rf_identity_read(const char *state, const rf_profile *profile, char **ret_te
         if (read_row(state, rows[i].pattern, files, err) < 0)
             return -1;
     if (!rf_json_string(files, HOST_KEY))
-        return rf_fail(err, RF_FAILED, "%s/%s is not there, or can't be read (this runs as root)", state, HOST_KEY);
+        return rf_fail(err, RF_FAILED, "%s/%s is missing or unreadable (root is required)", state, HOST_KEY);
     rf_autojson json_t *identity = json_pack("{s:i,s:s,s:s,s:O}", "richtfest_identity", FORMAT, "node",
                                              profile->node.id, "profile", profile->text, "files", files);
     *ret_text = rf_json_text(identity);
@@ -91,12 +91,12 @@ static int check_files(const json_t *files, rf_error **err)
     {
         if (row_of(file) < 0 || !json_is_string(text))
             return rf_fail(err, RF_BAD_PROFILE,
-                           "the backup of the node's identity holds %s, which this version does not know; take the ISO "
-                           "of the version that wrote it, or a newer one",
+                           "the identity backup contains %s, which this version does not support; use the ISO of the "
+                           "version that wrote it, or a newer one",
                            file);
     }
     if (!rf_json_string(files, HOST_KEY))
-        return rf_fail(err, RF_BAD_PROFILE, "the backup of the node's identity holds no host key");
+        return rf_fail(err, RF_BAD_PROFILE, "the identity backup contains no host key");
     return 0;
 }
 
@@ -106,9 +106,9 @@ int rf_identity_parse(const char *text, const char *node_id, json_t **ret_identi
     const char *node = rf_json_string(identity, "node");
     if (!node || rf_json_integer(identity, "richtfest_identity", 0) != FORMAT)
         return rf_fail(err, RF_BAD_PROFILE,
-                       "this is no backup of a node's identity that this version reads (`richtfest state export`)");
+                       "the file is not an identity backup that this version can read (see `richtfest state export`)");
     if (strcmp(node, node_id) != 0)
-        return rf_fail(err, RF_BAD_PROFILE, "this is the identity of the node %s, and the profile is for %s", node,
+        return rf_fail(err, RF_BAD_PROFILE, "the identity backup belongs to node %s, but the profile is for %s", node,
                        node_id);
     if (check_files(json_object_get(identity, "files"), err) < 0)
         return -1;

@@ -128,7 +128,7 @@ static int put(const char *what, const char *where, rf_error **err)
 {
     if (renameat2(AT_FDCWD, what, AT_FDCWD, where, is_there(where) ? RENAME_EXCHANGE : 0) == 0)
         return 0;
-    return rf_fail_errno(err, RF_FAILED, errno, "%s can't be put in the place of %s", what, where);
+    return rf_fail_errno(err, RF_FAILED, errno, "cannot move %s to %s", what, where);
 }
 
 /* A link that leads nowhere keeps the name free: systemd would make a folder that it is to mount and that is missing, and a guest would start with a new TPM. So it would in
@@ -140,18 +140,18 @@ static int reserve(const struct folder *folder, rf_error **err)
     if (rf_remove_tree(folder->fresh, err) < 0)
         return -1;
     if (symlink("not-complete", folder->fresh) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be made", folder->fresh);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot create %s", folder->fresh);
     return put(folder->fresh, folder->used, err) < 0 ? -1 : rf_remove_tree(folder->fresh, err);
 }
 
 /* Both were written to, and only a person knows which one this node has used last. */
 static int refuse_both(const struct folder *folder, rf_error **err)
 {
-    return rf_fail(err, RF_BAD_MACHINE,
-                   "%s and %s hold different files, and both may have been in use: one is this node's secrets, the "
-                   "other would be lost. Nothing was changed. Look which one the node has used last (`ls -lR`), move "
-                   "the other away (`mv`), and start again",
-                   folder->place, folder->used);
+    return rf_fail(
+        err, RF_BAD_MACHINE,
+        "%s and %s contain different files, and either may hold the node's current secrets; nothing was changed. Find "
+        "out which one the node used last (`ls -lR`), move the other away (`mv`), and try again",
+        folder->place, folder->used);
 }
 
 static int check(struct rf_step_env *env, const struct folder *folder, rf_error **err)
@@ -191,14 +191,14 @@ static int complete(const struct folder *folder, rf_error **err)
     if (rf_remove_tree(folder->copy, err) < 0)
         return -1;
     if (rename(folder->fresh, folder->copy) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be named", folder->fresh);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s", folder->fresh);
     return 0;
 }
 
 static int flush(const char *path, rf_error **err)
 {
     rf_autofd int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return fd < 0 || syncfs(fd) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "%s can't be flushed", path) : 0;
+    return fd < 0 || syncfs(fd) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot flush %s", path) : 0;
 }
 
 /* Its content first, then its name, and both before anything is removed where it was. */
@@ -238,7 +238,7 @@ static int move(const struct folder *folder, rf_error **err)
     if (rf_remove_tree(folder->aside, err) < 0)
         return -1;
     if ((folder->linked ? symlink(target, folder->aside) : make_alike(folder->aside, folder->place)) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be made", folder->aside);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot create %s", folder->aside);
     return put(folder->aside, folder->place, err);
 }
 

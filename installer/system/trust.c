@@ -103,7 +103,7 @@ static int remove_surplus(const char *root, size_t count, rf_error **err)
         rf_autofree char *path = file_of(root, number);
         if (unlink(path) == 0)
             continue;
-        return errno == ENOENT ? 0 : rf_fail_errno(err, RF_FAILED, errno, "%s can't be removed", path);
+        return errno == ENOENT ? 0 : rf_fail_errno(err, RF_FAILED, errno, "cannot remove %s", path);
     }
 }
 
@@ -127,7 +127,7 @@ int rf_trust_install(const char *root, const char *pem, rf_error **err)
     if (rf_trust_is_installed(root, pem))
         return 0;
     if (parse(pem, &certificates, err) < 0)
-        return rf_wrap(err, "the CA on the medium");
+        return rf_wrap(err, "cannot read the CA on the installation medium");
     rf_autofree char *path = rf_format("%s" BUNDLE, root), *directory = rf_format("%s/etc/ssl/certs", root),
                      *wanted = NULL;
     bool right;

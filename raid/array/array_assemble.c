@@ -81,9 +81,9 @@ int rf_array_start(struct rf_step_env *env, const struct rf_layout_array *array,
     }
     if (members.split == RF_MD_UNDO)
         return rf_fail(err, RF_FAILED,
-                       "the power went while the array grew: some of its members count one more than the others, and "
-                       "mdadm could not take that back. Nothing that they hold has moved; leave all of them in, write "
-                       "nothing to them, and look at `mdadm --examine` of each");
+                       "power failed while the array was growing: its members disagree on the member count, and mdadm "
+                       "could not revert the reshape. No data was moved; leave all disks connected, do not write to "
+                       "them, and inspect each with `mdadm --examine`");
     if (members.split == RF_MD_APART)
         return merge(env, array, &members, err);
     return assemble(env, array, &members, RF_MD_NEWEST, RF_ARGV("--run"), err);

@@ -149,14 +149,14 @@ int rf_array_grow(struct rf_step_env *env, const struct rf_layout_array *array, 
     if (!state->running || !state->raid_disks || state->raid_disks == array->raid_disks)
         return 0;
     if (state->raid_disks > array->raid_disks)
-        return rf_fail(err, RF_BAD_MACHINE, "array %s has %u members, and the profile asks for %u; none was taken away",
-                       array->name, state->raid_disks, array->raid_disks);
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "array %s has %u members, but the profile specifies %u; no member was removed", array->name,
+                       state->raid_disks, array->raid_disks);
     if (at_work(state))
-        return rf_fail(
-            err, RF_FAILED,
-            "array %s grows when what it does now is over (%s; `richtfest status` shows how far it is); start "
-            "again then",
-            array->name, state->action);
+        return rf_fail(err, RF_FAILED,
+                       "array %s cannot grow while it is busy (%s; see `richtfest status` for progress); try again "
+                       "when it is idle",
+                       array->name, state->action);
     rf_autofree char *devices = rf_format("--raid-devices=%u", array->raid_disks);
     return rf_run_argv(env->runner, RF_ARGV("mdadm", "--grow", array->device, devices), err);
 }

@@ -138,8 +138,8 @@ static bool grows(const struct rf_layout_array *array, const struct rf_array_vie
 static const char *begin_anew(const struct rf_array_view *view)
 {
     return view->committed ? ""
-                           : ", or begin anew: no installation of this node was finished, so each of its disks may "
-                             "be emptied (" RF_FOREIGN_EMPTY ")";
+                           : ", or start over: no installation of this node has finished, so you can wipe all its "
+                             "disks (" RF_FOREIGN_EMPTY ")";
 }
 
 static bool check_kind(const struct rf_layout_array *array, const struct rf_array_view *view, rf_problems *problems)
@@ -148,15 +148,14 @@ static bool check_kind(const struct rf_layout_array *array, const struct rf_arra
     const char *copies = array->level == RF_LEVEL_RAID10 ? rf_copies_name(array->copies) : NULL;
     if (view->level && strcmp(view->level, row->kernel) != 0)
         rf_problem(problems, "storage.level",
-                   "array %s of this node is %s, and the profile asks for %s: an array stays at its level; write that "
-                   "one%s",
+                   "array %s of this node is %s, but the profile specifies %s; the RAID level cannot be changed, so "
+                   "set the existing level%s",
                    array->name, view->level, rf_level_name(array->level), begin_anew(view));
     else if (view->layout && copies && strcmp(view->layout, copies) != 0)
-        rf_problem(
-            problems, "storage.layout",
-            "array %s of this node has layout %s, and the profile asks for %s: it stays as it is; write `layout: "
-            "%s`%s",
-            array->name, view->layout, copies, *view->layout == 'f' ? "far" : "near", begin_anew(view));
+        rf_problem(problems, "storage.layout",
+                   "array %s of this node has layout %s, but the profile specifies %s; the layout cannot be changed, "
+                   "so set `layout: %s`%s",
+                   array->name, view->layout, copies, *view->layout == 'f' ? "far" : "near", begin_anew(view));
     else
         return true;
     return false;
@@ -166,17 +165,16 @@ static bool check_growth(const struct rf_layout_array *array, const struct rf_ar
 {
     unsigned now = view->raid_disks, asked = array->raid_disks;
     if (view->ours < now)
-        rf_problem(
-            problems, "storage.disks.count",
-            "array %s has %zu of its %u members, and grows to %u only when it is whole; write `count: %u` and give "
-            "it a disk first",
-            array->name, view->ours, now, asked, now);
+        rf_problem(problems, "storage.disks.count",
+                   "array %s has %zu of its %u members and cannot grow to %u while degraded; set `count: %u` and add "
+                   "the missing disk first",
+                   array->name, view->ours, now, asked, now);
     else if (rf_array_missing(array))
         rf_problem(problems, "storage.missing",
-                   "array %s has %u members, and grows to %u only when all disks are there; leave it out", array->name,
-                   now, asked);
+                   "array %s has %u members and can grow to %u only when all disks are present; remove this setting",
+                   array->name, now, asked);
     else if (array->level == RF_LEVEL_RAID10 && array->copies == RF_COPIES_FAR)
-        rf_problem(problems, "storage.disks.count", "array %s can't grow: its layout is `far`; write `count: %u`",
+        rf_problem(problems, "storage.disks.count", "array %s cannot grow because its layout is `far`; set `count: %u`",
                    array->name, now);
     else
         return true;
@@ -191,10 +189,9 @@ static bool check_array(const struct rf_layout_array *array, const rf_machine *m
     if (!check_kind(array, &view, problems))
         return false;
     if (view.raid_disks > array->raid_disks) {
-        rf_problem(
-            problems, "storage.disks.count",
-            "array %s has %u members, and the profile asks for %u: members are not taken away; write `count: %u`",
-            array->name, view.raid_disks, array->raid_disks, view.raid_disks);
+        rf_problem(problems, "storage.disks.count",
+                   "array %s has %u members, but the profile specifies %u; an array cannot shrink, so set `count: %u`",
+                   array->name, view.raid_disks, array->raid_disks, view.raid_disks);
         return false;
     }
     return !grows(array, &view) || check_growth(array, &view, problems);
@@ -270,7 +267,7 @@ static char *change_title(const rf_layout *layout, const struct rf_layout_array 
         rf_append(&title, "Grow array %s from %u to %u members of %s", array->name, view->raid_disks, array->raid_disks,
                   size);
     else if (places)
-        rf_append(&title, "Replace member%s %s of array %s: %s from the others", places == 1 ? "" : "s", first,
+        rf_append(&title, "Replace member%s %s of array %s: rebuild %s from the others", places == 1 ? "" : "s", first,
                   array->name, size);
     if (blank > places)
         rf_append(&title, "%s array %s: disk%s %s", title ? "; add spare to" : "Add spare to", array->name,
@@ -285,7 +282,7 @@ static void append_readd(const rf_layout *layout, const struct rf_layout_array *
     rf_autofree char *which = numbers(layout, view->out, 0, view->outs);
     rf_append(title, "%s member%s %s to array %s: %s copied from the others", *title ? "; re-add" : "Re-add",
               view->outs == 1 ? "" : "s", which, array->name,
-              view->outs == 1 ? "what it has missed is" : "what they have missed is");
+              view->outs == 1 ? "the writes it missed are" : "the writes they missed are");
 }
 
 /* `ret_word` begins the step's id. */
@@ -310,11 +307,11 @@ static char *array_title(const rf_layout *layout, const struct rf_layout_array *
         return title;
     *ret_word = "array";
     if (!changes && view->frozen)
-        return rf_format("Let array %s fill its members: something that was killed has held it up", array->name);
+        return rf_format("Resume the rebuild of array %s, frozen by an interrupted run", array->name);
     if (!changes && view->sizes_differ)
         return rf_format("Reassemble array %s: a power cut left its members with different sizes", array->name);
     if (!changes)
-        return rf_format("Bring the members of array %s together: they do not agree on how many they are", array->name);
+        return rf_format("Reassemble array %s: its members disagree on the member count", array->name);
     return rf_format("Complete array %s: %zu of %zu members of %s are missing", array->name, all - view->ours, all,
                      size);
 }

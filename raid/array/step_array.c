@@ -27,7 +27,7 @@ static int refuse_strange(const struct rf_array_state *state, rf_error **err)
 {
     for (size_t i = 0; i < state->count; i++)
         if (state->members[i].content == RF_ARRAY_STRANGE)
-            return rf_fail(err, RF_BAD_MACHINE, "%s holds %s, which is not this node's; it was not written",
+            return rf_fail(err, RF_BAD_MACHINE, "%s holds %s, which does not belong to this node; it was not written",
                            state->members[i].device, state->members[i].strange);
     return 0;
 }
@@ -62,7 +62,7 @@ static int stop_others(struct rf_step_env *env, const struct rf_array_state *sta
             continue;
         rf_autofree char *device = rf_format("/dev/%s", holder);
         if (rf_run_argv(env->runner, RF_ARGV("mdadm", "--stop", device), err) < 0)
-            return rf_wrap(err, "%s runs on members of this array and can't be stopped", device);
+            return rf_wrap(err, "cannot stop %s, which is using members of this array", device);
         stopped = holder;
     }
     return 0;
@@ -84,11 +84,12 @@ static int refuse_gone_on(const struct rf_layout_array *array, const struct rf_a
         if (counts)
             return 0;
     }
-    return rf_fail(err, RF_BAD_MACHINE,
-                   "%s was a member of array %s, and ran without those that run now: both may hold what the other does "
-                   "not, so it was not written. Disconnect it; if nobody needs what it holds, empty it first "
-                   "(" RF_FOREIGN_EMPTY "), and it comes in as a blank one",
-                   member->device, array->name);
+    return rf_fail(
+        err, RF_BAD_MACHINE,
+        "%s was a member of array %s but ran separately from the current members, so each side may hold data that the "
+        "other lacks; it was not written. Disconnect it or, if its data is not needed, wipe it (" RF_FOREIGN_EMPTY
+        ") so that it is added as a blank disk",
+        member->device, array->name);
 }
 
 /* The mask is on the disk before md can start a rebuild. A spare keeps it, because md activates spares on its own. */
@@ -187,8 +188,8 @@ static int bring_together(struct rf_step_env *env, const struct rf_layout_array 
     if (rf_array_apart(state))
         return bring_up(env, array, false, err);
     return rf_fail(err, RF_FAILED,
-                   "array %s does not run, and on a running node none is made or assembled; restart this node, or "
-                   "let the installer look at its disks",
+                   "array %s is not running, and arrays are not created or assembled on a running node; reboot the "
+                   "node, or boot the installer to check its disks",
                    array->name);
 }
 

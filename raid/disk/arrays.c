@@ -254,7 +254,7 @@ char *rf_arrays_absent_text(const json_t *arrays)
     for (size_t i = 0; json_array_size(arrays) < RF_COUNT(names) && i < RF_COUNT(names); i++)
         if (!has_name(arrays, names[i]))
             rf_append(&text,
-                      "array %s is not there: none of its members was found, or somebody stopped it (`mdadm --assemble "
+                      "array %s is missing: no member was found, or it was stopped manually (try `mdadm --assemble "
                       "--scan`)\n",
                       names[i]);
     return text;
@@ -266,10 +266,10 @@ static char *resync_text(const json_t *resync)
     if (!resync)
         return rf_strdup("");
     if (is_held_up(resync))
-        return rf_strdup(", fills no member: `richtfest apply --node` lets it go on");
+        return rf_strdup(", rebuild frozen: run `richtfest apply --node` to resume it");
     char *text = rf_format("  %s", rf_json_string(resync, "action"));
     if (json_is_true(json_object_get(resync, "waits"))) {
-        rf_append(&text, " waits for another array");
+        rf_append(&text, " waiting for another array");
         return text;
     }
     rf_append(&text, " %lld %%", (long long)rf_json_integer(resync, "percent", 0));
@@ -305,7 +305,7 @@ static char *failed_text(const json_t *array)
     for (size_t i = 0; i < json_array_size(failed); i++)
         rf_append(&text, ", %s failed", json_string_value(json_array_get(failed, i)));
     for (size_t i = 0; i < json_array_size(unwritten); i++)
-        rf_append(&text, ", parts of %s can't be written", json_string_value(json_array_get(unwritten, i)));
+        rf_append(&text, ", %s has unwritable blocks", json_string_value(json_array_get(unwritten, i)));
     return text;
 }
 

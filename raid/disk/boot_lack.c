@@ -24,8 +24,8 @@ char *rf_disk_boot_lack(const char *node_id, const struct rf_disk *disk)
     if (!holds(disk, RF_PART_ESP, "vfat"))
         return rf_strdup("its ESP holds no FAT file system");
     if (!holds(disk, RF_PART_SYSTEM, "linux_raid_member"))
-        return rf_strdup("its part of the system array is missing");
+        return rf_strdup("its member of array system is missing");
     if (!rf_disk_committed(node_id, disk))
-        return rf_strdup("its boot loaders were not finished; `richtfest apply --node` writes them");
+        return rf_strdup("its boot loaders are incomplete; run `richtfest apply --node` to write them");
     return NULL;
 }

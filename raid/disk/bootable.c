@@ -29,8 +29,8 @@ int rf_disk_open_checked(const struct rf_layout_disk *disk, int flags, int *ret_
     rf_autofd int fd = -1;
     if (rf_disk_open(disk, O_RDONLY, &fd, &found, err) < 0) /* the full probe names a read error */
         return -1;
-    return rf_fail(err, RF_FAILED, "disk %u (recorded as %s) does not carry this node's partition table any more",
-                   disk->member, disk->name);
+    return rf_fail(err, RF_FAILED, "disk %u (recorded as %s) no longer has this node's partition table", disk->member,
+                   disk->name);
 }
 
 static int open_table(const struct rf_layout_disk *disk, int fd, bool read_only, struct fdisk_context **ret_context,
@@ -43,7 +43,7 @@ static int open_table(const struct rf_layout_disk *disk, int fd, bool read_only,
     rf_autofree char *path = rf_format("/proc/self/fd/%d", fd);
     int outcome = fdisk_assign_device_by_fd(context, fd, path, read_only);
     if (outcome < 0)
-        return rf_fail_errno(err, RF_FAILED, -outcome, "the partition table of disk %u can't be opened", disk->member);
+        return rf_fail_errno(err, RF_FAILED, -outcome, "cannot open the partition table of disk %u", disk->member);
     if (!fdisk_is_label(context, GPT))
         return rf_fail(err, RF_FAILED, "disk %u has no GPT", disk->member);
     return 0;
@@ -58,8 +58,7 @@ int rf_bootable_read(const struct rf_layout_disk *disk, bool *ret_marked, rf_err
         return -1;
     int outcome = fdisk_gpt_get_partition_attrs(context, disk->parts[RF_PART_BIOS].number - 1, &attributes);
     if (outcome < 0)
-        return rf_fail_errno(err, RF_FAILED, -outcome, "the BIOS boot partition of disk %u can't be read",
-                             disk->member);
+        return rf_fail_errno(err, RF_FAILED, -outcome, "cannot read the BIOS boot partition of disk %u", disk->member);
     *ret_marked = attributes & RF_ATTRIBUTE_BOOTABLE;
     return 0;
 }
@@ -78,7 +77,7 @@ int rf_bootable_mark(const struct rf_layout_disk *disk, rf_error **err)
     if (outcome == 0)
         outcome = fdisk_write_disklabel(context);
     if (outcome < 0 || fsync(fd) < 0)
-        return rf_fail_errno(err, RF_FAILED, outcome < 0 ? -outcome : errno, "disk %u can't be marked as bootable",
+        return rf_fail_errno(err, RF_FAILED, outcome < 0 ? -outcome : errno, "cannot mark disk %u as bootable",
                              disk->member);
     return 0;
 }

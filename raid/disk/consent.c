@@ -123,10 +123,10 @@ static void report_absent(const rf_machine *machine, const char *name, rf_proble
         rf_autofree char *label = rf_disk_label_in(machine, &machine->disks[i]);
         rf_append(&here, "%s%s (%s)", here ? ", " : "", machine->disks[i].name, label);
     }
-    rf_problem(problems, "storage.foreign",
-               "the consent names \"%s\", and no disk here has that serial number or WWN; here: %s. Correct it, or "
-               "take it out",
-               name, here ? here : "none");
+    rf_problem(
+        problems, "storage.foreign",
+        "the consent names \"%s\", but no disk has that serial number or WWN; found: %s. Correct or remove the entry",
+        name, here ? here : "none");
 }
 
 static void check_name(const rf_profile *profile, const rf_machine *machine, const struct rf_match *match,
@@ -140,8 +140,8 @@ static void check_name(const rf_profile *profile, const rf_machine *machine, con
             continue;
         if (found)
             rf_problem(problems, "storage.foreign",
-                       "the consent names \"%s\", and both %s and %s are called that: name each by its WWN, or by its "
-                       "bus path if it has no unique WWN",
+                       "the consent names \"%s\", which matches both %s and %s; name each by its WWN, or by its bus "
+                       "path if it has no unique WWN",
                        name, found->name, machine->disks[i].name);
         found = &machine->disks[i];
     }
@@ -149,12 +149,12 @@ static void check_name(const rf_profile *profile, const rf_machine *machine, con
     if (!found)
         report_absent(machine, name, problems);
     if (reason && strcmp(reason, RF_USE_MEDIUM) == 0)
-        rf_problem(problems, "storage.foreign", "the consent names disk %s (%s), the install medium: " RF_MEDIUM_REMEDY,
-                   found->name, name);
+        rf_problem(problems, "storage.foreign",
+                   "the consent names disk %s (%s), the installation medium: " RF_MEDIUM_REMEDY, found->name, name);
     else if (reason)
         rf_problem(problems, "storage.foreign",
-                   "the consent names disk %s (%s), which is not chosen (%s) and so is not written: match it too, or "
-                   "take it out",
+                   "the consent names disk %s (%s), which is not selected (%s) and will not be written; include it in "
+                   "storage.disks.match or remove the entry",
                    found->name, name, reason);
 }
 
@@ -165,7 +165,7 @@ static void check_holder(const rf_profile *profile, const rf_machine *machine, c
     rf_autofree char *text = rf_holder_text(volume);
     const char *refusal = rf_holder_kind(volume)->refusal;
     if (refusal) {
-        rf_problem(problems, "storage.foreign", "on disk %s runs %s: %s", disk->name, text, refusal);
+        rf_problem(problems, "storage.foreign", "disk %s is used by %s: %s", disk->name, text, refusal);
         return;
     }
     for (size_t i = 0; i < machine->disks_count && !rf_holder_is_silent(volume); i++) {
@@ -175,9 +175,9 @@ static void check_holder(const rf_profile *profile, const rf_machine *machine, c
             continue;
         rf_autofree char *label = rf_disk_label_in(machine, other);
         rf_problem(problems, "storage.foreign",
-                   "on disk %s, which the consent names, runs %s; it also runs on disk %s (%s), which the consent does "
-                   "not name, and "
-                   "stopping it would write there. Consent to both, or stop it by hand, or disconnect disk %s",
+                   "disk %s, which the consent names, is used by %s; that also uses disk %s (%s), which the consent "
+                   "does not name, and stopping it would write to that disk. Consent to both disks, stop it manually, "
+                   "or disconnect disk %s",
                    disk->name, text, other->name, label, other->name);
     }
 }
@@ -187,7 +187,7 @@ static char *list_of(const struct rf_disk *disk, const char *node_id, size_t cou
     struct rf_disk resting = *disk;
     resting.in_use = NULL;
     rf_autofree char *findings = rf_foreign_findings(node_id, &resting, 10);
-    char *text = rf_strdup("all that lies on it");
+    char *text = rf_strdup("all data on the disk");
     if (count)
         rf_append(&text, "\n        shut down first, in this order:");
     for (size_t i = 0; i < count; i++) {
@@ -279,7 +279,7 @@ void rf_clear_steps(const rf_layout *layout, rf_plan *plan)
         rf_autofree char *label = rf_layout_disk_label(disk);
         rf_autofree char *size = rf_size_text(disk->size);
         struct rf_step *step =
-            rf_plan_add(plan, &rf_step_clear, disk->consent, RF_PHASE_INSTALL, id, "Clear disk %u: %s, %s%s%s",
+            rf_plan_add(plan, &rf_step_clear, disk->consent, RF_PHASE_INSTALL, id, "Wipe disk %u: %s, %s%s%s",
                         disk->member, label, size, disk->model ? ", " : "", disk->model ? disk->model : "");
         step->destroys = rf_strdup(disk->consent->list);
     }

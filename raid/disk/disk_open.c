@@ -36,11 +36,11 @@ static int find(const struct rf_layout_disk *wanted, char **ret_name, rf_error *
         if (!rf_layout_disk_is(wanted, &disk))
             continue;
         if (found)
-            return rf_fail(err, RF_FAILED, "both %s and %s have this identity: disconnect one", found, *name);
+            return rf_fail(err, RF_FAILED, "both %s and %s have this identity; disconnect one", found, *name);
         found = rf_strdup(*name);
     }
     if (!found)
-        return rf_fail(err, RF_FAILED, "it is not there any more: check its cable, or record the machine again");
+        return rf_fail(err, RF_FAILED, "the disk is no longer present; check its cable, or record the machine again");
     *ret_name = RF_STEAL(found);
     return 0;
 }
@@ -51,13 +51,13 @@ static int check_descriptor(int fd, const struct rf_layout_disk *wanted, const c
     struct stat status;
     uint64_t size = 0;
     if (fstat(fd, &status) < 0 || ioctl(fd, BLKGETSIZE64, &size) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "its size can't be asked");
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read the disk's size");
     rf_autofree char *number = rf_format("%u:%u", major(status.st_rdev), minor(status.st_rdev));
     rf_autofree char *expected = rf_sys_text("", "/sys/block/%s/dev", name);
     rf_autodisk struct rf_disk again = {0};
     rf_disk_identify("", name, &again);
     if (!expected || strcmp(number, expected) != 0 || size != wanted->size || !rf_layout_disk_is(wanted, &again))
-        return rf_fail(err, RF_FAILED, "the device changed while it was being opened: start again");
+        return rf_fail(err, RF_FAILED, "the device changed while it was being opened; try again");
     return 0;
 }
 
@@ -71,8 +71,8 @@ static int open_found(const struct rf_layout_disk *wanted, int flags, int *ret_f
     rf_disk_identify("", name, &disk);
     rf_autofd int fd = open(disk.path, flags | O_CLOEXEC);
     if (fd < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be opened%s", disk.path,
-                             errno == EBUSY ? "; `lsblk` shows who uses it" : "");
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot open %s%s", disk.path,
+                             errno == EBUSY ? "; run `lsblk` to see what is using it" : "");
     if (check_descriptor(fd, wanted, name, err) < 0 || (ret_disk && rf_disk_probe(fd, &disk, err) < 0))
         return -1;
     *ret_fd = fd;

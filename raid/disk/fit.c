@@ -12,7 +12,7 @@ enum { SECTOR_4KN = 4096 };
 static void check_cores(const rf_profile *profile, const rf_machine *machine, rf_problems *problems)
 {
     if (machine->cores < profile->requires.cores)
-        rf_problem(problems, "requires.cores", "this machine has %u; the profile asks for %u", machine->cores,
+        rf_problem(problems, "requires.cores", "this machine has %u; the profile requires %u", machine->cores,
                    profile->requires.cores);
 }
 
@@ -25,14 +25,14 @@ static void check_memory(const rf_profile *profile, const rf_machine *machine, r
         return;
     rf_autofree char *have = rf_size_text_versus(machine->memory, asked);
     rf_autofree char *want = rf_size_text_versus(asked, machine->memory);
-    rf_problem(problems, "requires.memory", "this machine has %s; the profile asks for %s", have, want);
+    rf_problem(problems, "requires.memory", "this machine has %s; the profile requires %s", have, want);
 }
 
 static void check_kvm(const rf_profile *profile, const rf_machine *machine, rf_problems *problems)
 {
     if (profile->requires.kvm && !machine->kvm)
         rf_problem(problems, "requires.kvm", "this machine has no KVM: %s",
-                   machine->kvm_reason ? machine->kvm_reason : "the reason is not known");
+                   machine->kvm_reason ? machine->kvm_reason : "the reason is unknown");
 }
 
 uint64_t rf_fit_storage(const rf_profile *profile, const struct rf_match *match)
@@ -51,7 +51,7 @@ static void check_storage(const rf_profile *profile, const struct rf_match *matc
         return;
     rf_autofree char *have = rf_size_text_versus(room, profile->requires.storage);
     rf_autofree char *want = rf_size_text_versus(profile->requires.storage, room);
-    rf_problem(problems, "requires.storage", "level %s on the matching disks gives %s; the profile asks for %s",
+    rf_problem(problems, "requires.storage", "level %s on the matching disks provides %s; the profile requires %s",
                rf_level_name(profile->storage.level), have, want);
 }
 
@@ -64,8 +64,8 @@ static bool check_level(const rf_profile *profile, rf_problems *problems)
         return true;
     bool few = count < limits->disks_min;
     unsigned bound = few ? limits->disks_min : limits->disks_max;
-    rf_problem(problems, "storage.disks.count", "level %s %s %u disk%s; the profile asks for %u", limits->name,
-               few ? "needs at least" : "takes at most", bound, bound == 1 ? "" : "s", count);
+    rf_problem(problems, "storage.disks.count", "level %s %s %u disk%s; the profile specifies %u", limits->name,
+               few ? "needs at least" : "supports at most", bound, bound == 1 ? "" : "s", count);
     return false;
 }
 
@@ -80,8 +80,8 @@ static void check_sectors(const rf_machine *machine, const struct rf_match *matc
             continue;
         rf_autofree char *label = rf_disk_label_in(machine, disk);
         rf_problem(problems, "storage.disks",
-                   "disk %s (%s) has sectors of %u bytes, and this machine starts by BIOS, which boots no such disk: "
-                   "switch its firmware to UEFI, or match other disks",
+                   "disk %s (%s) has %u-byte sectors, which this machine's BIOS cannot boot from; switch the firmware "
+                   "to UEFI, or select other disks",
                    disk->name, label, disk->logical_sector);
     }
 }

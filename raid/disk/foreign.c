@@ -32,7 +32,7 @@ static void add_partition(char **text, int indent, const struct rf_partition *pa
     for (size_t i = 0; i < partition->signatures_count; i++)
         add_signature(text, indent, title, &partition->signatures[i]);
     if (partition->signatures_count == 0)
-        rf_append(text, "\n%*s%s: type %s, nothing known in it", indent, "", title, partition->type_uuid);
+        rf_append(text, "\n%*s%s: type %s, no known signature", indent, "", title, partition->type_uuid);
 }
 
 /* Whose disk it is, where that can be told. */
@@ -87,7 +87,7 @@ static char *contents_of(const char *node_id, const rf_machine *machine, const s
     char *text = rf_foreign_findings(node_id, &view, 8);
     for (size_t i = 0; i < count; i++) {
         rf_autofree char *holder = rf_holder_text(holders[i]);
-        rf_append(&text, "\n        runs on it: %s", holder);
+        rf_append(&text, "\n        used by: %s", holder);
     }
     return text;
 }
@@ -111,16 +111,16 @@ static char *way_out(const rf_profile *profile, const struct rf_match *match)
     char *text = NULL;
     if (line)
         rf_append(&text,
-                  "  If nobody needs any of it, say so in the profile, and start again; all that is listed here is "
-                  "then shut down and "
-                  "wiped:\n    storage:\n      %s\n  Else",
+                  "  If none of this data is needed, add this consent to the profile and try again; everything listed "
+                  "is then shut down and wiped:\n"
+                  "    storage:\n"
+                  "      %s\n"
+                  "  Otherwise",
                   line);
     else
-        rf_append(
-            &text,
-            "  One of these disks has no unique serial number, WWN or bus path to name it by: empty it from a rescue "
-            "system, or");
-    rf_append(&text, " match other disks.");
+        rf_append(&text, "  One of these disks has no unique serial number, WWN or bus path to identify it; wipe it "
+                         "from a rescue system, or");
+    rf_append(&text, " select other disks.");
     return text;
 }
 
@@ -146,10 +146,10 @@ static void report_copy(const rf_profile *profile, const rf_machine *machine, co
     rf_autofree char *first = rf_disk_label_in(machine, one), *second = rf_disk_label_in(machine, two);
     rf_autofree char *label = runs ? rf_disk_label_in(machine, runs == one ? two : one) : NULL;
     rf_problem(problems, "storage.disks",
-               "two disks say that they are disk %u of node %s (%s and %s): one is a copy, or was replaced by the "
-               "other; disconnect %s%s",
+               "two disks claim to be disk %u of node %s (%s and %s): one is a copy or was replaced by the other; "
+               "disconnect %s%s",
                rf_disk_member(profile->node.id, one), profile->node.id, first, second, runs ? label : "it",
-               runs ? ", on which nothing runs" : "");
+               runs ? ", which is not in use" : "");
 }
 
 static void check_members(const rf_profile *profile, const rf_machine *machine, const struct rf_match *match,
@@ -174,8 +174,8 @@ static void check_left_out(const rf_profile *profile, const struct rf_match *mat
             continue;
         rf_autofree char *label = rf_disk_label_in(match->machine, row->disk);
         rf_problem(problems, "storage.disks",
-                   "disk %s (%s) is disk %u of this node from an earlier installation, but is not chosen now (%s): "
-                   "disconnect it, or match it too",
+                   "disk %s (%s) is disk %u of this node from an earlier installation, but is not selected now (%s); "
+                   "disconnect it, or include it in storage.disks.match",
                    row->disk->name, label, member, row->reason);
     }
 }
@@ -190,9 +190,9 @@ void rf_foreign_check(const rf_profile *profile, const rf_machine *machine, cons
         add_disk(&text, profile, machine, match->chosen[i]);
     rf_autofree char *out = text ? way_out(profile, match) : NULL;
     if (text)
-        rf_problem(
-            problems, "storage.foreign",
-            "these disks hold data that is not node %s's, and the profile does not consent to wipe them; nothing was "
-            "written:%s\n%s",
-            profile->node.id, text, out);
+        rf_problem(problems, "storage.foreign",
+                   "these disks hold data that does not belong to node %s, and the profile does not consent to wiping "
+                   "them; nothing was written:%s\n"
+                   "%s",
+                   profile->node.id, text, out);
 }

@@ -8,7 +8,7 @@
 #include "raid/disk/match.h"
 
 /* For messages: how a person makes a disk blank from a rescue system. `wipefs` leaves all but the magic bytes. */
-#define RF_FOREIGN_EMPTY "`sgdisk --zap-all` the disk, or write zeros over its first and last MiB"
+#define RF_FOREIGN_EMPTY "run `sgdisk --zap-all` on the disk, or zero its first and last MiB"
 
 /* What foreign data is on one disk: one line for each finding, each begun by a newline and `indent` blanks. NULL where the
  * disk is blank or ours. The caller frees it. */

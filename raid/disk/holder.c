@@ -20,7 +20,10 @@
 static const struct rf_holder_kind rows[] = {
     {.kind = "md", .title = "RAID array", .stop = {"mdadm", "--stop", "%d"}},
     {.kind = "dm", .prefix = "LVM-", .title = "LVM volume", .stop = {"dmsetup", "remove", "--retry", "%m"}},
-    {.kind = "dm", .prefix = "CRYPT-", .title = "opened encryption", .stop = {"dmsetup", "remove", "--retry", "%m"}},
+    {.kind = "dm",
+     .prefix = "CRYPT-",
+     .title = "open encrypted volume",
+     .stop = {"dmsetup", "remove", "--retry", "%m"}},
     {.kind = "dm", .prefix = "mpath-", .title = "multipath map", .stop = {"dmsetup", "remove", "--retry", "%m"}},
     {.kind = "dm", .prefix = "DMRAID-", .title = "firmware RAID set", .stop = {"dmsetup", "remove", "--retry", "%m"}},
     {.kind = "dm", .prefix = "part", .title = "partition of a mapping", .stop = {"dmsetup", "remove", "--retry", "%m"}},
@@ -28,10 +31,8 @@ static const struct rf_holder_kind rows[] = {
     {.kind = "bcache", .title = "bcache device", .attribute = "bcache/stop"},
     {.kind = "drbd",
      .title = "DRBD device",
-     .refusal = "it may be in use on its peer: take it down there and here (`drbdadm down`), and start again"},
-    {.kind = NULL,
-     .title = "device",
-     .refusal = "it is of a kind that is not known here: shut it down by hand, and start again"},
+     .refusal = "it may be in use on its peer; take it down on both hosts (`drbdadm down`) and try again"},
+    {.kind = NULL, .title = "device", .refusal = "its type is not supported; shut it down manually and try again"},
 };
 
 const struct rf_holder_kind *rf_holder_kind(const struct rf_volume *volume)
@@ -162,7 +163,7 @@ static int write_one(const char *path, rf_error **err)
 {
     rf_autofd int fd = open(path, O_WRONLY | O_CLOEXEC);
     if (fd < 0 || write(fd, "1", 1) != 1)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be written", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", path);
     return 0;
 }
 
@@ -181,7 +182,7 @@ static int run_stop(struct rf_step_env *env, const struct rf_holder_kind *row, c
     for (size_t i = 0; i < RF_COUNT(row->stop) && row->stop[i]; i++) {
         const char *next = word(row->stop[i], volume, device);
         if (!next)
-            return rf_fail(err, RF_FAILED, "it has no name to stop it by");
+            return rf_fail(err, RF_FAILED, "cannot stop a device that has no name");
         rf_argv_add(&argv, next);
     }
     return rf_argv_run(env->runner, &argv, RF_COMMAND_SECONDS, err);
@@ -201,7 +202,8 @@ static int wait_gone(const char *sysroot, const char *name, rf_error **err)
     for (int i = 0; !is_gone(sysroot, name); i++) {
         if (i == GONE_TRIES)
             return rf_fail(err, RF_FAILED,
-                           "it was stopped, but is still there after 10 s: who uses it? (`lsblk`, `fuser -v /dev/%s`)",
+                           "the device still exists 10 s after it was stopped; check what is using it (`lsblk`, `fuser "
+                           "-v /dev/%s`)",
                            name);
         usleep(GONE_PAUSE_US);
     }
@@ -239,7 +241,7 @@ int rf_holder_unregister(const char *sysroot, const char *name, rf_error **err)
     }
     for (int i = 0; rf_sys_exists(sysroot, "/sys/class/block/%s/bcache", name); i++) {
         if (i == GONE_TRIES)
-            return rf_fail(err, RF_FAILED, "bcache holds %s still, 10 s after it was told to let it go", name);
+            return rf_fail(err, RF_FAILED, "bcache still holds %s 10 s after it was unregistered", name);
         usleep(GONE_PAUSE_US);
     }
     return 0;

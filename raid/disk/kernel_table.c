@@ -25,7 +25,7 @@ static int forget(int fd, int number, rf_error **err)
     struct blkpg_partition part = {.pno = number};
     for (int i = 0; tell(fd, BLKPG_DEL_PARTITION, &part) < 0 && errno != ENXIO; i++) {
         if (errno != EBUSY || i == TRIES)
-            return rf_fail_errno(err, RF_FAILED, errno, "the kernel does not let go of the old partition %d", number);
+            return rf_fail_errno(err, RF_FAILED, errno, "the kernel cannot release the old partition %d", number);
         usleep(PAUSE_US);
     }
     return 0;
@@ -41,8 +41,8 @@ int rf_kernel_table_set(int fd, const struct rf_layout_disk *layout, rf_error **
         struct blkpg_partition part = {
             .pno = (int)new->number, .start = (long long)new->start, .length = (long long)new->size};
         if (tell(fd, BLKPG_ADD_PARTITION, &part) < 0)
-            return rf_fail_errno(err, RF_FAILED, errno, "the kernel does not take the new partition %u (%s)",
-                                 new->number, new->name);
+            return rf_fail_errno(err, RF_FAILED, errno, "the kernel cannot add the new partition %u (%s)", new->number,
+                                 new->name);
     }
     return 0;
 }

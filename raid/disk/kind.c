@@ -43,9 +43,8 @@ static int refuse_pool(struct rf_step_env *env, const char *device, const struct
     rf_autofree char *path = rf_format("/proc/spl/kstat/zfs/%s", signature->label ? signature->label : ".");
     if (!signature->label || !rf_exists(path))
         return 0;
-    return rf_fail(err, RF_BAD_MACHINE,
-                   "%s belongs to the ZFS pool %s, which is imported here: `zpool export %s`, and start again", device,
-                   signature->label, signature->label);
+    return rf_fail(err, RF_BAD_MACHINE, "%s belongs to the imported ZFS pool %s; run `zpool export %s` and try again",
+                   device, signature->label, signature->label);
 }
 
 /*
@@ -59,13 +58,12 @@ const struct rf_kind rf_kinds[] = {
     {.type = "gpt", .title = "GPT partition table"},
     {.type = "dos", .title = "MBR partition table"},
     {.type = "PMBR", .title = "protective MBR of a GPT"},
-    {.type = RF_TABLE_HYBRID, .title = "hybrid MBR: partitions beside those of the GPT"},
-    {.type = RF_TABLE_LEFTOVER, .title = "GPT that is left over (without its protective MBR)"},
-    {.type = RF_TABLE_PRIMARY, .title = "its GPT is read from the backup: the primary one is damaged"},
-    {.type = RF_TABLE_BACKUP, .title = "the GPT's backup at the disk's end is damaged or missing"},
-    {.type = RF_TABLE_UNREADABLE, .title = "GPT that can't be read: damaged, or of a disk with other sectors"},
-    {.type = RF_DATA_UNKNOWN,
-     .title = "not empty, and nothing known in it (encrypted without a header, or emptied by `wipefs`?)"},
+    {.type = RF_TABLE_HYBRID, .title = "hybrid MBR with partitions in addition to the GPT's"},
+    {.type = RF_TABLE_LEFTOVER, .title = "leftover GPT (no protective MBR)"},
+    {.type = RF_TABLE_PRIMARY, .title = "damaged primary GPT (the backup is used)"},
+    {.type = RF_TABLE_BACKUP, .title = "damaged or missing backup GPT at the end of the disk"},
+    {.type = RF_TABLE_UNREADABLE, .title = "unreadable GPT (damaged, or written for another sector size)"},
+    {.type = RF_DATA_UNKNOWN, .title = "unrecognised data (encrypted without a header, or left by `wipefs`?)"},
     {.type = "mac", .title = "Apple partition map"},
     {.type = "bsd", .title = "BSD disklabel"},
     {.type = "sun", .title = "Sun disklabel"},
@@ -86,7 +84,7 @@ const struct rf_kind rf_kinds[] = {
     {.type = "via_raid_member", .title = "member of a VIA firmware RAID"},
     {.type = "LVM2_member", .title = "LVM physical volume"},
     {.type = "LVM1_member", .title = "LVM physical volume (LVM 1)"},
-    {.type = "DM_snapshot_cow", .title = "store of a device-mapper snapshot"},
+    {.type = "DM_snapshot_cow", .title = "device-mapper snapshot store"},
     {.type = "zfs_member", .title = "ZFS", .release = refuse_pool},
     {.type = "bcache", .title = "bcache", .release = unregister_bcache},
     {.type = "drbd", .title = "DRBD replica"},
@@ -108,9 +106,9 @@ const struct rf_kind rf_kinds[] = {
     {.type = "ext3", .title = "ext3 file system"},
     {.type = "ext4", .title = "ext4 file system"},
     {.type = "ext4dev", .title = "ext4 file system"},
-    {.type = "jbd", .title = "ext journal on a device of its own"},
+    {.type = "jbd", .title = "external ext journal"},
     {.type = "xfs", .title = "xfs file system"},
-    {.type = "xfs_external_log", .title = "xfs log on a device of its own"},
+    {.type = "xfs_external_log", .title = "external xfs log"},
     {.type = "ntfs", .title = "ntfs file system (Windows)"},
     {.type = "ReFS", .title = "ReFS file system (Windows)"},
     {.type = "vfat", .title = "vfat file system"},
@@ -131,7 +129,7 @@ const struct rf_kind rf_kinds[] = {
     {.type = "erofs", .title = "erofs image"},
     /* memory */
     {.type = "swap", .title = "swap space"},
-    {.type = "swsuspend", .title = "swap space with a suspended system in it"},
+    {.type = "swsuspend", .title = "swap space with a hibernation image"},
 };
 
 const size_t rf_kinds_count = RF_COUNT(rf_kinds);
@@ -174,5 +172,5 @@ const char *rf_kind_node(const struct rf_disk *disk)
     for (size_t i = 0; i < disk->partitions_count; i++)
         for (size_t j = 0; j < RF_COUNT(names); j++)
             found += disk->partitions[i].name && strcmp(disk->partitions[i].name, names[j]) == 0;
-    return found >= RF_COUNT(names) ? "a disk of a Richtfest node that is not this one" : NULL;
+    return found >= RF_COUNT(names) ? "a disk of another Richtfest node" : NULL;
 }

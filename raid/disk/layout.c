@@ -103,7 +103,7 @@ static void report_small(const char *node_id, const struct rf_match *match, uint
     rf_autofree char *label = rf_disk_label_in(match->machine, smallest);
     rf_autofree char *table = fresh ? rf_strdup("") : table_of_sizes(node_id, match, least);
     rf_problem(problems, "storage.disks", "disk %s (%s) has %s; %s are needed %s%s", smallest->name, label, have, want,
-               fresh ? "for system and data" : "beside the disks that this node already has; put in one as large",
+               fresh ? "for system and data" : "to match this node's other disks; use a disk at least that large",
                table);
 }
 
@@ -140,11 +140,10 @@ static bool check_sectors(const struct rf_match *match, rf_problems *problems)
         if (disk->logical_sector && RF_LAYOUT_ALIGN % disk->logical_sector == 0)
             continue;
         rf_autofree char *label = rf_disk_label_in(match->machine, disk);
-        rf_problem(
-            problems, "storage.disks",
-            "disk %s (%s) has sectors of %u bytes, which nothing can be aligned to; format it with sectors of 512 "
-            "or 4096 bytes (`sg_format`, `nvme format`), or match other disks",
-            disk->name, label, disk->logical_sector);
+        rf_problem(problems, "storage.disks",
+                   "disk %s (%s) has an unsupported sector size of %u bytes; format it with 512- or 4096-byte sectors "
+                   "(`sg_format`, `nvme format`), or select other disks",
+                   disk->name, label, disk->logical_sector);
         good = false;
     }
     return good;

@@ -49,7 +49,7 @@ static char *check_identity(const rf_profile *profile, const struct rf_disk *dis
     (void)profile;
     return disk->serial || disk->wwn || disk->by_path
                ? NULL
-               : rf_strdup("has neither serial nor WWN nor bus path to know it by");
+               : rf_strdup("has no serial number, WWN or bus path to identify it");
 }
 
 static char *check_use(const rf_profile *profile, const struct rf_disk *disk)
@@ -112,7 +112,7 @@ static char *check_rotational(const rf_profile *profile, const struct rf_disk *d
         (asked == RF_NO && disk->rotational == RF_ROTATIONAL_NO))
         return NULL;
     if (disk->rotational == RF_ROTATIONAL_UNKNOWN)
-        return rf_strdup("does not say whether it is rotational");
+        return rf_strdup("does not report whether it is rotational");
     return rf_strdup(asked == RF_YES ? "not rotational" : "rotational");
 }
 
@@ -238,7 +238,7 @@ static bool twins(const struct rf_match *match, rf_problems *problems)
             .serial = one_serial ? disk->serial : NULL, .wwn = disk->wwn, .by_path = disk->by_path};
         rf_autofree char *label = rf_disk_label(&shared);
         rf_problem(problems, "storage.disks.match",
-                   "%s and %s can't be told apart (%s): they may be two paths to one disk; disconnect one path, or "
+                   "cannot distinguish %s from %s (%s): they may be two paths to one disk; disconnect one path, or "
                    "give each disk its own serial number and WWN",
                    disk->name, twin->name, label);
         return true;
@@ -256,7 +256,7 @@ static char *medium_advice(const rf_profile *profile, const struct rf_match *mat
         disk.in_use = NULL;
         rf_autofree char *reason = reason_against(profile, &disk, true);
         if (!reason && disk.size > RF_LAYOUT_SYSTEM_MIN + RF_LAYOUT_DATA_MIN)
-            return rf_format("%s is the install medium: " RF_MEDIUM_REMEDY, disk.name);
+            return rf_format("%s is the installation medium: " RF_MEDIUM_REMEDY, disk.name);
     }
     return NULL;
 }
@@ -282,12 +282,12 @@ static void report_number(const rf_profile *profile, const struct rf_match *matc
         medium                        ? medium
         : match->chosen_count < asked ? "add disks or widen storage.disks.match"
         : profile->storage.missing
-            ? "narrow storage.disks.match, or leave storage.missing out if the missing disk is there now"
-        : ours ? "take out the one that is to be replaced, or narrow storage.disks.match until exactly these are left"
-               : "narrow storage.disks.match until exactly these are left";
+            ? "narrow storage.disks.match, or remove storage.missing if the missing disk is now present"
+        : ours ? "remove the disk being replaced, or narrow storage.disks.match to the intended disks"
+               : "narrow storage.disks.match to the intended disks";
     rf_autofree char *table = rf_match_table(profile->node.id, match->machine, match->rows, match->count);
     rf_autofree char *parts = composition(profile);
-    rf_problem(problems, "storage.disks", "the profile asks for %u disk%s%s, and %zu of %zu match; %s%s", asked,
+    rf_problem(problems, "storage.disks", "the profile requires %u disk%s%s, but %zu of %zu match; %s%s", asked,
                asked == 1 ? "" : "s", parts, match->chosen_count, match->count, advice, table);
 }
 

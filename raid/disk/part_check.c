@@ -31,16 +31,15 @@ static int check(const char *sysroot, const struct rf_layout_disk *disk, const s
 {
     rf_autofree char *under = disk_under(sysroot, name);
     if (!under)
-        return rf_fail(err, RF_FAILED, "%s leads to %s, which is no partition of a disk", part->device, name);
+        return rf_fail(err, RF_FAILED, "%s resolves to %s, which is not a disk partition", part->device, name);
     rf_autodisk struct rf_disk found = {0};
     rf_disk_identify(sysroot, under, &found);
     if (!rf_layout_disk_is(disk, &found)) {
         rf_autofree char *label = rf_disk_label(&found);
-        return rf_fail(
-            err, RF_FAILED,
-            "%s leads to %s on disk %s (%s), which is not disk %u of this node: two disks say that they are the same; "
-            "disconnect the copy",
-            part->device, name, under, label, disk->member);
+        return rf_fail(err, RF_FAILED,
+                       "%s resolves to %s on disk %s (%s), which is not disk %u of this node: two disks have the same "
+                       "identity; disconnect the copy",
+                       part->device, name, under, label, disk->member);
     }
     uint64_t start = rf_sys_number(sysroot, 0, "/sys/block/%s/%s/start", under, name) * SECTOR;
     uint64_t size = rf_sys_number(sysroot, 0, "/sys/block/%s/%s/size", under, name) * SECTOR;
@@ -48,7 +47,7 @@ static int check(const char *sysroot, const struct rf_layout_disk *disk, const s
     if (start != part->start || (size != part->size && !grown))
         return rf_fail(
             err, RF_FAILED,
-            "%s does not lie where it should: the kernel goes by another table of disk %u; restart this machine",
+            "%s has an unexpected position or size: the kernel is using another partition table for disk %u; reboot",
             part->device, disk->member);
     return 0;
 }

@@ -77,7 +77,7 @@ static int make_label(struct fdisk_context *context, const struct rf_layout_disk
     if (status == 0)
         status = fdisk_write_disklabel(context);
     if (status < 0)
-        return failed(err, status, "the table can't be made");
+        return failed(err, status, "cannot create the partition table");
     for (enum rf_part i = 0; i < RF_PARTS; i++)
         if (add(context, &layout->parts[i], err) < 0)
             return -1;
@@ -88,7 +88,7 @@ static int write_out(struct fdisk_context *context, const struct rf_layout_disk 
 {
     (void)layout;
     int status = fdisk_write_disklabel(context);
-    return status < 0 ? failed(err, status, "the table can't be written") : 0;
+    return status < 0 ? failed(err, status, "cannot write the partition table") : 0;
 }
 
 static int write_new(struct fdisk_context *context, const struct rf_layout_disk *layout, rf_error **err)

@@ -15,7 +15,7 @@ static bool seen_before(const char *node_id, const struct rf_match *match, const
     unsigned member = rf_disk_member(node_id, disk);
     for (size_t i = 0; i < match->chosen_count; i++)
         if (rf_disk_member(node_id, match->chosen[i]) == member) {
-            rf_problem(problems, "storage.disks", "%s and %s both say that they are disk %u of node %s: disconnect one",
+            rf_problem(problems, "storage.disks", "%s and %s both claim to be disk %u of node %s; disconnect one",
                        match->chosen[i]->name, disk->name, member, node_id);
             return true;
         }

@@ -40,9 +40,10 @@ static int check_findings(const struct rf_consent *consent, const struct rf_disk
     rf_autofree char *now = rf_consent_fingerprint(rf_consent_disk(consent)->node_id, disk);
     if (strcmp(now ? now : "", rf_consent_findings(consent)) == 0)
         return 0;
-    return rf_fail(err, RF_BAD_MACHINE,
-                   "%s holds something else than when the plan was made, and was not written; start again to see it:%s",
-                   disk->path, now ? now : " nothing");
+    return rf_fail(
+        err, RF_BAD_MACHINE,
+        "the contents of %s have changed since the plan was made, so it was not written; try again to review them:%s",
+        disk->path, now ? now : " nothing");
 }
 
 static int check_usage(const struct rf_disk *disk, rf_error **err)
@@ -50,8 +51,7 @@ static int check_usage(const struct rf_disk *disk, rf_error **err)
     rf_autofree char *usage = rf_disk_usage("", disk->name);
     if (!usage || strncmp(usage, RF_USE_HOLDER, strlen(RF_USE_HOLDER)) == 0)
         return 0;
-    return rf_fail(err, RF_BAD_MACHINE, "%s is in use (%s); nothing was stopped and nothing written", disk->path,
-                   usage);
+    return rf_fail(err, RF_BAD_MACHINE, "%s is in use (%s); nothing was stopped or written", disk->path, usage);
 }
 
 /* A disk that the consent does not cover, right under what has to be stopped: what lies between is looked at itself. */
@@ -66,11 +66,10 @@ static int check_other(const struct rf_consent *consent, const char *sysroot, co
         return 0;
     rf_autofree char *label = rf_disk_label(&disk);
     rf_autofree char *text = rf_holder_text(volume);
-    return rf_fail(
-        err, RF_BAD_MACHINE,
-        "%s also runs on disk %s (%s), which the consent does not name, and stopping it would write there: nothing was "
-        "stopped",
-        text, name, label);
+    return rf_fail(err, RF_BAD_MACHINE,
+                   "%s also uses disk %s (%s), which the consent does not name, and stopping it would write to that "
+                   "disk; nothing was stopped",
+                   text, name, label);
 }
 
 static int check_holder(const struct rf_consent *consent, const char *sysroot, const struct rf_volume *volume,
@@ -112,7 +111,7 @@ int rf_clear_shut_down(struct rf_step_env *env, const char *sysroot, const struc
         if (count == 0)
             return 0;
     }
-    return rf_fail(err, RF_FAILED, "what runs on %s starts again each time that it is stopped", disk);
+    return rf_fail(err, RF_FAILED, "the devices that use %s restart each time they are stopped", disk);
 }
 
 static int release_all(struct rf_step_env *env, const char *device, const struct rf_signature *signatures, size_t count,
@@ -142,7 +141,7 @@ static int release(struct rf_step_env *env, const struct rf_disk *disk, rf_error
 /* People see what goes before it goes. */
 static void say(struct rf_step_env *env, const struct rf_consent *consent, const struct rf_disk *disk)
 {
-    rf_step_note(env, "it is %s now; as the profile consents, this is destroyed: %s", disk->name,
+    rf_step_note(env, "the disk is now %s; wiping with the profile's consent: %s", disk->name,
                  rf_consent_list(consent));
 }
 
@@ -169,7 +168,7 @@ static int forget_partitions(int fd, const char *path, rf_error **err)
         if (errno == EINVAL || errno == ENOTTY)
             return 0;
         if (errno != EBUSY || i == REREAD_TRIES)
-            return rf_fail_errno(err, RF_FAILED, errno, "%s is cleared, but the kernel does not forget its partitions",
+            return rf_fail_errno(err, RF_FAILED, errno, "%s was wiped, but the kernel still lists its partitions",
                                  path);
         usleep(REREAD_PAUSE_US);
     }
@@ -182,7 +181,7 @@ static int check_blank(int fd, const struct rf_disk *cleared, rf_error **err)
     if (rf_disk_probe(fd, &disk, err) < 0)
         return -1;
     rf_autofree char *left = rf_foreign_findings("", &disk, 4);
-    return left ? rf_fail(err, RF_FAILED, "%s was cleared, and this is still on it:%s", cleared->path, left) : 0;
+    return left ? rf_fail(err, RF_FAILED, "%s was wiped, but still holds:%s", cleared->path, left) : 0;
 }
 
 /* From here on the disk is this program's alone (O_EXCL, open(2)), and udev keeps off it. */
@@ -194,7 +193,7 @@ static int wipe(const struct rf_consent *consent, rf_error **err)
         check_findings(consent, &disk, err) < 0)
         return -1;
     if (flock(fd, LOCK_EX) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be locked", disk.path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot lock %s", disk.path);
     if (rf_wipe_disk(consent, fd, &disk, RF_WIPE_ALL, err) < 0 || forget_partitions(fd, disk.path, err) < 0)
         return -1;
     return check_blank(fd, &disk, err);

@@ -34,21 +34,20 @@ static int check_free(const struct rf_layout_disk *layout, const struct rf_disk 
 {
     rf_autofree char *findings = rf_foreign_findings(layout->node_id, disk, 4);
     if (findings)
-        return rf_fail(err, RF_BAD_MACHINE, "%s holds data that is not this node's; it was not written:%s", disk->path,
-                       findings);
+        return rf_fail(err, RF_BAD_MACHINE, "%s holds data that does not belong to this node; it was not written:%s",
+                       disk->path, findings);
     unsigned member = rf_disk_member(layout->node_id, disk);
     if (member && member != layout->member) /* changed places: a disk that has only its place to be known by */
         return rf_fail(err, RF_BAD_MACHINE,
-                       "%s is disk %u of this node, and not disk %u; it was not written. If two devices are paths to "
-                       "one disk, disconnect one path",
+                       "%s is disk %u of this node, not disk %u; it was not written. If two devices are paths to one "
+                       "disk, disconnect one path",
                        disk->path, member, layout->member);
     for (size_t i = 0; i < disk->partitions_count; i++)
         if (disk->partitions[i].signatures_count)
-            return rf_fail(
-                err, RF_BAD_MACHINE,
-                "%s is this node's, but its partitions are not those of this profile and %u of them holds %s; "
-                "it was not written",
-                disk->path, disk->partitions[i].number, disk->partitions[i].signatures[0].type);
+            return rf_fail(err, RF_BAD_MACHINE,
+                           "%s belongs to this node, but its partitions do not match the profile and partition %u "
+                           "holds %s; it was not written",
+                           disk->path, disk->partitions[i].number, disk->partitions[i].signatures[0].type);
     return 0;
 }
 
@@ -57,8 +56,9 @@ static int check_committed(const struct rf_layout_disk *layout, const struct rf_
 {
     if (!layout->committed && !rf_disk_committed(layout->node_id, disk))
         return 0;
-    rf_autofree char *what = rf_format("partitions of disk %u of node %s, or has others than this profile asks for",
-                                       layout->member, layout->node_id);
+    rf_autofree char *what =
+        rf_format("partitions of disk %u of node %s, or has partitions that do not match this profile", layout->member,
+                  layout->node_id);
     return rf_fail_lost(err, disk->path, what);
 }
 
@@ -66,7 +66,7 @@ static int check_committed(const struct rf_layout_disk *layout, const struct rf_
  * the kernel takes the new table. */
 static int lock(int fd, const struct rf_disk *disk, rf_error **err)
 {
-    return flock(fd, LOCK_EX) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "%s can't be locked", disk->path) : 0;
+    return flock(fd, LOCK_EX) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot lock %s", disk->path) : 0;
 }
 
 static bool is_to_mend(const struct rf_layout_disk *layout, const struct rf_disk *disk)

@@ -33,7 +33,7 @@ static int zero_piece(struct wiper *wiper, uint64_t offset, size_t size, rf_erro
     ssize_t done = pwrite(wiper->fd, wiper->zeros, size, (off_t)offset);
     if (done == (ssize_t)size)
         return 0;
-    return rf_fail_errno(err, RF_FAILED, done < 0 ? errno : EIO, "byte %llu can't be overwritten",
+    return rf_fail_errno(err, RF_FAILED, done < 0 ? errno : EIO, "cannot overwrite byte %llu",
                          (unsigned long long)offset);
 }
 
@@ -99,18 +99,17 @@ static int wipe_known(struct wiper *wiper, const struct region *region, rf_error
 {
     RF_CLEANUP(guard_probe) blkid_probe probe = blkid_new_probe();
     if (!probe || blkid_probe_set_device(probe, wiper->fd, (blkid_loff_t)region->start, (blkid_loff_t)region->size) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "it can't be probed");
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot probe the device");
     blkid_probe_enable_superblocks(probe, 1);
     blkid_probe_set_superblocks_flags(probe, BLKID_SUBLKS_MAGIC | BLKID_SUBLKS_TYPE | BLKID_SUBLKS_BADCSUM);
     blkid_probe_enable_partitions(probe, 1);
     blkid_probe_set_partitions_flags(probe, BLKID_PARTS_MAGIC | BLKID_PARTS_FORCE_GPT);
     for (int i = 0; wiper->left && blkid_do_probe(probe) == 0; i++) {
         if (i == SIGNATURES_MAX)
-            return rf_fail(err, RF_FAILED,
-                           "something on it comes back each time that it is overwritten: is the disk broken?");
+            return rf_fail(err, RF_FAILED, "a signature reappears each time it is overwritten; the disk may be faulty");
         wiper->left--;
         if (blkid_do_wipe(probe, 0) < 0)
-            return rf_fail_errno(err, RF_FAILED, errno ? errno : EIO, "a signature can't be overwritten");
+            return rf_fail_errno(err, RF_FAILED, errno ? errno : EIO, "cannot overwrite a signature");
         blkid_probe_step_back(probe);
     }
     return 0;
@@ -123,7 +122,7 @@ static int wipe_region(struct wiper *wiper, const struct region *region, rf_erro
     if (zero_tail(wiper, region->start + region->size, tail, err) < 0 || zero_spots(wiper, region, err) < 0 ||
         zero_head(wiper, region->start, head, err) < 0 || wipe_known(wiper, region, err) < 0)
         return -1;
-    return fsync(wiper->fd) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "it can't be flushed") : 0;
+    return fsync(wiper->fd) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot flush the device") : 0;
 }
 
 /* As much of the partition as lies on the disk: a table may have been made for a larger one. */
@@ -148,8 +147,8 @@ static int wipe_all(struct wiper *wiper, const struct rf_disk *disk, rf_error **
 int rf_wipe_disk(const struct rf_consent *consent, int fd, const struct rf_disk *disk, unsigned writes, rf_error **err)
 {
     if (!rf_layout_disk_is(rf_consent_disk(consent), disk))
-        return rf_fail(err, RF_FAILED, "%s is not the disk that the consent is about; it was not written", disk->path);
+        return rf_fail(err, RF_FAILED, "%s is not the disk that the consent names; it was not written", disk->path);
     rf_autofree char *zeros = rf_alloc(PIECE);
     struct wiper wiper = {.fd = fd, .left = writes, .zeros = zeros};
-    return wipe_all(&wiper, disk, err) < 0 ? rf_wrap(err, "clearing %s", disk->path) : 0;
+    return wipe_all(&wiper, disk, err) < 0 ? rf_wrap(err, "cannot wipe %s", disk->path) : 0;
 }

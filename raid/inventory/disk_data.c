@@ -42,7 +42,7 @@ int rf_data_look(int fd, struct rf_disk *disk, rf_error **err)
     const off_t last = (off_t)(disk->size - size);
     rf_autofree char *head = rf_alloc(size), *tail = rf_alloc(size);
     if (pread(fd, head, size, 0) != (ssize_t)size || pread(fd, tail, size, last) != (ssize_t)size)
-        return rf_fail_errno(err, RF_FAILED, errno ? errno : EIO, "its first and last MiB can't be read");
+        return rf_fail_errno(err, RF_FAILED, errno ? errno : EIO, "cannot read its first and last MiB");
     if (disk->signatures_count && size == RF_WIPE_ENDS)
         forget_table(head, tail, size, disk->logical_sector);
     const bool begins = !is_blank(head, size);

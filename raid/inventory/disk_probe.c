@@ -79,7 +79,7 @@ int rf_signatures_probe(int fd, uint64_t offset, uint64_t size, struct rf_signat
 {
     autoprobe blkid_probe probe = blkid_new_probe();
     if (!probe || blkid_probe_set_device(probe, fd, (blkid_loff_t)offset, (blkid_loff_t)size) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "the device can't be probed");
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot probe the device");
     read_afresh(fd);
     blkid_probe_enable_superblocks(probe, 1);
     blkid_probe_set_superblocks_flags(probe, BLKID_SUBLKS_TYPE | BLKID_SUBLKS_USAGE | BLKID_SUBLKS_UUID |
@@ -94,7 +94,7 @@ int rf_signatures_probe(int fd, uint64_t offset, uint64_t size, struct rf_signat
         add_signature(probe, &list, &count);
     if (status < 0) {
         rf_signatures_free(list, count);
-        return rf_fail_errno(err, RF_FAILED, errno ? errno : EIO, "the device can't be read");
+        return rf_fail_errno(err, RF_FAILED, errno ? errno : EIO, "cannot read the device");
     }
     for (size_t i = 0; i < count; i++)
         rf_superblock_fill(fd, offset, &list[i]);
@@ -113,9 +113,9 @@ static int readable(int fd, uint64_t size, rf_error **err)
     size_t length = size < PIECE ? size : PIECE;
     errno = 0;
     if (pread(fd, piece, length, 0) != (ssize_t)length)
-        return rf_fail_errno(err, RF_FAILED, errno ? errno : EIO, "its first MiB can't be read");
+        return rf_fail_errno(err, RF_FAILED, errno ? errno : EIO, "cannot read its first MiB");
     if (pread(fd, piece, length, (off_t)(size - length)) != (ssize_t)length)
-        return rf_fail_errno(err, RF_FAILED, errno ? errno : EIO, "its last MiB can't be read");
+        return rf_fail_errno(err, RF_FAILED, errno ? errno : EIO, "cannot read its last MiB");
     return 0;
 }
 
@@ -128,10 +128,10 @@ int rf_signatures_of(const char *path, struct rf_signature **ret_signatures, siz
         return 0;
     }
     if (fd < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s can't be opened", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot open %s", path);
     off_t size = lseek(fd, 0, SEEK_END);
     if (size < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "the size of %s can't be asked", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read the size of %s", path);
     if (readable(fd, (uint64_t)size, err) < 0 || rf_signatures_probe(fd, 0, 0, ret_signatures, ret_count, err) < 0)
         return rf_wrap(err, "%s", path);
     return 0;
@@ -170,7 +170,7 @@ static int read_table(int fd, struct rf_disk *disk, bool leftover, rf_error **er
 {
     autoprobe blkid_probe probe = blkid_new_probe();
     if (!probe || blkid_probe_set_device(probe, fd, 0, (blkid_loff_t)disk->size) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "the device can't be probed");
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot probe the device");
     blkid_probe_enable_partitions(probe, 1);
     blkid_probe_set_partitions_flags(probe, BLKID_PARTS_ENTRY_DETAILS | (leftover ? BLKID_PARTS_FORCE_GPT : 0));
     blkid_partlist list = blkid_probe_get_partitions(probe);

@@ -14,7 +14,7 @@ static int probe_path(const char *path, struct rf_disk *disk, rf_error **err)
 {
     rf_autofd int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "it can't be opened");
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot open the device");
     return rf_disk_probe(fd, disk, err);
 }
 

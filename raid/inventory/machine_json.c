@@ -212,10 +212,10 @@ static int read_text(const json_t *json, char **to, const char *path, rf_error *
     const char *text = json_string_value(json);
     size_t length = json_string_length(json);
     if (!text || length == 0 || length > RF_MACHINE_TEXT_MAX)
-        return bad(err, path, "must be a text of 1 to 1024 bytes");
+        return bad(err, path, "must be a string of 1 to 1024 bytes");
     for (size_t i = 0; i < length; i++)
         if ((unsigned char)text[i] < ' ' || text[i] == 0x7f)
-            return bad(err, path, "holds a control character");
+            return bad(err, path, "contains a control character");
     *to = rf_strdup(text);
     return 0;
 }
@@ -223,7 +223,7 @@ static int read_text(const json_t *json, char **to, const char *path, rf_error *
 static int read_number(const json_t *json, json_int_t max, json_int_t *to, const char *path, rf_error **err)
 {
     if (!json_is_integer(json) || json_integer_value(json) < 0 || json_integer_value(json) > max)
-        return bad(err, path, "must be a whole number that is not negative and fits");
+        return bad(err, path, "must be a non-negative integer within range");
     *to = json_integer_value(json);
     return 0;
 }
@@ -306,7 +306,7 @@ static int read_object(const struct object *object, const json_t *json, void *to
         rf_autofree char *below = rf_format("%s%s%s", path, dot, key);
         const struct field *field = field_named(object, key);
         if (!field)
-            return bad(err, below, "is no key of a machine description");
+            return bad(err, below, "is not a key of a machine description");
         if (read_field(field, value, to, below, err) < 0)
             return -1;
     }
@@ -322,7 +322,7 @@ int rf_machine_from_json(const json_t *json, rf_machine **ret_machine, rf_error 
 {
     if (rf_json_integer(json, "richtfest_machine", 0) != RF_MACHINE_FORMAT)
         return rf_fail(err, RF_BAD_MACHINE,
-                       "richtfest_machine: must be %d: record the machine by `richtfest inventory` of this version",
+                       "richtfest_machine: must be %d; record the machine with this version's `richtfest inventory`",
                        RF_MACHINE_FORMAT);
     rf_autojson json_t *members = json_copy((json_t *)json);
     json_object_del(members, "richtfest_machine");

@@ -95,7 +95,7 @@ static int read_md(const char *path, unsigned char block[MD_SIZE], rf_error **er
     if (fd >= 0) /* md writes past the page cache (raid/inventory/disk_probe.c) */
         (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
     if (fd < 0 || pread(fd, block, MD_SIZE, MD_AT) != MD_SIZE)
-        return rf_fail_errno(err, RF_FAILED, errno, "the superblock on %s can't be read", path);
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read the superblock on %s", path);
     return 0;
 }
 

@@ -21,8 +21,8 @@ bool rf_encryption_recorded(const struct rf_layout_encryption *encryption, const
 static const char *begin_anew(const struct rf_layout_encryption *encryption)
 {
     return encryption->committed ? ""
-                                 : ", or begin anew: no installation of this node was finished, so each of its disks "
-                                   "may be emptied (" RF_FOREIGN_EMPTY ")";
+                                 : ", or start over: no installation of this node has finished, so you can wipe all "
+                                   "its disks (" RF_FOREIGN_EMPTY ")";
 }
 
 bool rf_encryption_found(const rf_layout *layout, const rf_machine *machine)
@@ -42,15 +42,17 @@ void rf_encryption_problems(const rf_layout *layout, const rf_machine *machine, 
     const bool wanted = encryption->unlock != RF_UNLOCK_NONE;
     const bool is = rf_encryption_found(layout, machine);
     if (array && array->signatures_count && wanted && !is)
-        rf_problem(problems, key,
-                   "array data of this node is not encrypted, and its data is not encrypted later; leave it out%s",
-                   begin_anew(encryption));
+        rf_problem(
+            problems, key,
+            "array data of this node is not encrypted, and existing data cannot be encrypted; remove this setting%s",
+            begin_anew(encryption));
     if (is && !wanted)
         rf_problem(problems, key,
-                   "array data of this node is encrypted, and the profile does not say so; write `encryption: {unlock: "
-                   "…}`%s",
+                   "array data of this node is encrypted, but the profile does not specify encryption; set "
+                   "`encryption: {unlock: …}`%s",
                    begin_anew(encryption));
     if (encryption->unlock == RF_UNLOCK_TPM2 && !encryption->committed && !machine->tpm2)
         rf_problem(problems, "storage.encryption.unlock",
-                   "this machine's firmware shows no TPM 2.0; switch it on there, or write `tang` or `passphrase`");
+                   "this machine's firmware reports no TPM 2.0; enable it in the firmware setup, or use `tang` or "
+                   "`passphrase`");
 }

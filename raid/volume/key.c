@@ -65,7 +65,7 @@ int rf_keys_open(struct rf_step_env *env, const struct rf_layout_encryption *enc
     }
     if (reasons)
         return rf_fail(err, RF_FAILED, "%s", reasons);
-    return rf_fail(err, RF_BAD_MACHINE, "only a person opens it, with the recovery key");
+    return rf_fail(err, RF_BAD_MACHINE, "the recovery key must be entered manually");
 }
 
 /* Is it sealed to what the profile says, does its slot have that key, and can it be had? */
@@ -102,7 +102,7 @@ int rf_keys_try(struct rf_step_env *env, const struct rf_layout_encryption *encr
         if (token)
             again = (*ops)->unseal(env, token, err);
         if (target && !again)
-            return rf_wrap(err, "sealing and unsealing a key (%s)", (*ops)->name);
+            return rf_wrap(err, "cannot seal and unseal a key (%s)", (*ops)->name);
     }
     return 0;
 }
@@ -114,7 +114,7 @@ static int add(struct rf_step_env *env, const struct rf_layout_encryption *encry
     rf_autosecret char *key = rf_password(RF_KEY_LENGTH);
     token = ops->seal(env, encryption, key, err);
     if (!token)
-        return rf_wrap(err, "sealing a key (%s)", ops->name);
+        return rf_wrap(err, "cannot seal a key (%s)", ops->name);
     json_object_set_new(token, OURS, json_pack("{s:s,s:s}", "key", ops->name, "target", target));
     if (rf_luks_header(env->runner, encryption->array, &header, err) < 0 ||
         rf_luks_add(env, encryption, header, key, token, err) < 0)

@@ -35,14 +35,14 @@ static void tell(struct rf_step_env *env, const json_t *token)
 {
     rf_autojson json_t *extra =
         json_pack("{s:{s:s,s:s}}", "handover", "storage", "data", "age", rf_json_string(token, "age"));
-    rf_emit(env->events, &(struct rf_event){
-                             .step = env->step ? env->step->id : NULL,
-                             .title = env->step ? env->step->title : NULL,
-                             .state = RF_PROGRESS,
-                             .seconds = rf_now() - env->started,
-                             .message = "the recovery key of array data, encrypted to the admins' SSH keys, is kept in "
-                                        "its header: `richtfest secrets show storage/data`",
-                             .extra = extra});
+    rf_emit(env->events,
+            &(struct rf_event){.step = env->step ? env->step->id : NULL,
+                               .title = env->step ? env->step->title : NULL,
+                               .state = RF_PROGRESS,
+                               .seconds = rf_now() - env->started,
+                               .message = "the recovery key of array data is stored in its LUKS header, encrypted to "
+                                          "the admins' SSH keys: `richtfest secrets show storage/data`",
+                               .extra = extra});
 }
 
 const struct rf_key_ops rf_key_recovery = {.name = "recovery", .target = target, .seal = seal, .tell = tell};

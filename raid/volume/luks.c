@@ -121,7 +121,7 @@ int rf_luks_header(rf_runner *runner, const char *array, json_t **ret_header, rf
     if (rf_run_output(runner, RF_ARGV("cryptsetup", "luksDump", "--dump-json-metadata", array), &text, err) < 0)
         return -1;
     *ret_header = json_loads(text, 0, NULL);
-    return *ret_header ? 0 : rf_fail(err, RF_FAILED, "cryptsetup does not tell what the header of %s holds", array);
+    return *ret_header ? 0 : rf_fail(err, RF_FAILED, "cannot parse cryptsetup's dump of the LUKS header of %s", array);
 }
 
 /* "0 SECTORS crypt CIPHER KEY …", the key in hexadecimal digits (the kernel's Documentation, device-mapper/dm-crypt). */
@@ -153,8 +153,8 @@ static int volume_key(struct rf_step_env *env, const struct rf_layout_encryption
     explicit_bzero(result.out, result.out_size);
     if (*ret_size == 0)
         return rf_fail(err, RF_FAILED,
-                       "%s was opened by another program, which keeps its key from this one; restart this machine, or "
-                       "close it and give `richtfest unlock` the recovery key",
+                       "%s was opened by another program, so its volume key is not accessible; reboot, or close it and "
+                       "run `richtfest unlock` with the recovery key",
                        encryption->name);
     return 0;
 }
@@ -168,8 +168,8 @@ static int free_number(const json_t *used, const char *what, char ret_number[4],
             return 0;
     }
     return rf_fail(err, RF_FAILED,
-                   "all %d %s of the encryption are in use; remove one that nobody needs (`cryptsetup luksDump` shows "
-                   "them, `luksKillSlot` and `token remove` remove them)",
+                   "all %d LUKS %s are in use; remove an unneeded one (list them with `cryptsetup luksDump`; remove "
+                   "with `luksKillSlot` or `token remove`)",
                    SLOTS, what);
 }
 

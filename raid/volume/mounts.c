@@ -75,7 +75,8 @@ int rf_unmount(const char *where, rf_error **err)
 {
     for (int i = 0; umount2(where, UMOUNT_NOFOLLOW) < 0; i++) {
         if (errno != EBUSY || i == UNMOUNT_TRIES)
-            return rf_fail_errno(err, RF_FAILED, errno, "%s can't be unmounted (`fuser -vm` shows who uses it)", where);
+            return rf_fail_errno(err, RF_FAILED, errno, "cannot unmount %s (run `fuser -vm` to see what is using it)",
+                                 where);
         usleep(UNMOUNT_PAUSE_US);
     }
     return 0;
@@ -177,7 +178,7 @@ int rf_target_open(struct rf_step_env *env, const rf_layout *layout, const char 
     if ((size_t)mounted == count_mountable(layout))
         return 0;
     if (rf_target_close(target, err) < 0)
-        return rf_wrap(err, "clearing what an earlier run left");
+        return rf_wrap(err, "cannot clean up after an earlier run");
     if (rf_array_assemble(env, &layout->system, err) < 0 || rf_array_assemble(env, &layout->data, err) < 0 ||
         (layout->encryption.unlock != RF_UNLOCK_NONE && rf_encryption_open_live(env, &layout->encryption, err) < 0) ||
         rf_volume_activate(env, &layout->images, err) < 0 ||

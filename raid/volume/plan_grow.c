@@ -66,10 +66,10 @@ void rf_grow_steps(const rf_layout *layout, const rf_machine *machine, unsigned 
         const struct rf_step_ops *ops;
         const char *id, *title;
     } rows[] = {
-        {&rf_step_grow_encryption, "grow/encryption", "Grow the encryption onto the larger array data"},
-        {&rf_step_grow_group, "grow/group", "Grow the volume group onto the larger array data"},
+        {&rf_step_grow_encryption, "grow/encryption", "Grow the encrypted volume to the new size of array data"},
+        {&rf_step_grow_group, "grow/group", "Grow the volume group to the new size of array data"},
         {&rf_step_grow_volume, "grow/volume", "Grow volume images to its share of the group"},
-        {&rf_step_grow_filesystem, "grow/filesystem", "Grow file system images to its volume"},
+        {&rf_step_grow_filesystem, "grow/filesystem", "Grow file system images to fill its volume"},
     };
     bool node = machine->environment == RF_ENV_NODE;
     const struct rf_layout_filesystem *images = rf_layout_filesystem(layout, "images");

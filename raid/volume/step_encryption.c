@@ -58,7 +58,7 @@ static int make(struct rf_step_env *env, const struct rf_layout_encryption *encr
 
 static int refuse_lost(const struct rf_layout_encryption *encryption, const struct rf_luks_state *state, rf_error **err)
 {
-    rf_autofree char *what = rf_format("%sits encryption (LUKS2, UUID %s)",
+    rf_autofree char *what = rf_format("%sits LUKS2 header (UUID %s)",
                                        state->content == RF_LUKS_INTERRUPTED ? "the label of " : "", encryption->uuid);
     return rf_fail_lost(err, encryption->array, what);
 }
@@ -66,8 +66,7 @@ static int refuse_lost(const struct rf_layout_encryption *encryption, const stru
 /* Where no node runs that could unlock it. With the options of raid/volume/luks.c, for what the installation does with it later. */
 static char *by_hand(const struct rf_layout_encryption *encryption)
 {
-    return rf_format("`cryptsetup open --allow-discards --disable-keyring %s %s` asks for " RECOVERY
-                     "; then start this again",
+    return rf_format("`cryptsetup open --allow-discards --disable-keyring %s %s` asks for " RECOVERY "; then try again",
                      encryption->array, encryption->name);
 }
 
@@ -86,8 +85,8 @@ static int reopen(struct rf_step_env *env, const struct rf_layout_encryption *en
     rf_autofree char *hand = by_hand(encryption);
     return rf_fail(
         err, code,
-        "%s is encrypted, holds this node's data, and does not open here (%s); nothing was written to it. Start "
-        "the node from its own disks, and unlock it there (`richtfest unlock`), or open it in this system's shell: %s",
+        "%s is encrypted, holds this node's data, and cannot be unlocked here (%s); nothing was written to it. Boot "
+        "the node from its own disks and run `richtfest unlock` there, or unlock it in this system's shell: %s",
         encryption->array, text, hand);
 }
 
@@ -99,9 +98,8 @@ static int apply(struct rf_step_env *env, const void *arg, rf_error **err)
         return -1;
     if (state.content == RF_LUKS_STRANGE)
         return rf_fail(err, RF_BAD_MACHINE,
-                       "%s holds %s, which would be lost by encrypting it; it was not written. Leave "
-                       "`storage.encryption` out, or empty each of this node's disks (" RF_FOREIGN_EMPTY
-                       ") and start again",
+                       "%s holds %s, which encrypting would destroy; it was not written. Remove `storage.encryption`, "
+                       "or wipe all of this node's disks (" RF_FOREIGN_EMPTY ") and try again",
                        encryption->array, state.strange);
     if (state.content == RF_LUKS_COMPLETE)
         return state.open ? 0 : reopen(env, encryption, &state, err);
@@ -117,8 +115,8 @@ static int refuse_locked(const struct rf_layout_encryption *encryption, rf_error
     if (rf_luks_is_open("", encryption))
         return 0;
     return rf_fail(err, RF_FAILED,
-                   "%s is encrypted and locked, and the guests' disks with it: `richtfest status` says why, and "
-                   "`richtfest unlock` takes " RECOVERY,
+                   "%s, which holds the guests' disks, is encrypted and locked; see `richtfest status` for the cause, "
+                   "and run `richtfest unlock` with " RECOVERY,
                    encryption->array);
 }
 
@@ -138,7 +136,7 @@ static int keys_apply(struct rf_step_env *env, const void *arg, rf_error **err)
         return -1;
     if (rf_keys_renew(env, arg, err) == 0)
         return 0;
-    return rf_wrap(err, "the data is open, but the next start of this node would need the recovery key");
+    return rf_wrap(err, "the storage is unlocked, but the next boot would require the recovery key");
 }
 
 const struct rf_step_ops rf_step_keys = {.name = "keys", .probe = keys_probe, .apply = keys_apply};
@@ -161,7 +159,7 @@ int rf_encryption_open_live(struct rf_step_env *env, const struct rf_layout_encr
     const enum rf_code code = rf_error_code(why);
     rf_autofree char *text = rf_error_text(why), *hand = by_hand(encryption);
     rf_error_free(why);
-    return rf_fail(err, code, "%s is encrypted, and does not open here (%s); nothing was written to it. %s",
+    return rf_fail(err, code, "%s is encrypted and cannot be unlocked here (%s); nothing was written to it. %s",
                    encryption->array, text, hand);
 }
 

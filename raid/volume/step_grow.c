@@ -37,8 +37,8 @@ static int ask(struct rf_step_env *env, const char *const *argv, uint64_t *ret_f
     if (rf_lvm_report(env, argv, &answer, err) < 0)
         return -1;
     if (!two_numbers(answer.text, ret_first, ret_second))
-        return rf_fail(err, RF_FAILED, "%s does not tell two sizes%s%s", argv[0], *answer.words ? ": " : "",
-                       answer.words);
+        return rf_fail(err, RF_FAILED, "cannot parse two sizes from the output of %s%s%s", argv[0],
+                       *answer.words ? ": " : "", answer.words);
     return 0;
 }
 
@@ -131,7 +131,7 @@ static enum rf_probe filesystem_probe(struct rf_step_env *env, const void *arg, 
         rf_run_output(env->runner, RF_ARGV("blockdev", "--getsize64", filesystem->device), &device, err) < 0)
         return RF_PROBE_ERROR;
     if (!filesystem_size(info, &size)) {
-        rf_fail(err, RF_FAILED, "xfs_info does not tell the size of %s", filesystem->device);
+        rf_fail(err, RF_FAILED, "cannot parse the size of %s from the output of xfs_info", filesystem->device);
         return RF_PROBE_ERROR;
     }
     return size + XFS_LOST < strtoull(device, NULL, 10) ? RF_PROBE_TODO : RF_PROBE_DONE;

@@ -29,7 +29,7 @@ static int refuse_lost(const struct rf_layout_volume *volume, const char *name, 
         name ? rf_format("the volume %s of its volume group", name) : rf_strdup("its volume group");
     rf_append(&what, " %s", volume->group);
     if (*answer->words)
-        rf_append(&what, " (LVM says: %s)", answer->words);
+        rf_append(&what, " (LVM reports: %s)", answer->words);
     return rf_fail_lost(err, volume->physical, what);
 }
 
@@ -45,11 +45,10 @@ static int refuse_encrypted(const struct rf_layout_volume *volume, rf_error **er
     rf_signatures_free(list, count);
     if (!encrypted)
         return 0;
-    return rf_fail(
-        err, RF_BAD_MACHINE,
-        "%s is encrypted, and the profile does not say so; it was not written. Write `encryption: {unlock: …}` "
-        "below `storage`, and start again",
-        volume->physical);
+    return rf_fail(err, RF_BAD_MACHINE,
+                   "%s is encrypted, but the profile does not specify encryption; it was not written. Set `encryption: "
+                   "{unlock: …}` under `storage` and try again",
+                   volume->physical);
 }
 
 /* LVM's word for the group of a physical volume that says it is in use and has no metadata that can be read (lvm.conf(5), unknown_device_name).
@@ -67,9 +66,8 @@ static int ensure_group(struct rf_step_env *env, const struct rf_layout_volume *
         return 0;
     const bool half_made = strcmp(answer.text, NO_METADATA) == 0;
     if (*answer.text && !half_made)
-        return rf_fail(err, RF_BAD_MACHINE,
-                       "%s belongs to volume group %s, which is not this node's; it was not written", volume->physical,
-                       answer.text);
+        return rf_fail(err, RF_BAD_MACHINE, "%s belongs to the foreign volume group %s; it was not written",
+                       volume->physical, answer.text);
     if (refuse_encrypted(volume, err) < 0)
         return -1;
     if (volume->committed)

@@ -15,7 +15,7 @@ def failures(node, *words):
 
 def test_a_disk_that_fails_is_reported(node):
     assert failures(node, "md-event", "Fail", "/dev/md/data", "/dev/sdx4") == (
-        0, ["array data has lost its member sdx4; the others go on (`richtfest status`)"])
+        0, ["array data has lost its member sdx4 and continues with the others (`richtfest status`)"])
 
 
 def test_the_service_reports_that_it_does_nothing(node):

@@ -105,7 +105,7 @@ def test_profiles_that_are_not_there_yet_wrong_or_too_much_for_the_machine(lab, 
     console.wait_for(r"requires\.memory", 30, failures=())
 
     # The same machine may be meant by another profile: it is tried without a restart.
-    console.wait_for(r"goes on where it was changed", 30, failures=())
+    console.wait_for(r"the installation continues when it changes", 30, failures=())
     known = len(site.reports.find("", "failed"))
     profile.shrink(good, cores=1, memory=1024)
     site.pages[page] = good.text
@@ -133,9 +133,9 @@ def test_a_medium_that_is_pulled_before_the_first_write(lab, url_iso, site, key,
     site.pages[page] = text.text
     failed = site.reports.wait_event("", "failed", AGAIN, lab.trouble)
     assert failed["code"] == 3
-    assert re.search(r"medium can't be read any more; attach it again", failed["message"]), failed["message"]
+    assert re.search(r"medium is no longer readable; attach it again", failed["message"]), failed["message"]
     assert "nothing was written" in failed["message"]
-    stays_on_the_screen(machine.console, r"medium can't be read any more")
+    stays_on_the_screen(machine.console, r"medium is no longer readable")
     assert machine.status() == "running" and machine.reboots() == 0
     untouched(machine, sums)
 

@@ -41,7 +41,7 @@ def pull_the_medium_while_it_unpacks(lab, machine, reports):
     machine.eject()
     failed = reports.wait_run_end(1, 180, lab.trouble, allow_failed=True)
     assert (failed["state"], failed["code"]) == ("failed", 3)
-    assert re.search(r"medium can't be read any more; attach it again", failed["message"]), failed["message"]
+    assert re.search(r"medium is no longer readable; attach it again", failed["message"]), failed["message"]
     assert "Unpack the root" in failed["message"]
     reports.forgive()
     machine.power_cut()

@@ -32,7 +32,7 @@ BOOT_SECONDS, SYNC_SECONDS = 900, 1800
 ENOUGH = 2  # starts that went wrong: the next ones would only take their time
 MARK = "/var/lib/libvirt/images/mark"
 COLUMNS = {"level": "level", "gone": "without members", "firmware": "firmware", "survives": "data survives", "said": "says", "seconds": "after (s)"}
-LOST = r"array \S+ does not run: too few of its members are there.*"
+LOST = r"array \S+ is not running: too few members are available.*"
 FOUND = r"richtfest: waiting for a missing member of the system array"
 # In one login, which takes an emulated machine longer than all of it. A line each, and then the status.
 LOOK = f"""echo $(findmnt -no FSTYPE {os.path.dirname(MARK)}); echo $(sha256sum --check {MARK}.sum 2>&1)

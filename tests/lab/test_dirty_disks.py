@@ -144,7 +144,7 @@ def cleared(shell, state):
         code, text = shell.run(f"RICHTFEST_KILL_AT={point} richtfest apply /root/consent.yaml")
         assert code == KILLED, f"{state.name}: {point}: exit {code}\n{text}"
     text = shell.check("richtfest plan /root/consent.yaml; cat /proc/mdstat || true; dmsetup ls")
-    assert "Clear disk" not in text and "Partition disk" not in text, text
+    assert "Wipe disk" not in text and "Partition disk" not in text, text
     assert "No devices found" in text and not re.search(r"^md\d+ :", text, re.MULTILINE), text
     assert sums(shell.machine)["other"] == before["other"]
 
@@ -198,7 +198,7 @@ def test_half_an_array_without_consent_stays_as_it_is(lab, built_iso, program):
         shell.check(f'tables; O=$(disk RF-OTHER); {MIRROR} /dev/md/half "$A1" "$(part "$O" 1)"; settle')
         code, text = shell.run("richtfest apply /root/consent.yaml")
         assert code == 2, text
-        assert re.search(r"it also runs on disk \S+ \(serial RF-OTHER\), which the consent does not name", re.sub(r"\s+", " ", text)), text
+        assert re.search(r"that also uses disk \S+ \(serial RF-OTHER\), which the consent does not name", re.sub(r"\s+", " ", text)), text
         shell.check("grep -q ^md /proc/mdstat")
         shell.check("mdadm --stop /dev/md/half; echo 1 >/sys/module/md_mod/parameters/start_ro; "
                     'O=$(disk RF-OTHER); mdadm --assemble /dev/md/half "$A1" "$(part "$O" 1)"; settle; grep -q auto-read-only /proc/mdstat; sync')

@@ -127,7 +127,7 @@ def test_a_passphrase_is_not_needed_to_begin_anew(lab, built_iso):
         restart_bench(bench)
     bench.run(f"{ASSEMBLE}; udevadm settle; cryptsetup config /dev/md/data --label rf-data")
     code, said = apply(bench, text)
-    assert code == 2 and "holds this node's data, and does not open here" in said, said
+    assert code == 2 and "holds this node's data, and cannot be unlocked here" in said, said
     code, said = apply(bench, profile_of("raid1", 2))
     assert code == 2 and "array data of this node is encrypted" in said, said
 

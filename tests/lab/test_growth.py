@@ -128,7 +128,7 @@ def test_lost_disks_are_replaced_by_some_of_another_size(lab, built_iso):
     bench, small = installed(lab, built_iso, "raid1", 2), disk("small", SIZE - 200 * MB)
     restart(bench, small, without=["d0"])
     code, said = bench.install(profile_of("raid1", 2))
-    assert code == 2 and "put in one as large" in re.sub(r"\s+", " ", said), said
+    assert code == 2 and "use a disk at least that large" in re.sub(r"\s+", " ", said), said
     assert allocated(small.path) == 0
     check_replaced(bench, disk("smaller", SIZE - 32 * MB), lost=["small"])
     check_replaced(bench, disk("larger", SIZE + 4 * GB), lost=["d1"])

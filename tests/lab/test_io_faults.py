@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Disks that break in the middle of an installation: at the nth read, write or flush of each of its phases, a sector that stays bad or the whole
-disk. Either the installation goes on without what is broken, and says so, or it stops, says which disk it is, and leaves nothing half bootable.
+disk. Either the installation continues without what is broken, and says so, or it stops, says which disk it is, and leaves nothing half bootable.
 When the disk is whole again, the next run makes what an undisturbed one makes.
 
 n follows from a seed, which is printed; RF_FAULT_SEED=N takes that one. What was shown stands in a file beside the logs,
@@ -33,7 +33,7 @@ LAST, STOPPED = "mark", "stopped"
 ASSEMBLE = "mdadm --assemble --scan --run --homehost=any --config=partitions; vgchange -ay; udevadm settle"
 FAULTS = (("read", "sector"), ("write", "sector"), ("write", "disk"), ("flush", "sector"))
 SEED = int(os.environ.get("RF_FAULT_SEED") or random.SystemRandom().randrange(2**31))
-DEGRADED, PATCHY = re.compile(r"goes on without \S+"), re.compile(r"has no whole copy on \S+")
+DEGRADED, PATCHY = re.compile(r"continues without \S+"), re.compile(r"has an incomplete copy on \S+")
 MANY = 3  # faults of a phase that go wrong, and whoever looks into them has enough to do
 COLUMNS = {
     "shape": "storage", "phase": "from", "fault": "fault", "hit": "at byte", "outcome": "outcome", "words": "said", "seconds": "whole again after (s)",

@@ -84,4 +84,4 @@ def test_a_run_that_has_lost_a_member_does_not_call_the_profile_fulfilled(powere
     install(bench, "flush:after")
     bench.run("mdadm /dev/md/data --fail /dev/vda4")
     code, said = bench.install(text_of(SHAPE))
-    assert code == 0 and "array data goes on without vda4 (serial RF-D0)" in said and "the profile is applied" not in said, said
+    assert code == 0 and "array data continues without vda4 (serial RF-D0)" in said and "the profile is applied" not in said, said

@@ -90,7 +90,7 @@ def test_two_paths_to_a_disk_without_wwn_do_not_become_a_mirror(lab, start, monk
     monkeypatch.setattr(uml, "blockdev", shared)
     bench = start(blank_disks(2, serial="0", path=path))
     assert "paths to one disk" in apply(bench, profile_of("raid1", 2), expect=2)
-    assert "two disks say that they are disk 1" in apply(bench, profile_of("raid1", 2), expect=2)
+    assert "two disks claim to be disk 1" in apply(bench, profile_of("raid1", 2), expect=2)
     assert "linux_raid_member" not in bench.run("blkid")[1]
 
 

@@ -93,7 +93,7 @@ def test_kexec_reaches_a_booted_node(lab, rented, site, key, text):
     # Only the installer can find out that the backup is missing. Its exit code must reach the workstation.
     restore = {"url": site.url("/missing.age"), "sha256": "a" * 64}
     output = workstation.run(1, Profile(with_consent(text)).set("node.restore", restore).text, "--yes")
-    assert f"ip={provider.ADDRESS}::{provider.GATEWAY}:32::" in output and "Clear disk 1" in output
+    assert f"ip={provider.ADDRESS}::{provider.GATEWAY}:32::" in output and "Wipe disk 1" in output
     assert "the installation failed" in output and "differently" not in output
     arguments = Node(root.machine, key, "root").ssh("cat /proc/cmdline").stdout
     assert "richtfest.medium=memory" in arguments and "http" not in arguments
@@ -102,11 +102,11 @@ def test_kexec_reaches_a_booted_node(lab, rented, site, key, text):
     assert "would drop the server's address" in workstation.run(2, dhcp, "--yes")
 
     with workstation.start(with_consent(text), "--yes") as process:
-        output = read_until(process, "ok  ] Clear disk 1")
+        output = read_until(process, "ok  ] Wipe disk 1")
         ssh = pathlib.Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text()
         os.kill(int(ssh), signal.SIGKILL)
         output += read_until(process, "reconnecting") + read_until(process, "ok  ]")
-        assert output.count("ok  ] Clear disk 1") == 1
+        assert output.count("ok  ] Wipe disk 1") == 1
         process.send_signal(signal.SIGINT)
         assert "continues unattended" in read_until(process) and process.wait() == 3
     assert "different profile" in workstation.run(2, text, "--yes")
@@ -131,7 +131,7 @@ def test_the_provider_os_survives_refusals_and_an_unreachable_live_system(rented
     with open(keyboard, "wb", buffering=0) as keys, open(terminal, "rb") as stdin:
         keys.write(b"no\n")
         output = workstation.run(2, text, user="debian", stdin=stdin)
-        assert "Clear disk 1" in output and "not confirmed" in output
+        assert "Wipe disk 1" in output and "not confirmed" in output
 
         # Leave only a little more than the stated memory, and take the path of a rescue system without systemd.
         needed, available = map(int, re.search(r"kexec needs (\d+) MiB .* has (\d+) MiB", output).groups())
@@ -143,7 +143,7 @@ def test_the_provider_os_survives_refusals_and_an_unreachable_live_system(rented
     root.machine.console.wait_for("the workstation did not connect in time", 300, failures=())
     assert root.wait_ssh(600).ssh("hostname").stdout == "provider-os\n" and root.machine.writes("d1") == 0
 
-    assert "Clear disk 1" in workstation.run(0, text, "--dry-run")
+    assert "Wipe disk 1" in workstation.run(0, text, "--dry-run")
     root.ssh("echo 1 >/proc/sys/kernel/kexec_load_disabled")
     assert "kernel.kexec_load_disabled" in workstation.run(2, text, "--yes")
 

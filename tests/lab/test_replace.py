@@ -72,7 +72,7 @@ def check_ask(node, lab, site):
     used = Disk("used", **NEW).create(machine.folder)
     put_ext4(used.path, "customer")
     refused = after(site, lab, lambda: machine.plug(used))
-    assert "these disks hold data that is not node" in said(refused) and "foreign: {wipe: [RF-USED]}" in said(refused), said(refused)
+    assert "these disks hold data that does not belong to node" in said(refused) and "foreign: {wipe: [RF-USED]}" in said(refused), said(refused)
     node.sudo("richtfest apply --node", timeout=RUN_SECONDS)
     assert machine.writes("used") == 0
     after(site, lab, lambda: machine.pull("used"))

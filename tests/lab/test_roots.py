@@ -121,7 +121,7 @@ def check_rollback(node, newest):
     """Back to before the last package; the profile and the identity are no part of it."""
     before = identity(node)
     assert f"boot environment {newest} boots next, with boot counting" in node.sudo("richtfest root rollback").stdout
-    assert "on trial" in node.sudo("richtfest status", check=False).stdout
+    assert "with boot counting" in node.sudo("richtfest status", check=False).stdout
     listed, by_number = boot_until(node, runs_well(newest), BOOT_SECONDS)
     assert listed["before"] == 1 and by_number[newest]["good"], listed
     assert node.ssh("ls -d /usr/share/lab-*").stdout.split() == [f"/usr/share/lab-{number}" for number in range(1, PACKAGES)]
@@ -186,7 +186,7 @@ def check_given_up(node, site, number, running, timeout):
     failed = site.reports.wait(lambda: told()[before:], 120, "the report of the fall back", allow_failed=True)
     assert failed[0]["code"] == 3
     site.reports.forgive()
-    assert f"Root {number} did not become healthy on its trial" in small.wait_healthy(node)
+    assert f"Boot environment {number} did not boot or did not become healthy" in small.wait_healthy(node)
 
 
 def try_again(node, number, script):
@@ -214,7 +214,7 @@ def check_broken_roots(node, site, medium, running):
 def check_prune(node, running):
     """What is needed stays."""
     refused = node.sudo(f"richtfest root prune {running}", check=False)
-    assert refused.returncode == 2 and f"root {running} stays: it runs" in refused.stderr
+    assert refused.returncode == 2 and f"cannot remove boot environment {running}: it is running" in refused.stderr
     node.sudo("richtfest root prune", timeout=600)
     listed, by_number = roots(node)
     assert set(by_number) == {running} and listed["default"] == running, listed

@@ -76,12 +76,12 @@ def test_by_name_and_https_on_a_machine_with_a_wrong_clock(lab, built_iso, progr
         site.change_certificate(company.issue(NAME))
         said = console.wait_for(r"wait.*time servers.*certificate of .* is not valid at this machine's time, 2001-01-01", AGAIN)
         assert "not yet valid" in said.string
-        console.wait_for(r"no time server answered.*clock stays", 60)
+        console.wait_for(r"no time server responded.*clock is unchanged", 60)
         console.wait_for(r"FAILED.*2001-01-01 .*set the clock in the firmware setup", 30, failures=())
         assert cable.asked_time, "nobody asked for the time"
 
         cable.knows_time = True
-        console.wait_for(r"clock was set by network time: from 2001-01-01 .* to 20[2-9]\d", AGAIN, failures=())
+        console.wait_for(r"clock was set from 2001-01-01 .* to 20[2-9]\d.* by network time", AGAIN, failures=())
         refused = wait_refused(site.reports, 0, lab)
         sent = datetime.datetime.fromisoformat(refused["time"].replace("Z", "+00:00")).timestamp()
         assert abs(sent - time.time()) < 60, refused["time"]
@@ -111,7 +111,7 @@ def test_typed_at_the_menu_and_wrong_in_the_iso(lab, built_iso, program, key, sh
         console.wait_for(keyboard.MENU, 60)
         assert "error:" not in console.text(), "GRUB frightens people"
         said = console.wait_for(r"FAILED.*no profile", FIRST_WORDS, failures=())
-        for what in ("richtfest.profile=URL", "key e", "image customize --profile-url URL", "restart this machine"):
+        for what in ("richtfest.profile=URL", "press e in", "image customize --profile-url URL", "reboot"):
             assert what in said.string, said.string
 
         console.skip()
@@ -132,7 +132,7 @@ def test_typed_at_the_menu_and_wrong_in_the_iso(lab, built_iso, program, key, sh
         console.skip()
         machine.reset()
         console.wait_for(r"kunde\.yaml:\d+:\d+: error: \S*storage\.level", FIRST_WORDS, failures=())
-        console.wait_for(r"medium.*restart this machine", 30, failures=())
+        console.wait_for(r"medium.*and reboot", 30, failures=())
         time.sleep(5)  # that it would be fetched again is said at once
         assert not re.search(r"fetched again|died", "\n".join(text for _, text in console.lines()[said_before:])), console.tail()
         failed = site.reports.wait(lambda: site.reports.find("", "failed")[1:], 30, "the mistake", lab.trouble, True)

@@ -126,7 +126,7 @@ static void a_committed_table_is_not_made_anew(void **state)
         assert_int_equal(rf_raid_plan(profile, machine, &layout, &problems, NULL), 0);
         assert_int_equal(layout == NULL, marked);
         if (marked)
-            assert_problem(&problems, "disk vdb is disk 2 of node musterkunde-n1 and boots it, but its partitions");
+            assert_problem(&problems, "disk vdb is disk 2 of node musterkunde-n1 and is bootable, but its partitions");
     }
 }
 

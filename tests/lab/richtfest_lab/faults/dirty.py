@@ -156,7 +156,7 @@ STATES = (
         'tables; vgcreate -q -y vg0 "$A1" "$B2"; lvcreate -q -y -L 512M -n data vg0; vgchange -q -an vg0',
         (r"of volume group vg0",),
     ),
-    State("stack-of-md-crypt-lvm", STACK, (r"opened encryption dm-\d+ \"crypt\"", r"LVM volume .*vg0-root", r"RAID array md\d+"), STACK_KILLS, kernels=BOTH),
+    State("stack-of-md-crypt-lvm", STACK, (r"open encrypted volume dm-\d+ \"crypt\"", r"LVM volume .*vg0-root", r"RAID array md\d+"), STACK_KILLS, kernels=BOTH),
     State(
         "luks1",
         r"""tables; poke "$A1" 0 'LUKS\272\276\0\1'; poke "$A1" 168 7d2f0c1e-2222-4333-8444-555566667777""",
@@ -182,11 +182,11 @@ STATES = (
         (r"MBR partition table", r"partition 5 .*xfs"),
     ),
     State("hybrid-mbr", r"""tables; poke "$A" 462 '\0\0\2\0\7\0\2\0\0\10\0\0\0\0\40\0'""", (r"hybrid MBR",)),
-    State("gpt-primary-damaged", r"""tables; poke "$A" $(($(blockdev --getss "$A") + 40)) '\377'""", (r"primary one is damaged",)),
+    State("gpt-primary-damaged", r"""tables; poke "$A" $(($(blockdev --getss "$A") + 40)) '\377'""", (r"damaged primary GPT",)),
     State(
         "gpt-backup-only",
         'tables; vgcreate -q -y vg0 "$A1"; blkdiscard --force --zeroout --length 1MiB "$A"',
-        (r"GPT that is left over", r"of volume group vg0"),
+        (r"leftover GPT", r"of volume group vg0"),
     ),
     State("iso-written-to-a-disk", 'dd if=/dev/sr0 of="$A" bs=1M count=64 status=none', (r"ISO image",), kernels=(QEMU,)),
     State("zfs", zfs(), (r"ZFS .*tank",)),
@@ -201,11 +201,11 @@ STATES = (
         r"""at=$(($(size "$A") - 4096)); poke "$A" $((at + 60)) '\203\164\2\153'; poke "$A" $((at + 80)) '\0\0\20\0'""",
         (r"DRBD replica",),
     ),
-    State("encrypted-without-header", 'dd if=/dev/urandom of="$A" bs=1M count=4 status=none', (r"not empty, and nothing known in it",)),
+    State("encrypted-without-header", 'dd if=/dev/urandom of="$A" bs=1M count=4 status=none', (r"unrecognised data",)),
     State("ceph", r"""poke "$A" 0 'bluestore block device\n7d2f0c1e-2222-4333-8444-555566667777\n'""", (r"Ceph OSD",)),
     State(
         "another-node",
         "RICHTFEST_KILL_AT=volume/images:after richtfest apply /root/other.yaml || true",
-        (r"a Richtfest node that is not this one", r"RAID array md\d+"),
+        (r"a disk of another Richtfest node", r"RAID array md\d+"),
     ),
 )

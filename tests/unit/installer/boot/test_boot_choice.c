@@ -57,7 +57,7 @@ static void what_is_no_choice_is_refused(void **state)
         struct rf_boot_choice found = {.root = 77};
         rf_error *error = NULL;
         assert_int_equal(rf_boot_choice_parse(texts[i], &found, &error), -1);
-        assert_error(error, "it does not say which root is booted");
+        assert_error(error, "the boot configuration names no default boot environment");
         assert_int_equal(found.root, 77);
     }
 }

@@ -141,7 +141,7 @@ static void no_failure_leaves_a_snapshot_with_its_name(void **state)
         VOLUME(self, rf_runner_fault(rf_runner_dry(), nth, 1), 1, .root = 1);
         copy_is_made(&self);
         assert_int_equal(rf_root_snapshot(&self.env, self.top, self.roots, NULL, &number, &error), -1);
-        assert_error_has(error, "root 3, a snapshot of root 1");
+        assert_error_has(error, "cannot create boot environment 3 as a snapshot of 1");
         assert_false(there(&self, "roots/3"));
         assert_int_equal(number, 77);
     }
@@ -165,11 +165,11 @@ static void what_is_needed_is_not_removed(void **state)
     VOLUME(self, rf_runner_dry(), 1, .root = 2, .before = 1, .trial = TRIAL);
     assert_int_equal(rf_root_remove(&self.env, self.top, self.roots, 1, &error), -1);
     assert_int_equal(rf_error_code(error), RF_BAD_MACHINE);
-    assert_error(error, "root 1 stays: it runs");
+    assert_error(error, "cannot remove boot environment 1: it is running");
     assert_int_equal(rf_root_remove(&self.env, self.top, self.roots, 2, &error), -1);
-    assert_error(error, "root 2 stays: it is booted next");
+    assert_error(error, "cannot remove boot environment 2: it boots next");
     assert_int_equal(rf_root_remove(&self.env, self.top, self.roots, 9, &error), -1);
-    assert_error(error, "there is no root 9; 'richtfest root list' has them");
+    assert_error(error, "boot environment 9 does not exist; see 'richtfest root list'");
     assert_string_equal(rf_runner_dry_text(self.runner), "");
 }
 
@@ -242,7 +242,7 @@ static void without_an_esp_nothing_is_switched(void **state)
     bool trial;
     const struct rf_root_switch to = {disks.layout, "n1", self.top, self.top, 2};
     assert_int_equal(rf_root_switch_to(&self.env, self.roots, &to, &trial, &error), -1);
-    assert_error_has(error, "the ESP of no disk could be written");
+    assert_error_has(error, "cannot write to any ESP");
     look(&self, 1);
     assert_int_equal(self.roots->choice.root, 1);
 }
@@ -268,7 +268,7 @@ static void nothing_is_tried_against_a_trial(void **state)
     bool trial = true;
     struct rf_root_switch to = {disks.layout, "n1", self.top, self.top, 3};
     assert_int_equal(rf_root_switch_to(&self.env, self.roots, &to, &trial, &error), -1);
-    assert_error_has(error, "root 2, which runs, is on trial itself");
+    assert_error_has(error, "boot counting is still active for the running boot environment 2");
     to.number = 1; /* but it may be given up */
     assert_int_equal(rf_root_switch_to(&self.env, self.roots, &to, &trial, NULL), 0);
     look(&self, 2);

@@ -57,10 +57,10 @@ static void assert_refused(const char *kept, const char *named)
     rf_error *error = NULL;
     assert_int_equal(deployed_apply(&self, &rf_step_profile, &error), -1);
     assert_int_equal(rf_error_code(error), RF_BAD_PROFILE);
-    rf_autofree char *words =
-        rf_format("boot environment 2 will not be booted: the program of that root does not take this node's profile "
-                  "(%s):\n<stdin>:9:3: error: guests[0].recipe: unknown",
-                  named);
+    rf_autofree char *words = rf_format("boot environment 2 will not be booted: the Richtfest version in that boot "
+                                        "environment rejects this node's profile (%s):\n"
+                                        "<stdin>:9:3: error: guests[0].recipe: unknown",
+                                        named);
     assert_error_has(error, words);
     rf_remove_tree(top, NULL);
 }

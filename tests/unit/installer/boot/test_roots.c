@@ -79,7 +79,7 @@ static void an_older_volume_is_told_apart(void **state)
     put(top, RF_NODE_GRUB_CONFIG, "search --no-floppy --fs-uuid --set=root " UUID "\n");
     assert_int_equal(rf_roots_read(top, 1, &roots, &error), -1);
     assert_int_equal(rf_error_code(error), RF_BAD_MACHINE);
-    assert_error(error, "the system volume does not say which root is booted: it was installed by an older Richtfest");
+    assert_error(error, "the system volume names no default boot environment: it was installed by an older Richtfest");
     assert_null(roots);
 }
 
@@ -143,13 +143,13 @@ static void what_is_needed_stays(void **state)
     ROOTS(roots, DEPLOYED(1, 1), DEPLOYED(2, 1), DEPLOYED(3, 0), APT(4, 2), DEPLOYED(5, 1));
     roots.choice = (struct rf_boot_choice){.root = 3, .before = 2, .trial = TRIAL};
     roots.running = 2;
-    assert_string_equal(rf_root_needed(&roots, 2), "it runs");
-    assert_string_equal(rf_root_needed(&roots, 3), "it is booted next");
-    assert_string_equal(rf_root_needed(&roots, 5), "it is the last good one besides the one that runs");
+    assert_string_equal(rf_root_needed(&roots, 2), "it is running");
+    assert_string_equal(rf_root_needed(&roots, 3), "it boots next");
+    assert_string_equal(rf_root_needed(&roots, 5), "it is the last good one apart from the running one");
     assert_null(rf_root_needed(&roots, 1));
     assert_null(rf_root_needed(&roots, 4));
     roots.running = 3; /* its trial goes on */
-    assert_string_equal(rf_root_needed(&roots, 2), "it is what the node falls back to");
+    assert_string_equal(rf_root_needed(&roots, 2), "it is the fallback");
 }
 
 static void only_apts_snapshots_are_surplus(void **state)
@@ -187,7 +187,7 @@ static void the_table_says_what_each_is(void **state)
     rf_autofree char *as_json = rf_json_text(json);
     unit_golden("tests/golden/installer/roots.json", as_json);
     rf_autofree char *news = rf_roots_news(json);
-    assert_string_equal(news, "Root 1 runs; the next boot is of root 2, on trial.\n");
+    assert_string_equal(news, "Boot environment 1 is running; boot environment 2 boots next, with boot counting.\n");
 }
 
 static void news_are_told_without_asking(void **state)
@@ -203,14 +203,14 @@ static void news_are_told_without_asking(void **state)
     roots.list[1].failed = 1795392000;
     rf_autojson json_t *failed = rf_roots_json(&roots);
     rf_autofree char *given_up = rf_roots_news(failed);
-    assert_string_equal(given_up, "Root 2 did not become healthy on its trial, or could not be started, and was given "
-                                  "up (2026-11-23 00:00 UTC); root 1 runs.\n");
+    assert_string_equal(given_up, "Boot environment 2 did not boot or did not become healthy, and was marked failed "
+                                  "(2026-11-23 00:00 UTC); boot environment 1 is running.\n");
     roots.choice = (struct rf_boot_choice){.root = 2, .before = 1, .trial = TRIAL};
     roots.running = 2;
     roots.list[1].failed = 0;
     rf_autojson json_t *trial = rf_roots_json(&roots);
     rf_autofree char *on_trial = rf_roots_news(trial);
-    assert_string_equal(on_trial, "Root 2 runs on trial; it is not good yet.\n");
+    assert_string_equal(on_trial, "Boot environment 2 is running with boot counting; it is not marked good yet.\n");
 }
 
 int main(void)

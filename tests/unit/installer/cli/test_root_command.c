@@ -53,8 +53,8 @@ static void unlock_by_hand(struct played *machine, const char *profile)
     rf_autofree char *encrypted =
         rf_format("%.*s  encryption: {unlock: passphrase}\n%s", (int)(storage - profile), profile, storage);
     rf_autofree char *unsaid = refused(machine, profile), *locked = refused(machine, encrypted);
-    need_words(unsaid, RF_DATA_DEVICE " is encrypted, and the profile does not say so");
-    need_words(locked, "only a person opens it");
+    need_words(unsaid, RF_DATA_DEVICE " is encrypted, but the profile does not specify encryption");
+    need_words(locked, "the recovery key must be entered manually");
     need_words(locked, opens);
     char *name = strstr(locked, opens) + strlen(opens);
     *strchr(name, '`') = '\0';

@@ -237,7 +237,7 @@ static void a_frozen_array_goes_on(void **state)
     plan(&self, &service);
     assert_ptr_equal(step_of(&self, "array/data")->ops, &rf_step_join);
     assert_string_equal(step_of(&self, "array/data")->title,
-                        "Let array data fill its members: something that was killed has held it up");
+                        "Resume the rebuild of array data, frozen by an interrupted run");
 }
 
 /* Another table than the profile's on a disk of ours that nobody marked as bootable: an installer may write it, what runs on it forbids it. */

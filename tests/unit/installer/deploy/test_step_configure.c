@@ -181,7 +181,7 @@ static void what_is_missing_is_named(void **state)
     rf_error *error = NULL;
     CONFIGURED(self, rf_runner_fault(rf_runner_dry(), 1, 1));
     assert_int_equal(deployed_apply(&self, &rf_step_configure, &error), -1);
-    assert_error_has(error, "node.admins: the account jiku");
+    assert_error_has(error, "node.admins: cannot create the account jiku");
     rf_autofree char *zone = rf_format("%s/" ROOT "/usr/share/zoneinfo/Europe/Berlin", self.top);
     assert_int_equal(unlink(zone), 0);
     assert_int_equal(deployed_apply(&self, &rf_step_configure, &error), -1);

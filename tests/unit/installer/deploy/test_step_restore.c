@@ -110,7 +110,8 @@ static void nothing_else_is_taken(void **state)
     refused(&self, file, "another file", "node.restore.sha256: the file's checksum is ");
     refused(&self, other, other, "age exited with status 1: ");
     customise(&self, other_key);
-    refused(&self, other, other, "this is the identity of the node another-n1, and the profile is for musterkunde-n1");
+    refused(&self, other, other,
+            "the identity backup belongs to node another-n1, but the profile is for musterkunde-n1");
 }
 
 /* It stands before the first write, and an installed node is asked nothing. */

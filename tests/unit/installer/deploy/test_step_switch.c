@@ -51,7 +51,7 @@ static void a_switch_that_fails_leaves_what_was(void **state)
     rf_error *error = NULL;
     assert_int_equal(probe(&self), RF_PROBE_TODO);
     assert_int_equal(deployed_apply(&self, &rf_step_switch, &error), -1);
-    assert_error_has(error, "the ESP of no disk could be written");
+    assert_error_has(error, "cannot write to any ESP");
     assert_true(there(&self, TOP "/roots/2/etc/os-release") && !there(&self, TOP "/roots/2.new"));
     assert_int_equal(choice_of(&self).root, 1);
     rf_autofree char *note = deployed_read(&self, TOP RF_NODE_DIR "/roots/2.json");

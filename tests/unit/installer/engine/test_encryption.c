@@ -22,9 +22,9 @@ static void what_a_person_reads(void **state)
     said(json_pack("{s:s,s:b,s:[ss],s:n}", "unlock", "tpm2", "open", 1, "keys", "tpm2", "recovery", "why"),
          "Encryption of array data: open; keys: tpm2, recovery\n");
     said(json_pack("{s:s,s:b,s:[s],s:s}", "unlock", "passphrase", "open", 0, "keys", "recovery", "why",
-                   "only a person opens it, with the recovery key"),
+                   "the recovery key must be entered manually"),
          "Encryption of array data: LOCKED; keys: recovery\n"
-         "  The guests are waiting for it to be unlocked: only a person opens it, with the recovery key\n"
+         "  The guests are waiting for it to be unlocked: the recovery key must be entered manually\n"
          "  Run `richtfest unlock` with the recovery key (`richtfest secrets show storage/data`).\n");
     said(json_pack("{s:s,s:b,s:s,s:s,s:[s],s:n}", "unlock", "tpm2", "open", 1, "private", "missing", "missing",
                    RF_STATE_PRIVATE, "keys", "tpm2", "why"),

@@ -64,7 +64,7 @@ static void what_is_locked_is_no_fault_of_a_root(void **state)
                      *kept = rf_format("%s" RF_STATE_DIR, unit_scratch());
     array("md126", "clean", "0");
     array("md127", "clean", "0");
-    put("run/richtfest/locked", "only a person opens it");
+    put("run/richtfest/locked", "the recovery key must be entered manually");
     assert_sick("nothing is mounted at " RF_STATE_DIR);
     if (!mounted(RF_STATE_DIR))
         skip();

@@ -79,7 +79,7 @@ static void none_is_an_error_that_says_what_to_do(void **state)
     rf_error *error = NULL;
     assert_int_equal(found(&(struct rf_region){0}, &source, &error), -1);
     assert_int_equal(rf_error_code(error), RF_BAD_PROFILE);
-    assert_error_has(error, "no profile: restart this machine, press the key e in the boot menu");
+    assert_error_has(error, "no profile: reboot, press e in the boot menu");
     assert_int_equal(found(&(struct rf_region){.profile_url = url}, &source, &error), -1);
     assert_int_equal(rf_error_code(error), RF_BAD_PROFILE);
     rf_autofree char *text = rf_error_text(error);

@@ -143,7 +143,7 @@ static void another_nodes_state_is_left_alone(void **state)
     put(&self, "profile.yaml", "another\n");
     spooled(&self, "{\"n\":1}\n");
     assert_int_equal(rf_spool_keep(self.spool, &self.volume, self.where, PROFILE, &count, &err), -1);
-    assert_error_has(err, "/profile.yaml is another node's");
+    assert_error_has(err, "/profile.yaml belongs to another node");
     nothing_is_left_mounted(&self);
     assert_true(rf_exists(self.spool));
     rf_autofree char *kept = get(&self, "report.spool");
@@ -161,7 +161,7 @@ static void a_volume_that_is_gone_is_said(void **state)
     rf_error *err = NULL;
     assert_int_equal(rf_spool_keep(spool, &none, where, PROFILE, &count, &err), -1);
     assert_int_equal(count, 1);
-    assert_error_has(err, "the node's state on /nonexistent/device can't be mounted: ");
+    assert_error_has(err, "cannot mount the node's state on /nonexistent/device: ");
     rf_remove_tree(directory, NULL);
 }
 

@@ -28,9 +28,11 @@ static void errors_of_this_run_and_of_the_machines_disks_count(void **state)
 {
     (void)state;
     rf_autofree char *text = text_of(kmsg, 100);
-    assert_string_equal(text, "the kernel reports 2 I/O errors of disk sda (serial S1); replace it if that goes on");
+    assert_string_equal(
+        text, "the kernel reports 2 I/O errors on disk sda (serial S1); replace the disk if the errors continue");
     rf_autofree char *last = text_of(kmsg, 115);
-    assert_string_equal(last, "the kernel reports 1 I/O error of disk sda (serial S1); replace it if that goes on");
+    assert_string_equal(
+        last, "the kernel reports 1 I/O error on disk sda (serial S1); replace the disk if the errors continue");
 }
 
 static void nothing_is_said_of_a_quiet_log(void **state)

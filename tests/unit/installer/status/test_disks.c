@@ -45,7 +45,7 @@ static void a_disk_without_loaders(void **state)
     rf_automachine rf_machine *machine = installed();
     machine->disks[1].partitions[0].attributes = 0;
     assert_disks(machine, 2, false,
-                 "1 yes -;2 no its boot loaders were not finished; `richtfest apply --node` writes them;");
+                 "1 yes -;2 no its boot loaders are incomplete; run `richtfest apply --node` to write them;");
 }
 
 static void a_disk_that_lost_something(void **state)
@@ -57,7 +57,7 @@ static void a_disk_that_lost_something(void **state)
     free(machine->disks[1].partitions[2].signatures[0].type);
     machine->disks[1].partitions[2].signatures[0].type = rf_strdup("ext4");
     assert_disks(machine, 2, false,
-                 "1 no its ESP holds no FAT file system;2 no its part of the system array is missing;");
+                 "1 no its ESP holds no FAT file system;2 no its member of array system is missing;");
 }
 
 static void a_disk_that_is_not_there(void **state)
@@ -66,11 +66,11 @@ static void a_disk_that_is_not_there(void **state)
     rf_automachine rf_machine *machine = installed();
     free(machine->disks[0].table_uuid);
     machine->disks[0].table_uuid = NULL;
-    assert_disks(machine, 2, false, "1 no it is not there, or its partition table can't be read;2 yes -;");
+    assert_disks(machine, 2, false, "1 no the disk is missing or its partition table is unreadable;2 yes -;");
     rf_profile profile = {.node = {.id = "musterkunde-n1"}, .storage = {.count = 2}};
     rf_autojson json_t *disks = rf_disks_json(&profile, machine, NULL);
     rf_autofree char *text = rf_disks_text(disks);
-    assert_non_null(strstr(text, "\n1     -          -                            no: it is not there"));
+    assert_non_null(strstr(text, "\n1     -          -                            no: the disk is missing"));
 }
 
 static void a_spare_need_not_boot(void **state)
@@ -104,14 +104,15 @@ static void a_copy_that_is_none(void **state)
     (void)state;
     rf_machine *machine = NULL;
     assert_int_equal(rf_machine_load("tests/machines/node-member-returns.json", &machine, NULL), 0);
-    assert_disks(machine, 2, false, "1 no it was out, and the system on it is an old one;2 yes -;");
+    assert_disks(machine, 2, false,
+                 "1 no the disk dropped out of the array, and its copy of the system is stale;2 yes -;");
     rf_machine_free(machine);
     machine = installed();
     rf_profile profile = {.node = {.id = "musterkunde-n1"}, .storage = {.count = 2, .level = RF_LEVEL_RAID1}};
     rf_autojson json_t *arrays = json_pack("[{s:s,s:[s]}]", "name", "system", "onto", "vda3");
     rf_autojson json_t *disks = rf_disks_json(&profile, machine, arrays);
     assert_string_equal(rf_json_string(json_array_get(disks, 0), "why"),
-                        "its part of the system is still being filled");
+                        "its member of array system is still rebuilding");
     assert_null(rf_json_string(json_array_get(disks, 1), "why"));
     assert_false(rf_disks_boot(disks));
     rf_machine_free(machine);
@@ -126,9 +127,9 @@ static void a_copy_with_old_places(void **state)
     rf_autojson json_t *arrays =
         json_pack("[{s:s,s:[s]},{s:s,s:[s]}]", "name", "system", "patchy", "vda3", "name", "data", "patchy", "vdb4");
     rf_autojson json_t *disks = rf_disks_json(&profile, machine, arrays);
-    assert_string_equal(rf_json_string(json_array_get(disks, 0), "why"),
-                        "parts of the system can't be written on it, and GRUB would read what stood there before: "
-                        "replace this one");
+    assert_string_equal(
+        rf_json_string(json_array_get(disks, 0), "why"),
+        "its member of array system has unwritable blocks, so GRUB would read stale data; replace the disk");
     assert_null(rf_json_string(json_array_get(disks, 1), "why")); /* GRUB reads nothing of `data` */
     assert_false(rf_disks_boot(disks));
 }
@@ -146,11 +147,10 @@ static void a_disk_that_failed(void **state)
         rf_autojson json_t *arrays = json_pack("[{s:s,s:[s]}]", "name", rows[i].array, "failed", rows[i].part);
         rf_autojson json_t *disks = rf_disks_json(&profile, machine, arrays);
         rf_autofree char *text = rf_disks_text(disks);
-        assert_string_equal(
-            text, "DISK  NAME       IDENTITY                     BOOTS ALONE\n"
-                  "1     vda        serial RF-DISK-1             no: it has failed, and md has thrown it out: replace "
-                  "this one\n"
-                  "2     vdb        serial RF-DISK-2             yes\n");
+        assert_string_equal(text,
+                            "DISK  NAME       IDENTITY                     BOOTS ALONE\n"
+                            "1     vda        serial RF-DISK-1             no: the disk is marked faulty; replace it\n"
+                            "2     vdb        serial RF-DISK-2             yes\n");
         assert_false(rf_disks_boot(disks));
     }
 }

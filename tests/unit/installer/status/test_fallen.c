@@ -51,12 +51,12 @@ static void each_that_did_is_named(void **state)
     rf_autofree char *text = rf_fallen_text(unit_scratch(), &machine);
     rf_autofree char *second = rf_disk_label(&disks[1]), *third = rf_disk_label(&disks[2]),
                      *fourth = rf_disk_label(&disks[3]);
-    rf_autofree char *wanted = rf_format(
-        "array data goes on without sdb4 (%s), which failed while it was written to; replace that disk\n"
-        "array md127 goes on without nvme0n1p3 (%s), which failed while it was written to; replace that disk\n"
-        "array md127 goes on without nvme0n12p3 (%s), which failed while it was written to; replace that disk\n"
-        "array md127 goes on without vdz3, which failed while it was written to; replace that disk",
-        second, third, fourth);
+    rf_autofree char *wanted =
+        rf_format("array data continues without sdb4 (%s), which failed during a write; replace that disk\n"
+                  "array md127 continues without nvme0n1p3 (%s), which failed during a write; replace that disk\n"
+                  "array md127 continues without nvme0n12p3 (%s), which failed during a write; replace that disk\n"
+                  "array md127 continues without vdz3, which failed during a write; replace that disk",
+                  second, third, fourth);
     assert_string_equal(text, wanted);
     assert_non_null(strstr(second, "S2"));
 }
@@ -73,7 +73,7 @@ static void one_that_is_not_written_everywhere_is_named(void **state)
     put("/sys/block/md8/md/dev-sdb3/bad_blocks", "2048 8\n4096 8\n");
     rf_autofree char *text = rf_fallen_text(unit_scratch(), &machine);
     assert_string_equal(text,
-                        "array md8 has no whole copy on sdb3, parts of which can't be written; replace that disk");
+                        "array md8 has an incomplete copy on sdb3, which has unwritable blocks; replace that disk");
 }
 
 static void an_array_that_does_not_run_is_named(void **state)
@@ -86,8 +86,7 @@ static void an_array_that_does_not_run_is_named(void **state)
     put("/sys/block/sda/size", "1\n");
     rf_autofree char *text = rf_stopped_text(unit_scratch());
     assert_string_equal(
-        text,
-        "array md126 does not run: too few of its members are there (sda4, sdb4); what it holds can't be reached");
+        text, "array md126 is not running: too few members are available (sda4, sdb4); its data is inaccessible");
     put("/sys/block/md126/md/array_state", "active\n");
     assert_null(rf_stopped_text(unit_scratch()));
 }
@@ -135,8 +134,7 @@ static void a_power_cut_without_a_member_has_a_way_out(void **state)
             put_member(names[j], rows[i].level, rows[i].disks, j, j + rows[i].stale < rows[i].there ? 9 : 5,
                        rows[i].clean);
         rf_autofree char *text = rf_stopped_text(unit_scratch());
-        const char *expected =
-            rows[i].way_out ? "enough of its members are there (sda4, sdb4" : "too few of its members";
+        const char *expected = rows[i].way_out ? "enough members are available (sda4, sdb4" : "too few members";
         if (!strstr(text, expected) || (strstr(text, "--force") != NULL) != rows[i].way_out)
             fail_msg("%s: %s", rows[i].case_of, text);
     }
@@ -164,11 +162,10 @@ static void members_that_do_not_agree_are_named(void **state)
         assert_int_equal(rf_remove_tree(listed, NULL), 0);
     }
     rf_autofree char *text = rf_stopped_text(unit_scratch());
-    assert_string_equal(text,
-                        "array md126 does not run: its members that are there (sda4, sdb4, sdc4) do not agree on how "
-                        "many they are, because the power went while that was changed. Nothing is lost; leave all "
-                        "of them in. `richtfest apply --node` brings them together, and `systemctl restart "
-                        "richtfest-apply` then starts the guests");
+    assert_string_equal(
+        text, "array md126 is not running: its available members (sda4, sdb4, sdc4) disagree on the member count after "
+              "a power failure during a reshape. No data is lost; leave all disks connected. Run `richtfest apply "
+              "--node` to reassemble the array, then `systemctl restart richtfest-apply` to start the guests");
 }
 
 /* It was said that nothing is lost and that `apply --node` starts it. mdadm takes none of them where it finds all. */
@@ -183,7 +180,7 @@ static void one_from_before_it_grew_hides_no_damage(void **state)
         put(partition, "4\n");
     }
     rf_autofree char *text = rf_stopped_text(unit_scratch());
-    assert_non_null(strstr(text, "enough of its members are there"));
+    assert_non_null(strstr(text, "enough members are available"));
     assert_non_null(strstr(text, "`mdadm --assemble /dev/md/data /dev/sdb4 /dev/sdc4 /dev/sdd4 --force`"));
 }
 

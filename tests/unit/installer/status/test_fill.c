@@ -68,7 +68,7 @@ static void one_that_stands_still_is_said(void **state)
     set_action("system", "recover");
     set_action("data", "recover");
     assert_int_equal(rf_fill_wait(NULL, unit_scratch(), 0, &error), -1);
-    assert_error_has(error, "take the new disk out");
+    assert_error_has(error, "remove the new disk");
     assert_true(data_was_told("idle"));
 }
 

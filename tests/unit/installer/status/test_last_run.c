@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 
 #define SAID                                                                                                           \
-    " has failed; 'richtfest apply --node' tries again:\n"                                                             \
+    " failed; retry with 'richtfest apply --node':\n"                                                                  \
     "  Start huge: huge is not started\n"                                                                              \
     "  Make the disk of fat: no space\n"
 
@@ -126,7 +126,7 @@ static void a_run_that_fails_before_its_steps_says_why(void **state)
     rf_autoevents rf_events *events = rf_events_new("n1");
     rf_events_add(events, rf_sink_last_run(path));
     rf_emit_message(events, RF_STATE_FAILED, "this machine has 2 cores");
-    assert_says(path, false, " has failed; 'richtfest apply --node' tries again:\n  this machine has 2 cores\n");
+    assert_says(path, false, " failed; retry with 'richtfest apply --node':\n  this machine has 2 cores\n");
     rf_remove_tree(directory, NULL);
 }
 
@@ -138,7 +138,7 @@ static void a_damaged_file_is_not_well(void **state)
     assert_int_equal(rf_write_file(path, "{\"state\"", 8, 0600, NULL), 0);
     assert_says(path, false, path);
     assert_int_equal(rf_write_file(path, "{}", 2, 0600, NULL), 0);
-    assert_says(path, false, "does not say how it ended");
+    assert_says(path, false, "contains no result");
     rf_remove_tree(directory, NULL);
 }
 

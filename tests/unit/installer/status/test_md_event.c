@@ -25,21 +25,21 @@ static void each_event(void **state)
         const char *said;
     } rows[] = {
         {"Fail", "sdc4 (serial S3)", 0, RF_STATE_FAILED,
-         "array data has lost its member sdc4 (serial S3); the others go on (`richtfest status`)"},
+         "array data has lost its member sdc4 (serial S3) and continues with the others (`richtfest status`)"},
         {"Fail", NULL, 0, RF_STATE_FAILED,
-         "array data has lost its member (unknown); the others go on (`richtfest status`)"},
+         "array data has lost its member (unknown) and continues with the others (`richtfest status`)"},
         {"FailSpare", "sdd4 (serial S4)", 0, RF_STATE_FAILED, /* also one that only stood by */
-         "array data has lost sdd4 (serial S4), a spare or what was taking a member's place (`richtfest status`)"},
-        {"DegradedArray", NULL, 0, RF_STATE_FAILED, "array data runs without all of its members (`richtfest status`)"},
-        {"DegradedArray", NULL, 1, RF_PROGRESS, "array data runs without 1 member, as its profile says"},
-        {"DeviceDisappeared", NULL, 1, RF_STATE_FAILED, "array data does not run any more (`richtfest status`)"},
-        {"RebuildStarted", NULL, 0, RF_STARTED, "array data is being rebuilt or compared (`richtfest status`)"},
-        {"Rebuild40", NULL, 0, RF_PROGRESS, "array data: 40 % rebuilt or compared"},
-        {"RebuildFinished", NULL, 0, RF_DONE, "array data is rebuilt or compared (`richtfest status`)"},
+         "array data has lost sdd4 (serial S4), a spare or a member being rebuilt (`richtfest status`)"},
+        {"DegradedArray", NULL, 0, RF_STATE_FAILED, "array data is degraded (`richtfest status`)"},
+        {"DegradedArray", NULL, 1, RF_PROGRESS, "array data is running without 1 member, as its profile specifies"},
+        {"DeviceDisappeared", NULL, 1, RF_STATE_FAILED, "array data has stopped (`richtfest status`)"},
+        {"RebuildStarted", NULL, 0, RF_STARTED, "array data has started a rebuild or check (`richtfest status`)"},
+        {"Rebuild40", NULL, 0, RF_PROGRESS, "array data: rebuild or check is 40 % complete"},
+        {"RebuildFinished", NULL, 0, RF_DONE, "array data has finished a rebuild or check (`richtfest status`)"},
         {"SpareActive", "sdd4 (serial S4)", 0, RF_DONE,
-         "array data has sdd4 (serial S4) as a whole member now (`richtfest status`)"},
-        {"TestMessage", NULL, 0, RF_PROGRESS, "array data: mdadm says TestMessage"},
-        {"Eclipse", "sda4", 0, RF_PROGRESS, "array data: mdadm says Eclipse of sda4"},
+         "array data now has sdd4 (serial S4) in sync (`richtfest status`)"},
+        {"TestMessage", NULL, 0, RF_PROGRESS, "array data: mdadm reports TestMessage"},
+        {"Eclipse", "sda4", 0, RF_PROGRESS, "array data: mdadm reports Eclipse for sda4"},
     };
     for (size_t i = 0; i < RF_COUNT(rows); i++)
         assert_event(&(struct rf_md_news){.event = rows[i].event,
@@ -77,11 +77,12 @@ static void an_array_is_whole_with_its_last_member(void **state)
     (void)state;
     struct rf_md_news news = {.event = "SpareActive", .array = "data", .component = "sdd4 (serial S4)", .lacking = 1};
     assert_event(&news, RF_PROGRESS,
-                 "array data has sdd4 (serial S4) as a whole member now, and still lacks 1 (`richtfest status`)");
+                 "array data now has sdd4 (serial S4) in sync; members still missing: 1 (`richtfest status`)");
     news.event = "RebuildFinished";
-    assert_event(&news, RF_PROGRESS, "array data is rebuilt or compared, and still lacks 1 (`richtfest status`)");
+    assert_event(&news, RF_PROGRESS,
+                 "array data has finished a rebuild or check; members still missing: 1 (`richtfest status`)");
     news.missing = 1; /* on purpose */
-    assert_event(&news, RF_DONE, "array data is rebuilt or compared (`richtfest status`)");
+    assert_event(&news, RF_DONE, "array data has finished a rebuild or check (`richtfest status`)");
 }
 
 /* Lost while the node was off, so that no monitor saw which. */
@@ -89,16 +90,16 @@ static void one_more_is_missing_than_on_purpose(void **state)
 {
     (void)state;
     const struct rf_md_news news = {.event = "DegradedArray", .array = "data", .missing = 1, .lacking = 2};
-    assert_event(&news, RF_STATE_FAILED, "array data runs without all of its members (`richtfest status`)");
+    assert_event(&news, RF_STATE_FAILED, "array data is degraded (`richtfest status`)");
 }
 
 static void an_array_that_was_gone_comes_back(void **state)
 {
     (void)state;
     struct rf_md_news news = {.event = "NewArray", .array = "data", .gone = true};
-    assert_event(&news, RF_DONE, "array data runs again (`richtfest status`)");
+    assert_event(&news, RF_DONE, "array data is running again (`richtfest status`)");
     news.lacking = 1;
-    assert_event(&news, RF_STATE_FAILED, "array data runs without all of its members (`richtfest status`)");
+    assert_event(&news, RF_STATE_FAILED, "array data is degraded (`richtfest status`)");
 }
 
 /* The number stands where other events have a component. */
@@ -110,9 +111,9 @@ static void parity_that_does_not_fit_is_a_failure(void **state)
                               .component = " mismatches found: 128 (on raid level 5)",
                               .compared = true};
     assert_event(&news, RF_STATE_FAILED,
-                 "array data was compared: in 128 sectors data and parity do not fit, so one of its disks gives back "
-                 "other data than it got");
-    static const char fine[] = "array data is rebuilt or compared (`richtfest status`)";
+                 "the check of array data found 128 sectors whose data and parity differ; one of its disks returns "
+                 "corrupt data");
+    static const char fine[] = "array data has finished a rebuild or check (`richtfest status`)";
     news.compared = false; /* the first resync: what the disks held before fits nothing */
     assert_event(&news, RF_DONE, fine);
     news.compared = true;

@@ -54,11 +54,11 @@ static void the_last_failure_stays_until_the_array_is_whole(void **state)
     say(path, "RebuildStarted", "data", NULL);
     say(path, "Rebuild20", "data", NULL);
     assert_news(path, arrays("degraded", "rebuilding"),
-                "array system has lost its member sdb3 (serial S2); the others go on\n"
-                "array data has lost its member sdb4 (serial S2); the others go on\n");
+                "array system has lost its member sdb3 (serial S2) and continues with the others\n"
+                "array data has lost its member sdb4 (serial S2) and continues with the others\n");
     say(path, "SpareActive", "system", "sdc3");
     assert_news(path, arrays("degraded", "rebuilding"),
-                "array data has lost its member sdb4 (serial S2); the others go on\n");
+                "array data has lost its member sdb4 (serial S2) and continues with the others\n");
     assert_news(path, arrays("clean", "clean"), ""); /* mended while no monitor ran */
 }
 
@@ -70,10 +70,10 @@ static void which_member_is_lost_is_known_after_a_restart(void **state)
     say(path, "Fail", "data", "sdb4 (serial S2)");
     say(path, "DegradedArray", "data", NULL);
     assert_news(path, arrays("clean", "degraded"),
-                "array data has lost its member sdb4 (serial S2); the others go on\n");
+                "array data has lost its member sdb4 (serial S2) and continues with the others\n");
     say(path, "DeviceDisappeared", "data", NULL);
     say(path, "DegradedArray", "data", NULL);
-    assert_news(path, arrays("clean", "degraded"), "array data runs without all of its members\n");
+    assert_news(path, arrays("clean", "degraded"), "array data is degraded\n");
 }
 
 static void two_are_lost_and_one_is_replaced(void **state)
@@ -84,7 +84,8 @@ static void two_are_lost_and_one_is_replaced(void **state)
     say_lacking(path, "Fail", "data", "sdc4", 2);
     say_lacking(path, "RebuildFinished", "data", NULL, 1);
     say_lacking(path, "SpareActive", "data", "sdd4", 1);
-    assert_news(path, arrays("clean", "degraded"), "array data has lost its member sdc4; the others go on\n");
+    assert_news(path, arrays("clean", "degraded"),
+                "array data has lost its member sdc4 and continues with the others\n");
     say_lacking(path, "SpareActive", "data", "sde4", 0);
     assert_news(path, arrays("clean", "degraded"), "");
 }
@@ -94,7 +95,7 @@ static void an_array_that_is_gone_is_news(void **state)
     (void)state;
     rf_autofree char *path = rf_format("%s/gone.json", unit_scratch());
     say(path, "DeviceDisappeared", "data", NULL);
-    assert_news(path, json_array(), "array data does not run any more\n");
+    assert_news(path, json_array(), "array data has stopped\n");
     say(path, "NewArray", "data", NULL);
     assert_news(path, json_array(), "");
 }
@@ -106,7 +107,7 @@ static void a_file_that_can_not_be_read_says_nothing(void **state)
     assert_int_equal(rf_write_file(path, "[", 1, 0600, NULL), 0);
     assert_news(path, arrays("degraded", "degraded"), "");
     say(path, "DegradedArray", "data", NULL);
-    assert_news(path, arrays("degraded", "degraded"), "array data runs without all of its members\n");
+    assert_news(path, arrays("degraded", "degraded"), "array data is degraded\n");
 }
 
 int main(void)

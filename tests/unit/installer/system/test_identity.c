@@ -81,7 +81,7 @@ static void without_host_keys_there_is_none(void **state)
     rf_autofree char *top = unit_directory(), *text = NULL;
     rf_error *error = NULL;
     assert_int_equal(rf_identity_read(top, &profile, &text, &error), -1);
-    assert_error_has(error, "/ssh/ssh_host_ed25519_key is not there");
+    assert_error_has(error, "/ssh/ssh_host_ed25519_key is missing");
     rf_remove_tree(top, NULL);
 }
 
@@ -112,15 +112,15 @@ static void others_are_refused(void **state)
     static const struct {
         const char *text, *why;
     } rows[] = {
-        {"", "this is no backup of a node's identity"},
-        {"{\"richtfest_identity\": 2, \"node\": \"n1\"}", "this is no backup of a node's identity"},
-        {DOCUMENT("n2", KEY), "this is the identity of the node n2, and the profile is for n1"},
-        {DOCUMENT("n1", ""), "holds no host key"},
-        {DOCUMENT("n1", KEY ", \"guests/dc1/settled.json\": \"{}\""), "holds guests/dc1/settled.json, which"},
-        {DOCUMENT("n1", KEY ", \"../../etc/passwd\": \"x\""), "holds ../../etc/passwd, which"},
-        {DOCUMENT("n1", KEY ", \"vpn/../../x.peer\": \"x\""), "holds vpn/../../x.peer, which"},
-        {DOCUMENT("n1", KEY ", \"/machine-id\": \"x\""), "holds /machine-id, which"},
-        {DOCUMENT("n1", KEY ", \"machine-id\": 1"), "holds machine-id, which"},
+        {"", "the file is not an identity backup"},
+        {"{\"richtfest_identity\": 2, \"node\": \"n1\"}", "the file is not an identity backup"},
+        {DOCUMENT("n2", KEY), "the identity backup belongs to node n2, but the profile is for n1"},
+        {DOCUMENT("n1", ""), "contains no host key"},
+        {DOCUMENT("n1", KEY ", \"guests/dc1/settled.json\": \"{}\""), "contains guests/dc1/settled.json, which"},
+        {DOCUMENT("n1", KEY ", \"../../etc/passwd\": \"x\""), "contains ../../etc/passwd, which"},
+        {DOCUMENT("n1", KEY ", \"vpn/../../x.peer\": \"x\""), "contains vpn/../../x.peer, which"},
+        {DOCUMENT("n1", KEY ", \"/machine-id\": \"x\""), "contains /machine-id, which"},
+        {DOCUMENT("n1", KEY ", \"machine-id\": 1"), "contains machine-id, which"},
     };
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
         rf_autojson json_t *identity = NULL;

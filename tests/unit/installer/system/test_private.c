@@ -216,8 +216,8 @@ static void two_that_were_in_use(void **state)
     put_all(&self, "secret");
     put(&self, "state/private/swtpm/uuid/tpm2", "another");
     rf_autofree char *before = tree(&self),
-                     *said = rf_format("%s/var/lib/libvirt/swtpm and %s/private/swtpm hold different files", self.root,
-                                       self.state);
+                     *said = rf_format("%s/var/lib/libvirt/swtpm and %s/private/swtpm contain different files",
+                                       self.root, self.state);
     assert_int_equal(furnish(&self, &error), -1);
     assert_int_equal(rf_error_code(error), RF_BAD_MACHINE);
     assert_error_has(error, said);

@@ -192,8 +192,8 @@ static void growing(void **state)
         {true, 3, "idle", "", NULL},
         {true, 0, "idle", "", NULL},  /* /sys tells nothing */
         {false, 2, "idle", "", NULL}, /* nobody can grow it */
-        {true, 2, "recover", "", "array data grows when what it does now is over (recover"},
-        {true, 4, "idle", "", "array data has 4 members, and the profile asks for 3"},
+        {true, 2, "recover", "", "array data cannot grow while it is busy (recover"},
+        {true, 4, "idle", "", "array data has 4 members, but the profile specifies 3"},
     };
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
         rf_autorunner rf_runner *dry = rf_runner_dry();

@@ -91,8 +91,8 @@ static void a_replaced_disk(void **state)
     INSTALLED(self, RF_LEVEL_RAID5, 4, 0);
     swap(&self, "B", "X");
     plan_again(&self);
-    assert_title(&self, "replace/system", "Replace member 2 of array system: 32.0 GiB from the others");
-    assert_title(&self, "replace/data", "Replace member 2 of array data: 899 GiB from the others");
+    assert_title(&self, "replace/system", "Replace member 2 of array system: rebuild 32.0 GiB from the others");
+    assert_title(&self, "replace/data", "Replace member 2 of array data: rebuild 899 GiB from the others");
     assert_title(&self, "partition/2", "Partition disk 2: serial X, 1.00 TB");
     assert_non_null(find_step(self.plan, "filesystem/esp-2"));
     assert_null(find_step(self.plan, "grow/group"));
@@ -104,7 +104,7 @@ static void two_replaced_disks(void **state)
     swap(&self, "D", "X");
     swap(&self, "A", "Y");
     plan_again(&self);
-    assert_title(&self, "replace/data", "Replace members 1, 4 of array data: 899 GiB from the others");
+    assert_title(&self, "replace/data", "Replace members 1, 4 of array data: rebuild 899 GiB from the others");
 }
 
 static void a_spare_is_added(void **state)
@@ -134,7 +134,7 @@ static void a_member_and_a_spare_at_once(void **state)
     swap(&self, "C", "Y");
     plan_again(&self);
     assert_title(&self, "replace/data",
-                 "Replace member 1 of array data: 899 GiB from the others; add spare to array data: disk 3");
+                 "Replace member 1 of array data: rebuild 899 GiB from the others; add spare to array data: disk 3");
 }
 
 static void a_single_disk_becomes_a_mirror(void **state)
@@ -147,7 +147,7 @@ static void a_single_disk_becomes_a_mirror(void **state)
     assert_title(&self, "grow/system", "Grow array system from 1 to 2 members of 32.0 GiB");
     assert_title(&self, "grow/data", "Grow array data from 1 to 2 members of 899 GiB");
     assert_title(&self, "partition/2",
-                 "Partition disk 2: serial X, 2.00 TB (1.00 TB of it stay unused: another disk is smaller)");
+                 "Partition disk 2: serial X, 2.00 TB (1.00 TB stay unused because another disk is smaller)");
     assert_null(find_step(self.plan, "grow/volume")); /* a mirror has no more room */
 }
 
@@ -247,8 +247,7 @@ static void members_that_do_not_agree(void **state)
     self.machine->disks[1].partitions[RF_PART_DATA].signatures[0].members = 2;
     self.machine->volumes[1].size = 0;
     plan_again(&self);
-    assert_title(&self, "array/data",
-                 "Bring the members of array data together: they do not agree on how many they are");
+    assert_title(&self, "array/data", "Reassemble array data: its members disagree on the member count");
     assert_true(rf_raid_mends(&self.layout->data, self.machine));
     assert_false(rf_raid_mends(&self.layout->system, self.machine));
     swap(&self, "A", NULL); /* what is missing is a person's */
@@ -273,12 +272,11 @@ static void a_missing_member(void **state)
     assert_int_equal(rf_plan_todo(self.plan, RF_PHASE_INSTALL), 0);
     add_disk(self.machine, "X", "X", TB);
     plan_again(&self);
-    assert_refused(&self,
-                   "the profile asks for 1 disk (of 2 members 1 is missing on purpose), and 2 of 2 match; narrow "
-                   "storage.disks.match, or leave storage.missing out if the missing disk is there now");
+    assert_refused(&self, "the profile requires 1 disk (of 2 members 1 is missing on purpose), but 2 of 2 match; "
+                          "narrow storage.disks.match, or remove storage.missing if the missing disk is now present");
     self.profile.storage.missing = 0;
     plan_again(&self);
-    assert_title(&self, "replace/data", "Replace member 2 of array data: 899 GiB from the others");
+    assert_title(&self, "replace/data", "Replace member 2 of array data: rebuild 899 GiB from the others");
 }
 
 static void an_array_does_not_shrink(void **state)
@@ -287,8 +285,8 @@ static void an_array_does_not_shrink(void **state)
     self.profile.storage.count = 2;
     self.profile.storage.spares = 1;
     plan_again(&self);
-    assert_refused(&self, "storage.disks.count: array data has 3 members, and the profile asks for 2: members are not "
-                          "taken away; write `count: 3`");
+    assert_refused(&self, "storage.disks.count: array data has 3 members, but the profile specifies 2; an array cannot "
+                          "shrink, so set `count: 3`");
 }
 
 static void an_array_stays_at_its_level(void **state)
@@ -298,12 +296,12 @@ static void an_array_stays_at_its_level(void **state)
     for (size_t i = 0; i < RF_COUNT(others); i++) {
         self.profile.storage.level = others[i];
         plan_again(&self);
-        assert_refused(&self, "storage.level: array data of this node is raid5, and the profile asks for ");
+        assert_refused(&self, "storage.level: array data of this node is raid5, but the profile specifies ");
     }
     for (size_t i = 0; i < 4; i++)
         self.machine->disks[i].partitions[RF_PART_BIOS].attributes = 0;
     plan_again(&self);
-    assert_refused(&self, "or begin anew: no installation of this node was finished");
+    assert_refused(&self, "or start over: no installation of this node has finished");
 }
 
 static void copies_stay_where_they_are(void **state)
@@ -311,9 +309,8 @@ static void copies_stay_where_they_are(void **state)
     INSTALLED(self, RF_LEVEL_RAID10, 4, 0);
     self.profile.storage.layout = RF_COPIES_FAR;
     plan_again(&self);
-    assert_refused(&self,
-                   "storage.layout: array data of this node has layout n2, and the profile asks for f2: it stays "
-                   "as it is; write `layout: near`");
+    assert_refused(&self, "storage.layout: array data of this node has layout n2, but the profile specifies f2; the "
+                          "layout cannot be changed, so set `layout: near`");
 }
 
 static void far_copies_do_not_grow(void **state)
@@ -331,7 +328,7 @@ static void far_copies_do_not_grow(void **state)
         add_disk(self.machine, "X", "X", TB);
         plan_again(&self);
         if (far)
-            assert_refused(&self, "array data can't grow: its layout is `far`; write `count: 4`");
+            assert_refused(&self, "array data cannot grow because its layout is `far`; set `count: 4`");
         else
             assert_title(&self, "grow/data", "Grow array data from 4 to 5 members of 899 GiB");
     }
@@ -344,7 +341,7 @@ static void only_a_whole_array_grows(void **state)
     swap(&self, "A", "X");
     add_disk(self.machine, "Y", "Y", TB);
     plan_again(&self);
-    assert_refused(&self, "array data has 2 of its 3 members, and grows to 4 only when it is whole");
+    assert_refused(&self, "array data has 2 of its 3 members and cannot grow to 4 while degraded");
 }
 
 static void nothing_grows_into_a_missing_member(void **state)
@@ -353,7 +350,8 @@ static void nothing_grows_into_a_missing_member(void **state)
     self.profile.storage.count = 3;
     self.profile.storage.missing = 1;
     plan_again(&self);
-    assert_refused(&self, "storage.missing: array data has 2 members, and grows to 3 only when all disks are there");
+    assert_refused(&self,
+                   "storage.missing: array data has 2 members and can grow to 3 only when all disks are present");
 }
 
 /* Machines that were recorded before superblocks were read: as before. */
@@ -400,8 +398,8 @@ static void a_member_comes_back(void **state)
     run_on(&self, "B");
     plan_again(&self);
     assert_title(&self, "readd/system",
-                 "Re-add member 1 to array system: what it has missed is copied from the others");
-    assert_title(&self, "readd/data", "Re-add member 1 to array data: what it has missed is copied from the others");
+                 "Re-add member 1 to array system: the writes it missed are copied from the others");
+    assert_title(&self, "readd/data", "Re-add member 1 to array data: the writes it missed are copied from the others");
     assert_string_equal(rf_raid_word(self.layout, 0, self.machine), "readd");
     assert_null(rf_raid_word(self.layout, 1, self.machine));
     assert_true(rf_raid_takes_disks(&self.layout->data, self.machine));
@@ -440,8 +438,8 @@ static void a_member_comes_back_beside_a_new_one(void **state)
     swap(&self, "D", "X");
     plan_again(&self);
     assert_title(&self, "replace/data",
-                 "Replace member 4 of array data: 899 GiB from the others; re-add member 1 to array data: what it has "
-                 "missed is copied from the others");
+                 "Replace member 4 of array data: rebuild 899 GiB from the others; re-add member 1 to array data: the "
+                 "writes it missed are copied from the others");
     assert_string_equal(rf_raid_word(self.layout, 0, self.machine), "readd");
     assert_string_equal(rf_raid_word(self.layout, 3, self.machine), "replace");
 }

@@ -128,7 +128,7 @@ static void something_else_is_refused(void **state)
     rf_error *err = NULL;
     assert_int_equal(apply(&self, &err), -1);
     assert_int_equal(rf_error_code(err), RF_BAD_MACHINE);
-    assert_error_has(err, "holds LVM2_member, which is not this node's");
+    assert_error_has(err, "holds LVM2_member, which does not belong to this node");
     assert_string_equal(rf_runner_dry_text(self.runner), "");
 }
 
@@ -207,7 +207,7 @@ static void a_reshape_that_had_not_begun_is_taken_back(void **state)
         assert_non_null(strstr(said, undone));
         assert_int_equal(strstr(said, whole) != NULL, works);
         if (!works)
-            assert_error_has(err, "the power went while the array grew");
+            assert_error_has(err, "power failed while the array was growing");
     }
 }
 
@@ -222,7 +222,7 @@ static void a_node_makes_no_array(void **state)
         struct rf_step_env env = {.runner = self.runner};
         assert_int_equal(rf_step_join.apply(&env, &self.array, &err), -1);
         assert_int_equal(rf_error_code(err), RF_FAILED);
-        assert_error_has(err, "array system does not run, and on a running node none is made or assembled");
+        assert_error_has(err, "array system is not running, and arrays are not created or assembled on a running node");
         assert_string_equal(rf_runner_dry_text(self.runner), "");
     }
 }

@@ -92,7 +92,7 @@ static void levels_and_what_they_do(void **state)
          true,
          {"md/level", "raid6\n", "md/raid_disks", "5 (4)\n", "md/sync_action", "reshape\n", "md/sync_completed",
           "31250000 / 62500000\n", "md/sync_speed", "10000\n"}},
-        {"raid10      34.3 GB  3 of 4   rebuilding  recover waits for another array",
+        {"raid10      34.3 GB  3 of 4   rebuilding  recover waiting for another array",
          0,
          false,
          {"md/level", "raid10\n", "md/raid_disks", "4\n", "md/sync_action", "recover\n", "md/sync_completed",
@@ -118,11 +118,11 @@ static void levels_and_what_they_do(void **state)
          false,
          {"md/level", "raid5\n", "md/array_state", "inactive\n", "md/dev-sda3/slot", "none\n", "md/dev-sda3/state",
           "spare\n"}},
-        {"raid1       34.3 GB  2 of 2   clean, fills no member: `richtfest apply --node` lets it go on",
+        {"raid1       34.3 GB  2 of 2   clean, rebuild frozen: run `richtfest apply --node` to resume it",
          0,
          false,
          {"md/sync_action", "frozen\n"}},
-        {"raid1       34.3 GB  2 of 2   clean, parts of sdb3 can't be written", /* md calls it whole */
+        {"raid1       34.3 GB  2 of 2   clean, sdb3 has unwritable blocks", /* md calls it whole */
          0,
          false,
          {"md/dev-sda3/slot", "0\n", "md/dev-sdb3/slot", "1\n", "md/dev-sdb3/state", "in_sync,write_error\n",
@@ -150,7 +150,7 @@ static void an_array_that_is_not_there_is_said(void **state)
     rf_autojson json_t *one = json_pack("[{s:s}]", "name", "system");
     rf_autojson json_t *both = json_pack("[{s:s},{s:s}]", "name", "system", "name", "md126");
     rf_autofree char *lacks = rf_arrays_absent_text(one), *lacks_none = rf_arrays_absent_text(both);
-    assert_int_equal(strncmp(lacks, "array data is not there: ", 25), 0);
+    assert_int_equal(strncmp(lacks, "array data is missing: ", 23), 0);
     assert_ptr_equal(strchr(lacks, '\n') + 1, lacks + strlen(lacks));
     assert_string_equal(lacks_none, "");
 }

@@ -25,11 +25,11 @@ static void what_is_missing_is_said_by_its_weight(void **state)
     assert_lack(disk, NULL, true);
     const uint64_t mark = part(disk, RF_PART_BIOS)->attributes;
     part(disk, RF_PART_BIOS)->attributes &= ~RF_ATTRIBUTE_BOOTABLE;
-    assert_lack(disk, "its boot loaders were not finished; `richtfest apply --node` writes them", true);
+    assert_lack(disk, "its boot loaders are incomplete; run `richtfest apply --node` to write them", true);
     part(disk, RF_PART_SYSTEM)->signatures[0].type[0] = 'x'; /* what loaders can't help */
-    assert_lack(disk, "its part of the system array is missing", false);
+    assert_lack(disk, "its member of array system is missing", false);
     part(disk, RF_PART_BIOS)->attributes = mark;
-    assert_lack(disk, "its part of the system array is missing", false);
+    assert_lack(disk, "its member of array system is missing", false);
     part(disk, RF_PART_SYSTEM)->signatures[0].type[0] = 'l';
     part(disk, RF_PART_ESP)->signatures[0].type[0] = 'x';
     assert_lack(disk, "its ESP holds no FAT file system", false);
@@ -42,7 +42,7 @@ static void a_blank_or_another_disk_lacks_everything(void **state)
                               *node = recorded_machine("installed-node");
     assert_lack(&blank->disks[0], "its ESP holds no FAT file system", false);
     rf_autofree char *said = rf_disk_boot_lack("another-node", &node->disks[0]);
-    assert_string_equal(said, "its boot loaders were not finished; `richtfest apply --node` writes them");
+    assert_string_equal(said, "its boot loaders are incomplete; run `richtfest apply --node` to write them");
 }
 
 int main(void)

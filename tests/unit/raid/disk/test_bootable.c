@@ -58,12 +58,12 @@ static void without_a_table_there_is_no_mark(void **state)
     bool marked = true;
     rf_error *err = NULL;
     assert_int_equal(rf_bootable_read(&self.layout->disks[0], &marked, &err), -1);
-    assert_error_has(err, "does not carry this node's partition table any more");
+    assert_error_has(err, "no longer has this node's partition table");
     assert_int_equal(rf_bootable_mark(&self.layout->disks[0], &err), -1);
-    assert_error_has(err, "does not carry this node's partition table any more");
+    assert_error_has(err, "no longer has this node's partition table");
     self.layout->disks[0].size += 512; /* another disk */
     assert_int_equal(rf_bootable_mark(&self.layout->disks[0], &err), -1);
-    assert_error_has(err, "it is not there any more");
+    assert_error_has(err, "the disk is no longer present");
     assert_true(marked);
 }
 

@@ -107,8 +107,8 @@ static void named_but_not_chosen(void **state)
     plan(&self);
     assert_int_equal(self.problems.count, 1);
     assert_problem(&self.problems,
-                   "the consent names disk vdc (S3), which is not chosen (size 250 GB is below 500 GB) and so is not "
-                   "written: match it too, or take it out");
+                   "the consent names disk vdc (S3), which is not selected (size 250 GB is below 500 GB) and will not "
+                   "be written; include it in storage.disks.match or remove the entry");
 }
 
 static void named_but_not_there(void **state)
@@ -119,7 +119,7 @@ static void named_but_not_there(void **state)
         plan(&self);
         assert_int_equal(self.problems.count, 2); /* disk vda is refused besides */
         rf_autofree char *said =
-            rf_format("the consent names \"%s\", and no disk here has that serial number or WWN; here: vda (serial "
+            rf_format("the consent names \"%s\", but no disk has that serial number or WWN; found: vda (serial "
                       "S1), vdb (serial S2), vdc (serial S3)",
                       wrong[i]);
         assert_problem(&self.problems, said);
@@ -132,7 +132,7 @@ static void two_of_the_same_name(void **state)
     free(self.machine->disks[2].serial);
     self.machine->disks[2].serial = rf_strdup("S1");
     plan(&self);
-    assert_problem(&self.problems, "the consent names \"S1\", and both vda and vdc are called that");
+    assert_problem(&self.problems, "the consent names \"S1\", which matches both vda and vdc");
 }
 
 static void by_wwn_and_by_path(void **state)
@@ -141,7 +141,7 @@ static void by_wwn_and_by_path(void **state)
     self.machine->disks[0].wwn = rf_strdup("0x5000c500a1b2c3d4");
     plan(&self);
     assert_problem(&self.problems,
-                   "no disk here has that serial number"); /* the second disk has one, so its place does not count */
+                   "no disk has that serial number"); /* the second disk has one, so its place does not count */
     rf_problems_clear(&self.problems);
     free(self.machine->disks[1].serial);
     self.machine->disks[1].serial = NULL;
@@ -195,9 +195,8 @@ static void the_other_half_is_not_written(void **state)
         plan(&self);
         assert_int_equal(self.problems.count, rows[i].refused);
         if (rows[i].refused)
-            assert_problem(&self.problems,
-                           "it also runs on disk vdc (serial S3), which the consent does not name, and stopping it "
-                           "would write there");
+            assert_problem(&self.problems, "that also uses disk vdc (serial S3), which the consent does not name, and "
+                                           "stopping it would write to that disk");
     }
 }
 
@@ -237,7 +236,7 @@ static void a_mounted_disk_stays_out(void **state)
     self.machine->disks[0].in_use = rf_strdup("mounted at /srv");
     plan(&self);
     assert_problem(&self.problems, "no: in use: mounted at /srv");
-    assert_problem(&self.problems, "the consent names disk vda (S1), which is not chosen (in use: mounted at /srv)");
+    assert_problem(&self.problems, "the consent names disk vda (S1), which is not selected (in use: mounted at /srv)");
 }
 
 /* What is cleared is blank before its table is written. */

@@ -14,11 +14,12 @@ static void all_at_once(void **state)
     rf_autoproblems rf_problems problems = {0};
     rf_fit_check(&profile, &machine, &match, &problems);
     assert_int_equal(problems.count, 4);
-    assert_problem(&problems, "requires.cores: this machine has 2; the profile asks for 6");
-    assert_problem(&problems, "requires.memory: this machine has 8.59 GB; the profile asks for 24.0 GB");
+    assert_problem(&problems, "requires.cores: this machine has 2; the profile requires 6");
+    assert_problem(&problems, "requires.memory: this machine has 8.59 GB; the profile requires 24.0 GB");
     assert_problem(&problems, "requires.kvm: this machine has no KVM: no svm");
-    assert_problem(&problems,
-                   "requires.storage: level raid1 on the matching disks gives 2.00 TB; the profile asks for 4.00 TB");
+    assert_problem(
+        &problems,
+        "requires.storage: level raid1 on the matching disks provides 2.00 TB; the profile requires 4.00 TB");
 }
 
 static bool memory_fits(uint64_t memory, const char *source, uint64_t asked)
@@ -90,11 +91,11 @@ static void level_and_count(void **state)
         enum rf_level level;
         unsigned count;
         const char *said;
-    } rows[] = {{RF_LEVEL_RAID1, 1, "level raid1 needs at least 2 disks; the profile asks for 1"},
-                {RF_LEVEL_SINGLE, 2, "level single takes at most 1 disk; the profile asks for 2"},
-                {RF_LEVEL_RAID1, 25, "level raid1 takes at most 24 disks"},
+    } rows[] = {{RF_LEVEL_RAID1, 1, "level raid1 needs at least 2 disks; the profile specifies 1"},
+                {RF_LEVEL_SINGLE, 2, "level single supports at most 1 disk; the profile specifies 2"},
+                {RF_LEVEL_RAID1, 25, "level raid1 supports at most 24 disks"},
                 {RF_LEVEL_RAID5, 2, "level raid5 needs at least 3 disks"},
-                {RF_LEVEL_RAID6, 0, "level raid6 needs at least 4 disks; the profile asks for 0"}};
+                {RF_LEVEL_RAID6, 0, "level raid6 needs at least 4 disks; the profile specifies 0"}};
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
         rf_machine machine = {0};
         rf_profile profile = {.storage = {.count = rows[i].count, .level = rows[i].level}};
@@ -129,8 +130,8 @@ static void sectors_that_a_bios_can_not_start(void **state)
         rf_fit_check(&profile, &machine, &match, &problems);
         assert_int_equal(problems.count, rows[i].problems);
         if (problems.count)
-            assert_problem(&problems, "storage.disks: disk sdb (serial S2) has sectors of 4096 bytes, and this machine "
-                                      "starts by BIOS, which boots no such disk: switch its firmware to UEFI");
+            assert_problem(&problems, "storage.disks: disk sdb (serial S2) has 4096-byte sectors, which this machine's "
+                                      "BIOS cannot boot from; switch the firmware to UEFI");
     }
 }
 

@@ -148,7 +148,7 @@ static void a_stop_that_does_nothing_is_seen(void **state)
     struct rf_step_env env = {.runner = tree.runner};
     rf_error *err = NULL;
     assert_int_equal(rf_holder_stop(&env, tree.root, add_volume(machine, "dm-0", "dm", "LVM-x", "sda1"), &err), -1);
-    assert_error_has(err, "LVM volume dm-0 \"dm-0\" (1.07 GB): it was stopped, but is still there after 10 s");
+    assert_error_has(err, "LVM volume dm-0 \"dm-0\" (1.07 GB): the device still exists 10 s after it was stopped");
 }
 
 static void what_is_not_ours_to_stop_is_refused(void **state)
@@ -163,7 +163,7 @@ static void what_is_not_ours_to_stop_is_refused(void **state)
     assert_error_has(err, "drbdadm down");
     put_volume(&tree, "new0", "new", NULL, "sda1");
     assert_int_equal(rf_holder_stop(&env, tree.root, add_volume(machine, "new0", "new", NULL, "sda1"), &err), -1);
-    assert_error_has(err, "not known here");
+    assert_error_has(err, "its type is not supported");
     assert_string_equal(tree.commands, "");
 }
 

@@ -169,7 +169,7 @@ static void sectors(void **state)
         if (layout)
             assert_int_equal(layout->disks[0].physical_sector, rows[i].taken);
         else
-            assert_problem(&problems, "bytes, which nothing can be aligned to");
+            assert_problem(&problems, "has an unsupported sector size of");
     }
 }
 

@@ -55,7 +55,7 @@ static void one_too_many_stops(void **state)
     add_disk(self.machine, "vdc", "S3", TB);
     run(&self);
     assert_int_equal(self.match.chosen_count, 0);
-    assert_problem(&self.problems, "asks for 2 disks, and 3 of 3 match; narrow");
+    assert_problem(&self.problems, "requires 2 disks, but 3 of 3 match; narrow");
     assert_problem(&self.problems, "vdc");
 }
 
@@ -72,7 +72,7 @@ static void members_spares_and_missing(void **state)
     self.profile.storage.spares = 2;
     run(&self);
     assert_problem(&self.problems,
-                   "the profile asks for 4 disks (2 members and 2 spares), and 3 of 3 match; add disks");
+                   "the profile requires 4 disks (2 members and 2 spares), but 3 of 3 match; add disks");
     self.profile.storage.spares = 0;
     self.profile.storage.count = 4;
     self.profile.storage.missing = 1;
@@ -96,7 +96,7 @@ static void missing_property_does_not_match(void **state)
     bare->rotational = RF_ROTATIONAL_UNKNOWN;
     self.profile.storage.match.rotational = RF_NO;
     run(&self);
-    assert_problem(&self.problems, "no: does not say whether it is rotational");
+    assert_problem(&self.problems, "no: does not report whether it is rotational");
     self.profile.storage.match = (struct rf_disk_match){.model = "*"};
     run(&self);
     assert_problem(&self.problems, "no: has no model");
@@ -233,7 +233,7 @@ static void twins_are_refused(void **state)
     second->wwn = rf_strdup("0x5000");
     run(&self);
     assert_int_equal(self.match.chosen_count, 0);
-    assert_problem(&self.problems, "sda and sdb can't be told apart (serial S1)");
+    assert_problem(&self.problems, "cannot distinguish sda from sdb (serial S1)");
 }
 
 static void nothing_to_know_it_by(void **state)
@@ -244,7 +244,7 @@ static void nothing_to_know_it_by(void **state)
     free(disk->by_path);
     disk->by_path = NULL;
     run(&self);
-    assert_problem(&self.problems, "neither serial nor WWN nor bus path");
+    assert_problem(&self.problems, "no serial number, WWN or bus path");
 }
 
 int main(void)

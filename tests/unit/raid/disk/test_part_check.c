@@ -72,7 +72,7 @@ static void another_disk(void **state)
     rf_error *err = NULL;
     lead_to(&tree, "vda3");
     assert_int_equal(check(&self, &err), -1);
-    assert_error_has(err, "leads to vda3 on disk vda (serial S1), which is not disk 2 of this node");
+    assert_error_has(err, "resolves to vda3 on disk vda (serial S1), which is not disk 2 of this node");
     lead_to(&tree, "vdc3");
     assert_int_equal(check(&self, &err), -1);
     assert_error_has(err, "disconnect the copy");
@@ -84,10 +84,10 @@ static void another_place(void **state)
     rf_error *err = NULL;
     lead_to(&tree, "vdb4");
     assert_int_equal(check(&self, &err), -1);
-    assert_error_has(err, "does not lie where it should");
+    assert_error_has(err, "has an unexpected position or size");
     lead_to(&tree, "vdb");
     assert_int_equal(check(&self, &err), -1);
-    assert_error_has(err, "leads to vdb, which is no partition of a disk");
+    assert_error_has(err, "resolves to vdb, which is not a disk partition");
 }
 
 /* A member that is missing is the array's business; a path that is no partition of the layout is not checked here. */

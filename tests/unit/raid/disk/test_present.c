@@ -48,7 +48,7 @@ static void two_copies_of_one_disk_are_a_problem(void **state)
     add_member(machine, "sdb", 1);
     assert_null(rf_layout_present(&profile, machine, &problems));
     rf_autofree char *text = rf_problems_text(&problems);
-    assert_non_null(strstr(text, "sda and sdb both say that they are disk 1 of node n1: disconnect one"));
+    assert_non_null(strstr(text, "sda and sdb both claim to be disk 1 of node n1; disconnect one"));
 }
 
 int main(void)

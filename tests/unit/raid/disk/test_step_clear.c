@@ -52,7 +52,7 @@ static void from_dirty_to_partitioned(const char *sector)
         assert_int_equal(probe(&self), RF_PROBE_DONE);
         rf_autofree char *after = replan(&self); /* now it is ours: never cleared again, named or not */
         assert_null(self.layout->disks[0].consent);
-        assert_null(strstr(after, "Clear disk"));
+        assert_null(strstr(after, "Wipe disk"));
     }
 }
 
@@ -148,7 +148,7 @@ static void other_contents_are_not_wiped(void **state)
     plan_it(&self);
     make(&self, &(struct disk_state){.make = make_drbd});
     refused(&self, RF_BAD_MACHINE,
-            "holds something else than when the plan was made, and was not written; start again to see it");
+            "have changed since the plan was made, so it was not written; try again to review them");
 }
 
 static void another_disk_is_not_wiped(void **state)
@@ -159,7 +159,7 @@ static void another_disk_is_not_wiped(void **state)
     plan_it(&self);
     free(self.layout->disks[0].serial);
     self.layout->disks[0].serial = rf_strdup("ANOTHER");
-    refused(&self, RF_FAILED, "it is not there any more");
+    refused(&self, RF_FAILED, "the disk is no longer present");
 }
 
 /* Mounted between the plan and the step: neither stopped nor written. */
@@ -258,7 +258,7 @@ static void the_list_comes_first(void **state)
     rf_events_add(events, &listener.base);
     struct rf_step_env env = {.runner = self.dry, .events = events};
     assert_int_equal(rf_step_clear.apply(&env, self.layout->disks[0].consent, NULL), 0);
-    assert_non_null(strstr(listener.said, "as the profile consents, this is destroyed: all that lies on it"));
+    assert_non_null(strstr(listener.said, "wiping with the profile's consent: all data on the disk"));
     assert_non_null(strstr(listener.said, "GPT partition table"));
     assert_true(listener.early);
     assert_false(holds_table(&self));
@@ -351,7 +351,7 @@ static void a_disk_without_consent_is_not_stopped(void **state)
     rf_error *err = NULL;
     assert_int_equal(shut_down(&self, &err), -1);
     assert_int_equal(rf_error_code(err), RF_BAD_MACHINE);
-    assert_error_has(err, "also runs on disk vdc (serial S3), which the consent does not name");
+    assert_error_has(err, "also uses disk vdc (serial S3), which the consent does not name");
     assert_string_equal(tree.commands, "");
     put_in(&tree, "/sys/block/md126/md/array_state", "read-auto\n"); /* stopping it writes nothing */
     assert_int_equal(shut_down(&self, NULL), 0);
@@ -366,7 +366,7 @@ static void a_namesake_is_not_covered(void **state)
     put_volume(&tree, "md127", "md", NULL, "vda2 vdd2");
     rf_error *err = NULL;
     assert_int_equal(shut_down(&self, &err), -1);
-    assert_error_has(err, "also runs on disk vdd");
+    assert_error_has(err, "also uses disk vdd");
 }
 
 int main(void)

@@ -43,7 +43,7 @@ static void another_disk_is_not_written(void **state)
     rf_error *err = NULL;
     self.layout->disks[0].size += 512;
     assert_int_equal(apply(&self, &err), -1);
-    assert_error_has(err, "it is not there any more");
+    assert_error_has(err, "the disk is no longer present");
     self.layout->disks[0].size -= 512;
     free(self.layout->disks[0].serial);
     self.layout->disks[0].serial = rf_strdup("ANOTHER");
@@ -113,7 +113,7 @@ static void another_member_is_not_written(void **state)
     self.layout->disks[0].member = 2;
     rf_error *err = NULL;
     assert_int_equal(apply(&self, &err), -1);
-    assert_error_has(err, "is disk 1 of this node, and not disk 2; it was not written");
+    assert_error_has(err, "is disk 1 of this node, not disk 2; it was not written");
 }
 
 /* Behind the commit point no other table is written any more. */

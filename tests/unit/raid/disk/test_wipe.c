@@ -166,7 +166,7 @@ static void another_disk_is_refused(void **state)
     for (size_t i = 0; i < RF_COUNT(others); i++) {
         rf_error *err = NULL;
         assert_int_equal(rf_wipe_disk(consent, fd, &others[i], RF_WIPE_ALL, &err), -1);
-        assert_error_has(err, "is not the disk that the consent is about; it was not written");
+        assert_error_has(err, "is not the disk that the consent names; it was not written");
     }
     assert_true(holds(&self, "EFI PART"));
 }
@@ -178,7 +178,7 @@ static void failures_name_the_place(void **state)
     make_swap(&self, writer);
     rf_error *err = NULL;
     assert_int_equal(wipe(consent_to(&self), &self, fd, RF_WIPE_ALL, &err), -1);
-    assert_error_has(err, "byte 21473787904 can't be overwritten: Bad file descriptor");
+    assert_error_has(err, "cannot overwrite byte 21473787904: Bad file descriptor");
 }
 
 int main(void)

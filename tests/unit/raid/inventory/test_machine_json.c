@@ -56,25 +56,25 @@ static void bad_documents(void **state)
     rejected(json, "disks[1].size: is missing");
     json = good();
     json_object_set_new(disk_of(json, 1), "size", json_string("4 TB"));
-    rejected(json, "disks[1].size: must be a whole number");
+    rejected(json, "disks[1].size: must be a non-negative integer");
     json = good();
     json_object_set_new(disk_of(json, 0), "size", json_integer(-1));
-    rejected(json, "disks[0].size: must be a whole number");
+    rejected(json, "disks[0].size: must be a non-negative integer");
     json = good();
     json_object_set_new(disk_of(json, 0), "colour", json_string("red"));
-    rejected(json, "disks[0].colour: is no key");
+    rejected(json, "disks[0].colour: is not a key");
     json = good();
     json_object_set_new(disk_of(json, 0), "rotational", json_string("maybe"));
     rejected(json, "disks[0].rotational: must be one of \"unknown\", \"no\", \"yes\"");
     json = good();
     json_object_set_new(disk_of(json, 0), "serial", json_string("a\033[2J"));
-    rejected(json, "disks[0].serial: holds a control character");
+    rejected(json, "disks[0].serial: contains a control character");
     json = good();
     json_array_append_new(json_object_get(disk_of(json, 0), "signatures"), json_string("gpt"));
     rejected(json, "disks[0].signatures[0]: must be an object");
     json = good();
     json_object_set_new(json, "cores", json_integer(INT64_C(1) << 40));
-    rejected(json, "cores: must be a whole number");
+    rejected(json, "cores: must be a non-negative integer");
 }
 
 static void bounded(void **state)
@@ -87,7 +87,7 @@ static void bounded(void **state)
     rf_autofree char *text = rf_format("%02000d", 1);
     json = good();
     json_object_set_new(json, "dmi_serial", json_string(text));
-    rejected(json, "dmi_serial: must be a text of 1 to 1024 bytes");
+    rejected(json, "dmi_serial: must be a string of 1 to 1024 bytes");
 }
 
 int main(void)

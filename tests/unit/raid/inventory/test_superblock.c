@@ -172,7 +172,7 @@ static void who_counted_whom(void **state)
     rf_error *err = NULL;
     bool untouched = true;
     assert_int_equal(rf_superblock_counts("/nowhere", running, &untouched, &err), -1);
-    assert_error_has(err, "/nowhere can't be read");
+    assert_error_has(err, "cannot read the superblock on /nowhere");
     assert_true(untouched);
 }
 

@@ -43,9 +43,9 @@ static void what_does_not_fit(void **state)
         {RF_UNLOCK_TPM2, true, "crypto_LUKS", ""},
         {RF_UNLOCK_PASSPHRASE, false, "crypto_LUKS", ""},
         {RF_UNLOCK_NONE, false, "LVM2_member", ""},
-        {RF_UNLOCK_TPM2, false, NULL, "error: storage.encryption.unlock: this machine's firmware shows no TPM 2.0"},
+        {RF_UNLOCK_TPM2, false, NULL, "error: storage.encryption.unlock: this machine's firmware reports no TPM 2.0"},
         {RF_UNLOCK_TANG, false, "LVM2_member", "error: storage.encryption: array data of this node is not encrypted"},
-        {RF_UNLOCK_NONE, false, "crypto_LUKS", "error: storage.encryption: array data of this node is encrypted, and"},
+        {RF_UNLOCK_NONE, false, "crypto_LUKS", "error: storage.encryption: array data of this node is encrypted, but"},
     };
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
         rf_autofree char *text = said(rows[i].unlock, rows[i].tpm2, rows[i].type);

@@ -55,7 +55,7 @@ static void each_way_of_unlocking(void **state)
         assert_int_equal(rf_keys_open(&house.env, &house.encryption, &error), rows[i].opens);
         if (rows[i].opens < 0) {
             assert_int_equal(rf_error_code(error), RF_BAD_MACHINE);
-            assert_error_has(error, "only a person opens it");
+            assert_error_has(error, "the recovery key must be entered manually");
         }
         close_house(&house);
     }
@@ -136,7 +136,7 @@ static void another_admin_while_the_server_is_away(void **state)
     rf_append(&house.encryption.recipients, "%s", an_admin);
     house.away = true;
     assert_int_equal(rf_keys_renew(&house.env, &house.encryption, &error), -1);
-    assert_error_has(error, "sealing a key (tang): ");
+    assert_error_has(error, "cannot seal a key (tang): ");
     assert_int_equal(rf_luks_header(&house.runner, house.encryption.array, &after, NULL), 0);
     assert_string_not_equal(rf_key_sealed(after), rf_key_sealed(before));
     rf_autofree char *keys = keys_of(&house);

@@ -59,7 +59,7 @@ static void a_key_that_can_not_be_had(void **state)
     assert_int_equal(rf_step_try_keys.apply(&house.env, &house.encryption, &error), 0);
     house.away = true;
     assert_int_equal(rf_step_try_keys.apply(&house.env, &house.encryption, &error), -1);
-    assert_error_has(error, "storage.encryption; nothing was written to this machine's disks: sealing and unsealing a "
+    assert_error_has(error, "storage.encryption; nothing was written to this machine's disks: cannot seal and unseal a "
                             "key (tpm2): clevis exited with status 1");
     house.encryption.unlock = RF_UNLOCK_PASSPHRASE;
     assert_int_equal(rf_step_try_keys.apply(&house.env, &house.encryption, NULL), 0);
@@ -101,7 +101,9 @@ static void without_its_key(void **state)
         assert_int_equal(strcmp(house.table, before) != 0, rows[i].anew);
         if (!rows[i].anew) {
             assert_int_equal(rf_error_code(error), RF_BAD_MACHINE);
-            assert_error_has(error, "holds this node's data, and does not open here (only a person opens it");
+            assert_error_has(
+                error,
+                "holds this node's data, and cannot be unlocked here (the recovery key must be entered manually");
         }
         close_house(&house);
     }
@@ -116,7 +118,7 @@ static void a_finished_nodes_header_that_is_gone(void **state)
     house.encryption.committed = true;
     assert_int_equal(apply(&house, &error), -1);
     assert_int_equal(rf_error_code(error), RF_BAD_MACHINE);
-    assert_error_has(error, "has lost its encryption (LUKS2, UUID 11111111");
+    assert_error_has(error, "has lost its LUKS2 header (UUID 11111111");
     assert_null(house.table);
     close_house(&house);
 }
@@ -130,8 +132,8 @@ static void data_that_is_not_encrypted(void **state)
     rf_autorunner rf_runner *real = rf_runner_real();
     assert_int_equal(rf_run_argv(real, RF_ARGV("mkswap", house.encryption.array), NULL), 0);
     assert_int_equal(apply(&house, &error), -1);
-    assert_error_has(error, "holds swap, which would be lost by encrypting it; it was not written. Leave "
-                            "`storage.encryption` out, or empty each of this node's disks (`sgdisk --zap-all`");
+    assert_error_has(error, "holds swap, which encrypting would destroy; it was not written. Remove "
+                            "`storage.encryption`, or wipe all of this node's disks (run `sgdisk --zap-all`");
     assert_null(house.table);
     close_house(&house);
 }
@@ -145,7 +147,8 @@ static void a_node_that_is_locked(void **state)
     open_formatted_house(&house, RF_UNLOCK_TPM2);
     assert_int_equal(rf_step_keys.probe(&house.env, &house.encryption, NULL), RF_PROBE_TODO);
     assert_int_equal(rf_step_keys.apply(&house.env, &house.encryption, &error), -1); /* this host has no such mapping */
-    assert_error_has(error, "is encrypted and locked, and the guests' disks with it: `richtfest status` says why");
+    assert_error_has(error,
+                     "which holds the guests' disks, is encrypted and locked; see `richtfest status` for the cause");
     close_house(&house);
 }
 

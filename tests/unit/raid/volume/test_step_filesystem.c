@@ -134,10 +134,10 @@ static void a_lost_one_is_refused(void **state)
         rf_runner_free(self.runner);
         self.runner = rf_runner_dry();
         self.filesystem.committed = true;
-        rf_autofree char *message = rf_format(
-            "%s has lost its %s file system (UUID %s). An installation of this node was finished once (a disk of it is "
-            "marked as bootable), so it held the node's data, and it was not written.",
-            self.filesystem.device, types[i], uuid);
+        rf_autofree char *message =
+            rf_format("%s has lost its %s file system (UUID %s). This node was fully installed (one of its disks is "
+                      "marked as bootable), so the device held the node's data and was not written.",
+                      self.filesystem.device, types[i], uuid);
         refused(&self, message);
         assert_string_equal(rf_runner_dry_text(self.runner), "");
     }
@@ -175,7 +175,7 @@ static void an_unreadable_device_is_not_blank(void **state)
     struct rf_step_env env = {.runner = self.runner};
     rf_error *err = NULL;
     assert_int_equal(rf_step_filesystem.apply(&env, &self.filesystem, &err), -1);
-    assert_error_has(err, "its first MiB can't be read");
+    assert_error_has(err, "cannot read its first MiB");
 }
 
 int main(void)

@@ -87,7 +87,7 @@ static void a_group_grows_onto_its_device(void **state)
     assert_int_equal(probe(step, &volume, (struct tools){.pvs = "  2782920704 2772434944\n"}, NULL), RF_PROBE_DONE);
     rf_error *err = NULL;
     assert_int_equal(probe(step, &volume, (struct tools){.pvs = NULL}, &err), RF_PROBE_ERROR);
-    assert_error(err, "pvs does not tell two sizes: no luck");
+    assert_error(err, "cannot parse two sizes from the output of pvs: no luck");
 }
 
 static void a_volume_takes_its_share(void **state)
@@ -120,7 +120,7 @@ static void a_file_system_fills_its_volume(void **state)
     rf_error *err = NULL;
     struct tools strange = {.xfs_info = "?\n", .blockdev = "1\n"};
     assert_int_equal(probe(step, &images, strange, &err), RF_PROBE_ERROR);
-    assert_error_has(err, "xfs_info does not tell the size of /dev/rf_1/images");
+    assert_error_has(err, "cannot parse the size of /dev/rf_1/images from the output of xfs_info");
 }
 
 static void commands(void **state)

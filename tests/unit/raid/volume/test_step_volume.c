@@ -80,7 +80,7 @@ static void a_strange_group_is_refused(void **state)
     rf_autofree char *ran = lvm.ran;
     assert_string_equal(ran, "pvs ");
     assert_int_equal(rf_error_code(err), RF_BAD_MACHINE);
-    assert_error_has(err, "belongs to volume group ubuntu-vg");
+    assert_error_has(err, "belongs to the foreign volume group ubuntu-vg");
 }
 
 static void what_a_finished_node_had_is_not_made_anew(void **state)
@@ -89,10 +89,13 @@ static void what_a_finished_node_had_is_not_made_anew(void **state)
     static const struct {
         const char *group, *volume, *ran, *message;
     } rows[] = {
-        {NULL, NULL, "pvs ", "array has lost its volume group rf_1 (LVM says: Cannot use it.). An installation"},
-        {"", "", "pvs ", "array has lost its volume group rf_1. An installation"},
-        {"Retrying metadata scan.\n  [unknown]", "", "pvs ", "array has lost its volume group rf_1. An installation"},
-        {"rf_1", "", "pvs lvs ", "array has lost the volume images of its volume group rf_1. An installation"},
+        {NULL, NULL, "pvs ",
+         "array has lost its volume group rf_1 (LVM reports: Cannot use it.). This node was fully installed"},
+        {"", "", "pvs ", "array has lost its volume group rf_1. This node was fully installed"},
+        {"Retrying metadata scan.\n  [unknown]", "", "pvs ",
+         "array has lost its volume group rf_1. This node was fully installed"},
+        {"rf_1", "", "pvs lvs ",
+         "array has lost the volume images of its volume group rf_1. This node was fully installed"},
         {"rf_1", "images", "pvs lvs lvchange udevadm ", NULL},
     };
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
@@ -118,7 +121,7 @@ static void an_encrypted_array_is_refused(void **state)
         rf_autofree char *ran = lvm.ran;
         assert_string_equal(ran, "pvs ");
         assert_int_equal(rf_error_code(err), RF_BAD_MACHINE);
-        assert_error_has(err, "is encrypted, and the profile does not say so; it was not written");
+        assert_error_has(err, "is encrypted, but the profile does not specify encryption; it was not written");
     }
 }
 
