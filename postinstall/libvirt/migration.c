@@ -11,6 +11,7 @@
 
 enum {
     STALL_SECONDS = 120, /* TCP alone would hold the guest's writes for a quarter of an hour after a link failure */
+    SETUP_SECONDS = 600, /* until the first byte; the target starts QEMU meanwhile */
     ABORT_SECONDS = 60,
     POLL_MS = 200,
 };
@@ -138,7 +139,7 @@ static const char *supervise(struct rf_step_env *env, const struct job *job, pth
         }
         if (job->migration->cancelled && job->migration->cancelled())
             reason = "cancelled";
-        else if (rf_now() - advanced > STALL_SECONDS)
+        else if (rf_now() - advanced > (sent ? STALL_SECONDS : SETUP_SECONDS))
             reason = "no data reaches the target; check the mesh between the nodes";
         if (reason)
             virDomainAbortJob(job->domain);
