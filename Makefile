@@ -178,11 +178,13 @@ $(PROGRAM): $(MAIN) $(LIBRARY)
 # One test program per tests/unit/<folder>/test_<file>.c, named after the file that it tests.
 UNIT_SOURCES := $(if $(wildcard tests/unit),$(sort $(shell find tests/unit -name 'test_*.c')))
 UNIT_TESTS   := $(UNIT_SOURCES:%.c=$(BUILD)/%)
+# Linking dominates the build of these programs, and gold is several times faster than the default linker.
+UNIT_LINKER  := $(if $(shell command -v ld.gold),-fuse-ld=gold)
 
 $(BUILD)/tests/unit/%: tests/unit/%.c $(LIBRARY)
 	@mkdir -p $(@D)
 	@echo "  CC -o $@"
-	@$(CC) $(CPPFLAGS) $(ALL_CFLAGS) $< $(LIBRARY) $(LIBS) -lcmocka $(LDFLAGS) -o $@
+	@$(CC) $(CPPFLAGS) $(ALL_CFLAGS) $< $(LIBRARY) $(LIBS) -lcmocka $(UNIT_LINKER) $(LDFLAGS) -o $@
 
 unit-build: $(UNIT_TESTS)
 
