@@ -295,8 +295,11 @@ void rf_node_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *
         return;
     }
     rf_cluster_plan_add(model, plan);
-    if (!rf_cluster_ready(model)) /* the CA, the VPN and the guests come with the cluster's bundle */
+    if (!rf_cluster_ready(model)) { /* the CA, the VPN and the guests come with the cluster's bundle */
+        add_host(model, facts, plan);
+        add_uplink(model, facts, plan);
         return;
+    }
     add_node(model, facts, plan);
     add_access(model, facts, plan);
     add_host(model, facts, plan);

@@ -41,6 +41,10 @@ void rf_cluster_plan_add(const rf_node_model *model, rf_plan *plan)
     rf_autojson json_t *patch = model->cluster->state == RF_CLUSTER_MEMBER ? rf_publish_patch(model) : NULL;
     struct rf_step *step = rf_plan_add(plan, &step_cluster, model, RF_PHASE_NODE, "cluster", "%s %s",
                                        titles[model->cluster->state], model->cluster->id);
+    if (!rf_cluster_ready(model)) {  /* a wrong uplink may be the cause, and its repair must still run */
+        step->lane = RF_LANE_LOCKED; /* free: the plan of a locked node has no such step */
+        step->independent = true;
+    }
     step->done = patch && !json_object_size(patch);
 }
 

@@ -47,7 +47,7 @@ static int redefine(virConnectPtr connection, const struct rf_node_guest *guest,
     rf_autoxml xmlDoc *document = rf_domain_xml(guest, false);
     rf_autofree char *text = rf_xml_text(document);
     rf_autodomain virDomainPtr domain = virDomainDefineXML(connection, text);
-    if (!domain || virDomainSetAutostart(domain, guest->directory == NULL) < 0)
+    if (!domain || virDomainSetAutostart(domain, !guest->directory && !guest->node->cluster) < 0)
         return rf_libvirt_fail(err, "cannot redefine guest %s without its seed", guest->asked->name);
     return 0;
 }

@@ -114,12 +114,18 @@ static int routing_apply(struct rf_step_env *env, const void *arg, rf_error **er
     return rf_service_apply(&monitor, model->root, env->runner, err);
 }
 
+/* A leader that has booted may have been replaced meanwhile, and must not draw the outside traffic to itself. */
+static bool holds_front(const rf_cluster *cluster)
+{
+    return cluster->leader == cluster->self && rf_cluster_confirmed(cluster);
+}
+
 /* The role is the leader's, unless Pacemaker places it. */
 static bool front_misplaced(const rf_cluster *cluster)
 {
     if (cluster->state == RF_CLUSTER_MEMBER && rf_cluster_setting(cluster, "ha"))
         return false;
-    return rf_front_active(cluster->root) != (cluster->leader == cluster->self);
+    return rf_front_active(cluster->root) != holds_front(cluster);
 }
 
 /* A switch_url that was added while the role was active. */
@@ -142,8 +148,8 @@ static int check_front(const rf_node_model *model, const rf_cluster *cluster, rf
 static int place_front(const rf_node_model *model, const rf_cluster *cluster, rf_runner *runner, rf_error **err)
 {
     if (front_misplaced(cluster))
-        return rf_run_service(
-            runner, RF_ARGV("systemctl", cluster->leader == cluster->self ? "start" : "stop", RF_FRONT_UNIT), err);
+        return rf_run_service(runner, RF_ARGV("systemctl", holds_front(cluster) ? "start" : "stop", RF_FRONT_UNIT),
+                              err);
     return switch_idle(model, runner) ? rf_run_service(runner, RF_ARGV("systemctl", "start", RF_FRONT_SWITCH_UNIT), err)
                                       : 0;
 }

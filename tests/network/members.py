@@ -38,7 +38,9 @@ for empty in /sys/block /sys/class/block /sys/firmware /var/lib /var/log; do
 done
 mount --bind "$1" /usr/local/sbin
 mkdir -p /var/lib/richtfest/guests /var/lib/libvirt/images
+# As in the node image: root has no password, but is not locked, and sshd starts bash without a personal .bashrc.
 sed -i 's/^root:[^:]*:/root:*:/' /etc/shadow
+sed -i 's|^root:.*|root:x:0:0:root:/run/home:/bin/bash|' /etc/passwd
 echo HOME=/run/home >>/etc/default/useradd
 ip link set lo up
 echo ready

@@ -143,7 +143,9 @@ def test_a_rebuilt_founder_takes_its_predecessors_place(site):
     assert status["nodes"][0]["state"] == "being replaced" and status["guests"][0]["state"] == "lost"
 
     # The old machine comes back: its keys no longer work, so it starts nothing.
+    old.path("/etc/systemd/system/richtfest-front.service").touch()
     assert "refused the key" in old.sync(code=3)
+    assert "start richtfest-front" not in old.path("/run/systemctl.log").read_text()
     assert "replaced or removed" in old.richtfest("cluster", "confirm", code=2)
     assert "already holds the state" in old.join(ticket, code=2)
     assert steps_of(old, "web") == ["placement/web"]

@@ -77,6 +77,9 @@ def test_a_stored_ticket_is_retried_until_the_leader_answers(site):
     (n1,) = site.cluster(1, listed=2, guests=[BOX])
     n2 = site.install(2, site.profile(2, 2))
     stored = n2.path(f"{STATE}/cluster-ticket")
+    n1.richtfest("guest", "delete", "box", "--with-its-disk")
+    assert not n1.bundle()["guests"]
+    n1.apply()
     assert "has no ticket" in n2.json("status")["cluster"]["problem"]
     stored.write_text(n1.ticket("n2"))
     n1.power_off()

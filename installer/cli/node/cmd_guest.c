@@ -50,6 +50,11 @@ static int list_guests(bool json, rf_error **err)
            "ADDRESS", "SNAPSHOTS");
     for (size_t i = 0; i < json_array_size(list); i++)
         print_guest(json_array_get(list, i));
+    for (size_t i = 0; i < node.model->guests_count; i++) {
+        const struct rf_node_guest *guest = &node.model->guests[i];
+        if (!rf_guest_is_local(guest))
+            printf("%-15s %-18s on node %s\n", guest->asked->name, guest->recipe->name, guest->host);
+    }
     return 0;
 }
 
