@@ -254,9 +254,18 @@ static void append_probe(char **text, const json_t *probe)
                   or_dash(rf_json_string(error, "words")));
 }
 
+static const char *health_of(const json_t *guest)
+{
+    const json_t *probes = json_object_get(guest, "probes");
+    for (size_t i = 0; i < json_array_size(probes); i++)
+        if (json_is_true(json_object_get(json_array_get(probes, i), "booting")))
+            return "booting";
+    return json_is_true(json_object_get(guest, "healthy")) ? "healthy" : "unhealthy";
+}
+
 static void append_guest(char **text, const json_t *guest)
 {
-    const char *health = json_is_true(json_object_get(guest, "healthy")) ? "healthy" : "unhealthy";
+    const char *health = health_of(guest);
     rf_append(text, "%-12s %-18s %-12s %-15s %-12s %s\n", or_dash(rf_json_string(guest, "name")),
               or_dash(rf_json_string(guest, "recipe")), or_dash(rf_json_string(guest, "state")),
               or_dash(rf_json_string(guest, "address")), health, or_dash(rf_json_string(guest, "since")));

@@ -6,6 +6,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/health/booting.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/health/probe_record.h"
 #include "postinstall/health/silence.h"
@@ -48,7 +49,10 @@ static enum rf_health ask_one(const struct rf_node_guest *guest, const struct rf
         .directory_secrets = directory_secrets,
         .proxy = guest->node->cluster ? guest->node->cluster->front_address : "127.0.0.1",
         .ca_file = rf_exists(ca_file) ? ca_file : NULL};
-    return probe->ops->ask(&bounded, &context, ret_words);
+    const enum rf_health health = probe->ops->ask(&bounded, &context, ret_words);
+    if (probe->ops == &rf_probe_agent && health == RF_HEALTH_OK)
+        rf_booting_end(guest);
+    return health;
 }
 
 static json_t *result_of(const struct rf_recipe_probe *probe, enum rf_health health, const char *words)
@@ -113,10 +117,12 @@ char *rf_console_tail(const struct rf_node_guest *guest)
     return rf_strdup(buffer);
 }
 
+/* `words` is NULL while the guest is booting. */
 static void tell(struct rf_step_env *env, const struct rf_recipe_probe *probe, size_t done, size_t total,
                  enum rf_health health, const char *words)
 {
-    rf_autofree char *message = rf_format("%s: %s (%s)", probe->name, words, rf_health_name(health));
+    rf_autofree char *message =
+        words ? rf_format("%s: %s (%s)", probe->name, words, rf_health_name(health)) : rf_strdup(RF_BOOTING_WORDS);
     rf_autojson json_t *extra =
         json_pack("{s:{s:s,s:s}}", "health", "probe", probe->name, "state", rf_health_name(health));
     rf_emit(env->events, &(struct rf_event){.step = env->step ? env->step->id : NULL,
@@ -188,7 +194,10 @@ static int wait_for(struct rf_step_env *env, const struct rf_node_guest *guest, 
         enum rf_health health = ask_one(guest, probe, agent, 0, &words);
         bool changed = !last || strcmp(last, words) != 0;
         if (health == RF_HEALTH_OK || (changed && rf_now() - told > 1) || rf_now() - told > TELL_SECONDS) {
-            tell(env, probe, index + (health == RF_HEALTH_OK), guest->recipe->probes_count, health, words);
+            const bool booting =
+                probe->ops == &rf_probe_agent && health != RF_HEALTH_OK && rf_booting(guest, time(NULL));
+            tell(env, probe, index + (health == RF_HEALTH_OK), guest->recipe->probes_count, health,
+                 booting ? NULL : words);
             told = rf_now();
         }
         if (health == RF_HEALTH_OK) {

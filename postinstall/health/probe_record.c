@@ -32,7 +32,7 @@ static bool complete(json_t *result, const json_t *before, const char *now)
 {
     bool fine = strcmp(rf_json_string(result, "state"), "ok") == 0, same_state = same(before, result, "state");
     json_t *error = json_object_get(before, "error");
-    bool new_error = !fine && !same(error, result, "words");
+    bool new_error = !fine && !json_object_get(result, "booting") && !same(error, result, "words");
     json_object_set_new(result, "since", json_string(same_state ? rf_json_string(before, "since") : now));
     if (new_error)
         json_object_set_new(result, "error",

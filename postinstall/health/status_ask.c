@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/health/status_ask.h"
 
+#include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/health/booting.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/health/health.h"
 #include "postinstall/health/probe_record.h"
@@ -11,6 +13,7 @@
 
 #include <pthread.h>
 #include <stdlib.h>
+#include <string.h>
 
 enum { QUICK_SECONDS = 10, PROGRAM_SECONDS = 180 };
 
@@ -51,6 +54,15 @@ bool rf_status_asks(const struct rf_node_guest *guest, enum rf_ask which)
     return false;
 }
 
+/* A probe that is still waiting during a boot has found no fault. */
+static void mark_booting(json_t *result)
+{
+    if (!result || strcmp(rf_json_string(result, "state"), rf_health_name(RF_HEALTH_WAITING)) != 0)
+        return;
+    json_object_set_new(result, "words", json_string(RF_BOOTING_WORDS));
+    json_object_set_new(result, "booting", json_true());
+}
+
 json_t *rf_status_ask(const struct rf_node_guest *guest, rf_agent *agent, enum rf_ask which)
 {
     json_t *results = json_array();
@@ -59,8 +71,10 @@ json_t *rf_status_ask(const struct rf_node_guest *guest, rf_agent *agent, enum r
         if (!is_asked(&guest->recipe->probes[i], which))
             continue;
         json_t *one = ask_one(guest, i, agent, mute);
-        rf_probe_record(guest, one); /* now: behind a login that hangs it would be old, and others look meanwhile */
         mute |= guest->recipe->probes[i].ops == &rf_probe_agent && !rf_health_all_ok(one, 1);
+        if (mute && rf_booting(guest, time(NULL)))
+            mark_booting(json_array_get(one, 0));
+        rf_probe_record(guest, one); /* now: behind a login that hangs it would be old, and others look meanwhile */
         json_array_extend(results, one);
         json_decref(one);
     }
