@@ -10,7 +10,7 @@
 #include <errno.h>
 #include <string.h>
 
-enum { RECIPE_MAX = 64 << 10, WORDS_MAX = 1000 };
+enum { RECIPE_MAX = 64 << 10 };
 
 static void free_words(char **words)
 {
@@ -19,19 +19,24 @@ static void free_words(char **words)
     free(words);
 }
 
+void rf_image_recipe_clear(struct rf_image_recipe *recipe)
+{
+    free(recipe->name);
+    free(recipe->directory);
+    free(recipe->file);
+    free_words(recipe->packages);
+    free_words(recipe->enable);
+    free_words(recipe->mask);
+    free_words(recipe->remove);
+    free_words(recipe->build);
+    free_words(recipe->artefacts);
+    *recipe = (struct rf_image_recipe){0};
+}
+
 void rf_image_recipes_free(struct rf_image_recipe *recipes, size_t count)
 {
-    for (size_t i = 0; recipes && i < count; i++) {
-        free(recipes[i].name);
-        free(recipes[i].directory);
-        free(recipes[i].file);
-        free_words(recipes[i].packages);
-        free_words(recipes[i].enable);
-        free_words(recipes[i].mask);
-        free_words(recipes[i].remove);
-        free_words(recipes[i].build);
-        free_words(recipes[i].artefacts);
-    }
+    for (size_t i = 0; recipes && i < count; i++)
+        rf_image_recipe_clear(&recipes[i]);
     free(recipes);
 }
 
@@ -56,72 +61,81 @@ static bool pattern_valid(const char *word)
     return made_of(word, WORD_CHARACTERS "*?[]~");
 }
 
-/* An argument of the recipe's own command: what it means is the command's business. */
-static bool argument_valid(const char *word)
+/* Appends the list at `key` to `words` and returns the new length. `valid` may be NULL. */
+static size_t append_words(char ***words, size_t count, const struct rf_reader *at, const char *key,
+                           bool (*valid)(const char *word))
 {
-    return word[0] != '\0';
+    struct rf_reader list = rf_reader_list(at, key), entry;
+    for (size_t i = 0; rf_reader_entry(&list, i, &entry); i++) {
+        if (entry.node->kind == RF_NODE_TEXT && (!valid || valid(entry.node->text)))
+            *(char **)rf_array_add(words, &count, sizeof(char *)) = rf_strdup(entry.node->text);
+        else
+            rf_reader_problem(&entry, NULL, "not a valid name or path");
+    }
+    return count;
 }
 
-/* An absent list is empty. */
-static char **list_of(const rf_node *above, const char *key, bool (*valid)(const char *word), const char *file,
-                      rf_problems *problems)
+static char **terminated(char **words, size_t count)
 {
-    const rf_node *list = above ? rf_node_child(above, key) : NULL;
-    char **words = rf_alloc((list && list->count < WORDS_MAX ? list->count + 1 : 1) * sizeof(*words));
-    if (!list)
-        return words;
-    if (list->kind != RF_NODE_LIST || list->count >= WORDS_MAX) {
-        rf_problem_at(problems, file, list->line, list->column, key, "a list is wanted here");
-        return words;
-    }
-    size_t used = 0;
-    for (size_t i = 0; i < list->count; i++) {
-        const rf_node *item = &list->children[i];
-        if (item->kind == RF_NODE_TEXT && valid(item->text))
-            words[used++] = rf_strdup(item->text);
-        else
-            rf_problem_at(problems, file, item->line, item->column, key, "not a valid name or path");
-    }
+    *(char **)rf_array_add(&words, &count, sizeof(char *)) = NULL;
     return words;
 }
 
-static char **words_of(const rf_node *above, const char *key, const char *file, rf_problems *problems)
+/* An absent list is empty. */
+static char **list_of(const struct rf_reader *at, const char *key, bool (*valid)(const char *word))
 {
-    return list_of(above, key, word_valid, file, problems);
+    char **words = NULL;
+    const size_t count = append_words(&words, 0, at, key, valid);
+    return terminated(words, count);
 }
 
-/* Takes both over. */
-static char **join(char **words, char **more)
+static char *read_file_name(const struct rf_reader *image)
 {
-    size_t count = 0, further = 0;
-    while (words[count])
-        count++;
-    while (more[further])
-        further++;
-    char **all = rf_alloc((count + further + 1) * sizeof(*all));
-    memcpy(all, words, count * sizeof(*all));
-    memcpy(all + count, more, further * sizeof(*all));
-    free(words);
-    free(more);
-    return all;
-}
-
-static bool file_valid(const rf_node *name)
-{
-    return name && name->kind == RF_NODE_TEXT && word_valid(name->text) && !strchr(name->text, '/');
-}
-
-static void read_file_name(struct rf_image_recipe *recipe, const char *file, const rf_node *image,
-                           rf_problems *problems)
-{
-    const rf_node *name = rf_node_child(image, "file"), *at = name ? name : image;
-    if (!file_valid(name))
-        rf_problem_at(problems, file, at->line, at->column, "image.file", "expected a plain file name");
-    else if (strncmp(name->text, RF_GUEST_BASE_PREFIX, strlen(RF_GUEST_BASE_PREFIX)) == 0)
-        rf_problem_at(problems, file, at->line, at->column, "image.file",
-                      "names that begin with '" RF_GUEST_BASE_PREFIX "' are reserved for the base image");
+    const char *name = rf_reader_string(image, "file", image->node != NULL);
+    if (!name)
+        return NULL;
+    if (!word_valid(name) || strchr(name, '/'))
+        rf_reader_problem(image, "file", "expected a plain file name");
+    else if (strncmp(name, RF_GUEST_BASE_PREFIX, strlen(RF_GUEST_BASE_PREFIX)) == 0)
+        rf_reader_problem(image, "file", "names that begin with '%s' are reserved for the base image",
+                          RF_GUEST_BASE_PREFIX);
     else
-        recipe->file = rf_strdup(name->text);
+        return rf_strdup(name);
+    return NULL;
+}
+
+static char **read_build(const struct rf_reader *image)
+{
+    char **words = NULL;
+    size_t count = 0;
+    rf_autojson json_t *argv = rf_reader_argv(image, "build");
+    for (size_t i = 0; i < json_array_size(argv); i++) {
+        const char *word = json_string_value(json_array_get(argv, i));
+        if (i > 0 && !word[0])
+            rf_reader_problem(image, "build", "argument %zu is empty", i);
+        *(char **)rf_array_add(&words, &count, sizeof(char *)) = rf_strdup(word);
+    }
+    return terminated(words, count);
+}
+
+void rf_image_recipe_read(struct rf_image_recipe *recipe, const struct rf_reader *root)
+{
+    struct rf_reader image = rf_reader_map(root, "image");
+    RF_READER_KNOWN(&image, "file", "packages", "enable", "mask", "remove", "build", "overlay");
+    recipe->file = read_file_name(&image);
+    recipe->packages = list_of(&image, "packages", word_valid);
+    recipe->enable = list_of(&image, "enable", word_valid);
+    recipe->mask = list_of(&image, "mask", word_valid);
+    recipe->remove = list_of(&image, "remove", pattern_valid);
+    recipe->build = read_build(&image);
+    if (!rf_reader_boolean(&image, "overlay", true))
+        rf_reader_problem(&image, "overlay", "every recipe's image is an overlay; remove this key");
+
+    bool (*valid)(const char *) = image.node ? word_valid : NULL; /* only the builder passes the names to commands */
+    char **artefacts = NULL;
+    recipe->required_artefacts = append_words(&artefacts, 0, root, "artefacts", valid);
+    const size_t count = append_words(&artefacts, recipe->required_artefacts, root, "more_artefacts", valid);
+    recipe->artefacts = terminated(artefacts, count);
 }
 
 static void check_file_names(const struct rf_image_recipe *recipes, size_t count, rf_problems *problems)
@@ -131,24 +145,6 @@ static void check_file_names(const struct rf_image_recipe *recipes, size_t count
             if (recipes[j].file && strcmp(recipes[i].file, recipes[j].file) == 0)
                 rf_problem(problems, recipes[i].name, "recipe %s uses the same image file name: %s", recipes[j].name,
                            recipes[i].file);
-}
-
-static void read_recipe(struct rf_image_recipe *recipe, const char *file, const rf_node *root, const rf_node *image,
-                        rf_problems *problems)
-{
-    recipe->wanted = true;
-    recipe->packages = words_of(image, "packages", file, problems);
-    recipe->enable = words_of(image, "enable", file, problems);
-    recipe->mask = words_of(image, "mask", file, problems);
-    recipe->remove = list_of(image, "remove", pattern_valid, file, problems);
-    recipe->build = list_of(image, "build", argument_valid, file, problems);
-    recipe->artefacts =
-        join(words_of(root, "artefacts", file, problems), words_of(root, "more_artefacts", file, problems));
-    read_file_name(recipe, file, image, problems);
-    const rf_node *build = rf_node_child(image, "build");
-    if (recipe->build[0] && recipe->build[0][0] != '/')
-        rf_problem_at(problems, file, build->line, build->column, "image.build",
-                      "the command is named by its whole path: /usr/lib/richtfest/…");
 }
 
 static int is_name(const struct dirent *entry)
@@ -172,12 +168,11 @@ static void add_recipe(const char *directory, const char *name, struct rf_image_
         return;
     }
     rf_autonode rf_node *root = rf_yaml_read(file, text, size, problems);
-    const rf_node *image = root ? rf_node_child(root, "image") : NULL;
-    if (!image)
+    if (!root || !rf_node_child(root, "image"))
         return;
     struct rf_image_recipe *recipe = rf_array_add(recipes, count, sizeof(*recipe));
-    *recipe = (struct rf_image_recipe){.name = rf_strdup(name), .directory = RF_STEAL(folder)};
-    read_recipe(recipe, file, root, image, problems);
+    *recipe = (struct rf_image_recipe){.name = rf_strdup(name), .directory = RF_STEAL(folder), .wanted = true};
+    rf_image_recipe_read(recipe, &(struct rf_reader){.file = file, .problems = problems, .node = root});
 }
 
 int rf_image_recipes(const char *directory, struct rf_image_recipe **ret_recipes, size_t *ret_count,

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/core/problem.h"
+#include "profiles/yaml/reader.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -18,7 +19,14 @@ struct rf_image_recipe {
     char **build;     /* a command for the chroot, run once when everything is in place; empty: none */
     char **artefacts; /* names in image/data/artefacts.yaml: `artefacts` and `more_artefacts` */
     bool wanted;      /* is built; the others only keep their place in the cache */
+
+    size_t required_artefacts; /* the first entries of `artefacts`; the rest are from `more_artefacts` */
 };
+
+/* Reads and validates `image`, `artefacts` and `more_artefacts`, for the builder and the node alike. Errors are added
+ * to the reader's problems. Absent lists are empty; `file` is NULL if absent or invalid. */
+void rf_image_recipe_read(struct rf_image_recipe *recipe, const struct rf_reader *root);
+void rf_image_recipe_clear(struct rf_image_recipe *recipe);
 
 /* Every recipe below `directory` that has an image, sorted by name. Folders without a recipe.yaml, and recipes without `image`
  * (theirs is fetched by the node), are left out. What is wrong in one is added to `problems`; -1 only where the directory can't

@@ -2,6 +2,7 @@
 /* Of recipe.yaml: the disk image, the machine that it wants, its sizes. */
 #include "base/core/memory.h"
 #include "postinstall/catalog/recipe_read.h"
+#include "profiles/recipe.h"
 
 #include <string.h>
 
@@ -25,28 +26,30 @@ static void read_machine(rf_recipe *recipe, const struct rf_reader *root)
         rf_reader_problem(root, "tpm", "a TPM requires UEFI; set 'firmware: uefi'");
 }
 
+/* At most `max` entries of a NULL-terminated list. */
+static json_t *strings_of(char *const *words, size_t max)
+{
+    json_t *strings = json_array();
+    for (size_t i = 0; i < max && words[i]; i++)
+        json_array_append_new(strings, json_string(words[i]));
+    return strings;
+}
+
 void rf_recipe_read_image(rf_recipe *recipe, const struct rf_reader *root)
 {
-    struct rf_reader at = rf_reader_map(root, "image");
-    RF_READER_KNOWN(&at, "file", "packages", "enable", "mask", "remove", "build", "overlay");
+    RF_CLEANUP(rf_image_recipe_clear) struct rf_image_recipe image = {0};
+    rf_image_recipe_read(&image, root);
+    const bool built = root->node && rf_node_child(root->node, "image");
     const bool fetched = root->node && rf_node_child(root->node, "fetch");
-    if (!at.node && !fetched)
+    if (!built && !fetched)
         rf_reader_problem(root, NULL, "the key 'image' is missing");
-    else if (at.node && fetched)
+    else if (built && fetched)
         rf_reader_problem(root, "fetch", "an image is either built or downloaded; remove 'image' or 'fetch'");
-    else if (at.node)
-        recipe->image = rf_strdup(rf_reader_string(&at, "file", true));
-    recipe->image_packages = rf_reader_strings(&at, "packages");
-    recipe->image_enable = rf_reader_strings(&at, "enable");
-    recipe->image_mask = rf_reader_strings(&at, "mask");
-    recipe->image_remove = rf_reader_strings(&at, "remove");
-    recipe->image_build = rf_reader_argv(&at, "build");
-    recipe->artefacts = rf_reader_strings(root, "artefacts");
-    recipe->more_artefacts = rf_reader_strings(root, "more_artefacts");
-    if (!rf_reader_boolean(&at, "overlay", true))
-        rf_reader_problem(&at, "overlay", "every recipe's image is an overlay; remove this key");
-    if (recipe->image && (strchr(recipe->image, '/') || recipe->image[0] == '.'))
-        rf_reader_problem(&at, "file", "'%s' must be a plain file name", recipe->image);
+    recipe->image = RF_STEAL(image.file);
+    recipe->image_enable = strings_of(image.enable, SIZE_MAX);
+    recipe->image_build = strings_of(image.build, SIZE_MAX);
+    recipe->artefacts = strings_of(image.artefacts, image.required_artefacts);
+    recipe->more_artefacts = strings_of(image.artefacts + image.required_artefacts, SIZE_MAX);
     read_machine(recipe, root);
     recipe->defaults = read_size(root, "defaults");
     recipe->minimums = read_size(root, "minimums");
@@ -60,10 +63,7 @@ void rf_recipe_read_image(rf_recipe *recipe, const struct rf_reader *root)
 void rf_recipe_free_image(rf_recipe *recipe)
 {
     free(recipe->image);
-    json_decref(recipe->image_packages);
     json_decref(recipe->image_enable);
-    json_decref(recipe->image_mask);
-    json_decref(recipe->image_remove);
     json_decref(recipe->image_build);
     json_decref(recipe->artefacts);
     json_decref(recipe->more_artefacts);

@@ -81,11 +81,13 @@ static void mistakes_are_said(void **state)
     add(&self, "b", "image:\n  file: b.qcow2\n  build: [make]\n  packages: [a*]\nartefacts: [../x]\n");
     add(&self, "c", "image:\n  file: same.qcow2\n");
     add(&self, "d", "image:\n  file: same.qcow2\n");
+    add(&self, "e", "image:\n  file: e.qcow2\n  pakages: [x]\n");
     read_all(&self);
+    says(&self, "/e/recipe.yaml:3:3: error: image.pakages: unknown key; did you mean 'packages'?");
     says(&self, "/a/recipe.yaml:2:9: error: image.file: names that begin with 'base-' are reserved for the base image");
-    says(&self, "/b/recipe.yaml:3:10: error: image.build: the command is named by its whole path");
-    says(&self, "/b/recipe.yaml:4:14: error: packages: not a valid name or path");
-    says(&self, "/b/recipe.yaml:5:13: error: artefacts: not a valid name or path");
+    says(&self, "/b/recipe.yaml:3:10: error: image.build: 'make' is not an absolute path");
+    says(&self, "/b/recipe.yaml:4:14: error: image.packages[0]: not a valid name or path");
+    says(&self, "/b/recipe.yaml:5:13: error: artefacts[0]: not a valid name or path");
     says(&self, "d: recipe c uses the same image file name: same.qcow2");
 }
 

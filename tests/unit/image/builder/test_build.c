@@ -180,8 +180,8 @@ static void wrong_recipes_are_said(void **state)
     assert_int_equal(new_build(&self, &options, &build, &error), -1);
     rf_autofree char *said = rf_error_text(error);
     rf_error_free(error);
-    static const char *const parts[] = {"bad/recipe.yaml:3:14: error: packages: not a valid name or path",
-                                        "bad/recipe.yaml:4:11: error: enable: a list is wanted here",
+    static const char *const parts[] = {"bad/recipe.yaml:3:14: error: image.packages[0]: not a valid name or path",
+                                        "bad/recipe.yaml:4:11: error: image.enable: a list is expected here",
                                         "error: image.file: expected a plain file name"};
     for (size_t i = 0; i < RF_COUNT(parts); i++)
         if (!strstr(said, parts[i]))

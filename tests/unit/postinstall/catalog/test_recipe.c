@@ -94,8 +94,10 @@ static void mistakes_are_said_with_their_place(void **state)
     assert_says("recipe: 1\ndefaults: 5\n",
                 "recipe.yaml:2:11: error: defaults: a mapping (key: value) is expected here");
     assert_says("recipe: 1\ndefaults: {memory: 5}\n", "recipe.yaml:2:20: error: defaults.memory: ");
-    assert_says("recipe: 1\nimage: {file: ../x}\n",
-                "recipe.yaml:2:15: error: image.file: '../x' must be a plain file name");
+    assert_says("recipe: 1\nimage: {file: ../x}\n", "recipe.yaml:2:15: error: image.file: expected a plain file name");
+    /* The builder's rules apply here too. */
+    assert_says("recipe: 1\nimage: {file: base-x.qcow2}\n", "image.file: names that begin with 'base-' are reserved");
+    assert_says("recipe: 1\nimage: {file: x, packages: [--force]}\n", "image.packages[0]: not a valid name or path");
     assert_says("recipe: 1\nsettings: {a: {type: colour, title: t}}\n",
                 "recipe.yaml:2:22: error: settings.a.type: unknown type 'colour'; valid types: boolean, email, ");
     assert_says("recipe: 1\nsecrets: {a: {title: t, length: 4}}\n",
