@@ -137,13 +137,16 @@ static int transfer(struct work *work, const char *url, rf_error **err)
                                    .deadline = work->deadline,
                                    .floor = FLOOR,
                                    .floor_seconds = FLOOR_SECONDS,
-                                   .attempts = ATTEMPTS,
+                                   .attempts = work->download->attempts ? work->download->attempts : ATTEMPTS,
                                    .pause_max = work->download->pause_max,
                                    .resume = true,
                                    .progress = tell,
                                    .data = work->env};
-    if (rf_fetch_file(&fetch, work->fd, work->fault, err) < 0)
+    if (rf_fetch_file(&fetch, work->fd, work->fault, err) < 0) {
+        if (work->download->unreachable && rf_error_code(*err) == RF_FAILED)
+            work->download->unreachable(work->download->data, url);
         return -1;
+    }
     return fsync(work->fd) < 0 ? fail_writing(work, err) : 0;
 }
 

@@ -16,6 +16,10 @@ struct rf_download {
     unsigned pause_max;      /* seconds between attempts, at most; 0: 16 */
     unsigned seconds;        /* for all of it, the wait for somebody else's transfer too; 0: twelve hours */
     uint64_t heavy;          /* bytes from which on wrong content is not fetched again for a day; 0: 16 MiB */
+    unsigned attempts;       /* per URL; 0: three */
+    /* Called for a URL whose attempts all failed with a transient error; may be NULL. */
+    void (*unreachable)(void *data, const char *url);
+    void *data;
 };
 
 /*

@@ -4,15 +4,18 @@
 #include "base/core/digest.h"
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/http/download.h"
 #include "base/http/fetch.h"
+#include "base/http/signature_fetch.h"
 #include "base/tools/signature.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/stat.h>
 
 /* Two: a build without network waits for each publisher once. */
-enum { ATTEMPTS = 2, PAUSE_MAX = 4, TRANSFER_SECONDS = 3600, SIGNATURE_MAX = 64 << 10 };
+enum { ATTEMPTS = 2, PAUSE_MAX = 4, TRANSFER_SECONDS = 3600 };
 
 void rf_artefact_store_clear(struct rf_artefact_store *store)
 {
@@ -86,45 +89,26 @@ static char *host_of(const char *url)
     return strndup(url, host ? (size_t)(host + 3 - url) + strcspn(host + 3, "/?#") : strlen(url));
 }
 
-static bool is_dead(const struct rf_artefact_store *store, const char *host)
+/* Unreachable hosts are remembered, so that a build without network does not wait once for each file. */
+static void mark_dead(void *data, const char *url)
 {
+    struct rf_artefact_store *store = data;
+    *(char **)rf_array_add(&store->dead, &store->dead_count, sizeof(char *)) = host_of(url);
+}
+
+static int refuse_dead(const struct rf_artefact_store *store, const char *url, rf_error **err)
+{
+    rf_autofree char *host = host_of(url), *shown = rf_url_host(url);
     for (size_t i = 0; i < store->dead_count; i++)
         if (strcmp(store->dead[i], host) == 0)
-            return true;
-    return false;
+            return rf_fail(err, RF_FAILED, "%s is unreachable", shown);
+    return 0;
 }
 
 static void tell(void *data, uint64_t done, uint64_t total)
 {
     if (done)
         rf_step_progress(data, done, total, "bytes");
-}
-
-/* Into `path`. A host that can't be reached is remembered, so that a machine without network does not wait once for each file. */
-static int download(struct rf_artefact_store *store, const char *url, uint64_t max, const char *path,
-                    struct rf_step_env *env, rf_error **err)
-{
-    rf_autofree char *host = host_of(url);
-    if (is_dead(store, host))
-        return rf_fail(err, RF_FAILED, "%s is unreachable", host);
-    rf_autofd int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    if (fd < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", path);
-    const struct rf_fetch fetch = {.url = url,
-                                   .max = max,
-                                   .seconds = TRANSFER_SECONDS,
-                                   .attempts = ATTEMPTS,
-                                   .pause_max = PAUSE_MAX,
-                                   .progress = tell,
-                                   .data = env};
-    rf_autoerror rf_error *error = NULL;
-    if (rf_fetch_file(&fetch, fd, NULL, &error) < 0) {
-        if (rf_error_code(error) == RF_FAILED)
-            *(char **)rf_array_add(&store->dead, &store->dead_count, sizeof(char *)) = RF_STEAL(host);
-        rf_autofree char *why = rf_error_text(error);
-        return rf_fail(err, RF_FAILED, "%s", why);
-    }
-    return fsync(fd) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", path) : 0;
 }
 
 /* The right bytes, or what is wrong with them. Without a checksum in the manifest: any, and which. */
@@ -180,12 +164,54 @@ static bool take_by_hand(struct attempt *attempt)
     return false;
 }
 
+static int download_pinned(struct attempt *attempt, const char *url, rf_error **err)
+{
+    const char *const urls[] = {url, NULL};
+    const struct rf_download download = {.urls = urls,
+                                         .sha256 = attempt->artefact->sha256,
+                                         .path = attempt->file,
+                                         .max = attempt->artefact->size,
+                                         .pause_max = PAUSE_MAX,
+                                         .seconds = ATTEMPTS * TRANSFER_SECONDS,
+                                         .attempts = ATTEMPTS,
+                                         .unreachable = mark_dead,
+                                         .data = attempt->store};
+    if (rf_download(&download, attempt->env, NULL, err) < 0)
+        return -1;
+    snprintf(attempt->sha256, sizeof(attempt->sha256), "%s", download.sha256);
+    if (chmod(attempt->file, 0644) < 0) /* like every other file in the cache */
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot set the permissions of %s", attempt->file);
+    return 0;
+}
+
+/* Never resumed: without a checksum, nothing would reveal that the parts are from different files. */
+static int download_unpinned(struct attempt *attempt, const char *url, rf_error **err)
+{
+    rf_autofd int fd = open(attempt->file, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+    if (fd < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", attempt->file);
+    const struct rf_fetch fetch = {.url = url,
+                                   .max = attempt->artefact->size,
+                                   .seconds = TRANSFER_SECONDS,
+                                   .attempts = ATTEMPTS,
+                                   .pause_max = PAUSE_MAX,
+                                   .progress = tell,
+                                   .data = attempt->env};
+    if (rf_fetch_file(&fetch, fd, NULL, err) < 0) {
+        if (rf_error_code(*err) == RF_FAILED)
+            mark_dead(attempt->store, url);
+        return -1;
+    }
+    if (fsync(fd) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", attempt->file);
+    return rf_sha256_file(attempt->file, attempt->sha256, NULL, NULL, err);
+}
+
 static bool take_url(struct attempt *attempt, const char *url)
 {
-    rf_autofree char *shown = rf_url_public(url);
     rf_error *error = NULL;
-    if (download(attempt->store, url, attempt->artefact->size, attempt->file, attempt->env, &error) == 0 &&
-        check_sum(attempt->artefact, attempt->file, shown, attempt->sha256, &error) == 0)
+    if (refuse_dead(attempt->store, url, &error) == 0 &&
+        (attempt->artefact->sha256 ? download_pinned : download_unpinned)(attempt, url, &error) == 0)
         return true;
     note_failure(attempt, error);
     return false;
@@ -241,11 +267,17 @@ static int check_new_signature(struct attempt *attempt, char **ret_why, rf_error
     const struct rf_artefact *artefact = attempt->artefact;
     if (!artefact->signature_key)
         return 0;
-    if (!rf_exists(attempt->signature) &&
-        download(attempt->store, artefact->signature_url, SIGNATURE_MAX, attempt->signature, attempt->env, NULL) < 0)
-        unlink(attempt->signature);
-    return check_signature(attempt->env->runner, attempt->store, artefact, attempt->signature, attempt->file, ret_why,
-                           err);
+    rf_autoerror rf_error *error = NULL;
+    const char *url = artefact->signature_url;
+    if (!rf_exists(attempt->signature) && refuse_dead(attempt->store, url, &error) == 0 &&
+        rf_signature_fetch(url, attempt->signature, ATTEMPTS, &error) < 0 && rf_error_code(error) == RF_FAILED)
+        mark_dead(attempt->store, url);
+    const int good = check_signature(attempt->env->runner, attempt->store, artefact, attempt->signature, attempt->file,
+                                     ret_why, err);
+    rf_autofree char *cause = rf_error_text(error);
+    if (good == 0 && cause)
+        rf_append(ret_why, "; %s", cause);
+    return good;
 }
 
 static int fill(struct attempt *attempt, bool *ret_signed, rf_error **err)

@@ -6,7 +6,7 @@
 #include "base/core/paths.h"
 #include "base/core/units.h"
 #include "base/http/download.h"
-#include "base/http/fetch.h"
+#include "base/http/signature_fetch.h"
 #include "base/tools/signature.h"
 #include "postinstall/guest/artefact.h"
 #include "postinstall/guest/artefact_file.h"
@@ -20,7 +20,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { PAUSE_MAX = 4, MIRRORS_MAX = 16, FILES_MAX = 64, SIGNATURE_MAX = 64 << 10, SIGNATURE_SECONDS = 60 };
+enum { PAUSE_MAX = 4, MIRRORS_MAX = 16, FILES_MAX = 64 };
 
 #define SIZE_DEFAULT (UINT64_C(512) * RF_MIB) /* as image/cache/artefact.c */
 #define LIST "manifest.json"
@@ -107,29 +107,6 @@ static bool by_hand(const struct bringing *self)
     return strcmp(fetched, self->path) != 0;
 }
 
-/* Armoured (RFC 9580, 6.2), or a packet: its first bit is set (4.2). A captive portal answers with a page of its own. */
-static bool is_signature(const char *body, size_t size)
-{
-    return size > 0 && ((body[0] & 0x80) || strstr(body, "-----BEGIN PGP SIGNATURE-----"));
-}
-
-/* To a name of its own, and anew for each check: what came once may be no signature, or an old one. *ret_why says why there is none. */
-static void fetch_signature(const char *url, const char *to, char **ret_why)
-{
-    const struct rf_fetch fetch = {
-        .url = url, .max = SIGNATURE_MAX, .seconds = SIGNATURE_SECONDS, .attempts = 1, .pause_max = 1};
-    rf_autofree char *body = NULL, *shown = rf_url_public(url);
-    rf_autoerror rf_error *error = NULL;
-    size_t size = 0;
-    unlink(to);
-    if (rf_fetch(&fetch, &body, &size, &error) < 0)
-        *ret_why = rf_error_text(error);
-    else if (!is_signature(body, size))
-        *ret_why = rf_format("the response from %s is not a signature", shown);
-    else if (rf_write_file(to, body, size, 0600, &error) < 0)
-        *ret_why = rf_error_text(error);
-}
-
 /* What was fetched and is not used must not look like something that is at hand. A person's file stays. */
 static int refuse(struct bringing *self)
 {
@@ -169,7 +146,9 @@ static int check_signature(struct bringing *self, rf_error **err)
         return 0;
     if (by_hand(self) && rf_exists(beside))
         return check_with(self, beside, fingerprint, NULL, err);
-    fetch_signature(url, ours, &absent);
+    rf_autoerror rf_error *error = NULL;
+    if (rf_signature_fetch(url, ours, 1, &error) < 0)
+        absent = rf_error_text(error);
     const int result = check_with(self, ours, fingerprint, absent, err);
     unlink(ours);
     return result;

@@ -46,8 +46,8 @@ class Desk:
     def state(self):
         return json.loads(self.run("list", "--json").stdout)[0]["state"]
 
-    def serve(self):
-        handler = functools.partial(Quiet, directory=self.mirror)
+    def serve(self, kind=Quiet):
+        handler = functools.partial(kind, directory=self.mirror)
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
         threading.Thread(target=server.serve_forever, daemon=True).start()
         return f"http://127.0.0.1:{server.server_address[1]}"
@@ -141,6 +141,41 @@ def test_an_unchecked_signature_is_said(desk):
     (desk.folder / "app-1.0.tar.gz").write_bytes(CONTENT)
     done = desk.run("fetch")
     assert done.returncode == 0 and "the signature of app-1.0.tar.gz was not checked (the key file " in done.stdout
+
+
+def test_a_captive_portal_page_is_not_taken_for_a_signature(desk, signers):
+    publisher, _ = signers
+    (desk.data / "keys").mkdir()
+    (desk.data / f"keys/{publisher.fingerprint}.asc").write_text(publisher.gpg("--armor", "--export").stdout)
+    (desk.folder / "app-1.0.tar.gz").write_bytes(CONTENT)
+    (desk.mirror / "app.asc").write_text("<html>Please log in</html>")
+    url = f"{desk.serve()}/app.asc"
+    desk.manifest.write_text(desk.manifest.read_text() + f"    signature: {{url: {url}, key: {publisher.fingerprint}}}\n")
+    done = desk.run("fetch")
+    assert done.returncode == 0 and f"{url} is not a signature" in done.stdout, done.stdout
+    assert "the signature was not checked" in desk.run("verify").stdout
+
+
+def test_an_interrupted_download_is_resumed(desk):
+    half, ranges = len(CONTENT) // 2, []
+
+    class Interrupting(Quiet):
+        """Sends only the first half, unless asked for the rest."""
+
+        def do_GET(self):
+            wanted = self.headers["Range"]
+            ranges.append(wanted)
+            self.send_response(206 if wanted else 200)
+            self.send_header("Content-Length", str(len(CONTENT) - half if wanted else len(CONTENT)))
+            if wanted:
+                self.send_header("Content-Range", f"bytes {half}-{len(CONTENT) - 1}/{len(CONTENT)}")
+            self.end_headers()
+            self.wfile.write(CONTENT[half:] if wanted else CONTENT[:half])
+
+    done = desk.run("fetch", "--artefact-mirror", desk.serve(Interrupting))
+    assert done.returncode == 0 and ranges == [None, f"bytes={half}-"], done.stdout
+    path = pathlib.Path(json.loads(desk.run("list", "--json").stdout)[0]["path"])
+    assert path.read_bytes() == CONTENT and path.stat().st_mode & 0o777 == 0o644
 
 
 def test_one_that_is_absent(desk):

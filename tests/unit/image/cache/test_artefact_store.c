@@ -128,7 +128,7 @@ static void a_dead_host_is_asked_once(void **state)
     assert_int_equal(self.store.dead_count, 1);
     self.artefact.url = (char *)"http://127.0.0.1:1/other.tar.gz";
     assert_int_equal(fetch(&self, &error), -1);
-    assert_error(error, "http://127.0.0.1:1 is unreachable");
+    assert_error(error, "127.0.0.1:1 is unreachable");
 }
 
 static void without_a_checksum_nothing_is_fetched(void **state)

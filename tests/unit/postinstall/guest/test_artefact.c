@@ -246,8 +246,7 @@ static void a_portals_page_is_no_signature(void **state)
     sign(&desk, &fake);
     assert_int_equal(apply(&desk, &error), 0);
     rf_autofree char *events = fixture_read(&desk.fixture, "/events.jsonl");
-    assert_non_null(
-        strstr(events, "box: the signature of app-1.0.tar.gz was not checked (the response from http://127.0.0.1:"));
+    assert_non_null(strstr(events, "box: the signature of app-1.0.tar.gz was not checked (http://127.0.0.1:"));
     assert_non_null(strstr(events, "/app.asc is not a signature); its checksum matches"));
     rf_autofree char *drive = rf_guest_artefacts_path(desk.guest);
     assert_int_equal(unlink(drive), 0);
