@@ -14,7 +14,7 @@ PAGE = (TOP / "docs/how-to/replace-hardware.md").read_text()
 
 def test_a_node_without_host_keys_has_nothing_to_export(node):
     done = node("state", "export")
-    assert done.returncode == 3 and done.stdout == "" and "ssh_host_ed25519_key is not there" in done.stderr
+    assert done.returncode == 3 and done.stdout == "" and "ssh_host_ed25519_key is missing" in done.stderr
 
 
 def lock(node):

@@ -103,7 +103,7 @@ def check_every_disk_boots(node):
                           "umount /run/lab-esp\n")
     node.sudo(f"dd if=/dev/urandom of={disk} bs=1 count=16 seek=200 conv=notrunc,fsync")
     code, disks = verify_boot(node)
-    assert code == 3 and disks[1]["wrong"] == ["/EFI/BOOT/BOOTX64.EFI is not there"], disks
+    assert code == 3 and disks[1]["wrong"] == ["/EFI/BOOT/BOOTX64.EFI is missing"], disks
     assert len(disks[2]["wrong"]) == 1 and disks[2]["wrong"][0].startswith("GRUB for BIOS"), disks
     after_packages(node)
     code, disks = verify_boot(node)
