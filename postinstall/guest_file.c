@@ -14,6 +14,7 @@
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/domain_xml.h"
 #include "postinstall/libvirt/libvirt.h"
+#include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/libvirt/xml.h"
@@ -99,7 +100,7 @@ static json_t *describe(const rf_node_model *model, virDomainPtr domain)
     rf_autofree char *lan = guest && guest->bridge ? rf_format("%s %s", guest->bridge->name, fixed) : NULL;
     int autostart = 0, snapshots = virDomainSnapshotNum(domain, 0);
     virDomainGetInfo(domain, &info);
-    if (path)
+    if (path && !rf_domain_migrating(domain))
         virDomainGetBlockInfo(domain, path, &disk, 0);
     virDomainGetAutostart(domain, &autostart);
     return json_pack("{s:s,s:s*,s:s,s:i,s:I,s:I,s:s*,s:s*,s:s*,s:i,s:b,s:b,s:b}", "name", name, "recipe", recipe,

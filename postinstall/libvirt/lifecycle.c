@@ -49,6 +49,13 @@ int rf_domain_status(rf_libvirt *libvirt, const char *name, struct rf_domain_sta
     return 0;
 }
 
+bool rf_domain_migrating(virDomainPtr domain)
+{
+    int state, reason;
+    return virDomainGetState(domain, &state, &reason, 0) == 0 && state == VIR_DOMAIN_PAUSED &&
+           reason == VIR_DOMAIN_PAUSED_MIGRATION;
+}
+
 int rf_domain_memory(rf_libvirt *libvirt, const char *name, bool live, uint64_t *ret_bytes, rf_error **err)
 {
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);

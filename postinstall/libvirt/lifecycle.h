@@ -25,6 +25,9 @@ virDomainPtr rf_domain_require(rf_libvirt *libvirt, const char *name, rf_error *
 /* All fields are false for a domain that does not exist. */
 int rf_domain_status(rf_libvirt *libvirt, const char *name, struct rf_domain_status *ret_status, rf_error **err);
 
+/* Whether the domain is paused for a migration. On the target, a query of its disks would then block for 30 s. */
+bool rf_domain_migrating(virDomainPtr domain);
+
 /* The domain's memory in bytes: now (`live`) or at its next start. */
 int rf_domain_memory(rf_libvirt *libvirt, const char *name, bool live, uint64_t *ret_bytes, rf_error **err);
 

@@ -195,7 +195,7 @@ def test_the_host_undoes_the_move_of_a_caller_that_is_gone(pair):
     move = begin_slow_move(target, target)
     pair.sync()  # leaves a move in progress alone
     assert "move" in source.bundle()["guests"]["box"] and move.poll() is None
-    send(move, signal.SIGINT)
+    send(move, signal.SIGKILL)
     move.communicate()
     wait_for(lambda: source.files("box") == ["box.qcow2"], "the end of the move")
     assert_runs_on(pair, source, boots=1)
