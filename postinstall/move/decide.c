@@ -48,7 +48,7 @@ int rf_move_choose(const struct rf_move_request *request, const struct rf_move_s
     if (subject->tpm)
         return rf_fail(err, RF_BAD_MACHINE, "%s has a TPM, whose state cannot leave this node", name);
     if (!subject->settled)
-        return rf_fail(err, RF_BAD_MACHINE, "%s is still being provisioned; wait until 'richtfest apply' has finished",
+        return rf_fail(err, RF_BAD_MACHINE, "%s is still being provisioned; wait until the current run has finished",
                        name);
     if (subject->active && !subject->running)
         return rf_fail(err, RF_BAD_MACHINE, "%s is paused; resume it or shut it down first", name);
