@@ -8,6 +8,7 @@ Unit tests (cmocka) report in TAP; the others use pytest. A unit test that is no
 that lacks QEMU, firmware or the ISO is skipped with its reason.
 """
 import concurrent.futures
+import io
 import os
 import pathlib
 import re
@@ -64,17 +65,30 @@ def unit_program(program, out):
     return counts
 
 
+def unit_source(source):
+    """Runs the source's program; returns its counts and what to print. One that is missing or outdated fails."""
+    program = BUILD / source.relative_to(TOP).with_suffix("")
+    counts, out, started = Counts(), io.StringIO(), time.monotonic()
+    if program.exists() and program.stat().st_mtime >= source.stat().st_mtime:
+        counts = unit_program(program, out)
+    else:
+        counts.failed.append(f"{program.name}: not built (make unit-build)")
+    print(f"  {program.parent.name}/{program.name}: {counts.passed} passed, {len(counts.failed)} failed "
+          f"({time.monotonic() - started:.1f} s)", file=out)
+    return counts, out.getvalue()
+
+
 def unit(out):
-    """The program of every source below tests/unit; one that is not built, or older than its source, is a failure."""
-    counts = Counts()
-    for source in sorted((TOP / "tests/unit").rglob("test_*.c")):
-        program = BUILD / source.relative_to(TOP).with_suffix("")
-        if not program.exists() or program.stat().st_mtime < source.stat().st_mtime:
-            counts.failed.append(f"{program.name}: not built (make unit-build)")
-            continue
-        one = unit_program(program, out)
-        print(f"  {program.parent.name}/{program.name}: {one.passed} passed, {len(one.failed)} failed", file=out, flush=True)
-        counts.add(one)
+    """Runs the program of every source below tests/unit, in two queues. All users of loop devices share one."""
+    counts, runs = Counts(), []
+    with concurrent.futures.ThreadPoolExecutor(1) as disks, concurrent.futures.ThreadPoolExecutor(1) as others:
+        for source in sorted((TOP / "tests/unit").rglob("test_*.c")):
+            folder = source.relative_to(TOP / "tests/unit").parts[0]
+            runs.append((disks if folder in ("raid", "installer") else others).submit(unit_source, source))
+        for run in runs:
+            one, text = run.result()
+            print(text, end="", file=out, flush=True)
+            counts.add(one)
     if counts.passed == 0:
         counts.failed.append("unit: no test ran")
     return counts
