@@ -95,7 +95,8 @@ class Host:
 
     def argv(self, *argv: str) -> list[str]:
         pid = self.process.pid
-        return ["nsenter", f"--target={pid}", "--net", "--mount", "--uts", f"--pid=/proc/{pid}/ns/pid_for_children", *argv]
+        return ["nsenter", f"--target={pid}", "--net", "--mount", "--uts", f"--pid=/proc/{pid}/ns/pid_for_children",
+                *argv]
 
     def run(self, *argv: str, code: int | None = 0, stdin: str = "",
             env: dict[str, str] | None = None) -> subprocess.CompletedProcess[str]:
@@ -114,7 +115,8 @@ class Node(Host):
         self.id = f"n{number}"
         self.path(f"{STATE}/profile.yaml").write_text(profile)
         port = f"p{self.process.pid}"
-        site.switch.run("sh", "-ec", f"ip link add {port} type veth peer name e{port}; ip link set {port} master lan up")
+        site.switch.run("sh", "-ec", f"ip link add {port} type veth peer name e{port};"
+                        f"ip link set {port} master lan up")
         subprocess.run(["nsenter", f"--target={site.switch.process.pid}", "--net", "ip", "link", "set", f"e{port}",
                         "netns", str(self.process.pid), "name", "eth0"], check=True, env={"PATH": PATH})
         self.run("sh", "-ec", f"ip link set eth0 address 02:00:00:00:00:{number:02x} up;"
@@ -184,7 +186,8 @@ class Site:
         for name, text in (("systemctl", SYSTEMCTL % start.removeprefix("ExecStart=")), ("modprobe", "#!/bin/sh\n")):
             (self.tools / name).write_text(text)
             (self.tools / name).chmod(0o755)
-        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "", "-f", self.directory / "key"], check=True)
+        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "", "-f", self.directory / "key"],
+                       check=True)
         self.key = (self.directory / "key.pub").read_text().strip()
         self.switch = Host(self.tools)
         self.hosts: list[Host] = [self.switch]

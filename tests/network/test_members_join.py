@@ -169,7 +169,8 @@ def test_simultaneous_joins(site):
     n2, twin, n3 = (site.install(number, site.profile(name, 3)) for number, name in ((2, 2), (4, 2), (3, 3)))
     second, third = n1.ticket("n2"), n1.ticket("n3")
     with ThreadPoolExecutor() as pool:
-        said = list(pool.map(lambda node, ticket: node.join(ticket, code=None), (n2, twin, n3), (second, second, third)))
+        said = list(pool.map(lambda node, ticket: node.join(ticket, code=None),
+                             (n2, twin, n3), (second, second, third)))
     assert "n3 has joined" in said[2]
     assert sorted(("has joined" in text, "already used" in text) for text in said[:2]) == [(False, True), (True, False)]
     members = n1.bundle()["members"]
