@@ -113,7 +113,7 @@ char *rf_witness_script(const rf_profile *profile, const rf_cluster *cluster)
     rf_append(&text, "    remove_old_tunnels \"$@\"\n"
                      "    systemctl enable --quiet --now \"$@\"\n"
                      "    sync\n"
-                     "    echo 'The witness is running. Register its key once: richtfest cluster witness --key KEY'\n"
+                     "    echo 'The witness is running. Its public key, for richtfest cluster witness --key:'\n"
                      "}\n\n"
                      "main </dev/null >&2\n"
                      "wg pubkey <" KEY "\n");

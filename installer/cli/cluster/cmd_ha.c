@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest ha promote, and the commands that DRBD and Pacemaker's agents call. */
+#include "base/core/memory.h"
+#include "installer/cli/subcommand.h"
+#include "installer/engine/on_node.h"
+#include "postinstall/ha/agent.h"
+#include "postinstall/ha/disable.h"
+#include "postinstall/ha/drbd.h"
+#include "postinstall/ha/fence.h"
+#include "postinstall/ha/follow.h"
+
+enum { OCF_SUCCESS = 0, OCF_ERR_GENERIC = 1, OCF_NOT_RUNNING = 7 };
+
+static bool read_minor(const char *text, unsigned *ret_minor)
+{
+    char *end;
+    const unsigned long minor = strtoul(text, &end, 10);
+    *ret_minor = (unsigned)minor;
+    return *text && !*end && minor < RF_DRBD_MINORS;
+}
+
+static bool read_fence(const struct rf_subcommand *self, int argc, char **argv, struct rf_fence *ret_fence)
+{
+    if (argc == 6) {
+        *ret_fence = (struct rf_fence){.guest = argv[1], .volume = argv[2], .self = argv[4], .peer = argv[5]};
+        if (read_minor(argv[3], &ret_fence->minor))
+            return true;
+    }
+    rf_say_usage(self, "expected five arguments, the third a DRBD minor number");
+    return false;
+}
+
+static int fence(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct rf_fence request;
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    return read_fence(self, argc, argv, &request) ? (int)rf_fence_peer(runner, &request) : RF_USAGE;
+}
+
+const struct rf_subcommand rf_cmd_ha_fence = {
+    .name = "ha fence",
+    .usage = "GUEST VOLUME MINOR NODE PEER",
+    .summary = "keep a disconnected replica from being promoted (DRBD's fence-peer handler)",
+    .hidden = true,
+    .run = fence,
+};
+
+static int unfence(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct rf_fence request;
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_error *error = NULL;
+    if (!read_fence(self, argc, argv, &request))
+        return RF_USAGE;
+    return rf_unfence_peer(runner, &request, &error) < 0 ? rf_say_error(error) : RF_OK;
+}
+
+const struct rf_subcommand rf_cmd_ha_unfence = {
+    .name = "ha unfence",
+    .usage = "GUEST VOLUME MINOR NODE PEER",
+    .summary = "let a resynchronized replica be promoted again (DRBD's unfence-peer handler)",
+    .hidden = true,
+    .run = unfence,
+};
+
+/* Pacemaker shows a line with this prefix as the reason of a failure. */
+static int ocf_result(int outcome, const rf_error *error)
+{
+    rf_autofree char *text = rf_error_text(error);
+    if (outcome < 0)
+        fprintf(stderr, "ocf-exit-reason:%s\n", text);
+    return outcome < 0 ? OCF_ERR_GENERIC : OCF_SUCCESS;
+}
+
+static int agent(const struct rf_subcommand *self, int argc, char **argv)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autoerror rf_error *error = NULL;
+    unsigned minor;
+    if (argc != 4 || !read_minor(argv[3], &minor))
+        return rf_say_usage(self, "expected an action, a guest and a DRBD minor number");
+    const bool start = rf_ha_same(argv[1], "start");
+    if (rf_ha_same(argv[1], "monitor"))
+        return rf_agent_running(argv[2]) ? OCF_SUCCESS : OCF_NOT_RUNNING;
+    if (!start && !rf_ha_same(argv[1], "stop"))
+        return rf_say_usage(self, "unknown action %s", argv[1]);
+    const int outcome = start ? rf_agent_start(runner, argv[2], minor, &error) : rf_agent_stop(argv[2], &error);
+    return ocf_result(outcome, error);
+}
+
+const struct rf_subcommand rf_cmd_ha_agent = {
+    .name = "ha agent",
+    .usage = "start|stop|monitor GUEST MINOR",
+    .summary = "run an action of the resource agent ocf:richtfest:guest",
+    .hidden = true,
+    .run = agent,
+};
+
+static int follow(const struct rf_subcommand *self, int argc, char **argv)
+{
+    if (!rf_read_options_only(self, argc, argv, NULL))
+        return RF_USAGE;
+    rf_autoonnode struct rf_on_node node = {0};
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    struct rf_step_env env = {.runner = runner};
+    rf_error *error = NULL;
+    if (rf_on_node_open_partly(&node, &error) < 0 || rf_ha_follow(node.model, &env, &error) < 0)
+        return rf_say_error(error);
+    return RF_OK;
+}
+
+const struct rf_subcommand rf_cmd_ha_follow = {
+    .name = "ha follow",
+    .usage = "",
+    .summary = "record in the cluster's bundle what Pacemaker has started on this node",
+    .hidden = true,
+    .run = follow,
+};
+
+struct promote_options {
+    bool confirmed;
+};
+
+static const struct rf_option promote_known[] = {
+    RF_OPTION_FLAG(struct promote_options, confirmed, "accept-data-loss",
+                   "confirm that writes which only the other node has are lost"),
+    {0}};
+
+static int promote(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct promote_options options = {0};
+    char **words;
+    const int count = rf_read_options(self, argc, argv, &options, &words);
+    if (count < 0)
+        return RF_USAGE;
+    if (count != 1 || !options.confirmed)
+        return rf_say_usage(self, "name one guest, and confirm with --accept-data-loss");
+    rf_autoonnode struct rf_on_node node = {0};
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_error *error = NULL;
+    if (rf_on_node_open(&node, &error) < 0 || rf_ha_promote(node.model, runner, words[0], &error) < 0)
+        return rf_say_error(error);
+    printf("Pacemaker now starts %s on this node.\n", words[0]);
+    return RF_OK;
+}
+
+const struct rf_subcommand rf_cmd_ha_promote = {
+    .name = "ha promote",
+    .usage = "GUEST --accept-data-loss",
+    .summary = "on the node: start a highly available guest from a replica that may be stale",
+    .options = promote_known,
+    .help = "Use this only if the other node is lost for good, and rebuild that node before it joins again.\n",
+    .run = promote,
+};

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/ha/agent.h"
+
+#include "base/core/memory.h"
+#include "base/core/units.h"
+#include "postinstall/ha/cib.h"
+#include "postinstall/ha/drbd.h"
+#include "postinstall/libvirt/definition.h"
+#include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/replicated.h"
+
+#include <signal.h>
+
+enum { LIBVIRT_SECONDS = 60, KILL_SECONDS = 30 };
+
+int rf_agent_define(rf_libvirt *libvirt, const char *name, rf_error **err)
+{
+    struct rf_domain_status status;
+    if (rf_domain_status(libvirt, name, &status, err) < 0)
+        return -1;
+    return status.defined ? 0 : rf_definition_restore(libvirt, "", name, err);
+}
+
+int rf_agent_start(rf_runner *runner, const char *name, unsigned minor, rf_error **err)
+{
+    rf_autolibvirt rf_libvirt *libvirt = rf_libvirt_new(RF_LIBVIRT_URI, LIBVIRT_SECONDS);
+    rf_autofree char *device = rf_format("/dev/drbd%u", minor);
+    rf_autolock struct rf_lock lock = {0};
+    if (rf_ha_lock("domain", name, &lock, err) < 0)
+        return -1;
+    if (rf_domain_process(name))
+        return 0;
+    const struct rf_drbd_state state = rf_drbd_state(minor);
+    if (!rf_drbd_primary(&state) || rf_drbd_peer_primary(&state))
+        return rf_fail(err, RF_FAILED, "guest %s is not started: %s is not primary on this node alone", name, device);
+    if (rf_agent_define(libvirt, name, err) < 0 || rf_domain_set_disk(libvirt, name, device, err) < 0 ||
+        rf_domain_start(libvirt, name, err) < 0)
+        return -1;
+    /* If this fails, the next `cluster sync` records the placement. */
+    rf_run_argv(runner, RF_ARGV("systemd-run", "--quiet", "--collect", "--no-block", "richtfest", "ha", "follow"),
+                NULL);
+    return 0;
+}
+
+int rf_agent_stop(const char *name, rf_error **err)
+{
+    rf_autolibvirt rf_libvirt *libvirt = rf_libvirt_new(RF_LIBVIRT_URI, KILL_SECONDS);
+    struct rf_domain_status status;
+    if (!rf_domain_process(name))
+        return 0;
+    if (rf_domain_status(libvirt, name, &status, NULL) == 0) {
+        if (status.running)
+            rf_domain_shut_down(libvirt, name, RF_HA_SHUTDOWN_SECONDS, NULL);
+        rf_domain_kill(libvirt, name, NULL);
+    }
+    const double deadline = rf_now() + KILL_SECONDS;
+    do {
+        const pid_t qemu = rf_domain_process(name);
+        if (!qemu)
+            return 0;
+        kill(qemu, SIGKILL);
+    } while (rf_ha_pause(deadline));
+    return rf_fail(err, RF_FAILED, "the QEMU process of guest %s does not end", name);
+}
+
+bool rf_agent_running(const char *name)
+{
+    rf_autolock struct rf_lock lock = {0};
+    return rf_ha_try_lock("hold", name, &lock, NULL) == 0 || rf_domain_process(name);
+}
+
+int rf_agent_hold(const char *name, struct rf_lock *ret_lock, rf_error **err)
+{
+    return rf_ha_lock("hold", name, ret_lock, err);
+}

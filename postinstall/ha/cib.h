@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * Pacemaker's configuration (the CIB), as fragments that are merged into it. The leader maintains the base, and each
+ * guest's host the objects of that guest, whose ids all contain the name of its volume. Everything here is pure.
+ */
+#pragma once
+
+#include "postinstall/libvirt/xml.h"
+#include "postinstall/model/replica.h"
+
+#define RF_CIB_FRONT "front"
+#define RF_CIB_GUEST "guest-%s" /* with the volume */
+#define RF_CIB_DRBD "drbd-%s"
+#define RF_CIB_DISK "disk-%s"   /* the promotable clone of RF_CIB_DRBD */
+#define RF_CIB_FENCE "fence-%s" /* the constraint that keeps a stale replica from being promoted */
+#define RF_CIB_PIN "pin-%s"     /* the same while a move ends */
+
+#define RF_HA_SHUTDOWN_SECONDS 120 /* until a guest that ignores the power button is powered off */
+
+/* Fencing, defaults and the front role. The caller frees each document. */
+xmlDoc *rf_cib_base(const rf_cluster *cluster);
+
+/* A guest, its disk and their constraints. */
+xmlDoc *rf_cib_guest(const struct rf_replica *replica);
+
+/* What changes for a live move: two primaries, and the guest is not managed. */
+xmlDoc *rf_cib_move(const char *volume, bool two_primaries, bool unmanaged);
+
+/* A constraint that lets only `node` be primary. */
+xmlDoc *rf_cib_only_primary(const char *id, const char *volume, const char *node);

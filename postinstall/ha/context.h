@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* What all parts of high availability work with. */
+#pragma once
+
+#include "base/core/lock.h"
+#include "base/run/step.h"
+#include "postinstall/model/node.h"
+#include "postinstall/model/replica.h"
+
+#define RF_HA_RUN "/run/richtfest-ha"
+#define RF_HA_RETIRED "ha_retired" /* in the bundle's settings: the volumes that every node may delete */
+#define RF_HA_VOTES 3
+
+/* The model's view of the cluster is as old as the plan, so this has its own. */
+struct rf_ha {
+    const rf_node_model *model;
+    struct rf_step_env *env;
+    rf_cluster *cluster;
+};
+
+/* Replaces ha->cluster with the stored state, which invalidates every rf_replica read from it. */
+int rf_ha_reload(struct rf_ha *ha, rf_error **err);
+void rf_ha_clear(struct rf_ha *ha);
+#define rf_autoha RF_CLEANUP(rf_ha_clear)
+
+/* Whether both are set and equal. */
+bool rf_ha_same(const char *left, const char *right);
+
+/* Waits for the node-local lock KIND-NAME. */
+int rf_ha_lock(const char *kind, const char *name, struct rf_lock *ret_lock, rf_error **err);
+
+/* The same without waiting: 1 taken, 0 held by someone else. */
+int rf_ha_try_lock(const char *kind, const char *name, struct rf_lock *ret_lock, rf_error **err);
+
+/* For polling loops: sleeps briefly, and returns false once rf_now() has passed `deadline`. */
+bool rf_ha_pause(double deadline);
+
+/* Merges `change` (consumed) into guests.NAME, provided that the volume and the placement are still the same. */
+int rf_ha_update_guest(const rf_cluster *cluster, rf_runner *runner, const struct rf_replica *replica, json_t *change,
+                       bool minority, rf_error **err);
+
+/* The same for the state, with a majority. */
+int rf_ha_set_state(const struct rf_ha *ha, const struct rf_replica *replica, enum rf_replica_state state,
+                    rf_error **err);
+
+/* Removes guests.NAME.ha and releases the volume for deletion. */
+int rf_ha_retire(const struct rf_ha *ha, const struct rf_replica *replica, rf_error **err);
+
+/* The guest's image file, and the name it has from the end of its copy until both replicas are in sync. The caller
+ * frees them. */
+char *rf_ha_image_path(const char *root, const char *name);
+char *rf_ha_original_path(const char *root, const char *volume);

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* DRBD 8.4: the configuration and state of one guest's resource. */
+#pragma once
+
+#include "base/run/command.h"
+#include "postinstall/model/replica.h"
+
+#define RF_DRBD_PORT 7800 /* plus the minor number */
+#define RF_DRBD_MINORS 256
+
+/* DRBD's own terms; all empty if the resource is down. */
+struct rf_drbd_state {
+    char connection[24], role[16], peer_role[16], disk[16], peer_disk[16];
+    int synced; /* percent during a resynchronization, else -1 */
+};
+
+/* From the text of /proc/drbd (may be NULL). Pure. */
+struct rf_drbd_state rf_drbd_parse(const char *text, unsigned minor);
+
+/* This node's state now. */
+struct rf_drbd_state rf_drbd_state(unsigned minor);
+
+/* Whether the link is up; both copies are current; this node is primary; the peer is known to be primary. */
+bool rf_drbd_connected(const struct rf_drbd_state *state);
+bool rf_drbd_in_sync(const struct rf_drbd_state *state);
+bool rf_drbd_primary(const struct rf_drbd_state *state);
+bool rf_drbd_peer_primary(const struct rf_drbd_state *state);
+
+/* The resource file for this node, or NULL unless both replica nodes are members. Pure; the caller frees them. */
+char *rf_drbd_config(const rf_cluster *cluster, const struct rf_replica *replica);
+char *rf_drbd_config_path(const char *volume);
+
+/* Runs `drbdadm COMMAND [OPTION] VOLUME`. */
+int rf_drbdadm(rf_runner *runner, const char *command, const char *option, const char *volume, rf_error **err);
+
+/* Takes the resource down if it is up. Needs no configuration file. */
+int rf_drbd_down(rf_runner *runner, const char *volume, rf_error **err);

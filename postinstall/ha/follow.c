@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/ha/follow.h"
+
+#include "postinstall/cluster/update.h"
+#include "postinstall/ha/agent.h"
+#include "postinstall/ha/drbd.h"
+#include "postinstall/ha/move.h"
+#include "postinstall/ha/pacemaker.h"
+#include "postinstall/ha/stack.h"
+#include "postinstall/libvirt/definition.h"
+#include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/replicated.h"
+#include "postinstall/network/front.h"
+
+/* Pacemaker starts the front role only after it has stopped it on, or fenced, the former leader. */
+static int follow_front(struct rf_ha *ha, rf_error **err)
+{
+    if (!rf_cluster_setting(ha->cluster, "ha") || !rf_front_active("") || ha->cluster->leader == ha->cluster->self)
+        return 0;
+    return rf_cluster_lead(ha->cluster, ha->env->runner, err) < 0 ? -1 : rf_ha_reload(ha, err);
+}
+
+/* A definition left behind would be out of date when the guest returns. */
+static int forget(const struct rf_ha *ha, const struct rf_replica *replica, rf_error **err)
+{
+    rf_autolock struct rf_lock lock = {0};
+    if (rf_ha_same(replica->host, ha->cluster->self->id) || replica->moving)
+        return 0;
+    if (rf_ha_lock("domain", replica->guest, &lock, err) < 0)
+        return -1;
+    const struct rf_drbd_state state = rf_drbd_state(replica->minor);
+    if (rf_drbd_primary(&state) || rf_domain_process(replica->guest))
+        return 0;
+    return rf_definition_forget(ha->model->libvirt, replica->guest, err);
+}
+
+static int adopt(const struct rf_ha *ha, const struct rf_replica *replica, rf_error **err)
+{
+    const char *self = ha->cluster->self->id;
+    rf_autolock struct rf_lock lock = {0};
+    if (rf_ha_lock("domain", replica->guest, &lock, err) < 0 ||
+        rf_agent_define(ha->model->libvirt, replica->guest, err) < 0)
+        return -1;
+    if (rf_ha_same(replica->host, self) && !replica->moving)
+        return rf_domain_process(replica->guest) ? rf_definition_refresh(ha->model->libvirt, "", replica->guest, err)
+                                                 : 0;
+    rf_lock_release(&lock);
+    return rf_ha_update_guest(ha->cluster, ha->env->runner, replica, json_pack("{s:s,s:n}", "node", self, "move"), true,
+                              err);
+}
+
+/* The other node has failed during a move, or the move was abandoned. Half a migrated guest cannot run. */
+static int end_move(const struct rf_ha *ha, const struct rf_replica *replica, rf_error **err)
+{
+    struct rf_domain_status status;
+    if (rf_domain_status(ha->model->libvirt, replica->guest, &status, err) < 0 ||
+        (status.active && !status.running && rf_domain_kill(ha->model->libvirt, replica->guest, err) < 0))
+        return -1;
+    return rf_ha_move_end(ha->cluster, ha->env->runner, replica->guest, ha->cluster->self->id, err);
+}
+
+static int follow_guest(const struct rf_ha *ha, const struct rf_pacemaker *pacemaker, const struct rf_replica *replica,
+                        rf_error **err)
+{
+    const char *self = ha->cluster->self->id, *peer = rf_replica_peer(replica, self);
+    if (!peer || replica->state == RF_REPLICA_ENABLING)
+        return 0;
+    const bool alone = rf_pacemaker_down(pacemaker, peer);
+    if (!rf_pacemaker_quorate(pacemaker) || (replica->moving && !alone))
+        return forget(ha, replica, err);
+    if (rf_pacemaker_moving(pacemaker, replica->volume) && (alone || rf_ha_same(replica->host, self)) &&
+        end_move(ha, replica, err) < 0)
+        return -1;
+    const struct rf_drbd_state state = rf_drbd_state(replica->minor);
+    return rf_drbd_primary(&state) && !rf_drbd_peer_primary(&state) ? adopt(ha, replica, err)
+                                                                    : forget(ha, replica, err);
+}
+
+/* The bundle is read after Pacemaker's state: a move is recorded in the former before it shows in the latter. */
+int rf_ha_follow(const rf_node_model *model, struct rf_step_env *env, rf_error **err)
+{
+    rf_autoha struct rf_ha ha = {model, env, NULL};
+    rf_autopacemaker struct rf_pacemaker pacemaker = {0};
+    rf_autolock struct rf_lock lock = {0};
+    struct rf_replica replica;
+    if (rf_ha_lock("node", "follow", &lock, err) < 0)
+        return -1;
+    if (rf_stack_started())
+        rf_pacemaker_read(env->runner, &pacemaker, NULL);
+    if (rf_ha_reload(&ha, err) < 0)
+        return -1;
+    int result = rf_pacemaker_quorate(&pacemaker) ? follow_front(&ha, err) : 0;
+    for (size_t cursor = 0; rf_replica_next(ha.cluster, &cursor, &replica);)
+        if (follow_guest(&ha, &pacemaker, &replica, result < 0 ? NULL : err) < 0)
+            result = -1;
+    if (result < 0 || !rf_pacemaker_quorate(&pacemaker))
+        return result;
+    return rf_cluster_share(ha.cluster, env->runner, err);
+}
+
+int rf_ha_publish(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)
+{
+    struct rf_replica replica;
+    if (!rf_replica_in_use(model->cluster, name, &replica))
+        return 0;
+    if (rf_definition_refresh(model->libvirt, model->root, name, err) < 0)
+        return -1;
+    return rf_cluster_share(model->cluster, runner, err);
+}

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* After Pacemaker has moved something, the bundle follows: the leader, each guest's placement and its records. */
+#pragma once
+
+#include "postinstall/ha/context.h"
+
+/* Records what runs on this node, and undefines guests that have left it. Needs no node lock. */
+int rf_ha_follow(const rf_node_model *model, struct rf_step_env *env, rf_error **err);
+
+/* Shares a replicated guest's definition and snapshot metadata now. Does nothing for other guests. */
+int rf_ha_publish(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err);

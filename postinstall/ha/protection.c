@@ -1,0 +1,268 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/ha/protection.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/core/units.h"
+#include "postinstall/ha/corosync.h"
+#include "postinstall/ha/drbd.h"
+#include "postinstall/ha/replicas.h"
+#include "postinstall/ha/stack.h"
+
+#include <string.h>
+
+#define NOT_RUNNING "Pacemaker does not run on this node; see `journalctl -u richtfest-cluster-sync -u pacemaker`"
+
+enum { ASK_SECONDS = 45, MEMINFO_MAX = 65536 };
+
+/* Always returns false, for `return unprotected(...)`. */
+RF_PRINTF(3, 4) static bool unprotected(json_t *verdict, const char *reason, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    rf_autofree char *detail = rf_format_list(format, arguments);
+    va_end(arguments);
+    json_object_set_new(verdict, "reason", json_string(reason));
+    json_object_set_new(verdict, "detail", json_string(detail));
+    return false;
+}
+
+static bool cluster_works(const struct rf_protection_input *input, json_t *verdict)
+{
+    if (input->replica->state == RF_REPLICA_ENABLING)
+        return unprotected(verdict, "enabling", "its disk has not been copied to the replicas yet");
+    if (input->replica->state == RF_REPLICA_DISABLING)
+        return unprotected(verdict, "disabling", "its disk is being copied back to a file");
+    if (input->replica->stopped)
+        return unprotected(verdict, "stopped", "it is not in the profile");
+    if (!input->pacemaker->status)
+        return unprotected(verdict, "no-cluster", NOT_RUNNING);
+    if (!rf_pacemaker_quorate(input->pacemaker))
+        return unprotected(verdict, "no-quorum", "this node has no quorum");
+    if (!rf_pacemaker_fences(input->pacemaker))
+        return unprotected(verdict, "no-fencing", "watchdog fencing is not enabled in Pacemaker");
+    if (rf_pacemaker_moving(input->pacemaker, input->replica->volume))
+        return unprotected(verdict, "moving", "it is being moved");
+    if (rf_pacemaker_unmanaged(input->pacemaker, input->replica->volume))
+        return unprotected(verdict, "unmanaged", "it is in maintenance mode in Pacemaker");
+    return true;
+}
+
+static bool guest_runs(const struct rf_protection_input *input, const char *active, json_t *verdict)
+{
+    const char *disk = rf_json_string(input->local, "disk");
+    rf_autofree char *owner = rf_pacemaker_fence_owner(input->pacemaker, input->replica->volume);
+    if (active)
+        return rf_pacemaker_online(input->pacemaker, active) ||
+               unprotected(verdict, "failover", "%s is lost or shutting down", active);
+    if (owner && !rf_pacemaker_online(input->pacemaker, owner))
+        return unprotected(verdict, "no-current-replica", "it is off: only %s has its latest writes", owner);
+    if (disk && *disk && !rf_ha_same(disk, "UpToDate") &&
+        !rf_ha_same(rf_json_string(input->local, "peer_disk"), "UpToDate"))
+        return unprotected(verdict, "no-current-replica",
+                           "it is off: the replica on this node is %s, and the other is not available", disk);
+    return unprotected(verdict, "not-running", "Pacemaker has not started it; see `crm_mon -1`");
+}
+
+static bool in_sync(const json_t *report, const char *standby, json_t *verdict)
+{
+    const char *connection = rf_json_string(report, "connection"), *disk = rf_json_string(report, "disk"),
+               *peer_disk = rf_json_string(report, "peer_disk");
+    const json_int_t synced = rf_json_integer(report, "synced", -1);
+    if (!connection || !disk || !peer_disk)
+        return unprotected(verdict, "unknown", "%s did not report on its replica: %s", standby,
+                           rf_json_string(report, "error") ? rf_json_string(report, "error") : "no answer");
+    if (synced >= 0) {
+        json_object_set_new(verdict, "synced_percent", json_integer(synced));
+        return unprotected(verdict, "resync", "the replica on %s is resynchronizing (%d%%)", standby, (int)synced);
+    }
+    if (!rf_ha_same(connection, "Connected"))
+        return unprotected(verdict, "disconnected", "the replicas are not connected (DRBD: %s)",
+                           *connection ? connection : "down");
+    if (!rf_ha_same(disk, "UpToDate") || !rf_ha_same(peer_disk, "UpToDate"))
+        return unprotected(verdict, "degraded", "a replica is not current (DRBD: %s/%s)", disk, peer_disk);
+    return true;
+}
+
+static bool standby_ready(const struct rf_protection_input *input, const char *standby, json_t *verdict)
+{
+    const char *volume = input->replica->volume;
+    rf_autofree char *owner = rf_pacemaker_fence_owner(input->pacemaker, volume);
+    if (!rf_pacemaker_online(input->pacemaker, standby))
+        return unprotected(verdict, "peer-down", "%s, which has the other replica, is not online", standby);
+    if ((input->local && !in_sync(input->local, standby, verdict)) || !in_sync(input->standby, standby, verdict))
+        return false;
+    if (owner || !rf_pacemaker_eligible(input->pacemaker, volume, standby))
+        return unprotected(verdict, "standby-not-ready", "Pacemaker would not start it on %s yet", standby);
+    if (!json_is_true(json_object_get(input->standby, "records")))
+        return unprotected(verdict, "standby-not-ready", "%s does not have its definition yet", standby);
+    if ((uint64_t)rf_json_integer(input->standby, "memory", 0) < input->memory)
+        return unprotected(verdict, "no-memory", "%s has too little free memory to run it", standby);
+    if (rf_json_integer(input->standby, "votes", 0) <= rf_json_integer(input->standby, "quorum", 0))
+        return unprotected(verdict, RF_PROTECTION_NO_SPARE_VOTE,
+                           "the witness or another node is missing, so one more failure would cost the quorum");
+    return true;
+}
+
+static char *active_node(const struct rf_pacemaker *pacemaker, const struct rf_replica *replica)
+{
+    rf_autofree char *id = rf_format(RF_CIB_GUEST, replica->volume);
+    rf_autofree char *node = rf_pacemaker_location(pacemaker, id);
+    return rf_replica_peer(replica, node) ? RF_STEAL(node) : NULL;
+}
+
+json_t *rf_protection_judge(const struct rf_protection_input *input)
+{
+    const struct rf_replica *replica = input->replica;
+    rf_autofree char *active = active_node(input->pacemaker, replica);
+    const char *standby = rf_replica_peer(replica, active);
+    json_t *verdict = json_pack("{s:b,s:[s,s],s:s*,s:s*}", "protected", false, "nodes", replica->nodes[0],
+                                replica->nodes[1], "active", active, "standby", standby);
+    if (cluster_works(input, verdict) && guest_runs(input, active, verdict) && standby_ready(input, standby, verdict))
+        json_object_set_new(verdict, "protected", json_true());
+    return verdict;
+}
+
+static json_int_t available_memory(void)
+{
+    rf_autofree char *text = NULL;
+    rf_read_file("/proc/meminfo", MEMINFO_MAX, &text, NULL, NULL);
+    const char *line = text ? strstr(text, "MemAvailable:") : NULL;
+    return line ? strtoll(line + strlen("MemAvailable:"), NULL, 10) * (json_int_t)RF_KIB : 0;
+}
+
+static json_t *report(rf_runner *runner, const struct rf_replica *replica)
+{
+    const struct rf_drbd_state state = rf_drbd_state(replica->minor);
+    const struct rf_quorum quorum = rf_quorum_query(runner);
+    rf_autofree char *records = rf_format(RF_STATE_GUESTS "/%s/definition.json", replica->guest);
+    return json_pack("{s:s,s:s,s:s,s:i,s:i,s:i,s:b,s:I}", "connection", state.connection, "disk", state.disk,
+                     "peer_disk", state.peer_disk, "synced", state.synced, "votes", quorum.present, "quorum",
+                     quorum.required, "records", rf_exists(records), "memory", available_memory());
+}
+
+int rf_verb_ha_state(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
+{
+    const char *name = rf_json_string(request->args, "guest");
+    struct rf_replica replica;
+    if (!name || !rf_replica_find(request->cluster, name, &replica))
+        return rf_fail(err, RF_FAILED, "this node's bundle has no such replica");
+    *ret_result = report(request->runner, &replica);
+    return 0;
+}
+
+static json_t *ask(const rf_cluster *cluster, rf_runner *runner, const struct rf_cluster_member *member,
+                   const char *guest)
+{
+    rf_autojson json_t *args = json_pack("{s:s}", "guest", guest);
+    rf_autoerror rf_error *why = NULL;
+    json_t *result = NULL;
+    if (rf_rpc(cluster, runner, member, &(struct rf_rpc_call){"ha-state", args, ASK_SECONDS}, &result, &why) == 0)
+        return result;
+    rf_autofree char *text = rf_error_text(why);
+    return json_pack("{s:s}", "error", text);
+}
+
+json_t *rf_protection_query(const rf_cluster *cluster, rf_runner *runner, const struct rf_pacemaker *pacemaker,
+                            const struct rf_replica *replica, uint64_t memory)
+{
+    rf_autofree char *active = active_node(pacemaker, replica);
+    const struct rf_cluster_member *standby = rf_cluster_member(cluster, rf_replica_peer(replica, active));
+    rf_autojson json_t *local = rf_replica_peer(replica, cluster->self->id) ? report(runner, replica) : NULL;
+    const bool remote = standby && standby != cluster->self && rf_pacemaker_online(pacemaker, standby->id);
+    rf_autojson json_t *answer = remote ? ask(cluster, runner, standby, replica->guest) : NULL;
+    const struct rf_protection_input input = {pacemaker, replica, local, standby == cluster->self ? local : answer,
+                                              memory};
+    return rf_protection_judge(&input);
+}
+
+static size_t load_of(const rf_cluster *cluster, const char *node)
+{
+    struct rf_replica replica;
+    size_t load = json_is_true(json_object_get(rf_cluster_setting(cluster, "drained"), node)) ? RF_DRBD_MINORS : 0;
+    for (size_t cursor = 0; rf_replica_next(cluster, &cursor, &replica);)
+        load += rf_replica_peer(&replica, node) != NULL;
+    return load;
+}
+
+static char *cluster_unready(const rf_cluster *cluster, const struct rf_pacemaker *pacemaker)
+{
+    if (rf_corosync_votes(cluster) < RF_HA_VOTES)
+        return rf_format("the cluster has %u of three votes; %s", rf_corosync_votes(cluster),
+                         cluster->members_count == 2 && cluster->witness ? "run `richtfest cluster witness`"
+                                                                         : "let the other nodes join");
+    if (!pacemaker->status)
+        return rf_strdup(NOT_RUNNING);
+    if (!rf_pacemaker_quorate(pacemaker))
+        return rf_strdup("this node has no quorum");
+    return rf_pacemaker_fences(pacemaker) ? NULL : rf_strdup("the leader has not enabled fencing yet");
+}
+
+const char *rf_protection_choose(const rf_cluster *cluster, const struct rf_pacemaker *pacemaker, const char *host,
+                                 char **ret_why)
+{
+    const char *best = NULL;
+    if ((*ret_why = cluster_unready(cluster, pacemaker)))
+        return NULL;
+    for (size_t i = 0; i < cluster->members_count; i++) {
+        const char *node = cluster->members[i].id;
+        if (!rf_ha_same(node, host) && rf_pacemaker_online(pacemaker, node) &&
+            (!best || load_of(cluster, node) < load_of(cluster, best)))
+            best = node;
+    }
+    if (best && rf_pacemaker_online(pacemaker, host))
+        return best;
+    *ret_why = rf_strdup("its node and a second one must be online in Pacemaker");
+    return NULL;
+}
+
+static json_t *pending(const struct rf_node_guest *guest, const struct rf_pacemaker *pacemaker)
+{
+    json_t *verdict = json_pack("{s:b}", "protected", false);
+    rf_autofree char *why = NULL;
+    rf_protection_choose(guest->node->cluster, pacemaker, guest->host, &why);
+    unprotected(verdict, "pending", "%s", why ? why : "its disk is replicated once it has been healthy");
+    return verdict;
+}
+
+static void add_all(const rf_node_model *model, rf_runner *runner, const struct rf_pacemaker *pacemaker, json_t *guests)
+{
+    for (size_t i = 0; i < json_array_size(guests); i++) {
+        json_t *entry = json_array_get(guests, i);
+        const struct rf_node_guest *guest = rf_node_guest_named(model, rf_json_string(entry, "name"));
+        struct rf_replica replica;
+        if (guest && rf_replica_find(model->cluster, guest->asked->name, &replica)) {
+            json_t *verdict = rf_protection_query(model->cluster, runner, pacemaker, &replica, guest->memory);
+            rf_autofree char *problem = rf_replicas_growth_problem(replica.volume);
+            if (problem)
+                json_object_set_new(verdict, "growth_error", json_string(problem));
+            json_object_set_new(entry, "ha", verdict);
+        } else if (guest && guest->asked->ha) {
+            json_object_set_new(entry, "ha", pending(guest, pacemaker));
+        }
+    }
+}
+
+void rf_protection_add(const rf_node_model *model, rf_runner *runner, json_t *here, json_t *elsewhere)
+{
+    rf_autopacemaker struct rf_pacemaker pacemaker = {0};
+    if (!model->cluster)
+        return;
+    if (!*model->root && rf_stack_started())
+        rf_pacemaker_read(runner, &pacemaker, NULL);
+    add_all(model, runner, &pacemaker, here);
+    add_all(model, runner, &pacemaker, elsewhere);
+}
+
+void rf_protection_append(char **text, const json_t *guest)
+{
+    const json_t *verdict = json_object_get(guest, "ha");
+    const char *standby = rf_json_string(verdict, "standby"), *detail = rf_json_string(verdict, "detail");
+    if (json_is_true(json_object_get(verdict, "protected")) && standby)
+        rf_append(text, "  high availability:       protected; %s can take over\n", standby);
+    else if (detail)
+        rf_append(text, "  high availability:       UNPROTECTED: %s\n", detail);
+    if (rf_json_string(verdict, "growth_error"))
+        rf_append(text, "  warning:                 its volume is filling up: %s\n",
+                  rf_json_string(verdict, "growth_error"));
+}

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * Whether a guest would survive the loss of its node now:
+ *   {"protected": BOOL, "reason": CODE, "detail": TEXT, "nodes": [A, B], "active": NODE, "standby": NODE}
+ * "reason" and "detail" are present if it would not. Whatever cannot be confirmed counts as unprotected.
+ */
+#pragma once
+
+#include "postinstall/cluster/rpc.h"
+#include "postinstall/ha/context.h"
+#include "postinstall/ha/pacemaker.h"
+
+#define RF_PROTECTION_NO_SPARE_VOTE "no-spare-vote"
+
+/* What one node knows about its replica: {"connection", "disk", "peer_disk", "synced", "votes", "quorum", "records",
+ * "memory"}, or {"error"}. */
+struct rf_protection_input {
+    const struct rf_pacemaker *pacemaker;
+    const struct rf_replica *replica;
+    const json_t *local;   /* of this node; NULL if it has no replica */
+    const json_t *standby; /* of the node that would take over */
+    uint64_t memory;       /* of the guest */
+};
+
+/* The verdict; the caller owns it. Pure. */
+json_t *rf_protection_judge(const struct rf_protection_input *input);
+
+/* Collects the input, asking the standby node if that is another one, and judges it. */
+json_t *rf_protection_query(const rf_cluster *cluster, rf_runner *runner, const struct rf_pacemaker *pacemaker,
+                            const struct rf_replica *replica, uint64_t memory);
+
+/* The member that gets the second replica of a guest on `host`. NULL and the reason in *ret_why (the caller frees it)
+ * if the cluster is not ready for that. Pure. */
+const char *rf_protection_choose(const rf_cluster *cluster, const struct rf_pacemaker *pacemaker, const char *host,
+                                 char **ret_why);
+
+/* Adds "ha" to each object in status's two lists whose guest has, or should have, replicas. */
+void rf_protection_add(const rf_node_model *model, rf_runner *runner, json_t *here, json_t *elsewhere);
+
+/* Appends the line for such a guest, if it has one. */
+void rf_protection_append(char **text, const json_t *guest);
+
+/* The verb "ha-state". */
+int rf_verb_ha_state(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);

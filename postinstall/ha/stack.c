@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/ha/stack.h"
+
+#include "base/core/config_file.h"
+#include "base/core/memory.h"
+#include "postinstall/cluster/ssh.h"
+#include "postinstall/cluster/update.h"
+#include "postinstall/ha/cib.h"
+#include "postinstall/ha/corosync.h"
+#include "postinstall/ha/watchdog.h"
+#include "postinstall/network/mesh.h"
+
+#include <string.h>
+#include <time.h>
+
+#define COROSYNC_UNIT "corosync.service"
+#define QDEVICE_UNIT "corosync-qdevice.service"
+#define DROP_IN(unit) RF_UNIT_DIR unit ".d/richtfest.conf"
+#define STARTED RF_HA_RUN "/started"
+#define LOADED RF_HA_RUN "/corosync.conf" /* what the running Corosync has read */
+#define UNCLEAN RF_STATE_DIR "/ha-running"
+#define SYSTEMD_WATCHDOG "/run/systemd/system.conf.d/richtfest-without-watchdog.conf"
+#define CIB_DIR "/var/lib/pacemaker/cib"
+#define GATE RF_GENERATED "[Unit]\nConditionPathExists=" STARTED "\n"
+
+enum {
+    KEY_PARTS = 4,
+    FENCING_SECONDS = 60, /* from a failure until the others consider the node fenced */
+    STOP_SECONDS = 5 * RF_HA_SHUTDOWN_SECONDS,
+};
+
+bool rf_ha_requested(const rf_profile *profile)
+{
+    for (size_t i = 0; i < profile->guests_count; i++)
+        if (profile->guests[i].ha)
+            return true;
+    return false;
+}
+
+bool rf_stack_wanted(const rf_profile *profile, const rf_cluster *cluster)
+{
+    struct rf_replica replica;
+    size_t cursor = 0;
+    return rf_replica_next(cluster, &cursor, &replica) ||
+           (rf_ha_requested(profile) && rf_corosync_votes(cluster) >= RF_HA_VOTES);
+}
+
+/* At shutdown Pacemaker stops first, while guests, libvirt, the mesh and the witness's vote are still there. */
+static const char pacemaker_drop_in[] =
+    GATE "Wants=virt-guest-shutdown.target\n"
+         "After=virt-guest-shutdown.target libvirtd.service libvirt-guests.service\n"
+         "After=virtlogd.service systemd-machined.service\n"
+         "After=" QDEVICE_UNIT " " RF_CLUSTER_SSH_UNIT "\n"
+         "RequiresMountsFor=" RF_POOL_DIR " " RF_STATE_DIR "\n"
+         "\n[Service]\n"
+         "Environment=PCMK_logfile=none\n"
+         "ExecStopPost=-rm -f " UNCLEAN "\n";
+
+/* The timeout is half of stonith-watchdog-timeout (cib.c). Flushing would hang on a frozen DRBD device. */
+struct rf_service rf_stack_files(const char *watchdog)
+{
+    struct rf_service service = {0};
+    rf_service_add(&service, "/etc/default/sbd",
+                   rf_format(RF_GENERATED "SBD_WATCHDOG_DEV=%s\n"
+                                          "SBD_WATCHDOG_TIMEOUT=15\n"
+                                          "SBD_TIMEOUT_ACTION=noflush,reboot\n"
+                                          "SBD_PACEMAKER=yes\n"
+                                          "SBD_STARTMODE=always\n"
+                                          "SBD_DELAY_START=no\n"
+                                          "SBD_SYNC_RESOURCE_STARTUP=yes\n"
+                                          "SBD_MOVE_TO_ROOT_CGROUP=auto\n",
+                             watchdog));
+    rf_service_add(&service, DROP_IN(COROSYNC_UNIT), rf_strdup(GATE "After=" RF_MESH_UNIT "\n"));
+    rf_service_add(&service, DROP_IN(QDEVICE_UNIT), rf_strdup(GATE));
+    rf_service_add(&service, DROP_IN("sbd.service"), rf_strdup(GATE));
+    rf_service_add(&service, DROP_IN(RF_PACEMAKER_UNIT), rf_strdup(pacemaker_drop_in));
+    return service;
+}
+
+bool rf_stack_started(void)
+{
+    return rf_exists(STARTED);
+}
+
+static int write_key(const rf_cluster *cluster, rf_error **err)
+{
+    rf_autosecret char *key = rf_strdup("");
+    for (unsigned part = 1; part <= KEY_PARTS; part++) {
+        rf_autofree char *purpose = rf_format("corosync %u", part);
+        rf_autosecret char *secret = rf_cluster_secret(cluster, purpose, err), *start = RF_STEAL(key);
+        if (!secret)
+            return -1;
+        key = rf_format("%s%s", start, secret);
+    }
+    return rf_config_file_set("", RF_COROSYNC_KEY, key, 0400, err);
+}
+
+/* A node that returned while the others were still waiting for its watchdog would be told that it has been fenced, and
+ * reset again. */
+static void outlast_fencing(struct rf_step_env *env)
+{
+    struct timespec uptime;
+    if (!rf_exists(UNCLEAN) || clock_gettime(CLOCK_BOOTTIME, &uptime) < 0 || uptime.tv_sec >= FENCING_SECONDS)
+        return;
+    const unsigned seconds = FENCING_SECONDS - (unsigned)uptime.tv_sec;
+    rf_step_note(env, "this node did not shut down cleanly; it rejoins the cluster in %u s", seconds);
+    sleep(seconds);
+}
+
+/* A watchdog has one owner. systemd releases it when it reloads, and takes it again at the next boot. */
+static int configure(const struct rf_ha *ha, const char *corosync, rf_error **err)
+{
+    rf_runner *runner = ha->env->runner;
+    rf_autofree char *watchdog = rf_watchdog_require(runner, ha->model->profile->cluster.fencing, err);
+    if (!watchdog || write_key(ha->cluster, err) < 0 ||
+        rf_config_file_set("", RF_COROSYNC_FILE, corosync, 0644, err) < 0)
+        return -1;
+    outlast_fencing(ha->env);
+    rf_autoservice struct rf_service files = rf_stack_files(watchdog);
+    for (size_t i = 0; i < files.count; i++)
+        if (rf_config_file_set("", files.files[i].path, files.files[i].text, 0644, err) < 0)
+            return -1;
+    if (rf_config_file_set("", SYSTEMD_WATCHDOG, RF_GENERATED "[Manager]\nRuntimeWatchdogSec=0\n", 0644, err) < 0 ||
+        rf_run_service(runner,
+                       RF_ARGV("systemctl", "unmask", "--quiet", "--no-reload", COROSYNC_UNIT, QDEVICE_UNIT,
+                               "sbd.service", RF_PACEMAKER_UNIT),
+                       err) < 0 ||
+        rf_run_service(runner, RF_ARGV("systemctl", "daemon-reload"), err) < 0 ||
+        rf_config_file_set("", LOADED, corosync, 0600, err) < 0 || rf_config_file_set("", STARTED, "", 0600, err) < 0)
+        return -1;
+    return rf_run_service(runner, RF_ARGV("systemctl", "start", COROSYNC_UNIT), err);
+}
+
+/* A change that would cost the quorum, and so reset the nodes, waits until enough of them are online. */
+static int reload(const struct rf_ha *ha, const char *corosync, rf_error **err)
+{
+    rf_runner *runner = ha->env->runner;
+    if (rf_config_file_is("", LOADED, corosync) || rf_corosync_votes(ha->cluster) < RF_HA_VOTES ||
+        !rf_corosync_may_reload(ha->cluster, runner))
+        return 0;
+    if (rf_config_file_set("", RF_COROSYNC_FILE, corosync, 0644, err) < 0 ||
+        rf_run_argv(runner, RF_ARGV("corosync-cfgtool", "-R"), err) < 0)
+        return -1;
+    return rf_config_file_set("", LOADED, corosync, 0600, err);
+}
+
+static int follow_witness(rf_runner *runner, rf_error **err)
+{
+    rf_autofree char *loaded = NULL;
+    if (rf_read_file(LOADED, RF_PROFILE_MAX, &loaded, NULL, err) < 0)
+        return -1;
+    const bool wanted = strstr(loaded, "model: net");
+    if (wanted == rf_unit_active(runner, QDEVICE_UNIT))
+        return 0;
+    return rf_run_service(runner, RF_ARGV("systemctl", wanted ? "start" : "stop", "--no-block", QDEVICE_UNIT), err);
+}
+
+/* A queued start would cancel the stop that an administrator or a shutdown is waiting for. */
+static bool pacemaker_idle(rf_runner *runner)
+{
+    rf_autofree char *state = NULL;
+    rf_run_output(runner, RF_ARGV("systemctl", "show", "-P", "ActiveState", RF_PACEMAKER_UNIT), &state, NULL);
+    return rf_ha_same(state, "inactive\n") || rf_ha_same(state, "failed\n");
+}
+
+int rf_stack_start(const struct rf_ha *ha, rf_error **err)
+{
+    rf_runner *runner = ha->env->runner;
+    rf_autofree char *corosync = rf_corosync_config(ha->cluster);
+    const bool running = rf_stack_started() && rf_unit_active(runner, COROSYNC_UNIT);
+    if ((running ? reload(ha, corosync, err) : configure(ha, corosync, err)) < 0 || follow_witness(runner, err) < 0)
+        return -1;
+    if (!pacemaker_idle(runner))
+        return 0;
+    if (rf_config_file_set("", UNCLEAN, "", 0600, err) < 0)
+        return -1;
+    return rf_run_service(runner, RF_ARGV("systemctl", "start", RF_PACEMAKER_UNIT), err);
+}
+
+static bool pacemaker_runs_elsewhere(rf_runner *runner)
+{
+    rf_autofree char *groups = NULL;
+    return rf_run_output(runner, RF_ARGV("corosync-cpgtool", "-n"), &groups, NULL) == 0 && strstr(groups, "crmd");
+}
+
+int rf_stack_stop(rf_runner *runner, bool together, rf_error **err)
+{
+    const struct rf_command stop = {.argv = RF_ARGV("systemctl", "stop", RF_PACEMAKER_UNIT), .seconds = STOP_SECONDS};
+    rf_autoresult struct rf_result result = {0};
+    if (!rf_exists(RF_COROSYNC_KEY) && !rf_stack_started())
+        return 0;
+    if (rf_run(runner, &stop, &result, err) < 0)
+        return -1;
+    if (together && pacemaker_runs_elsewhere(runner))
+        return 0;
+    if (rf_run_service(runner, RF_ARGV("systemctl", "stop", QDEVICE_UNIT, COROSYNC_UNIT), err) < 0 ||
+        rf_remove_file(SYSTEMD_WATCHDOG, err) < 0 ||
+        rf_run_service(runner, RF_ARGV("systemctl", "daemon-reload"), err) < 0 ||
+        rf_run_argv(runner, RF_ARGV("find", CIB_DIR, "-type", "f", "-delete"), err) < 0 ||
+        rf_remove_file(STARTED, err) < 0)
+        return -1;
+    return rf_remove_file(RF_COROSYNC_KEY, err);
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * Corosync, its quorum device, SBD and Pacemaker on this node. They start only through rf_stack_start, never by
+ * themselves at boot: the disks must be unlocked, the replicas prepared and the bundle current.
+ */
+#pragma once
+
+#include "postinstall/ha/context.h"
+#include "postinstall/network/service.h"
+
+#define RF_PACEMAKER_UNIT "pacemaker.service"
+
+/* Whether any guest of the profile has `ha`. Pure. */
+bool rf_ha_requested(const rf_profile *profile);
+
+/* Whether the stack should run: a guest is replicated, or one asks for it and there are enough votes. Pure. */
+bool rf_stack_wanted(const rf_profile *profile, const rf_cluster *cluster);
+
+/* SBD's settings and the units' drop-ins. Pure; the caller clears the result. */
+struct rf_service rf_stack_files(const char *watchdog);
+
+/* Whether the stack has been started since this node booted, and not shut down again. */
+bool rf_stack_started(void);
+
+/* Configures and starts the stack, or has a running one follow a change of members without a restart. */
+int rf_stack_start(const struct rf_ha *ha, rf_error **err);
+
+/* Stops Pacemaker, and then the rest and its configuration. With `together`, the rest waits for a later call that finds
+ * Pacemaker stopped on all nodes: one that lost quorum before that would reset itself. */
+int rf_stack_stop(rf_runner *runner, bool together, rf_error **err);

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* The replicated disk of a highly available guest, as recorded in guests.NAME.ha of the cluster's bundle. */
+#pragma once
+
+#include "postinstall/model/cluster.h"
+
+enum rf_replica_state {
+    RF_REPLICA_ENABLING,  /* the image file is still the guest's disk */
+    RF_REPLICA_ACTIVE,    /* Pacemaker runs the guest on DRBD */
+    RF_REPLICA_DISABLING, /* Pacemaker keeps the guest off while DRBD is copied back to a file */
+};
+
+/* The strings are borrowed from the cluster view. */
+struct rf_replica {
+    const char *guest;
+    const char *volume; /* "crm-1a2b3c4d": names the DRBD resource and its storage; never reused */
+    const char *nodes[2];
+    const char *host; /* the recorded placement, which lags behind a failover */
+    enum rf_replica_state state;
+    unsigned minor;
+    uint64_t size;
+    bool moving;
+    bool stopped;    /* the guest has left the profile */
+    char device[24]; /* "/dev/drbd0" */
+};
+
+/* False if the guest has no such entry or `cluster` is NULL. */
+bool rf_replica_find(const rf_cluster *cluster, const char *name, struct rf_replica *ret_replica);
+
+/* The same, but also false while the image file is still the guest's disk. */
+bool rf_replica_in_use(const rf_cluster *cluster, const char *name, struct rf_replica *ret_replica);
+
+/* Iterates over all entries; *cursor starts at 0. */
+bool rf_replica_next(const rf_cluster *cluster, size_t *cursor, struct rf_replica *ret_replica);
+
+/* The node with the other copy; NULL if `node` (may be NULL) holds none. */
+const char *rf_replica_peer(const struct rf_replica *replica, const char *node);
+
+/* The value of "state" in the bundle. */
+const char *rf_replica_state_name(enum rf_replica_state state);
