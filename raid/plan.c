@@ -174,7 +174,7 @@ static void add_volume(const struct rf_layout_volume *volume, const rf_machine *
 {
     struct rf_step *step = rf_plan_add(plan, &rf_step_volume, volume, RF_PHASE_INSTALL, "volume/images",
                                        "Create volume group %s on array data with volume %s (%d %% of the space)",
-                                       volume->group, volume->name, RF_LAYOUT_IMAGES_PERCENT);
+                                       volume->group, volume->name, (int)volume->percent);
     step->lane = LANE_DATA;
     step->done = volume->committed || rf_recorded_volume(machine, volume);
 }

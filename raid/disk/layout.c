@@ -366,6 +366,7 @@ rf_layout *rf_layout_new(const rf_profile *profile, const struct rf_match *match
     fill_array(layout, &layout->data, "data", RF_PART_DATA);
     fill_encryption(layout, profile);
     layout->images = volume_of(layout, "images", 0);
+    layout->images.percent = profile->storage.images ? profile->storage.images : RF_LAYOUT_IMAGES_PERCENT;
     layout->private = volume_of(layout, "private", private_size(layout));
     fill_filesystems(layout);
     return layout;

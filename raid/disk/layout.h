@@ -131,10 +131,11 @@ struct rf_layout_encryption {
 struct rf_layout_volume {
     char *group; /* "rf_1a2b3c4d": not the same on any two nodes, so that disks of one never collide in another */
     const char *name;
-    char *physical; /* the data array's device; where that is encrypted, what it is opened as */
-    char *device;   /* "/dev/GROUP/NAME" */
-    uint64_t size;  /* whole MiB; 0: RF_LAYOUT_IMAGES_PERCENT of the group */
-    bool committed; /* a disk of the node is: group and volume are never made anew */
+    char *physical;   /* the data array's device; where that is encrypted, what it is opened as */
+    char *device;     /* "/dev/GROUP/NAME" */
+    uint64_t size;    /* whole MiB; 0: `percent` of the group */
+    unsigned percent; /* storage.images */
+    bool committed;   /* a disk of the node is: group and volume are never made anew */
 };
 
 struct rf_layout_filesystem {

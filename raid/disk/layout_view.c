@@ -84,7 +84,7 @@ char *rf_layout_text(const rf_layout *layout)
         rf_append(&text, "encryption: %s of %s uuid=%s\n", layout->encryption.device, layout->encryption.array,
                   layout->encryption.uuid);
     rf_append(&text, "volume %s: group=%s on %s, %d %%\n", layout->images.name, layout->images.group,
-              layout->images.physical, RF_LAYOUT_IMAGES_PERCENT);
+              layout->images.physical, (int)layout->images.percent);
     if (rf_layout_filesystem(layout, "private"))
         rf_append(&text, "volume %s: %" PRIu64 " MiB\n", layout->private.name, layout->private.size / RF_MIB);
     for (size_t i = 0; i < layout->filesystems_count; i++) {

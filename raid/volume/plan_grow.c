@@ -36,7 +36,7 @@ static bool room_is_unused(const rf_layout *layout, const rf_machine *machine)
     if (!array || !volume)
         return false;
     const struct rf_signature *xfs = rf_signature_find(volume->signatures, volume->signatures_count, "xfs");
-    return clearly_less(volume->size, array->size / 100 * RF_LAYOUT_IMAGES_PERCENT) ||
+    return clearly_less(volume->size, array->size / 100 * layout->images.percent) ||
            (xfs && xfs->size && clearly_less(xfs->size, volume->size));
 }
 

@@ -98,14 +98,14 @@ static enum rf_probe volume_probe(struct rf_step_env *env, const void *arg, rf_e
                     "vg_size,lv_size", name),
             &group, &size, err) < 0)
         return RF_PROBE_ERROR;
-    return size + EXTENT < group / 100 * RF_LAYOUT_IMAGES_PERCENT ? RF_PROBE_TODO : RF_PROBE_DONE;
+    return size + EXTENT < group / 100 * volume->percent ? RF_PROBE_TODO : RF_PROBE_DONE;
 }
 
 static int volume_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const struct rf_layout_volume *volume = arg;
     rf_autofree char *config = rf_lvm_only(volume->physical);
-    rf_autofree char *extents = rf_format("%d%%VG", RF_LAYOUT_IMAGES_PERCENT);
+    rf_autofree char *extents = rf_format("%u%%VG", volume->percent);
     rf_autofree char *name = rf_format("%s/%s", volume->group, volume->name);
     return rf_run_argv(env->runner, RF_ARGV("lvextend", "--config", config, "--yes", "--extents", extents, name), err);
 }

@@ -82,7 +82,7 @@ static int ensure_group(struct rf_step_env *env, const struct rf_layout_volume *
 static int create(struct rf_step_env *env, const struct rf_layout_volume *volume, const char *config, rf_error **err)
 {
     rf_autofree char *room =
-        volume->size ? rf_format("%" PRIu64 "m", volume->size / RF_MIB) : rf_format("%d%%VG", RF_LAYOUT_IMAGES_PERCENT);
+        volume->size ? rf_format("%" PRIu64 "m", volume->size / RF_MIB) : rf_format("%u%%VG", volume->percent);
     /* --wipesignatures: the volume must not show what stood on these blocks before; --yes: LVM asks otherwise */
     return rf_run_argv(env->runner,
                        RF_ARGV("lvcreate", "--config", config, "--yes", "--wipesignatures", "y", "--zero", "y",

@@ -42,6 +42,7 @@ static void release(rf_runner *runner)
 static const struct rf_runner_ops ops = {"tools", run, release};
 
 static const struct rf_layout_volume volume = {.group = (char *)"rf_1",
+                                               .percent = 80,
                                                .name = "images",
                                                .physical = (char *)"/dev/md/data",
                                                .device = (char *)"/dev/rf_1/images"};
