@@ -16,15 +16,6 @@
 #include <string.h>
 #include <strings.h>
 
-const struct rf_disk *rf_raid_recorded(const struct rf_layout_disk *layout, const rf_machine *machine)
-{
-    const struct rf_disk wanted = {.serial = layout->serial, .wwn = layout->wwn, .by_path = layout->by_path};
-    for (size_t i = 0; i < machine->disks_count; i++)
-        if (rf_disk_order(&wanted, &machine->disks[i]) == 0 && machine->disks[i].size == layout->size)
-            return &machine->disks[i];
-    return NULL;
-}
-
 static bool partitioned(const struct rf_layout_disk *layout, const rf_machine *machine)
 {
     const struct rf_disk *disk = rf_raid_recorded(layout, machine);

@@ -29,9 +29,6 @@ const char *rf_raid_word(const rf_layout *layout, size_t index, const rf_machine
  * lost what it held? Pure. */
 bool rf_raid_takes_disks(const struct rf_layout_array *array, const rf_machine *machine);
 
-/* The disk of the layout as the machine has it, found by its identity; NULL where it has none. Borrowed. Pure. */
-const struct rf_disk *rf_raid_recorded(const struct rf_layout_disk *disk, const rf_machine *machine);
-
 /* Has that array something to mend that brings in no new disk? Its members do not agree on how many they are, because the power went while that was
  * changed (until they are brought together, each start may go on from another side of them); or an mdadm that was killed has held it up. Pure. */
 bool rf_raid_mends(const struct rf_layout_array *array, const rf_machine *machine);

@@ -183,6 +183,9 @@ bool rf_disk_committed(const char *node_id, const struct rf_disk *disk);
 /* rf_disk_label_in for the disk as it was recorded. The caller frees it. */
 char *rf_layout_disk_label(const struct rf_layout_disk *disk);
 
+/* The disk of the layout as the machine has it, found by its identity; NULL where it has none. Borrowed. Pure. */
+const struct rf_disk *rf_raid_recorded(const struct rf_layout_disk *disk, const rf_machine *machine);
+
 /* Does the disk carry exactly this table already? */
 bool rf_layout_disk_done(const struct rf_layout_disk *layout, const struct rf_disk *disk);
 

@@ -9,6 +9,15 @@
 #include <string.h>
 #include <strings.h>
 
+const struct rf_disk *rf_raid_recorded(const struct rf_layout_disk *layout, const rf_machine *machine)
+{
+    const struct rf_disk wanted = {.serial = layout->serial, .wwn = layout->wwn, .by_path = layout->by_path};
+    for (size_t i = 0; i < machine->disks_count; i++)
+        if (rf_disk_order(&wanted, &machine->disks[i]) == 0 && machine->disks[i].size == layout->size)
+            return &machine->disks[i];
+    return NULL;
+}
+
 const struct rf_layout_filesystem *rf_layout_filesystem(const rf_layout *layout, const char *id)
 {
     for (size_t i = 0; i < layout->filesystems_count; i++)

@@ -2,7 +2,6 @@
 #include "raid/volume/enlarge.h"
 
 #include "raid/array/plan_array.h"
-#include "raid/plan.h"
 
 /* Space inside the data partition that an interrupted or postponed growth has left unused. */
 static uint64_t unused_inside(const rf_layout *layout, uint64_t partition, const rf_machine *machine)
