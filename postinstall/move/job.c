@@ -20,11 +20,13 @@ static const char *const intent_keys[] = {"id", "from", "to", "kind"};
 static const struct rf_move_ops *const variants[] = {
     [RF_MOVE_LIVE] = &rf_move_live,
     [RF_MOVE_OFFLINE] = &rf_move_offline,
+    [RF_MOVE_REPLICATED] = &rf_move_replicated,
+    [RF_MOVE_REPLICATED_OFFLINE] = &rf_move_replicated_offline,
 };
 
 const struct rf_move_ops *rf_move_variant(enum rf_move_kind kind)
 {
-    return kind < RF_COUNT(variants) ? variants[kind] : NULL;
+    return variants[kind];
 }
 
 int rf_move_identify(struct rf_move *move, const json_t *record, rf_error **err)

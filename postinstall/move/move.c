@@ -96,8 +96,6 @@ static int draft(struct rf_move *move, rf_error **err)
         return -1;
     rf_uuid_random(id);
     move->ops = rf_move_variant(kind);
-    if (!move->ops)
-        return rf_fail(err, RF_BAD_MACHINE, "%s has a replicated disk", move->name);
     move->journal =
         json_pack("{s:s,s:s,s:s,s:s,s:b,s:O}", "id", id, "from", move->cluster->self->id, "to", move->request->target,
                   "kind", move->ops->kind, "running", status.active, "definition", definition);

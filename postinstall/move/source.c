@@ -11,6 +11,7 @@
 #include "postinstall/libvirt/off.h"
 #include "postinstall/libvirt/platform.h"
 #include "postinstall/libvirt/pool.h"
+#include "postinstall/libvirt/replicated.h"
 #include "postinstall/model/pool_room.h"
 
 #include <string.h>
@@ -92,10 +93,9 @@ int rf_source_shut_down(struct rf_move *move, rf_error **err)
     if (!rf_move_flag(move, "running"))
         return 0;
     if (rf_move_proceed(move, err) < 0 ||
-        rf_move_note(move, "shutdown_by", json_integer(time(NULL) + RF_RETIRE_SECONDS), err) < 0 ||
-        rf_domain_request_shutdown(move->model->libvirt, move->name, err) < 0)
+        rf_move_note(move, "shutdown_by", json_integer(time(NULL) + RF_RETIRE_SECONDS), err) < 0)
         return -1;
-    const int off = await_shutdown(move, err);
+    const int off = rf_domain_shut_down(move->model->libvirt, move->name, RF_RETIRE_SECONDS, err);
     if (off == 0)
         return rf_fail(err, RF_FAILED, "%s did not shut down within %d minutes; shut it down yourself and try again",
                        move->name, RF_RETIRE_SECONDS / 60);
