@@ -61,6 +61,7 @@ check:
 ## make test      make check, the network tests, and one ISO booted through to a healthy guest
 # The ISO build often waits for downloads, so the unit tests compile meanwhile.
 test: deps
+	@tests/deps.sh tests/network/packages.txt
 	$(MAKE) $(PARALLEL) $(PROGRAM)
 	$(MAKE) $(filter -j%,$(PARALLEL)) test-iso unit-build
 	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py
@@ -80,7 +81,7 @@ lab-core: test-iso
 
 ## make lab       all tests in VMs, including the upgrade from the last release (takes hours)
 lab: deps
-	@tests/deps.sh tests/lab/long-packages.txt
+	@tests/deps.sh tests/lab/long-packages.txt tests/network/packages.txt
 	$(MAKE) iso
 	-$(MAKE) release-iso
 	$(PYTHON) -m pytest -q -rs -p no:cacheprovider tests/lab
@@ -107,6 +108,7 @@ iso:
 
 ## make bench     the figures of docs/benchmarks.md (ROWS=quick: only the installation and the 512 MiB run)
 bench: deps
+	@tests/deps.sh tests/network/packages.txt
 	$(MAKE) iso
 	$(PYTHON) tests/bench/bench.py $(if $(ROWS),--rows $(ROWS))
 

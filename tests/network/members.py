@@ -69,7 +69,7 @@ def missing() -> str | None:
         return "namespaces need root"
     for tool in ("ip", "nft", "unshare", "nsenter", "ssh", "sshd", "age"):
         if not shutil.which(tool, path=PATH):
-            return f"{tool} is not installed (make deps)"
+            return f"{tool} is not installed (make test installs it)"
     if not PROGRAM.exists():
         return f"{PROGRAM} is not built (make all)"
     trial = subprocess.run(["unshare", "--net", "--mount", "--pid", "--fork", "true"], capture_output=True, text=True)

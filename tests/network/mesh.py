@@ -36,7 +36,7 @@ for _ in sys.stdin:
 
 def why_not():
     tools = [tool for tool in ("bird", "wg-quick", "wireguard-go") if not shutil.which(tool)]
-    return f"not installed: {', '.join(tools)} (make deps)" if tools else missing()
+    return f"not installed: {', '.join(tools)} (make test installs them)" if tools else missing()
 
 
 def wait_for(condition, what):
