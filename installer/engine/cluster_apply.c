@@ -5,12 +5,12 @@
 #include "base/core/memory.h"
 #include "base/core/private.h"
 #include "installer/engine/engine.h"
+#include "installer/engine/on_node.h"
 #include "installer/run/inputs.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/publish.h"
 #include "postinstall/cluster/refresh.h"
 #include "postinstall/cluster/state.h"
-#include "postinstall/model/guest_address.h"
 #include "postinstall/move/baseline.h"
 #include "postinstall/move/move.h"
 #include "profiles/shared.h"
@@ -73,9 +73,7 @@ static int reread_profile(struct rf_session *session, bool unattended, rf_profil
 static rf_node_model *model_of(const rf_profile *profile)
 {
     rf_autoproblems rf_problems ignored = {0};
-    rf_autojson json_t *facts = json_pack("{s:o}", "addresses", rf_guest_addresses(""));
-    rf_cluster_facts(facts, "");
-    return rf_node_model_new(profile, facts, NULL, &ignored);
+    return rf_on_node_model(profile, &ignored);
 }
 
 /* A profile that this node would refuse must not reach the others. */

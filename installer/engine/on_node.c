@@ -42,9 +42,7 @@ int rf_on_node_look(struct rf_on_node *ret_node, rf_error **err)
         return -1;
     if (rf_read_profile(RF_STATE_PROFILE, &profile, &problems, err) < 0)
         return -1;
-    rf_autojson json_t *facts = json_pack("{s:o}", "addresses", rf_guest_addresses(""));
-    rf_cluster_facts(facts, "");
-    rf_node_model *model = profile ? rf_node_model_new(profile, facts, NULL, &problems) : NULL;
+    rf_node_model *model = profile ? rf_on_node_model(profile, &problems) : NULL;
     if (!model)
         return rf_fail_problems(err, RF_BAD_PROFILE, &problems);
     ret_node->profile = RF_STEAL(profile);
@@ -120,4 +118,11 @@ void rf_on_node_close(struct rf_on_node *node)
     rf_profile_free(node->profile);
     rf_lock_release(&node->lock);
     *node = (struct rf_on_node){0};
+}
+
+rf_node_model *rf_on_node_model(const rf_profile *profile, rf_problems *problems)
+{
+    rf_autojson json_t *facts = json_pack("{s:o}", "addresses", rf_guest_addresses(""));
+    rf_cluster_facts(facts, "");
+    return rf_node_model_new(profile, facts, NULL, problems);
 }

@@ -20,6 +20,7 @@
 #include "installer/status/network_status.h"
 #include "installer/status/undelivered.h"
 #include "postinstall/libvirt/pool.h"
+#include "postinstall/network/cluster_status.h"
 #include "postinstall/network/uplink.h"
 #include "postinstall/status.h"
 #include "raid/disk/arrays.h"
@@ -126,6 +127,17 @@ static json_t *encryption_json(const rf_profile *profile, const rf_machine *mach
     return rf_encryption_json(runner, layout);
 }
 
+static json_t *network_json(const rf_profile *profile)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autoproblems rf_problems ignored = {0};
+    rf_autonodemodel rf_node_model *model = profile->cluster.id ? rf_on_node_model(profile, &ignored) : NULL;
+    json_t *network = rf_network_status();
+    if (model)
+        rf_cluster_network_status(model, runner, network);
+    return network;
+}
+
 static json_t *ask(const rf_profile *profile, rf_error **err)
 {
     rf_autojson json_t *guests = rf_node_status_json(profile, NULL, err);
@@ -143,7 +155,7 @@ static json_t *ask(const rf_profile *profile, rf_error **err)
                   rf_undelivered_json(RF_STATE_SPOOL), "disks", disks, "storage", rf_join_look(profile, machine),
                   "arrays", arrays, "md_news", rf_md_news_json(RF_STATE_MD_NEWS), "stopped", stopped, "old_disk",
                   old_disk, "encryption", encryption, "guests", guests, "last_run", run, "roots", roots_json());
-    json_object_set_new(status, "network", rf_network_status());
+    json_object_set_new(status, "network", network_json(profile));
     json_t *membership = rf_membership_json(profile);
     if (membership)
         json_object_set_new(status, "cluster", membership);
