@@ -12,6 +12,7 @@
 #include "postinstall/guest/artefact.h"
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/programs.h"
+#include "postinstall/ha/steps.h"
 #include "postinstall/host/admins.h"
 #include "postinstall/host/host.h"
 #include "postinstall/libvirt/domain.h"
@@ -220,6 +221,7 @@ json_t *rf_node_facts(const struct rf_node_options *options)
         json_object_set_new(facts, "http_proxy", json_string(http_proxy));
     json_object_set_new(facts, "addresses", rf_guest_addresses(root));
     rf_cluster_facts(facts, root);
+    rf_ha_facts(facts, root);
     json_object_set_new(facts, "past", rf_guest_pasts(root));
     add_libvirt(facts, root, options);
     return facts;

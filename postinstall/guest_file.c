@@ -74,8 +74,10 @@ static char *disk_of(virDomainPtr domain)
     const xmlNode *devices = document ? rf_xml_child(rf_xml_root(document), "devices") : NULL;
     for (const xmlNode *disk = devices ? devices->children : NULL; disk; disk = disk->next) {
         rf_autofree char *target = rf_xml_attribute(rf_xml_child(disk, "target"), "dev");
-        if (disk->type == XML_ELEMENT_NODE && own_disk(target))
-            return rf_xml_attribute(rf_xml_child(disk, "source"), "file");
+        if (disk->type != XML_ELEMENT_NODE || !own_disk(target))
+            continue;
+        char *file = rf_xml_attribute(rf_xml_child(disk, "source"), "file");
+        return file ? file : rf_xml_attribute(rf_xml_child(disk, "source"), "dev");
     }
     return NULL;
 }
@@ -284,6 +286,13 @@ static int write_running(rf_runner *runner, const rf_node_model *model, virDomai
     return write_out(runner, model, domain, path, directory, err);
 }
 
+static int refuse_replicated(const rf_node_model *model, const char *name, rf_error **err)
+{
+    if (rf_placement_of(model, name) != RF_GUEST_HA)
+        return 0;
+    return rf_fail(err, RF_FAILED, "the disk of %s is replicated; apply `ha: false` for this guest first", name);
+}
+
 int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *name, const char *directory,
                     rf_lock_waiting *waiting, rf_error **err)
 {
@@ -294,7 +303,8 @@ int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *n
     if (!disk)
         return rf_fail(err, RF_FAILED, "%s has no file-backed disk", name);
     rf_autolock struct rf_lock lock = {0};
-    if (check_target(model, name, disk, directory, err) < 0 || alone(model, name, waiting, &lock, err) < 0)
+    if ((rf_domain_active(domain, NULL) != 0 && refuse_replicated(model, name, err) < 0) ||
+        check_target(model, name, disk, directory, err) < 0 || alone(model, name, waiting, &lock, err) < 0)
         return -1;
     const int active = rf_domain_active(domain, err);
     if (active < 0)
@@ -421,7 +431,8 @@ int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const 
     const char *name = guest->asked->name;
     rf_autofree char *disk = rf_guest_disk_path(guest),
                      *real = realpath(file, NULL); /* the header is read without links */
-    if (rf_placement_refuse(guest->node, name, RF_PLACEMENT_UNSURE, err) < 0 || rf_pool_there(guest->node, err) < 0 ||
+    if (rf_placement_refuse(guest->node, name, RF_PLACEMENT_UNSURE, err) < 0 ||
+        refuse_replicated(guest->node, name, err) < 0 || rf_pool_there(guest->node, err) < 0 ||
         check_former(guest, disk, ret_kept != NULL, err) < 0)
         return -1;
     if (!real)

@@ -8,6 +8,7 @@
 #include "postinstall/cluster/steps.h"
 #include "postinstall/facts.h"
 #include "postinstall/guest/health_step.h"
+#include "postinstall/ha/steps.h"
 #include "postinstall/health/health.h"
 #include "postinstall/host/admins.h"
 #include "postinstall/host/host.h"
@@ -315,6 +316,7 @@ void rf_node_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *
     if (json_is_true(json_object_get(facts, "emulated")))
         start_in_turn(plan);
     rf_retired_plan_add(model, facts, plan);
+    rf_ha_plan_add(model, facts, plan);
 }
 
 char *rf_node_left_off(const rf_node_model *model, const json_t *facts)
@@ -338,6 +340,8 @@ int rf_node_plan(const rf_profile *profile, const json_t *facts, const char *rec
     size_t before = problems->count;
     rf_handover_check(profile, problems);
     rf_autonodemodel rf_node_model *model = rf_node_model_new(profile, facts, &options, problems);
+    if (model)
+        rf_ha_check(model, facts, problems);
     if (!model || problems->count > before) {
         rf_autofree char *text = rf_problems_text(problems);
         const size_t length = strlen(text);

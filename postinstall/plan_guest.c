@@ -17,6 +17,7 @@
 #include "postinstall/guest/health_step.h"
 #include "postinstall/guest/seed.h"
 #include "postinstall/guest/untold.h"
+#include "postinstall/ha/steps.h"
 #include "postinstall/health/health.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/domain_xml.h"
@@ -192,7 +193,8 @@ static void add_running(rf_plan *plan, const struct rf_node_guest *guest, const 
     rf_autofree char *unseed = rf_format("Disable cloud-init in %s and remove its copy of the seed", name);
     rf_autofree char *settle = rf_format("Remove the seed and passwords of %s and enable autostart", name);
     rf_autofree char *configure = rf_format("Reconfigure %s with the changes since provisioning", name);
-    wait_for_directory(add_step(plan, &rf_step_start, guest, view->running, start), guest, facts, view->settled);
+    if (rf_guest_placement(guest) != RF_GUEST_HA)
+        wait_for_directory(add_step(plan, &rf_step_start, guest, view->running, start), guest, facts, view->settled);
     add_step(plan, &rf_step_health, guest, view->healthy, health);
     if (view->settled && ours)
         add_step(plan, &rf_step_grow, guest, view->disk, grow);
@@ -211,12 +213,18 @@ static void add_running(rf_plan *plan, const struct rf_node_guest *guest, const 
 void rf_guest_plan_add(const struct rf_node_guest *guest, const json_t *facts, rf_plan *plan)
 {
     struct guest_view view = view_of(guest, facts);
-    if (!rf_placement_plan_add(guest, plan))
+    const bool replicated = rf_guest_placement(guest) == RF_GUEST_HA && rf_guest_is_local(guest);
+    if (rf_guest_is_local(guest) && rf_ha_guest_in_transit(guest, facts)) {
+        rf_ha_guest_plan_add(guest, plan);
+        return;
+    }
+    if (replicated ? !view.running : !rf_placement_plan_add(guest, plan)) /* its disk is open only while it runs */
         return;
     rf_remote_directory_plan_add(guest, view.settled, plan);
     add_making(plan, guest, facts, &view);
     if (!rf_guest_left_off(guest, facts))
         add_running(plan, guest, facts, &view);
+    rf_ha_guest_plan_add(guest, plan);
 }
 
 void rf_retired_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *plan)

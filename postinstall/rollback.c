@@ -8,6 +8,7 @@
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/untold.h"
 #include "postinstall/guest_file.h"
+#include "postinstall/ha/agent.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/placement.h"
@@ -116,6 +117,9 @@ int rf_guest_rollback(const rf_node_model *model, const char *name, const char *
     rf_autofree char *chosen = NULL, *words = rf_strdup("");
     if (!domain || rf_placement_refuse(model, name, RF_PLACEMENT_UNSURE, err) < 0 || /* it may start the guest */
         rf_snapshot_choose(domain, snapshot, &chosen, &taken, err) < 0)
+        return -1;
+    rf_autolock struct rf_lock hold = {0};
+    if (rf_placement_of(model, name) == RF_GUEST_HA && rf_agent_hold(name, &hold, err) < 0)
         return -1;
     const bool settled = rf_guest_settled(guest);
     if (settled && forget(guest, err) < 0) /* before: what is forgotten for nothing is only told once more */

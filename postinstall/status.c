@@ -13,6 +13,7 @@
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/fetch.h"
 #include "postinstall/guest/programs.h"
+#include "postinstall/ha/protection.h"
 #include "postinstall/health/health.h"
 #include "postinstall/health/status_ask.h"
 #include "postinstall/libvirt/domain.h"
@@ -230,6 +231,8 @@ json_t *rf_node_status_json(const rf_profile *profile, const struct rf_node_opti
         else
             json_array_append_new(guests, guest_json(guest, connection, json_array_get(probes, i)));
     }
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_protection_add(model, runner, guests, elsewhere);
     json_object_set_new(status, "guests", guests);
     if (model->cluster)
         json_object_set(status, "elsewhere", elsewhere);
@@ -272,6 +275,7 @@ static void append_guest(char **text, const json_t *guest)
     const json_t *probes = json_object_get(guest, "probes");
     for (size_t i = 0; i < json_array_size(probes); i++)
         append_probe(text, json_array_get(probes, i));
+    rf_protection_append(text, guest);
     const json_t *waiting = json_object_get(guest, "waiting");
     for (size_t i = 0; i < json_array_size(waiting); i++)
         rf_append(text, "  %s\n", json_string_value(json_array_get(waiting, i)));
@@ -314,6 +318,7 @@ static void append_elsewhere(char **text, const json_t *elsewhere)
         rf_append(text, "%-12s %-18s %-12s %-15s on node %s\n", or_dash(rf_json_string(one, "name")),
                   or_dash(rf_json_string(one, "recipe")), "-", or_dash(rf_json_string(one, "address")),
                   or_dash(rf_json_string(one, "node")));
+        rf_protection_append(text, one);
     }
 }
 

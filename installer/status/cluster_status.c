@@ -6,6 +6,7 @@
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/leader.h"
 #include "postinstall/cluster/state.h"
+#include "postinstall/ha/protection.h"
 
 #include <string.h>
 
@@ -104,6 +105,16 @@ static const char *actual_host(const json_t *answers, const char *name, const ch
     return recorded;
 }
 
+/* The host's verdict, or this node's if the host did not answer. */
+static json_t *protection_of(const json_t *answers, const json_t *report, const char *self, const char *name)
+{
+    const json_t *elsewhere = json_object_get(json_object_get(rf_rpc_result(answers, self), "guests"), "elsewhere");
+    for (size_t i = 0; !report && i < json_array_size(elsewhere); i++)
+        if (strcmp(text_of(json_array_get(elsewhere, i), "name"), name) == 0)
+            report = json_array_get(elsewhere, i);
+    return json_object_get(report, "ha");
+}
+
 static json_t *guest_json(const rf_profile *profile, const rf_cluster *cluster, const struct rf_guest *guest,
                           const json_t *answers)
 {
@@ -114,10 +125,10 @@ static json_t *guest_json(const rf_profile *profile, const rf_cluster *cluster, 
                         : report                           ? text_of(report, "state")
                         : rf_cluster_member(cluster, host) ? "unknown"
                                                            : "not defined";
-    return json_pack("{s:s,s:s,s:s,s:s,s:s?,s:b,s:b,s:O*,s:O*}", "name", guest->name, "recipe", guest->recipe, "node",
+    return json_pack("{s:s,s:s,s:s,s:s,s:s?,s:b,s:O*,s:O*,s:O*}", "name", guest->name, "recipe", guest->recipe, "node",
                      host, "state", state, "address", rf_json_string(entry, "address"), "healthy",
-                     is_set(report, "healthy"), "ha", json_object_get(entry, "ha") != NULL, "move",
-                     json_object_get(entry, "move"), "waiting", json_object_get(report, "waiting"));
+                     is_set(report, "healthy"), "ha", protection_of(answers, report, cluster->self->id, guest->name),
+                     "move", json_object_get(entry, "move"), "waiting", json_object_get(report, "waiting"));
 }
 
 /* "node n2, guest crm"; NULL if all is well. A node that has yet to join is no fault. */
@@ -180,9 +191,9 @@ static void append_node(char **text, const json_t *node)
 static void append_guest(char **text, const json_t *guest)
 {
     const json_t *move = json_object_get(guest, "move"), *waiting = json_object_get(guest, "waiting");
-    rf_append(text, "%-12s %-20s %-12s %-15s %s%s\n", text_of(guest, "name"), text_of(guest, "node"),
-              text_of(guest, "state"), text_of(guest, "address"), is_set(guest, "healthy") ? "healthy" : "unhealthy",
-              is_set(guest, "ha") ? "  HA" : "");
+    rf_append(text, "%-12s %-20s %-12s %-15s %s\n", text_of(guest, "name"), text_of(guest, "node"),
+              text_of(guest, "state"), text_of(guest, "address"), is_set(guest, "healthy") ? "healthy" : "unhealthy");
+    rf_protection_append(text, guest);
     if (move)
         rf_append(text, "  moving from %s to %s\n", text_of(move, "from"), text_of(move, "to"));
     for (size_t i = 0; i < json_array_size(waiting); i++)

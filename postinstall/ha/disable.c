@@ -74,12 +74,11 @@ static int copy_back(const struct rf_ha *ha, const char *device, const char *tem
     return rf_disk_flush(image, err);
 }
 
-/* Pacemaker forgets the guest before it starts from its file. */
 static int release(struct rf_ha *ha, const struct rf_replica *replica, const char *image, rf_error **err)
 {
-    if (rf_domain_set_disk(ha->model->libvirt, replica->guest, image, err) < 0 || rf_ha_retire(ha, replica, err) < 0)
+    if (rf_domain_set_disk(ha->model->libvirt, replica->guest, image, err) < 0)
         return -1;
-    return rf_ha_converge(ha->model, ha->env, err);
+    return rf_ha_retire(ha, replica, err);
 }
 
 int rf_ha_disable(struct rf_ha *ha, const char *name, rf_error **err)
@@ -98,7 +97,10 @@ int rf_ha_disable(struct rf_ha *ha, const char *name, rf_error **err)
     if (stop_guest(ha, &replica, temporary, err) < 0 || copy_back(ha, replica.device, temporary, image, err) < 0)
         return rf_wrap(err, "cannot copy the disk of %s back", name);
     replica.state = RF_REPLICA_DISABLING;
-    return release(ha, &replica, image, err) < 0 ? -1 : rf_domain_start(ha->model->libvirt, name, err);
+    if (release(ha, &replica, image, err) < 0)
+        return -1;
+    const int purged = rf_ha_converge(ha->model, ha->env, err); /* Pacemaker forgets the guest before it starts */
+    return rf_domain_start(ha->model->libvirt, name, purged < 0 ? NULL : err) < 0 ? -1 : purged;
 }
 
 int rf_ha_delete(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)
@@ -115,7 +117,9 @@ int rf_ha_delete(const rf_node_model *model, rf_runner *runner, const char *name
         return rf_fail(err, RF_FAILED, "%s is highly available; remove it from the profile and apply that first", name);
     if (rf_domain_process(name))
         return rf_fail(err, RF_FAILED, "%s is still shutting down; try again when it is off", name);
-    return rf_ha_reload(&ha, err) < 0 ? -1 : release(&ha, &replica, image, err);
+    if (rf_ha_reload(&ha, err) < 0 || release(&ha, &replica, image, err) < 0)
+        return -1;
+    return rf_ha_converge(model, &env, err);
 }
 
 /* Being primary once records that the peer is outdated; Pacemaker then promotes the replica as usual. */

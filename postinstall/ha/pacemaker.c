@@ -102,7 +102,7 @@ bool rf_pacemaker_contains(const struct rf_pacemaker *pacemaker, const xmlDoc *f
 
 char *rf_pacemaker_location(const struct rf_pacemaker *pacemaker, const char *id)
 {
-    return value(pacemaker->status, RESOURCE "[@active='true']/node/@name", id);
+    return value(pacemaker->status, RESOURCE "[@role='Started' and @failed='false']/node/@name", id);
 }
 
 bool rf_pacemaker_promoted(const struct rf_pacemaker *pacemaker, const char *volume, const char *node)

@@ -28,7 +28,7 @@ bool rf_pacemaker_down(const struct rf_pacemaker *pacemaker, const char *node);
 bool rf_pacemaker_has(const struct rf_pacemaker *pacemaker, const char *id);
 bool rf_pacemaker_contains(const struct rf_pacemaker *pacemaker, const xmlDoc *fragment);
 
-/* The node on which a resource is active, or NULL. The caller frees it. */
+/* The node on which a resource runs without having failed, or NULL. The caller frees it. */
 char *rf_pacemaker_location(const struct rf_pacemaker *pacemaker, const char *id);
 
 /* Whether the volume's replica on `node` is primary. */

@@ -20,8 +20,9 @@ static int prepare(const rf_cluster *cluster, rf_runner *runner, const struct rf
     rf_autolock struct rf_lock lock = {0};
     if (rf_ha_lock("volume", replica->volume, &lock, err) < 0)
         return -1;
-    if (fresh && (rf_run_argv(runner, RF_ARGV("modprobe", "drbd"), err) < 0 ||
-                  rf_drbd_down(runner, replica->volume, err) < 0 || rf_volume_reset(runner, replica->volume, err) < 0))
+    if (!rf_exists("/proc/drbd") && rf_run_argv(runner, RF_ARGV("modprobe", "drbd"), err) < 0)
+        return -1;
+    if (fresh && (rf_drbd_down(runner, replica->volume, err) < 0 || rf_volume_reset(runner, replica->volume, err) < 0))
         return -1;
     const bool changed = config && !rf_config_file_is("", path, config);
     if (rf_volume_ensure(runner, replica->volume, replica->size, err) < 0 ||
@@ -142,7 +143,7 @@ static int grow(const struct rf_ha *ha, const struct rf_replica *replica, rf_err
     if (prepare_both(ha, &larger, false, err) < 0 ||
         rf_ha_update_guest(ha->cluster, ha->env->runner, replica,
                            json_pack("{s:{s:I}}", "ha", "size", (json_int_t)larger.size), false, err) < 0 ||
-        rf_drbdadm(ha->env->runner, "resize", "--assume-clean", replica->volume, err) < 0)
+        rf_run_argv(ha->env->runner, RF_ARGV("drbdsetup", "resize", replica->device, "--assume-clean"), err) < 0)
         return -1;
     return usage.full ? rf_domain_resume(libvirt, replica->guest, err) : 0;
 }

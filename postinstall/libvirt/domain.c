@@ -219,7 +219,8 @@ static void tell_emulated(struct rf_step_env *env, const rf_node_model *model)
 static int domain_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const struct rf_node_guest *guest = arg;
-    if (rf_guest_require_here(guest, err) < 0)
+    const bool replicated = rf_guest_placement(guest) == RF_GUEST_HA && rf_domain_running(guest, NULL) == 1;
+    if (!replicated && rf_guest_require_here(guest, err) < 0)
         return -1;
     virConnectPtr connection = rf_libvirt_connect(guest->node->libvirt, err);
     if (!connection)

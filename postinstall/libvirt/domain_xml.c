@@ -25,6 +25,7 @@
 #include "postinstall/libvirt/platform.h"
 #include "postinstall/libvirt/tuning.h"
 #include "postinstall/libvirt/uefi.h"
+#include "postinstall/model/replica.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -106,12 +107,15 @@ static void add_target(xmlNode *disk, const struct rf_node_guest *guest, const c
     rf_xml_add(disk, "target", "dev", name, "bus", plain ? "sata" : "virtio", NULL);
 }
 
+/* The digest, which is taken untuned, always covers the image file: replicating a disk is no change of the guest. */
 static void add_disk(xmlNode *devices, const struct rf_node_guest *guest, bool tuned)
 {
-    rf_autofree char *path = rf_guest_disk_path(guest);
-    xmlNode *disk = rf_xml_add(devices, "disk", "type", "file", "device", "disk", NULL);
+    struct rf_replica replica;
+    const bool block = tuned && rf_replica_in_use(guest->node->cluster, guest->asked->name, &replica);
+    rf_autofree char *path = block ? rf_guest_disk_path(guest) : rf_guest_image_path(guest);
+    xmlNode *disk = rf_xml_add(devices, "disk", "type", block ? "block" : "file", "device", "disk", NULL);
     rf_xml_add(disk, "driver", "name", "qemu", "type", "qcow2", "cache", "none", "discard", "unmap", NULL);
-    rf_xml_add(disk, "source", "file", path, NULL);
+    rf_xml_add(disk, "source", block ? "dev" : "file", path, NULL);
     add_target(disk, guest, "da");
     rf_xml_add_format(disk, "serial", "%s", guest->asked->name);
     if (tuned)

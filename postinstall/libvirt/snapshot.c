@@ -9,6 +9,7 @@
 #include "base/core/units.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/xml.h"
+#include "postinstall/model/replica.h"
 
 #include <errno.h>
 #include <libvirt/virterror.h>
@@ -55,6 +56,9 @@ int rf_snapshot_room(struct rf_step_env *env, const rf_node_model *model, virDom
 {
     const char *name = virDomainGetName(domain);
     virDomainInfo info = {0};
+    struct rf_replica replica;
+    if (rf_replica_in_use(model->cluster, name, &replica)) /* its volume has a reserve for this */
+        return 0;
     const int active = rf_domain_active(domain, err);
     if (active <= 0)
         return active;

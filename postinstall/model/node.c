@@ -6,6 +6,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "postinstall/model/replica.h"
 
 #include <stdarg.h>
 #include <string.h>
@@ -65,6 +66,14 @@ char *rf_guest_state_path(const struct rf_node_guest *guest, const char *file)
 }
 
 char *rf_guest_disk_path(const struct rf_node_guest *guest)
+{
+    struct rf_replica replica;
+    if (rf_replica_in_use(guest->node->cluster, guest->asked->name, &replica))
+        return rf_strdup(replica.device);
+    return rf_guest_image_path(guest);
+}
+
+char *rf_guest_image_path(const struct rf_node_guest *guest)
 {
     return rf_node_path(guest->node, "%s/%s.qcow2", RF_POOL_DIR, guest->asked->name);
 }

@@ -134,7 +134,8 @@ bool rf_node_vpn(const rf_node_model *model);
 
 /* Places of one guest; the caller frees them. */
 char *rf_guest_state_path(const struct rf_node_guest *guest, const char *file); /* below RF_STATE_GUESTS/<name>/ */
-char *rf_guest_disk_path(const struct rf_node_guest *guest);
+char *rf_guest_disk_path(const struct rf_node_guest *guest);                    /* its image file, or its DRBD device */
+char *rf_guest_image_path(const struct rf_node_guest *guest);
 char *rf_guest_seed_path(const struct rf_node_guest *guest);
 char *rf_guest_artefacts_path(const struct rf_node_guest *guest); /* the drive with what its image lacks */
 

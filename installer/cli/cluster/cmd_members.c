@@ -8,6 +8,7 @@
 #include "postinstall/cluster/membership.h"
 #include "postinstall/cluster/ticket.h"
 #include "postinstall/cluster/update.h"
+#include "postinstall/ha/converge.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -123,7 +124,8 @@ static int run_remove(const struct rf_subcommand *self, int argc, char **argv)
         return RF_USAGE;
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autocluster rf_cluster *cluster = open_cluster(runner, &error);
-    if (!cluster || rf_cluster_remove(cluster, runner, &removal, &error) < 0)
+    if (!cluster || rf_ha_before_remove(cluster, runner, removal.node, &error) < 0 ||
+        rf_cluster_remove(cluster, runner, &removal, &error) < 0)
         return rf_say_error(error);
     printf("%s is removed and its keys are revoked. Delete it from cluster.nodes and apply the profile.\n"
            "Wipe its disks before giving them away: they held the cluster's secrets.\n",

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/cli/cluster/hooks.h"
 
+#include "postinstall/ha/steps.h"
 #include "postinstall/move/move.h"
 #include "postinstall/network/cluster_steps.h"
 
 rf_sync_hook *const rf_sync_hooks[] = {
     rf_cluster_network_follow,
     rf_move_recover,
+    rf_ha_sync_hook,
     NULL,
 };

@@ -6,6 +6,9 @@
 #include "installer/status/cluster_status.h"
 #include "postinstall/cluster/membership.h"
 #include "postinstall/cluster/update.h"
+#include "postinstall/ha/converge.h"
+#include "postinstall/ha/protection.h"
+#include "postinstall/ha/replicas.h"
 
 const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = "version", .handle = rf_verb_version},
@@ -27,6 +30,9 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = "move-room", .handle = rf_verb_move_room},
     {.name = "drain-lead", .handle = rf_verb_drain_lead},
     {.name = "libvirt", .stream = rf_verb_libvirt},
+    {.name = "ha-prepare", .handle = rf_verb_ha_prepare},
+    {.name = "ha-state", .handle = rf_verb_ha_state},
+    {.name = "ha-leave", .handle = rf_verb_ha_leave},
     /* end */
     {0},
 };

@@ -6,6 +6,7 @@
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "postinstall/guest_file.h"
+#include "postinstall/ha/follow.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/rollback.h"
@@ -148,8 +149,11 @@ static int snapshot_guest(const struct snapshot_options *options, rf_error **err
     rf_autodomain virDomainPtr domain = rf_guest_domain(node.model, options->guest, err);
     if (!domain)
         return -1;
+    rf_autorunner rf_runner *runner = rf_runner_real();
     if (options->delete)
-        return rf_snapshot_delete(domain, options->name, err);
+        return rf_snapshot_delete(domain, options->name, err) < 0
+                   ? -1
+                   : rf_ha_publish(node.model, runner, options->guest, err);
     if (options->list) {
         rf_autojson json_t *found = rf_snapshot_list(domain, err);
         print_snapshots(found);
@@ -162,7 +166,7 @@ static int snapshot_guest(const struct snapshot_options *options, rf_error **err
     if (rf_snapshot_take(domain, options->name, NULL, &name, err) < 0)
         return -1;
     printf("%s: snapshot %s\n", options->guest, name);
-    return 0;
+    return rf_ha_publish(node.model, runner, options->guest, err);
 }
 
 static const struct rf_option snapshot_known[] = {

@@ -7,6 +7,7 @@
 #include "installer/engine/on_node.h"
 #include "postinstall/cluster/refresh.h"
 #include "postinstall/guest_file.h"
+#include "postinstall/ha/disable.h"
 #include "postinstall/model/placement.h"
 
 /* NULL where there are others than two, which was said. */
@@ -163,10 +164,20 @@ static int delete_everywhere(const rf_node_model *model, const char *guest, rf_e
     return rf_cluster_forget_guest(model->cluster, runner, guest, err);
 }
 
+/* Changes the bundle, so the caller reads the node afterwards. */
+static int release_replicas(const char *guest, rf_error **err)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    if (rf_on_node_open_alone(&node, "richtfest guest delete", err) < 0)
+        return -1;
+    return rf_ha_delete(node.model, runner, guest, err);
+}
+
 static int delete_guest(const char *guest, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
-    if (rf_on_node_open_alone(&node, "richtfest guest delete", err) < 0 ||
+    if (release_replicas(guest, err) < 0 || rf_on_node_open_alone(&node, "richtfest guest delete", err) < 0 ||
         delete_everywhere(node.model, guest, err) < 0)
         return -1;
     printf("deleted %s and its disk%s\n", guest,

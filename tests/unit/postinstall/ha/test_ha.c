@@ -1,0 +1,288 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* High availability without a cluster: generated configuration, refusals, plans and the protection verdict. */
+#include "base/core/config_file.h"
+#include "base/core/units.h"
+#include "postinstall/ha/corosync.h"
+#include "postinstall/ha/drbd.h"
+#include "postinstall/ha/protection.h"
+#include "postinstall/ha/stack.h"
+#include "postinstall/ha/steps.h"
+#include "postinstall/ha/volume.h"
+#include "postinstall/ha/watchdog.h"
+#include "postinstall/libvirt/domain_xml.h"
+#include "postinstall/libvirt/replicated.h"
+#include "postinstall/plan_guest.h"
+#include "tests/unit/postinstall/fixture.h"
+
+#define CLUSTER                                                                                                        \
+    "cluster:\n  id: musterkunde-n1\n  witness: {endpoint: 203.0.113.3}\n"                                             \
+    "  nodes: [{id: musterkunde-n1, endpoint: 192.0.2.1}, {id: n2, endpoint: 198.51.100.2}]\n"
+#define PROTECTED "  - {name: crm, recipe: box, ha: true}\n" CLUSTER
+#define ORDINARY "  - {name: crm, recipe: box}\n" CLUSTER
+#define REPLICA(state)                                                                                                 \
+    ", 'ha': {'state': '" state "', 'volume': 'crm-1a2b3c4d', 'minor': 3, 'nodes': ['musterkunde-n1', 'n2']}"
+
+/* JSON with single quotes. */
+static json_t *parse(const char *text)
+{
+    rf_autofree char *quoted = rf_replace(text, "'", "\"");
+    json_t *json = json_loads(quoted, 0, NULL);
+    assert_non_null(json);
+    return json;
+}
+
+static json_t *facts_with(const char *replica, const char *more)
+{
+    rf_autofree char *text =
+        rf_format("{'cluster': {'id': 'musterkunde-n1', 'leader': 'musterkunde-n1',"
+                  "'members': {'musterkunde-n1': {'index': 1}, 'n2': {'index': 2}},"
+                  "'settings': {'witness': {'mesh_key': 'key'}}, 'guests': {'crm': {'node': 'musterkunde-n1'%s}}}%s}",
+                  replica, more);
+    return parse(text);
+}
+
+static struct rf_replica open_active(struct fixture *fixture)
+{
+    rf_autojson json_t *facts = facts_with(REPLICA("active"), "");
+    struct rf_replica replica;
+    fixture_open_with(fixture, PROTECTED, facts, rf_runner_dry());
+    assert_true(rf_replica_in_use(fixture->model->cluster, "crm", &replica));
+    return replica;
+}
+
+static void the_configuration_matches_the_golden_files(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    const struct rf_replica replica = open_active(&fixture);
+    const rf_cluster *cluster = fixture.model->cluster;
+    rf_autoxml xmlDoc *base = rf_cib_base(cluster), *guest = rf_cib_guest(&replica);
+    rf_autofree char *corosync = rf_corosync_config(cluster), *drbd = rf_drbd_config(cluster, &replica),
+                     *base_text = rf_xml_text(base), *guest_text = rf_xml_text(guest);
+    assert_golden("ha-corosync.conf", corosync);
+    assert_golden("ha-drbd.res", drbd);
+    assert_golden("ha-cib-base.xml", base_text);
+    assert_golden("ha-cib-guest.xml", guest_text);
+    fixture_close(&fixture);
+}
+
+static void the_witness_votes_only_for_an_even_number_of_members(void **state)
+{
+    (void)state;
+    struct rf_cluster_member witness = {.mesh_key = "key"};
+    static const unsigned votes[] = {0, 1, 3, 3, 5};
+    rf_cluster cluster = {.witness = &witness};
+    for (cluster.members_count = 1; cluster.members_count < RF_COUNT(votes); cluster.members_count++)
+        assert_int_equal(rf_corosync_votes(&cluster), votes[cluster.members_count]);
+    cluster.members_count = 2;
+    witness.mesh_key = NULL;
+    assert_int_equal(rf_corosync_votes(&cluster), 2);
+}
+
+static void softdog_is_no_hardware_watchdog(void **state)
+{
+    (void)state;
+    rf_autofree char *root = unit_directory();
+    rf_config_file_set(root, "/sys/class/watchdog/watchdog0/identity", "Software Watchdog\n", 0644, NULL);
+    assert_null(rf_watchdog_find(root, RF_FENCING_WATCHDOG));
+    rf_config_file_set(root, "/sys/class/watchdog/watchdog1/identity", "i6300ESB timer\n", 0644, NULL);
+    rf_autofree char *hardware = rf_watchdog_find(root, RF_FENCING_WATCHDOG),
+                     *software = rf_watchdog_find(root, RF_FENCING_SOFTDOG);
+    assert_string_equal(hardware, "/dev/watchdog1");
+    assert_string_equal(software, "/dev/watchdog0");
+    rf_remove_tree(root, NULL);
+}
+
+static void a_plan_refuses_what_cannot_be_fenced_or_replicated(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *profile, *facts, *refusal;
+    } rows[] = {
+        {PROTECTED, ", 'ha': {'watchdog': true}", NULL},
+        {PROTECTED, ", 'ha': {'watchdog': false}", "no hardware watchdog"},
+        {PROTECTED "  fencing: softdog\n", ", 'ha': {'watchdog': false}", NULL},
+        {ORDINARY, ", 'ha': {'watchdog': false}", NULL},
+        {"  - {name: crm, recipe: image, ha: true, settings: {url: 'https://example.org/a', format: raw, "
+         "firmware: uefi, tpm: true, sha256: "
+         "ab23456789012345678901234567890123456789012345678901234567890123}}\n" CLUSTER,
+         "", "TPM"},
+    };
+    for (size_t i = 0; i < RF_COUNT(rows); i++) {
+        struct fixture fixture;
+        rf_autojson json_t *facts = facts_with("", rows[i].facts);
+        rf_autoproblems rf_problems problems = {0};
+        fixture_open_with(&fixture, rows[i].profile, facts, rf_runner_dry());
+        rf_ha_check(fixture.model, facts, &problems);
+        assert_int_equal(problems.count, rows[i].refusal != NULL);
+        if (rows[i].refusal)
+            assert_non_null(strstr(problems.items[0].text, rows[i].refusal));
+        fixture_close(&fixture);
+    }
+}
+
+static void only_pacemaker_starts_a_replicated_guest(void **state)
+{
+    (void)state;
+    static const char running[] = ", 'guests': {'crm': {'state': 'running', 'settled': true}}";
+    static const struct {
+        const char *profile, *replica, *facts, *steps;
+    } rows[] = {
+        {PROTECTED, REPLICA("active"), running, "disk domain health "},
+        {PROTECTED, REPLICA("active"), "", ""},
+        {PROTECTED, REPLICA("enabling"), ", 'ha': {'copied': {'crm': true}}", "ha "},
+        {PROTECTED, REPLICA("disabling"), "", "ha "},
+        {ORDINARY, REPLICA("active"), running, "ha "},
+    };
+    for (size_t i = 0; i < RF_COUNT(rows); i++) {
+        struct fixture fixture;
+        rf_autojson json_t *facts = facts_with(rows[i].replica, rows[i].facts);
+        rf_autoplan rf_plan *plan = rf_plan_new();
+        rf_autofree char *steps = rf_strdup("");
+        fixture_open_with(&fixture, rows[i].profile, facts, rf_runner_dry());
+        rf_guest_plan_add(fixture.model->guests, facts, plan);
+        for (size_t step = 0; step < plan->count; step++)
+            if (strstr("disk domain start health ha", plan->steps[step].ops->name))
+                rf_append(&steps, "%s ", plan->steps[step].ops->name);
+        assert_string_equal(steps, rows[i].steps);
+        fixture_close(&fixture);
+    }
+}
+
+static void the_domain_and_its_snapshots_follow_the_disk(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    char replicated[RF_SHA256_HEX], ordinary[RF_SHA256_HEX];
+    open_active(&fixture);
+    rf_autoxml xmlDoc *document = rf_domain_xml(fixture.model->guests, false);
+    rf_autofree char *xml = rf_xml_text(document), *snapshot = rf_format("<domainsnapshot>%s</domainsnapshot>", xml);
+    assert_non_null(strstr(xml, "<source dev=\"/dev/drbd3\"/>"));
+    rf_domain_digest(fixture.model->guests, replicated);
+    json_object_clear(json_object_get(fixture.model->cluster->shared, "guests"));
+    rf_domain_digest(fixture.model->guests, ordinary);
+    assert_string_equal(replicated, ordinary);
+
+    rf_autojson json_t *definition = json_pack("{s:s,s:[{s:s}]}", "domain", xml, "snapshots", "xml", snapshot);
+    assert_false(rf_definition_set_disk(definition, "/dev/drbd3"));
+    assert_true(rf_definition_set_disk(definition, "/pool/crm.qcow2"));
+    rf_autofree char *text = rf_json_text(definition);
+    assert_null(strstr(text, "drbd"));
+    assert_null(strstr(text, "\\\"block\\\""));
+    fixture_close(&fixture);
+}
+
+static void drbd_states_are_read_per_minor(void **state)
+{
+    (void)state;
+    static const char text[] = "version: 8.4.11 (api:1/proto:86-101)\n"
+                               " 1: cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----\n"
+                               "    ns:0 nr:0 dw:0 dr:0 al:0 bm:0 lo:0 pe:0 ua:0 ap:0 ep:1 wo:f oos:0\n"
+                               " 2: cs:Unconfigured\n"
+                               "11: cs:SyncSource ro:Primary/Secondary ds:UpToDate/Inconsistent C r-----\n"
+                               "\t[=======>............] sync'ed: 41.7% (120/204)M\n"
+                               "12: cs:WFConnection ro:Secondary/Unknown ds:Consistent/DUnknown C r-----\n";
+    const struct rf_drbd_state good = rf_drbd_parse(text, 1), syncing = rf_drbd_parse(text, 11),
+                               alone = rf_drbd_parse(text, 12);
+    assert_true(rf_drbd_in_sync(&good) && rf_drbd_primary(&good) && good.synced == -1);
+    assert_true(rf_drbd_connected(&syncing) && !rf_drbd_in_sync(&syncing) && syncing.synced == 41);
+    assert_false(rf_drbd_connected(&alone) || rf_drbd_primary(&alone));
+    assert_string_equal(rf_drbd_parse(text, 2).role, "");
+    assert_string_equal(rf_drbd_parse(NULL, 1).role, "");
+}
+
+static void a_volume_grows_before_its_reserve_is_used_up(void **state)
+{
+    (void)state;
+    const uint64_t disk = 80 * RF_GIB, memory = 4 * RF_GIB, size = rf_volume_size(disk, memory, RF_GIB);
+    assert_int_equal(size, 104 * RF_GIB);
+    assert_false(rf_volume_short(size, disk, memory, 90 * RF_GIB));
+    assert_true(rf_volume_short(size, disk, memory, 91 * RF_GIB));
+    assert_true(rf_volume_short(size, 2 * disk, memory, 0));
+    assert_false(rf_volume_short(rf_volume_size(disk, memory, size), disk, memory, size));
+}
+
+#define ONLINE "online='true' standby='false' maintenance='false' pending='false' unclean='false' shutdown='false'"
+
+static const char status_xml[] =
+    "<pacemaker-result><summary><current_dc with_quorum='true'/></summary>"
+    "<nodes><node name='musterkunde-n1' " ONLINE "/><node name='n2' " ONLINE "/></nodes>"
+    "<resources><resource id='guest-crm-1a2b3c4d' role='Started' failed='false' managed='true'><node "
+    "name='musterkunde-n1'/></resource>"
+    "</resources><node_attributes><node name='n2'><attribute name='master-drbd-crm-1a2b3c4d' value='10000'/></node>"
+    "</node_attributes><node_history><node name='n2'><resource_history id='guest-crm-1a2b3c4d' "
+    "migration-threshold='3'/></node></node_history></pacemaker-result>";
+static const char config_xml[] =
+    "<configuration><crm_config><nvpair name='stonith-enabled' value='true'/><nvpair name='have-watchdog' "
+    "value='true'/>"
+    "<nvpair name='stonith-watchdog-timeout' value='30'/></crm_config><constraints/></configuration>";
+static const char report_json[] = "{'connection': 'Connected', 'disk': 'UpToDate', 'peer_disk': 'UpToDate', "
+                                  "'synced': -1, 'votes': 3, 'quorum': 2, 'records': true, 'memory': 4096}";
+
+/* Each row breaks one thing in a protected cluster. */
+static void anything_amiss_means_unprotected(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *from, *to, *reason;
+    } rows[] = {
+        {"nothing", "", NULL},
+        {"<pacemaker-result>", "", "no-cluster"},
+        {"with_quorum='true'", "with_quorum='false'", "no-quorum"},
+        {"'have-watchdog' value='true'", "'have-watchdog' value='false'", "no-fencing"},
+        {"value='30'", "value='0'", "no-fencing"},
+        {"managed='true'", "managed='false'", "unmanaged"},
+        {"<constraints/>", "<rsc_location id='pin-crm-1a2b3c4d'/>", "moving"},
+        {"'Started'", "'Stopped'", "not-running"},
+        {"failed='false'", "failed='true'", "not-running"},
+        {"'musterkunde-n1' online='true'", "'musterkunde-n1' online='false'", "failover"},
+        {"'n2' online='true'", "'n2' online='false'", "peer-down"},
+        {"'n2' online='true' standby='false'", "'n2' online='true' standby='true'", "peer-down"},
+        {"'connection'", "'error'", "unknown"},
+        {"'synced': -1", "'synced': 40", "resync"},
+        {"'Connected'", "'WFConnection'", "disconnected"},
+        {"'disk': 'UpToDate'", "'disk': 'Diskless'", "degraded"},
+        {"<constraints/>", "<rsc_location id='fence-crm-1a2b3c4d'><expression value='musterkunde-n1'/></rsc_location>",
+         "standby-not-ready"},
+        {"value='10000'", "value='0'", "standby-not-ready"},
+        {"migration-threshold='3'", "migration-threshold='3' fail-count='1000000'", "standby-not-ready"},
+        {"'records': true", "'records': false", "standby-not-ready"},
+        {"4096", "1023", "no-memory"},
+        {"'votes': 3", "'votes': 2", "no-spare-vote"},
+    };
+    struct fixture fixture;
+    const struct rf_replica replica = open_active(&fixture);
+    for (size_t i = 0; i < RF_COUNT(rows); i++) {
+        rf_autofree char *status = rf_replace(status_xml, rows[i].from, rows[i].to),
+                         *config = rf_replace(config_xml, rows[i].from, rows[i].to),
+                         *report = rf_replace(report_json, rows[i].from, rows[i].to), *line = NULL;
+        rf_autopacemaker struct rf_pacemaker pacemaker = {rf_xml_parse("status", status, NULL),
+                                                          rf_xml_parse("config", config, NULL)};
+        rf_autojson json_t *local = parse(report_json), *standby = parse(report);
+        const struct rf_protection_input input = {&pacemaker, &replica, local, standby, 1024};
+        rf_autojson json_t *guest = json_pack("{s:o}", "ha", rf_protection_judge(&input));
+        const json_t *verdict = json_object_get(guest, "ha");
+        rf_protection_append(&line, guest);
+        assert_int_equal(json_is_true(json_object_get(verdict, "protected")), !rows[i].reason);
+        assert_non_null(strstr(line, rows[i].reason ? "UNPROTECTED: " : "protected; n2 can take over"));
+        if (rows[i].reason)
+            assert_string_equal(rf_json_string(verdict, "reason"), rows[i].reason);
+    }
+    fixture_close(&fixture);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_configuration_matches_the_golden_files),
+        cmocka_unit_test(the_witness_votes_only_for_an_even_number_of_members),
+        cmocka_unit_test(softdog_is_no_hardware_watchdog),
+        cmocka_unit_test(a_plan_refuses_what_cannot_be_fenced_or_replicated),
+        cmocka_unit_test(only_pacemaker_starts_a_replicated_guest),
+        cmocka_unit_test(the_domain_and_its_snapshots_follow_the_disk),
+        cmocka_unit_test(drbd_states_are_read_per_minor),
+        cmocka_unit_test(a_volume_grows_before_its_reserve_is_used_up),
+        cmocka_unit_test(anything_amiss_means_unprotected),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
