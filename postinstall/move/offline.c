@@ -3,23 +3,14 @@
 #include "base/core/digest.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
-#include "postinstall/libvirt/lifecycle.h"
-#include "postinstall/libvirt/upload.h"
 #include "postinstall/move/source.h"
+#include "postinstall/move/transfer.h"
 
 #include <pthread.h>
 #include <string.h>
 #include <sys/stat.h>
 
 enum { VERIFY_SECONDS = 24 * 3600 };
-
-static int transfer(struct rf_move *move, rf_error **err)
-{
-    rf_autofree char *disk = rf_move_disk(move);
-    move->peer = rf_libvirt_peer(rf_move_text(move, "to"));
-    const struct rf_upload upload = {move->peer, disk, move->request->bandwidth, move->cancelled};
-    return rf_upload_run(move->env, &upload, err);
-}
 
 struct checksum {
     struct rf_move *move;
@@ -70,7 +61,7 @@ static int verify(struct rf_move *move, rf_error **err)
 static const struct rf_move_stage stages[] = {
     {"shutdown", "Make sure that GUEST is shut down", rf_source_shut_down},
     {"prepare", "Create the disk of GUEST on NODE", rf_source_prepare},
-    {"transfer", "Copy the disk of GUEST with its snapshots", transfer},
+    {"transfer", "Copy the disk of GUEST with its snapshots", rf_transfer_send},
     {"verify", "Verify the copy on NODE", verify},
     {"release", "Hand GUEST over to NODE", rf_source_release},
     {"arrive", "Define GUEST on NODE", rf_source_arrive},

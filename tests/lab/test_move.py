@@ -275,6 +275,7 @@ def test_a_target_that_is_full_or_fills_up(pair, flags):
         target.run("dd", "if=/dev/zero", f"of={POOL}/ballast", "bs=1M", check=False)
         said = move.communicate()[0]
         assert move.returncode == 3 and f"box stays on {source.name}" in said, said
+        assert "No space left" in said
         assert_runs_on(pair, source, boots=1 + len(flags))
     finally:
         target.run("umount", "--lazy", POOL)

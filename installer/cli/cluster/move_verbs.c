@@ -3,13 +3,16 @@
 
 #include "base/core/json.h"
 #include "base/core/kvm.h"
+#include "base/core/memory.h"
 #include "installer/engine/on_node.h"
 #include "postinstall/cluster/leader.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/move/target.h"
+#include "postinstall/move/transfer.h"
 
 #include <errno.h>
+#include <string.h>
 
 static int serve(const struct rf_rpc_request *request, rf_target_verb *verb, json_t **ret_result, rf_error **err)
 {
@@ -54,6 +57,17 @@ int rf_verb_move_arrive(const struct rf_rpc_request *request, json_t **ret_resul
 int rf_verb_move_discard(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
 {
     return serve(request, rf_target_discard, ret_result, err);
+}
+
+int rf_verb_move_receive(const struct rf_rpc_request *request, rf_error **err)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    rf_autofree char *words = rf_strdup(request->words);
+    char *id = words;
+    if (rf_on_node_open_partly(&node, err) < 0)
+        return -1;
+    rf_automove struct rf_move move = {.model = node.model, .side = RF_MOVE_TARGET, .name = strsep(&id, " ")};
+    return rf_move_open(&move, true, err) < 0 ? -1 : rf_transfer_receive(&move, id ? id : "", stdin, err);
 }
 
 int rf_verb_move_room(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)

@@ -12,6 +12,9 @@ int rf_verb_move_state(const struct rf_rpc_request *request, json_t **ret_result
 int rf_verb_move_arrive(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
 int rf_verb_move_discard(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
 
+/* The stream of postinstall/move/transfer.h. */
+int rf_verb_move_receive(const struct rf_rpc_request *request, rf_error **err);
+
 /* {"memory": bytes that further guests may take} */
 int rf_verb_move_room(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
 

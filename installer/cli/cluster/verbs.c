@@ -23,6 +23,7 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = "move", .stream = rf_verb_move},
     {.name = "move-check", .handle = rf_verb_move_check},
     {.name = "move-prepare", .handle = rf_verb_move_prepare},
+    {.name = "move-receive", .stream = rf_verb_move_receive},
     {.name = "move-checksum", .handle = rf_verb_move_checksum},
     {.name = "move-state", .handle = rf_verb_move_state},
     {.name = "move-arrive", .handle = rf_verb_move_arrive},

@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/move/transfer.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/core/units.h"
+#include "postinstall/cluster/rpc.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <spawn.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+
+enum { CHUNK = 1 << 20, MESSAGE_MAX = 4096, THROTTLE_MS = 10 };
+
+struct extent {
+    uint64_t offset, length;
+};
+
+struct sender {
+    struct rf_move *move;
+    const char *path;
+    int disk;
+    FILE *stream;
+    char *buffer;
+    uint64_t sent, total; /* without holes */
+    double started;
+};
+
+static int send_extent(const struct sender *sender, off_t offset, size_t length, rf_error **err)
+{
+    const struct extent extent = {htole64((uint64_t)offset), htole64(length)};
+    if (fwrite(&extent, sizeof(extent), 1, sender->stream) != 1 ||
+        fwrite(sender->buffer, 1, length, sender->stream) != length || fflush(sender->stream) != 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot send %s", sender->path);
+    return 0;
+}
+
+static void pace(struct sender *sender, size_t bytes)
+{
+    const uint64_t bandwidth = sender->move->request->bandwidth;
+    sender->sent += bytes;
+    if (sender->total < sender->sent)
+        sender->total = sender->sent;
+    rf_step_progress(sender->move->env, sender->sent, sender->total, "bytes");
+    while (bandwidth && (double)sender->sent > (rf_now() - sender->started) * (double)bandwidth)
+        usleep(THROTTLE_MS * 1000);
+}
+
+static int send_file(struct sender *sender, off_t size, rf_error **err)
+{
+    for (off_t offset = 0, end = 0; offset < size;) {
+        if (offset == end) {
+            offset = lseek(sender->disk, offset, SEEK_DATA);
+            if (offset < 0 && errno == ENXIO)
+                break;
+            if (offset < 0 || (end = lseek(sender->disk, offset, SEEK_HOLE)) < 0)
+                return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", sender->path);
+        }
+        const ssize_t got =
+            pread(sender->disk, sender->buffer, end - offset < CHUNK ? (size_t)(end - offset) : CHUNK, offset);
+        if (got <= 0)
+            return rf_fail_errno(err, RF_FAILED, got < 0 ? errno : ENODATA, "cannot read %s", sender->path);
+        if (rf_move_proceed(sender->move, err) < 0 || send_extent(sender, offset, (size_t)got, err) < 0)
+            return -1;
+        offset += got;
+        pace(sender, (size_t)got);
+    }
+    return send_extent(sender, size, 0, err);
+}
+
+/* The runner cannot stream. If this process dies, ssh ends with its input. */
+static FILE *open_stream(const struct rf_move *move, int messages, pid_t *ret_pid, rf_error **err)
+{
+    int ends[2];
+    posix_spawn_file_actions_t actions;
+    if (messages < 0 || pipe2(ends, O_CLOEXEC) < 0) {
+        rf_fail_errno(err, RF_FAILED, errno, "cannot create a pipe");
+        return NULL;
+    }
+    rf_autofd int reader = ends[0];
+    rf_autofile FILE *stream = fdopen(ends[1], "w");
+    const char *const *argv = RF_ARGV("ssh", "-F", RF_CLUSTER_SSH_CONFIG, "-e", "none", "--", rf_move_text(move, "to"),
+                                      "move-receive", move->name, rf_move_text(move, "id"));
+    posix_spawn_file_actions_init(&actions);
+    posix_spawn_file_actions_adddup2(&actions, reader, STDIN_FILENO);
+    posix_spawn_file_actions_adddup2(&actions, messages, STDOUT_FILENO);
+    posix_spawn_file_actions_adddup2(&actions, messages, STDERR_FILENO);
+    const int failure = stream ? posix_spawnp(ret_pid, argv[0], &actions, NULL, (char *const *)argv, environ) : errno;
+    posix_spawn_file_actions_destroy(&actions);
+    if (!failure)
+        return RF_STEAL(stream);
+    rf_fail_errno(err, RF_FAILED, failure, "cannot run ssh");
+    return NULL;
+}
+
+static int fail_remote(const struct rf_move *move, int messages, rf_error **err)
+{
+    static const char prefix[] = "richtfest: error: ";
+    char text[MESSAGE_MAX] = "";
+    if (pread(messages, text, sizeof(text) - 1, 0) <= 0)
+        return rf_fail(err, RF_FAILED, "lost the connection to %s", rf_move_text(move, "to"));
+    const char *cause = strstr(text, prefix) ? strstr(text, prefix) + strlen(prefix) : text;
+    return rf_fail(err, RF_FAILED, "%s: %.*s", rf_move_text(move, "to"), (int)strcspn(cause, "\r\n"), cause);
+}
+
+int rf_transfer_send(struct rf_move *move, rf_error **err)
+{
+    struct stat file;
+    pid_t pid;
+    int status = -1;
+    rf_autoerror rf_error *error = NULL;
+    rf_autofree char *path = rf_move_disk(move), *buffer = rf_alloc(CHUNK);
+    rf_autofd int disk = open(path, O_RDONLY | O_CLOEXEC);
+    if (disk < 0 || fstat(disk, &file) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot open %s", path);
+    signal(SIGPIPE, SIG_IGN);
+    rf_autofd int messages = memfd_create("ssh", MFD_CLOEXEC);
+    FILE *stream = open_stream(move, messages, &pid, err);
+    if (!stream)
+        return -1;
+    struct sender sender = {move, path, disk, stream, buffer, 0, (uint64_t)file.st_blocks * 512, rf_now()};
+    send_file(&sender, file.st_size, &error);
+    const bool local = error && !ferror(stream);
+    fclose(stream);
+    waitpid(pid, &status, 0);
+    if (rf_move_proceed(move, err) < 0)
+        return -1;
+    if (!local)
+        return error || status != 0 ? fail_remote(move, messages, err) : 0;
+    if (err)
+        *err = RF_STEAL(error);
+    return -1;
+}
+
+static int write_at(int fd, const char *data, size_t length, off_t offset)
+{
+    for (size_t done = 0; done < length;) {
+        const ssize_t wrote = pwrite(fd, data + done, length - done, offset + (off_t)done);
+        if (wrote < 0)
+            return -1;
+        done += (size_t)wrote;
+    }
+    return 0;
+}
+
+int rf_transfer_receive(struct rf_move *move, const char *id, FILE *stream, rf_error **err)
+{
+    rf_autofree char *path = rf_move_disk(move), *buffer = rf_alloc(CHUNK);
+    if (!move->journal || strcmp(id, rf_move_text(move, "id")) != 0 || rf_move_flag(move, "arrived"))
+        return rf_fail(err, RF_FAILED, "this move of %s is not prepared", move->name);
+    rf_autofd int disk = open(path, O_WRONLY | O_CLOEXEC);
+    if (disk < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot open %s", path);
+    rf_lock_release(&move->lock); /* a source that has given up must not wait for a dead connection */
+    for (struct extent extent; fread(&extent, sizeof(extent), 1, stream) == 1;) {
+        const uint64_t length = le64toh(extent.length);
+        const off_t offset = (off_t)le64toh(extent.offset);
+        if (length > CHUNK || fread(buffer, 1, length, stream) != length)
+            break;
+        if ((length ? write_at(disk, buffer, length, offset) : ftruncate(disk, offset)) < 0)
+            return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", path);
+        if (!length)
+            return 0;
+    }
+    return rf_fail(err, RF_FAILED, "the copy of %s ended early", move->name);
+}
