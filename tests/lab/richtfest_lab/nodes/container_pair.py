@@ -74,7 +74,7 @@ class Member(Container):
 
     def writes(self, guest):
         """The (boot, write) numbers that the guest has acknowledged on this node."""
-        log = self.stored(f"/var/log/libvirt/qemu/{guest}-console.log")
+        log = self.path(f"/var/log/libvirt/qemu/{guest}-console.log")
         lines = re.findall(r"^(\w{4}) (\w{4})\n", log.read_text(), re.M) if log.exists() else []
         return [(int(boot, 16), int(write, 16)) for boot, write in lines]
 
