@@ -76,6 +76,8 @@ static int configure(struct rf_ha *ha, double deadline, rf_error **err)
     while (rf_pacemaker_read(runner, &pacemaker, NULL) < 0 || !rf_pacemaker_quorate(&pacemaker))
         if (sleep(1) || !rf_ha_pause(deadline))
             return 0;
+    if (rf_pacemaker_fences(&pacemaker) && !rf_pacemaker_fencer_ready(runner)) /* Pacemaker starts it again */
+        rf_run_argv(runner, RF_ARGV("pkill", "--exact", "pacemaker-fence"), NULL);
     if (ha->cluster->leader == ha->cluster->self && configure_base(ha, &pacemaker, err) < 0)
         return -1;
     int result = 0;

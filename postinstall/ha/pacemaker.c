@@ -139,6 +139,13 @@ bool rf_pacemaker_eligible(const struct rf_pacemaker *pacemaker, const char *vol
                  node, volume, node, volume);
 }
 
+bool rf_pacemaker_fencer_ready(rf_runner *runner)
+{
+    rf_autofree char *devices = NULL;
+    return rf_run_output(runner, RF_ARGV("stonith_admin", "--list-registered"), &devices, NULL) == 0 &&
+           strstr(devices, "watchdog");
+}
+
 static int submit(rf_runner *runner, const char *const *argv, const xmlDoc *document, rf_error **err)
 {
     rf_autofree char *text = rf_xml_text(document);

@@ -46,6 +46,9 @@ bool rf_pacemaker_moving(const struct rf_pacemaker *pacemaker, const char *volum
 /* Whether Pacemaker would promote the replica on `node` and start the guest there. */
 bool rf_pacemaker_eligible(const struct rf_pacemaker *pacemaker, const char *volume, const char *node);
 
+/* Whether this node's fencer knows the watchdog. One that could not read the CIB when it started runs on without. */
+bool rf_pacemaker_fencer_ready(rf_runner *runner);
+
 /* Merges a fragment of the configuration section into the CIB, atomically. */
 int rf_pacemaker_merge(rf_runner *runner, const xmlDoc *fragment, rf_error **err);
 

@@ -92,6 +92,8 @@ static bool standby_ready(const struct rf_protection_input *input, const char *s
         return unprotected(verdict, "peer-down", "%s, which has the other replica, is not online", standby);
     if ((input->local && !in_sync(input->local, standby, verdict)) || !in_sync(input->standby, standby, verdict))
         return false;
+    if (!json_is_true(json_object_get(input->standby, "fencer")))
+        return unprotected(verdict, "no-fencing", "the fencer on %s has no watchdog device yet", standby);
     if (owner || !rf_pacemaker_eligible(input->pacemaker, volume, standby))
         return unprotected(verdict, "standby-not-ready", "Pacemaker would not start it on %s yet", standby);
     if (!json_is_true(json_object_get(input->standby, "records")))
@@ -136,9 +138,10 @@ static json_t *report(rf_runner *runner, const struct rf_replica *replica)
     const struct rf_drbd_state state = rf_drbd_state(replica->minor);
     const struct rf_quorum quorum = rf_quorum_query(runner);
     rf_autofree char *records = rf_format(RF_STATE_GUESTS "/%s/definition.json", replica->guest);
-    return json_pack("{s:s,s:s,s:s,s:i,s:i,s:i,s:b,s:I}", "connection", state.connection, "disk", state.disk,
+    return json_pack("{s:s,s:s,s:s,s:i,s:i,s:i,s:b,s:I,s:b}", "connection", state.connection, "disk", state.disk,
                      "peer_disk", state.peer_disk, "synced", state.synced, "votes", quorum.present, "quorum",
-                     quorum.required, "records", rf_exists(records), "memory", available_memory());
+                     quorum.required, "records", rf_exists(records), "memory", available_memory(), "fencer",
+                     rf_pacemaker_fencer_ready(runner));
 }
 
 int rf_verb_ha_state(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)

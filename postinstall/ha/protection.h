@@ -13,7 +13,7 @@
 #define RF_PROTECTION_NO_SPARE_VOTE "no-spare-vote"
 
 /* What one node knows about its replica: {"connection", "disk", "peer_disk", "synced", "votes", "quorum", "records",
- * "memory"}, or {"error"}. */
+ * "memory", "fencer"}, or {"error"}. */
 struct rf_protection_input {
     const struct rf_pacemaker *pacemaker;
     const struct rf_replica *replica;

@@ -216,8 +216,9 @@ static const char config_xml[] =
     "<configuration><crm_config><nvpair name='stonith-enabled' value='true'/><nvpair name='have-watchdog' "
     "value='true'/>"
     "<nvpair name='stonith-watchdog-timeout' value='30'/></crm_config><constraints/></configuration>";
-static const char report_json[] = "{'connection': 'Connected', 'disk': 'UpToDate', 'peer_disk': 'UpToDate', "
-                                  "'synced': -1, 'votes': 3, 'quorum': 2, 'records': true, 'memory': 4096}";
+static const char report_json[] =
+    "{'connection': 'Connected', 'disk': 'UpToDate', 'peer_disk': 'UpToDate', "
+    "'synced': -1, 'votes': 3, 'quorum': 2, 'records': true, 'memory': 4096, 'fencer': true}";
 
 /* Each row breaks one thing in a protected cluster. */
 static void anything_amiss_means_unprotected(void **state)
@@ -247,6 +248,7 @@ static void anything_amiss_means_unprotected(void **state)
         {"value='10000'", "value='0'", "standby-not-ready"},
         {"migration-threshold='3'", "migration-threshold='3' fail-count='1000000'", "standby-not-ready"},
         {"'records': true", "'records': false", "standby-not-ready"},
+        {"'fencer': true", "'fencer': false", "no-fencing"},
         {"4096", "1023", "no-memory"},
         {"'votes': 3", "'votes': 2", "no-spare-vote"},
     };
