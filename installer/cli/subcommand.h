@@ -34,7 +34,7 @@ extern const struct rf_subcommand rf_cmd_cluster_ticket, rf_cmd_cluster_join, rf
 extern const struct rf_subcommand rf_cmd_guest_move, rf_cmd_cluster_drain;
 extern const struct rf_subcommand rf_cmd_guest_routes, rf_cmd_front_switch, rf_cmd_cluster_witness;
 extern const struct rf_subcommand rf_cmd_ha_promote, rf_cmd_ha_agent, rf_cmd_ha_fence, rf_cmd_ha_unfence,
-    rf_cmd_ha_follow;
+    rf_cmd_ha_follow, rf_cmd_ha_apply;
 
 /* The list that `help` prints; the caller frees it. Defined in installer/cli/main.c. */
 char *rf_help_text(void);

@@ -17,7 +17,8 @@ COMMANDS = ["check", "inventory", "plan", "apply", "status", "image build", "ima
             "recipe list", "recipe seed", "secrets show", "vpn show", "guest list", "guest console", "guest snapshot",
             "guest rollback", "guest export", "guest import", "guest resize", "guest delete",
             "guest move", "cluster ticket", "cluster join", "cluster sync", "cluster confirm", "cluster takeover",
-            "cluster remove", "cluster drain", "artefact list", "artefact fetch", "artefact verify",
+            "cluster remove", "cluster drain", "cluster witness", "ha promote",
+            "artefact list", "artefact fetch", "artefact verify",
             "root list", "root deploy", "root rollback", "root snapshot", "root prune", "root good", "state export", "unlock", "verify-boot",
             "install", "image netboot"]
 

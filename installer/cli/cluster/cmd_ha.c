@@ -8,6 +8,7 @@
 #include "postinstall/ha/drbd.h"
 #include "postinstall/ha/fence.h"
 #include "postinstall/ha/follow.h"
+#include "postinstall/ha/steps.h"
 
 enum { OCF_SUCCESS = 0, OCF_ERR_GENERIC = 1, OCF_NOT_RUNNING = 7 };
 
@@ -115,6 +116,38 @@ const struct rf_subcommand rf_cmd_ha_follow = {
     .summary = "record in the cluster's bundle what Pacemaker has started on this node",
     .hidden = true,
     .run = follow,
+};
+
+static int apply_steps(const rf_node_model *model, rf_error **err)
+{
+    rf_autoplan rf_plan *plan = rf_plan_new();
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    struct rf_step_env env = {.runner = runner, .events = rf_events_new(NULL)};
+    rf_events_add(env.events, rf_sink_console(STDERR_FILENO));
+    for (size_t i = 0; i < model->guests_count; i++)
+        rf_ha_guest_plan_add(&model->guests[i], plan);
+    const int result = rf_plan_apply(plan, &env, &(struct rf_apply_options){.phase = RF_PHASE_NODE}, NULL, err);
+    rf_events_free(env.events);
+    return result;
+}
+
+static int apply(const struct rf_subcommand *self, int argc, char **argv)
+{
+    if (!rf_read_options_only(self, argc, argv, NULL))
+        return RF_USAGE;
+    rf_autoonnode struct rf_on_node node = {0};
+    rf_error *error = NULL;
+    if (rf_on_node_open_alone(&node, "richtfest ha apply", &error) < 0 || apply_steps(node.model, &error) < 0)
+        return rf_say_error(error);
+    return RF_OK;
+}
+
+const struct rf_subcommand rf_cmd_ha_apply = {
+    .name = "ha apply",
+    .usage = "",
+    .summary = "run only the steps ha/GUEST of the node's plan, even for a guest that cannot start",
+    .hidden = true,
+    .run = apply,
 };
 
 struct promote_options {
