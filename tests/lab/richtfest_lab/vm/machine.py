@@ -101,6 +101,12 @@ class Machine:
         """Whether QEMU runs."""
         return self.process is not None and self.process.poll() is None
 
+    def cpu_seconds(self):
+        """The CPU time that QEMU has used since power-on."""
+        with open(f"/proc/{self.process.pid}/stat", encoding="ascii", errors="replace") as stat:
+            user, system = stat.read().rpartition(")")[2].split()[11:13]
+        return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
+
     def out_of_room(self):
         """Whether QEMU has stopped the machine because this host's disk is full: it would stand still for ever, and say nothing."""
         return bool(self.qmp and self.qmp.count("BLOCK_IO_ERROR", lambda data: data.get("nospace")))
