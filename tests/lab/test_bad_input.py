@@ -13,7 +13,7 @@ from richtfest_lab.vm import disks
 from richtfest_lab.vm.disks import GB, Disk
 from richtfest_lab.vm.machine import Spec
 
-FIRST_WORDS = 150  # seconds until the installer speaks, on a loaded host without KVM
+FIRST_WORDS = 900  # seconds until the installer speaks, on a loaded host without KVM
 AGAIN = 90  # and until it has looked once more at a profile that was wrong
 
 
