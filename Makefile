@@ -84,6 +84,7 @@ lab: deps
 	@tests/deps.sh tests/lab/long-packages.txt tests/network/packages.txt
 	$(MAKE) iso
 	-$(MAKE) release-iso
+	$(PYTHON) -m pytest -q -rs -p no:cacheprovider tests/network/test_sites.py
 	$(PYTHON) -m pytest -q -rs -p no:cacheprovider tests/lab
 
 ## make release-iso   the last release's ISO, built from git history; the upgrade tests are skipped without it
