@@ -128,7 +128,7 @@ void rf_bridge_files_clear(struct rf_bridge_file files[RF_BRIDGE_FILES])
 void rf_bridge_digest(const struct rf_bridge *bridge, const rf_profile *profile, char ret_hex[RF_SHA256_HEX])
 {
     struct rf_bridge_file files[RF_BRIDGE_FILES];
-    rf_autofree char *all = NULL;
+    rf_autofree char *all = rf_strdup("");
     rf_bridge_files(bridge, profile, files);
     for (size_t i = 0; i < compared_files(bridge); i++)
         rf_append(&all, "%s", files[i].text);

@@ -117,7 +117,8 @@ bool rf_rule_subnet(const struct rf_rule_run *run, const char *key, const char *
     if (!rf_prefix_parse(subnet, &parsed))
         return false;
     if (parsed.address & ~parsed.mask) {
-        rf_autofree char *network = rf_subnet_address(&(struct rf_subnet){.network = parsed.address & parsed.mask}, 0);
+        const struct rf_subnet aligned = {.network = parsed.address & parsed.mask};
+        rf_autofree char *network = rf_subnet_address(&aligned, 0);
         rf_rule_report(run, key, "\"%s\" has host bits set; write \"%s/%u\"", subnet, network, parsed.length);
         return false;
     }

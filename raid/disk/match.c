@@ -149,7 +149,7 @@ static char *reason_against(const rf_profile *profile, const struct rf_disk *dis
         check_rotational, check_texts,
     };
     for (size_t i = 0; i < RF_COUNT(checks); i++) {
-        char *reason = checks[i](profile, disk);
+        char *reason = checks[i](profile, disk); /* cppcheck-suppress uninitvar ; misreads the array's declaration */
         if (reason)
             return reason;
     }

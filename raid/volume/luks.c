@@ -163,7 +163,7 @@ static int volume_key(struct rf_step_env *env, const struct rf_layout_encryption
 static int free_number(const json_t *used, const char *what, char ret_number[4], rf_error **err)
 {
     for (int i = 0; i < SLOTS; i++) {
-        snprintf(ret_number, 4, "%d", i);
+        snprintf(ret_number, 4, "%hhu", (unsigned char)i);
         if (!json_object_get(used, ret_number))
             return 0;
     }
