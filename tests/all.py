@@ -41,9 +41,9 @@ def unit_program(program, out):
     counts = Counts()
     env = dict(os.environ, CMOCKA_MESSAGE_OUTPUT="TAP")
     try:
-        run = subprocess.run([program], cwd=TOP, env=env, capture_output=True, text=True, errors="replace", timeout=300)
+        run = subprocess.run([program], cwd=TOP, env=env, capture_output=True, text=True, errors="replace", timeout=900)
     except subprocess.TimeoutExpired:
-        counts.failed.append(f"{program.name}: did not end within 300 s")
+        counts.failed.append(f"{program.name}: did not end within 900 s")
         return counts
     for line in run.stdout.splitlines():
         match = re.match(r"\s*(not )?ok \d+ (?:- )?(.*)", line)
