@@ -67,6 +67,7 @@ static const char fixture_bridges[] =
 struct fixture {
     char *root;
     rf_profile *profile;
+    size_t bridges_count; /* as parsed: a test may hide the bridges, which must still be freed */
     rf_node_model *model;
     rf_events *events;
     rf_runner *runner;
@@ -91,6 +92,7 @@ static inline void fixture_open_with(struct fixture *fixture, const char *guests
                                      rf_runner *runner)
 {
     *fixture = (struct fixture){.root = unit_directory(), .profile = fixture_profile(guests), .runner = runner};
+    fixture->bridges_count = fixture->profile->network.bridges_count;
     struct rf_node_options options = {.recipes_dir = RECIPES, .root = fixture->root, .uri = "test:///default"};
     rf_autoproblems rf_problems problems = {0};
     fixture->model = rf_node_model_new(fixture->profile, facts, &options, &problems);
@@ -114,6 +116,8 @@ static inline void fixture_close(struct fixture *fixture)
     rf_events_free(fixture->events);
     rf_runner_free(fixture->runner);
     rf_node_model_free(fixture->model);
+    if (fixture->bridges_count)
+        fixture->profile->network.bridges_count = fixture->bridges_count;
     rf_profile_free(fixture->profile);
     rf_remove_tree(fixture->root, NULL);
     free(fixture->root);

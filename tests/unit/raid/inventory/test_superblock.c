@@ -205,7 +205,7 @@ static void which_members_go_together(void **state)
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
         char *paths[5] = {0};
         enum rf_md_side sides[4];
-        for (size_t j = 0; rows[i].members[j].disks; j++) {
+        for (size_t j = 0; j < RF_COUNT(rows[i].members) && rows[i].members[j].disks; j++) {
             paths[j] = rf_format("%s/split-%zu", unit_scratch(), j);
             assert_int_equal(rf_write_file(paths[j], "", 0, 0600, NULL), 0);
             assert_int_equal(truncate(paths[j], RF_MIB), 0);
