@@ -96,6 +96,3 @@ class Stream(threading.Thread):
             if time.monotonic() > deadline:
                 raise LabError(f"the ledger acknowledged nothing for {seconds} s")
             time.sleep(0.2)
-
-    def longest_gap(self):
-        return max(after - before for before, after in itertools.pairwise(self.times))
