@@ -184,10 +184,9 @@ UNIT_TESTS   := $(UNIT_SOURCES:%.c=$(BUILD)/%)
 # Linking dominates the build of these programs, and gold is several times faster than the default linker.
 UNIT_LINKER  := $(if $(shell command -v ld.gold),-fuse-ld=gold)
 
-$(BUILD)/tests/unit/%: tests/unit/%.c $(LIBRARY)
-	@mkdir -p $(@D)
-	@echo "  CC -o $@"
-	@$(CC) $(CPPFLAGS) $(ALL_CFLAGS) $< $(LIBRARY) $(LIBS) -lcmocka $(UNIT_LINKER) $(LDFLAGS) -o $@
+$(UNIT_TESTS): %: %.o $(LIBRARY)
+	@echo "  LD $@"
+	@$(CC) $(ALL_CFLAGS) $^ $(LIBS) -lcmocka $(UNIT_LINKER) $(LDFLAGS) -o $@
 
 unit-build: $(UNIT_TESTS)
 
