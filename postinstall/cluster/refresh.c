@@ -17,11 +17,28 @@ static bool is_removed(const char *root)
     return bundle && !json_object_get(bundle, "members");
 }
 
+/* The others call a new member before its first plan has reached the step `firewall`, which replaces this rule. Each
+ * call to a closed port would wait for its timeout. Without the table, nothing is blocked. */
+static int open_port(rf_runner *runner, rf_error **err)
+{
+    rf_autofree char *port = rf_format("%d", RF_CLUSTER_SSH_PORT), *rule = rf_format("tcp dport %s accept", port);
+    rf_autofree char *rules = NULL;
+    if (rf_run_output(runner, RF_ARGV("nft", "list", "chain", "inet", "richtfest", "input"), &rules, NULL) < 0 ||
+        strstr(rules, rule))
+        return 0;
+    return rf_run_argv(
+        runner, RF_ARGV("nft", "add", "rule", "inet", "richtfest", "input", "tcp", "dport", port, "accept"), err);
+}
+
 int rf_cluster_listen(const char *root, rf_runner *runner, rf_error **err)
 {
     if (rf_bundle_restore_ssh(root, err) < 0)
         return -1;
-    return rf_run_service(runner, RF_ARGV("systemctl", is_removed(root) ? "stop" : "start", RF_CLUSTER_SSH_UNIT), err);
+    if (is_removed(root))
+        return rf_run_service(runner, RF_ARGV("systemctl", "stop", RF_CLUSTER_SSH_UNIT), err);
+    if (rf_run_service(runner, RF_ARGV("systemctl", "start", RF_CLUSTER_SSH_UNIT), err) < 0)
+        return -1;
+    return open_port(runner, err);
 }
 
 /* Any decision that was made without this node is known to at least one node of a majority. */

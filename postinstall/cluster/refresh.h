@@ -4,7 +4,7 @@
 
 #include "postinstall/cluster/rpc.h"
 
-/* Starts the cluster's SSH service with the stored bundle's settings, or stops it on a removed node. */
+/* Starts the cluster's SSH service with the stored bundle's settings and opens its port; stops it on a removed node. */
 int rf_cluster_listen(const char *root, rf_runner *runner, rf_error **err);
 
 /* Joins if a ticket is stored; otherwise fetches the newest bundle, and confirms the placement once a majority has

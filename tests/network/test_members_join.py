@@ -7,7 +7,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from members import PATH, STATE, Site, missing
+from members import PATH, STATE, TOP, Site, missing
 
 pytestmark = pytest.mark.skipif(bool(missing()), reason=missing() or "")
 
@@ -185,3 +185,15 @@ def test_a_standalone_node_has_no_cluster_commands(site):
     for words in (["cluster", "sync"], ["cluster", "ticket", "n2"], ["cluster", "takeover"], ["status", "--cluster"]):
         assert "standalone" in node.richtfest(*words, code=2)
     assert not node.path(f"{STATE}/cluster").exists()
+
+
+def test_the_leader_reaches_a_joiner_whose_firewall_step_has_not_run(site):
+    (n1,) = site.cluster(1, listed=2)
+    n2 = site.install(2, site.profile(2, 2))
+    n2.run("nft", "-f", "-", stdin=(TOP / "tests/golden/postinstall/nftables.conf").read_text())
+    n2.path(f"{STATE}/cluster-ticket").write_text(n1.ticket("n2"))
+    n2.apply()
+    assert "cannot reach" not in n1.sync()
+    n2.sync()
+    assert not n1.bundle()["joining"]
+    assert n2.run("nft", "list", "chain", "inet", "richtfest", "input").stdout.count("dport 7022") == 1
