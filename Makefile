@@ -4,7 +4,7 @@
 ifeq ($(origin CC),default)
 CC       := gcc
 endif
-PKGS     := blkid fdisk libcurl yaml-0.1 libvirt libvirt-qemu jansson uuid libxml-2.0 libcrypto libssl libisofs-1
+PKGS     := blkid fdisk libcurl yaml-0.1 libvirt libvirt-qemu jansson uuid libxml-2.0 libcrypto libssl libisofs-1 libidn2
 BUILD    ?= build
 export BUILD
 CFLAGS   ?= -O2 -g
@@ -189,6 +189,9 @@ $(UNIT_TESTS): %: %.o $(LIBRARY)
 	@$(CC) $(ALL_CFLAGS) $^ $(LIBS) -lcmocka $(UNIT_LINKER) $(LDFLAGS) -o $@
 
 unit-build: $(UNIT_TESTS)
+
+## make fuzz      libFuzzer on each parser for five minutes of CPU time (TARGET=NAME, FUZZ_SECONDS=N or RUNS=N)
+include tests/fuzz/fuzz.mk
 
 clean:
 	rm -rf $(BUILD)

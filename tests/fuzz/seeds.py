@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The inputs that each fuzz target starts from, taken from the samples in this source tree where there are any."""
+
+import base64
+import hashlib
+import json
+import re
+import struct
+from pathlib import Path
+
+TOP = Path(__file__).resolve().parents[2]
+
+
+def files(*patterns):
+    return [path.read_bytes() for pattern in patterns for path in sorted(TOP.glob(pattern))]
+
+
+def profile():
+    samples = files("profiles/**/*.yaml", "tests/machines/*.yaml", "tests/compat/release/profiles/*.yaml")
+    return [re.sub(rb"(?m)^ *#.*\n", b"", sample) for sample in samples]  # mutated comments test nothing
+
+
+def machine():
+    return [json.dumps(json.loads(sample), separators=(",", ":")).encode() for sample in files("tests/machines/*.json")]
+
+
+def member(level, disks, number, events=7, features=0):
+    """The beginning of a version 1 superblock (struct mdp_superblock_1 of the kernel's md_p.h)."""
+    block = bytearray(512)
+    struct.pack_into("<III", block, 0, 0xA92B4EFC, 1, features)
+    struct.pack_into("<IIQII", block, 72, level, 0x102, 1 << 21, 1024, disks)
+    struct.pack_into("<I", block, 160, number)
+    struct.pack_into("<Q", block, 200, events)
+    struct.pack_into("<I", block, 220, disks)
+    struct.pack_into(f"<{disks}H", block, 256, *range(disks))
+    return bytes(block)
+
+
+def superblock():
+    arrays = [b"".join(member(level, disks, number) for number in range(present))
+              for level, disks, present in ((1, 2, 2), (5, 3, 2), (6, 4, 3), (10, 4, 4))]
+    return [*arrays, member(5, 4, 0, events=8, features=4) + member(5, 3, 1) + member(5, 3, 2, events=2)]
+
+
+def region():
+    text = (TOP / "profiles/examples/single.yaml").read_text()
+    contents = [json.dumps({"format": 1, **members}).encode() for members in (
+        {"profile_url": "https://user:secret@profiles.example:8443/n1.yaml?a=b"},
+        {"profile": text, "name": "single.yaml", "ca": "-----BEGIN CERTIFICATE-----"},
+        {"state_key": "AGE-SECRET-KEY-1", "ticket": "RICHTFEST-TICKET-1."})]
+    header = f"RICHTFEST-REGION 01 {len(contents[0]):08} {hashlib.sha256(contents[0]).hexdigest()[:32]} \n"
+    return [*contents, header.encode() + contents[0]]
+
+
+def export():
+    """A qcow2 header as `guest export` writes it, an MBR, and an El Torito boot record."""
+    qcow2 = struct.pack(">4sIQIIQI", b"QFI\xfb", 3, 0, 0, 16, 40 << 30, 0).ljust(512, b"\0")
+    return [qcow2, bytes(510) + b"\x55\xaa", bytes(17 * 2048 + 1) + b"CD001\1EL TORITO SPECIFICATION"]
+
+
+def ticket():
+    key = re.search(r"ssh-ed25519 AAAA\S+", (TOP / "profiles/musterkunde.yaml").read_text())[0]
+    content = json.dumps({"cluster": "n1", "node": "n2", "leader": "n1", "endpoint": "192.0.2.1", "host_key": key,
+                          "seed": base64.b64encode(bytes(range(32))).decode(), "expires": 1800000000}).encode()
+    body = base64.b64encode(content)
+    return [content, b"RICHTFEST-TICKET-1.%s.%s\n" % (body, hashlib.sha256(body).hexdigest()[:8].encode())]
+
+
+def cmdline():
+    source, = files("tests/unit/profiles/test_uplink_args.c")
+    samples = re.findall(rb'"([^"\n]*(?:ip|vlan|bond|nameserver|ifname|BOOTIF|proxy)=[^"\n]*)"', source)
+    return [*samples, b'BOOT_IMAGE=/vmlinuz console=ttyS0 ip=dhcp --- richtfest.profile="https://h.example/a b"\n']
+
+
+def profile_words():
+    """The keys and values that the schema knows, as a libFuzzer dictionary."""
+    schema = (TOP / "docs/reference/profile.schema.json").read_text()
+    words = {*re.findall(r'"([a-z0-9_.-]{2,24})"', schema), "&a ", "*a", "<<: ", " GB", " .. ", ">= ", "\\xc2\\xa0"}
+    return "".join(f'"{word}"\n' for word in sorted(words))
