@@ -203,6 +203,12 @@ typedef struct rf_profile {
             char *switch_url; /* or NULL; may hold a token */
         } front;
     } cluster;
+    struct {
+        char *expires; /* profiles/schema/delivery.h; NULL: never */
+        struct {
+            char *serial, *uuid, *mac; /* NULL: any */
+        } machine;
+    } delivery;
 } rf_profile;
 
 /* Parses and validates, defaults filled in. `name` is what messages call the text (a path or a URL without secrets). Every problem is added to

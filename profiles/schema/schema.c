@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* The table of every field of the profile, and walking it. */
 #include "base/core/units.h"
+#include "profiles/schema/delivery.h"
 #include "profiles/schema/patterns_uplink.h"
 #include "profiles/schema/schema_lists.h"
 
@@ -536,6 +537,7 @@ static const struct rf_field profile_rows[] = {
      .example = "https://hooks.msp.example/richtfest"},
 
 #include "profiles/schema/schema_cluster.h"
+#include "profiles/schema/schema_delivery.h"
 };
 
 const struct rf_table rf_profile_table = {profile_rows, RF_COUNT(profile_rows), sizeof(rf_profile), 0, 0};
