@@ -16,6 +16,8 @@ enum { STALLED_SECONDS = 30, STALLED_BYTES = 100 }; /* slower than this for so l
 
 enum { RETRY_AFTER_MAX = 600 }; /* seconds: one server must not stall a run for hours */
 
+enum { REDIRECTS_MAX = 5 };
+
 struct body {
     char *text;
     int fd; /* where it goes instead; -1: into the text */
@@ -206,7 +208,7 @@ static CURL *prepare(const struct rf_fetch *fetch, struct body *body)
     bool secure = strncasecmp(fetch->url, "https:", 6) == 0;
     curl_easy_setopt(curl, CURLOPT_REDIR_PROTOCOLS_STR, secure ? "https" : "http,https");
     curl_easy_setopt(curl, CURLOPT_FOLLOWLOCATION, 1L);
-    curl_easy_setopt(curl, CURLOPT_MAXREDIRS, 5L);
+    curl_easy_setopt(curl, CURLOPT_MAXREDIRS, (long)REDIRECTS_MAX);
     curl_easy_setopt(curl, CURLOPT_FAILONERROR, 1L);
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(curl, CURLOPT_TIMEOUT, time_for(fetch));
@@ -282,7 +284,7 @@ static char *why_not(CURL *curl, CURLcode code, long status, const struct body *
 }
 
 /* What came of an attempt. */
-enum outcome { FETCHED, AGAIN, FINAL, WRONG_TIME, WHOLE };
+enum outcome { FETCHED, AGAIN, FINAL, WRONG_TIME, WHOLE, REDIRECTED };
 
 static enum outcome outcome_of(CURL *curl, CURLcode code, long status, const struct body *body)
 {
@@ -312,9 +314,41 @@ static bool refuses_the_rest(CURLcode code, long status)
            (code == CURLE_HTTP_RETURNED_ERROR && status == 416);
 }
 
-/* One request; *ret_why (owned by the caller) says why it was not FETCHED. */
-static enum outcome request(const struct rf_fetch *fetch, struct body *body, bool resume, char **ret_why)
+/* "host:port" of an HTTPS URL; NULL for any other. The caller frees it. */
+static char *https_origin(const char *url)
 {
+    RF_CLEANUP(rf_guard_url) CURLU *parts = url && strncasecmp(url, "https:", 6) == 0 ? url_parts(url) : NULL;
+    rf_autofree char *host = parts ? url_part(parts, CURLUPART_HOST) : NULL;
+    rf_autofree char *port = parts ? url_part(parts, CURLUPART_PORT) : NULL;
+    return host ? rf_format("%s:%s", host, port ? port : "443") : NULL;
+}
+
+/* True if they were attached. libcurl would show a client certificate to every server that a redirect leads to, so the
+ * caller then follows redirects itself. */
+static bool attach_credentials(CURL *curl, const struct rf_fetch *fetch)
+{
+    const struct rf_fetch_credentials *credentials = &fetch->credentials;
+    rf_autofree char *wanted = https_origin(credentials->origin), *server = https_origin(fetch->url);
+    if ((!credentials->token && !credentials->client_identity) || !wanted || !server || strcasecmp(wanted, server) != 0)
+        return false;
+    curl_easy_setopt(curl, CURLOPT_FOLLOWLOCATION, 0L);
+    if (credentials->token) {
+        curl_easy_setopt(curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
+        curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, credentials->token);
+    }
+    if (credentials->client_identity) {
+        struct curl_blob pem = {(void *)credentials->client_identity, strlen(credentials->client_identity),
+                                CURL_BLOB_COPY};
+        curl_easy_setopt(curl, CURLOPT_SSLCERT_BLOB, &pem);
+        curl_easy_setopt(curl, CURLOPT_SSLKEY_BLOB, &pem);
+    }
+    return true;
+}
+
+/* One request; *ret_why (owned by the caller) says why it was not FETCHED, or is the URL it was REDIRECTED to. */
+static enum outcome request_once(const struct rf_fetch *fetch, struct body *body, bool resume, char **ret_why)
+{
+    free(RF_STEAL(body->text));
     body->size = 0;
     if (body->fd >= 0 && rewind_file(body, resume) < 0) {
         *ret_why = rf_strdup(strerror(errno));
@@ -325,7 +359,15 @@ static enum outcome request(const struct rf_fetch *fetch, struct body *body, boo
     follow(curl, &following);
     char detail[CURL_ERROR_SIZE] = "";
     curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, detail);
+    const bool authenticated = attach_credentials(curl, fetch);
     CURLcode code = curl_easy_perform(curl);
+    const char *location = NULL;
+    if (authenticated && code == CURLE_OK)
+        curl_easy_getinfo(curl, CURLINFO_REDIRECT_URL, &location);
+    if (location) {
+        *ret_why = rf_strdup(location);
+        return REDIRECTED;
+    }
     if (code == CURLE_OK)
         return FETCHED;
     long status = 0;
@@ -336,6 +378,24 @@ static enum outcome request(const struct rf_fetch *fetch, struct body *body, boo
     body->too_large |= code == CURLE_FILESIZE_EXCEEDED;
     *ret_why = why_not(curl, code, status, body, detail);
     return outcome_of(curl, code, status, body);
+}
+
+static enum outcome request(const struct rf_fetch *fetch, struct body *body, bool resume, char **ret_why)
+{
+    struct rf_fetch next = *fetch;
+    rf_autosecret char *location = NULL;
+    for (int redirects = 0;; redirects++) {
+        const enum outcome outcome = request_once(&next, body, resume, ret_why);
+        if (outcome != REDIRECTED)
+            return outcome;
+        rf_free_secret(location);
+        next.url = location = RF_STEAL(*ret_why);
+        if (redirects == REDIRECTS_MAX || strncasecmp(location, "https:", 6) != 0) {
+            *ret_why =
+                rf_strdup(redirects == REDIRECTS_MAX ? "too many redirects" : "a redirect leads away from HTTPS");
+            return FINAL;
+        }
+    }
 }
 
 static enum outcome attempt(const struct rf_fetch *fetch, struct body *body, char **ret_why)

@@ -9,8 +9,16 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* Presented only to the scheme, host and port of `origin`, and only by HTTPS; also after a redirect. */
+struct rf_fetch_credentials {
+    const char *origin;          /* a URL */
+    const char *token;           /* bearer token, or NULL */
+    const char *client_identity; /* client certificate chain and key (PEM), or NULL */
+};
+
 struct rf_fetch {
     const char *url;
+    struct rf_fetch_credentials credentials;
     size_t max;         /* a larger body is rejected, never cut */
     unsigned seconds;   /* one attempt */
     unsigned attempts;  /* 0: for ever */

@@ -9,10 +9,12 @@
 #include "image/medium/isofile.h"
 #include "image/medium/medium.h"
 #include "image/medium/region.h"
+#include "image/medium/signers.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 
 struct target {
@@ -61,6 +63,42 @@ static int find_regions(struct target *target, rf_error **err)
     return 0;
 }
 
+/* The installer of an older ISO does not read the region if the kernel command line names a profile, so it would
+ * ignore allowed signers. The boot menu comes from the same source tree as the installer and states what that supports. */
+static int check_format(const char *iso, const struct rf_region *region, rf_error **err)
+{
+    struct rf_isofile file = {.path = RF_MEDIUM_MENU_FILE};
+    rf_autofree char *menu = NULL;
+    static const char assignment[] = "\nset richtfest_region_format=";
+    if (rf_region_needs_format(region) == RF_REGION_FORMAT)
+        return 0;
+    if (rf_isofile_find(iso, &file, 1, err) < 0 ||
+        (file.offset && rf_isofile_read(iso, &file, RF_MANIFEST_MAX, &menu, err) < 0))
+        return -1;
+    const char *found = menu ? strstr(menu, assignment) : NULL;
+    if (found && atoi(found + strlen(assignment)) >= rf_region_needs_format(region))
+        return 0;
+    return rf_fail(err, RF_BAD_MACHINE,
+                   "the installer on %s is too old for allowed signers, tokens, client certificates and URL "
+                   "placeholders; rebuild the ISO with this version",
+                   iso);
+}
+
+/* Each customization replaces the last one, but a forgotten option must not switch signature checks off. */
+static int check_signers_kept(const struct target *target, const struct rf_customize_options *options, rf_error **err)
+{
+    rf_autosecret char *bytes = NULL;
+    rf_autoregion struct rf_region before = {0};
+    if (options->signers || options->reset)
+        return 0;
+    if (rf_isofile_read(target->iso, &target->region, RF_REGION_SIZE, &bytes, err) < 0)
+        return -1;
+    if (rf_region_parse(bytes, target->region.size, &before, NULL) < 0 || !before.signers)
+        return 0;
+    return rf_fail(err, RF_USAGE, "%s has allowed signers; repeat --allowed-signers, or first remove them with --reset",
+                   target->iso);
+}
+
 /* A region without a valid header, then the rest, then the header: a run that was cut short is always seen as such, and never
  * mixes an old profile with a new source. */
 static int write_regions(int fd, const struct target *target, const char *bytes, const char *envblk, rf_error **err)
@@ -96,9 +134,6 @@ static int customize_file(const char *iso, bool closed, const char *bytes, const
 static int customize_copy(const struct rf_customize_options *options, const char *bytes, const char *envblk,
                           rf_error **err)
 {
-    struct target original = {.iso = options->iso};
-    if (find_regions(&original, err) < 0)
-        return -1;
     rf_autofree char *temporary = rf_format("%s.new", options->output);
     if (rf_copy_file(options->iso, temporary, 0600, NULL, NULL, err) < 0)
         return -1;
@@ -136,7 +171,18 @@ static int check_options(const struct rf_customize_options *options, rf_error **
         return rf_fail(err, RF_USAGE, "specify exactly one of a profile URL, a profile file or a reset");
     if (options->kernel_arguments && check_arguments(options->kernel_arguments, err) < 0)
         return -1;
-    return options->profile_url ? rf_url_check(options->profile_url, err) : 0;
+    if (options->profile_url && rf_url_check(options->profile_url, err) < 0)
+        return -1;
+    if ((options->token || options->client_identity) &&
+        (!options->profile_url || strncasecmp(options->profile_url, "https:", 6) != 0))
+        return rf_fail(err, RF_USAGE,
+                       "a token or client certificate requires --profile-url with an https:// URL, which names the "
+                       "only server that receives it");
+    if (options->signers && options->profile_text &&
+        rf_signers_verify(options->signers, options->profile_text, options->profile_size, options->signature, NULL,
+                          err) < 0)
+        return rf_wrap(err, "%s", options->profile);
+    return 0;
 }
 
 static int make_envblk(const struct rf_customize_options *options, char ret_block[RF_ENVBLK_SIZE], rf_error **err)
@@ -190,7 +236,11 @@ int rf_image_customize(const struct rf_customize_options *options, rf_error **er
     if (check_options(options, err) < 0)
         return -1;
     rf_autoregion struct rf_region region = {.profile_url = rf_strdup(options->profile_url),
-                                             .ticket = rf_strdup(options->ticket_text)};
+                                             .ticket = rf_strdup(options->ticket_text),
+                                             .signers = rf_strdup(options->signers),
+                                             .signature = rf_strdup(options->signature),
+                                             .token = rf_strdup(options->token),
+                                             .client_identity = rf_strdup(options->client_identity)};
     if (options->profile_text) {
         region.profile = rf_strdup(options->profile_text);
         region.profile_size = options->profile_size;
@@ -202,6 +252,11 @@ int rf_image_customize(const struct rf_customize_options *options, rf_error **er
         return -1;
     if (rf_region_format(&region, &bytes, err) < 0 || make_envblk(options, envblk, err) < 0)
         return -1;
+    struct target original = {.iso = options->iso};
+    if (find_regions(&original, err) < 0 || check_format(options->iso, &region, err) < 0 ||
+        check_signers_kept(&original, options, err) < 0)
+        return -1;
+    const bool secret = region.state_key || region.ticket || region.token || region.client_identity;
     return options->output ? customize_copy(options, bytes, envblk, err)
-                           : customize_file(options->iso, region.state_key || region.ticket, bytes, envblk, err);
+                           : customize_file(options->iso, secret, bytes, envblk, err);
 }

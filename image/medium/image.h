@@ -73,6 +73,8 @@ struct rf_customize_options {
     const char *state_key;
     const char *state_key_text;
     const char *ticket_text; /* a cluster ticket that the caller has checked; or NULL */
+    /* The members of the same names in image/medium/region.h, which the caller has parsed; or NULL. */
+    const char *signers, *signature, *token, *client_identity;
 };
 
 /*

@@ -10,6 +10,7 @@
 #include "image/medium/isofile.h"
 #include "image/medium/medium.h"
 #include "image/medium/region.h"
+#include "image/medium/signers.h"
 #include "profiles/schema/profile.h"
 
 #include <inttypes.h>
@@ -81,6 +82,12 @@ static json_t *custom_summary(const char *bytes, size_t size)
         json_object_set_new(summary, "state_key", json_true());
     if (region.ticket)
         json_object_set_new(summary, "ticket", json_true());
+    if (region.signers)
+        json_object_set_new(summary, "allowed_signers", rf_signers_fingerprints(region.signers));
+    if (region.token)
+        json_object_set_new(summary, "token", json_true());
+    if (region.client_identity)
+        json_object_set_new(summary, "client_certificate", json_true());
     return summary;
 }
 
@@ -185,6 +192,17 @@ static void append_ca(char **text, const json_t *list)
     }
 }
 
+static void append_delivery(char **text, const json_t *custom)
+{
+    const json_t *signers = json_object_get(custom, "allowed_signers");
+    for (size_t i = 0; i < json_array_size(signers); i++)
+        rf_append(text, "signer      %s\n", json_string_value(json_array_get(signers, i)));
+    if (json_object_get(custom, "token"))
+        rf_append(text, "SECRET      contains a bearer token for the profile server\n");
+    if (json_object_get(custom, "client_certificate"))
+        rf_append(text, "SECRET      contains a client certificate and its key for the profile server\n");
+}
+
 static const char *text_or(const json_t *object, const char *key)
 {
     const char *text = rf_json_string(object, key);
@@ -200,6 +218,7 @@ char *rf_image_inspect_text(const json_t *inspected)
     rf_append(&text, "suite       %s, kernel %s, dated %s\n", text_or(manifest, "suite"), text_or(manifest, "kernel"),
               text_or(manifest, "date"));
     append_custom(&text, json_object_get(inspected, "custom"));
+    append_delivery(&text, json_object_get(inspected, "custom"));
     append_ca(&text, json_object_get(json_object_get(inspected, "custom"), "ca"));
     if (json_is_true(json_object_get(json_object_get(inspected, "custom"), "state_key")))
         rf_append(&text, "SECRET      contains the key to a node's state backup (node.restore); delete this ISO after "

@@ -16,6 +16,7 @@
 #define RF_MEDIUM_ROOT_FILE "/live/root.squashfs"
 #define RF_MEDIUM_KERNEL_FILE "/live/vmlinuz"
 #define RF_MEDIUM_INITRD_FILE "/live/initrd.img"
+#define RF_MEDIUM_MENU_FILE "/boot/grub/grub.cfg"
 #define RF_MEDIUM_GUESTS_DIR "/guests" /* NAME.qcow2 each: what a recipe's `image` names */
 
 #define RF_MANIFEST_FORMAT 1

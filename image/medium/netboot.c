@@ -8,7 +8,6 @@
 
 #include <string.h>
 
-#define MENU_FILE "/boot/grub/grub.cfg"
 #define INSTALLER_MEMORY (512 * RF_MIB) /* as for an installation from the ISO */
 #define UNPACK_MARGIN (256 * RF_MIB)    /* the kernel and the initrd's own programs */
 #define KEXEC_MARGIN (128 * RF_MIB)     /* the uploaded copy of this program */
@@ -59,7 +58,7 @@ static int read_arguments(rf_netboot *boot, rf_error **err)
 {
     static const char assignment[] = "\nset live_common=\"";
     rf_autofree char *menu = NULL, *block = NULL;
-    if (read_text(boot, MENU_FILE, &menu, err) < 0 || read_text(boot, RF_ENVBLK_FILE, &block, err) < 0)
+    if (read_text(boot, RF_MEDIUM_MENU_FILE, &menu, err) < 0 || read_text(boot, RF_ENVBLK_FILE, &block, err) < 0)
         return -1;
     const char *value = strstr(menu, assignment);
     if (!value)

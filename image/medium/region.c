@@ -28,31 +28,79 @@ void rf_region_clear(struct rf_region *region)
     free(region->ca);
     rf_free_secret(region->state_key);
     rf_free_secret(region->ticket);
+    free(region->signers);
+    free(region->signature);
+    rf_free_secret(region->token);
+    rf_free_secret(region->client_identity);
     *region = (struct rf_region){0};
+}
+
+/* The optional texts, in the order in which they are written. */
+static const struct {
+    const char *key;
+    size_t offset;
+    int format;
+} extras[] = {
+    {"ca", offsetof(struct rf_region, ca), RF_REGION_FORMAT},
+    {"state_key", offsetof(struct rf_region, state_key), RF_REGION_FORMAT},
+    {"ticket", offsetof(struct rf_region, ticket), RF_REGION_FORMAT},
+    {"allowed_signers", offsetof(struct rf_region, signers), RF_REGION_FORMAT_TRUSTED},
+    {"signature", offsetof(struct rf_region, signature), RF_REGION_FORMAT_TRUSTED},
+    {"token", offsetof(struct rf_region, token), RF_REGION_FORMAT_TRUSTED},
+    {"client_identity", offsetof(struct rf_region, client_identity), RF_REGION_FORMAT_TRUSTED},
+};
+
+static char **extra(const struct rf_region *region, size_t index)
+{
+    return (char **)((char *)region + extras[index].offset);
+}
+
+bool rf_region_is_empty(const struct rf_region *region)
+{
+    for (size_t i = 0; i < RF_COUNT(extras); i++)
+        if (*extra(region, i))
+            return false;
+    return !region->profile_url && !region->profile;
+}
+
+bool rf_url_has_placeholder(const char *url)
+{
+    return strstr(url, "{mac}") || strstr(url, "{serial}") || strstr(url, "{uuid}");
+}
+
+int rf_region_needs_format(const struct rf_region *region)
+{
+    int format = RF_REGION_FORMAT;
+    if (region->profile_url && rf_url_has_placeholder(region->profile_url))
+        format = RF_REGION_FORMAT_TRUSTED;
+    for (size_t i = 0; i < RF_COUNT(extras); i++)
+        if (*extra(region, i) && extras[i].format > format)
+            format = extras[i].format;
+    return format;
 }
 
 /* NULL where the profile is no UTF-8 text. */
 static json_t *source_of(const struct rf_region *region)
 {
+    const int format = rf_region_needs_format(region);
     if (region->profile_url)
-        return json_pack("{s:i,s:s}", "format", RF_REGION_FORMAT, "profile_url", region->profile_url);
+        return json_pack("{s:i,s:s}", "format", format, "profile_url", region->profile_url);
     if (region->profile)
-        return json_pack("{s:i,s:s%,s:s?}", "format", RF_REGION_FORMAT, "profile", region->profile,
-                         region->profile_size, "name", region->name);
-    return json_pack("{s:i}", "format", RF_REGION_FORMAT);
+        return json_pack("{s:i,s:s%,s:s?}", "format", format, "profile", region->profile, region->profile_size, "name",
+                         region->name);
+    return json_pack("{s:i}", "format", format);
 }
 
 static char *content_of(const struct rf_region *region, rf_error **err)
 {
-    if (!region->profile_url && !region->profile && !region->ca && !region->state_key && !region->ticket)
+    if (rf_region_is_empty(region))
         return rf_strdup("");
     rf_autojson json_t *json = source_of(region);
-    if (json && region->ca)
-        json_object_set_new(json, "ca", json_string(region->ca));
-    if (json && region->state_key)
-        json_object_set_new(json, "state_key", json_string(region->state_key));
-    if (json && region->ticket)
-        json_object_set_new(json, "ticket", json_string(region->ticket));
+    for (size_t i = 0; json && i < RF_COUNT(extras); i++)
+        if (*extra(region, i) && json_object_set_new(json, extras[i].key, json_string(*extra(region, i))) < 0) {
+            rf_fail(err, RF_USAGE, "the %s is not UTF-8 text", extras[i].key);
+            return NULL;
+        }
     char *text = json ? json_dumps(json, JSON_COMPACT) : NULL;
     if (!text)
         rf_fail(err, RF_USAGE, "the profile is not UTF-8 text");
@@ -72,7 +120,8 @@ int rf_region_format(const struct rf_region *region, char **ret_bytes, rf_error 
     char digest[RF_SHA256_HEX];
     rf_sha256(content, length, digest);
     char *bytes = rf_alloc(RF_REGION_SIZE);
-    snprintf(bytes, RF_REGION_HEADER, "%s%02d %08zu %.*s", magic, RF_REGION_FORMAT, length, DIGEST_LENGTH, digest);
+    snprintf(bytes, RF_REGION_HEADER, "%s%02d %08zu %.*s", magic, rf_region_needs_format(region), length, DIGEST_LENGTH,
+             digest);
     size_t used = strlen(bytes);
     memset(bytes + used, ' ', NEWLINE_AT - used);
     bytes[NEWLINE_AT] = '\n';
@@ -93,27 +142,25 @@ static long digits(const char *text, size_t width)
     return value;
 }
 
-static int read_content(const char *content, size_t length, struct rf_region *ret_region, rf_error **err)
+static int read_content(const char *content, size_t length, long format, struct rf_region *ret_region, rf_error **err)
 {
     rf_autojson json_t *json = json_loadb(content, length, JSON_REJECT_DUPLICATES, NULL);
-    const char *url = json ? rf_json_string(json, "profile_url") : NULL, *ca = json ? rf_json_string(json, "ca") : NULL,
-               *key = json ? rf_json_string(json, "state_key") : NULL;
-    const char *ticket = rf_json_string(json, "ticket");
-    const json_t *profile = json ? json_object_get(json, "profile") : NULL;
-    if (!json || rf_json_integer(json, "format", 0) != RF_REGION_FORMAT ||
-        (!url && !json_is_string(profile) && !ca && !key && !ticket))
+    rf_autoregion struct rf_region region = {.profile_url = rf_strdup(rf_json_string(json, "profile_url")),
+                                             .name = rf_strdup(rf_json_string(json, "name"))};
+    const json_t *profile = json_object_get(json, "profile");
+    if (!region.profile_url && json_is_string(profile)) {
+        region.profile_size = json_string_length(profile);
+        region.profile = rf_alloc(region.profile_size + 1);
+        memcpy(region.profile, json_string_value(profile), region.profile_size);
+    }
+    for (size_t i = 0; i < RF_COUNT(extras); i++)
+        *extra(&region, i) = rf_strdup(rf_json_string(json, extras[i].key));
+    const bool lost_signers = !region.signers && json_object_get(json, "allowed_signers");
+    if (rf_json_integer(json, "format", 0) != format || rf_region_is_empty(&region) || lost_signers)
         return rf_fail(err, RF_BAD_PROFILE,
                        "cannot parse the ISO's customization; customize the ISO again with the version that built it");
-    *ret_region = (struct rf_region){.profile_url = rf_strdup(url),
-                                     .name = rf_strdup(rf_json_string(json, "name")),
-                                     .ca = rf_strdup(ca),
-                                     .state_key = rf_strdup(key),
-                                     .ticket = rf_strdup(ticket)};
-    if (!url && json_is_string(profile)) {
-        ret_region->profile_size = json_string_length(profile);
-        ret_region->profile = rf_alloc(ret_region->profile_size + 1);
-        memcpy(ret_region->profile, json_string_value(profile), ret_region->profile_size);
-    }
+    *ret_region = region;
+    region = (struct rf_region){0};
     return 0;
 }
 
@@ -123,11 +170,11 @@ int rf_region_parse(const char *bytes, size_t size, struct rf_region *ret_region
         return rf_fail(err, RF_BAD_PROFILE,
                        "the ISO's reserved region is damaged; write the ISO again and customize it");
     const long format = digits(bytes + FORMAT_AT, 2), length = digits(bytes + LENGTH_AT, 8);
-    if (format != RF_REGION_FORMAT)
+    if (format != RF_REGION_FORMAT && format != RF_REGION_FORMAT_TRUSTED)
         return rf_fail(err, RF_BAD_PROFILE,
-                       "the ISO's reserved region has format %ld, but this version supports %d; customize the ISO "
-                       "again with the version that built it",
-                       format, RF_REGION_FORMAT);
+                       "the ISO's reserved region has format %ld, but this version supports up to %d; customize the "
+                       "ISO again with the version that built it",
+                       format, RF_REGION_FORMAT_TRUSTED);
     char digest[RF_SHA256_HEX];
     const bool fits = length >= 0 && (size_t)length <= size - RF_REGION_HEADER;
     if (fits)
@@ -137,7 +184,7 @@ int rf_region_parse(const char *bytes, size_t size, struct rf_region *ret_region
                        "the checksum of the ISO's customization is wrong, possibly after an interrupted `image "
                        "customize`; customize the ISO again");
     if (length > 0)
-        return read_content(bytes + RF_REGION_HEADER, (size_t)length, ret_region, err);
+        return read_content(bytes + RF_REGION_HEADER, (size_t)length, format, ret_region, err);
     *ret_region = (struct rf_region){0};
     return 0;
 }
@@ -181,5 +228,7 @@ int rf_url_check(const char *url, rf_error **err)
     const char *name = at ? at + 1 : host;
     if (name == host + authority || *name == ':')
         return rf_fail(err, RF_USAGE, "the URL has no host");
+    if (memchr(name, '{', (size_t)(host + authority - name)))
+        return rf_fail(err, RF_USAGE, "the URL has a placeholder in its host; put it into the path or the query");
     return 0;
 }

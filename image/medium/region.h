@@ -15,12 +15,16 @@
  * and with either, or alone, "ca": "-----BEGIN CERTIFICATE-----…", the certificates of further CAs that are trusted, and
  * "state_key": "AGE-SECRET-KEY-1…", which opens the file at the profile's `node.restore.url`, and
  * "ticket": "RICHTFEST-TICKET-1.…", with which the node joins its cluster.
+ *
+ * Format 2 adds "allowed_signers", "signature" (of "profile"), "token", "client_identity" and placeholders in the URL.
+ * It is written only if one of them is used, so that a program that would ignore them refuses the whole region.
  */
 #pragma once
 
 #include "base/core/error.h"
 #include "base/core/ident.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #define RF_REGION_FILE "/richtfest/custom.json"
@@ -28,6 +32,7 @@
 #define RF_REGION_SIZE (320U << 10) /* holds a profile of RF_PROFILE_MAX, JSON escapes of an ordinary text included */
 #define RF_REGION_HEADER 64
 #define RF_REGION_FORMAT 1
+#define RF_REGION_FORMAT_TRUSTED 2
 #define RF_URL_MAX 2048 /* bytes of a profile's URL */
 
 /* GRUB's variable in RF_ENVBLK_FILE, and the file that a node's system volume holds for an ISO that is left attached:
@@ -48,7 +53,21 @@ struct rf_region {
     char *ca;        /* PEM (image/medium/certificates.h), NUL-terminated */
     char *state_key; /* an identity of age; a secret */
     char *ticket;    /* a cluster ticket; a secret */
+
+    char *signers;         /* image/medium/signers.h: every profile must be signed by one of them */
+    char *signature;       /* of `profile` */
+    char *token;           /* bearer token for the server of `profile_url`; a secret */
+    char *client_identity; /* client certificate and key (PEM) for that server; a secret */
 };
+
+/* Whether it holds no customization at all. */
+bool rf_region_is_empty(const struct rf_region *region);
+
+/* The oldest format that can hold this content. */
+int rf_region_needs_format(const struct rf_region *region);
+
+/* Whether the URL contains {mac}, {serial} or {uuid}. */
+bool rf_url_has_placeholder(const char *url);
 
 void rf_region_clear(struct rf_region *region);
 #define rf_autoregion RF_CLEANUP(rf_region_clear)

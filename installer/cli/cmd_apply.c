@@ -6,6 +6,7 @@
 #include "base/http/report_queue.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/cluster_apply.h"
+#include "installer/engine/delivery.h"
 #include "installer/engine/engine.h"
 #include "installer/engine/on_node.h"
 #include "installer/live/live.h"
@@ -60,6 +61,8 @@ static int engage(struct rf_session *session, const struct options *options, con
     rf_autoprofile rf_profile *merged = NULL;
     rf_automachine rf_machine *machine = NULL;
     if (rf_cluster_before_apply(session, profile, &where, &merged, err) < 0 || rf_read_machine(NULL, &machine, err) < 0)
+        return -1;
+    if (!options->node && rf_delivery_admit_file(options->profile, profile, machine, options->medium, err) < 0)
         return -1;
     if (machine->environment == RF_ENV_NODE) /* now, as the run may take hours; its end reports a failure */
         rf_grub_masks_update("", NULL);

@@ -14,12 +14,26 @@
 
 enum { KILL_SECONDS = 30 };
 
+static time_t moved_back; /* seconds, by network time */
+
+time_t rf_clock_latest(void)
+{
+    return time(NULL) + moved_back;
+}
+
 /* When the medium was made; 0 where that can't be seen. */
 static time_t made(const char *medium)
 {
     rf_autofree char *path = rf_format("%s" RF_MEDIUM_MANIFEST_FILE, medium);
     struct stat status;
-    return stat(path, &status) == 0 ? status.st_mtime : 0;
+    if (stat(path, &status) < 0)
+        return 0;
+    if (status.st_mtime)
+        return status.st_mtime;
+    rf_autojson json_t *manifest = rf_json_load(path, RF_MANIFEST_MAX, NULL); /* files in an iPXE initrd have no date */
+    const char *date = rf_json_string(manifest, "date");
+    struct tm parsed = {0};
+    return date && strptime(date, "%Y-%m-%dT%H:%M:%SZ", &parsed) ? timegm(&parsed) : 0;
 }
 
 bool rf_clock_is_impossible(const char *medium)
@@ -61,6 +75,8 @@ bool rf_clock_mend(struct rf_session *session, const char *medium, const char *w
                         is);
         return false;
     }
+    const time_t behind = before + (time_t)(rf_now() - since) + moved_back - time(NULL);
+    moved_back = behind > 0 ? behind : 0;
     rf_emit_message(session->events, RF_PROGRESS, "the clock was set from %s to %s by network time", was, is);
     return true;
 }

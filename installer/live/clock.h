@@ -4,6 +4,12 @@
 
 #include "installer/run/session.h"
 
+#include <time.h>
+
+/* The time for expiry checks: as the clock has it, but as if rf_clock_mend had never moved it back. Network time is not
+ * authenticated and must not revive an expired profile. */
+time_t rf_clock_latest(void);
+
 /* Whether the clock says a time before the medium was made (the dates of its files): then it is wrong for sure. */
 bool rf_clock_is_impossible(const char *medium);
 

@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "image/medium/medium_present.h"
+#include "installer/engine/delivery.h"
 #include "installer/engine/engine.h"
 #include "installer/live/clock.h"
 #include "installer/live/hold.h"
@@ -43,11 +44,31 @@ static char *machine_name(void)
     return rf_strdup(serial && *serial ? serial : "unnamed");
 }
 
+static int check_delivery(struct rf_session *session, const char *medium, const rf_profile *profile, rf_error **err)
+{
+    if (profile->delivery.expires && rf_clock_is_impossible(medium) &&
+        !rf_clock_mend(session, medium, "the clock predates this installation medium, and the profile has an expiry"))
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "cannot check delivery.expires: the clock predates this installation medium; set it in the "
+                       "firmware setup");
+    rf_automachine rf_machine *machine = NULL;
+    if (rf_delivery_is_bound(profile)) {
+        rf_run_argv(session->runner, RF_ARGV("udevadm", "settle", "--timeout=50"), NULL); /* for the NICs' drivers */
+        if (rf_machine_probe("", &machine, err) < 0)
+            return -1;
+    }
+    rf_autoproblems rf_problems problems = {0};
+    const enum rf_code code = rf_delivery_check(profile, machine, rf_clock_latest(), &problems);
+    return code == RF_OK ? 0 : rf_fail_problems(err, code, &problems);
+}
+
 /* One try to get a valid profile. *ret_report is where a failure can be reported even though the profile is wrong. */
 static int try_profile(struct rf_session *session, const char *medium, struct rf_source *source,
                        rf_profile **ret_profile, char **ret_report, rf_error **err)
 {
-    if (rf_source_find(medium, source, err) < 0 || rf_source_fetch(source, medium, session, err) < 0)
+    /* Nothing in the text is used before its signature is checked, not even report.url. */
+    if (rf_source_find(medium, session->runner, source, err) < 0 || rf_source_fetch(source, medium, session, err) < 0 ||
+        rf_source_verify(source, err) < 0)
         return -1;
     rf_autoproblems rf_problems problems = {0};
     rf_autoprofile rf_profile *profile = rf_check_profile(source->name, source->text, source->size, &problems);
@@ -56,6 +77,10 @@ static int try_profile(struct rf_session *session, const char *medium, struct rf
     if (problems.count) {
         *ret_report = rf_report_url(source->text, source->size);
         return rf_fail_problems(err, RF_BAD_PROFILE, &problems);
+    }
+    if (check_delivery(session, medium, profile, err) < 0) {
+        *ret_report = rf_strdup(profile->report.url);
+        return -1;
     }
     rf_source_identify(source, profile->node.id);
     *ret_profile = RF_STEAL(profile);
@@ -78,17 +103,29 @@ static rf_profile *wait_for_profile(struct rf_session *session, const char *medi
                                     struct rf_source *source, rf_error **err)
 {
     rf_autofree char *told = NULL;
-    for (;;) {
+    for (unsigned look = 0;; look++) {
         rf_autoerror rf_error *error = NULL;
         rf_autofree char *report = NULL;
         rf_profile *profile = NULL;
         if (try_profile(session, medium, source, &profile, &report, &error) == 0)
             return profile;
         rf_autofree char *why = rf_error_text(error);
-        if (!told || strcmp(told, why) != 0)
+        const bool early = look == 0 && source->wants_volume && !source->text; /* USB storage appears late */
+        const bool news = !early && (!told || strcmp(told, why) != 0);
+        if (news) {
             tell_bad_profile(name, report, error);
-        free(told);
-        told = RF_STEAL(why);
+            free(told);
+            told = RF_STEAL(why);
+        }
+        if (source->wants_volume && !rf_live_is_remote()) {
+            if (news)
+                rf_emit_message(
+                    session->events, RF_WAITING,
+                    "nothing was written; attach a volume with a valid profile, or reboot with another source");
+            rf_source_clear(source);
+            sleep(SCAN_SECONDS);
+            continue;
+        }
         if (!source->url) {
             if (!rf_live_is_remote())
                 rf_emit_message(
@@ -236,6 +273,7 @@ static int run(struct rf_session *session, const char *medium, const char *name,
     rf_live_network_profile(session, profile);
     set_clock_for_reports(session, medium, profile);
     rf_session_report(session, profile->node.id, profile->report.url, SPOOL);
+    rf_source_announce(&source, session->events);
     rf_autofree char *kernel_arguments = rf_cmdline_kept();
     const struct rf_site_options options = {.medium = medium,
                                             .target = RF_RUN_DIR "/target",

@@ -6,6 +6,8 @@
 #include "base/core/paths.h"
 #include "base/core/units.h"
 #include "image/builder/build.h"
+#include "image/medium/signers.h"
+#include "installer/engine/delivery.h"
 #include "installer/engine/engine.h"
 #include "installer/run/artefacts.h"
 #include "installer/run/cmdline.h"
@@ -59,12 +61,30 @@ static int choose_ticket(const struct rf_remote *remote, const char *embedded, c
     return 0;
 }
 
+/* The live system checks this again; here a refusal still leaves the server running its old system. */
+static int admit(const struct rf_remote *remote, const char *signers, char **ret_signature, rf_error **err)
+{
+    const rf_profile *profile = remote->profile;
+    if (!signers && remote->options->signature)
+        return rf_fail(err, RF_USAGE, "--signature requires an ISO with allowed signers; %s has none",
+                       remote->boot->iso);
+    if (signers &&
+        (rf_delivery_read_signature(remote->profile_path, remote->options->signature, ret_signature, err) < 0 ||
+         rf_signers_verify(signers, profile->text, strlen(profile->text), *ret_signature, NULL, err) < 0))
+        return rf_wrap(err, "%s refuses %s", remote->boot->iso, remote->profile_path);
+    rf_autoproblems rf_problems problems = {0};
+    const enum rf_code code = rf_delivery_check(profile, NULL, time(NULL), &problems);
+    return code == RF_OK ? 0 : rf_fail_problems(err, code, &problems);
+}
+
 /* The ISO may be customised for another server: its profile stays here, and so does a state key that is not needed. */
 static int make_region(struct rf_remote *remote, rf_error **err)
 {
     rf_autoregion struct rf_region iso = {0};
     rf_autosecret char *ticket = NULL;
-    if (rf_netboot_region(remote->boot, &iso, err) < 0 || choose_ticket(remote, iso.ticket, &ticket, err) < 0)
+    rf_autofree char *signature = NULL;
+    if (rf_netboot_region(remote->boot, &iso, err) < 0 || admit(remote, iso.signers, &signature, err) < 0 ||
+        choose_ticket(remote, iso.ticket, &ticket, err) < 0)
         return -1;
     const rf_profile *profile = remote->profile;
     if (profile->node.restore.url && !iso.state_key)
@@ -74,6 +94,8 @@ static int make_region(struct rf_remote *remote, rf_error **err)
     const struct rf_region region = {.profile = profile->text,
                                      .profile_size = strlen(profile->text),
                                      .ca = iso.ca,
+                                     .signers = iso.signers,
+                                     .signature = signature,
                                      .ticket = ticket,
                                      .state_key = profile->node.restore.url ? iso.state_key : NULL};
     return rf_region_format(&region, &remote->region, err);
@@ -106,7 +128,8 @@ int rf_remote_open(struct rf_remote *remote, const char *iso, rf_error **err)
     if (select_images(remote, err) < 0 || make_region(remote, err) < 0 || name_state(remote, err) < 0 ||
         rf_netboot_verify(remote->boot, err) < 0)
         return -1;
-    rf_session_open(&remote->session, RF_AUDIENCE_TERMINAL, NULL, remote->profile->node.id);
+    rf_session_open(&remote->session, remote->options->json ? RF_AUDIENCE_JSON : RF_AUDIENCE_TERMINAL, NULL,
+                    remote->profile->node.id);
     /* The first signal ends blocking calls, so that the server is cleaned up; a second one kills. */
     const struct sigaction action = {.sa_handler = note_interrupt, .sa_flags = (int)SA_RESETHAND};
     sigaction(SIGINT, &action, NULL);
@@ -193,6 +216,7 @@ int rf_remote_confirm(struct rf_remote *remote, const json_t *inventory, const c
     if (rf_machine_from_json(inventory, &machine, err) < 0 ||
         rf_site_new(remote->profile, machine, &options, &site, &problems, err) < 0)
         return -1;
+    rf_delivery_check_machine(remote->profile, machine, &problems);
     if (problems.count)
         return rf_fail_problems(err, RF_BAD_MACHINE, &problems);
     rf_autofree char *warning = NULL;
@@ -204,7 +228,13 @@ int rf_remote_confirm(struct rf_remote *remote, const json_t *inventory, const c
         return 0;
     rf_autofree char *plan = rf_plan_text(rf_site_plan(site));
     rf_autofree char *waiting = rf_artefacts_waiting_text(remote->profile, options.artefacts, NULL);
-    printf("%s\n%s%s\n", before ? "The live system sees the disks differently. The plan is now:\n" : "", plan, waiting);
+    rf_autojson json_t *steps = json_pack("{s:o}", "plan", rf_plan_json(rf_site_plan(site)));
+    rf_autofree char *line = json_dumps(steps, JSON_COMPACT);
+    if (remote->options->json)
+        puts(line);
+    else
+        printf("%s\n%s%s\n", before ? "The live system sees the disks differently. The plan is now:\n" : "", plan,
+               waiting);
     fflush(stdout);
     if (rf_site_warnings(site))
         fprintf(stderr, "%s\n", rf_site_warnings(site));

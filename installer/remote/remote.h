@@ -11,13 +11,14 @@
 #include "raid/inventory/machine.h"
 
 struct rf_remote_options {
-    const char *iso, *port, *identity, *ssh_config, *network, *timeout, *ticket;
-    bool yes, dry_run, no_wait;
+    const char *iso, *port, *identity, *ssh_config, *network, *timeout, *ticket, *signature;
+    bool yes, dry_run, no_wait, json;
 };
 
 struct rf_remote {
     const struct rf_remote_options *options;
     const rf_profile *profile;
+    const char *profile_path;
     char *user; /* or NULL */
     char *host;
     unsigned timeout; /* seconds to wait for the server after each boot or lost connection */

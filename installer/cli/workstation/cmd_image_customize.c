@@ -4,25 +4,40 @@
 #include "base/core/ip.h"
 #include "base/core/memory.h"
 #include "image/medium/certificates.h"
+#include "image/medium/credentials.h"
 #include "image/medium/image.h"
+#include "image/medium/region.h"
+#include "image/medium/signers.h"
 #include "installer/cli/subcommand.h"
+#include "installer/engine/delivery.h"
 #include "installer/run/inputs.h"
 #include "postinstall/cluster/ticket.h"
 #include "profiles/uplink_args.h"
 
 #include <string.h>
+#include <strings.h>
 
 struct options {
     struct rf_customize_options image;
     const char *ip, *ip6, *nameserver, *ticket;
+    const char *signers, *signature, *token, *client_cert, *client_key;
 };
 
 static const struct rf_option known[] = {
     RF_OPTION_TEXT(struct options, image.profile_url, "profile-url", "URL",
-                   "fetch the profile from this HTTP or HTTPS URL at boot"),
+                   "fetch the profile from this HTTP or HTTPS URL at boot; may contain {mac}, {serial} and {uuid}"),
     RF_OPTION_TEXT(struct options, image.profile, "profile", "FILE", "validate and embed this profile"),
     RF_OPTION_FLAG(struct options, image.reset, "reset",
                    "remove the profile or profile URL, restoring the ISO as built"),
+    RF_OPTION_TEXT(struct options, signers, "allowed-signers", "FILE",
+                   "accept only profiles signed by these SSH keys: public keys, or an allowed signers file"),
+    RF_OPTION_TEXT(struct options, signature, "signature", "FILE",
+                   "read the signature of --profile from FILE (default: PROFILE.sig)"),
+    RF_OPTION_TEXT(struct options, token, "token-file", "FILE", "send the bearer token in FILE to the profile server"),
+    RF_OPTION_TEXT(struct options, client_cert, "client-cert", "FILE",
+                   "present this client certificate (PEM) to the profile server"),
+    RF_OPTION_TEXT(struct options, client_key, "client-key", "FILE",
+                   "read the client certificate's key from FILE (default: the certificate's file)"),
     RF_OPTION_TEXT(struct options, ip, "ip", "SPEC",
                    "use a static address: ADDRESS/PREFIX,GATEWAY, or a value of dracut's ip="),
     RF_OPTION_TEXT(struct options, ip6, "ip6", "SPEC", "add an IPv6 address, in the same format"),
@@ -46,22 +61,75 @@ static int read_given(const char *option, const char *path, char **ret_text, siz
     return rf_fail(err, RF_USAGE, "--%s: %s", option, why);
 }
 
-static int customize(struct rf_customize_options *options, const char *ticket_file, const rf_profile *profile)
+/* Fills the members of `delivery` that restrict or authorize the delivery of the profile. */
+static int read_delivery(const struct options *given, struct rf_region *delivery, rf_error **err)
 {
+    rf_autosecret char *signers = NULL, *token = NULL, *certificate = NULL, *key = NULL;
+    if (given->client_key && !given->client_cert)
+        return rf_fail(err, RF_USAGE, "--client-key requires --client-cert");
+    if (given->signature && !(given->signers && given->image.profile))
+        return rf_fail(err, RF_USAGE, "--signature requires --profile and --allowed-signers");
+    if (read_given("allowed-signers", given->signers, &signers, NULL, err) < 0 ||
+        read_given("token-file", given->token, &token, NULL, err) < 0 ||
+        read_given("client-cert", given->client_cert, &certificate, NULL, err) < 0 ||
+        read_given("client-key", given->client_key, &key, NULL, err) < 0)
+        return -1;
+    if (signers && rf_signers_parse(signers, &delivery->signers, err) < 0)
+        return rf_wrap(err, "--allowed-signers %s", given->signers);
+    if (token && rf_token_parse(token, &delivery->token, err) < 0)
+        return rf_wrap(err, "--token-file %s", given->token);
+    if (certificate &&
+        rf_client_identity_parse(certificate, key ? key : certificate, &delivery->client_identity, err) < 0)
+        return rf_wrap(err, "--client-cert %s", given->client_cert);
+    if (signers && given->image.profile)
+        return rf_delivery_read_signature(given->image.profile, given->signature, &delivery->signature, err);
+    return 0;
+}
+
+static void describe_delivery(const struct rf_customize_options *options)
+{
+    const char *url = options->profile_url;
+    rf_autojson json_t *keys = options->signers ? rf_signers_fingerprints(options->signers) : NULL;
+    for (size_t i = 0; i < json_array_size(keys); i++)
+        printf("allowed signer: %s\n", json_string_value(json_array_get(keys, i)));
+    if (options->token || options->client_identity)
+        puts("the ISO contains credentials for the profile server: keep it private");
+    if (url && !options->signers && strncasecmp(url, "http:", 5) == 0)
+        fputs("warning: the profile is unsigned and fetched by plain HTTP, so anyone on the network path can take over "
+              "the server; use --allowed-signers or HTTPS\n",
+              stderr);
+    for (const char *brace = url; brace && (brace = strchr(brace, '{')); brace++) {
+        rf_autofree char *word = rf_format("%.*s}", (int)strcspn(brace + 1, "{}") + 1, brace);
+        if (!rf_url_has_placeholder(word) || !strchr(brace, '}'))
+            fputs("warning: the URL has braces that are sent unchanged; the placeholders are {mac}, {serial} and "
+                  "{uuid}\n",
+                  stderr);
+    }
+}
+
+static int customize(struct rf_customize_options *options, const struct options *given, const rf_profile *profile)
+{
+    const char *ticket_file = given->ticket;
+    rf_autoregion struct rf_region delivery = {0};
     rf_autosecret char *ticket = NULL;
     rf_autofree char *ca = NULL;
     rf_autosecret char *key = NULL;
     rf_error *error = NULL;
-    if (read_given("ca", options->ca, &ca, &options->ca_size, &error) < 0 ||
+    if (read_delivery(given, &delivery, &error) < 0 ||
+        read_given("ca", options->ca, &ca, &options->ca_size, &error) < 0 ||
         read_given("state-key", options->state_key, &key, NULL, &error) < 0 ||
         (ticket_file && rf_ticket_for_medium(ticket_file, profile, &ticket, &error) < 0))
         return rf_say_error(error);
+    options->signers = delivery.signers;
+    options->signature = delivery.signature;
+    options->token = delivery.token;
+    options->client_identity = delivery.client_identity;
     options->ca_text = ca;
     options->ticket_text = ticket;
     options->state_key_text = key;
     if (rf_image_customize(options, &error) < 0)
         return rf_say_error(error);
-    const bool more = options->ca || options->state_key || ticket || options->kernel_arguments;
+    const bool more = options->ca || options->state_key || ticket || options->kernel_arguments || options->signers;
     const char *what = options->profile_url ? "fetches its profile from a URL"
                        : options->profile   ? "contains its profile"
                        : more               ? "has no profile"
@@ -74,6 +142,7 @@ static int customize(struct rf_customize_options *options, const char *ticket_fi
                options->state_key);
     if (ticket)
         puts("the ISO contains a cluster ticket: keep it private until the node has joined");
+    describe_delivery(options);
     return RF_OK;
 }
 
@@ -128,24 +197,28 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
         return rf_say_usage(self, "expected one ISO and one of --profile-url, --profile or --reset");
     options.iso = words[0];
     if (!options.profile)
-        return customize(&options, given.ticket, NULL);
+        return customize(&options, &given, NULL);
     rf_autoprofile rf_profile *profile = NULL;
     int code = rf_command_profile(options.profile, true, &profile);
     if (code != RF_OK)
         return code;
+    rf_autoproblems rf_problems problems = {0};
+    if (rf_delivery_check(profile, NULL, time(NULL), &problems) != RF_OK)
+        return rf_say_problems(&problems, RF_BAD_PROFILE);
     options.profile_text = profile->text;
     options.profile_size = strlen(profile->text);
     options.profile_node_id = profile->node.id;
-    return customize(&options, given.ticket, profile);
+    return customize(&options, &given, profile);
 }
 
 const struct rf_subcommand rf_cmd_image_customize = {
     .name = "image customize",
-    .usage = "--profile-url URL | --profile FILE | --reset [--ca FILE] [--state-key FILE] [--kernel-arguments WORDS] "
-             "[--ip SPEC] [--ip6 SPEC] [--nameserver LIST] [--ticket FILE] [--output COPY] ISO",
+    .usage = "--profile-url URL | --profile FILE | --reset [--allowed-signers FILE] [OPTION…] ISO",
     .summary = "embed a profile or a profile URL in an existing ISO",
     .options = known,
-    .help = "Exit status 1: the profile is invalid; nothing was written.\n"
-            "Exit status 2: ISO is not a Richtfest ISO; nothing was written.\n",
+    .help = "Each run replaces all earlier customization. Sign a profile with:\n"
+            "    " RF_SIGN_COMMAND "\n"
+            "Exit status 1: the profile is invalid, expired or not signed as required; nothing was written.\n"
+            "Exit status 2: ISO is not a Richtfest ISO, or is too old for an option; nothing was written.\n",
     .run = run,
 };

@@ -91,6 +91,10 @@ static void summarize(const rf_netboot *boot, const char *directory, const struc
         puts("initrd.img contains the key for node.restore: delete the file after the installation.");
     if (region->ticket)
         puts("initrd.img contains a cluster ticket: keep the file private until the node has joined.");
+    if (region->token || region->client_identity)
+        puts("initrd.img contains the credentials for the profile server: keep the file private.");
+    if (region->signers)
+        puts("initrd.img contains the allowed signers: serve it by HTTPS or on a trusted network.");
     if (!(mode & S_IROTH))
         printf("initrd.img has the ISO's mode %04o: give the web server read access.\n", mode);
 }

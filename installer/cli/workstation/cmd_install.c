@@ -14,7 +14,7 @@ enum { PORT_MAX = 65535, TIMEOUT_MAX = 86400 };
 
 static const struct rf_option known[] = {
     RF_OPTION_TEXT(struct rf_remote_options, iso, "iso", "FILE",
-                   "install this ISO (default: richtfest.iso beside this program)"),
+                   "install this ISO (default: richtfest.iso beside this program, or in the current directory)"),
     RF_OPTION_FLAG(struct rf_remote_options, yes, "yes",
                    "skip the confirmation; foreign data still needs consent in the profile"),
     RF_OPTION_FLAG(struct rf_remote_options, dry_run, "dry-run", "check the server and print the plan only"),
@@ -28,6 +28,9 @@ static const struct rf_option known[] = {
                    "wait this long for each boot or lost connection (default: 900)"),
     RF_OPTION_TEXT(struct rf_remote_options, ticket, "ticket", "FILE", "join a cluster with this ticket at first boot"),
     RF_OPTION_FLAG(struct rf_remote_options, no_wait, "no-wait", "exit without waiting for the node to boot"),
+    RF_OPTION_TEXT(struct rf_remote_options, signature, "signature", "FILE",
+                   "read the profile's signature from FILE if the ISO has allowed signers (default: PROFILE.sig)"),
+    RF_OPTION_FLAG(struct rf_remote_options, json, "json", "print the plan and events as JSON lines"),
     {0}};
 
 /* 0 unless `text` is a number from 1 to `max`. */
@@ -66,6 +69,8 @@ static int check_options(const struct rf_remote *remote, rf_error **err)
         return rf_fail(err, RF_USAGE, "--port must be a number from 1 to %d", PORT_MAX);
     if (!remote->timeout)
         return rf_fail(err, RF_USAGE, "--timeout must be a number of seconds from 1 to %d", TIMEOUT_MAX);
+    if (options->json && !options->yes && !options->dry_run)
+        return rf_fail(err, RF_USAGE, "--json requires --yes or --dry-run");
     if (!options->yes && !options->dry_run && !isatty(STDIN_FILENO))
         return rf_fail(err, RF_USAGE, "cannot ask for confirmation without a terminal; pass --yes or --dry-run");
     return options->network ? check_network(options->network, err) : 0;
@@ -79,7 +84,10 @@ static char *find_iso(const struct rf_remote_options *options, rf_error **err)
     rf_autofree char *iso = rf_format("%s/richtfest.iso", dirname(program));
     if (rf_exists(iso))
         return RF_STEAL(iso);
-    rf_fail(err, RF_USAGE, "%s does not exist; build it with `make iso`, or pass --iso FILE", iso);
+    if (rf_exists("richtfest.iso"))
+        return rf_strdup("richtfest.iso");
+    rf_fail(err, RF_USAGE,
+            "neither %s nor ./richtfest.iso exists; build it with `richtfest image build`, or pass --iso FILE", iso);
     return NULL;
 }
 
@@ -113,6 +121,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     if (code != RF_OK)
         return code;
     remote.profile = profile;
+    remote.profile_path = words[1];
     const int outcome = install(&remote, &error);
     rf_session_close(&remote.session); /* ends an open progress line */
     return outcome < 0 ? rf_say_error(error) : RF_OK;
@@ -125,7 +134,7 @@ const struct rf_subcommand rf_cmd_install = {
     .options = known,
     .help = "The server needs x86-64 Linux, root or passwordless sudo, and about 1.3 GiB of available memory.\n"
             "Repeat the command to resume after an interruption.\n"
-            "Exit status 1: the profile is invalid.\n"
+            "Exit status 1: the profile is invalid, expired or not signed as the ISO requires.\n"
             "Exit status 2: the server or ISO is unsuitable, or consent is missing; no disk was written.\n"
             "Exit status 3: the connection or the installation failed.\n",
     .run = run,

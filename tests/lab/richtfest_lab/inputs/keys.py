@@ -55,6 +55,11 @@ class Key:
         argv = ["scp", "-q", *self.options(BatchMode="yes"), "-P", str(port), source, f"{user}@{HOST}:{target}"]
         subprocess.run(argv, check=True, timeout=300)
 
+    def sign(self, text):
+        """The signature of a profile's text."""
+        argv = ["ssh-keygen", "-q", "-Y", "sign", "-n", "richtfest", "-f", self.path]
+        return subprocess.run(argv, input=text, capture_output=True, text=True, check=True).stdout
+
     def decrypt(self, text):
         """What an age file for this key says."""
         argv = [host.need("age", "age"), "--decrypt", "--identity", self.path]

@@ -143,11 +143,11 @@ static void later_format_is_said(void **state)
 {
     (void)state;
     rf_autofree char *bytes = bytes_of(&(struct rf_region){0});
-    bytes[18] = '2';
+    bytes[18] = '3';
     struct rf_region found = {0};
     rf_error *error = NULL;
     assert_int_equal(rf_region_parse(bytes, RF_REGION_SIZE, &found, &error), -1);
-    assert_error_has(error, "has format 2, but this version supports 1");
+    assert_error_has(error, "has format 3, but this version supports up to 2");
 }
 
 static void file_is_read(void **state)

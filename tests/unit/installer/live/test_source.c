@@ -29,7 +29,8 @@ static char *medium_with(const struct rf_region *region)
 static int found(const struct rf_region *region, struct rf_source *ret_source, rf_error **err)
 {
     rf_autofree char *medium = medium_with(region);
-    const int result = rf_source_find(medium, ret_source, err);
+    rf_autorunner rf_runner *runner = rf_runner_dry(); /* lists no volumes */
+    const int result = rf_source_find(medium, runner, ret_source, err);
     rf_remove_tree(medium, NULL);
     return result;
 }
@@ -75,7 +76,7 @@ static void none_is_an_error_that_says_what_to_do(void **state)
 {
     (void)state;
     char url[] = "ftp://user:secret@host.example/p.yaml";
-    struct rf_source source = {0};
+    rf_autosource struct rf_source source = {0};
     rf_error *error = NULL;
     assert_int_equal(found(&(struct rf_region){0}, &source, &error), -1);
     assert_int_equal(rf_error_code(error), RF_BAD_PROFILE);
@@ -85,7 +86,8 @@ static void none_is_an_error_that_says_what_to_do(void **state)
     rf_autofree char *text = rf_error_text(error);
     assert_null(strstr(text, "secret"));
     assert_error_has(error, "the profile URL on the medium: ");
-    assert_int_equal(rf_source_find("/nonexistent", &source, &error), -1);
+    rf_source_clear(&source);
+    assert_int_equal(rf_source_find("/nonexistent", NULL, &source, &error), -1);
     assert_int_equal(rf_error_code(error), RF_BAD_PROFILE);
     rf_error_free(error);
 }
@@ -103,7 +105,7 @@ static void a_damaged_region_is_not_believed(void **state)
     assert_int_equal(fseek(file, RF_REGION_HEADER + 20, SEEK_SET), 0);
     assert_int_equal(fputc('X', file), 'X');
     fclose(file);
-    assert_int_equal(rf_source_find(medium, &source, &error), -1);
+    assert_int_equal(rf_source_find(medium, NULL, &source, &error), -1);
     assert_int_equal(rf_error_code(error), RF_BAD_PROFILE);
     rf_error_free(error);
     rf_remove_tree(medium, NULL);
