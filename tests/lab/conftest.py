@@ -350,8 +350,8 @@ def cached_node(lab, built_iso, program):
     first use and cached under its name until the ISO changes. `source` is another (ISO, program) to install with."""
     with contextlib.ExitStack() as stack:
 
-        def take(name, profile_text, size, memory, furnish=lambda node: None, source=(built_iso, program)):
-            node = Kept(os.path.join(KEPT, name), 2, size, memory)
+        def take(name, profile_text, size, memory, furnish=lambda node: None, source=(built_iso, program), **options):
+            node = Kept(os.path.join(KEPT, name), 2, size, memory, **options)
             stack.enter_context(node.taken(lab, *source, profile_text, furnish))
             return node, stack.enter_context(node.site(lab))
 

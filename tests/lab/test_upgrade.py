@@ -86,12 +86,12 @@ def released(cached_node):
     if not all(map(os.path.exists, source)):
         pytest.skip(f"the last release's ISO is not at {source[0]} (make release-iso)")
     text = functools.partial(drill.profile_text, RELEASE_PROFILE)
-    return cached_node("release", text, drill.SIZE, drill.MEMORY, fill_and_export, source)
+    return cached_node("release", text, drill.SIZE, drill.MEMORY, fill_and_export, source, slow_clock=True)
 
 
 def test_root_deploy_upgrades_the_node(lab, released, built_iso, program):
     old, site = released
-    iso = Iso(built_iso, lab.path("new.iso"), program).profile_url(site.url(kept.PAGE))
+    iso = Iso(built_iso, lab.path("new.iso"), program, nesting=True).profile_url(site.url(kept.PAGE))
     node = old.start(lab, site, old.spec(old.overlays(lab.folder), iso=iso.path))
     assert not site.reports.find(step="medium"), "the new ISO must boot the installed node, not the installer"
     own_files = f"{IDENTITY} {drill.PROFILE} /var/lib/richtfest/handover/admins/{node.user}.age"
@@ -122,7 +122,8 @@ def test_exports_are_imported_on_a_new_node(lab, released, built_iso, program):
     text = profile.Profile(site.pages[kept.PAGE]).set("node.restore", {"url": site.url("/state"), "sha256": sha256})
     with_guests = text.text
     site.pages.update({kept.PAGE: text.remove("guests").text, "/state": state})
-    iso = Iso(built_iso, lab.path("new.iso"), program).profile_url(site.url(kept.PAGE), "--state-key", state_key)
+    iso = Iso(built_iso, lab.path("new.iso"), program, nesting=True)
+    iso.profile_url(site.url(kept.PAGE), "--state-key", state_key)
     disks = [Disk("n0", **drill.NEW), Disk("n1", **drill.NEW), overlay(export_disk(old.folder), lab.folder)]
 
     machine = lab.start(old.spec(disks, "new-server", iso=iso.path))

@@ -30,8 +30,8 @@ class Key:
 
     def options(self, **more):
         """ssh's options, for ssh and scp."""
-        names = [*OPTIONS, f"UserKnownHostsFile={self.known_hosts}"]
-        names += [f"{name}={value}" for name, value in more.items()]
+        names = [f"{name}={value}" for name, value in more.items()]  # ssh uses an option's first value
+        names += [*OPTIONS, f"UserKnownHostsFile={self.known_hosts}"]
         return [word for option in names for word in ("-o", option)] + ["-i", self.path]
 
     def ssh(self, port, command, user="jiku", timeout=60, check=True, input=None, **options):

@@ -26,8 +26,9 @@ RUN_SECONDS = 2400  # from power-on to the end of the node's run, a guest's boot
 class Kept:
     """Its folder holds the disks, its ISO, the admin's key, and what else is to be known."""
 
-    def __init__(self, folder, count, size, memory=small.MEMORY):
+    def __init__(self, folder, count, size, memory=small.MEMORY, slow_clock=False):
         self.folder, self.count, self.size, self.memory = folder, count, size, memory
+        self.slow_clock = slow_clock
         self.iso = self.path("node.iso")
 
     def path(self, name):
@@ -59,7 +60,8 @@ class Kept:
 
     def spec(self, disks, name="node", **more):
         """Its server."""
-        return Spec(name=name, cores=CORES, memory=self.memory, disks=disks, forwards=forwards(SSH), balloon=True, **more)
+        return Spec(name=name, cores=CORES, memory=self.memory, disks=disks, forwards=forwards(SSH), balloon=True,
+                    slow_clock=self.slow_clock, **more)
 
     def _install(self, lab, built_iso, program, profile_text, furnish):
         """From the ISO to a node that is switched off in order."""
@@ -68,7 +70,7 @@ class Kept:
         key = Key(self.folder)
         with Server(free_port(), reports=Reports(self.path("events.jsonl"))) as site:
             site.pages[PAGE] = profile_text(key, site.url("/report"))
-            Iso(built_iso, self.iso, program).profile_url(site.url(PAGE))
+            Iso(built_iso, self.iso, program, nesting=self.slow_clock).profile_url(site.url(PAGE))
             # An array with parity is zeroed, and for those zeros a raw file would take room: all of each disk.
             written = [overlay(disk.create(self.folder), self.folder) for disk in self.disks()]
             machine = lab.start(self.spec(written, "installed", iso=self.iso))

@@ -34,10 +34,15 @@ class Node:
         self.password = passwords_in(self.key.decrypt(armored))[0]
         return self
 
+    def patience(self, seconds):
+        """A time limit by the machine's clock, in seconds of the host."""
+        return seconds * self.machine.spec.clock_factor
+
     def ssh(self, command, check=True, timeout=120, **options):
         """Runs a command there."""
         port = self.machine.port(SSH)
-        return self.key.ssh(port, command, user=self.user, check=check, timeout=timeout, **options)
+        options = {"ConnectTimeout": self.patience(15), "ServerAliveInterval": self.patience(10), **options}
+        return self.key.ssh(port, command, user=self.user, check=check, timeout=self.patience(timeout), **options)
 
     def sudo(self, command, input="", **options):
         """The same as root. The password goes by standard input, and each time anew, so that what follows it there is
@@ -48,7 +53,7 @@ class Node:
 
     def wait_ssh(self, timeout=240):
         """Waits until a login with the key works."""
-        deadline = time.monotonic() + timeout
+        deadline = time.monotonic() + self.patience(timeout)
         said = "nothing yet"
         while time.monotonic() < deadline and self.machine.alive():
             try:
@@ -142,7 +147,7 @@ class Node:
         if input:
             request["input-data"] = base64_text(input)
         pid = self._agent(domain, {"execute": "guest-exec", "arguments": request})["pid"]
-        deadline = time.monotonic() + timeout
+        deadline = time.monotonic() + self.patience(timeout)
         while time.monotonic() < deadline:
             state = self._agent(domain, {"execute": "guest-exec-status", "arguments": {"pid": pid}})
             if state["exited"]:

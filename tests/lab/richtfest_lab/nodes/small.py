@@ -38,12 +38,12 @@ def power_on(lab, url_iso, site, key, shipped_profile, **more):
 def up_to_the_node(lab, machine, site, key, run=1, seconds=RUN_SECONDS):
     """From the installer's `run` to a node that can be logged in to; the medium goes when it is not needed any more. `seconds`: of the node's
     first run, which is over when its guests are healthy."""
-    installed = site.reports.wait_run_end(run, INSTALL_SECONDS, lab.trouble)
+    installed = site.reports.wait_run_end(run, INSTALL_SECONDS * machine.spec.clock_factor, lab.trouble)
     assert installed["state"] == "done"
     machine.eject()
     machine.spec.iso = None
     machine.wait_reboot(1, 90)
-    assert site.reports.wait_run_end(run + 1, seconds, lab.trouble)["state"] == "done"
+    assert site.reports.wait_run_end(run + 1, seconds * machine.spec.clock_factor, lab.trouble)["state"] == "done"
     return Node(machine, key).wait_ssh(180).learn(site.reports)
 
 
@@ -51,14 +51,14 @@ def back_after(node, lab, site, action, seconds=RUN_SECONDS):
     """Does something that ends in a boot of the node, and waits for the end of that boot's run."""
     boot, run = node.boot_id(), len(site.reports.runs()) + 1
     action()
-    assert site.reports.wait_run_end(run, seconds, lab.trouble)["state"] == "done"
+    assert site.reports.wait_run_end(run, node.patience(seconds), lab.trouble)["state"] == "done"
     node.wait_ssh(180)
     assert node.boot_id() != boot
 
 
 def wait_healthy(node, seconds=RUN_SECONDS):
     """What `richtfest status` says when all is well. A run may be at work, or a probe have come too late: two emulated cores serve all who ask."""
-    deadline = time.monotonic() + seconds
+    deadline = time.monotonic() + node.patience(seconds)
     while True:
         status = node.sudo("richtfest status", check=False)
         if status.returncode == 0:

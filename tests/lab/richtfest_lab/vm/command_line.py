@@ -6,6 +6,7 @@ import errno
 import json
 
 from richtfest_lab import host
+from richtfest_lab.vm import slow_clock
 from richtfest_lab.vm.disks import Disk
 
 SPARE_PORTS = 4  # PCIe slots for what is plugged in later
@@ -35,7 +36,13 @@ class Spec:
     balloon: bool = False  # hand freed memory back to this host
     accelerator: tuple = None  # QEMU's arguments; None: what the host can
     virtualization: bool = True  # False: a processor without svm and vmx
+    slow_clock: bool = False  # for a node whose guests must boot under emulation (slow_clock.py)
     extra: list = dataclasses.field(default_factory=list)
+
+    @property
+    def clock_factor(self):
+        """How many seconds of the host one second of this machine lasts."""
+        return slow_clock.factor(self.slow_clock)
 
 
 def blockdev(disk):
@@ -196,6 +203,7 @@ def arguments(spec):
     command += ["-serial", "chardev:serial", "-qmp", "unix:qmp.sock,server=on,wait=off", "-pidfile", "qemu.pid"]
     command += [] if spec.reboot else ["-no-reboot"]
     command += ["-device", "virtio-balloon-pci,free-page-reporting=on"] if spec.balloon else []
+    command = slow_clock.prefix(spec.clock_factor) + command
     if spec.namespace:
         command = [host.need("nsenter", "util-linux"), f"--net={spec.namespace}", *command]
     return command + firmware_arguments(spec) + storage_arguments(spec) + nic_arguments(spec) + list(spec.extra)

@@ -10,7 +10,7 @@ import time
 
 from richtfest_lab import host
 from richtfest_lab.errors import LabError
-from richtfest_lab.vm import command_line
+from richtfest_lab.vm import command_line, slow_clock
 from richtfest_lab.vm.command_line import Spec
 from richtfest_lab.vm.console import Console
 from richtfest_lab.vm.disks import Disk
@@ -101,12 +101,6 @@ class Machine:
         """Whether QEMU runs."""
         return self.process is not None and self.process.poll() is None
 
-    def cpu_seconds(self):
-        """The CPU time that QEMU has used since power-on."""
-        with open(f"/proc/{self.process.pid}/stat", encoding="ascii", errors="replace") as stat:
-            user, system = stat.read().rpartition(")")[2].split()[11:13]
-        return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
-
     def out_of_room(self):
         """Whether QEMU has stopped the machine because this host's disk is full: it would stand still for ever, and say nothing."""
         return bool(self.qmp and self.qmp.count("BLOCK_IO_ERROR", lambda data: data.get("nospace")))
@@ -122,6 +116,7 @@ class Machine:
             if self.process.poll() is None:
                 self.process.send_signal(signal.SIGKILL)
             self.process.wait()
+            slow_clock.clean_up(self.process.pid)
         if self.qmp:
             self.qmp.close()
         if self.console:
@@ -135,7 +130,7 @@ class Machine:
     def wait_end(self, timeout=120.0):
         """Waits until QEMU ends by itself (powered off, or would reboot with reboot=False)."""
         try:
-            return self.process.wait(timeout)
+            return self.process.wait(timeout * self.spec.clock_factor)
         except subprocess.TimeoutExpired:
             raise LabError(f"the machine still runs after {timeout:.0f} s\n{self.console.tail()}") from None
 
@@ -147,7 +142,7 @@ class Machine:
 
     def wait_reboot(self, number=1, timeout=120.0):
         """Waits for the guest's `number`th reboot since power-on."""
-        self.qmp.wait_event("RESET", timeout, lambda data: data.get("guest"), number)
+        self.qmp.wait_event("RESET", timeout * self.spec.clock_factor, lambda data: data.get("guest"), number)
 
     def reset(self):
         """The reset button."""
