@@ -123,7 +123,7 @@ class Cluster:
         if ticket:
             (folder / "ticket").write_text(ticket)
             options += ["--ticket", str(folder / "ticket")]
-        iso = Iso(self.iso, folder / "node.iso", self.program).profile_url(site.url(PAGE), *options)
+        iso = Iso(self.iso, folder / "node.iso", self.program, nesting=True).profile_url(site.url(PAGE), *options)
         machine = Machine(self._spec(node_id, iso.path), folder)
         self._stack.callback(machine.stop)
         self.members[node_id] = Member(node_id, machine.start(), self.key, site)
@@ -154,4 +154,4 @@ class Cluster:
         ports = {port: self.internet.forward(ADDRESSES[node_id], port) for port in (SSH, COCKPIT)}
         return Spec(name=node_id, cores=2, memory=3072, disks=[Disk("d0", 200 * GB), Disk("d1", 200 * GB)], iso=iso,
                     forwards=ports, namespace=self.internet.namespace, tap=f"tap{number}", nic_first=number,
-                    serial=f"RF-LAB-{number + 1}", balloon=True, extra=["-device", "i6300esb"])
+                    serial=f"RF-LAB-{number + 1}", balloon=True, slow_clock=True, extra=["-device", "i6300esb"])
