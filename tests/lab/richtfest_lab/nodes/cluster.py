@@ -20,8 +20,8 @@ from richtfest_lab.vm.disks import GB, Disk
 from richtfest_lab.vm.machine import Machine, Spec, free_port
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[4] / "profiles/examples"
-N1, N2, GUEST = "musterkunde-n1", "musterkunde-n2", "box"
-ADDRESSES = {N1: "192.0.2.1", N2: "198.51.100.2"}
+N1, N2, WITNESS, GUEST = "musterkunde-n1", "musterkunde-n2", "musterkunde-witness", "box"
+ADDRESSES = {N1: "192.0.2.1", N2: "198.51.100.2", WITNESS: "203.0.113.3"}
 PAGE, BUNDLE = "/profile.yaml", "/var/lib/richtfest/cluster/bundle.json"
 LONG = 2400  # seconds for anything that includes a guest's boot on emulated processors
 
@@ -79,6 +79,15 @@ class Member(Node):
         """The names of the running guests; with "--all", of all defined ones."""
         return self.sudo(f"virsh -c qemu:///system list --name {' '.join(options)}").stdout.split()
 
+    def protection(self, name):
+        """The guest's "ha" in `richtfest status`."""
+        guests = self.status()["guests"]
+        return next(guest.get("ha", {}) for guest in guests["guests"] + guests["elsewhere"] if guest["name"] == name)
+
+    def wait_guest(self, name):
+        """Until the guest runs on this node and its agent answers."""
+        wait_until(lambda: self.guest_exec(name, "/bin/true"), f"{name} to boot on {self.id}", pause=15)
+
     def wait_healthy(self):
         return wait_until(lambda: self.richtfest("status").stdout, f"{self.id} to be healthy", pause=15)
 
@@ -105,7 +114,10 @@ class Cluster:
         self._stack.close()
 
     def profile(self, node_id):
-        """The shipped profile of a node, with the lab's key."""
+        """The shipped profile of a node, with the lab's key. The witness is a standalone node without guests."""
+        if node_id == WITNESS:
+            text = self.profile(N2).remove("cluster").remove("requires")
+            return text.set("node.id", WITNESS).set("node.hostname", "witness.musterkunde.example")
         return profile.for_lab(EXAMPLES / f"cluster-{node_id.rpartition('-')[2]}.yaml", self.key)
 
     def install(self, node_id, text=None, ticket=None):
@@ -143,6 +155,30 @@ class Cluster:
             member.wait_healthy()
         return n1, n2
 
+    def build_highly_available(self):
+        """The same from cluster-ha.yaml, with a witness. Returns (active, standby) once the guest is protected."""
+        self.install(WITNESS).wait_login().wait_first_run()
+        n1, _ = self.build(profile.for_lab(EXAMPLES / "cluster-ha.yaml", self.key))
+        self.set_up_witness(n1)
+        return self.wait_protected(n1)
+
+    def set_up_witness(self, member):
+        script = member.richtfest("cluster witness --script").stdout
+        key = self.members[WITNESS].sudo("sh", input=script, timeout=LONG).stdout.split()[-1]
+        member.richtfest(f"cluster witness --key {key}")
+
+    def wait_protected(self, member):
+        """(active, standby) once that member reports the guest as protected, and the guest has booted."""
+        def protected():
+            verdict = member.protection(GUEST)
+            if not verdict.get("protected"):
+                raise LabError(str(verdict))
+            return self.members[verdict["active"]], self.members[verdict["standby"]]
+
+        active, standby = wait_until(protected, f"{GUEST} to be protected", pause=30)
+        active.wait_guest(GUEST)
+        return active, standby
+
     def delete_disks(self):
         """Frees the servers' space and keeps their logs."""
         for pattern in ("*/*.img", "*/*.iso"):
@@ -152,6 +188,8 @@ class Cluster:
     def _spec(self, node_id, iso):
         number = list(ADDRESSES).index(node_id)
         ports = {port: self.internet.forward(ADDRESSES[node_id], port) for port in (SSH, COCKPIT)}
-        return Spec(name=node_id, cores=2, memory=3072, disks=[Disk("d0", 200 * GB), Disk("d1", 200 * GB)], iso=iso,
+        cores, memory = (1, 1024) if node_id == WITNESS else (2, 3072)
+        disks = [Disk("d0", 200 * GB), Disk("d1", 200 * GB)]
+        return Spec(name=node_id, cores=cores, memory=memory, disks=disks, iso=iso,
                     forwards=ports, namespace=self.internet.namespace, tap=f"tap{number}", nic_first=number,
                     serial=f"RF-LAB-{number + 1}", balloon=True, slow_clock=True, extra=["-device", "i6300esb"])
