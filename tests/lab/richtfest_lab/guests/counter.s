@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # A boot sector as a whole guest. It counts its boots and its writes in the disk's second sector, acknowledges each
-# write as "BOOTS WRITES" in hexadecimal on the serial port, and obeys the ACPI power button.
+# write as "BOOTS WRITES" in hexadecimal on the serial port, and obeys the ACPI power button. It pauses for
+# TICKS timer ticks of 55 ms between writes; counter.py sets that symbol.
         .code16
         .set BOOTS, 0x8000
         .set WRITES, 0x8002
@@ -34,8 +35,9 @@ again:  incw WRITES
         mov $0x0a, %al
         out %al, %dx
         sti
-        hlt
-        hlt
+        mov $TICKS, %cx
+pause:  hlt
+        loop pause
         mov $PM1_STATUS, %dx
         in %dx, %ax
         test $POWER_BUTTON, %ax

@@ -5,12 +5,10 @@ import contextlib
 import json
 import os
 import pathlib
-import re
 import signal
-import subprocess
 
-from richtfest_lab import host
 from richtfest_lab.benches.container import Container, ip, wait_for
+from richtfest_lab.guests import counter
 from richtfest_lab.inputs.keys import Key
 
 STATE, POOL = "/var/lib/richtfest", "/var/lib/libvirt/images"
@@ -74,9 +72,7 @@ class Member(Container):
 
     def writes(self, guest):
         """The (boot, write) numbers that the guest has acknowledged on this node."""
-        log = self.path(f"/var/log/libvirt/qemu/{guest}-console.log")
-        lines = re.findall(r"^(\w{4}) (\w{4})\n", log.read_text(), re.M) if log.exists() else []
-        return [(int(boot, 16), int(write, 16)) for boot, write in lines]
+        return counter.acknowledged(self.path(f"/var/log/libvirt/qemu/{guest}-console.log"))
 
 
 class Pair(contextlib.ExitStack):
@@ -129,18 +125,12 @@ class Pair(contextlib.ExitStack):
         """(the guest's recorded host, the other node)"""
         return self.nodes if self.n1.bundle()["guests"][guest]["node"] == "n1" else self.nodes[::-1]
 
-    def boot_sector(self):
-        source, code = pathlib.Path(__file__).parents[1] / "guests/counter.s", self.folder / "counter"
-        subprocess.run([host.need("as", "binutils"), "--32", "-o", code, source], check=True)
-        subprocess.run(["objcopy", "-O", "binary", "-j", ".text", code], check=True)
-        return code.read_bytes()
-
     def create(self, guest, firmware=""):
         """Replaces the guest with a new, provisioned one on its recorded host, and starts it."""
         self.delete(guest)
         node, disk = self.ends(guest)[0], f"{POOL}/{guest}.qcow2"
         (platform,) = node.bundle()["settings"]["platforms"].values()
-        node.path("/tmp/sector").write_bytes(self.boot_sector())
+        node.path("/tmp/sector").write_bytes(counter.boot_sector(self.folder))
         node.run("qemu-img", "create", "-f", "qcow2", disk, "4G")
         node.run("qemu-io", "-c", "write -s /tmp/sector 0 512", "-c", f"write {PATTERN}", disk)
         node.virsh("define", "/dev/stdin", input=DOMAIN.format(
