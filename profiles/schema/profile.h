@@ -7,6 +7,7 @@
 
 #include "base/core/json.h"
 #include "base/core/problem.h"
+#include "profiles/schema/upkeep.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -185,7 +186,11 @@ typedef struct rf_profile {
             size_t peers_count; /* 0: no VPN */
         } vpn;
         char *acme_directory; /* the URL that RF_TLS_ACME asks */
+        struct rf_admin_port ssh, cockpit;
+        bool cockpit_totp;
     } access;
+    struct rf_updates updates;
+    struct rf_monitoring monitoring;
     struct {
         char *url; /* or NULL */
     } report;

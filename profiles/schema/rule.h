@@ -43,3 +43,8 @@ void rf_rule_ha(const struct rf_rule_run *run);
 /* Rules about bridges (rules_bridge.c). */
 void rf_rule_bridges(const struct rf_rule_run *run);
 void rf_rule_bridged(const struct rf_rule_run *run);
+
+/* rules_upkeep.c */
+void rf_rule_admin_access(const struct rf_rule_run *run);
+void rf_rule_window(const struct rf_rule_run *run);
+void rf_rule_alerts(const struct rf_rule_run *run);

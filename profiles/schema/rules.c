@@ -293,6 +293,12 @@ const struct rf_rule rf_rules[] = {
     {"placement", "`guests[].node` names one of `cluster.nodes`.", rf_rule_placement},
     {"ha", "`guests[].ha` requires three nodes, or two and a witness. It excludes `bridge` and `unlock: passphrase`.",
      rf_rule_ha},
+    {"admin-access",
+     "The source `vpn` requires VPN peers. `access.ssh.from` must list an address, unless it is `vpn` on a standalone "
+     "node without encryption.",
+     rf_rule_admin_access},
+    {"window", "`updates.window` excludes `unlock: passphrase`.", rf_rule_window},
+    {"alerts", "`monitoring.email.user` requires `tls`. Webhook names are unique and not `email`.", rf_rule_alerts},
 };
 
 const size_t rf_rules_count = RF_COUNT(rf_rules);

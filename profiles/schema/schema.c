@@ -2,6 +2,7 @@
 /* The table of every field of the profile, and walking it. */
 #include "base/core/units.h"
 #include "profiles/schema/delivery.h"
+#include "profiles/schema/patterns_upkeep.h"
 #include "profiles/schema/patterns_uplink.h"
 #include "profiles/schema/schema_lists.h"
 
@@ -526,6 +527,8 @@ static const struct rf_field profile_rows[] = {
      .fallback_note = "none: no VPN",
      .help = "The devices that may use the VPN. Removing a peer revokes its access.",
      .example = "{name: laptop-anna}"},
+
+#include "profiles/schema/schema_upkeep.h"
 
     {.name = "report", .type = &rf_type_group, .help = "Event reporting."},
     {.name = "report.url",

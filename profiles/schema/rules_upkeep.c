@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* Rules between fields: administrative access, updates and alerts. */
+#include "base/core/memory.h"
+#include "profiles/schema/rule.h"
+
+#include <string.h>
+
+static void check_vpn(const struct rf_rule_run *run, const char *path, const struct rf_sources *sources)
+{
+    if (rf_sources_have(sources, RF_SOURCE_VPN) && !run->profile->access.vpn.peers_count)
+        rf_rule_report(run, path, "`vpn` is listed, but there is no VPN; add `access.vpn.peers`");
+}
+
+/* Why SSH must stay reachable without the VPN, or NULL. */
+static const char *why_address_needed(const rf_profile *profile)
+{
+    if (!rf_sources_have(&profile->access.ssh.from, RF_SOURCE_VPN))
+        return "nobody could log in";
+    if (profile->storage.encryption.unlock != RF_UNLOCK_NONE)
+        return "the VPN is down while the encrypted disks are locked";
+    return profile->cluster.id ? "the VPN reaches only the cluster member with the front role" : NULL;
+}
+
+void rf_rule_admin_access(const struct rf_rule_run *run)
+{
+    const rf_profile *profile = run->profile;
+    const struct rf_sources *ssh = &profile->access.ssh.from;
+    check_vpn(run, "access.ssh.from", ssh);
+    check_vpn(run, "access.cockpit.from", &profile->access.cockpit.from);
+    check_vpn(run, "monitoring.metrics.from", &profile->monitoring.metrics_from);
+    const bool only_words = (rf_sources_have(ssh, RF_SOURCE_VPN) || rf_sources_have(ssh, RF_SOURCE_LOCALHOST)) &&
+                            !rf_sources_have_address(ssh);
+    if (only_words && why_address_needed(profile))
+        rf_rule_report(run, "access.ssh.from", "%s; add the address or network that you connect from",
+                       why_address_needed(profile));
+}
+
+void rf_rule_window(const struct rf_rule_run *run)
+{
+    if (run->profile->updates.window && run->profile->storage.encryption.unlock == RF_UNLOCK_PASSPHRASE)
+        rf_rule_report(run, "updates.window",
+                       "after an automatic reboot, the guests would wait for the passphrase; remove the window, or "
+                       "unlock with `tpm2` or `tang`");
+}
+
+void rf_rule_alerts(const struct rf_rule_run *run)
+{
+    const struct rf_monitoring *monitoring = &run->profile->monitoring;
+    if (monitoring->email.user && !monitoring->email.tls)
+        rf_rule_report(run, "monitoring.email.tls", "the password would be sent unencrypted; remove `tls` or `user`");
+    for (size_t i = 0; i < monitoring->webhooks_count; i++) {
+        const char *name = monitoring->webhooks[i].name;
+        bool taken = name && strcmp(name, RF_ALERT_EMAIL) == 0;
+        for (size_t j = 0; name && j < i; j++)
+            taken |= monitoring->webhooks[j].name && strcmp(name, monitoring->webhooks[j].name) == 0;
+        rf_autofree char *path = rf_format("monitoring.webhooks[%zu].name", i);
+        if (taken)
+            rf_rule_report(run, path, "the name \"%s\" is already in use; choose another", name);
+    }
+}

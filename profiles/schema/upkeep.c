@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "profiles/schema/upkeep.h"
+
+#include "base/core/guard.h"
+#include "base/core/ip.h"
+
+#include <ctype.h>
+#include <string.h>
+
+enum { DAY_MINUTES = 24 * 60, EVERY_DAY = 0x7f };
+
+bool rf_sources_have(const struct rf_sources *sources, const char *word)
+{
+    for (size_t i = 0; i < sources->count; i++)
+        if (sources->items[i] && strcmp(sources->items[i], word) == 0)
+            return true;
+    return false;
+}
+
+bool rf_sources_have_address(const struct rf_sources *sources)
+{
+    for (size_t i = 0; i < sources->count; i++)
+        if (rf_ip_family(sources->items[i]))
+            return true;
+    return false;
+}
+
+static int two_digits(const char *text)
+{
+    return isdigit((unsigned char)text[0]) && isdigit((unsigned char)text[1]) ? atoi((char[]){text[0], text[1], 0})
+                                                                              : -1;
+}
+
+int rf_minute_of_day(const char *text)
+{
+    const int hour = two_digits(text), minute = hour >= 0 && text[2] == ':' ? two_digits(text + 3) : -1;
+    return minute >= 0 && hour < 24 && minute < 60 ? hour * 60 + minute : -1;
+}
+
+static unsigned day_bit(const char *text)
+{
+    static const char *const names[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
+    for (size_t i = 0; i < RF_COUNT(names); i++)
+        if (strncmp(text, names[i], 3) == 0 && (text[3] == ',' || text[3] == ' '))
+            return 1U << i;
+    return 0;
+}
+
+bool rf_window_parse(const char *text, struct rf_window *ret)
+{
+    unsigned days = 0;
+    for (; text && day_bit(text); text += strlen("Sun,"))
+        days |= day_bit(text);
+    if (!text || strlen(text) != strlen("00:00-00:00") || text[5] != '-')
+        return false;
+    const int start = rf_minute_of_day(text), end = rf_minute_of_day(text + 6);
+    if (start < 0 || end < 0)
+        return false;
+    *ret = (struct rf_window){.days = days ? days : EVERY_DAY,
+                              .start = (unsigned)start,
+                              .minutes = (unsigned)(end - start + DAY_MINUTES) % DAY_MINUTES};
+    return true;
+}
