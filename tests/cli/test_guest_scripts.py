@@ -504,6 +504,13 @@ def test_a_first_boot_that_was_cut_off_is_begun_again():
     assert "/etc/ssh/ssh_host_ed25519_key" in gone
 
 
+def test_the_first_boot_cleanup_cannot_run_twice_in_one_boot():
+    """systemd starts an inactive unit again, so no condition may fail at first and hold once cloud-init has run."""
+    unit = (TOP / "image/data/guest-root/usr/lib/systemd/system/richtfest-begin-again.service").read_text()
+    assert "\nRemainAfterExit=yes\n" in unit
+    assert re.findall(r"^Condition.*", unit, re.M) == ["ConditionPathExists=!/var/lib/richtfest/done"]
+
+
 TEMPLATES = {"default": TOP / "postinstall/catalog/user-data.j2", **{p.parent.name: p for p in RECIPES.glob("*/user-data.j2")}}
 
 

@@ -6,11 +6,11 @@ import pytest
 
 pytestmark = pytest.mark.long
 
-# Description, host key and admins are written before this stage. (The last one, modules:final, comes when all is done and flushed.)
-WRITTEN = "running 'modules:config'"
+# Description, host key and admins are written in this stage, and provisioning starts only after it.
+WRITTEN = "Completed socket interaction for boot stage network"
 # The kernel writes everything out, and may say when it has: else a quick machine is here before its disk has any trace of the first boot.
 SYSRQ = {"8": "Loglevel set to 8", "s": "Emergency Sync complete"}
-BEGUN_AGAIN = ["/usr/bin/systemctl", "show", "--property=ConditionResult", "--value", "richtfest-begin-again.service"]
+CLEANUP_LOG = ["/usr/bin/journalctl", "--boot", "--output=cat", "--unit=richtfest-begin-again.service"]
 
 
 def test_a_first_boot_that_was_cut_off_is_begun_again(house):
@@ -26,6 +26,6 @@ def test_a_first_boot_that_was_cut_off_is_begun_again(house):
         for path in ("/etc/ssh/ssh_host_ed25519_key", "/etc/sudoers.d/90-cloud-init-users", "/var/lib/richtfest/done"):
             assert guest.run("/usr/bin/test", "-s", path).status == 0, path
         assert guest.run("/usr/bin/test", "-e", "/var/lib/richtfest/guest.json").status != 0
-        assert guest.run(*BEGUN_AGAIN).out.strip() == "yes"
+        assert [line.split()[0] for line in guest.run(*CLEANUP_LOG).out.splitlines()] == ["Starting", "Finished"]
     finally:
         house.down("debian")
