@@ -492,14 +492,20 @@ static void rf_guard_slist(struct curl_slist **list)
 
 int rf_post_json(const char *url, const char *json, unsigned seconds, rf_error **err)
 {
+    return rf_post(url, "application/json", json, seconds, err);
+}
+
+int rf_post(const char *url, const char *type, const char *text, unsigned seconds, rf_error **err)
+{
+    rf_autofree char *content_type = rf_format("Content-Type: %s", type);
     rf_autofree char *shown = rf_url_receiver(url);
     struct rf_fetch fetch = {.url = url, .seconds = seconds};
     RF_CLEANUP(rf_guard_curl) CURL *curl = prepare(&fetch, NULL);
-    RF_CLEANUP(rf_guard_slist) struct curl_slist *headers = curl_slist_append(NULL, "Content-Type: application/json");
+    RF_CLEANUP(rf_guard_slist) struct curl_slist *headers = curl_slist_append(NULL, content_type);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, ignore);
     curl_easy_setopt(curl, CURLOPT_FOLLOWLOCATION, 0L); /* a POST that is redirected would become a GET */
     curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
-    curl_easy_setopt(curl, CURLOPT_POSTFIELDS, json);
+    curl_easy_setopt(curl, CURLOPT_POSTFIELDS, text);
     char detail[CURL_ERROR_SIZE] = "";
     curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, detail);
     CURLcode code = curl_easy_perform(curl);

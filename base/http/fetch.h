@@ -62,6 +62,9 @@ int rf_fetch_file(const struct rf_fetch *fetch, int fd, enum rf_fetch_fault *ret
  * rf_url_receiver's view of the URL. */
 int rf_post_json(const char *url, const char *json, unsigned seconds, rf_error **err);
 
+/* The same for a text of any media type. */
+int rf_post(const char *url, const char *type, const char *text, unsigned seconds, rf_error **err);
+
 /* A URL as it may be shown: scheme, host, port and path; never user, password, query and fragment. For what is fetched: the path says
  * which of a server's profiles was meant. "(not a URL)" where it can't be taken apart. The caller frees it. Pure. */
 char *rf_url_public(const char *url);

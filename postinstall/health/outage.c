@@ -19,6 +19,7 @@
 
 /* How many looks in a row have found it not well, and one more when somebody was told; there is no file as long as it is well. */
 #define FILE_NAME "outage"
+#define MESSAGE_FILE "outage-message" /* of the latest outage */
 
 static void write_count(const struct rf_node_guest *guest, unsigned long looks)
 {
@@ -39,6 +40,15 @@ enum rf_outage rf_outage_note(const struct rf_node_guest *guest, bool well, bool
     const unsigned long now = at_once || before + 1 > RF_OUTAGE_LOOKS ? RF_OUTAGE_LOOKS : before + 1;
     write_count(guest, now);
     return now == RF_OUTAGE_LOOKS ? RF_OUTAGE_BEGUN : RF_OUTAGE_NO_NEWS;
+}
+
+char *rf_outage_message(const struct rf_node_guest *guest)
+{
+    rf_autofree char *path = rf_guest_state_path(guest, FILE_NAME), *looks = rf_read_line(path);
+    if (!looks || strtoul(looks, NULL, 10) < RF_OUTAGE_LOOKS)
+        return NULL;
+    rf_autofree char *message = rf_guest_state_path(guest, MESSAGE_FILE);
+    return rf_read_line(message) ?: rf_format("%s is unhealthy", guest->asked->name);
 }
 
 void rf_outage_told(const rf_node_model *model, const json_t *news)
@@ -164,6 +174,11 @@ json_t *rf_outage_judge(const rf_node_model *model, const json_t *looks, bool al
         rf_autofree char *message =
             well ? rf_format("%s is healthy again", guest->asked->name)
                  : rf_format("%s is unhealthy: %s%s", guest->asked->name, rf_json_string(look, "words"), then);
+        rf_autofree char *path = rf_guest_state_path(guest, MESSAGE_FILE);
+        if (well)
+            unlink(path);
+        else
+            rf_write_file(path, message, strlen(message), 0600, NULL);
         json_array_append_new(
             news, json_pack("{s:s,s:b,s:s}", "guest", guest->asked->name, "over", well, "message", message));
     }

@@ -29,3 +29,6 @@ json_t *rf_outage_judge(const rf_node_model *model, const json_t *looks, bool al
 
 /* The news of rf_outage_judge are on their way, and no news any more. */
 void rf_outage_told(const rf_node_model *model, const json_t *news);
+
+/* "NAME is unhealthy: ..." while an outage is being reported, else NULL. The caller frees it. */
+char *rf_outage_message(const struct rf_node_guest *guest);

@@ -44,3 +44,8 @@ def test_a_failure_is_said_and_stops_nothing(hook, code):
 
 def test_elsewhere_it_does_nothing(hook):
     assert hook(3, node=False) == (0, "", "")
+
+
+def test_it_leaves_the_snapshot_to_richtfest_update(hook, monkeypatch):
+    monkeypatch.setenv("RICHTFEST_UPDATE", "1")
+    assert hook(0) == (0, "", "")
