@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* The program: finds the command in the table and runs it. */
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "installer/cli/subcommand.h"
 #include "profiles/yaml/suggest.h"
@@ -9,6 +10,7 @@
 #include <sys/stat.h>
 
 static const struct rf_subcommand *const commands[] = {
+    &rf_cmd_new,
     &rf_cmd_check,
     &rf_cmd_inventory,
     &rf_cmd_plan,
@@ -74,6 +76,11 @@ static const struct rf_subcommand *const commands[] = {
 static const char exit_codes[] =
     "Exit status: 0 success, 1 invalid profile, 2 unsuitable machine or foreign data on a disk,\n"
     "3 the operation failed, 64 usage error.\n";
+
+const struct rf_subcommand *rf_command_at(size_t index)
+{
+    return index < RF_COUNT(commands) ? commands[index] : NULL;
+}
 
 char *rf_help_text(void)
 {
@@ -193,9 +200,14 @@ static int dispatch(int argc, char **argv)
     return command->run(command, argc - words + 1, argv + words - 1);
 }
 
-/* A program that was built in a checkout and not installed uses that checkout's recipes. */
+/* An installed program uses the recipes below its prefix, and one that was built in a checkout uses that checkout's. */
 static void find_recipes(void)
 {
+    rf_autofree char *installed = rf_installed_path("recipes");
+    if (installed) {
+        setenv("RICHTFEST_RECIPES", installed, 0);
+        return;
+    }
     char program[4096];
     ssize_t length = readlink("/proc/self/exe", program, sizeof(program) - 1);
     program[length > 0 ? length : 0] = '\0';

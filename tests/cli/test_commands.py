@@ -12,7 +12,7 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = pathlib.Path(os.environ.get("RF_PROGRAM", TOP / "build/richtfest"))
 MACHINES = TOP / "tests/machines"
 PROFILE = TOP / "profiles/musterkunde.yaml"
-COMMANDS = ["check", "inventory", "plan", "apply", "status", "image build", "image customize", "image inspect", "recipe check",
+COMMANDS = ["new", "check", "inventory", "plan", "apply", "status", "image build", "image customize", "image inspect", "recipe check",
             "image import",
             "recipe list", "recipe seed", "secrets show", "vpn show", "guest list", "guest console", "guest snapshot",
             "guest rollback", "guest export", "guest import", "guest resize", "guest delete",
@@ -55,12 +55,12 @@ def test_each_command_explains_itself(command):
                                    ["image", "customize", "--ca", "ca.pem", "x.iso"],
                                    ["image", "customize", "--profile-url", "http://h/p", "--ca", "/no/ca.pem", "x.iso"],
                                    ["image", "inspect"], ["image", "build", "surplus"],
-                                   ["check", "--json", "x"], ["plan", "x", "--machine"], ["image", "build", "--cache="],
+                                   ["check", "--yaml", "x"], ["plan", "x", "--machine"], ["image", "build", "--cache="],
                                    ["image", "inspect", "--verify=x", "x.iso"], ["recipe", "check"],
                                    ["recipe", "check", "a", "b"], ["recipe", "list", "a"], ["recipe", "chek", "a"],
                                    ["recipe", "seed", "a", "b"], ["recipe", "seed", "--output", "x"], ["secrets", "show", "a", "b"],
                                    ["vpn", "show"], ["vpn", "show", "--qr"],
-                                   ["artefact", "list", "--pin"], ["artefact", "verify", "--json"],
+                                   ["artefact", "list", "--pin"], ["artefact", "verify", "--pin"],
                                    ["guest", "list", "a"], ["guest", "console"], ["guest", "snapshot"],
                                    ["guest", "snapshot", "--delete", "a"], ["guest", "snapshot", "--nonsense", "a"],
                                    ["guest", "rollback"], ["guest", "export", "a"], ["guest", "import", "a"], ["guest", "resize", "a"],

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* The commented profile that `richtfest new` writes. */
+#pragma once
+
+#include "base/core/error.h"
+
+/* A member that is NULL gets a valid placeholder, so that the answers can be validated one at a time. */
+struct rf_new_answers {
+    const char *hostname, *id, *timezone, *admin;
+    const char *keys; /* SSH public keys, one a line */
+    const char *level, *disks;
+    const char *ip;     /* "dhcp" or ADDRESS/PREFIX,GATEWAY */
+    const char *guests; /* "none", or [NAME=]RECIPE separated by commas or spaces */
+};
+
+/* The profile's text, which the caller validates and frees. Answers are quoted as YAML requires. RF_USAGE if `disks`
+ * or `ip` is malformed, or a recipe needs a setting that cannot be derived. */
+int rf_new_profile_text(const struct rf_new_answers *answers, char **ret_text, rf_error **err);
+
+/* The recipes that `guests` may name, as indented lines with their titles. The caller frees it. */
+char *rf_new_recipes_text(void);

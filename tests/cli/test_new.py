@@ -1,0 +1,102 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`richtfest new`, with options and on a terminal."""
+
+import json
+import os
+import pty
+import subprocess
+
+import pytest
+import yaml
+from test_commands import PROGRAM, run
+from test_netboot import KEY
+
+HOST = ("--hostname", "n1.kunde.example")
+
+
+@pytest.fixture(autouse=True)
+def home(tmp_path, monkeypatch):
+    (tmp_path / ".ssh").mkdir()
+    (tmp_path / ".ssh/id_ed25519.pub").write_text(f"{KEY}\n")
+    monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.delenv("SUDO_USER", raising=False)
+
+
+def new(*words):
+    done = run("new", *HOST, *words, "-")
+    assert done.returncode == 0, done.stderr
+    assert run("check", "-", stdin=done.stdout).returncode == 0
+    return yaml.safe_load(done.stdout)
+
+
+def interview(folder, typed):
+    """Runs it in `folder` with a terminal on which `typed` is entered."""
+    ours, theirs = pty.openpty()
+    with open(ours, "wb", buffering=0) as keyboard, open(theirs, "rb") as terminal:
+        keyboard.write(typed.encode())
+        return subprocess.run([PROGRAM, "new"], stdin=terminal, cwd=folder, capture_output=True, text=True, timeout=60)
+
+
+def test_the_hostname_alone_gives_a_mirror_with_the_users_key():
+    profile = new()
+    assert profile["node"]["id"] == "kunde-n1" and profile["node"]["admins"][0]["ssh_keys"] == [KEY]
+    assert (profile["storage"]["level"], profile["storage"]["disks"]["count"]) == ("raid1", 2)
+
+
+def test_every_recipe_without_a_download_can_be_a_guest():
+    recipes = [row["name"] for row in json.loads(run("recipe", "list", "--json").stdout)]
+    chosen = [name for name in recipes if name not in ("image", "node")]
+    guests = {guest["name"]: guest for guest in new("--guests", ",".join([*chosen, "crm=tryton"]))["guests"]}
+    assert len(guests) == len(chosen) + 1 and guests["dc1"]["settings"] == {"realm": "AD.KUNDE.EXAMPLE"}
+    assert (guests["crm"]["directory"], guests["crm"]["settings"]["host"]) == ("dc1", "crm.kunde.example")
+
+
+def test_static_addresses():
+    assert new("--ip", "192.0.2.10/24,192.0.2.1")["network"]["uplink"]["gateway"] == "192.0.2.1"
+    assert new("--ip", "2001:db8::2/64,fe80::1")["network"]["uplink"]["address6"] == "2001:db8::2/64"
+
+
+def test_answers_stay_text(tmp_path):
+    key = f'{KEY} it\'s #1: "ü"'
+    (tmp_path / "keys").write_text(f"# team\r\n{key}\r\n")
+    assert new("--ssh-key", tmp_path / "keys", "--admin", "no")["node"]["admins"] == [{"name": "no", "ssh_keys": [key]}]
+
+
+@pytest.mark.parametrize(
+    "option, value, message",
+    [
+        ("--hostname", "n1", "no domain"),
+        ("--admin", "root", "system account"),
+        ("--disks", "1", "raid1"),
+        ("--disks", "2\nfoo: 1", "number"),
+        ("--ip", "192.0.2.10", "ADDRESS/PREFIX,GATEWAY"),
+        ("--guests", "nextclod", "did you mean 'nextcloud'"),
+        ("--guests", "image", "needs the setting `url`"),
+        ("--ssh-key", "/dev/null", "no usable SSH public key"),
+    ],
+)
+def test_a_wrong_value_names_its_option_and_writes_nothing(tmp_path, option, value, message):
+    done = run("new", *HOST, option, value, tmp_path / "p.yaml")
+    assert done.returncode == 64 and f"{option}: " in done.stderr and message in done.stderr
+    assert not (tmp_path / "p.yaml").exists()
+
+
+def test_an_existing_file_is_kept(tmp_path):
+    (tmp_path / "p.yaml").write_text("mine")
+    assert run("new", *HOST, tmp_path / "p.yaml").returncode == 64 and (tmp_path / "p.yaml").read_text() == "mine"
+
+
+def test_without_a_terminal_it_asks_nothing():
+    done = run("new", stdin="")
+    assert done.returncode == 64 and "--hostname" in done.stderr
+
+
+def test_a_wrong_answer_is_asked_again(tmp_path):
+    done = interview(tmp_path, "n1\nn1.kunde.example\n\nEurope/Berlin\nanna\n\nraid5\n2\n\n\nvm=debian\n")
+    assert done.returncode == 0 and done.stderr.count("Hostname") == done.stderr.count("Number of disks [3]") == 2
+    assert run("check", tmp_path / "kunde-n1.yaml").stdout.endswith("node kunde-n1 with 1 guest\n")
+
+
+def test_ctrl_d_writes_nothing(tmp_path):
+    done = interview(tmp_path, "n1.kunde.example\n\x04")
+    assert done.returncode == 64 and os.listdir(tmp_path) == [".ssh"]
