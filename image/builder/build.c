@@ -3,6 +3,7 @@
 #include "image/builder/build.h"
 
 #include "base/core/file.h"
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "image/builder/iso_size.h"
@@ -27,6 +28,8 @@ static const struct rf_piece_ops *const table[] = {
  * which there are two at once, and more only where there is more room (at_once). */
 #define ROOM_COLD (UINT64_C(12) * RF_GIB)
 #define ROOM_WARM (UINT64_C(5) * RF_GIB)
+
+#define INSTALLED_CACHE "/var/cache/richtfest/build"
 
 void rf_build_free(rf_build *build)
 {
@@ -180,7 +183,10 @@ static int check_suite(const char *suite, rf_error **err)
 
 static int resolve(rf_build *build, const struct rf_image_options *options, rf_error **err)
 {
-    rf_autofree char *found = options->source ? rf_strdup(options->source) : checkout();
+    rf_autofree char *found = options->source ? rf_strdup(options->source) : rf_installed_path("source");
+    const bool installed = found && !options->source;
+    if (!found)
+        found = checkout();
     if (options->suite && check_suite(options->suite, err) < 0)
         return -1;
     if (options->no_security && options->security_mirror)
@@ -189,7 +195,8 @@ static int resolve(rf_build *build, const struct rf_image_options *options, rf_e
         return rf_fail(err, RF_USAGE, "cannot find the source tree next to this program; specify it with --source DIR");
     build->source = absolute(RF_STEAL(found));
     build->output = given(options->output, rf_strdup("richtfest.iso"));
-    build->cache = given(options->cache, rf_format("%s/build/cache", build->source)); /* the Makefile's, too */
+    build->cache =
+        given(options->cache, installed ? rf_strdup(INSTALLED_CACHE) : rf_format("%s/build/cache", build->source));
     build->recipes_dir = given(options->recipes, rf_format("%s/postinstall/recipes", build->source));
     build->data = given(options->data, rf_format("%s/image/data", build->source));
     build->keyring = given(options->keyring, rf_strdup(RF_DEBIAN_KEYRING));
@@ -522,13 +529,15 @@ int rf_image_build(const struct rf_image_options *options, rf_runner *runner, rf
     return 0;
 }
 
-int rf_image_build_plan(const struct rf_image_options *options, rf_runner *runner, char **ret_text, rf_error **err)
+int rf_image_build_plan(const struct rf_image_options *options, rf_runner *runner, bool json, char **ret_text,
+                        rf_error **err)
 {
     rf_autobuild rf_build *build = NULL;
     rf_autofd int lock = -1;
     if (open_build(options, runner, NULL, &build, &lock, err) < 0)
         return -1;
     rf_autoplan rf_plan *plan = rf_build_plan(build);
-    *ret_text = rf_plan_text(plan);
+    rf_autojson json_t *steps = rf_plan_json(plan);
+    *ret_text = json ? rf_json_text(steps) : rf_plan_text(plan);
     return 0;
 }

@@ -18,7 +18,7 @@ struct rf_image_options {
     const char *suite;       /* "trixie", the only one so far: another one is RF_USAGE */
     const char *mirror;      /* the archive: what the machine's apt uses */
     const char *keyring;     /* "/usr/share/keyrings/debian-archive-keyring.gpg" */
-    const char *source;      /* the project's checkout: the one that the program stands in */
+    const char *source;      /* the source tree: the installed one, or the checkout that the program stands in */
     const char *recipes;     /* "postinstall/recipes" in that checkout */
     const char *data;        /* "image/data" in that checkout */
     const char *recipe;      /* only these recipes' images: "nextcloud,tryton"; NULL: all */
@@ -45,8 +45,9 @@ struct rf_image_options {
 int rf_image_build(const struct rf_image_options *options, rf_runner *runner, rf_events *events,
                    struct rf_apply_summary *summary, rf_error **err);
 
-/* The plan as rf_plan_text prints it, without building anything. The caller frees it. Same checks, same errors. */
-int rf_image_build_plan(const struct rf_image_options *options, rf_runner *runner, char **ret_text, rf_error **err);
+/* The plan as rf_plan_text or rf_plan_json has it, without building anything. The caller frees it. Same checks, same errors. */
+int rf_image_build_plan(const struct rf_image_options *options, rf_runner *runner, bool json, char **ret_text,
+                        rf_error **err);
 
 #define RF_KERNEL_ARGUMENTS_MAX 512
 

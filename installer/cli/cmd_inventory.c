@@ -4,9 +4,18 @@
 #include "installer/cli/subcommand.h"
 #include "installer/run/inputs.h"
 
+struct options {
+    bool json;
+};
+
+static const struct rf_option known[] = {
+    RF_OPTION_FLAG(struct options, json, "json", "print JSON, which is also the default"),
+    {0}};
+
 static int run(const struct rf_subcommand *self, int argc, char **argv)
 {
-    if (!rf_read_options_only(self, argc, argv, NULL))
+    struct options options = {0};
+    if (!rf_read_options_only(self, argc, argv, &options))
         return RF_USAGE;
     rf_automachine rf_machine *machine = NULL;
     rf_error *error = NULL;
@@ -20,7 +29,8 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 
 const struct rf_subcommand rf_cmd_inventory = {
     .name = "inventory",
-    .usage = "",
+    .usage = "[--json]",
+    .options = known,
     .summary = "describe this machine as JSON (disks, signatures, memory, network)",
     .help =
         "Changes nothing. Run it as root so that it can open the disks. Save the output to plan on another machine:\n"

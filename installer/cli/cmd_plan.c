@@ -4,8 +4,10 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "installer/cli/json_output.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/cluster_apply.h"
+#include "installer/engine/delivery.h"
 #include "installer/engine/on_node.h"
 #include "installer/engine/site.h"
 #include "installer/run/artefacts.h"
@@ -22,7 +24,8 @@ static const struct rf_option known[] = {
                    "plan for a machine recorded by `richtfest inventory` instead of this one"),
     RF_OPTION_TEXT(struct options, medium, "medium", "DIR",
                    "report the artefacts missing from the ISO mounted at DIR (default: the running ISO)"),
-    RF_OPTION_FLAG(struct options, json, "json", "print the plan as JSON"),
+    RF_OPTION_FLAG(struct options, json, "json",
+                   "print the plan as a JSON array, or a failure as an object with \"errors\""),
     {0}};
 
 /* Of the machine that is planned for: what it says itself, or the medium that is here. One that was recorded is not this one. */
@@ -51,6 +54,22 @@ static int check_node(const rf_profile *profile, rf_error **err)
     return rf_node_check(err) < 0 ? -1 : rf_profile_check_node(profile, RF_STATE_PROFILE, err);
 }
 
+static int refuse(const struct options *options, const rf_problems *problems, enum rf_code code)
+{
+    if (options->json)
+        rf_print_json(json_pack("{s:o}", "errors", rf_problems_json(problems)));
+    return rf_say_problems(problems, code);
+}
+
+static int fail(const struct options *options, rf_error *error)
+{
+    rf_autoproblems rf_problems problems = {0};
+    rf_problem_from_error(&problems, error);
+    if (options->json)
+        rf_print_json(json_pack("{s:o}", "errors", rf_problems_json(&problems)));
+    return rf_say_error(error);
+}
+
 static int run(const struct rf_subcommand *self, int argc, char **argv)
 {
     struct options options = {0};
@@ -65,14 +84,18 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     rf_automachine rf_machine *machine = NULL;
     rf_autosite struct rf_site *site = NULL;
     rf_error *error = NULL;
-    int code = rf_command_profile(words[0], false, &profile);
-    if (code != RF_OK)
-        return code;
+    if (rf_read_profile(words[0], &profile, &problems, &error) < 0)
+        return fail(&options, error);
+    if (problems.count)
+        return refuse(&options, &problems, RF_BAD_PROFILE);
     if ((!options.machine && check_node(profile, &error) < 0) || rf_read_machine(options.machine, &machine, &error) < 0)
-        return rf_say_error(error);
+        return fail(&options, error);
+    const enum rf_code code = rf_delivery_check(profile, machine, time(NULL), &problems);
+    if (code != RF_OK)
+        return refuse(&options, &problems, code);
     rf_autoprofile rf_profile *completed = NULL;
     if (!options.machine && rf_cluster_complete_profile(profile, &completed, &error) < 0)
-        return rf_say_error(error);
+        return fail(&options, error);
     if (completed) {
         rf_profile_free(profile);
         profile = RF_STEAL(completed);
@@ -80,9 +103,9 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     rf_autojson json_t *artefacts = artefacts_for(&options, machine);
     struct rf_site_options where = {.medium = RF_MEDIUM_DIR, .target = RF_RUN_DIR "/target", .artefacts = artefacts};
     if (rf_site_new(profile, machine, &where, &site, &problems, &error) < 0)
-        return rf_say_error(error);
+        return fail(&options, error);
     if (problems.count)
-        return rf_say_problems(&problems, RF_BAD_MACHINE);
+        return refuse(&options, &problems, RF_BAD_MACHINE);
     if (rf_site_warnings(site))
         fprintf(stderr, "%s\n", rf_site_warnings(site));
     if (rf_site_disks(site)) /* as apply says it, and goes on */

@@ -54,9 +54,10 @@ static bool known_recipe(const struct check *check, const char *recipes_dir)
     const char *near = rf_suggest(check->guest->recipe, words, count);
     if (!known && near)
         problem(check, "recipe", "there is no recipe '%s'; did you mean '%s'?", check->guest->recipe, near);
+    else if (!all)
+        problem(check, "recipe", "there is no recipe '%s'; %s holds no recipes", check->guest->recipe, recipes_dir);
     else if (!known)
-        problem(check, "recipe", "there is no recipe '%s'; available recipes: %s", check->guest->recipe,
-                all ? all : "none");
+        problem(check, "recipe", "there is no recipe '%s'; available recipes: %s", check->guest->recipe, all);
     json_decref(names);
     return known;
 }

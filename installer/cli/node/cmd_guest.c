@@ -3,6 +3,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "installer/cli/json_output.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "postinstall/guest_file.h"
@@ -135,7 +136,7 @@ static void print_snapshots(const json_t *list)
 
 struct snapshot_options {
     const char *guest, *name;
-    bool list, delete;
+    bool list, delete, json;
 };
 
 static int snapshot_guest(const struct snapshot_options *options, rf_error **err)
@@ -156,7 +157,10 @@ static int snapshot_guest(const struct snapshot_options *options, rf_error **err
                    : rf_ha_publish(node.model, runner, options->guest, err);
     if (options->list) {
         rf_autojson json_t *found = rf_snapshot_list(domain, err);
-        print_snapshots(found);
+        if (!options->json)
+            print_snapshots(found);
+        else if (found)
+            rf_print_json(json_incref(found));
         return found ? 0 : -1;
     }
     rf_autopoolshare struct rf_pool_share share = {0};
@@ -172,6 +176,7 @@ static int snapshot_guest(const struct snapshot_options *options, rf_error **err
 static const struct rf_option snapshot_known[] = {
     RF_OPTION_FLAG(struct snapshot_options, list, "list", "list the guest's snapshots"),
     RF_OPTION_FLAG(struct snapshot_options, delete, "delete", "remove the snapshot NAME"),
+    RF_OPTION_FLAG(struct snapshot_options, json, "json", "print the result of --list as JSON"),
     {0}};
 
 static bool snapshot_fits(const struct snapshot_options *options, int count)
@@ -189,6 +194,8 @@ static int snapshot(const struct rf_subcommand *self, int argc, char **argv)
     const int count = rf_read_options(self, argc, argv, &options, &words);
     if (count < 0)
         return RF_USAGE;
+    if (options.json && !options.list)
+        return rf_say_usage(self, "--json requires --list");
     if (!snapshot_fits(&options, count))
         return rf_say_usage(self, "expected a guest and an optional snapshot name");
     options.guest = words[0];
@@ -203,7 +210,7 @@ static int snapshot(const struct rf_subcommand *self, int argc, char **argv)
 
 const struct rf_subcommand rf_cmd_guest_snapshot = {
     .name = "guest snapshot",
-    .usage = "GUEST [NAME] | --list GUEST | --delete GUEST NAME",
+    .usage = "GUEST [NAME] | --list [--json] GUEST | --delete GUEST NAME",
     .summary = "create, list or remove snapshots of a guest",
     .options = snapshot_known,
     .help = "A running guest is paused while its memory is saved. Cockpit shows the same snapshots.\n"

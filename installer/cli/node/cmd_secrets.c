@@ -3,6 +3,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "installer/cli/json_output.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "postinstall/secrets/handed_over.h"
@@ -15,6 +16,14 @@ enum { AGE_MAX = 1 << 20 };
 
 /* What the header of the encrypted array keeps (raid/volume/key.h) has no file. */
 #define RECOVERY "storage/data"
+
+struct options {
+    bool json;
+};
+
+static const struct rf_option known[] = {
+    RF_OPTION_FLAG(struct options, json, "json", "print every matching entry as JSON, still encrypted"),
+    {0}};
 
 /* The sealed recovery key; NULL where nothing is encrypted. The caller frees it. */
 static char *recovery_key(void)
@@ -71,10 +80,26 @@ static int print(const json_t *names, const char *wanted, rf_error **err)
     return 0;
 }
 
+static int print_json(const json_t *names, const char *recovery, rf_error **err)
+{
+    rf_autojson json_t *entries = json_array();
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        rf_autofree char *text = strcmp(name, RECOVERY) == 0 ? rf_strdup(recovery) : NULL;
+        rf_autofree char *path = text ? NULL : rf_handed_over_path("", name);
+        if (!text && rf_read_file(path, AGE_MAX, &text, NULL, err) < 0)
+            return -1;
+        json_array_append_new(entries, json_pack("{s:s,s:o}", "name", name, "age", rf_json_lossy(text)));
+    }
+    rf_print_json(RF_STEAL(entries));
+    return 0;
+}
+
 static int run(const struct rf_subcommand *self, int argc, char **argv)
 {
     char **words;
-    int count = rf_read_options(self, argc, argv, NULL, &words);
+    struct options options = {0};
+    int count = rf_read_options(self, argc, argv, &options, &words);
     if (count < 0)
         return RF_USAGE;
     const char *wanted = count ? words[0] : NULL;
@@ -88,12 +113,15 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     rf_autojson json_t *names = rf_handed_over("", wanted);
     if (recovery)
         json_array_append_new(names, json_string(RECOVERY));
+    if (options.json && json_array_size(names))
+        return print_json(names, recovery, &error) < 0 ? rf_say_error(error) : RF_OK;
     return print(names, wanted, &error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_secrets_show = {
     .name = "secrets show",
-    .usage = "[GUEST | GUEST.LATER | admins/ADMIN | storage/data]",
+    .options = known,
+    .usage = "[--json] [GUEST | GUEST.LATER | admins/ADMIN | storage/data]",
     .summary = "print the node's generated passwords, encrypted to the admins' SSH keys",
     .help =
         "Decrypt one entry on the machine that has your private key:\n"

@@ -2,6 +2,7 @@
 /* richtfest vpn show PEER: what that peer's device is given. */
 #include "base/core/memory.h"
 #include "base/run/command.h"
+#include "installer/cli/json_output.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "postinstall/network/vpn.h"
@@ -9,11 +10,12 @@
 #include <string.h>
 
 struct options {
-    bool qr;
+    bool qr, json;
 };
 
 static const struct rf_option known[] = {
     RF_OPTION_FLAG(struct options, qr, "qr", "print a QR code for the WireGuard mobile app"),
+    RF_OPTION_FLAG(struct options, json, "json", "print the peer's name and configuration as JSON"),
     {0}};
 
 /* As blocks on the terminal, the text on standard input: it holds the peer's private key. */
@@ -30,17 +32,19 @@ static int print_code(const char *text, rf_error **err)
     return 0;
 }
 
-static int show(const char *peer, bool code, rf_error **err)
+static int show(const char *peer, const struct options *options, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
     rf_autosecret char *text = NULL;
     if (rf_on_node_open(&node, err) < 0 || rf_vpn_peer_text(node.model, peer, &text, err) < 0)
         return -1;
-    if (!code) {
+    if (options->qr)
+        return print_code(text, err);
+    if (options->json)
+        rf_print_json(json_pack("{s:s,s:s}", "peer", peer, "configuration", text));
+    else
         fputs(text, stdout);
-        return 0;
-    }
-    return print_code(text, err);
+    return 0;
 }
 
 static int run(const struct rf_subcommand *self, int argc, char **argv)
@@ -52,13 +56,15 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
         return RF_USAGE;
     if (count != 1)
         return rf_say_usage(self, count ? "expected only one peer" : "expected a peer");
+    if (options.qr && options.json)
+        return rf_say_usage(self, "--qr and --json are mutually exclusive");
     rf_error *error = NULL;
-    return show(words[0], options.qr, &error) < 0 ? rf_say_error(error) : RF_OK;
+    return show(words[0], &options, &error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_vpn_show = {
     .name = "vpn show",
-    .usage = "[--qr] PEER",
+    .usage = "[--qr | --json] PEER",
     .summary = "print a VPN peer's WireGuard configuration or QR code",
     .options = known,
     .help = "On a computer, import the output into WireGuard as PEER.conf; on a phone, scan the QR code.\n"

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest artefact list, fetch, verify: what recipes need and Debian does not carry. */
+#include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "image/builder/artefact_shelf.h"
+#include "installer/cli/json_output.h"
 #include "installer/cli/subcommand.h"
 #include "installer/run/session.h"
 
@@ -14,7 +16,8 @@ struct options {
 };
 
 #define COMMON_OPTIONS                                                                                                 \
-    RF_OPTION_TEXT(struct options, image.cache, "cache", "DIR", "use this build cache (default: that of `make iso`)"), \
+    RF_OPTION_TEXT(struct options, image.cache, "cache", "DIR",                                                        \
+                   "use this build cache (default: that of `richtfest image build`)"),                                 \
         RF_OPTION_TEXT(struct options, image.artefacts, "artefacts", "DIR",                                            \
                        "read manually supplied files from DIR (default: artefacts next to the cache)"),                \
         RF_OPTION_TEXT(struct options, image.source, "source", "DIR",                                                  \
@@ -35,7 +38,10 @@ static const struct rf_option fetch_options[] = {
     RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines"),
     {0}};
 
-static const struct rf_option verify_options[] = {COMMON_OPTIONS, {0}};
+static const struct rf_option verify_options[] = {
+    COMMON_OPTIONS,
+    RF_OPTION_FLAG(struct options, json, "json", "print the results as JSON"),
+    {0}};
 
 static bool chosen(const struct options *options, const struct rf_artefact *artefact)
 {
@@ -123,6 +129,10 @@ static int fetch(const struct rf_subcommand *self, int argc, char **argv)
         return RF_USAGE;
     if (options.pin && !options.names[0])
         return rf_say_usage(self, "--pin requires the name of each artefact to pin");
+    rf_autofree char *installed = options.image.source || options.image.data ? NULL : rf_installed_path("source");
+    if (options.pin && installed)
+        return rf_say_usage(
+            self, "--pin would change the installed %s/image/data; copy that directory and pass --data DIR", installed);
     if (open_shelf(&options, true, &shelf, &error) < 0)
         return rf_say_error(RF_STEAL(error));
     rf_autosession struct rf_session session;
@@ -134,22 +144,30 @@ static int fetch(const struct rf_subcommand *self, int argc, char **argv)
     return (int)rf_error_code(error);
 }
 
-/* -1 wrong, 0 right or nothing to look at. */
-static int verify_one(rf_artefact_shelf *shelf, const struct rf_artefact *artefact, bool asked, rf_runner *runner)
+/* -1 wrong, 0 right or nothing to look at. Appends to `results`, or prints a line if that is NULL. */
+static int verify_one(rf_artefact_shelf *shelf, const struct rf_artefact *artefact, bool asked, rf_runner *runner,
+                      json_t *results)
 {
     rf_autofree char *note = NULL;
     rf_autoerror rf_error *error = NULL;
     const enum rf_artefact_state state = rf_artefact_look(rf_artefact_shelf_store(shelf), artefact);
-    if (state != RF_ARTEFACT_READY) {
+    const bool cached = state == RF_ARTEFACT_READY;
+    const bool valid =
+        cached && rf_artefact_verify(rf_artefact_shelf_store(shelf), artefact, runner, &note, &error) == 0;
+    rf_autofree char *why = rf_error_text(error);
+    if (results)
+        json_array_append_new(results, json_pack("{s:s,s:s,s:b,s:o}", "name", artefact->name, "state",
+                                                 rf_artefact_state_name(state), "verified", valid, "message",
+                                                 rf_json_lossy(!cached ? "not in the cache"
+                                                               : valid ? note
+                                                                       : why)));
+    else if (!cached)
         printf("%-24s %s: not in the cache\n", artefact->name, rf_artefact_state_name(state));
-        return asked ? -1 : 0;
-    }
-    if (rf_artefact_verify(rf_artefact_shelf_store(shelf), artefact, runner, &note, &error) < 0) {
+    else if (valid)
+        printf("%-24s %s\n", artefact->name, note);
+    if (error)
         rf_say_error(RF_STEAL(error));
-        return -1;
-    }
-    printf("%-24s %s\n", artefact->name, note);
-    return 0;
+    return valid || (!cached && !asked) ? 0 : -1;
 }
 
 static int verify(const struct rf_subcommand *self, int argc, char **argv)
@@ -164,10 +182,13 @@ static int verify(const struct rf_subcommand *self, int argc, char **argv)
     rf_autorunner rf_runner *runner = rf_runner_real();
     const struct rf_artefacts *manifest = rf_artefact_shelf_manifest(shelf);
     int code = RF_OK;
+    json_t *results = options.json ? json_array() : NULL;
     for (size_t i = 0; i < manifest->count; i++)
         if (chosen(&options, &manifest->items[i]) &&
-            verify_one(shelf, &manifest->items[i], options.names[0] != NULL, runner) < 0)
+            verify_one(shelf, &manifest->items[i], options.names[0] != NULL, runner, results) < 0)
             code = RF_FAILED;
+    if (results)
+        rf_print_json(results);
     return code;
 }
 
@@ -190,7 +211,7 @@ const struct rf_subcommand rf_cmd_artefact_fetch = {
 
 const struct rf_subcommand rf_cmd_artefact_verify = {
     .name = "artefact verify",
-    .usage = "[--cache DIR] … [NAME…]",
+    .usage = "[--json] [--cache DIR] … [NAME…]",
     .summary = "verify the checksums of cached artefacts, and their signatures if the key is available",
     .options = verify_options,
     .help = "Exit status 3: an artefact failed verification, or a NAME is not in the cache.\n",

@@ -1,20 +1,32 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest check PROFILE: every problem, with its position. */
+#include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "image/medium/certificates.h"
+#include "image/medium/signers.h"
+#include "installer/cli/json_output.h"
 #include "installer/cli/subcommand.h"
+#include "installer/engine/delivery.h"
 #include "installer/run/artefacts.h"
 #include "installer/run/inputs.h"
 #include "postinstall/model/capacity.h"
 
+#include <string.h>
+
 struct options {
-    const char *medium;
+    const char *medium, *signers, *signature;
+    bool json;
 };
 
 static const struct rf_option known[] = {
     RF_OPTION_TEXT(struct options, medium, "medium", "DIR",
                    "report the artefacts missing from the ISO mounted at DIR (default: the running ISO)"),
+    RF_OPTION_TEXT(struct options, signers, "allowed-signers", "FILE", "require a signature by one of these SSH keys"),
+    RF_OPTION_TEXT(struct options, signature, "signature", "FILE",
+                   "read the signature from FILE (default: PROFILE.sig)"),
+    RF_OPTION_FLAG(struct options, json, "json", "print the result, errors and warnings as JSON"),
     {0}};
 
 static void add_publish_warnings(const rf_node_model *model, rf_problems *warnings)
@@ -31,16 +43,87 @@ static void add_publish_warnings(const rf_node_model *model, rf_problems *warnin
 }
 
 /* An installation refuses guests that do not fit; on a machine that has more than the profile asks for they may. */
-static void print_warnings(const rf_profile *profile)
+static void find_warnings(const rf_profile *profile, rf_problems *warnings)
 {
-    rf_autoproblems rf_problems problems = {0};
-    rf_autonodemodel rf_node_model *model = rf_node_model_new(profile, NULL, NULL, &problems);
+    rf_autonodemodel rf_node_model *model = rf_node_model_new(profile, NULL, NULL, warnings);
     if (model) {
-        rf_capacity_check_required(model, &problems);
-        add_publish_warnings(model, &problems);
+        rf_capacity_check_required(model, warnings);
+        add_publish_warnings(model, warnings);
     }
-    rf_autofree char *text = rf_warnings_text(&problems);
-    fputs(text, stderr);
+    if (!rf_exists(RF_STATE_PROFILE))
+        rf_delivery_check_expiry(profile, time(NULL), warnings);
+}
+
+struct verdict {
+    rf_profile *profile;
+    rf_problems errors, warnings;
+    char *signer, *waiting;
+};
+
+static void clear(struct verdict *verdict)
+{
+    rf_profile_free(verdict->profile);
+    rf_problems_clear(&verdict->errors);
+    rf_problems_clear(&verdict->warnings);
+    free(verdict->signer);
+    free(verdict->waiting);
+}
+
+static int check_signature(const char *path, const struct options *options, struct verdict *verdict, rf_error **err)
+{
+    rf_autosecret char *given = NULL;
+    rf_autofree char *signers = NULL, *signature = NULL;
+    const char *text = verdict->profile->text;
+    if (rf_read_file(options->signers, RF_CA_MAX, &given, NULL, err) < 0 || rf_signers_parse(given, &signers, err) < 0)
+        return rf_wrap(err, "--allowed-signers %s", options->signers);
+    if (rf_delivery_read_signature(path, options->signature, &signature, err) < 0 ||
+        rf_signers_verify(signers, text, strlen(text), signature, &verdict->signer, err) < 0)
+        return rf_wrap(err, "%s", path);
+    return 0;
+}
+
+/* Returns the exit code; the reasons for a failure are printed, and kept in `errors`. */
+static int judge(const char *path, const struct options *options, struct verdict *verdict)
+{
+    rf_error *error = NULL;
+    if (rf_read_profile(path, &verdict->profile, &verdict->errors, &error) < 0 ||
+        (verdict->profile && options->signers && check_signature(path, options, verdict, &error) < 0)) {
+        rf_problem_from_error(&verdict->errors, error);
+        return rf_say_error(error);
+    }
+    if (verdict->errors.count)
+        return rf_say_problems(&verdict->errors, RF_BAD_PROFILE);
+    find_warnings(verdict->profile, &verdict->warnings);
+    rf_autojson json_t *artefacts = rf_artefacts_here(options->medium);
+    verdict->waiting = rf_artefacts_waiting_text(verdict->profile, artefacts, NULL);
+    return RF_OK;
+}
+
+static void print_json(const struct verdict *verdict)
+{
+    const rf_profile *profile = verdict->errors.count ? NULL : verdict->profile;
+    json_t *guests = json_array(), *waiting = json_array();
+    for (size_t i = 0; profile && i < profile->guests_count; i++)
+        json_array_append_new(guests, json_string(profile->guests[i].name));
+    rf_autofree char *lines = rf_strdup(verdict->waiting);
+    for (char *rest = lines, *line; (line = strsep(&rest, "\n"));)
+        if (*line)
+            json_array_append_new(waiting, rf_json_lossy(line + strspn(line, " ")));
+    rf_print_json(json_pack("{s:b,s:o,s:o,s:s?,s:o,s:s?,s:o}", "valid", profile != NULL, "errors",
+                            rf_problems_json(&verdict->errors), "warnings", rf_problems_json(&verdict->warnings),
+                            "node", profile ? profile->node.id : NULL, "guests", guests, "signer", verdict->signer,
+                            "waiting", waiting));
+}
+
+static void print_text(const char *path, const struct verdict *verdict)
+{
+    const rf_profile *profile = verdict->profile;
+    printf("%s: valid; node %s with %zu guest%s%s%s\n", path, profile->node.id, profile->guests_count,
+           profile->guests_count == 1 ? "" : "s", verdict->signer ? "; signed by " : "",
+           verdict->signer ? verdict->signer : "");
+    rf_autofree char *warnings = rf_warnings_text(&verdict->warnings);
+    fputs(warnings, stderr);
+    fputs(verdict->waiting, stdout);
 }
 
 static int run(const struct rf_subcommand *self, int argc, char **argv)
@@ -52,22 +135,20 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
         return RF_USAGE;
     if (count != 1 || !*words[0])
         return rf_say_usage(self, count < 2 ? "expected a profile" : "expected only one profile");
-    rf_autoprofile rf_profile *profile = NULL;
-    int code = rf_command_profile(words[0], false, &profile);
-    if (code != RF_OK)
-        return code;
-    printf("%s: valid; node %s with %zu guest%s\n", words[0], profile->node.id, profile->guests_count,
-           profile->guests_count == 1 ? "" : "s");
-    print_warnings(profile);
-    rf_autojson json_t *artefacts = rf_artefacts_here(options.medium);
-    rf_autofree char *waiting = rf_artefacts_waiting_text(profile, artefacts, NULL);
-    fputs(waiting, stdout);
-    return RF_OK;
+    if (options.signature && !options.signers)
+        return rf_say_usage(self, "--signature requires --allowed-signers");
+    RF_CLEANUP(clear) struct verdict verdict = {0};
+    const int code = judge(words[0], &options, &verdict);
+    if (options.json)
+        print_json(&verdict);
+    else if (code == RF_OK)
+        print_text(words[0], &verdict);
+    return code;
 }
 
 const struct rf_subcommand rf_cmd_check = {
     .name = "check",
-    .usage = "PROFILE [--medium DIR]",
+    .usage = "PROFILE [--medium DIR] [--allowed-signers FILE [--signature FILE]] [--json]",
     .summary = "validate a profile and report each problem with its position",
     .options = known,
     .help =
@@ -75,6 +156,6 @@ const struct rf_subcommand rf_cmd_check = {
         "Warnings are printed if the guests need more resources than `requires` specifies, or if a published\n"
         "application has known vulnerabilities.\n"
         "Exit status 0: the profile is valid.\n"
-        "Exit status 1: the profile is invalid.\n",
+        "Exit status 1: the profile or its signature is invalid.\n",
     .run = run,
 };

@@ -13,8 +13,9 @@ struct options {
 static const struct rf_option known[] = {
     RF_OPTION_TEXT(struct options, image.output, "output", "FILE",
                    "write the ISO to FILE, with FILE.sha256 and FILE.json (default: richtfest.iso)"),
-    RF_OPTION_TEXT(struct options, image.cache, "cache", "DIR",
-                   "keep reusable build results in DIR (default: build/cache in the source tree)"),
+    RF_OPTION_TEXT(
+        struct options, image.cache, "cache", "DIR",
+        "keep reusable build results in DIR (default: /var/cache/richtfest/build, or build/cache in a source tree)"),
     RF_OPTION_TEXT(struct options, image.mirror, "mirror", "URL",
                    "use this Debian archive in the build, node and guests (default: this machine's for the build, then "
                    "Debian's public one)"),
@@ -25,7 +26,7 @@ static const struct rf_option known[] = {
     RF_OPTION_TEXT(struct options, image.suite, "suite", "NAME", "use this Debian release (only trixie is tested)"),
     RF_OPTION_TEXT(struct options, image.keyring, "keyring", "FILE", "verify the archive with these keys"),
     RF_OPTION_TEXT(struct options, image.source, "source", "DIR",
-                   "use this source tree if it is not next to the program"),
+                   "use this source tree instead of the installed or surrounding one"),
     RF_OPTION_TEXT(struct options, image.recipes, "recipes", "DIR", "read the guest recipes from DIR"),
     RF_OPTION_TEXT(struct options, image.data, "data", "DIR", "read the image's data files from DIR"),
     RF_OPTION_TEXT(struct options, image.recipe, "recipe", "NAMES",
@@ -39,7 +40,7 @@ static const struct rf_option known[] = {
     RF_OPTION_FLAG(struct options, image.refresh, "refresh",
                    "use current packages even if the cache has suitable ones"),
     RF_OPTION_FLAG(struct options, plan, "plan", "print the steps and build nothing"),
-    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines"),
+    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines, or the plan as JSON"),
     {0}};
 
 static int build(struct options *options)
@@ -51,7 +52,7 @@ static int build(struct options *options)
     rf_session_open(&session, options->json ? RF_AUDIENCE_JSON : RF_AUDIENCE_TERMINAL, NULL, "build");
     if (options->plan) {
         rf_autofree char *text = NULL;
-        if (rf_image_build_plan(&options->image, session.runner, &text, &error) < 0)
+        if (rf_image_build_plan(&options->image, session.runner, options->json, &text, &error) < 0)
             return rf_say_error(RF_STEAL(error));
         fputs(text, stdout);
         return RF_OK;

@@ -1,21 +1,47 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest recipe check DIR, recipe list: for whoever writes recipes, and for whoever chooses one. */
 #include "base/core/memory.h"
+#include "installer/cli/json_output.h"
 #include "installer/cli/subcommand.h"
 #include "postinstall/catalog/recipe.h"
+
+struct options {
+    bool json;
+};
+
+static const struct rf_option known[] = {RF_OPTION_FLAG(struct options, json, "json", "print the result as JSON"), {0}};
+
+static json_t *recipe_json(const rf_recipe *recipe)
+{
+    static const char *const directory[] = {"none", "optional", "required"};
+    json_t *settings = json_array();
+    for (size_t i = 0; i < recipe->settings_count; i++)
+        json_array_append_new(settings,
+                              json_pack("{s:s,s:s,s:b}", "name", recipe->settings[i].name, "type",
+                                        recipe->settings[i].type->name, "required", recipe->settings[i].required));
+    return json_pack("{s:s,s:s,s:s,s:b,s:b,s:o}", "name", recipe->name, "title", recipe->title, "directory",
+                     directory[recipe->wants_directory], "domain_controller", recipe->serves_directory, "published",
+                     recipe->publish.host != NULL, "settings", settings);
+}
 
 static int check(const struct rf_subcommand *self, int argc, char **argv)
 {
     char **words;
-    int count = rf_read_options(self, argc, argv, NULL, &words);
+    struct options options = {0};
+    int count = rf_read_options(self, argc, argv, &options, &words);
     if (count < 0)
         return RF_USAGE;
     if (count != 1 || !*words[0])
         return rf_say_usage(self, count < 2 ? "expected a recipe directory" : "expected only one recipe directory");
     rf_autoproblems rf_problems problems = {0};
     rf_autorecipe rf_recipe *recipe = rf_recipe_check_folder(words[0], &problems);
+    if (options.json)
+        rf_print_json(json_pack("{s:b,s:o,s:o?}", "valid", !problems.count, "errors", rf_problems_json(&problems),
+                                "recipe", problems.count ? NULL : recipe_json(recipe)));
     if (problems.count)
         return rf_say_problems(&problems, RF_BAD_PROFILE);
+    if (options.json)
+        return RF_OK;
     printf("%s: valid; recipe %s (%s) with %zu setting%s and %zu probe%s\n", words[0], recipe->name, recipe->title,
            recipe->settings_count, recipe->settings_count == 1 ? "" : "s", recipe->probes_count,
            recipe->probes_count == 1 ? "" : "s");
@@ -24,7 +50,8 @@ static int check(const struct rf_subcommand *self, int argc, char **argv)
 
 const struct rf_subcommand rf_cmd_recipe_check = {
     .name = "recipe check",
-    .usage = "DIR",
+    .usage = "[--json] DIR",
+    .options = known,
     .summary = "validate a recipe directory and report each problem with its position",
     .help = "DIR contains recipe.yaml, files/ and optionally user-data.j2.\n"
             "Exit status 0: the recipe is valid.\n"
@@ -34,28 +61,38 @@ const struct rf_subcommand rf_cmd_recipe_check = {
 
 static int list(const struct rf_subcommand *self, int argc, char **argv)
 {
-    if (!rf_read_options_only(self, argc, argv, NULL))
+    struct options options = {0};
+    if (!rf_read_options_only(self, argc, argv, &options))
         return RF_USAGE;
     static const char *const wants[] = {"", "; can join a domain", "; requires a domain controller"};
     rf_autoproblems rf_problems problems = {0};
     json_t *names = rf_recipe_names(rf_recipes_dir());
+    rf_autojson json_t *recipes = json_array();
+    if (json_array_size(names) == 0)
+        rf_problem(&problems, NULL, "there are no recipes in %s; set RICHTFEST_RECIPES to their directory",
+                   rf_recipes_dir());
     size_t index;
     json_t *name;
     json_array_foreach(names, index, name)
     {
         rf_autorecipe rf_recipe *recipe = rf_recipe_load(rf_recipes_dir(), json_string_value(name), &problems);
-        if (recipe)
+        if (recipe && options.json)
+            json_array_append_new(recipes, recipe_json(recipe));
+        else if (recipe)
             printf("%-18s %s%s%s%s\n", recipe->name, recipe->title, wants[recipe->wants_directory],
                    recipe->serves_directory ? "; is a domain controller" : "",
                    recipe->publish.host ? "; published over HTTPS" : "");
     }
     json_decref(names);
+    if (options.json)
+        rf_print_json(RF_STEAL(recipes));
     return problems.count ? rf_say_problems(&problems, RF_BAD_PROFILE) : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_recipe_list = {
     .name = "recipe list",
-    .usage = "",
+    .usage = "[--json]",
+    .options = known,
     .summary = "list the available guest recipes",
     .run = list,
 };
