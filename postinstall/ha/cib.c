@@ -87,8 +87,8 @@ static void add_disk(xmlNode *resources, const char *id, const char *volume)
                                                   {"promote", "0", "120s", NULL},
                                                   {"demote", "0", "120s", NULL},
                                                   {"notify", "0", "90s", NULL},
-                                                  {"monitor", "20s", "90s", "Promoted"},
-                                                  {"monitor", "15s", "90s", "Unpromoted"},
+                                                  {"monitor", "29s", "90s", "Promoted"},
+                                                  {"monitor", "31s", "90s", "Unpromoted"},
                                                   {0}};
     rf_autofree char *drbd = rf_format(RF_CIB_DRBD, volume);
     xmlNode *clone = rf_xml_add(resources, "clone", "id", id, NULL);

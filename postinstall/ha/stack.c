@@ -56,12 +56,14 @@ static const char pacemaker_drop_in[] =
          "Environment=PCMK_logfile=none\n"
          "ExecStopPost=-rm -f " UNCLEAN "\n";
 
-/* The timeout is half of stonith-watchdog-timeout (cib.c). Flushing would hang on a frozen DRBD device. */
-struct rf_service rf_stack_files(const char *watchdog)
+/* The timeout is half of stonith-watchdog-timeout (cib.c). Flushing would hang on a frozen DRBD device. Without -n, SBD
+ * looks for the hostname in Pacemaker, takes its absence for a node that is still starting, and never resets it. */
+struct rf_service rf_stack_files(const char *node, const char *watchdog)
 {
     struct rf_service service = {0};
     rf_service_add(&service, "/etc/default/sbd",
-                   rf_format(RF_GENERATED "SBD_WATCHDOG_DEV=%s\n"
+                   rf_format(RF_GENERATED "SBD_OPTS=\"-n %s\"\n"
+                                          "SBD_WATCHDOG_DEV=%s\n"
                                           "SBD_WATCHDOG_TIMEOUT=15\n"
                                           "SBD_TIMEOUT_ACTION=noflush,reboot\n"
                                           "SBD_PACEMAKER=yes\n"
@@ -69,7 +71,7 @@ struct rf_service rf_stack_files(const char *watchdog)
                                           "SBD_DELAY_START=no\n"
                                           "SBD_SYNC_RESOURCE_STARTUP=yes\n"
                                           "SBD_MOVE_TO_ROOT_CGROUP=auto\n",
-                             watchdog));
+                             node, watchdog));
     rf_service_add(&service, DROP_IN(COROSYNC_UNIT), rf_strdup(GATE "After=" RF_MESH_UNIT "\n"));
     rf_service_add(&service, DROP_IN(QDEVICE_UNIT), rf_strdup(GATE));
     rf_service_add(&service, DROP_IN("sbd.service"), rf_strdup(GATE));
@@ -116,7 +118,7 @@ static int configure(const struct rf_ha *ha, const char *corosync, rf_error **er
         rf_config_file_set("", RF_COROSYNC_FILE, corosync, 0644, err) < 0)
         return -1;
     outlast_fencing(ha->env);
-    rf_autoservice struct rf_service files = rf_stack_files(watchdog);
+    rf_autoservice struct rf_service files = rf_stack_files(ha->cluster->self->id, watchdog);
     for (size_t i = 0; i < files.count; i++)
         if (rf_config_file_set("", files.files[i].path, files.files[i].text, 0644, err) < 0)
             return -1;

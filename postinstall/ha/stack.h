@@ -17,7 +17,7 @@ bool rf_ha_requested(const rf_profile *profile);
 bool rf_stack_wanted(const rf_profile *profile, const rf_cluster *cluster);
 
 /* SBD's settings and the units' drop-ins. Pure; the caller clears the result. */
-struct rf_service rf_stack_files(const char *watchdog);
+struct rf_service rf_stack_files(const char *node, const char *watchdog);
 
 /* Whether the stack has been started since this node booted, and not shut down again. */
 bool rf_stack_started(void);

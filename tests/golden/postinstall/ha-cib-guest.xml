@@ -15,8 +15,8 @@
           <op id="drbd-crm-1a2b3c4d-promote-0" name="promote" interval="0" timeout="120s"/>
           <op id="drbd-crm-1a2b3c4d-demote-0" name="demote" interval="0" timeout="120s"/>
           <op id="drbd-crm-1a2b3c4d-notify-0" name="notify" interval="0" timeout="90s"/>
-          <op id="drbd-crm-1a2b3c4d-monitor-20s" name="monitor" interval="20s" timeout="90s" role="Promoted"/>
-          <op id="drbd-crm-1a2b3c4d-monitor-15s" name="monitor" interval="15s" timeout="90s" role="Unpromoted"/>
+          <op id="drbd-crm-1a2b3c4d-monitor-29s" name="monitor" interval="29s" timeout="90s" role="Promoted"/>
+          <op id="drbd-crm-1a2b3c4d-monitor-31s" name="monitor" interval="31s" timeout="90s" role="Unpromoted"/>
         </operations>
         <instance_attributes id="drbd-crm-1a2b3c4d-parameters">
           <nvpair id="drbd-crm-1a2b3c4d-parameters-drbd_resource" name="drbd_resource" value="crm-1a2b3c4d"/>

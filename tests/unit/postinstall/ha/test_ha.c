@@ -66,6 +66,14 @@ static void the_configuration_matches_the_golden_files(void **state)
     fixture_close(&fixture);
 }
 
+static void sbd_knows_the_node_by_its_name_in_corosync(void **state)
+{
+    (void)state;
+    rf_autoservice struct rf_service files = rf_stack_files("musterkunde-n1", "/dev/watchdog0");
+    assert_string_equal(files.files[0].path, "/etc/default/sbd");
+    assert_non_null(strstr(files.files[0].text, "\nSBD_OPTS=\"-n musterkunde-n1\"\n"));
+}
+
 static void the_witness_votes_only_for_an_even_number_of_members(void **state)
 {
     (void)state;
@@ -277,6 +285,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_configuration_matches_the_golden_files),
+        cmocka_unit_test(sbd_knows_the_node_by_its_name_in_corosync),
         cmocka_unit_test(the_witness_votes_only_for_an_even_number_of_members),
         cmocka_unit_test(softdog_is_no_hardware_watchdog),
         cmocka_unit_test(a_plan_refuses_what_cannot_be_fenced_or_replicated),
