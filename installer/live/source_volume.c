@@ -77,8 +77,8 @@ static int examine(const struct search *self, const json_t *disk, const json_t *
 static int consider(struct search *self, const json_t *disk, const json_t *device, rf_error **err)
 {
     const char *path = rf_json_string(device, "path");
-    /* A hybrid ISO shows its file system both on the disk and on a partition. */
-    const bool duplicate = device != disk && has(disk, "fstype", "iso9660") && has(device, "fstype", "iso9660");
+    /* A hybrid ISO, or FAT on a whole disk, shows one file system both on the disk and on a partition. */
+    const bool duplicate = device != disk && has(disk, "uuid", rf_json_string(device, "uuid"));
     if (!path || duplicate || !has(device, "label", RF_VOLUME_LABEL) || has(device, "mountpoint", RF_MEDIUM_DIR))
         return 0;
     rf_autoerror rf_error *error = NULL;
@@ -117,7 +117,7 @@ int rf_profile_volume_open(rf_runner *runner, bool fixed_disks, struct rf_profil
     rf_autofree char *text = NULL;
     rf_run_argv(runner, RF_ARGV("udevadm", "settle", "--timeout=50"), NULL); /* lsblk takes labels from udev */
     if (rf_run_output(runner,
-                      RF_ARGV("lsblk", "--json", "--output", "NAME,PATH,TYPE,TRAN,RM,RO,FSTYPE,LABEL,MOUNTPOINT"),
+                      RF_ARGV("lsblk", "--json", "--output", "NAME,PATH,TYPE,TRAN,RM,RO,FSTYPE,LABEL,UUID,MOUNTPOINT"),
                       &text, err) < 0)
         return rf_wrap(err, "cannot search for a volume labelled " RF_VOLUME_LABEL);
     rf_autojson json_t *listing = json_loads(text, 0, NULL);
