@@ -33,6 +33,7 @@
 #include "postinstall/network/vpn.h"
 #include "postinstall/secrets/ca.h"
 #include "postinstall/secrets/secret.h"
+#include "postinstall/upkeep_plan.h"
 
 #include <dirent.h>
 
@@ -222,6 +223,7 @@ json_t *rf_node_facts(const struct rf_node_options *options)
     json_object_set_new(facts, "addresses", rf_guest_addresses(root));
     rf_cluster_facts(facts, root);
     rf_ha_facts(facts, root);
+    rf_upkeep_facts(facts, root);
     json_object_set_new(facts, "past", rf_guest_pasts(root));
     add_libvirt(facts, root, options);
     return facts;

@@ -28,6 +28,7 @@
 #include "postinstall/plan_guest.h"
 #include "postinstall/secrets/ca.h"
 #include "postinstall/secrets/handover.h"
+#include "postinstall/upkeep_plan.h"
 
 #include <string.h>
 
@@ -292,6 +293,7 @@ void rf_node_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *
     if (is_true(facts, "locked")) { /* people get in, with what `sudo richtfest unlock` takes */
         add_host(model, facts, plan);
         add_uplink(model, facts, plan);
+        rf_upkeep_plan_add(model, facts, plan);
         rf_locked_plan_add(model, plan);
         return;
     }
@@ -299,12 +301,14 @@ void rf_node_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *
     if (!rf_cluster_ready(model)) { /* the CA, the VPN and the guests come with the cluster's bundle */
         add_host(model, facts, plan);
         add_uplink(model, facts, plan);
+        rf_upkeep_plan_add(model, facts, plan);
         return;
     }
     add_node(model, facts, plan);
     add_access(model, facts, plan);
     add_host(model, facts, plan);
     add_uplink(model, facts, plan);
+    rf_upkeep_plan_add(model, facts, plan);
     add_bridges(model, facts, plan);
     add_lan_addresses(model, plan);
     if (is_true(facts, "pool_unmounted")) {

@@ -16,6 +16,7 @@
 #include "installer/run/node_lock.h"
 #include "installer/status/last_run.h"
 #include "installer/system/trust.h"
+#include "postinstall/harden/lockout.h"
 #include "raid/disk/grub_mask.h"
 
 #include <string.h>
@@ -134,7 +135,7 @@ static int apply_alone(const struct options *options)
     if (waited && (code = rf_command_profile(options->profile, true, &changed)) != RF_OK)
         return options->unattended ? report_profile(code) : code;
     const rf_profile *counts = changed ? changed : profile;
-    if (rf_profile_check_node(counts, RF_STATE_PROFILE, &error) < 0)
+    if (rf_profile_check_node(counts, RF_STATE_PROFILE, &error) < 0 || rf_lockout_check(counts, &error) < 0)
         return rf_say_error(error);
     return apply(options, counts, &lock);
 }

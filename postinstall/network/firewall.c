@@ -6,6 +6,7 @@
 #include "postinstall/network/cluster_rules.h"
 #include "postinstall/network/isolation_lan.h"
 #include "postinstall/network/ruleset.h"
+#include "postinstall/network/sources.h"
 
 /* Nothing comes from a guest's port itself: it has no address, and what its guest says comes in by the bridge. But a bridge hands frames for
  * 01:80:c2:00:00:0e (LLDP) to the port, past every hook of its own (br_handle_frame, net/bridge/br_input.c): one router advertisement
@@ -64,6 +65,9 @@ static char *node(const rf_node_model *model)
     rf_append(&text, "%s%s", world, published ? proxy : "");
     if (model && rf_node_vpn(model))
         rf_append(&text, "        udp dport %u accept comment \"WireGuard\"\n", model->profile->access.vpn.port);
+    if (model)
+        rf_sources_rules(&text, &model->profile->monitoring.metrics_from,
+                         "tcp dport " RF_METRICS_PORT " accept comment \"metrics\"");
     rf_append(&text, "    }\n\n%s%s        drop\n    }\n", guests, published ? proxy : "");
     rf_cluster_rules_node(&text, model);
     return text;

@@ -9,6 +9,7 @@
 #include "postinstall/ha/converge.h"
 #include "postinstall/ha/protection.h"
 #include "postinstall/ha/replicas.h"
+#include "postinstall/update/turn.h"
 
 const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = "version", .handle = rf_verb_version},
@@ -34,6 +35,7 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = "ha-prepare", .handle = rf_verb_ha_prepare},
     {.name = "ha-state", .handle = rf_verb_ha_state},
     {.name = "ha-leave", .handle = rf_verb_ha_leave},
+    {.name = "update-turn", .handle = rf_verb_update_turn},
     /* end */
     {0},
 };

@@ -19,6 +19,7 @@
 #include "installer/status/md_news.h"
 #include "installer/status/network_status.h"
 #include "installer/status/undelivered.h"
+#include "installer/status/upkeep_status.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/network/cluster_status.h"
 #include "postinstall/network/uplink.h"
@@ -73,7 +74,8 @@ static char *unwell(const json_t *status)
         append_unwell(&text, "the network", "");
     if (json_is_false(json_object_get(json_object_get(status, "cluster"), "healthy")))
         append_unwell(&text, "the cluster membership", "");
-    if (rf_json_string(status, "old_disk") || !rf_disks_boot(json_object_get(status, "disks")))
+    if (rf_json_string(status, "old_disk") || !rf_disks_boot(json_object_get(status, "disks")) ||
+        !rf_smart_well(json_object_get(status, "smart")))
         append_unwell(&text, "a disk", "");
     if (*absent || !rf_arrays_well(arrays))
         append_unwell(&text, "an array", "");
@@ -112,6 +114,8 @@ static void print_text(const json_t *status)
            network, uplink ? uplink : "", uplink ? "\n" : "", old_disk ? old_disk : "", old_disk ? "\n" : "", roots,
            report, disks, joining, arrays, absent, news, stopped ? stopped : "", stopped ? "\n" : "", encryption,
            guests);
+    rf_autofree char *upkeep = rf_upkeep_status_text(status);
+    printf("\n%s", upkeep);
     rf_autofree char *run = rf_last_run_text(json_object_get(status, "last_run"));
     rf_autofree char *what = unwell(status);
     printf("%s%s\n%s%s%s\n", *run ? "\n" : "", run, *what ? "NOT healthy: " : "All healthy.", what,
@@ -156,6 +160,7 @@ static json_t *ask(const rf_profile *profile, rf_error **err)
                   "arrays", arrays, "md_news", rf_md_news_json(RF_STATE_MD_NEWS), "stopped", stopped, "old_disk",
                   old_disk, "encryption", encryption, "guests", guests, "last_run", run, "roots", roots_json());
     json_object_set_new(status, "network", network_json(profile));
+    rf_upkeep_status_add(status, profile);
     json_t *membership = rf_membership_json(profile);
     if (membership)
         json_object_set_new(status, "cluster", membership);

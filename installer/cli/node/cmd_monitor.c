@@ -1,0 +1,254 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest monitor, and alerts list, login and test. */
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/http/report_queue.h"
+#include "installer/cli/prompt.h"
+#include "installer/cli/subcommand.h"
+#include "installer/engine/health_report.h"
+#include "installer/engine/on_node.h"
+#include "installer/run/node_lock.h"
+#include "installer/run/session.h"
+#include "postinstall/harden/access.h"
+#include "postinstall/monitor/alerts.h"
+#include "postinstall/monitor/channel.h"
+#include "postinstall/monitor/exporter.h"
+#include "postinstall/monitor/metrics.h"
+#include "postinstall/monitor/notify.h"
+
+#include <string.h>
+
+#define SPOOL RF_STATE_DIR "/report-monitor.spool"
+
+/* The profile is read leniently: alerts matter most when something is wrong. */
+struct monitor {
+    rf_profile *profile;
+    json_t *state;
+    struct rf_lock lock;
+};
+
+static void monitor_close(struct monitor *monitor)
+{
+    rf_profile_free(monitor->profile);
+    json_decref(monitor->state);
+    rf_lock_release(&monitor->lock);
+}
+
+static void announce_wait(void *data, const char *holder)
+{
+    (void)data;
+    fprintf(stderr, "richtfest: waiting for %s\n", holder);
+}
+
+static int monitor_open(struct monitor *monitor, bool writes, rf_error **err)
+{
+    rf_autoproblems rf_problems ignored = {0};
+    if (rf_node_profile(&monitor->profile, &ignored, err) < 0 || rf_make_dirs(RF_RUN_DIR, 0700, err) < 0)
+        return -1;
+    if (writes && rf_lock_take(RF_RUN_DIR "/monitor.lock", "richtfest monitor", announce_wait, NULL, &monitor->lock,
+                               NULL, err) < 0)
+        return -1;
+    monitor->state = rf_notify_load("");
+    return 0;
+}
+
+/* Other problems reach report.url from the commands that detect them. */
+static json_t *reported_here(json_t *problems)
+{
+    static const char *const prefixes[] = {"smart/", "space/", "update/", "alerts/"};
+    json_t *own = json_object(), *message;
+    const char *key;
+    json_object_foreach(problems, key, message)
+    {
+        for (size_t i = 0; i < RF_COUNT(prefixes); i++)
+            if (strncmp(key, prefixes[i], strlen(prefixes[i])) == 0)
+                json_object_set(own, key, message);
+    }
+    return own;
+}
+
+static void emit_events(const struct monitor *monitor, json_t *problems, time_t now)
+{
+    json_t *record = json_object_get(monitor->state, "reported");
+    rf_autojson json_t *own = reported_here(problems), *due = rf_alerts_due(record, own, now, false);
+    if (!json_array_size(due) && !rf_report_spool_count(SPOOL, NULL))
+        return;
+    rf_autosession struct rf_session session;
+    rf_session_open(&session, RF_AUDIENCE_JSON, RF_STATE_EVENTS, monitor->profile->node.id);
+    rf_session_report(&session, NULL, monitor->profile->report.url, SPOOL);
+    for (size_t i = 0; i < json_array_size(due); i++) {
+        const json_t *alert = json_array_get(due, i);
+        const bool over = strcmp(rf_json_string(alert, "state"), "resolved") == 0;
+        rf_autofree char *message = rf_format("%s%s", over ? "resolved: " : "", rf_json_string(alert, "message"));
+        rf_emit(session.events, &(struct rf_event){.step = rf_json_string(alert, "key"),
+                                                   .title = "Monitoring",
+                                                   .state = over ? RF_DONE : RF_STATE_FAILED,
+                                                   .message = message,
+                                                   .seconds = -1,
+                                                   .code = over ? RF_OK : RF_FAILED});
+    }
+    if (json_array_size(due))
+        rf_session_end(&session, NULL, "changes in the node's health were reported");
+    rf_alerts_sent(record, due, now);
+}
+
+static int write_metrics(const json_t *report, const json_t *problems, rf_error **err)
+{
+    if (!rf_exists(RF_METRICS_DIR))
+        return 0;
+    rf_autofree char *text = rf_metrics_text(report, problems);
+    return rf_write_file(RF_METRICS_DIR "/richtfest.prom", text, strlen(text), 0644, err);
+}
+
+/* Closes public SSH soon after the VPN's first use, rather than at the next weekly run. */
+static int finish_vpn_only(const rf_profile *profile, rf_error **err)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    if (!rf_access_deferred("", profile) || rf_node_lock_try(RF_RUN_DIR, "richtfest monitor", &node.lock, NULL) <= 0 ||
+        rf_on_node_open(&node, NULL) < 0)
+        return 0;
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    struct rf_step_env env = {.runner = runner};
+    return rf_step_access.probe(&env, node.model, NULL) == RF_PROBE_TODO ? rf_step_access.apply(&env, node.model, err)
+                                                                         : 0;
+}
+
+static int check_and_notify(rf_error **err)
+{
+    RF_CLEANUP(monitor_close) struct monitor monitor = {0};
+    if (monitor_open(&monitor, true, err) < 0)
+        return -1;
+    rf_autojson json_t *report = rf_health_report(monitor.profile);
+    rf_autojson json_t *problems = rf_health_problems(report, json_object_get(monitor.state, "problems"));
+    rf_notify("", monitor.profile, monitor.state, problems, time(NULL));
+    emit_events(&monitor, problems, time(NULL));
+    if (rf_notify_save("", monitor.state, err) < 0 || write_metrics(report, problems, err) < 0)
+        return -1;
+    return finish_vpn_only(monitor.profile, err);
+}
+
+static int run_monitor(const struct rf_subcommand *self, int argc, char **argv)
+{
+    rf_error *error = NULL;
+    if (!rf_read_options_only(self, argc, argv, NULL))
+        return RF_USAGE;
+    return check_and_notify(&error) < 0 ? rf_say_error(error) : RF_OK;
+}
+
+const struct rf_subcommand rf_cmd_monitor = {
+    .name = "monitor",
+    .usage = "",
+    .summary = "send alerts and write metrics (run after each guest check)",
+    .hidden = true,
+    .run = run_monitor,
+};
+
+struct list_options {
+    bool json;
+};
+
+static const struct rf_option list_known[] = {
+    RF_OPTION_FLAG(struct list_options, json, "json", "print the alerts as JSON"),
+    {0}};
+
+static int list(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct list_options options = {0};
+    RF_CLEANUP(monitor_close) struct monitor monitor = {0};
+    rf_error *error = NULL;
+    if (!rf_read_options_only(self, argc, argv, &options))
+        return RF_USAGE;
+    if (monitor_open(&monitor, false, &error) < 0)
+        return rf_say_error(error);
+    rf_autojson json_t *report = rf_health_report(monitor.profile);
+    rf_autojson json_t *problems = rf_health_problems(report, json_object_get(monitor.state, "problems"));
+    rf_autofree char *json = rf_json_text(problems);
+    if (options.json || !json_object_size(problems))
+        fputs(options.json ? json : "No open alerts.\n", stdout);
+    for (void *at = json_object_iter(problems); at && !options.json; at = json_object_iter_next(problems, at))
+        printf("%-24s %s\n", json_object_iter_key(at), json_string_value(json_object_iter_value(at)));
+    return RF_OK;
+}
+
+const struct rf_subcommand rf_cmd_alerts_list = {
+    .name = "alerts list",
+    .usage = "[--json]",
+    .summary = "list the node's open alerts",
+    .options = list_known,
+    .help = "Guests appear with the result of their last periodic check; 'richtfest status' checks them now.\n",
+    .run = list,
+};
+
+static int store_secret(const char *name, rf_error **err)
+{
+    RF_CLEANUP(monitor_close) struct monitor monitor = {0};
+    if (rf_node_check(err) < 0)
+        return -1;
+    rf_autosecret char *secret = rf_ask_secret(strcmp(name, RF_ALERT_EMAIL) == 0 ? "SMTP password: " : "Webhook URL: ");
+    if (monitor_open(&monitor, true, err) < 0 || rf_channel_login("", monitor.profile, name, secret, err) < 0)
+        return -1;
+    rf_notify_result(monitor.state, name, NULL, time(NULL));
+    printf("stored; check it with 'sudo richtfest alerts test'\n");
+    return rf_notify_save("", monitor.state, err);
+}
+
+static int login(const struct rf_subcommand *self, int argc, char **argv)
+{
+    rf_error *error = NULL;
+    char **words;
+    const int count = rf_read_options(self, argc, argv, NULL, &words);
+    if (count < 0)
+        return RF_USAGE;
+    if (count != 1)
+        return rf_say_usage(self, "expected only the channel's name; the secret is read from standard input");
+    return store_secret(words[0], &error) < 0 ? rf_say_error(error) : RF_OK;
+}
+
+const struct rf_subcommand rf_cmd_alerts_login = {
+    .name = "alerts login",
+    .usage = "CHANNEL",
+    .summary = "store the SMTP password or a webhook's URL",
+    .help = "CHANNEL is `email` or the name of one of `monitoring.webhooks`. The secret is read from the terminal or\n"
+            "from standard input, and only root can read it afterwards. In a cluster, repeat this on each node.\n",
+    .run = login,
+};
+
+static int send_tests(rf_error **err)
+{
+    RF_CLEANUP(monitor_close) struct monitor monitor = {0};
+    if (monitor_open(&monitor, true, err) < 0)
+        return -1;
+    if (!rf_channel_name(monitor.profile, 0))
+        return rf_fail(err, RF_BAD_PROFILE,
+                       "the profile has no alert channel; add `monitoring.email` or `monitoring.webhooks`");
+    rf_autofree char *subject = rf_format("[%s] TEST", monitor.profile->node.hostname), *failed = NULL;
+    const char *name;
+    for (size_t i = 0; (name = rf_channel_name(monitor.profile, i)); i++) {
+        rf_autoerror rf_error *error = NULL;
+        rf_channel_send("", monitor.profile, name, subject, "Alerts of this node reach you.\n", &error);
+        rf_notify_result(monitor.state, name, error, time(NULL));
+        rf_autofree char *why = rf_error_text(error);
+        printf("%s: %s\n", name, why ? why : "sent");
+        if (why)
+            rf_append(&failed, "%s%s", failed ? ", " : "", name);
+    }
+    if (rf_notify_save("", monitor.state, err) < 0)
+        return -1;
+    return failed ? rf_fail(err, RF_FAILED, "the test message did not reach %s", failed) : 0;
+}
+
+static int test(const struct rf_subcommand *self, int argc, char **argv)
+{
+    rf_error *error = NULL;
+    if (!rf_read_options_only(self, argc, argv, NULL))
+        return RF_USAGE;
+    return send_tests(&error) < 0 ? rf_say_error(error) : RF_OK;
+}
+
+const struct rf_subcommand rf_cmd_alerts_test = {
+    .name = "alerts test",
+    .usage = "",
+    .summary = "send a test message to every alert channel",
+    .help = "Exit status 3: at least one channel failed.\n",
+    .run = test,
+};

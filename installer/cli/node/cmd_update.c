@@ -1,0 +1,254 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest update. */
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/http/report_queue.h"
+#include "installer/cli/root_command.h"
+#include "installer/cli/subcommand.h"
+#include "installer/engine/maintenance.h"
+#include "installer/run/node_lock.h"
+#include "installer/run/session.h"
+#include "installer/status/upkeep_status.h"
+#include "postinstall/monitor/alerts.h"
+#include "postinstall/update/record.h"
+#include "postinstall/update/schedule.h"
+#include "postinstall/update/stale.h"
+
+#include <signal.h>
+#include <string.h>
+
+#define WHAT "richtfest update"
+#define SPOOL RF_STATE_DIR "/report-update.spool"
+
+enum { SETTLE_SECONDS = 3600 }; /* a node that has just booted is left alone: it may be setting up its guests */
+
+struct options {
+    bool reboot, force, unattended, json;
+};
+
+static const struct rf_option known[] = {
+    RF_OPTION_FLAG(struct options, reboot, "reboot", "reboot afterwards if an update requires it"),
+    RF_OPTION_FLAG(struct options, force, "force", "in a cluster, ignore the other members and HA guests"),
+    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines on standard output"),
+    RF_OPTION_FLAG(struct options, unattended, "unattended", "do only what the profile schedules for this time"),
+    {0}};
+
+static volatile sig_atomic_t interrupted;
+
+static void on_signal(int number)
+{
+    (void)number;
+    interrupted = 1;
+}
+
+/* dpkg would die with this process. Unlike SIG_IGN, a handler is not inherited. */
+static void survive_signals(void)
+{
+    const struct sigaction action = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
+    sigaction(SIGHUP, &action, NULL);
+    sigaction(SIGINT, &action, NULL);
+    sigaction(SIGTERM, &action, NULL);
+}
+
+static double uptime(void)
+{
+    rf_autofree char *text = rf_read_line("/proc/uptime");
+    return text ? strtod(text, NULL) : 0;
+}
+
+static bool reboot_required(json_t *record)
+{
+    rf_autojson json_t *reasons = rf_reboot_reasons("");
+    if (!json_array_size(reasons))
+        json_object_del(record, "reboot_since");
+    else if (!json_object_get(record, "reboot_since"))
+        json_object_set_new(record, "reboot_since", json_integer(time(NULL)));
+    return json_array_size(reasons) > 0;
+}
+
+/* At most once per window. */
+static bool may_reboot(const struct options *options, const rf_profile *profile)
+{
+    const time_t now = time(NULL), opened = rf_window_opened(&profile->updates, now);
+    return options->unattended ? opened && uptime() > (double)(now - opened) : options->reboot;
+}
+
+static bool update_due(const struct options *options, const struct rf_maintenance *run)
+{
+    if (!options->unattended)
+        return true;
+    return uptime() >= SETTLE_SECONDS && !rf_update_rolled_back("", rf_running_root()) &&
+           rf_update_due(&run->profile->updates, rf_json_integer(run->record, "succeeded", 0),
+                         rf_json_integer(run->record, "attempted", 0), time(NULL));
+}
+
+static void emit(const struct rf_maintenance *run, enum rf_state state, const char *message)
+{
+    rf_emit(run->env.events, &(struct rf_event){.step = "update",
+                                                .title = "Install security updates",
+                                                .state = state,
+                                                .message = message,
+                                                .seconds = -1,
+                                                .code = state == RF_STATE_FAILED ? RF_FAILED : RF_OK});
+}
+
+static int update(struct rf_maintenance *run, rf_error **err)
+{
+    const time_t began = time(NULL);
+    emit(run, RF_STARTED, NULL);
+    const int installed = rf_maintenance_update(run, err);
+    rf_autofree char *why = rf_error_text(*err);
+    if (rf_error_code(*err) == RF_BAD_MACHINE) {
+        emit(run, RF_WAITING, why);
+        return -1;
+    }
+    json_object_set_new(run->record, "attempted", json_integer(began));
+    if (installed < 0) {
+        rf_problem_set(run->record, "error", "%s", why);
+        emit(run, RF_STATE_FAILED, why);
+        return -1;
+    }
+    json_object_del(run->record, "error");
+    json_object_set_new(run->record, "succeeded", json_integer(began));
+    rf_autofree char *names = rf_update_names(json_object_get(run->record, "installed"));
+    rf_autofree char *message = installed ? rf_format("updated %s", names) : rf_strdup("nothing to install");
+    emit(run, RF_DONE, message);
+    return 0;
+}
+
+/* Boots the updated system with boot counting, against its snapshot from before this boot's updates. */
+static int arm_fallback(const struct rf_maintenance *run, rf_error **err)
+{
+    rf_autorootcommand struct rf_root_command command = {0};
+    rf_autofree char *boot = rf_boot_id();
+    bool trial;
+    if (strcmp(boot, rf_json_string(run->record, "boot") ?: "") != 0)
+        return 0;
+    if (rf_root_command_open(&command, WHAT, err) < 0 || rf_root_command_disks(&command, err) < 0)
+        return -1;
+    const struct rf_root *fallback =
+        rf_roots_find(command.roots, (unsigned)rf_json_integer(run->record, "fallback", 0));
+    fallback = fallback ?: rf_roots_find(command.roots, (unsigned)rf_json_integer(run->record, "snapshot", 0));
+    if (!fallback || fallback->of != command.roots->running)
+        return rf_fail(err, RF_FAILED, "the snapshot before the update has been removed");
+    const struct rf_root_switch to = {.layout = command.layout,
+                                      .node_id = run->profile->node.id,
+                                      .top = RF_ROOTS_TOP,
+                                      .target = RF_ROOTS_TARGET,
+                                      .number = command.roots->running};
+    rf_roots from_snapshot = *command.roots; /* a switch falls back to the boot environment that it starts from */
+    from_snapshot.running = fallback->number;
+    return rf_root_switch_to(&command.env, &from_snapshot, &to, &trial, err);
+}
+
+/* 1: the node is ready to reboot. */
+static int work(const struct options *options, struct rf_maintenance *run, rf_error **err)
+{
+    survive_signals();
+    if (update_due(options, run) && update(run, err) < 0)
+        return -1;
+    if (!reboot_required(run->record) || !may_reboot(options, run->profile) || interrupted)
+        return 0;
+    if (rf_maintenance_prepare_reboot(run, err) < 0)
+        return rf_wrap(err, "not rebooting");
+    rf_autoerror rf_error *error = NULL;
+    if (arm_fallback(run, &error) < 0) {
+        rf_autofree char *why = rf_error_text(error);
+        rf_step_note(&run->env, "rebooting without boot counting: %s", why);
+    }
+    return 1;
+}
+
+static void note_postponed(json_t *record, const rf_error *error)
+{
+    rf_autofree char *why = rf_error_text(error);
+    if (why && !json_object_get(record, "postponed"))
+        rf_problem_set(record, "postponed", "%s", why);
+}
+
+static int pass_turn(struct rf_maintenance *run)
+{
+    rf_autoerror rf_error *error = NULL;
+    const int outcome = rf_maintenance_finish(run, &error);
+    note_postponed(run->record, error);
+    return outcome;
+}
+
+/* Returns the exit status, or -1 to reboot. The reports have been delivered by then. */
+static int work_and_report(const struct options *options, struct rf_maintenance *run)
+{
+    rf_autosession struct rf_session session;
+    rf_autoerror rf_error *error = NULL;
+    rf_session_open(&session, options->json || options->unattended ? RF_AUDIENCE_JSON : RF_AUDIENCE_TERMINAL,
+                    RF_STATE_EVENTS, run->profile->node.id);
+    rf_session_report(&session, NULL, run->profile->report.url, SPOOL);
+    run->env.events = session.events;
+    const int outcome = work(options, run, &error);
+    const bool postponed = rf_error_code(error) == RF_BAD_MACHINE, quiet = postponed && options->unattended;
+    note_postponed(run->record, postponed ? error : NULL);
+    if (outcome <= 0)
+        pass_turn(run);
+    rf_update_record_save("", run->record, error ? NULL : &error);
+    rf_autojson json_t *status = rf_update_status("", run->profile, rf_running_root(), time(NULL));
+    rf_autofree char *summary = rf_update_status_text(status);
+    summary[strlen(summary) - 1] = '\0';
+    if (outcome <= 0)
+        rf_lock_release(run->lock);
+    rf_session_end(&session, quiet ? NULL : error, outcome > 0 ? "rebooting to complete an update" : summary);
+    run->env.events = NULL;
+    return outcome > 0 ? -1 : quiet ? RF_OK : (int)rf_error_code(error);
+}
+
+static int maintain(const struct options *options, rf_error **err)
+{
+    rf_autoproblems rf_problems ignored = {0}; /* a mistake elsewhere in the profile must not stop security updates */
+    rf_autoprofile rf_profile *profile = NULL;
+    rf_autolock struct rf_lock lock = {0};
+    if (rf_node_profile(&profile, &ignored, err) < 0)
+        return -1;
+    if (!options->unattended && rf_node_lock(RF_RUN_DIR, WHAT, &lock, NULL, err) < 0)
+        return -1;
+    const int locked = options->unattended ? rf_node_lock_try(RF_RUN_DIR, WHAT, &lock, err) : 1;
+    if (locked <= 0)
+        return locked;
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autojson json_t *record = rf_update_record("");
+    struct rf_maintenance run = {
+        .profile = profile, .env = {.runner = runner}, .record = record, .lock = &lock, .force = options->force};
+    json_object_del(record, "postponed");
+    if (!profile->updates.automatic)
+        json_object_del(record, "since");
+    else if (!json_object_get(record, "since"))
+        json_object_set_new(record, "since", json_integer(time(NULL)));
+    const bool reboot = reboot_required(record) && may_reboot(options, profile);
+    if (!update_due(options, &run) && !reboot && !rf_report_spool_count(SPOOL, NULL)) {
+        pass_turn(&run);
+        return rf_update_record_save("", record, err);
+    }
+    const int code = work_and_report(options, &run);
+    return code >= 0 ? code : rf_run_service(runner, RF_ARGV("systemctl", "reboot"), err);
+}
+
+static int run(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct options options = {0};
+    rf_error *error = NULL;
+    if (!rf_read_options_only(self, argc, argv, &options))
+        return RF_USAGE;
+    if (options.unattended && (options.reboot || options.force))
+        return rf_say_usage(self, "--unattended excludes --reboot and --force");
+    const int code = maintain(&options, &error);
+    return code < 0 ? rf_say_error(error) : code;
+}
+
+const struct rf_subcommand rf_cmd_update = {
+    .name = "update",
+    .usage = "[--reboot] [--force] [--json] | --unattended",
+    .summary = "install the node's security updates, after a snapshot",
+    .options = known,
+    .help = "The node does this every night. Guests keep running unless it reboots. Ctrl-C or a lost connection does\n"
+            "not interrupt the installation. If the node does not come up after --reboot, it boots the snapshot.\n"
+            "Exit status 2: the update or reboot has to wait, for example for another cluster member.\n"
+            "Exit status 3: the update failed.\n",
+    .run = run,
+};

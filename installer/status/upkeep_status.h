@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* Updates, disk health, alert channels and hardening in `richtfest status`. */
+#pragma once
+
+#include "profiles/schema/profile.h"
+
+/* The running boot environment's number, or 0. */
+unsigned rf_running_root(void);
+
+/* rf_smart_summary, plus "name" and "identity", for each of `disks` (rf_disks_json) that has SMART. The caller owns it. */
+json_t *rf_smart_json(const json_t *disks);
+
+/* Adds "updates", "smart", "alerts" and "security" to a status that has "disks". */
+void rf_upkeep_status_add(json_t *status, const rf_profile *profile);
+
+/* False if a disk reports that it is failing. Warnings do not count. Pure. */
+bool rf_smart_well(const json_t *smart);
+
+/* Those keys as lines of text. The caller frees it. Pure. */
+char *rf_upkeep_status_text(const json_t *status);

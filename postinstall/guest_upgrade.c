@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/guest_upgrade.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/core/units.h"
+#include "postinstall/ha/follow.h"
+#include "postinstall/health/guest_exec.h"
+#include "postinstall/health/health.h"
+#include "postinstall/libvirt/snapshot.h"
+#include "postinstall/model/placement.h"
+#include "postinstall/rollback.h"
+
+#include <string.h>
+
+#define PROGRAM "/usr/lib/richtfest/guest-upgrade"
+#define WHAT "upgrade"
+
+enum { AGENT_SECONDS = 30, INSTALL_SECONDS = 2 * 3600, PAUSE_SECONDS = 5 };
+
+/* Until all pass, one is broken for good, or the time is up. */
+static int probes_pass(const struct rf_guest_upgrade *upgrade, unsigned seconds, rf_error **err)
+{
+    for (const double deadline = rf_now() + seconds;; sleep(PAUSE_SECONDS)) {
+        rf_autojson json_t *results = rf_health_ask(upgrade->guest, upgrade->agent, 0);
+        if (rf_health_all_ok(results, upgrade->guest->recipe->probes_count))
+            return 0;
+        const bool late = rf_now() >= deadline;
+        for (size_t i = 0; i < json_array_size(results); i++) {
+            const json_t *result = json_array_get(results, i);
+            const char *state = rf_json_string(result, "state");
+            if (strcmp(state, "broken") == 0 || (late && strcmp(state, "ok") != 0))
+                return rf_fail(err, RF_FAILED, "probe \"%s\" fails: %s", rf_json_string(result, "probe"),
+                               rf_json_string(result, "words") ?: state);
+        }
+        if (late)
+            return rf_fail(err, RF_FAILED, "its probes gave no result");
+    }
+}
+
+static int check_guest(const struct rf_guest_upgrade *upgrade, rf_error **err)
+{
+    const struct rf_node_guest *guest = upgrade->guest;
+    rf_autoagentresult struct rf_agent_result result = {0};
+    rf_autojson json_t *argv = json_pack("[s,s]", PROGRAM, "check");
+    if (rf_placement_refuse(guest->node, guest->asked->name, RF_PLACEMENT_UNSURE, err) < 0)
+        return -1;
+    if (guest->recipe->fetch.url || guest->recipe->fetch.installer)
+        return rf_fail(err, RF_FAILED, "it is not built on Richtfest's base image; use its own update tools");
+    if (!rf_guest_settled(guest))
+        return rf_fail(err, RF_FAILED, "it is not provisioned yet");
+    if (probes_pass(upgrade, 0, err) < 0)
+        return rf_wrap(err, "it is unhealthy already, so the probes could not judge an upgrade");
+    rf_autofree char *request = json_dumps(upgrade->release ?: json_null(), JSON_ENCODE_ANY);
+    if (rf_agent_exec(upgrade->agent, argv, request, rf_guest_answer_seconds(guest, AGENT_SECONDS), &result, err) < 0)
+        return rf_wrap(err, "its recipe scripts may be too old ('sudo richtfest apply --node' updates them)");
+    return result.status ? rf_fail(err, RF_FAILED, "%.*s", (int)strcspn(result.err, "\n"), result.err) : 0;
+}
+
+/* Always a new one: going back to that of an earlier attempt would lose everything written since. */
+static char *take_snapshot(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
+{
+    if (rf_snapshot_spent(guest, WHAT, err) < 0 || rf_snapshot_once(env, guest, WHAT, WHAT, err) < 0)
+        return NULL;
+    rf_autofree char *path = rf_guest_state_path(guest, "before-" WHAT), *note = rf_read_line(path);
+    if (!note || !strchr(note, ' ')) {
+        rf_fail(err, RF_BAD_MACHINE, "%s does not support snapshots, so nothing was changed", guest->asked->name);
+        return NULL;
+    }
+    if (rf_snapshot_spent(guest, WHAT, err) < 0 || rf_ha_publish(guest->node, env->runner, guest->asked->name, err) < 0)
+        return NULL;
+    return rf_strdup(strchr(note, ' ') + 1);
+}
+
+/* The snapshot's name tells this run from earlier ones, so each call can be repeated. */
+static int run_in_guest(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, const char *snapshot,
+                        rf_error **err)
+{
+    rf_autojson json_t *install = json_pack("[s,s,s]", PROGRAM, "install", snapshot);
+    rf_autojson json_t *reboot = json_pack("[s,s,s]", PROGRAM, "reboot", snapshot);
+    rf_autofree char *request = json_dumps(upgrade->release ?: json_null(), JSON_ENCODE_ANY);
+    if (rf_guest_exec(env, upgrade->agent, install, request, rf_guest_patience(upgrade->guest, INSTALL_SECONDS), err) <
+        0)
+        return -1;
+    if (upgrade->reboot && rf_guest_exec(env, upgrade->agent, reboot, NULL, upgrade->seconds, err) < 0)
+        return rf_wrap(err, "the guest did not come back from its reboot");
+    rf_step_note(env, "running the probes");
+    return probes_pass(upgrade, upgrade->seconds, err);
+}
+
+static int roll_back(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, const char *snapshot,
+                     const rf_error *cause, rf_error **err)
+{
+    const char *name = upgrade->guest->asked->name;
+    rf_autofree char *why = rf_error_text(cause), *chosen = NULL, *advice = NULL;
+    rf_step_note(env, "rolling back to %s", snapshot);
+    if (rf_guest_rollback(upgrade->guest->node, name, snapshot, AGENT_SECONDS, &chosen, &advice, err) < 0)
+        return rf_wrap(err, "the upgrade of %s failed (%s), and so did the rollback to %s", name, why, snapshot);
+    for (char *rest = advice, *line; (line = strsep(&rest, "\n")) && *line;)
+        rf_step_note(env, "%s", line);
+    if (probes_pass(upgrade, upgrade->seconds, err) < 0)
+        return rf_wrap(err, "the upgrade of %s failed (%s); it was rolled back to %s but is unhealthy", name, why,
+                       snapshot);
+    return rf_fail(err, RF_FAILED, "the upgrade failed, and %s was rolled back to %s and is healthy: %s", name,
+                   snapshot, why);
+}
+
+int rf_guest_upgrade(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, rf_error **err)
+{
+    rf_autoerror rf_error *error = NULL;
+    if (check_guest(upgrade, &error) < 0) {
+        rf_autofree char *why = rf_error_text(error);
+        return rf_fail(err, RF_BAD_MACHINE, "%s was not upgraded: %s", upgrade->guest->asked->name, why);
+    }
+    rf_autofree char *snapshot = take_snapshot(env, upgrade->guest, err);
+    if (!snapshot)
+        return -1;
+    return run_in_guest(env, upgrade, snapshot, &error) < 0 ? roll_back(env, upgrade, snapshot, error, err) : 0;
+}

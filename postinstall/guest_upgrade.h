@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* Upgrades a guest's packages and application between a snapshot and its recipe's probes. */
+#pragma once
+
+#include "base/run/step.h"
+#include "postinstall/model/node.h"
+#include "postinstall/probe/agent.h"
+
+struct rf_guest_upgrade {
+    const struct rf_node_guest *guest;
+    rf_agent *agent;
+    const json_t *release; /* of the application: {"url", "sha256", "version" (optional)}; or NULL */
+    bool reboot;           /* if the upgrade requires it */
+    unsigned seconds;      /* for the reboot, and again for the probes */
+};
+
+/*
+ * The caller holds the node lock. RF_BAD_MACHINE: the guest cannot be upgraded, and nothing was changed. RF_FAILED: the
+ * error says whether the guest was rolled back. After a kill the guest finishes the upgrade, unchecked.
+ */
+int rf_guest_upgrade(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, rf_error **err);

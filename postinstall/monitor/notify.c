@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/monitor/notify.h"
+
+#include "base/core/config_file.h"
+#include "base/core/memory.h"
+#include "postinstall/monitor/alerts.h"
+#include "postinstall/monitor/channel.h"
+
+/* Holds the state while the system volume is full; otherwise each run would repeat every alert. */
+#define FALLBACK RF_RUN_DIR "/alerts.json"
+
+enum { FILE_MAX = 16 << 20, RETRY_SECONDS = 15 * 60 /* mail servers ban clients that fail to log in more often */ };
+
+static json_t *member(json_t *object, const char *key)
+{
+    if (!json_is_object(json_object_get(object, key)))
+        json_object_set_new(object, key, json_object());
+    return json_object_get(object, key);
+}
+
+json_t *rf_notify_load(const char *root)
+{
+    rf_autofree char *path = rf_format("%s" RF_ALERTS_FILE, root), *fallback = rf_format("%s" FALLBACK, root);
+    rf_autojson json_t *stored = rf_json_load(rf_exists(fallback) ? fallback : path, FILE_MAX, NULL);
+    json_t *state = json_is_object(stored) ? json_incref(stored) : json_object();
+    member(state, "problems");
+    member(state, "reported");
+    member(state, "channels");
+    return state;
+}
+
+int rf_notify_save(const char *root, const json_t *state, rf_error **err)
+{
+    rf_autofree char *text = rf_json_text(state);
+    const bool stored = rf_config_file_set(root, RF_ALERTS_FILE, text, 0600, NULL) == 0;
+    return rf_config_file_set(root, FALLBACK, stored ? NULL : text, 0600, err);
+}
+
+void rf_notify_result(json_t *state, const char *channel, const rf_error *error, time_t now)
+{
+    json_t *entry = member(member(state, "channels"), channel);
+    rf_autofree char *why = rf_error_text(error);
+    json_object_del(entry, "error");
+    json_object_del(entry, "failed_at");
+    if (why)
+        rf_problem_set(entry, "error", "%s", why);
+    if (rf_error_code(error) == RF_FAILED)
+        json_object_set_new(entry, "failed_at", json_integer(now));
+}
+
+static void notify_channel(const char *root, const rf_profile *profile, json_t *state, const char *name, time_t now)
+{
+    json_t *entry = member(member(state, "channels"), name), *record = member(entry, "alerts");
+    rf_autojson json_t *others = json_copy(json_object_get(state, "problems"));
+    rf_autofree char *own_failure = rf_format("alerts/%s", name);
+    json_object_del(others, own_failure);
+    rf_autojson json_t *due = rf_alerts_due(record, others, now, true);
+    if (!json_array_size(due) || llabs(now - rf_json_integer(entry, "failed_at", 0)) < RETRY_SECONDS ||
+        rf_channel_ready(root, profile, name, NULL) < 0)
+        return;
+    rf_autofree char *subject = rf_alerts_subject(profile->node.hostname, due), *body = rf_alerts_body(due);
+    rf_autoerror rf_error *error = NULL;
+    rf_channel_send(root, profile, name, subject, body, &error);
+    if (rf_error_code(error) != RF_FAILED)
+        rf_alerts_sent(record, due, now);
+    rf_notify_result(state, name, error, now);
+}
+
+void rf_notify(const char *root, const rf_profile *profile, json_t *state, const json_t *problems, time_t now)
+{
+    json_t *kept = json_object();
+    const char *name;
+    json_object_set_new(state, "problems", json_deep_copy(problems));
+    for (size_t i = 0; (name = rf_channel_name(profile, i)); i++) {
+        notify_channel(root, profile, state, name, now);
+        json_object_set(kept, name, json_object_get(json_object_get(state, "channels"), name));
+    }
+    json_object_set_new(state, "channels", kept);
+}
+
+json_t *rf_notify_channels(const char *root, const rf_profile *profile, const json_t *state)
+{
+    json_t *channels = json_object();
+    const char *name;
+    for (size_t i = 0; (name = rf_channel_name(profile, i)); i++) {
+        rf_autoerror rf_error *error = NULL;
+        rf_channel_ready(root, profile, name, &error);
+        rf_autofree char *missing = rf_error_text(error);
+        const char *failure = rf_json_string(json_object_get(json_object_get(state, "channels"), name), "error");
+        json_object_set_new(channels, name, json_pack("s?", missing ? missing : failure));
+    }
+    return channels;
+}

@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Nextcloud's manual upgrade procedure, for release.py."""
+import json
+import os
+import re
+import shutil
+import sys
+
+sys.path.insert(0, "/usr/lib/richtfest")
+import guest
+import nextcloud
+import release
+
+NAME, TREE = "Nextcloud", nextcloud.TREE
+UNITS = ("apache2.service", "php8.4-fpm.service", "richtfest-nextcloud-cron.timer")
+
+
+def version(tree: str) -> release.Version:
+    found = re.search(r"\$OC_VersionString\s*=\s*'([^']+)'", guest.get(tree + "/version.php") or "")
+    if not found:
+        raise RuntimeError("the archive is not a Nextcloud release: version.php is missing")
+    return release.parse(found[1])
+
+
+def occ(*words: str) -> str:
+    status, out, error = nextcloud.occ(*words, check=False)
+    print(out, error, flush=True)
+    if status:
+        raise RuntimeError(f"occ {words[0]}: {(error.strip() or out.strip())[-300:]}")
+    return out
+
+
+def enabled_apps() -> set[str]:
+    return set(json.loads(occ("app:list", "--output=json"))["enabled"])
+
+
+def shipped_apps(tree: str) -> set[str]:
+    return set(json.loads(guest.get(tree + "/core/shipped.json"))["shippedApps"])
+
+
+def carry_over(tree: str) -> None:
+    """The configuration, and apps and themes that are not part of a release."""
+    shipped = shipped_apps(TREE)
+    for folder in ("config", "apps", "themes"):
+        os.makedirs(f"{tree}/{folder}", exist_ok=True)
+        for name in os.listdir(f"{TREE}/{folder}") if os.path.isdir(f"{TREE}/{folder}") else []:
+            if not os.path.lexists(f"{tree}/{folder}/{name}") and not (folder == "apps" and name in shipped):
+                shutil.move(f"{TREE}/{folder}/{name}", f"{tree}/{folder}/{name}")
+    guest.run("chown", "-R", "www-data:www-data", tree)
+
+
+def install(tree: str, old: release.Version, new: release.Version) -> None:
+    if new[0] > old[0] + 1:
+        raise RuntimeError(f"Nextcloud cannot skip a major release; upgrade to the latest {old[0] + 1}.x first")
+    wanted = enabled_apps() - (shipped_apps(TREE) - shipped_apps(tree))
+    guest.systemctl("stop", *UNITS, "richtfest-nextcloud-cron.service")
+    carry_over(tree)
+    release.replace(TREE, tree)
+    occ("upgrade")
+    if lost := sorted(wanted - enabled_apps()):
+        raise RuntimeError(f"Nextcloud {release.show(new)} disabled the apps {', '.join(lost)}; "
+                           "wait for compatible versions, or disable them before upgrading")
+    occ("db:add-missing-indices")
+    occ("maintenance:update:htaccess")
+    status, out, _ = nextcloud.occ("integrity:check-core", "--output=json", check=False)
+    guest.put(nextcloud.INTEGRITY, out if status else "clean\n")
+    guest.systemctl("start", *UNITS)

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/update/record.h"
+
+#include "base/core/config_file.h"
+#include "base/core/memory.h"
+#include "base/core/units.h"
+#include "postinstall/update/stale.h"
+
+enum { FILE_MAX = 1 << 20, OVERDUE_SECONDS = 3 * 24 * 3600, NAMES_SHOWN = 4 };
+
+json_t *rf_update_record(const char *root)
+{
+    rf_autofree char *path = rf_format("%s" RF_UPDATE_RECORD, root);
+    rf_autojson json_t *record = rf_json_load(path, FILE_MAX, NULL);
+    return json_is_object(record) ? json_incref(record) : json_object();
+}
+
+int rf_update_record_save(const char *root, const json_t *record, rf_error **err)
+{
+    rf_autofree char *text = rf_json_text(record);
+    return rf_config_file_set(root, RF_UPDATE_RECORD, text, 0600, err);
+}
+
+bool rf_update_rolled_back(const char *root, unsigned running)
+{
+    rf_autofree char *path = rf_format("%s" RF_UPDATE_MARK, root), *origin = rf_read_line(path);
+    return origin && strtoul(origin, NULL, 10) != running;
+}
+
+json_t *rf_update_status(const char *root, const rf_profile *profile, unsigned running, time_t now)
+{
+    json_t *status = rf_update_record(root);
+    const json_int_t since = rf_json_integer(status, "since", now), succeeded = rf_json_integer(status, "succeeded", 0);
+    const bool automatic = profile->updates.automatic;
+    json_object_update_new(
+        status, json_pack("{s:b,s:s?,s:b,s:b,s:o}", "automatic", automatic, "window", profile->updates.window, "paused",
+                          automatic && rf_update_rolled_back(root, running), "overdue",
+                          automatic && now - (succeeded > since ? succeeded : since) > OVERDUE_SECONDS,
+                          "reboot_required", rf_reboot_reasons(root)));
+    return status;
+}
+
+char *rf_update_names(const json_t *names)
+{
+    char *text = rf_strdup("");
+    for (size_t i = 0; i < json_array_size(names) && i < NAMES_SHOWN; i++)
+        rf_append(&text, "%s%s", i ? ", " : "", json_string_value(json_array_get(names, i)) ?: "?");
+    if (json_array_size(names) > NAMES_SHOWN)
+        rf_append(&text, " and %zu more", json_array_size(names) - NAMES_SHOWN);
+    return text;
+}
+
+static void append_reboot(char **text, const json_t *status)
+{
+    const json_t *reasons = json_object_get(status, "reboot_required");
+    const char *window = rf_json_string(status, "window");
+    rf_autofree char *names = rf_update_names(reasons);
+    if (json_array_size(reasons))
+        rf_append(text, "A reboot is required for %s; %s%srun 'sudo richtfest update --reboot'.\n", names,
+                  window ? "wait for the maintenance window" : "", window ? ", or " : "");
+}
+
+char *rf_update_status_text(const json_t *status)
+{
+    const json_int_t succeeded = rf_json_integer(status, "succeeded", 0);
+    const char *error = rf_json_string(status, "error"), *postponed = rf_json_string(status, "postponed");
+    rf_autofree char *when = rf_date_text((time_t)succeeded),
+                     *pending = rf_update_names(json_object_get(status, "pending"));
+    char *text = rf_format("Security updates: %s, %s%s%s%s%s.\n",
+                           json_is_true(json_object_get(status, "automatic")) ? "automatic" : "manual",
+                           succeeded ? "last run " : "not run yet", succeeded ? when : "",
+                           json_is_true(json_object_get(status, "overdue")) ? " (OVERDUE)" : "",
+                           *pending ? "; not installed: " : "", pending);
+    if (json_is_true(json_object_get(status, "paused")))
+        rf_append(&text, "Automatic updates are paused after a rollback; 'sudo richtfest update' resumes them.\n");
+    if (error)
+        rf_append(&text, "The last update failed: %s\n", error);
+    if (postponed)
+        rf_append(&text, "Maintenance is postponed: %s\n", postponed);
+    append_reboot(&text, status);
+    return text;
+}

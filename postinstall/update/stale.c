@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/update/stale.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+
+#include <ctype.h>
+#include <string.h>
+
+enum { CGROUP_MAX = 1 << 16 };
+
+static bool maps_deleted_code(const char *process)
+{
+    rf_autofree char *path = rf_format("%s/maps", process), *line = NULL;
+    rf_autofile FILE *maps = fopen(path, "re");
+    size_t size = 0;
+    while (maps && getline(&line, &size, maps) > 0)
+        if (strstr(line, " r-xp ") && strstr(line, " /usr/") && strstr(line, " (deleted)\n"))
+            return true;
+    return false;
+}
+
+/* The service's name, else the program's. NULL in a login session. */
+static char *name_of(const char *process)
+{
+    static const char services[] = "::/system.slice/";
+    rf_autofree char *path = rf_format("%s/cgroup", process), *comm = rf_format("%s/comm", process), *groups = NULL;
+    rf_read_file(path, CGROUP_MAX, &groups, NULL, NULL);
+    if (groups && strstr(groups, "::/user.slice/"))
+        return NULL;
+    const char *unit = groups ? strstr(groups, services) : NULL;
+    const char *end = unit ? strstr(unit, ".service") : NULL;
+    if (!end)
+        return rf_read_line(comm);
+    unit = (const char *)memrchr(unit, '/', (size_t)(end - unit)) + 1;
+    return rf_format("%.*s", (int)strcspn(unit, "@."), unit);
+}
+
+/* An object with the names as keys. */
+static json_t *stale_names(const char *root)
+{
+    json_t *names = json_object();
+    rf_autofree char *proc = rf_format("%s/proc", root);
+    rf_autodir DIR *processes = opendir(proc);
+    for (struct dirent *entry; processes && (entry = readdir(processes));) {
+        rf_autofree char *process = rf_format("%s/%s", proc, entry->d_name);
+        if (!isdigit((unsigned char)entry->d_name[0]) || !maps_deleted_code(process))
+            continue;
+        rf_autofree char *name = name_of(process);
+        if (name && strcmp(name, "richtfest-update") != 0) /* the updater itself, which ends */
+            json_object_set_new(names, name, json_true());
+    }
+    return names;
+}
+
+json_t *rf_reboot_reasons(const char *root)
+{
+    rf_autofree char *flag = rf_format("%s/run/reboot-required", root); /* from unattended-upgrades' kernel hook */
+    rf_autojson json_t *names = stale_names(root);
+    json_t *reasons = rf_exists(flag) ? json_pack("[s]", "the kernel") : json_array();
+    for (void *at = json_object_iter(names); at; at = json_object_iter_next(names, at))
+        json_array_append_new(reasons, json_string(json_object_iter_key(at)));
+    return reasons;
+}
+
+int rf_restart_exposed(const char *root, rf_runner *runner, rf_error **err)
+{
+    static const char *const exposed[] = {"ssh", "caddy", "cockpit", "richtfest-cluster-ssh", "richtfest-exporter"};
+    rf_autojson json_t *names = stale_names(root);
+    for (size_t i = 0; i < RF_COUNT(exposed); i++)
+        if (json_object_get(names, exposed[i]) &&
+            rf_run_service(runner, RF_ARGV("systemctl", "try-restart", exposed[i]), err) < 0)
+            return -1;
+    return 0;
+}

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* What still runs a version that an update has replaced. `root` is "" on a node. */
+#pragma once
+
+#include "base/core/json.h"
+#include "base/run/command.h"
+
+/* "the kernel" and the names of such services and guests' processes; login sessions are ignored. An empty array if a
+ * reboot would change nothing. The caller owns it. */
+json_t *rf_reboot_reasons(const char *root);
+
+/* Restarts those of them that face the network and can restart without harm to guests. */
+int rf_restart_exposed(const char *root, rf_runner *runner, rf_error **err);

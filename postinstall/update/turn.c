@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/update/turn.h"
+
+#include "base/core/config_file.h"
+#include "base/core/memory.h"
+
+enum { FILE_MAX = 1 << 20 };
+
+json_t *rf_turn_held(const char *root)
+{
+    rf_autofree char *path = rf_format("%s" RF_UPDATE_TURN, root);
+    return rf_exists(path) ? rf_json_load(path, FILE_MAX, NULL) ?: json_object() : NULL;
+}
+
+int rf_turn_release(const char *root, rf_error **err)
+{
+    return rf_config_file_set(root, RF_UPDATE_TURN, NULL, 0, err);
+}
+
+int rf_turn_judge(const json_t *answers, rf_error **err)
+{
+    const char *id;
+    json_t *answer;
+    json_object_foreach((json_t *)answers, id, answer)
+    {
+        const json_t *held = json_object_get(rf_rpc_result(answers, id), "held");
+        if (json_is_true(held))
+            return rf_fail(err, RF_BAD_MACHINE, "%s is updating or has not recovered from its update", id);
+        if (!json_is_false(held))
+            return rf_fail(err, RF_BAD_MACHINE, "%s does not answer (%s)", id, rf_json_string(answer, "error") ?: "?");
+    }
+    return 0;
+}
+
+/* A member that has the turn already asks again: another may have failed since. */
+int rf_turn_take(const rf_cluster *cluster, rf_runner *runner, const json_t *note, rf_error **err)
+{
+    rf_autojson json_t *earlier = rf_turn_held(cluster->root);
+    rf_autofree char *text = rf_json_text(note);
+    if (!earlier && rf_config_file_set(cluster->root, RF_UPDATE_TURN, text, 0600, err) < 0)
+        return -1;
+    rf_autojson json_t *answers = rf_rpc_all(cluster, runner, &(struct rf_rpc_call){.verb = "update-turn"});
+    if (rf_turn_judge(answers, err) == 0)
+        return 0;
+    if (!earlier)
+        rf_turn_release(cluster->root, NULL);
+    return -1;
+}
+
+int rf_verb_update_turn(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
+{
+    (void)err;
+    rf_autojson json_t *note = rf_turn_held(request->cluster->root);
+    *ret_result = json_pack("{s:b}", "held", note != NULL);
+    return 0;
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * Lets one cluster member at a time update or reboot. A member first records its claim, then asks the others for theirs;
+ * of two that start together, at least one backs off. The claim survives a reboot and is released only by a healthy
+ * member, so a bad update stops at the first node.
+ */
+#pragma once
+
+#include "postinstall/cluster/rpc.h"
+
+#define RF_UPDATE_TURN RF_STATE_DIR "/update-turn.json"
+
+/* Takes the turn, storing `note` (an object) with it. RF_BAD_MACHINE if a member has it or does not answer. */
+int rf_turn_take(const rf_cluster *cluster, rf_runner *runner, const json_t *note, rf_error **err);
+
+/* The decision alone, from rf_rpc_all's answers. Pure. */
+int rf_turn_judge(const json_t *answers, rf_error **err);
+
+/* The note if this node has the turn, else NULL. The caller owns it. */
+json_t *rf_turn_held(const char *root);
+
+int rf_turn_release(const char *root, rf_error **err);
+
+/* The verb "update-turn": {"held": BOOL}. */
+int rf_verb_update_turn(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
