@@ -152,15 +152,42 @@ docs-check: $(PROGRAM)
 	@$(PROGRAM) docs profile-schema | cmp -s - docs/reference/profile.schema.json || \
 	  { echo "docs/reference/profile.schema.json is old: make docs"; exit 1; }
 
-## make install   DESTDIR= PREFIX=/usr
-install: $(PROGRAM)
-	install -D -m 0755 $(PROGRAM) $(DESTDIR)$(PREFIX)/bin/richtfest
-	install -d $(DESTDIR)$(PREFIX)/share/richtfest
-	cp -a postinstall/recipes $(DESTDIR)$(PREFIX)/share/richtfest/
-	install -D -m 0644 $(USER_DATA) $(DESTDIR)$(PREFIX)/share/richtfest/examples/user-data.j2
-	install -d $(DESTDIR)$(PREFIX)/share/richtfest/guest
-	cp -a image/data/guest-root/usr/lib/richtfest/. $(DESTDIR)$(PREFIX)/share/richtfest/guest/
-	if [ -d image/data/keys ]; then cp -a image/data/keys $(DESTDIR)$(PREFIX)/share/richtfest/; fi
+## make install   the program, manual, shell completion and all that `image build` needs (DESTDIR= PREFIX=/usr)
+install: install-program $(if $(FOR_NODE),,install-workstation)
+
+SHARE = $(DESTDIR)$(PREFIX)/share
+ZSH_COMPLETIONS ?= $(PREFIX)/share/zsh/$(if $(filter /usr,$(PREFIX)),vendor-completions,site-functions)
+# $(call copy,FILES,DIRECTORY): replaces DIRECTORY. Keeps links and execute bits, but not the checkout's owner and umask.
+copy = rm -rf "$(2)" && install -d "$(2)" && \
+  tar -cf $(BUILD)/install.$$$$.tar --exclude=__pycache__ --mode=u+rw,go=rX $(1) && \
+  tar -xpf $(BUILD)/install.$$$$.tar --no-same-owner -C "$(2)" && rm $(BUILD)/install.$$$$.tar
+
+# The ISO's program is compiled for the ISO's own Debian release, so `image build` needs the source tree.
+install-workstation: install-program
+	$(call copy,Makefile VERSION $(ROOMS),$(SHARE)/richtfest/source)
+	$(call copy,README.md CHANGELOG.md SECURITY.md CONTRIBUTING.md docs,$(SHARE)/doc/richtfest)
+	$(PROGRAM) manual pages "$(SHARE)/man/man1"
+	install -d "$(SHARE)/bash-completion/completions" "$(DESTDIR)$(ZSH_COMPLETIONS)"
+	umask 022 && $(PROGRAM) manual bash-completion >"$(SHARE)/bash-completion/completions/richtfest"
+	umask 022 && $(PROGRAM) manual zsh-completion >"$(DESTDIR)$(ZSH_COMPLETIONS)/_richtfest"
+
+## make deb       the Debian package: build/richtfest_VERSION_amd64.deb
+# dh_clean would also delete backup files all over the checkout, including the build cache.
+DEB_STAGING := $(addprefix debian/,.debhelper debhelper-build-stamp files richtfest *.substvars *.log)
+deb:
+	@tests/deps.sh packages.txt debian/packages.txt
+	$(MAKE) $(PARALLEL) $(PROGRAM)
+	rm -rf $(DEB_STAGING)
+	DEB_RULES_REQUIRES_ROOT=no DEB_BUILD_OPTIONS=noautodbgsym debian/rules binary DEB_DIR=$(BUILD)
+	rm -rf $(DEB_STAGING)
+
+install-program: $(PROGRAM)
+	install -D -m 0755 $(PROGRAM) "$(DESTDIR)$(PREFIX)/bin/richtfest"
+	install -d "$(SHARE)/richtfest/guest"
+	cp -dR --preserve=mode,timestamps postinstall/recipes $(wildcard image/data/keys) "$(SHARE)/richtfest/"
+	install -D -m 0644 $(USER_DATA) "$(SHARE)/richtfest/examples/user-data.j2"
+	cp -dR --preserve=mode,timestamps image/data/guest-root/usr/lib/richtfest/. "$(SHARE)/richtfest/guest/"
+	chmod -R go=rX "$(SHARE)/richtfest"
 
 $(BUILD)/%.o: %.c
 	@mkdir -p $(@D)
@@ -196,6 +223,7 @@ include tests/fuzz/fuzz.mk
 clean:
 	rm -rf $(BUILD)
 
+.PHONY: deb install-program install-workstation
 .PHONY: run-cluster check test-iso release-iso
 .PHONY: help all run stop test unit cli lab-core lab recipe-lab iso bench deps lint lint-now lint-new format asan docs docs-check install unit-build clean
 .DEFAULT_GOAL := help

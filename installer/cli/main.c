@@ -69,6 +69,7 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_root_prune,
     &rf_cmd_root_good,
     &rf_cmd_docs,
+    &rf_cmd_manual,
     &rf_cmd_md_event,
     &rf_cmd_watch_guests,
     &rf_cmd_watch_logins,

@@ -38,7 +38,7 @@ extern const struct rf_subcommand rf_cmd_guest_routes, rf_cmd_front_switch, rf_c
 extern const struct rf_subcommand rf_cmd_ha_promote, rf_cmd_ha_agent, rf_cmd_ha_fence, rf_cmd_ha_unfence,
     rf_cmd_ha_follow, rf_cmd_ha_apply;
 
-extern const struct rf_subcommand rf_cmd_new;
+extern const struct rf_subcommand rf_cmd_new, rf_cmd_manual;
 
 /* A row of the command table, or NULL after the last one. Defined in installer/cli/main.c. */
 const struct rf_subcommand *rf_command_at(size_t index);

@@ -2,6 +2,7 @@
 /* richtfest totp show and login-limit. */
 #include "base/core/memory.h"
 #include "base/run/command.h"
+#include "installer/cli/json_output.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "postinstall/harden/login_limit.h"
@@ -10,11 +11,12 @@
 #include <string.h>
 
 struct options {
-    bool renew;
+    bool renew, json;
 };
 
 static const struct rf_option known[] = {
     RF_OPTION_FLAG(struct options, renew, "renew", "replace the seed first, for example after losing a phone"),
+    RF_OPTION_FLAG(struct options, json, "json", "print the admin's name and otpauth URI as JSON"),
     {0}};
 
 static int print_seed(const char *uri, rf_error **err)
@@ -33,7 +35,7 @@ static int print_seed(const char *uri, rf_error **err)
     return 0;
 }
 
-static int show_seed(const char *admin, bool renew, rf_error **err)
+static int show_seed(const char *admin, const struct options *options, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
     if (rf_on_node_look(&node, err) < 0)
@@ -43,10 +45,13 @@ static int show_seed(const char *admin, bool renew, rf_error **err)
         known_admin |= strcmp(node.profile->node.admins[i].name, admin) == 0;
     if (!known_admin)
         return rf_fail(err, RF_USAGE, "%s is not in the profile's node.admins", admin);
-    if (renew && rf_totp_update("", node.profile, admin, err) < 0)
+    if (options->renew && rf_totp_update("", node.profile, admin, err) < 0)
         return -1;
     rf_autosecret char *uri = rf_totp_uri("", node.profile, admin, err);
-    return uri ? print_seed(uri, err) : -1;
+    if (!uri || !options->json)
+        return uri ? print_seed(uri, err) : -1;
+    rf_print_json(json_pack("{s:s,s:s}", "admin", admin, "uri", uri));
+    return 0;
 }
 
 static int show(const struct rf_subcommand *self, int argc, char **argv)
@@ -59,12 +64,12 @@ static int show(const struct rf_subcommand *self, int argc, char **argv)
         return RF_USAGE;
     if (count != 1)
         return rf_say_usage(self, "expected one admin");
-    return show_seed(words[0], options.renew, &error) < 0 ? rf_say_error(error) : RF_OK;
+    return show_seed(words[0], &options, &error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_totp_show = {
     .name = "totp show",
-    .usage = "[--renew] ADMIN",
+    .usage = "[--renew] [--json] ADMIN",
     .summary = "print an admin's TOTP seed for Cockpit, with a QR code",
     .options = known,
     .help = "Scan the code with an authenticator app. The output is secret: it yields all of the admin's codes.\n",

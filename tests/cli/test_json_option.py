@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Every command that reports has --json."""
+
+import json
+import subprocess
+
+import pytest
+from test_commands import MACHINES, PROFILE, PROGRAM, TOP, run
+
+# These change something or write a file, and print at most progress and a confirmation.
+DOES_NOT_REPORT = {
+    "new", "unlock", "state export", "recipe seed", "image customize", "image netboot",
+    "guest console", "guest rollback", "guest export", "guest import", "guest resize", "guest delete", "guest move",
+    "cluster ticket", "cluster join", "cluster sync", "cluster confirm", "cluster takeover", "cluster remove",
+    "cluster drain", "cluster witness", "ha promote", "alerts test", "alerts login",
+    "root rollback", "root snapshot", "root prune", "root good",
+}  # fmt: skip
+WRONG = PROFILE.read_text().replace("level: raid1", "level: raid7")
+
+
+def parsed(*words, status=0, stdin=None):
+    done = run(*words, "--json", stdin=stdin)
+    assert done.returncode == status, done.stderr
+    return json.loads(done.stdout)
+
+
+def test_a_command_has_json_or_is_listed_as_not_reporting():
+    table = json.loads(run("manual", "commands").stdout)
+    assert {row["name"] for row in table if not row["hidden"] and "json" not in row["options"]} == DOES_NOT_REPORT
+
+
+@pytest.mark.parametrize("command", ["check", "plan"])
+def test_a_profiles_errors_have_their_position(command):
+    (error,) = parsed(command, "-", status=1, stdin=WRONG)["errors"]
+    assert error["key"] == "storage.level" and "raid7" in error["message"]
+    assert WRONG.splitlines()[error["line"] - 1][error["column"] - 1 :].startswith("raid7")
+
+
+@pytest.mark.parametrize("command", ["check", "plan"])
+def test_an_unreadable_profile_is_an_error_too_even_if_its_name_is_not_utf_8(command):
+    done = subprocess.run([PROGRAM, command, "--json", b"/no/\xff.yaml"], capture_output=True)
+    (error,) = json.loads(done.stdout)["errors"]
+    assert done.returncode and error["line"] is None and "/no/?.yaml" in error["message"]
+
+
+def test_plan_reports_an_unsuitable_machine():
+    errors = parsed("plan", PROFILE, "--machine", MACHINES / "three-match.json", status=2)["errors"]
+    assert "storage.disks" in [error["key"] for error in errors]
+
+
+def test_check_reports_a_valid_profile_with_its_warnings():
+    result = parsed("check", "-", stdin=f"{PROFILE.read_text()}delivery: {{expires: 2020-01-01}}\n")
+    assert (result["valid"], result["node"], result["errors"]) == (True, "musterkunde-n1", [])
+    assert "crm" in result["guests"] and "delivery.expires" in [warning["key"] for warning in result["warnings"]]
+
+
+def test_recipes(tmp_path):
+    debian = parsed("recipe", "check", TOP / "postinstall/recipes/debian")["recipe"]
+    assert debian["name"] == "debian" and debian in parsed("recipe", "list")
+    result = parsed("recipe", "check", tmp_path, status=1)
+    assert not result["valid"] and result["errors"]
+
+
+def test_artefact_verify(tmp_path):
+    (row,) = parsed("artefact", "verify", "--cache", tmp_path / "cache", "nextcloud", status=3)
+    assert (row["name"], row["verified"]) == ("nextcloud", False)
+
+
+def test_secrets_show(node):
+    (node.state / "handover").mkdir()
+    (node.state / "handover/dc1.age").write_text("sealed\n")
+    assert json.loads(node("secrets", "show", "--json").stdout) == [{"name": "dc1", "age": "sealed\n"}]
