@@ -6,100 +6,166 @@ import shutil
 
 import pytest
 
+from conftest import LOGS
 from richtfest_lab.benches import uml
 from richtfest_lab.benches.ha_bench import GUEST, Site, until
 from richtfest_lab.errors import LabMissing
 
 pytestmark = pytest.mark.long
 
+FRONT = ["caddy", "vpn", "address"]
+
 
 @pytest.fixture(scope="module")
 def site(built_iso):
+    folder = os.path.join(LOGS, "ha")
+    shutil.rmtree(folder, ignore_errors=True)
     try:
         uml.check_it_runs()
+        made = Site(built_iso, folder)
     except LabMissing as missing:
         pytest.skip(str(missing))
-    folder = os.path.join(os.environ.get("RF_LAB_LOGS", "build/lab"), "ha")
-    shutil.rmtree(folder, ignore_errors=True)
-    made = Site(built_iso, folder)
-    try:
+    with made:
         made.found()
         assert made.n1.protection()["reason"] == "pending"
         made.n1.sh(f"richtfest guest snapshot {GUEST} early")
-        made.join(made.n2, made.n1)
-        made.set_up_witness(made.n1)
-        made.replicate()
+        made.complete()
         yield made
-    finally:
-        made.stop()
+
+
+def assert_booted(node, seen, last):
+    """The node, which had `seen` lines before, has booted the guest with `last`, the last acknowledged write."""
+    until(f"the guest boots on {node.name}", lambda: len(node.counted()) > seen)
+    boots, writes = node.counted()[seen]
+    assert boots == last[0] + 1 and writes > last[1]
 
 
 def assert_taken_over(former, successor, seen):
-    """The successor, which had `seen` lines before, has booted the guest from the last acknowledged write or later."""
     successor.wait_writing()
-    (boots, writes), (next_boots, next_writes) = former.counted()[-1], successor.counted()[seen]
-    assert next_boots == boots + 1 and next_writes > writes
+    assert_booted(successor, seen, former.counted()[-1])
+
+
+def assert_undisturbed(site, node, boots):
+    assert site.protected(node)[0] is node and node.counted()[-1][0] == boots
+    assert_one_history(site)
+
+
+def assert_one_history(site):
+    """A guest that ran twice, or from an older disk, would repeat the number of a write."""
+    numbers = [write for node in (site.n1, site.n2) for _, write in node.counted()]
+    assert len(numbers) == len(set(numbers))
 
 
 def wait_reason(node, reason):
-    until(f"{node.name} reports {reason}", lambda: node.protection().get("reason") == reason)
+    until(f"{node.name} reports {reason}", lambda: node.protection().get("reason") == reason, 15)
 
 
-def test_power_cut(site):
+def has_snapshot(node):
+    return "early" in node.sh(f"virsh snapshot-list --name {GUEST}").split()
+
+
+def test_live_move(site):
     active, standby = site.protected(site.n1)
     seen = len(standby.counted())
-    active.power_cut()
-    assert_taken_over(active, standby, seen)
-    wait_reason(standby, "peer-down")
-    until("the bundle follows", lambda: standby.bundle()["guests"][GUEST]["node"] == standby.name)
-    assert standby.bundle()["leader"] == standby.name
-    assert "early" in standby.sh(f"richtfest guest snapshot --list {GUEST}")
-    active.start()
-    assert site.protected(standby)[0] is standby
+    active.sh(f"richtfest guest move {GUEST} {standby.name}")
+    boots, writes = active.counted()[-1]
+    assert_undisturbed(site, standby, boots)
+    assert standby.counted()[seen][1] - writes in (1, 2)  # one line may be split between the two logs
+    assert has_snapshot(standby) and GUEST not in active.sh("virsh list --all --name")
 
 
 def test_replication_link_cut(site):
     active, standby = site.protected(site.n1)
     boots = active.counted()[-1][0]
     standby.cut_replication()
-    wait_reason(active, "disconnected")
+    active.wait_replica("ds:UpToDate/Outdated")
     active.wait_writing()
-    assert active.barred_peer()
+    assert active.barred_peer() and active.protection()["reason"] == "disconnected"
     standby.cut_replication(False)
-    assert site.protected(active)[0] is active and active.counted()[-1][0] == boots
+    assert_undisturbed(site, active, boots)
 
 
 def test_link_cut_with_two_primaries(site):
     active, standby = site.protected(site.n1)
     boots = active.counted()[-1][0]
-    active.promote_both()
+    active.halt_move(standby)
     standby.cut_replication()
-    until("the idle side is demoted", lambda: "ro:Secondary/Unknown" in standby.sh("cat /proc/drbd"))
+    standby.wait_replica("ro:Secondary/Unknown")
     active.wait_writing()
+    assert f"{GUEST} stays on {active.name}" in active.resume_move()
     standby.cut_replication(False)
-    active.sh("systemctl start richtfest-cluster-sync.timer")
-    assert site.protected(active)[0] is active and active.counted()[-1][0] == boots
+    assert_undisturbed(site, active, boots)
+
+
+def test_link_cut_with_two_primaries_that_the_guests_side_loses(site):
+    active, standby = site.protected(site.n1)
+    seen, boots = len(standby.counted()), active.boots()
+    active.halt_move(standby)
+    active.sh(f"systemd-run -q -u slow-handler flock /run/richtfest-ha/fence-{active.volume()}.lock sleep infinity")
+    standby.cut_replication()
+    standby.wait_replica("ds:UpToDate/Outdated")
+    active.tell("systemctl stop slow-handler")
+    assert_taken_over(active, standby, seen)
+    assert active.boots() > boots
+    active.stop()
+    standby.cut_replication(False)
+    active.start()
+    assert site.protected(standby)[0] is standby
+    assert_one_history(site)
+
+
+def test_a_fencer_that_started_without_the_configuration_is_restarted(site):
+    active, standby = site.protected(site.n1)
+    standby.start_fencer_without_cib()
+    assert active.protection()["reason"] == "no-fencing"
+    standby.sh("richtfest cluster sync")
+    assert site.protected(active)[0] is active
 
 
 def test_isolation(site):
     active, standby = site.protected(site.n1)
-    seen = len(standby.counted())
+    seen, boots = len(standby.counted()), active.boots()
     site.isolate(active)
-    standby.wait_writing()
-    assert active.was_reset()
+    standby.wait_replica("ro:Primary", 1)
+    assert active.boots() > boots
     assert_taken_over(active, standby, seen)
     active.stop()
     site.isolate(active, False)
     active.start()
     assert site.protected(standby)[0] is standby
+    assert_one_history(site)
+
+
+def test_power_cut(site):
+    active, standby = site.protected(site.n1)
+    if not active.front():
+        active.sh(f"crm_resource --resource front --move --node {active.name}")
+        until("the front role arrives", lambda: site.switched_to()[-1] == active.name)
+        active.sh("crm_resource --resource front --clear")
+    authority = active.sh("cat /var/lib/richtfest/ca/ca.pem")
+    certificate = until("Caddy answers", lambda: site.certificate(active, authority))
+    assert (active.front(), standby.front()) == (FRONT, [])
+    seen = len(standby.counted())
+    site.web.report_faults += [503, 503]
+    active.power_cut()
+    assert_taken_over(active, standby, seen)
+    until("switch_url is called again", lambda: site.switched_to()[-1] == standby.name)
+    assert not site.web.report_faults and standby.front() == FRONT
+    assert until("Caddy answers", lambda: site.certificate(standby, authority)) == certificate
+    until("the bundle follows", lambda: standby.bundle()["guests"][GUEST]["node"] == standby.name)
+    assert standby.bundle()["leader"] == standby.name
+    assert standby.protection()["reason"] == "peer-down" and has_snapshot(standby)
+    active.start()
+    assert site.protected(standby)[0] is standby and active.front() == []
+    assert_one_history(site)
 
 
 def test_shutdown_resets_nobody(site):
     active, standby = site.protected(site.n1)
-    seen = len(standby.counted())
+    seen, boots = len(standby.counted()), (active.boots(), standby.boots())
     active.power_off()
     assert_taken_over(active, standby, seen)
-    assert not standby.was_reset()
+    assert (active.boots(), standby.boots()) == boots
     active.start()
     site.protected(standby)
 
@@ -108,16 +174,46 @@ def test_rebuilt_node_and_power_cut_during_resync(site):
     active, standby = site.protected(site.n1)
     standby.power_cut()
     standby.replace_disk()
+    site.install(standby)
+    standby.throttle_resync()
     until("the leader follows", lambda: active.bundle()["leader"] == active.name)
     site.join(standby, active, "--replace")
     site.set_up_witness(active)
+    standby.wait_replica("cs:SyncTarget", 10)
     wait_reason(active, "resync")
-    assert "cs:SyncTarget" in standby.sh("cat /proc/drbd")
+    others = len(standby.counted())
     active.power_cut()
     wait_reason(standby, "no-current-replica")
-    assert "ro:Secondary" in standby.sh("cat /proc/drbd")
-    seen = len(active.counted())
+    assert "ro:Secondary" in standby.replica()
+    seen, last = len(active.counted()), active.counted()[-1]
+    standby.throttle_resync(False)
     active.start()
-    site.protected(standby)
-    before, after = active.counted()[seen - 1:seen + 1]
-    assert after[0] == before[0] + 1 and after[1] > before[1]
+    assert_booted(active, seen, last)
+    assert site.protected(standby)[0] is active and len(standby.counted()) == others
+    assert_one_history(site)
+
+
+def test_disabling(site):
+    active, standby = site.protected(site.n1)
+    boots = (active.boots(), standby.boots())
+    before = active.counted()[-1][0]
+    active.put("/run/profile.yaml", site.profile(active).replace("ha: true", "ha: false"))
+    active.sh("richtfest apply /run/profile.yaml")
+    active.wait_writing()
+    assert active.counted()[-1][0] == before + 1
+    assert_one_history(site)
+    assert f"{GUEST}.qcow2" in active.sh(f"virsh domblklist {GUEST}") and has_snapshot(active)
+    for node in (active, standby):
+        until(f"fencing is off on {node.name}", lambda node=node: not node.fencing(), 15)
+        assert "ha-" not in node.sh("lvs; losetup") and "replicas" not in node.sh("losetup")
+    assert (active.boots(), standby.boots()) == boots
+
+
+def test_the_front_role_follows_a_takeover_without_high_availability(site):
+    leader, other = (site.n1, site.n2) if site.n1.bundle()["leader"] == "n1" else (site.n2, site.n1)
+    until("the leader has the front role", lambda: leader.front() == FRONT)
+    authority = leader.sh("cat /var/lib/richtfest/ca/ca.pem")
+    other.sh("richtfest cluster takeover")
+    until("the front role moves", lambda: (leader.front(), other.front()) == ([], FRONT))
+    until("switch_url is called", lambda: site.switched_to()[-1] == other.name)
+    until("Caddy answers", lambda: site.certificate(other, authority))

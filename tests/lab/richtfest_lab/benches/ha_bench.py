@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Two nodes and a witness in user-mode Linux, with the ISO's systemd, libvirt, DRBD, Corosync, Pacemaker and SBD.
 
-Debian's user-mode kernel has neither WireGuard nor nftables' inet family, so wg-quick makes VXLAN tunnels and nft
-does nothing. QEMU takes minutes to start, so the guest is defined and converted, but guests/counter-agent.sh runs
-in its place and `apply` is never run to its end."""
+Debian's user-mode kernel has neither WireGuard nor nftables' inet family, so wg-quick makes VXLAN tunnels, the VPN is
+a dummy interface, and nft does nothing. The guest is guests/counter.s in the node's own QEMU."""
 
 from __future__ import annotations
 
@@ -11,7 +10,8 @@ import contextlib
 import hashlib
 import json
 import os
-import re
+import socket
+import ssl
 import subprocess
 import time
 from collections.abc import Callable
@@ -21,18 +21,26 @@ from typing import Any
 from richtfest_lab.benches.uml import UmlBench
 from richtfest_lab.benches.workbench import PROGRAM
 from richtfest_lab.errors import LabError
+from richtfest_lab.guests import counter
+from richtfest_lab.network.httpd import Server
+from richtfest_lab.network.internet import Internet
 from richtfest_lab.vm.command_line import Spec
 
 TOP = Path(__file__).resolve().parents[4]
-GUEST = "counter"
-SECONDS = 900
-IMAGE = bytes(1 << 20)
+GUEST, HOSTNAME = "counter", "counter.bench.example"
+SECONDS = 1800
 ADMIN_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAILM+rvN+ot98qgEN796jTiQfZfG1KaT0PtFDJ/XFSFti ops@bench"
 
 BASE = r"""
 set -e
 modprobe -a ipv6 vxlan bridge tun loop dm-mod iptable_filter
+modprobe dummy numdummies=0
+# As with a hardware watchdog, systemd holds the device until SBD needs it.
+modprobe softdog nowayout=0
+printf '[Manager]\nWatchdogDevice=/dev/watchdog1\n' >/usr/lib/systemd/system.conf.d/bench.conf
+echo 'KERNEL=="dm-*", TAG+="systemd"' >/usr/lib/udev/rules.d/99-systemd.rules; udevadm control --reload
 ip link set lo up; ip link set vec0 name eth0; ip link set eth0 up; ip address add 192.0.2.{number}/24 dev eth0
+ip route add default via 192.0.2.254
 mkdir -p /run/lab /run/tree
 mount -t hostfs -o {shared} none /run/lab
 mount -t hostfs -o ro,{top} none /run/tree
@@ -45,17 +53,18 @@ ip link add "$2" type vxlan id "$(expr "$own" + "${{peer##*:519}}")" remote "${{
 ip link set "$2" mtu 1420 up
 ip address add $(sed -n 's/^PostUp = ip address add \(.*\) dev.*/\1/p' "$file") dev "$2"
 END
-rm -r /usr/lib/systemd/system-generators /usr/bin/qemu-system-i386
+qemu=/usr/bin/qemu-system-x86_64; touch $qemu.real; mount --bind --make-private $qemu $qemu.real
+mount --bind /run/tree/tests/lab/richtfest_lab/benches/quick_qemu.py $qemu
+rm -r /usr/lib/systemd/system-generators /usr/bin/qemu-system-i386 /usr/bin/pkttyagent
 cd /usr/lib/systemd/system
 rm -r multi-user.target.wants timers.target.wants
 find sysinit.target.wants -type l ! -name '*journald*' ! -name '*tmpfiles-setup.service' ! -name '*udevd*' -delete
-printf '[Service]\nType=oneshot\nExecStart=/bin/true\n' >richtfest-apply.service
-agent=/usr/lib/ocf/resource.d/richtfest/guest
-mv $agent $agent.real; install /run/tree/tests/lab/richtfest_lab/guests/counter-agent.sh $agent
+sed -i 's|=minutely|=*:0/3|' richtfest-cluster-sync.timer  # a run takes a sixth of a minute here
+printf '[Service]\nExecStart=sh -c "exec journalctl -f -n all -o short-precise >>/run/lab/n{number}.log"\n' >log.service
 cat >bench.service <<END
 [Unit]
 DefaultDependencies=no
-Wants=multi-user.target dbus.service
+Wants=multi-user.target dbus.service log.service
 After=dbus.service
 [Service]
 ExecStart=/bin/sh -c "stty -echo; echo node-is-up; exec sh"
@@ -74,7 +83,8 @@ find multi-user.target.wants sockets.target.wants -type l ! -name '*virt*' ! -na
 systemctl mask --quiet richtfest-uplink.service richtfest-ntp.service chrony.service
 """
 FORMAT = r"""
-systemctl enable --quiet richtfest-cluster-ssh.service richtfest-cluster-sync.timer
+systemctl enable --quiet richtfest-apply.service richtfest-cluster-ssh.service richtfest-cluster-sync.timer
+printf '[NetDev]\nName=rf-vpn\nKind=dummy\n' >/etc/systemd/network/10-bench.netdev
 echo 'firewall_backend = "nftables"' >>/etc/libvirt/network.conf
 sed -i 's/^devices {{/&\n types = [ "ubd", 16 ]/' /etc/lvm/lvm.conf
 vgcreate -q rf_bench /dev/ubdc
@@ -127,7 +137,7 @@ class Host(UmlBench):
         disk = Path(self.folder, "disk")
         disk.touch()
         os.truncate(disk, 4 << 30)
-        return [*self.site.enter, *super()._command(line), nic, f"ubd2={disk}"]
+        return ["nsenter", f"--net={self.site.network.namespace}", *super()._command(line), nic, f"ubd2={disk}"]
 
     def start(self) -> Host:
         super().start()
@@ -157,11 +167,9 @@ class Host(UmlBench):
         until(f"{self.name} is off", lambda: not self.alive())
         self.stop()
 
-    def was_reset(self) -> bool:
-        """After a reset the kernel has ended, or has started again without systemd."""
-        with contextlib.suppress(LabError):
-            return bool(self.run("test -d /run/systemd/system", 60, check=False)[0])
-        return True
+    def boots(self) -> int:
+        """How often the kernel has started. It starts again after a reset."""
+        return Path(self.folder, "console.log").read_text(errors="replace").count("Checking that ptrace can change")
 
     def protection(self) -> dict[str, Any]:
         """The guest's "ha" in `richtfest status`."""
@@ -181,56 +189,102 @@ class Host(UmlBench):
     def barred_peer(self) -> bool:
         return f"fence-{self.volume()}" in self.sh("cibadmin --query --scope constraints")
 
-    def promote_both(self) -> None:
-        """As in the middle of a live move. The timer is stopped, because `cluster sync` would end that state."""
-        disk = f"disk-{self.volume()}"
-        self.sh("systemctl stop richtfest-cluster-sync.timer richtfest-cluster-sync.service\n"
-                f"crm_resource -r {disk} --meta -i {disk}-meta-promoted-max -p promoted-max -v 2")
-        until("both replicas are primary", lambda: "ro:Primary/Primary" in self.sh("cat /proc/drbd"))
+    def replica(self) -> str:
+        """DRBD's state, as in /proc/drbd."""
+        return self.sh("cat /proc/drbd 2>/dev/null || :")
+
+    def wait_replica(self, state: str, pause: float = 3) -> None:
+        until(f"the replica on {self.name} is {state}", lambda: state in self.replica(), pause)
+
+    def throttle_resync(self, throttle: bool = True) -> None:
+        """Of the replicas that this node receives."""
+        options = "common { disk { c-plan-ahead 0; resync-rate 100k; } }" if throttle else ""
+        self.sh(f"echo 'global {{ usage-count no; }} {options}' >/etc/drbd.d/global_common.conf")
+        if not throttle:
+            self.sh(f"drbdadm adjust {self.volume()}")
+
+    def halt_move(self, target: Host) -> None:
+        """Begins a live move from this node, and stops its process once both replicas are primary."""
+        self.sh(f"systemd-run -q -G -u move -p StandardOutput=truncate:/run/move.log richtfest guest move {GUEST} "
+                f"{target.name}\nuntil grep -q ro:Primary/Primary /proc/drbd; do\n"
+                "test -e /run/systemd/transient/move.service || { cat /run/move.log; exit 1; }; sleep 2; done\n"
+                "systemctl kill --kill-whom=main -s STOP move")
+
+    def resume_move(self) -> str:
+        """Lets that move run to its end, and returns its output."""
+        return self.sh("systemctl kill -s CONT move\n"
+                       "while test -e /run/systemd/transient/move.service; do sleep 5; done; cat /run/move.log")
+
+    def start_fencer_without_cib(self) -> None:
+        """As when the CIB manager starts slowly: Pacemaker's fencer gives up connecting to it, and runs on."""
+        self.sh("""cat >/run/fenced <<'END'
+#!/bin/sh
+umount -l /usr/lib/pacemaker/pacemaker-fenced
+CIB_file=/nonexistent exec /usr/lib/pacemaker/pacemaker-fenced
+END
+chmod 755 /run/fenced; mount --bind /run/fenced /usr/lib/pacemaker/pacemaker-fenced
+kill -KILL $(pidof pacemaker-fenced); sleep 5
+until stonith_admin --list-registered; do sleep 5; done""")
+
+    def fencing(self) -> bool:
+        return bool(self.sh("pidof corosync sbd pacemakerd || :"))
+
+    def front(self) -> list[str]:
+        """The parts of the front role that are active on this node."""
+        return self.sh("systemctl is-active --quiet caddy && echo caddy; ip -o address show dev rf-vpn up | "
+                       "grep -q 10.21.0.1/ && echo vpn; ip -o address | grep -q 10.22.0.30/ && echo address; :").split()
 
     def counted(self) -> list[tuple[int, int]]:
         """The writes that the guest has acknowledged on this node, as (boots so far, writes so far)."""
-        log = self.site.shared / self.name / f"{GUEST}-console.log"
-        text = log.read_text(errors="replace") if log.exists() else ""
-        return [(int(boots, 16), int(writes, 16)) for boots, writes in re.findall(r"(\w{4}) (\w{4})\n", text)]
+        return counter.acknowledged(self.site.shared / self.name / f"{GUEST}-console.log")
 
     def wait_writing(self) -> None:
         lines = len(self.counted())
         until(f"the guest writes on {self.name}", lambda: len(self.counted()) > lines + 2, 0.2)
 
 
-class Site:
-    """The hosts on a bridge in a network namespace of their own. n1 has room for logical volumes; n2 has none."""
+class Site(contextlib.ExitStack):
+    """The hosts on a bridge in a network namespace of their own. n1 has room for logical volumes; n2 has none.
+    `ticks` is the guest's pause between writes."""
 
-    def __init__(self, iso: str, folder: str) -> None:
+    def __init__(self, iso: str, folder: str, ticks: int = 18) -> None:
+        super().__init__()
         self.iso, self.folder = iso, Path(folder).resolve()
         self.shared = self.folder / "shared"
         self.shared.mkdir(parents=True)
-        self.switch = subprocess.Popen(["unshare", "--net", "sh", "-c", "echo; exec cat"], stdin=subprocess.PIPE,
-                                       stdout=subprocess.PIPE)
-        assert self.switch.stdout and self.switch.stdout.readline()
-        self.enter = ["nsenter", f"--net=/proc/{self.switch.pid}/ns/net"]
-        self.cable("ip link add lan type bridge; ip address add 192.0.2.254/24 dev lan; ip link set lan up\n"
-                   "for n in 1 2 3; do ip tuntap add port$n mode tap vnet_hdr; ip link set port$n master lan up; done")
+        (self.shared / "cpu.jsonl").touch()
+        (self.shared / "cpu.jsonl").chmod(0o666)  # for quick_qemu.py, which runs as libvirt-qemu
+        self.image = counter.boot_sector(self.folder, ticks).ljust(1 << 20, b"\0")
+        self.network, self.web = self.enter_context(Internet()), self.enter_context(Server())
+        self.web.pages["/counter.raw"] = self.image
+        self.network.expose(self.web.port)
+        self.network.run("sh", "-ec", "ip link add lan type bridge; for n in 1 2 3; do "
+                         "ip tuntap add port$n mode tap vnet_hdr; ip link set port$n master lan up; done")
+        self.network.add_link("lan", "192.0.2.1")
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.shared / "key"], check=True)
-        (self.shared / "counter.raw").write_bytes(IMAGE)
         self.n1, self.n2, self.witness = Host(self, 1, 50), Host(self, 2, 100), Host(self, 3)
-
-    def stop(self) -> None:
         for machine in (self.n1, self.n2, self.witness):
-            machine.stop()
-        self.switch.communicate()
-
-    def cable(self, script: str) -> None:
-        subprocess.run([*self.enter, "sh", "-ec", script], check=True)
+            self.callback(machine.stop)
 
     def isolate(self, machine: Host, isolated: bool = True) -> None:
-        self.cable(f"ip link set port{machine.number} {'nomaster' if isolated else 'master lan'}")
+        bridge = ["nomaster"] if isolated else ["master", "lan"]
+        self.network.run("ip", "link", "set", f"port{machine.number}", *bridge)
+
+    def switched_to(self) -> list[str]:
+        """The nodes whose call of switch_url has succeeded."""
+        return [call["node"] for call in self.web.reports.all()]
+
+    def certificate(self, node: Host, authority: str) -> bytes | None:
+        """What the node presents for the guest's public hostname, verified with that CA. None if it does not answer."""
+        port = self.network.forward(f"192.0.2.{node.number}", 443)
+        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port), 60) as plain:
+            with ssl.create_default_context(cadata=authority).wrap_socket(plain, server_hostname=HOSTNAME) as secure:
+                return secure.getpeercert(binary_form=True)
+        return None
 
     def profile(self, node: Host) -> str:
-        digest = hashlib.sha256(IMAGE).hexdigest()
-        settings = (f"url: 'http://192.0.2.3:8000/counter.raw', sha256: '{digest}', format: raw, "
-                    "health: running")
+        settings = (f"url: '{self.web.url('/counter.raw')}', sha256: '{hashlib.sha256(self.image).hexdigest()}', "
+                    f"format: raw, health: running, host: {HOSTNAME}")
         return f"""richtfest: 1
 node:
   id: {node.name}
@@ -245,35 +299,46 @@ cluster:
   witness: {{endpoint: 192.0.2.3}}
   fencing: softdog
   experimental_ha: true
+  front: {{switch_url: '{self.web.url('/switch')}'}}
+access: {{tls: own, vpn: {{endpoint: vpn.bench.example, peers: [{{name: laptop}}]}}}}
 guests: [{{name: {GUEST}, recipe: image, memory: 128 MiB, disk: 1 GiB, ha: true, settings: {{{settings}}}}}]
 """
 
     def install(self, node: Host) -> None:
         node.start()
+        node.sh("systemctl start multi-user.target")  # so that no run starts by itself
         node.put("/var/lib/richtfest/profile.yaml", self.profile(node))
 
     def join(self, node: Host, member: Host, *options: str) -> None:
-        self.install(node)
+        """As at first boot, on an installed node."""
         member.sh(f"richtfest cluster ticket {node.name} {' '.join(options)} >/run/lab/ticket")
-        node.sh("richtfest cluster join /run/lab/ticket; richtfest apply --node")
+        node.sh("cp /run/lab/ticket /var/lib/richtfest/cluster-ticket; systemctl start richtfest-apply.service\n"
+                "systemctl start richtfest-cluster-sync.timer")
 
     def set_up_witness(self, member: Host) -> None:
-        member.sh("mkdir -p /root/.ssh; ssh-keyscan 192.0.2.3 >/root/.ssh/known_hosts\n"
+        self.witness.sh("systemctl start ssh.service; cp /etc/ssh/ssh_host_ed25519_key.pub /run/lab/witness.pub")
+        member.sh("mkdir -p /root/.ssh; sed 's/^/192.0.2.3 /' /run/lab/witness.pub >/root/.ssh/known_hosts\n"
                   "richtfest cluster witness --identity /run/lab/key")
 
     def found(self) -> None:
-        """n1 with the guest, which is not protected yet."""
-        self.witness.start()
-        self.witness.sh("systemd-run -q python3 -m http.server -d /run/lab 8000")
+        """n1 with the guest, which is not protected yet. The guest never reads its seed, so that is backdated."""
         self.install(self.n1)
-        self.n1.sh(f"RICHTFEST_KILL_AT=start/{GUEST}:before richtfest apply --node || [ $? = 137 ]\n"
-                   f"echo {{}} >/var/lib/richtfest/guests/{GUEST}/settled.json; virsh detach-disk {GUEST} vdb --config")
+        self.n1.sh(f"RICHTFEST_KILL_AT=settle/{GUEST}:before richtfest apply --node || [ $? = 137 ]\n"
+                   f"touch -d -1day /run/richtfest-seeds/{GUEST}.iso; richtfest apply --node\n"
+                   "systemctl start richtfest-cluster-sync.timer")
 
-    def replicate(self) -> None:
-        until("the guest is converted", lambda: "not protected yet" not in self.n1.sh("richtfest ha apply"), 10)
+    def complete(self) -> None:
+        """Adds n2 and the witness; the nodes then replicate the guest by themselves."""
+        self.install(self.n2)
+        self.join(self.n2, self.n1)
+        self.witness.start()
+        self.set_up_witness(self.n1)
 
     def protected(self, asked: Host) -> tuple[Host, Host]:
         """Waits until the guest is protected and the bundle has followed. Returns (active, standby)."""
-        verdict = until("the guest is protected", lambda: (now := asked.protection()).get("protected") and now, 10)
+        asked.wait_replica("ds:UpToDate/UpToDate", 10)  # cheaper than `status`
+        verdict = until("the guest is protected", lambda: (now := asked.protection()).get("protected") and now, 30)
         until("the placement follows", lambda: asked.bundle()["guests"][GUEST]["node"] == verdict["active"])
-        return (self.n1, self.n2) if verdict["active"] == "n1" else (self.n2, self.n1)
+        active, standby = (self.n1, self.n2) if verdict["active"] == "n1" else (self.n2, self.n1)
+        active.wait_writing()
+        return active, standby
