@@ -23,6 +23,7 @@ import time
 TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests/lab"))
 
+import failover  # noqa: E402
 import guests  # noqa: E402
 import join  # noqa: E402
 import levels  # noqa: E402
@@ -247,8 +248,16 @@ def rows_join(table, _options, _folder):
     join.rows(table.add)
 
 
+def rows_move(table, _options, folder):
+    failover.rows_move(table.add, f"{folder}/move", PROGRAM)
+
+
+def rows_ha(table, _options, folder):
+    failover.rows_ha(table.add, f"{folder}/ha", os.environ.get("RF_ISO") or str(ISO))
+
+
 ROWS = {"run": rows_run, "build": rows_build, "iso": rows_iso, "install": rows_install, "levels": rows_levels, "memory": rows_memory,
-        "guests": rows_guests, "join": rows_join}
+        "guests": rows_guests, "join": rows_join, "move": rows_move, "ha": rows_ha}
 
 
 def write_page(table):
