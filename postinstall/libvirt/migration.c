@@ -1,19 +1,27 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/libvirt/migration.h"
 
+#include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/libvirt/replicated.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/node.h"
 
+#include <arpa/inet.h>
+#include <dirent.h>
 #include <string.h>
+#include <sys/pidfd.h>
 #include <time.h>
 
 enum {
     STALL_SECONDS = 120, /* TCP alone would hold the guest's writes for a quarter of an hour after a link failure */
     SETUP_SECONDS = 600, /* until the first byte; the target starts QEMU meanwhile */
     ABORT_SECONDS = 60,
+    CLEAN_ABORT_SECONDS = 10,
     POLL_MS = 200,
+    PORT_FIRST = 49152, /* libvirt's range for incoming migrations */
+    PORT_LAST = 49215,
 };
 
 static int check_device(const xmlNode *device, const char *name, const char *disk, bool live, rf_error **err)
@@ -124,12 +132,39 @@ static bool joined_within_a_second(pthread_t thread)
     return pthread_clockjoin_np(thread, NULL, CLOCK_MONOTONIC, &deadline) == 0;
 }
 
+/* QEMU cannot cancel the copy of a disk while requests to the target are pending, and holds the guest's writes until
+ * TCP gives up. A VNC client on the loopback may have such a port too. */
+static void cut_connections(const char *name)
+{
+    const pid_t pid = rf_domain_process(name);
+    rf_autofree char *path = rf_format("/proc/%d/fd", pid);
+    rf_autofd int qemu = pid ? pidfd_open(pid, 0) : -1;
+    rf_autodir DIR *descriptors = qemu < 0 ? NULL : opendir(path);
+    for (const struct dirent *entry; descriptors && (entry = readdir(descriptors));) {
+        struct sockaddr_in peer = {0};
+        socklen_t size = sizeof(peer);
+        rf_autofd int connection = pidfd_getfd(qemu, atoi(entry->d_name), 0);
+        if (connection >= 0 && getpeername(connection, (struct sockaddr *)&peer, &size) == 0 &&
+            peer.sin_family == AF_INET && ntohs(peer.sin_port) >= PORT_FIRST && ntohs(peer.sin_port) <= PORT_LAST &&
+            ntohl(peer.sin_addr.s_addr) >> IN_CLASSA_NSHIFT != IN_LOOPBACKNET)
+            shutdown(connection, SHUT_RDWR);
+    }
+}
+
+/* `began` is when the first attempt was made. */
+static void abort_job(virDomainPtr domain, double began)
+{
+    virDomainAbortJob(domain);
+    if (rf_now() > began + CLEAN_ABORT_SECONDS)
+        cut_connections(virDomainGetName(domain));
+}
+
 /* Waits for the job's thread. Returns why the job was aborted, or NULL. */
 static const char *supervise(struct rf_step_env *env, const struct job *job, pthread_t thread)
 {
     const char *reason = NULL;
     uint64_t sent = 0;
-    double advanced = rf_now();
+    double advanced = rf_now(), wanted = advanced;
     while (!joined_within_a_second(thread)) {
         virDomainJobInfo info;
         if (virDomainGetJobInfo(job->domain, &info) == 0 && info.dataTotal && info.dataProcessed != sent) {
@@ -142,7 +177,9 @@ static const char *supervise(struct rf_step_env *env, const struct job *job, pth
         else if (rf_now() - advanced > (sent ? STALL_SECONDS : SETUP_SECONDS))
             reason = "no data reaches the target; check the mesh between the nodes";
         if (reason)
-            virDomainAbortJob(job->domain);
+            abort_job(job->domain, wanted);
+        else
+            wanted = rf_now();
     }
     return reason;
 }
@@ -171,14 +208,14 @@ static int end_job(rf_libvirt *libvirt, const char *name, rf_error **err)
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
     if (!domain)
         return -1;
-    for (const double deadline = rf_now() + ABORT_SECONDS; rf_now() < deadline; usleep(POLL_MS * 1000)) {
+    for (const double began = rf_now(); rf_now() < began + ABORT_SECONDS; usleep(POLL_MS * 1000)) {
         virDomainJobInfo info;
         const int active = rf_domain_active(domain, err);
         if (active <= 0)
             return active;
         if (virDomainGetJobInfo(domain, &info) == 0 && info.type == VIR_DOMAIN_JOB_NONE)
             return 0;
-        virDomainAbortJob(domain);
+        abort_job(domain, began);
     }
     return rf_fail(err, RF_FAILED, "libvirt has not ended the migration of %s; see 'virsh domjobinfo %s'", name, name);
 }
