@@ -115,7 +115,9 @@ static int search_disk(struct search *self, const json_t *disk, rf_error **err)
 int rf_profile_volume_open(rf_runner *runner, bool fixed_disks, struct rf_profile_volume *volume, rf_error **err)
 {
     rf_autofree char *text = NULL;
-    rf_run_argv(runner, RF_ARGV("udevadm", "settle", "--timeout=50"), NULL); /* lsblk takes labels from udev */
+    /* lsblk takes labels from udev, and nothing in the live system polls CD drives for a new disc. */
+    rf_run_argv(runner, RF_ARGV("udevadm", "trigger", "--subsystem-match=block", "--sysname-match=sr*"), NULL);
+    rf_run_argv(runner, RF_ARGV("udevadm", "settle", "--timeout=50"), NULL);
     if (rf_run_output(runner,
                       RF_ARGV("lsblk", "--json", "--output", "NAME,PATH,TYPE,TRAN,RM,RO,FSTYPE,LABEL,UUID,MOUNTPOINT"),
                       &text, err) < 0)

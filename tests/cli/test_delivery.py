@@ -171,12 +171,53 @@ def test_credentials_need_https_and_are_never_shown(iso, tmp_path):
     assert [path.stat().st_mode & 0o777 for path in (iso, tmp_path / "www/initrd.img")] == [0o600, 0o600]
 
 
-def plan(delivery, tmp_path):
+def write_machine(tmp_path):
     machine = json.loads((MACHINES / "three-match.json").read_text())
     machine.update(dmi_serial="CZ 1", dmi_uuid="4c4c4544-0042-3510-8054-b4c04f4d3232", disks=machine["disks"][:2])
     machine["nics"][0]["mac"] = "52:54:00:ab:cd:ef"
     (tmp_path / "machine.json").write_text(json.dumps(machine))
-    return run("plan", "--machine", tmp_path / "machine.json", "-", stdin=f"{PROFILE}delivery: {delivery}\n")
+    return tmp_path / "machine.json"
+
+
+# Answers as a live system that waits for `richtfest install`, and keeps the region that it is sent.
+LIVE_SYSTEM = """#!/bin/sh
+case $* in
+*inventory*) cat "${0%/*}/machine.json" ;;
+*MemAvailable*) echo 9000000 ;;
+*custom.json*cat*) cat >"${0%/*}/region" ;;
+*.upload*cat*) cat >/dev/null ;;
+*tail*) echo '{"exit":0}' ;;
+esac
+"""
+
+
+@pytest.mark.parametrize("serial, status", [("CZ 1", 0), ("CZ 2", 2)])
+def test_install_sends_the_signers_and_only_to_the_bound_machine(iso, key, profile, monkeypatch, serial, status):
+    folder = profile.parent
+    write_machine(folder)
+    (folder / "richtfest/install/127.0.0.1").mkdir(parents=True)
+    (folder / "ssh").write_text(LIVE_SYSTEM)
+    (folder / "ssh").chmod(0o755)
+    monkeypatch.setenv("PATH", f"{folder}:{os.environ['PATH']}")
+    monkeypatch.setenv("XDG_STATE_HOME", str(folder))
+    profile.write_text(f"{PROFILE}delivery: {{machine: {{serial: {serial}}}}}\n")
+    sign(key, profile)
+    (folder / "token").write_text("s3cr3t")
+    options = ("--allowed-signers", f"{key}.pub", "--token-file", folder / "token")
+    run("image", "customize", "--profile-url", URL, *options, iso)
+    done = run("install", "--yes", "--json", "--no-wait", "--iso", iso, "root@127.0.0.1", profile)
+    assert done.returncode == status, done.stderr
+    assert any("plan" in json.loads(line) for line in done.stdout.splitlines()) == (status == 0)
+    if status:
+        assert "for another machine" in done.stderr and not (folder / "region").exists()
+        return
+    sent = region(folder / "region")[1]
+    assert sent["allowed_signers"] == region(iso)[1]["allowed_signers"] and "token" not in sent
+    assert (sent["profile"], sent["signature"]) == (profile.read_text(), (folder / "p.yaml.sig").read_text())
+
+
+def plan(delivery, tmp_path):
+    return run("plan", "--machine", write_machine(tmp_path), "-", stdin=f"{PROFILE}delivery: {delivery}\n")
 
 
 @pytest.mark.parametrize(
