@@ -11,6 +11,7 @@
 #include "installer/status/last_run.h"
 #include "installer/status/upkeep_status.h"
 #include "postinstall/health/outage.h"
+#include "postinstall/monitor/alerts.h"
 #include "postinstall/monitor/notify.h"
 #include "postinstall/network/proxy.h"
 #include "postinstall/network/renewal.h"
@@ -59,7 +60,7 @@ static json_t *guest_json(const struct rf_node_guest *guest, time_t now)
     if (rf_guest_is_local(guest))
         json_object_set_new(entry, "healthy", json_boolean(!outage && rf_guest_settled(guest)));
     if (rf_guest_is_local(guest) && outage)
-        json_object_set_new(entry, "outage", json_string(outage));
+        rf_problem_set(entry, "outage", "%s", outage);
     return entry;
 }
 

@@ -10,7 +10,12 @@
 enum { FILE_MAX = 1 << 16 };
 
 #define MARK " # richtfest"
-#define LIMIT "pam_exec.so quiet stdout /usr/bin/richtfest login-limit" MARK "\n"
+#define LIMIT "pam_exec.so quiet /usr/bin/richtfest login-limit" MARK "\n"
+
+/* Cockpit shows pam_exec's failure as an internal error and hides its output; these two give a reason instead. */
+#define DENY                                                                                                           \
+    "auth       optional     pam_nologin.so file=/usr/lib/richtfest/login-blocked" MARK "\n"                           \
+    "auth       requisite    pam_debug.so auth=perm_denied" MARK "\n"
 
 /* `required` asks for the code after a wrong password too, so the reply does not reveal which of the two was wrong. */
 #define TOTP "auth       required     pam_oath.so usersfile=" RF_TOTP_FILE " window=1" MARK "\n"
@@ -24,7 +29,7 @@ char *rf_cockpit_pam_text(const char *current, bool totp)
             continue;
         const bool password = !found && *line != '#' && strstr(line, "common-auth");
         if (password) /* PAM runs the account modules only after a successful authentication */
-            rf_append(&text, "auth       requisite    " LIMIT "account    optional     " LIMIT);
+            rf_append(&text, "auth       [success=2 default=ignore] " LIMIT DENY "account    optional     " LIMIT);
         rf_append(&text, "%s\n%s", line, password && totp ? TOTP : "");
         found |= password;
     }

@@ -76,7 +76,7 @@ const struct rf_subcommand rf_cmd_totp_show = {
     .run = show,
 };
 
-/* pam_exec(8) shows standard output to the user. If counting fails, the password still decides. */
+/* Run by pam_exec(8). If counting fails, the password still decides. */
 static int limit(const struct rf_subcommand *self, int argc, char **argv)
 {
     const char *phase = getenv("PAM_TYPE"), *client = getenv("PAM_RHOST");
@@ -88,11 +88,7 @@ static int limit(const struct rf_subcommand *self, int argc, char **argv)
         rf_login_succeeded(RF_LOGIN_LIMIT_FILE, client, time(NULL), NULL);
         return RF_OK;
     }
-    const long seconds = rf_login_attempt(RF_LOGIN_LIMIT_FILE, client, time(NULL), NULL);
-    if (seconds <= 0)
-        return RF_OK;
-    printf("Too many failed logins from your address. Try again in %ld min.\n", (seconds + 59) / 60);
-    return RF_FAILED;
+    return rf_login_attempt(RF_LOGIN_LIMIT_FILE, client, time(NULL), NULL) > 0 ? RF_FAILED : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_login_limit = {

@@ -1,0 +1,153 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A standalone node in a container, which runs `apply` for real. systemctl and the arrays' sysfs files are mocked."""
+
+import contextlib
+import ctypes
+import json
+import pathlib
+import shlex
+import shutil
+import subprocess
+import textwrap
+from collections.abc import Iterator
+
+import pytest
+
+from richtfest_lab import host
+from richtfest_lab.benches.container import Container, ip
+from richtfest_lab.errors import LabMissing
+from richtfest_lab.inputs.keys import Key
+
+STATE, POOL = "/var/lib/richtfest", "/var/lib/libvirt/images"
+ADDRESS, ADDRESS6 = "192.0.2.1", "2001:db8::1"
+CLIENTS = ("192.0.2.7", "192.0.2.8", "192.0.2.200", "2001:db8::7", "2001:db8::8")
+CLONE_NEWNET = 0x40000000
+PROFILE = """richtfest: 1
+node:
+  id: n1
+  hostname: n1.test.example
+  admins: [{{name: anna, ssh_keys: ["{key}"]}}]
+storage: {{disks: {{match: {{size: ">= 100 GB"}}, count: 2}}, level: raid1}}
+"""
+SYSTEMCTL = """#!/bin/sh
+echo "$*" >>/run/systemctl.log
+[ "$1" != is-active ] || [ ! -e /run/services-down ]
+"""
+ARRAYS = """
+mkdir -p /dev/md
+for array in md126:system md127:data; do
+    folder=/sys/block/${array%:*}/md
+    mkdir -p $folder
+    ln -s ../${array%:*} /dev/md/${array#*:}
+    echo raid1 >$folder/level; echo 2 >$folder/raid_disks; echo 0 >$folder/degraded; echo clean >$folder/array_state
+done
+"""
+# The security archive is a directory; apt and unattended-upgrades know it by its Release file.
+PUBLISH = """
+cd /srv/$1
+for file in *.deb; do
+    dpkg-deb --field $file; echo "Filename: ./$file"; echo "Size: $(stat -c %s $file)"
+    echo "SHA256: $(sha256sum <$file | cut -c-64)"; echo
+done >Packages
+printf 'Origin: Debian\\nLabel: %s\\nSuite: %s\\nDate: %s\\nSHA256:\\n %s %s Packages\\n' "$2" "$1" "$(date -Ru)" \\
+    "$(sha256sum <Packages | cut -c-64)" "$(stat -c %s Packages)" >Release
+"""
+PACKAGE = """
+umask 022; tree=$(mktemp -d); chmod 755 $tree; mkdir -p $tree/DEBIAN $tree/usr/bin /srv/$1
+printf 'Package: %s\\nVersion: %s\\nArchitecture: all\\nMaintainer: lab <lab@test.example>\\nDescription: test\\n' \\
+    $3 $4 >$tree/DEBIAN/control
+printf '#!/bin/sh\\n%s\\n' "$5" >$tree/DEBIAN/postinst; chmod 755 $tree/DEBIAN/postinst
+cp /usr/bin/sleep $tree/usr/bin/$3
+rm -f /srv/$1/$3.deb; dpkg-deb -Znone --build $tree /srv/$1/$3.deb >/dev/null
+"""
+
+
+def publish_command(name: str, version: str, postinst: str = "", security: bool = True) -> list[str]:
+    """Puts a package with the program /usr/bin/NAME into the archive /srv/security or /srv/stable."""
+    archive = ["security", "Debian-Security"] if security else ["stable", "Debian"]
+    return ["sh", "-ec", PACKAGE + PUBLISH, "-", *archive, name, version, postinst]
+
+
+@contextlib.contextmanager
+def in_network(name: str) -> Iterator[None]:
+    """Sockets and threads that are created inside belong to that network namespace."""
+    setns = ctypes.CDLL(None).setns
+    with open("/proc/thread-self/ns/net", "rb") as own, open(f"/run/netns/{name}", "rb") as other:
+        assert setns(other.fileno(), CLONE_NEWNET) == 0
+        try:
+            yield
+        finally:
+            setns(own.fileno(), CLONE_NEWNET)
+
+
+def furnish(container: Container) -> None:
+    """Adds Richtfest's static files and the mocked systemctl, before the container starts."""
+    top = pathlib.Path(host.TOP)
+    for folder in ("etc/apt", "usr/lib/richtfest", "usr/lib/systemd"):
+        shutil.copytree(top / "image/data/root" / folder, container.stored(folder), symlinks=True, dirs_exist_ok=True)
+    shutil.copytree(top / "image/data/guest-root/usr/lib/richtfest", container.stored("/usr/share/richtfest/guest"))
+    container.stored("/usr/bin/systemctl").write_text(SYSTEMCTL)
+
+
+class ContainerNode(Container):
+    """`world` is a network namespace at its uplink, with the addresses CLIENTS."""
+
+    def __init__(self, folder: str, program: str) -> None:
+        super().__init__("n1", folder, program)
+        furnish(self)
+        self.key, self.world, self.daemons = Key(self.folder), self.network + "w", contextlib.ExitStack()
+        self.stored(f"{STATE}/profile.yaml").write_text(self.profile(""))
+        ip("netns", "add", self.world)
+        self.connect("uplink", [f"{ADDRESS}/24", f"{ADDRESS6}/64"], [f"{a}/{64 if ':' in a else 24}" for a in CLIENTS])
+
+    def connect(self, link: str, ours: list[str], theirs: list[str]) -> None:
+        ip("-n", self.network, "link", "add", link, "type", "veth", "peer", link, "netns", self.world)
+        for network, addresses in ((self.network, ours), (self.world, theirs)):
+            for address in addresses:
+                ip("-n", network, "address", "add", address, "dev", link, *["nodad"] * (":" in address))
+            ip("-n", network, "link", "set", link, "up")
+
+    def close(self) -> None:
+        super().close()
+        self.daemons.close()
+        ip("netns", "delete", self.world)
+
+    def profile(self, more: str) -> str:
+        return PROFILE.format(key=self.key.public) + textwrap.dedent(more)
+
+    def mock_storage(self) -> None:
+        """Two clean arrays, and the volumes on file systems of their own."""
+        self.run("sh", "-ec", f"{ARRAYS}cp -a {STATE} /run/state; mount -t tmpfs state {STATE}; "
+                 f"cp -a /run/state/. {STATE}; mount -t tmpfs images {POOL}")
+
+    def configure(self, more: str) -> None:
+        """Replaces the stored profile without applying it."""
+        self.path(f"{STATE}/profile.yaml").write_text(self.profile(more))
+
+    def apply(self, more: str, **options: object) -> subprocess.CompletedProcess:
+        self.path("/run/new.yaml").write_text(self.profile(more))
+        return self.run("richtfest", "apply", "/run/new.yaml", **options)
+
+    def json(self, *words: str) -> dict:
+        return json.loads(self.run("richtfest", *words, "--json", check=False).stdout)
+
+    def daemon(self, *words: str, **variables: str) -> None:
+        """Runs until the container ends; its output goes to /run/daemons.log."""
+        self.daemons.enter_context(self.spawn("sh", "-c", f"exec {shlex.join(words)} >>/run/daemons.log 2>&1", **variables))
+
+    def systemctl_calls(self) -> list[str]:
+        """Since the last call."""
+        return self.run("sh", "-c", "touch /run/systemctl.log; cat /run/systemctl.log; : >/run/systemctl.log"
+                        ).stdout.splitlines()
+
+
+def running_node(folder: str, program: str) -> Iterator[ContainerNode]:
+    """The body of a fixture."""
+    shutil.rmtree(folder, ignore_errors=True)
+    try:
+        with contextlib.closing(ContainerNode(folder, program)) as node:
+            node.start()
+            yield node
+    except LabMissing as missing:
+        pytest.skip(str(missing))
+    shutil.rmtree(folder)

@@ -1,0 +1,184 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`richtfest update` with the image's apt and unattended-upgrades, in containers.
+
+Boot environments and reboots are mocked here; test_upkeep.py has the real ones.
+"""
+
+import json
+import os
+import shutil
+import time
+
+import pytest
+
+from conftest import LOGS
+from richtfest_lab.benches.container import wait_for
+from richtfest_lab.errors import LabMissing
+from richtfest_lab.nodes.container_node import ARRAYS, POOL, STATE, SYSTEMCTL, publish_command, running_node
+from richtfest_lab.nodes.container_pair import Pair
+
+pytestmark = pytest.mark.long
+MARK = "/etc/richtfest/before-update"
+ROOTS = f"""#!/bin/sh
+case "$1 $2" in
+"root list") echo '{{"running": 1, "default": 1}}' ;;
+"root snapshot")
+    [ ! -e /run/volume-full ] || {{ echo "No space left on device" >&2; exit 3; }}
+    echo "$(dpkg-query -Wf '${{Version}}' demo) $(ls {MARK})" >>/run/snapshots
+    echo "boot environment 7 is a snapshot of boot environment 1" ;;
+verify-boot*) ;;
+*) exec /usr/bin/richtfest "$@" ;;
+esac
+"""
+
+
+def prepare(node):
+    for name, text in (("richtfest", ROOTS), ("systemctl", SYSTEMCTL)):
+        node.path(f"/usr/local/bin/{name}").write_text(text)
+        node.path(f"/usr/local/bin/{name}").chmod(0o755)
+    node.run(*publish_command("demo", "1"))
+    node.run(*publish_command("other", "1", security=False))
+    node.run("sh", "-ec", "dpkg -i /srv/*/*.deb; "
+             "printf 'deb [trusted=yes] file:/srv/%s ./\\n' security stable >/etc/apt/sources.list")
+    node.run("sh", "-ec", "echo 1000000 0 >/run/uptime; mount --bind /run/uptime /proc/uptime")
+
+
+@pytest.fixture(scope="module")
+def bare(program):
+    yield from running_node(os.path.join(LOGS, "node-update"), program)
+
+
+@pytest.fixture(scope="module")
+def prepared(bare):
+    bare.mock_storage()
+    prepare(bare)
+    return bare
+
+
+@pytest.fixture
+def node(prepared):
+    prepared.configure("")
+    prepared.run("sh", "-c", f"rm -f /run/volume-full /run/reboot-required {MARK} {STATE}/update.json; : >/run/snapshots")
+    prepared.systemctl_calls()
+    return prepared
+
+
+def version(node, name="demo"):
+    return node.run("dpkg-query", "-Wf", "${Version}", name).stdout
+
+
+def snapshots(node):
+    return node.path("/run/snapshots").read_text().splitlines()
+
+
+def update(node, *flags):
+    return node.run("richtfest", "update", *flags, check=False)
+
+
+def clock(minutes):
+    return time.strftime("%H:%M", time.gmtime(time.time() + 60 * minutes))
+
+
+def test_only_security_updates_are_installed_after_one_snapshot(node):
+    node.daemon("demo", "1d")
+    wait_for(lambda: "demo" in node.run("sh", "-c", "cat /proc/[0-9]*/comm", check=False).stdout, "the old program")
+    node.run(*publish_command("demo", "2"))
+    node.run(*publish_command("demo", "2.1", security=False))  # a point release must not hide the security update
+    node.run(*publish_command("other", "2", security=False))
+    done = update(node)
+    assert done.returncode == 0 and "A reboot is required for demo" in done.stdout, done.stdout
+    assert (version(node), version(node, "other"), snapshots(node)) == ("2", "1", [f"1 {MARK}"])
+    assert not node.path(MARK).exists() and "reboot" not in node.systemctl_calls()
+    status = node.json("status")["updates"]
+    assert (status["installed"], status["pending"], status["reboot_required"]) == (["demo"], [], ["demo"])
+    assert update(node).returncode == 0 and len(snapshots(node)) == 1
+    node.run("sh", "-c", "for p in /proc/[0-9]*; do [ $(cat $p/comm) != demo ] || kill ${p#/proc/}; done", check=False)
+
+
+def test_nothing_is_installed_without_a_snapshot_or_an_archive(node):
+    before = version(node)
+    node.run(*publish_command("demo", "3"))
+    node.path("/run/volume-full").touch()
+    done = update(node)
+    assert done.returncode == 3 and "the snapshot failed" in done.stdout and version(node) == before
+    node.run("mv", "/srv/security", "/srv/away")
+    done = update(node)
+    node.run("mv", "/srv/away", "/srv/security")
+    assert done.returncode == 3 and "cannot fetch the package lists" in node.json("alerts", "list")["update"]
+
+
+def test_a_failed_update_names_its_snapshot_and_is_completed_later(node):
+    node.run(*publish_command("demo", "4", "test -e /run/repaired"))
+    done = update(node, "--reboot")
+    assert done.returncode == 3 and "root rollback 7" in done.stdout and "reboot" not in node.systemctl_calls()
+    node.path("/run/repaired").touch()
+    done = update(node)
+    assert done.returncode == 0 and len(snapshots(node)) == 1, done.stdout
+    assert node.run("dpkg", "--audit").stdout == "" and "update" not in node.json("alerts", "list")
+
+
+def test_the_timer_follows_the_schedule_and_pauses_after_a_rollback(node):
+    node.run(*publish_command("demo", "5"))
+    for settings in (f'{{at: "{clock(60)}"}}', f'{{at: "{clock(-5)}", automatic: false}}'):
+        node.configure(f"updates: {settings}")
+        assert update(node, "--unattended").stdout == ""
+    node.configure(f'updates: {{at: "{clock(-5)}"}}')
+    node.run("sh", "-c", f"mkdir -p /etc/richtfest; echo 1 >{MARK}")
+    assert update(node, "--unattended").stdout == "" and "update/paused" in node.json("alerts", "list")
+    node.path(MARK).unlink()
+    assert update(node, "--unattended").returncode == 0 and version(node) == "5"
+    assert update(node, "--unattended").stdout == ""
+
+
+def test_reboots_happen_only_in_the_window_and_with_healthy_arrays(node):
+    def reboots(start, end):
+        node.configure(f'updates: {{automatic: false, window: "{clock(start)}-{clock(end)}"}}')
+        assert update(node, "--unattended").returncode == 0
+        return "reboot" in node.systemctl_calls()
+
+    assert not reboots(-5, 60)
+    node.path("/run/reboot-required").touch()
+    assert not reboots(60, 120)
+    node.path("/sys/block/md127/md/degraded").write_text("1\n")
+    assert not reboots(-5, 60) and "degraded" in node.json("status")["updates"]["postponed"]
+    node.path("/sys/block/md127/md/degraded").write_text("0\n")
+    assert reboots(-5, 60)
+    node.path("/run/uptime").write_text("120 0\n")
+    assert not reboots(-5, 60)  # it has booted in this window
+    node.path("/run/uptime").write_text("1000000 0\n")
+
+
+@pytest.fixture
+def pair(program):
+    folder = os.path.join(LOGS, "cluster-update")
+    shutil.rmtree(folder, ignore_errors=True)
+    with Pair() as made:
+        try:
+            made.form(folder, program)
+        except LabMissing as missing:
+            pytest.skip(str(missing))
+        for member in made.nodes:
+            member.run("sh", "-ec", f"{ARRAYS}cp -a {STATE} /run/state; mount --bind /run/state {STATE}; "
+                       f"mount -t tmpfs images {POOL}")
+            prepare(member)
+            member.run(*publish_command("demo", "2"))
+        yield made
+    shutil.rmtree(folder)
+
+
+def test_cluster_members_take_turns_and_stop_at_a_broken_one(pair):
+    pair.n1.path("/run/services-down").touch()
+    done = update(pair.n1)
+    assert done.returncode == 3 and "unhealthy after the update" in done.stdout, done.stdout
+    done = update(pair.n2)
+    assert done.returncode == 2 and "n1 is updating or has not recovered" in done.stdout and version(pair.n2) == "1"
+    assert not pair.n2.path(f"{STATE}/update-turn.json").exists()
+    pair.n1.path("/run/services-down").unlink()
+    pair.n1.path("/run/reboot-required").touch()
+    done = update(pair.n1, "--reboot")
+    assert "reboot" in pair.n1.path("/run/systemctl.log").read_text().splitlines(), done.stdout
+    assert update(pair.n2).returncode == 2
+    pair.n1.path("/run/reboot-required").unlink()
+    assert update(pair.n1, "--unattended").returncode == 0  # the first run after the reboot
+    assert update(pair.n2).returncode == 0 and version(pair.n2) == "2"
+    assert "postponed" not in json.loads(pair.n2.path(f"{STATE}/update.json").read_text())

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* On libvirt's test driver, with a scripted guest agent. tests/lab/test_guest_upgrade.py has a real guest. */
+#include "postinstall/guest_upgrade.h"
+#include "postinstall/libvirt/snapshot.h"
+#include "tests/unit/postinstall/agent.h"
+#include "tests/unit/postinstall/fixture.h"
+
+#define EXITS(status) PID, ENDED(status, "")
+#define READY PONG, EXITS("0") /* the recipe's only probe, and `guest-upgrade check` */
+
+static void assert_upgrade(struct fake_agent fake, enum rf_code code, const char *message, size_t snapshots)
+{
+    static const char xml[] = "<domain type='test'><name>box</name><memory>1024</memory><os><type>hvm</type></os>"
+                              "<metadata><r:guest xmlns:r='urn:richtfest:guest:1' recipe='plain' digest='x'/>"
+                              "</metadata></domain>";
+    struct fixture fixture;
+    fixture_open_with(&fixture, "  - {name: box, recipe: plain}\n", NULL, rf_runner_dry());
+    fixture_write(&fixture, RF_STATE_GUESTS "/box/settled.json", "{}", 0600);
+    virDomainPtr domain = virDomainDefineXML(rf_libvirt_connect(fixture.model->libvirt, NULL), xml);
+    const struct rf_guest_upgrade upgrade = {.guest = &fixture.model->guests[0], .agent = &fake.agent, .reboot = true};
+    rf_error *error = NULL;
+    rf_guest_upgrade(&fixture.env, &upgrade, &error);
+    assert_int_equal(rf_error_code(error), code);
+    if (message)
+        assert_error_has(error, message);
+    assert_null(*fake.answers);
+    rf_autojson json_t *list = rf_snapshot_list(domain, NULL);
+    assert_int_equal(json_array_size(list), snapshots);
+    if (snapshots)
+        rf_snapshot_delete(domain, rf_json_string(json_array_get(list, 0), "name"), NULL);
+    virDomainUndefine(domain);
+    virDomainFree(domain);
+    rf_agent_free(&fake.agent);
+    fixture_close(&fixture);
+}
+
+static void a_good_upgrade_keeps_its_snapshot(void **state)
+{
+    (void)state;
+    assert_upgrade(FAKE(READY, EXITS("0"), EXITS("0"), PONG), RF_OK, NULL, 1);
+}
+
+static void a_failed_installation_or_probe_is_rolled_back(void **state)
+{
+    (void)state;
+    assert_upgrade(FAKE(READY, EXITS("2"), PONG), RF_FAILED, "-upgrade and is healthy", 1);
+    assert_upgrade(FAKE(READY, EXITS("0"), EXITS("0"), "", PONG), RF_FAILED, "is healthy: probe \"guest agent\"", 1);
+    assert_upgrade(FAKE(READY, EXITS("2"), ""), RF_FAILED, "but is unhealthy", 1);
+}
+
+static void an_unhealthy_guest_is_left_alone(void **state)
+{
+    (void)state;
+    assert_upgrade(FAKE(""), RF_BAD_MACHINE, "unhealthy already", 0);
+    assert_upgrade(FAKE(PONG, EXITS("2")), RF_BAD_MACHINE, "box was not upgraded", 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_good_upgrade_keeps_its_snapshot),
+        cmocka_unit_test(a_failed_installation_or_probe_is_rolled_back),
+        cmocka_unit_test(an_unhealthy_guest_is_left_alone),
+    };
+    return cmocka_run_group_tests_name("postinstall/guest_upgrade", tests, NULL, NULL);
+}
