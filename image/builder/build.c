@@ -256,7 +256,8 @@ static int ask_archive(rf_build *build, const struct rf_image_options *wanted, r
                                                .keyring = build->keyring,
                                                .mirror = mirrors.main,
                                                .security = mirrors.security,
-                                               .refresh = build->refresh};
+                                               .refresh = build->refresh,
+                                               .no_refresh = wanted->no_refresh};
     if (rf_archive_open(&options, runner, &build->archive, err) < 0)
         return -1;
     /* Only a mirror that was named explicitly is known to be meant for the finished systems. */

@@ -7,8 +7,9 @@
 #include "base/core/memory.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
-enum { RELEASE_MAX = 8 << 20, STATE_MAX = 64 << 10, SECONDS = 60 };
+enum { RELEASE_MAX = 8 << 20, STATE_MAX = 64 << 10, SECONDS = 60, FRESH_SECONDS = 24 * 3600 };
 
 void rf_archive_clear(struct rf_archive *archive)
 {
@@ -129,6 +130,12 @@ static bool is_complete(const struct rf_archive_options *options, const json_t *
     return !options->security || (sources && strstr(sources, "-security main\n"));
 }
 
+static bool has_expired(const char *path)
+{
+    struct stat status;
+    return stat(path, &status) == 0 && llabs(time(NULL) - status.st_mtime) > FRESH_SECONDS;
+}
+
 int rf_archive_open(const struct rf_archive_options *options, rf_runner *runner, struct rf_archive *ret_archive,
                     rf_error **err)
 {
@@ -139,10 +146,11 @@ int rf_archive_open(const struct rf_archive_options *options, rf_runner *runner,
     rf_key_add(&piece.key, "keyring", options->keyring);
     rf_piece_seal(&piece, options->cache, "archive");
     rf_autofree char *path = rf_piece_path(&piece, "archive.json");
-    rf_autojson json_t *json = options->refresh ? NULL : rf_json_load(path, STATE_MAX, NULL);
+    const bool expired = !options->no_refresh && has_expired(path);
+    rf_autojson json_t *json = options->refresh || expired ? NULL : rf_json_load(path, STATE_MAX, NULL);
     const bool kept = json && is_complete(options, json) && from_json(json, ret_archive) == 0;
     if (!kept && renew(options, runner, &piece, ret_archive, err) < 0)
-        return -1;
+        return expired ? rf_wrap(err, "the cached package index is over a day old (--no-refresh uses it anyway)") : -1;
     ret_archive->piece = piece;
     piece = (struct rf_piece){0};
     return 0;

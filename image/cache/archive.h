@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * The state of the Debian archive that an image is built from. It is asked once and kept in the cache, so that a build next
- * week takes the packages that are there already instead of making everything again; `--refresh` asks anew.
+ * The state of the Debian archive that an image is built from. It is cached for a day, so that repeated builds reuse
+ * their packages and later ones get the security updates.
  */
 #pragma once
 
@@ -24,7 +24,8 @@ struct rf_archive_options {
     const char *cache, *suite, *keyring;
     const char *mirror;   /* "https://…/debian" */
     const char *security; /* or NULL: there is none */
-    bool refresh;
+    bool refresh;         /* ignore the cache */
+    bool no_refresh;      /* use it whatever its age */
 };
 
 /* From the cache, or from the mirror through apt's own transport (so proxies and credentials of the machine count). Fails

@@ -26,6 +26,7 @@ struct rf_image_options {
     const char *artefacts;   /* a folder with artefacts that were placed there by hand: "artefacts" beside the cache */
     const char *artefact_mirror; /* URL/FILE is tried before the publisher's place; NULL: none */
     bool refresh;        /* take the archive's packages of today, even where the cache has older ones that fit */
+    bool no_refresh;     /* take the cache's packages, however old */
     const char *kill_at; /* as in rf_apply_options: for tests */
 
     const char *security_mirror; /* the security archive: beside `mirror`, else the machine's, else Debian's */

@@ -7,6 +7,7 @@
 #include "tests/unit/image/played_build.h"
 
 #include <sys/wait.h>
+#include <utime.h>
 
 /* Keys, and what derives from them, differ with every change of the data; the number of jobs, and whether the page cache can be
  * avoided, from machine to machine. */
@@ -124,6 +125,23 @@ static void archive_is_asked_once(void **state)
     for (const char *at = self.fake.text; (at = strstr(at, "download-file")); at++)
         asked++;
     assert_int_equal(asked, 6);
+}
+
+static void a_cached_archive_expires_after_a_day(void **state)
+{
+    FIXTURE(self);
+    struct rf_image_options options = options_of(&self);
+    for (size_t i = 0; i < 3; i++) {
+        rf_autobuild rf_build *build = NULL;
+        options.no_refresh = i == 1;
+        assert_int_equal(new_build(&self, &options, &build, NULL), 0);
+        size_t asked = 0;
+        for (const char *at = self.fake.text; (at = strstr(at, "download-file")); at++)
+            asked++;
+        assert_int_equal(asked, i < 2 ? 3 : 6);
+        rf_autofree char *path = rf_piece_path(&build->archive.piece, "archive.json");
+        assert_int_equal(utime(path, &(struct utimbuf){.modtime = time(NULL) - 25 * 3600}), 0);
+    }
 }
 
 static void only_suites_that_were_tried(void **state)
@@ -326,6 +344,7 @@ int main(void)
         cmocka_unit_test(a_failure_leaves_nothing_half_made),
         cmocka_unit_test(a_kill_anywhere_is_survived),
         cmocka_unit_test(archive_is_asked_once),
+        cmocka_unit_test(a_cached_archive_expires_after_a_day),
         cmocka_unit_test(only_suites_that_were_tried),
         cmocka_unit_test(archive_without_updates_is_enough),
         cmocka_unit_test(unreachable_archive_is_said),
