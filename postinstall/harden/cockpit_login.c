@@ -12,7 +12,8 @@ enum { FILE_MAX = 1 << 16 };
 #define MARK " # richtfest"
 #define LIMIT "pam_exec.so quiet /usr/bin/richtfest login-limit" MARK "\n"
 
-/* Cockpit shows pam_exec's failure as an internal error and hides its output; these two give a reason instead. */
+/* Cockpit shows pam_exec's failure as an internal error and hides its output; these two give a reason instead.
+ * The file must not end with a newline, which Cockpit would copy unescaped into JSON. */
 #define DENY                                                                                                           \
     "auth       optional     pam_nologin.so file=/usr/lib/richtfest/login-blocked" MARK "\n"                           \
     "auth       requisite    pam_debug.so auth=perm_denied" MARK "\n"

@@ -5,8 +5,8 @@
 #include "base/run/step.h"
 #include "postinstall/model/node.h"
 
-#define RF_EXPORTER_FILE RF_CONFIG_DIR "/exporter.env" /* richtfest-exporter.service starts only if it exists */
-#define RF_METRICS_DIR "/run/richtfest-metrics"        /* of the textfile collector */
+#define RF_EXPORTER_FILE "/etc/default/richtfest-exporter" /* richtfest-exporter.service starts only if it exists */
+#define RF_METRICS_DIR "/run/richtfest-metrics"            /* of the textfile collector */
 
 /* The file's text, or NULL if no exporter runs. The caller frees it. Pure. */
 char *rf_exporter_text(const rf_profile *profile);

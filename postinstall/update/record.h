@@ -20,8 +20,9 @@
  */
 #define RF_UPDATE_RECORD RF_STATE_DIR "/update.json"
 
-/* Holds the running boot environment's number while its snapshot is taken, and so remains in the snapshot. */
-#define RF_UPDATE_MARK RF_CONFIG_DIR "/before-update"
+/* Holds the running boot environment's number while its snapshot is taken, and so remains in the snapshot. Not in
+ * RF_CONFIG_DIR, which is a separate volume on encrypted nodes. */
+#define RF_UPDATE_MARK "/etc/richtfest-before-update"
 
 /* The record, or an empty one. The caller owns it. */
 json_t *rf_update_record(const char *root);

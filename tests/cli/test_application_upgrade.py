@@ -25,7 +25,8 @@ def read_tree(top):
 
 
 def nextcloud_files(version, *shipped):
-    return {"version.php": f"$OC_VersionString = '{version}';", "core/shipped.json": json.dumps({"shippedApps": shipped}),
+    return {"version.php": f"$OC_VersionString = '{version}';",
+            "core/shipped.json": json.dumps({"shippedApps": shipped}),
             **{f"apps/{app}/code": version for app in shipped}}
 
 

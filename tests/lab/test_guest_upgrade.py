@@ -52,7 +52,7 @@ def empty(program):
 
 @pytest.fixture(scope="module")
 def node(empty):
-    folders = [IMAGES] if IMAGES else glob.glob(f"{host.CACHE}/guest-base-*") + glob.glob(f"{host.CACHE}/guest-image-debian-*")
+    folders = [IMAGES] if IMAGES else [f"{host.CACHE}/guest-base-*", f"{host.CACHE}/guest-image-debian-*"]
     images = [path for folder in folders for path in glob.glob(f"{folder}/*.qcow2")]
     if not images:
         pytest.skip(f"{host.CACHE} has no guest image (make iso creates it)")
@@ -69,7 +69,7 @@ def node(empty):
 
 
 def test_bad_input_changes_nothing(node):
-    code, said = finish(node, "guest", "upgrade", "box", "--release", "https://test.example/a.zip", "--sha256", "0" * 64)
+    code, said = finish(node, "guest", "upgrade", "box", "--release", "https://a.example/a.zip", "--sha256", "0" * 64)
     assert code == 2 and "no application" in said
     assert finish(node, "guest", "upgrade", "nobody")[0] == 64
     assert "-upgrade" not in node.virsh("snapshot-list", "--name", "box")

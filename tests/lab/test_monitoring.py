@@ -109,7 +109,8 @@ def monitor(node):
 
 def age(node, seconds):
     path = node.path(f"{STATE}/alerts.json")
-    path.write_text(re.sub(r'("(?:sent|failed_at)": )([1-9]\d*)', lambda m: f"{m[1]}{int(m[2]) - seconds}", path.read_text()))
+    times = re.compile(r'("(?:sent|failed_at)": )([1-9]\d*)')
+    path.write_text(times.sub(lambda m: f"{m[1]}{int(m[2]) - seconds}", path.read_text()))
 
 
 def test_a_problem_is_sent_once_repeated_daily_and_resolved(node):
@@ -168,7 +169,7 @@ def test_the_test_command_names_what_is_wrong(node):
     assert "certificate" in node.run("richtfest", "alerts", "test", check=False).stdout
 
 
-@pytest.mark.parametrize("name, secret", [("slack", f"hooks.example/{TOKEN}"), ("slack", ""), (f"https://{TOKEN}", "x")])
+@pytest.mark.parametrize("name, secret", [("slack", f"a.example/{TOKEN}"), ("slack", ""), (f"https://{TOKEN}", "x")])
 def test_a_bad_login_keeps_the_stored_secret(served, name, secret):
     served.configure(CHANNELS)
     served.run("richtfest", "alerts", "login", "slack", input="http://127.0.0.1:8080/slack")
@@ -195,7 +196,8 @@ def test_metrics_reach_only_the_listed_scraper(served):
     assert "start richtfest-exporter.service" in served.systemctl_calls()
     unit = served.path("/usr/lib/systemd/system/richtfest-exporter.service").read_text()
     before, start = re.findall(r"^ExecStart(?:Pre)?=\+?(.*)", unit, re.M)
-    served.daemon("sh", "-ec", f". /etc/richtfest/exporter.env; {before}; setpriv --reuid prometheus {start}")
+    served.daemon("sh", "-ec",
+                  f". /etc/default/richtfest-exporter; {before}; setpriv --reuid prometheus {start}")
     wait_for(lambda: scrape(served, "192.0.2.7"), "the exporter")
     served.path("/sys/block/md127/md/degraded").write_text("1\n")
     monitor(served)
@@ -205,4 +207,4 @@ def test_metrics_reach_only_the_listed_scraper(served):
     assert scrape(served, "192.0.2.200") is None
     served.apply("", check=False)
     assert "stop richtfest-exporter.service" in served.systemctl_calls() and scrape(served, "192.0.2.7") is None
-    assert not served.path("/etc/richtfest/exporter.env").exists()
+    assert not served.path("/etc/default/richtfest-exporter").exists()

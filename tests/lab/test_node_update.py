@@ -12,13 +12,14 @@ import time
 import pytest
 
 from conftest import LOGS
+from richtfest_lab import host
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.nodes.container_node import ARRAYS, POOL, STATE, SYSTEMCTL, publish_command, running_node
 from richtfest_lab.nodes.container_pair import Pair
 
 pytestmark = pytest.mark.long
-MARK = "/etc/richtfest/before-update"
+MARK = "/etc/richtfest-before-update"
 ROOTS = f"""#!/bin/sh
 case "$1 $2" in
 "root list") echo '{{"running": 1, "default": 1}}' ;;
@@ -36,6 +37,7 @@ def prepare(node):
     for name, text in (("richtfest", ROOTS), ("systemctl", SYSTEMCTL)):
         node.path(f"/usr/local/bin/{name}").write_text(text)
         node.path(f"/usr/local/bin/{name}").chmod(0o755)
+    shutil.copytree(f"{host.TOP}/image/data/root/etc/apt", node.path("/etc/apt"), dirs_exist_ok=True)
     node.run(*publish_command("demo", "1"))
     node.run(*publish_command("other", "1", security=False))
     node.run("sh", "-ec", "dpkg -i /srv/*/*.deb; "
@@ -58,7 +60,7 @@ def prepared(bare):
 @pytest.fixture
 def node(prepared):
     prepared.configure("")
-    prepared.run("sh", "-c", f"rm -f /run/volume-full /run/reboot-required {MARK} {STATE}/update.json; : >/run/snapshots")
+    prepared.run("sh", "-c", f"cd /run; rm -f volume-full reboot-required {MARK} {STATE}/update.json; : >snapshots")
     prepared.systemctl_calls()
     return prepared
 
@@ -123,7 +125,7 @@ def test_the_timer_follows_the_schedule_and_pauses_after_a_rollback(node):
         node.configure(f"updates: {settings}")
         assert update(node, "--unattended").stdout == ""
     node.configure(f'updates: {{at: "{clock(-5)}"}}')
-    node.run("sh", "-c", f"mkdir -p /etc/richtfest; echo 1 >{MARK}")
+    node.run("sh", "-c", f"echo 1 >{MARK}")
     assert update(node, "--unattended").stdout == "" and "update/paused" in node.json("alerts", "list")
     node.path(MARK).unlink()
     assert update(node, "--unattended").returncode == 0 and version(node) == "5"

@@ -83,7 +83,7 @@ def in_network(name: str) -> Iterator[None]:
 def furnish(container: Container) -> None:
     """Adds Richtfest's static files and the mocked systemctl, before the container starts."""
     top = pathlib.Path(host.TOP)
-    for folder in ("etc/apt", "usr/lib/richtfest", "usr/lib/systemd"):
+    for folder in ("usr/lib/richtfest", "usr/lib/systemd"):
         shutil.copytree(top / "image/data/root" / folder, container.stored(folder), symlinks=True, dirs_exist_ok=True)
     shutil.copytree(top / "image/data/guest-root/usr/lib/richtfest", container.stored("/usr/share/richtfest/guest"))
     container.stored("/usr/bin/systemctl").write_text(SYSTEMCTL)
@@ -93,7 +93,7 @@ class ContainerNode(Container):
     """`world` is a network namespace at its uplink, with the addresses CLIENTS."""
 
     def __init__(self, folder: str, program: str) -> None:
-        super().__init__("n1", folder, program)
+        super().__init__("node", folder, program)
         furnish(self)
         self.key, self.world, self.daemons = Key(self.folder), self.network + "w", contextlib.ExitStack()
         self.stored(f"{STATE}/profile.yaml").write_text(self.profile(""))
@@ -131,9 +131,9 @@ class ContainerNode(Container):
     def json(self, *words: str) -> dict:
         return json.loads(self.run("richtfest", *words, "--json", check=False).stdout)
 
-    def daemon(self, *words: str, **variables: str) -> None:
+    def daemon(self, *words: str) -> None:
         """Runs until the container ends; its output goes to /run/daemons.log."""
-        self.daemons.enter_context(self.spawn("sh", "-c", f"exec {shlex.join(words)} >>/run/daemons.log 2>&1", **variables))
+        self.daemons.enter_context(self.spawn("sh", "-c", f"exec {shlex.join(words)} >>/run/daemons.log 2>&1"))
 
     def systemctl_calls(self) -> list[str]:
         """Since the last call."""
