@@ -63,13 +63,27 @@ static json_t *directory_json(const struct rf_node_guest *guest)
     return json;
 }
 
+/* Without the characters beyond U+FFFF, such as emoji, that its comment may have. Jinja's tojson, which every user-data
+ * template applies to the keys, writes them as surrogate pairs, and cloud-init then fails to write any key. */
+static json_t *ssh_key_json(const char *key)
+{
+    rf_autofree char *kept = rf_alloc(strlen(key) + 1);
+    char *out = kept;
+    for (const char *in = key; *in; in += (unsigned char)*in >= 0xF0 ? 4 : 1)
+        if ((unsigned char)*in < 0xF0)
+            *out++ = *in;
+    while (strlen(key) > (size_t)(out - kept) && out > kept && out[-1] == ' ')
+        *--out = '\0';
+    return json_string(kept);
+}
+
 static json_t *admins_json(const rf_profile *profile)
 {
     json_t *admins = json_array();
     for (size_t i = 0; i < profile->node.admins_count; i++) {
         json_t *keys = json_array();
         for (size_t k = 0; k < profile->node.admins[i].ssh_keys_count; k++)
-            json_array_append_new(keys, json_string(profile->node.admins[i].ssh_keys[k]));
+            json_array_append_new(keys, ssh_key_json(profile->node.admins[i].ssh_keys[k]));
         json_array_append_new(admins, json_pack("{s:s,s:o}", "name", profile->node.admins[i].name, "ssh_keys", keys));
     }
     return admins;
