@@ -124,6 +124,8 @@ def is_member(db, account, name):
 def join_groups(db, account, groups):
     """Adds; never removes: what the admins did by hand stays."""
     for name in groups:
+        if name.lower() == "domain users":  # every user's primary group: Samba refuses to list a member of it
+            continue
         group(db, name)
         if not is_member(db, account, name):
             db.add_remove_group_members(name, [account], add_members_operation=True)
