@@ -144,6 +144,7 @@ asan:
 	  HARDEN= LDFLAGS="-fsanitize=address,undefined" unit
 
 ## make docs      the generated reference pages
+docs docs-check: export RICHTFEST_RECIPES := postinstall/recipes
 docs: $(PROGRAM)
 	$(PROGRAM) docs profile >docs/reference/profile.md
 	$(PROGRAM) docs profile-schema >docs/reference/profile.schema.json

@@ -10,7 +10,7 @@
 #
 # Every key is explained in docs/reference/profile.md.
 
-# The profile format version. Must be the first key.
+# The profile format version.
 richtfest: 1
 
 # The node's identity and administrators.

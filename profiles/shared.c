@@ -29,6 +29,13 @@ static rf_node *find(rf_node *root, const struct section *section)
     return child_of(child_of(root, section->parent), section->key);
 }
 
+/* A key without a value counts as left out. */
+static rf_node *find_given(rf_node *root, const struct section *section)
+{
+    rf_node *node = find(root, section);
+    return node && !rf_node_empty(node) ? node : NULL;
+}
+
 static void drop(rf_node *map, const char *key)
 {
     rf_node *child = child_of(map, key);
@@ -50,7 +57,7 @@ static rf_node *add_map(rf_node *map, const char *key)
 /* Gives `to` the section as `from` has it. The nodes are swapped, so each tree still frees what it holds. */
 static void graft(rf_node *to, rf_node *from, const struct section *section)
 {
-    rf_node *source = find(from, section), *parent = child_of(to, section->parent), *target = find(to, section);
+    rf_node *source = find_given(from, section), *parent = child_of(to, section->parent), *target = find(to, section);
     if (!source) {
         drop(parent, section->key);
         return;
@@ -73,7 +80,7 @@ static char *merge(const char *profile, const char *shared, bool replace)
         return NULL;
     rf_autosecret char *before = rf_yaml_emit(to);
     for (size_t i = 0; i < RF_COUNT(sections); i++)
-        if (replace || !find(to, &sections[i]))
+        if (replace || !find_given(to, &sections[i]))
             graft(to, from, &sections[i]);
     rf_autosecret char *after = rf_yaml_emit(to);
     return rf_strdup(strcmp(before, after) == 0 ? profile : after);

@@ -3,67 +3,102 @@
 
 #include "base/core/memory.h"
 
+#include <ctype.h>
 #include <stdbool.h>
 #include <string.h>
 #include <time.h>
 
-static const struct {
-    const char *name;
-    uint64_t bytes;
-} units[] = {
-    {"B", 1},
-    {"kB", 1000},
-    {"KB", 1000},
-    {"MB", 1000000},
-    {"GB", 1000000000},
-    {"TB", UINT64_C(1000000000000)},
-    {"PB", UINT64_C(1000000000000000)},
-    {"KiB", RF_KIB},
-    {"MiB", RF_MIB},
-    {"GiB", RF_GIB},
-    {"TiB", RF_TIB},
-    {"PiB", RF_TIB << 10},
-};
+#define DIGITS "0123456789"
+
+enum { NUMBER_MAX = 19 };
 
 static int bad_size(const char *text, rf_error **err)
 {
-    return rf_fail(err, RF_BAD_PROFILE, "\"%.40s\" is not a size; write for example \"24 GB\" or \"512 MiB\"", text);
+    return rf_fail(err, RF_BAD_PROFILE, "\"%.40s\" " RF_NOT_A_SIZE "; write for example \"24 GB\" or \"512 MiB\"",
+                   text);
 }
 
-/* strtod also takes "inf", "nan", hexadecimal and signs; a size has none of these. */
-static bool plain_number(const char *text, size_t *ret_length)
+/* Of digits with an optional fraction; 0: none. strtod would also take "inf", "nan", hexadecimal and signs. */
+static size_t number_length(const char *text)
 {
-    size_t digits = strspn(text, "0123456789");
-    size_t length = digits;
-    if (digits && text[digits] == '.') {
-        size_t fraction = strspn(text + digits + 1, "0123456789");
-        if (fraction == 0)
-            return false;
-        length += 1 + fraction;
+    const size_t digits = strspn(text, DIGITS);
+    if (!digits || (text[digits] != '.' && text[digits] != ','))
+        return digits;
+    const size_t fraction = strspn(text + digits + 1, DIGITS);
+    return fraction ? digits + 1 + fraction : 0;
+}
+
+/* Word processors and price lists put a non-breaking or thin space before a unit. */
+static const char *skip_blanks(const char *text)
+{
+    static const char *const blanks[] = {" ", "\u00A0", "\u202F", "\u2009"};
+    for (size_t i = 0; i < RF_COUNT(blanks);) {
+        const bool found = strncmp(text, blanks[i], strlen(blanks[i])) == 0;
+        text += found ? strlen(blanks[i]) : 0;
+        i = found ? 0 : i + 1;
     }
-    *ret_length = length;
-    return digits > 0 && length < 20;
+    return text;
+}
+
+/* 0 if it is no unit. */
+static uint64_t unit_bytes(const char *unit)
+{
+    static const char prefixes[] = "kmgtp";
+    if (strcasecmp(unit, "B") == 0)
+        return 1;
+    const char *prefix = *unit ? strchr(prefixes, tolower((unsigned char)*unit)) : NULL, *rest = unit + 1;
+    if (!prefix)
+        return 0;
+    const bool binary = !*rest || strcasecmp(rest, "i") == 0 || strcasecmp(rest, "iB") == 0;
+    uint64_t bytes = binary || strcasecmp(rest, "B") == 0;
+    for (const char *power = prefixes; power <= prefix; power++)
+        bytes *= binary ? 1024 : 1000;
+    return bytes;
+}
+
+char *rf_size_ambiguity(const char *text)
+{
+    const int whole = (int)strspn(text, DIGITS);
+    if (whole < 1 || whole > 3 || *text == '0' || number_length(text) != (size_t)whole + 4)
+        return NULL;
+    const char *fraction = text + whole + 1, *unit = skip_blanks(fraction + 3);
+    int places = 3;
+    while (places && fraction[places - 1] == '0')
+        places--;
+    /* A fourth place tells 1.2340 from 1234. */
+    rf_autofree char *small =
+        rf_format("%.*s%s%.*s%s", whole, text, places ? "." : "", places, fraction, places == 3 ? "0" : "");
+    return rf_format("\"%s\" has two readings; write \"%.*s%.3s %s\" or \"%s %s\"", text, whole, text, fraction, unit,
+                     small, unit);
 }
 
 int rf_parse_size(const char *text, uint64_t *ret_bytes, rf_error **err)
 {
-    size_t length;
-    if (!plain_number(text, &length))
+    const size_t length = number_length(text);
+    if (!length || length > NUMBER_MAX)
         return bad_size(text, err);
-    const char *unit = text + length;
-    unit += strspn(unit, " ");
+    const char *unit = skip_blanks(text + length);
     if (*unit == '\0')
         return rf_fail(err, RF_BAD_PROFILE, "\"%s\" has no unit; write for example \"%s GB\"", text, text);
-    for (size_t i = 0; i < RF_COUNT(units); i++) {
-        if (strcmp(unit, units[i].name) != 0)
-            continue;
-        double bytes = strtod(text, NULL) * (double)units[i].bytes;
-        if (bytes >= 0x1p63)
-            return rf_fail(err, RF_BAD_PROFILE, "\"%s\" is too large for a size", text);
-        *ret_bytes = (uint64_t)(bytes + 0.5);
-        return 0;
-    }
-    return bad_size(text, err);
+    if (strspn(unit + (strchr(".,'", *unit) != NULL), DIGITS) == 3)
+        return rf_fail(err, RF_BAD_PROFILE, "\"%s\" has thousands separators; remove them", text);
+    if (!unit_bytes(unit))
+        return bad_size(text, err);
+    if (isupper((unsigned char)unit[0]) && unit[1] == 'b')
+        return rf_fail(err, RF_BAD_PROFILE, "\"%s\" would be bits; for bytes write \"%.*s %cB\"", text, (int)length,
+                       text, *unit);
+    rf_autofree char *number = rf_format("%.*s", (int)length, text);
+    char *comma = strchr(number, ',');
+    rf_autofree char *ambiguous = comma ? rf_size_ambiguity(text) : NULL;
+    if (ambiguous)
+        return rf_fail(err, RF_BAD_PROFILE, "%s", ambiguous);
+    if (comma)
+        *comma = '.';
+    const double bytes = strtod(number, NULL) * (double)unit_bytes(unit);
+    if (bytes >= 0x1p63)
+        return rf_fail(err, RF_BAD_PROFILE, "\"%s\" is too large for a size", text);
+    *ret_bytes = (uint64_t)(bytes + 0.5);
+    return 0;
 }
 
 static char *scaled(uint64_t bytes, double base, const char *const *names, size_t count)

@@ -12,9 +12,17 @@
 #define RF_GIB (UINT64_C(1) << 30)
 #define RF_TIB (UINT64_C(1) << 40)
 
-/* "4 TB", "512MiB", "2 GB", "4096 B": a number (fractions allowed), an optional blank, a unit. kB, MB, GB, TB, PB are powers
- * of 1000, as disks are sold; KiB … PiB are powers of 1024. A number without a unit is refused: nobody knows what it means. */
+/* "4 TB", "512MiB", "1,5 tb", "24G": a number (fractions allowed), optional blanks, a unit in any case. kB, MB, GB, TB, PB
+ * are powers of 1000, as disks are sold; KiB … PiB and K … P are powers of 1024, as in QEMU and LVM. Refused with
+ * the cause: no unit, bits ("Gb"), thousands separators, and a comma that may be one ("8,000 GB"). */
 int rf_parse_size(const char *text, uint64_t *ret_bytes, rf_error **err);
+
+/* In its message if no cause is known. */
+#define RF_NOT_A_SIZE "is not a size"
+
+/* For a size whose dot or comma may separate thousands ("8.000 GB"): a message with both readings, which the caller
+ * frees. Otherwise NULL. rf_parse_size reads such a dot as a decimal point. */
+char *rf_size_ambiguity(const char *text);
 
 /* "4.00 TB": decimal, three significant digits; for people. The caller frees it. */
 char *rf_size_text(uint64_t bytes);

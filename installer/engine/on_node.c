@@ -6,6 +6,7 @@
 #include "base/core/paths.h"
 #include "base/core/private.h"
 #include "installer/engine/engine.h"
+#include "installer/run/deprecated.h"
 #include "installer/run/inputs.h"
 #include "installer/run/node_lock.h"
 #include "postinstall/model/guest_address.h"
@@ -45,6 +46,9 @@ int rf_on_node_look(struct rf_on_node *ret_node, rf_error **err)
     rf_node_model *model = profile ? rf_on_node_model(profile, &problems) : NULL;
     if (!model)
         return rf_fail_problems(err, RF_BAD_PROFILE, &problems);
+    rf_deprecated_warn(profile, &problems);
+    rf_autofree char *warnings = rf_warnings_text(&problems);
+    fputs(warnings, stderr);
     ret_node->profile = RF_STEAL(profile);
     ret_node->model = model;
     return 0;

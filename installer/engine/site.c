@@ -6,6 +6,7 @@
 #include "installer/deploy/deploy.h"
 #include "installer/deploy/join.h"
 #include "installer/engine/preflight.h"
+#include "installer/run/deprecated.h"
 #include "installer/run/inputs.h"
 #include "postinstall/host/unheeded.h"
 #include "postinstall/model/capacity.h"
@@ -132,6 +133,7 @@ static void preflight(struct rf_site *site, const rf_profile *profile, const rf_
 {
     rf_autoproblems rf_problems warnings = {0};
     rf_preflight(profile, machine, stage_of(site, options), problems, &warnings);
+    rf_deprecated_warn(profile, &warnings);
     if (!warnings.count)
         return;
     site->warnings = rf_warnings_text(&warnings);

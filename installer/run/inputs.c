@@ -6,6 +6,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/run/command.h"
+#include "installer/run/deprecated.h"
 #include "installer/run/live_network.h"
 #include "postinstall/catalog/recipe.h"
 #include "postinstall/facts.h"
@@ -15,10 +16,11 @@
 #include <string.h>
 
 /* What the schema can't know: recipes and who can read what is handed over. */
-static void check_beyond_schema(const rf_profile *profile, rf_problems *problems)
+static void check_beyond_schema(rf_profile *profile, rf_problems *problems)
 {
-    rf_guests_check(profile, rf_recipes_dir(), problems);
+    rf_guests_review(profile, rf_recipes_dir(), problems, &profile->deprecated);
     rf_handover_check(profile, problems);
+    rf_deprecated_refuse(profile, problems);
 }
 
 int rf_read_profile(const char *path, rf_profile **ret_profile, rf_problems *problems, rf_error **err)

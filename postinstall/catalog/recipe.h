@@ -142,7 +142,7 @@ json_t *rf_recipe_names(const char *recipes_dir);
  * added (with the recipe too, then). Reads files, nothing else. NULL where recipe.yaml itself is wrong. */
 rf_recipe *rf_recipe_check_folder(const char *folder, rf_problems *problems);
 
-/* The guest's settings with the recipe's defaults filled in. The caller owns the object. Only for a guest that rf_guests_check
+/* The guest's settings in their canonical spelling, with the recipe's defaults filled in. The caller owns the object. Only for a guest that rf_guests_check
  * has passed. */
 json_t *rf_recipe_settings(const rf_recipe *recipe, const struct rf_guest *guest);
 
@@ -150,3 +150,10 @@ json_t *rf_recipe_settings(const rf_recipe *recipe, const struct rf_guest *guest
  * cores, too little memory or disk, a directory that is none, more guests than the subnet has room for. Every problem is added with the
  * profile's positions. Reads the recipes' files, nothing else. */
 void rf_guests_check(const rf_profile *profile, const char *recipes_dir, rf_problems *problems);
+
+/* The same, which also adds the deprecated values among the settings (rf_profile.deprecated) to `deprecated`. */
+void rf_guests_review(const rf_profile *profile, const char *recipes_dir, rf_problems *problems,
+                      rf_problems *deprecated);
+
+/* rf_profile_json_schema with the names and settings of the recipes in the directory. The caller owns it. */
+json_t *rf_recipes_json_schema(const char *recipes_dir, rf_problems *problems);

@@ -16,7 +16,7 @@ struct check {
     const rf_profile *profile;
     const struct rf_guest *guest;
     size_t index;
-    rf_problems *problems;
+    rf_problems *problems, *deprecated;
 };
 
 static void problem(const struct check *check, const char *key, const char *format, ...) RF_PRINTF(3, 4);
@@ -115,6 +115,14 @@ static void say_value(void *data, const char *where, const char *text)
     problem(value->check, key, "%s", text);
 }
 
+static void say_deprecated(void *data, const char *where, const char *text)
+{
+    const struct value *value = data;
+    const struct check *check = value->check;
+    rf_autofree char *path = rf_format("guests[%zu].settings.%s%s", check->index, value->setting->name, where);
+    rf_profile_problem(check->profile, check->deprecated, path, "%s", text);
+}
+
 static void say_missing(const struct check *check, const struct rf_recipe_setting *setting)
 {
     const char *first = json_string_value(json_array_get(setting->choices, 0));
@@ -123,25 +131,29 @@ static void say_missing(const struct check *check, const struct rf_recipe_settin
     problem(check, path, "this setting is required (%s); for example '%s: %s'", setting->title, setting->name, example);
 }
 
-static void check_settings(const struct check *check, const rf_recipe *recipe)
+static void check_settings(const struct check *check, const rf_recipe *recipe, const json_t *all)
 {
-    rf_autojson json_t *all = rf_recipe_settings(recipe, check->guest);
     check_known(check, recipe);
     for (size_t i = 0; i < recipe->settings_count; i++) {
         const struct rf_recipe_setting *setting = &recipe->settings[i];
-        const json_t *given = json_object_get(check->guest->settings, setting->name);
+        const json_t *read = json_object_get(all, setting->name);
         struct value value = {check, setting};
-        if (given)
-            rf_setting_check(&(struct rf_setting_check){setting, all, say_value, &value}, given);
+        const struct rf_setting_check one = {.setting = setting,
+                                             .settings = all,
+                                             .problem = say_value,
+                                             .data = &value,
+                                             .deprecated = check->deprecated ? say_deprecated : NULL,
+                                             .local = !check->guest->directory};
+        if (read && json_object_get(check->guest->settings, setting->name))
+            rf_setting_check(&one, read);
         else if (setting->required)
             say_missing(check, setting);
     }
 }
 
 /* A default that derives from another setting may not fit its own type (a NetBIOS name from a long label). */
-static void check_derived(const struct check *check, const rf_recipe *recipe)
+static void check_derived(const struct check *check, const rf_recipe *recipe, const json_t *settings)
 {
-    rf_autojson json_t *settings = rf_recipe_settings(recipe, check->guest);
     for (size_t i = 0; i < recipe->settings_count; i++) {
         const struct rf_recipe_setting *setting = &recipe->settings[i];
         const json_t *value = json_object_get(settings, setting->name);
@@ -160,27 +172,48 @@ static void say_machine(void *data, const char *setting, const char *text)
     problem(data, key, "%s", text);
 }
 
-static rf_recipe *check_guest(const struct check *check, const char *recipes_dir)
+/* Guests of one recipe share it; `loaded` owns it, at the index of the first. */
+static const rf_recipe *recipe_of(const struct check *check, const char *recipes_dir, rf_recipe **loaded)
 {
-    if (!known_recipe(check, recipes_dir))
-        return NULL;
-    rf_recipe *recipe = rf_recipe_load(recipes_dir, check->guest->recipe, check->problems);
-    if (!recipe)
-        return NULL;
+    for (size_t i = 0; i < check->index; i++)
+        if (loaded[i] && strcmp(loaded[i]->name, check->guest->recipe) == 0)
+            return loaded[i];
+    if (known_recipe(check, recipes_dir))
+        loaded[check->index] = rf_recipe_load(recipes_dir, check->guest->recipe, check->problems);
+    return loaded[check->index];
+}
+
+/* Returns the guest's settings. */
+static json_t *check_guest(const struct check *check, const rf_recipe *recipe)
+{
+    json_t *settings = rf_recipe_settings(recipe, check->guest);
     check_sizes(check, recipe);
-    check_settings(check, recipe);
-    check_derived(check, recipe);
-    rf_autojson json_t *settings = rf_recipe_settings(recipe, check->guest);
+    check_settings(check, recipe, settings);
+    check_derived(check, recipe, settings);
     rf_recipe_check_machine(recipe, settings, say_machine, (void *)check);
-    return recipe;
+    return settings;
+}
+
+void rf_guests_review(const rf_profile *profile, const char *recipes_dir, rf_problems *problems,
+                      rf_problems *deprecated)
+{
+    const size_t bytes = (profile->guests_count + 1) * sizeof(void *);
+    rf_autofree rf_recipe **loaded = rf_alloc(bytes);
+    rf_autofree const rf_recipe **recipes = rf_alloc(bytes);
+    rf_autofree json_t **settings = rf_alloc(bytes);
+    for (size_t i = 0; i < profile->guests_count; i++) {
+        const struct check check = {profile, &profile->guests[i], i, problems, deprecated};
+        recipes[i] = recipe_of(&check, recipes_dir, loaded);
+        settings[i] = recipes[i] ? check_guest(&check, recipes[i]) : NULL;
+    }
+    rf_recipe_check_together(&(struct rf_guest_set){profile, recipes, settings, problems, deprecated});
+    for (size_t i = 0; i < profile->guests_count; i++) {
+        json_decref(settings[i]);
+        rf_recipe_free(loaded[i]);
+    }
 }
 
 void rf_guests_check(const rf_profile *profile, const char *recipes_dir, rf_problems *problems)
 {
-    rf_autofree rf_recipe **recipes = rf_alloc((profile->guests_count + 1) * sizeof(rf_recipe *));
-    for (size_t i = 0; i < profile->guests_count; i++)
-        recipes[i] = check_guest(&(struct check){profile, &profile->guests[i], i, problems}, recipes_dir);
-    rf_recipe_check_together(profile, (const rf_recipe *const *)recipes, problems);
-    for (size_t i = 0; i < profile->guests_count; i++)
-        rf_recipe_free(recipes[i]);
+    rf_guests_review(profile, recipes_dir, problems, NULL);
 }

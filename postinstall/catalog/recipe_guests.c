@@ -4,6 +4,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/catalog/recipe_read.h"
+#include "profiles/yaml/lookalike.h"
 #include "profiles/yaml/suggest.h"
 
 #include <string.h>
@@ -11,12 +12,6 @@
 #define GROUP "group" /* a member's setting of this name is the directory's group that may use it: description.c */
 
 enum { NETBIOS_MAX = 15 }; /* [MS-ADTS] 3.1.1.1.5; also leaves room for the prefix of a member's service account */
-
-struct together {
-    const rf_profile *profile;
-    const rf_recipe *const *recipes;
-    rf_problems *problems;
-};
 
 static size_t index_of(const rf_profile *profile, const char *name)
 {
@@ -27,7 +22,7 @@ static size_t index_of(const rf_profile *profile, const char *name)
 }
 
 /* The first guest that is a directory, as an example. */
-static const char *some_directory(const struct together *all)
+static const char *some_directory(const struct rf_guest_set *all)
 {
     for (size_t i = 0; i < all->profile->guests_count; i++)
         if (all->recipes[i] && all->recipes[i]->serves_directory)
@@ -35,7 +30,7 @@ static const char *some_directory(const struct together *all)
     return NULL;
 }
 
-static void check_directory(const struct together *all, size_t index)
+static void check_directory(const struct rf_guest_set *all, size_t index)
 {
     const struct rf_guest *guest = &all->profile->guests[index];
     const rf_recipe *recipe = all->recipes[index];
@@ -61,7 +56,7 @@ static void check_directory(const struct together *all, size_t index)
 }
 
 /* The directory that a guest is, or is in; guests_count where there is none (or the profile's other problems hide it). */
-static size_t directory_of(const struct together *all, size_t index)
+static size_t directory_of(const struct rf_guest_set *all, size_t index)
 {
     const struct rf_guest *guest = &all->profile->guests[index];
     size_t none = all->profile->guests_count,
@@ -72,12 +67,11 @@ static size_t directory_of(const struct together *all, size_t index)
 }
 
 /* The short name of the domain, which is a machine's name in the same network; NULL: none. The caller frees it. */
-static char *domain_of(const struct together *all, size_t directory)
+static char *domain_of(const struct rf_guest_set *all, size_t directory)
 {
     const rf_recipe *recipe = all->recipes[directory];
-    rf_autojson json_t *settings = rf_recipe_settings(recipe, &all->profile->guests[directory]);
     for (size_t i = 0; i < recipe->settings_count; i++) {
-        const char *value = rf_json_string(settings, recipe->settings[i].name);
+        const char *value = rf_json_string(all->settings[directory], recipe->settings[i].name);
         if (recipe->settings[i].type == rf_setting_type("netbios") && value)
             return rf_strdup(value);
     }
@@ -86,7 +80,7 @@ static char *domain_of(const struct together *all, size_t directory)
 
 /* What a domain controller and its members may be called: their accounts in the directory are made of the name, and a longer one would be
  * cut off. (The profile's own rules have said so of members.) */
-static void check_machine_name(const struct together *all, size_t index)
+static void check_machine_name(const struct rf_guest_set *all, size_t index)
 {
     const char *name = all->profile->guests[index].name;
     size_t directory = directory_of(all, index);
@@ -124,26 +118,38 @@ static const char **groups_of(const rf_recipe *recipe, const json_t *settings, s
     return NULL;
 }
 
-static void say_no_group(const struct together *all, size_t index, size_t directory, const char *group,
+static void say_no_group(const struct rf_guest_set *all, size_t index, size_t directory, const char *group,
                          const char *near)
 {
     rf_autofree char *path = rf_format("guests[%zu].settings." GROUP, index);
+    rf_autofree char *note = rf_lookalike_note(group);
     rf_autofree char *advice = near ? rf_format("did you mean \"%s\"?", near)
                                     : rf_format("also add it to guests[%zu].settings.groups", directory);
-    rf_profile_problem(all->profile, all->problems, path, "%s has no group \"%s\", so nobody could log in; %s",
-                       all->profile->guests[directory].name, group, advice);
+    rf_profile_problem(all->profile, all->problems, path, "%s has no group \"%s\", so nobody could log in; %s%s",
+                       all->profile->guests[directory].name, group, advice, note);
+}
+
+/* Enrolment creates the account svc-NAME, and fails if a group has that name. */
+static void check_service_account(const struct rf_guest_set *all, size_t index, const char **groups, size_t count)
+{
+    const char *name = all->profile->guests[index].name;
+    rf_autofree char *path = rf_format("guests[%zu].name", index);
+    for (size_t i = 0; name && all->deprecated && i < count; i++)
+        if (groups[i] && strncasecmp(groups[i], "svc-", 4) == 0 && strcasecmp(groups[i] + 4, name) == 0)
+            rf_profile_problem(all->profile, all->deprecated, path,
+                               "this guest's service account would have the name of the group %s; rename the group",
+                               groups[i]);
 }
 
 /* The directory makes a group that a member asks for, and puts the probe's account into it: a mistyped one is found by people only. */
-static void check_group(const struct together *all, size_t index)
+static void check_group(const struct rf_guest_set *all, size_t index)
 {
     size_t directory = directory_of(all, index), count = 0;
     if (directory == index || directory == all->profile->guests_count)
         return;
-    rf_autojson json_t *settings = rf_recipe_settings(all->recipes[index], &all->profile->guests[index]);
-    rf_autojson json_t *theirs = rf_recipe_settings(all->recipes[directory], &all->profile->guests[directory]);
-    const char *group = rf_json_string(settings, GROUP);
-    rf_autofree const char **names = groups_of(all->recipes[directory], theirs, &count);
+    const char *group = rf_json_string(all->settings[index], GROUP);
+    rf_autofree const char **names = groups_of(all->recipes[directory], all->settings[directory], &count);
+    check_service_account(all, index, names, count);
     if (!group || !*group || !names)
         return;
     for (size_t i = 0; i < count; i++)
@@ -152,10 +158,11 @@ static void check_group(const struct together *all, size_t index)
     say_no_group(all, index, directory, group, rf_suggest(group, names, count));
 }
 
-/* The value of a guest's setting that must be its own; NULL where it has none. Borrowed from the profile. */
-static const char *value_of(const struct together *all, size_t index, const char *setting)
+/* The value of a guest's setting that must be its own; NULL where it has none. Borrowed. */
+static const char *value_of(const struct rf_guest_set *all, size_t index, const char *setting)
 {
-    const char *value = setting ? rf_json_string(all->profile->guests[index].settings, setting) : NULL;
+    const bool given = setting && json_object_get(all->profile->guests[index].settings, setting);
+    const char *value = given ? rf_json_string(all->settings[index], setting) : NULL;
     return value && *value ? value : NULL;
 }
 
@@ -170,7 +177,7 @@ static const char *zone(const rf_recipe *recipe)
 }
 
 /* No other guest before this one has the same. */
-static void check_own(const struct together *all, size_t index, const char *(*setting)(const rf_recipe *),
+static void check_own(const struct rf_guest_set *all, size_t index, const char *(*setting)(const rf_recipe *),
                       const char *what)
 {
     const char *value = value_of(all, index, setting(all->recipes[index]));
@@ -195,12 +202,13 @@ static bool is_admin(const rf_profile *profile, const char *name)
 
 /* Admins have an account of their own in every guest, which may do everything there without a password: a user of the same name, of the machine or of
  * the directory that it asks, would be that one. */
-static void check_users(const struct together *all, size_t index)
+static void check_users(const struct rf_guest_set *all, size_t index)
 {
     const rf_recipe *recipe = all->recipes[index];
     for (size_t i = 0; i < recipe->settings_count; i++) {
         const struct rf_recipe_setting *setting = &recipe->settings[i];
-        const json_t *users = json_object_get(all->profile->guests[index].settings, setting->name);
+        const bool given = json_object_get(all->profile->guests[index].settings, setting->name);
+        const json_t *users = given ? json_object_get(all->settings[index], setting->name) : NULL;
         for (size_t k = 0; setting->type == &rf_setting_accounts && k < json_array_size(users); k++) {
             const char *name = rf_json_string(json_array_get(users, k), "name");
             rf_autofree char *path = rf_format("guests[%zu].settings.%s[%zu].name", index, setting->name, k);
@@ -214,7 +222,7 @@ static void check_users(const struct together *all, size_t index)
 }
 
 /* Do the VPN's peers ask this guest for names? (postinstall/network/vpn.c tells them to.) */
-static bool answers_peers(const struct together *all, size_t index)
+static bool answers_peers(const struct rf_guest_set *all, size_t index)
 {
     const rf_recipe *recipe = all->recipes[index];
     return recipe && recipe->zone && rf_recipe_opens_to_vpn(recipe, 53);
@@ -230,7 +238,7 @@ static bool is_within(const char *name, const char *zone_name)
 
 /* A directory knows of its own zone what its members are, and says of everything else in it that there is no such name: peers, who ask it, would
  * never come to the proxy. */
-static void check_peers_names(const struct together *all, size_t index)
+static void check_peers_names(const struct rf_guest_set *all, size_t index)
 {
     const char *host = value_of(all, index, published(all->recipes[index]));
     for (size_t i = 0; host && all->profile->access.vpn.peers_count && i < all->profile->guests_count; i++) {
@@ -248,7 +256,7 @@ static void check_peers_names(const struct together *all, size_t index)
 }
 
 /* Only what somebody wrote: a recipe's default is no claim about the machine. */
-static void check_cores(const struct together *all, size_t index)
+static void check_cores(const struct rf_guest_set *all, size_t index)
 {
     unsigned cores = all->profile->guests[index].cores;
     rf_autofree char *path = rf_format("guests[%zu].cores", index);
@@ -258,7 +266,7 @@ static void check_cores(const struct together *all, size_t index)
                            all->profile->requires.cores);
 }
 
-static void check_place(const struct together *all, const struct rf_subnet *subnet, size_t index)
+static void check_place(const struct rf_guest_set *all, const struct rf_subnet *subnet, size_t index)
 {
     const rf_profile *profile = all->profile;
     const char *address = profile->guests[index].address;
@@ -279,7 +287,7 @@ static void check_place(const struct together *all, const struct rf_subnet *subn
                            address, first, last);
 }
 
-static void check_addresses(const struct together *all)
+static void check_addresses(const struct rf_guest_set *all)
 {
     struct rf_subnet subnet;
     rf_autoerror rf_error *why = NULL;
@@ -294,22 +302,20 @@ static void check_addresses(const struct together *all)
         check_place(all, &subnet, i);
 }
 
-void rf_recipe_check_together(const rf_profile *profile, const rf_recipe *const *recipes, rf_problems *problems)
+void rf_recipe_check_together(const struct rf_guest_set *all)
 {
-    const struct together all = {profile, recipes, problems};
-    if (profile->guests_count == 0)
-        return;
-    check_addresses(&all);
-    for (size_t i = 0; i < profile->guests_count; i++) {
-        if (!recipes[i])
+    if (all->profile->guests_count || all->profile->network.guests.subnet)
+        check_addresses(all);
+    for (size_t i = 0; i < all->profile->guests_count; i++) {
+        if (!all->recipes[i])
             continue;
-        check_cores(&all, i);
-        check_directory(&all, i);
-        check_machine_name(&all, i);
-        check_group(&all, i);
-        check_users(&all, i);
-        check_peers_names(&all, i);
-        check_own(&all, i, published, "a public hostname");
-        check_own(&all, i, zone, "a zone");
+        check_cores(all, i);
+        check_directory(all, i);
+        check_machine_name(all, i);
+        check_group(all, i);
+        check_users(all, i);
+        check_peers_names(all, i);
+        check_own(all, i, published, "a public hostname");
+        check_own(all, i, zone, "a zone");
     }
 }

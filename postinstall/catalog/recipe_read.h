@@ -27,6 +27,14 @@ void rf_recipe_free_fetch(rf_recipe *recipe);
 void rf_recipe_check_machine(const rf_recipe *recipe, const json_t *settings,
                              void (*problem)(void *data, const char *setting, const char *text), void *data);
 
-/* What the profile's guests are to each other: directories, published names, zones, addresses, cores. `recipes` has one for each
- * guest, NULL where it is not known. Pure. */
-void rf_recipe_check_together(const rf_profile *profile, const rf_recipe *const *recipes, rf_problems *problems);
+/* A profile's guests with what their recipes make of them. */
+struct rf_guest_set {
+    const rf_profile *profile;
+    const rf_recipe *const *recipes; /* one for each guest; NULL where it is not known */
+    json_t *const *settings;         /* likewise, as rf_recipe_settings returns them */
+    rf_problems *problems;
+    rf_problems *deprecated; /* or NULL */
+};
+
+/* What the guests are to each other: directories, published names, zones, addresses, cores. Pure. */
+void rf_recipe_check_together(const struct rf_guest_set *all);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* Of recipe.yaml: settings and secrets. */
+#include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/catalog/recipe_read.h"
 
@@ -60,6 +61,25 @@ static void read_parameters(struct rf_recipe_setting *setting, const struct rf_r
         rf_reader_problem(at, "more_groups", "only settings of type accounts or names have 'more_groups'");
 }
 
+/* `reserved: [{names: […], reason: …}]` */
+static void read_reserved(struct rf_recipe_setting *setting, const struct rf_reader *at)
+{
+    struct rf_reader list = rf_reader_list(at, "reserved"), entry;
+    if (list.node && setting->type != &rf_setting_accounts && setting->type != &rf_setting_names)
+        rf_reader_problem(at, "reserved", "only settings of type accounts or names have 'reserved'");
+    setting->reserved = json_object();
+    for (size_t i = 0; rf_reader_entry(&list, i, &entry); i++) {
+        if (entry.node->kind == RF_NODE_MAP)
+            RF_READER_KNOWN(&entry, "names", "reason");
+        const char *reason = rf_reader_string(&entry, "reason", true);
+        rf_autojson json_t *names = rf_reader_strings(&entry, "names");
+        for (size_t k = 0; reason && k < json_array_size(names); k++) {
+            rf_autofree char *name = rf_spell_lower(json_string_value(json_array_get(names, k)));
+            json_object_set_new(setting->reserved, name, json_string(reason));
+        }
+    }
+}
+
 /* Where a problem of a default is told. */
 static void say_default(void *data, const char *where, const char *text)
 {
@@ -80,7 +100,7 @@ static void read_default(struct rf_recipe_setting *setting, const struct rf_read
 static void read_setting(rf_recipe *recipe, const char *name, const struct rf_reader *at)
 {
     RF_READER_KNOWN(at, "type", "title", "required", "default", "first_label_of", "choices", "places", "min", "max",
-                    "groups", "more_groups", "without_directory");
+                    "groups", "more_groups", "reserved", "without_directory");
     struct rf_recipe_setting *setting = rf_array_add(&recipe->settings, &recipe->settings_count, sizeof(*setting));
     const char *type = rf_reader_string(at, "type", true);
     setting->name = rf_strdup(name);
@@ -94,21 +114,23 @@ static void read_setting(rf_recipe *recipe, const char *name, const struct rf_re
         rf_reader_problem(at, "type", "unknown type '%s'; valid types: %s", type, names);
     }
     read_parameters(setting, at);
+    read_reserved(setting, at);
     read_default(setting, at);
 }
 
 /* References are checked when all are read: they may point forward. */
-static void check_references(const rf_recipe *recipe, const struct rf_reader *settings)
+static void check_references(rf_recipe *recipe, const struct rf_reader *settings)
 {
     struct rf_reader at;
     for (size_t i = 0; i < recipe->settings_count && rf_reader_entry(settings, i, &at); i++) {
-        const struct rf_recipe_setting *setting = &recipe->settings[i];
+        struct rf_recipe_setting *setting = &recipe->settings[i];
         const struct rf_recipe_setting *groups =
             setting->groups ? rf_recipe_setting_named(recipe, setting->groups) : NULL;
         if (setting->first_label_of && !rf_recipe_setting_named(recipe, setting->first_label_of))
             rf_reader_problem(&at, "first_label_of", "there is no setting '%s'", setting->first_label_of);
         if (setting->groups && (!groups || groups->type != &rf_setting_names))
             rf_reader_problem(&at, "groups", "there is no setting '%s' of type names", setting->groups);
+        setting->groups_setting = groups;
     }
 }
 
@@ -173,6 +195,7 @@ void rf_recipe_free_settings(rf_recipe *recipe)
         json_decref(setting->choices);
         json_decref(setting->places);
         json_decref(setting->more_groups);
+        json_decref(setting->reserved);
     }
     free(recipe->settings);
     for (size_t i = 0; i < recipe->secrets_count; i++) {
@@ -195,7 +218,15 @@ static json_t *derived(const struct rf_recipe_setting *setting, const json_t *se
 
 json_t *rf_recipe_settings(const rf_recipe *recipe, const struct rf_guest *guest)
 {
-    json_t *settings = guest->settings ? json_deep_copy(guest->settings) : json_object();
+    json_t *settings = json_object(), *given;
+    const char *key;
+    json_object_foreach(guest->settings, key, given)
+    {
+        const struct rf_recipe_setting *setting = rf_recipe_setting_named(recipe, key);
+        json_t *value = setting ? rf_setting_read(setting, given) : json_deep_copy(given);
+        if (value)
+            json_object_set_new(settings, key, value);
+    }
     for (size_t i = 0; i < recipe->settings_count; i++) {
         const struct rf_recipe_setting *setting = &recipe->settings[i];
         if (json_object_get(settings, setting->name))

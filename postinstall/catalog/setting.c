@@ -5,6 +5,7 @@
 #include "base/core/guard.h"
 #include "base/core/memory.h"
 #include "profiles/schema/patterns.h"
+#include "profiles/yaml/lookalike.h"
 #include "profiles/yaml/suggest.h"
 #include "profiles/yaml/text.h"
 
@@ -99,7 +100,9 @@ static const char *wrong_email(const json_t *value)
     if (!at || at == text || at - text > LOCAL_MAX || !rf_setting_is_name(at + 1))
         return wrong;
     for (const char *c = text; c < at; c++)
-        if (!isalnum((unsigned char)*c) && !strchr("!#$%&'*+/=?^_`{|}~.-", *c))
+        if (!isascii(*c))
+            return "is not an e-mail address: the letters before the @ must be a to z";
+        else if (!isalnum((unsigned char)*c) && !strchr("!#$%&'*+/=?^_`{|}~.-", *c))
             return wrong;
     return text[0] == '.' || at[-1] == '.' || strstr(text, "..") ? wrong : NULL;
 }
@@ -115,7 +118,7 @@ static const char *wrong_sha256(const json_t *value)
 {
     const char *text = json_string_value(value);
     bool fine = text && strlen(text) == SHA256_DIGITS && strspn(text, "0123456789abcdef") == SHA256_DIGITS;
-    return fine ? NULL : "is not a SHA-256 of 64 lower-case hexadecimal digits";
+    return fine ? NULL : "is not a SHA-256 of 64 hexadecimal digits";
 }
 
 static void check_integer(const struct rf_setting_check *check, const json_t *value)
@@ -153,8 +156,6 @@ static void check_choice(const struct rf_setting_check *check, const json_t *val
     rf_setting_say(check, "", value, wrong, NULL);
 }
 
-static const struct rf_setting_type choice = {"choice", NULL, NULL, check_choice};
-
 /* What looks like a place: "{number}", "__PHONETO__". Its length; 0: none begins here. */
 static size_t place_at(const char *text)
 {
@@ -177,6 +178,14 @@ static bool known_place(const json_t *places, const char *text, size_t length)
     return false;
 }
 
+/* Only a password that each user stores in the application is no secret in the profile. */
+static bool has_credentials(const json_t *places, const char *url)
+{
+    const char *host = strstr(url, "://") + 3, *at = memchr(host, '@', strcspn(host, "/?#"));
+    const char *colon = at ? memchr(host, ':', (size_t)(at - host)) : NULL;
+    return at && !(colon && known_place(places, colon + 1, (size_t)(at - colon - 1)));
+}
+
 /* A telephone system's address. A place that is written wrongly would be sent as it stands, and the first who finds out is the one who
  * clicks on a number. */
 static void check_dial(const struct rf_setting_check *check, const json_t *value)
@@ -189,6 +198,11 @@ static void check_dial(const struct rf_setting_check *check, const json_t *value
         rf_setting_say(check, "", value, wrong, example);
         return;
     }
+    if (has_credentials(places, text))
+        rf_setting_deprecate(
+            check, "", value,
+            "contains a user name or password, but guest settings are not secret and the guest's users "
+            "can read them; remove the credentials, and let the PBX admit this node by its address");
     if (number && !strstr(text, number)) {
         rf_autofree char *none = rf_format("lacks the placeholder %s for the number", number);
         rf_setting_say(check, "", value, none, example);
@@ -202,29 +216,175 @@ static void check_dial(const struct rf_setting_check *check, const json_t *value
     }
 }
 
-static const struct rf_setting_type dial = {"dial", NULL, NULL, check_dial};
-static const struct rf_setting_type types[] = {
-    {"boolean", "true", wrong_boolean, NULL},
-    {"email", "info@firma.example", wrong_email, NULL},
-    {"host", "cloud.firma.example", wrong_host, NULL},
-    {"integer", "42", NULL, check_integer},
-    {"netbios", "FIRMA", wrong_netbios, NULL},
-    {"realm", "AD.FIRMA.EXAMPLE", wrong_realm, NULL},
-    {"sha256", "0d7c…, as sha256sum prints it", wrong_sha256, NULL},
-    {"text", "some words", wrong_text, NULL},
-    {"url", "https://firma.example/x", wrong_url, NULL},
+static char *deprecated_text(const char *text)
+{
+    return rf_lookalike_pasted(text, false);
+}
+
+static char *deprecated_host(const char *text)
+{
+    const char *dot = strrchr(text, '.'), *last = dot ? dot + 1 : text;
+    if (!*last || last[strspn(last, "0123456789")])
+        return NULL;
+    return rf_strdup("is an IP address; write a DNS name that resolves to the node, such as 'cloud.firma.example'");
+}
+
+/* ISO 3166-1, and XK for Kosovo. */
+static const char countries[] =
+    "AD AE AF AG AI AL AM AO AQ AR AS AT AU AW AX AZ BA BB BD BE BF BG BH BI BJ BL BM BN BO BQ BR BS BT BV BW BY "
+    "BZ CA CC CD CF CG CH CI CK CL CM CN CO CR CU CV CW CX CY CZ DE DJ DK DM DO DZ EC EE EG EH ER ES ET FI FJ FK "
+    "FM FO FR GA GB GD GE GF GG GH GI GL GM GN GP GQ GR GS GT GU GW GY HK HM HN HR HT HU ID IE IL IM IN IO IQ IR "
+    "IS IT JE JM JO JP KE KG KH KI KM KN KP KR KW KY KZ LA LB LC LI LK LR LS LT LU LV LY MA MC MD ME MF MG MH MK "
+    "ML MM MN MO MP MQ MR MS MT MU MV MW MX MY MZ NA NC NE NF NG NI NL NO NP NR NU NZ OM PA PE PF PG PH PK PL PM "
+    "PN PR PS PT PW PY QA RE RO RS RU RW SA SB SC SD SE SG SH SI SJ SK SL SM SN SO SR SS ST SV SX SY SZ TC TD TF "
+    "TG TH TJ TK TL TM TN TO TR TT TV TW TZ UA UG UM US UY UZ VA VC VE VG VI VN VU WF WS XK YE YT ZA ZM ZW ";
+
+static char *deprecated_country(const char *text)
+{
+    for (const char *code = countries; strlen(text) == 2 && *code; code += 3)
+        if (strncmp(code, text, 2) == 0)
+            return NULL;
+    return rf_strdup("is not a two-letter country code (ISO 3166); for example 'DE' or 'GB'");
+}
+
+static json_t *boolean_schema(const struct rf_recipe_setting *setting)
+{
+    (void)setting;
+    return rf_schema_boolean();
+}
+
+static json_t *integer_schema(const struct rf_recipe_setting *setting)
+{
+    return rf_schema_integer(setting->min, setting->max);
+}
+
+static json_t *choice_schema(const struct rf_recipe_setting *setting)
+{
+    return rf_schema_choices(setting->choices);
+}
+
+static json_t *url_schema(const struct rf_recipe_setting *setting)
+{
+    (void)setting;
+    return rf_schema_pattern(&rf_pattern_url);
+}
+
+#define LABEL "[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?"
+
+const struct rf_setting_type rf_setting_text = {
+    .name = "text",
+    .example = "some words",
+    .wrong = wrong_text,
+    .deprecated = deprecated_text,
 };
-static const struct rf_setting_type *const more[] = {&choice, &dial, &rf_setting_names, &rf_setting_paths,
-                                                     &rf_setting_accounts};
+
+const struct rf_setting_type rf_setting_email = {
+    .name = "email",
+    .example = "info@firma.example",
+    .wrong = wrong_email,
+    .respell = rf_spell_email,
+    .spellings = "^[!-?A-~]{1,64}@" RF_SPELT_DOMAIN "$",
+};
+
+static const struct rf_setting_type boolean = {
+    .name = "boolean",
+    .example = "true",
+    .wrong = wrong_boolean,
+    .read = rf_setting_read_boolean,
+    .schema = boolean_schema,
+};
+
+static const struct rf_setting_type choice = {
+    .name = "choice",
+    .check = check_choice,
+    .read = rf_setting_read_choice,
+    .schema = choice_schema,
+};
+
+/* Such settings were texts before this type existed, so other texts are only deprecated. */
+static const struct rf_setting_type country = {
+    .name = "country",
+    .example = "DE",
+    .wrong = wrong_text,
+    .respell = rf_spell_upper,
+    .deprecated = deprecated_country,
+    .spellings = "^[A-Za-z]{2}$",
+};
+
+static const struct rf_setting_type dial = {
+    .name = "dial",
+    .wrong = wrong_url,
+    .check = check_dial,
+    .schema = url_schema,
+};
+
+static const struct rf_setting_type host = {
+    .name = "host",
+    .example = "cloud.firma.example",
+    .wrong = wrong_host,
+    .respell = rf_spell_host,
+    .deprecated = deprecated_host,
+    .spellings = "^(?![0-9.]+$)" RF_SPELT_DOMAIN "$",
+};
+
+static const struct rf_setting_type integer = {
+    .name = "integer",
+    .example = "42",
+    .check = check_integer,
+    .read = rf_setting_read_integer,
+    .schema = integer_schema,
+};
+
+static const struct rf_setting_type netbios = {
+    .name = "netbios",
+    .example = "FIRMA",
+    .wrong = wrong_netbios,
+};
+
+static const struct rf_setting_type realm = {
+    .name = "realm",
+    .example = "AD.FIRMA.EXAMPLE",
+    .wrong = wrong_realm,
+    .respell = rf_spell_upper,
+    .spellings = "^" LABEL "([.]" LABEL ")+$",
+};
+
+static const struct rf_setting_type sha256 = {
+    .name = "sha256",
+    .example = "0d7c…, as sha256sum prints it",
+    .wrong = wrong_sha256,
+    .respell = rf_spell_lower,
+    .spellings = "^[0-9A-Fa-f]{64}$",
+};
+
+static const struct rf_setting_type url = {
+    .name = "url",
+    .example = "https://firma.example/x",
+    .wrong = wrong_url,
+    .schema = url_schema,
+};
+
+static const struct rf_setting_type *const types[] = {&boolean,
+                                                      &country,
+                                                      &rf_setting_email,
+                                                      &host,
+                                                      &integer,
+                                                      &netbios,
+                                                      &realm,
+                                                      &sha256,
+                                                      &rf_setting_text,
+                                                      &url,
+                                                      &choice,
+                                                      &dial,
+                                                      &rf_setting_names,
+                                                      &rf_setting_paths,
+                                                      &rf_setting_accounts};
 
 const struct rf_setting_type *rf_setting_type(const char *name)
 {
     for (size_t i = 0; i < RF_COUNT(types); i++)
-        if (strcmp(types[i].name, name) == 0)
-            return &types[i];
-    for (size_t i = 0; i < RF_COUNT(more); i++)
-        if (strcmp(more[i]->name, name) == 0)
-            return more[i];
+        if (strcmp(types[i]->name, name) == 0)
+            return types[i];
     return NULL;
 }
 
@@ -232,32 +392,58 @@ char *rf_setting_type_names(void)
 {
     char *text = NULL;
     for (size_t i = 0; i < RF_COUNT(types); i++)
-        rf_append(&text, "%s%s", text ? ", " : "", types[i].name);
-    for (size_t i = 0; i < RF_COUNT(more); i++)
-        rf_append(&text, ", %s", more[i]->name);
+        rf_append(&text, "%s%s", text ? ", " : "", types[i]->name);
     return text;
+}
+
+static char *about(const json_t *value, const char *wrong)
+{
+    rf_autofree char *all = value ? json_dumps(value, JSON_ENCODE_ANY) : NULL;
+    rf_autofree char *shown = all ? rf_shown(all) : NULL;
+    return rf_format("%s %s", shown ? shown : "this", wrong);
 }
 
 void rf_setting_say(const struct rf_setting_check *check, const char *where, const json_t *value, const char *wrong,
                     const char *example)
 {
-    rf_autofree char *all = value ? json_dumps(value, JSON_ENCODE_ANY) : NULL;
-    rf_autofree char *shown = all ? rf_shown(all) : NULL;
-    rf_autofree char *text = rf_format("%s %s%s%s%s", shown ? shown : "this", wrong, example ? "; for example '" : "",
-                                       example ? example : "", example ? "'" : "");
+    rf_autofree char *text = json_is_null(value) ? rf_strdup("has no value") : about(value, wrong);
+    rf_autofree char *note = rf_lookalike_note(json_is_string(value) ? json_string_value(value) : "");
+    if (json_is_object(value) && example && *example != '[')
+        rf_append(&text, "; %s", RF_QUOTE_IT);
+    else if (example)
+        rf_append(&text, "; for example '%s'", example);
+    rf_append(&text, "%s", note);
     check->problem(check->data, where, text);
+}
+
+void rf_setting_deprecate(const struct rf_setting_check *check, const char *where, const json_t *value, const char *why)
+{
+    rf_autofree char *text = check->deprecated ? about(value, why) : NULL;
+    if (text)
+        check->deprecated(check->data, where, text);
+}
+
+bool rf_setting_check_as(const struct rf_setting_check *check, const char *where, const json_t *value,
+                         const struct rf_setting_type *type)
+{
+    const char *wrong = type->wrong(value);
+    rf_autofree char *why = !wrong && type->deprecated ? type->deprecated(json_string_value(value)) : NULL;
+    if (wrong)
+        rf_setting_say(check, where, value, wrong, type->example);
+    if (why)
+        rf_setting_deprecate(check, where, value, why);
+    return !wrong;
 }
 
 void rf_setting_check(const struct rf_setting_check *check, const json_t *value)
 {
     const struct rf_setting_type *type = check->setting->type;
-    if (type->check) {
+    if (json_is_null(value))
+        check->problem(check->data, "", "has no value; set one or remove the key");
+    else if (type->check)
         type->check(check, value);
-        return;
-    }
-    const char *wrong = type->wrong(value);
-    if (wrong)
-        rf_setting_say(check, "", value, wrong, type->example);
+    else
+        rf_setting_check_as(check, "", value, type);
 }
 
 static void keep_first(void *data, const char *where, const char *text)

@@ -5,6 +5,8 @@
  */
 #pragma once
 
+#include "profiles/schema/spelling.h"
+
 #include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -24,6 +26,8 @@ struct rf_recipe_setting {
     /* Groups that are there anyway, array of strings, or NULL. Of `accounts`: that they may be in beyond that list; of `names`: that
      * members may name beyond what it lists. */
     json_t *more_groups;
+    const struct rf_recipe_setting *groups_setting; /* the one that `groups` names, or NULL */
+    json_t *reserved; /* of `names` and `accounts`: the reason for each reserved name, by that name in lower case */
 };
 
 struct rf_setting_check {
@@ -32,6 +36,9 @@ struct rf_setting_check {
     /* Called for each problem: `where` is the part of the value ("" or "[1].mail"), `text` a whole message. */
     void (*problem)(void *data, const char *where, const char *text);
     void *data;
+    /* The same for a deprecated value (rf_profile.deprecated); may be NULL. */
+    void (*deprecated)(void *data, const char *where, const char *text);
+    bool local; /* the guest has no directory, so accounts are created by useradd */
 };
 
 struct rf_setting_type {
@@ -41,6 +48,15 @@ struct rf_setting_type {
     const char *(*wrong)(const json_t *value);
     /* For types whose check needs more than the value, or says more than one problem. */
     void (*check)(const struct rf_setting_check *check, const json_t *value);
+
+    /* Of a type whose value is a text; each is optional. */
+    rf_respell *respell;                   /* the canonical form of a text that is wrong or deprecated as written */
+    char *(*deprecated)(const char *text); /* like `wrong`, for a value that passes it; the caller frees it */
+    const char *spellings;                 /* what the JSON Schema accepts (ECMA-262) */
+
+    /* Of the other types: rf_setting_read and rf_setting_schema. */
+    json_t *(*read)(const struct rf_recipe_setting *setting, const json_t *value);
+    json_t *(*schema)(const struct rf_recipe_setting *setting);
 };
 
 /* NULL for an unknown name. */
@@ -49,7 +65,14 @@ const struct rf_setting_type *rf_setting_type(const char *name);
 /* "boolean, choice, …": for messages. The caller frees it. */
 char *rf_setting_type_names(void);
 
-/* Tells every problem of a value. Pure. */
+/* A value of the profile in its canonical spelling, for the checks and the guest. A value that is valid as written
+ * stays as it is. NULL for a list without a value, which counts as left out. The caller owns it. Pure. */
+json_t *rf_setting_read(const struct rf_recipe_setting *setting, const json_t *value);
+
+/* The JSON Schema of all spellings of a value. The caller owns it. */
+json_t *rf_setting_schema(const struct rf_recipe_setting *setting);
+
+/* Tells every problem of a value that was read. Pure. */
 void rf_setting_check(const struct rf_setting_check *check, const json_t *value);
 
 /* The first problem of a value as a whole message without its place, or NULL. The caller frees it. */
@@ -59,7 +82,24 @@ char *rf_setting_wrong(const struct rf_recipe_setting *setting, const json_t *va
 void rf_setting_say(const struct rf_setting_check *check, const char *where, const json_t *value, const char *wrong,
                     const char *example);
 
+/* For the types: reports a deprecated value as `VALUE WHY`. */
+void rf_setting_deprecate(const struct rf_setting_check *check, const char *where, const json_t *value,
+                          const char *why);
+
+/* For the types: checks a part of a value by a type that has `wrong`. False if it is wrong. */
+bool rf_setting_check_as(const struct rf_setting_check *check, const char *where, const json_t *value,
+                         const struct rf_setting_type *type);
+
+/* For the types: implementations of `read` and `schema` (setting_read.c). */
+json_t *rf_setting_read_text(const struct rf_setting_type *type, const json_t *value);
+json_t *rf_setting_read_boolean(const struct rf_recipe_setting *setting, const json_t *value);
+json_t *rf_setting_read_integer(const struct rf_recipe_setting *setting, const json_t *value);
+json_t *rf_setting_read_choice(const struct rf_recipe_setting *setting, const json_t *value);
+json_t *rf_setting_text_schema(const struct rf_setting_type *type);
+
 /* For the types: is this a host name of at least two labels (RFC 1123, 2.1)? */
 bool rf_setting_is_name(const char *text);
 
-extern const struct rf_setting_type rf_setting_names, rf_setting_paths, rf_setting_accounts; /* setting_list.c */
+extern const struct rf_setting_type rf_setting_text, rf_setting_email;  /* setting.c */
+extern const struct rf_setting_type rf_setting_names, rf_setting_paths; /* setting_list.c */
+extern const struct rf_setting_type rf_setting_accounts;                /* setting_accounts.c */

@@ -49,7 +49,8 @@ static void add_accounts(const struct rf_node_guest *guest, size_t index, char *
 {
     for (size_t i = 0; guest->directory && i < guest->recipe->settings_count; i++) {
         const struct rf_recipe_setting *setting = &guest->recipe->settings[i];
-        if (!setting->without_directory || !json_object_get(guest->asked->settings, setting->name))
+        const json_t *given = json_object_get(guest->asked->settings, setting->name);
+        if (!setting->without_directory || !given || json_is_null(given))
             continue;
         rf_append(text,
                   "%sguests[%zu].settings.%s: ignored, because %s gets its accounts from domain controller %s; remove "

@@ -9,6 +9,7 @@
 #include "postinstall/network/card.h"
 #include "postinstall/network/uplink_activate.h"
 #include "postinstall/network/uplink_config.h"
+#include "profiles/schema/spelling.h"
 #include "profiles/yaml/yaml.h"
 
 #include <dirent.h>
@@ -56,7 +57,9 @@ static bool says(const rf_node *at, const char *const names[], const char *mac)
 {
     for (; at && *names; names++)
         at = rf_node_child(at, *names);
-    return at && at->kind == RF_NODE_TEXT && strcasecmp(at->text, mac) == 0;
+    rf_autofree char *trimmed = rf_spell_trimmed(at && at->kind == RF_NODE_TEXT ? at->text : "");
+    rf_autofree char *written = rf_spell_mac(trimmed);
+    return *written && strcasecmp(written, mac) == 0;
 }
 
 /* The bridge may not have been made yet. */

@@ -15,7 +15,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-enum { TEXT_MAX = 65536, APPEAR_SECONDS = 60, POLL_MS = 200, KEEPALIVE = 25 };
+enum { APPEAR_SECONDS = 60, POLL_MS = 200, KEEPALIVE = 25 };
 
 #define ACCOUNT "systemd-network" /* who reads the node's key (systemd.netdev(5), PrivateKeyFile=) */
 #define APPLIED RF_STATE_VPN "/applied"
@@ -139,7 +139,8 @@ static char *network_text(const rf_node_model *model)
 static bool holds(const rf_node_model *model, const char *file, const char *wanted)
 {
     rf_autofree char *path = path_of(model, file), *text = NULL;
-    return rf_exists(path) && rf_read_file(path, TEXT_MAX, &text, NULL, NULL) == 0 && strcmp(text, wanted) == 0;
+    return rf_exists(path) && rf_read_file(path, strlen(wanted) + 1, &text, NULL, NULL) == 0 &&
+           strcmp(text, wanted) == 0;
 }
 
 static bool interface_there(const rf_node_model *model)
@@ -339,7 +340,7 @@ int rf_vpn_peer_text(const rf_node_model *model, const char *name, char **ret_te
     rf_autofree char *node_key = path_of(model, NODE_KEY), *known = NULL;
     char node_public[RF_VPN_KEY];
     size_t i = 0;
-    for (; i < profile->access.vpn.peers_count && strcmp(profile->access.vpn.peers[i].name, name) != 0; i++)
+    for (; i < profile->access.vpn.peers_count && strcasecmp(profile->access.vpn.peers[i].name, name) != 0; i++)
         rf_append(&known, "%s%s", known ? ", " : "", profile->access.vpn.peers[i].name);
     if (i == profile->access.vpn.peers_count)
         return rf_fail(err, RF_USAGE, "there is no peer '%s'; the profile has %s", name, known ? known : "none");

@@ -6,6 +6,8 @@
 #include "profiles/schema/schema.h"
 #include "profiles/schema/type.h"
 #include "profiles/schema/unsupported.h"
+#include "profiles/yaml/encoding.h"
+#include "profiles/yaml/lookalike.h"
 #include "profiles/yaml/suggest.h"
 #include "profiles/yaml/text.h"
 #include "profiles/yaml/yaml.h"
@@ -37,21 +39,25 @@ void rf_place_problem(const struct rf_place *place, const rf_node *node, const c
 {
     va_list args;
     va_start(args, format);
-    add_problem(place->parse, node->line, node->column, place->path, format, args);
+    rf_autofree char *text = rf_format_list(format, args);
     va_end(args);
+    rf_autofree char *note = rf_lookalike_note(node->text ? node->text : "");
+    rf_parse_problem(place->parse, node->line, node->column, place->path, "%s%s", text, note);
 }
 
-static const char *kind_name(const rf_node *node)
+void rf_place_deprecated(const struct rf_place *place, const rf_node *node, const char *text)
 {
-    return node->kind == RF_NODE_LIST ? "a list" : "a mapping";
+    if (place->parse->deprecated)
+        rf_problem_at(place->parse->deprecated, place->parse->file, node->line, node->column, place->path, "%s", text);
 }
 
 const char *rf_scalar(const struct rf_place *place, const rf_node *node)
 {
     const struct rf_field *field = place->field;
-    if (node->kind != RF_NODE_TEXT)
-        rf_place_problem(place, node, "must be a single value, not %s; write for example %s", kind_name(node),
-                         field->example);
+    if (node->kind == RF_NODE_MAP)
+        rf_place_problem(place, node, "must be a single value, not a mapping; " RF_QUOTE_IT);
+    else if (node->kind == RF_NODE_LIST)
+        rf_place_problem(place, node, "must be a single value, not a list; write for example %s", field->example);
     else if ((rf_node_empty(node) || !*node->text) && field->type == &rf_type_texts)
         rf_place_problem(place, node, "has no value; write %s", field->pattern->wants);
     else if (rf_node_empty(node) || !*node->text)
@@ -128,9 +134,12 @@ static const struct rf_field *report_unknown(struct rf_parse *parse, const struc
     const struct rf_unsupported *unsupported = rf_unsupported_key(full);
     const struct rf_field *elsewhere = find_elsewhere(table, child->key);
     const struct rf_field *meant = NULL;
+    rf_autofree char *note = rf_lookalike_note(child->key);
     unsigned line = child->key_line, column = child->key_column;
     if (parse->listed >= RF_PROBLEMS_LISTED) { /* only counted: without the cost of a suggestion */
         parse->left_out++;
+    } else if (*note) {
+        rf_parse_problem(parse, line, column, full, "unknown key%s", note);
     } else if (unsupported) {
         rf_parse_problem(parse, line, column, full, "not supported by this version; %s", unsupported->instead);
     } else if (elsewhere) {
@@ -198,6 +207,8 @@ static void parse_children(struct rf_parse *parse, const struct rf_table *table,
         const struct rf_field *row = find_row(table, group, child->key);
         if (first != child)
             report_twice(parse, path, child, first);
+        else if (row && rf_node_empty(child) && rf_field_may_be_empty(row))
+            continue;
         else if (row)
             parse_child(parse, table, row, object, path, child);
         if (row)
@@ -235,15 +246,15 @@ void rf_parse_map(struct rf_parse *parse, const struct rf_table *table, const st
 static bool check_format(struct rf_parse *parse, const rf_node *root)
 {
     if (root->kind != RF_NODE_MAP) {
-        rf_parse_problem(parse, root->line, root->column, "", "not a profile; a profile begins with `richtfest: 1`");
+        rf_autofree char *note = rf_lookalike_note(root->text ? root->text : "");
+        rf_parse_problem(parse, root->line, root->column, "", "not a profile; a profile begins with `richtfest: 1`%s",
+                         note);
         return false;
     }
     const rf_node *format = rf_node_child(root, "richtfest");
     if (!format)
         return true; /* reported as missing, with all the rest */
-    if (format != root->children)
-        rf_parse_problem(parse, format->key_line, format->key_column, "richtfest", "must be the first key");
-    size_t length = format->kind == RF_NODE_TEXT && format->plain ? strlen(format->text) : 0;
+    size_t length = format->kind == RF_NODE_TEXT ? strlen(format->text) : 0;
     bool other = length && strspn(format->text, "0123456789") == length && strcmp(format->text, "1") != 0;
     rf_autofree char *shown = other ? rf_shown(format->text) : NULL;
     if (other)
@@ -269,26 +280,27 @@ static void report_left_out(const struct rf_parse *parse)
 }
 
 /* What could be understood of the text, with its problems; NULL where it is no profile at all. */
-static rf_profile *read_text(const char *name, const char *text, size_t size, rf_problems *problems)
+static rf_profile *read_text(const char *name, const char *bytes, size_t size, rf_problems *problems)
 {
+    rf_autosecret char *text = size <= RF_PROFILE_MAX ? rf_utf8_from(bytes, size, &size) : NULL;
     if (size > RF_PROFILE_MAX) {
-        rf_problem_at(problems, name, 0, 0, NULL, "exceeds the limit of %u KiB for a profile", RF_PROFILE_MAX >> 10);
+        rf_problem_at(problems, name, 0, 0, NULL, "exceeds the limit of %u MiB for a profile", RF_PROFILE_MAX >> 20);
         return NULL;
     }
-    rf_autonode rf_node *root = rf_yaml_read(name, text, size, problems);
+    rf_node *root = rf_yaml_read(name, text, size, problems);
     if (!root)
         return NULL;
-    struct rf_parse parse = {.file = name, .problems = problems};
     rf_profile *profile = rf_alloc(sizeof(*profile));
+    struct rf_parse parse = {.file = name, .problems = problems, .deprecated = &profile->deprecated};
     profile->file = rf_strdup(name);
+    profile->document = root;
     if (check_format(&parse, root)) {
         rf_parse_map(&parse, &rf_profile_table, NULL, profile, "", root);
         fill_count(profile, root);
         rf_rules_check(&parse, profile, root);
     }
     report_left_out(&parse);
-    profile->document = RF_STEAL(root);
-    profile->text = rf_format("%.*s", (int)size, text);
+    profile->text = RF_STEAL(text);
     return profile;
 }
 

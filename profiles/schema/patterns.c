@@ -5,17 +5,22 @@
 #include "base/core/memory.h"
 #include "profiles/schema/sshkey.h"
 #include "profiles/schema/timezone.h"
-#include "profiles/yaml/suggest.h"
+#include "profiles/yaml/lookalike.h"
 #include "profiles/yaml/text.h"
 
 #include <arpa/inet.h>
-#include <regex.h>
 #include <string.h>
 
 #define LABEL "[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?" /* RFC 1123, 2.1; lower case, as names are compared here */
 #define OCTET "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])"
-#define NUMBER "[0-9]+([.][0-9]+)? ?"
-#define SIZE NUMBER "([kKMGTP]?B|[KMGTP]iB)"
+#define ANY_LABEL "[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?"
+#define HEX "[0-9A-Fa-f]"
+#define LAN_ADDRESS OCTET "([.]" OCTET "){3}/([89]|[12][0-9]|30)"
+#define PORTS "/[1-9][0-9]{0,4}(-[1-9][0-9]{0,4})?"
+
+/* Not 8.000 or 8,000, which have two readings. */
+#define NUMBER "([0-9]+([.,]([0-9]{1,2}|[0-9]{4,}))?|(0[0-9]*|[0-9]{4,})[.,][0-9]{3})"
+#define SIZE NUMBER "( |\u00A0|\u202F|\u2009)*([Bb]|[kmgtp]b|[KMGTPkmgtp](B|[Ii][Bb]?)?)"
 
 static char *check_timezone(const char *text)
 {
@@ -88,15 +93,17 @@ const struct rf_pattern rf_pattern_hostname = {
     .name = "host name",
     .regex = "^" LABEL "([.]" LABEL ")*$",
     .max = 64, /* HOST_NAME_MAX of Linux: sethostname(2) takes no more */
-    .wants = "dot-separated labels of lower-case letters, digits and hyphens, at most 64 characters in total",
+    .wants = "dot-separated labels of letters, digits and hyphens, at most 64 characters in total",
     .check = check_hostname,
+    .respell = rf_spell_host,
+    .spellings = "^" RF_SPELT_LABEL "([.]" RF_SPELT_LABEL ")*[.]?$",
 };
 
 const struct rf_pattern rf_pattern_user = {
     .name = "user name",
-    .regex = "^[a-z_][a-z0-9_-]*$", /* Debian's NAME_REGEX (adduser.conf(5)), without dots and capitals */
-    .max = 32,                      /* useradd(8) */
-    .wants = "1 to 32 lower-case letters, digits, \"_\" and \"-\", starting with a letter or \"_\"",
+    .regex = "^[a-z_]([a-z0-9_.-]*[a-z0-9_-])?$", /* Debian's NAME_REGEX (adduser.conf(5)), without capitals */
+    .max = 32,                                    /* useradd(8) */
+    .wants = "1 to 32 lower-case letters, digits, \".\", \"_\" and \"-\", starting with a letter or \"_\"",
 };
 
 const struct rf_pattern rf_pattern_ssh_key = {
@@ -107,6 +114,8 @@ const struct rf_pattern rf_pattern_ssh_key = {
     .secret = true, /* a private key pasted by mistake */
     .mistake = rf_ssh_key_mistake,
     .check = rf_ssh_key_check,
+    .respell = rf_ssh_key_respell,
+    .spellings = "^(ssh-|ecdsa-|sk-)[a-z0-9@.-]+\\s+[A-Za-z0-9+/]+={0,2}([ \\t].*)?|" RF_RFC4716_BEGIN "[\\s\\S]*$",
 };
 
 const struct rf_pattern rf_pattern_timezone = {
@@ -134,25 +143,31 @@ const struct rf_pattern rf_pattern_address = {
 
 const struct rf_pattern rf_pattern_lan_address = {
     .name = "IPv4 address with its prefix length",
-    .regex = "^(dhcp|" OCTET "([.]" OCTET "){3}/([89]|[12][0-9]|30))$",
+    .regex = "^(dhcp|" LAN_ADDRESS ")$",
     .max = 18,
     .wants = "for example \"192.168.20.5/24\", or `dhcp`",
     .mistake = mistake_lan_prefix,
+    .respell = rf_spell_lower,
+    .spellings = "^[Dd][Hh][Cc][Pp]|" LAN_ADDRESS "$",
 };
 
 const struct rf_pattern rf_pattern_bridge = {
     .name = "bridge name",
     .regex = "^[a-z]([a-z0-9-]{0,9}[a-z0-9])?$",
     .max = 11, /* with "rfb-" before it an interface's name: IFNAMSIZ, netdevice(7) */
-    .wants = "1 to 11 lower-case letters, digits and hyphens, starting with a letter, for example \"lan\"",
+    .wants = "1 to 11 letters, digits and hyphens, starting with a letter, for example \"lan\"",
+    .respell = rf_spell_lower,
+    .spellings = "^[A-Za-z]([A-Za-z0-9-]{0,9}[A-Za-z0-9])?$",
 };
 
 const struct rf_pattern rf_pattern_open = {
     .name = "port",
-    .regex = "^(all|(tcp|udp)/[1-9][0-9]{0,4}(-[1-9][0-9]{0,4})?)$",
+    .regex = "^(all|(tcp|udp)" PORTS ")$",
     .max = 15,
     .wants = "for example \"tcp/443\", \"udp/5060-5070\" or \"all\"",
     .check = check_ports,
+    .respell = rf_spell_lower,
+    .spellings = "^[Aa][Ll][Ll]|([Tt][Cc]|[Uu][Dd])[Pp]" PORTS "$",
 };
 
 const struct rf_pattern rf_pattern_endpoint = {
@@ -161,6 +176,8 @@ const struct rf_pattern rf_pattern_endpoint = {
     .max = 253, /* RFC 1035, 2.3.4 */
     .wants = "the name or address that peers connect to, for example \"vpn.musterkunde.example\" or \"203.0.113.10\"",
     .check = check_endpoint,
+    .respell = rf_spell_host,
+    .spellings = "^" RF_SPELT_LABEL "([.]" RF_SPELT_LABEL ")*[.]?$",
 };
 
 const struct rf_pattern rf_pattern_email = {
@@ -168,6 +185,8 @@ const struct rf_pattern rf_pattern_email = {
     .regex = "^[A-Za-z0-9._%+-]{1,64}@" LABEL "([.]" LABEL ")+$",
     .max = 254, /* RFC 5321, 4.5.3.1.3 */
     .wants = "for example \"ops@msp.example\"",
+    .respell = rf_spell_email,
+    .spellings = "^[A-Za-z0-9._%+-]{1,64}@" RF_SPELT_DOMAIN "$",
 };
 
 const struct rf_pattern rf_pattern_vpn_key = {
@@ -183,6 +202,8 @@ const struct rf_pattern rf_pattern_mac = {
     .regex = "^[0-9a-fA-F]{2}(:[0-9a-fA-F]{2}){5}$",
     .max = 17,
     .wants = "six pairs of hexadecimal digits, for example \"52:54:00:12:34:56\"",
+    .respell = rf_spell_mac,
+    .spellings = "^" HEX "{2}((:" HEX "{2}){5}|(-" HEX "{2}){5})|" HEX "{4}([.-]?" HEX "{4}){2}$",
 };
 
 const struct rf_pattern rf_pattern_url = {
@@ -199,6 +220,8 @@ const struct rf_pattern rf_pattern_sha256 = {
     .regex = "^[0-9a-f]{64}$",
     .max = 64,
     .wants = "the 64 hexadecimal digits that `sha256sum` prints",
+    .respell = rf_spell_lower,
+    .spellings = "^" HEX "{64}$",
 };
 
 const struct rf_pattern rf_pattern_server = {
@@ -227,11 +250,18 @@ const struct rf_pattern rf_pattern_acme_directory = {
     .check = check_port,
 };
 
+static char *pasted(const char *text)
+{
+    rf_autofree char *why = rf_lookalike_pasted(text, true), *shown = rf_shown(text);
+    return why ? rf_format("\"%s\" %s", shown, why) : NULL;
+}
+
 const struct rf_pattern rf_pattern_glob = {
     .name = "text",
     .regex = "^[^*]+[*]?$",
     .max = 128,
     .wants = "the exact text, optionally ending with the wildcard \"*\"",
+    .deprecated = pasted,
 };
 
 /* Who consents to lose data says of which disks, one by one. */
@@ -256,8 +286,10 @@ const struct rf_pattern rf_pattern_guest = {
     .name = "guest name",
     .regex = "^" LABEL "$",
     .max = 63,
-    .wants = "a host name label: at most 63 lower-case letters, digits and hyphens",
+    .wants = "a host name label: at most 63 letters, digits and hyphens",
     .check = check_hostname,
+    .respell = rf_spell_lower,
+    .spellings = "^" ANY_LABEL "$",
 };
 
 const struct rf_pattern rf_pattern_guest_reference = {
@@ -265,13 +297,17 @@ const struct rf_pattern rf_pattern_guest_reference = {
     .regex = "^" LABEL "$",
     .max = 63,
     .wants = "the `name` of a guest in this profile",
+    .respell = rf_spell_lower,
+    .spellings = "^" ANY_LABEL "$",
 };
 
 const struct rf_pattern rf_pattern_peer = {
     .name = "peer name",
     .regex = "^" LABEL "$",
     .max = 63,
-    .wants = "at most 63 lower-case letters, digits and hyphens, for example \"laptop-anna\"",
+    .wants = "at most 63 letters, digits and hyphens, for example \"laptop-anna\"",
+    .respell = rf_spell_lower,
+    .spellings = "^" ANY_LABEL "$",
 };
 
 const struct rf_pattern rf_pattern_recipe = {
@@ -279,38 +315,14 @@ const struct rf_pattern rf_pattern_recipe = {
     .regex = "^[a-z][a-z0-9-]*$",
     .max = 63,
     .wants = "lower-case letters, digits and hyphens, for example \"active-directory\"",
+    .respell = rf_spell_lower,
+    .spellings = "^[A-Za-z][A-Za-z0-9-]*$",
 };
 
 const struct rf_pattern rf_pattern_size = {.name = "size", .regex = "^" SIZE "$", .max = 32};
 
 const struct rf_pattern rf_pattern_band = {
     .name = "size range",
-    .regex = "^((>=|<=) ?)?" SIZE "$|^" SIZE " ?[.][.] ?" SIZE "$",
+    .regex = "^((>=|<=) *|" SIZE " *[.][.] *)?" SIZE "$",
     .max = 64,
 };
-
-static bool matches(const char *regex, const char *text)
-{
-    regex_t compiled;
-    if (regcomp(&compiled, regex, REG_EXTENDED | REG_NOSUB))
-        abort(); /* a mistake in the tables above; every row is tried by the tests */
-    bool match = !regexec(&compiled, text, 0, NULL, 0);
-    regfree(&compiled);
-    return match;
-}
-
-char *rf_pattern_check(const struct rf_pattern *pattern, const char *text)
-{
-    char *mistake = pattern->mistake ? pattern->mistake(text) : NULL;
-    if (mistake)
-        return mistake;
-    for (const char *c = text; *c; c++)
-        if ((unsigned char)*c < 0x20 || *c == 0x7F) /* double quotes let one write "\e" or "\n" */
-            return rf_format("not a valid %s: it contains a control character", pattern->name);
-    if (strlen(text) <= pattern->max && matches(pattern->regex, text))
-        return pattern->check ? pattern->check(text) : NULL;
-    if (pattern->secret)
-        return rf_format("not a valid %s; write %s", pattern->name, pattern->wants);
-    rf_autofree char *shown = rf_shown(text);
-    return rf_format("\"%s\" is not a valid %s; write %s", shown, pattern->name, pattern->wants);
-}

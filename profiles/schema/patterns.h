@@ -2,6 +2,8 @@
 /* Kinds of text: each one row with a regular expression, a sentence for people, and a check for what no expression can say. */
 #pragma once
 
+#include "profiles/schema/spelling.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -14,6 +16,10 @@ struct rf_pattern {
     /* Both return a whole message, which the caller frees, or NULL; both may be absent. */
     char *(*mistake)(const char *text); /* what people write instead, said better than `wants` says it */
     char *(*check)(const char *text);   /* what no expression can say; asked last */
+    /* All optional. */
+    rf_respell *respell;                   /* the canonical form of other spellings */
+    const char *spellings;                 /* for the JSON Schema: `regex` widened to those (ECMA-262) */
+    char *(*deprecated)(const char *text); /* like `check`, for rf_profile.deprecated */
 };
 
 extern const struct rf_pattern rf_pattern_node_id;
@@ -46,3 +52,10 @@ extern const struct rf_pattern rf_pattern_band; /* for the JSON Schema only */
 
 /* NULL where `text` is of that kind; else the whole message, which the caller frees. */
 char *rf_pattern_check(const struct rf_pattern *pattern, const char *text);
+
+/* The text if it is of that kind, else its canonical spelling if that is. Otherwise NULL, with the message in *ret_wrong.
+ * The caller frees both. */
+char *rf_pattern_read(const struct rf_pattern *pattern, const char *text, char **ret_wrong);
+
+/* The JSON Schema of all its spellings; the caller owns it. */
+json_t *rf_schema_pattern(const struct rf_pattern *pattern);

@@ -9,6 +9,8 @@
 #define IP "[0-9A-Fa-f:.]+"
 #define PREFIX "/[1-9][0-9]{0,2}"
 #define HOST "[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?"
+#define SPELT_HOST RF_SPELT_LETTER "([.-]*" RF_SPELT_LETTER ")*[.]?"
+#define NONE "[Nn][Oo][Nn][Ee]"
 
 const struct rf_choice rf_bond_modes[] = {{"balance-rr", 0}, {"active-backup", 1}, {"balance-xor", 2}, {"broadcast", 3},
                                           {"802.3ad", 4},    {"balance-tlb", 5},   {"balance-alb", 6}, {NULL, 0}};
@@ -64,6 +66,8 @@ const struct rf_pattern rf_pattern_uplink_address = {
     .wants = "`dhcp`, `none`, or an address with its prefix length, for example \"203.0.113.10/32\"",
     .mistake = mistake4,
     .check = check_static,
+    .respell = rf_spell_lower,
+    .spellings = "^[Dd][Hh][Cc][Pp]|" NONE "|[0-9.]+" PREFIX "$",
 };
 
 const struct rf_pattern rf_pattern_uplink_address6 = {
@@ -73,6 +77,8 @@ const struct rf_pattern rf_pattern_uplink_address6 = {
     .wants = "`auto`, `none`, or an address with its prefix length, for example \"2001:db8::10/64\"",
     .mistake = mistake6,
     .check = check_static,
+    .respell = rf_spell_lower,
+    .spellings = "^[Aa][Uu][Tt][Oo]|" NONE "|" IP PREFIX "$",
 };
 
 const struct rf_pattern rf_pattern_ip = {
@@ -97,6 +103,8 @@ const struct rf_pattern rf_pattern_node_endpoint = {
     .max = 253,
     .wants = "for example \"n1.musterkunde.example\" or \"192.0.2.1\", without a port",
     .check = check_host,
+    .respell = rf_spell_host,
+    .spellings = "^" SPELT_HOST "|" IP "$",
 };
 
 const struct rf_pattern rf_pattern_time_server = {
@@ -105,6 +113,8 @@ const struct rf_pattern rf_pattern_time_server = {
     .max = 253,
     .wants = "for example \"ntp.provider.example\" or \"203.0.113.123\"",
     .check = check_host,
+    .respell = rf_spell_host,
+    .spellings = "^" SPELT_HOST "|" IP "$",
 };
 
 /* No character that apt.conf(5) or an environment file would interpret. The port is required, because curl, apt and

@@ -12,7 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define RF_PROFILE_MAX (256U << 10) /* bytes: a larger profile is rejected */
+#define RF_PROFILE_MAX (1U << 20) /* bytes: a larger profile is rejected */
 #define RF_GUESTS_MAX 200
 #define RF_CLUSTER_NODES_MAX 16
 #define RF_PROFILE_FORMAT 1 /* the number behind `richtfest:` */
@@ -120,9 +120,12 @@ struct rf_cluster_node {
 
 typedef struct rf_profile {
     char *file;               /* where it came from, as messages name it */
-    char *text;               /* as it was given, byte for byte: what the node keeps */
+    char *text;               /* as it was given, byte for byte (UTF-16: as UTF-8): what the node keeps */
     struct rf_node *document; /* the text as a tree, for rf_profile_problem */
-    unsigned format;          /* RF_PROFILE_FORMAT */
+    /* Values that 0.1.0 accepted and that keep their meaning, but that a new profile must not have
+     * (installer/run/deprecated.h). */
+    rf_problems deprecated;
+    unsigned format; /* RF_PROFILE_FORMAT */
     struct {
         char *id;
         char *hostname;
@@ -217,7 +220,7 @@ typedef struct rf_profile {
 } rf_profile;
 
 /* Parses and validates, defaults filled in. `name` is what messages call the text (a path or a URL without secrets). Every problem is added to
- * `problems`; NULL where there is at least one (errors only: there are no warnings). Unknown keys are errors with a suggestion.
+ * `problems`; NULL where there is at least one (deprecated values are none). Unknown keys are errors with a suggestion.
  * Pure: no file is opened. */
 rf_profile *rf_profile_parse(const char *name, const char *text, size_t size, rf_problems *problems);
 

@@ -20,16 +20,19 @@ static const char intro[] =
     "\n"
     "- A **size** has a unit: `24 GB`, `512 MiB`, `1.5 TB`. kB, MB, GB, TB and PB are powers of 1000; KiB, MiB, GiB, "
     "TiB\n"
-    "  and PiB are powers of 1024.\n"
+    "  and PiB are powers of 1024, and so are K, M, G, T and P, as in QEMU and LVM.\n"
     "- A **size range** is `\">= 1 TB\"`, `\"<= 5 TB\"`, `1 TB .. 5 TB` (inclusive), or a nominal size such as `4 TB`\n"
     "  (within 1 %). Quote values that begin with `>`, which is special in YAML.\n"
-    "- Anchors, aliases, tags and multiple documents are rejected";
+    "- Keys may come in any order. [Spellings](spellings.md) lists the other forms that are accepted or refused.\n"
+    "- Anchors, aliases and merge keys (`<<`) are expanded. Tags and multiple documents are rejected";
 
 static void append_limits(char **text)
 {
     rf_append(text,
-              ". The limits are %u KiB per profile, %d entries\n  per list or mapping, and %d levels of nesting.\n\n",
-              RF_PROFILE_MAX >> 10, RF_YAML_CHILDREN_MAX, RF_YAML_DEPTH_MAX);
+              ".\n- The limits are %u MiB per profile, %d entries per list or mapping, and %d levels of nesting.\n"
+              "  Aliases may add %d values and %u MiB of text.\n\n",
+              RF_PROFILE_MAX >> 20, RF_YAML_CHILDREN_MAX, RF_YAML_DEPTH_MAX, RF_YAML_ALIAS_VALUES_MAX,
+              RF_YAML_ALIAS_BYTES_MAX >> 20);
 }
 
 static char *default_text(const struct rf_field *field)

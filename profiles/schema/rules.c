@@ -3,6 +3,7 @@
 #include "base/core/memory.h"
 #include "profiles/schema/rule.h"
 #include "profiles/schema/sshkey.h"
+#include "profiles/schema/system_names.h"
 #include "profiles/yaml/suggest.h"
 
 #include <stdarg.h>
@@ -39,29 +40,19 @@ static void check_hostname(const struct rf_rule_run *run)
                        hostname, hostname);
 }
 
-static bool system_account(const char *name)
-{
-    /* What Debian's base-passwd and the node's own packages create. */
-    static const char *const names[] = {
-        "root", "daemon",    "bin",    "sys",      "sync", "games",  "man",  "lp",         "mail",    "news",
-        "uucp", "proxy",     "backup", "list",     "irc",  "nobody", "sshd", "messagebus", "polkitd", "dnsmasq",
-        "tss",  "hacluster", "_apt",   "www-data", "sudo", "adm",    "disk", "kvm",        "libvirt", "libvirt-qemu"};
-    if (!strncmp(name, "systemd-", 8))
-        return true;
-    for (size_t i = 0; i < RF_COUNT(names); i++)
-        if (!strcmp(names[i], name))
-            return true;
-    return false;
-}
-
 static void check_admin_names(const struct rf_rule_run *run)
 {
     const rf_profile *profile = run->profile;
     for (size_t i = 0; i < profile->node.admins_count; i++) {
         const char *name = profile->node.admins[i].name;
         rf_autofree char *path = rf_format("node.admins[%zu].name", i);
-        if (name && system_account(name))
+        if (name && rf_is_system_account(name))
             rf_rule_report(run, path, "\"%s\" is a system account; choose another name", name);
+        else if (name && rf_is_system_name(name))
+            rf_profile_problem(profile, run->parse->deprecated, path,
+                               "\"%s\" is a system account or group of Debian, so useradd cannot create this admin; "
+                               "choose another name",
+                               name);
         for (size_t j = 0; name && j < i; j++)
             if (profile->node.admins[j].name && !strcmp(name, profile->node.admins[j].name)) {
                 rf_rule_report(run, path,
@@ -240,8 +231,9 @@ static void check_cycles(const struct rf_rule_run *run)
 
 const struct rf_rule rf_rules[] = {
     {"hostname", "`node.hostname` includes a domain, so it contains at least one dot.", check_hostname},
-    {"admin-names", "Admin names are unique and are not those of system accounts.", check_admin_names},
-    {"handover", "With guests or `storage.encryption`, at least one admin has an ssh-ed25519 or ssh-rsa key.",
+    {"admin-names", "Admin names are unique and are not those of system accounts or groups.", check_admin_names},
+    {"handover",
+     "At least one admin has an ssh-ed25519 or ssh-rsa key, to which the generated passwords are encrypted.",
      check_handover},
     {"restore", "`node.restore` has both `url` and `sha256`, or neither.", check_restore},
     {"level", "`single` takes exactly one disk, `raid1` 2 to 24, `raid5` and `raid10` 3 to 24, `raid6` 4 to 24.",
@@ -257,8 +249,8 @@ const struct rf_rule rf_rules[] = {
      "`storage.encryption` requires `unlock`; `tang` goes with `unlock: tang` and has both `url` and `thumbprint`.",
      rf_rule_encryption},
     {"subnet",
-     "`network.guests.subnet` is a private network (RFC 1918 or 6598) without host bits, with at least 8 addresses and "
-     "enough for every guest.",
+     "`network.guests.subnet` is a private network (RFC 1918 or 6598) without host bits, from /16 to /27. Guests get "
+     "its lower half from the tenth address on: a /27 holds 6 guests, a /24 118, and a /23 all 200.",
      check_subnet},
     {"guest-names", "Guest names are unique.", check_guest_names},
     {"computer-names", "The name of a domain controller, or of a guest with a `directory`, has at most 15 characters.",

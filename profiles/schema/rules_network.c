@@ -64,19 +64,31 @@ void rf_rule_reach(const struct rf_rule_run *run)
         check_reach(run, i);
 }
 
+/* The index of an earlier peer with this name or key, or -1; `seen` remembers it otherwise. */
+static json_int_t earlier_peer(json_t *seen, const char *text, size_t index)
+{
+    const json_int_t first = text ? rf_json_integer(seen, text, -1) : -1;
+    if (text && first < 0)
+        json_object_set_new(seen, text, json_integer((json_int_t)index));
+    return first;
+}
+
 static void check_peers(const struct rf_rule_run *run)
 {
     const struct rf_peer *peers = run->profile->access.vpn.peers;
-    for (size_t i = 0; i < run->profile->access.vpn.peers_count; i++)
-        for (size_t j = 0; j < i; j++) {
-            rf_autofree char *name = rf_format("access.vpn.peers[%zu].name", i);
-            rf_autofree char *key = rf_format("access.vpn.peers[%zu].public_key", i);
-            if (peers[i].name && peers[j].name && !strcmp(peers[i].name, peers[j].name))
-                rf_rule_report(run, name, "\"%s\" duplicates access.vpn.peers[%zu]; peer names must be unique",
-                               peers[i].name, j);
-            if (peers[i].public_key && peers[j].public_key && !strcmp(peers[i].public_key, peers[j].public_key))
-                rf_rule_report(run, key, "access.vpn.peers[%zu] has the same key; each device needs its own", j);
-        }
+    rf_autojson json_t *names = json_object(), *keys = json_object();
+    for (size_t i = 0; i < run->profile->access.vpn.peers_count; i++) {
+        rf_autofree char *name = rf_format("access.vpn.peers[%zu].name", i);
+        rf_autofree char *key = rf_format("access.vpn.peers[%zu].public_key", i);
+        json_int_t first = earlier_peer(names, peers[i].name, i);
+        if (first >= 0)
+            rf_rule_report(run, name, "\"%s\" duplicates access.vpn.peers[%zu]; peer names must be unique",
+                           peers[i].name, (size_t)first);
+        first = earlier_peer(keys, peers[i].public_key, i);
+        if (first >= 0)
+            rf_rule_report(run, key, "access.vpn.peers[%zu] has the same key; each device needs its own",
+                           (size_t)first);
+    }
 }
 
 void rf_rule_vpn(const struct rf_rule_run *run)
@@ -91,8 +103,9 @@ void rf_rule_vpn(const struct rf_rule_run *run)
         return;
     uint64_t room = (uint64_t)~vpn.mask + 1;
     if (room < profile->access.vpn.peers_count + 3)
-        rf_rule_report(run, key, "\"%s\" is too small for %zu peers and the node; write for example \"10.21.0.0/24\"",
-                       profile->access.vpn.subnet, profile->access.vpn.peers_count);
+        rf_rule_report(run, key, "\"%s\" is too small for %zu peers and the node; write for example \"10.21.0.0/%d\"",
+                       profile->access.vpn.subnet, profile->access.vpn.peers_count,
+                       profile->access.vpn.peers_count + 3 > 256 ? 22 : 24);
     if (profile->access.vpn.peers_count && rf_ip_overlap(profile->access.vpn.subnet, profile->network.guests.subnet))
         rf_rule_report(run, key, "\"%s\" overlaps network.guests.subnet (%s); choose another subnet",
                        profile->access.vpn.subnet, profile->network.guests.subnet);

@@ -35,7 +35,7 @@ static const struct rf_field profile_rows[] = {
      .required = true,
      .min = RF_PROFILE_FORMAT,
      .max = RF_PROFILE_FORMAT,
-     .help = "The profile format version. Must be the first key.",
+     .help = "The profile format version.",
      .example = "1"},
 
     {.name = "node", .type = &rf_type_group, .required = true, .help = "The node's identity and administrators."},
@@ -286,7 +286,7 @@ static const struct rf_field profile_rows[] = {
      .offset = PROFILE(network.guests.subnet),
      .fallback = "10.20.0.0/24",
      .pattern = &rf_pattern_subnet,
-     .help = "The private subnet; the node takes the first address.",
+     .help = "The private subnet, /16 to /27; the node takes the first address.",
      .example = "10.20.0.0/24"},
 
     {.name = "network.bridges",
@@ -522,7 +522,7 @@ static const struct rf_field profile_rows[] = {
      .offset = PROFILE(access.vpn.peers),
      .count_offset = PROFILE(access.vpn.peers_count),
      .min = 0,
-     .max = 200,
+     .max = 1000,
      .element = &rf_peer_table,
      .fallback_note = "none: no VPN",
      .help = "The devices that may use the VPN. Removing a peer revokes its access.",

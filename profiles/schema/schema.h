@@ -17,6 +17,7 @@ struct rf_parse {
     const char *file;
     rf_problems *problems;
     size_t listed, left_out; /* of this run; what is over RF_PROBLEMS_LISTED is only counted */
+    rf_problems *deprecated; /* rf_profile.deprecated, or NULL */
 };
 
 /* More problems than this help nobody, and a hostile profile could make many thousands. */
@@ -103,7 +104,10 @@ const char *rf_field_key(const struct rf_field *field);
 /* Adds a problem at `node` (its value), with the place's path. */
 void rf_place_problem(const struct rf_place *place, const rf_node *node, const char *format, ...) RF_PRINTF(3, 4);
 
-/* The same for a key that is not in the table (or not in the text): at any position, with any path. */
+/* Records a deprecated value (rf_profile.deprecated), which the caller still accepts. */
+void rf_place_deprecated(const struct rf_place *place, const rf_node *node, const char *text);
+
+/* Adds a problem for a key that is not in the table (or not in the text): at any position, with any path. */
 void rf_parse_problem(struct rf_parse *parse, unsigned line, unsigned column, const char *path, const char *format, ...)
     RF_PRINTF(5, 6);
 

@@ -3,6 +3,7 @@
 #include "profiles/schema/sshkey.h"
 
 #include "base/core/memory.h"
+#include "profiles/schema/spelling.h"
 #include "profiles/yaml/text.h"
 
 #include <openssl/evp.h>
@@ -10,6 +11,8 @@
 #include <string.h>
 
 #define NEW_KEY "generate one with `ssh-keygen -t ed25519` and paste the line from its .pub file"
+
+enum { RFC4716_MAX = 8192 };
 
 /* What follows the type's name in the blob: strings (RFC 4251, 5), each a length and that many bytes. */
 static const struct key_type {
@@ -97,11 +100,72 @@ char *rf_ssh_key_check(const char *line)
     return check_blob(type, blob, size);
 }
 
+/* The type that a key's data names, or NULL. */
+static const struct key_type *type_inside(const char *base64)
+{
+    size_t left = 0, length = 0;
+    rf_autofree unsigned char *blob = decode(base64, &left);
+    const unsigned char *at = blob, *name = NULL;
+    if (!blob || !take(&at, &left, &name, &length))
+        return NULL;
+    rf_autofree char *text = rf_format("%.*s", (int)length, (const char *)name);
+    return find_type(text);
+}
+
+static char *with_comment(const char *type, const char *base64, const char *comment)
+{
+    return rf_format("%s %s%s%s", type, base64, *comment ? " " : "", comment);
+}
+
+/* RFC 4716, 3: headers, which a backslash continues, then the data. NULL if it is incomplete. */
+static char *from_rfc4716(const char *text)
+{
+    static const char label[] = "Comment:";
+    rf_autofree char *unix_lines = rf_replace(text, "\r", ""), *lines = rf_replace(unix_lines, "\\\n", "");
+    rf_autofree char *base64 = rf_strdup(""), *comment = rf_strdup("");
+    char *rest = lines;
+    strsep(&rest, "\n");
+    for (const char *raw; (raw = strsep(&rest, "\n"));) {
+        rf_autofree char *line = rf_spell_trimmed(raw);
+        if (strcmp(line, "---- END SSH2 PUBLIC KEY ----") == 0) {
+            const struct key_type *type = rest ? NULL : type_inside(base64);
+            rf_autofree char *unquoted = rf_replace(comment, "\"", ""), *trimmed = rf_spell_trimmed(unquoted);
+            return type ? with_comment(type->name, base64, trimmed) : NULL;
+        }
+        if (strncasecmp(line, label, strlen(label)) == 0)
+            rf_append(&comment, "%s", line + strlen(label));
+        else if (!strchr(line, ':'))
+            rf_append(&base64, "%s", line);
+    }
+    return NULL;
+}
+
+char *rf_ssh_key_respell(const char *text)
+{
+    static const char space[] = " \t\r\n";
+    if (strncmp(text, RF_RFC4716_BEGIN, strlen(RF_RFC4716_BEGIN)) == 0) {
+        char *line = strlen(text) <= RFC4716_MAX ? from_rfc4716(text) : NULL;
+        return line ? line : rf_strdup(text);
+    }
+    rf_autofree char *type = rf_format("%.*s", (int)strcspn(text, space), text);
+    if (!find_type(type))
+        return rf_strdup(text);
+    const char *data = text + strlen(type) + strspn(text + strlen(type), space);
+    rf_autofree char *base64 = rf_format("%.*s", (int)strcspn(data, space), data);
+    data += strlen(base64);
+    return with_comment(type, base64, data + strspn(data, " \t"));
+}
+
 char *rf_ssh_key_mistake(const char *line)
 {
-    if (strstr(line, "PRIVATE KEY") || !strncmp(line, "AGE-SECRET-KEY-", 15))
+    if (strstr(line, "PRIVATE KEY") || !strncmp(line, "PuTTY-User-Key-File-", 20) ||
+        !strncmp(line, "AGE-SECRET-KEY-", 15))
         return rf_format("this is a private key, which must stay secret; generate a new key pair and paste the line "
                          "from its .pub file here");
+    if (!strncmp(line, RF_RFC4716_BEGIN, strlen(RF_RFC4716_BEGIN)))
+        return rf_format(
+            "this key in RFC 4716 format is damaged or has lost its line breaks; write it as a block (`|`), "
+            "or convert the file with `ssh-keygen -i -f FILE`");
     if (!strncmp(line, "ssh-dss ", 8))
         return rf_format("ssh-dss keys are no longer accepted by sshd; " NEW_KEY);
     if (strpbrk(line, "\r\n"))

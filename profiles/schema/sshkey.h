@@ -4,6 +4,12 @@
 
 #include <stdbool.h>
 
+#define RF_RFC4716_BEGIN "---- BEGIN SSH2 PUBLIC KEY ----"
+
+/* The line of a .pub file for a key with other white space between its fields, or in the format of RFC 4716, as
+ * PuTTY saves it. Any other text is copied. The caller frees it. */
+char *rf_ssh_key_respell(const char *text);
+
 /* What people put there instead of a public key (a private key, options, a type that sshd no longer takes), said in their words;
  * the caller frees it. NULL: none of these. */
 char *rf_ssh_key_mistake(const char *line);

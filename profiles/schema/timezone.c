@@ -16,16 +16,6 @@ enum { PLACES_MAX = 1024 }; /* the largest area has some 170 */
 static const char *const areas[] = {"Africa", "America",   "Antarctica", "Arctic", "Asia",   "Atlantic",
                                     "Etc",    "Australia", "Europe",     "Indian", "Pacific"};
 
-static char *wrong_area(const char *area, const char *name)
-{
-    const char *place = strchr(name, '/');
-    const char *meant = place ? rf_suggest(area, areas, RF_COUNT(areas)) : NULL;
-    rf_autofree char *shown = rf_shown(name);
-    if (meant)
-        return rf_format("\"%s\" is not a time zone; did you mean \"%s%s\"?", shown, meant, place);
-    return rf_format("\"%s\" is not a time zone; write for example \"Europe/Berlin\" or \"UTC\"", shown);
-}
-
 static bool is_zone(const char *directory, const char *name)
 {
     rf_autofree char *path = rf_format("%s/%s", directory, name);
@@ -55,6 +45,17 @@ static char *nearest(const char *directory, const char *name)
     return meant ? rf_format("%.*s/%s", above, name, meant) : NULL;
 }
 
+static char *wrong_area(const char *directory, const char *area, const char *name)
+{
+    const char *place = strchr(name, '/');
+    const char *meant = place ? rf_suggest(area, areas, RF_COUNT(areas)) : NULL;
+    rf_autofree char *shown = rf_shown(name);
+    if (!meant)
+        return rf_format("\"%s\" is not a time zone; write for example \"Europe/Berlin\" or \"UTC\"", shown);
+    rf_autofree char *corrected = rf_format("%s%s", meant, place), *zone = nearest(directory, corrected);
+    return rf_format("\"%s\" is not a time zone; did you mean \"%s\"?", shown, zone ? zone : corrected);
+}
+
 static char *wrong_place(const char *directory, const char *name)
 {
     rf_autofree char *shown = rf_shown(name), *meant = nearest(directory, name);
@@ -72,7 +73,7 @@ char *rf_timezone_mistake(const char *directory, const char *name)
     for (size_t i = 0; i < RF_COUNT(areas); i++)
         known |= strcmp(area, areas[i]) == 0;
     if (!known || !strchr(name, '/'))
-        return wrong_area(area, name);
+        return wrong_area(directory, area, name);
     if (!is_zone(directory, "UTC") || is_zone(directory, name))
         return NULL;
     return wrong_place(directory, name);

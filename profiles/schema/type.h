@@ -16,5 +16,5 @@ char *rf_take_text(const struct rf_place *place, const rf_node *node);
 /* The release of every type whose target is one char *. */
 void rf_release_text(const struct rf_field *field, void *object);
 
-/* A string with the pattern's expression and length; the caller owns it. */
-json_t *rf_schema_pattern(const struct rf_pattern *pattern);
+/* Whether the key counts as left out if it has no value: an optional mapping or list. */
+bool rf_field_may_be_empty(const struct rf_field *field);

@@ -15,7 +15,7 @@ static void parse_word(const struct rf_place *place, const rf_node *node)
 {
     static const char *const words[] = {REFUSE};
     const char *text = rf_scalar(place, node);
-    if (!text || !strcmp(text, REFUSE))
+    if (!text || rf_spell_is_choice(text, REFUSE))
         return;
     rf_autofree char *shown = rf_shown(text);
     if (rf_suggest(text, (const char **)words, RF_COUNT(words)))
@@ -98,8 +98,9 @@ static void release_consent(const struct rf_field *field, void *object)
 static json_t *schema_consent(const struct rf_table *table, const struct rf_field *field)
 {
     rf_autojson json_t *list = rf_type_texts.schema(table, field);
-    return json_pack("{s[{ss}{sss{sO}s[s]sb}]}", "oneOf", "const", REFUSE, "type", "object", "properties", WIPE, list,
-                     "required", WIPE, "additionalProperties", 0);
+    rf_autojson json_t *words = json_pack("[s]", REFUSE);
+    return json_pack("{s[o{sss{sO}s[s]sb}]}", "oneOf", rf_schema_choices(words), "type", "object", "properties", WIPE,
+                     list, "required", WIPE, "additionalProperties", 0);
 }
 
 static char *describe_consent(const struct rf_field *field)

@@ -2,6 +2,7 @@
 /* Fields that are any mapping (guests' settings): to JSON, checked later by whoever knows what belongs there. */
 #include "base/core/memory.h"
 #include "profiles/schema/type.h"
+#include "profiles/yaml/lookalike.h"
 #include "profiles/yaml/text.h"
 #include "profiles/yaml/value.h"
 
@@ -20,8 +21,10 @@ static bool good_key(const struct rf_place *place, const rf_node *map, const rf_
     }
     if (*key && strlen(key) <= 64 && strspn(key, KEY_LETTERS) == strlen(key))
         return true;
+    rf_autofree char *note = rf_lookalike_note(key);
     rf_parse_problem(place->parse, child->key_line, child->key_column, place->path,
-                     "a settings key must be 1 to 64 letters, digits, \"_\" and \"-\"");
+                     "a settings key must be 1 to 64 letters, digits, \"_\" and \"-\"%s",
+                     *note ? note : "; " RF_QUOTE_IT);
     return false;
 }
 
@@ -59,9 +62,12 @@ static json_t *node_json(const struct rf_place *place, const rf_node *node)
         return map_json(place, node);
     if (node->kind == RF_NODE_LIST)
         return list_json(place, node);
-    if (rf_node_empty(node))
-        rf_place_problem(place, node, "has no value; set one or remove the key");
-    return rf_scalar_json(node);
+    /* Only the recipe knows whether this is a text, so a number must not lose its spelling ("1.50", "-0"). */
+    json_t *json = rf_node_json(node);
+    if (!json_is_real(json) && strcmp(node->text, "-0") != 0)
+        return json;
+    json_decref(json);
+    return json_string(node->text);
 }
 
 static void parse_free(const struct rf_place *place, const rf_node *node)

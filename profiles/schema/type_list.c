@@ -131,3 +131,10 @@ static char *describe_objects(const struct rf_field *field)
 }
 
 const struct rf_type rf_type_objects = {"objects", parse_objects, release_objects, schema_objects, describe_objects};
+
+bool rf_field_may_be_empty(const struct rf_field *field)
+{
+    const struct rf_type *type = field->type;
+    return !field->required &&
+           (type == &rf_type_group || type == &rf_type_texts || type == &rf_type_objects || type == &rf_type_free);
+}

@@ -15,11 +15,22 @@
 static int take_size(const struct rf_place *place, const rf_node *node, const char *text, uint64_t *ret_bytes)
 {
     rf_autoerror rf_error *err = NULL;
-    rf_autofree char *shown = rf_shown(text); /* what a message may show; a cut one is no size either */
-    if (!rf_parse_size(shown, ret_bytes, &err))
+    rf_autofree char *trimmed = rf_spell_trimmed(text);
+    rf_autofree char *shown = rf_shown(trimmed); /* what a message may show; a cut one is no size either */
+    if (rf_parse_size(shown, ret_bytes, &err) == 0) {
+        rf_autofree char *ambiguous = rf_size_ambiguity(shown);
+        if (ambiguous)
+            rf_place_deprecated(place, node, ambiguous);
         return 0;
-    rf_autofree char *wrong = rf_error_text(err);
-    rf_place_problem(place, node, "%s", wrong);
+    }
+    rf_autofree char *wrong = rf_error_text(err), *whole = rf_shown(node->text);
+    if (place->field->type == &rf_type_band && strstr(wrong, RF_NOT_A_SIZE))
+        rf_place_problem(place, node,
+                         "\"%s\" is not a size range; write for example \">= 1 TB\", \"<= 5 TB\", \"1 TB .. 5 TB\" or "
+                         "\"4 TB\"",
+                         whole);
+    else
+        rf_place_problem(place, node, "%s", wrong);
     return -1;
 }
 

@@ -17,24 +17,24 @@ void rf_release_text(const struct rf_field *field, void *object)
 
 char *rf_take_text(const struct rf_place *place, const rf_node *node)
 {
-    const char *text = rf_scalar(place, node);
-    if (!text)
-        return NULL;
-    rf_autofree char *wrong = rf_pattern_check(place->field->pattern, text);
-    if (!wrong)
-        return rf_strdup(text);
-    rf_place_problem(place, node, "%s", wrong);
-    return NULL;
+    const struct rf_pattern *pattern = place->field->pattern;
+    /* The first line of a PuTTY private key reads as a mapping. */
+    rf_autofree char *wrong = node->kind == RF_NODE_MAP && node->count && pattern->secret && pattern->mistake
+                                  ? pattern->mistake(node->children[0].key)
+                                  : NULL;
+    const char *text = wrong ? NULL : rf_scalar(place, node);
+    char *value = text ? rf_pattern_read(pattern, text, &wrong) : NULL;
+    rf_autofree char *deprecated = value && pattern->deprecated ? pattern->deprecated(value) : NULL;
+    if (wrong)
+        rf_place_problem(place, node, "%s", wrong);
+    if (deprecated)
+        rf_place_deprecated(place, node, deprecated);
+    return value;
 }
 
 static void parse_text(const struct rf_place *place, const rf_node *node)
 {
     *(char **)RF_TARGET(place->field, place->object) = rf_take_text(place, node);
-}
-
-json_t *rf_schema_pattern(const struct rf_pattern *pattern)
-{
-    return json_pack("{ss ss si}", "type", "string", "pattern", pattern->regex, "maxLength", (int)pattern->max);
 }
 
 static json_t *schema_text(const struct rf_table *table, const struct rf_field *field)
@@ -76,7 +76,7 @@ static const struct rf_choice *take_choice(const struct rf_place *place, const r
     if (!text)
         return NULL;
     for (const struct rf_choice *choice = place->field->choices; choice->name; choice++)
-        if (!strcmp(choice->name, text))
+        if (rf_spell_is_choice(text, choice->name))
             return choice;
     rf_autofree char *shown = rf_shown(text);
     rf_autofree char *choices = choices_text(place->field);
@@ -103,10 +103,10 @@ static void parse_choice(const struct rf_place *place, const rf_node *node)
 static json_t *schema_choices(const struct rf_table *table, const struct rf_field *field)
 {
     (void)table;
-    json_t *names = json_array();
+    rf_autojson json_t *names = json_array();
     for (const struct rf_choice *choice = field->choices; choice->name; choice++)
         json_array_append_new(names, json_string(choice->name));
-    return json_pack("{so}", "enum", names);
+    return rf_schema_choices(names);
 }
 
 const struct rf_type rf_type_word = {"word", parse_word, rf_release_text, schema_choices, choices_text};

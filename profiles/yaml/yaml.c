@@ -6,6 +6,9 @@
 #include "profiles/yaml/yaml.h"
 
 #include "base/core/memory.h"
+#include "profiles/yaml/anchors.h"
+#include "profiles/yaml/encoding.h"
+#include "profiles/yaml/syntax.h"
 #include "profiles/yaml/text.h"
 
 #include <string.h>
@@ -15,8 +18,10 @@ struct reader {
     yaml_parser_t parser;
     const char *name;
     const char *text;
-    size_t size;
     rf_problems *problems;
+    struct rf_anchors anchors;
+    const rf_node *open[RF_YAML_DEPTH_MAX]; /* the lists and mappings being read, outermost first */
+    bool *surrogates;                       /* set instead of a problem at an escaped surrogate; or NULL */
 };
 
 #define autoevent RF_CLEANUP(yaml_event_delete)
@@ -27,105 +32,106 @@ static int complain(struct reader *reader, yaml_mark_t mark, const char *text)
     return -1;
 }
 
-/* A tab in the indentation of a line (counted from 0): the mistake that libyaml's words explain least. */
-static bool indented_by_tab(const struct reader *reader, size_t line)
-{
-    const char *at = reader->text, *end = reader->text + reader->size;
-    for (; line && (at = memchr(at, '\n', (size_t)(end - at))); line--)
-        at++;
-    for (; at && at < end && (*at == ' ' || *at == '\t'); at++)
-        if (*at == '\t')
-            return true;
-    return false;
-}
+/* Of a scalar, or of the start of a list or mapping. */
+struct properties {
+    const char *anchor, *tag;
+};
 
-/* libyaml's words, and what a person most often did. */
-static int complain_syntax(struct reader *reader)
-{
-    yaml_parser_t *parser = &reader->parser;
-    yaml_mark_t mark = parser->problem_mark;
-    rf_autofree char *text = rf_format("invalid YAML: %s", parser->problem ? parser->problem : "unreadable");
-    if (indented_by_tab(reader, mark.line))
-        rf_append(&text, "; the line is indented with a tab: use spaces");
-    else if (parser->context && strstr(parser->context, "block scalar"))
-        rf_append(&text, "; put a value that begins with `>` or `|` in quotes");
-    else if (parser->context && parser->context_mark.line != mark.line)
-        rf_append(&text, " (%s that begins in line %zu)", parser->context, parser->context_mark.line + 1);
-    else if (parser->context)
-        rf_append(&text, " (%s)", parser->context);
-    return complain(reader, mark, text);
-}
+#define PROPERTIES(data) ((struct properties){(const char *)(data).anchor, (const char *)(data).tag})
 
-static int check_plainness(struct reader *reader, const yaml_event_t *event)
+static struct properties properties_of(const yaml_event_t *event)
 {
-    const yaml_char_t *anchor = NULL, *tag = NULL;
-    if (event->type == YAML_SCALAR_EVENT) {
-        anchor = event->data.scalar.anchor;
-        tag = event->data.scalar.tag;
-    } else if (event->type == YAML_SEQUENCE_START_EVENT) {
-        anchor = event->data.sequence_start.anchor;
-        tag = event->data.sequence_start.tag;
-    } else if (event->type == YAML_MAPPING_START_EVENT) {
-        anchor = event->data.mapping_start.anchor;
-        tag = event->data.mapping_start.tag;
-    }
-    if (event->type == YAML_ALIAS_EVENT)
-        return complain(reader, event->start_mark,
-                        "aliases (`*name`) are not allowed in a profile; write the value out");
-    if (anchor)
-        return complain(reader, event->start_mark, "anchors (`&name`) are not allowed in a profile; remove it");
-    if (tag)
-        return complain(reader, event->start_mark, "tags (`!name`) are not allowed in a profile; remove it");
-    return 0;
+    if (event->type == YAML_SCALAR_EVENT)
+        return PROPERTIES(event->data.scalar);
+    if (event->type == YAML_SEQUENCE_START_EVENT)
+        return PROPERTIES(event->data.sequence_start);
+    return event->type == YAML_MAPPING_START_EVENT ? PROPERTIES(event->data.mapping_start) : (struct properties){0};
 }
 
 static int next_event(struct reader *reader, yaml_event_t *event)
 {
-    if (!yaml_parser_parse(&reader->parser, event))
-        return complain_syntax(reader);
-    return check_plainness(reader, event);
+    if (!yaml_parser_parse(&reader->parser, event)) {
+        if (reader->surrogates && reader->parser.problem && strstr(reader->parser.problem, "Unicode character escape"))
+            *reader->surrogates = true;
+        else
+            rf_syntax_problem(&reader->parser, reader->name, reader->text, reader->problems);
+        return -1;
+    }
+    if (properties_of(event).tag)
+        return complain(reader, event->start_mark,
+                        "tags (`!name`) are not allowed in a profile; remove it, or put the whole value in quotes");
+    /* A quoted "\0" would hide the rest of the text from everything that reads it as a C string. */
+    if (event->type == YAML_SCALAR_EVENT && memchr(event->data.scalar.value, 0, event->data.scalar.length))
+        return complain(reader, event->start_mark, "a NUL character inside a value; remove it");
+    return 0;
 }
 
 static int read_value(struct reader *reader, const yaml_event_t *event, unsigned depth, rf_node *node);
 
-static rf_node *add_child(struct reader *reader, const yaml_event_t *event, rf_node *node)
+/* About the list or mapping at `depth`, which it names. */
+static int complain_length(struct reader *reader, yaml_mark_t mark, unsigned depth)
 {
-    if (node->count < RF_YAML_CHILDREN_MAX)
-        return rf_array_add(&node->children, &node->count, sizeof(*node));
-    rf_autofree char *text = rf_format("more than %d entries", RF_YAML_CHILDREN_MAX);
-    complain(reader, event->start_mark, text);
-    return NULL;
+    rf_autofree char *path = NULL;
+    for (unsigned i = 1; i <= depth; i++) {
+        rf_autofree char *key = reader->open[i]->key ? rf_shown(reader->open[i]->key) : NULL;
+        if (key)
+            rf_append(&path, "%s%s", path ? "." : "", key);
+        else
+            rf_append(&path, "[%zu]", reader->open[i - 1]->count - 1);
+    }
+    rf_problem_at(reader->problems, reader->name, (unsigned)mark.line + 1, (unsigned)mark.column + 1, path,
+                  "has more than %d entries", RF_YAML_CHILDREN_MAX);
+    return -1;
 }
 
-static int set_key(struct reader *reader, const yaml_event_t *event, rf_node *child)
+/* A key and its value. */
+static int read_pair(struct reader *reader, const yaml_event_t *key, unsigned depth, rf_node *child)
 {
-    if (event->type != YAML_SCALAR_EVENT)
-        return complain(reader, event->start_mark, "a list or mapping cannot be a key; write `key: value`");
-    child->key = rf_strdup((const char *)event->data.scalar.value);
-    child->key_line = (unsigned)event->start_mark.line + 1;
-    child->key_column = (unsigned)event->start_mark.column + 1;
-    return 0;
+    autoevent yaml_event_t value = {0};
+    if (key->type != YAML_SCALAR_EVENT)
+        return complain(reader, key->start_mark, "a list, mapping or alias cannot be a key; write `key: value`");
+    child->key = rf_strdup((const char *)key->data.scalar.value);
+    child->key_line = (unsigned)key->start_mark.line + 1;
+    child->key_column = (unsigned)key->start_mark.column + 1;
+    return next_event(reader, &value) || read_value(reader, &value, depth, child) ? -1 : 0;
 }
 
-/* The children of a list or mapping up to its end. */
+static bool is_merge_key(const yaml_event_t *event)
+{
+    return event->type == YAML_SCALAR_EVENT && event->data.scalar.style == YAML_PLAIN_SCALAR_STYLE &&
+           strcmp((const char *)event->data.scalar.value, "<<") == 0;
+}
+
+/* The mapping's own keys win wherever `<<` stands, so this comes last. */
+static int merge(struct reader *reader, unsigned depth, rf_node *map, rf_node *source)
+{
+    const yaml_mark_t mark = {.line = source->key_line - 1, .column = source->key_column - 1};
+    if (!rf_node_merge(map, source))
+        return complain(reader, mark, "`<<` takes a mapping or a list of mappings; write for example `<<: *name`");
+    return map->count > RF_YAML_CHILDREN_MAX ? complain_length(reader, mark, depth) : 0;
+}
+
+/* The children of the list or mapping at `depth`, up to its end. */
 static int read_children(struct reader *reader, unsigned depth, rf_node *node)
 {
+    rf_autonode rf_node *merged = NULL;
+    reader->open[depth] = node;
     for (;;) {
         autoevent yaml_event_t event = {0};
         if (next_event(reader, &event))
             return -1;
         if (event.type == YAML_SEQUENCE_END_EVENT || event.type == YAML_MAPPING_END_EVENT)
-            return 0;
-        rf_node *child = add_child(reader, &event, node);
-        if (!child)
-            return -1;
-        if (node->kind == RF_NODE_LIST) {
-            if (read_value(reader, &event, depth, child))
-                return -1;
-            continue;
-        }
-        autoevent yaml_event_t value = {0};
-        if (set_key(reader, &event, child) || next_event(reader, &value) || read_value(reader, &value, depth, child))
+            return merged ? merge(reader, depth, node, merged) : 0;
+        if (node->count == RF_YAML_CHILDREN_MAX)
+            return complain_length(reader, event.start_mark, depth);
+        rf_node *child;
+        if (node->kind == RF_NODE_LIST || !is_merge_key(&event))
+            child = rf_array_add(&node->children, &node->count, sizeof(*node));
+        else if (merged)
+            return complain(reader, event.start_mark, "duplicate key `<<`; write `<<: [*first, *second]`");
+        else
+            child = merged = rf_alloc(sizeof(*merged));
+        if ((node->kind == RF_NODE_LIST ? read_value : read_pair)(reader, &event, depth + 1, child))
             return -1;
     }
 }
@@ -134,19 +140,25 @@ static int read_value(struct reader *reader, const yaml_event_t *event, unsigned
 {
     node->line = (unsigned)event->start_mark.line + 1;
     node->column = (unsigned)event->start_mark.column + 1;
+    if (event->type == YAML_ALIAS_EVENT) {
+        rf_autofree char *wrong =
+            rf_anchors_expand(&reader->anchors, (const char *)event->data.alias.anchor, depth, node);
+        return wrong ? complain(reader, event->start_mark, wrong) : 0;
+    }
     if (event->type == YAML_SCALAR_EVENT) {
         node->kind = RF_NODE_TEXT;
         node->text = rf_strdup((const char *)event->data.scalar.value);
         node->plain = event->data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
-        /* A quoted "\0" would hide the rest of the value from everything that reads it as a C string. */
-        if (strlen(node->text) != event->data.scalar.length)
-            return complain(reader, event->start_mark, "a NUL character inside a value; remove it");
-        return 0;
+    } else {
+        node->kind = event->type == YAML_SEQUENCE_START_EVENT ? RF_NODE_LIST : RF_NODE_MAP;
+        if (depth >= RF_YAML_DEPTH_MAX)
+            return complain(reader, event->start_mark, "lists and mappings are nested too deeply");
+        if (read_children(reader, depth, node))
+            return -1;
     }
-    node->kind = event->type == YAML_SEQUENCE_START_EVENT ? RF_NODE_LIST : RF_NODE_MAP;
-    if (depth >= RF_YAML_DEPTH_MAX)
-        return complain(reader, event->start_mark, "lists and mappings are nested too deeply");
-    return read_children(reader, depth + 1, node);
+    if (properties_of(event).anchor)
+        rf_anchors_add(&reader->anchors, properties_of(event).anchor, node);
+    return 0;
 }
 
 static int expect(struct reader *reader, yaml_event_type_t type, const char *otherwise)
@@ -168,29 +180,44 @@ static int read_document(struct reader *reader, rf_node *root)
         return -1;
     if (expect(reader, YAML_DOCUMENT_END_EVENT, "invalid YAML"))
         return -1;
+    const rf_node *stray = rf_anchors_stray(&reader->anchors);
+    if (stray)
+        return complain(reader, (yaml_mark_t){.line = stray->line - 1, .column = stray->column - 1},
+                        "no alias uses this anchor; remove it, or if `&` belongs to the value, put the whole value in "
+                        "quotes");
     return expect(reader, YAML_STREAM_END_EVENT, "a second document begins here; a profile is one document");
 }
 
-static void delete_parser(struct reader *reader)
+static void close_reader(struct reader *reader)
 {
     yaml_parser_delete(&reader->parser);
+    rf_anchors_clear(&reader->anchors);
+}
+
+static rf_node *read_utf8(const char *name, const char *text, bool *ret_surrogates, rf_problems *problems)
+{
+    RF_CLEANUP(close_reader)
+    struct reader reader = {.name = name, .text = text, .problems = problems, .surrogates = ret_surrogates};
+    if (!yaml_parser_initialize(&reader.parser))
+        abort();
+    yaml_parser_set_encoding(&reader.parser, YAML_UTF8_ENCODING);
+    yaml_parser_set_input_string(&reader.parser, (const unsigned char *)text, strlen(text));
+    rf_autonode rf_node *root = rf_alloc(sizeof(*root));
+    return read_document(&reader, root) ? NULL : RF_STEAL(root);
 }
 
 rf_node *rf_yaml_read(const char *name, const char *text, size_t size, rf_problems *problems)
 {
-    if (size >= 3 && !memcmp(text, "\xEF\xBB\xBF", 3)) { /* a byte order mark, as some editors write it */
-        text += 3;
-        size -= 3;
-    }
-    if (!rf_text_check(name, text, size, problems))
+    rf_autosecret char *converted = rf_utf8_from(text, size, &size);
+    char *utf8 = converted + rf_utf8_mark(converted);
+    bool surrogates = false;
+    size -= (size_t)(utf8 - converted);
+    if (!rf_text_check(name, utf8, size, problems))
         return NULL;
-    RF_CLEANUP(delete_parser) struct reader reader = {.name = name, .text = text, .size = size, .problems = problems};
-    if (!yaml_parser_initialize(&reader.parser))
-        abort();
-    yaml_parser_set_encoding(&reader.parser, YAML_UTF8_ENCODING); /* never guessed: UTF-16 was refused above */
-    yaml_parser_set_input_string(&reader.parser, (const unsigned char *)text, size);
-    rf_autonode rf_node *root = rf_alloc(sizeof(*root));
-    if (read_document(&reader, root))
-        return NULL;
-    return RF_STEAL(root);
+    rf_node *root = read_utf8(name, utf8, &surrogates, problems);
+    if (!surrogates)
+        return root;
+    /* Only now: outside of double quotes the same characters are ordinary text. */
+    rf_join_surrogates(utf8, size);
+    return read_utf8(name, utf8, NULL, problems);
 }

@@ -3,7 +3,9 @@
  * The machine description as JSON. One table for each kind of object says which member is written under which key; reading
  * and writing both walk it, so that what is read back and printed again is the same text.
  */
+#include "base/core/file.h"
 #include "base/core/memory.h"
+#include "profiles/yaml/encoding.h"
 #include "raid/inventory/inventory.h"
 
 #include <stddef.h>
@@ -335,8 +337,15 @@ int rf_machine_from_json(const json_t *json, rf_machine **ret_machine, rf_error 
 
 int rf_machine_load(const char *path, rf_machine **ret_machine, rf_error **err)
 {
-    rf_autojson json_t *json = rf_json_load(path, RF_MACHINE_MAX, err);
-    if (!json)
+    rf_autofree char *bytes = NULL;
+    size_t size;
+    if (rf_read_file(path, RF_MACHINE_MAX, &bytes, &size, err) < 0)
         return -1;
+    rf_autofree char *text = rf_utf8_from(bytes, size, &size); /* `>` in Windows PowerShell writes UTF-16 */
+    const size_t mark = rf_utf8_mark(text);
+    json_error_t why;
+    rf_autojson json_t *json = json_loadb(text + mark, size - mark, JSON_REJECT_DUPLICATES, &why);
+    if (!json)
+        return rf_fail(err, RF_FAILED, "%s:%d:%d: invalid JSON: %s", path, why.line, why.column, why.text);
     return rf_machine_from_json(json, ret_machine, err) < 0 ? rf_wrap(err, "%s", path) : 0;
 }

@@ -115,8 +115,8 @@ def test_a_slip_gets_a_suggestion():
 def test_check_valid_profiles():
     for profile in [PROFILE, *(TOP / "profiles/examples").glob("*.yaml")]:
         done = run("check", profile)
-        assert (done.returncode, done.stderr) == (0, "")
-        assert "valid" in done.stdout
+        assert done.returncode == 0 and "valid" in done.stdout
+        assert all("warning" in line and "example key" in line for line in done.stderr.splitlines())
 
 
 def test_check_says_every_problem_with_its_position():
@@ -135,8 +135,8 @@ def test_check_warns_of_guests_that_the_least_machine_cannot_carry():
     done = run("check", "-", stdin=text)
     assert done.returncode == 0 and "valid" in done.stdout
     line = text[:text.index("\n  - name: dc1\n")].count("\n") + 2
-    assert re.match(rf"[^:]+:{line}:\d+: warning: guests: the guests need .* requires\.memory guarantees only 8\.00 GB", done.stderr)
-    assert done.stderr.count("\n") == 1
+    assert re.search(rf":{line}:\d+: warning: guests: the guests need .* requires\.memory guarantees only 8\.00 GB", done.stderr)
+    assert done.stderr.count("\n") == 2  # the other is about the example key
 
 
 def test_check_knows_recipes():

@@ -11,6 +11,7 @@
 #include "installer/engine/delivery.h"
 #include "installer/run/artefacts.h"
 #include "installer/run/inputs.h"
+#include "installer/run/warnings.h"
 #include "postinstall/model/capacity.h"
 
 #include <string.h>
@@ -49,6 +50,7 @@ static void find_warnings(const rf_profile *profile, rf_problems *warnings)
     if (model) {
         rf_capacity_check_required(model, warnings);
         add_publish_warnings(model, warnings);
+        rf_check_warnings(model, warnings);
     }
     if (!rf_exists(RF_STATE_PROFILE))
         rf_delivery_check_expiry(profile, time(NULL), warnings);
@@ -153,8 +155,8 @@ const struct rf_subcommand rf_cmd_check = {
     .options = known,
     .help =
         "PROFILE is a file, or - for standard input. With an ISO or on a node, missing artefacts are reported too.\n"
-        "Warnings are printed if the guests need more resources than `requires` specifies, or if a published\n"
-        "application has known vulnerabilities.\n"
+        "Warnings are printed for the example key, for settings without effect, if the guests need more resources\n"
+        "than `requires` specifies, or if a published application has known vulnerabilities.\n"
         "Exit status 0: the profile is valid.\n"
         "Exit status 1: the profile or its signature is invalid.\n",
     .run = run,

@@ -2,13 +2,16 @@
 /* richtfest docs WHAT: prints what the documentation generates from the tables. */
 #include "base/core/memory.h"
 #include "installer/cli/subcommand.h"
-#include "profiles/schema/profile.h"
+#include "postinstall/catalog/recipe.h"
 
 #include <string.h>
 
 static char *schema(void)
 {
-    rf_autojson json_t *json = rf_profile_json_schema();
+    rf_autoproblems rf_problems problems = {0};
+    rf_autojson json_t *json = rf_recipes_json_schema(rf_recipes_dir(), &problems);
+    rf_autofree char *warnings = rf_warnings_text(&problems);
+    fputs(warnings, stderr);
     return rf_json_text(json);
 }
 

@@ -46,11 +46,19 @@ settings:
     # What every domain has, and a member may let in. (Not Domain Users: everybody is in it, and no search for members finds them.)
     more_groups: [Domain Admins, Enterprise Admins, Schema Admins, Group Policy Creator Owners, DnsAdmins, Administrators,
       Remote Desktop Users, Backup Operators, Print Operators, Server Operators, Account Operators]
+    reserved:
+      - names: [Domain Users]
+        reason: is the primary group of every user and takes no listed members; remove it
+      - names: [Administrator, Guest, krbtgt, richtfest-probe, richtfest-stranger]
+        reason: is a built-in user of the domain, and users and groups share their names; choose another name
   users:
     type: accounts
     title: initial users; their passwords are generated and delivered encrypted
     groups: groups
     more_groups: [Domain Admins]
+    reserved:
+      - names: [Administrators, DnsAdmins, DnsUpdateProxy, Guests, IIS_IUSRS, Replicator, Users]
+        reason: is a built-in group of the domain, and users and groups share their names; choose another name
   password_length:
     type: integer
     min: 8

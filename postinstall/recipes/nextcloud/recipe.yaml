@@ -57,7 +57,7 @@ settings:
     title: default language (de is informal German, de_DE is formal)
     default: de
   phone_region:
-    type: text
+    type: country
     title: country (ISO 3166) of phone numbers without a country code
     default: DE
 

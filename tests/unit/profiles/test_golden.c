@@ -4,7 +4,7 @@
  * table makes. RF_GOLDEN_UPDATE=1 writes them anew: read the difference before it is committed.
  */
 #include "base/core/file.h"
-#include "profiles/schema/profile.h"
+#include "postinstall/catalog/recipe.h"
 #include "tests/unit/unit.h"
 
 #include <glob.h>
@@ -62,7 +62,8 @@ static void reference_page(void **state)
 static void json_schema(void **state)
 {
     (void)state;
-    rf_autojson json_t *schema = rf_profile_json_schema();
+    rf_autoproblems rf_problems problems = {0};
+    rf_autojson json_t *schema = rf_recipes_json_schema("postinstall/recipes", &problems);
     rf_autofree char *text = rf_json_text(schema);
     assert_true(same_as_file("docs/reference/profile.schema.json", text));
 }

@@ -16,6 +16,10 @@ static void test_sizes(void **state)
         {"2 GB", 2000000000},
         {"4096 B", 4096},
         {"1 kB", 1000},
+        {"24G", 24 * RF_GIB},
+        {"512 mi", 512 * RF_MIB},
+        {"1,5\u00A0tb", UINT64_C(1500000000000)},
+        {"8.000 GB", 8000000000},
         {"8 PiB", RF_TIB << 13},
     };
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
@@ -28,8 +32,9 @@ static void test_sizes(void **state)
 static void test_refused(void **state)
 {
     (void)state;
-    static const char *const rows[] = {"",      "24",    "GB",    "-1 GB", "1e3 GB",     "inf GB",   "0x10 GB", "1 gb",
-                                       "1. GB", ".5 GB", "1 GBs", "1  G",  "9000 PB000", "99999 PB", "1 GB "};
+    static const char *const rows[] = {
+        "",      "24",    "GB",       "-1 GB",       "1e3 GB",   "inf GB",     "0x10 GB",  "1 Gb", "1. GB",
+        ".5 GB", "1 GBs", "8,000 GB", "1.000.000 B", "1 000 GB", "9000 PB000", "99999 PB", "1 GB "};
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
         uint64_t bytes = 7;
         rf_error *error = NULL;

@@ -99,7 +99,7 @@ static void mistakes_are_said_with_their_place(void **state)
     assert_says("recipe: 1\nimage: {file: base-x.qcow2}\n", "image.file: names that begin with 'base-' are reserved");
     assert_says("recipe: 1\nimage: {file: x, packages: [--force]}\n", "image.packages[0]: not a valid name or path");
     assert_says("recipe: 1\nsettings: {a: {type: colour, title: t}}\n",
-                "recipe.yaml:2:22: error: settings.a.type: unknown type 'colour'; valid types: boolean, email, ");
+                "recipe.yaml:2:22: error: settings.a.type: unknown type 'colour'; valid types: boolean, country, ");
     assert_says("recipe: 1\nsecrets: {a: {title: t, length: 4}}\n",
                 "secrets.a.length: a password must have at least 12");
     assert_says("recipe: 1\nhealth: {probes: [{name: x, type: ping}]}\n",
@@ -215,10 +215,10 @@ static void guests_are_checked_against_their_recipe(void **state)
     assert_check("  - {name: a, recipe: active-directory, settings: {relm: A.B, realm: A.B}}\n",
                  "test.yaml:16:52: error: guests[0].settings.relm: the recipe 'active-directory' has no such setting; "
                  "did you mean 'realm'?");
-    assert_check("  - name: a\n    recipe: active-directory\n    settings:\n      realm: ad.x\n",
+    assert_check("  - name: a\n    recipe: active-directory\n    settings:\n      realm: ad_x\n",
                  "test.yaml:19:14: error: guests[0].settings.realm: ");
-    assert_check("  - {name: a, recipe: active-directory, settings: {realm: ad.firma.example}}\n",
-                 "\"ad.firma.example\" must be in upper case");
+    assert_check("  - {name: a, recipe: active-directory, settings: {realm: ad}}\n",
+                 "\"AD\" is not a Kerberos realm");
     assert_check("  - {name: a, recipe: active-directory, settings: {realm: AD.FIRMA.LOCAL}}\n", "mDNS");
     assert_check("  - {name: a, recipe: active-directory, settings: {realm: [A]}}\n", "is not a Kerberos realm");
     assert_check("  - {name: a, recipe: active-directory, memory: 512 MB, disk: 2 GB, settings: {realm: A.B}}\n",

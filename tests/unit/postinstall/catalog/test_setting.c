@@ -35,7 +35,7 @@ static const struct {
     {"realm", "\"FIRMA.LOCAL\"", "ends in .LOCAL"},
     {"realm", "\"AD.LOCALS\"", NULL},
     {"realm", "\"AD\"", "is not a Kerberos realm"},
-    {"realm", "null", "is not a Kerberos realm"},
+    {"realm", "null", "has no value"},
     {"netbios", "\"FIRMA\"", NULL},
     {"netbios", "\"ABCDEFGHIJKLMNO\"", NULL},
     {"netbios", "\"ABCDEFGHIJKLMNOP\"", "is not a NetBIOS name"},
@@ -184,9 +184,9 @@ static void types_are_listed(void **state)
 {
     (void)state;
     rf_autofree char *names = rf_setting_type_names();
-    assert_string_equal(names,
-                        "boolean, email, host, integer, netbios, realm, sha256, text, url, choice, dial, names, paths, "
-                        "accounts");
+    assert_string_equal(
+        names, "boolean, country, email, host, integer, netbios, realm, sha256, text, url, choice, dial, names, paths, "
+               "accounts");
     assert_null(rf_setting_type("colour"));
 }
 

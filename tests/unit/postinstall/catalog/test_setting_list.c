@@ -14,7 +14,8 @@ static char *problems(struct rf_recipe_setting setting, const char *type, const 
     rf_autojson json_t *json = json_loads(value, JSON_DECODE_ANY, NULL), *all = json_loads(settings, 0, NULL);
     char *said = rf_strdup("");
     setting.type = rf_setting_type(type);
-    rf_setting_check(&(struct rf_setting_check){&setting, all, collect, &said}, json);
+    rf_setting_check(
+        &(struct rf_setting_check){.setting = &setting, .settings = all, .problem = collect, .data = &said}, json);
     return said;
 }
 
@@ -30,7 +31,7 @@ static void names_are_names(void **state)
         bad, "[0]: \"a/b\" contains one of the characters \" / \\ [ ] : ; | = , + * ? < > @ #, which are not allowed "
              "in a name; for example 'Vertrieb'\n"
              "[1]: \"\" is not a name of 1 to 64 bytes; for example 'Vertrieb'\n"
-             "[2]: \" a\" begins or ends with a character that is not allowed there; for example 'Vertrieb'\n"
+             "[2]: \" a\" has a name that begins or ends with a space; for example 'Vertrieb'\n"
              "[3]: 3 is not a string; for example 'Vertrieb'\n"
              "[5]: \"X\" is given twice\n"
              "[6]: \"tab\\t\" contains a control character; for example 'Vertrieb'\n");

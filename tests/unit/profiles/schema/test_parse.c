@@ -138,8 +138,9 @@ static void settings_keep_their_types(void **state)
         "no: no, zero: 0123, version: 1.2.3, huge: 99999999999999999999, minus: -, list: [1, {k: v}], inf: 1e999}}]\n");
     rf_autofree char *text = json_dumps(profile->guests[0].settings, JSON_COMPACT);
     assert_string_equal(
-        text, "{\"n\":5,\"real\":1.5,\"t\":true,\"s\":\"true\",\"no\":\"no\",\"zero\":\"0123\",\"version\":\"1.2.3\","
-              "\"huge\":\"99999999999999999999\",\"minus\":\"-\",\"list\":[1,{\"k\":\"v\"}],\"inf\":\"1e999\"}");
+        text,
+        "{\"n\":5,\"real\":\"1.5\",\"t\":true,\"s\":\"true\",\"no\":\"no\",\"zero\":\"0123\",\"version\":\"1.2.3\","
+        "\"huge\":\"99999999999999999999\",\"minus\":\"-\",\"list\":[1,{\"k\":\"v\"}],\"inf\":\"1e999\"}");
 }
 
 static void problems_of_others_get_positions(void **state)
@@ -168,7 +169,7 @@ static void size_is_bounded(void **state)
     rf_autofree char *text = rf_alloc(size + 1);
     memset(text, '#', size);
     rf_autofree char *said = bad(text, size);
-    assert_string_equal(said, "p.yaml: error: exceeds the limit of 256 KiB for a profile\n");
+    assert_string_equal(said, "p.yaml: error: exceeds the limit of 1 MiB for a profile\n");
     rf_autofree char *comment = bad(text, size - 1);
     assert_non_null(strstr(comment, "empty"));
 }

@@ -180,12 +180,12 @@ static void broken_guests_do_not_hide_others(void **state)
     (void)state;
     rf_autofree char *said = problems("a", "10.0.0.0/24", "level: single",
                                       "{recipe: r}, {name: a, recipe: r, memory: 1}, {name: a, recipe: r}, 5, {name: "
-                                      "B, recipe: r, directory: nobody}");
+                                      "B_, recipe: r, directory: nobody}");
     assert_non_null(strstr(said, "guests[0].name: missing"));
     assert_non_null(strstr(said, "guests[1].memory"));
     assert_non_null(strstr(said, "guests[2].name: \"a\" duplicates guests[1]"));
     assert_non_null(strstr(said, "guests[3]: must be a mapping"));
-    assert_non_null(strstr(said, "guests[4].name: \"B\""));
+    assert_non_null(strstr(said, "guests[4].name: \"b_\""));
     assert_non_null(strstr(said, "guests[4].directory: no guest is named \"nobody\""));
 }
 

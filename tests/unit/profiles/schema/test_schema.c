@@ -155,7 +155,7 @@ static void patterns(void **state)
          {"", "*", "S4EV*", " S4EV", "S4EV ", "S4\xC3\xA4"}},
         {&rf_pattern_guest, {"dc1", "a"}, {"", "dc1.a", "DC1", "-a", "a-", "../x", "12"}},
         {&rf_pattern_recipe, {"active-directory"}, {"", "../x", "a/b", "A", "a.b"}},
-        {&rf_pattern_size, {"24 GB", "1.5TiB", "5 kB"}, {"24", "GB", "1,5 TB", "-1 GB", "1 gb"}},
+        {&rf_pattern_size, {"24 GB", "1.5TiB", "5 kB"}, {"24", "GB", "1,500 TB", "-1 GB", "1 Gb"}},
         {&rf_pattern_band, {">= 1 TB", "<=1TB", "1 TB .. 5 TB", "4 TB"}, {"> 1 TB", ">= 1", "1 .. 5 TB"}},
     };
     for (size_t i = 0; i < RF_COUNT(samples); i++) {

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/run/warnings.h"
+
+#include "base/core/memory.h"
+#include "installer/run/deprecated.h"
+#include "installer/run/inputs.h"
+
+static void warn_without_directory(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
+{
+    const rf_profile *profile = guest->node->profile;
+    rf_autofree char *group = rf_format("guests[%zu].settings.group", index);
+    if (guest->recipe->wants_directory == RF_DIRECTORY_OPTIONAL && json_object_get(guest->asked->settings, "group"))
+        rf_profile_problem(profile, warnings, group,
+                           "is ignored without a domain controller; set `directory`, or remove this key");
+    for (size_t i = 0; i < guest->recipe->settings_count; i++) {
+        const struct rf_recipe_setting *setting = &guest->recipe->settings[i];
+        if (setting->type != &rf_setting_accounts || !setting->without_directory ||
+            json_array_size(json_object_get(guest->settings, setting->name)))
+            continue;
+        rf_autofree char *key = rf_format("guests[%zu].settings.%s", index, setting->name);
+        rf_profile_problem(profile, warnings, key,
+                           "no user can log in to %s; list local users here, or set `directory`", guest->asked->name);
+    }
+}
+
+void rf_check_warnings(const rf_node_model *model, rf_problems *warnings)
+{
+    rf_deprecated_warn(model->profile, warnings);
+    rf_check_example_key(model->profile, warnings);
+    for (size_t i = 0; i < model->guests_count; i++)
+        if (!model->guests[i].directory)
+            warn_without_directory(&model->guests[i], i, warnings);
+}

@@ -1,2 +1,0 @@
-richtfest: 1
-node: &other {id: n1}
