@@ -19,6 +19,7 @@ int rf_turn_judge(const json_t *answers, rf_error **err);
 /* The note if this node has the turn, else NULL. The caller owns it. */
 json_t *rf_turn_held(const char *root);
 
+/* Succeeds if this node does not have the turn. */
 int rf_turn_release(const char *root, rf_error **err);
 
 /* The verb "update-turn": {"held": BOOL}. */

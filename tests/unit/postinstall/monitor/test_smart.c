@@ -5,7 +5,7 @@
 #define PASSED "'smart_status':{'passed':true},"
 #define ATTRIBUTE(id, name, value, raw)                                                                                \
     "'ata_smart_attributes':{'table':[{'id':" #id ",'name':'" name "','value':" #value ",'raw':{'string':'" raw "'}}]" \
-                                                                                                                "}"
+    "}"
 
 static void warnings(void **state)
 {
