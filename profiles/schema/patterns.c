@@ -103,7 +103,7 @@ const struct rf_pattern rf_pattern_user = {
     .name = "user name",
     .regex = "^[a-z_]([a-z0-9_.-]*[a-z0-9_-])?$", /* Debian's NAME_REGEX (adduser.conf(5)), without capitals */
     .max = 32,                                    /* useradd(8) */
-    .wants = "1 to 32 lower-case letters, digits, \".\", \"_\" and \"-\", starting with a letter or \"_\"",
+    .wants = "1 to 32 letters (a to z), digits, \".\", \"_\" and \"-\", starting with a letter or \"_\"",
 };
 
 const struct rf_pattern rf_pattern_ssh_key = {

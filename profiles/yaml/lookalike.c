@@ -67,9 +67,17 @@ static char *describe(const char *text, const char *at)
     return rf_format("the %s (U+%04X) at character %zu", found->name, found->point, place);
 }
 
+/* U+FF01 to U+FF5E, which East Asian keyboards type for ASCII. */
+static bool is_full_width(const char *at)
+{
+    return strncmp(at, "\uFF01", 3) >= 0 && strncmp(at, "\uFF5E", 3) <= 0;
+}
+
 char *rf_lookalike_note(const char *text)
 {
     for (const char *at = text; *at; at++) {
+        if (is_full_width(at))
+            return rf_format("; note the full-width character \"%.3s\"", at);
         if (!rf_lookalike_at(at))
             continue;
         rf_autofree char *what = describe(text, at);

@@ -81,6 +81,8 @@ void rf_syntax_problem(const yaml_parser_t *parser, const char *name, const char
     rf_autofree char *said = rf_format("invalid YAML: %s", parser->problem ? parser->problem : "unreadable");
     if (memchr(line, '\t', strspn(line, " \t")))
         rf_append(&said, "; the line is indented with a tab: use spaces");
+    else if (strncmp(line + strspn(line, " "), "```", 3) == 0)
+        rf_append(&said, "; remove the Markdown code fence (```) around the profile");
     else if (strstr(context, "block scalar"))
         rf_append(&said, "; put a value that begins with `>` or `|` in quotes");
     else if (strstr(said, "escape"))

@@ -142,6 +142,8 @@ INVALID = {
     "space as last indentation": (instead("  level: raid1"), f"{NBSP}{NBSP}level: raid1", "U+00A0"),
     "quotes around a range": (BAND, "„>= 1 TB“", "typographic quote (U+201E)"),
     "dash of a list": (instead("- name"), "\u2013 name", "en dash (U+2013)"),
+    "full-width letter": (instead("raid1"), "\uff52aid1", "full-width"),
+    "code fence": (f"§\n{CLEAN}```\n", "```yaml", "code fence"),
     "colon": (COMPANY, "Müller: Bau", "put the whole value in quotes"),
     "leading quote": (COMPANY, '"Zur Post" GmbH', "put the whole value in quotes"),
     "leading at sign": (COMPANY, "@work GmbH", "put the whole value in quotes"),

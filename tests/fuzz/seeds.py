@@ -5,6 +5,7 @@ import base64
 import hashlib
 import json
 import re
+import runpy
 import struct
 from pathlib import Path
 
@@ -17,7 +18,11 @@ def files(*patterns):
 
 def profile():
     samples = files("profiles/**/*.yaml", "tests/machines/*.yaml", "tests/compat/release/profiles/*.yaml")
-    return [re.sub(rb"(?m)^ *#.*\n", b"", sample) for sample in samples]  # mutated comments test nothing
+    samples = [re.sub(rb"(?m)^ *#.*\n", b"", sample) for sample in samples]  # mutated comments test nothing
+    cases = runpy.run_path(TOP / "tests/cli/profile_cases.py")
+    texts = [text.replace("§", others[-1]) for text, _, others in cases["SPELLINGS"].values()]
+    texts += [text.replace("§", value) for kind in ("DEPRECATED", "INVALID") for text, value, _ in cases[kind].values()]
+    return [*samples, texts[0].encode("utf-16"), *(text.encode() for text in texts if len(text) < 4096)]
 
 
 def machine():
