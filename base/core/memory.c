@@ -28,7 +28,10 @@ void *rf_array_add(void *array_pointer, size_t *count, size_t size)
 
 char *rf_strdup(const char *text)
 {
-    return text ? rf_format("%s", text) : NULL;
+    char *copy = text ? strdup(text) : NULL;
+    if (text && !copy)
+        abort();
+    return copy;
 }
 
 char *rf_format_list(const char *format, va_list args)

@@ -24,6 +24,7 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests/lab"))
 
 import failover  # noqa: E402
+import check  # noqa: E402
 import guests  # noqa: E402
 import join  # noqa: E402
 import levels  # noqa: E402
@@ -256,8 +257,12 @@ def rows_ha(table, _options, folder):
     failover.rows_ha(table.add, f"{folder}/ha", os.environ.get("RF_ISO") or str(ISO))
 
 
+def rows_check(table, _options, _folder):
+    check.rows(table.add, PROGRAM)
+
+
 ROWS = {"run": rows_run, "build": rows_build, "iso": rows_iso, "install": rows_install, "levels": rows_levels, "memory": rows_memory,
-        "guests": rows_guests, "join": rows_join, "move": rows_move, "ha": rows_ha}
+        "guests": rows_guests, "join": rows_join, "move": rows_move, "ha": rows_ha, "check": rows_check}
 
 
 def write_page(table):
