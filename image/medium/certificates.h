@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <time.h>
 
-#define RF_CA_MAX (48U << 10) /* bytes of PEM; with a profile of RF_PROFILE_MAX it still fits into the region */
+#define RF_CA_MAX (48U << 10) /* bytes of PEM; with a profile of 256 KiB it still fits into the region */
 #define RF_CERTIFICATES_MAX 32
 
 struct rf_certificate {

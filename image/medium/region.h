@@ -29,7 +29,7 @@
 
 #define RF_REGION_FILE "/richtfest/custom.json"
 #define RF_ENVBLK_FILE "/boot/grub/custom.env"
-#define RF_REGION_SIZE (320U << 10) /* holds a profile of RF_PROFILE_MAX, JSON escapes of an ordinary text included */
+#define RF_REGION_SIZE (320U << 10) /* holds a profile of 256 KiB with its JSON escapes; a larger one needs a URL */
 #define RF_REGION_HEADER 64
 #define RF_REGION_FORMAT 1
 #define RF_REGION_FORMAT_TRUSTED 2
