@@ -9,6 +9,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/private.h"
+#include "postinstall/backup/records.h"
 #include "postinstall/guest/artefact.h"
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/programs.h"
@@ -225,6 +226,9 @@ json_t *rf_node_facts(const struct rf_node_options *options)
     rf_ha_facts(facts, root);
     rf_upkeep_facts(facts, root);
     json_object_set_new(facts, "past", rf_guest_pasts(root));
+    rf_autojson json_t *restore = rf_restore_marked(root);
+    if (json_object_size(restore))
+        json_object_set(facts, "restore", restore);
     add_libvirt(facts, root, options);
     return facts;
 }

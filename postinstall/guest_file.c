@@ -11,6 +11,7 @@
 #include "postinstall/guest/grow.h"
 #include "postinstall/guest/image_header.h"
 #include "postinstall/libvirt/agent_libvirt.h"
+#include "postinstall/libvirt/bitmap.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/domain_xml.h"
 #include "postinstall/libvirt/libvirt.h"
@@ -397,6 +398,26 @@ static int put_away(const struct rf_node_guest *guest, const char *disk, char **
     return 0;
 }
 
+int rf_guest_may_replace_disk(const struct rf_node_guest *guest, rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = NULL;
+    if (rf_placement_refuse(guest->node, guest->asked->name, RF_PLACEMENT_UNSURE, err) < 0 ||
+        refuse_replicated(guest->node, guest->asked->name, err) < 0 || rf_pool_there(guest->node, err) < 0)
+        return -1;
+    return find_off(guest, &domain, err);
+}
+
+int rf_guest_put_disk_away(const struct rf_node_guest *guest, char **ret_kept, rf_error **err)
+{
+    rf_autofree char *disk = rf_guest_disk_path(guest);
+    rf_autodomain virDomainPtr domain = NULL;
+    if (rf_exists(disk))
+        return put_away(guest, disk, ret_kept, err);
+    if (find_off(guest, &domain, err) < 0)
+        return -1;
+    return domain ? undefine(domain, err) : 0; /* its snapshots went with the disk */
+}
+
 char *rf_guest_kept_disks(const rf_node_model *model, const char *name)
 {
     rf_autofree char *pattern = rf_node_path(model, "%s/%s" KEPT_INFIX, RF_POOL_DIR, name);
@@ -462,6 +483,7 @@ static int enlarge(rf_runner *runner, virDomainPtr domain, const char *disk, uin
                    rf_error **err)
 {
     rf_autofree char *size = rf_format("%" PRIu64, bytes);
+    rf_bitmaps_drop(domain, disk);
     if (!active)
         return rf_run_argv(runner, RF_ARGV("qemu-img", "resize", "-q", "-f", "qcow2", disk, size), err);
     if (virDomainBlockResize(domain, disk, bytes, VIR_DOMAIN_BLOCK_RESIZE_BYTES) < 0)

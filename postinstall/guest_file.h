@@ -30,6 +30,13 @@ int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *n
 int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const char *file, char **ret_kept,
                     rf_error **err);
 
+/* Fails unless the guest's disk may be replaced: the guest belongs here, is not replicated and is shut down. */
+int rf_guest_may_replace_disk(const struct rf_node_guest *guest, rf_error **err);
+
+/* Checks that again, then undefines the guest and renames its disk, as an import does. *ret_kept is the new path,
+ * which the caller frees; it stays NULL if there is no disk. */
+int rf_guest_put_disk_away(const struct rf_node_guest *guest, char **ret_kept, rf_error **err);
+
 /* Disks that such imports have kept, a path a line; NULL: none. The caller frees it. */
 char *rf_guest_kept_disks(const rf_node_model *model, const char *name);
 

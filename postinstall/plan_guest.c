@@ -25,6 +25,7 @@
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/libvirt/tuning.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/restore.h"
 #include "postinstall/secrets/handover.h"
 #include "postinstall/secrets/secret.h"
 
@@ -143,6 +144,22 @@ static char *domain_title(const struct rf_node_guest *guest, const struct guest_
                      *tuning ? words : "");
 }
 
+/* A guest that is to come from its backup is planned as one that is provisioned and has its disk. */
+static void add_restore(rf_plan *plan, const struct rf_node_guest *guest, const json_t *facts, struct guest_view *view)
+{
+    const json_t *marked = json_object_get(facts, "restore");
+    const struct rf_node_guest *directory = guest->directory;
+    if (!is_true(marked, guest->asked->name))
+        return;
+    rf_autofree char *title = rf_format("Restore %s from its newest backup", guest->asked->name);
+    struct rf_step *step = add_step(plan, &rf_step_guest_restore, guest, false, title);
+    view->made = view->disk = view->settled = true;
+    if (!directory || !rf_placement_planned(directory) || !is_true(marked, directory->asked->name))
+        return;
+    rf_autofree char *first = rf_format("restore/%s", directory->asked->name); /* it boots while the members download */
+    rf_step_after(step, first, true);
+}
+
 /* Until the guest is defined. */
 static void add_making(rf_plan *plan, const struct rf_node_guest *guest, const json_t *facts,
                        const struct guest_view *view)
@@ -220,6 +237,7 @@ void rf_guest_plan_add(const struct rf_node_guest *guest, const json_t *facts, r
     }
     if (replicated ? !view.running : !rf_placement_plan_add(guest, plan)) /* its disk is open only while it runs */
         return;
+    add_restore(plan, guest, facts, &view);
     rf_remote_directory_plan_add(guest, view.settled, plan);
     add_making(plan, guest, facts, &view);
     if (!rf_guest_left_off(guest, facts))

@@ -9,6 +9,7 @@
 #include "postinstall/guest/untold.h"
 #include "postinstall/guest_file.h"
 #include "postinstall/ha/agent.h"
+#include "postinstall/libvirt/bitmap.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/placement.h"
@@ -25,7 +26,7 @@ enum { AGAIN_SECONDS = 2 };
 /* What it was told and asked for, as digests, and its certificate, whose key it may no longer have. */
 static const char *const beliefs[] = {RF_CONFIGURED_FILE, "enrolled.json", "grown", "certificate.pem"};
 
-static int forget(const struct rf_node_guest *guest, rf_error **err)
+int rf_guest_forget_changes(const struct rf_node_guest *guest, rf_error **err)
 {
     char born[RF_UUID_TEXT];
     rf_autofree char *mark = rf_guest_state_path(guest, "born");
@@ -122,8 +123,10 @@ int rf_guest_rollback(const rf_node_model *model, const char *name, const char *
     if (rf_placement_of(model, name) == RF_GUEST_HA && rf_agent_hold(name, &hold, err) < 0)
         return -1;
     const bool settled = rf_guest_settled(guest);
-    if (settled && forget(guest, err) < 0) /* before: what is forgotten for nothing is only told once more */
+    if (settled && rf_guest_forget_changes(guest, err) < 0) /* first: forgetting in vain only repeats a change */
         return -1;
+    rf_autofree char *disk = rf_guest_disk_path(guest);
+    rf_bitmaps_drop(domain, disk);
     if (rf_snapshot_rollback(domain, chosen, NULL, err) < 0)
         return -1;
     tell_clock(domain, patience, &words);

@@ -13,3 +13,7 @@
  */
 int rf_guest_rollback(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,
                       char **ret_snapshot, char **ret_words, rf_error **err);
+
+/* Forgets the changes that the guest has received and gives it a new generation ID, because its disk is an older one
+ * now. Repeatable. */
+int rf_guest_forget_changes(const struct rf_node_guest *guest, rf_error **err);

@@ -10,6 +10,7 @@
 #include "base/http/fetch.h"
 #include "image/medium/region.h"
 #include "installer/deploy/deploy.h"
+#include "installer/deploy/restore_guests.h"
 #include "installer/system/identity.h"
 
 #include <string.h>
@@ -91,7 +92,7 @@ static int restore_apply(struct rf_step_env *env, const void *arg, rf_error **er
     if (read_key(deploy, &key, err) < 0)
         return -1;
     if (fetch(env, deploy->profile, &body, &size, err) < 0 ||
-        open_identity(env->runner, body, size, key, deploy, err) < 0)
+        open_identity(env->runner, body, size, key, deploy, err) < 0 || rf_restore_guests_verify(env, deploy, err) < 0)
         return rf_wrap(err, "node.restore failed; nothing was written to this machine's disks");
     return 0;
 }

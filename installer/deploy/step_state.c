@@ -8,6 +8,7 @@
 #include "base/core/paths.h"
 #include "installer/deploy/cluster_ticket.h"
 #include "installer/deploy/deploy.h"
+#include "installer/deploy/restore_guests.h"
 #include "installer/system/host_keys.h"
 #include "installer/system/identity.h"
 #include "installer/system/private.h"
@@ -161,6 +162,8 @@ static int state_apply(struct rf_step_env *env, const void *arg, rf_error **err)
         return -1;
     if (*deploy->identity && rf_identity_write(*deploy->identity, top, err) < 0)
         return rf_wrap(err, "cannot restore the node's identity");
+    if (rf_restore_guests_mark(deploy, top, err) < 0)
+        return -1;
     for (size_t i = 0; i < RF_COUNT(key_types); i++)
         if (make_host_key(env, deploy, key_types[i], err) < 0)
             return rf_wrap(err, "cannot create the SSH host key (%s)", key_types[i]);

@@ -10,6 +10,7 @@
 #include "installer/status/disks.h"
 #include "installer/status/last_run.h"
 #include "installer/status/upkeep_status.h"
+#include "postinstall/backup/schedule.h"
 #include "postinstall/health/outage.h"
 #include "postinstall/monitor/alerts.h"
 #include "postinstall/monitor/notify.h"
@@ -77,7 +78,9 @@ static void add_guests(json_t *report, time_t now)
     for (size_t i = 0; i < node.model->guests_count; i++)
         json_array_append_new(guests, guest_json(&node.model->guests[i], now));
     json_object_set_new(report, "guests", guests);
-    /* BACKUP */
+    json_t *backup = rf_backup_status(node.model);
+    if (backup)
+        json_object_set_new(report, "backup", backup);
 }
 
 json_t *rf_health_report(const rf_profile *profile)

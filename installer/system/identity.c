@@ -21,6 +21,11 @@ static const struct {
     {"ssh/ssh_host_*_key.pub", 0644, 0755},
     {"ca/key.pem", 0600, 0700},
     {"ca/ca.pem", 0644, 0700},
+    {"ca/backup/password", 0600, 0700},
+    {"ca/backup/credentials", 0600, 0700},
+    {"ca/backup/ssh_key", 0600, 0700},
+    {"ca/backup/ssh_key.pub", 0600, 0700},
+    {"ca/backup/known_hosts", 0600, 0700},
     {"vpn/node.key", 0640,
      0750}, /* networkd reads it, once the node has given it to its group (postinstall/network/vpn.c) */
     {"vpn/*.peer", 0600, 0750},

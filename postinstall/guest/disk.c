@@ -11,6 +11,7 @@
 #include "postinstall/guest/base_image.h"
 #include "postinstall/guest/fetch.h"
 #include "postinstall/guest/grow.h"
+#include "postinstall/libvirt/bitmap.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/snapshot.h"
@@ -246,6 +247,8 @@ static int grow_running(const struct rf_node_guest *guest, const char *path, rf_
     rf_autodomain virDomainPtr domain = NULL;
     if (rf_domain_find(connection, guest->asked->name, &domain, err) < 0)
         return -1;
+    if (domain)
+        rf_bitmaps_drop(domain, path);
     const int active = domain ? rf_domain_active(domain, err) : 0;
     if (active <= 0)
         return active < 0 ? -1 : 1;

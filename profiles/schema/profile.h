@@ -77,6 +77,7 @@ struct rf_guest {
     } io;
     char *node; /* initial placement in a cluster, or NULL; see rf_profile_home */
     bool ha;
+    bool backup;
     unsigned line, column;
 };
 
@@ -113,6 +114,11 @@ struct rf_peer {
 };
 
 enum rf_fencing { RF_FENCING_WATCHDOG, RF_FENCING_SOFTDOG };
+
+enum rf_prune { RF_PRUNE_NODE, RF_PRUNE_ELSEWHERE };
+
+/* Days between two restore tests. */
+enum rf_test_interval { RF_TEST_NEVER = 0, RF_TEST_DAILY = 1, RF_TEST_WEEKLY = 7, RF_TEST_MONTHLY = 30 };
 
 struct rf_cluster_node {
     char *id, *endpoint;
@@ -197,6 +203,15 @@ typedef struct rf_profile {
     struct {
         char *url; /* or NULL */
     } report;
+    struct {
+        char *repository; /* NULL: no backups */
+        char *at;         /* "02:00" */
+        struct {
+            unsigned daily, weekly, monthly;
+        } keep;
+        enum rf_prune prune;
+        enum rf_test_interval test;
+    } backup;
     struct {
         char *id; /* NULL: a standalone node */
         struct rf_cluster_node *nodes;

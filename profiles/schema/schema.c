@@ -2,6 +2,7 @@
 /* The table of every field of the profile, and walking it. */
 #include "base/core/units.h"
 #include "profiles/schema/delivery.h"
+#include "profiles/schema/patterns_backup.h"
 #include "profiles/schema/patterns_upkeep.h"
 #include "profiles/schema/patterns_uplink.h"
 #include "profiles/schema/schema_lists.h"
@@ -104,7 +105,7 @@ static const struct rf_field profile_rows[] = {
     {.name = "node.restore",
      .type = &rf_type_group,
      .help = "Restores a node that has lost all its disks from a backup of its identity (`richtfest state export`). "
-             "Used only during installation."},
+             "With `backup`, the guests are restored too. Used only during installation."},
     {.name = "node.restore.url",
      .type = &rf_type_text,
      .offset = PROFILE(node.restore.url),
@@ -539,6 +540,7 @@ static const struct rf_field profile_rows[] = {
      .help = "The URL to which every event (a step's start, progress and end) is POSTed as a JSON line.",
      .example = "https://hooks.msp.example/richtfest"},
 
+#include "profiles/schema/schema_backup.h"
 #include "profiles/schema/schema_cluster.h"
 #include "profiles/schema/schema_delivery.h"
 };

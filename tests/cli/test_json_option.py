@@ -13,6 +13,7 @@ DOES_NOT_REPORT = {
     "guest console", "guest rollback", "guest export", "guest import", "guest resize", "guest delete", "guest move",
     "cluster ticket", "cluster join", "cluster sync", "cluster confirm", "cluster takeover", "cluster remove",
     "cluster drain", "cluster witness", "ha promote", "alerts test", "alerts login",
+    "backup login", "backup key", "backup restic",
     "root rollback", "root snapshot", "root prune", "root good",
 }  # fmt: skip
 WRONG = PROFILE.read_text().replace("level: raid1", "level: raid7")

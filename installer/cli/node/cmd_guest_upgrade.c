@@ -5,6 +5,7 @@
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "installer/run/session.h"
+#include "postinstall/backup/context.h"
 #include "postinstall/guest/artefact.h"
 #include "postinstall/guest_upgrade.h"
 #include "postinstall/health/guest_exec.h"
@@ -106,7 +107,13 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     const struct rf_node_guest *guest = rf_node_guest_named(node.model, words[0]);
     if (!guest)
         return rf_say_usage(self, "the profile has no guest %s; see 'richtfest guest list'", words[0]);
-    /* BACKUP LOCK */
+    /* Waiting would deadlock with a restore, which needs the node's lock. */
+    rf_autolock struct rf_lock backup = {0};
+    const int idle = rf_backup_lock(node.model, words[0], false, &backup, &error);
+    if (idle == 0)
+        rf_fail(&error, RF_BAD_MACHINE, "a backup or restore of %s is running; try again afterwards", words[0]);
+    if (idle <= 0)
+        return rf_say_error(error);
     return upgrade_guest(&options, guest, seconds);
 }
 

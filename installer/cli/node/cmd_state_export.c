@@ -6,28 +6,37 @@
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "installer/system/identity.h"
+#include "postinstall/backup/keys.h"
 #include "postinstall/secrets/handover.h"
 
 #include <string.h>
 
-static int seal(char **ret_armored, rf_error **err)
+static int seal(const struct rf_on_node *node, char **ret_armored, rf_error **err)
 {
-    rf_autoonnode struct rf_on_node node = {0};
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autosecret char *text = NULL;
-    if (rf_on_node_open(&node, err) < 0 || rf_identity_read(RF_STATE_DIR, node.profile, &text, err) < 0)
+    if ((node->profile->backup.repository && rf_backup_keys_ensure(runner, node->model, err) < 0) ||
+        rf_identity_read(RF_STATE_DIR, node->profile, &text, err) < 0)
         return -1;
-    rf_autofree char *recipients = rf_profile_recipients(node.profile, NULL);
-    return rf_handover_encrypt(runner, node.model, recipients, text, ret_armored, err);
+    rf_autofree char *recipients = rf_profile_recipients(node->profile, NULL);
+    return rf_handover_encrypt(runner, node->model, recipients, text, ret_armored, err);
 }
 
 static int export(const char *file, rf_error **err)
 {
     rf_autofree char *armored = NULL;
-    if (seal(&armored, err) < 0 || (file && rf_write_file(file, armored, strlen(armored), 0600, err) < 0))
+    rf_autoonnode struct rf_on_node node = {0};
+    if (rf_on_node_open(&node, err) < 0 || seal(&node, &armored, err) < 0 ||
+        (file && rf_write_file(file, armored, strlen(armored), 0600, err) < 0))
         return -1;
-    if (!file)
-        fputs(armored, stdout);
+    if (!file && (fputs(armored, stdout) < 0 || fflush(stdout) != 0))
+        return rf_fail(err, RF_FAILED, "cannot write all output to standard output");
+    if (node.profile->backup.repository) {
+        fputs("richtfest: exported the node's identity and the keys of its backup repository, encrypted to the admins' "
+              "SSH keys. Store the export off this node\n",
+              stderr);
+        return rf_backup_key_mark_exported(node.model, err);
+    }
     fputs("richtfest: exported host keys, machine-id, certificate authority, VPN keys and profile, encrypted to the "
           "admins' SSH keys. Store the export off this node. Guests are not included; use 'richtfest guest export'\n",
           stderr);
@@ -55,6 +64,6 @@ const struct rf_subcommand rf_cmd_state_export = {
         "and VPN keys (profile: node.restore; docs/how-to/replace-hardware.md). Export again whenever VPN peers "
         "change:\n"
         "    ssh NODE sudo richtfest state export >node.state.age\n"
-        "The backup contains no guests and no passwords.\n",
+        "The backup contains no guests. With `backup` in the profile, it contains the keys of their repository.\n",
     .run = run,
 };

@@ -20,6 +20,7 @@
 #include "installer/status/network_status.h"
 #include "installer/status/undelivered.h"
 #include "installer/status/upkeep_status.h"
+#include "postinstall/backup/schedule.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/network/cluster_status.h"
 #include "postinstall/network/uplink.h"
@@ -86,6 +87,8 @@ static char *unwell(const json_t *status)
     for (size_t i = 0; i < json_array_size(guests); i++)
         if (!json_is_true(json_object_get(json_array_get(guests, i), "healthy")))
             append_unwell(&text, "guest ", rf_json_string(json_array_get(guests, i), "name"));
+    if (json_is_false(json_object_get(json_object_get(status, "backup"), "healthy")))
+        append_unwell(&text, "the backups", "");
     if (!rf_last_run_well(json_object_get(status, "last_run")))
         append_unwell(&text, "the last run", "");
     return text;
@@ -116,6 +119,8 @@ static void print_text(const json_t *status)
            guests);
     rf_autofree char *upkeep = rf_upkeep_status_text(status);
     printf("\n%s", upkeep);
+    rf_autofree char *backup = rf_backup_status_text(json_object_get(status, "backup"));
+    printf("%s%s", *backup ? "\n" : "", backup);
     rf_autofree char *run = rf_last_run_text(json_object_get(status, "last_run"));
     rf_autofree char *what = unwell(status);
     printf("%s%s\n%s%s%s\n", *run ? "\n" : "", run, *what ? "NOT healthy: " : "All healthy.", what,
@@ -142,6 +147,13 @@ static json_t *network_json(const rf_profile *profile)
     return network;
 }
 
+static json_t *backup_json(const rf_profile *profile)
+{
+    rf_autoproblems rf_problems ignored = {0};
+    rf_autonodemodel rf_node_model *model = profile->backup.repository ? rf_on_node_model(profile, &ignored) : NULL;
+    return model ? rf_backup_status(model) : NULL;
+}
+
 static json_t *ask(const rf_profile *profile, rf_error **err)
 {
     rf_autojson json_t *guests = rf_node_status_json(profile, NULL, err);
@@ -161,6 +173,9 @@ static json_t *ask(const rf_profile *profile, rf_error **err)
                   old_disk, "encryption", encryption, "guests", guests, "last_run", run, "roots", roots_json());
     json_object_set_new(status, "network", network_json(profile));
     rf_upkeep_status_add(status, profile);
+    json_t *backup = backup_json(profile);
+    if (backup)
+        json_object_set_new(status, "backup", backup);
     json_t *membership = rf_membership_json(profile);
     if (membership)
         json_object_set_new(status, "cluster", membership);

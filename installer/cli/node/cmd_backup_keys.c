@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest backup login, key, restic. */
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "installer/cli/node/backup_command.h"
+#include "postinstall/backup/keys.h"
+#include "postinstall/backup/records.h"
+#include "postinstall/secrets/handover.h"
+
+#include <string.h>
+
+enum { INPUT_MAX = 65536 };
+
+static json_t *read_credentials(rf_error **err)
+{
+    rf_autosecret char *text = rf_alloc(INPUT_MAX + 1);
+    if (isatty(STDIN_FILENO))
+        fputs("Enter NAME=VALUE lines, if any, and end with Ctrl-D.\n", stderr);
+    const size_t size = fread(text, 1, INPUT_MAX, stdin);
+    if (size < INPUT_MAX && strlen(text) == size)
+        return rf_backup_credentials_parse(text, err);
+    rf_fail(err, RF_USAGE, "standard input is not a short list of NAME=VALUE lines");
+    return NULL;
+}
+
+/* Tries the new values on a copy of the keys, so that a typing error cannot stop the scheduled backups. */
+static int try_credentials(const rf_node_model *model, const json_t *given, rf_error **err)
+{
+    rf_autostage char *keys = rf_backup_stage(model, "_login", err);
+    if (!keys || rf_records_copy(RF_BACKUP_KEYS, keys, err) < 0 || rf_backup_credentials_store(keys, given, err) < 0)
+        return -1;
+    rf_autorestic rf_restic *restic = rf_restic_new(model->profile, keys, NULL, err);
+    rf_autojson json_t *snapshots = restic ? rf_restic_snapshots(restic, true, err) : NULL;
+    return snapshots ? 0 : rf_wrap(err, "the input was not stored");
+}
+
+static int log_in(rf_error **err)
+{
+    rf_autobackupcommand struct rf_backup_command command = {0};
+    if (rf_backup_command_open(&command, err) < 0)
+        return -1;
+    const rf_node_model *model = command.node.model;
+    if (rf_backup_configured(model, err) < 0 || rf_backup_keys_writable(model, err) < 0)
+        return -1;
+    rf_autojson json_t *given = read_credentials(err);
+    if (!given || rf_backup_keys_ensure(command.env.runner, model, err) < 0)
+        return -1;
+    rf_autofree char *ssh_key = rf_read_line(RF_BACKUP_KEYS "/ssh_key.pub");
+    if (ssh_key)
+        fprintf(stderr, "The SFTP account must accept this key:\n%s\n", ssh_key);
+    if (json_object_size(given) &&
+        (try_credentials(model, given, err) < 0 || rf_backup_credentials_store(RF_BACKUP_KEYS, given, err) < 0))
+        return -1;
+    if (rf_backup_open(&command.backup, RF_BACKUP_CREATE, err) < 0)
+        return -1;
+    printf("%s is ready and holds %zu backups; now run 'richtfest state export' and keep the file off this node\n",
+           model->profile->backup.repository, json_array_size(command.backup.snapshots));
+    return 0;
+}
+
+static int login(const struct rf_subcommand *self, int argc, char **argv)
+{
+    rf_error *error = NULL;
+    if (!rf_read_options_only(self, argc, argv, NULL))
+        return RF_USAGE;
+    return log_in(&error) < 0 ? rf_say_error(error) : RF_OK;
+}
+
+static int print_key(rf_error **err)
+{
+    rf_autobackupcommand struct rf_backup_command command = {0};
+    rf_autosecret char *password = NULL;
+    rf_autofree char *armored = NULL;
+    if (rf_backup_command_open(&command, err) < 0)
+        return -1;
+    const rf_node_model *model = command.node.model;
+    rf_autofree char *recipients = rf_profile_recipients(model->profile, NULL);
+    if (rf_backup_configured(model, err) < 0 || rf_backup_keys_ensure(command.env.runner, model, err) < 0 ||
+        rf_read_file(RF_BACKUP_KEYS "/password", INPUT_MAX, &password, NULL, err) < 0 ||
+        rf_handover_encrypt(command.env.runner, model, recipients, password, &armored, err) < 0)
+        return -1;
+    if (fputs(armored, stdout) < 0 || fflush(stdout) != 0)
+        return rf_fail(err, RF_FAILED, "cannot write the key to standard output");
+    return rf_backup_key_mark_exported(model, err);
+}
+
+static int key(const struct rf_subcommand *self, int argc, char **argv)
+{
+    rf_error *error = NULL;
+    if (!rf_read_options_only(self, argc, argv, NULL))
+        return RF_USAGE;
+    return print_key(&error) < 0 ? rf_say_error(error) : RF_OK;
+}
+
+static int restic(const struct rf_subcommand *self, int argc, char **argv)
+{
+    rf_autobackupcommand struct rf_backup_command command = {0};
+    rf_error *error = NULL;
+    char **words;
+    const int count = rf_read_options(self, argc, argv, NULL, &words);
+    if (count < 0)
+        return RF_USAGE;
+    if (!count)
+        return rf_say_usage(self, "expected a restic command");
+    if (rf_backup_command_open(&command, &error) == 0 && rf_backup_prepare(&command.backup, &error) == 0)
+        rf_restic_exec(command.backup.restic, (const char *const *)words, &error);
+    return rf_say_error(error);
+}
+
+const struct rf_subcommand rf_cmd_backup_login = {
+    .name = "backup login",
+    .usage = "",
+    .summary = "store the backup server's credentials and create the repository",
+    .help = "Reads NAME=VALUE lines from standard input, and stores them if they work. An empty value removes one.\n"
+            "  REST server          RESTIC_REST_USERNAME, RESTIC_REST_PASSWORD\n"
+            "  S3                   AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_DEFAULT_REGION\n"
+            "  SFTP                 none; the command prints the node's public key\n"
+            "  Existing repository  RESTIC_PASSWORD; otherwise the node generates a password\n",
+    .run = login,
+};
+
+const struct rf_subcommand rf_cmd_backup_key = {
+    .name = "backup key",
+    .usage = "",
+    .summary = "print the repository's password, encrypted to the admins' SSH keys",
+    .help = "    ssh NODE sudo richtfest backup key | age -d -i ~/.ssh/id_ed25519\n",
+    .run = key,
+};
+
+const struct rf_subcommand rf_cmd_backup_restic = {
+    .name = "backup restic",
+    .usage = "-- ARGUMENT…",
+    .summary = "run restic on the node's repository",
+    .help = "The exit status is that of restic.\n",
+    .run = restic,
+};

@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest backup list, restore, files. */
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/core/paths.h"
+#include "base/core/units.h"
+#include "installer/cli/node/backup_command.h"
+#include "installer/run/node_lock.h"
+#include "postinstall/backup/files.h"
+#include "postinstall/guest_file.h"
+#include "postinstall/probe/probe.h"
+#include "postinstall/restore.h"
+
+#include <string.h>
+#include <time.h>
+
+struct options {
+    bool json;
+    const char *at, *output;
+};
+
+#define AT_OPTION                                                                                                      \
+    RF_OPTION_TEXT(struct options, at, "at", "TIME|ID", "use the last backup by this time, or the one with this id")
+
+static void print_json(const json_t *document)
+{
+    rf_autofree char *text = rf_json_text(document);
+    fputs(text, stdout);
+}
+
+/* In the node's time zone, as --at expects it. */
+static char *local_time(const json_t *entry)
+{
+    const time_t when = rf_json_integer(entry, "time", 0);
+    char text[32] = "";
+    struct tm parts;
+    if (localtime_r(&when, &parts))
+        strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S", &parts);
+    return rf_strdup(text);
+}
+
+/* Names come from the repository or a guest's disk, and must not control the terminal. */
+static void print_row(const char *first, const json_t *entry, const char *name)
+{
+    rf_autofree char *when = local_time(entry), *size = rf_size_text((uint64_t)rf_json_integer(entry, "size", 0));
+    rf_autofree char *label = rf_probe_last_line(first ? first : ""), *shown = rf_probe_last_line(name ? name : "");
+    printf("%-9s  %-19s  %9s  %s\n", label, when, size, shown);
+}
+
+static void print_snapshots(const json_t *snapshots)
+{
+    printf("%-9s  %-19s  %9s  %s\n", "ID", "TIME", "SIZE", "OF");
+    for (size_t i = 0; i < json_array_size(snapshots); i++) {
+        const json_t *snapshot = json_array_get(snapshots, i);
+        const char *guest = rf_json_string(snapshot, "guest"), *node = rf_json_string(snapshot, "node");
+        rf_autofree char *id = rf_format("%.8s", rf_json_string(snapshot, "id"));
+        rf_autofree char *owner = guest ? rf_strdup(guest) : rf_format("node %s", node ? node : "?");
+        print_row(id, snapshot, owner);
+    }
+}
+
+static int list(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct options options = {0};
+    rf_autobackupcommand struct rf_backup_command command = {0};
+    rf_autojson json_t *shown = json_array();
+    rf_error *error = NULL;
+    char **words;
+    const int count = rf_read_options(self, argc, argv, &options, &words);
+    if (count < 0)
+        return RF_USAGE;
+    if (count > 1)
+        return rf_say_usage(self, "expected at most one guest");
+    if (rf_backup_command_open(&command, &error) < 0 || rf_backup_open(&command.backup, RF_BACKUP_READ, &error) < 0)
+        return rf_say_error(error);
+    for (size_t i = 0; i < json_array_size(command.backup.snapshots); i++) {
+        json_t *snapshot = json_array_get(command.backup.snapshots, i);
+        const char *guest = rf_json_string(snapshot, "guest");
+        if (!count || (guest && strcmp(guest, words[0]) == 0))
+            json_array_append(shown, snapshot);
+    }
+    (options.json ? print_json : print_snapshots)(shown);
+    return RF_OK;
+}
+
+static int lock_node(struct rf_lock *ret_lock, rf_error **err)
+{
+    return rf_node_lock(RF_RUN_DIR, "richtfest backup restore", ret_lock, NULL, err);
+}
+
+static int work_restore(struct rf_backup *backup, const struct rf_node_guest *guest, const void *at, json_t *details,
+                        rf_error **err)
+{
+    if (rf_guest_restore(backup, guest, at, lock_node, details, err) < 0)
+        return -1;
+    if (rf_json_string(details, "kept"))
+        rf_step_note(backup->env, "the previous disk is kept as %s; remove it when you no longer need it",
+                     rf_json_string(details, "kept"));
+    return 0;
+}
+
+static int restore(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct options options = {0};
+    rf_autobackupcommand struct rf_backup_command command = {0};
+    rf_error *error = NULL;
+    char **words;
+    const int count = rf_read_options(self, argc, argv, &options, &words);
+    if (count < 0)
+        return RF_USAGE;
+    if (count != 1)
+        return rf_say_usage(self, "expected one guest");
+    if (rf_backup_command_open(&command, &error) < 0 || rf_backup_configured(command.node.model, &error) < 0)
+        return rf_say_error(error);
+    const struct rf_node_guest *guest = rf_backup_command_guest(&command, words[0], &error);
+    if (!guest || rf_guest_may_replace_disk(guest, &error) < 0) /* a refusal is no reason for an alert */
+        return rf_say_error(error);
+    rf_backup_command_report(&command, options.json);
+    rf_backup_command_job(&command, (struct rf_job){RF_JOB_RESTORE, guest}, work_restore, options.at);
+    rf_autofree char *message = rf_format("restored %s; run 'richtfest apply --node' to start it%s", words[0],
+                                          guest->recipe->serves_directory ? " and to re-enrol the domain members" : "");
+    return rf_backup_command_end(&command, message);
+}
+
+static void print_files(const json_t *answer, const char *output)
+{
+    const json_t *entries = json_object_get(answer, "entries");
+    const char *type = rf_json_string(answer, "type");
+    rf_autofree char *size = rf_size_text((uint64_t)rf_json_integer(answer, "bytes", 0));
+    if (output)
+        printf("wrote %s (%s%s)\n", output, size, type && strcmp(type, "directory") == 0 ? ", a tar archive" : "");
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        const json_t *entry = json_array_get(entries, i);
+        print_row(rf_json_string(entry, "type"), entry, rf_json_string(entry, "name"));
+    }
+}
+
+static int read_files(const char *guest, const char *path, const struct options *options, rf_error **err)
+{
+    rf_autobackupcommand struct rf_backup_command command = {0};
+    /* To qemu-nbd, a relative path with a colon is a URL. */
+    rf_autofree char *output =
+        options->output ? rf_format("%s%s", options->output[0] == '/' ? "" : "./", options->output) : NULL;
+    if (output && rf_exists(output))
+        return rf_fail(err, RF_FAILED, "%s exists; choose a new file", options->output);
+    if (rf_backup_command_open(&command, err) < 0 || rf_backup_open(&command.backup, RF_BACKUP_READ, err) < 0)
+        return -1;
+    const json_t *snapshot = rf_restic_choose(command.backup.snapshots, "guest", guest, options->at, err);
+    rf_autojson json_t *answer =
+        snapshot ? rf_backup_files(&command.backup, rf_json_string(snapshot, "id"), path, output, err) : NULL;
+    if (!answer)
+        return -1;
+    if (options->json)
+        print_json(answer);
+    else
+        print_files(answer, options->output);
+    return 0;
+}
+
+static int files(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct options options = {0};
+    rf_error *error = NULL;
+    char **words;
+    const int count = rf_read_options(self, argc, argv, &options, &words);
+    if (count < 0)
+        return RF_USAGE;
+    if (count != 2 || words[1][0] != '/')
+        return rf_say_usage(self, "expected a guest and an absolute path");
+    return read_files(words[0], words[1], &options, &error) < 0 ? rf_say_error(error) : RF_OK;
+}
+
+static const struct rf_option list_options[] = {RF_OPTION_FLAG(struct options, json, "json", "print the list as JSON"),
+                                                {0}};
+static const struct rf_option restore_options[] = {
+    AT_OPTION,
+    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines"),
+    {0}};
+static const struct rf_option files_options[] = {
+    AT_OPTION,
+    RF_OPTION_TEXT(struct options, output, "output", "FILE",
+                   "copy PATH to this new file; a directory as a tar archive"),
+    RF_OPTION_FLAG(struct options, json, "json", "print the result as JSON"),
+    {0}};
+
+const struct rf_subcommand rf_cmd_backup_list = {
+    .name = "backup list",
+    .usage = "[GUEST] [--json]",
+    .summary = "list the backups in the repository",
+    .options = list_options,
+    .run = list,
+};
+
+const struct rf_subcommand rf_cmd_backup_restore = {
+    .name = "backup restore",
+    .usage = "GUEST [--at TIME|ID] [--json]",
+    .summary = "replace a guest with its backup, keeping the old disk as a file",
+    .options = restore_options,
+    .help =
+        "Shut the guest down first. TIME is local, as in \"2026-03-01\" or \"2026-03-01 14:30\"; the default is the\n"
+        "newest backup. The guest's snapshots stay with the old disk.\n",
+    .run = restore,
+};
+
+const struct rf_subcommand rf_cmd_backup_files = {
+    .name = "backup files",
+    .usage = "GUEST PATH [--at TIME|ID] [--output FILE] [--json]",
+    .summary = "list or copy files from a guest's backup",
+    .options = files_options,
+    .help = "Without --output, lists PATH. A temporary VM with 512 MiB of memory and no network reads the backup.\n",
+    .run = files,
+};

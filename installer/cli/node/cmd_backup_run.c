@@ -1,0 +1,302 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest backup run, test, check, prune, and the timer's due and cleanup. */
+#include "base/core/memory.h"
+#include "base/core/paths.h"
+#include "installer/cli/node/backup_command.h"
+#include "installer/run/node_lock.h"
+#include "installer/system/identity.h"
+#include "postinstall/backup/maintain.h"
+#include "postinstall/backup/restore_test.h"
+#include "postinstall/backup/save.h"
+#include "postinstall/backup/schedule.h"
+
+#include <string.h>
+
+struct options {
+    bool json, full;
+    const char *at;
+};
+
+#define JSON_OPTION RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines")
+
+static int work_guest(struct rf_backup *backup, const struct rf_node_guest *guest, const void *data, json_t *details,
+                      rf_error **err)
+{
+    return rf_backup_guest(backup, guest, ((const struct options *)data)->full, details, err);
+}
+
+static int work_node(struct rf_backup *backup, const struct rf_node_guest *guest, const void *data, json_t *details,
+                     rf_error **err)
+{
+    rf_autosecret char *identity = NULL;
+    (void)guest;
+    (void)data;
+    if (rf_backup_open(backup, RF_BACKUP_WRITE, err) < 0 ||
+        rf_identity_read(RF_STATE_DIR, backup->model->profile, &identity, err) < 0)
+        return -1;
+    return rf_backup_node(backup, identity, details, err);
+}
+
+static int work_prune(struct rf_backup *backup, const struct rf_node_guest *guest, const void *data, json_t *details,
+                      rf_error **err)
+{
+    (void)guest;
+    (void)data;
+    (void)details;
+    return rf_backup_prune(backup, err);
+}
+
+static int work_check(struct rf_backup *backup, const struct rf_node_guest *guest, const void *data, json_t *details,
+                      rf_error **err)
+{
+    (void)guest;
+    return rf_backup_check(backup, ((const struct options *)data)->full, details, err);
+}
+
+static int work_test(struct rf_backup *backup, const struct rf_node_guest *guest, const void *data, json_t *details,
+                     rf_error **err)
+{
+    return rf_restore_test(backup, guest, ((const struct options *)data)->at, details, err);
+}
+
+static rf_job_work *const works[RF_JOB_KINDS] = {[RF_JOB_BACKUP] = work_guest,
+                                                 [RF_JOB_NODE] = work_node,
+                                                 [RF_JOB_PRUNE] = work_prune,
+                                                 [RF_JOB_CHECK] = work_check,
+                                                 [RF_JOB_TEST] = work_test};
+
+/* The jobs of one kind for the named guests; without names, for all that are backed up. */
+static int run_kind(struct rf_backup_command *command, enum rf_job_kind kind, char **names, int count,
+                    const struct options *options)
+{
+    size_t scheduled = 0;
+    rf_autofree struct rf_job *jobs = count ? NULL : rf_backup_jobs(command->node.model, &scheduled);
+    for (int i = 0; i < count; i++)
+        rf_backup_command_job(command, (struct rf_job){kind, rf_backup_command_guest(command, names[i], NULL)},
+                              works[kind], options);
+    for (size_t i = 0; i < scheduled && rf_job_per_guest(kind); i++)
+        if (jobs[i].kind == RF_JOB_BACKUP)
+            rf_backup_command_job(command, (struct rf_job){kind, jobs[i].guest}, works[kind], options);
+    const enum rf_job_kind last = kind == RF_JOB_BACKUP && !count ? RF_JOB_NODE : kind;
+    if (!rf_job_per_guest(last))
+        rf_backup_command_job(command, (struct rf_job){last, NULL}, works[last], options);
+    return rf_backup_command_end(command, "finished");
+}
+
+static int run_by_hand(const struct rf_subcommand *self, int argc, char **argv, enum rf_job_kind kind)
+{
+    struct options options = {0};
+    rf_autobackupcommand struct rf_backup_command command = {0};
+    rf_error *error = NULL;
+    char **names;
+    const int count = rf_read_options(self, argc, argv, &options, &names);
+    if (count < 0)
+        return RF_USAGE;
+    if (count && !rf_job_per_guest(kind))
+        return rf_say_usage(self, "expected no argument");
+    if (rf_backup_command_open(&command, &error) < 0 || rf_backup_configured(command.node.model, &error) < 0)
+        return rf_say_error(error);
+    for (int i = 0; i < count; i++)
+        if (!rf_backup_command_guest(&command, names[i], &error))
+            return rf_say_error(error);
+    if (kind == RF_JOB_PRUNE && command.node.profile->backup.prune != RF_PRUNE_NODE) {
+        rf_fail(&error, RF_FAILED, "the profile has `backup.prune: elsewhere`; prune from the machine that may delete");
+        return rf_say_error(error);
+    }
+    rf_backup_command_report(&command, options.json);
+    return run_kind(&command, kind, names, count, &options);
+}
+
+static int run(const struct rf_subcommand *self, int argc, char **argv)
+{
+    return run_by_hand(self, argc, argv, RF_JOB_BACKUP);
+}
+
+static int test(const struct rf_subcommand *self, int argc, char **argv)
+{
+    return run_by_hand(self, argc, argv, RF_JOB_TEST);
+}
+
+static int check(const struct rf_subcommand *self, int argc, char **argv)
+{
+    return run_by_hand(self, argc, argv, RF_JOB_CHECK);
+}
+
+static int prune(const struct rf_subcommand *self, int argc, char **argv)
+{
+    return run_by_hand(self, argc, argv, RF_JOB_PRUNE);
+}
+
+/* An idle timer run opens no report, and so leaves no trace. */
+struct timer {
+    struct rf_backup_command command;
+    bool reporting;
+};
+
+static void timer_close(struct timer *timer)
+{
+    rf_backup_command_close(&timer->command);
+}
+
+static struct rf_backup_command *reporting(struct timer *timer)
+{
+    if (!timer->reporting)
+        rf_backup_command_report(&timer->command, true);
+    timer->reporting = true;
+    return &timer->command;
+}
+
+/* `only` is the id of a job to wait for, or NULL for all that have ended. */
+static void recover_jobs(struct timer *timer, const char *only)
+{
+    const rf_node_model *model = timer->command.node.model;
+    for (enum rf_job_kind kind = 0; kind < RF_JOB_KINDS; kind++)
+        for (size_t i = 0; i < (rf_job_per_guest(kind) ? model->guests_count : 1); i++) {
+            const struct rf_job job = {kind, rf_job_per_guest(kind) ? &model->guests[i] : NULL};
+            rf_autofree char *id = rf_job_id(job);
+            if ((!only || strcmp(only, id) == 0) && rf_job_interrupted(model, job, only != NULL))
+                rf_job_recover(&reporting(timer)->backup, job);
+        }
+}
+
+static bool has_backup(const rf_node_model *model, const struct rf_node_guest *guest)
+{
+    rf_autojson json_t *record = rf_job_record(model, (struct rf_job){guest ? RF_JOB_BACKUP : RF_JOB_NODE, guest});
+    return json_object_get(record, "success") != NULL;
+}
+
+/* While `apply` changes guests, their backups wait: a backup would make its snapshots fail. */
+static bool may_start(const rf_node_model *model, struct rf_job job)
+{
+    rf_autolock struct rf_lock lock = {0};
+    if (job.kind != RF_JOB_BACKUP && job.kind != RF_JOB_NODE && !has_backup(model, job.guest))
+        return false;
+    return rf_node_lock_try(RF_RUN_DIR, "richtfest backup due", &lock, NULL) > 0;
+}
+
+static void report_overdue(struct timer *timer, struct rf_job job)
+{
+    const rf_node_model *model = timer->command.node.model;
+    rf_autojson json_t *record = rf_job_record(model, job);
+    const bool overdue = rf_job_overdue(job.kind, record, time(NULL));
+    if (!json_object_get(record, "since"))
+        rf_job_note(model, job, "since", json_integer(time(NULL)));
+    if (overdue == json_is_true(json_object_get(record, "overdue")))
+        return;
+    rf_autofree char *id = rf_job_id(job), *step = rf_format("%s/overdue", id), *title = rf_job_title(job);
+    rf_autofree char *message =
+        overdue ? rf_format("overdue: none has succeeded for more than %d hours; see 'richtfest status'",
+                            RF_BACKUP_OVERDUE_HOURS)
+                : rf_strdup("no longer overdue");
+    rf_emit(reporting(timer)->env.events, &(struct rf_event){.step = step,
+                                                             .title = title,
+                                                             .state = overdue ? RF_STATE_FAILED : RF_DONE,
+                                                             .message = message,
+                                                             .seconds = -1,
+                                                             .code = overdue ? RF_FAILED : RF_OK});
+    rf_job_note(model, job, "overdue", json_boolean(overdue));
+}
+
+static int due(const struct rf_subcommand *self, int argc, char **argv)
+{
+    RF_CLEANUP(timer_close) struct timer timer = {0};
+    const struct options defaults = {0};
+    rf_error *error = NULL;
+    size_t count;
+    if (!rf_read_options_only(self, argc, argv, NULL))
+        return RF_USAGE;
+    if (rf_backup_command_open(&timer.command, &error) < 0)
+        return rf_say_error(error);
+    const rf_node_model *model = timer.command.node.model;
+    rf_autofree struct rf_job *jobs = rf_backup_jobs(model, &count);
+    recover_jobs(&timer, NULL);
+    for (size_t i = 0; i < count; i++) {
+        rf_autojson json_t *record = rf_job_record(model, jobs[i]);
+        if (!json_object_get(record, "running") && rf_job_due(model->profile, jobs[i].kind, record, time(NULL)) &&
+            may_start(model, jobs[i]))
+            rf_backup_command_job(reporting(&timer), jobs[i], works[jobs[i].kind], &defaults);
+        report_overdue(&timer, jobs[i]);
+    }
+    return timer.reporting ? rf_backup_command_end(&timer.command, "the scheduled backup jobs have ended") : RF_OK;
+}
+
+static int cleanup(const struct rf_subcommand *self, int argc, char **argv)
+{
+    RF_CLEANUP(timer_close) struct timer timer = {0};
+    rf_error *error = NULL;
+    char **words;
+    const int count = rf_read_options(self, argc, argv, NULL, &words);
+    if (count < 0)
+        return RF_USAGE;
+    if (count > 1)
+        return rf_say_usage(self, "expected at most one job");
+    if (rf_backup_command_open(&timer.command, &error) < 0)
+        return rf_say_error(error);
+    recover_jobs(&timer, count ? words[0] : NULL);
+    return timer.reporting ? rf_backup_command_end(&timer.command, "cleaned up after an interrupted backup job")
+                           : RF_OK;
+}
+
+static const struct rf_option run_options[] = {
+    RF_OPTION_FLAG(struct options, full, "full", "read the whole disk instead of the changed segments"),
+    JSON_OPTION,
+    {0}};
+static const struct rf_option test_options[] = {
+    RF_OPTION_TEXT(struct options, at, "at", "TIME|ID", "use the last backup by this time, or the one with this id"),
+    JSON_OPTION,
+    {0}};
+static const struct rf_option check_options[] = {
+    RF_OPTION_FLAG(struct options, full, "full", "download and verify all data instead of a twelfth"),
+    JSON_OPTION,
+    {0}};
+static const struct rf_option prune_options[] = {JSON_OPTION, {0}};
+
+const struct rf_subcommand rf_cmd_backup_run = {
+    .name = "backup run",
+    .usage = "[GUEST…] [--full] [--json]",
+    .summary = "back up guests now",
+    .options = run_options,
+    .help = "Without GUEST, backs up the node's identity and all its guests except those with `backup: false`.\n",
+    .run = run,
+};
+
+const struct rf_subcommand rf_cmd_backup_test = {
+    .name = "backup test",
+    .usage = "[GUEST…] [--at TIME|ID] [--json]",
+    .summary = "boot backups on an isolated network and run their probes",
+    .options = test_options,
+    .help = "The guests keep running. A test is skipped if the node lacks the memory for a second copy.\n",
+    .run = test,
+};
+
+const struct rf_subcommand rf_cmd_backup_check = {
+    .name = "backup check",
+    .usage = "[--full] [--json]",
+    .summary = "verify the backup repository",
+    .options = check_options,
+    .run = check,
+};
+
+const struct rf_subcommand rf_cmd_backup_prune = {
+    .name = "backup prune",
+    .usage = "[--json]",
+    .summary = "delete the backups that `backup.keep` no longer covers",
+    .options = prune_options,
+    .run = prune,
+};
+
+const struct rf_subcommand rf_cmd_backup_due = {
+    .name = "backup due",
+    .usage = "",
+    .summary = "run the backup jobs that are due (run by a timer)",
+    .hidden = true,
+    .run = due,
+};
+
+const struct rf_subcommand rf_cmd_backup_cleanup = {
+    .name = "backup cleanup",
+    .usage = "[JOB]",
+    .summary = "thaw guests and report the failure after a backup job was killed",
+    .hidden = true,
+    .run = cleanup,
+};

@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/backup/context.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "postinstall/backup/fuse.h"
+#include "postinstall/backup/keys.h"
+#include "postinstall/libvirt/pool.h"
+#include "postinstall/model/pool_room.h"
+
+#include <errno.h>
+#include <pwd.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#define QEMU_USER "libvirt-qemu"
+
+char *rf_backup_work_directory(const rf_node_model *model)
+{
+    return rf_node_path(model, RF_POOL_DIR "/backup");
+}
+
+static int make_passable(const char *directory, rf_error **err)
+{
+    if (rf_make_dirs(directory, 0711, err) < 0)
+        return -1;
+    return chmod(directory, 0711) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot change %s", directory) : 0;
+}
+
+int rf_backup_configured(const rf_node_model *model, rf_error **err)
+{
+    if (model->profile->backup.repository)
+        return 0;
+    return rf_fail(err, RF_BAD_PROFILE, "the node's profile has no `backup` section; see docs/how-to/backup.md");
+}
+
+int rf_backup_prepare(struct rf_backup *backup, rf_error **err)
+{
+    const rf_node_model *model = backup->model;
+    rf_autofree char *work = rf_backup_work_directory(model), *cache = rf_format("%s/cache", work);
+    rf_autofree char *keys = rf_node_path(model, RF_BACKUP_KEYS);
+    if (backup->restic)
+        return 0;
+    if (rf_backup_configured(model, err) < 0 || rf_pool_there(model, err) < 0 || make_passable(work, err) < 0 ||
+        rf_make_dirs(cache, 0700, err) < 0)
+        return -1;
+    backup->restic = rf_restic_new(model->profile, keys, cache, err);
+    return backup->restic ? 0 : -1;
+}
+
+/* A repository that has vanished must raise an alert. Replacing it would hide the loss of every backup. */
+int rf_backup_open(struct rf_backup *backup, enum rf_backup_access access, rf_error **err)
+{
+    const rf_node_model *model = backup->model;
+    const char *repository = model->profile->backup.repository;
+    if (backup->snapshots)
+        return 0;
+    if (rf_backup_configured(model, err) < 0 ||
+        (access != RF_BACKUP_READ && rf_backup_keys_ensure(backup->env->runner, model, err) < 0) ||
+        rf_backup_prepare(backup, err) < 0)
+        return -1;
+    rf_autofree char *state = rf_node_path(model, RF_BACKUP_STATE), *path = rf_format("%s/repository", state);
+    rf_autofree char *seen = rf_read_line(path);
+    const bool known = seen && strcmp(seen, repository) == 0;
+    backup->snapshots =
+        rf_restic_snapshots(backup->restic, access == RF_BACKUP_CREATE || (access == RF_BACKUP_WRITE && !known), err);
+    if (!backup->snapshots)
+        return -1;
+    if (known)
+        return 0;
+    return rf_make_dirs(state, 0700, err) < 0 ? -1 : rf_write_file(path, repository, strlen(repository), 0600, err);
+}
+
+void rf_backup_close(struct rf_backup *backup)
+{
+    rf_restic_free(RF_STEAL(backup->restic));
+    json_decref(RF_STEAL(backup->snapshots));
+}
+
+int rf_backup_check_pool(const rf_node_model *model, rf_error **err)
+{
+    rf_autofree char *pool = rf_node_path(model, RF_POOL_DIR);
+    struct statvfs space;
+    if (statvfs(pool, &space) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read the free space of %s", pool);
+    if ((uint64_t)space.f_bavail * space.f_frsize > rf_pool_kept_free((uint64_t)space.f_blocks * space.f_frsize))
+        return 0;
+    return rf_fail(err, RF_FAILED,
+                   "pool %s has no space left beyond the reserve for running guests; free up space there", pool);
+}
+
+int rf_backup_give_to_qemu(const char *path, rf_error **err)
+{
+    const struct passwd *user = getpwnam(QEMU_USER);
+    if (!user)
+        return rf_fail(err, RF_FAILED, "this node has no user " QEMU_USER);
+    if (lchown(path, user->pw_uid, user->pw_gid) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot give %s to " QEMU_USER, path);
+    return 0;
+}
+
+int rf_backup_socket_directory(const char *name, rf_error **err)
+{
+    rf_autofree char *path = rf_format(RF_BACKUP_SOCKETS "/%s", name);
+    if (make_passable(RF_BACKUP_SOCKETS, err) < 0 || rf_remove_tree(path, err) < 0 || rf_make_dirs(path, 0700, err) < 0)
+        return -1;
+    return rf_backup_give_to_qemu(path, err);
+}
+
+static void print_holder(void *data, const char *holder)
+{
+    (void)data;
+    fprintf(stderr, "richtfest: waiting for %s\n", holder);
+}
+
+int rf_backup_lock(const rf_node_model *model, const char *name, bool wait, struct rf_lock *ret_lock, rf_error **err)
+{
+    rf_autofree char *run = rf_node_path(model, RF_RUN_DIR), *path = rf_format("%s/backup.%s.lock", run, name);
+    rf_autofree char *what = rf_format("a backup job on %s", name);
+    if (rf_make_dirs(run, 0700, err) < 0)
+        return -1;
+    if (!wait)
+        return rf_lock_try(path, what, ret_lock, err);
+    return rf_lock_take(path, what, print_holder, NULL, ret_lock, NULL, err) < 0 ? -1 : 1;
+}
+
+char *rf_backup_stage(const rf_node_model *model, const char *name, rf_error **err)
+{
+    rf_autofree char *path = rf_node_path(model, RF_RUN_DIR "/backup/%s", name);
+    if (rf_make_dirs(path, 0700, err) < 0 || rf_mounts_private(err) < 0)
+        return NULL;
+    if (mount("richtfest", path, "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "mode=0700,size=256m") == 0)
+        return RF_STEAL(path);
+    rf_fail_errno(err, RF_FAILED, errno, "cannot mount a tmpfs on %s", path);
+    return NULL;
+}
+
+void rf_backup_stage_remove(char **path)
+{
+    if (*path)
+        umount2(*path, MNT_DETACH);
+    free(RF_STEAL(*path));
+}

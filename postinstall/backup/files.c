@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/backup/files.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/core/paths.h"
+#include "base/core/units.h"
+#include "postinstall/backup/manifest.h"
+#include "postinstall/backup/sandbox.h"
+#include "postinstall/libvirt/agent_libvirt.h"
+#include "postinstall/libvirt/domain.h"
+#include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/transient.h"
+#include "postinstall/model/capacity.h"
+#include "postinstall/probe/probe.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <string.h>
+
+#define HELPER "files.helper"
+#define SCRIPT "/usr/lib/richtfest/backup-files"
+
+enum { MEMORY_MIB = 512, BOOT_SECONDS = 1800, PING_SECONDS = 10, COPY_SECONDS = 24 * 3600, SCRIPT_MAX = 65536 };
+
+static xmlNode *describe_disk(xmlNode *disk, const char *target, const char *serial)
+{
+    rf_xml_add(disk, "target", "dev", target, "bus", "virtio", NULL);
+    rf_xml_add_text(disk, "serial", serial);
+    return disk;
+}
+
+/* The Debian system that all recipes build on. Without a seed it starts little besides the guest agent. */
+static int add_system(rf_sandbox *sandbox, const rf_node_model *model, xmlNode *devices, rf_error **err)
+{
+    RF_CLEANUP(globfree) glob_t found = {0};
+    rf_autofree char *pattern = rf_node_path(model, RF_BASE_IMAGES "/base-%s.qcow2", "*");
+    if (glob(pattern, 0, NULL, &found) != 0)
+        return rf_fail(err, RF_FAILED, "this node has no base image %s; import one with 'richtfest image import'",
+                       pattern);
+    return rf_sandbox_image(sandbox, describe_disk(rf_xml_add(devices, "disk", NULL), "vda", "system"),
+                            RF_ARGV("--snapshot", "--format=qcow2", found.gl_pathv[0]), err);
+}
+
+static xmlDoc *helper_xml(const rf_node_model *model)
+{
+    xmlDoc *document = rf_xml_new("domain");
+    xmlNode *root = rf_xml_root(document);
+    xmlNewProp(root, (const xmlChar *)"type", (const xmlChar *)(model->kvm ? "kvm" : "qemu"));
+    rf_xml_add_text(root, "name", HELPER);
+    rf_xml_add_format(root, "memory", "%d", MEMORY_MIB * 1024);
+    xmlNewProp(rf_xml_add_text(rf_xml_add(root, "os", NULL), "type", "hvm"), (const xmlChar *)"machine",
+               (const xmlChar *)"pc");
+    rf_xml_add(rf_xml_add(root, "features", NULL), "acpi", NULL);
+    xmlNode *devices = rf_xml_add(root, "devices", NULL);
+    rf_xml_add(devices, "serial", "type", "null", NULL);
+    rf_xml_add(rf_xml_add(devices, "channel", "type", "unix", NULL), "target", "type", "virtio", "name",
+               "org.qemu.guest_agent.0", NULL);
+    return document;
+}
+
+static int check_memory(const rf_node_model *model, rf_error **err)
+{
+    uint64_t left;
+    if (rf_domain_memory_left(model, &left, err) < 0)
+        return -1;
+    if (left < MEMORY_MIB * RF_MIB + RF_GUEST_OVERHEAD)
+        return rf_fail(err, RF_FAILED,
+                       "the helper VM needs %d MiB of memory, which the running guests do not leave; shut one down",
+                       MEMORY_MIB);
+    return 0;
+}
+
+static int boot(rf_sandbox *sandbox, const rf_node_model *model, rf_agent *agent, const char *output, rf_error **err)
+{
+    rf_autoxml xmlDoc *domain = helper_xml(model);
+    xmlNode *devices = rf_xml_child(rf_xml_root(domain), "devices");
+    if (check_memory(model, err) < 0 || add_system(sandbox, model, devices, err) < 0 ||
+        (output && rf_sandbox_image(sandbox, describe_disk(rf_xml_add(devices, "disk", NULL), "vdb", "output"),
+                                    RF_ARGV("--format=raw", output), err) < 0) ||
+        rf_sandbox_create(sandbox, HELPER, domain, err) < 0 || rf_domain_resume(model->libvirt, HELPER, err) < 0)
+        return -1;
+    for (const double deadline = rf_now() + BOOT_SECONDS; rf_agent_ping(agent, PING_SECONDS, NULL) < 0; sleep(1)) {
+        if (rf_sandbox_check(sandbox, err) < 0)
+            return -1;
+        if (rf_now() > deadline)
+            return rf_fail(err, RF_FAILED, "the helper VM did not boot within %d s", BOOT_SECONDS);
+    }
+    return 0;
+}
+
+static json_t *run_script(rf_sandbox *sandbox, rf_agent *agent, const json_t *argv, rf_error **err)
+{
+    rf_autofree char *script = NULL;
+    rf_autoagentresult struct rf_agent_result result = {0};
+    if (rf_read_file(SCRIPT, SCRIPT_MAX, &script, NULL, err) < 0 ||
+        rf_agent_exec(agent, argv, script, COPY_SECONDS, &result, err) < 0 || rf_sandbox_check(sandbox, err) < 0)
+        return NULL;
+    json_t *answer = result.status == 0 ? json_loads(result.out, 0, NULL) : NULL;
+    rf_autofree char *message = rf_probe_last_line(result.err);
+    if (!answer)
+        rf_fail(err, RF_FAILED, "%s",
+                result.status ? message : "the listing is too long; restore the directory instead");
+    return answer;
+}
+
+static int create_output(const char *path, uint64_t size, rf_error **err)
+{
+    rf_autofd int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    return fd < 0 || ftruncate(fd, (off_t)size) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot create %s", path)
+                                                    : 0;
+}
+
+static int place_output(const char *partial, const char *output, json_int_t bytes, uint64_t capacity, rf_error **err)
+{
+    if (bytes < 0 || (uint64_t)bytes > capacity)
+        return rf_fail(err, RF_FAILED, "the helper VM reported an invalid size");
+    if (truncate(partial, bytes) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", partial);
+    if (rf_disk_flush(partial, err) < 0)
+        return -1;
+    if (renameat2(AT_FDCWD, partial, AT_FDCWD, output, RENAME_NOREPLACE) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot create %s", output);
+    return 0;
+}
+
+json_t *rf_backup_files(struct rf_backup *backup, const char *snapshot, const char *path, const char *output,
+                        rf_error **err)
+{
+    const rf_node_model *model = backup->model;
+    rf_autojson json_t *argv = json_pack("[s,s,s,s]", "/usr/bin/python3", "-", output ? "copy" : "list", path);
+    rf_autoagent rf_agent *agent = rf_agent_libvirt(model->libvirt, HELPER);
+    rf_autoxml xmlDoc *disk = rf_xml_new("disk");
+    rf_autotemporary char *partial = output ? rf_format("%s.partial-%d", output, (int)getpid()) : NULL;
+    if (!argv) {
+        rf_fail(err, RF_USAGE, "the path is not UTF-8; restore its directory instead");
+        return NULL;
+    }
+    rf_autosandbox rf_sandbox *sandbox = rf_sandbox_open(backup, err);
+    rf_autofree char *manifest_path = sandbox ? rf_sandbox_path(sandbox, snapshot, RF_MANIFEST_FILE) : NULL;
+    rf_automanifest rf_manifest *manifest = sandbox ? rf_manifest_load(manifest_path, err) : NULL;
+    if (!manifest || (partial && create_output(partial, manifest->size, err) < 0))
+        return NULL;
+    rf_step_note(backup->env, "starting a helper VM to read backup %.8s", snapshot);
+    /* The backup is attached after the boot: its file systems have the same UUIDs as the helper's own. */
+    if (boot(sandbox, model, agent, partial, err) < 0 ||
+        rf_sandbox_disk(sandbox, describe_disk(rf_xml_root(disk), "vdc", "backup"), snapshot, err) < 0 ||
+        rf_transient_attach(model->libvirt, HELPER, disk, err) < 0)
+        return NULL;
+    rf_autojson json_t *answer = run_script(sandbox, agent, argv, err);
+    rf_sandbox_free(RF_STEAL(sandbox));
+    if (!answer ||
+        (output && place_output(partial, output, rf_json_integer(answer, "bytes", -1), manifest->size, err) < 0))
+        return NULL;
+    return RF_STEAL(answer);
+}

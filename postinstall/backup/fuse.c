@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/backup/fuse.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/fuse.h>
+#include <pthread.h>
+#include <sched.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/uio.h>
+
+enum { PROTOCOL_MINOR = 31, VALID_SECONDS = 3600, PAGE = 4096 };
+
+struct rf_fuse {
+    const struct rf_fuse_ops *ops;
+    void *data;
+    char *path;
+    int device;
+    pthread_t thread;
+};
+
+struct request {
+    struct fuse_in_header header;
+    union {
+        struct fuse_read_in read;
+        char name[2 * FUSE_MIN_READ_BUFFER];
+    };
+};
+
+static void reply(const rf_fuse *fuse, const struct request *request, int error, const void *body, size_t size)
+{
+    struct fuse_out_header header = {
+        .len = (uint32_t)(sizeof(header) + size), .error = -error, .unique = request->header.unique};
+    const struct iovec parts[] = {{&header, sizeof(header)}, {(void *)body, size}};
+    const ssize_t ignored = writev(fuse->device, parts, RF_COUNT(parts)); /* fails only if the reader has gone */
+    (void)ignored;
+}
+
+static struct fuse_attr attributes(const rf_fuse *fuse, uint64_t inode)
+{
+    const struct rf_fuse_file file = fuse->ops->stat(fuse->data, inode);
+    const uint64_t changed = (uint64_t)file.changed;
+    return (struct fuse_attr){.ino = inode,
+                              .size = file.size,
+                              .blocks = (file.size + 511) / 512,
+                              .atime = changed,
+                              .mtime = changed,
+                              .ctime = changed,
+                              .mode = file.directory ? S_IFDIR | 0700 : S_IFREG | 0600,
+                              .nlink = 1};
+}
+
+static void initialize(const rf_fuse *fuse, const struct request *request)
+{
+    const struct fuse_init_out out = {.major = FUSE_KERNEL_VERSION,
+                                      .minor = PROTOCOL_MINOR,
+                                      .flags = FUSE_MAX_PAGES,
+                                      .max_write = PAGE,
+                                      .max_pages = RF_FUSE_READ / PAGE};
+    reply(fuse, request, 0, &out, sizeof(out));
+}
+
+static void look_up(const rf_fuse *fuse, const struct request *request)
+{
+    struct fuse_entry_out out = {.entry_valid = VALID_SECONDS, .attr_valid = VALID_SECONDS};
+    out.nodeid = fuse->ops->lookup(fuse->data, request->header.nodeid, request->name);
+    if (out.nodeid) /* 0 is a negative entry */
+        out.attr = attributes(fuse, out.nodeid);
+    reply(fuse, request, 0, &out, sizeof(out));
+}
+
+static void get_attributes(const rf_fuse *fuse, const struct request *request)
+{
+    const struct fuse_attr_out out = {.attr_valid = VALID_SECONDS, .attr = attributes(fuse, request->header.nodeid)};
+    reply(fuse, request, 0, &out, sizeof(out));
+}
+
+/* Direct I/O saves a copy, and keeps guest disks out of the node's page cache. */
+static void open_file(const rf_fuse *fuse, const struct request *request)
+{
+    const struct fuse_open_out out = {.open_flags = request->header.opcode == FUSE_OPEN ? FOPEN_DIRECT_IO : 0};
+    reply(fuse, request, 0, &out, sizeof(out));
+}
+
+static void read_file(const rf_fuse *fuse, const struct request *request)
+{
+    const uint64_t inode = request->header.nodeid, offset = request->read.offset;
+    const uint64_t end = fuse->ops->stat(fuse->data, inode).size, rest = offset < end ? end - offset : 0;
+    const size_t size = rest < request->read.size ? rest : request->read.size;
+    const void *bytes = size ? fuse->ops->read(fuse->data, inode, offset, size) : "";
+    reply(fuse, request, bytes ? 0 : EIO, bytes, bytes ? size : 0);
+}
+
+static void read_directory(const rf_fuse *fuse, const struct request *request)
+{
+    char entries[PAGE] = "", name[RF_FUSE_NAME];
+    const size_t limit = request->read.size < PAGE ? request->read.size : PAGE;
+    uint64_t cursor = request->read.offset, inode;
+    size_t used = 0;
+    while (used + FUSE_NAME_OFFSET + RF_FUSE_NAME <= limit &&
+           (inode = fuse->ops->next(fuse->data, request->header.nodeid, &cursor, name))) {
+        const struct fuse_dirent entry = {
+            .ino = inode, .off = cursor, .namelen = (uint32_t)strlen(name), .type = DT_UNKNOWN};
+        memcpy(entries + used, &entry, FUSE_NAME_OFFSET);
+        memcpy(entries + used + FUSE_NAME_OFFSET, name, entry.namelen);
+        used += FUSE_DIRENT_SIZE(&entry);
+    }
+    reply(fuse, request, 0, entries, used);
+}
+
+static void acknowledge(const rf_fuse *fuse, const struct request *request)
+{
+    reply(fuse, request, 0, NULL, 0);
+}
+
+/* A NULL handler: the kernel expects no reply. */
+static const struct {
+    uint32_t opcode;
+    void (*handle)(const rf_fuse *fuse, const struct request *request);
+} handlers[] = {
+    {FUSE_INIT, initialize},        {FUSE_LOOKUP, look_up}, {FUSE_GETATTR, get_attributes}, {FUSE_OPEN, open_file},
+    {FUSE_OPENDIR, open_file},      {FUSE_READ, read_file}, {FUSE_READDIR, read_directory}, {FUSE_RELEASE, acknowledge},
+    {FUSE_RELEASEDIR, acknowledge}, {FUSE_FORGET, NULL},    {FUSE_BATCH_FORGET, NULL},      {FUSE_INTERRUPT, NULL},
+};
+
+static void *serve(void *data)
+{
+    const rf_fuse *fuse = data;
+    struct request request;
+    for (;;) {
+        if (read(fuse->device, &request, sizeof(request)) < 0) {
+            if (errno == EINTR || errno == ENOENT)
+                continue;
+            return NULL; /* unmounted */
+        }
+        size_t i = 0;
+        while (i < RF_COUNT(handlers) && handlers[i].opcode != request.header.opcode)
+            i++;
+        if (i == RF_COUNT(handlers))
+            reply(fuse, &request, ENOSYS, NULL, 0);
+        else if (handlers[i].handle)
+            handlers[i].handle(fuse, &request);
+    }
+}
+
+int rf_mounts_private(rf_error **err)
+{
+    if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot create a mount namespace");
+    return 0;
+}
+
+rf_fuse *rf_fuse_mount(const char *path, const struct rf_fuse_ops *ops, void *data, rf_error **err)
+{
+    if (rf_make_dirs(path, 0700, err) < 0)
+        return NULL;
+    rf_autofd int device = open("/dev/fuse", O_RDWR | O_CLOEXEC);
+    rf_autofree char *options = rf_format("fd=%d,rootmode=%o,user_id=0,group_id=0", device, S_IFDIR);
+    if (device < 0 || mount("richtfest", path, "fuse", MS_RDONLY | MS_NOSUID | MS_NODEV, options) < 0) {
+        rf_fail_errno(err, RF_FAILED, errno, "cannot mount a FUSE file system on %s", path);
+        return NULL;
+    }
+    rf_fuse *fuse = rf_alloc(sizeof(*fuse));
+    *fuse = (rf_fuse){.ops = ops, .data = data, .path = rf_strdup(path), .device = device};
+    device = -1;
+    if (pthread_create(&fuse->thread, NULL, serve, fuse) != 0)
+        abort(); /* out of memory, as in base/core/memory.h */
+    return fuse;
+}
+
+void rf_fuse_free(rf_fuse *fuse)
+{
+    if (!fuse)
+        return;
+    umount2(fuse->path, MNT_FORCE | MNT_DETACH); /* aborts the connection, which ends the thread's read */
+    pthread_join(fuse->thread, NULL);
+    close(fuse->device);
+    free(fuse->path);
+    free(fuse);
+}

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/backup/keys.h"
+
+#include "base/core/digest.h"
+#include "base/core/file.h"
+#include "base/core/lock.h"
+#include "base/core/memory.h"
+
+#include <errno.h>
+#include <string.h>
+
+#define PASSWORD "RESTIC_PASSWORD"
+#define EXPORTED RF_BACKUP_STATE "/exported"
+
+enum { PASSWORD_LENGTH = 40, FILE_MAX = 65536 };
+
+static const char *const names[] = {PASSWORD,
+                                    "RESTIC_REST_USERNAME",
+                                    "RESTIC_REST_PASSWORD",
+                                    "AWS_ACCESS_KEY_ID",
+                                    "AWS_SECRET_ACCESS_KEY",
+                                    "AWS_DEFAULT_REGION"};
+
+int rf_backup_keys_writable(const rf_node_model *model, rf_error **err)
+{
+    const struct rf_cluster_member *leader = model->cluster ? model->cluster->leader : NULL;
+    if (!model->cluster || leader == model->cluster->self)
+        return 0;
+    return rf_fail(err, RF_FAILED,
+                   "the cluster's leader distributes the backup keys; run 'richtfest backup login' on %s",
+                   leader ? leader->id : "the leader");
+}
+
+static int generate_ssh_key(rf_runner *runner, const rf_node_model *model, const char *key, rf_error **err)
+{
+    rf_autofree char *public = rf_format("%s.pub", key);
+    if (rf_remove_file(key, err) < 0 ||
+        rf_run_argv(runner,
+                    RF_ARGV("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", model->profile->node.id, "-f", key),
+                    err) < 0)
+        return -1;
+    return rf_disk_flush(key, err) < 0 ? -1 : rf_disk_flush(public, err);
+}
+
+int rf_backup_keys_ensure(rf_runner *runner, const rf_node_model *model, rf_error **err)
+{
+    rf_autofree char *keys = rf_node_path(model, RF_BACKUP_KEYS), *path = rf_format("%s/password", keys);
+    rf_autofree char *key = rf_format("%s/ssh_key", keys), *public = rf_format("%s.pub", key);
+    rf_autofree char *run = rf_node_path(model, RF_RUN_DIR), *lock_path = rf_format("%s/backup-keys.lock", run);
+    const bool sftp = strncmp(model->profile->backup.repository, "sftp:", strlen("sftp:")) == 0;
+    rf_autolock struct rf_lock lock = {0};
+    if (rf_make_dirs(run, 0700, err) < 0 ||
+        rf_lock_take(lock_path, "richtfest backup", NULL, NULL, &lock, NULL, err) < 0)
+        return -1;
+    if (rf_exists(path) && (!sftp || rf_exists(public)))
+        return 0;
+    rf_autosecret char *password = rf_password(PASSWORD_LENGTH);
+    if (rf_backup_keys_writable(model, err) < 0 || rf_make_dirs(keys, 0700, err) < 0 ||
+        (!rf_exists(path) && rf_write_file(path, password, strlen(password), 0600, err) < 0))
+        return -1;
+    return sftp && !rf_exists(public) ? generate_ssh_key(runner, model, key, err) : 0;
+}
+
+static int parse_line(json_t *credentials, const char *line, size_t length, unsigned number, rf_error **err)
+{
+    rf_autofree char *known = NULL;
+    for (size_t i = 0; i < RF_COUNT(names); i++) {
+        const size_t name = strlen(names[i]);
+        rf_append(&known, "%s%s", i ? ", " : "", names[i]);
+        if (length <= name || strncmp(line, names[i], name) != 0 || line[name] != '=')
+            continue;
+        if (json_object_set_new(credentials, names[i], json_stringn(line + name + 1, length - name - 1)) < 0)
+            return rf_fail(err, RF_USAGE, "the value in line %u is not UTF-8", number);
+        return 0;
+    }
+    return rf_fail(err, RF_USAGE, "line %u is not NAME=VALUE with one of these names: %s", number, known);
+}
+
+json_t *rf_backup_credentials_parse(const char *text, rf_error **err)
+{
+    rf_autojson json_t *credentials = json_object();
+    for (unsigned number = 1; *text; number++) {
+        const size_t length = strcspn(text, "\r\n");
+        if (length && *text != '#' && parse_line(credentials, text, length, number, err) < 0)
+            return NULL;
+        text = strchrnul(text, '\n');
+        text += *text != '\0';
+    }
+    return RF_STEAL(credentials);
+}
+
+json_t *rf_backup_credentials(const char *keys, rf_error **err)
+{
+    rf_autofree char *path = rf_format("%s/credentials", keys);
+    rf_autosecret char *text = NULL;
+    if (rf_exists(path) && rf_read_file(path, FILE_MAX, &text, NULL, err) < 0)
+        return NULL;
+    json_t *credentials = rf_backup_credentials_parse(text ? text : "", err);
+    if (!credentials)
+        rf_wrap(err, "%s is damaged", path);
+    return credentials;
+}
+
+/* The former password may be the only key to another repository. */
+static int replace_password(const char *keys, const char *password, rf_error **err)
+{
+    char digest[RF_SHA256_HEX];
+    rf_autofree char *path = rf_format("%s/password", keys);
+    rf_autosecret char *former = rf_read_line(path);
+    if (!*password)
+        return rf_fail(err, RF_USAGE, PASSWORD " must not be empty");
+    if (former && strcmp(former, password) != 0) {
+        rf_sha256(former, strlen(former), digest);
+        rf_autofree char *kept = rf_format("%s.before-%.8s", path, digest);
+        if (rf_write_file(kept, former, strlen(former), 0600, err) < 0)
+            return -1;
+    }
+    return rf_write_file(path, password, strlen(password), 0600, err);
+}
+
+int rf_backup_credentials_store(const char *keys, const json_t *given, rf_error **err)
+{
+    rf_autojson json_t *stored = rf_backup_credentials(keys, NULL);
+    rf_autofree char *path = rf_format("%s/credentials", keys);
+    rf_autosecret char *text = rf_strdup("");
+    const char *password = rf_json_string(given, PASSWORD);
+    for (size_t i = 0; i < RF_COUNT(names); i++) {
+        const char *value = rf_json_string(json_object_get(given, names[i]) ? given : stored, names[i]);
+        if (value && *value && strcmp(names[i], PASSWORD) != 0)
+            rf_append(&text, "%s=%s\n", names[i], value);
+    }
+    if (rf_make_dirs(keys, 0700, err) < 0 || (password && replace_password(keys, password, err) < 0))
+        return -1;
+    return rf_write_file(path, text, strlen(text), 0600, err);
+}
+
+/* The mark lies on the unencrypted array, so it holds too little of the digest to test a guess against. */
+static char *password_mark(const rf_node_model *model)
+{
+    char digest[RF_SHA256_HEX];
+    rf_autofree char *path = rf_node_path(model, RF_BACKUP_KEYS "/password");
+    return rf_sha256_file(path, digest, NULL, NULL, NULL) < 0 ? NULL : rf_format("%.4s", digest);
+}
+
+int rf_backup_key_mark_exported(const rf_node_model *model, rf_error **err)
+{
+    rf_autofree char *mark = password_mark(model);
+    rf_autofree char *state = rf_node_path(model, RF_BACKUP_STATE), *path = rf_node_path(model, EXPORTED);
+    if (!mark)
+        return 0;
+    return rf_make_dirs(state, 0700, err) < 0 ? -1 : rf_write_file(path, mark, strlen(mark), 0600, err);
+}
+
+bool rf_backup_key_exported(const rf_node_model *model)
+{
+    rf_autofree char *mark = password_mark(model), *path = rf_node_path(model, EXPORTED);
+    rf_autofree char *stored = rf_read_line(path);
+    return mark && stored && strcmp(mark, stored) == 0;
+}

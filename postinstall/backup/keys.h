@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * The repository's password and the credentials of its server. They are stored beside the node's CA, and like it
+ * are encrypted at rest, shared in a cluster and part of the node's identity.
+ */
+#pragma once
+
+#include "base/core/paths.h"
+#include "base/run/command.h"
+#include "postinstall/model/node.h"
+
+#define RF_BACKUP_KEYS_NAME "ca/backup"
+#define RF_BACKUP_KEYS RF_STATE_DIR "/" RF_BACKUP_KEYS_NAME
+#define RF_BACKUP_STATE RF_STATE_DIR "/backup" /* this node's records; no secrets */
+
+/* Generates the password, and an SSH key for an SFTP repository, unless they exist. */
+int rf_backup_keys_ensure(rf_runner *runner, const rf_node_model *model, rf_error **err);
+
+/* Lines of NAME=VALUE as an object that the caller owns. RF_USAGE for an unknown name; no message quotes a value. */
+json_t *rf_backup_credentials_parse(const char *text, rf_error **err);
+
+/* The stored credentials in the directory `keys`; an empty object if there are none. The caller owns it. */
+json_t *rf_backup_credentials(const char *keys, rf_error **err);
+
+/* Adds `given` to the credentials in `keys`; an empty value removes one. RESTIC_PASSWORD replaces the password, and
+ * the former one is kept in a file beside it. */
+int rf_backup_credentials_store(const char *keys, const json_t *given, rf_error **err);
+
+/* Fails on a cluster member that does not lead, whose copy of the keys would be overwritten. */
+int rf_backup_keys_writable(const rf_node_model *model, rf_error **err);
+
+/* Records that an administrator has the current password, and tells whether that is so. */
+int rf_backup_key_mark_exported(const rf_node_model *model, rf_error **err);
+bool rf_backup_key_exported(const rf_node_model *model);

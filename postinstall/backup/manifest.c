@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/backup/manifest.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+
+#include <string.h>
+
+#define FILE_MAX (256U << 20)
+#define DISK_MAX (INT64_C(256) << 40) /* eight digits number its segments */
+
+rf_manifest *rf_manifest_new(uint64_t size)
+{
+    rf_manifest *manifest = rf_alloc(sizeof(*manifest));
+    manifest->about = json_object();
+    manifest->size = size;
+    manifest->count = (size + RF_SEGMENT_BYTES - 1) / RF_SEGMENT_BYTES;
+    manifest->changed = rf_alloc((manifest->count + 1) * sizeof(*manifest->changed));
+    return manifest;
+}
+
+void rf_manifest_free(rf_manifest *manifest)
+{
+    if (!manifest)
+        return;
+    json_decref(manifest->about);
+    free(manifest->changed);
+    free(manifest);
+}
+
+static bool read_runs(rf_manifest *manifest, const json_t *runs)
+{
+    json_int_t end = 0;
+    for (size_t i = 0; i < json_array_size(runs); i++) {
+        json_int_t first, count, changed;
+        if (json_unpack(json_array_get(runs, i), "[III]", &first, &count, &changed) < 0 || first < end || count < 1 ||
+            changed < 1 || count > (json_int_t)manifest->count - first)
+            return false;
+        for (end = first; end < first + count; end++)
+            manifest->changed[end] = changed;
+    }
+    return json_is_array(runs);
+}
+
+rf_manifest *rf_manifest_load(const char *path, rf_error **err)
+{
+    rf_autojson json_t *document = rf_json_load(path, FILE_MAX, err);
+    if (!document)
+        return NULL;
+    const json_int_t format = rf_json_integer(document, "richtfest_backup", 0);
+    const json_int_t size = rf_json_integer(document, "size", 0);
+    if (format > RF_BACKUP_FORMAT) {
+        rf_fail(err, RF_FAILED, "the backup has format %lld, which this version cannot read; use a newer Richtfest",
+                (long long)format);
+        return NULL;
+    }
+    const bool valid = format == RF_BACKUP_FORMAT && size > 0 && size <= DISK_MAX &&
+                       rf_json_integer(document, "segment_size", 0) == (json_int_t)RF_SEGMENT_BYTES;
+    rf_automanifest rf_manifest *manifest = valid ? rf_manifest_new((uint64_t)size) : NULL;
+    if (!manifest || !read_runs(manifest, json_object_get(document, "segments"))) {
+        rf_fail(err, RF_FAILED, "the backup's " RF_MANIFEST_FILE " is damaged");
+        return NULL;
+    }
+    json_object_del(document, "segments");
+    json_object_update(manifest->about, document);
+    return RF_STEAL(manifest);
+}
+
+int rf_manifest_save(const rf_manifest *manifest, const char *path, rf_error **err)
+{
+    rf_autojson json_t *document = json_pack("{s:i,s:I,s:I}", "richtfest_backup", RF_BACKUP_FORMAT, "size",
+                                             (json_int_t)manifest->size, "segment_size", (json_int_t)RF_SEGMENT_BYTES);
+    json_t *runs = json_array();
+    for (size_t first = 0, end = 0; first < manifest->count; first = end) {
+        while (end < manifest->count && manifest->changed[end] == manifest->changed[first])
+            end++;
+        if (manifest->changed[first])
+            json_array_append_new(runs, json_pack("[III]", (json_int_t)first, (json_int_t)(end - first),
+                                                  (json_int_t)manifest->changed[first]));
+    }
+    json_object_update(document, manifest->about);
+    json_object_set_new(document, "segments", runs);
+    rf_autofree char *text = json_dumps(document, JSON_COMPACT);
+    rf_append(&text, "\n");
+    return rf_write_file(path, text, strlen(text), 0600, err);
+}
+
+size_t rf_manifest_length(const rf_manifest *manifest, size_t index)
+{
+    const uint64_t rest = manifest->size - index * RF_SEGMENT_BYTES;
+    return rest < RF_SEGMENT_BYTES ? rest : RF_SEGMENT_BYTES;
+}
+
+uint64_t rf_manifest_bytes(const rf_manifest *manifest, int64_t since)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < manifest->count; i++)
+        if (manifest->changed[i] && manifest->changed[i] >= since)
+            bytes += rf_manifest_length(manifest, i);
+    return bytes;
+}
+
+int64_t rf_manifest_advance(rf_manifest *manifest, const rf_manifest *parent, const bool *data, const bool *dirty,
+                            int64_t now)
+{
+    for (size_t i = 0; parent && i < parent->count; i++)
+        if (parent->changed[i] >= now)
+            now = parent->changed[i] + 1;
+    for (size_t i = 0; i < manifest->count; i++) {
+        const int64_t before = parent && !dirty[i] ? parent->changed[i] : 0;
+        manifest->changed[i] = !data[i] ? 0 : before ? before : now;
+    }
+    return now;
+}
+
+char *rf_segment_path(size_t index)
+{
+    return rf_format("disk/" RF_SEGMENT_DIRECTORY_FORMAT "/" RF_SEGMENT_FILE_FORMAT, index / RF_SEGMENTS_PER_DIRECTORY,
+                     index);
+}

@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/backup/nbd.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "postinstall/backup/manifest.h"
+
+#include <dlfcn.h>
+#include <libnbd.h>
+#include <string.h>
+
+#define MAP_BYTES (UINT64_C(1) << 31) /* per request; the protocol's limit is just below 4 GiB */
+
+#define FUNCTIONS(X)                                                                                                   \
+    X(create)                                                                                                          \
+    X(close)                                                                                                           \
+    X(get_error)                                                                                                       \
+    X(set_export_name)                                                                                                 \
+    X(set_pread_initialize)                                                                                            \
+    X(add_meta_context)                                                                                                \
+    X(can_meta_context)                                                                                                \
+    X(connect_unix)                                                                                                    \
+    X(get_size)                                                                                                        \
+    X(pread)                                                                                                           \
+    X(pwrite)                                                                                                          \
+    X(flush)                                                                                                           \
+    X(shutdown)                                                                                                        \
+    X(block_status)
+
+/* Loaded on demand: the same program runs on workstations and in rescue systems, which lack the library. */
+struct rf_nbd {
+#define MEMBER(name) __typeof__(nbd_##name) *name;
+    FUNCTIONS(MEMBER)
+    struct nbd_handle *handle;
+    uint64_t size;
+    char *dirty_context;
+};
+
+static int load(rf_nbd *nbd, rf_error **err)
+{
+    void *library = dlopen("libnbd.so.0", RTLD_NOW);
+    bool complete = library != NULL;
+#define LOOK_UP(name) complete = complete && (nbd->name = dlsym(library, "nbd_" #name));
+    FUNCTIONS(LOOK_UP)
+    return complete ? 0 : rf_fail(err, RF_FAILED, "cannot load libnbd (%s); install the package libnbd0", dlerror());
+}
+
+static int fail(const rf_nbd *nbd, const char *what, rf_error **err)
+{
+    return rf_fail(err, RF_FAILED, "cannot %s the disk: %s", what, nbd->get_error());
+}
+
+static int negotiate(rf_nbd *nbd, const char *socket, const char *export, rf_error **err)
+{
+    const char *dirty = nbd->dirty_context;
+    int64_t size = -1;
+    nbd->handle = nbd->create();
+    if (!nbd->handle || nbd->set_export_name(nbd->handle, export) < 0 ||
+        nbd->set_pread_initialize(nbd->handle, false) < 0 ||
+        nbd->add_meta_context(nbd->handle, LIBNBD_CONTEXT_BASE_ALLOCATION) < 0 ||
+        (dirty && nbd->add_meta_context(nbd->handle, dirty) < 0) || nbd->connect_unix(nbd->handle, socket) < 0 ||
+        (size = nbd->get_size(nbd->handle)) < 0)
+        return fail(nbd, "connect to", err);
+    nbd->size = (uint64_t)size;
+    if (dirty && nbd->can_meta_context(nbd->handle, dirty) != 1)
+        return rf_fail(err, RF_FAILED, "QEMU does not offer %s", dirty);
+    return 0;
+}
+
+rf_nbd *rf_nbd_connect(const char *socket, const char *export, const char *bitmap, rf_error **err)
+{
+    rf_autonbd rf_nbd *nbd = rf_alloc(sizeof(*nbd));
+    nbd->dirty_context = bitmap ? rf_format("qemu:dirty-bitmap:%s", bitmap) : NULL;
+    return load(nbd, err) < 0 || negotiate(nbd, socket, export, err) < 0 ? NULL : RF_STEAL(nbd);
+}
+
+void rf_nbd_free(rf_nbd *nbd)
+{
+    if (!nbd)
+        return;
+    if (nbd->handle) {
+        nbd->shutdown(nbd->handle, 0);
+        nbd->close(nbd->handle);
+    }
+    free(nbd->dirty_context);
+    free(nbd);
+}
+
+uint64_t rf_nbd_size(const rf_nbd *nbd)
+{
+    return nbd->size;
+}
+
+int rf_nbd_read(rf_nbd *nbd, void *bytes, size_t size, uint64_t offset, rf_error **err)
+{
+    return nbd->pread(nbd->handle, bytes, size, offset, 0) < 0 ? fail(nbd, "read", err) : 0;
+}
+
+int rf_nbd_write(rf_nbd *nbd, const void *bytes, size_t size, uint64_t offset, rf_error **err)
+{
+    return nbd->pwrite(nbd->handle, bytes, size, offset, 0) < 0 ? fail(nbd, "write", err) : 0;
+}
+
+int rf_nbd_flush(rf_nbd *nbd, rf_error **err)
+{
+    return nbd->flush(nbd->handle, 0) < 0 ? fail(nbd, "flush", err) : 0;
+}
+
+/* A reply may describe less than was asked for, and a different amount for each context. */
+struct map {
+    uint64_t size;
+    struct {
+        bool *flags;
+        uint64_t end;
+    } data, dirty;
+};
+
+static int take_extents(void *user, const char *context, uint64_t offset, uint32_t *entries, size_t count, int *error)
+{
+    struct map *map = user;
+    const bool allocation = strcmp(context, LIBNBD_CONTEXT_BASE_ALLOCATION) == 0;
+    bool *flags = allocation ? map->data.flags : map->dirty.flags;
+    (void)error;
+    for (size_t i = 0; i + 1 < count && offset < map->size; i += 2) {
+        const uint64_t end = offset + entries[i] < map->size ? offset + entries[i] : map->size;
+        const bool set = allocation ? !(entries[i + 1] & LIBNBD_STATE_ZERO) : entries[i + 1] & 1;
+        for (uint64_t segment = offset / RF_SEGMENT_BYTES; set && segment * RF_SEGMENT_BYTES < end; segment++)
+            flags[segment] = true;
+        offset = end;
+    }
+    *(allocation ? &map->data.end : &map->dirty.end) = offset;
+    return 0;
+}
+
+int rf_nbd_map(rf_nbd *nbd, bool *data, bool *dirty, rf_error **err)
+{
+    struct map map = {.size = nbd->size, .data.flags = data, .dirty.flags = dirty};
+    const nbd_extent_callback callback = {.callback = take_extents, .user_data = &map};
+    for (uint64_t offset = 0; offset < nbd->size;) {
+        const uint64_t rest = nbd->size - offset;
+        if (nbd->block_status(nbd->handle, rest < MAP_BYTES ? rest : MAP_BYTES, offset, callback, 0) < 0)
+            return fail(nbd, "map", err);
+        const uint64_t end = nbd->dirty_context && map.dirty.end < map.data.end ? map.dirty.end : map.data.end;
+        if (end <= offset)
+            return rf_fail(err, RF_FAILED, "cannot map the disk: QEMU's answer is incomplete");
+        offset = end;
+    }
+    return 0;
+}
+
+int rf_nbd_serve(const char *socket, const char *const *arguments, const char *temporary, struct rf_child *ret_server,
+                 rf_error **err)
+{
+    rf_autotemporary char *ready = rf_format("%s.pid", socket); /* written once the image is open */
+    rf_autofree char *directory = temporary ? rf_format("TMPDIR=%s", temporary) : NULL;
+    rf_autofree const char **argv = NULL;
+    const char *const first[] = {"qemu-nbd", "--socket", socket, "--pid-file", ready};
+    size_t count = 0;
+    for (size_t i = 0; i < RF_COUNT(first); i++)
+        *(const char **)rf_array_add(&argv, &count, sizeof(*argv)) = first[i];
+    for (; *arguments; arguments++)
+        *(const char **)rf_array_add(&argv, &count, sizeof(*argv)) = *arguments;
+    rf_array_add(&argv, &count, sizeof(*argv));
+    const struct rf_child_command command = {.argv = argv, .env = (const char *const[]){directory, NULL}};
+    if (rf_remove_file(ready, err) < 0 || rf_child_start(&command, ret_server, err) < 0)
+        return -1;
+    return rf_child_await(ret_server, ready, err) < 0 ? rf_wrap(err, "qemu-nbd failed") : 0;
+}

@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/backup/records.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/core/paths.h"
+#include "postinstall/libvirt/definition.h"
+#include "postinstall/libvirt/off.h"
+#include "postinstall/model/guest_address.h"
+#include "postinstall/secrets/handed_over.h"
+
+#include <errno.h>
+#include <fnmatch.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define VARIABLES "/var/lib/libvirt/qemu/nvram"
+#define TPMS "/var/lib/libvirt/swtpm"
+#define SETTLED "settled.json"
+
+static const char *const variable_formats[] = {"qcow2", "fd"};
+
+/* Observations, changes in progress and temporary files, none of which holds for a restored guest. */
+static const char *const transient[] = {"health.json", "probes.json",   "logins",        "outage", "renewal-warning",
+                                        "before-*",    RF_RETIRED_FILE, RF_RESTORE_MARK, ".*",     NULL};
+static const char *const hidden[] = {".*", NULL};
+
+static bool matches(const char *const *patterns, const char *name)
+{
+    while (*patterns && fnmatch(*patterns, name, 0) != 0)
+        patterns++;
+    return *patterns != NULL;
+}
+
+static int copy_except(const char *from, const char *to, const char *const *skipped, rf_error **err)
+{
+    struct stat status;
+    if (stat(from, &status) < 0)
+        return errno == ENOENT ? 0 : rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", from);
+    if (!S_ISDIR(status.st_mode))
+        return S_ISREG(status.st_mode) ? rf_copy_file(from, to, 0600, NULL, NULL, err) : 0;
+    rf_autodir DIR *entries = opendir(from);
+    if (!entries)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", from);
+    if (rf_make_dirs(to, 0700, err) < 0)
+        return -1;
+    for (const struct dirent *entry; (entry = readdir(entries));) {
+        rf_autofree char *source = rf_format("%s/%s", from, entry->d_name);
+        rf_autofree char *target = rf_format("%s/%s", to, entry->d_name);
+        if (entry->d_type != DT_LNK && !matches(skipped, entry->d_name) &&
+            copy_except(source, target, skipped, err) < 0)
+            return -1;
+    }
+    return 0;
+}
+
+int rf_records_copy(const char *from, const char *to, rf_error **err)
+{
+    return copy_except(from, to, hidden, err);
+}
+
+static char *variables_path(const rf_node_model *model, const char *name, size_t format)
+{
+    return rf_node_path(model, VARIABLES "/%s_VARS.%s", name, variable_formats[format]);
+}
+
+char *rf_records_variables(const rf_node_model *model, const char *name)
+{
+    for (size_t i = 0; i < RF_COUNT(variable_formats); i++) {
+        rf_autofree char *path = variables_path(model, name, i);
+        if (rf_exists(path))
+            return RF_STEAL(path);
+    }
+    return NULL;
+}
+
+static int collect_handover(const struct rf_node_guest *guest, const char *files, rf_error **err)
+{
+    rf_autojson json_t *names = rf_handed_over(guest->node->root, guest->asked->name);
+    rf_autofree char *directory = rf_format("%s/handover", files);
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        rf_autofree char *from = rf_handed_over_path(guest->node->root, name);
+        rf_autofree char *to = rf_format("%s/%s.age", directory, name);
+        if (rf_make_dirs(directory, 0700, err) < 0 || rf_records_copy(from, to, err) < 0)
+            return -1;
+    }
+    return 0;
+}
+
+static int collect_domain(const struct rf_node_guest *guest, const char *files, rf_error **err)
+{
+    rf_autojson json_t *definition = rf_definition_read(guest->node->libvirt, guest->asked->name, err);
+    const char *xml = rf_json_string(definition, "domain");
+    rf_autofree char *variables = rf_records_variables(guest->node, guest->asked->name);
+    rf_autofree char *copy = variables ? rf_format("%s/nvram%s", files, strrchr(variables, '.')) : NULL;
+    rf_autofree char *tpm = rf_node_path(guest->node, TPMS "/%s", guest->uuid), *tpm_copy = rf_format("%s/tpm", files);
+    rf_autofree char *path = rf_format("%s/domain.xml", files);
+    if (!xml || (variables && rf_records_copy(variables, copy, err) < 0) || rf_records_copy(tpm, tpm_copy, err) < 0)
+        return -1;
+    return rf_write_file(path, xml, strlen(xml), 0600, err);
+}
+
+int rf_records_collect(const struct rf_node_guest *guest, const char *files, rf_error **err)
+{
+    rf_autofree char *state = rf_guest_state_path(guest, ""), *copy = rf_format("%s/state", files);
+    if (copy_except(state, copy, transient, err) < 0 || collect_handover(guest, files, err) < 0)
+        return -1;
+    return collect_domain(guest, files, err);
+}
+
+int rf_records_remove_firmware(const rf_node_model *model, const char *name, const char *uuid, rf_error **err)
+{
+    rf_autofree char *tpm = rf_node_path(model, TPMS "/%s", uuid);
+    for (size_t i = 0; i < RF_COUNT(variable_formats); i++) {
+        rf_autofree char *path = variables_path(model, name, i);
+        if (rf_remove_file(path, err) < 0)
+            return -1;
+    }
+    return rf_remove_tree(tpm, err);
+}
+
+/* libvirt hands the files to their users when the domain starts, but not the directories above them. */
+int rf_records_install_firmware(const rf_node_model *model, const char *name, const char *uuid, const char *files,
+                                rf_error **err)
+{
+    rf_autofree char *tpms = rf_node_path(model, TPMS), *tpm = rf_format("%s/%s", tpms, uuid);
+    rf_autofree char *tpm_copy = rf_format("%s/tpm", files);
+    if (rf_records_remove_firmware(model, name, uuid, err) < 0)
+        return -1;
+    for (size_t i = 0; i < RF_COUNT(variable_formats); i++) {
+        rf_autofree char *from = rf_format("%s/nvram.%s", files, variable_formats[i]);
+        rf_autofree char *to = variables_path(model, name, i);
+        if (rf_records_copy(from, to, err) < 0)
+            return -1;
+    }
+    if (!rf_exists(tpm_copy))
+        return 0;
+    if (rf_records_copy(tpm_copy, tpm, err) < 0)
+        return -1;
+    if (chmod(tpms, 0711) < 0 || chmod(tpm, 0711) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot change %s", tpm);
+    return 0;
+}
+
+static int clear_state(const char *state, rf_error **err)
+{
+    static const char *const kept[] = {".", "..", SETTLED, RF_ADDRESS_FILE, RF_RESTORE_MARK, NULL};
+    rf_autodir DIR *entries = opendir(state);
+    for (const struct dirent *entry; entries && (entry = readdir(entries));) {
+        rf_autofree char *path = rf_format("%s/%s", state, entry->d_name);
+        if (!matches(kept, entry->d_name) && rf_remove_tree(path, err) < 0)
+            return -1;
+    }
+    return 0;
+}
+
+int rf_records_install(const struct rf_node_guest *guest, const char *files, rf_error **err)
+{
+    const rf_node_model *model = guest->node;
+    rf_autofree char *state = rf_guest_state_path(guest, ""), *copy = rf_format("%s/state", files);
+    rf_autofree char *handover = rf_node_path(model, RF_STATE_HANDOVER), *delivered = rf_format("%s/handover", files);
+    if (clear_state(state, err) < 0 || copy_except(copy, state, transient, err) < 0 ||
+        rf_handed_over_remove(model->root, guest->asked->name, err) < 0 ||
+        rf_records_copy(delivered, handover, err) < 0)
+        return -1;
+    return rf_records_install_firmware(model, guest->asked->name, guest->uuid, files, err);
+}
+
+static int write_mark(const char *directory, const char *name, const char *text, rf_error **err)
+{
+    rf_autofree char *path = rf_format("%s/%s", directory, name);
+    return rf_write_file(path, text, strlen(text), 0600, err);
+}
+
+int rf_restore_mark(const char *state, const struct rf_guest *guest, const char *address, rf_error **err)
+{
+    rf_autofree char *directory = rf_format("%s/guests/%s", state, guest->name);
+    rf_autojson json_t *settled = json_pack("{s:s}", "recipe", guest->recipe);
+    rf_autofree char *text = rf_json_text(settled);
+    if (rf_make_dirs(directory, 0700, err) < 0 || write_mark(directory, SETTLED, text, err) < 0 ||
+        (address && write_mark(directory, RF_ADDRESS_FILE, address, err) < 0))
+        return -1;
+    return write_mark(directory, RF_RESTORE_MARK, "", err);
+}
+
+json_t *rf_restore_marked(const char *root)
+{
+    json_t *marked = json_object();
+    rf_autofree char *guests = rf_format("%s" RF_STATE_GUESTS, root);
+    rf_autodir DIR *entries = opendir(guests);
+    for (const struct dirent *entry; entries && (entry = readdir(entries));) {
+        rf_autofree char *mark = rf_format("%s/%s/" RF_RESTORE_MARK, guests, entry->d_name);
+        if (entry->d_name[0] != '.' && rf_exists(mark))
+            json_object_set_new(marked, entry->d_name, json_true());
+    }
+    return marked;
+}

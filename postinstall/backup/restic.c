@@ -1,0 +1,317 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/backup/restic.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/run/command.h"
+#include "postinstall/backup/keys.h"
+#include "postinstall/probe/probe.h"
+
+#include <errno.h>
+#include <string.h>
+#include <time.h>
+
+enum { EXIT_NO_REPOSITORY = 10, EXIT_PASSWORD = 12, EXIT_NOT_STARTED = 127 };
+enum { OPEN_RETRIES = 3, POLL_MS = 200, ID_MIN = 4 };
+
+#define RETRYING "retrying after"
+#define DAMAGED "the repository is damaged; use another backup, and see docs/how-to/backup.md#repair-a-repository"
+#define FULL "the repository is full; free space there or remove old backups"
+#define REFUSED "the server refuses the credentials; store the right ones with 'richtfest backup login'"
+#define UNREACHABLE "the repository is unreachable; check its server and the network"
+
+struct list {
+    char **items; /* NULL-terminated */
+    size_t count;
+};
+
+struct rf_restic {
+    char *repository;
+    struct list argv, env;
+};
+
+/* The first match in restic's messages names the cause. */
+static const struct {
+    const char *text, *cause;
+} causes[] = {
+    {"no space left", FULL},
+    {"Insufficient Storage", FULL},
+    {"quota exceeded", FULL},
+    {"401 Unauthorized", REFUSED},
+    {"(401)", REFUSED},
+    {"Permission denied (", REFUSED},
+    {"Access Denied", REFUSED},
+    {"Access Key", REFUSED},
+    {"(403)", "the server forbids this; if it is append-only, set `backup.prune: elsewhere`"},
+    {"dial tcp", UNREACHABLE},
+    {"ssh: ", UNREACHABLE},
+    {"ciphertext verification failed", DAMAGED},
+    {"repository contains errors", DAMAGED},
+    {"not found in repository", DAMAGED},
+    {"<data/", DAMAGED},
+};
+
+static void add(struct list *list, char *item)
+{
+    if (!list->count)
+        rf_array_add(&list->items, &list->count, sizeof(char *));
+    list->items[list->count - 1] = item;
+    rf_array_add(&list->items, &list->count, sizeof(char *));
+}
+
+static void list_clear(struct list *list)
+{
+    for (size_t i = 0; i < list->count; i++)
+        rf_free_secret(list->items[i]);
+    free(list->items);
+}
+
+static void add_proxy(struct list *env, const rf_profile *profile)
+{
+    if (!profile->network.proxy)
+        return;
+    char *direct = rf_strdup("NO_PROXY=localhost");
+    for (size_t i = 0; i < profile->network.no_proxy.count; i++)
+        rf_append(&direct, ",%s", profile->network.no_proxy.items[i]);
+    add(env, direct);
+    add(env, rf_format("HTTP_PROXY=%s", profile->network.proxy));
+    add(env, rf_format("HTTPS_PROXY=%s", profile->network.proxy));
+}
+
+rf_restic *rf_restic_new(const rf_profile *profile, const char *keys, const char *cache, rf_error **err)
+{
+    rf_autofree char *password = rf_format("%s/password", keys);
+    if (!rf_exists(password)) {
+        rf_fail(err, RF_FAILED,
+                "this node has no backup password yet; run 'richtfest backup login', with RESTIC_PASSWORD if the "
+                "repository exists already");
+        return NULL;
+    }
+    rf_autojson json_t *credentials = rf_backup_credentials(keys, err);
+    if (!credentials)
+        return NULL;
+    const char *name;
+    json_t *value;
+    rf_restic *restic = rf_alloc(sizeof(*restic));
+    restic->repository = rf_strdup(profile->backup.repository);
+    json_object_foreach(credentials, name, value) add(&restic->env, rf_format("%s=%s", name, json_string_value(value)));
+    add(&restic->env, rf_format("RESTIC_REPOSITORY=%s", restic->repository));
+    add(&restic->env, rf_format("RESTIC_PASSWORD_FILE=%s", password));
+    add(&restic->env, rf_strdup("GOMEMLIMIT=768MiB"));
+    if (cache) /* /tmp is memory on a node */
+        add(&restic->env, rf_format("TMPDIR=%s", cache));
+    add_proxy(&restic->env, profile);
+    add(&restic->argv, rf_strdup("restic"));
+    add(&restic->argv, cache ? rf_format("--cache-dir=%s", cache) : rf_strdup("--no-cache"));
+    add(&restic->argv,
+        rf_format("--option=sftp.args=-i %s/ssh_key -o UserKnownHostsFile=%s/known_hosts -o BatchMode=yes "
+                  "-o StrictHostKeyChecking=accept-new -o ConnectTimeout=30 -o ServerAliveInterval=60",
+                  keys, keys));
+    return restic;
+}
+
+void rf_restic_free(rf_restic *restic)
+{
+    if (!restic)
+        return;
+    list_clear(&restic->argv);
+    list_clear(&restic->env);
+    free(restic->repository);
+    free(restic);
+}
+
+static struct list command_line(const rf_restic *restic, const char *const *arguments)
+{
+    struct list argv = {0};
+    for (char **word = restic->argv.items; *word; word++)
+        add(&argv, rf_strdup(*word));
+    for (; *arguments; arguments++)
+        add(&argv, rf_strdup(*arguments));
+    return argv;
+}
+
+int rf_restic_start(const rf_restic *restic, const char *const *arguments, const char *cwd, bool stream,
+                    struct rf_child *ret_child, rf_error **err)
+{
+    RF_CLEANUP(list_clear) struct list argv = command_line(restic, arguments);
+    const struct rf_child_command command = {.argv = (const char *const *)argv.items,
+                                             .env = (const char *const *)restic->env.items,
+                                             .cwd = cwd,
+                                             .stream = stream};
+    return rf_child_start(&command, ret_child, err);
+}
+
+int rf_restic_exec(const rf_restic *restic, const char *const *arguments, rf_error **err)
+{
+    RF_CLEANUP(list_clear) struct list argv = command_line(restic, arguments);
+    for (char **entry = restic->env.items; *entry; entry++)
+        putenv(rf_strdup(*entry));
+    execvp(argv.items[0], argv.items);
+    return rf_fail_errno(err, RF_FAILED, errno, "cannot start restic");
+}
+
+/* The line of `log` that contains `at`, else the last one. With --json, restic wraps messages in objects. */
+static char *message_at(const char *log, const char *at)
+{
+    if (!at)
+        for (at = log + strlen(log); at > log && strchr("\n", *at);)
+            at--;
+    while (at > log && at[-1] != '\n')
+        at--;
+    rf_autofree char *line = rf_format("%.*s", (int)strcspn(at, "\n"), at);
+    rf_autojson json_t *object = json_loads(line, 0, NULL);
+    const char *message = rf_json_string(object, "message");
+    rf_autofree char *flat = rf_replace(message ? message : line, "\n", " ");
+    return rf_probe_last_line(flat);
+}
+
+static int explain(const rf_restic *restic, const struct rf_child *child, rf_error **err)
+{
+    rf_autofree char *log = rf_child_text(child->log);
+    const char *cause = NULL, *at = NULL;
+    if (child->status == EXIT_PASSWORD)
+        cause = "wrong repository password; store the right one as RESTIC_PASSWORD with 'richtfest backup login'";
+    else if (child->status == EXIT_NO_REPOSITORY)
+        cause = "there is no repository; check its storage, or create a new one with 'richtfest backup login'";
+    else if (child->status == RF_RESTIC_LOCKED)
+        cause = "the repository is locked by another restic; try again later";
+    else if (child->status == EXIT_NOT_STARTED)
+        return rf_fail(err, RF_FAILED, "cannot start restic; install the package restic");
+    for (size_t i = 0; !cause && i < RF_COUNT(causes); i++)
+        if ((at = strcasestr(log, causes[i].text)))
+            cause = causes[i].cause;
+    rf_autofree char *message = message_at(log, at);
+    if (cause)
+        return rf_fail(err, RF_FAILED, "%s: %s (restic: %s)", restic->repository, cause, message);
+    return rf_fail(err, RF_FAILED, "%s: restic ended with status %d: %s", restic->repository, child->status, message);
+}
+
+int rf_restic_finish(const rf_restic *restic, struct rf_child *child, rf_error **err)
+{
+    rf_child_wait(child, -1);
+    return child->status ? explain(restic, child, err) : 0;
+}
+
+int rf_restic_run(const rf_restic *restic, const char *const *arguments, char **ret_out, rf_error **err)
+{
+    rf_autochild struct rf_child child = {0};
+    if (rf_restic_start(restic, arguments, NULL, false, &child, err) < 0 || rf_restic_finish(restic, &child, err) < 0)
+        return -1;
+    if (ret_out)
+        *ret_out = rf_child_text(child.out);
+    return 0;
+}
+
+static size_t retries(const struct rf_child *child)
+{
+    rf_autofree char *log = rf_child_text(child->log);
+    size_t count = 0;
+    for (const char *at = log; (at = strstr(at, RETRYING)); at++)
+        count++;
+    return count;
+}
+
+/* restic would retry for a quarter of an hour. That suits a transfer, but not the first contact. */
+static int list(const rf_restic *restic, struct rf_child *child, rf_error **err)
+{
+    if (rf_restic_start(restic, RF_ARGV("snapshots", "--no-lock", "--json", "--tag", RF_RESTIC_TAG), NULL, false, child,
+                        err) < 0)
+        return -1;
+    while (!rf_child_wait(child, POLL_MS))
+        if (retries(child) >= OPEN_RETRIES)
+            rf_child_kill(child);
+    return 0;
+}
+
+json_t *rf_restic_snapshots(const rf_restic *restic, bool create, rf_error **err)
+{
+    rf_autochild struct rf_child child = {0};
+    if (list(restic, &child, err) < 0)
+        return NULL;
+    if (create && child.status == EXIT_NO_REPOSITORY)
+        return rf_restic_run(restic, RF_ARGV("init"), NULL, err) < 0 ? NULL : json_array();
+    if (rf_restic_finish(restic, &child, err) < 0)
+        return NULL;
+    rf_autofree char *text = rf_child_text(child.out);
+    json_t *snapshots = rf_restic_snapshots_parse(text);
+    if (!snapshots)
+        rf_fail(err, RF_FAILED, "%s: restic's list of snapshots is not JSON", restic->repository);
+    return snapshots;
+}
+
+/* RFC 3339 with any fraction of a second; 0 if it is something else. */
+static time_t parse_timestamp(const char *text)
+{
+    struct tm parts = {0};
+    const char *rest = text ? strptime(text, "%Y-%m-%dT%H:%M:%S", &parts) : NULL;
+    if (!rest || !strptime(rest + strspn(rest, ".0123456789"), "%z", &parts))
+        return 0;
+    const long offset = parts.tm_gmtoff;
+    return timegm(&parts) - offset;
+}
+
+static json_t *describe(const json_t *snapshot)
+{
+    static const char *const keys[] = {"guest", "node", "address"};
+    const json_t *tags = json_object_get(snapshot, "tags");
+    json_t *entry = json_pack("{s:s,s:I,s:I}", "id", rf_json_string(snapshot, "id"), "time",
+                              (json_int_t)parse_timestamp(rf_json_string(snapshot, "time")), "size",
+                              rf_json_integer(json_object_get(snapshot, "summary"), "total_bytes_processed", 0));
+    for (size_t i = 0; entry && i < json_array_size(tags); i++) {
+        const char *tag = json_string_value(json_array_get(tags, i));
+        for (size_t k = 0; tag && k < RF_COUNT(keys); k++)
+            if (strncmp(tag, keys[k], strlen(keys[k])) == 0 && tag[strlen(keys[k])] == '=')
+                json_object_set_new(entry, keys[k], json_string(tag + strlen(keys[k]) + 1));
+    }
+    return entry;
+}
+
+json_t *rf_restic_snapshots_parse(const char *text)
+{
+    rf_autojson json_t *listed = json_loads(text, 0, NULL);
+    json_t *snapshots = json_is_array(listed) ? json_array() : NULL;
+    for (size_t i = 0; i < json_array_size(listed); i++) /* restic sorts them by time */
+        json_array_append_new(snapshots, describe(json_array_get(listed, i)));
+    return snapshots;
+}
+
+/* The last second of the day, minute or second that `text` names; -1 if it names none. */
+static time_t parse_limit(const char *text)
+{
+    static const char *const formats[] = {"%Y-%m-%d", "%Y-%m-%d %H:%M", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M",
+                                          "%Y-%m-%dT%H:%M:%S"};
+    for (size_t i = 0; i < RF_COUNT(formats); i++) {
+        struct tm parts = {.tm_hour = 23, .tm_min = 59, .tm_sec = 59, .tm_isdst = -1};
+        const char *rest = strptime(text, formats[i], &parts);
+        if (rest && !*rest)
+            return mktime(&parts);
+    }
+    return -1;
+}
+
+const json_t *rf_restic_choose(const json_t *snapshots, const char *key, const char *name, const char *at,
+                               rf_error **err)
+{
+    const bool by_id = at && strlen(at) >= ID_MIN && !at[strspn(at, "0123456789abcdef")];
+    const time_t limit = at && !by_id ? parse_limit(at) : 0;
+    if (limit < 0) {
+        rf_fail(err, RF_USAGE, "'%s' is neither a backup's id nor a time such as '2026-03-01' or '2026-03-01 14:30'",
+                at);
+        return NULL;
+    }
+    for (size_t i = json_array_size(snapshots); i-- > 0;) {
+        const json_t *snapshot = json_array_get(snapshots, i);
+        const char *owner = rf_json_string(snapshot, key);
+        if (!owner || strcmp(owner, name) != 0)
+            continue;
+        if (!at || (by_id ? strncmp(rf_json_string(snapshot, "id"), at, strlen(at)) == 0
+                          : rf_json_integer(snapshot, "time", 0) <= limit))
+            return snapshot;
+    }
+    rf_fail(err, RF_FAILED, "the repository has no backup of %s%s%s; 'richtfest backup list' lists the backups", name,
+            !at     ? ""
+            : by_id ? " with the id "
+                    : " taken by ",
+            at ? at : "");
+    return NULL;
+}

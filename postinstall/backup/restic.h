@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* A restic repository. Every function needs restic 0.17.1 or later, whose exit statuses name the cause. */
+#pragma once
+
+#include "postinstall/backup/child.h"
+#include "profiles/schema/profile.h"
+
+#define RF_RESTIC_TAG "richtfest" /* of all our snapshots */
+#define RF_RESTIC_LOCKED 11       /* exit status */
+
+typedef struct rf_restic rf_restic;
+
+/* The profile's repository, with the password and credentials in the directory `keys`. `cache` is a directory, or
+ * NULL for none. Contacts nothing. */
+rf_restic *rf_restic_new(const rf_profile *profile, const char *keys, const char *cache, rf_error **err);
+void rf_restic_free(rf_restic *restic);
+RF_GUARD(rf_restic, rf_restic_free);
+#define rf_autorestic RF_CLEANUP(rf_guard_rf_restic)
+
+/* Starts restic with these arguments. `cwd` and `stream` are those of rf_child_command. */
+int rf_restic_start(const rf_restic *restic, const char *const *arguments, const char *cwd, bool stream,
+                    struct rf_child *ret_child, rf_error **err);
+
+/* Waits for its end. Any status but 0 is an error with the cause and a remedy. */
+int rf_restic_finish(const rf_restic *restic, struct rf_child *child, rf_error **err);
+
+/* Both at once. *ret_out (optional) is the standard output, which the caller frees. */
+int rf_restic_run(const rf_restic *restic, const char *const *arguments, char **ret_out, rf_error **err);
+
+/* Replaces this process with restic; returns only on failure. */
+int rf_restic_exec(const rf_restic *restic, const char *const *arguments, rf_error **err);
+
+/* Our snapshots, oldest first, as an array of {"id", "time" (Unix), "guest" or "node", "address", "size"} that the
+ * caller owns. Gives up soon on an unreachable server. With `create`, a missing repository is initialized. */
+json_t *rf_restic_snapshots(const rf_restic *restic, bool create, rf_error **err);
+
+/* The same from the output of `restic snapshots --json`; NULL if that is not an array. Pure. */
+json_t *rf_restic_snapshots_parse(const char *text);
+
+/* The newest snapshot whose member `key` ("guest" or "node") is `name`; borrowed. `at` may be NULL, the beginning of
+ * an id, or a local time "YYYY-MM-DD[ HH:MM[:SS]]" by whose end it was taken. */
+const json_t *rf_restic_choose(const json_t *snapshots, const char *key, const char *name, const char *at,
+                               rf_error **err);

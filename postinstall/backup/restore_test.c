@@ -1,0 +1,234 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/backup/restore_test.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/core/units.h"
+#include "postinstall/backup/records.h"
+#include "postinstall/backup/sandbox.h"
+#include "postinstall/backup/test_network.h"
+#include "postinstall/health/guest_exec.h"
+#include "postinstall/libvirt/agent_libvirt.h"
+#include "postinstall/libvirt/domain.h"
+#include "postinstall/libvirt/domain_xml.h"
+#include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/model/capacity.h"
+#include "postinstall/secrets/ca.h"
+
+#include <string.h>
+
+#define TAP "rft-%u"
+
+enum { PAUSE_SECONDS = 5, SECRETS_MAX = 1 << 20 };
+
+/* A guest booted from its backup. */
+struct copy {
+    const struct rf_node_guest *guest; /* NULL: unused */
+    const char *snapshot;
+    char *name;
+    char uuid[RF_UUID_TEXT];
+    json_t *secrets; /* those that its probes needed when the backup was taken */
+};
+
+struct test {
+    struct rf_backup *backup;
+    rf_sandbox *sandbox;
+    struct rf_test_network network;
+    struct copy directory, subject;
+    unsigned taps;
+};
+
+static void copy_clear(struct copy *copy)
+{
+    if (copy->name)
+        rf_records_remove_firmware(copy->guest->node, copy->name, copy->uuid, NULL);
+    free(copy->name);
+    json_decref(copy->secrets);
+}
+
+static void test_clear(struct test *test)
+{
+    rf_sandbox_free(test->sandbox);
+    rf_test_network_close(&test->network);
+    copy_clear(&test->directory);
+    copy_clear(&test->subject);
+}
+
+static void drop(xmlNode *parent, const char *const *names)
+{
+    for (; *names; names++)
+        for (xmlNode *child; (child = rf_xml_child(parent, *names));) {
+            xmlUnlinkNode(child);
+            xmlFreeNode(child);
+        }
+}
+
+static void set(xmlNode *node, const char *name, const char *value)
+{
+    xmlSetProp(node, (const xmlChar *)name, (const xmlChar *)value);
+}
+
+/* Every NIC becomes a tap device on no bridge. */
+static void detach_nics(struct test *test, xmlNode *devices)
+{
+    for (xmlNode *nic = devices->children; nic; nic = nic->next) {
+        if (!xmlStrEqual(nic->name, (const xmlChar *)"interface"))
+            continue;
+        rf_autofree char *tap = rf_format(TAP, test->taps++);
+        drop(nic, RF_ARGV("source", "target", "vlan", "port"));
+        set(nic, "type", "ethernet");
+        rf_xml_add(nic, "target", "dev", tap, NULL);
+    }
+}
+
+static int install_firmware(const struct test *test, const struct copy *copy, xmlNode *os, rf_error **err)
+{
+    const rf_node_model *model = copy->guest->node;
+    rf_autofree char *files = rf_sandbox_path(test->sandbox, copy->snapshot, "files");
+    if (rf_records_install_firmware(model, copy->name, copy->uuid, files, err) < 0)
+        return -1;
+    rf_autofree char *variables = rf_records_variables(model, copy->name);
+    drop(os, RF_ARGV("nvram"));
+    if (variables)
+        set(rf_xml_add_text(os, "nvram", variables), "format", strstr(variables, ".qcow2") ? "qcow2" : "raw");
+    return 0;
+}
+
+static char *console_path(const struct copy *copy)
+{
+    return rf_node_path(copy->guest->node, "/var/log/libvirt/qemu/%s-console.log", copy->name);
+}
+
+/* The hardware that a restored guest would get, with nothing that leads to the real one. */
+static int adapt(struct test *test, const struct copy *copy, xmlNode *domain, rf_error **err)
+{
+    xmlNode *devices = rf_xml_child(domain, "devices"), *disk = rf_xml_child(devices, "disk");
+    xmlNode *log = rf_xml_child(rf_xml_child(devices, "serial"), "log");
+    rf_autofree char *console = console_path(copy);
+    drop(domain, RF_ARGV("name", "uuid", "metadata"));
+    rf_xml_add_text(domain, "name", copy->name);
+    rf_xml_add_text(domain, "uuid", copy->uuid);
+    set(log, "file", console);
+    set(log, "append", "off");
+    detach_nics(test, devices);
+    drop(disk, RF_ARGV("driver", "source"));
+    if (install_firmware(test, copy, rf_xml_child(domain, "os"), err) < 0)
+        return -1;
+    return rf_sandbox_disk(test->sandbox, disk, copy->snapshot, err);
+}
+
+static int boot(struct test *test, struct copy *copy, rf_error **err)
+{
+    const rf_node_model *model = copy->guest->node;
+    rf_autofree char *kept = rf_sandbox_path(test->sandbox, copy->snapshot, "files/state/kept.json");
+    rf_autoxml xmlDoc *domain = rf_domain_xml(copy->guest, false);
+    const unsigned first = test->taps;
+    copy->name = rf_format("%s.restore-test", copy->guest->asked->name);
+    copy->secrets = rf_json_load(kept, SECRETS_MAX, NULL);
+    rf_uuid(model->profile->node.id, copy->name, copy->uuid);
+    if (adapt(test, copy, rf_xml_root(domain), err) < 0 ||
+        rf_sandbox_create(test->sandbox, copy->name, domain, err) < 0)
+        return -1;
+    for (unsigned i = first; i < test->taps; i++) {
+        rf_autofree char *tap = rf_format(TAP, i);
+        if (rf_test_network_adopt(test->backup, &test->network, tap, i == first, err) < 0)
+            return -1;
+    }
+    return rf_domain_resume(model->libvirt, copy->name, err);
+}
+
+static enum rf_health ask(const struct test *test, const struct copy *copy, struct rf_recipe_probe probe,
+                          char **ret_words)
+{
+    const struct rf_node_guest *guest = copy->guest;
+    rf_autoagent rf_agent *agent = rf_agent_libvirt(guest->node->libvirt, copy->name);
+    rf_autofree char *ca_file = rf_ca_certificate_path(guest->node);
+    const struct rf_probe_context context = {.agent = agent,
+                                             .address = guest->address,
+                                             .running = true, /* rf_sandbox_check follows */
+                                             .settings = guest->settings,
+                                             .secrets = copy->secrets,
+                                             .directory_secrets = test->directory.secrets,
+                                             .ca_file = rf_exists(ca_file) ? ca_file : NULL};
+    probe.seconds = rf_guest_answer_seconds(guest, probe.seconds);
+    rf_test_network_enter(&test->network);
+    const enum rf_health health = probe.ops->ask(&probe, &context, ret_words);
+    rf_test_network_leave(&test->network);
+    return health;
+}
+
+static int await_probe(const struct test *test, const struct copy *copy, const struct rf_recipe_probe *probe,
+                       rf_error **err)
+{
+    const double deadline = rf_now() + rf_guest_patience(copy->guest, copy->guest->recipe->health_seconds);
+    for (;; sleep(PAUSE_SECONDS)) {
+        rf_autofree char *words = NULL, *console = console_path(copy);
+        const enum rf_health health = ask(test, copy, *probe, &words);
+        if (rf_sandbox_check(test->sandbox, err) < 0)
+            return -1;
+        if (health == RF_HEALTH_OK)
+            return 0;
+        if (health == RF_HEALTH_BROKEN || rf_now() > deadline)
+            return rf_fail(err, RF_FAILED, "backup %.8s of %s fails the probe '%s': %s; its console output is in %s",
+                           copy->snapshot, copy->guest->asked->name, probe->name, words, console);
+    }
+}
+
+/* Probes through the reverse proxy test the node, and the isolated network has no proxy. */
+static int prove(struct test *test, struct copy *copy, json_t *passed, rf_error **err)
+{
+    const rf_recipe *recipe = copy->guest->recipe;
+    rf_step_note(test->backup->env, "booting backup %.8s of %s", copy->snapshot, copy->guest->asked->name);
+    if (boot(test, copy, err) < 0)
+        return -1;
+    for (size_t i = 0; i < recipe->probes_count; i++) {
+        if (recipe->probes[i].via_proxy)
+            continue;
+        if (await_probe(test, copy, &recipe->probes[i], err) < 0)
+            return -1;
+        json_array_append_new(passed, json_string(recipe->probes[i].name));
+        rf_step_progress(test->backup->env, i + 1, recipe->probes_count, "probes");
+    }
+    return 0;
+}
+
+static int choose(const struct rf_backup *backup, struct copy *copy, const char *at, rf_error **err)
+{
+    copy->snapshot =
+        rf_json_string(rf_restic_choose(backup->snapshots, "guest", copy->guest->asked->name, at, err), "id");
+    return copy->snapshot ? 0 : -1;
+}
+
+/* 1 if the copies fit beside the running guests. */
+static int check_memory(const struct rf_node_guest *guest, json_t *details, rf_error **err)
+{
+    const uint64_t needed =
+        guest->memory + RF_GUEST_OVERHEAD + (guest->directory ? guest->directory->memory + RF_GUEST_OVERHEAD : 0);
+    uint64_t left;
+    if (rf_domain_memory_left(guest->node, &left, err) < 0)
+        return -1;
+    rf_autofree char *needs = rf_size_text_binary_versus(needed, left), *has = rf_size_text_binary_versus(left, needed);
+    if (left < needed)
+        json_object_set_new(details, "skipped",
+                            json_sprintf("the test needs %s of memory, but the running guests leave %s", needs, has));
+    return left >= needed;
+}
+
+int rf_restore_test(struct rf_backup *backup, const struct rf_node_guest *guest, const char *at, json_t *details,
+                    rf_error **err)
+{
+    RF_CLEANUP(test_clear) struct test test = {backup, .directory.guest = guest->directory, .subject.guest = guest};
+    rf_autojson json_t *passed = json_array();
+    if (rf_backup_open(backup, RF_BACKUP_READ, err) < 0 || choose(backup, &test.subject, at, err) < 0 ||
+        (guest->directory && choose(backup, &test.directory, NULL, err) < 0))
+        return -1;
+    test.sandbox = rf_sandbox_open(backup, err);
+    const int fits = test.sandbox ? check_memory(guest, details, err) : -1;
+    if (fits <= 0)
+        return fits;
+    if (rf_test_network_create(backup, &test.network, err) < 0 ||
+        (guest->directory && prove(&test, &test.directory, NULL, err) < 0) ||
+        prove(&test, &test.subject, passed, err) < 0)
+        return -1;
+    return json_object_update_new(details, json_pack("{s:s,s:O}", "snapshot", test.subject.snapshot, "probes", passed));
+}

@@ -1,0 +1,252 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/backup/save.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/core/units.h"
+#include "postinstall/backup/keys.h"
+#include "postinstall/backup/records.h"
+#include "postinstall/backup/segment_view.h"
+#include "postinstall/backup/source.h"
+#include "postinstall/libvirt/backup_job.h"
+#include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/model/placement.h"
+#include "postinstall/network/proxy.h"
+
+#include <string.h>
+#include <time.h>
+
+enum { WATCH_MS = 250 };
+
+/* One run of `restic backup`. */
+struct upload {
+    const char *stage, *host, *tags;
+    const char *parent; /* NULL: read every file */
+    struct rf_child restic;
+    const rf_segment_view *view; /* or NULL */
+    uint64_t expected;           /* bytes to read from the view */
+    bool scratch;                /* the guest's writes fill the pool meanwhile */
+};
+
+static int attempt(struct rf_backup *backup, struct upload *upload, const char *patience, rf_error **err)
+{
+    rf_autofree char *parent = upload->parent ? rf_format("--parent=%s", upload->parent) : rf_strdup("--force");
+    rf_child_close(&upload->restic);
+    if (rf_restic_start(backup->restic,
+                        RF_ARGV("backup", "--json", "--quiet", "--no-scan", "--retry-lock", patience, "--host",
+                                upload->host, "--tag", upload->tags, parent, "."),
+                        upload->stage, false, &upload->restic, err) < 0)
+        return -1;
+    while (!rf_child_wait(&upload->restic, WATCH_MS)) {
+        if (upload->scratch && rf_backup_check_pool(backup->model, err) < 0)
+            return -1;
+        if (upload->view)
+            rf_step_progress(backup->env, rf_segment_view_read(upload->view), upload->expected, "bytes");
+    }
+    return upload->view ? rf_segment_view_check(upload->view, err) : 0;
+}
+
+static int supervise(struct rf_backup *backup, struct upload *upload, json_t *details, rf_error **err)
+{
+    struct rf_child *running = &upload->restic;
+    if (attempt(backup, upload, "0s", err) < 0)
+        return -1;
+    /* Another node prunes, or a prune was killed. `unlock` removes stale locks only. */
+    if (running->status == RF_RESTIC_LOCKED &&
+        (rf_restic_run(backup->restic, RF_ARGV("unlock"), NULL, err) < 0 || attempt(backup, upload, "1h", err) < 0))
+        return -1;
+    if (rf_restic_finish(backup->restic, running, err) < 0)
+        return -1;
+    rf_autofree char *text = rf_child_text(running->out);
+    rf_autojson json_t *summary = json_loads(text, JSON_DISABLE_EOF_CHECK, NULL);
+    if (!rf_json_string(summary, "snapshot_id"))
+        return rf_fail(err, RF_FAILED, "restic did not report a new snapshot");
+    json_object_set(details, "snapshot", json_object_get(summary, "snapshot_id"));
+    json_object_set_new(details, "added", json_integer(rf_json_integer(summary, "data_added_packed", 0)));
+    return 0;
+}
+
+/* restic ends before its view does, or it would save a snapshot without the remaining segments. */
+static int run_restic(struct rf_backup *backup, struct upload *upload, json_t *details, rf_error **err)
+{
+    const int result = supervise(backup, upload, details, err);
+    rf_child_close(&upload->restic);
+    return result;
+}
+
+/* The manifest of the guest's last backup from this node, with the members "snapshot" and "bitmap". */
+static char *parent_path(const struct rf_node_guest *guest)
+{
+    return rf_node_path(guest->node, RF_BACKUP_STATE "/%s.parent.json", guest->asked->name);
+}
+
+/* Why the parent is of no use, or NULL. */
+static const char *parent_problem(const struct rf_backup *backup, const char *name, const rf_manifest *parent,
+                                  const json_t *bitmaps)
+{
+    const char *snapshot = parent ? rf_json_string(parent->about, "snapshot") : NULL;
+    const char *bitmap = parent ? rf_json_string(parent->about, "bitmap") : NULL;
+    if (!snapshot || !bitmap)
+        return "this node has not backed the guest up before";
+    if (!rf_restic_choose(backup->snapshots, "guest", name, snapshot, NULL))
+        return "the previous backup is no longer in the repository";
+    if (!json_is_true(json_object_get(bitmaps, bitmap)))
+        return "the record of changes was lost in a crash, move, rollback or restore";
+    return NULL;
+}
+
+struct run {
+    struct rf_backup *backup;
+    const struct rf_node_guest *guest;
+    json_t *details;
+    const char *full; /* why everything is read, or NULL */
+    rf_manifest *parent, *manifest;
+    uint64_t changed; /* bytes */
+};
+
+static void run_clear(struct run *run)
+{
+    rf_manifest_free(run->parent);
+    rf_manifest_free(run->manifest);
+}
+
+static int describe_disk(struct run *run, const struct rf_backup_source *source, rf_error **err)
+{
+    const struct rf_node_guest *guest = run->guest;
+    rf_manifest *manifest = run->manifest = rf_manifest_new(rf_nbd_size(source->nbd));
+    rf_autofree bool *data = rf_alloc(manifest->count + 1), *dirty = rf_alloc(manifest->count + 1);
+    if (rf_nbd_map(source->nbd, data, dirty, err) < 0)
+        return -1;
+    if (!run->full && run->parent->size != manifest->size)
+        run->full = "the disk was resized";
+    const int64_t now = rf_manifest_advance(manifest, run->full ? NULL : run->parent, data, dirty, time(NULL));
+    run->changed = rf_manifest_bytes(manifest, now);
+    json_object_update_new(manifest->about, json_pack("{s:s,s:s,s:s,s:s,s:s}", "guest", guest->asked->name, "recipe",
+                                                      guest->recipe->name, "address", guest->address, "consistency",
+                                                      source->consistency, "version", RF_VERSION));
+    return 0;
+}
+
+static int upload_guest(struct run *run, const struct rf_backup_source *source, rf_error **err)
+{
+    const char *name = run->guest->asked->name;
+    rf_autostage char *stage = rf_backup_stage(run->backup->model, name, err);
+    if (!stage)
+        return -1;
+    rf_autofree char *files = rf_format("%s/files", stage), *disk = rf_format("%s/disk", stage);
+    rf_autofree char *manifest = rf_format("%s/" RF_MANIFEST_FILE, stage);
+    rf_autofree char *tags = rf_format(RF_RESTIC_TAG ",guest=%s,address=%s", name, run->guest->address);
+    struct upload upload = {.stage = stage,
+                            .host = name,
+                            .tags = tags,
+                            .parent = run->full ? NULL : rf_json_string(run->parent->about, "snapshot"),
+                            .expected = run->changed,
+                            .scratch = source->live};
+    if (rf_records_collect(run->guest, files, err) < 0 || rf_manifest_save(run->manifest, manifest, err) < 0)
+        return -1;
+    rf_autosegmentview rf_segment_view *view =
+        rf_segment_view_mount(disk, run->manifest, source->nbd, &upload.restic, err);
+    upload.view = view;
+    if (!view || run_restic(run->backup, &upload, run->details, err) < 0)
+        return -1;
+    json_object_update_new(run->details,
+                           json_pack("{s:I,s:I,s:s,s:s*}", "size", (json_int_t)rf_manifest_bytes(run->manifest, 0),
+                                     "read", (json_int_t)rf_segment_view_read(view), "consistency", source->consistency,
+                                     "full", run->full));
+    return 0;
+}
+
+static int transfer(struct run *run, const char *since, const char *bitmap, rf_error **err)
+{
+    rf_autobackupsource struct rf_backup_source source = {.guest = run->guest, .since = since, .bitmap = bitmap};
+    if (rf_backup_source_open(run->backup->env, &source, err) < 0 || describe_disk(run, &source, err) < 0)
+        return -1;
+    if (run->full)
+        rf_step_note(run->backup->env, "reading the whole disk: %s", run->full);
+    return upload_guest(run, &source, err);
+}
+
+static int check_guest(const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    struct rf_domain_status status;
+    if (rf_placement_refuse(guest->node, name, RF_PLACEMENT_UNSURE | RF_PLACEMENT(RF_GUEST_LOST), err) < 0 ||
+        rf_domain_status(guest->node->libvirt, name, &status, err) < 0)
+        return -1;
+    /* Opening the DRBD device would keep Pacemaker from starting the guest on the other node. */
+    if (rf_guest_placement(guest) == RF_GUEST_HA && !status.active)
+        return rf_fail(err, RF_FAILED, "%s is highly available and does not run here; back it up where it runs", name);
+    if (!status.defined || !rf_guest_settled(guest))
+        return rf_fail(err, RF_FAILED, "%s is not set up yet; run 'richtfest apply --node' first", name);
+    return rf_backup_source_recover(guest, err);
+}
+
+/* The old bitmap goes only after the new parent is recorded, so a failed run loses no change. */
+static int commit(struct run *run, const char *bitmap, rf_error **err)
+{
+    const struct rf_node_guest *guest = run->guest;
+    const char *snapshot = rf_json_string(run->details, "snapshot");
+    rf_autofree char *path = parent_path(guest), *disk = rf_guest_disk_path(guest);
+    json_object_update_new(run->manifest->about, json_pack("{s:s,s:s}", "snapshot", snapshot, "bitmap", bitmap));
+    json_array_append_new(run->backup->snapshots, json_pack("{s:s,s:I,s:s}", "id", snapshot, "time",
+                                                            (json_int_t)time(NULL), "guest", guest->asked->name));
+    if (rf_manifest_save(run->manifest, path, err) < 0)
+        return -1;
+    /* If the guest is just starting or stopping, the next backup removes it. */
+    rf_backup_bitmaps_keep(run->backup->env->runner, guest->node->libvirt, guest->asked->name, disk, bitmap, NULL);
+    return 0;
+}
+
+int rf_backup_guest(struct rf_backup *backup, const struct rf_node_guest *guest, bool full, json_t *details,
+                    rf_error **err)
+{
+    const char *name = guest->asked->name;
+    rf_runner *runner = backup->env->runner;
+    rf_autofree char *disk = rf_guest_disk_path(guest), *path = parent_path(guest);
+    if (check_guest(guest, err) < 0 || rf_backup_open(backup, RF_BACKUP_WRITE, err) < 0)
+        return -1;
+    rf_autojson json_t *bitmaps = rf_backup_bitmaps(runner, guest->node->libvirt, name, disk, err);
+    if (!bitmaps)
+        return -1;
+    RF_CLEANUP(run_clear) struct run run = {backup, guest, details, .parent = rf_manifest_load(path, NULL)};
+    const char *problem = parent_problem(backup, name, run.parent, bitmaps);
+    const char *since = problem ? NULL : rf_json_string(run.parent->about, "bitmap");
+    char uuid[RF_UUID_TEXT];
+    rf_uuid_random(uuid);
+    rf_autofree char *bitmap = rf_format(RF_BITMAP_PREFIX "%s", uuid);
+    run.full = full ? "--full was given" : problem;
+    if (rf_backup_bitmaps_keep(runner, guest->node->libvirt, name, disk, since, err) < 0 ||
+        transfer(&run, since, bitmap, err) < 0)
+        return -1;
+    return commit(&run, bitmap, err);
+}
+
+char *rf_backup_node_host(const rf_profile *profile)
+{
+    return rf_format("node.%s", profile->node.id); /* a guest's name has no dot */
+}
+
+static int stage_node(const rf_node_model *model, const char *identity, const char *stage, rf_error **err)
+{
+    static const char *const copied[] = {RF_STATE_PROFILE, RF_STATE_HANDOVER, RF_PROXY_STATE};
+    rf_autofree char *path = rf_format("%s/identity.json", stage);
+    for (size_t i = 0; i < RF_COUNT(copied); i++) {
+        rf_autofree char *from = rf_node_path(model, "%s", copied[i]);
+        rf_autofree char *to = rf_format("%s%s", stage, strrchr(copied[i], '/'));
+        if (rf_records_copy(from, to, err) < 0)
+            return -1;
+    }
+    return rf_write_file(path, identity, strlen(identity), 0600, err);
+}
+
+int rf_backup_node(struct rf_backup *backup, const char *identity, json_t *details, rf_error **err)
+{
+    rf_autofree char *host = rf_backup_node_host(backup->model->profile);
+    rf_autofree char *tags = rf_format(RF_RESTIC_TAG ",node=%s", backup->model->profile->node.id);
+    rf_autostage char *stage = rf_backup_stage(backup->model, host, err);
+    struct upload upload = {.stage = stage, .host = host, .tags = tags};
+    if (!stage || rf_backup_open(backup, RF_BACKUP_WRITE, err) < 0 ||
+        stage_node(backup->model, identity, stage, err) < 0)
+        return -1;
+    return run_restic(backup, &upload, details, err);
+}

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/backup/schedule.h"
+
+#include "base/core/memory.h"
+#include "base/core/units.h"
+#include "postinstall/backup/keys.h"
+#include "postinstall/model/placement.h"
+
+enum { HOUR = 3600, DAY = 24 * HOUR, CHECK_DAYS = 7 };
+
+static bool is_backed_up(const struct rf_node_guest *guest)
+{
+    const enum rf_placement placement = rf_guest_placement(guest);
+    return guest->asked->backup && rf_guest_settled(guest) &&
+           (placement == RF_GUEST_HERE || (placement == RF_GUEST_HA && rf_guest_is_local(guest)));
+}
+
+static bool is_scheduled(const rf_node_model *model, enum rf_job_kind kind)
+{
+    const rf_profile *profile = model->profile;
+    if (!profile->backup.repository || kind == RF_JOB_RESTORE)
+        return false;
+    if (kind == RF_JOB_PRUNE)
+        return profile->backup.prune == RF_PRUNE_NODE;
+    if (kind == RF_JOB_CHECK) /* members share the repository */
+        return !model->cluster || model->cluster->leader == model->cluster->self;
+    return kind != RF_JOB_TEST || profile->backup.test != RF_TEST_NEVER;
+}
+
+struct rf_job *rf_backup_jobs(const rf_node_model *model, size_t *ret_count)
+{
+    struct rf_job *jobs = NULL;
+    *ret_count = 0;
+    for (enum rf_job_kind kind = 0; kind < RF_JOB_KINDS; kind++) {
+        const size_t count = !is_scheduled(model, kind) ? 0 : rf_job_per_guest(kind) ? model->guests_count : 1;
+        for (size_t i = 0; i < count; i++) {
+            const struct rf_job job = {kind, rf_job_per_guest(kind) ? &model->guests[i] : NULL};
+            if (!job.guest || is_backed_up(job.guest))
+                *(struct rf_job *)rf_array_add(&jobs, ret_count, sizeof(job)) = job;
+        }
+    }
+    return jobs;
+}
+
+/* The start of the last `days` periods that begin at `backup.at`. */
+static time_t period_start(const rf_profile *profile, unsigned days, time_t now)
+{
+    struct tm today;
+    localtime_r(&now, &today);
+    const struct tm at = {.tm_year = today.tm_year,
+                          .tm_mon = today.tm_mon,
+                          .tm_mday = today.tm_mday,
+                          .tm_hour = atoi(profile->backup.at),
+                          .tm_min = atoi(profile->backup.at + sizeof("HH:") - 1),
+                          .tm_isdst = -1};
+    struct tm first = at, latest = at;
+    first.tm_mday -= (int)days - (mktime(&latest) <= now);
+    return mktime(&first);
+}
+
+/* 0 if there is none. A time in the future, from a wrong clock, must not hold backups off. */
+static time_t time_of(const json_t *record, const char *outcome, time_t now)
+{
+    const time_t when = rf_json_integer(json_object_get(record, outcome), "time", 0);
+    return when > now + HOUR ? 0 : when;
+}
+
+bool rf_job_due(const rf_profile *profile, enum rf_job_kind kind, const json_t *record, time_t now)
+{
+    const unsigned days = kind == RF_JOB_TEST ? profile->backup.test : kind == RF_JOB_CHECK ? CHECK_DAYS : 1;
+    const time_t today = period_start(profile, 1, now), failed = time_of(record, "failure", now);
+    if (time_of(record, "skipped", now) >= today)
+        return false;
+    if (failed) /* backups are retried hourly, the expensive jobs daily */
+        return kind == RF_JOB_BACKUP || kind == RF_JOB_NODE ? now - failed >= HOUR : failed < today;
+    return time_of(record, "success", now) < period_start(profile, days, now);
+}
+
+bool rf_job_overdue(enum rf_job_kind kind, const json_t *record, time_t now)
+{
+    const time_t succeeded = time_of(record, "success", now);
+    const time_t since = succeeded ? succeeded : rf_json_integer(record, "since", now);
+    return (kind == RF_JOB_BACKUP || kind == RF_JOB_NODE) && now - since > RF_BACKUP_OVERDUE_HOURS * HOUR;
+}
+
+static json_t *job_status(const rf_node_model *model, struct rf_job job)
+{
+    rf_autojson json_t *record = rf_job_record(model, job);
+    rf_autofree char *id = rf_job_id(job), *title = rf_job_title(job);
+    json_t *success = json_object_get(record, "success");
+    rf_autofree char *summary = rf_job_summary(job.kind, success);
+    json_object_set_new(success, "message", json_string(summary));
+    return json_pack("{s:s,s:s,s:s*,s:s,s:b,s:b,s:O*,s:O*,s:O*}", "id", id, "kind", rf_job_kind_name(job.kind), "guest",
+                     job.guest ? job.guest->asked->name : NULL, "title", title, "running",
+                     json_object_get(record, "running") != NULL, "overdue",
+                     rf_job_overdue(job.kind, record, time(NULL)), "success", success, "failure",
+                     json_object_get(record, "failure"), "skipped", json_object_get(record, "skipped"));
+}
+
+json_t *rf_backup_status(const rf_node_model *model)
+{
+    if (!model->profile->backup.repository)
+        return NULL;
+    size_t count;
+    rf_autofree struct rf_job *jobs = rf_backup_jobs(model, &count);
+    json_t *list = json_array();
+    bool healthy = true;
+    for (size_t i = 0; i < count; i++) {
+        json_t *job = job_status(model, jobs[i]);
+        healthy = healthy && !json_object_get(job, "failure") && !json_is_true(json_object_get(job, "overdue"));
+        json_array_append_new(list, job);
+    }
+    return json_pack("{s:s,s:b,s:b,s:o}", "repository", model->profile->backup.repository, "healthy", healthy,
+                     "key_exported", rf_backup_key_exported(model), "jobs", list);
+}
+
+static void append_outcome(char **text, const json_t *job, const char *key, const char *label)
+{
+    const json_t *outcome = json_object_get(job, key);
+    rf_autofree char *date = rf_date_text(rf_json_integer(outcome, "time", 0));
+    if (rf_json_string(outcome, "message"))
+        rf_append(text, "    %s %s: %s\n", label, date, rf_json_string(outcome, "message"));
+}
+
+char *rf_backup_status_text(const json_t *status)
+{
+    if (!status)
+        return rf_strdup("");
+    const json_t *jobs = json_object_get(status, "jobs");
+    char *text = rf_format("Backups to %s\n", rf_json_string(status, "repository"));
+    for (size_t i = 0; i < json_array_size(jobs); i++) {
+        const json_t *job = json_array_get(jobs, i);
+        rf_append(&text, "  %s%s%s%s\n", rf_json_string(job, "title"),
+                  json_object_get(job, "success") ? "" : ": none yet",
+                  json_is_true(json_object_get(job, "running")) ? " (running)" : "",
+                  json_is_true(json_object_get(job, "overdue")) ? " (OVERDUE)" : "");
+        append_outcome(&text, job, "success", "ok");
+        append_outcome(&text, job, "failure", "FAILED");
+        append_outcome(&text, job, "skipped", "skipped");
+    }
+    if (!json_is_true(json_object_get(status, "key_exported")))
+        rf_append(&text,
+                  "  Warning: the repository's password has not been exported, so no backup survives the loss of "
+                  "this node; run 'richtfest state export' and keep the file elsewhere.\n");
+    return text;
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* A disk as a tree of segment files, for restic to back up. */
+#pragma once
+
+#include "postinstall/backup/manifest.h"
+#include "postinstall/backup/nbd.h"
+
+typedef struct rf_segment_view rf_segment_view;
+
+/* Mounts the view at `path`. If the disk cannot be read, `reader` is killed: restic would otherwise save a snapshot
+ * without that segment. All arguments are borrowed. */
+rf_segment_view *rf_segment_view_mount(const char *path, const rf_manifest *manifest, rf_nbd *disk,
+                                       const struct rf_child *reader, rf_error **err);
+void rf_segment_view_free(rf_segment_view *view);
+RF_GUARD(rf_segment_view, rf_segment_view_free);
+#define rf_autosegmentview RF_CLEANUP(rf_guard_rf_segment_view)
+
+/* The bytes read from the disk so far. */
+uint64_t rf_segment_view_read(const rf_segment_view *view);
+
+/* Fails with the read error, if there was one. */
+int rf_segment_view_check(const rf_segment_view *view, rf_error **err);

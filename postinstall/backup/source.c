@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/backup/source.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/core/paths.h"
+#include "postinstall/health/guest_exec.h"
+#include "postinstall/libvirt/agent_libvirt.h"
+#include "postinstall/libvirt/backup_job.h"
+#include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/model/placement.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/fs.h>
+#include <sys/ioctl.h>
+
+enum { PING_SECONDS = 10, FREEZE_SECONDS = 60, THAW_ATTEMPTS = 3 };
+
+static char *socket_path(const struct rf_node_guest *guest)
+{
+    return rf_format(RF_BACKUP_SOCKETS "/%s/nbd.sock", guest->asked->name);
+}
+
+static char *scratch_path(const struct rf_node_guest *guest)
+{
+    rf_autofree char *work = rf_backup_work_directory(guest->node);
+    return rf_format("%s/%s.scratch", work, guest->asked->name);
+}
+
+/* Exists while the guest may be frozen. */
+static char *frozen_mark(const struct rf_node_guest *guest)
+{
+    return rf_node_path(guest->node, RF_RUN_DIR "/backup.%s.frozen", guest->asked->name);
+}
+
+static int ask_agent(const struct rf_node_guest *guest, const char *command, unsigned seconds, rf_error **err)
+{
+    rf_autoagent rf_agent *agent = rf_agent_libvirt(guest->node->libvirt, guest->asked->name);
+    rf_autofree char *request = rf_format("{\"execute\":\"%s\"}", command), *answer = NULL;
+    return agent->ops->command(agent, request, rf_guest_answer_seconds(guest, seconds), &answer, err);
+}
+
+static int thaw(const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    rf_autofree char *mark = frozen_mark(guest);
+    struct rf_domain_status status;
+    for (unsigned attempt = 1; rf_exists(mark); attempt++) {
+        if ((rf_domain_status(guest->node->libvirt, name, &status, NULL) == 0 && !status.active) ||
+            ask_agent(guest, "guest-fsfreeze-thaw", FREEZE_SECONDS, attempt == THAW_ATTEMPTS ? err : NULL) == 0)
+            return rf_remove_file(mark, err);
+        if (attempt == THAW_ATTEMPTS)
+            return rf_wrap(err, "the file systems of %s may still be frozen; run 'sudo virsh domfsthaw %s'", name,
+                           name);
+    }
+    return 0;
+}
+
+static int freeze(const struct rf_node_guest *guest, rf_error **err)
+{
+    rf_autofree char *mark = frozen_mark(guest);
+    if (ask_agent(guest, "guest-ping", PING_SECONDS, err) < 0 || rf_write_file(mark, "", 0, 0600, err) < 0)
+        return -1;
+    return ask_agent(guest, "guest-fsfreeze-freeze", FREEZE_SECONDS, err);
+}
+
+static int end_export(const struct rf_node_guest *guest, rf_error **err)
+{
+    rf_autofree char *socket = socket_path(guest), *scratch = scratch_path(guest);
+    if (rf_backup_job_end(guest->node->libvirt, guest->asked->name, socket, err) < 0)
+        return -1;
+    return rf_remove_file(scratch, err);
+}
+
+int rf_backup_source_recover(const struct rf_node_guest *guest, rf_error **err)
+{
+    const int thawed = thaw(guest, err);
+    return end_export(guest, thawed < 0 ? NULL : err) < 0 ? -1 : thawed;
+}
+
+static int open_live(struct rf_step_env *env, struct rf_backup_source *source, const char *socket, rf_error **err)
+{
+    const struct rf_node_guest *guest = source->guest;
+    rf_autofree char *scratch = scratch_path(guest),
+                     *directory = rf_format(RF_BACKUP_SOCKETS "/%s", guest->asked->name);
+    rf_autoerror rf_error *why = NULL;
+    const struct rf_backup_export export = {guest->recipe->plain ? "sda" : "vda", socket, scratch, source->since,
+                                            source->bitmap};
+    if (rf_backup_check_pool(guest->node, err) < 0)
+        return -1;
+    source->live = true;
+    source->consistency = freeze(guest, &why) == 0 ? "frozen" : "crash-consistent";
+    const int begun = rf_backup_job_begin(guest->node->libvirt, guest->asked->name, &export, err);
+    if (thaw(guest, begun < 0 ? NULL : err) < 0 || begun < 0)
+        return -1;
+    /* All guests' QEMUs are one user, and AppArmor does not keep one from connecting to another's socket. */
+    if (chown(directory, 0, 0) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot protect %s", directory);
+    rf_autofree char *reason = rf_error_text(why);
+    if (reason)
+        rf_step_note(env, "the file systems could not be frozen, so this backup is crash-consistent: %s", reason);
+    source->nbd = rf_nbd_connect(socket, RF_BACKUP_EXPORT, source->since ? RF_BACKUP_EXPORT_BITMAP : NULL, err);
+    return source->nbd ? 0 : -1;
+}
+
+/* A nameless clone, so that the guest can start during its backup; -1 if the file system cannot clone. */
+static int clone_disk(const struct rf_node_guest *guest, const char *disk)
+{
+    rf_autofree char *work = rf_backup_work_directory(guest->node);
+    rf_autofd int original = open(disk, O_RDONLY | O_CLOEXEC), clone = open(work, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    struct rf_domain_status status;
+    if (ioctl(clone, FICLONE, original) < 0 ||
+        rf_domain_status(guest->node->libvirt, guest->asked->name, &status, NULL) < 0 || status.active)
+        return -1;
+    return fcntl(clone, F_DUPFD_CLOEXEC, 0);
+}
+
+static int open_stopped(struct rf_step_env *env, struct rf_backup_source *source, const char *socket, rf_error **err)
+{
+    const struct rf_node_guest *guest = source->guest;
+    rf_autofree char *disk = rf_guest_disk_path(guest);
+    if (rf_run_argv(env->runner, RF_ARGV("qemu-img", "bitmap", "--add", "-f", "qcow2", disk, source->bitmap), err) < 0)
+        return -1;
+    rf_autofd int clone = clone_disk(guest, disk);
+    rf_autofree char *image = clone < 0 ? rf_strdup(disk) : rf_format("/proc/%d/fd/%d", (int)getpid(), clone);
+    rf_autofree char *bitmap = source->since ? rf_format("--bitmap=%s", source->since) : NULL;
+    if (rf_nbd_serve(socket, RF_ARGV("--read-only", "--format=qcow2", "--cache=none", image, bitmap), NULL,
+                     &source->server, err) < 0)
+        return -1;
+    source->consistency = "offline";
+    source->nbd = rf_nbd_connect(socket, "", source->since, err);
+    return source->nbd ? 0 : -1;
+}
+
+int rf_backup_source_open(struct rf_step_env *env, struct rf_backup_source *source, rf_error **err)
+{
+    const struct rf_node_guest *guest = source->guest;
+    rf_autofree char *socket = socket_path(guest);
+    struct rf_domain_status status;
+    if (rf_domain_status(guest->node->libvirt, guest->asked->name, &status, err) < 0 ||
+        rf_backup_socket_directory(guest->asked->name, err) < 0)
+        return -1;
+    return (status.active ? open_live : open_stopped)(env, source, socket, err);
+}
+
+void rf_backup_source_close(struct rf_backup_source *source)
+{
+    rf_nbd_free(RF_STEAL(source->nbd));
+    rf_child_close(&source->server);
+    if (source->live)
+        end_export(source->guest, NULL); /* the next backup tries again */
+    source->live = false;
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* libvirt's pull-mode backup: QEMU exports a running guest's disk over NBD as it was at one moment. */
+#pragma once
+
+#include "postinstall/libvirt/bitmap.h"
+
+#define RF_BACKUP_EXPORT "disk"
+#define RF_BACKUP_EXPORT_BITMAP "changed"
+
+struct rf_backup_export {
+    const char *disk;    /* its target, such as "vda" */
+    const char *socket;  /* QEMU creates it */
+    const char *scratch; /* takes the old contents of the blocks that the guest overwrites meanwhile */
+    const char *since;   /* the bitmap to export as RF_BACKUP_EXPORT_BITMAP, or NULL */
+    const char *bitmap;  /* the new bitmap, which records from that moment on */
+};
+
+/* Starts the export, which outlives this process. */
+int rf_backup_job_begin(rf_libvirt *libvirt, const char *name, const struct rf_backup_export *export, rf_error **err);
+
+/* Ends the export that uses `socket`, also that of a killed process. Succeeds if there is none. */
+int rf_backup_job_end(rf_libvirt *libvirt, const char *name, const char *socket, rf_error **err);
+
+/* rf_bitmaps_list and rf_bitmaps_remove for a domain by name. */
+json_t *rf_backup_bitmaps(rf_runner *runner, rf_libvirt *libvirt, const char *name, const char *disk, rf_error **err);
+int rf_backup_bitmaps_keep(rf_runner *runner, rf_libvirt *libvirt, const char *name, const char *disk, const char *keep,
+                           rf_error **err);

@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/libvirt/bitmap.h"
+
+#include "base/core/memory.h"
+
+#include <libvirt/libvirt-qemu.h>
+#include <string.h>
+
+/* libvirt has no call that lists or removes a bitmap without its checkpoint. Takes `arguments` over. */
+static json_t *monitor(virDomainPtr domain, const char *command, json_t *arguments, rf_error **err)
+{
+    rf_autojson json_t *request = json_pack("{s:s,s:o}", "execute", command, "arguments", arguments);
+    rf_autofree char *text = json_dumps(request, JSON_COMPACT), *reply = NULL;
+    if (virDomainQemuMonitorCommand(domain, text, &reply, 0) < 0) {
+        rf_libvirt_fail(err, "cannot reach the QEMU of %s", virDomainGetName(domain));
+        return NULL;
+    }
+    rf_autojson json_t *answer = json_loads(reply, 0, NULL);
+    const char *refusal = rf_json_string(json_object_get(answer, "error"), "desc");
+    json_t *result = json_incref(json_object_get(answer, "return"));
+    if (!result)
+        rf_fail(err, RF_FAILED, "%s: %s failed: %s", virDomainGetName(domain), command, refusal ? refusal : reply);
+    return result;
+}
+
+static void add(json_t *found, const json_t *bitmap, bool usable, const char *node)
+{
+    const char *name = rf_json_string(bitmap, "name");
+    if (name && strncmp(name, RF_BITMAP_PREFIX, strlen(RF_BITMAP_PREFIX)) == 0)
+        json_object_set_new(found, name, json_pack("{s:b,s:s*}", "usable", usable, "node", node));
+}
+
+static json_t *find_live(virDomainPtr domain, rf_error **err)
+{
+    rf_autojson json_t *nodes = monitor(domain, "query-named-block-nodes", json_pack("{s:b}", "flat", true), err);
+    json_t *found = nodes ? json_object() : NULL;
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        const json_t *node = json_array_get(nodes, i), *bitmaps = json_object_get(node, "dirty-bitmaps");
+        for (size_t k = 0; k < json_array_size(bitmaps); k++) {
+            const json_t *bitmap = json_array_get(bitmaps, k);
+            const bool usable = json_is_true(json_object_get(bitmap, "recording")) &&
+                                !json_is_true(json_object_get(bitmap, "inconsistent"));
+            add(found, bitmap, usable, rf_json_string(node, "node-name"));
+        }
+    }
+    return found;
+}
+
+/* A usable bitmap has the one flag "auto". "in-use" remains where QEMU was killed. */
+static json_t *find_stored(rf_runner *runner, const char *disk, rf_error **err)
+{
+    rf_autofree char *text = NULL;
+    if (rf_run_output(runner, RF_ARGV("qemu-img", "info", "--output=json", "-f", "qcow2", disk), &text, err) < 0)
+        return NULL;
+    rf_autojson json_t *info = json_loads(text, 0, NULL), *usable = json_pack("[s]", "auto");
+    const json_t *bitmaps =
+        json_object_get(json_object_get(json_object_get(info, "format-specific"), "data"), "bitmaps");
+    json_t *found = json_object();
+    for (size_t i = 0; i < json_array_size(bitmaps); i++) {
+        const json_t *bitmap = json_array_get(bitmaps, i);
+        add(found, bitmap, json_equal(json_object_get(bitmap, "flags"), usable), NULL);
+    }
+    return found;
+}
+
+static json_t *find(rf_runner *runner, virDomainPtr domain, const char *disk, rf_error **err)
+{
+    const int active = rf_domain_active(domain, err);
+    return active < 0 ? NULL : active ? find_live(domain, err) : find_stored(runner, disk, err);
+}
+
+json_t *rf_bitmaps_list(rf_runner *runner, virDomainPtr domain, const char *disk, rf_error **err)
+{
+    rf_autojson json_t *found = find(runner, domain, disk, err);
+    json_t *bitmaps = found ? json_object() : NULL, *bitmap;
+    const char *name;
+    json_object_foreach(found, name, bitmap) json_object_set(bitmaps, name, json_object_get(bitmap, "usable"));
+    return bitmaps;
+}
+
+static int remove_one(rf_runner *runner, virDomainPtr domain, const char *disk, const char *name, const char *node,
+                      rf_error **err)
+{
+    if (!node)
+        return rf_run_argv(runner, RF_ARGV("qemu-img", "bitmap", "--remove", "-f", "qcow2", disk, name), err);
+    rf_autojson json_t *done =
+        monitor(domain, "block-dirty-bitmap-remove", json_pack("{s:s,s:s}", "node", node, "name", name), err);
+    return done ? 0 : -1;
+}
+
+int rf_bitmaps_remove(rf_runner *runner, virDomainPtr domain, const char *disk, const char *keep, rf_error **err)
+{
+    rf_autojson json_t *found = find(runner, domain, disk, err);
+    const char *name;
+    json_t *bitmap;
+    json_object_foreach(found, name, bitmap)
+    {
+        if ((!keep || strcmp(name, keep) != 0) &&
+            remove_one(runner, domain, disk, name, rf_json_string(bitmap, "node"), err) < 0)
+            return -1;
+    }
+    return found ? 0 : -1;
+}
+
+void rf_bitmaps_drop(virDomainPtr domain, const char *disk)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_bitmaps_remove(runner, domain, disk, NULL, NULL);
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/libvirt/transient.h"
+
+#include "base/core/memory.h"
+#include "postinstall/libvirt/lifecycle.h"
+
+int rf_transient_create(rf_libvirt *libvirt, const xmlDoc *domain, rf_error **err)
+{
+    virConnectPtr connection = rf_libvirt_connect(libvirt, err);
+    rf_autofree char *xml = rf_xml_text(domain);
+    if (!connection)
+        return -1;
+    rf_autodomain virDomainPtr created =
+        virDomainCreateXML(connection, xml, VIR_DOMAIN_START_PAUSED | VIR_DOMAIN_START_AUTODESTROY);
+    return created ? 0 : rf_libvirt_fail(err, "cannot start a temporary VM");
+}
+
+int rf_transient_attach(rf_libvirt *libvirt, const char *name, const xmlDoc *device, rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
+    rf_autofree char *xml = rf_xml_text(device);
+    if (!domain)
+        return -1;
+    return virDomainAttachDevice(domain, xml) < 0 ? rf_libvirt_fail(err, "cannot attach a device to %s", name) : 0;
+}

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/restore.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "postinstall/backup/download.h"
+#include "postinstall/backup/job.h"
+#include "postinstall/backup/records.h"
+#include "postinstall/guest/disk.h"
+#include "postinstall/guest_file.h"
+#include "postinstall/libvirt/pool.h"
+#include "postinstall/rollback.h"
+
+/* A kill between two of these leaves a provisioned guest without a disk, which is never seeded. */
+static int swap(const struct rf_node_guest *guest, const char *stage, const char *image, json_t *details,
+                rf_error **err)
+{
+    rf_autofree char *files = rf_format("%s/files", stage), *disk = rf_guest_disk_path(guest), *kept = NULL;
+    rf_autofree char *mark = rf_guest_state_path(guest, RF_RESTORE_MARK);
+    if (rf_guest_put_disk_away(guest, &kept, err) < 0)
+        return -1;
+    if (kept)
+        json_object_set_new(details, "kept", json_string(kept));
+    if (rf_records_install(guest, files, err) < 0 || rf_guest_forget_changes(guest, err) < 0 ||
+        rf_disk_place(image, disk, err) < 0)
+        return kept ? rf_wrap(err, "%s has no disk now (the previous disk is kept as %s)", guest->asked->name, kept)
+                    : -1;
+    rf_pool_refresh(guest->node);
+    return rf_remove_file(mark, err);
+}
+
+int rf_guest_restore(struct rf_backup *backup, const struct rf_node_guest *guest, const char *at, rf_restore_lock *lock,
+                     json_t *details, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    if (rf_guest_may_replace_disk(guest, err) < 0 || rf_backup_open(backup, RF_BACKUP_READ, err) < 0)
+        return -1;
+    const char *snapshot = rf_json_string(rf_restic_choose(backup->snapshots, "guest", name, at, err), "id");
+    rf_autostage char *stage = snapshot ? rf_backup_stage(guest->node, name, err) : NULL;
+    rf_autotemporary char *image = rf_job_partial_image(guest);
+    rf_autolock struct rf_lock held = {0};
+    if (!stage || rf_backup_download(backup, guest, snapshot, stage, image, err) < 0 || (lock && lock(&held, err) < 0))
+        return -1;
+    json_object_set_new(details, "snapshot", json_string(snapshot));
+    return swap(guest, stage, image, details, err);
+}
+
+static enum rf_probe restore_probe(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    rf_autofree char *mark = rf_guest_state_path(arg, RF_RESTORE_MARK);
+    (void)env;
+    (void)err;
+    return rf_exists(mark) ? RF_PROBE_TODO : RF_PROBE_DONE;
+}
+
+static int restore_apply(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    const struct rf_node_guest *guest = arg;
+    const char *name = guest->asked->name;
+    rf_autofree char *disk = rf_guest_disk_path(guest), *mark = rf_guest_state_path(guest, RF_RESTORE_MARK);
+    rf_autobackup struct rf_backup backup = {.env = env, .model = guest->node};
+    rf_autojson json_t *details = json_object();
+    rf_autolock struct rf_lock held = {0};
+    if (rf_exists(disk))
+        return rf_remove_file(mark, err);
+    /* Waiting would deadlock: a manual restore needs the node's lock, which this run holds. */
+    const int taken = rf_backup_lock(guest->node, name, false, &held, err);
+    if (taken <= 0)
+        return taken < 0 ? -1 : rf_fail(err, RF_FAILED, "another process is restoring %s", name);
+    if (rf_guest_restore(&backup, guest, NULL, NULL, details, err) < 0)
+        return rf_wrap(
+            err, "%s stays off until its backup is restored ('richtfest backup restore %s --at ID' uses an older one)",
+            name, name);
+    rf_step_note(env, "restored backup %.8s", rf_json_string(details, "snapshot"));
+    return 0;
+}
+
+const struct rf_step_ops rf_step_guest_restore = {"restore", restore_probe, restore_apply, NULL};

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "profiles/schema/patterns_backup.h"
+
+#include "base/core/memory.h"
+
+#include <string.h>
+
+#define HOST "([A-Za-z0-9][A-Za-z0-9.-]*|\\[[0-9A-Fa-f:.]+\\])"
+#define PORT "(:[0-9]{1,5})?"
+#define PATH "[A-Za-z0-9._~/+=-]"
+#define USER "[A-Za-z0-9_][A-Za-z0-9._-]*@"
+
+const struct rf_choice rf_prune_choices[] = {{"node", RF_PRUNE_NODE}, {"elsewhere", RF_PRUNE_ELSEWHERE}, {NULL, 0}};
+const struct rf_choice rf_test_choices[] = {{"daily", RF_TEST_DAILY},
+                                            {"weekly", RF_TEST_WEEKLY},
+                                            {"monthly", RF_TEST_MONTHLY},
+                                            {"never", RF_TEST_NEVER},
+                                            {NULL, 0}};
+
+static char *repository_mistake(const char *text)
+{
+    if (strncmp(text, "sftp:", strlen("sftp:")) == 0 || !strchr(text, '@'))
+        return NULL;
+    return rf_strdup("the repository contains credentials; remove them and store them with `richtfest backup login`");
+}
+
+const struct rf_pattern rf_pattern_repository = {
+    .name = "restic repository",
+    .regex = "^(rest:https?://" HOST PORT "(/" PATH "*)?|s3:(https?://)?" HOST PORT "/" PATH "+|sftp:" USER HOST
+             ":" PATH "+|sftp://" USER HOST PORT "/" PATH "+|/" PATH "+)$",
+    .max = 512,
+    .wants = "\"rest:https://HOST/PATH\", \"s3:HOST/BUCKET\", \"sftp:USER@HOST:PATH\" or an absolute path",
+    .secret = true,
+    .mistake = repository_mistake,
+};
+
+const struct rf_pattern rf_pattern_backup_time = {
+    .name = "time of day",
+    .regex = "^([01][0-9]|2[0-3]):[0-5][0-9]$",
+    .max = 5,
+    .wants = "hours and minutes, for example \"02:00\"",
+};

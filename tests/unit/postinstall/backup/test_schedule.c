@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* When jobs are due, and which backup --at selects. */
+#include "postinstall/backup/schedule.h"
+#include "tests/unit/unit.h"
+
+enum { HOUR = 3600, DAY = 24 * HOUR };
+
+static const time_t two = 1772326800; /* 2026-03-01 02:00 in the zone that main sets */
+
+static bool due(enum rf_job_kind kind, time_t success, const char *other, time_t when, time_t now)
+{
+    const rf_profile profile = {.backup = {.at = "02:00", .test = RF_TEST_WEEKLY}};
+    rf_autojson json_t *record =
+        json_pack("{s:{s:I},s:{s:I}}", "success", "time", (json_int_t)success, other, "time", (json_int_t)when);
+    return rf_job_due(&profile, kind, record, now);
+}
+
+static void a_backup_runs_once_a_day_and_is_retried_hourly(void **state)
+{
+    (void)state;
+    assert_true(due(RF_JOB_BACKUP, 0, "none", 0, two - HOUR));
+    assert_false(due(RF_JOB_BACKUP, two - DAY, "none", 0, two - 1));
+    assert_true(due(RF_JOB_BACKUP, two - HOUR, "none", 0, two));
+    assert_false(due(RF_JOB_BACKUP, two, "none", 0, two + 23 * HOUR));
+    assert_false(due(RF_JOB_BACKUP, two - DAY, "failure", two, two + HOUR - 1));
+    assert_true(due(RF_JOB_BACKUP, two - DAY, "failure", two, two + HOUR));
+    assert_true(due(RF_JOB_BACKUP, two + 400 * DAY, "none", 0, two));
+}
+
+static void a_test_runs_weekly_and_is_retried_daily(void **state)
+{
+    (void)state;
+    assert_false(due(RF_JOB_TEST, two + HOUR, "none", 0, two + 7 * DAY - 1));
+    assert_true(due(RF_JOB_TEST, two + HOUR, "none", 0, two + 7 * DAY));
+    assert_false(due(RF_JOB_TEST, 0, "failure", two, two + 5 * HOUR));
+    assert_false(due(RF_JOB_TEST, 0, "skipped", two, two + 5 * HOUR));
+    assert_true(due(RF_JOB_TEST, 0, "failure", two, two + DAY));
+}
+
+static void a_guest_that_never_had_a_backup_becomes_overdue(void **state)
+{
+    rf_autojson json_t *record = json_pack("{s:I}", "since", (json_int_t)two);
+    (void)state;
+    assert_false(rf_job_overdue(RF_JOB_BACKUP, record, two + 36 * HOUR));
+    assert_true(rf_job_overdue(RF_JOB_BACKUP, record, two + 37 * HOUR));
+}
+
+static void at_selects_by_local_time_or_id(void **state)
+{
+    static const char *const cases[][2] = {{NULL, "bbbb22"},
+                                           {"2026-03-01", "aaaa11"},
+                                           {"2026-03-01 02:00", "aaaa11"},
+                                           {"2026-03-02T00:30", "bbbb22"},
+                                           {"aaaa", "aaaa11"},
+                                           {"2026-03-01 01:59", ""},
+                                           {"cccc", ""},
+                                           {"yesterday", ""}};
+    rf_autojson json_t *snapshots = rf_restic_snapshots_parse(
+        "[{\"id\":\"aaaa11\",\"time\":\"2026-03-01T02:00:30.123456789+01:00\",\"tags\":[\"guest=crm\"]},"
+        "{\"id\":\"bbbb22\",\"time\":\"2026-03-01T23:30:00Z\",\"tags\":[\"richtfest\",\"guest=crm\"]},"
+        "{\"id\":\"cccc33\",\"time\":\"2026-03-03T00:00:00Z\",\"tags\":[\"guest=crm2\",\"node=crm\"]},{}]");
+    (void)state;
+    for (size_t i = 0; i < RF_COUNT(cases); i++) {
+        const char *id = rf_json_string(rf_restic_choose(snapshots, "guest", "crm", cases[i][0], NULL), "id");
+        assert_string_equal(id ? id : "", cases[i][1]);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_backup_runs_once_a_day_and_is_retried_hourly),
+        cmocka_unit_test(a_test_runs_weekly_and_is_retried_daily),
+        cmocka_unit_test(a_guest_that_never_had_a_backup_becomes_overdue),
+        cmocka_unit_test(at_selects_by_local_time_or_id),
+    };
+    setenv("TZ", "CET-1", 1);
+    tzset();
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
