@@ -135,10 +135,10 @@ static int take_extents(void *user, const char *context, uint64_t offset, uint32
 int rf_nbd_map(rf_nbd *nbd, bool *data, bool *dirty, rf_error **err)
 {
     struct map map = {.size = nbd->size, .data.flags = data, .dirty.flags = dirty};
-    const nbd_extent_callback callback = {.callback = take_extents, .user_data = &map};
+    const nbd_extent_callback extents = {.callback = take_extents, .user_data = &map};
     for (uint64_t offset = 0; offset < nbd->size;) {
         const uint64_t rest = nbd->size - offset;
-        if (nbd->block_status(nbd->handle, rest < MAP_BYTES ? rest : MAP_BYTES, offset, callback, 0) < 0)
+        if (nbd->block_status(nbd->handle, rest < MAP_BYTES ? rest : MAP_BYTES, offset, extents, 0) < 0)
             return fail(nbd, "map", err);
         const uint64_t end = nbd->dirty_context && map.dirty.end < map.data.end ? map.dirty.end : map.data.end;
         if (end <= offset)

@@ -94,7 +94,10 @@ rf_restic *rf_restic_new(const rf_profile *profile, const char *keys, const char
     json_t *value;
     rf_restic *restic = rf_alloc(sizeof(*restic));
     restic->repository = rf_strdup(profile->backup.repository);
-    json_object_foreach(credentials, name, value) add(&restic->env, rf_format("%s=%s", name, json_string_value(value)));
+    json_object_foreach(credentials, name, value)
+    {
+        add(&restic->env, rf_format("%s=%s", name, json_string_value(value)));
+    }
     add(&restic->env, rf_format("RESTIC_REPOSITORY=%s", restic->repository));
     add(&restic->env, rf_format("RESTIC_PASSWORD_FILE=%s", password));
     add(&restic->env, rf_strdup("GOMEMLIMIT=768MiB"));

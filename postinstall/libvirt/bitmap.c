@@ -74,7 +74,10 @@ json_t *rf_bitmaps_list(rf_runner *runner, virDomainPtr domain, const char *disk
     rf_autojson json_t *found = find(runner, domain, disk, err);
     json_t *bitmaps = found ? json_object() : NULL, *bitmap;
     const char *name;
-    json_object_foreach(found, name, bitmap) json_object_set(bitmaps, name, json_object_get(bitmap, "usable"));
+    json_object_foreach(found, name, bitmap)
+    {
+        json_object_set(bitmaps, name, json_object_get(bitmap, "usable"));
+    }
     return bitmaps;
 }
 

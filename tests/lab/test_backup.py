@@ -48,7 +48,8 @@ def started(program):
 @pytest.fixture
 def node(started):
     """With a new repository, and a running guest that has data in segments 0, 2, 3, 300 and the last one."""
-    started.run("rm", "-rf", f"{SERVED}/customer", "/srv/local", f"{STATE}/backup", f"{STATE}/ca", f"{STATE}/events.jsonl")
+    started.run("rm", "-rf", f"{SERVED}/customer", "/srv/local", f"{STATE}/backup", f"{STATE}/ca",
+                f"{STATE}/events.jsonl")
     started.serve()
     started.configure()
     started.backup("login", input=rest_server.CREDENTIALS)
@@ -358,7 +359,8 @@ def test_a_directory_is_copied_out_of_a_backup(node, base_image, tmp_path):
     (tmp_path / "tree/data").mkdir(parents=True)
     (tmp_path / "tree/data/a; b").write_bytes(data)
     (tmp_path / "tree/link").symlink_to("/data")
-    subprocess.run([host.need("mkfs.ext4", "e2fsprogs"), "-q", "-d", tmp_path / "tree", tmp_path / "raw", "32M"], check=True)
+    mkfs = host.need("mkfs.ext4", "e2fsprogs")
+    subprocess.run([mkfs, "-q", "-d", tmp_path / "tree", tmp_path / "raw", "32M"], check=True)
     shutil.copy(tmp_path / "raw", node.path("/tmp/raw"))
     node.run("qemu-img", "convert", "-O", "qcow2", "/tmp/raw", DISK)
     save(node)

@@ -88,11 +88,13 @@ def test_the_iso_brings_the_customer_back(lab, built_iso, program, key, kinit, s
 
     state_key, sealed, sha256 = sealed_again(lab, key, exported)
     with Server(free_port(), reports=Reports(lab.path("new.jsonl"))) as new:
-        text = profile.Profile(profile_for(new) + backup).set("node.restore", {"url": new.url("/state"), "sha256": sha256})
+        text = profile.Profile(profile_for(new) + backup)
+        text.set("node.restore", {"url": new.url("/state"), "sha256": sha256})
         new.pages.update({kept.PAGE: text.text, "/state": sealed})
         node = install(lab, "new", iso.profile_url(new.url(kept.PAGE), "--state-key", state_key), new, key)
 
-        assert new.reports.find(f"restore/{drill.GUEST}", "done") and not new.reports.find(f"seed/{drill.GUEST}", "done")
+        assert new.reports.find(f"restore/{drill.GUEST}", "done")
+        assert not new.reports.find(f"seed/{drill.GUEST}", "done")
         assert node.sudo(IDENTITY).stdout == identity
         assert drill.in_guest(node, f"sha256sum {drill.MARK}").split()[0] == checksum
         if guests == DOMAIN:
