@@ -25,6 +25,7 @@ sys.path.insert(0, str(TOP / "tests/lab"))
 
 import failover  # noqa: E402
 import check  # noqa: E402
+import backups  # noqa: E402
 import guests  # noqa: E402
 import join  # noqa: E402
 import levels  # noqa: E402
@@ -261,8 +262,12 @@ def rows_check(table, _options, _folder):
     check.rows(table.add, PROGRAM)
 
 
+def rows_backup(table, _options, folder):
+    backups.rows(table.add, f"{folder}/backup", PROGRAM, sizes=(1, 10))
+
+
 ROWS = {"run": rows_run, "build": rows_build, "iso": rows_iso, "install": rows_install, "levels": rows_levels, "memory": rows_memory,
-        "guests": rows_guests, "join": rows_join, "move": rows_move, "ha": rows_ha, "check": rows_check}
+        "guests": rows_guests, "join": rows_join, "backup": rows_backup, "move": rows_move, "ha": rows_ha, "check": rows_check}
 
 
 def write_page(table):
