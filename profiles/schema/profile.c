@@ -63,7 +63,8 @@ static void add_problem(const rf_profile *profile, rf_problems *problems, locate
 {
     rf_autofree char *text = rf_format_list(format, args);
     unsigned line = 0, column = 0;
-    locate(profile->document, key, &line, &column);
+    if (profile->document)
+        locate(profile->document, key, &line, &column);
     rf_problem_at(problems, profile->file, line, column, key, "%s", text);
 }
 

@@ -34,7 +34,7 @@ def test_a_good_one_is_valid():
 
 @pytest.mark.parametrize("key, value, says", [
     ("url", "ftp://images.example/x", "is not a complete http or https URL"),
-    ("sha256", "deadbeef", "is not a SHA-256 of 64 lower-case hexadecimal digits"),
+    ("sha256", "deadbeef", "is not a SHA-256 of 64 hexadecimal digits"),
     ("format", "vmdk", "is not a valid choice; use qcow2, raw"),
     ("format", "qcow", "did you mean 'qcow2'?"),
     ("firmware", "efi", "did you mean 'uefi'?"),

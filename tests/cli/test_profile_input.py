@@ -34,11 +34,10 @@ def plan(text, machine=MACHINE, **env):
 
 
 def seed(text, guest, folder, **env):
-    """The files that cloud-init gets."""
+    """Writes the seed, and returns a function that reads one of its files."""
     done = run(text, "recipe", "seed", "-", guest, "--output", folder / "seed.iso", "--state", folder, **env)
     assert done.returncode == 0, done.stderr
-    return {name: subprocess.check_output(["bsdtar", "-xOf", folder / "seed.iso", name], text=True)
-            for name in ("meta-data", "user-data")}
+    return lambda name: subprocess.check_output(["bsdtar", "-xOf", folder / "seed.iso", name], text=True)
 
 
 def meaning(text, folder, **env):
@@ -46,7 +45,7 @@ def meaning(text, folder, **env):
     shown = plan(text, **env)
     if "name: g1" not in text:
         return shown
-    settings = json.loads(seed(text, "g1", folder, **env)["meta-data"])["richtfest"]["settings"]
+    settings = json.loads(seed(text, "g1", folder, **env)("meta-data"))["richtfest"]["settings"]
     return shown + json.dumps(settings, ensure_ascii=False)
 
 
@@ -201,7 +200,7 @@ def test_check_warns(text, warning):
 def test_a_key_with_an_emoji_reaches_cloud_init(tmp_path):
     """As cloud-init does it: the template is rendered, read as YAML, and the keys are written as UTF-8."""
     text = cases.directory("users: [{name: anna.mueller}]").replace("jiku@msp.example", "jiků 🔑")
-    files = seed(text, "g1", tmp_path)
-    rendered = jinja2.Template(files["user-data"]).render(ds={"meta_data": yaml.safe_load(files["meta-data"])})
+    read = seed(text, "g1", tmp_path)
+    rendered = jinja2.Template(read("user-data")).render(ds={"meta_data": yaml.safe_load(read("meta-data"))})
     key, = yaml.safe_load(rendered)["users"][0]["ssh_authorized_keys"]
     assert key.encode() == f"ssh-ed25519 {cases.BLOB} jiků".encode()

@@ -217,8 +217,7 @@ static void guests_are_checked_against_their_recipe(void **state)
                  "did you mean 'realm'?");
     assert_check("  - name: a\n    recipe: active-directory\n    settings:\n      realm: ad_x\n",
                  "test.yaml:19:14: error: guests[0].settings.realm: ");
-    assert_check("  - {name: a, recipe: active-directory, settings: {realm: ad}}\n",
-                 "\"AD\" is not a Kerberos realm");
+    assert_check("  - {name: a, recipe: active-directory, settings: {realm: ad}}\n", "\"AD\" is not a Kerberos realm");
     assert_check("  - {name: a, recipe: active-directory, settings: {realm: AD.FIRMA.LOCAL}}\n", "mDNS");
     assert_check("  - {name: a, recipe: active-directory, settings: {realm: [A]}}\n", "is not a Kerberos realm");
     assert_check("  - {name: a, recipe: active-directory, memory: 512 MB, disk: 2 GB, settings: {realm: A.B}}\n",
