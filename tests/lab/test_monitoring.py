@@ -140,6 +140,13 @@ def test_a_guest_outage_found_by_the_watch_is_sent(node):
     assert monitor(node)["slack"]["text"].endswith("guest box says &lt;!channel&gt; @\u200bhere [2J  \n")
 
 
+def test_an_overdue_backup_is_sent(node):
+    node.configure(CHANNELS + "backup: {repository: /srv/backup}\n")
+    node.run("mkdir", "-p", f"{STATE}/backup/jobs")
+    node.path(f"{STATE}/backup/jobs/backup-node.json").write_text('{"since": 1}')
+    assert "PROBLEM: job backup-node is overdue" in monitor(node)["ntfy"]
+
+
 def test_a_channel_that_is_down_is_reported_and_catches_up(node):
     Inbox.down.add("slack")
     node.path("/sys/block/md127/md/degraded").write_text("1\n")
