@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The guest's `guest-upgrade` with the real apt, in a container instead of a guest. systemd is mocked."""
+
+import os
+
+import pytest
+
+from conftest import LOGS
+from richtfest_lab.benches.container import wait_for
+from richtfest_lab.nodes.container_node import STATE, publish_command, running_node
+
+pytestmark = pytest.mark.long
+SYSTEMD_RUN = '#!/bin/sh\nshift 4; rm -f /run/services-down; ("$@"; touch /run/services-down) >/run/unit.log 2>&1 &\n'
+
+
+@pytest.fixture(scope="module")
+def guest(program):
+    yield from running_node(os.path.join(LOGS, "guest-upgrade-script"), program)
+
+
+def call(guest, *words, release="null"):
+    return guest.run("/usr/lib/richtfest/guest-upgrade", *words, input=release, check=False)
+
+
+def install(guest, run):
+    return wait_for(lambda: (done := call(guest, "install", run)).returncode != 1 and done, "the upgrade")
+
+
+def test_packages_are_upgraded_and_failures_are_named(guest):
+    guest.path("/usr/local/bin/systemd-run").write_text(SYSTEMD_RUN)
+    guest.run(*publish_command("demo", "1"))
+    guest.run("sh", "-ec", f"chmod +x /usr/local/bin/systemd-run; rm {STATE}/profile.yaml; touch /run/services-down; "
+              "cp -a /usr/share/richtfest/guest/. /usr/lib/richtfest; dpkg -i /srv/security/demo.deb; "
+              "echo 'deb [trusted=yes] file:/srv/security ./' >/etc/apt/sources.list")
+    assert call(guest, "check").returncode == 0
+    assert "no application" in call(guest, "check", release='{"url": "x"}').stdout
+
+    guest.run(*publish_command("demo", "2", "touch /run/reboot-required"))
+    done = install(guest, "first")
+    assert done.returncode == 0 and "note: packages: 1 upgraded" in done.stdout, done.stdout
+    assert call(guest, "reboot", "first").returncode == 1 and "--quiet --no-block reboot" in guest.systemctl_calls()
+    guest.run("sh", "-ec", "echo other >/run/boot; mount --bind /run/boot /proc/sys/kernel/random/boot_id")
+    done = call(guest, "reboot", "first")
+    assert done.returncode == 0 and "rebooted for the kernel" in done.stdout
+
+    guest.run(*publish_command("demo", "3", "exit 7"))
+    done = install(guest, "second")
+    assert done.returncode == 2 and "error processing package demo" in done.stdout, done.stdout
