@@ -9,6 +9,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/pidfd.h>
 #include <sys/prctl.h>
@@ -35,7 +36,9 @@ __attribute__((noreturn)) static void execute(const struct rf_child_command *com
                                               int log, pid_t parent)
 {
     const int in = open("/dev/null", O_RDONLY);
-    setsid(); /* without a terminal, ssh cannot stop at a prompt */
+    /* Without a terminal, ssh cannot stop at a prompt. setsid(2) would also leave the caller's scheduling group. */
+    setpgid(0, 0);
+    ioctl(open("/dev/tty", O_RDONLY), TIOCNOTTY);
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     signal(SIGPIPE, SIG_DFL);
     if (getppid() == parent && dup2(in, 0) >= 0 && dup2(out, 1) >= 0 && dup2(log, 2) >= 0 &&
@@ -114,7 +117,7 @@ void rf_child_close(struct rf_child *child)
         return;
     if (!child->ended) {
         kill(-child->pid, SIGKILL);
-        kill(child->pid, SIGKILL); /* it may not have its session yet */
+        kill(child->pid, SIGKILL); /* it may not have its group yet */
         rf_child_wait(child, -1);
     }
     rf_guard_fd(&child->pidfd);

@@ -24,7 +24,7 @@ struct rf_child_command {
     bool stream;
 };
 
-/* Starts the program in its own session. It is killed when the calling thread ends. */
+/* Starts the program without a terminal. It is killed when the calling thread ends. */
 int rf_child_start(const struct rf_child_command *command, struct rf_child *ret_child, rf_error **err);
 
 /* Whether it has ended, after waiting up to `milliseconds` (-1: no limit). */

@@ -189,6 +189,14 @@ static int explain(const rf_restic *restic, const struct rf_child *child, rf_err
     return rf_fail(err, RF_FAILED, "%s: restic ended with status %d: %s", restic->repository, child->status, message);
 }
 
+void rf_restic_stop_if_full(const struct rf_child *child)
+{
+    rf_autofree char *log = rf_child_text(child->log);
+    for (size_t i = 0; i < RF_COUNT(causes); i++)
+        if (strcmp(causes[i].cause, FULL) == 0 && strcasestr(log, causes[i].text))
+            rf_child_kill(child);
+}
+
 int rf_restic_finish(const rf_restic *restic, struct rf_child *child, rf_error **err)
 {
     rf_child_wait(child, -1);

@@ -21,6 +21,9 @@ RF_GUARD(rf_restic, rf_restic_free);
 int rf_restic_start(const rf_restic *restic, const char *const *arguments, const char *cwd, bool stream,
                     struct rf_child *ret_child, rf_error **err);
 
+/* Kills it if it has found the repository full, which it would retry for a quarter of an hour. */
+void rf_restic_stop_if_full(const struct rf_child *child);
+
 /* Waits for its end. Any status but 0 is an error with the cause and a remedy. */
 int rf_restic_finish(const rf_restic *restic, struct rf_child *child, rf_error **err);
 

@@ -38,6 +38,7 @@ static int attempt(struct rf_backup *backup, struct upload *upload, const char *
                         upload->stage, false, &upload->restic, err) < 0)
         return -1;
     while (!rf_child_wait(&upload->restic, WATCH_MS)) {
+        rf_restic_stop_if_full(&upload->restic);
         if (upload->scratch && rf_backup_check_pool(backup->model, err) < 0)
             return -1;
         if (upload->view)
