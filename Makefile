@@ -220,7 +220,7 @@ $(UNIT_TESTS): %: %.o $(LIBRARY)
 unit-build: $(UNIT_TESTS)
 
 ## make fuzz      libFuzzer on each parser for five minutes of CPU time (TARGET=NAME, FUZZ_SECONDS=N or RUNS=N)
-include tests/fuzz/fuzz.mk
+-include tests/fuzz/fuzz.mk
 
 clean:
 	rm -rf $(BUILD)
