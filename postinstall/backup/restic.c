@@ -18,6 +18,7 @@ enum { OPEN_RETRIES = 3, POLL_MS = 200, ID_MIN = 4 };
 #define DAMAGED "the repository is damaged; use another backup, and see docs/how-to/backup.md#repair-a-repository"
 #define FULL "the repository is full; free space there or remove old backups"
 #define REFUSED "the server refuses the credentials; store the right ones with 'richtfest backup login'"
+#define SFTP "cannot log in by SFTP; check the server and the key that 'richtfest backup login' prints"
 #define UNREACHABLE "the repository is unreachable; check its server and the network"
 
 struct list {
@@ -39,12 +40,13 @@ static const struct {
     {"quota exceeded", FULL},
     {"401 Unauthorized", REFUSED},
     {"(401)", REFUSED},
-    {"Permission denied (", REFUSED},
+    {"Permission denied (", SFTP},
     {"Access Denied", REFUSED},
     {"Access Key", REFUSED},
     {"(403)", "the server forbids this; if it is append-only, set `backup.prune: elsewhere`"},
     {"dial tcp", UNREACHABLE},
-    {"ssh: ", UNREACHABLE},
+    {"ssh: connect to", UNREACHABLE},
+    {"unable to start the sftp session", SFTP}, /* restic may exit before it has relayed ssh's reason */
     {"ciphertext verification failed", DAMAGED},
     {"repository contains errors", DAMAGED},
     {"not found in repository", DAMAGED},

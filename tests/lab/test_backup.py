@@ -313,7 +313,7 @@ def test_sftp_uses_the_key_that_login_prints(node):
         "AuthorizedKeysFile /root/backup_key\n")
     node.run("/usr/sbin/sshd", "-f", "/tmp/sshd_config")
     refused = node.backup("login", input="", check=False).stdout
-    assert "refuses the credentials" in refused
+    assert "cannot log in by SFTP" in refused
     node.path("/root/backup_key").write_text(re.search(r"^ssh-ed25519 .*\n", refused, re.M)[0])
     save(node)
     copy_disk(node)
