@@ -23,6 +23,9 @@ static int wait_role(rf_runner *runner, const char *volume, const char *node, bo
             return -1;
         if (rf_pacemaker_promoted(&pacemaker, volume, node) == primary)
             return 0;
+        rf_autofree char *owner = rf_pacemaker_fence_owner(&pacemaker, volume);
+        if (primary && owner && !rf_ha_same(owner, node))
+            return rf_fail(err, RF_FAILED, "the replication link to %s has failed", node);
     } while (rf_ha_pause(deadline));
     return rf_fail(err, RF_FAILED, "Pacemaker has not %s %s on %s; see `crm_mon -1`", primary ? "promoted" : "demoted",
                    volume, node);
