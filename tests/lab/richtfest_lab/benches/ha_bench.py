@@ -92,14 +92,14 @@ lvcreate -q -y -n state -L 400M rf_bench; lvcreate -q -y -n images -l {images}%F
 mkfs.xfs -q /dev/rf_bench/state; mkfs.xfs -q /dev/rf_bench/images
 mount /dev/rf_bench/state /mnt
 mkdir -p /var/lib/richtfest
-cp -a --parents /etc /var/lib/richtfest /var/lib/pacemaker /var/lib/libvirt /var/cache/libvirt /mnt
+cp -a --parents /etc /home /var/lib/richtfest /var/lib/pacemaker /var/lib/libvirt /var/cache/libvirt /mnt
 umount /mnt
 """
 MOUNT = r"""
 vgchange -q -a y --config 'devices {{ types = [ "ubd", 16 ] }}'
 mount /dev/rf_bench/state /mnt
-for path in /etc /var/lib/richtfest /var/lib/pacemaker /var/lib/libvirt /var/cache/libvirt; do
-    mount --bind /mnt$path $path
+for path in /etc /home /var/lib/richtfest /var/lib/pacemaker /var/lib/libvirt /var/cache/libvirt; do
+    mkdir -p $path; mount --bind /mnt$path $path
 done
 mount /dev/rf_bench/images /var/lib/libvirt/images
 mkdir -p /var/log/libvirt/qemu /run/lab/{name}; mount --bind /run/lab/{name} /var/log/libvirt/qemu
