@@ -47,12 +47,13 @@ static xmlNode *add_primitive(xmlNode *parent, const char *id, const char *provi
 }
 
 /* Without startup-fencing=false, a node that joins or boots just after the others would be declared fenced and reset
- * itself. DRBD covers that case: a restarted replica is not promoted before it has met its peer. */
+ * itself. DRBD covers that case: a restarted replica is not promoted before it has met its peer. With the
+ * policy "stop", SBD learns of a lost quorum only after an election, which can outlast the others' wait. */
 static void add_properties(xmlNode *root)
 {
     xmlNode *set =
         rf_xml_add(rf_xml_add(root, "crm_config", NULL), "cluster_property_set", "id", "cib-bootstrap-options", NULL);
-    add_pairs(set, LIST("stonith-enabled", "true", "stonith-watchdog-timeout", "30", "no-quorum-policy", "stop",
+    add_pairs(set, LIST("stonith-enabled", "true", "stonith-watchdog-timeout", "30", "no-quorum-policy", "fence",
                         "startup-fencing", "false", "pe-input-series-max", "200", "pe-warn-series-max", "200",
                         "pe-error-series-max", "200"));
 }

@@ -3,7 +3,7 @@
     <cluster_property_set id="cib-bootstrap-options">
       <nvpair id="cib-bootstrap-options-stonith-enabled" name="stonith-enabled" value="true"/>
       <nvpair id="cib-bootstrap-options-stonith-watchdog-timeout" name="stonith-watchdog-timeout" value="30"/>
-      <nvpair id="cib-bootstrap-options-no-quorum-policy" name="no-quorum-policy" value="stop"/>
+      <nvpair id="cib-bootstrap-options-no-quorum-policy" name="no-quorum-policy" value="fence"/>
       <nvpair id="cib-bootstrap-options-startup-fencing" name="startup-fencing" value="false"/>
       <nvpair id="cib-bootstrap-options-pe-input-series-max" name="pe-input-series-max" value="200"/>
       <nvpair id="cib-bootstrap-options-pe-warn-series-max" name="pe-warn-series-max" value="200"/>
