@@ -36,6 +36,8 @@ static char *lower_setting(const struct rf_node_guest *guest, const char *settin
 static void set_name(struct rf_node_guest *guest, const rf_node_model *model)
 {
     const char *zone = guest->directory ? guest->directory->zone : guest->zone;
+    if (!zone) /* the founder's hostname, so that a guest keeps its name on every member */
+        zone = json_string_value(rf_cluster_setting(model->cluster, RF_CLUSTER_GUEST_DOMAIN));
     guest->fqdn = rf_format("%s.%s", guest->asked->name, zone ? zone : model->profile->node.hostname);
 }
 
@@ -170,8 +172,8 @@ rf_node_model *rf_node_model_new(const rf_profile *profile, const json_t *facts,
     model->emulated = json_is_true(json_object_get(facts, "emulated"));
     if (profile->network.guests.subnet && rf_subnet_parse(profile->network.guests.subnet, &model->subnet, NULL) < 0)
         return NULL;
-    add_guests(model, recipes_dir, problems);
     model->cluster = rf_cluster_new(profile, facts, model->root, problems);
+    add_guests(model, recipes_dir, problems);
     place_guests(model, facts, problems);
     rf_guest_pasts_check(model, json_object_get(facts, "past"), problems);
     add_retired(model, facts);

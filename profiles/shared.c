@@ -9,7 +9,8 @@
 
 static const struct section {
     const char *parent, *key;
-} sections[] = {{"node", "admins"}, {"network", "guests"}, {NULL, "cluster"}, {NULL, "access"}, {NULL, "guests"}};
+} sections[] = {{"node", "admins"}, {"node", "timezone"}, {"network", "guests"},
+                {NULL, "cluster"},  {NULL, "access"},     {NULL, "guests"}};
 
 static rf_node *read_map(const char *text)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * The sections of a profile that all members of a cluster share: cluster, guests, access, node.admins and
- * network.guests. The functions are pure, take and return YAML text, and return NULL for a text that is no mapping.
- * Results may hold tokens: free them with rf_free_secret.
+ * The sections of a profile that all members of a cluster share: cluster, guests, access, node.admins,
+ * node.timezone and network.guests. The functions are pure, take and return YAML text, and return NULL for a text that
+ * is no mapping. Results may hold tokens: free them with rf_free_secret.
  */
 #pragma once
 

@@ -139,6 +139,7 @@ static json_t *first_bundle(const rf_node_model *model, json_t *keys)
                                model->profile->cluster.subnet, "encrypted", rf_cluster_encrypted(model->root),
                                "members", self, keys, "guests", "settings", "secrets", "seed", seed);
     merge(keys, json_pack("{s:i,s:i}", "index", 1, "generation", 1));
+    merge(bundle, json_pack("{s:{s:s}}", "settings", RF_CLUSTER_GUEST_DOMAIN, model->profile->node.hostname));
     rf_autojson json_t *existing = rf_guest_addresses(model->root), *patch = rf_publish_patch(model);
     json_t *address;
     json_object_foreach(existing, name, address) /* also those that are only kept */

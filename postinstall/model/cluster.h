@@ -18,6 +18,8 @@
 #define RF_CLUSTER_WITNESS_INDEX (RF_CLUSTER_NODES_MAX + 1)
 #define RF_CLUSTER_FRONT_INDEX 30 /* host part of the front role's routed address */
 
+#define RF_CLUSTER_GUEST_DOMAIN "guest_domain" /* setting: the DNS domain of guests without a domain controller */
+
 struct rf_cluster_member {
     const char *id;
     unsigned index;       /* 1 to 16; stable, also across a rebuild. 0: this node, while it is not a member */

@@ -33,6 +33,8 @@ def check_live_move(ledger, source, target):
     assert (source.domains("--all"), target.domains()) == ([], [GUEST])
     assert ledger.missing(target) == []
     assert overview(source)[1] == {GUEST: target.id}
+    assert f"configure/{GUEST}" not in target.apply_again()
+    assert target.sudo(f"virsh -c qemu:///system snapshot-list --name {GUEST}").stdout.split() == []
 
 
 def check_loss_of_the_leader(ledger, leader, survivor):

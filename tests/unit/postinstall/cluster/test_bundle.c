@@ -6,6 +6,7 @@
 #include "postinstall/cluster/keys.h"
 #include "postinstall/cluster/membership.h"
 #include "postinstall/cluster/ticket.h"
+#include "postinstall/guest/configure.h"
 #include "profiles/shared.h"
 #include "tests/unit/postinstall/cluster/members.h"
 
@@ -79,6 +80,26 @@ static void shared_sections_replace_or_complete_a_profile(void **state)
     rf_autofree char *mine = rf_shared_extract(own), *unchanged = rf_shared_replace(own, mine);
     assert_string_equal(unchanged, own);
     assert_null(rf_shared_replace("- a list", shared));
+}
+
+/* A difference would rename the guest after each move or failover, behind a snapshot that pauses it. */
+static void a_guest_has_the_same_configuration_on_every_member(void **state)
+{
+    (void)state;
+    const char *nodes[] = {"n1", "n2"};
+    char digests[2][RF_SHA256_HEX];
+    for (size_t i = 0; i < RF_COUNT(nodes); i++) {
+        json_t *facts = member_facts("{'a': {'node': 'n1', 'address': '10.20.0.10'}}");
+        json_object_set_new(json_object_get(facts, "cluster"), "settings",
+                            quoted("{'guest_domain': 'n1.example.org'}"));
+        automember struct member member = member_open(nodes[i], "{name: a, recipe: plain}", facts, "/nonexistent");
+        assert_string_equal(member.model->guests[0].fqdn, "a.n1.example.org");
+        rf_configure_digest(&member.model->guests[0], digests[i]);
+    }
+    assert_string_equal(digests[0], digests[1]);
+    rf_autofree char *shared = rf_shared_extract("node: {id: n1, timezone: Europe/Berlin}\n");
+    rf_autofree char *replaced = rf_shared_replace("node: {id: n2, timezone: UTC}\n", shared);
+    assert_string_equal(replaced, "node:\n  id: n2\n  timezone: Europe/Berlin\n");
 }
 
 static void bundles_are_ordered_and_patched(void **state)
@@ -208,6 +229,7 @@ int main(void)
         cmocka_unit_test(a_member_refuses_a_profile_that_contradicts_its_bundle),
         cmocka_unit_test(the_view_orders_members_and_holds_no_secret),
         cmocka_unit_test(shared_sections_replace_or_complete_a_profile),
+        cmocka_unit_test(a_guest_has_the_same_configuration_on_every_member),
         cmocka_unit_test(bundles_are_ordered_and_patched),
         cmocka_unit_test(records_travel_from_their_host_and_stay_in_their_directory),
         cmocka_unit_test(a_ticket_notices_every_changed_or_missing_character),
