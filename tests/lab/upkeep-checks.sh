@@ -37,6 +37,7 @@ check_apparmor() {
     richtfest guest snapshot "$guest" confined
     richtfest guest rollback "$guest" confined
     richtfest guest snapshot --delete "$guest" confined
+    mkdir $pool/exported
     richtfest guest export "$guest" $pool/exported
     rm -r $pool/exported
     confined "$guest"
