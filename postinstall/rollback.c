@@ -41,6 +41,12 @@ int rf_guest_forget_changes(const struct rf_node_guest *guest, rf_error **err)
     return rf_write_file(mark, born, strlen(born), 0600, err);
 }
 
+/* The agent sets the system time first, and then fails if the guest has no hwclock. The node supplies the RTC. */
+static bool only_hwclock_failed(void)
+{
+    return strstr(virGetLastErrorMessage(), "set hardware clock to system time") != NULL;
+}
+
 /* The agent may need a moment: its channel is a new one. */
 static int set_clock(virDomainPtr domain, unsigned patience, rf_error **err)
 {
@@ -48,7 +54,7 @@ static int set_clock(virDomainPtr domain, unsigned patience, rf_error **err)
     for (;;) {
         struct timespec now;
         clock_gettime(CLOCK_REALTIME, &now);
-        if (virDomainSetTime(domain, (long long)now.tv_sec, (unsigned)now.tv_nsec, 0) == 0)
+        if (virDomainSetTime(domain, (long long)now.tv_sec, (unsigned)now.tv_nsec, 0) == 0 || only_hwclock_failed())
             return 0;
         const int code = virGetLastErrorCode();
         const bool may_come = code == VIR_ERR_AGENT_UNRESPONSIVE || code == VIR_ERR_AGENT_UNSYNCED;

@@ -20,6 +20,7 @@
 struct clock_fake {
     int failures; /* how often the agent does not answer; negative: it has no such thing */
     long long seconds;
+    const char *message; /* of its failure, or NULL */
 };
 
 static struct clock_fake *guests_clock(void)
@@ -37,6 +38,13 @@ int virDomainSetTime(virDomainPtr domain, long long seconds, unsigned nseconds, 
         return -1;
     guests_clock()->seconds = seconds;
     return 0;
+}
+
+const char *virGetLastErrorMessage(void)
+{
+    const char *(*real)(void);
+    *(void **)&real = dlsym(RTLD_NEXT, "virGetLastErrorMessage");
+    return guests_clock()->message ? guests_clock()->message : real();
 }
 
 int virGetLastErrorCode(void)
@@ -114,6 +122,22 @@ static void a_clock_that_can_not_be_set_is_said(void **state)
     guests_clock()->failures = 1000;
     rf_autofree char *silent = bring_back(&fixture, "dc1", 0);
     assert_non_null(strstr(silent, "the guest's clock still shows"));
+    finish(&fixture, domain);
+}
+
+static void a_missing_hwclock_is_no_failure(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    fixture_open(&fixture, NULL, rf_runner_dry());
+    rf_autodomain virDomainPtr domain = define(&fixture, "dc1");
+    assert_int_equal(virDomainCreate(domain), 0);
+    assert_int_equal(rf_snapshot_take(domain, "s", NULL, NULL, NULL), 0);
+    guests_clock()->failures = -1;
+    guests_clock()->message = "unable to execute QEMU agent command 'guest-set-time': child process has failed to set "
+                              "hardware clock to system time: failed to exec '/sbin/hwclock'";
+    rf_autofree char *words = bring_back(&fixture, "dc1", 30);
+    assert_null(strstr(words, "still shows"));
     finish(&fixture, domain);
 }
 
@@ -276,6 +300,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_running_guest_gets_the_time),
         cmocka_unit_test(a_clock_that_can_not_be_set_is_said),
+        cmocka_unit_test(a_missing_hwclock_is_no_failure),
         cmocka_unit_test(one_that_is_shut_down_needs_no_time),
         cmocka_unit_test(a_directorys_members_are_enrolled_anew),
         cmocka_unit_test(a_member_can_join_again),
