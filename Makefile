@@ -84,6 +84,8 @@ lab: deps
 	@tests/deps.sh tests/lab/long-packages.txt tests/network/packages.txt
 	$(MAKE) iso
 	-$(MAKE) release-iso
+	$(MAKE) $(BUILD)/tests/unit/raid/test_plan_properties
+	RF_CASES=100000 $(BUILD)/tests/unit/raid/test_plan_properties
 	$(PYTHON) -m pytest -q -rs -p no:cacheprovider tests/network/test_sites.py
 	$(PYTHON) -m pytest -q -rs -p no:cacheprovider tests/lab
 

@@ -9,7 +9,7 @@
 #include <sys/random.h>
 
 /* One case in AGAIN is planned again, and one is carried out and planned again: each of them costs as much as two others. */
-enum { CASES = 100000, DISKS_MAX = 14, AGAIN = 8 };
+enum { CASES = 10000, DISKS_MAX = 14, AGAIN = 8 };
 
 /* Vigna's splitmix64: the whole case follows from one number. */
 struct dice {
