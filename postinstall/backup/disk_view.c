@@ -28,14 +28,14 @@ static uint64_t look_up(void *data, uint64_t directory, const char *name)
 {
     (void)data;
     (void)directory;
-    return strcmp(name, RF_DISK_VIEW_FILE) == 0 ? DISK : 0;
+    return strcmp(name, RF_DISK_VIEW_NAME) == 0 ? DISK : 0;
 }
 
 static uint64_t next(void *data, uint64_t directory, uint64_t *cursor, char ret_name[RF_FUSE_NAME])
 {
     (void)data;
     (void)directory;
-    snprintf(ret_name, RF_FUSE_NAME, RF_DISK_VIEW_FILE);
+    snprintf(ret_name, RF_FUSE_NAME, RF_DISK_VIEW_NAME);
     return (*cursor)++ ? 0 : DISK;
 }
 
@@ -69,7 +69,7 @@ static const void *read_disk(void *data, uint64_t inode, uint64_t offset, size_t
 rf_disk_view *rf_disk_view_mount(const char *path, const char *snapshot, rf_error **err)
 {
     static const struct rf_fuse_ops ops = {describe, look_up, next, read_disk};
-    rf_autofree char *manifest = rf_format("%s/" RF_MANIFEST_FILE, snapshot);
+    rf_autofree char *manifest = rf_format("%s/" RF_MANIFEST_NAME, snapshot);
     rf_disk_view *view = rf_alloc(sizeof(*view));
     view->snapshot = rf_strdup(snapshot);
     view->manifest = rf_manifest_load(manifest, err);

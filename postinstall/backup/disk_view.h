@@ -4,11 +4,11 @@
 
 #include "postinstall/backup/manifest.h"
 
-#define RF_DISK_VIEW_FILE "disk.raw"
+#define RF_DISK_VIEW_NAME "disk.raw"
 
 typedef struct rf_disk_view rf_disk_view;
 
-/* Mounts a directory with RF_DISK_VIEW_FILE at `path`. `snapshot` is the directory that holds the manifest. */
+/* Mounts a directory with RF_DISK_VIEW_NAME at `path`. `snapshot` is the directory that holds the manifest. */
 rf_disk_view *rf_disk_view_mount(const char *path, const char *snapshot, rf_error **err);
 void rf_disk_view_free(rf_disk_view *view);
 

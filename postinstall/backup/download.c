@@ -77,8 +77,8 @@ static int check_fit(const struct rf_node_guest *guest, const rf_manifest *manif
 
 static int read_manifest(struct download *self, rf_error **err)
 {
-    rf_autofree char *path = rf_format("%s/" RF_MANIFEST_FILE, self->stage);
-    if (expect(self, RF_MANIFEST_FILE, err) < 0 || unpack_file(self, err) < 0)
+    rf_autofree char *path = rf_format("%s/" RF_MANIFEST_NAME, self->stage);
+    if (expect(self, RF_MANIFEST_NAME, err) < 0 || unpack_file(self, err) < 0)
         return -1;
     self->manifest = rf_manifest_load(path, err);
     return self->manifest ? check_fit(self->guest, self->manifest, err) : -1;

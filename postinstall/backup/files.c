@@ -138,7 +138,7 @@ json_t *rf_backup_files(struct rf_backup *backup, const char *snapshot, const ch
         return NULL;
     }
     rf_autosandbox rf_sandbox *sandbox = rf_sandbox_open(backup, err);
-    rf_autofree char *manifest_path = sandbox ? rf_sandbox_path(sandbox, snapshot, RF_MANIFEST_FILE) : NULL;
+    rf_autofree char *manifest_path = sandbox ? rf_sandbox_path(sandbox, snapshot, RF_MANIFEST_NAME) : NULL;
     rf_automanifest rf_manifest *manifest = sandbox ? rf_manifest_load(manifest_path, err) : NULL;
     if (!manifest || (partial && create_output(partial, manifest->size, err) < 0))
         return NULL;

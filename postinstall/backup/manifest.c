@@ -58,7 +58,7 @@ rf_manifest *rf_manifest_load(const char *path, rf_error **err)
                        rf_json_integer(document, "segment_size", 0) == (json_int_t)RF_SEGMENT_BYTES;
     rf_automanifest rf_manifest *manifest = valid ? rf_manifest_new((uint64_t)size) : NULL;
     if (!manifest || !read_runs(manifest, json_object_get(document, "segments"))) {
-        rf_fail(err, RF_FAILED, "the backup's " RF_MANIFEST_FILE " is damaged");
+        rf_fail(err, RF_FAILED, "the backup's " RF_MANIFEST_NAME " is damaged");
         return NULL;
     }
     json_object_del(document, "segments");

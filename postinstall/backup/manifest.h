@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #define RF_BACKUP_FORMAT 1
-#define RF_MANIFEST_FILE "backup.json"
+#define RF_MANIFEST_NAME "backup.json"
 #define RF_SEGMENT_BYTES (UINT64_C(4) << 20)
 #define RF_SEGMENTS_PER_DIRECTORY 256
 #define RF_SEGMENT_DIRECTORY_FORMAT "%05zu"

@@ -89,7 +89,7 @@ int rf_sandbox_image(rf_sandbox *sandbox, xmlNode *disk, const char *const *argu
 int rf_sandbox_disk(rf_sandbox *sandbox, xmlNode *disk, const char *snapshot, rf_error **err)
 {
     rf_autofree char *directory = rf_format("%s/%zu", sandbox->stage, sandbox->views_count);
-    rf_autofree char *image = rf_format("%s/" RF_DISK_VIEW_FILE, directory);
+    rf_autofree char *image = rf_format("%s/" RF_DISK_VIEW_NAME, directory);
     rf_autofree char *source = rf_sandbox_path(sandbox, snapshot, ".");
     rf_disk_view *view = rf_disk_view_mount(directory, source, err);
     if (!view)

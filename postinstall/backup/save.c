@@ -135,7 +135,7 @@ static int upload_guest(struct run *run, const struct rf_backup_source *source, 
     if (!stage)
         return -1;
     rf_autofree char *files = rf_format("%s/files", stage), *disk = rf_format("%s/disk", stage);
-    rf_autofree char *manifest = rf_format("%s/" RF_MANIFEST_FILE, stage);
+    rf_autofree char *manifest = rf_format("%s/" RF_MANIFEST_NAME, stage);
     rf_autofree char *tags = rf_format(RF_RESTIC_TAG ",guest=%s,address=%s", name, run->guest->address);
     struct upload upload = {.stage = stage,
                             .host = name,
