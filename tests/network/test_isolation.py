@@ -2,7 +2,6 @@
 """Who reaches whom in the guests' network, tried with packets."""
 import itertools
 import re
-import time
 
 import pytest
 
@@ -49,13 +48,9 @@ def test_and_nothing_else_of_it(ruled, member, port):
 
 def test_the_first_word_to_a_neighbour_is_not_delayed(ruled):
     """The node answers for the neighbour at once: Linux waits for up to 0.8 s by default."""
-    slow = 0
-    for _ in range(5):
-        run("ip", "-n", ruled.space("crm"), "neigh", "flush", "all")
-        began = time.monotonic()
-        assert ruled.udp("crm", GUESTS["dc1"], 53) == "open"
-        slow += time.monotonic() - began > 0.4
-    assert slow <= 1
+    run("ip", "-n", ruled.space("crm"), "neigh", "flush", "all")
+    assert ruled.udp("crm", GUESTS["dc1"], 53) == "open"
+    run("ip", "netns", "exec", ruled.node, "grep", "-qx", "0", f"/proc/sys/net/ipv4/neigh/{BRIDGE}/proxy_delay")
 
 
 def test_the_directory_sees_the_members_own_address(ruled):
