@@ -8,8 +8,10 @@
 #include <ftw.h>
 #include <inttypes.h>
 #include <libgen.h>
+#include <sched.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/mount.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 
@@ -312,5 +314,12 @@ int rf_disk_flush(const char *path, rf_error **err)
     rf_autofd int fd = open(path, O_WRONLY | O_CLOEXEC);
     if (fd < 0 || fchmod(fd, 0600) < 0 || fsync(fd) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot flush %s", path);
+    return 0;
+}
+
+int rf_mounts_private(rf_error **err)
+{
+    if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot create a mount namespace");
     return 0;
 }

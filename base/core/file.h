@@ -58,5 +58,9 @@ bool rf_exists(const char *path);
 /* Does it lie on another device than the folder above it? A file system that is mounted within itself (a bind mount) does not show. */
 bool rf_is_mounted(const char *path);
 
+/* Gives the calling thread and its future children their own mount namespace, so that a kill leaves no mount. It still
+ * follows what the node mounts and unmounts. */
+int rf_mounts_private(rf_error **err);
+
 /* Flushes a disk that was written under another name (fsync(2), mode 0600): one that has its name must be whole. */
 int rf_disk_flush(const char *path, rf_error **err);

@@ -11,7 +11,6 @@
 #include "installer/system/fstab.h"
 
 #include <errno.h>
-#include <sched.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -24,17 +23,9 @@ int rf_root_lock(const char *what, struct rf_lock *ret_lock, rf_error **err)
     return rf_node_lock(RF_RUN_DIR "/roots-lock", what, ret_lock, NULL, err);
 }
 
-/* Slave: what the node mounts and unmounts meanwhile is followed. */
-int rf_roots_own_mounts(rf_error **err)
-{
-    if (unshare(CLONE_NEWNS) < 0 || mount("none", "/", NULL, MS_REC | MS_SLAVE, NULL) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "cannot create a mount namespace");
-    return 0;
-}
-
 int rf_roots_enter(rf_runner *runner, rf_error **err)
 {
-    if (rf_roots_own_mounts(err) < 0)
+    if (rf_mounts_private(err) < 0)
         return -1;
     if (rf_run_argv(runner,
                     RF_ARGV("mount", "--types", "btrfs", "--options", "noatime,subvolid=5,X-mount.mkdir=0700",

@@ -71,7 +71,7 @@ int rf_root_command_open_live(struct rf_root_command *ret, const char *path, con
     if (read_profile(ret, path, err) < 0 || rf_root_lock(what, &ret->lock, err) < 0)
         return -1;
     make_ready(ret);
-    if (rf_root_command_disks(ret, err) < 0 || rf_roots_own_mounts(err) < 0 ||
+    if (rf_root_command_disks(ret, err) < 0 || rf_mounts_private(err) < 0 ||
         rf_target_open(&ret->env, ret->layout, RF_ROOTS_TARGET, err) < 0 ||
         rf_roots_read(RF_ROOTS_TOP, 0, &ret->roots, err) < 0)
         return -1;

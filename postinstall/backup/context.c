@@ -3,7 +3,6 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
-#include "postinstall/backup/fuse.h"
 #include "postinstall/backup/keys.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/pool_room.h"

@@ -9,7 +9,6 @@
 #include <fcntl.h>
 #include <linux/fuse.h>
 #include <pthread.h>
-#include <sched.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -147,13 +146,6 @@ static void *serve(void *data)
         else if (handlers[i].handle)
             handlers[i].handle(fuse, &request);
     }
-}
-
-int rf_mounts_private(rf_error **err)
-{
-    if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "cannot create a mount namespace");
-    return 0;
 }
 
 rf_fuse *rf_fuse_mount(const char *path, const struct rf_fuse_ops *ops, void *data, rf_error **err)

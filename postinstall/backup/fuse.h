@@ -34,9 +34,6 @@ struct rf_fuse_ops {
 
 typedef struct rf_fuse rf_fuse;
 
-/* Gives the calling thread and its future children their own mount namespace, so that a kill leaves no mount. */
-int rf_mounts_private(rf_error **err);
-
 /* Creates the directory `path` and mounts the file system on it. Only other processes may access it. */
 rf_fuse *rf_fuse_mount(const char *path, const struct rf_fuse_ops *ops, void *data, rf_error **err);
 

@@ -2,6 +2,7 @@
 #include "postinstall/backup/maintain.h"
 
 #include "base/core/memory.h"
+#include "base/run/argv.h"
 #include "postinstall/backup/save.h"
 
 #include <time.h>
@@ -17,12 +18,6 @@ static int run_exclusive(struct rf_backup *backup, const char *const *arguments,
     return rf_restic_run(backup->restic, arguments, NULL, err);
 }
 
-static void add(const char ***argv, size_t *count, const char *const *words)
-{
-    for (; *words; words++)
-        *(const char **)rf_array_add(argv, count, sizeof(**argv)) = *words;
-}
-
 int rf_backup_prune(struct rf_backup *backup, rf_error **err)
 {
     const rf_node_model *model = backup->model;
@@ -30,17 +25,15 @@ int rf_backup_prune(struct rf_backup *backup, rf_error **err)
     rf_autofree char *weekly = rf_format("--keep-weekly=%u", model->profile->backup.keep.weekly);
     rf_autofree char *monthly = rf_format("--keep-monthly=%u", model->profile->backup.keep.monthly);
     rf_autofree char *host = rf_backup_node_host(model->profile);
-    rf_autofree const char **argv = NULL;
-    size_t count = 0;
+    rf_autoargv struct rf_argv argv = {0};
     /* A backup taken by hand before a change must outlive the next one of the same day. */
-    add(&argv, &count,
-        RF_ARGV("forget", "--prune", "--quiet", "--retry-lock=2h", "--tag", RF_RESTIC_TAG, "--group-by=host",
-                "--keep-within=24h", daily, weekly, monthly, "--host", host));
+    rf_argv_list(&argv, RF_ARGV("forget", "--prune", "--quiet", "--retry-lock=2h", "--tag", RF_RESTIC_TAG,
+                                "--group-by=host", "--keep-within=24h", daily, weekly, monthly, "--host", host));
     for (size_t i = 0; i < model->guests_count; i++)
         if (rf_guest_is_local(&model->guests[i]))
-            add(&argv, &count, RF_ARGV("--host", model->guests[i].asked->name));
-    rf_array_add(&argv, &count, sizeof(*argv));
-    const int pruned = run_exclusive(backup, argv, err);
+            rf_argv_list(&argv, RF_ARGV("--host", model->guests[i].asked->name));
+    rf_argv_add(&argv, NULL);
+    const int pruned = run_exclusive(backup, argv.words, err);
     json_decref(RF_STEAL(backup->snapshots));
     return pruned;
 }

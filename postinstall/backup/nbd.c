@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/run/argv.h"
 #include "postinstall/backup/manifest.h"
 
 #include <dlfcn.h>
@@ -153,15 +154,11 @@ int rf_nbd_serve(const char *socket, const char *const *arguments, const char *t
 {
     rf_autotemporary char *ready = rf_format("%s.pid", socket); /* written once the image is open */
     rf_autofree char *directory = temporary ? rf_format("TMPDIR=%s", temporary) : NULL;
-    rf_autofree const char **argv = NULL;
-    const char *const first[] = {"qemu-nbd", "--socket", socket, "--pid-file", ready};
-    size_t count = 0;
-    for (size_t i = 0; i < RF_COUNT(first); i++)
-        *(const char **)rf_array_add(&argv, &count, sizeof(*argv)) = first[i];
-    for (; *arguments; arguments++)
-        *(const char **)rf_array_add(&argv, &count, sizeof(*argv)) = *arguments;
-    rf_array_add(&argv, &count, sizeof(*argv));
-    const struct rf_child_command command = {.argv = argv, .env = (const char *const[]){directory, NULL}};
+    rf_autoargv struct rf_argv argv = {0};
+    rf_argv_list(&argv, RF_ARGV("qemu-nbd", "--socket", socket, "--pid-file", ready));
+    rf_argv_list(&argv, arguments);
+    rf_argv_add(&argv, NULL);
+    const struct rf_child_command command = {.argv = argv.words, .env = (const char *const[]){directory, NULL}};
     if (rf_remove_file(ready, err) < 0 || rf_child_start(&command, ret_server, err) < 0)
         return -1;
     return rf_child_await(ret_server, ready, err) < 0 ? rf_wrap(err, "qemu-nbd failed") : 0;

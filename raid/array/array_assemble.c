@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* Starting an array from the members that are there, also where the power went while their number was changed. */
+#include "base/run/argv.h"
 #include "raid/array/array.h"
-#include "raid/inventory/argv.h"
 #include "raid/inventory/superblock.h"
 
 #include <string.h>

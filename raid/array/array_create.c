@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* Making and growing an array through mdadm. Standard input is /dev/null (base/run/command.h), and everything that mdadm might ask about is
  * said: --run, --metadata, --bitmap, --homehost. */
+#include "base/run/argv.h"
 #include "raid/array/array.h"
 #include "raid/disk/level.h"
-#include "raid/inventory/argv.h"
 #include "raid/inventory/inventory.h"
 
 #include <fcntl.h>

@@ -3,8 +3,8 @@
 
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "base/run/argv.h"
 #include "raid/disk/kind.h"
-#include "raid/inventory/argv.h"
 #include "raid/inventory/inventory.h"
 
 #include <ctype.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* Waiting for udev's links. */
+#include "base/run/argv.h"
 #include "raid/disk/steps.h"
-#include "raid/inventory/argv.h"
 
 /* udev needs a moment on slow machines and much longer on emulated ones; a device that is there is not waited for. The
  * command itself gets a little more, so that its own message is the one that is seen. */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* Steps: grow the data partitions and their array into enlarged disks. raid/volume/step_grow.c continues from there. */
 #include "base/core/units.h"
+#include "base/run/argv.h"
 #include "raid/array/array.h"
 #include "raid/disk/gpt.h"
 #include "raid/disk/level.h"
-#include "raid/inventory/argv.h"
 #include "raid/inventory/inventory.h"
 
 #include <errno.h>

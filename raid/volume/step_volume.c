@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* Step: the volume group on the data array and a volume in it. */
 #include "base/core/units.h"
+#include "base/run/argv.h"
 #include "raid/disk/layout.h"
 #include "raid/disk/lost.h"
 #include "raid/disk/steps.h"
-#include "raid/inventory/argv.h"
 #include "raid/inventory/inventory.h"
 #include "raid/volume/lvm.h"
 

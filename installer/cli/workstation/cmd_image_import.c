@@ -71,7 +71,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     if (given > 1)
         return rf_say_usage(self, "name at most one medium");
     rf_autoerror rf_error *error = NULL;
-    if (rf_node_check(&error) < 0 || rf_roots_own_mounts(&error) < 0)
+    if (rf_node_check(&error) < 0 || rf_mounts_private(&error) < 0)
         return rf_say_error(RF_STEAL(error));
     rf_autosession struct rf_session session;
     rf_session_open(&session, options.json ? RF_AUDIENCE_JSON : RF_AUDIENCE_TERMINAL, NULL, "import");
