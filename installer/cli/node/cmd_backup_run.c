@@ -230,6 +230,10 @@ static int cleanup(const struct rf_subcommand *self, int argc, char **argv)
         return RF_USAGE;
     if (count > 1)
         return rf_say_usage(self, "expected at most one job");
+    /* systemd runs ExecStopPost even if ExecCondition found no backup section: every five minutes on such a node. */
+    const char *result = getenv("SERVICE_RESULT");
+    if (result && strcmp(result, "exec-condition") == 0)
+        return RF_OK;
     if (rf_backup_command_open(&timer.command, &error) < 0)
         return rf_say_error(error);
     recover_jobs(&timer, count ? words[0] : NULL);
