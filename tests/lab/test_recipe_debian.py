@@ -10,7 +10,8 @@ pytestmark = pytest.mark.long
 WRITTEN = "Completed socket interaction for boot stage network"
 # The kernel writes everything out, and may say when it has: else a quick machine is here before its disk has any trace of the first boot.
 SYSRQ = {"8": "Loglevel set to 8", "s": "Emergency Sync complete"}
-CLEANUP_LOG = ["/usr/bin/journalctl", "--boot", "--output=cat", "--unit=richtfest-begin-again.service"]
+# The unit runs before journald, so its messages carry no unit name to filter by.
+CLEANUP_LOG = ["/usr/bin/journalctl", "--boot", "--output=cat", "--grep=richtfest-begin-again", "--identifier=systemd"]
 
 
 def test_a_first_boot_that_was_cut_off_is_begun_again(house):
