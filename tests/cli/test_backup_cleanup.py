@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""systemd runs `backup cleanup` after each start of the backup service, even if its ExecCondition skipped the service."""
+"""systemd runs `backup cleanup` after each start of the backup service, even if ExecCondition skipped it."""
 
 import os
 import subprocess
