@@ -83,8 +83,9 @@ def unit(out):
     counts, runs = Counts(), []
     with concurrent.futures.ThreadPoolExecutor(1) as disks, concurrent.futures.ThreadPoolExecutor(1) as others:
         for source in sorted((TOP / "tests/unit").rglob("test_*.c")):
-            folder = source.relative_to(TOP / "tests/unit").parts[0]
-            runs.append((disks if folder in ("raid", "installer") else others).submit(unit_source, source))
+            path = source.relative_to(TOP / "tests/unit").as_posix()
+            uses_disks = path.startswith(("raid/disk/", "raid/inventory/", "installer/"))
+            runs.append((disks if uses_disks else others).submit(unit_source, source))
         for run in runs:
             one, text = run.result()
             print(text, end="", file=out, flush=True)
