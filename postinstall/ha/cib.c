@@ -3,6 +3,10 @@
 
 #include "base/core/memory.h"
 
+/* A monitor that times out restarts the guest, which would only add load to a node that is merely busy. Corosync and
+ * SBD, not the monitors, detect a failed node. */
+#define MONITOR_TIMEOUT "600s"
+
 /* The id of a child element derives from its parent's. */
 static xmlNode *add_child(xmlNode *parent, const char *element, const char *suffix)
 {
@@ -88,8 +92,8 @@ static void add_disk(xmlNode *resources, const char *id, const char *volume)
                                                   {"promote", "0", "120s", NULL},
                                                   {"demote", "0", "120s", NULL},
                                                   {"notify", "0", "90s", NULL},
-                                                  {"monitor", "29s", "90s", "Promoted"},
-                                                  {"monitor", "31s", "90s", "Unpromoted"},
+                                                  {"monitor", "29s", MONITOR_TIMEOUT, "Promoted"},
+                                                  {"monitor", "31s", MONITOR_TIMEOUT, "Unpromoted"},
                                                   {0}};
     rf_autofree char *drbd = rf_format(RF_CIB_DRBD, volume);
     xmlNode *clone = rf_xml_add(resources, "clone", "id", id, NULL);
@@ -103,7 +107,7 @@ static void add_guest(xmlNode *resources, const char *id, const struct rf_replic
 {
     rf_autofree char *stop = rf_format("%ds", 2 * RF_HA_SHUTDOWN_SECONDS), *minor = rf_format("%u", replica->minor);
     const struct operation operations[] = {
-        {"start", "0", "240s", NULL}, {"stop", "0", stop, NULL}, {"monitor", "10s", "90s", NULL}, {0}};
+        {"start", "0", "240s", NULL}, {"stop", "0", stop, NULL}, {"monitor", "10s", MONITOR_TIMEOUT, NULL}, {0}};
     xmlNode *guest = add_primitive(resources, id, "richtfest", "guest", operations);
     add_meta(guest,
              LIST("target-role", replica->state == RF_REPLICA_ACTIVE && !replica->stopped ? "Started" : "Stopped"));

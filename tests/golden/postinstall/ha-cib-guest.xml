@@ -15,8 +15,8 @@
           <op id="drbd-crm-1a2b3c4d-promote-0" name="promote" interval="0" timeout="120s"/>
           <op id="drbd-crm-1a2b3c4d-demote-0" name="demote" interval="0" timeout="120s"/>
           <op id="drbd-crm-1a2b3c4d-notify-0" name="notify" interval="0" timeout="90s"/>
-          <op id="drbd-crm-1a2b3c4d-monitor-29s" name="monitor" interval="29s" timeout="90s" role="Promoted"/>
-          <op id="drbd-crm-1a2b3c4d-monitor-31s" name="monitor" interval="31s" timeout="90s" role="Unpromoted"/>
+          <op id="drbd-crm-1a2b3c4d-monitor-29s" name="monitor" interval="29s" timeout="600s" role="Promoted"/>
+          <op id="drbd-crm-1a2b3c4d-monitor-31s" name="monitor" interval="31s" timeout="600s" role="Unpromoted"/>
         </operations>
         <instance_attributes id="drbd-crm-1a2b3c4d-parameters">
           <nvpair id="drbd-crm-1a2b3c4d-parameters-drbd_resource" name="drbd_resource" value="crm-1a2b3c4d"/>
@@ -28,7 +28,7 @@
       <operations>
         <op id="guest-crm-1a2b3c4d-start-0" name="start" interval="0" timeout="240s"/>
         <op id="guest-crm-1a2b3c4d-stop-0" name="stop" interval="0" timeout="240s"/>
-        <op id="guest-crm-1a2b3c4d-monitor-10s" name="monitor" interval="10s" timeout="90s"/>
+        <op id="guest-crm-1a2b3c4d-monitor-10s" name="monitor" interval="10s" timeout="600s"/>
       </operations>
       <meta_attributes id="guest-crm-1a2b3c4d-meta">
         <nvpair id="guest-crm-1a2b3c4d-meta-target-role" name="target-role" value="Started"/>
