@@ -33,6 +33,10 @@ struct rf_command {
     void (*on_output)(void *data, const char *text, size_t size); /* each chunk of either stream as it comes, or NULL */
     void *data;
     size_t output_max; /* to keep more output than RF_COMMAND_OUTPUT_MAX; or 0 */
+    /* Runs in the child just before exec, so it may only make async-signal-safe calls. Returns -1 with errno set if the
+     * command must not start. May be NULL. */
+    int (*confine)(const void *confinement);
+    const void *confinement;
 };
 
 struct rf_result {

@@ -59,7 +59,8 @@ __attribute__((noreturn)) static void become(const struct rf_command *command, c
     redirect(out, 1);
     redirect(err, 2);
     close_range(3, ~0U, CLOSE_RANGE_CLOEXEC); /* also what a library or our own parent left open */
-    if (!command->cwd || chdir(command->cwd) == 0)
+    if ((!command->cwd || chdir(command->cwd) == 0) &&
+        (!command->confine || command->confine(command->confinement) == 0))
         execvpe(command->argv[0], (char *const *)command->argv, env);
     int why = errno;
     if (write(report, &why, sizeof(why)) < 0)

@@ -52,6 +52,7 @@ bool rf_port_range_parse(const char *text, unsigned *ret_first, unsigned *ret_la
 struct rf_recipe_fetch {
     char *url, *sha256, *format;
     bool installer; /* an ISO that installs the guest onto a blank disk; `format` is NULL */
+    bool manual;    /* nothing is downloaded: an administrator imports the disks or inserts an ISO */
 };
 
 /* The settings that choose the machine instead of the recipe; or NULL. */

@@ -6,6 +6,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "base/core/units.h"
 #include "postinstall/model/replica.h"
 
 #include <stdarg.h>
@@ -75,7 +76,45 @@ char *rf_guest_disk_path(const struct rf_node_guest *guest)
 
 char *rf_guest_image_path(const struct rf_node_guest *guest)
 {
-    return rf_node_path(guest->node, "%s/%s.qcow2", RF_POOL_DIR, guest->asked->name);
+    return rf_node_image_path(guest->node, guest->asked->name, 0);
+}
+
+size_t rf_guest_disk_count(const struct rf_node_guest *guest)
+{
+    return 1 + guest->asked->data_disks_count;
+}
+
+uint64_t rf_guest_disk_bytes(const struct rf_node_guest *guest, size_t index)
+{
+    return index ? (guest->asked->data_disks[index - 1].size + RF_MIB - 1) / RF_MIB * RF_MIB : guest->disk;
+}
+
+char *rf_guest_disk_at(const struct rf_node_guest *guest, size_t index)
+{
+    return index ? rf_node_image_path(guest->node, guest->asked->name, index) : rf_guest_disk_path(guest);
+}
+
+/* No guest's name has a dot, so these are no other guest's files. */
+char *rf_disk_infix(size_t index)
+{
+    return index ? rf_format(".disk%zu", index + 1) : rf_strdup("");
+}
+
+char *rf_node_image_path(const rf_node_model *model, const char *name, size_t index)
+{
+    rf_autofree char *infix = rf_disk_infix(index);
+    return rf_node_path(model, "%s/%s%s.qcow2", RF_POOL_DIR, name, infix);
+}
+
+char *rf_node_new_image_path(const rf_node_model *model, const char *name, size_t index)
+{
+    rf_autofree char *infix = rf_disk_infix(index);
+    return rf_node_path(model, "%s/.%s%s.qcow2.new", RF_POOL_DIR, name, infix);
+}
+
+bool rf_guest_foreign(const struct rf_node_guest *guest)
+{
+    return guest->recipe->fetch.url || guest->recipe->fetch.manual;
 }
 
 /* The value of the setting that the recipe names; NULL where it names none. */

@@ -139,6 +139,20 @@ char *rf_guest_image_path(const struct rf_node_guest *guest);
 char *rf_guest_seed_path(const struct rf_node_guest *guest);
 char *rf_guest_artefacts_path(const struct rf_node_guest *guest); /* the drive with what its image lacks */
 
+/* Disks have an index: 0 is the boot disk, and the profile's `data_disks` follow. Messages and file names count from 1.
+ * The caller frees the paths. */
+size_t rf_guest_disk_count(const struct rf_node_guest *guest);
+uint64_t rf_guest_disk_bytes(const struct rf_node_guest *guest, size_t index); /* in the profile; whole MiB */
+char *rf_guest_disk_at(const struct rf_node_guest *guest, size_t index);
+char *rf_node_image_path(const rf_node_model *model, const char *name, size_t index);
+char *rf_node_new_image_path(const rf_node_model *model, const char *name, size_t index); /* while it is written */
+
+/* "" for the boot disk, then ".disk2", ".disk3", …: what sets a disk's file names apart. The caller frees it. */
+char *rf_disk_infix(size_t index);
+
+/* Whether its system was not built by Richtfest, and so contains none of its scripts. */
+bool rf_guest_foreign(const struct rf_node_guest *guest);
+
 /* The same places by name alone, for a guest that the profile no longer has; the caller frees them. */
 char *rf_node_seed_path(const rf_node_model *model, const char *name);
 char *rf_node_artefacts_path(const rf_node_model *model, const char *name);

@@ -51,6 +51,12 @@ struct rf_disk_match {
     char *transport;            /* "sata", "nvme", "virtio", "sas", "usb", …; NULL: any */
 };
 
+#define RF_GUEST_DISKS_MAX 16 /* the boot disk and the data disks */
+
+struct rf_data_disk {
+    uint64_t size; /* bytes */
+};
+
 struct rf_guest {
     char *name;
     char *recipe;
@@ -76,6 +82,8 @@ struct rf_guest {
         uint64_t bandwidth; /* bytes a second; 0: no limit */
     } io;
     char *node; /* initial placement in a cluster, or NULL; see rf_profile_home */
+    struct rf_data_disk *data_disks;
+    size_t data_disks_count;
     bool ha;
     bool backup;
     unsigned line, column;
