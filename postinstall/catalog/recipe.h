@@ -28,7 +28,7 @@ struct rf_recipe_secret {
     unsigned length;
     char *at_least; /* the setting (of type integer) that may ask for more characters; or NULL */
     bool keep;      /* stays on the node for the standing probes, and is never handed over */
-    char *each;     /* one for each account of this setting, its key "NAME.ACCOUNT"; or NULL */
+    char *each;     /* one for each account or variable of this setting, its key "NAME.ACCOUNT"; or NULL */
 };
 
 /* Who reaches a port from beyond the guest's own node. */
@@ -67,6 +67,8 @@ struct rf_recipe_publish {
     char *title;
     uint64_t body; /* bytes that one request may bring */
     char *warning; /* printed by `richtfest check` for a published guest; or NULL */
+    char *dav;     /* the path of its CalDAV and CardDAV service; or NULL */
+    char *port_of; /* the setting that replaces `port`; or NULL */
 };
 
 /* What a backup takes and what it must hold still for that; arrays of strings. */

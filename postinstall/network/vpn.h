@@ -25,6 +25,9 @@ char *rf_vpn_applied(const char *root);
  * themselves). Without peers it takes the interface away. Argument: rf_node_model. Repeatable. */
 extern const struct rf_step_ops rf_step_vpn;
 
+/* The host that peers connect to, an IPv6 address in brackets; the caller frees it. */
+char *rf_vpn_endpoint(const rf_node_model *model);
+
 /* A peer's configuration as wg-quick(8) and the apps read it; the caller frees it by rf_free_secret. Where the profile has the peer's
  * public key, its private one is not known here, and a line says so. RF_USAGE for a name that is no peer. */
 int rf_vpn_peer_text(const rf_node_model *model, const char *peer, char **ret_text, rf_error **err);

@@ -28,7 +28,8 @@ struct rf_recipe_probe {
     bool via_proxy;        /* http, exec: by the published name over HTTPS, as people do; else the guest's own port */
     unsigned port;
     unsigned seconds; /* one attempt */
-    char *port_of;    /* tcp: the setting that holds the port; or NULL */
+    char *port_of;    /* tcp, http: the setting that holds the port; or NULL */
+    char *path_of;    /* http: the setting that holds the path; or NULL */
     char *when, *is;  /* asked only where this setting has this value; or NULL: always */
 };
 

@@ -128,6 +128,8 @@ enum rf_prune { RF_PRUNE_NODE, RF_PRUNE_ELSEWHERE };
 /* Days between two restore tests. */
 enum rf_test_interval { RF_TEST_NEVER = 0, RF_TEST_DAILY = 1, RF_TEST_WEEKLY = 7, RF_TEST_MONTHLY = 30 };
 
+enum rf_proxmox_filesystem { RF_PROXMOX_ZFS, RF_PROXMOX_EXT4, RF_PROXMOX_XFS };
+
 struct rf_cluster_node {
     char *id, *endpoint;
 };
@@ -240,6 +242,11 @@ typedef struct rf_profile {
             char *serial, *uuid, *mac; /* NULL: any */
         } machine;
     } delivery;
+    struct {
+        enum rf_proxmox_filesystem filesystem;
+        char *country, *mailto; /* NULL: the section is absent */
+        int keyboard;           /* an index of rf_proxmox_keyboards */
+    } proxmox;
 } rf_profile;
 
 /* Parses and validates, defaults filled in. `name` is what messages call the text (a path or a URL without secrets). Every problem is added to
