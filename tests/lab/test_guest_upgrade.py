@@ -15,17 +15,6 @@ from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.container_node import POOL, publish_command, running_node
 
 pytestmark = pytest.mark.long
-PATIENCE = 3600
-# libvirt isolates bridge ports through sysfs. Only the container's own interfaces become writable.
-OWN_INTERFACES = """mkdir /run/sys; mount -t sysfs -o ro sysfs /run/sys
-mount --bind /run/sys/devices/virtual/net /sys/devices/virtual/net; mount -o remount,rw /sys/devices/virtual/net"""
-
-
-def finish(node, *words):
-    process = node.spawn("richtfest", *words)
-    output = process.communicate(timeout=PATIENCE)[0]
-    print(output)
-    return process.returncode, output
 
 
 def in_guest(node, *argv):
@@ -56,12 +45,11 @@ def node(empty):
     images = [path for folder in folders for path in glob.glob(f"{folder}/*.qcow2")]
     if not images:
         pytest.skip(f"{host.CACHE} has no guest image (make iso creates it)")
-    empty.run("install", "-d", "-m", "755", f"{POOL}/base", "/run/systemd/resolve")  # dnsmasq watches resolv.conf
-    empty.run("sh", "-ec", OWN_INTERFACES)
+    empty.allow_guests()
     for image in images:
         shutil.copyfile(image, empty.path(f"{POOL}/base/{os.path.basename(image)}"))
     empty.configure("guests: [{name: box, recipe: debian, cores: 1, memory: 512 MB, disk: 8 GB}]")
-    assert finish(empty, "apply", "--node")[0] == 0
+    assert empty.finish("apply", "--node")[0] == 0
     in_guest(empty, *publish_command("demo", "1"))
     in_guest(empty, "sh", "-ec", "dpkg -i /srv/security/demo.deb; echo precious >/srv/data; "
              "echo 'deb [trusted=yes] file:/srv/security ./' >/etc/apt/sources.list")
@@ -69,9 +57,9 @@ def node(empty):
 
 
 def test_bad_input_changes_nothing(node):
-    code, said = finish(node, "guest", "upgrade", "box", "--release", "https://a.example/a.zip", "--sha256", "0" * 64)
+    code, said = node.finish("guest", "upgrade", "box", "--release", "https://a.example/a.zip", "--sha256", "0" * 64)
     assert code == 2 and "no application" in said
-    assert finish(node, "guest", "upgrade", "nobody")[0] == 64
+    assert node.finish("guest", "upgrade", "nobody")[0] == 64
     assert "-upgrade" not in node.virsh("snapshot-list", "--name", "box")
 
 
@@ -79,7 +67,7 @@ def test_a_broken_upgrade_is_rolled_back(node):
     """apt succeeds, so only the probes can notice."""
     before = guest_state(node)
     in_guest(node, *publish_command("demo", "2", "echo ruined >/srv/data; systemctl mask --now ssh.socket ssh.service"))
-    code, said = finish(node, "guest", "upgrade", "box", "--timeout", "60")
+    code, said = node.finish("guest", "upgrade", "box", "--timeout", "60")
     assert code == 3 and "was rolled back" in said and "is healthy" in said and 'probe "SSH" fails' in said
     assert guest_state(node) == before
 
@@ -87,7 +75,7 @@ def test_a_broken_upgrade_is_rolled_back(node):
 def test_a_good_upgrade_stays_and_reboots_the_guest(node):
     _, boot, data = guest_state(node)
     in_guest(node, *publish_command("demo", "3", "touch /run/reboot-required"))
-    code, said = finish(node, "guest", "upgrade", "box")
+    code, said = node.finish("guest", "upgrade", "box")
     assert code == 0 and "1 upgraded" in said and "rebooted for the kernel" in said
     after = guest_state(node)
     assert (after[0], after[2]) == ("3", data) and after[1] != boot

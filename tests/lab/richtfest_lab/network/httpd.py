@@ -196,9 +196,9 @@ def parse_report(body):
 class Server:
     """`with Server() as site:`, then site.pages["/p.yaml"] = "…". What is posted, wherever, lands in site.reports."""
 
-    def __init__(self, port=0, certificate=None, reports=None):
+    def __init__(self, port=0, certificate=None, reports=None, address="127.0.0.1"):
         http.server.ThreadingHTTPServer.allow_reuse_address = True
-        self._server = http.server.ThreadingHTTPServer(("127.0.0.1", port), Handler, bind_and_activate=False)
+        self._server = http.server.ThreadingHTTPServer((address, port), Handler, bind_and_activate=False)
         self._server.daemon_threads = True
         self._server.pages = self.pages = {}
         self._server.requests = self.requests = []

@@ -42,6 +42,9 @@ for array in md126:system md127:data; do
     echo raid1 >$folder/level; echo 2 >$folder/raid_disks; echo 0 >$folder/degraded; echo clean >$folder/array_state
 done
 """
+# libvirt isolates bridge ports through sysfs. Only the container's own interfaces become writable.
+OWN_INTERFACES = """mkdir /run/sys; mount -t sysfs -o ro sysfs /run/sys
+mount --bind /run/sys/devices/virtual/net /sys/devices/virtual/net; mount -o remount,rw /sys/devices/virtual/net"""
 # The security archive is a directory; apt and unattended-upgrades know it by its Release file.
 PUBLISH = """
 cd /srv/$1
@@ -119,6 +122,17 @@ class ContainerNode(Container):
         """Two clean arrays, and the volumes on file systems of their own."""
         self.run("sh", "-ec", f"{ARRAYS}cp -a {STATE} /run/state; mount -t tmpfs state {STATE}; "
                  f"cp -a /run/state/. {STATE}; mount -t tmpfs images {POOL}")
+
+    def allow_guests(self) -> None:
+        self.run("install", "-d", "-m", "755", f"{POOL}/base", "/run/systemd/resolve")  # dnsmasq watches resolv.conf
+        self.run("sh", "-ec", OWN_INTERFACES)
+
+    def finish(self, *words: str) -> tuple[int, str]:
+        """The exit code and output of a richtfest command that may wait for a guest to boot."""
+        process = self.spawn("richtfest", *words)
+        output = process.communicate(timeout=3600)[0]
+        print(output)
+        return process.returncode, output
 
     def configure(self, more: str) -> None:
         """Replaces the stored profile without applying it."""
