@@ -15,6 +15,7 @@
 #include "postinstall/guest/programs.h"
 #include "postinstall/ha/protection.h"
 #include "postinstall/health/health.h"
+#include "postinstall/health/probe_cache.h"
 #include "postinstall/health/status_ask.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/libvirt.h"
@@ -65,6 +66,17 @@ static void add_health(json_t *json, const struct rf_node_guest *guest, json_t *
     if (since)
         json_object_set_new(json, "since", json_string(since));
     json_object_set(json, "probes", probes);
+}
+
+static void add_recorded_health(json_t *json, const struct rf_node_guest *guest)
+{
+    rf_autojson json_t *record = rf_probe_cache_load(guest, time(NULL));
+    const bool failed = json_is_true(json_object_get(record, "failed"));
+    const bool stale = json_is_true(json_object_get(record, "stale"));
+    json_t *probes = json_object_get(record, "probes");
+    json_object_update_new(json, json_pack("{s:b,s:s*,s:b,s:O*,s:O}", "healthy", !failed && !stale, "since",
+                                           failed || stale ? NULL : healthy_since(probes), "stale", stale && !failed,
+                                           "checked", json_object_get(record, "checked"), "probes", probes));
 }
 
 /* Domains of ours that the profile no longer has. */
@@ -128,6 +140,7 @@ static void add_programs(json_t *json, const struct rf_node_guest *guest)
         json_object_set_new(json, "programs_refused", json_string(why));
 }
 
+/* `probes` NULL: use the recorded results. */
 static json_t *guest_json(const struct rf_node_guest *guest, virConnectPtr connection, json_t *probes)
 {
     rf_autodomain virDomainPtr domain = NULL;
@@ -139,7 +152,11 @@ static json_t *guest_json(const struct rf_node_guest *guest, virConnectPtr conne
     json_t *json =
         json_pack("{s:s,s:s,s:s,s:s,s:s}", "name", guest->asked->name, "recipe", guest->recipe->name, "state",
                   domain ? rf_domain_state_name(state) : absent, "address", guest->address, "fqdn", guest->fqdn);
-    add_health(json, guest, probes);
+    rf_autojson json_t *none = json_array();
+    if (!probes && state == VIR_DOMAIN_RUNNING)
+        add_recorded_health(json, guest);
+    else
+        add_health(json, guest, probes ? probes : none);
     if (domain && rf_domain_restart_needed(domain))
         json_object_set_new(json, "restart_needed", json_true());
     rf_autofree char *tuning = domain && rf_domain_tuning_refused(domain) ? rf_domain_tuning_of(domain) : NULL;
@@ -205,7 +222,8 @@ static json_t *elsewhere_json(const struct rf_node_guest *guest)
                      guest->host, "address", guest->address);
 }
 
-json_t *rf_node_status_json(const rf_profile *profile, const struct rf_node_options *options, rf_error **err)
+static json_t *status_json(const rf_profile *profile, const struct rf_node_options *options, bool recorded,
+                           rf_error **err)
 {
     rf_autonodemodel rf_node_model *model = model_for(profile, options, err);
     if (!model)
@@ -220,7 +238,7 @@ json_t *rf_node_status_json(const rf_profile *profile, const struct rf_node_opti
         json_object_set_new(status, "pool", pool_json(model, connection));
     }
     const bool locked = rf_private_locked(model->root);
-    rf_autojson json_t *probes = locked ? NULL : rf_status_ask_all(model, everything);
+    rf_autojson json_t *probes = locked || recorded ? NULL : rf_status_ask_all(model, everything);
     rf_autojson json_t *elsewhere = json_array();
     for (size_t i = 0; i < model->guests_count; i++) {
         const struct rf_node_guest *guest = &model->guests[i];
@@ -238,6 +256,16 @@ json_t *rf_node_status_json(const rf_profile *profile, const struct rf_node_opti
         json_object_set(status, "elsewhere", elsewhere);
     json_object_set_new(status, "kept", kept_json(model, connection));
     return status;
+}
+
+json_t *rf_node_status_json(const rf_profile *profile, const struct rf_node_options *options, rf_error **err)
+{
+    return status_json(profile, options, false, err);
+}
+
+json_t *rf_node_status_recorded(const rf_profile *profile, const struct rf_node_options *options, rf_error **err)
+{
+    return status_json(profile, options, true, err);
 }
 
 static const char *or_dash(const char *text)
@@ -263,6 +291,8 @@ static const char *health_of(const json_t *guest)
     for (size_t i = 0; i < json_array_size(probes); i++)
         if (json_is_true(json_object_get(json_array_get(probes, i), "booting")))
             return "booting";
+    if (json_is_true(json_object_get(guest, "stale")))
+        return "not checked";
     return json_is_true(json_object_get(guest, "healthy")) ? "healthy" : "unhealthy";
 }
 

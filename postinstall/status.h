@@ -17,5 +17,9 @@
  */
 json_t *rf_node_status_json(const rf_profile *profile, const struct rf_node_options *options, rf_error **err);
 
+/* The same without running a probe: running guests get the results of rf_probe_cache_load, and its "checked". A guest
+ * whose results show no fault but are too old has "stale": true, and is not healthy. */
+json_t *rf_node_status_recorded(const rf_profile *profile, const struct rf_node_options *options, rf_error **err);
+
 /* The same as a table for people. Pure; the caller frees it. */
 char *rf_node_status_text(const json_t *status);

@@ -17,6 +17,9 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_apply,
     &rf_cmd_install,
     &rf_cmd_status,
+    &rf_cmd_load,
+    &rf_cmd_events,
+    &rf_cmd_profile_show,
     &rf_cmd_update,
     &rf_cmd_alerts_list,
     &rf_cmd_alerts_login,
@@ -36,6 +39,7 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_totp_show,
     &rf_cmd_guest_list,
     &rf_cmd_guest_console,
+    &rf_cmd_guest_shutdown,
     &rf_cmd_guest_snapshot,
     &rf_cmd_guest_rollback,
     &rf_cmd_guest_upgrade,
@@ -215,7 +219,7 @@ static int dispatch(int argc, char **argv)
         return group(argc == 1 ? stderr : stdout, argv[0]);
     if (!command)
         return unknown(argc, argv);
-    for (int i = words; i < argc; i++)
+    for (int i = words; i < argc && strcmp(argv[i], "--") != 0; i++)
         if (asks_help(argv[i]))
             return help(words, argv);
     return command->run(command, argc - words + 1, argv + words - 1);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/engine/health_report.h"
 
-#include "base/core/config_file.h"
+#include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/private.h"
 #include "base/tools/certificate.h"
@@ -20,25 +20,6 @@
 #include "raid/disk/arrays.h"
 
 #include <sys/statvfs.h>
-
-#define SMART_CACHE RF_RUN_DIR "/smart.json" /* smartd's hook removes it */
-
-enum { SMART_SECONDS = 3600, CACHE_MAX = 1 << 20 };
-
-/* SMART commands can stall a disk's queue, so they are not sent every few minutes. */
-static json_t *smart_json(const json_t *disks, time_t now)
-{
-    rf_autojson json_t *cache = rf_json_load(SMART_CACHE, CACHE_MAX, NULL);
-    if (!json_equal(json_object_get(cache, "disks"), disks) ||
-        llabs(now - rf_json_integer(cache, "time", 0)) >= SMART_SECONDS) {
-        json_decref(cache);
-        cache = json_pack("{s:I,s:O,s:o}", "time", (json_int_t)now, "disks", disks, "smart", rf_smart_json(disks));
-        rf_autofree char *text = rf_json_text(cache);
-        if (rf_make_dirs(RF_RUN_DIR, 0700, NULL) == 0)
-            rf_config_file_set("", SMART_CACHE, text, 0600, NULL);
-    }
-    return json_incref(json_object_get(cache, "smart"));
-}
 
 static json_t *space_json(const char *path)
 {
@@ -92,9 +73,9 @@ json_t *rf_health_report(const rf_profile *profile)
     json_t *space = json_pack("{s:o*,s:o*}", "system", space_json("/"), "images",
                               rf_is_mounted(RF_POOL_DIR) ? space_json(RF_POOL_DIR) : NULL);
     json_t *report = json_pack("{s:I,s:s,s:O,s:O,s:o?,s:o,s:o,s:{s:o},s:o*,s:o*}", "time", (json_int_t)now, "version",
-                               RF_VERSION, "arrays", arrays, "disks", disks, "smart", smart_json(disks, now), "space",
-                               space, "updates", rf_update_status("", profile, rf_running_root(), now), "alerts",
-                               "channels", rf_notify_channels("", profile, alerts), "cluster",
+                               RF_VERSION, "arrays", arrays, "disks", disks, "smart", rf_smart_cached(disks, now),
+                               "space", space, "updates", rf_update_status("", profile, rf_running_root(), now),
+                               "alerts", "channels", rf_notify_channels("", profile, alerts), "cluster",
                                rf_membership_json(profile), "last_run", rf_last_run_json(RF_STATE_LAST_RUN));
     add_guests(report, now);
     return report;

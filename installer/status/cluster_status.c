@@ -170,7 +170,8 @@ json_t *rf_cluster_status_json(const rf_profile *profile, const rf_cluster *clus
 
 json_t *rf_cluster_status(const rf_profile *profile, const rf_cluster *cluster, rf_runner *runner, const json_t *own)
 {
-    const struct rf_rpc_call call = {.verb = "status", .seconds = STATUS_SECONDS};
+    rf_autojson json_t *args = json_pack("{s:b}", "recorded", is_set(own, "recorded"));
+    const struct rf_rpc_call call = {.verb = "status", .args = args, .seconds = STATUS_SECONDS};
     rf_autojson json_t *answers = rf_rpc_all(cluster, runner, &call);
     return rf_cluster_status_json(profile, cluster, own, answers);
 }
@@ -221,7 +222,9 @@ char *rf_cluster_status_text(const json_t *status)
 int rf_verb_status(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
 {
     rf_autoresult struct rf_result result = {0};
-    const struct rf_command command = {.argv = RF_ARGV("richtfest", "status", "--json"), .seconds = STATUS_SECONDS};
+    const char *recorded = is_set(request->args, "recorded") ? "--recorded" : NULL;
+    const struct rf_command command = {.argv = RF_ARGV("richtfest", "status", "--json", recorded),
+                                       .seconds = STATUS_SECONDS};
     if (rf_run_status(request->runner, &command, &result, err) < 0)
         return -1;
     *ret_result = json_loads(result.out, 0, NULL);

@@ -11,7 +11,8 @@ json_t *rf_membership_json(const rf_profile *profile);
 /* The same as lines of text; "" for NULL. The caller frees it. Pure. */
 char *rf_membership_text(const json_t *membership);
 
-/* Asks the other members for their status and merges the answers with `own`, this node's. The caller owns it. */
+/* Asks the other members for their status and merges the answers with `own`, this node's. They use recorded
+ * results if `own` does. The caller owns it. */
 json_t *rf_cluster_status(const rf_profile *profile, const rf_cluster *cluster, rf_runner *runner, const json_t *own);
 
 /* The merge alone; `answers` is rf_rpc_all's object. docs/reference/cluster.md lists the keys. Pure. */

@@ -103,6 +103,24 @@ static char *lack_of(const rf_profile *profile, const rf_machine *machine, unsig
     return is_listed(disk, arrays, "onto") ? rf_strdup("its member of array system is still rebuilding") : NULL;
 }
 
+/* {ARRAY: "active", "rebuilding", "spare", "faulty" or "absent"} */
+static json_t *roles_json(const struct rf_disk *disk, const json_t *arrays)
+{
+    static const struct {
+        const char *list, *role;
+    } rows[] = {{"failed", "faulty"}, {"onto", "rebuilding"}, {"spares", "spare"}, {"in_sync", "active"}};
+    json_t *roles = json_object();
+    for (size_t i = 0; i < json_array_size(arrays); i++) {
+        const json_t *array = json_array_get(arrays, i);
+        size_t row = 0;
+        while (row < RF_COUNT(rows) && !is_listed_in(disk, array, rows[row].list))
+            row++;
+        json_object_set_new(roles, rf_json_string(array, "name"),
+                            json_string(row < RF_COUNT(rows) ? rows[row].role : "absent"));
+    }
+    return roles;
+}
+
 static json_t *disk_json(const rf_profile *profile, const rf_machine *machine, unsigned member,
                          const struct rf_disk *disk, const json_t *arrays)
 {
@@ -111,8 +129,9 @@ static json_t *disk_json(const rf_profile *profile, const rf_machine *machine, u
     bool lacks = why != NULL;
     if (!why && is_listed(disk, arrays, "spares"))
         why = rf_strdup("it is a spare, and becomes bootable when it replaces a member");
-    return json_pack("{s:I,s:s?,s:s?,s:b,s:s?,s:b}", "member", (json_int_t)member, "name", disk ? disk->name : NULL,
-                     "identity", label, "boots", why == NULL, "why", why, "well", !lacks);
+    return json_pack("{s:I,s:s?,s:s?,s:b,s:s?,s:b,s:I,s:o}", "member", (json_int_t)member, "name",
+                     disk ? disk->name : NULL, "identity", label, "boots", why == NULL, "why", why, "well", !lacks,
+                     "size", (json_int_t)(disk ? disk->size : 0), "roles", roles_json(disk, arrays));
 }
 
 static const char *unused_advice(const rf_profile *profile, const rf_layout *layout, const rf_machine *machine)

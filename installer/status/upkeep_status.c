@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/status/upkeep_status.h"
 
+#include "base/core/config_file.h"
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "installer/boot/boot_choice.h"
@@ -13,6 +14,10 @@
 #include "postinstall/update/record.h"
 
 #include <string.h>
+
+#define SMART_CACHE RF_RUN_DIR "/smart.json" /* smartd's hook removes it */
+
+enum { SMART_SECONDS = 3600, CACHE_MAX = 1 << 20 };
 
 unsigned rf_running_root(void)
 {
@@ -34,6 +39,20 @@ json_t *rf_smart_json(const json_t *disks)
         json_array_append_new(list, summary);
     }
     return list;
+}
+
+json_t *rf_smart_cached(const json_t *disks, time_t now)
+{
+    rf_autojson json_t *cache = rf_json_load(SMART_CACHE, CACHE_MAX, NULL);
+    if (!json_equal(json_object_get(cache, "disks"), disks) ||
+        llabs(now - rf_json_integer(cache, "time", 0)) >= SMART_SECONDS) {
+        json_decref(cache);
+        cache = json_pack("{s:I,s:O,s:o}", "time", (json_int_t)now, "disks", disks, "smart", rf_smart_json(disks));
+        rf_autofree char *text = rf_json_text(cache);
+        if (rf_make_dirs(RF_RUN_DIR, 0700, NULL) == 0)
+            rf_config_file_set("", SMART_CACHE, text, 0600, NULL);
+    }
+    return json_incref(json_object_get(cache, "smart"));
 }
 
 bool rf_smart_well(const json_t *smart)
@@ -64,11 +83,12 @@ static json_t *security_json(const rf_profile *profile)
                      "confined", rf_confinement("/proc"));
 }
 
-void rf_upkeep_status_add(json_t *status, const rf_profile *profile)
+void rf_upkeep_status_add(json_t *status, const rf_profile *profile, bool recorded)
 {
+    const json_t *disks = json_object_get(status, "disks");
     rf_autojson json_t *alerts = rf_notify_load("");
     json_object_set_new(status, "updates", rf_update_status("", profile, rf_running_root(), time(NULL)));
-    json_object_set_new(status, "smart", rf_smart_json(json_object_get(status, "disks")));
+    json_object_set_new(status, "smart", recorded ? rf_smart_cached(disks, time(NULL)) : rf_smart_json(disks));
     json_object_set_new(status, "alerts", json_pack("{s:o}", "channels", rf_notify_channels("", profile, alerts)));
     json_object_set_new(status, "security", security_json(profile));
 }

@@ -117,7 +117,11 @@ static char *sudoers(const rf_profile *profile, const struct rf_system_ids *ids)
     (void)ids;
     return rf_strdup("# Written by Richtfest: what is encrypted to the admins' keys is shown without a password.\n"
                      "%sudo ALL=(root) NOPASSWD: /usr/bin/richtfest secrets show, /usr/bin/richtfest secrets show *, "
-                     "/usr/bin/richtfest state export\n");
+                     "/usr/bin/richtfest state export\n"
+                     "# Cockpit shows health and load before administrative access is turned on.\n"
+                     "%sudo ALL=(root) NOPASSWD: /usr/bin/richtfest status --json --recorded, "
+                     "/usr/bin/richtfest status --json --recorded --cluster, /usr/bin/richtfest guest list --json, "
+                     "/usr/bin/richtfest load --json, /usr/bin/richtfest load --json --history\n");
 }
 
 static char *firewall(const rf_profile *profile, const struct rf_system_ids *ids)

@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/health/probe_cache.h"
 
 #include <string.h>
 #include <time.h>
@@ -64,6 +65,7 @@ void rf_probe_record(const struct rf_node_guest *guest, json_t *results)
         const char *name = rf_json_string(result, "probe");
         news |= complete(result, json_object_get(before, name), now);
         json_object_set_new(after, name, kept(result));
+        rf_probe_cache_store(guest, result, time(NULL));
     }
     rf_autofree char *text = rf_json_text(after);
     if (news && rf_make_dirs(state, 0700, NULL) == 0)

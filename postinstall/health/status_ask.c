@@ -38,7 +38,7 @@ bool rf_status_logs_in(const struct rf_recipe_probe *probe)
     return probe->ops == &rf_probe_exec && probe->secret;
 }
 
-static bool is_asked(const struct rf_recipe_probe *probe, enum rf_ask which)
+bool rf_status_selects(const struct rf_recipe_probe *probe, enum rf_ask which)
 {
     const bool program = probe->ops == &rf_probe_exec || probe->ops == &rf_probe_cloud_init;
     if (which == RF_ASK_NOTHING)
@@ -49,7 +49,7 @@ static bool is_asked(const struct rf_recipe_probe *probe, enum rf_ask which)
 bool rf_status_asks(const struct rf_node_guest *guest, enum rf_ask which)
 {
     for (size_t i = 0; i < guest->recipe->probes_count; i++)
-        if (is_asked(&guest->recipe->probes[i], which))
+        if (rf_status_selects(&guest->recipe->probes[i], which))
             return true;
     return false;
 }
@@ -68,7 +68,7 @@ json_t *rf_status_ask(const struct rf_node_guest *guest, rf_agent *agent, enum r
     json_t *results = json_array();
     bool mute = false;
     for (size_t i = 0; i < guest->recipe->probes_count; i++) {
-        if (!is_asked(&guest->recipe->probes[i], which))
+        if (!rf_status_selects(&guest->recipe->probes[i], which))
             continue;
         json_t *one = ask_one(guest, i, agent, mute);
         mute |= guest->recipe->probes[i].ops == &rf_probe_agent && !rf_health_all_ok(one, 1);

@@ -20,6 +20,9 @@ enum rf_ask {
 /* Is it a program in the guest that gets a password? Pure. */
 bool rf_status_logs_in(const struct rf_recipe_probe *probe);
 
+/* Whether `which` includes this probe. Pure. */
+bool rf_status_selects(const struct rf_recipe_probe *probe, enum rf_ask which);
+
 /* Has its recipe any that would be asked so? Pure. */
 bool rf_status_asks(const struct rf_node_guest *guest, enum rf_ask which);
 

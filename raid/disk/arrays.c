@@ -185,6 +185,7 @@ static json_t *array_json(const char *sysroot, const char *array, unsigned missi
                                (json_int_t)members, "working", (json_int_t)(members - degraded), "state", state,
                                "spares", placed ? partitions(sysroot, array, is_spare) : json_array(), "onto",
                                partitions(sysroot, array, is_filled), "failed", partitions(sysroot, array, is_failed));
+    json_object_set_new(object, "in_sync", partitions(sysroot, array, is_in_sync));
     if (action && strcmp(action, "idle") != 0)
         json_object_set_new(object, "resync", resync(sysroot, array, action));
     rf_autojson json_t *unwritten = patchy(sysroot, array);

@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-/* [{"name", "level", "size", "members", "working", "state", "spares": ["sdc3"], "onto": ["sdb3"], "failed": ["sda3"], "patchy": ["sda3"]?,
+/* [{"name", "level", "size", "members", "working", "state", "in_sync": ["sdd3"], "spares": ["sdc3"], "onto": ["sdb3"], "failed": ["sda3"], "patchy": ["sda3"]?,
  * "resync": {"action", "percent", "speed", "seconds_left", "waits"}?}], from /sys/block/md* below `sysroot` ("" on a node). `state` is "clean", "growing" (a reshape), "rebuilding", "degraded",
  * "degraded on purpose" (no more than `missing` members are away: the profile says that they are), "inactive" or "broken". `onto` are the partitions that
  * are being filled in a lost member's place, `failed` those that md has thrown out and that are still plugged in, `patchy` those of rf_array_is_patchy. Of a resync, what is not known yet is not there. Reads only. The caller owns the list; an empty one where there are none. */

@@ -10,7 +10,7 @@ from test_commands import MACHINES, PROFILE, PROGRAM, TOP, run
 # These change something or write a file, and print at most progress and a confirmation.
 DOES_NOT_REPORT = {
     "new", "unlock", "state export", "recipe seed", "image customize", "image netboot",
-    "guest console", "guest rollback", "guest export", "guest import", "guest resize", "guest delete", "guest move",
+    "guest console", "guest export", "guest import", "guest resize", "guest delete",
     "cluster ticket", "cluster join", "cluster sync", "cluster confirm", "cluster takeover", "cluster remove",
     "cluster drain", "cluster witness", "ha promote", "alerts test", "alerts login",
     "backup login", "backup key", "backup restic",

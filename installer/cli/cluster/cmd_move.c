@@ -10,7 +10,7 @@
 #include "postinstall/move/drain.h"
 
 struct options {
-    bool offline, drop_snapshots, undo;
+    bool offline, drop_snapshots, undo, json;
     const char *bandwidth;
 };
 
@@ -20,7 +20,10 @@ struct options {
                        "allow a live move to discard your snapshots"),                                                 \
         RF_OPTION_TEXT(struct options, bandwidth, "bandwidth", "SIZE", "copy at most SIZE per second, such as 50MB")
 
-static const struct rf_option move_known[] = {MOVE_OPTIONS, {0}};
+static const struct rf_option move_known[] = {
+    MOVE_OPTIONS,
+    RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines"),
+    {0}};
 static const struct rf_option drain_known[] = {
     MOVE_OPTIONS,
     RF_OPTION_FLAG(struct options, undo, "undo", "let the node take guests again; moves none back"),
@@ -65,14 +68,18 @@ static int move(const struct rf_subcommand *self, int argc, char **argv)
     request.target = words[1];
     rf_error *error = NULL;
     rf_autosession struct rf_session session;
-    rf_session_open(&session, RF_AUDIENCE_TERMINAL, NULL, "cluster");
+    rf_session_open(&session, options.json ? RF_AUDIENCE_JSON : RF_AUDIENCE_TERMINAL, NULL, "cluster");
     struct rf_step_env env = {.runner = session.runner, .events = session.events};
-    return move_and_report(&env, &request, &error) < 0 ? rf_say_error(error) : RF_OK;
+    const int outcome = (options.json ? rf_move_dispatch : move_and_report)(&env, &request, &error);
+    rf_autofree char *message = rf_format("%s is on %s", request.guest, request.target);
+    if (options.json)
+        rf_session_end(&session, error, message);
+    return outcome < 0 ? rf_say_error(error) : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_guest_move = {
     .name = "guest move",
-    .usage = "GUEST NODE [--offline] [--drop-snapshots] [--bandwidth SIZE]",
+    .usage = "GUEST NODE [--offline] [--drop-snapshots] [--bandwidth SIZE] [--json]",
     .summary = "move a guest to another cluster member",
     .options = move_known,
     .help =

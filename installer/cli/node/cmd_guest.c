@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "installer/cli/json_output.h"
+#include "installer/cli/node/guest_result.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "postinstall/guest_file.h"
@@ -169,14 +170,15 @@ static int snapshot_guest(const struct snapshot_options *options, rf_error **err
         return -1;
     if (rf_snapshot_take(domain, options->name, NULL, &name, err) < 0)
         return -1;
-    printf("%s: snapshot %s\n", options->guest, name);
+    rf_autofree char *message = rf_format("%s: snapshot %s", options->guest, name);
+    rf_guest_result(node.profile, "snapshot", options->guest, message, options->json);
     return rf_ha_publish(node.model, runner, options->guest, err);
 }
 
 static const struct rf_option snapshot_known[] = {
     RF_OPTION_FLAG(struct snapshot_options, list, "list", "list the guest's snapshots"),
     RF_OPTION_FLAG(struct snapshot_options, delete, "delete", "remove the snapshot NAME"),
-    RF_OPTION_FLAG(struct snapshot_options, json, "json", "print the result of --list as JSON"),
+    RF_OPTION_FLAG(struct snapshot_options, json, "json", "print the list, or the new snapshot's event, as JSON"),
     {0}};
 
 static bool snapshot_fits(const struct snapshot_options *options, int count)
@@ -194,8 +196,6 @@ static int snapshot(const struct rf_subcommand *self, int argc, char **argv)
     const int count = rf_read_options(self, argc, argv, &options, &words);
     if (count < 0)
         return RF_USAGE;
-    if (options.json && !options.list)
-        return rf_say_usage(self, "--json requires --list");
     if (!snapshot_fits(&options, count))
         return rf_say_usage(self, "expected a guest and an optional snapshot name");
     options.guest = words[0];
@@ -210,7 +210,7 @@ static int snapshot(const struct rf_subcommand *self, int argc, char **argv)
 
 const struct rf_subcommand rf_cmd_guest_snapshot = {
     .name = "guest snapshot",
-    .usage = "GUEST [NAME] | --list [--json] GUEST | --delete GUEST NAME",
+    .usage = "[--json] GUEST [NAME] | --list [--json] GUEST | --delete GUEST NAME",
     .summary = "create, list or remove snapshots of a guest",
     .options = snapshot_known,
     .help = "A running guest is paused while its memory is saved. Cockpit shows the same snapshots.\n"
@@ -219,7 +219,7 @@ const struct rf_subcommand rf_cmd_guest_snapshot = {
     .run = snapshot,
 };
 
-static int bring_back(const char *guest, const char *name, rf_error **err)
+static int bring_back(const char *guest, const char *name, bool json, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
     rf_autofree char *back = NULL, *words = NULL;
@@ -227,26 +227,35 @@ static int bring_back(const char *guest, const char *name, rf_error **err)
         return -1;
     if (rf_guest_rollback(node.model, guest, name, AGENT_SECONDS, &back, &words, err) < 0)
         return -1;
-    printf("%s was rolled back to snapshot %s\n%s", guest, back, words);
+    rf_autofree char *message = rf_format("%s was rolled back to snapshot %s\n%s", guest, back, words);
+    if (message[strlen(message) - 1] == '\n')
+        message[strlen(message) - 1] = '\0';
+    rf_guest_result(node.profile, "rollback", guest, message, json);
     return 0;
 }
 
+static const struct rf_option rollback_known[] = {
+    RF_OPTION_FLAG(struct list_options, json, "json", "print the result as a JSON event"),
+    {0}};
+
 static int rollback(const struct rf_subcommand *self, int argc, char **argv)
 {
+    struct list_options options = {0};
     rf_error *error = NULL;
     char **words;
-    const int count = rf_read_options(self, argc, argv, NULL, &words);
+    const int count = rf_read_options(self, argc, argv, &options, &words);
     if (count < 0)
         return RF_USAGE;
     if (count < 1 || count > 2)
         return rf_say_usage(self, "expected one guest");
-    return bring_back(words[0], count == 2 ? words[1] : NULL, &error) < 0 ? rf_say_error(error) : RF_OK;
+    return bring_back(words[0], count == 2 ? words[1] : NULL, options.json, &error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_guest_rollback = {
     .name = "guest rollback",
-    .usage = "GUEST [SNAPSHOT]",
+    .usage = "GUEST [SNAPSHOT] [--json]",
     .summary = "roll a guest back to a snapshot (default: the newest)",
+    .options = rollback_known,
     .help = "All changes in the guest since the snapshot are lost. A running guest's clock is set from the node.\n"
             "'richtfest apply --node' then reconfigures the guest and, if it is a domain member, enrols it again.\n",
     .run = rollback,

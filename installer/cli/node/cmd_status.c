@@ -64,6 +64,21 @@ static void append_unwell(char **text, const char *kind, const char *name)
     rf_append(text, "%s%s%s", **text ? ", " : "", kind, name);
 }
 
+static bool is_stale(const json_t *guest)
+{
+    return json_is_true(json_object_get(guest, "stale"));
+}
+
+/* Whether a guest's recorded results are too old to call it healthy. */
+static bool any_stale(const json_t *status)
+{
+    const json_t *guests = json_object_get(json_object_get(status, "guests"), "guests");
+    for (size_t i = 0; i < json_array_size(guests); i++)
+        if (is_stale(json_array_get(guests, i)))
+            return true;
+    return false;
+}
+
 /* "a disk, guest crm": what of the status is not well, in the order in which it is shown; "" where all is. The caller frees it. */
 static char *unwell(const json_t *status)
 {
@@ -85,7 +100,8 @@ static char *unwell(const json_t *status)
     if (rf_pool_unmounted(""))
         append_unwell(&text, "the images volume", "");
     for (size_t i = 0; i < json_array_size(guests); i++)
-        if (!json_is_true(json_object_get(json_array_get(guests, i), "healthy")))
+        if (!json_is_true(json_object_get(json_array_get(guests, i), "healthy")) &&
+            !is_stale(json_array_get(guests, i)))
             append_unwell(&text, "guest ", rf_json_string(json_array_get(guests, i), "name"));
     if (json_is_false(json_object_get(json_object_get(status, "backup"), "healthy")))
         append_unwell(&text, "the backups", "");
@@ -123,8 +139,10 @@ static void print_text(const json_t *status)
     printf("%s%s", *backup ? "\n" : "", backup);
     rf_autofree char *run = rf_last_run_text(json_object_get(status, "last_run"));
     rf_autofree char *what = unwell(status);
-    printf("%s%s\n%s%s%s\n", *run ? "\n" : "", run, *what ? "NOT healthy: " : "All healthy.", what,
-           *what ? "; see above." : "");
+    const char *fine = any_stale(status) ? "UNKNOWN: some guests have no recent check; run `richtfest status`."
+                       : json_object_get(status, "recorded") ? "All healthy at the guests' last check."
+                                                             : "All healthy.";
+    printf("%s%s\n%s%s%s\n", *run ? "\n" : "", run, *what ? "NOT healthy: " : fine, what, *what ? "; see above." : "");
 }
 
 /* NULL where nothing is encrypted. */
@@ -154,9 +172,18 @@ static json_t *backup_json(const rf_profile *profile)
     return model ? rf_backup_status(model) : NULL;
 }
 
-static json_t *ask(const rf_profile *profile, rf_error **err)
+static json_t *vpn_json(const rf_profile *profile)
 {
-    rf_autojson json_t *guests = rf_node_status_json(profile, NULL, err);
+    json_t *peers = json_array();
+    for (size_t i = 0; i < profile->access.vpn.peers_count; i++)
+        json_array_append_new(peers, json_string(profile->access.vpn.peers[i].name));
+    return json_pack("{s:o}", "peers", peers);
+}
+
+static json_t *ask(const rf_profile *profile, bool recorded, rf_error **err)
+{
+    rf_autojson json_t *guests =
+        recorded ? rf_node_status_recorded(profile, NULL, err) : rf_node_status_json(profile, NULL, err);
     if (!guests)
         return NULL;
     rf_autojson json_t *arrays = rf_arrays_json("", profile->storage.missing);
@@ -172,7 +199,11 @@ static json_t *ask(const rf_profile *profile, rf_error **err)
                   "arrays", arrays, "md_news", rf_md_news_json(RF_STATE_MD_NEWS), "stopped", stopped, "old_disk",
                   old_disk, "encryption", encryption, "guests", guests, "last_run", run, "roots", roots_json());
     json_object_set_new(status, "network", network_json(profile));
-    rf_upkeep_status_add(status, profile);
+    rf_upkeep_status_add(status, profile, recorded);
+    json_object_set_new(status, "vpn", vpn_json(profile));
+    json_object_set_new(status, "time", json_integer(time(NULL)));
+    if (recorded)
+        json_object_set_new(status, "recorded", json_true());
     json_t *backup = backup_json(profile);
     if (backup)
         json_object_set_new(status, "backup", backup);
@@ -180,23 +211,23 @@ static json_t *ask(const rf_profile *profile, rf_error **err)
     if (membership)
         json_object_set_new(status, "cluster", membership);
     rf_autofree char *what = unwell(status);
-    json_object_set_new(status, "healthy", json_boolean(!*what));
+    json_object_set_new(status, "healthy", json_boolean(!*what && !any_stale(status)));
     if (*what)
         json_object_set_new(status, "unhealthy", json_string(what));
     return status;
 }
 
-static json_t *ask_cluster(const rf_profile *profile, rf_error **err)
+static json_t *ask_cluster(const rf_profile *profile, bool recorded, rf_error **err)
 {
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
-    rf_autojson json_t *own = cluster ? ask(profile, err) : NULL;
+    rf_autojson json_t *own = cluster ? ask(profile, recorded, err) : NULL;
     return own ? rf_cluster_status(profile, cluster, runner, own) : NULL;
 }
 
-static int show(const rf_profile *profile, bool as_json, bool cluster, rf_error **err)
+static int show(const rf_profile *profile, bool as_json, bool cluster, bool recorded, rf_error **err)
 {
-    rf_autojson json_t *status = cluster ? ask_cluster(profile, err) : ask(profile, err);
+    rf_autojson json_t *status = cluster ? ask_cluster(profile, recorded, err) : ask(profile, recorded, err);
     if (!status)
         return -1;
     if (as_json) {
@@ -213,7 +244,7 @@ static int show(const rf_profile *profile, bool as_json, bool cluster, rf_error 
 
 static json_t *ask_again(void *profile, rf_error **err)
 {
-    return ask(profile, err);
+    return ask(profile, false, err);
 }
 
 /* Probes of a cold guest take minutes: the last picture stays, with a line that says what is being done. */
@@ -238,13 +269,15 @@ static int watch(rf_profile *profile, rf_error **err)
 }
 
 struct options {
-    bool json, watch, cluster;
+    bool json, watch, cluster, recorded;
 };
 
 static const struct rf_option known[] = {
     RF_OPTION_FLAG(struct options, json, "json", "print all details as JSON"),
     RF_OPTION_FLAG(struct options, watch, "watch", "refresh every few seconds until interrupted"),
     RF_OPTION_FLAG(struct options, cluster, "cluster", "show all nodes and guests of the cluster"),
+    RF_OPTION_FLAG(struct options, recorded, "recorded",
+                   "use the guests' last probe results instead of running the probes"),
     {0}};
 
 static int run(const struct rf_subcommand *self, int argc, char **argv)
@@ -256,22 +289,25 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
         return rf_say_usage(self, "--json and --watch are mutually exclusive");
     if (options.cluster && options.watch)
         return rf_say_usage(self, "--cluster and --watch are mutually exclusive");
+    if (options.recorded && options.watch)
+        return rf_say_usage(self, "--recorded and --watch are mutually exclusive");
     rf_autoonnode struct rf_on_node node = {0};
     rf_error *error = NULL;
     if (rf_on_node_look(&node, &error) < 0)
         return rf_say_error(error);
-    int outcome =
-        options.watch ? watch(node.profile, &error) : show(node.profile, options.json, options.cluster, &error);
+    int outcome = options.watch ? watch(node.profile, &error)
+                                : show(node.profile, options.json, options.cluster, options.recorded, &error);
     return outcome < 0 ? rf_say_error(error) : outcome;
 }
 
 const struct rf_subcommand rf_cmd_status = {
     .name = "status",
-    .usage = "[--cluster] [--json] | --watch",
+    .usage = "[--cluster] [--recorded] [--json] | --watch",
     .summary = "show the health of the node, its disks, arrays and guests",
     .options = known,
     .help = "Runs all checks now. Requires root, because only root can read the profile.\n"
             "Login checks can take up to three minutes each in a slow guest.\n"
+            "With --recorded, a guest that has had no check for ten minutes does not count as healthy.\n"
             "Exit status 0: everything is healthy.\n"
             "Exit status 2: this machine is not a node.\n"
             "Exit status 3: something is unhealthy.\n",

@@ -9,6 +9,7 @@
 #include "installer/run/session.h"
 #include "postinstall/health/login_look.h"
 #include "postinstall/health/outage.h"
+#include "postinstall/monitor/load.h"
 #include "postinstall/network/renewal.h"
 #include "raid/disk/grub_mask.h"
 
@@ -71,6 +72,9 @@ static int watch(rf_error **err)
     report(node.profile, news, renewals);
     rf_renewal_reported(node.model, renewals);
     rf_outage_told(node.model, news);
+    rf_autojson json_t *load = rf_load_sample(node.model, NULL); /* a failure only leaves a gap in the graphs */
+    if (load)
+        rf_load_record(node.model, load, NULL);
     return 0;
 }
 

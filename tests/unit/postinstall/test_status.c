@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "base/core/paths.h"
 #include "postinstall/guest/programs.h"
+#include "postinstall/health/probe_cache.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/network.h"
 #include "postinstall/status.h"
@@ -103,6 +104,50 @@ static void acme_that_never_came_is_said(void **state)
     fixture_close(&fixture);
 }
 
+static json_t *recorded_guest(const struct fixture *fixture)
+{
+    const struct rf_node_options options = {.recipes_dir = RECIPES, .root = fixture->root, .uri = "test:///default"};
+    rf_autojson json_t *status = rf_node_status_recorded(fixture->profile, &options, NULL);
+    return json_incref(json_array_get(json_object_get(status, "guests"), 0));
+}
+
+static void assert_recorded(const struct fixture *fixture, bool healthy, bool stale)
+{
+    rf_autojson json_t *guest = recorded_guest(fixture);
+    assert_int_equal(json_is_true(json_object_get(guest, "healthy")), healthy);
+    assert_int_equal(json_is_true(json_object_get(guest, "stale")), stale);
+}
+
+static void only_recent_results_of_a_running_guest_are_healthy(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    rf_autofree char *guests =
+        rf_format("  - {name: web, recipe: image, settings: {url: 'https://x.example/i', format: raw, health: running, "
+                  "sha256: '%064d'}}\n",
+                  7);
+    fixture_open_with(&fixture, guests, NULL, rf_runner_dry());
+    const struct rf_node_guest *guest = &fixture.model->guests[0];
+    rf_autodomain virDomainPtr domain = virDomainCreateXML(
+        rf_libvirt_connect(fixture.model->libvirt, NULL),
+        "<domain type='test'><name>web</name><memory>65536</memory><os><type>hvm</type></os></domain>", 0);
+    assert_recorded(&fixture, false, true);
+    json_decref(status_of(&fixture));
+    assert_recorded(&fixture, true, false);
+    rf_autojson json_t *ok = json_pack("{s:s,s:s}", "probe", "machine", "state", "ok");
+    rf_autojson json_t *broken = json_pack("{s:s,s:s}", "probe", "machine", "state", "broken");
+    rf_probe_cache_store(guest, ok, time(NULL) - RF_PROBE_FRESH_SECONDS - 1);
+    assert_recorded(&fixture, false, true);
+    rf_probe_cache_store(guest, ok, time(NULL) + 86400); /* the clock was set back */
+    assert_recorded(&fixture, false, true);
+    rf_probe_cache_store(guest, broken, 1);
+    assert_recorded(&fixture, false, false);
+    rf_probe_cache_store(guest, ok, time(NULL));
+    assert_int_equal(virDomainDestroy(domain), 0);
+    assert_recorded(&fixture, false, false);
+    fixture_close(&fixture);
+}
+
 /* An outage that healed by itself left "since" where it was at the first start. */
 static void a_guest_is_healthy_since_its_last_outage(void **state)
 {
@@ -147,6 +192,7 @@ int main(void)
         cmocka_unit_test(status_follows_the_node),
         cmocka_unit_test(acme_that_never_came_is_said),
         cmocka_unit_test(a_guest_is_healthy_since_its_last_outage),
+        cmocka_unit_test(only_recent_results_of_a_running_guest_are_healthy),
         cmocka_unit_test(a_profile_that_does_not_fit_is_said),
     };
     return cmocka_run_group_tests_name("postinstall/status", tests, NULL, NULL);

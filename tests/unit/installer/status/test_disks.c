@@ -73,6 +73,22 @@ static void a_disk_that_is_not_there(void **state)
     assert_non_null(strstr(text, "\n1     -          -                            no: the disk is missing"));
 }
 
+static void each_disk_has_a_role_in_each_array(void **state)
+{
+    (void)state;
+    rf_automachine rf_machine *machine = installed();
+    rf_profile profile = {.node = {.id = "musterkunde-n1"}, .storage = {.count = 3}};
+    rf_autojson json_t *arrays = json_pack("[{s:s,s:[s],s:[s]},{s:s,s:[s],s:[s]}]", "name", "system", "in_sync", "vda3",
+                                           "onto", "vdb3", "name", "data", "failed", "vda4", "spares", "vdb4");
+    rf_autojson json_t *disks = rf_disks_json(&profile, machine, arrays);
+    static const char *const roles[][2] = {{"active", "faulty"}, {"rebuilding", "spare"}, {"absent", "absent"}};
+    for (size_t i = 0; i < RF_COUNT(roles); i++) {
+        const json_t *found = json_object_get(json_array_get(disks, i), "roles");
+        assert_string_equal(rf_json_string(found, "system"), roles[i][0]);
+        assert_string_equal(rf_json_string(found, "data"), roles[i][1]);
+    }
+}
+
 static void a_spare_need_not_boot(void **state)
 {
     (void)state;
@@ -187,11 +203,17 @@ static void unused_space_is_a_notice(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(unused_space_is_a_notice), cmocka_unit_test(each_disk_of_a_finished_node_boots),
-        cmocka_unit_test(a_disk_without_loaders),   cmocka_unit_test(a_disk_that_lost_something),
-        cmocka_unit_test(a_disk_that_is_not_there), cmocka_unit_test(a_spare_need_not_boot),
-        cmocka_unit_test(a_copy_that_is_none),      cmocka_unit_test(a_copy_with_old_places),
-        cmocka_unit_test(a_disk_that_failed),       cmocka_unit_test(strangers_are_not_listed),
+        cmocka_unit_test(unused_space_is_a_notice),
+        cmocka_unit_test(each_disk_of_a_finished_node_boots),
+        cmocka_unit_test(a_disk_without_loaders),
+        cmocka_unit_test(a_disk_that_lost_something),
+        cmocka_unit_test(a_disk_that_is_not_there),
+        cmocka_unit_test(a_spare_need_not_boot),
+        cmocka_unit_test(each_disk_has_a_role_in_each_array),
+        cmocka_unit_test(a_copy_that_is_none),
+        cmocka_unit_test(a_copy_with_old_places),
+        cmocka_unit_test(a_disk_that_failed),
+        cmocka_unit_test(strangers_are_not_listed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest load. */
+#include "base/core/memory.h"
+#include "base/core/units.h"
+#include "installer/cli/subcommand.h"
+#include "installer/engine/on_node.h"
+#include "postinstall/monitor/load.h"
+
+struct options {
+    bool history, json;
+};
+
+static const struct rf_option known[] = {
+    RF_OPTION_FLAG(struct options, history, "history", "print the three-minute averages of the last day instead"),
+    RF_OPTION_FLAG(struct options, json, "json", "print the measurements as a JSON array"),
+    {0}};
+
+static void print_row(const char *when, const char *name, const json_t *load)
+{
+    static const char *const sizes[] = {"memory", "read", "written", "received", "sent"};
+    printf("%-20s %-15s %3lld %%", when, name, rf_json_integer(load, "cpu", 0));
+    for (size_t i = 0; i < RF_COUNT(sizes); i++) {
+        rf_autofree char *size = rf_size_text((uint64_t)rf_json_integer(load, sizes[i], 0));
+        printf(" %10s", json_object_get(load, sizes[i]) ? size : "-");
+    }
+    printf("\n");
+}
+
+static void print_table(const json_t *points)
+{
+    printf("%-20s %-15s %5s %10s %10s %10s %10s %10s\n", "TIME", "NAME", "CPU", "MEMORY", "READ/S", "WRITTEN/S",
+           "RECEIVED/S", "SENT/S");
+    for (size_t i = 0; i < json_array_size(points); i++) {
+        const json_t *point = json_array_get(points, i);
+        rf_autofree char *when = rf_date_text(rf_json_integer(point, "time", 0));
+        const char *name;
+        json_t *load;
+        print_row(when, "(node)", json_object_get(point, "node"));
+        json_object_foreach(json_object_get(point, "guests"), name, load) print_row(when, name, load);
+    }
+}
+
+static json_t *measure(const rf_node_model *model, rf_error **err)
+{
+    rf_autojson json_t *before = rf_load_sample(model, err);
+    if (!before)
+        return NULL;
+    sleep(1);
+    rf_autojson json_t *after = rf_load_sample(model, err);
+    return after ? json_pack("[o]", rf_load_point(before, after)) : NULL;
+}
+
+static int run(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct options options = {0};
+    rf_autoonnode struct rf_on_node node = {0};
+    rf_error *error = NULL;
+    if (!rf_read_options_only(self, argc, argv, &options))
+        return RF_USAGE;
+    if (rf_on_node_look(&node, &error) < 0)
+        return rf_say_error(error);
+    rf_autojson json_t *points = options.history ? rf_load_history(node.model) : measure(node.model, &error);
+    if (!points)
+        return rf_say_error(error);
+    if (!options.json) {
+        print_table(points);
+        return RF_OK;
+    }
+    json_dumpf(points, stdout, JSON_COMPACT); /* indentation would triple a day's history */
+    printf("\n");
+    return RF_OK;
+}
+
+const struct rf_subcommand rf_cmd_load = {
+    .name = "load",
+    .usage = "[--history] [--json]",
+    .summary = "show the CPU, memory, disk and network load of the node and its guests",
+    .options = known,
+    .help = "Measures for one second. A guest's memory is what it occupies on the node. A reboot clears the history.\n",
+    .run = run,
+};
