@@ -121,6 +121,20 @@ static void choose_lengths(rf_recipe *recipe, const json_t *settings)
     }
 }
 
+/* The published port's entry in `ports` follows, so that guests with `reach` get the same one as the proxy. */
+static void choose_published_port(rf_recipe *recipe, const json_t *settings)
+{
+    if (!recipe->publish.port_of)
+        return;
+    const unsigned chosen = (unsigned)rf_json_integer(settings, recipe->publish.port_of, recipe->publish.port);
+    for (size_t i = 0; i < recipe->ports_count; i++) {
+        struct rf_recipe_port *port = &recipe->ports[i];
+        if (port->port == recipe->publish.port && port->last == port->port)
+            port->port = port->last = chosen;
+    }
+    recipe->publish.port = chosen;
+}
+
 void rf_recipe_choose(rf_recipe *recipe, const json_t *settings)
 {
     const struct machine machine = machine_of(recipe, settings);
@@ -139,4 +153,5 @@ void rf_recipe_choose(rf_recipe *recipe, const json_t *settings)
     }
     recipe->probes_count = kept;
     choose_lengths(recipe, settings);
+    choose_published_port(recipe, settings);
 }

@@ -52,6 +52,7 @@ static void read_http(struct rf_recipe_probe *probe, const struct rf_reader *at)
 {
     static const char *const ways[] = {"guest", "proxy"};
     probe->path = rf_strdup(rf_reader_string(at, "path", false));
+    probe->path_of = rf_strdup(rf_reader_string(at, "path_of", false));
     probe->contains = rf_strdup(rf_reader_string(at, "contains", false));
     probe->host = rf_strdup(rf_reader_string(at, "host", false));
     probe->status = (unsigned)rf_reader_integer(at, "status", 0, STATUS_MAX);
@@ -109,6 +110,9 @@ static void read_probe(rf_recipe *recipe, const struct rf_reader *at)
     check_setting(recipe, probe->zone, "zone", at);
     check_setting(recipe, probe->host, "host", at);
     check_setting(recipe, probe->port_of, "port_of", at);
+    const struct rf_recipe_setting *path = probe->path_of ? rf_recipe_setting_named(recipe, probe->path_of) : NULL;
+    if (probe->path_of && (!path || path->type != &rf_setting_url_path))
+        rf_reader_problem(at, "path_of", "there is no setting '%s' of type url_path", probe->path_of);
     const char *missing = probe->ops ? probe->ops->missing(probe) : NULL;
     if (missing)
         rf_reader_problem(at, NULL, "a probe of type %s needs '%s'", probe->ops->name, missing);
@@ -130,6 +134,7 @@ void rf_recipe_read_health(rf_recipe *recipe, const struct rf_reader *root)
 void rf_recipe_free_probe(struct rf_recipe_probe *probe)
 {
     free(probe->port_of);
+    free(probe->path_of);
     free(probe->when);
     free(probe->is);
     free(probe->name);

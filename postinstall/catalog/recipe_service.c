@@ -85,17 +85,26 @@ static void read_publish(rf_recipe *recipe, const struct rf_reader *root)
     struct rf_reader at = rf_reader_map(root, "publish");
     if (!at.node)
         return;
-    RF_READER_KNOWN(&at, "host", "port", "title", "body", "warning");
+    RF_READER_KNOWN(&at, "host", "port", "title", "body", "warning", "dav", "port_of");
     recipe->publish.host = rf_strdup(rf_reader_string(&at, "host", true));
     recipe->publish.port = (unsigned)rf_reader_integer(&at, "port", HTTP_PORT, PORT_MAX);
     recipe->publish.title = rf_strdup(rf_reader_string(&at, "title", false));
     recipe->publish.warning = rf_strdup(rf_reader_string(&at, "warning", false));
+    recipe->publish.dav = rf_strdup(rf_reader_string(&at, "dav", false));
+    recipe->publish.port_of = rf_strdup(rf_reader_string(&at, "port_of", false));
     recipe->publish.body = rf_reader_size(&at, "body");
     recipe->publish.body = recipe->publish.body ? recipe->publish.body : BODY_DEFAULT;
     const struct rf_recipe_setting *host =
         recipe->publish.host ? rf_recipe_setting_named(recipe, recipe->publish.host) : NULL;
     if (recipe->publish.host && (!host || !host->type || strcmp(host->type->name, "host") != 0))
         rf_reader_problem(&at, "host", "there is no setting '%s' of type host", recipe->publish.host);
+    if (recipe->publish.dav && recipe->publish.dav[0] != '/')
+        rf_reader_problem(&at, "dav", "'%s' must begin with a slash", recipe->publish.dav);
+    const struct rf_recipe_setting *port =
+        recipe->publish.port_of ? rf_recipe_setting_named(recipe, recipe->publish.port_of) : NULL;
+    if (recipe->publish.port_of && (!port || port->min < 1 || port->max > PORT_MAX))
+        rf_reader_problem(&at, "port_of", "there is no setting '%s' of type integer within 1 to 65535",
+                          recipe->publish.port_of);
     if (recipe->publish.port == 0)
         rf_reader_problem(&at, "port", "expected a port from 1 to 65535");
 }
@@ -154,6 +163,8 @@ void rf_recipe_free_service(rf_recipe *recipe)
     free(recipe->publish.host);
     free(recipe->publish.title);
     free(recipe->publish.warning);
+    free(recipe->publish.dav);
+    free(recipe->publish.port_of);
     free(recipe->zone);
     json_decref(recipe->configure);
     json_decref(recipe->backup.paths);

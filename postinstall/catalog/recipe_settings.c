@@ -151,8 +151,8 @@ static void read_secret(rf_recipe *recipe, const char *name, const struct rf_rea
     secret->keep = rf_reader_boolean(at, "keep", false);
     secret->each = rf_strdup(rf_reader_string(at, "each", false));
     const struct rf_recipe_setting *each = secret->each ? rf_recipe_setting_named(recipe, secret->each) : NULL;
-    if (secret->each && (!each || each->type != &rf_setting_accounts))
-        rf_reader_problem(at, "each", "there is no setting '%s' of type accounts", secret->each);
+    if (secret->each && (!each || (each->type != &rf_setting_accounts && each->type != &rf_setting_variables)))
+        rf_reader_problem(at, "each", "there is no setting '%s' of type accounts or variables", secret->each);
     secret->at_least = rf_strdup(rf_reader_string(at, "at_least", false));
     const struct rf_recipe_setting *least = secret->at_least ? rf_recipe_setting_named(recipe, secret->at_least) : NULL;
     if (secret->at_least && (!least || strcmp(least->type ? least->type->name : "", "integer") != 0))

@@ -378,7 +378,10 @@ static const struct rf_setting_type *const types[] = {&boolean,
                                                       &dial,
                                                       &rf_setting_names,
                                                       &rf_setting_paths,
-                                                      &rf_setting_accounts};
+                                                      &rf_setting_accounts,
+                                                      &rf_setting_compose,
+                                                      &rf_setting_variables,
+                                                      &rf_setting_url_path};
 
 const struct rf_setting_type *rf_setting_type(const char *name)
 {

@@ -40,7 +40,8 @@ static enum rf_health ask(const struct rf_recipe_probe *probe, const struct rf_p
 {
     const char *host = probe->host ? rf_json_string(context->settings, probe->host) : NULL;
     unsigned port = probe->via_proxy ? HTTPS_PORT : probe->port ? probe->port : HTTP_PORT;
-    const char *path = probe->path ? probe->path : "/";
+    const char *chosen = probe->path_of ? rf_json_string(context->settings, probe->path_of) : NULL;
+    const char *path = chosen ? chosen : probe->path ? probe->path : "/";
     rf_autofree char *url =
         rf_format("%s://%s%s", probe->via_proxy ? "https" : "http", host ? host : context->address, path);
     rf_autofree char *address = rf_format("%s:%u", probe->via_proxy ? context->proxy : context->address, port);
@@ -54,6 +55,6 @@ static enum rf_health ask(const struct rf_recipe_probe *probe, const struct rf_p
     return judge(probe, &answer, url, ret_words);
 }
 
-static const char *const keys[] = {"port", "path", "status", "contains", "host", "via", NULL};
+static const char *const keys[] = {"port", "port_of", "path", "path_of", "status", "contains", "host", "via", NULL};
 
 const struct rf_probe_ops rf_probe_http = {"http", keys, missing, ask};

@@ -41,7 +41,7 @@ static void add_each(struct rf_secret **list, size_t *count, const struct rf_nod
         return; /* nobody would have an account that it opens */
     json_array_foreach(json_object_get(guest->settings, secret->each), index, account)
     {
-        const char *name = rf_json_string(account, "name");
+        const char *name = json_is_string(account) ? json_string_value(account) : rf_json_string(account, "name");
         if (name)
             add(list, count, rf_format("%s.%s", secret->name, name), rf_format("%s %s", secret->title, name),
                 secret->length, false);

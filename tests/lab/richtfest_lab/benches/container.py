@@ -83,6 +83,9 @@ class Container:
         wait_for(lambda: self.starter.poll() is not None or self.path("/run/booted").exists(), f"{self.name} to boot")
         if self.starter.returncode is not None:
             raise LabMissing(f"this host cannot run a container: {(self.folder / 'log').read_text()}")
+        self.start_services()
+
+    def start_services(self):
         self.run("virtlogd", "--daemon")
         self.run("libvirtd", "--daemon")
 

@@ -50,12 +50,14 @@ def ask_exec(guest, probe, lab):
 def ask_http(guest, probe, lab):
     """A page: from the guest's own port as the proxy asks for it, or by the published name as people do."""
     host = guest.about["settings"].get(probe.get("host"))
+    path = guest.about["settings"].get(probe.get("path_of"), probe.get("path", "/"))
+    port = guest.about["settings"].get(probe.get("port_of"), probe.get("port"))
     if probe.get("via") == "proxy":
-        status, body = lab.published_page(host, probe.get("path", "/"))
+        status, body = lab.published_page(host, path)
     else:
-        connection = http.client.HTTPConnection("127.0.0.1", guest.port(probe["port"]), timeout=HTTP_SECONDS)
+        connection = http.client.HTTPConnection("127.0.0.1", guest.port(port), timeout=HTTP_SECONDS)
         try:
-            connection.request("GET", probe.get("path", "/"), headers={"Host": host, "X-Forwarded-Proto": "https"} if host else {})
+            connection.request("GET", path, headers={"Host": host, "X-Forwarded-Proto": "https"} if host else {})
             answer = connection.getresponse()
             status, body = answer.status, answer.read().decode("utf-8", "replace")
         finally:

@@ -13,7 +13,7 @@ import yaml
 from richtfest_lab import host
 from richtfest_lab.clients.web import Site
 from richtfest_lab.errors import LabError, LabMissing
-from richtfest_lab.guests import health
+from richtfest_lab.guests import compose_sample, health
 from richtfest_lab.guests.caddy import Proxy
 from richtfest_lab.guests.guest import Guest, secrets_of
 from richtfest_lab.inputs.profile import Profile, for_lab
@@ -24,6 +24,7 @@ EMULATED_FACTOR = 4  # postinstall/health/guest_exec.c: what a guest may take lo
 
 # What a guest of a recipe is told that the sample customer does not have; the directory is his.
 FURTHER = {
+    "containers": compose_sample.settings(),
     "debian": {},
     "dolibarr": {"host": "verkauf.musterkunde.example", "group": "crm-users"},
 }
@@ -52,7 +53,7 @@ def further_guest(recipe, settings, profile):
     """A guest that the customer does not have."""
     # a disk that is little larger than its image: an emulated guest grows to 200 GB for minutes
     guest = {"name": recipe, "recipe": recipe, "cores": 1, "disk": "12 GB", "settings": settings}
-    return {**guest, "directory": profile.get("guests.0.name")} if settings else guest
+    return {**guest, "directory": profile.get("guests.0.name")} if settings and recipe != "containers" else guest
 
 
 def profile_text(path, recipe, key, report_url=None):
