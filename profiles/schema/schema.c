@@ -3,6 +3,7 @@
 #include "base/core/units.h"
 #include "profiles/schema/delivery.h"
 #include "profiles/schema/patterns_backup.h"
+#include "profiles/schema/patterns_proxmox.h"
 #include "profiles/schema/patterns_upkeep.h"
 #include "profiles/schema/patterns_uplink.h"
 #include "profiles/schema/schema_lists.h"
@@ -543,6 +544,7 @@ static const struct rf_field profile_rows[] = {
 #include "profiles/schema/schema_backup.h"
 #include "profiles/schema/schema_cluster.h"
 #include "profiles/schema/schema_delivery.h"
+#include "profiles/schema/schema_proxmox.h"
 };
 
 const struct rf_table rf_profile_table = {profile_rows, RF_COUNT(profile_rows), sizeof(rf_profile), 0, 0};
