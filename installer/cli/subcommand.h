@@ -43,6 +43,7 @@ extern const struct rf_subcommand rf_cmd_ha_promote, rf_cmd_ha_agent, rf_cmd_ha_
     rf_cmd_ha_follow, rf_cmd_ha_apply;
 
 extern const struct rf_subcommand rf_cmd_new, rf_cmd_manual;
+extern const struct rf_subcommand rf_cmd_handover, rf_cmd_proxmox_answer;
 
 /* A row of the command table, or NULL after the last one. Defined in installer/cli/main.c. */
 const struct rf_subcommand *rf_command_at(size_t index);

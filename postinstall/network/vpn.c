@@ -305,7 +305,7 @@ static const struct rf_node_guest *resolver(const rf_node_model *model)
     return NULL;
 }
 
-static char *endpoint_of(const rf_node_model *model)
+char *rf_vpn_endpoint(const rf_node_model *model)
 {
     if (model->profile->access.vpn.endpoint)
         return rf_strdup(model->profile->access.vpn.endpoint);
@@ -320,7 +320,7 @@ static char *peer_text(const rf_node_model *model, size_t index, const char *pri
     rf_autofree char *node = rf_subnet_node(&subnet);
     rf_autovpnaddresses char **addresses = rf_vpn_addresses(model);
     const struct rf_node_guest *dns = resolver(model);
-    rf_autofree char *endpoint = endpoint_of(model);
+    rf_autofree char *endpoint = rf_vpn_endpoint(model);
     char *text = rf_format("[Interface]\n# %s at %s\n", profile->access.vpn.peers[index].name, profile->node.id);
     if (private_key)
         rf_append(&text, "PrivateKey = %s\n", private_key);

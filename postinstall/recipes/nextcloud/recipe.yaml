@@ -61,7 +61,7 @@ settings:
     title: country (ISO 3166) of phone numbers without a country code
     default: DE
 
-publish: {host: host, port: 80, title: Nextcloud, body: 16 GB}
+publish: {host: host, port: 80, title: Nextcloud, body: 16 GB, dav: /remote.php/dav}
 
 secrets:
   admin:

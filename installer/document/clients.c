@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* The hand-over document's instructions for the customer's devices. */
+#include "installer/document/page.h"
+
+static void vpn_steps(struct rf_html *html, const json_t *vpn)
+{
+    rf_html_element(html, "h3", NULL, "VPN (WireGuard)", "VPN (WireGuard)");
+    rf_html_element(html, "p", vpn, "Server: `{endpoint}:{port}`. Devices: {peers}.",
+                    "Server: `{endpoint}:{port}`. Geräte: {peers}.");
+    rf_html_raw(html, "<ol>\n");
+    rf_html_element(html, "li", NULL, "Install WireGuard on the device.", "Installieren Sie WireGuard auf dem Gerät.");
+    rf_html_element(html, "li", NULL,
+                    "Ask an administrator for the device's configuration. `sudo richtfest vpn show DEVICE` prints "
+                    "it, and `--qr` shows it as a QR code for phones.",
+                    "Lassen Sie sich von einem Administrator die Konfiguration des Geräts geben. "
+                    "`sudo richtfest vpn show GERÄT` gibt sie aus, mit `--qr` als QR-Code für Mobiltelefone.");
+    rf_html_element(html, "li", NULL,
+                    "Import it and activate the tunnel. Then delete the file, because it contains the device's key.",
+                    "Importieren Sie sie und aktivieren Sie den Tunnel. Löschen Sie danach die Datei, denn sie "
+                    "enthält den Schlüssel des Geräts.");
+    rf_html_raw(html, "</ol>\n");
+}
+
+static void login_hint(struct rf_html *html, const char *tag, const json_t *guest)
+{
+    if (rf_json_string(guest, "group"))
+        rf_html_element(html, tag, guest,
+                        "Log in with your user name, without the domain, and your domain password. You must be a "
+                        "member of the group {group}.",
+                        "Melden Sie sich mit Ihrem Benutzernamen ohne Domäne und Ihrem Domänenpasswort an. Sie müssen "
+                        "Mitglied der Gruppe {group} sein.");
+    else if (rf_json_string(guest, "domain"))
+        rf_html_element(html, tag, NULL, "Log in with your user name, without the domain, and your domain password.",
+                        "Melden Sie sich mit Ihrem Benutzernamen ohne Domäne und Ihrem Domänenpasswort an.");
+    else
+        rf_html_element(html, tag, guest, "Log in with your account on {name}.",
+                        "Melden Sie sich mit Ihrem Konto auf {name} an.");
+}
+
+static void rdp_steps(struct rf_html *html, const json_t *guest, bool has_vpn)
+{
+    rf_html_element(html, "h3", guest, "Remote desktop (RDP): {name}", "Remotedesktop (RDP): {name}");
+    rf_html_raw(html, "<ol>\n");
+    if (has_vpn)
+        rf_html_element(html, "li", NULL, "Activate the VPN.", "Aktivieren Sie das VPN.");
+    else
+        rf_html_element(html, "li", NULL, "Ask an administrator to set up the VPN; no device has access yet.",
+                        "Lassen Sie von einem Administrator das VPN einrichten; noch hat kein Gerät Zugang.");
+    rf_html_element(html, "li", guest,
+                    "Open Remote Desktop Connection (Windows), Windows App (macOS) or Remmina (Linux), and connect "
+                    "to `{rdp_host}`.",
+                    "Öffnen Sie die Remotedesktopverbindung (Windows), Windows App (macOS) oder Remmina (Linux) und "
+                    "verbinden Sie sich mit `{rdp_host}`.");
+    login_hint(html, "li", guest);
+    rf_html_raw(html, "</ol>\n");
+}
+
+static void dav_steps(struct rf_html *html, const json_t *guest)
+{
+    rf_html_element(html, "h3", guest, "Calendars and contacts (CalDAV, CardDAV): {name}",
+                    "Kalender und Kontakte (CalDAV, CardDAV): {name}");
+    rf_html_element(html, "p", guest, "Server URL: `{dav_url}`", "Server-URL: `{dav_url}`");
+    login_hint(html, "p", guest);
+    rf_html_raw(html, "<ul>\n");
+    rf_html_element(html, "li", NULL,
+                    "Outlook: install the add-in Outlook CalDav Synchronizer, add a synchronization profile with the "
+                    "server URL, and choose an Outlook folder for each calendar. This requires classic Outlook for "
+                    "Windows.",
+                    "Outlook: Installieren Sie das Add-in Outlook CalDav Synchronizer, legen Sie ein "
+                    "Synchronisierungsprofil mit der Server-URL an und wählen Sie für jeden Kalender einen "
+                    "Outlook-Ordner. Dafür ist das klassische Outlook für Windows nötig.");
+    rf_html_element(html, "li", NULL, "Thunderbird: create a calendar on the network, with the server URL as location.",
+                    "Thunderbird: Legen Sie einen Kalender im Netzwerk an, mit der Server-URL als Adresse.");
+    rf_html_element(
+        html, "li", NULL, "iPhone, iPad and Mac: add a CalDAV account and a CardDAV account with the server URL.",
+        "iPhone, iPad und Mac: Fügen Sie einen CalDAV- und einen CardDAV-Account mit der Server-URL hinzu.");
+    rf_html_element(html, "li", NULL, "Android: install DAVx5 and log in with the server URL.",
+                    "Android: Installieren Sie DAVx5 und melden Sie sich mit der Server-URL an.");
+    rf_html_raw(html, "</ul>\n");
+}
+
+void rf_document_clients(struct rf_html *html, const json_t *facts)
+{
+    const json_t *vpn = json_object_get(facts, "vpn"), *guests = json_object_get(facts, "guests");
+    struct rf_html steps = {.language = html->language};
+    if (json_is_object(vpn))
+        vpn_steps(&steps, vpn);
+    for (size_t i = 0; i < json_array_size(guests); i++) {
+        const json_t *guest = json_array_get(guests, i);
+        if (rf_json_string(guest, "rdp_host"))
+            rdp_steps(&steps, guest, json_is_object(vpn));
+        if (rf_json_string(guest, "dav_url"))
+            dav_steps(&steps, guest);
+    }
+    if (!steps.text)
+        return;
+    rf_html_element(html, "h2", NULL, "Set up your devices", "Geräte einrichten");
+    rf_html_raw(html, steps.text);
+    free(steps.text);
+}

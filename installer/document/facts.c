@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/document/facts.h"
+
+#include "base/core/memory.h"
+#include "installer/document/dns.h"
+#include "installer/system/host_keys.h"
+#include "postinstall/network/vpn.h"
+#include "profiles/schema/level.h"
+#include "profiles/schema/sshkey.h"
+#include "raid/disk/match.h"
+
+#include <string.h>
+#include <time.h>
+
+enum { RDP_PORT = 3389 };
+
+static json_t *strings(char *const *items, size_t count)
+{
+    json_t *list = json_array();
+    for (size_t i = 0; i < count; i++)
+        json_array_append_new(list, json_string(items[i]));
+    return list;
+}
+
+static json_t *host_keys(const rf_node_model *model)
+{
+    rf_autofree char *state = rf_node_path(model, RF_STATE_DIR);
+    rf_autojson json_t *keys = rf_host_keys_read(state);
+    json_t *list = json_array();
+    for (size_t i = 0; i < json_array_size(keys); i++) {
+        const char *line = json_string_value(json_array_get(keys, i));
+        rf_autofree char *fingerprint = rf_ssh_key_fingerprint(line);
+        json_array_append_new(list,
+                              json_pack("{s:s%,s:s}", "type", line, strcspn(line, " "), "fingerprint", fingerprint));
+    }
+    return list;
+}
+
+static json_t *node_facts(const rf_node_model *model)
+{
+    const rf_profile *profile = model->profile;
+    const struct rf_sources *ssh = &profile->access.ssh.from, *cockpit = &profile->access.cockpit.from;
+    json_t *admins = json_array();
+    for (size_t i = 0; i < profile->node.admins_count; i++)
+        json_array_append_new(admins, json_string(profile->node.admins[i].name));
+    return json_pack("{s:s,s:s,s:s,s:s?,s:o,s:o,s:o,s:o,s:o}", "id", profile->node.id, "hostname",
+                     profile->node.hostname, "timezone", profile->node.timezone, "cluster", profile->cluster.id,
+                     "admins", admins, "ssh_host_keys", host_keys(model), "ssh_from", strings(ssh->items, ssh->count),
+                     "cockpit_url", json_sprintf("https://%s:9090", profile->node.hostname), "cockpit_from",
+                     strings(cockpit->items, cockpit->count));
+}
+
+/* Firmware may report any bytes; what is not UTF-8 becomes null. */
+static json_t *reported(const char *text)
+{
+    json_t *value = text ? json_string(text) : NULL;
+    return value ? value : json_null();
+}
+
+static json_t *hardware_facts(const rf_profile *profile, const rf_machine *machine)
+{
+    json_t *disks = json_array(), *nics = json_array();
+    for (size_t i = 0; i < machine->disks_count; i++) {
+        const struct rf_disk *disk = &machine->disks[i];
+        const unsigned member = rf_disk_member(profile->node.id, disk);
+        json_array_append_new(disks, json_pack("{s:s,s:o,s:o,s:I,s:o?}", "name", disk->name, "model",
+                                               reported(disk->model), "serial", reported(disk->serial), "size",
+                                               (json_int_t)disk->size, "member", member ? json_integer(member) : NULL));
+    }
+    for (size_t i = 0; i < machine->nics_count; i++)
+        json_array_append_new(nics,
+                              json_pack("{s:s,s:s?}", "name", machine->nics[i].name, "mac", machine->nics[i].mac));
+    return json_pack("{s:o,s:o,s:o,s:s?,s:i,s:I,s:s,s:b,s:o,s:o}", "vendor", reported(machine->dmi_vendor), "product",
+                     reported(machine->dmi_product), "serial", reported(machine->dmi_serial), "firmware",
+                     machine->firmware, "cores", (int)machine->cores, "memory", (json_int_t)machine->memory, "raid",
+                     rf_level_name(profile->storage.level), "encrypted",
+                     profile->storage.encryption.unlock != RF_UNLOCK_NONE, "disks", disks, "nics", nics);
+}
+
+static json_t *public_url(const struct rf_node_guest *guest, const char *path)
+{
+    return guest->published && path ? json_sprintf("https://%s%s", guest->published, path) : json_null();
+}
+
+static json_t *guest_facts(const struct rf_node_guest *guest)
+{
+    const rf_node_model *model = guest->node;
+    /* VPN peers can resolve a guest's name only through its domain controller. */
+    const char *vpn_host = guest->directory ? guest->fqdn : guest->address;
+    json_t *facts =
+        json_pack("{s:s,s:s,s:s,s:s?,s:s,s:s,s:i,s:I,s:I,s:b}", "name", guest->asked->name, "recipe",
+                  guest->recipe->name, "title", guest->recipe->title, "node", guest->host, "fqdn", guest->fqdn,
+                  "address", guest->address, "cores", (int)guest->cores, "memory", (json_int_t)guest->memory, "disk",
+                  (json_int_t)guest->disk, "backup", model->profile->backup.repository && guest->asked->backup);
+    json_object_update_new(
+        facts, json_pack("{s:s?,s:s?,s:o,s:o,s:s?}", "domain", guest->directory ? guest->directory->zone : NULL,
+                         "group", guest->directory ? rf_json_string(guest->settings, "group") : NULL, "url",
+                         public_url(guest, ""), "dav_url", public_url(guest, guest->recipe->publish.dav), "rdp_host",
+                         rf_recipe_opens_to_vpn(guest->recipe, RDP_PORT) ? vpn_host : NULL));
+    return facts;
+}
+
+static json_t *vpn_facts(const rf_node_model *model)
+{
+    const rf_profile *profile = model->profile;
+    if (!rf_node_vpn(model))
+        return json_null();
+    rf_autofree char *endpoint = rf_vpn_endpoint(model);
+    json_t *peers = json_array();
+    for (size_t i = 0; i < profile->access.vpn.peers_count; i++)
+        json_array_append_new(peers, json_string(profile->access.vpn.peers[i].name));
+    return json_pack("{s:s,s:i,s:o}", "endpoint", endpoint, "port", (int)profile->access.vpn.port, "peers", peers);
+}
+
+/* The schema refuses a repository with credentials. */
+static json_t *backup_facts(const rf_profile *profile)
+{
+    if (!profile->backup.repository)
+        return json_null();
+    json_t *keep = profile->backup.prune == RF_PRUNE_NODE
+                       ? json_pack("{s:i,s:i,s:i}", "daily", (int)profile->backup.keep.daily, "weekly",
+                                   (int)profile->backup.keep.weekly, "monthly", (int)profile->backup.keep.monthly)
+                       : json_null();
+    return json_pack("{s:s,s:s,s:o,s:i}", "repository", profile->backup.repository, "at", profile->backup.at, "keep",
+                     keep, "test_days", (int)profile->backup.test);
+}
+
+json_t *rf_document_facts(const rf_node_model *model, const rf_machine *machine, const char *customer)
+{
+    const rf_profile *profile = model->profile;
+    const time_t now = time(NULL);
+    struct tm today;
+    char date[sizeof("YYYY-MM-DD")] = "";
+    strftime(date, sizeof(date), "%Y-%m-%d", localtime_r(&now, &today));
+    json_t *guests = json_array();
+    for (size_t i = 0; i < model->guests_count; i++)
+        json_array_append_new(guests, guest_facts(&model->guests[i]));
+    return json_pack(
+        "{s:s,s:s,s:s,s:o,s:o,s:o,s:o,s:s,s:o,s:o}", "customer", customer ? customer : rf_profile_identity(profile),
+        "date", date, "version", RF_VERSION, "node", node_facts(model), "hardware", hardware_facts(profile, machine),
+        "guests", guests, "dns", rf_document_dns(model, machine->network), "tls",
+        profile->access.tls == RF_TLS_OWN ? "own" : "acme", "vpn", vpn_facts(model), "backup", backup_facts(profile));
+}

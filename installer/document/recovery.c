@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* The hand-over document's sections on backup and recovery. They abridge docs/how-to/restore.md and its neighbours. */
+#include "installer/document/page.h"
+
+#include <string.h>
+
+static void backup_schedule(struct rf_html *html, const json_t *backup)
+{
+    const json_t *keep = json_object_get(backup, "keep");
+    rf_html_element(html, "p", backup, "An encrypted backup is written to `{repository}` every day at {at}.",
+                    "Täglich um {at} Uhr wird verschlüsselt nach `{repository}` gesichert.");
+    if (json_is_object(keep))
+        rf_html_element(html, "p", keep, "Backups kept: {daily} daily, {weekly} weekly, {monthly} monthly.",
+                        "Aufbewahrte Sicherungen: {daily} tägliche, {weekly} wöchentliche, {monthly} monatliche.");
+    else
+        rf_html_element(html, "p", NULL, "The backup server decides how long backups are kept.",
+                        "Die Aufbewahrungsdauer legt der Sicherungsserver fest.");
+    if (rf_json_integer(backup, "test_days", 0))
+        rf_html_element(html, "p", backup, "Days between automatic restore tests: {test_days}.",
+                        "Tage zwischen automatischen Wiederherstellungstests: {test_days}.");
+    else
+        rf_html_element(html, "p", NULL, "Restores are not tested automatically.",
+                        "Die Wiederherstellung wird nicht automatisch getestet.");
+    rf_html_element(html, "p", NULL, "`sudo richtfest backup list` shows which backups exist.",
+                    "`sudo richtfest backup list` zeigt die vorhandenen Sicherungen.");
+}
+
+static void backup_section(struct rf_html *html, const json_t *backup, const json_t *node)
+{
+    rf_html_element(html, "h2", NULL, "Backup", "Datensicherung");
+    if (json_is_object(backup))
+        backup_schedule(html, backup);
+    else
+        rf_html_element(html, "aside", NULL,
+                        "No automatic backup is configured. RAID and snapshots do not survive the loss of the server. "
+                        "Export each guest with `sudo richtfest guest export GUEST DIR` and copy the files elsewhere.",
+                        "Es ist keine automatische Sicherung eingerichtet. RAID und Snapshots überstehen den Verlust "
+                        "des Servers nicht. Exportieren Sie jeden Gast mit `sudo richtfest guest export GAST ORDNER` "
+                        "und kopieren Sie die Dateien an einen anderen Ort.");
+    rf_html_element(html, "aside", node,
+                    "To recover from the loss of the server, keep three things elsewhere: the profile "
+                    "(`/var/lib/richtfest/profile.yaml`), an administrator's private SSH key, and the output of "
+                    "`ssh ADMIN@{hostname} sudo richtfest state export >{id}.state.age`.",
+                    "Bewahren Sie für den Verlust des Servers drei Dinge an einem anderen Ort auf: das Profil "
+                    "(`/var/lib/richtfest/profile.yaml`), den privaten SSH-Schlüssel eines Administrators und die "
+                    "Ausgabe von `ssh ADMIN@{hostname} sudo richtfest state export >{id}.state.age`.");
+}
+
+static void restore_steps(struct rf_html *html)
+{
+    rf_html_element(html, "h3", NULL, "A file is lost", "Eine Datei fehlt");
+    rf_html_element(html, "p", NULL, "`sudo richtfest backup files GUEST PATH --at YYYY-MM-DD --output FILE`",
+                    "`sudo richtfest backup files GAST PFAD --at JJJJ-MM-TT --output DATEI`");
+    rf_html_element(html, "h3", NULL, "A guest is damaged", "Ein Gast ist beschädigt");
+    rf_html_raw(html, "<ol>\n");
+    rf_html_element(html, "li", NULL,
+                    "`sudo virsh shutdown GUEST` (for a highly available guest, apply `ha: false` first)",
+                    "`sudo virsh shutdown GAST` (bei einem hochverfügbaren Gast zuvor `ha: false` anwenden)");
+    rf_html_element(html, "li", NULL, "`sudo richtfest backup restore GUEST --at YYYY-MM-DD`",
+                    "`sudo richtfest backup restore GAST --at JJJJ-MM-TT`");
+    rf_html_element(html, "li", NULL, "`sudo richtfest apply --node`", "`sudo richtfest apply --node`");
+    rf_html_raw(html, "</ol>\n");
+}
+
+static void disk_steps(struct rf_html *html)
+{
+    rf_html_element(html, "h3", NULL, "A disk has failed", "Eine Festplatte ist ausgefallen");
+    rf_html_raw(html, "<ol>\n");
+    rf_html_element(html, "li", NULL,
+                    "Find its serial number with `sudo richtfest status`, and check the label before pulling it.",
+                    "Ermitteln Sie ihre Seriennummer mit `sudo richtfest status` und prüfen Sie vor dem Ausbau das "
+                    "Etikett.");
+    rf_html_element(html, "li", NULL,
+                    "Replace it with a blank disk that is at least as large, and run `sudo richtfest apply --node`.",
+                    "Ersetzen Sie sie durch eine leere, mindestens gleich große Festplatte und führen Sie "
+                    "`sudo richtfest apply --node` aus.");
+    rf_html_element(html, "li", NULL,
+                    "Leave the other disks in place until `sudo richtfest status` shows that the rebuild has finished.",
+                    "Lassen Sie die anderen Festplatten eingebaut, bis `sudo richtfest status` das Ende des Rebuilds "
+                    "zeigt.");
+    rf_html_raw(html, "</ol>\n");
+}
+
+static void unlock_steps(struct rf_html *html, const json_t *node)
+{
+    rf_html_element(html, "h3", NULL, "The disks stay locked after a reboot",
+                    "Die Festplatten bleiben nach einem Neustart gesperrt");
+    rf_html_element(html, "p", node,
+                    "Run `ssh -t ADMIN@{hostname} sudo richtfest unlock` and enter the recovery key. Fetch that key "
+                    "in advance with `sudo richtfest secrets show storage/data` and keep it elsewhere.",
+                    "Führen Sie `ssh -t ADMIN@{hostname} sudo richtfest unlock` aus und geben Sie den "
+                    "Wiederherstellungsschlüssel ein. Rufen Sie ihn vorab mit `sudo richtfest secrets show "
+                    "storage/data` ab und bewahren Sie ihn an einem anderen Ort auf.");
+}
+
+static void disaster_steps(struct rf_html *html, const json_t *node, bool has_backup)
+{
+    rf_html_element(html, "h3", NULL, "The server is lost", "Der Server ist verloren");
+    if (rf_json_string(node, "cluster"))
+        rf_html_element(
+            html, "p", NULL,
+            "If another node of the cluster still runs, follow the manual's page \"Run a cluster\" instead.",
+            "Läuft noch ein anderer Knoten des Clusters, folgen Sie stattdessen der Handbuchseite "
+            "„Run a cluster“.");
+    rf_html_raw(html, "<ol>\n");
+    rf_html_element(html, "li", NULL, "Make sure that the old server stays off.",
+                    "Stellen Sie sicher, dass der alte Server ausgeschaltet bleibt.");
+    rf_html_element(
+        html, "li", node,
+        "Re-encrypt the export to a single-use key: `age-keygen -o once.key`, then "
+        "`age -d -i ~/.ssh/id_ed25519 {id}.state.age | age -r \"$(age-keygen -y once.key)\" >restore.age`.",
+        "Verschlüsseln Sie den Export für einen Einmalschlüssel: `age-keygen -o once.key`, dann "
+        "`age -d -i ~/.ssh/id_ed25519 {id}.state.age | age -r \"$(age-keygen -y once.key)\" >restore.age`.");
+    rf_html_element(html, "li", NULL,
+                    "Put `restore.age` on a web server. In the profile, set `node.restore.url` and "
+                    "`node.restore.sha256`, and adapt the network settings to the new server.",
+                    "Legen Sie `restore.age` auf einen Webserver. Setzen Sie im Profil `node.restore.url` und "
+                    "`node.restore.sha256` und passen Sie die Netzwerkeinstellungen an den neuen Server an.");
+    if (!has_backup)
+        rf_html_element(html, "li", NULL,
+                        "Install with `guests: []`. Afterwards, import each guest's export as the manual's page "
+                        "\"Replace hardware\" describes.",
+                        "Installieren Sie mit `guests: []`. Importieren Sie danach den Export jedes Gasts, wie es die "
+                        "Handbuchseite „Replace hardware“ beschreibt.");
+    rf_html_element(html, "li", NULL,
+                    "Run `richtfest image customize --profile PROFILE --state-key once.key --output new.iso "
+                    "richtfest.iso`, and boot the new server from `new.iso`.",
+                    "Führen Sie `richtfest image customize --profile PROFIL --state-key once.key --output new.iso "
+                    "richtfest.iso` aus und starten Sie den neuen Server von `new.iso`.");
+    if (has_backup)
+        rf_html_element(html, "li", NULL,
+                        "The server restores the guests from the backup repository, which must not be a local path.",
+                        "Der Server stellt die Gäste aus dem Sicherungsziel wieder her, das kein lokaler Pfad sein "
+                        "darf.");
+    rf_html_element(html, "li", NULL,
+                    "Update the DNS records, check `sudo richtfest status`, and delete `new.iso`, `once.key` and "
+                    "`restore.age`.",
+                    "Aktualisieren Sie die DNS-Einträge, prüfen Sie `sudo richtfest status` und löschen Sie `new.iso`, "
+                    "`once.key` und `restore.age`.");
+    rf_html_raw(html, "</ol>\n");
+}
+
+void rf_document_recovery(struct rf_html *html, const json_t *facts)
+{
+    const json_t *backup = json_object_get(facts, "backup"), *node = json_object_get(facts, "node");
+    const json_t *hardware = json_object_get(facts, "hardware");
+    backup_section(html, backup, node);
+    rf_html_element(html, "h2", NULL, "Recovery", "Wiederherstellung");
+    if (json_is_object(backup))
+        restore_steps(html);
+    if (strcmp(rf_json_string(hardware, "raid"), "single") != 0)
+        disk_steps(html);
+    if (json_is_true(json_object_get(hardware, "encrypted")))
+        unlock_steps(html, node);
+    disaster_steps(html, node, json_is_object(backup));
+}

@@ -1,0 +1,164 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`richtfest handover` on a node that is a mount and a network namespace."""
+
+import json
+import re
+import subprocess
+from html.parser import HTMLParser
+
+import pytest
+import yaml
+from conftest import INSIDE, PROGRAM, TOP
+
+SECRET = "s3cr3t-marker"
+MARKUP = "<script>alert(1)</script> & \"Söhne\" `{date}` </title>"
+IPV4 = "ip addr add 203.0.113.10/24 dev up0 && ip route add default via 203.0.113.1"
+IPV6 = "ip addr add 2001:db8::10/64 dev up0 nodad && ip route add default via 2001:db8::1"
+NAT = "ip addr add 192.168.1.10/24 dev up0 && ip route add default via 192.168.1.1"
+NAMES = ["n1.musterkunde.example", "crm.musterkunde.example", "cloud.musterkunde.example"]
+BACKUP = {"repository": "rest:https://backup.msp.example/musterkunde", "at": "03:15"}
+
+
+class Page(HTMLParser):
+    def __init__(self, source):
+        super().__init__()
+        self.tags, self.attributes, self.text = set(), set(), ""
+        self.feed(source)
+
+    def handle_starttag(self, tag, attrs):
+        self.tags.add(tag)
+        self.attributes.update(name for name, _ in attrs)
+
+    def handle_data(self, data):
+        self.text += data
+
+
+@pytest.fixture
+def profile():
+    return yaml.safe_load((TOP / "profiles/musterkunde.yaml").read_text())
+
+
+@pytest.fixture
+def handover(node, profile, tmp_path):
+    def run(*options, uplink=IPV4):
+        (node.state / "profile.yaml").write_text(yaml.safe_dump(profile, sort_keys=False))
+        script = f"ip link add up0 type veth peer peer0 && ip link set up0 up && ip link set peer0 up && {uplink} && "
+        done = subprocess.run(
+            ["unshare", "-mn", "sh", "-c", script + INSIDE, "sh", tmp_path / "run", node.state.parent, PROGRAM,
+             "handover", *options],
+            env={"PATH": "/usr/sbin:/usr/bin", "RICHTFEST_RECIPES": TOP / "postinstall/recipes"},
+            capture_output=True, text=True, check=False,
+        )  # fmt: skip
+        assert done.returncode == 0, done.stderr
+        return json.loads(done.stdout) if "--json" in options else done.stdout
+
+    return run
+
+
+@pytest.mark.parametrize(
+    ("language", "headings"),
+    [
+        ("en", "Applications|DNS records to set|Set up your devices|Guests|Hardware|Administration|Backup|Recovery"),
+        ("de", "Anwendungen|Zu setzende DNS|Geräte einrichten|Gäste|Hardware|Administration|Datensicherung|Wiederher"),
+    ],
+)
+def test_the_document_has_every_section(handover, profile, node, language, headings):
+    profile["backup"] = BACKUP
+    key = node.state / "ssh/ssh_host_ed25519_key"
+    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
+    fingerprint = subprocess.check_output(["ssh-keygen", "-lf", key], text=True).split()[1]
+    source = handover("--language", language)
+    assert f'<html lang="{language}">' in source
+    for found, expected in zip(re.findall("<h2>(.*)</h2>", source), headings.split("|"), strict=True):
+        assert found.startswith(expected)
+    text = Page(source).text
+    for fact in ("https://crm.musterkunde.example", "https://cloud.musterkunde.example/remote.php/dav", "Outlook",
+                 "ts1.ad.musterkunde.example", "n1.musterkunde.example:51820", "laptop-anna", "203.0.113.10", "03:15",
+                 BACKUP["repository"], "richtfest backup restore", fingerprint):  # fmt: skip
+        assert fact in text
+    assert "–" not in "".join(re.findall(r"<(?:p|li|aside|h\d)>.*", source)), "a placeholder has no value"
+
+
+def test_the_hardware_is_this_machines(handover, node):
+    inventory, hardware = json.loads(node("inventory").stdout), handover("--json")["hardware"]
+    assert (hardware["cores"], hardware["memory"]) == (inventory["cores"], inventory["memory"])
+    assert [disk["size"] for disk in hardware["disks"]] == [disk["size"] for disk in inventory["disks"]]
+
+
+@pytest.mark.parametrize(
+    ("uplink", "records"),
+    [
+        (IPV4, [("A", "203.0.113.10")]),
+        (IPV6, [("AAAA", "2001:db8::10")]),
+        (f"{IPV4} && {IPV6}", [("A", "203.0.113.10"), ("AAAA", "2001:db8::10")]),
+        (NAT, [("A", None)]),
+    ],
+    ids=["ipv4", "ipv6", "both", "nat"],
+)
+def test_dns_records_name_the_public_addresses(handover, profile, uplink, records):
+    profile["access"]["vpn"]["endpoint"] = "vpn.musterkunde.example"
+    found = [(row["name"], row["type"], row["value"]) for row in handover("--json", uplink=uplink)["dns"]]
+    assert found == [(name, *record) for name in [*NAMES, "vpn.musterkunde.example"] for record in records]
+
+
+def test_a_cluster_member_without_the_front_role_does_not_claim_the_public_hostnames(handover, profile, tmp_path):
+    profile["cluster"] = {"id": "musterkunde", "nodes": [{"id": "musterkunde-n1", "endpoint": "203.0.113.10"}]}
+    assert [row["value"] for row in handover("--json")["dns"]] == ["203.0.113.10", None, None]
+    (tmp_path / "run/richtfest-front").mkdir()
+    assert [row["value"] for row in handover("--json")["dns"]] == ["203.0.113.10"] * 3
+
+
+def test_no_secret_of_the_profile_or_the_node_is_printed(handover, profile, node):
+    profile["backup"] = BACKUP
+    profile["report"] = {"url": f"https://hooks.example/{SECRET}"}
+    profile["network"]["proxy"] = f"http://user:{SECRET}@proxy.example:3128"
+    profile["node"]["restore"] = {"url": f"https://you.example/{SECRET}", "sha256": "a" * 64}
+    profile["guests"][1]["settings"]["dial_url"] = f"https://pbx.example/?key={SECRET}&to=__PHONETO__"
+    image = {"url": f"https://images.example/a.qcow2?token={SECRET}", "sha256": "b" * 64, "format": "qcow2"}
+    profile["guests"].append({"name": "app", "recipe": "image", "settings": image})
+    for name in ("vpn/node.key", "vpn/laptop-anna.peer", "ca/key.pem", "ca/backup/password", "ca/backup/credentials",
+                 "guests/dc1/secrets.json", "handover/dc1.age", "ssh/ssh_host_ed25519_key"):  # fmt: skip
+        (node.state / name).parent.mkdir(parents=True, exist_ok=True)
+        (node.state / name).write_text(json.dumps({"administrator": SECRET}))
+    for output in (handover(), handover("--language", "de"), json.dumps(handover("--json"))):
+        assert "app" in output and SECRET not in output
+
+
+def test_users_text_stays_text_and_nothing_is_loaded(handover, profile):
+    profile["guests"][0]["settings"]["groups"].append("R&D")
+    profile["guests"][2]["settings"]["group"] = "R&D"
+    source = handover("--customer", MARKUP)
+    page = Page(source)
+    assert page.text.count(MARKUP) == 2 and "group R&amp;D" in source
+    assert not page.tags & {"script", "link", "img", "iframe", "a"}
+    assert page.attributes == {"lang", "charset", "name", "content", "http-equiv", "class"}
+
+
+def test_only_steps_that_apply_are_printed(handover, profile):
+    profile["guests"] = []
+    profile["access"] = {}
+    profile["storage"] = {"level": "single", "disks": {"count": 1}, "encryption": {"unlock": "passphrase"}}
+    text = Page(handover()).text
+    assert "No automatic backup is configured" in text and "richtfest unlock" in text
+    for absent in ("backup restore", "A disk has failed", "WireGuard", "CalDAV", "RDP"):
+        assert absent not in text
+
+
+def test_the_printed_commands_and_options_exist(handover, profile, node):
+    table = {row["name"]: row["options"] for row in json.loads(node("manual", "commands").stdout)}
+    source = handover()
+    profile["backup"] = BACKUP
+    source += handover() + handover("--language", "de")
+    lines = re.findall(r"(?:sudo |<code>)richtfest ([^<]*)", source)
+    assert len(lines) > 20
+    for line in lines:
+        (name,) = (name for name in table if f"{line} ".startswith(f"{name} "))
+        assert set(re.findall(r"--([a-z-]+)", line)) <= set(table[name]), line
+
+
+def test_refusals(node):
+    assert "use en or de" in node("handover", "--language", "fr").stderr
+    assert node("handover", "--customer", b"\xff").returncode == 64
+    (node.state / "profile.yaml").unlink()
+    done = node("handover")
+    assert (done.returncode, done.stdout) == (2, "")
