@@ -60,6 +60,8 @@ cd /usr/lib/systemd/system
 rm -r multi-user.target.wants timers.target.wants
 find sysinit.target.wants -type l ! -name '*journald*' ! -name '*tmpfiles-setup.service' ! -name '*udevd*' -delete
 sed -i 's|=minutely|=*:0/3|' richtfest-cluster-sync.timer  # a run takes a sixth of a minute here
+# The pool is mounted before systemd starts, which would wait ten minutes for udev to announce its device.
+sed -i '/systemctl start var-lib-libvirt-images.mount/d' richtfest-apply.service
 printf '[Service]\nExecStart=sh -c "exec journalctl -f -n all -o short-precise >>/run/lab/n{number}.log"\n' >log.service
 cat >bench.service <<END
 [Unit]
