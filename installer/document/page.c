@@ -22,7 +22,7 @@ static const char head[] =
     "table { width: 100%; border-collapse: collapse; margin: .6em 0; font-size: 9pt }\n"
     "th, td { text-align: left; vertical-align: top; padding: .25em .6em .25em 0; border-bottom: .5pt solid #bbb }\n"
     ".properties th { width: 30% }\n"
-    "code { font: 8.5pt monospace; overflow-wrap: break-word }\n"
+    "code { font: 8.5pt monospace; display: inline-block; max-width: 100%; overflow-wrap: break-word }\n"
     "aside { border: 1.5pt solid #111; padding: .5em .8em; margin: .6em 0; break-inside: avoid }\n"
     "</style>\n";
 
