@@ -16,6 +16,7 @@
 #include "postinstall/ha/steps.h"
 #include "postinstall/host/admins.h"
 #include "postinstall/host/host.h"
+#include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/lifecycle.h"
@@ -130,6 +131,9 @@ static json_t *guest_json(const char *root, virDomainPtr domain)
                               (json_int_t)disk.capacity, "autostart", autostart, "settled",
                               state_file(root, name, "settled.json"), "healthy", healthy);
     rf_autofree char *tuning = digest ? rf_domain_tuning_given(domain) : NULL;
+    json_t *data_disks = digest ? rf_domain_data_disk_sizes(domain) : NULL;
+    if (data_disks)
+        json_object_set_new(guest, "data_disks", data_disks);
     if (rf_off_why(domain, &why) == RF_OFF_SHUT && !state_file(root, name, RF_RETIRED_FILE))
         json_object_set_new(guest, "shut", json_true());
     if (digest)

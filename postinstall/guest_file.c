@@ -9,9 +9,10 @@
 #include "postinstall/facts.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest/grow.h"
-#include "postinstall/guest/image_header.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/bitmap.h"
+#include "postinstall/libvirt/clone.h"
+#include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/domain_xml.h"
 #include "postinstall/libvirt/libvirt.h"
@@ -19,19 +20,14 @@
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/libvirt/xml.h"
-#include "postinstall/model/guest_address.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/secrets/handed_over.h"
-#include "postinstall/secrets/secret.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <glob.h>
 #include <inttypes.h>
-#include <linux/fs.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <time.h>
@@ -106,12 +102,13 @@ static json_t *describe(const rf_node_model *model, virDomainPtr domain)
     if (path && !rf_domain_migrating(domain))
         virDomainGetBlockInfo(domain, path, &disk, 0);
     virDomainGetAutostart(domain, &autostart);
-    return json_pack("{s:s,s:s*,s:s,s:i,s:I,s:I,s:s*,s:s*,s:s*,s:i,s:b,s:b,s:b}", "name", name, "recipe", recipe,
+    return json_pack("{s:s,s:s*,s:s,s:i,s:I,s:I,s:s*,s:s*,s:s*,s:i,s:b,s:b,s:b,s:o*}", "name", name, "recipe", recipe,
                      "state", rf_domain_state_name(info.state), "cores", (int)info.nrVirtCpu, "memory",
                      (json_int_t)info.maxMem * 1024, "disk", (json_int_t)disk.capacity, "address",
                      guest ? guest->address : NULL, "lan", lan, "tuning", *tuning ? tuning : NULL, "snapshots",
                      snapshots > 0 ? snapshots : 0, "autostart", autostart, "in_profile", guest != NULL,
-                     "restart_needed", rf_domain_restart_needed(domain));
+                     "restart_needed", rf_domain_restart_needed(domain), "data_disks",
+                     rf_domain_data_disk_sizes(domain));
 }
 
 /* As the profile has them, then those that are kept, by name: libvirt's own order changes with each start. */
@@ -149,44 +146,40 @@ json_t *rf_guest_list(const rf_node_model *model, rf_error **err)
     return list;
 }
 
-/* A running guest that stands still, with its file systems flushed; goes on when the variable goes out of scope. */
-struct pause {
-    virDomainPtr domain;
-    bool frozen, suspended;
+/* The disks of one export. Clones have no name: however this ends, nothing is left of them. */
+struct export
+{
+    size_t count;
+    struct exported {
+        const char *format;
+        char *from, *new, *target;
+        int clone;
+    } * disks;
 };
 
-static void go_on(struct pause *pause)
+static void export_clear(struct export *export)
 {
-    if (pause->suspended)
-        virDomainResume(pause->domain);
-    if (pause->frozen)
-        virDomainFSThaw(pause->domain, NULL, 0, 0);
+    for (size_t i = 0; i < export->count; i++) {
+        free(export->disks[i].from);
+        free(export->disks[i].target);
+        rf_guard_temporary(&export->disks[i].new);
+        rf_guard_fd(&export->disks[i].clone);
+    }
+    free(export->disks);
 }
 
-#define autopause RF_CLEANUP(go_on)
-
-/* 0 cloned, 1 this file system can't. */
-static int clone_file(const char *from, int target, rf_error **err)
+static int clone_running(const rf_node_model *model, virDomainPtr domain, const json_t *disks, struct export *export,
+                         rf_error **err)
 {
-    rf_autofd int source = open(from, O_RDONLY | O_CLOEXEC);
-    if (source < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "cannot open %s", from);
-    return ioctl(target, FICLONE, source) == 0 ? 0 : 1;
-}
-
-/* QEMU flushes everything that it holds of the disk when the guest is suspended, so the file is whole at that moment. Without an agent
- * the file systems are as after a power cut, which they survive. */
-static int clone_running(virDomainPtr domain, const char *from, int to, rf_error **err)
-{
-    autopause struct pause pause = {.domain = domain};
-    pause.frozen = virDomainFSFreeze(domain, NULL, 0, 0) >= 0;
-    pause.suspended = virDomainSuspend(domain) == 0;
-    if (!pause.suspended)
-        return rf_libvirt_fail(err, "cannot pause %s", virDomainGetName(domain));
-    int cloned = clone_file(from, to, err);
-    if (cloned > 0)
-        return rf_fail(err, RF_FAILED, "cannot clone %s while the guest is running; shut the guest down first", from);
-    return cloned;
+    rf_autofree char *pool = rf_node_path(model, "%s", RF_POOL_DIR);
+    rf_autofree int *clones = rf_alloc(export->count * sizeof(*clones));
+    const int result = rf_domain_clone_disks(domain, disks, pool, clones, err);
+    for (size_t i = 0; i < export->count; i++) {
+        export->disks[i].clone = clones[i];
+        free(export->disks[i].from);
+        export->disks[i].from = rf_format("/proc/%d/fd/%d", (int)getpid(), clones[i]);
+    }
+    return result;
 }
 
 static int convert(rf_runner *runner, const char *format, const char *from, const char *to, rf_error **err)
@@ -219,20 +212,24 @@ static int room_for(const rf_node_model *model, const char *disk, const char *di
                    directory, has);
 }
 
-static int write_out(rf_runner *runner, const rf_node_model *model, virDomainPtr domain, const char *disk,
+/* No file of an earlier export is replaced before all disks are written and flushed. */
+static int write_out(rf_runner *runner, const rf_node_model *model, virDomainPtr domain, struct export *export,
                      const char *directory, rf_error **err)
 {
     const char *name = virDomainGetName(domain);
     rf_autofree char *xml = virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE);
-    rf_autofree char *target = rf_format("%s/%s.qcow2", directory, name),
-                     *words = rf_format("%s/%s.xml", directory, name);
-    rf_autotemporary char *new = rf_format("%s/.%s.qcow2.new", directory, name);
-    rf_autopoolshare struct rf_pool_share share = {0};
-    if (room_for(model, disk, directory, new, &share, err) < 0 || convert(runner, "qcow2", disk, new, err) < 0 ||
-        rf_disk_flush(new, err) < 0) /* before it replaces an export that is whole */
-        return -1;
-    if (rename(new, target) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", new, target);
+    rf_autofree char *words = rf_format("%s/%s.xml", directory, name);
+    for (size_t i = 0; i < export->count; i++) {
+        struct exported *disk = &export->disks[i];
+        rf_autopoolshare struct rf_pool_share share = {0};
+        disk->new = rf_format("%s/.%s.new", directory, strrchr(disk->target, '/') + 1);
+        if (room_for(model, disk->from, directory, disk->new, &share, err) < 0 ||
+            convert(runner, disk->format, disk->from, disk->new, err) < 0 || rf_disk_flush(disk->new, err) < 0)
+            return -1;
+    }
+    for (const struct exported *disk = export->disks; disk < export->disks + export->count; disk++)
+        if (rename(disk->new, disk->target) < 0)
+            return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", disk->new, disk->target);
     return rf_write_file(words, xml, strlen(xml), 0600, err);
 }
 
@@ -243,11 +240,10 @@ static bool same_file(const char *one, const char *other)
 }
 
 /* A directory is another's by any name (links, bind mounts, "."): the export's file must not get the name of a disk or of an image. */
-static int check_target(const rf_node_model *model, const char *name, const char *disk, const char *directory,
-                        rf_error **err)
+static int check_target(const rf_node_model *model, const char *name, const struct exported *disk,
+                        const char *directory, rf_error **err)
 {
     static const char *const own[] = {RF_POOL_DIR, RF_BASE_IMAGES, RF_FETCHED_DIR, RF_ARTEFACTS_HAND};
-    rf_autofree char *target = rf_format("%s/%s.qcow2", directory, name);
     for (size_t i = 0; i < RF_COUNT(own); i++) {
         rf_autofree char *path = rf_node_path(model, "%s", own[i]);
         if (same_file(directory, path))
@@ -256,8 +252,8 @@ static int check_target(const rf_node_model *model, const char *name, const char
                            "subdirectory of %s is allowed)",
                            directory, RF_POOL_DIR);
     }
-    if (same_file(target, disk))
-        return rf_fail(err, RF_FAILED, "%s is the disk of %s itself; choose another directory", target, name);
+    if (same_file(disk->target, disk->from))
+        return rf_fail(err, RF_FAILED, "%s is the disk of %s itself; choose another directory", disk->target, name);
     return 0;
 }
 
@@ -273,18 +269,30 @@ static int alone(const rf_node_model *model, const char *name, rf_lock_waiting *
     return rf_lock_take(path, what, waiting, NULL, ret_lock, NULL, err);
 }
 
-/* Its disk's clone has no name: however this ends, nothing is left of it. */
-static int write_running(rf_runner *runner, const rf_node_model *model, virDomainPtr domain, const char *disk,
-                         const char *directory, rf_error **err)
+char *rf_guest_export_path(const char *directory, const char *name, size_t index)
 {
-    rf_autofree char *pool = rf_node_path(model, "%s", RF_POOL_DIR);
-    rf_autofd int clone = open(pool, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-    if (clone < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "cannot create a file for the clone in %s", pool);
-    if (clone_running(domain, disk, clone, err) < 0)
-        return -1;
-    rf_autofree char *path = rf_format("/proc/%d/fd/%d", (int)getpid(), clone);
-    return write_out(runner, model, domain, path, directory, err);
+    rf_autofree char *infix = rf_disk_infix(index);
+    return rf_format("%s/%s%s.qcow2", directory, name, infix);
+}
+
+/* `disks` must outlive the export. */
+static int list_export(const rf_node_model *model, const char *name, const json_t *disks, const char *directory,
+                       struct export *export, rf_error **err)
+{
+    for (size_t i = 0; i < json_array_size(disks); i++) {
+        const json_t *found = json_array_get(disks, i);
+        struct exported *disk = rf_array_add(&export->disks, &export->count, sizeof(*disk));
+        *disk = (struct exported){.format = rf_json_string(found, "format"),
+                                  .from = rf_strdup(rf_json_string(found, "path")),
+                                  .target = rf_guest_export_path(directory, name, i),
+                                  .clone = -1};
+        if (!disk->from)
+            return rf_fail(err, RF_FAILED, "the disk %s of %s is not a file; detach it before the export",
+                           rf_json_string(found, "target"), name);
+        if (check_target(model, name, disk, directory, err) < 0)
+            return -1;
+    }
+    return export->count ? 0 : rf_fail(err, RF_FAILED, "%s has no file-backed disk", name);
 }
 
 static int refuse_replicated(const rf_node_model *model, const char *name, rf_error **err)
@@ -297,53 +305,27 @@ static int refuse_replicated(const rf_node_model *model, const char *name, rf_er
 int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *name, const char *directory,
                     rf_lock_waiting *waiting, rf_error **err)
 {
+    const struct rf_node_guest *guest = rf_node_guest_named(model, name);
     rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
-    rf_autofree char *disk = domain ? disk_of(domain) : NULL;
-    if (!domain)
-        return -1;
-    if (!disk)
-        return rf_fail(err, RF_FAILED, "%s has no file-backed disk", name);
+    rf_autojson json_t *disks = domain ? rf_domain_disks(domain, err) : NULL;
     rf_autolock struct rf_lock lock = {0};
-    if ((rf_domain_active(domain, NULL) != 0 && refuse_replicated(model, name, err) < 0) ||
-        check_target(model, name, disk, directory, err) < 0 || alone(model, name, waiting, &lock, err) < 0)
+    RF_CLEANUP(export_clear) struct export export = {0};
+    if (!disks || (rf_domain_active(domain, NULL) != 0 && refuse_replicated(model, name, err) < 0) ||
+        list_export(model, name, disks, directory, &export, err) < 0 ||
+        (guest && export.count < rf_guest_disk_count(guest) && rf_guest_require_disks(guest, err) < 0) ||
+        alone(model, name, waiting, &lock, err) < 0)
         return -1;
     const int active = rf_domain_active(domain, err);
-    if (active < 0)
+    if (active < 0 || (active && clone_running(model, domain, disks, &export, err) < 0))
         return -1;
-    return active ? write_running(runner, model, domain, disk, directory, err)
-                  : write_out(runner, model, domain, disk, directory, err);
+    return write_out(runner, model, domain, &export, directory, err);
 }
 
-/* "qcow2" or "raw", read from its header by this program: a tool that opens an image opens what it names, too. NULL and *err. */
-static const char *format_of(const char *file, rf_error **err)
+size_t rf_guest_attached_disks(const rf_node_model *model, const char *name)
 {
-    char magic[4] = "";
-    uint64_t size;
-    rf_autofd int fd = open(file, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 || pread(fd, magic, sizeof(magic), 0) < 0) {
-        rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", file);
-        return NULL;
-    }
-    const char *format = memcmp(magic, "QFI\xfb", sizeof(magic)) == 0 ? "qcow2" : "raw";
-    if (rf_image_header(file, format, &size, err) == 0)
-        return format;
-    rf_wrap(err, "cannot import %s", file);
-    return NULL;
-}
-
-/* As one that has settled: its passwords are not generated again, only what is kept for probes, which it is told. */
-static int mark_settled(const struct rf_node_guest *guest, rf_error **err)
-{
-    char born[RF_UUID_TEXT];
-    rf_autofree char *state = rf_guest_state_path(guest, ""), *birth = rf_guest_state_path(guest, "born");
-    rf_autofree char *settled = rf_guest_state_path(guest, "settled.json");
-    rf_autofree char *text = rf_format("{\"uuid\": \"%s\", \"recipe\": \"%s\"}\n", guest->uuid, guest->recipe->name);
-    rf_uuid_random(born);
-    if (rf_remove_tree(state, err) < 0 || rf_make_dirs(state, 0700, err) < 0 ||
-        rf_guest_address_keep(guest, err) < 0 || /* whoever brings it in is told that it is this one */
-        rf_write_file(birth, born, strlen(born), 0600, err) < 0 || rf_secret_mark_known(guest, err) < 0)
-        return -1;
-    return rf_write_file(settled, text, strlen(text), 0600, err);
+    rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, NULL);
+    rf_autojson json_t *disks = domain ? rf_domain_disks(domain, NULL) : NULL;
+    return json_array_size(disks);
 }
 
 static int refuse_running(virDomainPtr domain, rf_error **err)
@@ -378,44 +360,64 @@ static int find_off(const struct rf_node_guest *guest, virDomainPtr *ret_domain,
     return *ret_domain ? refuse_running(*ret_domain, err) : -1;
 }
 
-/* Its disk out of the way of another one, which may be the wrong one. No guest's name has a dot, so this is no other guest's. */
-static int put_away(const struct rf_node_guest *guest, const char *disk, char **ret_kept, rf_error **err)
+static char *kept_path(const struct rf_node_guest *guest, const char *when, size_t index)
+{
+    rf_autofree char *infix = rf_disk_infix(index);
+    return rf_node_path(guest->node, "%s/%s" KEPT_INFIX "%s%s.qcow2", RF_POOL_DIR, guest->asked->name, when, infix);
+}
+
+static void bring_back(const struct rf_node_guest *guest, const char *when, size_t count)
+{
+    while (count--) {
+        rf_autofree char *disk = rf_guest_disk_at(guest, count), *kept = kept_path(guest, when, count);
+        rf_disk_place(kept, disk, NULL);
+    }
+}
+
+/* Renames its disks, because the new ones may be the wrong ones. No guest's name has a dot, so the names are no other
+ * guest's. The boot disk goes first, so that a kill leaves no guest that starts with some of its disks. */
+static int put_away(const struct rf_node_guest *guest, virDomainPtr domain, char **ret_kept, rf_error **err)
 {
     char when[32];
     struct tm utc;
     const time_t now = time(NULL);
-    rf_autodomain virDomainPtr domain = NULL;
+    rf_autofree char *all = NULL;
+    size_t done = 0;
     strftime(when, sizeof(when), "%Y-%m-%dT%H-%M-%SZ", gmtime_r(&now, &utc));
-    rf_autofree char *kept =
-        rf_node_path(guest->node, "%s/%s" KEPT_INFIX "%s.qcow2", RF_POOL_DIR, guest->asked->name, when);
-    if (find_off(guest, &domain, err) < 0 || rf_disk_place(disk, kept, err) < 0)
-        return -1;
-    if (domain && undefine(domain, err) < 0) {
-        rf_disk_place(kept, disk, NULL);
+    for (; done < RF_GUEST_DISKS_MAX; done++) {
+        rf_autofree char *disk = rf_guest_disk_at(guest, done), *kept = kept_path(guest, when, done);
+        if (!rf_exists(disk))
+            continue;
+        if (rf_disk_place(disk, kept, err) < 0)
+            break;
+        rf_append(&all, "%s%s", all ? ", " : "", kept);
+    }
+    if (done < RF_GUEST_DISKS_MAX || (domain && undefine(domain, err) < 0)) { /* its snapshots went with the disks */
+        bring_back(guest, when, done);
         return -1;
     }
-    *ret_kept = RF_STEAL(kept);
+    *ret_kept = RF_STEAL(all);
     return 0;
+}
+
+int rf_guest_may_get_disk(const struct rf_node_guest *guest, rf_error **err)
+{
+    if (rf_placement_refuse(guest->node, guest->asked->name, RF_PLACEMENT_UNSURE, err) < 0 ||
+        refuse_replicated(guest->node, guest->asked->name, err) < 0)
+        return -1;
+    return rf_pool_there(guest->node, err);
 }
 
 int rf_guest_may_replace_disk(const struct rf_node_guest *guest, rf_error **err)
 {
     rf_autodomain virDomainPtr domain = NULL;
-    if (rf_placement_refuse(guest->node, guest->asked->name, RF_PLACEMENT_UNSURE, err) < 0 ||
-        refuse_replicated(guest->node, guest->asked->name, err) < 0 || rf_pool_there(guest->node, err) < 0)
-        return -1;
-    return find_off(guest, &domain, err);
+    return rf_guest_may_get_disk(guest, err) < 0 ? -1 : find_off(guest, &domain, err);
 }
 
 int rf_guest_put_disk_away(const struct rf_node_guest *guest, char **ret_kept, rf_error **err)
 {
-    rf_autofree char *disk = rf_guest_disk_path(guest);
     rf_autodomain virDomainPtr domain = NULL;
-    if (rf_exists(disk))
-        return put_away(guest, disk, ret_kept, err);
-    if (find_off(guest, &domain, err) < 0)
-        return -1;
-    return domain ? undefine(domain, err) : 0; /* its snapshots went with the disk */
+    return find_off(guest, &domain, err) < 0 ? -1 : put_away(guest, domain, ret_kept, err);
 }
 
 char *rf_guest_kept_disks(const rf_node_model *model, const char *name)
@@ -429,54 +431,6 @@ char *rf_guest_kept_disks(const rf_node_model *model, const char *name)
         rf_append(&text, "%s%s", text ? "\n" : "", found.gl_pathv[i]);
     globfree(&found);
     return text;
-}
-
-/* Is there a disk that may not be replaced, or a guest that runs on it? Before the image is written, which takes long. */
-static int check_former(const struct rf_node_guest *guest, const char *disk, bool replace, rf_error **err)
-{
-    const char *name = guest->asked->name;
-    rf_autodomain virDomainPtr domain = NULL;
-    if (!rf_exists(disk))
-        return 0;
-    if (!replace)
-        return rf_fail(err, RF_FAILED,
-                       "%s already has a disk (%s); use --replace-its-disk to replace it and keep the old disk next to "
-                       "the new one",
-                       name, disk);
-    return find_off(guest, &domain, err);
-}
-
-int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const char *file, char **ret_kept,
-                    rf_error **err)
-{
-    const char *name = guest->asked->name;
-    rf_autofree char *disk = rf_guest_disk_path(guest),
-                     *real = realpath(file, NULL); /* the header is read without links */
-    if (rf_placement_refuse(guest->node, name, RF_PLACEMENT_UNSURE, err) < 0 ||
-        refuse_replicated(guest->node, name, err) < 0 || rf_pool_there(guest->node, err) < 0 ||
-        check_former(guest, disk, ret_kept != NULL, err) < 0)
-        return -1;
-    if (!real)
-        return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", file);
-    const char *format = format_of(real, err);
-    rf_autotemporary char *new = rf_node_path(guest->node, "%s/.%s.qcow2.new", RF_POOL_DIR, name);
-    rf_autopoolshare struct rf_pool_share share = {0};
-    struct rf_step_env env = {0};
-    uint64_t needed = 0;
-    if (!format || rf_disk_measure(runner, format, real, &needed, err) < 0 ||
-        rf_pool_need(&env, guest->node, new, needed, &share, err) < 0 || convert(runner, format, real, new, err) < 0 ||
-        rf_disk_flush(new, err) < 0)
-        return -1;
-    if (ret_kept && rf_exists(disk) && put_away(guest, disk, ret_kept, err) < 0)
-        return -1;
-    if (rf_exists(disk)) /* its secrets are not ours to replace */
-        return rf_fail(err, RF_FAILED, "%s was created during the import; nothing was changed", disk);
-    if (mark_settled(guest, err) < 0) /* before the disk is there: it must never look like one without a seed */
-        return -1;
-    if (rf_disk_place(new, disk, err) < 0)
-        return -1;
-    rf_pool_refresh(guest->node);
-    return 0;
 }
 
 static int enlarge(rf_runner *runner, virDomainPtr domain, const char *disk, uint64_t bytes, bool active,
@@ -506,7 +460,7 @@ int rf_guest_resize(rf_runner *runner, const rf_node_model *model, const char *n
                     rf_error **err)
 {
     const struct rf_node_guest *guest = rf_node_guest_named(model, name);
-    const bool ours = guest && !rf_guest_fetch_url(guest) && rf_guest_settled(guest);
+    const bool ours = guest && !rf_guest_foreign(guest) && rf_guest_settled(guest);
     rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
     rf_autofree char *disk = domain ? disk_of(domain) : NULL;
     virDomainBlockInfo now = {0};
@@ -525,6 +479,35 @@ int rf_guest_resize(rf_runner *runner, const rf_node_model *model, const char *n
         return take_space(guest, bytes, ret_words, err);
     *ret_words = ours ? rf_strdup("to use the new space, start the guest and run 'richtfest apply --node'")
                       : rf_strdup("to use the new space, grow the partition and the file system inside the guest");
+    return 0;
+}
+
+int rf_guest_resize_data_disk(rf_runner *runner, const rf_node_model *model, const char *name, size_t index,
+                              uint64_t bytes, rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
+    rf_autofree char *disk = rf_node_image_path(model, name, index);
+    virDomainBlockInfo now = {0};
+    if (!domain)
+        return -1;
+    if (!rf_exists(disk))
+        return rf_fail(err, RF_FAILED, "%s has no disk %zu; add it to `data_disks` in the profile", name, index + 1);
+    if (virDomainGetBlockInfo(domain, disk, &now, 0) < 0)
+        return rf_libvirt_fail(err, "cannot query disk %zu of %s", index + 1, name);
+    if (bytes < now.capacity) {
+        rf_autofree char *has = rf_size_text_versus(now.capacity, bytes);
+        return rf_fail(err, RF_FAILED, "disk %zu of %s is %s; a disk cannot be shrunk", index + 1, name, has);
+    }
+    return rf_domain_grow_disk(runner, model->libvirt, name, disk, bytes, err);
+}
+
+static int remove_data_disks(const rf_node_model *model, const char *name, rf_error **err)
+{
+    for (size_t i = 1; i < RF_GUEST_DISKS_MAX; i++) {
+        rf_autofree char *disk = rf_node_image_path(model, name, i), *half = rf_node_new_image_path(model, name, i);
+        if (rf_remove_file(disk, err) < 0 || rf_remove_file(half, err) < 0)
+            return -1;
+    }
     return 0;
 }
 
@@ -547,7 +530,7 @@ static int remove_drives(const rf_node_model *model, const char *name, rf_error 
 static int remove_files(const rf_node_model *model, const char *name, const char *disk, rf_error **err)
 {
     rf_autofree char *state = rf_node_path(model, "%s/%s", RF_STATE_GUESTS, name);
-    if (disk && rf_remove_file(disk, err) < 0)
+    if ((disk && rf_remove_file(disk, err) < 0) || remove_data_disks(model, name, err) < 0)
         return -1;
     return remove_drives(model, name, err) < 0 || rf_remove_tree(state, err) < 0
                ? -1

@@ -11,30 +11,35 @@
  * where it is somebody else's. */
 virDomainPtr rf_guest_domain(const rf_node_model *model, const char *name, rf_error **err);
 
-/* Every guest of this program, in the order of the profile, then those that are kept by name: array of {"name", "recipe", "state", "cores", "memory", "disk", "address", "lan" ("office
- * 192.168.20.5/24"), "tuning", "snapshots", "autostart", "in_profile", "restart_needed"}; what a guest does not have is left out. NULL and *err where libvirt can't be asked. The caller owns it. */
+/* Every guest of this program, in the order of the profile, then those that are kept by name: array of {"name",
+ * "recipe", "state", "cores", "memory", "disk", "address", "lan" ("office 192.168.20.5/24"), "tuning", "snapshots",
+ * "autostart", "in_profile", "restart_needed", "data_disks" (their sizes)}; what a guest does not have is left out.
+ * NULL and *err where libvirt can't be asked. The caller owns it. */
 json_t *rf_guest_list(const rf_node_model *model, rf_error **err);
 
-/* Writes DIRECTORY/NAME.qcow2 (one file, without snapshots) and DIRECTORY/NAME.xml. A running guest's file systems are held still
- * and it stands still itself while its disk is cloned, which takes a second where the file system can clone; where it can't,
- * the guest has to be shut down first. A directory that holds guests' disks or images is refused. What is there under these names is replaced when the new is complete.
- * One at a time exports a guest: whoever else does is waited for, and `waiting` is told (base/core/lock.h). A kill leaves DIRECTORY/.NAME.qcow2.new, which the
- * next export replaces. */
+/* Writes DIRECTORY/NAME.qcow2 (one file, without snapshots), NAME.disk2.qcow2 and so on for further disks, and
+ * DIRECTORY/NAME.xml. A running guest's file systems are held still and it stands still itself while its disk is
+ * cloned, which takes a second where the file system can clone; where it can't, the guest has to be shut down first. A
+ * directory that holds guests' disks or images is refused. What is there under these names is replaced when the new is
+ * complete. One at a time exports a guest: whoever else does is waited for, and `waiting` is told (base/core/lock.h). A
+ * kill leaves DIRECTORY/.NAME.qcow2.new, which the next export replaces. */
 int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *name, const char *directory,
                     rf_lock_waiting *waiting, rf_error **err);
 
-/* Makes `file` (qcow2 or raw) the disk of a guest of the profile, as one that was set up elsewhere: the next apply defines and starts it and tells it
- * what has changed. The file itself is only read. One that has a disk is refused where `ret_kept` is NULL; else it has to be shut down, its definition goes
- * when the new disk is complete, and the former disk is kept beside it: *ret_kept is its path, the caller frees it; NULL: there was none. A kill
- * leaves the former disk under one of both names; repeat it then. */
-int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const char *file, char **ret_kept,
-                    rf_error **err);
+/* The file that an export writes for a disk; the caller frees it. */
+char *rf_guest_export_path(const char *directory, const char *name, size_t index);
+
+/* The number of disks that an export of the guest writes; 0 if libvirt cannot be asked. */
+size_t rf_guest_attached_disks(const rf_node_model *model, const char *name);
+
+/* Fails unless the guest belongs here, is not replicated, and the pool is mounted. */
+int rf_guest_may_get_disk(const struct rf_node_guest *guest, rf_error **err);
 
 /* Fails unless the guest's disk may be replaced: the guest belongs here, is not replicated and is shut down. */
 int rf_guest_may_replace_disk(const struct rf_node_guest *guest, rf_error **err);
 
-/* Checks that again, then undefines the guest and renames its disk, as an import does. *ret_kept is the new path,
- * which the caller frees; it stays NULL if there is no disk. */
+/* Checks that again, then undefines the guest and renames its disks, as an import does. *ret_kept is the new paths,
+ * separated by commas, which the caller frees; it stays NULL if there is no disk. */
 int rf_guest_put_disk_away(const struct rf_node_guest *guest, char **ret_kept, rf_error **err);
 
 /* Disks that such imports have kept, a path a line; NULL: none. The caller frees it. */
@@ -46,6 +51,11 @@ char *rf_guest_kept_disks(const rf_node_model *model, const char *name);
 int rf_guest_resize(rf_runner *runner, const rf_node_model *model, const char *name, uint64_t bytes, char **ret_words,
                     rf_error **err);
 
-/* Removes its disk, snapshots, secrets, and its definition last, so that it can be repeated; not what an import has kept. Only of one that is shut down. A guest of
- * the profile whose seeding has not come as far as its definition loses what is there of it. */
+/* Enlarges the data disk `index`, also while the guest runs. Its partitions stay as they are. */
+int rf_guest_resize_data_disk(rf_runner *runner, const rf_node_model *model, const char *name, size_t index,
+                              uint64_t bytes, rf_error **err);
+
+/* Removes its disks, snapshots, secrets, and its definition last, so that it can be repeated; not what an import has
+ * kept. Only of one that is shut down. A guest of the profile whose seeding has not come as far as its definition loses
+ * what is there of it. */
 int rf_guest_delete(const rf_node_model *model, const char *name, rf_error **err);

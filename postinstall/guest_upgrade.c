@@ -45,7 +45,7 @@ static int check_guest(const struct rf_guest_upgrade *upgrade, rf_error **err)
     rf_autojson json_t *argv = json_pack("[s,s]", PROGRAM, "check");
     if (rf_placement_refuse(guest->node, guest->asked->name, RF_PLACEMENT_UNSURE, err) < 0)
         return -1;
-    if (guest->recipe->fetch.url || guest->recipe->fetch.installer)
+    if (rf_guest_foreign(guest))
         return rf_fail(err, RF_FAILED, "it is not built on Richtfest's base image; use its own update tools");
     if (!rf_guest_settled(guest))
         return rf_fail(err, RF_FAILED, "it is not provisioned yet");

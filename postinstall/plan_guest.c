@@ -10,6 +10,7 @@
 #include "postinstall/facts.h"
 #include "postinstall/guest/artefact.h"
 #include "postinstall/guest/configure.h"
+#include "postinstall/guest/data_disk.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest/enrol.h"
 #include "postinstall/guest/fetch.h"
@@ -160,6 +161,32 @@ static void add_restore(rf_plan *plan, const struct rf_node_guest *guest, const 
     rf_step_after(step, first, true);
 }
 
+static void add_data_disks(rf_plan *plan, const struct rf_node_guest *guest, const json_t *facts)
+{
+    const json_t *known = json_object_get(json_object_get(facts, "guests"), guest->asked->name);
+    rf_autofree char *sizes = NULL;
+    bool done = true;
+    for (size_t i = 1; i < rf_guest_disk_count(guest); i++) {
+        const json_int_t has = json_integer_value(json_array_get(json_object_get(known, "data_disks"), i - 1));
+        rf_autofree char *size = rf_size_text(rf_guest_disk_bytes(guest, i));
+        rf_append(&sizes, "%s%s", sizes ? ", " : "", size);
+        done = done && (uint64_t)has >= rf_guest_disk_bytes(guest, i);
+    }
+    if (!sizes)
+        return;
+    rf_autofree char *title = rf_format("Create or grow the data disks of %s (%s)", guest->asked->name, sizes);
+    add_step(plan, &rf_step_data_disks, guest, done, title);
+}
+
+/* The facts know only guests that are defined, which an imported one is not yet. */
+static bool awaits_system(const struct rf_node_guest *guest, struct guest_view *view)
+{
+    if (!guest->recipe->fetch.manual)
+        return false;
+    view->settled = view->settled || rf_guest_settled(guest);
+    return !view->settled;
+}
+
 /* Until the guest is defined. */
 static void add_making(rf_plan *plan, const struct rf_node_guest *guest, const json_t *facts,
                        const struct guest_view *view)
@@ -168,7 +195,9 @@ static void add_making(rf_plan *plan, const struct rf_node_guest *guest, const j
     bool passwords = rf_secret_for_people(guest);
     rf_autofree char *disk_size = rf_size_text(guest->disk);
     const char *image = guest->recipe->image ? guest->recipe->image : "that image";
-    rf_autofree char *disk = rf_format("Create the disk of %s (%s) from %s", name, disk_size, image);
+    rf_autofree char *disk = guest->recipe->fetch.manual
+                                 ? rf_format("Grow the disk of %s to %s if it is smaller", name, disk_size)
+                                 : rf_format("Create the disk of %s (%s) from %s", name, disk_size, image);
     rf_autofree char *secret =
         rf_format("Generate the %scertificate of %s", passwords ? "passwords and the " : "", name);
     rf_autofree char *seed = rf_format("Write the seed of %s", name);
@@ -176,6 +205,7 @@ static void add_making(rf_plan *plan, const struct rf_node_guest *guest, const j
     add_artefacts(plan, guest, view->settled);
     add_fetch(plan, guest, view);
     add_step(plan, &rf_step_disk, guest, view->disk, disk);
+    add_data_disks(plan, guest, facts);
     add_step(plan, &rf_step_secret, guest, view->settled, secret);
     if (!view->settled)
         add_enrol(plan, guest, facts, false);
@@ -192,7 +222,7 @@ static void add_making(rf_plan *plan, const struct rf_node_guest *guest, const j
 static void add_untold(rf_plan *plan, const struct rf_node_guest *guest)
 {
     rf_autofree char *title = rf_format("Report profile changes that are not applied to %s", guest->asked->name);
-    if (!json_array_size(guest->recipe->configure) && !guest->recipe->fetch.installer)
+    if (!json_array_size(guest->recipe->configure) && !guest->recipe->fetch.installer && !guest->recipe->fetch.manual)
         add_step(plan, &rf_step_untold, guest, true, title);
 }
 
@@ -201,7 +231,7 @@ static void add_running(rf_plan *plan, const struct rf_node_guest *guest, const 
                         const struct guest_view *view)
 {
     const char *name = guest->asked->name;
-    const bool ours = !rf_guest_fetch_url(guest); /* what is in others' images, and where, nobody knows */
+    const bool ours = !rf_guest_foreign(guest); /* what is in others' images, and where, nobody knows */
     rf_autofree char *start = rf_format("Start %s", name);
     rf_autofree char *health = rf_format("Wait until %s is healthy (%zu probe%s)", name, guest->recipe->probes_count,
                                          guest->recipe->probes_count == 1 ? "" : "s");
@@ -238,6 +268,8 @@ void rf_guest_plan_add(const struct rf_node_guest *guest, const json_t *facts, r
     if (replicated ? !view.running : !rf_placement_plan_add(guest, plan)) /* its disk is open only while it runs */
         return;
     add_restore(plan, guest, facts, &view);
+    if (awaits_system(guest, &view))
+        return;
     rf_remote_directory_plan_add(guest, view.settled, plan);
     add_making(plan, guest, facts, &view);
     if (!rf_guest_left_off(guest, facts))

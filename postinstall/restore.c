@@ -11,18 +11,33 @@
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/rollback.h"
 
-/* A kill between two of these leaves a provisioned guest without a disk, which is never seeded. */
-static int swap(const struct rf_node_guest *guest, const char *stage, const char *image, json_t *details,
-                rf_error **err)
+/* The boot disk comes last, so that the guest never starts without its data disks. */
+static int place_disks(const struct rf_node_guest *guest, size_t count, rf_error **err)
 {
-    rf_autofree char *files = rf_format("%s/files", stage), *disk = rf_guest_disk_path(guest), *kept = NULL;
+    while (count--) {
+        rf_autofree char *image = rf_job_partial_image(guest, count), *disk = rf_guest_disk_at(guest, count);
+        if (rf_disk_place(image, disk, err) < 0)
+            return -1;
+    }
+    return 0;
+}
+
+static void remove_images(const struct rf_node_guest **guest)
+{
+    rf_job_remove_partial_images(*guest, NULL);
+}
+
+/* A kill between two of these leaves a provisioned guest without a disk, which is never seeded. */
+static int swap(const struct rf_node_guest *guest, const char *stage, size_t disks, json_t *details, rf_error **err)
+{
+    rf_autofree char *files = rf_format("%s/files", stage), *kept = NULL;
     rf_autofree char *mark = rf_guest_state_path(guest, RF_RESTORE_MARK);
     if (rf_guest_put_disk_away(guest, &kept, err) < 0)
         return -1;
     if (kept)
         json_object_set_new(details, "kept", json_string(kept));
     if (rf_records_install(guest, files, err) < 0 || rf_guest_forget_changes(guest, err) < 0 ||
-        rf_disk_place(image, disk, err) < 0)
+        place_disks(guest, disks, err) < 0)
         return kept ? rf_wrap(err, "%s has no disk now (the previous disk is kept as %s)", guest->asked->name, kept)
                     : -1;
     rf_pool_refresh(guest->node);
@@ -37,12 +52,15 @@ int rf_guest_restore(struct rf_backup *backup, const struct rf_node_guest *guest
         return -1;
     const char *snapshot = rf_json_string(rf_restic_choose(backup->snapshots, "guest", name, at, err), "id");
     rf_autostage char *stage = snapshot ? rf_backup_stage(guest->node, name, err) : NULL;
-    rf_autotemporary char *image = rf_job_partial_image(guest);
+    RF_CLEANUP(remove_images) const struct rf_node_guest *owner = guest;
     rf_autolock struct rf_lock held = {0};
-    if (!stage || rf_backup_download(backup, guest, snapshot, stage, image, err) < 0 || (lock && lock(&held, err) < 0))
+    const int disks = stage ? rf_backup_download(backup, owner, snapshot, stage, err) : -1;
+    if (disks < 0 || (lock && lock(&held, err) < 0))
         return -1;
     json_object_set_new(details, "snapshot", json_string(snapshot));
-    return swap(guest, stage, image, details, err);
+    for (size_t i = (size_t)disks; i < rf_guest_disk_count(guest); i++)
+        rf_step_note(backup->env, "disk %zu is newer than this backup, so the next apply creates it empty", i + 1);
+    return swap(guest, stage, (size_t)disks, details, err);
 }
 
 static enum rf_probe restore_probe(struct rf_step_env *env, const void *arg, rf_error **err)

@@ -10,6 +10,7 @@
 #include "postinstall/guest_file.h"
 #include "postinstall/ha/agent.h"
 #include "postinstall/libvirt/bitmap.h"
+#include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/placement.h"
@@ -21,7 +22,7 @@
 #include <sys/stat.h>
 #include <time.h>
 
-enum { AGAIN_SECONDS = 2 };
+enum { AGAIN_SECONDS = 2, OPTIONAL_AGENT_SECONDS = 10 };
 
 /* What it was told and asked for, as digests, and its certificate, whose key it may no longer have. */
 static const char *const beliefs[] = {RF_CONFIGURED_FILE, "enrolled.json", "grown", "certificate.pem"};
@@ -113,6 +114,25 @@ static void tell_rest(const struct rf_node_guest *guest, int64_t taken, char **w
             guest->asked->name);
 }
 
+static void drop_bitmaps(virDomainPtr domain, const json_t *disks)
+{
+    for (size_t i = 0; i < json_array_size(disks); i++) {
+        const char *path = rf_json_string(json_array_get(disks, i), "path");
+        if (path)
+            rf_bitmaps_drop(domain, path);
+    }
+}
+
+static void tell_newer_disks(virDomainPtr domain, size_t before, char **words)
+{
+    rf_autojson json_t *disks = rf_domain_disks(domain, NULL);
+    for (size_t i = json_array_size(disks); disks && i < before; i++)
+        rf_append(words,
+                  "disk %zu is newer than this snapshot: it keeps its contents and is detached until you run "
+                  "'richtfest apply --node' and restart the guest\n",
+                  i + 1);
+}
+
 int rf_guest_rollback(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,
                       char **ret_snapshot, char **ret_words, rf_error **err)
 {
@@ -131,11 +151,15 @@ int rf_guest_rollback(const rf_node_model *model, const char *name, const char *
     const bool settled = rf_guest_settled(guest);
     if (settled && rf_guest_forget_changes(guest, err) < 0) /* first: forgetting in vain only repeats a change */
         return -1;
-    rf_autofree char *disk = rf_guest_disk_path(guest);
-    rf_bitmaps_drop(domain, disk);
+    rf_autojson json_t *disks = rf_domain_disks(domain, err);
+    if (!disks)
+        return -1;
+    drop_bitmaps(domain, disks);
     if (rf_snapshot_rollback(domain, chosen, NULL, err) < 0)
         return -1;
-    tell_clock(domain, patience, &words);
+    tell_newer_disks(domain, json_array_size(disks), &words);
+    const bool agent_optional = named && named->recipe->fetch.manual;
+    tell_clock(domain, agent_optional && patience > OPTIONAL_AGENT_SECONDS ? OPTIONAL_AGENT_SECONDS : patience, &words);
     if (settled)
         tell_rest(guest, taken, &words);
     *ret_snapshot = RF_STEAL(chosen);

@@ -42,6 +42,8 @@ extern const struct rf_subcommand rf_cmd_guest_routes, rf_cmd_front_switch, rf_c
 extern const struct rf_subcommand rf_cmd_ha_promote, rf_cmd_ha_agent, rf_cmd_ha_fence, rf_cmd_ha_unfence,
     rf_cmd_ha_follow, rf_cmd_ha_apply;
 
+extern const struct rf_subcommand rf_cmd_guest_inspect, rf_cmd_guest_cdrom;
+
 extern const struct rf_subcommand rf_cmd_new, rf_cmd_manual;
 extern const struct rf_subcommand rf_cmd_handover, rf_cmd_proxmox_answer;
 

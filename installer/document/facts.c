@@ -87,11 +87,14 @@ static json_t *guest_facts(const struct rf_node_guest *guest)
     const rf_node_model *model = guest->node;
     /* VPN peers can resolve a guest's name only through its domain controller. */
     const char *vpn_host = guest->directory ? guest->fqdn : guest->address;
+    uint64_t disks = 0;
+    for (size_t i = 0; i < rf_guest_disk_count(guest); i++)
+        disks += rf_guest_disk_bytes(guest, i);
     json_t *facts =
         json_pack("{s:s,s:s,s:s,s:s?,s:s,s:s,s:i,s:I,s:I,s:b}", "name", guest->asked->name, "recipe",
                   guest->recipe->name, "title", guest->recipe->title, "node", guest->host, "fqdn", guest->fqdn,
                   "address", guest->address, "cores", (int)guest->cores, "memory", (json_int_t)guest->memory, "disk",
-                  (json_int_t)guest->disk, "backup", model->profile->backup.repository && guest->asked->backup);
+                  (json_int_t)disks, "backup", model->profile->backup.repository && guest->asked->backup);
     json_object_update_new(
         facts, json_pack("{s:s?,s:s?,s:o,s:o,s:s?}", "domain", guest->directory ? guest->directory->zone : NULL,
                          "group", guest->directory ? rf_json_string(guest->settings, "group") : NULL, "url",

@@ -13,6 +13,7 @@ enum { DISK = RF_FUSE_ROOT + 1 };
 struct rf_disk_view {
     char *snapshot;
     rf_manifest *manifest;
+    size_t disk;
     rf_fuse *fuse;
     _Atomic size_t unreadable; /* a segment's index plus one */
     char bytes[RF_FUSE_READ];
@@ -21,7 +22,8 @@ struct rf_disk_view {
 static struct rf_fuse_file describe(void *data, uint64_t inode)
 {
     const rf_disk_view *view = data;
-    return (struct rf_fuse_file){.directory = inode != DISK, .size = inode == DISK ? view->manifest->size : 0};
+    return (struct rf_fuse_file){.directory = inode != DISK,
+                                 .size = inode == DISK ? view->manifest->disks[view->disk] : 0};
 }
 
 static uint64_t look_up(void *data, uint64_t directory, const char *name)
@@ -54,6 +56,7 @@ static const void *read_disk(void *data, uint64_t inode, uint64_t offset, size_t
 {
     rf_disk_view *view = data;
     (void)inode;
+    offset += rf_manifest_first(view->manifest, view->disk) * RF_SEGMENT_BYTES;
     for (size_t done = 0; done < size;) {
         const size_t index = (offset + done) / RF_SEGMENT_BYTES, within = (offset + done) % RF_SEGMENT_BYTES;
         const size_t part = size - done < RF_SEGMENT_BYTES - within ? size - done : RF_SEGMENT_BYTES - within;
@@ -66,14 +69,18 @@ static const void *read_disk(void *data, uint64_t inode, uint64_t offset, size_t
     return view->bytes;
 }
 
-rf_disk_view *rf_disk_view_mount(const char *path, const char *snapshot, rf_error **err)
+rf_disk_view *rf_disk_view_mount(const char *path, const char *snapshot, size_t disk, rf_error **err)
 {
     static const struct rf_fuse_ops ops = {describe, look_up, next, read_disk};
     rf_autofree char *manifest = rf_format("%s/" RF_MANIFEST_NAME, snapshot);
     rf_disk_view *view = rf_alloc(sizeof(*view));
     view->snapshot = rf_strdup(snapshot);
     view->manifest = rf_manifest_load(manifest, err);
-    view->fuse = view->manifest ? rf_fuse_mount(path, &ops, view, err) : NULL;
+    view->disk = disk;
+    if (view->manifest && disk >= view->manifest->disks_count)
+        rf_fail(err, RF_FAILED, "the backup has no disk %zu", disk + 1);
+    else if (view->manifest)
+        view->fuse = rf_fuse_mount(path, &ops, view, err);
     if (view->fuse)
         return view;
     rf_disk_view_free(view);

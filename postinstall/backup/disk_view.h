@@ -8,8 +8,9 @@
 
 typedef struct rf_disk_view rf_disk_view;
 
-/* Mounts a directory with RF_DISK_VIEW_NAME at `path`. `snapshot` is the directory that holds the manifest. */
-rf_disk_view *rf_disk_view_mount(const char *path, const char *snapshot, rf_error **err);
+/* Mounts a directory with RF_DISK_VIEW_NAME at `path`. `snapshot` is the directory that holds the manifest, and
+ * `disk` the index of one of its disks. */
+rf_disk_view *rf_disk_view_mount(const char *path, const char *snapshot, size_t disk, rf_error **err);
 void rf_disk_view_free(rf_disk_view *view);
 
 /* Fails if a segment could not be read. */

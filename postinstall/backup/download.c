@@ -3,7 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
-#include "postinstall/backup/manifest.h"
+#include "postinstall/backup/job.h"
 #include "postinstall/backup/nbd.h"
 #include "postinstall/backup/tar.h"
 #include "postinstall/model/pool_room.h"
@@ -17,13 +17,14 @@ enum { CLUSTER = 64 << 10, FILE_MAX = 128 << 20, EXIT_MS = 2000 };
 struct download {
     struct rf_backup *backup;
     const struct rf_node_guest *guest;
-    const char *stage, *image;
+    const char *stage;
     struct rf_child restic, server;
     struct rf_tar tar;
     rf_manifest *manifest;
     struct rf_pool_share share;
     rf_nbd *disk;
     char *segment;
+    uint64_t done; /* bytes */
 };
 
 static void download_clear(struct download *self)
@@ -58,6 +59,17 @@ static int expect(struct download *self, const char *name, rf_error **err)
     return 0;
 }
 
+int rf_backup_check_disks(const struct rf_node_guest *guest, const rf_manifest *manifest, rf_error **err)
+{
+    if (manifest->disks_count <= rf_guest_disk_count(guest))
+        return 0;
+    rf_autofree char *entries = NULL;
+    for (size_t i = 1; i < manifest->disks_count; i++)
+        rf_append(&entries, "%s{size: %" PRIu64 " MiB}", entries ? ", " : "", manifest->disks[i] >> 20);
+    return rf_fail(err, RF_FAILED, "the backup has %zu disks; set `data_disks: [%s]` for %s in the profile",
+                   manifest->disks_count, entries, guest->asked->name);
+}
+
 /* The guest's own system is configured for its address. */
 static int check_fit(const struct rf_node_guest *guest, const rf_manifest *manifest, rf_error **err)
 {
@@ -72,7 +84,7 @@ static int check_fit(const struct rf_node_guest *guest, const rf_manifest *manif
             "the backup uses the address %s, but %s has %s; delete the guest and set `address: %s` for it in "
             "the profile",
             address, guest->asked->name, guest->address, address);
-    return 0;
+    return rf_backup_check_disks(guest, manifest, err);
 }
 
 static int read_manifest(struct download *self, rf_error **err)
@@ -84,15 +96,22 @@ static int read_manifest(struct download *self, rf_error **err)
     return self->manifest ? check_fit(self->guest, self->manifest, err) : -1;
 }
 
-static int create_image(struct download *self, rf_error **err)
+static int reserve(struct download *self, rf_error **err)
 {
-    struct rf_step_env *env = self->backup->env;
-    rf_autofree char *size = rf_format("%" PRIu64, self->manifest->size), *socket = rf_format("%s/nbd", self->stage);
-    if (rf_remove_file(self->image, err) < 0 ||
-        rf_pool_need(env, self->backup->model, self->image, rf_manifest_bytes(self->manifest, 0), &self->share, err) <
+    rf_autofree char *image = rf_job_partial_image(self->guest, 0);
+    if (rf_job_remove_partial_images(self->guest, err) < 0)
+        return -1;
+    return rf_pool_need(self->backup->env, self->backup->model, image, rf_manifest_bytes(self->manifest, 0),
+                        &self->share, err);
+}
+
+static int create_image(struct download *self, size_t disk, const char *image, rf_error **err)
+{
+    rf_autofree char *size = rf_format("%" PRIu64, self->manifest->disks[disk]);
+    rf_autofree char *socket = rf_format("%s/nbd", self->stage);
+    if (rf_run_argv(self->backup->env->runner, RF_ARGV("qemu-img", "create", "-q", "-f", "qcow2", image, size), err) <
             0 ||
-        rf_run_argv(env->runner, RF_ARGV("qemu-img", "create", "-q", "-f", "qcow2", self->image, size), err) < 0 ||
-        rf_nbd_serve(socket, RF_ARGV("--format=qcow2", "--cache=none", self->image), NULL, &self->server, err) < 0)
+        rf_nbd_serve(socket, RF_ARGV("--format=qcow2", "--cache=none", image), NULL, &self->server, err) < 0)
         return -1;
     self->disk = rf_nbd_connect(socket, "", NULL, err);
     return self->disk ? 0 : -1;
@@ -116,11 +135,11 @@ static int write_segment(struct download *self, uint64_t offset, size_t length, 
     return 0;
 }
 
-static int write_disk(struct download *self, rf_error **err)
+static int write_disk(struct download *self, size_t disk, rf_error **err)
 {
     const uint64_t total = rf_manifest_bytes(self->manifest, 0);
-    uint64_t done = 0;
-    for (size_t i = 0; i < self->manifest->count; i++) {
+    const size_t first = rf_manifest_first(self->manifest, disk), end = rf_manifest_first(self->manifest, disk + 1);
+    for (size_t i = first; i < end; i++) {
         if (!self->manifest->changed[i])
             continue;
         rf_autofree char *name = rf_segment_path(i);
@@ -131,18 +150,33 @@ static int write_disk(struct download *self, rf_error **err)
             return rf_fail(err, RF_FAILED, "%s in the backup has the wrong size; choose another backup with --at",
                            name);
         if (rf_tar_read(&self->tar, self->segment, length, err) < 0 ||
-            write_segment(self, i * RF_SEGMENT_BYTES, length, err) < 0)
+            write_segment(self, (i - first) * RF_SEGMENT_BYTES, length, err) < 0)
             return -1;
-        rf_step_progress(self->backup->env, done += length, total, "bytes");
+        rf_step_progress(self->backup->env, self->done += length, total, "bytes");
     }
     return rf_nbd_flush(self->disk, err);
+}
+
+static int write_disks(struct download *self, rf_error **err)
+{
+    for (size_t disk = 0; disk < self->manifest->disks_count; disk++) {
+        rf_autofree char *image = rf_job_partial_image(self->guest, disk);
+        if (create_image(self, disk, image, err) < 0 || write_disk(self, disk, err) < 0)
+            return -1;
+        rf_nbd_free(RF_STEAL(self->disk));
+        rf_child_wait(&self->server, -1);
+        rf_child_close(&self->server);
+        if (rf_disk_flush(image, err) < 0)
+            return -1;
+    }
+    return 0;
 }
 
 static int unpack(struct download *self, rf_error **err)
 {
     rf_autofree char *settled = rf_format("%s/files/state/settled.json", self->stage);
     int found;
-    if (read_manifest(self, err) < 0 || create_image(self, err) < 0 || write_disk(self, err) < 0)
+    if (read_manifest(self, err) < 0 || reserve(self, err) < 0 || write_disks(self, err) < 0)
         return -1;
     while ((found = rf_tar_next(&self->tar, err)) > 0)
         if (strncmp(self->tar.name, "files/", strlen("files/")) == 0 && unpack_file(self, err) < 0)
@@ -154,10 +188,10 @@ static int unpack(struct download *self, rf_error **err)
 }
 
 int rf_backup_download(struct rf_backup *backup, const struct rf_node_guest *guest, const char *snapshot,
-                       const char *stage, const char *image, rf_error **err)
+                       const char *stage, rf_error **err)
 {
     RF_CLEANUP(download_clear)
-    struct download self = {backup, guest, stage, image, .segment = rf_alloc(RF_SEGMENT_BYTES)};
+    struct download self = {backup, guest, stage, .segment = rf_alloc(RF_SEGMENT_BYTES)};
     rf_autoerror rf_error *why = NULL;
     /* Without a lock, because a full or read-only repository must still restore. */
     if (rf_restic_start(backup->restic, RF_ARGV("dump", "--no-lock", snapshot, "/"), NULL, true, &self.restic, err) < 0)
@@ -170,9 +204,5 @@ int rf_backup_download(struct rf_backup *backup, const struct rf_node_guest *gue
         rf_autofree char *text = rf_error_text(why);
         return rf_fail(err, RF_FAILED, "%s", text);
     }
-    if (rf_restic_finish(backup->restic, &self.restic, err) < 0)
-        return -1;
-    rf_nbd_free(RF_STEAL(self.disk));
-    rf_child_wait(&self.server, -1);
-    return rf_disk_flush(image, err);
+    return rf_restic_finish(backup->restic, &self.restic, err) < 0 ? -1 : (int)self.manifest->disks_count;
 }

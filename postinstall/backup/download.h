@@ -3,8 +3,13 @@
 #pragma once
 
 #include "postinstall/backup/context.h"
+#include "postinstall/backup/manifest.h"
 
-/* Writes the qcow2 file `image` and flushes it, and unpacks the manifest and `files` into `stage`. Fails unless every
- * segment of the manifest has arrived, and before any is written if the backup does not fit the guest or the pool. */
+/* Writes and flushes a qcow2 file for each disk (rf_job_partial_image), and unpacks the manifest and `files` into
+ * `stage`. Returns the number of disks. Fails unless every segment of the manifest has arrived, and before any is
+ * written if the backup does not fit the guest or the pool. */
 int rf_backup_download(struct rf_backup *backup, const struct rf_node_guest *guest, const char *snapshot,
-                       const char *stage, const char *image, rf_error **err);
+                       const char *stage, rf_error **err);
+
+/* Fails if the backup has more disks than the guest's profile. */
+int rf_backup_check_disks(const struct rf_node_guest *guest, const rf_manifest *manifest, rf_error **err);

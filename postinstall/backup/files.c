@@ -125,8 +125,8 @@ static int place_output(const char *partial, const char *output, json_int_t byte
     return 0;
 }
 
-json_t *rf_backup_files(struct rf_backup *backup, const char *snapshot, const char *path, const char *output,
-                        rf_error **err)
+json_t *rf_backup_files(struct rf_backup *backup, const char *snapshot, size_t index, const char *path,
+                        const char *output, rf_error **err)
 {
     const rf_node_model *model = backup->model;
     rf_autojson json_t *argv = json_pack("[s,s,s,s]", "/usr/bin/python3", "-", output ? "copy" : "list", path);
@@ -138,18 +138,23 @@ json_t *rf_backup_files(struct rf_backup *backup, const char *snapshot, const ch
         return NULL;
     }
     rf_autosandbox rf_sandbox *sandbox = rf_sandbox_open(backup, err);
-    rf_autofree char *manifest_path = sandbox ? rf_sandbox_path(sandbox, snapshot, RF_MANIFEST_NAME) : NULL;
-    rf_automanifest rf_manifest *manifest = sandbox ? rf_manifest_load(manifest_path, err) : NULL;
+    rf_automanifest rf_manifest *manifest = sandbox ? rf_sandbox_manifest(sandbox, snapshot, err) : NULL;
+    if (manifest && index >= manifest->disks_count) {
+        rf_fail(err, RF_FAILED, "backup %.8s has no disk %zu", snapshot, index + 1);
+        return NULL;
+    }
     if (!manifest || (partial && create_output(partial, manifest->size, err) < 0))
         return NULL;
     rf_step_note(backup->env, "starting a helper VM to read backup %.8s", snapshot);
     /* The backup is attached after the boot: its file systems have the same UUIDs as the helper's own. */
     if (boot(sandbox, model, agent, partial, err) < 0 ||
-        rf_sandbox_disk(sandbox, describe_disk(rf_xml_root(disk), "vdc", "backup"), snapshot, err) < 0 ||
+        rf_sandbox_disk(sandbox, describe_disk(rf_xml_root(disk), "vdc", "backup"), snapshot, index, err) < 0 ||
         rf_transient_attach(model->libvirt, HELPER, disk, err) < 0)
         return NULL;
     rf_autojson json_t *answer = run_script(sandbox, agent, argv, err);
     rf_sandbox_free(RF_STEAL(sandbox));
+    if (!answer && manifest->disks_count > 1)
+        rf_wrap(err, "on disk %zu of %zu (--disk selects another)", index + 1, manifest->disks_count);
     if (!answer ||
         (output && place_output(partial, output, rf_json_integer(answer, "bytes", -1), manifest->size, err) < 0))
         return NULL;

@@ -60,16 +60,20 @@ static char *summarize_test(const json_t *success)
     return text;
 }
 
-char *rf_job_partial_image(const struct rf_node_guest *guest)
+char *rf_job_partial_image(const struct rf_node_guest *guest, size_t index)
 {
-    rf_autofree char *work = rf_backup_work_directory(guest->node);
-    return rf_format("%s/%s.partial", work, guest->asked->name);
+    rf_autofree char *work = rf_backup_work_directory(guest->node), *infix = rf_disk_infix(index);
+    return rf_format("%s/%s%s.partial", work, guest->asked->name, infix);
 }
 
-static int remove_partial_image(const struct rf_node_guest *guest, rf_error **err)
+int rf_job_remove_partial_images(const struct rf_node_guest *guest, rf_error **err)
 {
-    rf_autofree char *path = rf_job_partial_image(guest);
-    return rf_remove_file(path, err);
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
+        rf_autofree char *path = rf_job_partial_image(guest, i);
+        if (rf_remove_file(path, err) < 0)
+            return -1;
+    }
+    return 0;
 }
 
 static const struct {
@@ -83,7 +87,7 @@ static const struct {
     [RF_JOB_PRUNE] = {"backup-prune", "Pruning of the repository", false, false, summarize_prune, NULL},
     [RF_JOB_CHECK] = {"backup-check", "Check of the repository", false, false, summarize_check, NULL},
     [RF_JOB_TEST] = {"backup-test", "Restore test", true, false, summarize_test, NULL},
-    [RF_JOB_RESTORE] = {"backup-restore", "Restore", true, true, summarize_snapshot, remove_partial_image},
+    [RF_JOB_RESTORE] = {"backup-restore", "Restore", true, true, summarize_snapshot, rf_job_remove_partial_images},
 };
 
 const char *rf_job_kind_name(enum rf_job_kind kind)

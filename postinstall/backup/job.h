@@ -44,5 +44,8 @@ void rf_job_note(const rf_node_model *model, struct rf_job job, const char *key,
 /* One line about a success, from its record. The caller frees it. */
 char *rf_job_summary(enum rf_job_kind kind, const json_t *success);
 
-/* The image that a restore writes before it becomes the guest's disk. The caller frees it. */
-char *rf_job_partial_image(const struct rf_node_guest *guest);
+/* The image that a restore writes before it becomes the guest's disk `index`. The caller frees it. */
+char *rf_job_partial_image(const struct rf_node_guest *guest, size_t index);
+
+/* Removes all of the guest's. */
+int rf_job_remove_partial_images(const struct rf_node_guest *guest, rf_error **err);

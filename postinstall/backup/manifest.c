@@ -9,14 +9,38 @@
 #define FILE_MAX (256U << 20)
 #define DISK_MAX (INT64_C(256) << 40) /* eight digits number its segments */
 
-rf_manifest *rf_manifest_new(uint64_t size)
+size_t rf_manifest_first(const rf_manifest *manifest, size_t disk)
+{
+    size_t first = 0;
+    for (size_t i = 0; i < disk; i++)
+        first += (manifest->disks[i] + RF_SEGMENT_BYTES - 1) / RF_SEGMENT_BYTES;
+    return first;
+}
+
+size_t rf_manifest_locate(const rf_manifest *manifest, size_t index, uint64_t *ret_offset)
+{
+    size_t disk = manifest->disks_count - 1;
+    while (rf_manifest_first(manifest, disk) > index)
+        disk--;
+    *ret_offset = (index - rf_manifest_first(manifest, disk)) * RF_SEGMENT_BYTES;
+    return disk;
+}
+
+rf_manifest *rf_manifest_new_disks(const uint64_t *sizes, size_t count)
 {
     rf_manifest *manifest = rf_alloc(sizeof(*manifest));
     manifest->about = json_object();
-    manifest->size = size;
-    manifest->count = (size + RF_SEGMENT_BYTES - 1) / RF_SEGMENT_BYTES;
+    memcpy(manifest->disks, sizes, count * sizeof(*sizes));
+    manifest->disks_count = count;
+    manifest->size = rf_manifest_first(manifest, count - 1) * RF_SEGMENT_BYTES + sizes[count - 1];
+    manifest->count = rf_manifest_first(manifest, count);
     manifest->changed = rf_alloc((manifest->count + 1) * sizeof(*manifest->changed));
     return manifest;
+}
+
+rf_manifest *rf_manifest_new(uint64_t size)
+{
+    return rf_manifest_new_disks(&size, 1);
 }
 
 void rf_manifest_free(rf_manifest *manifest)
@@ -42,6 +66,23 @@ static bool read_runs(rf_manifest *manifest, const json_t *runs)
     return json_is_array(runs);
 }
 
+/* NULL unless `disks` lists sizes that add up to `size`. */
+static rf_manifest *new_from_list(const json_t *disks, json_int_t size)
+{
+    uint64_t sizes[RF_GUEST_DISKS_MAX], sum = 0;
+    const size_t count = json_array_size(disks);
+    if (count < 2 || count > RF_GUEST_DISKS_MAX)
+        return NULL;
+    for (size_t i = 0; i < count; i++) {
+        sizes[i] = (uint64_t)json_integer_value(json_array_get(disks, i));
+        if (!sizes[i] || sizes[i] > (uint64_t)size - sum)
+            return NULL;
+        sum += sizes[i];
+    }
+    rf_automanifest rf_manifest *manifest = rf_manifest_new_disks(sizes, count);
+    return manifest->size == (uint64_t)size ? RF_STEAL(manifest) : NULL;
+}
+
 rf_manifest *rf_manifest_load(const char *path, rf_error **err)
 {
     rf_autojson json_t *document = rf_json_load(path, FILE_MAX, err);
@@ -49,14 +90,17 @@ rf_manifest *rf_manifest_load(const char *path, rf_error **err)
         return NULL;
     const json_int_t format = rf_json_integer(document, "richtfest_backup", 0);
     const json_int_t size = rf_json_integer(document, "size", 0);
-    if (format > RF_BACKUP_FORMAT) {
+    if (format > RF_BACKUP_FORMAT_DISKS) {
         rf_fail(err, RF_FAILED, "the backup has format %lld, which this version cannot read; use a newer Richtfest",
                 (long long)format);
         return NULL;
     }
-    const bool valid = format == RF_BACKUP_FORMAT && size > 0 && size <= DISK_MAX &&
+    const bool valid = format >= RF_BACKUP_FORMAT && size > 0 && size <= DISK_MAX &&
                        rf_json_integer(document, "segment_size", 0) == (json_int_t)RF_SEGMENT_BYTES;
-    rf_automanifest rf_manifest *manifest = valid ? rf_manifest_new((uint64_t)size) : NULL;
+    rf_automanifest rf_manifest *manifest = NULL;
+    if (valid)
+        manifest = format == RF_BACKUP_FORMAT ? rf_manifest_new((uint64_t)size)
+                                              : new_from_list(json_object_get(document, "disks"), size);
     if (!manifest || !read_runs(manifest, json_object_get(document, "segments"))) {
         rf_fail(err, RF_FAILED, "the backup's " RF_MANIFEST_NAME " is damaged");
         return NULL;
@@ -64,6 +108,15 @@ rf_manifest *rf_manifest_load(const char *path, rf_error **err)
     json_object_del(document, "segments");
     json_object_update(manifest->about, document);
     return RF_STEAL(manifest);
+}
+
+static void add_disks(const rf_manifest *manifest, json_t *document)
+{
+    json_t *sizes = json_array();
+    for (size_t i = 0; i < manifest->disks_count; i++)
+        json_array_append_new(sizes, json_integer((json_int_t)manifest->disks[i]));
+    json_object_update_new(document,
+                           json_pack("{s:i,s:o}", "richtfest_backup", RF_BACKUP_FORMAT_DISKS, "disks", sizes));
 }
 
 int rf_manifest_save(const rf_manifest *manifest, const char *path, rf_error **err)
@@ -78,6 +131,8 @@ int rf_manifest_save(const rf_manifest *manifest, const char *path, rf_error **e
             json_array_append_new(runs, json_pack("[III]", (json_int_t)first, (json_int_t)(end - first),
                                                   (json_int_t)manifest->changed[first]));
     }
+    if (manifest->disks_count > 1)
+        add_disks(manifest, document);
     json_object_update(document, manifest->about);
     json_object_set_new(document, "segments", runs);
     rf_autofree char *text = json_dumps(document, JSON_COMPACT);
@@ -87,7 +142,9 @@ int rf_manifest_save(const rf_manifest *manifest, const char *path, rf_error **e
 
 size_t rf_manifest_length(const rf_manifest *manifest, size_t index)
 {
-    const uint64_t rest = manifest->size - index * RF_SEGMENT_BYTES;
+    uint64_t offset;
+    const size_t disk = rf_manifest_locate(manifest, index, &offset);
+    const uint64_t rest = manifest->disks[disk] - offset;
     return rest < RF_SEGMENT_BYTES ? rest : RF_SEGMENT_BYTES;
 }
 

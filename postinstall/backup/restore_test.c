@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/backup/download.h"
 #include "postinstall/backup/records.h"
 #include "postinstall/backup/sandbox.h"
 #include "postinstall/backup/test_network.h"
@@ -99,10 +100,35 @@ static char *console_path(const struct copy *copy)
     return rf_node_path(copy->guest->node, "/var/log/libvirt/qemu/%s-console.log", copy->name);
 }
 
+/* The domain starts with the guest's disks, in order. A disk that is newer than the backup is left out, and so is an
+ * ISO. */
+static int attach_disks(struct test *test, const struct copy *copy, xmlNode *devices, rf_error **err)
+{
+    rf_automanifest rf_manifest *manifest = rf_sandbox_manifest(test->sandbox, copy->snapshot, err);
+    const size_t count = rf_guest_disk_count(copy->guest);
+    if (!manifest)
+        return rf_wrap(err, "cannot open backup %.8s", copy->snapshot);
+    if (rf_backup_check_disks(copy->guest, manifest, err) < 0)
+        return -1;
+    xmlNode *next = rf_xml_child(devices, "disk");
+    for (size_t i = 0; xmlStrEqual(next->name, (const xmlChar *)"disk"); i++) {
+        xmlNode *disk = next;
+        next = disk->next;
+        drop(disk, RF_ARGV("source", i < count ? "driver" : NULL));
+        if (i < manifest->disks_count && rf_sandbox_disk(test->sandbox, disk, copy->snapshot, i, err) < 0)
+            return -1;
+        if (i >= manifest->disks_count && i < count) {
+            xmlUnlinkNode(disk);
+            xmlFreeNode(disk);
+        }
+    }
+    return 0;
+}
+
 /* The hardware that a restored guest would get, with nothing that leads to the real one. */
 static int adapt(struct test *test, const struct copy *copy, xmlNode *domain, rf_error **err)
 {
-    xmlNode *devices = rf_xml_child(domain, "devices"), *disk = rf_xml_child(devices, "disk");
+    xmlNode *devices = rf_xml_child(domain, "devices");
     xmlNode *log = rf_xml_child(rf_xml_child(devices, "serial"), "log");
     rf_autofree char *console = console_path(copy);
     drop(domain, RF_ARGV("name", "uuid", "metadata"));
@@ -111,10 +137,9 @@ static int adapt(struct test *test, const struct copy *copy, xmlNode *domain, rf
     set(log, "file", console);
     set(log, "append", "off");
     detach_nics(test, devices);
-    drop(disk, RF_ARGV("driver", "source"));
     if (install_firmware(test, copy, rf_xml_child(domain, "os"), err) < 0)
         return -1;
-    return rf_sandbox_disk(test->sandbox, disk, copy->snapshot, err);
+    return attach_disks(test, copy, devices, err);
 }
 
 static int boot(struct test *test, struct copy *copy, rf_error **err)

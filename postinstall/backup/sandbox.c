@@ -86,16 +86,22 @@ int rf_sandbox_image(rf_sandbox *sandbox, xmlNode *disk, const char *const *argu
     return 0;
 }
 
-int rf_sandbox_disk(rf_sandbox *sandbox, xmlNode *disk, const char *snapshot, rf_error **err)
+int rf_sandbox_disk(rf_sandbox *sandbox, xmlNode *disk, const char *snapshot, size_t index, rf_error **err)
 {
     rf_autofree char *directory = rf_format("%s/%zu", sandbox->stage, sandbox->views_count);
     rf_autofree char *image = rf_format("%s/" RF_DISK_VIEW_NAME, directory);
     rf_autofree char *source = rf_sandbox_path(sandbox, snapshot, ".");
-    rf_disk_view *view = rf_disk_view_mount(directory, source, err);
+    rf_disk_view *view = rf_disk_view_mount(directory, source, index, err);
     if (!view)
         return rf_wrap(err, "cannot open backup %.8s", snapshot);
     *(rf_disk_view **)rf_array_add(&sandbox->views, &sandbox->views_count, sizeof(view)) = view;
     return rf_sandbox_image(sandbox, disk, RF_ARGV("--snapshot", "--format=raw", image), err);
+}
+
+rf_manifest *rf_sandbox_manifest(const rf_sandbox *sandbox, const char *snapshot, rf_error **err)
+{
+    rf_autofree char *path = rf_sandbox_path(sandbox, snapshot, RF_MANIFEST_NAME);
+    return rf_manifest_load(path, err);
 }
 
 int rf_sandbox_create(rf_sandbox *sandbox, const char *name, const xmlDoc *domain, rf_error **err)

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "postinstall/backup/context.h"
+#include "postinstall/backup/manifest.h"
 #include "postinstall/libvirt/xml.h"
 
 typedef struct rf_sandbox rf_sandbox;
@@ -23,8 +24,11 @@ char *rf_sandbox_path(const rf_sandbox *sandbox, const char *snapshot, const cha
  * those of rf_nbd_serve. */
 int rf_sandbox_image(rf_sandbox *sandbox, xmlNode *disk, const char *const *arguments, rf_error **err);
 
-/* The same for the disk of a snapshot. */
-int rf_sandbox_disk(rf_sandbox *sandbox, xmlNode *disk, const char *snapshot, rf_error **err);
+/* The same for the disk `index` of a snapshot. */
+int rf_sandbox_disk(rf_sandbox *sandbox, xmlNode *disk, const char *snapshot, size_t index, rf_error **err);
+
+/* The manifest of a mounted snapshot. The caller frees it. */
+rf_manifest *rf_sandbox_manifest(const rf_sandbox *sandbox, const char *snapshot, rf_error **err);
 
 /* Creates the domain `name` paused. It is destroyed with the sandbox. */
 int rf_sandbox_create(rf_sandbox *sandbox, const char *name, const xmlDoc *domain, rf_error **err);

@@ -8,7 +8,9 @@
 #include "postinstall/backup/records.h"
 #include "postinstall/backup/segment_view.h"
 #include "postinstall/backup/source.h"
+#include "postinstall/guest/data_disk.h"
 #include "postinstall/libvirt/backup_job.h"
+#include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/network/proxy.h"
@@ -114,11 +116,18 @@ static void run_clear(struct run *run)
 static int describe_disk(struct run *run, const struct rf_backup_source *source, rf_error **err)
 {
     const struct rf_node_guest *guest = run->guest;
-    rf_manifest *manifest = run->manifest = rf_manifest_new(rf_nbd_size(source->nbd));
+    const size_t count = rf_guest_disk_count(guest);
+    uint64_t sizes[RF_GUEST_DISKS_MAX];
+    for (size_t i = 0; i < count; i++)
+        sizes[i] = rf_nbd_size(source->nbd[i]);
+    rf_manifest *manifest = run->manifest = rf_manifest_new_disks(sizes, count);
     rf_autofree bool *data = rf_alloc(manifest->count + 1), *dirty = rf_alloc(manifest->count + 1);
-    if (rf_nbd_map(source->nbd, data, dirty, err) < 0)
-        return -1;
-    if (!run->full && run->parent->size != manifest->size)
+    for (size_t i = 0; i < count; i++) {
+        const size_t first = rf_manifest_first(manifest, i);
+        if (rf_nbd_map(source->nbd[i], data + first, dirty + first, err) < 0)
+            return -1;
+    }
+    if (!run->full && memcmp(run->parent->disks, manifest->disks, sizeof(manifest->disks)) != 0)
         run->full = "the disk was resized";
     const int64_t now = rf_manifest_advance(manifest, run->full ? NULL : run->parent, data, dirty, time(NULL));
     run->changed = rf_manifest_bytes(manifest, now);
@@ -179,7 +188,43 @@ static int check_guest(const struct rf_node_guest *guest, rf_error **err)
         return rf_fail(err, RF_FAILED, "%s is highly available and does not run here; back it up where it runs", name);
     if (!status.defined || !rf_guest_settled(guest))
         return rf_fail(err, RF_FAILED, "%s is not set up yet; run 'richtfest apply --node' first", name);
-    return rf_backup_source_recover(guest, err);
+    if (rf_backup_source_recover(guest, err) < 0)
+        return -1;
+    if (rf_data_disks_listed(guest, err) < 0 || rf_guest_require_disks(guest, err) < 0)
+        return rf_wrap(err, "the backup would leave out a disk");
+    return 0;
+}
+
+/* The bitmaps that have recorded every write on all of the guest's disks. */
+static json_t *usable_bitmaps(rf_runner *runner, const struct rf_node_guest *guest, rf_error **err)
+{
+    rf_autojson json_t *common = NULL;
+    for (size_t i = 0; i < rf_guest_disk_count(guest); i++) {
+        rf_autofree char *disk = rf_guest_disk_at(guest, i);
+        rf_autojson json_t *own = rf_backup_bitmaps(runner, guest->node->libvirt, guest->asked->name, disk, err);
+        const char *name;
+        json_t *usable;
+        if (!own)
+            return NULL;
+        if (!common)
+            common = json_copy(own);
+        json_object_foreach(common, name, usable)
+        {
+            if (!json_is_true(json_object_get(own, name)))
+                json_object_set_new(common, name, json_false());
+        }
+    }
+    return RF_STEAL(common);
+}
+
+static int keep_bitmap(rf_runner *runner, const struct rf_node_guest *guest, const char *keep, rf_error **err)
+{
+    for (size_t i = 0; i < rf_guest_disk_count(guest); i++) {
+        rf_autofree char *disk = rf_guest_disk_at(guest, i);
+        if (rf_backup_bitmaps_keep(runner, guest->node->libvirt, guest->asked->name, disk, keep, err) < 0)
+            return -1;
+    }
+    return 0;
 }
 
 /* The old bitmap goes only after the new parent is recorded, so a failed run loses no change. */
@@ -187,14 +232,14 @@ static int commit(struct run *run, const char *bitmap, rf_error **err)
 {
     const struct rf_node_guest *guest = run->guest;
     const char *snapshot = rf_json_string(run->details, "snapshot");
-    rf_autofree char *path = parent_path(guest), *disk = rf_guest_disk_path(guest);
+    rf_autofree char *path = parent_path(guest);
     json_object_update_new(run->manifest->about, json_pack("{s:s,s:s}", "snapshot", snapshot, "bitmap", bitmap));
     json_array_append_new(run->backup->snapshots, json_pack("{s:s,s:I,s:s}", "id", snapshot, "time",
                                                             (json_int_t)time(NULL), "guest", guest->asked->name));
     if (rf_manifest_save(run->manifest, path, err) < 0)
         return -1;
     /* If the guest is just starting or stopping, the next backup removes it. */
-    rf_backup_bitmaps_keep(run->backup->env->runner, guest->node->libvirt, guest->asked->name, disk, bitmap, NULL);
+    keep_bitmap(run->backup->env->runner, guest, bitmap, NULL);
     return 0;
 }
 
@@ -203,10 +248,10 @@ int rf_backup_guest(struct rf_backup *backup, const struct rf_node_guest *guest,
 {
     const char *name = guest->asked->name;
     rf_runner *runner = backup->env->runner;
-    rf_autofree char *disk = rf_guest_disk_path(guest), *path = parent_path(guest);
+    rf_autofree char *path = parent_path(guest);
     if (check_guest(guest, err) < 0 || rf_backup_open(backup, RF_BACKUP_WRITE, err) < 0)
         return -1;
-    rf_autojson json_t *bitmaps = rf_backup_bitmaps(runner, guest->node->libvirt, name, disk, err);
+    rf_autojson json_t *bitmaps = usable_bitmaps(runner, guest, err);
     if (!bitmaps)
         return -1;
     RF_CLEANUP(run_clear) struct run run = {backup, guest, details, .parent = rf_manifest_load(path, NULL)};
@@ -216,8 +261,7 @@ int rf_backup_guest(struct rf_backup *backup, const struct rf_node_guest *guest,
     rf_uuid_random(uuid);
     rf_autofree char *bitmap = rf_format(RF_BITMAP_PREFIX "%s", uuid);
     run.full = full ? "--full was given" : problem;
-    if (rf_backup_bitmaps_keep(runner, guest->node->libvirt, name, disk, since, err) < 0 ||
-        transfer(&run, since, bitmap, err) < 0)
+    if (keep_bitmap(runner, guest, since, err) < 0 || transfer(&run, since, bitmap, err) < 0)
         return -1;
     return commit(&run, bitmap, err);
 }

@@ -20,7 +20,7 @@ struct slot {
 
 struct rf_segment_view {
     const rf_manifest *manifest;
-    rf_nbd *disk;
+    rf_nbd *const *disks;
     const struct rf_child *reader;
     rf_fuse *fuse;
     _Atomic uint64_t read;
@@ -70,8 +70,10 @@ static int fill(rf_segment_view *view, struct slot *slot, uint64_t inode)
 {
     rf_autoerror rf_error *error = NULL;
     const size_t index = inode - FIRST_SEGMENT, length = rf_manifest_length(view->manifest, index);
+    uint64_t offset;
+    rf_nbd *disk = view->disks[rf_manifest_locate(view->manifest, index, &offset)];
     slot->inode = 0;
-    if (rf_nbd_read(view->disk, slot->bytes, length, index * RF_SEGMENT_BYTES, &error) < 0) {
+    if (rf_nbd_read(disk, slot->bytes, length, offset, &error) < 0) {
         if (!view->failure)
             view->failure = rf_error_text(error);
         rf_child_kill(view->reader);
@@ -96,13 +98,13 @@ static const void *read_segment(void *data, uint64_t inode, uint64_t offset, siz
     return slot->bytes + offset;
 }
 
-rf_segment_view *rf_segment_view_mount(const char *path, const rf_manifest *manifest, rf_nbd *disk,
+rf_segment_view *rf_segment_view_mount(const char *path, const rf_manifest *manifest, rf_nbd *const *disks,
                                        const struct rf_child *reader, rf_error **err)
 {
     static const struct rf_fuse_ops ops = {describe, look_up, next, read_segment};
     rf_autosegmentview rf_segment_view *view = rf_alloc(sizeof(*view));
     view->manifest = manifest;
-    view->disk = disk;
+    view->disks = disks;
     view->reader = reader;
     view->fuse = rf_fuse_mount(path, &ops, view, err);
     return view->fuse ? RF_STEAL(view) : NULL;

@@ -7,9 +7,9 @@
 
 typedef struct rf_segment_view rf_segment_view;
 
-/* Mounts the view at `path`. If the disk cannot be read, `reader` is killed: restic would otherwise save a snapshot
- * without that segment. All arguments are borrowed. */
-rf_segment_view *rf_segment_view_mount(const char *path, const rf_manifest *manifest, rf_nbd *disk,
+/* Mounts the view of the manifest's disks at `path`. If one cannot be read, `reader` is killed: restic would otherwise
+ * save a snapshot without that segment. All arguments are borrowed. */
+rf_segment_view *rf_segment_view_mount(const char *path, const rf_manifest *manifest, rf_nbd *const *disks,
                                        const struct rf_child *reader, rf_error **err);
 void rf_segment_view_free(rf_segment_view *view);
 RF_GUARD(rf_segment_view, rf_segment_view_free);

@@ -7,6 +7,7 @@
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/backup_job.h"
+#include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/model/placement.h"
 
@@ -22,10 +23,10 @@ static char *socket_path(const struct rf_node_guest *guest)
     return rf_format(RF_BACKUP_SOCKETS "/%s/nbd.sock", guest->asked->name);
 }
 
-static char *scratch_path(const struct rf_node_guest *guest)
+static char *scratch_path(const struct rf_node_guest *guest, size_t index)
 {
-    rf_autofree char *work = rf_backup_work_directory(guest->node);
-    return rf_format("%s/%s.scratch", work, guest->asked->name);
+    rf_autofree char *work = rf_backup_work_directory(guest->node), *infix = rf_disk_infix(index);
+    return rf_format("%s/%s%s.scratch", work, guest->asked->name, infix);
 }
 
 /* Exists while the guest may be frozen. */
@@ -67,10 +68,15 @@ static int freeze(const struct rf_node_guest *guest, rf_error **err)
 
 static int end_export(const struct rf_node_guest *guest, rf_error **err)
 {
-    rf_autofree char *socket = socket_path(guest), *scratch = scratch_path(guest);
+    rf_autofree char *socket = socket_path(guest);
     if (rf_backup_job_end(guest->node->libvirt, guest->asked->name, socket, err) < 0)
         return -1;
-    return rf_remove_file(scratch, err);
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
+        rf_autofree char *scratch = scratch_path(guest, i);
+        if (rf_remove_file(scratch, err) < 0)
+            return -1;
+    }
+    return 0;
 }
 
 int rf_backup_source_recover(const struct rf_node_guest *guest, rf_error **err)
@@ -79,14 +85,24 @@ int rf_backup_source_recover(const struct rf_node_guest *guest, rf_error **err)
     return end_export(guest, thawed < 0 ? NULL : err) < 0 ? -1 : thawed;
 }
 
+static void export_clear(struct rf_backup_export *export)
+{
+    for (size_t i = 0; i < export->count; i++) {
+        free(export->disks[i].target);
+        free(export->disks[i].scratch);
+    }
+}
+
 static int open_live(struct rf_step_env *env, struct rf_backup_source *source, const char *socket, rf_error **err)
 {
     const struct rf_node_guest *guest = source->guest;
-    rf_autofree char *scratch = scratch_path(guest),
-                     *directory = rf_format(RF_BACKUP_SOCKETS "/%s", guest->asked->name);
+    rf_autofree char *directory = rf_format(RF_BACKUP_SOCKETS "/%s", guest->asked->name);
     rf_autoerror rf_error *why = NULL;
-    const struct rf_backup_export export = {guest->recipe->plain ? "sda" : "vda", socket, scratch, source->since,
-                                            source->bitmap};
+    RF_CLEANUP(export_clear)
+    struct rf_backup_export export = {
+        .count = rf_guest_disk_count(guest), .socket = socket, .since = source->since, .bitmap = source->bitmap};
+    for (size_t i = 0; i < export.count; i++)
+        export.disks[i] = (struct rf_backup_disk){rf_disk_target(guest, i), scratch_path(guest, i)};
     if (rf_backup_check_pool(guest->node, err) < 0)
         return -1;
     source->live = true;
@@ -100,8 +116,13 @@ static int open_live(struct rf_step_env *env, struct rf_backup_source *source, c
     rf_autofree char *reason = rf_error_text(why);
     if (reason)
         rf_step_note(env, "the file systems could not be frozen, so this backup is crash-consistent: %s", reason);
-    source->nbd = rf_nbd_connect(socket, RF_BACKUP_EXPORT, source->since ? RF_BACKUP_EXPORT_BITMAP : NULL, err);
-    return source->nbd ? 0 : -1;
+    for (size_t i = 0; i < export.count; i++) {
+        source->nbd[i] =
+            rf_nbd_connect(socket, export.disks[i].target, source->since ? RF_BACKUP_EXPORT_BITMAP : NULL, err);
+        if (!source->nbd[i])
+            return -1;
+    }
+    return 0;
 }
 
 /* A nameless clone, so that the guest can start during its backup; -1 if the file system cannot clone. */
@@ -116,21 +137,33 @@ static int clone_disk(const struct rf_node_guest *guest, const char *disk)
     return fcntl(clone, F_DUPFD_CLOEXEC, 0);
 }
 
-static int open_stopped(struct rf_step_env *env, struct rf_backup_source *source, const char *socket, rf_error **err)
+static int serve_disk(struct rf_step_env *env, struct rf_backup_source *source, size_t index, const char *socket,
+                      rf_error **err)
 {
     const struct rf_node_guest *guest = source->guest;
-    rf_autofree char *disk = rf_guest_disk_path(guest);
+    rf_autofree char *disk = rf_guest_disk_at(guest, index);
     if (rf_run_argv(env->runner, RF_ARGV("qemu-img", "bitmap", "--add", "-f", "qcow2", disk, source->bitmap), err) < 0)
         return -1;
     rf_autofd int clone = clone_disk(guest, disk);
     rf_autofree char *image = clone < 0 ? rf_strdup(disk) : rf_format("/proc/%d/fd/%d", (int)getpid(), clone);
     rf_autofree char *bitmap = source->since ? rf_format("--bitmap=%s", source->since) : NULL;
     if (rf_nbd_serve(socket, RF_ARGV("--read-only", "--format=qcow2", "--cache=none", image, bitmap), NULL,
-                     &source->server, err) < 0)
+                     &source->servers[index], err) < 0)
         return -1;
+    source->nbd[index] = rf_nbd_connect(socket, "", source->since, err);
+    return source->nbd[index] ? 0 : -1;
+}
+
+/* If the guest starts between two disks, QEMU's lock on the next one fails the backup. */
+static int open_stopped(struct rf_step_env *env, struct rf_backup_source *source, const char *socket, rf_error **err)
+{
     source->consistency = "offline";
-    source->nbd = rf_nbd_connect(socket, "", source->since, err);
-    return source->nbd ? 0 : -1;
+    for (size_t i = 0; i < rf_guest_disk_count(source->guest); i++) {
+        rf_autofree char *infix = rf_disk_infix(i), *own = rf_format("%s%s", socket, infix);
+        if (serve_disk(env, source, i, own, err) < 0)
+            return -1;
+    }
+    return 0;
 }
 
 int rf_backup_source_open(struct rf_step_env *env, struct rf_backup_source *source, rf_error **err)
@@ -146,8 +179,10 @@ int rf_backup_source_open(struct rf_step_env *env, struct rf_backup_source *sour
 
 void rf_backup_source_close(struct rf_backup_source *source)
 {
-    rf_nbd_free(RF_STEAL(source->nbd));
-    rf_child_close(&source->server);
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
+        rf_nbd_free(RF_STEAL(source->nbd[i]));
+        rf_child_close(&source->servers[i]);
+    }
     if (source->live)
         end_export(source->guest, NULL); /* the next backup tries again */
     source->live = false;

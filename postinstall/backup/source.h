@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* A guest's disk as it was at one moment, readable over NBD while the guest goes on. */
+/* A guest's disks as they were at one moment, readable over NBD while the guest goes on. */
 #pragma once
 
 #include "postinstall/backup/context.h"
@@ -10,10 +10,10 @@ struct rf_backup_source {
     const struct rf_node_guest *guest;
     const char *bitmap; /* is created, and records the changes after that moment */
     const char *since;  /* a usable bitmap whose changes `nbd` reports, or NULL */
-    rf_nbd *nbd;
+    rf_nbd *nbd[RF_GUEST_DISKS_MAX];
     const char *consistency; /* "frozen", "crash-consistent" or "offline" */
     bool live;
-    struct rf_child server;
+    struct rf_child servers[RF_GUEST_DISKS_MAX];
 };
 
 /* Freezes a running guest's file systems for the moment that the export takes to start. */

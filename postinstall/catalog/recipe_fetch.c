@@ -41,9 +41,12 @@ static void check_choices(const rf_recipe *recipe, const struct rf_reader *at, c
 void rf_recipe_read_fetch(rf_recipe *recipe, const struct rf_reader *root)
 {
     struct rf_reader fetch = rf_reader_map(root, "fetch"), machine = rf_reader_map(root, "machine");
-    RF_READER_KNOWN(&fetch, "url", "sha256", "format", "installer");
+    RF_READER_KNOWN(&fetch, "url", "sha256", "format", "installer", "manual");
     RF_READER_KNOWN(&machine, "firmware", "tpm", "drivers");
-    if (fetch.node) {
+    if (rf_reader_boolean(&fetch, "manual", false)) {
+        RF_READER_KNOWN(&fetch, "manual");
+        recipe->fetch.manual = true;
+    } else if (fetch.node) {
         const bool installer = rf_reader_boolean(&fetch, "installer", false);
         recipe->fetch = (struct rf_recipe_fetch){.url = read_setting(recipe, &fetch, "url", "url", true),
                                                  .sha256 = read_setting(recipe, &fetch, "sha256", "sha256", true),

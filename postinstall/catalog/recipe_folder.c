@@ -142,7 +142,7 @@ rf_recipe *rf_recipe_check_folder(const char *path, rf_problems *problems)
     rf_autofree char *files = rf_format("%s/files", trimmed);
     int directory = open(files, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     check_name(&folder);
-    if (!folder.recipe->fetch.installer)
+    if (!folder.recipe->fetch.installer && !folder.recipe->fetch.manual)
         check_template(&folder);
     check_programs(&folder);
     check_units(&folder);

@@ -9,6 +9,7 @@
 #include "base/core/units.h"
 #include "base/tools/qemu_img.h"
 #include "postinstall/guest/base_image.h"
+#include "postinstall/guest/data_disk.h"
 #include "postinstall/guest/fetch.h"
 #include "postinstall/guest/grow.h"
 #include "postinstall/libvirt/bitmap.h"
@@ -44,7 +45,7 @@ static enum rf_probe disk_probe(struct rf_step_env *env, const void *arg, rf_err
 {
     const struct rf_node_guest *guest = arg;
     rf_autofree char *path = rf_guest_disk_path(guest);
-    if (rf_disk_may(guest, err) < 0)
+    if (rf_disk_may(guest, err) < 0 || rf_data_disks_listed(guest, err) < 0)
         return RF_PROBE_ERROR;
     if (!rf_exists(path))
         return RF_PROBE_TODO;

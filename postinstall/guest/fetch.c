@@ -65,6 +65,10 @@ char *rf_fetch_waiting(const struct rf_node_guest *guest)
 {
     const char *url = rf_guest_fetch_url(guest);
     rf_autofree char *disk = rf_guest_disk_path(guest), *shown = url ? rf_url_public(url) : NULL;
+    if (guest->recipe->fetch.manual && !rf_guest_settled(guest))
+        return rf_format("waiting for its system; run 'richtfest guest import %s FILE' or 'richtfest guest cdrom %s "
+                         "ISO'",
+                         guest->asked->name, guest->asked->name);
     if (!url || rf_exists(disk))
         return NULL;
     return rf_format("waiting for its image (%s); the next run resumes the download; for the last error, see: "

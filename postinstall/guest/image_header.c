@@ -74,7 +74,7 @@ static bool boots(const unsigned char *header)
     return header[BOOT_SIGNATURE] == 0x55 && header[BOOT_SIGNATURE + 1] == 0xaa;
 }
 
-static int check_qcow2(const unsigned char *header, uint64_t *ret_size, rf_error **err)
+int rf_image_check_qcow2(const unsigned char *header, uint64_t *ret_size, rf_error **err)
 {
     const char *known = other_name(header), *raw = boots(header) ? "a raw image; set 'format: raw'" : NULL;
     const char *other = known ? known : raw;
@@ -121,6 +121,21 @@ int rf_image_check_iso(const char *path, rf_error **err)
     return 0;
 }
 
+/* ECMA-119, 8.4: the primary volume descriptor in sector 16 has the number of sectors, big-endian at offset 84. */
+int rf_image_check_cdrom(const char *path, rf_error **err)
+{
+    unsigned char descriptor[HEADER] = {0};
+    struct stat status;
+    rf_autofd int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (fd < 0 || fstat(fd, &status) < 0 || pread(fd, descriptor, sizeof(descriptor), 16 * 2048) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", path);
+    if (!S_ISREG(status.st_mode) || memcmp(descriptor, "\1CD001", strlen("\1CD001")) != 0)
+        return rf_fail(err, RF_FAILED, "%s is not an ISO image; decompress it first if it is compressed", path);
+    if ((uint64_t)small_number(descriptor, 84) * 2048 > (uint64_t)status.st_size)
+        return rf_fail(err, RF_FAILED, "%s is truncated; copy or download it again", path);
+    return 0;
+}
+
 int rf_image_header(const char *path, const char *format, uint64_t *ret_size, rf_error **err)
 {
     unsigned char header[HEADER] = {0};
@@ -136,6 +151,6 @@ int rf_image_header(const char *path, const char *format, uint64_t *ret_size, rf
             err, RF_FAILED,
             "the file has only %zd bytes, too few for a disk image; specify the URL of the image file itself", got);
     if (strcmp(format, "qcow2") == 0)
-        return check_qcow2(header, ret_size, err);
+        return rf_image_check_qcow2(header, ret_size, err);
     return check_raw(header, (uint64_t)status.st_size, ret_size, err);
 }

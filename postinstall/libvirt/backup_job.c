@@ -9,14 +9,16 @@
 
 enum { BEGIN_SECONDS = 60 };
 
-static char *checkpoint_xml(const char *disk, const char *bitmap, bool redefine)
+static char *checkpoint_xml(const struct rf_backup_export *export, const char *bitmap, bool redefine)
 {
     rf_autoxml xmlDoc *document = rf_xml_new("domaincheckpoint");
     xmlNode *root = rf_xml_root(document);
     rf_xml_add_text(root, "name", bitmap);
     if (redefine)
         rf_xml_add_text(root, "creationTime", "1");
-    rf_xml_add(rf_xml_add(root, "disks", NULL), "disk", "name", disk, "checkpoint", "bitmap", "bitmap", bitmap, NULL);
+    xmlNode *disks = rf_xml_add(root, "disks", NULL);
+    for (size_t i = 0; i < export->count; i++)
+        rf_xml_add(disks, "disk", "name", export->disks[i].target, "checkpoint", "bitmap", "bitmap", bitmap, NULL);
     return rf_xml_text(document);
 }
 
@@ -28,10 +30,12 @@ static char *backup_xml(const struct rf_backup_export *export)
     if (export->since)
         rf_xml_add_text(root, "incremental", export->since);
     rf_xml_add(root, "server", "transport", "unix", "socket", export->socket, NULL);
-    xmlNode *disk = rf_xml_add(rf_xml_add(root, "disks", NULL), "disk", "name", export->disk, "backup", "yes", "type",
-                               "file", "exportname", RF_BACKUP_EXPORT, "exportbitmap",
-                               export->since ? RF_BACKUP_EXPORT_BITMAP : NULL, NULL);
-    rf_xml_add(disk, "scratch", "file", export->scratch, NULL);
+    xmlNode *disks = rf_xml_add(root, "disks", NULL);
+    for (const struct rf_backup_disk *disk = export->disks; disk < export->disks + export->count; disk++) {
+        xmlNode *node = rf_xml_add(disks, "disk", "name", disk->target, "backup", "yes", "type", "file", "exportname",
+                                   disk->target, "exportbitmap", export->since ? RF_BACKUP_EXPORT_BITMAP : NULL, NULL);
+        rf_xml_add(node, "scratch", "file", disk->scratch, NULL);
+    }
     return rf_xml_text(document);
 }
 
@@ -50,7 +54,7 @@ static void forget_checkpoints(virDomainPtr domain)
 
 static int declare_checkpoint(virDomainPtr domain, const struct rf_backup_export *export)
 {
-    rf_autofree char *xml = checkpoint_xml(export->disk, export->since, true);
+    rf_autofree char *xml = checkpoint_xml(export, export->since, true);
     virDomainCheckpointPtr checkpoint =
         virDomainCheckpointCreateXML(domain, xml, VIR_DOMAIN_CHECKPOINT_CREATE_REDEFINE);
     return checkpoint ? virDomainCheckpointFree(checkpoint) : -1;
@@ -59,7 +63,7 @@ static int declare_checkpoint(virDomainPtr domain, const struct rf_backup_export
 int rf_backup_job_begin(rf_libvirt *libvirt, const char *name, const struct rf_backup_export *export, rf_error **err)
 {
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
-    rf_autofree char *backup = backup_xml(export), *checkpoint = checkpoint_xml(export->disk, export->bitmap, false);
+    rf_autofree char *backup = backup_xml(export), *checkpoint = checkpoint_xml(export, export->bitmap, false);
     if (!domain)
         return -1;
     const bool begun = (!export->since || declare_checkpoint(domain, export) == 0) &&

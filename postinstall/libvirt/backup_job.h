@@ -1,18 +1,21 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* libvirt's pull-mode backup: QEMU exports a running guest's disk over NBD as it was at one moment. */
+/* libvirt's pull-mode backup: QEMU exports a running guest's disks over NBD as they were at one moment. */
 #pragma once
 
 #include "postinstall/libvirt/bitmap.h"
+#include "profiles/schema/profile.h"
 
-#define RF_BACKUP_EXPORT "disk"
 #define RF_BACKUP_EXPORT_BITMAP "changed"
 
 struct rf_backup_export {
-    const char *disk;    /* its target, such as "vda" */
-    const char *socket;  /* QEMU creates it */
-    const char *scratch; /* takes the old contents of the blocks that the guest overwrites meanwhile */
-    const char *since;   /* the bitmap to export as RF_BACKUP_EXPORT_BITMAP, or NULL */
-    const char *bitmap;  /* the new bitmap, which records from that moment on */
+    struct rf_backup_disk {
+        char *target;  /* such as "vda"; also the name of its NBD export */
+        char *scratch; /* takes the old contents of the blocks that the guest overwrites meanwhile */
+    } disks[RF_GUEST_DISKS_MAX];
+    size_t count;
+    const char *socket; /* QEMU creates it */
+    const char *since;  /* the bitmap to export as RF_BACKUP_EXPORT_BITMAP, or NULL */
+    const char *bitmap; /* the new bitmap, which records from that moment on */
 };
 
 /* Starts the export, which outlives this process. */

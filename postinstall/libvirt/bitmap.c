@@ -30,12 +30,16 @@ static void add(json_t *found, const json_t *bitmap, bool usable, const char *no
         json_object_set_new(found, name, json_pack("{s:b,s:s*}", "usable", usable, "node", node));
 }
 
-static json_t *find_live(virDomainPtr domain, rf_error **err)
+/* Each disk of a guest has bitmaps of the same names. */
+static json_t *find_live(virDomainPtr domain, const char *disk, rf_error **err)
 {
     rf_autojson json_t *nodes = monitor(domain, "query-named-block-nodes", json_pack("{s:b}", "flat", true), err);
     json_t *found = nodes ? json_object() : NULL;
     for (size_t i = 0; i < json_array_size(nodes); i++) {
         const json_t *node = json_array_get(nodes, i), *bitmaps = json_object_get(node, "dirty-bitmaps");
+        const char *file = rf_json_string(node, "file"); /* a path, or JSON that contains it */
+        if (file && !strstr(file, disk))
+            continue;
         for (size_t k = 0; k < json_array_size(bitmaps); k++) {
             const json_t *bitmap = json_array_get(bitmaps, k);
             const bool usable = json_is_true(json_object_get(bitmap, "recording")) &&
@@ -66,7 +70,7 @@ static json_t *find_stored(rf_runner *runner, const char *disk, rf_error **err)
 static json_t *find(rf_runner *runner, virDomainPtr domain, const char *disk, rf_error **err)
 {
     const int active = rf_domain_active(domain, err);
-    return active < 0 ? NULL : active ? find_live(domain, err) : find_stored(runner, disk, err);
+    return active < 0 ? NULL : active ? find_live(domain, disk, err) : find_stored(runner, disk, err);
 }
 
 json_t *rf_bitmaps_list(rf_runner *runner, virDomainPtr domain, const char *disk, rf_error **err)

@@ -21,6 +21,8 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/libvirt/cdrom.h"
+#include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/installer_drive.h"
 #include "postinstall/libvirt/platform.h"
 #include "postinstall/libvirt/tuning.h"
@@ -32,17 +34,12 @@
 
 enum { QUEUES_MAX = 8 }; /* one per virtual CPU; more bring nothing on the machines that are rented */
 
-static bool foreign_image(const struct rf_node_guest *guest)
-{
-    return guest->recipe->fetch.url != NULL;
-}
-
 /* libvirt's default is one socket per CPU, and desktop Windows uses two sockets at most. The digest covers the topology
  * only if that can matter, so other guests defined without one are not snapshotted and marked for a restart. */
 static void add_topology(xmlNode *cpu, const struct rf_node_guest *guest, bool for_digest)
 {
     rf_autofree char *cores = rf_format("%u", guest->cores);
-    if (guest->cores > 1 && (!for_digest || foreign_image(guest)))
+    if (guest->cores > 1 && (!for_digest || rf_guest_foreign(guest)))
         rf_xml_add(cpu, "topology", "sockets", "1", "cores", cores, "threads", "1", NULL);
 }
 
@@ -88,6 +85,10 @@ static void add_platform(xmlNode *root, const struct rf_node_guest *guest)
     if (guest->recipe->fetch.installer) /* first: a half-installed disk would hang the BIOS */
         rf_xml_add(os, "boot", "dev", "cdrom", NULL);
     rf_xml_add(os, "boot", "dev", "hd", NULL);
+    if (guest->recipe->fetch.manual) { /* last, so that an installer's reboots continue from the disk */
+        rf_xml_add(os, "boot", "dev", "cdrom", NULL);
+        rf_xml_add(os, "bootmenu", "enable", "yes", NULL);
+    }
     xmlNode *features = rf_xml_add(root, "features", NULL);
     rf_xml_add(features, "acpi", NULL);
     rf_xml_add(features, "apic", NULL);
@@ -120,6 +121,27 @@ static void add_disk(xmlNode *devices, const struct rf_node_guest *guest, bool t
     rf_xml_add_format(disk, "serial", "%s", guest->asked->name);
     if (tuned)
         rf_tuning_add_disk(disk, guest);
+}
+
+static void add_data_disk(xmlNode *devices, const struct rf_node_guest *guest, size_t index, bool tuned)
+{
+    rf_autofree char *path = rf_guest_disk_at(guest, index), *target = rf_disk_target(guest, index);
+    xmlNode *disk = rf_xml_add(devices, "disk", "type", "file", "device", "disk", NULL);
+    rf_xml_add(disk, "driver", "name", "qemu", "type", "qcow2", "cache", "none", "discard", "unmap", NULL);
+    rf_xml_add(disk, "source", "file", path, NULL);
+    add_target(disk, guest, target + 1);
+    rf_xml_add_format(disk, "serial", "disk%zu", index + 1);
+    if (tuned)
+        rf_tuning_add_disk(disk, guest);
+}
+
+/* The digest does not cover the ISO. The tablet keeps the pointer of a graphical installer in step with the
+ * viewer's. */
+static void add_manual_devices(xmlNode *devices, const struct rf_node_guest *guest, bool with_iso)
+{
+    rf_autofree char *iso = rf_node_installer_path(guest->node, guest->asked->name);
+    rf_cdrom_add(devices, with_iso && rf_exists(iso) ? iso : NULL);
+    rf_xml_add(devices, "input", "type", "tablet", "bus", "usb", NULL);
 }
 
 static void add_drive(xmlNode *parent, const struct rf_node_guest *guest, const char *path, const char *letters,
@@ -217,10 +239,14 @@ static void add_devices(xmlNode *root, const struct rf_node_guest *guest, bool w
 {
     xmlNode *devices = rf_xml_add(root, "devices", NULL);
     add_disk(devices, guest, tuned);
+    for (size_t i = 1; i < rf_guest_disk_count(guest); i++)
+        add_data_disk(devices, guest, i, tuned);
     rf_autofree char *artefacts = rf_guest_artefacts_path(guest);
     rf_autofree char *seed = with_seed ? rf_guest_seed_path(guest) : NULL;
     if (guest->recipe->fetch.installer)
         rf_installer_drive_add(devices, seed);
+    else if (guest->recipe->fetch.manual)
+        add_manual_devices(devices, guest, tuned);
     else if (with_seed)
         rf_domain_add_seed(devices, guest);
     if (with_seed && rf_exists(artefacts))
@@ -229,9 +255,9 @@ static void add_devices(xmlNode *root, const struct rf_node_guest *guest, bool w
     if (guest->bridge)
         add_lan(devices, guest);
     add_console(devices, guest);
-    if (guest->recipe->plain)
+    if (guest->recipe->plain || guest->recipe->fetch.manual)
         add_screen(devices);
-    else if (foreign_image(guest))
+    else if (rf_guest_foreign(guest))
         add_headless_video(devices);
     xmlNode *rng = rf_xml_add(devices, "rng", "model", "virtio", NULL);
     xmlNode *backend = rf_xml_add_text(rng, "backend", "/dev/urandom");

@@ -4,6 +4,7 @@
 
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/libvirt.h"
 
 #include <inttypes.h>
@@ -122,9 +123,11 @@ static int give_limits(virDomainPtr domain, const struct rf_node_guest *guest, r
         /* 0 takes a limit away */
         number(VIR_DOMAIN_BLOCK_IOTUNE_TOTAL_BYTES_SEC, guest->asked->io.bandwidth, VIR_TYPED_PARAM_ULLONG),
         number(VIR_DOMAIN_BLOCK_IOTUNE_TOTAL_IOPS_SEC, guest->asked->io.iops, VIR_TYPED_PARAM_ULLONG)};
-    const char *disk = guest->recipe->plain ? "sda" : "vda"; /* postinstall/libvirt/domain_xml.c */
-    if (virDomainSetBlockIoTune(domain, disk, limits, (int)RF_COUNT(limits), VIR_DOMAIN_AFFECT_LIVE) < 0)
-        return rf_libvirt_fail(err, "cannot set the disk I/O limits of %s", guest->asked->name);
+    for (size_t i = 0; i < rf_guest_disk_count(guest); i++) {
+        rf_autofree char *disk = rf_disk_target(guest, i);
+        if (virDomainSetBlockIoTune(domain, disk, limits, (int)RF_COUNT(limits), VIR_DOMAIN_AFFECT_LIVE) < 0)
+            return rf_libvirt_fail(err, "cannot set the disk I/O limits of %s", guest->asked->name);
+    }
     return 0;
 }
 

@@ -153,7 +153,7 @@ static json_t *further_authorities(const rf_node_model *node)
 static void add_http_proxy(json_t *description, const struct rf_node_guest *guest)
 {
     const rf_profile *profile = guest->node->profile;
-    if (!profile->network.proxy || guest->recipe->fetch.url)
+    if (!profile->network.proxy || rf_guest_foreign(guest))
         return;
     json_t *direct = json_array();
     for (size_t i = 0; i < profile->network.no_proxy.count; i++)

@@ -47,6 +47,11 @@ int rf_move_choose(const struct rf_move_request *request, const struct rf_move_s
         return rf_fail(err, RF_BAD_MACHINE, "%s has a `bridge`, which ties it to this node's LAN", name);
     if (subject->tpm)
         return rf_fail(err, RF_BAD_MACHINE, "%s has a TPM, whose state cannot leave this node", name);
+    if (subject->data_disks)
+        return rf_fail(err, RF_BAD_MACHINE, "%s has data disks, and a move would copy only its boot disk", name);
+    if (subject->iso && subject->settled)
+        return rf_fail(err, RF_BAD_MACHINE, "%s has an ISO inserted; run 'richtfest guest cdrom %s --eject' first",
+                       name, name);
     if (!subject->settled)
         return rf_fail(err, RF_BAD_MACHINE, "%s is still being provisioned; wait until the current run has finished",
                        name);

@@ -17,6 +17,7 @@ enum rf_move_kind { RF_MOVE_LIVE, RF_MOVE_OFFLINE, RF_MOVE_REPLICATED, RF_MOVE_R
 struct rf_move_subject {
     bool settled, bridge, tpm, replicated;
     bool active, running;
+    bool data_disks, iso;
     const char *snapshots; /* the names of those that an administrator took, or NULL */
 };
 

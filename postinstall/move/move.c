@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/move/move.h"
 
+#include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/update.h"
@@ -82,7 +83,10 @@ static int draft(struct rf_move *move, rf_error **err)
     if ((settled && !definition) || rf_domain_status(move->model->libvirt, move->name, &status, err) < 0)
         return -1;
     rf_autofree char *snapshots = rf_definition_snapshots(definition, false);
+    rf_autofree char *second = rf_guest_disk_at(guest, 1), *iso = rf_node_installer_path(move->model, move->name);
     const struct rf_move_subject subject = {
+        .data_disks = rf_guest_disk_count(guest) > 1 || rf_exists(second),
+        .iso = rf_exists(iso),
         .settled = settled,
         .bridge = guest->asked->bridge != NULL,
         .tpm = guest->recipe->tpm,

@@ -68,6 +68,16 @@ static void append_table(char **text, const char *prefix, const struct rf_table 
     rf_append(text, "\n");
 }
 
+static void append_entries(char **text, const char *outer, const struct rf_field *list)
+{
+    rf_autofree char *prefix = rf_format("%s%s[].", outer, list->name);
+    rf_append(text, "Each entry of `%s%s`:\n\n", outer, list->name);
+    append_table(text, prefix, list->element, NULL);
+    for (size_t i = 0; i < list->element->count; i++)
+        if (list->element->rows[i].element)
+            append_entries(text, prefix, &list->element->rows[i]);
+}
+
 /* A section for each list of mappings in a group. */
 static void append_elements(char **text, const struct rf_table *table, const struct rf_field *group)
 {
@@ -77,9 +87,7 @@ static void append_elements(char **text, const struct rf_table *table, const str
         if (!row->element || strncmp(row->name, group->name, length) != 0 ||
             (row->name[length] && row->name[length] != '.'))
             continue;
-        rf_autofree char *prefix = rf_format("%s[].", row->name);
-        rf_append(text, "Each entry of `%s`:\n\n", row->name);
-        append_table(text, prefix, row->element, NULL);
+        append_entries(text, "", row);
     }
 }
 

@@ -283,7 +283,9 @@ const struct rf_rule rf_rules[] = {
      "32 addresses that overlaps neither another subnet nor an endpoint.",
      rf_rule_cluster},
     {"placement", "`guests[].node` names one of `cluster.nodes`.", rf_rule_placement},
-    {"ha", "`guests[].ha` requires three nodes, or two and a witness. It excludes `bridge` and `unlock: passphrase`.",
+    {"ha",
+     "`guests[].ha` requires three nodes, or two and a witness. It excludes `bridge`, `data_disks` and "
+     "`unlock: passphrase`.",
      rf_rule_ha},
     {"admin-access",
      "The source `vpn` requires VPN peers. `access.ssh.from` must list an address, unless it is `vpn` on a standalone "

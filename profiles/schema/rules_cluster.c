@@ -101,6 +101,8 @@ void rf_rule_ha(const struct rf_rule_run *run)
                            "`cluster.experimental_ha: true` on a test cluster");
         if (profile->guests[i].bridge)
             rf_rule_report(run, path, "a guest with a `bridge` cannot run on another node; remove one of the two keys");
+        if (profile->guests[i].data_disks_count)
+            rf_rule_report(run, path, "only a guest's boot disk can be replicated; remove `ha` or `data_disks`");
         if (profile->storage.encryption.unlock == RF_UNLOCK_PASSPHRASE)
             rf_rule_report(run, path,
                            "a fenced node must unlock its disks unattended; set storage.encryption.unlock to `tpm2` "

@@ -32,6 +32,20 @@ static const struct rf_field admin_rows[] = {
 
 const struct rf_table rf_admin_table = {admin_rows, RF_COUNT(admin_rows), sizeof(struct rf_admin), 0, 0};
 
+static const struct rf_field data_disk_rows[] = {
+    {.name = "size",
+     .type = &rf_type_size,
+     .offset = offsetof(struct rf_data_disk, size),
+     .required = true,
+     .min = RF_MIB,
+     .max = 1024 * RF_TIB,
+     .help = "The size of this disk, which is thin-provisioned. It can be increased later.",
+     .example = "200 GB"},
+};
+
+static const struct rf_table data_disk_table = {data_disk_rows, RF_COUNT(data_disk_rows), sizeof(struct rf_data_disk),
+                                                0, 0};
+
 static const struct rf_field guest_rows[] = {
     {.name = "name",
      .type = &rf_type_text,
@@ -71,6 +85,17 @@ static const struct rf_field guest_rows[] = {
      .fallback_note = "from the recipe",
      .help = "The size of the guest's disk, which is thin-provisioned.",
      .example = "40 GB"},
+    {.name = "data_disks",
+     .type = &rf_type_objects,
+     .offset = GUEST(data_disks),
+     .count_offset = GUEST(data_disks_count),
+     .element = &data_disk_table,
+     .min = 0,
+     .max = RF_GUEST_DISKS_MAX - 1,
+     .fallback_note = "none",
+     .help = "Further disks, numbered from 2. They are imported or created empty. A guest with data disks cannot be "
+             "moved to another node.",
+     .example = "[{size: 200 GB}]"},
     {.name = "settings",
      .type = &rf_type_free,
      .offset = GUEST(settings),

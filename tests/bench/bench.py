@@ -27,6 +27,7 @@ import failover  # noqa: E402
 import check  # noqa: E402
 import backups  # noqa: E402
 import guests  # noqa: E402
+import imports  # noqa: E402
 import join  # noqa: E402
 import levels  # noqa: E402
 from richtfest_lab import host  # noqa: E402
@@ -266,8 +267,13 @@ def rows_backup(table, _options, folder):
     backups.rows(table.add, f"{folder}/backup", PROGRAM, sizes=(1, 10))
 
 
+def rows_import(table, _options, folder):
+    imports.rows(table.add, f"{folder}/import", PROGRAM)
+
+
 ROWS = {"run": rows_run, "build": rows_build, "iso": rows_iso, "install": rows_install, "levels": rows_levels, "memory": rows_memory,
-        "guests": rows_guests, "join": rows_join, "backup": rows_backup, "move": rows_move, "ha": rows_ha, "check": rows_check}
+        "guests": rows_guests, "join": rows_join, "backup": rows_backup, "move": rows_move, "ha": rows_ha, "check": rows_check,
+        "import": rows_import}
 
 
 def write_page(table):

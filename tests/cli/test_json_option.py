@@ -11,6 +11,7 @@ from test_commands import MACHINES, PROFILE, PROGRAM, TOP, run
 DOES_NOT_REPORT = {
     "new", "unlock", "state export", "recipe seed", "image customize", "image netboot",
     "guest console", "guest export", "guest import", "guest resize", "guest delete",
+    "guest cdrom",
     "cluster ticket", "cluster join", "cluster sync", "cluster confirm", "cluster takeover", "cluster remove",
     "cluster drain", "cluster witness", "ha promote", "alerts test", "alerts login",
     "backup login", "backup key", "backup restic",

@@ -9,7 +9,8 @@ FUZZ_SOURCES  := $(filter profiles/% postinstall/catalog/%,$(SOURCES)) \
   $(patsubst %,base/core/%.c,address base64 ip json memory units) \
   $(patsubst %,raid/disk/%.c,arrays consent fit foreign layout level match) raid/plan.c \
   raid/inventory/machine_json.c raid/inventory/superblock.c image/medium/region.c installer/run/cmdline.c \
-  postinstall/cluster/keys.c postinstall/cluster/ticket.c postinstall/guest/image_header.c
+  postinstall/cluster/keys.c postinstall/cluster/ticket.c \
+  $(patsubst %,postinstall/guest/%.c,appliance disk_source image_header ova ovf)
 FUZZ_OBJECTS  := $(FUZZ_SOURCES:%.c=$(FUZZ_BUILD)/%.o)
 
 fuzz:

@@ -63,6 +63,17 @@ def export():
     return [qcow2, bytes(510) + b"\x55\xaa", bytes(17 * 2048 + 1) + b"CD001\1EL TORITO SPECIFICATION"]
 
 
+def appliance():
+    """OVAs in three tar dialects, their descriptor, and the first sectors of each disk format."""
+    inputs = runpy.run_path(TOP / "tests/lab/richtfest_lab/inputs/appliance.py")
+    descriptor, mbr = inputs["ovf"]("a", "b" * 101), bytes(510) + b"\x55\xaa"
+    disks = [mbr, b"KDMV", b"vhdxfile", b"conectix".ljust(63, b"\0") + b"\3", bytes(64) + b"\x7f\x10\xda\xbe"]
+    archives = [inputs["ova"](descriptor, [("a", mbr), ("b" * (101 if dialect else 1), mbr)], dialect)
+                for dialect in range(3)]
+    return [*(archive.rstrip(b"\0") for archive in archives), descriptor.encode(),
+            *(disk.ljust(512, b"\0") for disk in disks)]
+
+
 def ticket():
     key = re.search(r"ssh-ed25519 AAAA\S+", (TOP / "profiles/musterkunde.yaml").read_text())[0]
     content = json.dumps({"cluster": "n1", "node": "n2", "leader": "n1", "endpoint": "192.0.2.1", "host_key": key,

@@ -7,6 +7,7 @@
 #include "installer/cli/node/backup_command.h"
 #include "installer/run/node_lock.h"
 #include "postinstall/backup/files.h"
+#include "postinstall/guest/data_disk.h"
 #include "postinstall/guest_file.h"
 #include "postinstall/probe/probe.h"
 #include "postinstall/restore.h"
@@ -16,7 +17,7 @@
 
 struct options {
     bool json;
-    const char *at, *output;
+    const char *at, *output, *disk;
 };
 
 #define AT_OPTION                                                                                                      \
@@ -135,7 +136,7 @@ static void print_files(const json_t *answer, const char *output)
     }
 }
 
-static int read_files(const char *guest, const char *path, const struct options *options, rf_error **err)
+static int read_files(const char *guest, size_t disk, const char *path, const struct options *options, rf_error **err)
 {
     rf_autobackupcommand struct rf_backup_command command = {0};
     /* To qemu-nbd, a relative path with a colon is a URL. */
@@ -147,7 +148,7 @@ static int read_files(const char *guest, const char *path, const struct options 
         return -1;
     const json_t *snapshot = rf_restic_choose(command.backup.snapshots, "guest", guest, options->at, err);
     rf_autojson json_t *answer =
-        snapshot ? rf_backup_files(&command.backup, rf_json_string(snapshot, "id"), path, output, err) : NULL;
+        snapshot ? rf_backup_files(&command.backup, rf_json_string(snapshot, "id"), disk, path, output, err) : NULL;
     if (!answer)
         return -1;
     if (options->json)
@@ -167,7 +168,10 @@ static int files(const struct rf_subcommand *self, int argc, char **argv)
         return RF_USAGE;
     if (count != 2 || words[1][0] != '/')
         return rf_say_usage(self, "expected a guest and an absolute path");
-    return read_files(words[0], words[1], &options, &error) < 0 ? rf_say_error(error) : RF_OK;
+    size_t disk;
+    if (!rf_disk_index_parse(options.disk, &disk))
+        return rf_say_usage(self, "--disk expects a number from 1 to %d", RF_GUEST_DISKS_MAX);
+    return read_files(words[0], disk, words[1], &options, &error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
 static const struct rf_option list_options[] = {RF_OPTION_FLAG(struct options, json, "json", "print the list as JSON"),
@@ -178,6 +182,7 @@ static const struct rf_option restore_options[] = {
     {0}};
 static const struct rf_option files_options[] = {
     AT_OPTION,
+    RF_OPTION_TEXT(struct options, disk, "disk", "NUMBER", "read this disk; data disks start at 2"),
     RF_OPTION_TEXT(struct options, output, "output", "FILE",
                    "copy PATH to this new file; a directory as a tar archive"),
     RF_OPTION_FLAG(struct options, json, "json", "print the result as JSON"),
@@ -204,7 +209,7 @@ const struct rf_subcommand rf_cmd_backup_restore = {
 
 const struct rf_subcommand rf_cmd_backup_files = {
     .name = "backup files",
-    .usage = "GUEST PATH [--at TIME|ID] [--output FILE] [--json]",
+    .usage = "GUEST PATH [--at TIME|ID] [--disk NUMBER] [--output FILE] [--json]",
     .summary = "list or copy files from a guest's backup",
     .options = files_options,
     .help = "Without --output, lists PATH. A temporary VM with 512 MiB of memory and no network reads the backup.\n",

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* richtfest guest export, import, resize, delete. */
+/* richtfest guest export, resize, delete. */
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "base/run/command.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "postinstall/cluster/refresh.h"
+#include "postinstall/guest/data_disk.h"
 #include "postinstall/guest_file.h"
 #include "postinstall/ha/disable.h"
 #include "postinstall/model/placement.h"
@@ -32,7 +33,11 @@ static int export_guest(const char *guest, const char *directory, rf_error **err
     rf_autorunner rf_runner *runner = rf_runner_real();
     if (rf_on_node_open(&node, err) < 0 || rf_guest_export(runner, node.model, guest, directory, say_waiting, err) < 0)
         return -1;
-    printf("%s/%s.qcow2\n%s/%s.xml\n", directory, guest, directory, guest);
+    for (size_t i = 0, count = rf_guest_attached_disks(node.model, guest); i < count; i++) {
+        rf_autofree char *path = rf_guest_export_path(directory, guest, i);
+        printf("%s\n", path);
+    }
+    printf("%s/%s.xml\n", directory, guest);
     const struct rf_node_guest *known = rf_node_guest_named(node.model, guest);
     if (known && known->recipe->uefi)
         fprintf(stderr,
@@ -55,66 +60,11 @@ static int export(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_guest_export = {
     .name = "guest export",
     .usage = "GUEST DIR",
-    .summary = "export a guest's disk and definition to a directory",
+    .summary = "export a guest's disks and definition to a directory",
     .help =
         "A running guest is paused for about a second. The export omits snapshots, the passwords stored on the node,\n"
         "UEFI variables and TPM state. If the disk is encrypted with the TPM (BitLocker), keep its recovery key.\n",
     .run = export,
-};
-
-struct import_options {
-    bool replace;
-};
-
-static const struct rf_option import_known[] = {
-    RF_OPTION_FLAG(struct import_options, replace, "replace-its-disk",
-                   "replace the guest's existing disk, keeping the old one as a file"),
-    {0}};
-
-static int import_guest(const char *name, const char *file, bool replace, rf_error **err)
-{
-    rf_autofree char *kept = NULL;
-    rf_autoonnode struct rf_on_node node = {0};
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    if (rf_on_node_open_alone(&node, "richtfest guest import", err) < 0)
-        return -1;
-    const struct rf_node_guest *guest = rf_node_guest_named(node.model, name);
-    if (!guest)
-        return rf_fail(err, RF_FAILED, "the node's profile has no guest '%s'; add it to the profile first", name);
-    if (rf_guest_import(runner, guest, file, replace ? &kept : NULL, err) < 0)
-        return kept ? rf_wrap(err, "%s has no disk now (the previous disk is kept as %s)", name, kept) : -1;
-    if (kept)
-        printf("the previous disk is kept as %s; remove it when you no longer need it\n", kept);
-    printf("imported the disk of %s; run 'richtfest apply --node' to define and start the guest\n"
-           "the firewall allows only the address %s; if the imported system uses another one, set `address:` in the "
-           "profile first\n",
-           name, guest->address);
-    if (guest->directory)
-        printf("that run also enrols it again with the domain controller %s\n", guest->directory->asked->name);
-    if (guest->recipe->serves_directory)
-        printf("that run also enrols its domain members again\n");
-    return 0;
-}
-
-static int import(const struct rf_subcommand *self, int argc, char **argv)
-{
-    struct import_options options = {0};
-    rf_error *error = NULL;
-    char **words = two_words(self, argc, argv, &options, "expected a guest and an image");
-    if (!words)
-        return RF_USAGE;
-    return import_guest(words[0], words[1], options.replace, &error) < 0 ? rf_say_error(error) : RF_OK;
-}
-
-const struct rf_subcommand rf_cmd_guest_import = {
-    .name = "guest import",
-    .usage = "GUEST FILE [--replace-its-disk]",
-    .summary = "import a disk image for a guest in the profile",
-    .options = import_known,
-    .help =
-        "FILE is a qcow2 or raw image of a guest provisioned by the same recipe. Shut the guest down before replacing\n"
-        "its disk; its snapshots, UEFI variables and TPM state are removed.\n",
-    .run = import,
 };
 
 static int resize_guest(const char *guest, const char *size, rf_error **err)
@@ -132,18 +82,47 @@ static int resize_guest(const char *guest, const char *size, rf_error **err)
     return 0;
 }
 
+static int resize_data_disk(const char *guest, size_t index, const char *size, rf_error **err)
+{
+    uint64_t bytes = 0;
+    rf_autoonnode struct rf_on_node node = {0};
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    if (rf_parse_size(size, &bytes, err) < 0 || rf_on_node_open_alone(&node, "richtfest guest resize", err) < 0 ||
+        rf_guest_resize_data_disk(runner, node.model, guest, index, bytes, err) < 0)
+        return -1;
+    printf("to use the new space, grow the partition and the file system inside the guest\n"
+           "disk %zu of %s is now %s; set its size in `data_disks` to match\n",
+           index + 1, guest, size);
+    return 0;
+}
+
+struct resize_options {
+    const char *disk;
+};
+
+static const struct rf_option resize_known[] = {
+    RF_OPTION_TEXT(struct resize_options, disk, "disk", "NUMBER", "enlarge this disk; data disks start at 2"),
+    {0}};
+
 static int resize(const struct rf_subcommand *self, int argc, char **argv)
 {
+    struct resize_options options = {0};
     rf_error *error = NULL;
-    char **words = two_words(self, argc, argv, NULL, "expected a guest and a size");
+    size_t index;
+    char **words = two_words(self, argc, argv, &options, "expected a guest and a size");
     if (!words)
         return RF_USAGE;
+    if (!rf_disk_index_parse(options.disk, &index))
+        return rf_say_usage(self, "--disk expects a number from 1 to %d", RF_GUEST_DISKS_MAX);
+    if (index)
+        return resize_data_disk(words[0], index, words[1], &error) < 0 ? rf_say_error(error) : RF_OK;
     return resize_guest(words[0], words[1], &error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_guest_resize = {
     .name = "guest resize",
-    .usage = "GUEST SIZE",
+    .usage = "GUEST SIZE [--disk NUMBER]",
+    .options = resize_known,
     .summary = "enlarge a guest's disk, even while it is running",
     .help = "SIZE requires a unit, as in \"80 GB\". A running guest is asked to use the new space at once; the command "
             "reports\n"
@@ -216,7 +195,7 @@ static int delete (const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_guest_delete = {
     .name = "guest delete",
     .usage = "GUEST --with-its-disk",
-    .summary = "permanently delete a guest with its disk, snapshots and passwords",
+    .summary = "permanently delete a guest with its disks, snapshots and passwords",
     .options = delete_known,
     .help = "The guest must be shut down. Removing a guest from the profile does not delete it.\n",
     .run = delete,

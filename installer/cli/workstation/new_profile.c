@@ -113,7 +113,7 @@ char *rf_new_recipes_text(void)
     for (size_t i = 0; i < json_array_size(names); i++) {
         rf_autorecipe rf_recipe *recipe =
             rf_recipe_load(rf_recipes_dir(), json_string_value(json_array_get(names, i)), &ignored);
-        if (recipe && !underivable_setting(recipe))
+        if (recipe && !recipe->fetch.manual && !underivable_setting(recipe))
             rf_append(&text, "  %-18s %s\n", recipe->name, recipe->title);
     }
     return text;

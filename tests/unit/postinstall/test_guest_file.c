@@ -4,6 +4,7 @@
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest_file.h"
+#include "postinstall/guest_import.h"
 #include "postinstall/secrets/ca.h"
 #include "postinstall/secrets/secret.h"
 #include "tests/unit/postinstall/agent.h"
@@ -214,7 +215,8 @@ static void nothing_is_deleted_or_brought_in_without_the_volume(void **state)
     fixture_write(&fixture, RF_STATE_GUESTS "/dc1/kept.json", "{}", 0600);
     assert_int_equal(rf_guest_delete(fixture.model, "dc1", &error), -1);
     assert_error_has(error, "the images volume is not mounted");
-    assert_int_equal(rf_guest_import(fixture.runner, &fixture.model->guests[0], "/etc/hostname", NULL, &error), -1);
+    assert_int_equal(rf_guest_import(fixture.runner, &fixture.model->guests[0], RF_ARGV("/etc/hostname"), NULL, &error),
+                     -1);
     assert_error_has(error, "the images volume is not mounted");
     rf_autofree char *kept = fixture_read(&fixture, RF_STATE_GUESTS "/dc1/kept.json");
     assert_non_null(kept);
@@ -298,10 +300,10 @@ static void out_and_in_again(void **state)
     rf_autofree char *xml = fixture_read(&fixture, "/out/dc1.xml");
     assert_non_null(strstr(xml, "<name>dc1</name>"));
     assert_true(rf_exists(file));
-    assert_int_equal(rf_guest_import(fixture.runner, guest, file, NULL, &error), -1);
+    assert_int_equal(rf_guest_import(fixture.runner, guest, RF_ARGV(file), NULL, &error), -1);
     assert_error_has(error, "dc1 already has a disk");
     assert_int_equal(unlink(disk), 0);
-    assert_int_equal(rf_guest_import(fixture.runner, guest, file, NULL, &error), 0);
+    assert_int_equal(rf_guest_import(fixture.runner, guest, RF_ARGV(file), NULL, &error), 0);
     assert_true(rf_exists(disk));
     assert_true(rf_guest_settled(guest));
     rf_autofree char *address = fixture_read(&fixture, RF_STATE_GUESTS "/dc1/address");
@@ -422,6 +424,34 @@ static void *export_second(void *arg)
     return NULL;
 }
 
+static void a_running_guest_is_exported_with_every_disk(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    fixture_open(&fixture, NULL, rf_runner_real());
+    if (!qemu_img(fixture.runner)) {
+        print_message("skipped: qemu-img is not installed\n");
+        fixture_close(&fixture);
+        skip();
+    }
+    rf_autodomain virDomainPtr one_disk = define(&fixture, "dc1");
+    rf_autofree char *boot = make_image(&fixture, POOL "/dc1.qcow2", "qcow2");
+    rf_autofree char *added = rf_format("%s" POOL "/added.raw", fixture.root), *out = rf_format("%s/o", fixture.root);
+    rf_autofree char *device = rf_format(
+        "<disk type='file'><driver type='raw'/><source file='%s'/><target dev='vdb'/></disk></devices>", added);
+    rf_autofree char *before = virDomainGetXMLDesc(one_disk, 0), *xml = rf_replace(before, "</devices>", device);
+    rf_autofree char *second = rf_guest_export_path(out, "dc1", 1);
+    rf_autodomain virDomainPtr domain = virDomainDefineXML(rf_libvirt_connect(fixture.model->libvirt, NULL), xml);
+    fixture_write(&fixture, POOL "/added.raw", "the second disk", 0600);
+    assert_int_equal(rf_make_dirs(out, 0700, NULL), 0);
+    assert_int_equal(virDomainCreate(domain), 0);
+    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", out, nobody, NULL), 0);
+    assert_int_equal(rf_run_argv(fixture.runner, RF_ARGV("qemu-img", "compare", added, second), NULL), 0);
+    virDomainDestroy(domain);
+    virDomainUndefine(domain);
+    fixture_close(&fixture);
+}
+
 /* They would write one file, and the first would wake the guest while the second clones its disk. */
 static void a_guest_is_exported_once_at_a_time(void **state)
 {
@@ -473,7 +503,7 @@ static void what_has_no_room_is_not_begun(void **state)
     assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", "/dev/shm", nobody, &error), -1);
     assert_error_has(error, "but /dev/shm has only 0 B free; choose a directory with more free space");
     assert_int_equal(unlink(disk), 0);
-    assert_int_equal(rf_guest_import(fixture.runner, &fixture.model->guests[0], image, NULL, &error), -1);
+    assert_int_equal(rf_guest_import(fixture.runner, &fixture.model->guests[0], RF_ARGV(image), NULL, &error), -1);
     assert_error_has(error, "free beyond the reserve for running guests");
     *full_pool() = false;
     assert_false(rf_exists(disk));
@@ -502,17 +532,18 @@ static void half_images_are_refused(void **state)
                                  RF_ARGV("qemu-img", "create", "-q", "-f", "qcow2", "-F", "qcow2", "-b", base, thin),
                                  NULL),
                      0);
-    assert_int_equal(rf_guest_import(fixture.runner, guest, thin, NULL, &error), -1);
+    assert_int_equal(rf_guest_import(fixture.runner, guest, RF_ARGV(thin), NULL, &error), -1);
     assert_error_has(error, "depends on a backing file");
-    assert_int_equal(rf_guest_import(fixture.runner, guest, vdi, NULL, &error), -1);
-    assert_error_has(error, "not a raw image, but a VDI image");
+    assert_int_equal(truncate(vdi, 100), 0);
+    assert_int_equal(rf_guest_import(fixture.runner, guest, RF_ARGV(vdi), NULL, &error), -1);
+    assert_error_has(error, "too few for a disk image");
     rf_autofree char *outside = rf_format("%s/outside.qcow2", fixture.root),
                      *option = rf_format("data_file=%s/secret,data_file_raw=on", fixture.root);
     const char *const *create = RF_ARGV("qemu-img", "create", "-q", "-f", "qcow2", "-o", option, outside, "2M");
     assert_int_equal(rf_run_argv(fixture.runner, create, NULL), 0);
-    assert_int_equal(rf_guest_import(fixture.runner, guest, outside, NULL, &error), -1);
+    assert_int_equal(rf_guest_import(fixture.runner, guest, RF_ARGV(outside), NULL, &error), -1);
     assert_error_has(error, "outside.qcow2: the image uses an external data file");
-    assert_int_equal(rf_guest_import(fixture.runner, guest, "/nonexistent", NULL, &error), -1);
+    assert_int_equal(rf_guest_import(fixture.runner, guest, RF_ARGV("/nonexistent"), NULL, &error), -1);
     rf_error_free(error);
     assert_false(rf_guest_settled(guest));
     fixture_close(&fixture);
@@ -552,6 +583,7 @@ int main(void)
         cmocka_unit_test(out_and_in_again),
         cmocka_unit_test(a_running_guest_takes_the_space_at_once),
         cmocka_unit_test(a_running_guest_leaves_no_clone_behind),
+        cmocka_unit_test(a_running_guest_is_exported_with_every_disk),
         cmocka_unit_test(a_guest_is_exported_once_at_a_time),
         cmocka_unit_test(what_has_no_room_is_not_begun),
         cmocka_unit_test(half_images_are_refused),

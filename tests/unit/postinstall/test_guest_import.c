@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* An image that takes the place of a guest's disk; the rest of rf_guest_import is in test_guest_file.c. */
 #include "postinstall/guest_file.h"
+#include "postinstall/guest_import.h"
 #include "tests/unit/postinstall/images.h"
 
 /* The service may have made the guest anew before the import: nothing of either is lost. */
@@ -20,14 +21,14 @@ static void one_that_has_a_disk_keeps_it_beside_the_new_one(void **state)
     rf_autodomain virDomainPtr domain = define(&fixture, "dc1");
     fixture_write(&fixture, POOL "/dc1.qcow2", "made anew", 0600);
     assert_int_equal(virDomainCreate(domain), 0);
-    assert_int_equal(rf_guest_import(fixture.runner, guest, file, &kept, &error), -1);
+    assert_int_equal(rf_guest_import(fixture.runner, guest, RF_ARGV(file), &kept, &error), -1);
     assert_error(error, "dc1 is running; shut it down first ('sudo virsh shutdown dc1')");
     assert_int_equal(virDomainDestroy(domain), 0);
-    assert_int_equal(rf_guest_import(fixture.runner, guest, "/nonexistent", &kept, &error), -1);
+    assert_int_equal(rf_guest_import(fixture.runner, guest, RF_ARGV("/nonexistent"), &kept, &error), -1);
     assert_error_has(error, "cannot read /nonexistent"); /* and nothing was touched */
     rf_autofree char *untouched = fixture_read(&fixture, POOL "/dc1.qcow2");
     assert_string_equal(untouched, "made anew");
-    assert_int_equal(rf_guest_import(fixture.runner, guest, file, &kept, &error), 0);
+    assert_int_equal(rf_guest_import(fixture.runner, guest, RF_ARGV(file), &kept, &error), 0);
     rf_autofree char *former = fixture_read(&fixture, kept + strlen(fixture.root)),
                      *found = rf_guest_kept_disks(fixture.model, "dc1"),
                      *disk = fixture_read(&fixture, POOL "/dc1.qcow2");
@@ -37,7 +38,7 @@ static void one_that_has_a_disk_keeps_it_beside_the_new_one(void **state)
     assert_true(rf_guest_settled(guest));
     assert_null(virDomainLookupByName(rf_libvirt_connect(fixture.model->libvirt, NULL), "dc1"));
     assert_int_equal(rf_guest_delete(fixture.model, "dc1", NULL), 0);
-    assert_int_equal(rf_guest_import(fixture.runner, guest, file, &none, &error), 0);
+    assert_int_equal(rf_guest_import(fixture.runner, guest, RF_ARGV(file), &none, &error), 0);
     assert_null(none);
     fixture_close(&fixture);
 }

@@ -7,6 +7,9 @@
 
 #include <string.h>
 
+#define FORMAT_2(disks)                                                                                                \
+    "{\"richtfest_backup\":2,\"size\":8389632,\"segment_size\":4194304,\"disks\":" disks ",\"segments\":[[0,3,7]]}\n"
+
 /* As the first release with backups wrote it. Never change this text. */
 #define FORMAT_1(segments)                                                                                             \
     "{\"richtfest_backup\":1,\"size\":20971776,\"segment_size\":4194304,\"guest\":\"crm\",\"segments\":" segments "}"  \
@@ -35,10 +38,26 @@ static void format_1_is_read_and_written(void **state)
     assert_string_equal(path, "disk/00001/00000300");
 }
 
+static void each_disk_of_format_2_starts_a_new_segment(void **state)
+{
+    rf_autofree char *saved = NULL;
+    rf_automanifest rf_manifest *manifest = load(FORMAT_2("[4194816,1024]"), &saved, NULL);
+    uint64_t offset;
+    (void)state;
+    assert_string_equal(saved, FORMAT_2("[4194816,1024]"));
+    assert_int_equal(rf_manifest_length(manifest, 1), 512);
+    assert_int_equal(rf_manifest_length(manifest, 2), 1024);
+    assert_int_equal(rf_manifest_locate(manifest, 2, &offset), 1);
+    assert_int_equal(offset, 0);
+}
+
 static void damage_and_newer_formats_are_refused(void **state)
 {
     static const char *const cases[][2] = {
-        {"{\"richtfest_backup\":2}", "newer Richtfest"},
+        {"{\"richtfest_backup\":3}", "newer Richtfest"},
+        {FORMAT_2("[4194816]"), "damaged"},
+        {FORMAT_2("[512,1024]"), "damaged"},
+        {FORMAT_2("[4194816,-1]"), "damaged"},
         {"[]", "damaged"},
         {FORMAT_1("[[5,2,1]]"), "damaged"},
         {FORMAT_1("[[-1,1,1]]"), "damaged"},
@@ -69,6 +88,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(format_1_is_read_and_written),
+        cmocka_unit_test(each_disk_of_format_2_starts_a_new_segment),
         cmocka_unit_test(damage_and_newer_formats_are_refused),
         cmocka_unit_test(dirty_segments_get_a_new_time_even_if_the_clock_went_back),
     };

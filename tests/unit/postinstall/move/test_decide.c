@@ -80,6 +80,8 @@ static void guests_that_cannot_move_are_refused(void **state)
     } rows[] = {
         {{RUNNING, .bridge = true}, "has a `bridge`"},
         {{STOPPED, .tpm = true}, "has a TPM"},
+        {{STOPPED, .data_disks = true}, "has data disks"},
+        {{RUNNING, .iso = true}, "has an ISO inserted"},
         {{.active = true, .running = true}, "still being provisioned"},
         {{STOPPED, .active = true}, "is paused"},
         {{RUNNING, .snapshots = "one, two"}, "snapshots of crm (one, two); keep them with --offline"},

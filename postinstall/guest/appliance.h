@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* A VM to import: its disks, and what its OVF says about the hardware. */
+#pragma once
+
+#include "base/run/command.h"
+#include "postinstall/guest/disk_source.h"
+#include "postinstall/guest/ovf.h"
+#include "profiles/schema/profile.h"
+
+struct rf_appliance {
+    struct rf_ovf ovf; /* zeroes without an OVF */
+    struct rf_disk_source disks[RF_GUEST_DISKS_MAX];
+    size_t count;
+};
+
+/* `files` is NULL-terminated: one OVA, one OVF, or disk images with the boot disk first. Identifies each disk and runs
+ * no tool. `appliance` starts as zeroes. */
+int rf_appliance_open(struct rf_appliance *appliance, const char *const *files, rf_error **err);
+
+/* rf_disk_source_check for each disk. */
+int rf_appliance_check(rf_runner *runner, struct rf_appliance *appliance, rf_error **err);
+
+/* The profile's line for its data disks: "data_disks: [{size: 100 GiB}]". The caller frees it. */
+char *rf_appliance_data_disks(const struct rf_appliance *appliance);
+
+/* A size for a profile, rounded up to whole MiB: "40 GiB", "1500 MiB". The caller frees it. */
+char *rf_profile_size_text(uint64_t bytes);
+
+void rf_appliance_clear(struct rf_appliance *appliance);
+#define rf_autoappliance RF_CLEANUP(rf_appliance_clear)

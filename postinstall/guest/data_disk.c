@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/guest/data_disk.h"
+
+#include "base/core/file.h"
+#include "base/core/json.h"
+#include "base/core/memory.h"
+#include "postinstall/guest/disk.h"
+#include "postinstall/libvirt/disks.h"
+#include "postinstall/libvirt/pool.h"
+#include "postinstall/libvirt/snapshot.h"
+#include "postinstall/model/placement.h"
+
+#include <inttypes.h>
+
+int rf_data_disks_listed(const struct rf_node_guest *guest, rf_error **err)
+{
+    for (size_t i = rf_guest_disk_count(guest); i < RF_GUEST_DISKS_MAX; i++) {
+        rf_autofree char *path = rf_guest_disk_at(guest, i);
+        if (rf_exists(path))
+            return rf_fail(err, RF_FAILED,
+                           "disk %zu of %s is not in the profile; list it in `data_disks` again, or shut the guest "
+                           "down, run 'sudo virsh detach-disk %s %s --config' and remove that file",
+                           i + 1, guest->asked->name, guest->asked->name, path);
+    }
+    return 0;
+}
+
+bool rf_disk_index_parse(const char *text, size_t *ret_index)
+{
+    char *end;
+    *ret_index = strtoul(text ? text : "1", &end, 10) - 1;
+    return !*end && *ret_index < RF_GUEST_DISKS_MAX;
+}
+
+int rf_disk_create_empty(rf_runner *runner, const char *path, uint64_t bytes, rf_error **err)
+{
+    rf_autofree char *size = rf_format("%" PRIu64, bytes);
+    if (rf_run_argv(runner, RF_ARGV("qemu-img", "create", "-q", "-f", "qcow2", path, size), err) < 0)
+        return -1;
+    return rf_disk_flush(path, err);
+}
+
+static enum rf_probe probe_one(struct rf_step_env *env, const struct rf_node_guest *guest, size_t index, rf_error **err)
+{
+    rf_autofree char *path = rf_guest_disk_at(guest, index), *text = NULL;
+    if (!rf_exists(path))
+        return RF_PROBE_TODO;
+    if (rf_run_output(env->runner, RF_ARGV("qemu-img", "info", "--force-share", "--output=json", "-f", "qcow2", path),
+                      &text, err) < 0)
+        return RF_PROBE_ERROR;
+    rf_autojson json_t *info = json_loads(text, 0, NULL);
+    return (uint64_t)rf_json_integer(info, "virtual-size", 0) >= rf_guest_disk_bytes(guest, index) ? RF_PROBE_DONE
+                                                                                                   : RF_PROBE_TODO;
+}
+
+static enum rf_probe data_disks_probe(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    enum rf_probe state = RF_PROBE_DONE;
+    for (size_t i = 1; state == RF_PROBE_DONE && i < rf_guest_disk_count(arg); i++)
+        state = probe_one(env, arg, i, err);
+    return state;
+}
+
+static int create(struct rf_step_env *env, const struct rf_node_guest *guest, size_t index, const char *path,
+                  rf_error **err)
+{
+    const char *name = guest->asked->name;
+    rf_autotemporary char *new = rf_node_new_image_path(guest->node, name, index);
+    const int defined = rf_guest_settled(guest) ? rf_guest_disk_defined(guest, index, err) : 0;
+    if (defined > 0)
+        return rf_fail(err, RF_FAILED,
+                       "disk %zu of %s is missing (%s) and is not recreated because it was in use; restore the file or "
+                       "the guest's backup",
+                       index + 1, name, path);
+    if (defined < 0 || rf_disk_create_empty(env->runner, new, rf_guest_disk_bytes(guest, index), err) < 0 ||
+        rf_disk_place(new, path, err) < 0)
+        return -1;
+    rf_step_note(env, "created disk %zu of %s empty; partition and format it in the guest", index + 1, name);
+    return 0;
+}
+
+static int grow(struct rf_step_env *env, const struct rf_node_guest *guest, size_t index, const char *path,
+                rf_error **err)
+{
+    const uint64_t bytes = rf_guest_disk_bytes(guest, index);
+    rf_autofree char *size = rf_format("%" PRIu64, bytes), *what = rf_format("grow%zu", index + 1);
+    if (rf_snapshot_once(env, guest, what, size, err) < 0 ||
+        rf_domain_grow_disk(env->runner, guest->node->libvirt, guest->asked->name, path, bytes, err) < 0)
+        return -1;
+    rf_step_note(env, "grew disk %zu of %s; grow its partition and file system in the guest", index + 1,
+                 guest->asked->name);
+    return rf_snapshot_spent(guest, what, err);
+}
+
+static int data_disks_apply(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    const struct rf_node_guest *guest = arg;
+    if (rf_guest_placement(guest) == RF_GUEST_HA)
+        return rf_fail(err, RF_FAILED, "%s is still replicated; apply `ha: false` before adding `data_disks`",
+                       guest->asked->name);
+    for (size_t i = 1; i < rf_guest_disk_count(guest); i++) {
+        rf_autofree char *path = rf_guest_disk_at(guest, i);
+        const enum rf_probe state = probe_one(env, guest, i, err);
+        if (state == RF_PROBE_ERROR ||
+            (state == RF_PROBE_TODO && (rf_exists(path) ? grow : create)(env, guest, i, path, err) < 0))
+            return -1;
+    }
+    rf_pool_refresh(guest->node);
+    return 0;
+}
+
+const struct rf_step_ops rf_step_data_disks = {"data-disks", data_disks_probe, data_disks_apply, NULL};

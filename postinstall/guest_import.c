@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/guest_import.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "postinstall/guest/appliance.h"
+#include "postinstall/guest/convert.h"
+#include "postinstall/guest/data_disk.h"
+#include "postinstall/guest/disk.h"
+#include "postinstall/guest/image_header.h"
+#include "postinstall/guest_file.h"
+#include "postinstall/libvirt/cdrom.h"
+#include "postinstall/libvirt/pool.h"
+#include "postinstall/model/guest_address.h"
+#include "postinstall/model/pool_room.h"
+#include "postinstall/secrets/secret.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+
+/* Converted images that are not the guest's disks yet. */
+struct staged {
+    char *paths[RF_GUEST_DISKS_MAX];
+};
+
+static void staged_clear(struct staged *staged)
+{
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++)
+        rf_guard_temporary(&staged->paths[i]);
+}
+
+/* The guest's passwords are not generated again. Only those that probes need are, and the guest is reconfigured. */
+static int mark_provisioned(const struct rf_node_guest *guest, rf_error **err)
+{
+    char born[RF_UUID_TEXT];
+    rf_autofree char *state = rf_guest_state_path(guest, ""), *birth = rf_guest_state_path(guest, "born");
+    rf_autofree char *settled = rf_guest_state_path(guest, "settled.json");
+    rf_autofree char *text = rf_format("{\"uuid\": \"%s\", \"recipe\": \"%s\"}\n", guest->uuid, guest->recipe->name);
+    rf_uuid_random(born);
+    if (rf_remove_tree(state, err) < 0 || rf_make_dirs(state, 0700, err) < 0 || rf_guest_address_keep(guest, err) < 0 ||
+        rf_write_file(birth, born, strlen(born), 0600, err) < 0 || rf_secret_mark_known(guest, err) < 0)
+        return -1;
+    return rf_write_file(settled, text, strlen(text), 0600, err);
+}
+
+/* The first of the guest's disks that exists, or NULL. */
+static char *existing_disk(const struct rf_node_guest *guest)
+{
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
+        rf_autofree char *path = rf_guest_disk_at(guest, i);
+        if (rf_exists(path))
+            return RF_STEAL(path);
+    }
+    return NULL;
+}
+
+static int check_guest(const struct rf_node_guest *guest, bool replace, rf_error **err)
+{
+    if (rf_guest_may_get_disk(guest, err) < 0)
+        return -1;
+    rf_autofree char *disk = existing_disk(guest);
+    if (disk && !replace)
+        return rf_fail(err, RF_FAILED,
+                       "%s already has a disk (%s); use --replace-its-disk to replace it and keep the old disk next to "
+                       "the new one",
+                       guest->asked->name, disk);
+    return disk ? rf_guest_may_replace_disk(guest, err) : 0;
+}
+
+static int check_fit(const struct rf_node_guest *guest, const struct rf_appliance *appliance, rf_error **err)
+{
+    const char *name = guest->asked->name, *firmware = guest->recipe->uefi ? "uefi" : "bios";
+    rf_autofree char *data_disks = rf_appliance_data_disks(appliance);
+    if (appliance->count != rf_guest_disk_count(guest))
+        return rf_fail(err, RF_FAILED,
+                       "the import has %zu disk%s, but %s has %zu in the profile; name one file for each disk, or set "
+                       "`%s` and apply the profile",
+                       appliance->count, appliance->count == 1 ? "" : "s", name, rf_guest_disk_count(guest),
+                       data_disks);
+    if (appliance->ovf.firmware && strcmp(appliance->ovf.firmware, firmware) != 0)
+        return rf_fail(err, RF_FAILED,
+                       "the VM would not boot with the %s firmware of %s; set `firmware: %s` in its settings and apply "
+                       "the profile",
+                       firmware, name, appliance->ovf.firmware);
+    return 0;
+}
+
+/* Asks for the space of all disks before it writes the first. */
+static int convert_all(rf_runner *runner, const struct rf_node_guest *guest, const struct rf_appliance *appliance,
+                       struct staged *staged, rf_error **err)
+{
+    rf_autopoolshare struct rf_pool_share share = {0};
+    struct rf_step_env env = {0};
+    uint64_t total = 0, bytes;
+    for (size_t i = 0; i < appliance->count; i++) {
+        staged->paths[i] = rf_node_new_image_path(guest->node, guest->asked->name, i);
+        if (rf_remove_file(staged->paths[i], err) < 0 ||
+            rf_disk_source_measure(runner, &appliance->disks[i], &bytes, err) < 0)
+            return rf_wrap(err, "cannot import %s", appliance->disks[i].name);
+        total += bytes;
+    }
+    if (rf_pool_need(&env, guest->node, staged->paths[0], total, &share, err) < 0)
+        return -1;
+    for (size_t i = 0; i < appliance->count; i++)
+        if (rf_disk_source_convert(runner, &appliance->disks[i], staged->paths[i], err) < 0)
+            return rf_wrap(err, "cannot import %s", appliance->disks[i].name);
+    return 0;
+}
+
+/* The mark comes first, so that no run seeds an imported disk. The boot disk comes last, so that none starts the guest
+ * without its data disks. */
+static int place_all(const struct rf_node_guest *guest, const struct staged *staged, size_t count, rf_error **err)
+{
+    rf_autofree char *appeared = existing_disk(guest);
+    if (appeared)
+        return rf_fail(err, RF_FAILED, "%s was created during the import; nothing was changed", appeared);
+    if (mark_provisioned(guest, err) < 0)
+        return -1;
+    while (count--) {
+        rf_autofree char *disk = rf_guest_disk_at(guest, count);
+        if (rf_disk_place(staged->paths[count], disk, err) < 0)
+            return -1;
+    }
+    rf_pool_refresh(guest->node);
+    return 0;
+}
+
+int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const char *const *files, char **ret_kept,
+                    rf_error **err)
+{
+    rf_autoappliance struct rf_appliance appliance = {0};
+    RF_CLEANUP(staged_clear) struct staged staged = {0};
+    if (check_guest(guest, ret_kept != NULL, err) < 0 || rf_appliance_open(&appliance, files, err) < 0 ||
+        rf_appliance_check(runner, &appliance, err) < 0 || check_fit(guest, &appliance, err) < 0 ||
+        convert_all(runner, guest, &appliance, &staged, err) < 0)
+        return -1;
+    rf_autofree char *former = existing_disk(guest);
+    if (ret_kept && former && rf_guest_put_disk_away(guest, ret_kept, err) < 0)
+        return -1;
+    return place_all(guest, &staged, appliance.count, err);
+}
+
+static int check_drive(const struct rf_node_guest *guest, rf_error **err)
+{
+    if (!guest->recipe->fetch.manual)
+        return rf_fail(err, RF_FAILED, "%s has no CD drive for your own ISOs; guests of the recipe `custom` have one",
+                       guest->asked->name);
+    return rf_guest_may_get_disk(guest, err);
+}
+
+static int copy_iso(const struct rf_node_guest *guest, const char *iso, const char *copy, rf_error **err)
+{
+    rf_autopoolshare struct rf_pool_share share = {0};
+    struct rf_step_env env = {0};
+    struct stat status;
+    if (stat(iso, &status) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", iso);
+    if (rf_pool_need(&env, guest->node, copy, (uint64_t)status.st_size, &share, err) < 0)
+        return -1;
+    return rf_copy_file(iso, copy, 0600, NULL, NULL, err);
+}
+
+static int create_boot_disk(rf_runner *runner, const struct rf_node_guest *guest, rf_error **err)
+{
+    RF_CLEANUP(staged_clear) struct staged staged = {{rf_node_new_image_path(guest->node, guest->asked->name, 0)}};
+    if (rf_disk_create_empty(runner, staged.paths[0], guest->disk, err) < 0)
+        return -1;
+    return place_all(guest, &staged, 1, err);
+}
+
+int rf_guest_insert_iso(rf_runner *runner, const struct rf_node_guest *guest, const char *iso, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    rf_autofree char *copy = rf_node_installer_path(guest->node, name);
+    if (check_drive(guest, err) < 0 || rf_image_check_cdrom(iso, err) < 0 || copy_iso(guest, iso, copy, err) < 0 ||
+        (!rf_guest_settled(guest) && create_boot_disk(runner, guest, err) < 0))
+        return -1;
+    /* The path stays the same, so libvirt would otherwise see no change. */
+    if (rf_cdrom_change(guest->node->libvirt, name, NULL, err) < 0)
+        return -1;
+    return rf_cdrom_change(guest->node->libvirt, name, copy, err);
+}
+
+int rf_guest_eject_iso(const struct rf_node_guest *guest, rf_error **err)
+{
+    rf_autofree char *copy = rf_node_installer_path(guest->node, guest->asked->name);
+    if (check_drive(guest, err) < 0 || rf_cdrom_change(guest->node->libvirt, guest->asked->name, NULL, err) < 0)
+        return -1;
+    return rf_remove_file(copy, err);
+}

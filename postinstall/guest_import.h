@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* Gives a guest of the profile a system from elsewhere: imported disks, or an ISO to install from. */
+#pragma once
+
+#include "base/run/command.h"
+#include "postinstall/model/node.h"
+
+/* Makes `files` (as for rf_appliance_open) the guest's disks; they are only read. The next apply defines and starts the
+ * guest as one that is already provisioned. A guest that has a disk is refused if `ret_kept` is NULL. Otherwise it must
+ * be shut down, and is undefined once the new disks are complete; *ret_kept is then as for rf_guest_put_disk_away.
+ * A refused or failed conversion changes nothing. After a kill, repeat the import. */
+int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const char *const *files, char **ret_kept,
+                    rf_error **err);
+
+/* Copies `iso` into the pool and inserts it into the guest's CD drive. A guest without a system gets an empty disk;
+ * the caller must hold the node's lock for that. */
+int rf_guest_insert_iso(rf_runner *runner, const struct rf_node_guest *guest, const char *iso, rf_error **err);
+
+/* Ejects the ISO and removes the copy. Succeeds if there is none. */
+int rf_guest_eject_iso(const struct rf_node_guest *guest, rf_error **err);

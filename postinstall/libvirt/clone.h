@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* Point-in-time copies of a running domain's disks, which share their blocks with the originals. */
+#pragma once
+
+#include "base/core/json.h"
+#include "postinstall/libvirt/libvirt.h"
+
+/* Pauses the domain once and clones `disks` (from rf_domain_disks, each with a path) into nameless files in
+ * `directory`. `ret_clones` gets a descriptor or -1 for each; the caller closes them, also after a failure. */
+int rf_domain_clone_disks(virDomainPtr domain, const json_t *disks, const char *directory, int *ret_clones,
+                          rf_error **err);

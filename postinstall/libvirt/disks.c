@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/libvirt/disks.h"
+
+#include "base/core/memory.h"
+#include "postinstall/libvirt/bitmap.h"
+#include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/xml.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+char *rf_disk_target(const struct rf_node_guest *guest, size_t index)
+{
+    return rf_format("%cd%c", guest->recipe->plain ? 's' : 'v', index ? 'c' + (int)index : 'a');
+}
+
+static bool has(const json_t *disks, const char *key, const char *value)
+{
+    for (size_t i = 0; value && i < json_array_size(disks); i++) {
+        const char *found = rf_json_string(json_array_get(disks, i), key);
+        if (found && strcmp(found, value) == 0)
+            return true;
+    }
+    return false;
+}
+
+static void add_disk(json_t *disks, const xmlNode *disk)
+{
+    const xmlNode *source = rf_xml_child(disk, "source");
+    rf_autofree char *device = rf_xml_attribute(disk, "device");
+    rf_autofree char *target = rf_xml_attribute(rf_xml_child(disk, "target"), "dev");
+    rf_autofree char *file = rf_xml_attribute(source, "file"), *block = rf_xml_attribute(source, "dev");
+    rf_autofree char *format = rf_xml_attribute(rf_xml_child(disk, "driver"), "type");
+    const char *path = file ? file : block;
+    if (!target || (device && strcmp(device, "disk") != 0 && strcmp(device, "lun") != 0) ||
+        rf_xml_child(disk, "readonly") || has(disks, "target", target) || has(disks, "path", path))
+        return;
+    const bool boot = (strcmp(target, "vda") == 0 || strcmp(target, "sda") == 0) && !has(disks, "target", "vda");
+    json_array_insert_new(
+        disks, boot ? 0 : json_array_size(disks),
+        json_pack("{s:s,s:s*,s:s}", "target", target, "path", path, "format", format ? format : "qcow2"));
+}
+
+static int add_disks(json_t *disks, virDomainPtr domain, unsigned flags, rf_error **err)
+{
+    rf_autofree char *text = virDomainGetXMLDesc(domain, flags);
+    if (!text)
+        return rf_libvirt_fail(err, "cannot read the definition of %s", virDomainGetName(domain));
+    rf_autoxml xmlDoc *document = rf_xml_parse("domain", text, err);
+    const xmlNode *devices = document ? rf_xml_child(rf_xml_root(document), "devices") : NULL;
+    for (const xmlNode *node = devices ? devices->children : NULL; node; node = node->next)
+        if (node->type == XML_ELEMENT_NODE && xmlStrEqual(node->name, (const xmlChar *)"disk"))
+            add_disk(disks, node);
+    return document ? 0 : -1;
+}
+
+json_t *rf_domain_disks(virDomainPtr domain, rf_error **err)
+{
+    rf_autojson json_t *disks = json_array();
+    if (add_disks(disks, domain, VIR_DOMAIN_XML_INACTIVE, err) < 0 || add_disks(disks, domain, 0, err) < 0)
+        return NULL;
+    return RF_STEAL(disks);
+}
+
+json_t *rf_domain_data_disk_sizes(virDomainPtr domain)
+{
+    rf_autojson json_t *disks = json_array(), *sizes = json_array();
+    add_disks(disks, domain, 0, NULL);
+    for (size_t i = 1; i < json_array_size(disks) && !rf_domain_migrating(domain); i++) {
+        virDomainBlockInfo info = {0};
+        virDomainGetBlockInfo(domain, rf_json_string(json_array_get(disks, i), "target"), &info, 0);
+        json_array_append_new(sizes, json_integer((json_int_t)info.capacity));
+    }
+    return json_array_size(sizes) ? RF_STEAL(sizes) : NULL;
+}
+
+static int find(rf_libvirt *libvirt, const char *name, virDomainPtr *ret_domain, rf_error **err)
+{
+    virConnectPtr connection = rf_libvirt_connect(libvirt, err);
+    return connection ? rf_domain_find(connection, name, ret_domain, err) : -1;
+}
+
+int rf_guest_disk_defined(const struct rf_node_guest *guest, size_t index, rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = NULL;
+    rf_autofree char *path = rf_guest_disk_at(guest, index);
+    const int found = find(guest->node->libvirt, guest->asked->name, &domain, err);
+    if (found <= 0)
+        return found;
+    rf_autojson json_t *disks = rf_domain_disks(domain, err);
+    return disks ? has(disks, "path", path) : -1;
+}
+
+int rf_guest_require_disks(const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    rf_autodomain virDomainPtr domain = rf_domain_require(guest->node->libvirt, name, err);
+    rf_autojson json_t *attached = json_array();
+    if (!domain || add_disks(attached, domain, 0, err) < 0)
+        return -1;
+    for (size_t i = 1; i < rf_guest_disk_count(guest); i++) {
+        rf_autofree char *path = rf_guest_disk_at(guest, i);
+        if (!has(attached, "path", path))
+            return rf_fail(err, RF_FAILED,
+                           "disk %zu of %s is not attached yet; run 'richtfest apply --node', then shut the guest down "
+                           "and start it again",
+                           i + 1, name);
+    }
+    if (json_array_size(attached) > rf_guest_disk_count(guest))
+        return rf_fail(err, RF_FAILED,
+                       "%s has %zu disks, but its profile only %zu; detach the others ('sudo virsh domblklist %s'), "
+                       "and list further disks in `data_disks`",
+                       name, json_array_size(attached), rf_guest_disk_count(guest), name);
+    return 0;
+}
+
+int rf_domain_grow_disk(rf_runner *runner, rf_libvirt *libvirt, const char *name, const char *path, uint64_t bytes,
+                        rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = NULL;
+    rf_autojson json_t *opened = json_array();
+    rf_autofree char *size = rf_format("%" PRIu64, bytes);
+    if (find(libvirt, name, &domain, err) < 0)
+        return -1;
+    const int active = domain ? rf_domain_active(domain, err) : 0;
+    if (active < 0 || (active && add_disks(opened, domain, 0, err) < 0))
+        return -1;
+    if (domain)
+        rf_bitmaps_drop(domain, path);
+    if (!has(opened, "path", path))
+        return rf_run_argv(runner, RF_ARGV("qemu-img", "resize", "-q", "-f", "qcow2", path, size), err);
+    if (virDomainBlockResize(domain, path, bytes, VIR_DOMAIN_BLOCK_RESIZE_BYTES) < 0)
+        return rf_libvirt_fail(err, "cannot grow %s", path);
+    return 0;
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* The writable disks of a domain. */
+#pragma once
+
+#include "base/core/json.h"
+#include "base/run/command.h"
+#include "postinstall/libvirt/libvirt.h"
+#include "postinstall/model/node.h"
+
+/* "vda" or "sda" for the boot disk. Data disks start at "vdd" or "sdd", after the seed and the artefacts. The caller
+ * frees it. */
+char *rf_disk_target(const struct rf_node_guest *guest, size_t index);
+
+/* [{"target", "path", "format"}] with the boot disk first: the disks of the definition, and those that only the running
+ * domain has. "path" is absent if a disk is neither a file nor a block device. The caller owns it. */
+json_t *rf_domain_disks(virDomainPtr domain, rf_error **err);
+
+/* The capacities of all but the boot disk, in bytes; NULL if there is no other. The caller owns it. */
+json_t *rf_domain_data_disk_sizes(virDomainPtr domain);
+
+/* 1 if the guest's definition has this data disk, 0 if it has not or does not exist. */
+int rf_guest_disk_defined(const struct rf_node_guest *guest, size_t index, rf_error **err);
+
+/* Fails unless the guest has exactly the disks of its profile attached. */
+int rf_guest_require_disks(const struct rf_node_guest *guest, rf_error **err);
+
+/* Grows an image of the guest `name` to `bytes`, through its QEMU if that has it open. */
+int rf_domain_grow_disk(rf_runner *runner, rf_libvirt *libvirt, const char *name, const char *path, uint64_t bytes,
+                        rf_error **err);
