@@ -23,7 +23,7 @@ node:
   id: inner
   hostname: inner.test.example
   admins: [{{name: anna, ssh_keys: ["{key}"]}}]
-storage: {{level: single}}
+storage: {{disks: {{count: 1}}, level: single}}
 report: {{url: "{report}"}}
 """
 
