@@ -210,7 +210,11 @@ def test_a_guest_boots_its_iso_until_a_system_is_installed(node, tmp_path):
     refused(node, "truncated", "guest", "cdrom", "box", "/root/short.iso")
     richtfest(node, "guest", "cdrom", "box", "/root/own.iso")
     assert apply_and_boot(node) == "booted from CD\n"
-    assert node.virsh("domdisplay", "box").startswith("vnc+unix:")
+    page = (TOP / "docs/how-to/install-from-iso.md").read_text()
+    relay = re.search(r"```sh\n(socket=.*?)```", page, re.S)[1]
+    node.daemon("sh", "-c", relay.replace("sudo ", "").replace("win1", "box"))
+    wait_for(lambda: node.run("ss", "-Hltn", "sport = :5900").stdout, "the VNC relay")
+    assert node.run("bash", "-c", "head -c 3 </dev/tcp/127.0.0.1/5900").stdout == "RFB"
     richtfest(node, "guest", "snapshot", "box", "installing")
 
     richtfest(node, "guest", "cdrom", "box", "--eject")
