@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// Modal dialogs and their form fields.
+
+import { h, patch } from "../lib/dom.js";
+import { _ } from "../lib/format.js";
+import { listeners, redraw } from "../lib/store.js";
+import { button, subtle } from "../lib/widgets.js";
+
+/**
+ * Shows `view`, which is redrawn with the page, and returns the function that closes it.
+ * @param {(close: () => void) => DialogView} view @param {() => void} [closed]
+ */
+export function openDialog(view, closed) {
+    const dialog = /** @type {HTMLDialogElement} */ (h("dialog.pf-v6-c-modal-box.rf-dialog"));
+    const close = () => {
+        if (!listeners.delete(render))
+            return;
+        dialog.close();
+        dialog.remove();
+        closed?.();
+    };
+    const render = () => {
+        const { title, body, buttons, closeLabel, wide } = view(close);
+        dialog.setAttribute("aria-label", title);
+        dialog.classList.toggle("rf-wide", Boolean(wide));
+        patch(dialog, [
+            h("header.pf-v6-c-modal-box__header", {}, h("h2.pf-v6-c-modal-box__title", {}, title)),
+            h("div.pf-v6-c-modal-box__body.rf-stack", {}, body),
+            h("footer.pf-v6-c-modal-box__footer.rf-row", {}, h("span.rf-row", {}, buttons),
+              button(closeLabel ?? _("Cancel"), close, { kind: "link" })),
+        ]);
+    };
+    dialog.addEventListener("close", close);
+    listeners.add(render);
+    render();
+    document.body.append(dialog);
+    dialog.showModal();
+    if (document.activeElement?.matches(".pf-m-danger")) // Enter must not confirm by accident
+        /** @type {HTMLElement} */ (dialog.querySelector("footer > button")).focus();
+    return close;
+}
+
+/**
+ * @template T
+ * @param {T} value @returns {{value: T}}
+ */
+export const field = value => ({ value });
+
+/** @param {{value: any}} target @param {"value" | "checked"} property */
+const bind = (target, property) => (/** @type {{target: HTMLInputElement}} */ event) => {
+    target.value = event.target[property];
+    redraw();
+};
+
+/** @param {string} label @param {{value: string}} target @param {string} [help] */
+export const textInput = (label, target, help) =>
+    h("label.rf-field", {}, h("strong", {}, label),
+      h("span.pf-v6-c-form-control", {}, h("input", { type: "text", oninput: bind(target, "value") })), subtle(help));
+
+/** @param {string} label @param {{value: string}} target @param {[string, string][]} choices value and text */
+export const radios = (label, target, choices) =>
+    h("fieldset.rf-field", {}, h("legend", {}, h("strong", {}, label)), choices.map(([value, text]) =>
+        h("label.rf-check", {}, h("input", { type: "radio", name: label, value, checked: value === target.value,
+                                             onchange: bind(target, "value") }), text)));
+
+/** @param {string} label @param {{value: boolean}} target */
+export const checkbox = (label, target) =>
+    h("label.rf-check", {}, h("input", { type: "checkbox", checked: target.value, onchange: bind(target, "checked") }),
+      label);

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// Snapshot, rollback and move.
+
+import { h } from "../lib/dom.js";
+import { _, dateTime } from "../lib/format.js";
+import { checkNow, current, store } from "../lib/store.js";
+import { alert } from "../lib/widgets.js";
+import { APPLY_STORED, newDiskWarning } from "./apply.js";
+import { checkbox, field, radios, textInput } from "./dialog.js";
+import { confirmTask } from "./task.js";
+
+/** @param {Guest} guest */
+export function snapshot({ name }) {
+    const label = field("");
+    confirmTask({
+        title: _("Take a snapshot of $0", name),
+        label: _("Take snapshot"),
+        body: () => [h("p", {}, _("A running guest is paused while its memory is saved.")),
+                     textInput(_("Name"), label, _("Optional. The default is the current time."))],
+        commands: () => [{ words: ["guest", "snapshot", "--json", "--", name, label.value.trim()].filter(Boolean) }],
+    });
+}
+
+/** @param {Guest} guest @param {Snapshot} item */
+export const deleteSnapshot = ({ name }, item) => confirmTask({
+    title: _("Delete a snapshot of $0", name),
+    label: _("Delete"),
+    danger: true,
+    body: () => _("Snapshot $0 is deleted permanently. The guest itself does not change.", item.name),
+    commands: () => [{ words: ["guest", "snapshot", "--json", "--delete", "--", name, item.name] }],
+});
+
+/** @param {Status} status @param {Guest} guest @param {Snapshot} item */
+export function rollback(status, { name }, item) {
+    const reapply = field(!status.storage.joining.length);
+    confirmTask({
+        title: _("Roll back $0", name),
+        label: _("Roll back"),
+        danger: true,
+        body: () => [
+            alert("warning", _("Everything written in $0 since $1 is lost.", name, dateTime(item.taken)),
+                  `${_("Snapshot")}: ${item.name}`),
+            checkbox(_("Apply the profile afterwards, to repeat later changes to it"), reapply),
+            reapply.value && newDiskWarning(),
+        ],
+        commands: () => [{ words: ["guest", "rollback", "--json", "--", name, item.name] },
+                         ...reapply.value ? [APPLY_STORED] : []],
+        after: checkNow, // the recorded probe results describe the guest before the rollback
+    });
+}
+
+/** @param {Status} status @param {PlacedGuest} guest */
+export function move(status, { name, node = status.node.id }) {
+    const target = field(""), offline = field(false), drop = field(false);
+    const options = () => offline.value ? ["--offline"] : drop.value ? ["--drop-snapshots"] : [];
+    const targets = () => current(store.cluster)?.nodes
+        .filter(member => member.id !== node && member.status && !member.drained) ?? [];
+    confirmTask({
+        title: _("Move $0", name),
+        label: _("Move"),
+        ready: () => targets().some(({ id }) => id === target.value),
+        body: () => [
+            targets().length
+                ? radios(_("Target node"), target, targets().map(({ id }) => [id, id]))
+                : alert("warning", _("No other node can take guests now")),
+            checkbox(_("Shut the guest down for the move, which keeps its snapshots"), offline),
+            !offline.value && checkbox(_("Discard the guest's snapshots, which a live move cannot keep"), drop),
+        ],
+        commands: () => [{ words: ["guest", "move", "--json", ...options(), "--", name, target.value] }],
+    });
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// Commands that change the node: confirmation, progress and result.
+
+import { change } from "../lib/commands.js";
+import { h } from "../lib/dom.js";
+import { _, duration, percent, size } from "../lib/format.js";
+import { redraw, refresh, store } from "../lib/store.js";
+import { adminButton, alert, bar, busy, icon, spinner, subtle } from "../lib/widgets.js";
+import { openDialog } from "./dialog.js";
+
+const REDRAW_MS = 1000; // a run may print hundreds of events at once
+
+/** @param {Task} task @param {RunEvent | string} item */
+function record(task, item) {
+    if (typeof item === "string" || !item.step) {
+        const note = typeof item === "string" ? item.replace(/^richtfest: (error: )?/, "") : item.message;
+        if (note && !task.notes.includes(note))
+            task.notes.push(note);
+    } else if (item.state === "skipped") {
+        task.steps.delete(item.step);
+    } else {
+        task.steps.set(item.step, { ...task.steps.get(item.step), ...item });
+    }
+}
+
+/** @param {Task} task @param {RunEvent} step */
+function stepItem(task, { state, title, step, message, done = 0, total, unit }) {
+    const ended = state === "done" || state === "failed", active = !ended && task.state === "running";
+    const amount = total && (unit === "bytes" ? _("$0 of $1", size(done), size(total)) : percent(100 * done / total));
+    return h("li", {}, active ? spinner() : icon(state === "done" ? "success" : ended ? "danger" : "unknown"),
+             h("div", {}, title ?? step, h("div.rf-subtle.rf-message", {}, message),
+               active && !!total && [bar(100 * done / total, title ?? ""), subtle(amount)]));
+}
+
+/** @param {Task} task */
+function summary(task) {
+    const notes = task.notes.map(note => h("div.rf-message", {}, note));
+    if (task.state === "running")
+        return [busy(_("Running for $0", duration((Date.now() - task.started) / 1000))), subtle(notes)];
+    return task.state === "done"
+        ? alert("success", _("Finished"), notes.length > 0 && notes)
+        : alert("danger", _("Failed"), [notes, task.hint && h("p", {}, task.hint)]);
+}
+
+/**
+ * A task stays in the page's notices until its result has been seen.
+ * @param {Task} task
+ */
+export const showTask = task => openDialog(() => ({
+    title: task.title,
+    body: [h("div", { id: `task-${task.state}` }, summary(task)),
+           h("ul.rf-steps", {}, [...task.steps.values()].map(step => stepItem(task, step)))],
+    closeLabel: task.state === "running" ? _("Continue in the background") : _("Close"),
+}), () => {
+    if (task.state !== "running")
+        store.tasks.delete(task);
+    redraw();
+});
+
+/**
+ * Runs the commands in turn, until one fails.
+ * @param {string} title @param {Command[]} commands @param {string} [hint]
+ */
+export async function runTask(title, commands, hint) {
+    /** @type {Task} */
+    const task = { title, state: "running", started: Date.now(), steps: new Map(), notes: [], hint };
+    const timer = setInterval(() => document.querySelector("dialog") && redraw(), REDRAW_MS);
+    store.tasks.add(task);
+    showTask(task);
+    let ok = true;
+    for (const command of commands) {
+        const result = await change(command, item => record(task, item));
+        ok = result.ok;
+        if (result.problem)
+            task.notes.push(result.message, _("If the command has started, it continues on the node. See the events."));
+        if (!ok)
+            break;
+    }
+    clearInterval(timer);
+    task.state = ok ? "done" : "failed";
+    store.generation++;
+    refresh();
+}
+
+/**
+ * Asks before running the commands.
+ * @param {{title: string, label: string, body: () => Child, commands: () => Command[], danger?: boolean,
+ *          ready?: () => unknown, hint?: string, after?: () => unknown}} action
+ */
+export const confirmTask = ({ title, label, body, commands, danger, ready = () => true, hint, after }) =>
+    openDialog(close => ({
+        title,
+        body: body(),
+        buttons: adminButton(label, async () => {
+            close();
+            await runTask(title, commands(), hint);
+            after?.();
+        }, { kind: danger ? "danger" : "primary", disabled: !ready() }),
+    }));

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// The parts of cockpit.js and of the commands' JSON output that the page uses.
+
+interface Process extends Promise<string> {
+    input(text: string): Process;
+    stream(take: (text: string) => void): Process;
+}
+interface ProcessError { problem: string | null; exit_status: number | null; message: string }
+interface Superuser { Current?: string; addEventListener(name: "changed", listener: () => void): void;
+                      wait(listener: () => void): void }
+declare const cockpit: {
+    language: string;
+    hidden: boolean;
+    addEventListener(name: "visibilitychange", listener: () => void): void;
+    dbus(name: null, options: object): { proxy(name: string, path: string): Superuser };
+    format(template: string, ...values: (string | number)[]): string;
+    format_bytes(bytes: number, options?: { base2: boolean }): string;
+    gettext(text: string): string;
+    jump(path: string): void;
+    locale(translations: object): void;
+    spawn(argv: string[], options: { superuser?: "require"; err: "message" | "out" }): Process;
+};
+
+type Child = Node | string | number | false | null | undefined | Child[];
+type Tone = "success" | "warning" | "danger" | "info" | "unknown";
+interface Verdict { tone: Tone; text: string }
+interface Problem extends Verdict { detail?: string | null; tab: string }
+
+interface Probe { probe: string; state: string; words: string; checked?: number; stale?: boolean; booting?: boolean;
+                  error?: { words: string; at: string } }
+interface Guest {
+    name: string; recipe: string; state: string; healthy: boolean; probes: Probe[]; address?: string; fqdn?: string;
+    stale?: boolean; checked?: number; published?: string; certificate_warning?: string; restart_needed?: boolean;
+    waiting?: string[]; ha?: { protected: boolean; detail?: string };
+}
+/** `node` is set for a guest on another cluster member. */
+interface PlacedGuest extends Guest { node?: string }
+interface GuestSize { name: string; cores: number; memory: number; disk: number; snapshots: number }
+interface Disk { member: number; name: string | null; identity: string | null; size: number; why: string | null;
+                 well: boolean; roles: Record<string, string> }
+interface Smart { name: string; passed?: boolean; temperature?: number; power_on_hours?: number; wear_percent?: number;
+                  warning?: string }
+interface Resync { action: string; speed: number; percent?: number; seconds_left?: number; waits?: boolean }
+interface RaidArray { name: string; level: string; size: number; members: number; working: number; state: string;
+                      failed: string[]; patchy?: string[]; resync?: Resync }
+interface NewDisk { member: number; name: string; identity: string; word: string }
+interface Outcome { time: number; message: string }
+interface Job { id: string; kind: string; guest?: string; title: string; running: boolean; overdue: boolean;
+                success?: Outcome; failure?: Outcome; skipped?: Outcome }
+interface Updates {
+    automatic: boolean; window: string | null; paused: boolean; overdue: boolean; reboot_required: string[];
+    succeeded?: number; error?: string; postponed?: string; installed?: string[]; pending?: string[];
+}
+interface Status {
+    time: number; healthy: boolean; unhealthy?: string;
+    node: { id: string; hostname: string; version: string; uptime: number; addresses: string };
+    network: { healthy: boolean; problem: string | null; warnings: string[] };
+    disks: Disk[]; smart: Smart[]; arrays: RaidArray[]; old_disk: string | null;
+    storage: { joining: NewDisk[]; problems: string | null };
+    encryption: { open: boolean; why?: string; missing?: string } | null;
+    guests: { libvirt: string; pool?: { active: boolean; size: number; free: number }; guests: Guest[];
+              kept: { name: string; state: string }[];
+              elsewhere?: { name: string; recipe: string; node: string; address: string }[] };
+    last_run: { state: string; failures: { title?: string | null; message: string | null }[] } | null;
+    updates: Updates;
+    vpn: { peers: string[] };
+    security: { ssh_from: string[] | null; cockpit_from: string[] | null; totp: boolean };
+    backup?: { repository: string; healthy: boolean; key_exported: boolean; jobs: Job[] };
+    cluster?: { id: string; healthy: boolean; problem?: string };
+}
+interface Member { id: string; endpoint: string; state: string; member: boolean; leader: boolean; drained: boolean;
+                   healthy: boolean; cockpit: string; error?: string; status?: Status }
+interface Cluster { id: string; node: string; majority: boolean; nodes: Member[];
+                    guests: { name: string; node: string; state: string; move?: { from: string; to: string } }[] }
+interface Load { cpu: number; memory: number; memory_total: number; read?: number; written?: number;
+                 received?: number; sent?: number }
+interface LoadPoint { time: number; node: Load; guests: Record<string, Load | undefined> }
+interface RunEvent { time: string; state: string; step?: string; title?: string; message?: string; done?: number;
+                     total?: number; unit?: string }
+interface Snapshot { name: string; taken: number; description?: string | null }
+interface Backup { id: string; time: number; size: number; guest?: string }
+interface Step { id: string; title: string; destroys: string | null; done: boolean }
+interface ProfileError { line: number | null; key: string | null; message: string }
+
+/** The latest answer of a command that is polled. `at` is when it arrived, in milliseconds by the browser's clock. */
+interface Source<T> { data: T | null; error: string | null; at: number }
+interface Command { words: string[]; input?: string }
+interface Task { title: string; state: "running" | "done" | "failed"; started: number; steps: Map<string, RunEvent>;
+                 notes: string[]; hint?: string }
+interface DialogView { title: string; body: Child; buttons?: Child; closeLabel?: string; wide?: boolean }

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// Backup jobs, restore tests and the stored backups.
+
+import { h } from "../lib/dom.js";
+import { _, dateTime, size } from "../lib/format.js";
+import { jobVerdict } from "../lib/health.js";
+import { storedBackups } from "../lib/lookup.js";
+import { store } from "../lib/store.js";
+import { adminButton, age, alert, card, empty, facts, loaded, needsAdmin, state, subtle, table }
+    from "../lib/widgets.js";
+
+export const backupActions = () => import("../actions/backup.js");
+
+/** @param {Job | undefined} job */
+function jobCell(job) {
+    if (!job)
+        return "–";
+    const last = job.failure ?? (jobVerdict(job).tone === "warning" ? job.skipped : job.success);
+    return [state(jobVerdict(job)), last && [" ", age(last.time), subtle(last.message)],
+            job.success && last !== job.success && subtle(_("Last success"), ": ", age(job.success.time))];
+}
+
+/** @param {Job[]} jobs @param {string} kind @param {string} [guest] */
+const findJob = (jobs, kind, guest) => jobs.find(job => job.kind === kind && job.guest === guest);
+
+/** @param {Job[]} jobs @param {string} guest @returns {Child[]} */
+const guestRow = (jobs, guest) => [
+    h("a.rf-name", { href: `#/guests/${guest}` }, guest),
+    jobCell(findJob(jobs, "backup", guest)),
+    jobCell(findJob(jobs, "backup-test", guest)),
+    h("div.rf-actions", {},
+      adminButton(_("Back up"), async () => (await backupActions()).backUp(guest), { small: true }),
+      adminButton(_("Test restore"), async () => (await backupActions()).testRestore(guest), { small: true })),
+];
+
+/** @param {Status} status @param {Backup} backup @returns {Child[]} */
+function backupRow(status, backup) {
+    const guest = status.guests.guests.find(({ name }) => name === backup.guest);
+    return [backup.guest, dateTime(backup.time), size(backup.size), h("code", {}, backup.id.slice(0, 8)),
+            h("div.rf-actions", {}, guest && adminButton(
+                _("Restore"), async () => (await backupActions()).restore(guest, backup), { small: true }))];
+}
+
+/**
+ * The stored backups of one guest or of all, newest first.
+ * @param {Status} status @param {string} [guest]
+ */
+export function backupTable(status, guest) {
+    if (!store.admin)
+        return needsAdmin();
+    return loaded(storedBackups(), backups => table(
+        [_("Guest"), _("Taken"), _("Size"), "ID", ""],
+        backups.filter(backup => backup.guest && (!guest || backup.guest === guest)).sort((a, b) => b.time - a.time)
+            .map(backup => backupRow(status, backup)),
+        _("There are no backups yet.")));
+}
+
+/** @param {Status} status */
+export function view(status) {
+    if (!status.backup)
+        return card("jobs", _("Backups"), empty(_("Backups are not configured. Add a backup section to the profile.")));
+    const { jobs, repository, key_exported: exported } = status.backup;
+    const guests = jobs.flatMap(job => job.kind === "backup" && job.guest ? [job.guest] : []);
+    return [
+        !exported && alert("warning", _("The backup password exists only on this node"),
+                           _("Run “richtfest state export” and keep the file elsewhere.")),
+        card("jobs", _("Backups"), table([_("Guest"), _("Last backup"), _("Last restore test"), ""],
+                                         guests.map(guest => guestRow(jobs, guest)), _("No guest is backed up.")),
+             adminButton(_("Back up all"), async () => (await backupActions()).backUp(), { small: true })),
+        card("repository", _("Repository"), facts([
+            [_("Address"), repository],
+            [_("Node identity"), jobCell(findJob(jobs, "backup-node"))],
+            [_("Integrity check"), jobCell(findJob(jobs, "backup-check"))],
+            [_("Pruning"), jobCell(findJob(jobs, "backup-prune"))],
+        ])),
+        card("backups", _("Stored backups"), backupTable(status)),
+    ];
+}

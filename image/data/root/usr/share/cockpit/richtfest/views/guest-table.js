@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// The list of guests.
+
+import { latestLoad, sparkline } from "../lib/chart.js";
+import { h } from "../lib/dom.js";
+import { _, memorySize } from "../lib/format.js";
+import { allGuests, guestVerdict, powerState } from "../lib/health.js";
+import { current, store } from "../lib/store.js";
+import { adminButton, age, bar, externalLink, state, subtle, table, tag } from "../lib/widgets.js";
+
+export const guestActions = () => import("../actions/guest.js");
+
+/** @param {Guest} guest */
+export const applicationLink = ({ published }) => published && externalLink(`https://${published}/`, published);
+
+/** @param {Guest} guest */
+export const guestHealth = guest => [
+    state(guestVerdict(guest)),
+    guest.checked !== undefined && subtle(_("checked"), " ", age(guest.checked)),
+];
+
+/** @param {Status} status @param {PlacedGuest} guest */
+function location(status, guest) {
+    const move = current(store.cluster)?.guests.find(({ name }) => name === guest.name)?.move;
+    return move ? `${move.from} → ${move.to}` : guest.node ?? status.node.id;
+}
+
+/** @param {string} name */
+function memory(name) {
+    const load = latestLoad(name);
+    return load
+        ? [_("$0 of $1", memorySize(load.memory), memorySize(load.memory_total)),
+           bar(100 * load.memory / load.memory_total, _("Memory"))]
+        : "–";
+}
+
+/** @param {Status} status @param {PlacedGuest} guest @returns {Child[]} */
+const guestRow = (status, guest) => [
+    [h("a.rf-name", { href: `#/guests/${guest.name}` }, guest.name), " ", guest.ha && tag("HA"), " ",
+     guest.restart_needed && tag(_("Restart required")), subtle(guest.recipe)],
+    guestHealth(guest),
+    ...status.cluster ? [location(status, guest)] : [],
+    [applicationLink(guest), subtle(guest.address)],
+    guest.node ? "–" : sparkline(guest.name),
+    guest.node ? "–" : memory(guest.name),
+    h("div.rf-actions", {}, !guest.node &&
+        adminButton(_("Snapshot"), async () => (await guestActions()).snapshot(guest), { small: true })),
+];
+
+/** @param {Status} status */
+export const guestTable = status => table(
+    [_("Name"), _("Health"), ...status.cluster ? [_("Node")] : [], _("Application"), _("CPU"), _("Memory"), ""],
+    [...allGuests(status).map(guest => guestRow(status, guest)),
+     ...status.guests.kept.map(kept => [[kept.name, subtle(_("Not in the profile"))], powerState(kept.state)])],
+    _("The profile has no guests."));

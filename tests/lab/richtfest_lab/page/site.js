@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// Follows the real cockpit.js, and answers its calls to the bridge from `site`: {answers, admin, passwordless}.
+// Tests may set site.failing[NAME] to a message, and site.held to a name whose command waits for site.release().
+/* global site */
+
+Object.assign(site, { calls: [], failing: {} });
+
+const NAMES = [
+    [/^status .*--cluster/, "cluster"], [/^status .*--recorded/, "status"], [/^status/, "check"],
+    [/^guest list/, "sizes"], [/^load .*--history/, "history"], [/^guest snapshot .*--list/, "snapshots"],
+    [/^guest/, "snapshot"], [/^backup list/, "backups"], [/^backup/, "backup"], [/^update/, "apply"],
+];
+
+async function answer(call, take) {
+    const line = call.words.join(" "), name = NAMES.find(([pattern]) => pattern.test(line))?.[1] ?? call.words[0];
+    const data = site.answers[name === "check" ? "status" : name];
+    const refused = name === "plan" && call.input.includes("raid7");
+    const events = take && data.map(event => JSON.stringify(event) + "\n");
+    if (call.superuser ? !site.admin : !site.passwordless.includes(line))
+        return { status: 1, output: "", message: "sudo: a password is required" };
+    take?.(events[0]);
+    if (site.held === name)
+        await new Promise(resolve => { site.release = resolve; });
+    if (site.failing[name]) {
+        take?.(`richtfest: error: ${site.failing[name]}\n`);
+        return { status: 3, output: "", message: site.failing[name] };
+    }
+    if (take) {
+        const rest = events.slice(1).join("");
+        [rest.slice(0, 20), rest.slice(20)].forEach(take); // chunks end anywhere
+        return { status: 0, output: "" };
+    }
+    const output = typeof data === "string" ? data : JSON.stringify(refused ? site.answers.refusal : data);
+    return { status: refused ? 1 : data.healthy === false ? 3 : 0, output, message: "" };
+}
+
+cockpit.spawn = (argv, options) => {
+    const call = { words: argv.slice(argv.indexOf("/usr/bin/richtfest") + 1), superuser: options.superuser,
+                   changes: options.err === "out" };
+    let take;
+    site.calls.push(call);
+    return {
+        input(text) {
+            call.input = text;
+            return this;
+        },
+        stream(callback) { take = callback; },
+        then: (done, failed) => answer(call, take).then(({ status, output, message }) =>
+            status ? failed({ problem: null, exit_status: status, message }, output) : done(output, message)),
+    };
+};
+
+cockpit.dbus = () => ({
+    proxy: () => ({
+        get Current() { return site.admin ? "sudo" : "none"; },
+        wait: callback => callback(),
+        addEventListener(_name, callback) { site.accessChanged = callback; },
+    }),
+});

@@ -1,0 +1,258 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The Richtfest page in Chromium, on sample output of the commands. RF_SCREENSHOTS=DIR saves pictures."""
+
+import contextlib
+import json
+import os
+import subprocess
+
+import pytest
+
+from richtfest_lab.errors import LabMissing
+from richtfest_lab.page import samples
+from richtfest_lab.page.browser import chromium
+from richtfest_lab.page.site import serving
+
+pytestmark = pytest.mark.core
+MARKUP = "<img src=x id=injected> $0 $(reboot) \"'"
+TABS = {"guests": "crm.musterkunde.example", "guests/crm": "before-upgrade", "storage": "34 °C",
+        "nodes": "203.0.113.10", "backups": "4f2a91c7", "updates": "openssl", "events": "Backup of crm",
+        "access": "anna-laptop", "profile": "11"}
+
+
+@pytest.fixture(scope="module")
+def session(tmp_path_factory, program):
+    folder = tmp_path_factory.mktemp("page")
+    commands = json.loads(subprocess.check_output([program, "manual", "commands"]))
+    with contextlib.ExitStack() as stack:
+        try:
+            site, page = stack.enter_context(serving()), stack.enter_context(chromium(folder))
+        except LabMissing as missing:
+            pytest.skip(str(missing))
+        page.downloads = folder / "Downloads"
+        yield site, page, {command["name"]: command["options"] for command in commands}
+
+
+@pytest.fixture
+def visit(session):
+    """Opens the page. Afterwards, each of its calls must be a command of the real program, with its options."""
+    site, page, commands = session
+
+    def opened(answers, tab="", **options):
+        page.driver.get(site.url(answers, tab, **options))
+        page.element(f"#view-{tab.partition('/')[0] or 'overview'}")
+        return page
+
+    yield opened
+    for words in page.script("return site.calls.map(call => call.words)"):
+        known = commands[words[0] if words[0] in commands else " ".join(words[:2])]
+        options = words[:words.index("--")] if "--" in words else words
+        assert all(word[2:] in known for word in options if word.startswith("--")), words
+    assert page.errors() == []
+
+
+def changes(page):
+    """The command lines that changed something, since the last call."""
+    return page.script("""const found = site.calls.filter(call => call.changes && !call.seen);
+                          found.forEach(call => { call.seen = true; });
+                          return found.map(call => call.words.join(" "))""")
+
+
+def go(page, tab):
+    page.script("location.hash = arguments[0]", f"#/{tab}")
+    page.element(f"#view-{tab.partition('/')[0] or 'overview'}")
+
+
+def poll(page):
+    page.script("cockpit.dispatchEvent('visibilitychange')")
+
+
+def picture(page, name):
+    if folder := os.environ.get("RF_SCREENSHOTS"):
+        assert page.driver.save_screenshot(os.path.join(folder, f"{name}.png"))
+
+
+def test_a_healthy_node_is_shown_without_running_probes(visit):
+    page = visit(samples.healthy())
+    page.expect("main", "4 of 4 healthy", "checked 1 minute ago", "Restore test: 2 days ago", "In sync", "of 16 GiB",
+                "crm: snapshot before-upgrade")
+    assert page.text("#verdict") == "Healthy" and not page.text("#problems")
+    assert page.element("#guests a[target]").get_attribute("href") == "https://crm.musterkunde.example/"
+    assert page.element("#load .rf-line").get_attribute("d").count("L") > 15
+    assert ["status", "--json"] not in page.script("return site.calls.map(call => call.words)")
+    picture(page, "cockpit")
+    for tab, text in TABS.items():
+        go(page, tab)
+        page.expect("main", text)
+        picture(page, tab.replace("/", "-"))
+    assert changes(page) == []
+
+
+def test_old_results_never_look_healthy(visit):
+    answers = samples.healthy()
+    answers["status"]["healthy"] = False
+    answers["status"]["guests"]["guests"][1].update(healthy=False, stale=True, checked=samples.NOW - 7200)
+    page = visit(answers)
+    page.expect("#guests", "Not checked checked 2 hours ago")
+    assert page.text("#verdict") == "Not checked"
+    page.wait(lambda: ["status", "--json"] in page.script("return site.calls.map(call => call.words)"), "a check")
+    page.script("site.answers.status = arguments[0]", samples.status())
+    poll(page)
+    page.expect("#verdict", "Healthy")
+    for outage in ("site.failing.status = 'no answer'",
+                   "site.held = 'status'; const now = Date.now; Date.now = () => now() + 600000"):
+        page.script(outage)
+        poll(page)
+        page.expect("#notices", "out of date")
+        assert page.text("#verdict") == "Unknown" and "healthy" not in page.text("main").lower()
+        page.script("site.failing = {}")
+        if "failing" in outage:
+            poll(page)
+            page.expect("#verdict", "Healthy")
+
+
+def test_a_replacement_disk_is_added_only_after_consent_to_that_disk(visit):
+    page = visit(samples.degraded())
+    page.expect("#problems", "Array data: Degraded", "Disk 2 is missing")
+    assert page.text("#verdict") == "Needs attention" and page.text("#array-data").endswith("Degraded Active Missing")
+    picture(page, "degraded")
+    page.click("Accept disk")
+    page.expect("dialog", "sdc: HGST HUS726T4TAL serial V6K9NEW1")
+    assert not page.button("Apply")
+    page.script("site.answers.status.storage.joining[0].identity = 'another disk'")
+    for seen in ("V6K9NEW1", "The plan has changed"):
+        page.expect("dialog", seen)
+        assert changes(page) == []
+        page.click("I have checked what is overwritten")
+        page.click("Apply")
+    page.finish()
+    assert changes(page) == ["apply --json --node"]
+    page.script("site.answers.status = arguments[0]", samples.rebuilding()["status"])
+    poll(page)
+    page.expect("#array-data", "Rebuilding 42 % · 180 MB/s · Time left: 3 hours")
+
+
+def test_german_and_dark(visit):
+    page = visit(samples.rebuilding(), language="de")
+    page.expect("main", "4 von 4 in Ordnung", "geprüft vor 1 Minute", "Wiederaufbau 42 %", "3,56 TB", "von 16 GiB")
+    for style, dark in (("dark", True), ("light", False)):
+        page.script("localStorage.setItem('shell:style', arguments[0]); dispatchEvent(new Event('storage'))", style)
+        colour = page.element("#page").value_of_css_property("background-color")
+        assert (int(colour.partition("(")[2].split(",")[0]) < 128) == dark
+        picture(page, f"german-{style}")
+
+
+def test_limited_access_shows_health_but_changes_nothing(visit):
+    page = visit(samples.cluster(), admin=False)
+    page.expect("main", "4 of 4 healthy", "3 of 3 nodes online", "of 8 GiB", "Turn on administrative access")
+    go(page, "guests/crm")
+    page.expect("#snapshots", "Turn on administrative access")
+    assert not any(page.button(label) for label in ("Take snapshot", "Move", "Back up now", "Check now"))
+    assert not page.script("return site.calls.some(call => call.superuser)")
+    page.script("site.admin = true; site.accessChanged()")
+    page.wait(lambda: page.button("Roll back"), "the rollback button")
+
+
+def test_cluster_move_and_lost_quorum(visit):
+    page = visit(samples.cluster(), "guests/ts1")
+    page.expect("#details", "Healthy", "musterkunde-n2")
+    page.open("Move")
+    assert not page.button("Move") and not page.button("musterkunde-n2")
+    page.click("musterkunde-n3")
+    page.click("Shut the guest down for the move, which keeps its snapshots")
+    page.click("Move")
+    page.finish()
+    assert changes(page) == ["guest move --json --offline -- ts1 musterkunde-n3"]
+    page.script("site.answers.cluster = arguments[0]", samples.cluster(online=1)["cluster"])
+    poll(page)
+    go(page, "nodes")
+    page.expect("#cluster", "No quorum", "1 of 3 nodes online", "Unreachable connection timed out")
+    picture(page, "cluster")
+    go(page, "")
+    page.expect("#guests", "ts1 terminal-server Unknown musterkunde-n2")
+    assert page.text("#verdict") == "Needs attention"
+
+
+def test_snapshot_and_rollback_ask_first_and_text_stays_text(visit):
+    answers = samples.healthy()
+    answers["snapshots"][0]["name"] = answers["events"][0]["message"] = MARKUP
+    answers["status"].update(healthy=False, unhealthy="guest crm")
+    answers["status"]["guests"]["guests"][1]["healthy"] = False
+    answers["status"]["guests"]["guests"][1]["probes"][2].update(state="broken", words=MARKUP)
+    page = visit(answers)
+    page.expect("#problems", f"Guest crm: Unhealthy web interface: {MARKUP}")
+    page.expect("#events", MARKUP)
+    page.open("Snapshot", row="dolibarr")
+    page.type(f"--delete {MARKUP}")
+    page.click("Take snapshot")
+    page.finish()
+    assert page.script("return site.calls.find(call => call.changes).words")[-3:] == ["--", "crm", f"--delete {MARKUP}"]
+    assert len(changes(page)) == 1 and not page.script("return document.querySelector('#injected')")
+    go(page, "guests/crm")
+    for answer in ("Cancel", "Roll back"):
+        page.open("Roll back")
+        page.expect("dialog", "is lost", MARKUP)
+        assert changes(page) == []
+        page.click(answer)
+    page.finish()
+    assert changes(page) == [f"guest rollback --json -- crm {MARKUP}", "apply --json --node"]
+
+
+def test_backup_progress_and_a_failed_restore(visit):
+    page = visit(samples.healthy(), "backups")
+    page.script("site.held = 'backup'")
+    page.click("Back up", row="crm")
+    page.expect("dialog", "3 GB of 12 GB")
+    picture(page, "progress")
+    page.click("Continue in the background")
+    page.expect("#notices", "Back up crm: Running")
+    page.script("site.held = null; site.release()")
+    page.expect("#notices", "Back up crm: Finished")
+    page.click("Show")
+    assert "412 MB added" in page.finish() and changes(page) == ["backup run --json -- crm"]
+    page.script("site.failing.backup = 'the repository is unreachable'")
+    page.open("Restore", row="4f2a91c8")
+    assert not page.button("Restore")
+    page.type("crm")
+    page.click("Restore")
+    assert "the repository is unreachable" in page.finish("failed")
+    assert changes(page) == ["guest shutdown --json -- crm", f"backup restore --json --at {'4f2a91c8' * 8} -- crm"]
+
+
+def test_a_profile_is_checked_planned_and_applied(visit):
+    page = visit(samples.healthy(), "profile")
+    page.edit("raid1", "raid7")
+    page.click("Show plan")
+    page.expect("#profile", "Line 8: storage.level: 'raid7' is not a RAID level")
+    page.edit("raid7", "raid1")
+    page.edit("4 GiB", "6 GiB")
+    page.script("site.answers.profile.text += '# by a colleague\\n'")
+    page.click("Show plan")
+    page.expect("dialog", "has changed since you began editing", "+ - {name: crm, recipe: dolibarr, memory: 6 GiB}",
+                "- # by a colleague")
+    assert page.text("#plan") == "Define guest crm" and not page.button("Apply") and changes(page) == []
+    picture(page, "plan")
+    page.click("I have checked what is overwritten")
+    page.click("Apply")
+    assert "the profile is applied" in page.finish() and changes(page) == ["apply --json -"]
+    applied = page.script("return site.calls.find(call => call.changes).input")
+    assert applied == samples.PROFILE.replace("4 GiB", "6 GiB")
+    page.click("Discard changes")
+
+
+def test_vpn_code_and_hand_over_document(visit):
+    answers = samples.healthy() | {"handover": "<!DOCTYPE html><title>Übergabe</title>"}
+    page = visit(answers, "access")
+    page.click("Show QR code", row="bernd-phone")
+    assert page.element(".rf-qr path").get_attribute("d").count("M") == "".join(answers["vpn"]["qr"]).count("1")
+    page.click("Download configuration")
+    page.click("Close")
+    page.open("Hand-over document")
+    page.click("Deutsch")
+    page.button("Download").click()  # Chromium allows a second download only after a real click
+    for name, text in (("bernd-phone.conf", answers["vpn"]["configuration"]),
+                       ("musterkunde-n1-handover-de.html", answers["handover"])):
+        file = page.downloads / name
+        page.wait(lambda file=file: file.exists() and file.stat().st_size, name)
+        assert file.read_text() == text
+    assert ["handover", "--language", "de"] in page.script("return site.calls.map(call => call.words)")
