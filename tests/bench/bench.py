@@ -30,6 +30,7 @@ import guests  # noqa: E402
 import imports  # noqa: E402
 import join  # noqa: E402
 import levels  # noqa: E402
+import web_page  # noqa: E402
 from richtfest_lab import host  # noqa: E402
 from richtfest_lab.errors import LabError  # noqa: E402
 from richtfest_lab.inputs import profile  # noqa: E402
@@ -271,8 +272,12 @@ def rows_import(table, _options, folder):
     imports.rows(table.add, f"{folder}/import", PROGRAM)
 
 
+def rows_page(table, _options, folder):
+    web_page.rows(table.add, f"{folder}/page", os.environ.get("RF_ISO") or str(ISO), str(PROGRAM))
+
+
 ROWS = {"run": rows_run, "build": rows_build, "iso": rows_iso, "install": rows_install, "levels": rows_levels, "memory": rows_memory,
-        "guests": rows_guests, "join": rows_join, "backup": rows_backup, "move": rows_move, "ha": rows_ha, "check": rows_check,
+        "guests": rows_guests, "page": rows_page, "join": rows_join, "backup": rows_backup, "move": rows_move, "ha": rows_ha, "check": rows_check,
         "import": rows_import}
 
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Lints every C, Python and shell file that exempt.txt does not list. Needs no git history.
+"""Lints every C, Python, shell and JavaScript file that exempt.txt does not list. Needs no git history.
 
 Exit status 1: a linter found a problem. Exit status 2: a linter is not installed.
 """
@@ -15,7 +15,7 @@ from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
 BUILD = os.environ.get("BUILD", "build")
-SUFFIXES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell"}
+SUFFIXES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell", ".js": "javascript"}
 GUEST_LIBRARY = "image/data/guest-root/usr/lib/richtfest"
 CPPCHECK = [
     "cppcheck", "--quiet", "--error-exitcode=1", "--inline-suppr", "--std=c11", "-I.", '-DRF_VERSION="0"',
@@ -40,7 +40,7 @@ def all_files() -> Iterator[Path]:
 
 
 def language(path: Path) -> str | None:
-    """Returns "c", "python" or "shell", by suffix or interpreter line."""
+    """Returns "c", "python", "shell" or "javascript", by suffix or interpreter line."""
     if path.is_symlink() or not path.is_file():
         return None
     if path.suffix in SUFFIXES:
@@ -60,14 +60,18 @@ def checks(paths: list[Path]) -> Iterator[tuple[list[str], list[Path]]]:
     for path in python:  # one at a time: scripts without a suffix would all be the module __main__
         if path.parts[0] != "tests":
             yield MYPY, [path]
+    javascript = [path for path in paths if language(path) == "javascript"]
+    yield ["eslint", "--no-eslintrc", "--config", "tests/lint/eslintrc.json"], javascript
+    yield ["tsc", "--project"], [Path("tests/lint/tsconfig.json")]
     yield ["clang-format", "--dry-run", "-Werror"], c
-    yield [sys.executable, "tests/lint/rooms.py"], c + python + shell
+    yield [sys.executable, "tests/lint/rooms.py"], c + python + shell + javascript
     yield CPPCHECK, [path for path in c if path.suffix == ".c" and path.parts[0] != "tests"]
 
 
 def main() -> int:
     os.chdir(TOP)
     os.environ["MYPYPATH"] = GUEST_LIBRARY
+    os.environ["NODE_PATH"] = "/usr/share/nodejs"  # only Debian's own build of Node.js looks there
     exempt = set(Path("tests/lint/exempt.txt").read_text(encoding="utf-8").splitlines())
     paths = sorted(path for path in all_files() if str(path) not in exempt and language(path))
     commands = [[*command, *map(str, files)] for command, files in checks(paths) if files]
