@@ -25,6 +25,7 @@ def measure(folder: str, node: Node, url: str, name: str) -> float:
         page.log_in(f"{url}users", node.user, node.password)
         page.enter("users")
         page.expect("body", node.user)
+        page.script("localStorage.setItem('virtualization-disabled-ignored', true)")  # a warning on emulated nodes
         time.sleep(IDLE_SECONDS)  # Cockpit preloads two other pages
         started = time.monotonic()
         page.script("cockpit.jump(arguments[0])", f"/{name}")

@@ -61,7 +61,7 @@ def checks(paths: list[Path]) -> Iterator[tuple[list[str], list[Path]]]:
         if path.parts[0] != "tests":
             yield MYPY, [path]
     javascript = [path for path in paths if language(path) == "javascript"]
-    yield ["eslint", "--no-eslintrc", "--config", "tests/lint/eslintrc.json"], javascript
+    yield ["eslint", "--format=unix", "--no-eslintrc", "--config", "tests/lint/eslintrc.json"], javascript
     yield ["tsc", "--project"], [Path("tests/lint/tsconfig.json")]
     yield ["clang-format", "--dry-run", "-Werror"], c
     yield [sys.executable, "tests/lint/rooms.py"], c + python + shell + javascript

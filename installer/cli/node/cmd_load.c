@@ -36,7 +36,10 @@ static void print_table(const json_t *points)
         const char *name;
         json_t *load;
         print_row(when, "(node)", json_object_get(point, "node"));
-        json_object_foreach(json_object_get(point, "guests"), name, load) print_row(when, name, load);
+        json_object_foreach(json_object_get(point, "guests"), name, load)
+        {
+            print_row(when, name, load);
+        }
     }
 }
 
