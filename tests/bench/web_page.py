@@ -5,12 +5,13 @@ Each measurement uses a new browser and login, and starts when an idle session s
 """
 
 import os
+import runpy
 import statistics
 import tempfile
 import time
 from collections.abc import Callable
 
-from conftest import KEPT, Lab
+from richtfest_lab import host
 from richtfest_lab.nodes import drill, kept
 from richtfest_lab.nodes.node import Node
 from richtfest_lab.page.browser import chromium
@@ -38,7 +39,9 @@ def measure(folder: str, node: Node, url: str, name: str) -> float:
 
 def rows(add: Callable[[str, str, str], None], folder: str, iso: str, program: str) -> None:
     os.makedirs(folder)
-    with running_node(Lab(folder, []), KEPT, iso, program) as (node, url):
+    # By path, because the benchmarks also import tests/network, which has a module of the same name.
+    fixtures = runpy.run_path(os.path.join(host.TOP, "tests/lab/conftest.py"))
+    with running_node(fixtures["Lab"](folder, []), fixtures["KEPT"], iso, program) as (node, url):
         rounds = [[measure(folder, node, url, name) for name in READY] for _ in range(ROUNDS)]
     ours, floor = map(statistics.median, zip(*rounds, strict=True))
     add("overview ready / Cockpit's machines page", f"{ours:.1f} s / {floor:.1f} s = {ours / floor:.2f}", "1.0")
