@@ -33,7 +33,6 @@ cluster:
     - {id: musterkunde-n2, endpoint: 198.51.100.2}
   witness: {endpoint: 203.0.113.3}
   fencing: watchdog
-  experimental_ha: true   # for test clusters only; see docs/how-to/high-availability.md
 
 guests:
   - {name: box, recipe: debian, cores: 1, memory: 512 MB, disk: 8 GB, ha: true}

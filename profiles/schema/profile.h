@@ -231,7 +231,6 @@ typedef struct rf_profile {
             char *endpoint; /* NULL: no witness */
         } witness;
         enum rf_fencing fencing;
-        bool experimental_ha;
         struct {
             char *switch_url; /* or NULL; may hold a token */
         } front;

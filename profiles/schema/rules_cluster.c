@@ -95,10 +95,6 @@ void rf_rule_ha(const struct rf_rule_run *run)
                            "needs three votes to tell a failed node from a broken link, but the profile has %zu; list "
                            "three nodes in cluster.nodes, or two and a cluster.witness",
                            votes);
-        else if (!profile->cluster.experimental_ha)
-            rf_rule_report(run, path,
-                           "high availability is experimental, and its fencing is not verified; remove `ha`, or set "
-                           "`cluster.experimental_ha: true` on a test cluster");
         if (profile->guests[i].bridge)
             rf_rule_report(run, path, "a guest with a `bridge` cannot run on another node; remove one of the two keys");
         if (profile->guests[i].data_disks_count)

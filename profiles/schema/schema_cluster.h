@@ -42,12 +42,6 @@
      .help = "What resets a node that loses quorum while there are `ha` guests: a hardware `watchdog`, or the "
              "kernel's `softdog`, which cannot reset a frozen kernel or a paused virtual server.",
      .example = "watchdog"},
-    {.name = "cluster.experimental_ha",
-     .type = &rf_type_bool,
-     .offset = PROFILE(cluster.experimental_ha),
-     .fallback = "false",
-     .help = "Allow `ha` guests, although fencing is not verified yet. For test clusters only.",
-     .example = "true"},
     {.name = "cluster.front", .type = &rf_type_group, .help = "The movable role that serves HTTPS and the VPN."},
     {.name = "cluster.front.switch_url",
      .type = &rf_type_text,

@@ -300,7 +300,6 @@ cluster:
   nodes: [{{id: n1, endpoint: 192.0.2.1}}, {{id: n2, endpoint: 192.0.2.2}}]
   witness: {{endpoint: 192.0.2.3}}
   fencing: softdog
-  experimental_ha: true
   front: {{switch_url: '{self.web.url('/switch')}'}}
 access: {{tls: own, vpn: {{endpoint: vpn.bench.example, peers: [{{name: laptop}}]}}}}
 guests: [{{name: {GUEST}, recipe: image, memory: 128 MiB, disk: 1 GiB, ha: true, settings: {{{settings}}}}}]

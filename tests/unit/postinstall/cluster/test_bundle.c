@@ -36,9 +36,6 @@ static void the_profile_rules_name_each_mistake(void **state)
         {"cluster: {id: n1, nodes: [{id: n1, endpoint: 10.22.0.5}]}", "inside cluster.subnet"},
         {MEMBERS_SECTION "guests: [{name: a, recipe: plain, node: n4}]", "not in cluster.nodes"},
         {"cluster: {id: n1, nodes: [" N1 "]}\nguests: [{name: a, recipe: plain, ha: true}]", "three votes"},
-        {"cluster: {id: n1, nodes: [" N1 ", {id: n2, endpoint: 192.0.2.2}], witness: {endpoint: 192.0.2.3}}\n"
-         "guests: [{name: a, recipe: plain, ha: true}]",
-         "cluster.experimental_ha"},
     };
     for (size_t i = 0; i < RF_COUNT(cases); i++)
         assert_problem("n1", cases[i][0], NULL, cases[i][1]);

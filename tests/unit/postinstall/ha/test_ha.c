@@ -15,7 +15,7 @@
 #include "tests/unit/postinstall/fixture.h"
 
 #define CLUSTER                                                                                                        \
-    "cluster:\n  experimental_ha: true\n  id: musterkunde-n1\n  witness: {endpoint: 203.0.113.3}\n"                    \
+    "cluster:\n  id: musterkunde-n1\n  witness: {endpoint: 203.0.113.3}\n"                                             \
     "  nodes: [{id: musterkunde-n1, endpoint: 192.0.2.1}, {id: n2, endpoint: 198.51.100.2}]\n"
 #define PROTECTED "  - {name: crm, recipe: box, ha: true}\n" CLUSTER
 #define ORDINARY "  - {name: crm, recipe: box}\n" CLUSTER
