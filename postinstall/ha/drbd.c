@@ -55,7 +55,8 @@ bool rf_drbd_peer_primary(const struct rf_drbd_state *state)
 }
 
 /* Hosts are matched by address, because host names may change or be equal. The default resync rates stall under
- * writes; the upper limit leaves a gigabit link room for Corosync. Two primaries are for live moves. */
+ * writes; the upper limit leaves a gigabit link room for Corosync. Two primaries are for live moves. With checksums, a
+ * resync sends only blocks that differ, which after a crash or onto blank disks is a small part. */
 static const char config_format[] = RF_GENERATED "resource %s {\n"
                                                  "    device minor %u;\n"
                                                  "    disk " RF_VOLUME_LINKS "/%s.data;\n"
@@ -67,6 +68,7 @@ static const char config_format[] = RF_GENERATED "resource %s {\n"
                                                  "        allow-two-primaries yes;\n"
                                                  "        ping-timeout 40;\n"
                                                  "        max-buffers 8000;\n"
+                                                 "        csums-alg sha256;\n"
                                                  "        after-sb-0pri discard-zero-changes;\n"
                                                  "        after-sb-1pri consensus;\n"
                                                  "    }\n"

@@ -10,6 +10,7 @@ resource crm-1a2b3c4d {
         allow-two-primaries yes;
         ping-timeout 40;
         max-buffers 8000;
+        csums-alg sha256;
         after-sb-0pri discard-zero-changes;
         after-sb-1pri consensus;
     }
