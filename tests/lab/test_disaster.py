@@ -7,6 +7,7 @@ import subprocess
 
 import pytest
 
+from richtfest_lab import host
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.inputs import profile
 from richtfest_lab.inputs.iso import Iso
@@ -41,7 +42,7 @@ def repository(lab):
 
 def install(lab, name, iso, site, key):
     spec = dataclasses.replace(small.spec(iso.path), name=name, memory=MEMORY, slow_clock=True,
-                               disks=[Disk(f"{name}0"), Disk(f"{name}1")])
+                               cores=host.nesting_cores(), disks=[Disk(f"{name}0"), Disk(f"{name}1")])
     return small.up_to_the_node(lab, lab.start(spec), site, key, seconds=SECONDS)
 
 
@@ -75,7 +76,7 @@ def test_the_iso_brings_the_customer_back(lab, built_iso, program, key, kinit, s
 
     def profile_for(site):
         text = profile.for_lab(shipped_profile, key, site.url("/report")).remove("guests")
-        profile.shrink(text, cores=2, memory=MEMORY)
+        profile.shrink(text, cores=host.nesting_cores(), memory=MEMORY)
         return f"{text.text.rstrip()}\n{guests}"
 
     with Server(free_port(), reports=Reports(lab.path("old.jsonl"))) as old:

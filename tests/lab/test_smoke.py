@@ -4,6 +4,7 @@
 import dataclasses
 
 import pytest
+from richtfest_lab import host
 from richtfest_lab.inputs import profile
 from richtfest_lab.inputs.iso import Iso
 from richtfest_lab.network.httpd import Server
@@ -37,10 +38,10 @@ def check_guest(node):
 
 def test_from_blank_disks_to_a_healthy_guest(lab, built_iso, program, site, key, shipped_profile):
     text = profile.for_lab(shipped_profile, key, site.url("/report")).remove("guests")
-    profile.shrink(text, cores=2, memory=drill.MEMORY)
+    profile.shrink(text, cores=host.nesting_cores(), memory=drill.MEMORY)
     site.pages[kept.PAGE] = f"{text.text.rstrip()}\n{drill.GUESTS}"
     iso = Iso(built_iso, lab.path("node.iso"), program, nesting=True).profile_url(site.url(kept.PAGE))
-    machine = lab.start(dataclasses.replace(small.spec(iso.path), memory=drill.MEMORY, slow_clock=True))
-    node = small.up_to_the_node(lab, machine, site, key)
+    spec = dataclasses.replace(small.spec(iso.path), cores=host.nesting_cores(), memory=drill.MEMORY, slow_clock=True)
+    node = small.up_to_the_node(lab, lab.start(spec), site, key)
     check_node(node, site)
     check_guest(node)

@@ -133,6 +133,12 @@ def accelerator():
     return Accelerator("kvm", KVM, "hardware virtualization works, nested too")
 
 
+def nesting_cores() -> int:
+    """Cores for a node that runs guests. With several emulated cores it occasionally panics with a corrupted stack or
+    resets, probably through a race in QEMU's nested paging."""
+    return 1 if accelerator().name == "tcg" else 2
+
+
 def why_no_kvm():
     """Why KVM can't be used, or None. The device file alone proves nothing: a probe guest has to boot."""
     with open("/proc/cpuinfo", encoding="utf-8") as cpuinfo:

@@ -8,6 +8,7 @@ import pathlib
 import shutil
 import time
 
+from richtfest_lab import host
 from richtfest_lab.errors import LabError
 from richtfest_lab.inputs import profile
 from richtfest_lab.inputs.iso import Iso
@@ -129,7 +130,9 @@ class Cluster:
         folder.mkdir()
         reports = self._new_reports(node_id, folder / "events.jsonl")
         site = self._stack.enter_context(Server(free_port(), reports=reports))
-        site.pages[PAGE] = (text or self.profile(node_id)).set("report", {"url": site.url("/report")}).text
+        text = (text or self.profile(node_id)).set("report", {"url": site.url("/report")})
+        profile.shrink(text, cores=host.nesting_cores())
+        site.pages[PAGE] = text.text
         self.internet.expose(site.port)
         options = ["--ip", f"{address}/24,{gateway_of(address)}", "--nameserver", gateway_of(address)]
         if ticket:
@@ -157,8 +160,9 @@ class Cluster:
 
     def build_highly_available(self):
         """The same from cluster-ha.yaml, with a witness. Returns (active, standby) once the guest is protected."""
-        self.install(WITNESS).wait_login().wait_first_run()
+        witness = self.install(WITNESS)
         n1, _ = self.build(profile.for_lab(EXAMPLES / "cluster-ha.yaml", self.key))
+        witness.wait_login().wait_first_run()
         self.set_up_witness(n1)
         return self.wait_protected(n1)
 
@@ -188,7 +192,7 @@ class Cluster:
     def _spec(self, node_id, iso):
         number = list(ADDRESSES).index(node_id)
         ports = {port: self.internet.forward(ADDRESSES[node_id], port) for port in (SSH, COCKPIT)}
-        cores, memory = (1, 1024) if node_id == WITNESS else (2, 3072)
+        cores, memory = (1, 1024) if node_id == WITNESS else (host.nesting_cores(), 3072)
         disks = [Disk("d0", 200 * GB), Disk("d1", 200 * GB)]
         return Spec(name=node_id, cores=cores, memory=memory, disks=disks, iso=iso,
                     forwards=ports, namespace=self.internet.namespace, tap=f"tap{number}", nic_first=number,
