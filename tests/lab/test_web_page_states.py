@@ -88,6 +88,12 @@ def test_a_healthy_node_is_shown_without_running_probes(visit):
     assert changes(page) == []
 
 
+def test_graphs_without_measurements_have_no_scale(visit):
+    page = visit({**samples.healthy(), "history": [], "load": []})
+    page.expect("#load", "Memory")
+    assert [scale.text for scale in page.driver.find_elements("css selector", "#load .rf-scale")] == ["", ""]
+
+
 def test_old_results_never_look_healthy(visit):
     answers = samples.healthy()
     answers["status"]["healthy"] = False

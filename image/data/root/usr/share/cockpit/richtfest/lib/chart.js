@@ -85,7 +85,8 @@ function chart(guest, title, series, format, limit) {
     return h("figure.rf-chart", {},
              h("figcaption", {}, h("strong", {}, title), series.map(({ label, key }, index) =>
                  h(`span.rf-legend.rf-series-${index}`, {}, `${label} ${latest ? format(latest[key] ?? 0) : "–"}`))),
-             h("div.rf-canvas", {}, h("span.rf-scale", {}, format(top)), plot(points, keys, top, title)),
+             h("div.rf-canvas", {}, h("span.rf-scale", {}, points.length ? format(top) : ""),
+               plot(points, keys, top, title)),
              h("div.rf-axis", {}, [1, 0.5, 0].map(part => h("span", {}, clockTime(now() - part * span)))));
 }
 
