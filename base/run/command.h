@@ -17,6 +17,7 @@
 /* Commands that answer at once get this; whoever unpacks or downloads says more. */
 #define RF_COMMAND_SECONDS 60
 #define RF_SERVICE_SECONDS 120 /* rf_run_service */
+#define RF_PATIENT_SECONDS 600 /* rf_runner_patient */
 
 /* More output than this (either stream) is cut from the front: the end is what explains a failure. */
 #define RF_COMMAND_OUTPUT_MAX (4U << 20)
@@ -85,6 +86,9 @@ RF_GUARD(rf_runner, rf_runner_free);
 /* Forks and executes. Every descriptor but 0, 1, 2 is closed in the child, its group is its own, and it dies with us
  * (prctl(2), PR_SET_PDEATHSIG). */
 rf_runner *rf_runner_real(void);
+
+/* Runs through `inner` (borrowed). Commands without a timeout of their own get RF_PATIENT_SECONDS. */
+rf_runner *rf_runner_patient(rf_runner *inner);
 
 /* Runs through `inner` (owned) and appends one JSON line per command to `path` (0600): {"argv", "status", "out", "err"}.
  * Standard input is never recorded. */

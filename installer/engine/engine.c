@@ -62,6 +62,8 @@ static void report_network(struct rf_session *session)
 int rf_engine_apply(struct rf_session *session, const rf_profile *profile, const rf_machine *machine,
                     const struct rf_site_options *options, struct rf_apply_summary *ret_summary, rf_error **err)
 {
+    /* A RAID rebuild that one step starts can delay the commands of the next by minutes. */
+    rf_autorunner rf_runner *runner = rf_runner_patient(session->runner);
     rf_autoproblems rf_problems problems = {0};
     rf_autosite struct rf_site *site = NULL;
     if (rf_site_new(profile, machine, options, &site, &problems, err) < 0)
@@ -74,7 +76,7 @@ int rf_engine_apply(struct rf_session *session, const rf_profile *profile, const
         return -1;
     rf_autofree char *kill_at = rf_session_kill_at();
     const struct rf_apply_options apply = {.phase = rf_site_phase(site), .kill_at = kill_at};
-    struct rf_step_env env = {.runner = session->runner, .events = session->events};
+    struct rf_step_env env = {.runner = runner, .events = session->events};
     int outcome = rf_plan_apply(rf_site_plan(site), &env, &apply, ret_summary, err);
     if (outcome == 0 || rf_site_phase(site) == RF_PHASE_NODE)
         rf_boot_upkeep(&env, profile, machine->environment);

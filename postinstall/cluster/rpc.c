@@ -44,7 +44,7 @@ int rf_rpc_to(rf_runner *runner, const struct rf_ssh_target *target, const struc
     const struct rf_command command = {.input = input,
                                        .input_size = strlen(input),
                                        .secret = true,
-                                       .seconds = call->seconds,
+                                       .seconds = call->seconds ? call->seconds : RF_COMMAND_SECONDS,
                                        .output_max = MESSAGE_MAX};
     rf_autoresult struct rf_result result = {0};
     if (rf_cluster_ssh(runner, target, call->verb, command, &result, err) < 0)

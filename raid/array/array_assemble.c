@@ -40,7 +40,7 @@ static int assemble(struct rf_step_env *env, const struct rf_layout_array *array
     for (size_t i = 0; members->devices[i]; i++)
         if (members->sides[i] == side)
             rf_argv_add(&argv, members->devices[i]);
-    return rf_argv_run(env->runner, &argv, RF_COMMAND_SECONDS, err);
+    return rf_argv_run(env->runner, &argv, 0, err);
 }
 
 /*

@@ -92,7 +92,7 @@ static int create(struct rf_step_env *env, const struct rf_layout_array *array, 
     if (level->force && !rf_array_missing(array))
         rf_argv_add(&argv, "--force");
     add_members(&argv, array);
-    return rf_argv_run(env->runner, &argv, zeroes ? ZEROES_SECONDS : RF_COMMAND_SECONDS, err);
+    return rf_argv_run(env->runner, &argv, zeroes ? ZEROES_SECONDS : 0, err);
 }
 
 void rf_array_set(const char *sysroot, const char *name, const char *attribute, const char *value)

@@ -185,7 +185,7 @@ static int run_stop(struct rf_step_env *env, const struct rf_holder_kind *row, c
             return rf_fail(err, RF_FAILED, "cannot stop a device that has no name");
         rf_argv_add(&argv, next);
     }
-    return rf_argv_run(env->runner, &argv, RF_COMMAND_SECONDS, err);
+    return rf_argv_run(env->runner, &argv, 0, err);
 }
 
 /* md keeps an empty device for a while: it counts as gone when nothing is under it. */

@@ -90,7 +90,7 @@ static int array_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     rf_argv_list(&argv, RF_ARGV("mdadm", "--grow", array->device, "--size=max"));
     if (rf_level_row(array->level)->assume_clean)
         rf_argv_add(&argv, "--assume-clean");
-    return rf_argv_run(env->runner, &argv, RF_COMMAND_SECONDS, err);
+    return rf_argv_run(env->runner, &argv, 0, err);
 }
 
 const struct rf_step_ops rf_step_grow_partition = {.name = "grow-partition",

@@ -80,6 +80,17 @@ static void output_is_handed_on(void **state)
     assert_int_equal(rf_run_argv(&fake.runner, RF_ARGV("tool"), NULL), 0);
 }
 
+static void a_patient_runner_changes_only_the_default_timeout(void **state)
+{
+    (void)state;
+    struct fake fake = {{&ops}, {0, (char *)"", 0, (char *)""}, 0};
+    rf_autorunner rf_runner *patient = rf_runner_patient(&fake.runner);
+    assert_int_equal(rf_run_argv(patient, RF_ARGV("grub-mkimage"), NULL), 0);
+    assert_int_equal(fake.seconds, RF_PATIENT_SECONDS);
+    assert_int_equal(rf_run_service(patient, RF_ARGV("systemctl"), NULL), 0);
+    assert_int_equal(fake.seconds, RF_SERVICE_SECONDS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -87,6 +98,7 @@ int main(void)
         cmocka_unit_test(a_service_has_more_time_than_systemd_gives_it),
         cmocka_unit_test(a_status_is_no_failure_for_who_asks_for_it),
         cmocka_unit_test(output_is_handed_on),
+        cmocka_unit_test(a_patient_runner_changes_only_the_default_timeout),
     };
     return cmocka_run_group_tests_name("base/command", tests, NULL, NULL);
 }

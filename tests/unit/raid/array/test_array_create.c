@@ -157,7 +157,7 @@ static void zeroing_gets_its_time(void **state)
     assert_int_equal(rf_array_create(&env, &array, &fast, NULL), 0);
     assert_int_equal(faulty.seconds, 7200);
     assert_int_equal(rf_array_create(&env, &array, &slow, NULL), 0);
-    assert_int_equal(faulty.seconds, RF_COMMAND_SECONDS);
+    assert_int_equal(faulty.seconds, 0);
     free(faulty.ran);
 }
 
