@@ -41,6 +41,8 @@ printf '[Manager]\nWatchdogDevice=/dev/watchdog1\n' >/usr/lib/systemd/system.con
 echo 'KERNEL=="dm-*", TAG+="systemd"' >/usr/lib/udev/rules.d/99-systemd.rules; udevadm control --reload
 ip link set lo up; ip link set vec0 name eth0; ip link set eth0 up; ip address add 192.0.2.{number}/24 dev eth0
 ip route add default via 192.0.2.254
+# Unattended runs print to the consoles listed here, which would corrupt the output of the bench's commands.
+mount --bind /dev/null /sys/class/tty/console/active
 mkdir -p /run/lab /run/tree
 mount -t hostfs -o {shared} none /run/lab
 mount -t hostfs -o ro,{top} none /run/tree
