@@ -22,6 +22,7 @@ import xml.etree.ElementTree
 TOP = pathlib.Path(__file__).resolve().parents[1]
 BUILD = pathlib.Path(os.environ.get("BUILD", TOP / "build"))
 PYTHON = "/usr/bin/python3"  # Debian's, which has Debian's pytest
+LOOP_USERS = ("raid/disk/", "raid/inventory/", "installer/engine/", "installer/cli/", "installer/run/")
 
 
 class Counts:
@@ -79,13 +80,16 @@ def unit_source(source):
 
 
 def unit(out):
-    """Runs the program of every source below tests/unit, in two queues. All users of loop devices share one."""
+    """Runs the program of every source below tests/unit, in two queues.
+
+    Users of loop devices would see each other's disks, so they run one at a time. The others mostly wait for timeouts.
+    """
     counts, runs = Counts(), []
-    with concurrent.futures.ThreadPoolExecutor(1) as disks, concurrent.futures.ThreadPoolExecutor(1) as others:
+    with concurrent.futures.ThreadPoolExecutor(1) as disks, concurrent.futures.ThreadPoolExecutor(3) as others:
         for source in sorted((TOP / "tests/unit").rglob("test_*.c")):
             path = source.relative_to(TOP / "tests/unit").as_posix()
-            uses_disks = path.startswith(("raid/disk/", "raid/inventory/", "installer/"))
-            runs.append((disks if uses_disks else others).submit(unit_source, source))
+            uses_loop = path.startswith(LOOP_USERS) and path != "raid/disk/test_holder.c"
+            runs.append((disks if uses_loop else others).submit(unit_source, source))
         for run in runs:
             one, text = run.result()
             print(text, end="", file=out, flush=True)
@@ -130,13 +134,15 @@ def network_jobs():
 
 
 SMOKE = "tests/lab/test_smoke.py"
-CHECK = [("unit", unit), pytest_job("cli", "tests/cli"), pytest_job("compat", "tests/compat")]
+BOOT_CHOICE = "tests/cli/test_boot_choice.py"  # a quarter of the time of tests/cli
+LONG_CHECKS = [("unit", unit), pytest_job("cli", "tests/cli", f"--ignore={BOOT_CHOICE}")]
+SHORT_CHECKS = [pytest_job("cli-boot", BOOT_CHOICE), pytest_job("compat", "tests/compat")]
 # Each queue is (jobs at a time, jobs), and all queues run at once. The smoke test takes longest and keeps about one
 # core busy. The network tests mostly wait for packets that must not arrive.
 QUEUES = [
     (1, [pytest_job("smoke", SMOKE)]),
-    (2, [*CHECK, pytest_job("lab", "-m", "core", f"--ignore={SMOKE}", "tests/lab")]),
-    (2, network_jobs()),
+    (2, [*LONG_CHECKS, pytest_job("lab", "-m", "core", f"--ignore={SMOKE}", "tests/lab")]),
+    (2, [*SHORT_CHECKS, *network_jobs()]),
 ]
 PRINTING = threading.Lock()
 
@@ -188,7 +194,7 @@ def main(names):
     known = {part_of(job) for _, jobs in QUEUES for job in jobs}
     parts = set(names or known)
     if "check" in parts:
-        parts = parts - {"check"} | set(map(part_of, CHECK))
+        parts = parts - {"check"} | set(map(part_of, LONG_CHECKS + SHORT_CHECKS))
     if parts - known:
         sys.exit(f"unknown part {', '.join(sorted(parts - known))}; choose from: check, {', '.join(sorted(known))}")
     print(f"running: {', '.join(sorted(parts))}", flush=True)
