@@ -74,7 +74,7 @@ unit: unit-build
 	$(PYTHON) tests/all.py unit
 
 cli: $(PROGRAM)
-	$(PYTHON) tests/all.py cli
+	$(PYTHON) tests/all.py cli boot
 
 lab-core: test-iso
 	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py smoke lab

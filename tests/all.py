@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Runs the tests of `make test` and prints one total.
 
-    tests/all.py [PART...]      unit, cli, compat, network, lab, smoke, or check for the first three; default: all
+    tests/all.py [PART...]      unit, cli, compat, boot, network, lab, smoke, or check for the first three; default: all
 
 Unit tests (cmocka) report in TAP; the others use pytest. A unit test that is not built counts as failed. A lab test
 that lacks QEMU, firmware or the ISO is skipped with its reason.
@@ -134,15 +134,15 @@ def network_jobs():
 
 
 SMOKE = "tests/lab/test_smoke.py"
-BOOT_CHOICE = "tests/cli/test_boot_choice.py"  # a quarter of the time of tests/cli
-LONG_CHECKS = [("unit", unit), pytest_job("cli", "tests/cli", f"--ignore={BOOT_CHOICE}")]
-SHORT_CHECKS = [pytest_job("cli-boot", BOOT_CHOICE), pytest_job("compat", "tests/compat")]
+BOOT_CHOICE = "tests/cli/test_boot_choice.py"  # GRUB's emulator needs too much CPU time for `make check`
+CHECK = [("unit", unit), pytest_job("cli", "tests/cli", f"--ignore={BOOT_CHOICE}"),
+         pytest_job("compat", "tests/compat")]
 # Each queue is (jobs at a time, jobs), and all queues run at once. The smoke test takes longest and keeps about one
 # core busy. The network tests mostly wait for packets that must not arrive.
 QUEUES = [
     (1, [pytest_job("smoke", SMOKE)]),
-    (2, [*LONG_CHECKS, pytest_job("lab", "-m", "core", f"--ignore={SMOKE}", "tests/lab")]),
-    (2, [*SHORT_CHECKS, *network_jobs()]),
+    (2, [*CHECK, pytest_job("lab", "-m", "core", f"--ignore={SMOKE}", "tests/lab")]),
+    (2, [*network_jobs(), pytest_job("boot", BOOT_CHOICE)]),
 ]
 PRINTING = threading.Lock()
 
@@ -194,7 +194,7 @@ def main(names):
     known = {part_of(job) for _, jobs in QUEUES for job in jobs}
     parts = set(names or known)
     if "check" in parts:
-        parts = parts - {"check"} | set(map(part_of, LONG_CHECKS + SHORT_CHECKS))
+        parts = parts - {"check"} | set(map(part_of, CHECK))
     if parts - known:
         sys.exit(f"unknown part {', '.join(sorted(parts - known))}; choose from: check, {', '.join(sorted(known))}")
     print(f"running: {', '.join(sorted(parts))}", flush=True)
