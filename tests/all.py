@@ -88,6 +88,7 @@ def unit(out):
     with concurrent.futures.ThreadPoolExecutor(1) as disks, concurrent.futures.ThreadPoolExecutor(3) as others:
         for source in sorted((TOP / "tests/unit").rglob("test_*.c")):
             path = source.relative_to(TOP / "tests/unit").as_posix()
+            # test_holder needs no loop device, and its 10 s wait would lengthen the slower queue.
             uses_loop = path.startswith(LOOP_USERS) and path != "raid/disk/test_holder.c"
             runs.append((disks if uses_loop else others).submit(unit_source, source))
         for run in runs:
