@@ -43,6 +43,8 @@ static const struct {
     {"Permission denied (", SFTP},
     {"Access Denied", REFUSED},
     {"Access Key", REFUSED},
+    {"request signature", REFUSED},
+    {"x509: ", "the server's TLS certificate is not valid or not trusted by this node"},
     {"(403)", "the server forbids this; if it is append-only, set `backup.prune: elsewhere`"},
     {"dial tcp", UNREACHABLE},
     {"ssh: connect to", UNREACHABLE},
@@ -170,6 +172,15 @@ static char *message_at(const char *log, const char *at)
     return rf_probe_last_line(flat);
 }
 
+static size_t retries(const struct rf_child *child)
+{
+    rf_autofree char *log = rf_child_text(child->log);
+    size_t count = 0;
+    for (const char *at = log; (at = strstr(at, RETRYING)); at++)
+        count++;
+    return count;
+}
+
 static int explain(const rf_restic *restic, const struct rf_child *child, rf_error **err)
 {
     rf_autofree char *log = rf_child_text(child->log);
@@ -185,6 +196,8 @@ static int explain(const rf_restic *restic, const struct rf_child *child, rf_err
     for (size_t i = 0; !cause && i < RF_COUNT(causes); i++)
         if ((at = strcasestr(log, causes[i].text)))
             cause = causes[i].cause;
+    if (!cause && retries(child) >= OPEN_RETRIES)
+        cause = "requests keep failing; check the repository's address and its server";
     rf_autofree char *message = message_at(log, at);
     if (cause)
         return rf_fail(err, RF_FAILED, "%s: %s (restic: %s)", restic->repository, cause, message);
@@ -215,15 +228,6 @@ int rf_restic_run(const rf_restic *restic, const char *const *arguments, char **
     return 0;
 }
 
-static size_t retries(const struct rf_child *child)
-{
-    rf_autofree char *log = rf_child_text(child->log);
-    size_t count = 0;
-    for (const char *at = log; (at = strstr(at, RETRYING)); at++)
-        count++;
-    return count;
-}
-
 /* restic would retry for a quarter of an hour. That suits a transfer, but not the first contact. */
 static int list(const rf_restic *restic, struct rf_child *child, rf_error **err)
 {
@@ -233,6 +237,10 @@ static int list(const rf_restic *restic, struct rf_child *child, rf_error **err)
     while (!rf_child_wait(child, POLL_MS))
         if (retries(child) >= OPEN_RETRIES)
             rf_child_kill(child);
+    /* restic takes a missing S3 bucket for a temporary error, although its `init` creates one. */
+    rf_autofree char *log = rf_child_text(child->log);
+    if (child->status && strstr(log, "bucket does not exist"))
+        child->status = EXIT_NO_REPOSITORY;
     return 0;
 }
 

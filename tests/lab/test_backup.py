@@ -18,7 +18,7 @@ from richtfest_lab import host
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.network import rest_server
-from richtfest_lab.nodes.backup_node import DISK, POOL, SERVED, STATE, BackupNode, send
+from richtfest_lab.nodes.backup_node import DISK, POOL, REST, SERVED, STATE, BackupNode, send
 
 MIB = 1 << 20
 SIZE = 3000 * MIB + 512  # the last segment is short
@@ -245,6 +245,16 @@ def test_repository_faults_are_reported_and_keep_earlier_backups(node):
 
 
 @pytest.mark.long
+def test_tls_faults_are_explained(node):
+    node.configure(REST.replace("http:", "https:"))
+    assert_fails(node, "backup/box", "requests keep failing", "run", "box")
+    node.run("openssl", "req", "-x509", "-newkey", "ed25519", "-noenc", "-subj", "/CN=backup", "-keyout", "/tmp/key",
+             "-out", "/tmp/certificate", "-addext", "subjectAltName=IP:127.0.0.1")
+    node.serve("--tls", "--tls-key", "/tmp/key", "--tls-cert", "/tmp/certificate")
+    assert_fails(node, "backup/box", "TLS certificate is not valid or not trusted", "run", "box")
+
+
+@pytest.mark.long
 def test_a_damaged_pack_fails_check_and_restore_and_can_be_repaired(node):
     node.configure("/srv/local")
     save(node)
@@ -318,6 +328,49 @@ def test_sftp_uses_the_key_that_login_prints(node):
     save(node)
     copy_disk(node)
     assert_restores(node)
+
+
+@pytest.mark.long
+def test_s3_uses_the_stored_access_key(node):
+    rclone = shutil.which("rclone")
+    if not rclone or "--auth-key" not in subprocess.run([rclone, "serve", "s3", "--help"], capture_output=True,
+                                                        text=True, check=False).stdout:
+        pytest.skip("the S3 server is rclone 1.65 or later (conda-forge has it)")
+    shutil.copy(rclone, node.path("/usr/local/bin/rclone"))
+    node.run("mkdir", "/srv/s3")
+    server = node.spawn("rclone", "serve", "s3", "--addr", "127.0.0.1:9000", "--auth-key", "customer,right", "/srv/s3")
+    wait_for(lambda: node.run("ss", "-Hltn", "sport = :9000").stdout, "the S3 server")
+    node.configure("s3:http://127.0.0.1:9000/backups")
+    for key, secret in (("nobody", "right"), ("customer", "wrong")):
+        said = node.backup("login", input=f"AWS_ACCESS_KEY_ID={key}\nAWS_SECRET_ACCESS_KEY={secret}\n", check=False)
+        assert "refuses the credentials" in said.stdout and "not stored" in said.stdout
+    node.backup("login", input="AWS_ACCESS_KEY_ID=customer\nAWS_SECRET_ACCESS_KEY=right\n")
+    save(node)
+    node.write("write -P 3 9M 4k")
+    assert save(node)["read"] == 4 * MIB
+    copy_disk(node)
+    assert_restores(node)
+    send(server, signal.SIGKILL)
+    server.communicate()
+    assert_fails(node, "backup/box", "unreachable", "run", "box")
+
+
+@pytest.mark.long
+def test_a_full_pool_fails_backup_and_restore_and_keeps_the_disk(node):
+    first = save(node)
+    node.virsh("destroy", "box")
+    node.write("write -P 3 9M 4k")
+    copy_disk(node)
+    node.run("sh", "-ec", f"mv {DISK} /tmp/disk; mount -t tmpfs -o size=32m pool {POOL}; mv /tmp/disk {DISK}")
+    try:
+        assert_fails(node, "backup-restore/box", f"pool {POOL}", "restore", "box")
+        node.run("qemu-img", "compare", DISK, "/tmp/expected")
+        node.virsh("start", "box")
+        assert_fails(node, "backup/box", "no space left", "run", "box")
+        assert node.record()["success"] == first and node.virsh("domstate", "box") == "running"
+    finally:
+        node.virsh("destroy", "box", check=False)
+        node.run("umount", "--lazy", POOL)
 
 
 @pytest.mark.long
