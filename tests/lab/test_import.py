@@ -66,6 +66,13 @@ def overwrite(node, disk, text):
     node.run("qemu-io", "-c", "write -s /tmp/sector 512 512", DISKS[disk])
 
 
+def allow_backups(node):
+    if not os.path.exists("/dev/fuse"):
+        pytest.skip("backups need /dev/fuse")
+    if not node.path("/dev/fuse").exists():
+        os.mknod(node.path("/dev/fuse"), stat.S_IFCHR | 0o600, os.stat("/dev/fuse").st_rdev)
+
+
 @pytest.fixture(scope="module")
 def empty(program):
     yield from running_node(os.path.join(LOGS, "import"), program)
@@ -162,9 +169,7 @@ def test_backups_cover_every_disk_or_fail(node):
         richtfest(node, "backup", "run", "box")
         return json.loads(node.path(f"{STATE}/backup/jobs/backup.box.json").read_text())["success"]
 
-    if not os.path.exists("/dev/fuse"):
-        pytest.skip("backups need /dev/fuse")
-    os.mknod(node.path("/dev/fuse"), stat.S_IFCHR | 0o600, os.stat("/dev/fuse").st_rdev)
+    allow_backups(node)
     richtfest(node, "guest", "import", "box", "/root/vm.ova")
     assert apply_and_boot(node) == BOTH
     node.run("richtfest", "backup", "login", input="")
@@ -198,6 +203,32 @@ def test_backups_cover_every_disk_or_fail(node):
     node.virsh("destroy", "box")
     node.path(DISKS[1]).unlink()
     refused(node, "is not recreated", "apply", "--node")
+
+
+def test_a_restore_brings_back_uefi_variables_and_the_tpm(node):
+    def firmware():
+        node.virsh("destroy", "box", check=False)
+        script = "cd /var/lib/libvirt; sha256sum qemu/nvram/* swtpm/*/*/*.permall"
+        return node.run("sh", "-c", script, check=False).stdout
+
+    allow_backups(node)
+    configure(node, disks="", drivers="virtio, firmware: uefi, tpm: true")
+    richtfest(node, "guest", "import", "box", "/root/boot")
+    richtfest(node, "apply", "--node")
+    saved = firmware()
+    assert re.fullmatch(r"\w{64}  qemu/nvram/box_VARS.*\n\w{64}  swtpm/.*\n", saved)
+    node.run("richtfest", "backup", "login", input="")
+    richtfest(node, "backup", "run", "box")
+    richtfest(node, "backup", "test", "box")
+    assert firmware() == saved
+
+    richtfest(node, "guest", "delete", "box", "--with-its-disk")
+    assert firmware().count("No such file") == 2
+    richtfest(node, "backup", "restore", "box")
+    assert firmware() == saved
+    richtfest(node, "apply", "--node")
+    assert node.virsh("domstate", "box") == "running"
+    assert node.run("sh", "-c", "cat /var/log/swtpm/libvirt/qemu/box-swtpm.log").stdout.count("Starting vTPM") == 1
 
 
 def test_a_guest_boots_its_iso_until_a_system_is_installed(node, tmp_path):
