@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """AppArmor, smartd, the exporter, and an update with its snapshot and reboot, on a complete node."""
 
+import functools
 import pathlib
 
 import pytest
@@ -12,8 +13,9 @@ pytestmark = pytest.mark.long
 CHECKS = pathlib.Path(__file__).with_name("upkeep-checks.sh")
 
 
-def test_a_node_is_confined_monitored_and_updated(lab, drilled):
-    cached, site = drilled
+def test_a_node_is_confined_monitored_and_updated(lab, cached_node, shipped_profile):
+    text = functools.partial(drill.profile_text, shipped_profile)
+    cached, site = cached_node(drill.SLOW_NODE, text, drill.SIZE, drill.MEMORY, drill.put_mark, slow_clock=True)
     node = cached.start(lab, site, cached.spec(cached.overlays(lab.folder)))
     node.ssh("cat >checks.sh", input=CHECKS.read_text())
     node.sudo("bash checks.sh apparmor smart metrics update guest", timeout=3600)

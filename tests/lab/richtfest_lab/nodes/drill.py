@@ -15,6 +15,7 @@ GUEST, MARK = "box", "/var/lib/mark"
 GUESTS = f"guests:\n  - {{name: {GUEST}, recipe: debian, cores: 1, memory: 512 MB, disk: 8 GB}}\n"
 NEW = {"size": SIZE, "detect_zeroes": True}  # a blank disk
 FILL_SECONDS = 3600
+SLOW_NODE = "slow-clock"  # the cache name of this node with a slowed clock
 
 
 def profile_text(shipped_profile, key, report):

@@ -16,7 +16,7 @@ from richtfest_lab.vm.machine import forwards
 @contextlib.contextmanager
 def running_node(lab, cache, iso, program):
     """Yields the node and Cockpit's URL. The node is installed once per ISO, and kept in `cache`."""
-    cached = Kept(os.path.join(cache, "page"), 2, drill.SIZE, drill.MEMORY, slow_clock=True)
+    cached = Kept(os.path.join(cache, drill.SLOW_NODE), 2, drill.SIZE, drill.MEMORY, slow_clock=True)
     text = functools.partial(drill.profile_text, os.path.join(host.TOP, "profiles/examples/directory.yaml"))
     with cached.taken(lab, iso, program, text, drill.put_mark), cached.site(lab) as site:
         spec = dataclasses.replace(cached.spec(cached.overlays(lab.folder)), forwards=forwards(SSH, COCKPIT))
