@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """High availability under faults, on one cluster in user-mode Linux. Each test starts from a protected guest."""
 
+import json
 import os
 import shutil
 
@@ -8,7 +9,7 @@ import pytest
 
 from conftest import LOGS
 from richtfest_lab.benches import uml
-from richtfest_lab.benches.ha_bench import GUEST, Site, until
+from richtfest_lab.benches.ha_bench import GUEST, SECONDS, Site, until
 from richtfest_lab.errors import LabMissing
 
 pytestmark = pytest.mark.long
@@ -72,6 +73,34 @@ def test_live_move(site):
     assert_undisturbed(site, standby, boots)
     assert standby.counted()[seen][1] - writes in (1, 2)  # one line may be split between the two logs
     assert has_snapshot(standby) and GUEST not in active.sh("virsh list --all --name")
+
+
+def back_up(node):
+    """Returns the job's record. The backup must hold the guest's write counter of that time."""
+    before = node.counted()[-1][1]
+    node.sh(f"richtfest backup run {GUEST}")
+    after = node.counted()[-1][1] + 1
+    saved = json.loads(node.sh(f"cat /var/lib/richtfest/backup/jobs/backup.{GUEST}.json"))["success"]
+    node.sh(f"richtfest backup restic -- restore --quiet {saved['snapshot']} --target /run/restored")
+    assert before <= int(node.sh("od -An -tu2 -j514 -N2 /run/restored/disk/*/*; rm -r /run/restored")) <= after
+    return saved
+
+
+def test_backups_follow_the_guest(site):
+    active, standby = site.protected(site.n1)
+    boots = active.counted()[-1][0]
+    leader = site.n1 if site.n1.bundle()["leader"] == "n1" else site.n2
+    leader.sh("richtfest backup login </dev/null")
+    for node in (active, standby):
+        node.sh("richtfest cluster sync")
+    assert "full" in back_up(active)
+    assert "full" not in back_up(active)
+    code, said = standby.run(f"richtfest backup run {GUEST} 2>&1", SECONDS, check=False)[:2]
+    assert code == 3 and "back it up where it runs" in said
+    active.sh(f"richtfest guest move {GUEST} {standby.name}")
+    assert_undisturbed(site, standby, boots)
+    assert "full" in back_up(standby)
+    assert "full" not in back_up(standby)
 
 
 def test_replication_link_cut(site):

@@ -33,7 +33,7 @@ ADMIN_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAILM+rvN+ot98qgEN796jTiQfZfG1KaT
 
 BASE = r"""
 set -e
-modprobe -a ipv6 vxlan bridge tun loop dm-mod iptable_filter
+modprobe -a ipv6 vxlan bridge tun loop dm-mod iptable_filter fuse
 modprobe dummy numdummies=0
 # As with a hardware watchdog, systemd holds the device until SBD needs it.
 modprobe softdog nowayout=0
@@ -297,6 +297,7 @@ node:
   reserve: {{memory: 512 MiB}}
 network: {{uplink: {{address: 192.0.2.{node.number}/24, gateway: 192.0.2.254}}}}
 storage: {{level: single}}
+backup: {{repository: /run/lab/repository, test: never}}
 cluster:
   id: n1
   nodes: [{{id: n1, endpoint: 192.0.2.1}}, {{id: n2, endpoint: 192.0.2.2}}]
