@@ -20,6 +20,7 @@ def test_a_node_is_confined_monitored_and_updated(lab, cached_node, shipped_prof
     node.ssh("cat >checks.sh", input=CHECKS.read_text())
     node.sudo("bash checks.sh apparmor smart metrics update guest", timeout=3600)
     assert node.status()["security"]["confined"] == {drill.GUEST: True}
+    site.reports.forgive()  # the broken guest upgrade
     runs = len(site.reports.runs())
     node.sudo("bash checks.sh reboot", check=False, timeout=BOOT_SECONDS)
     site.reports.wait_run_end(runs + 2, node.patience(3 * BOOT_SECONDS), lab.trouble)  # the update, then the boot
