@@ -226,9 +226,11 @@ def test_a_restore_brings_back_uefi_variables_and_the_tpm(node):
     assert firmware().count("No such file") == 2
     richtfest(node, "backup", "restore", "box")
     assert firmware() == saved
+    log = node.path("/var/log/swtpm/libvirt/qemu/box-swtpm.log")
+    log.unlink(missing_ok=True)
     richtfest(node, "apply", "--node")
     assert node.virsh("domstate", "box") == "running"
-    assert node.run("sh", "-c", "cat /var/log/swtpm/libvirt/qemu/box-swtpm.log").stdout.count("Starting vTPM") == 1
+    assert "Starting vTPM" not in log.read_text()  # swtpm_setup prints this when it creates a new TPM
 
 
 def test_a_guest_boots_its_iso_until_a_system_is_installed(node, tmp_path):
