@@ -5,22 +5,37 @@
 
 #include <string.h>
 
-time_t rf_expiry_time(const char *text)
+#define DATE "[2-9][0-9]{3}-[0-9]{2}-[0-9]{2}"
+#define TIME "[T ][0-9]{2}:[0-9]{2}(:[0-9]{2})?"
+#define ZONE "(Z|[+-][0-9]{2}:[0-9]{2})"
+
+/* `parsed` holds the time of day for a date without one. */
+static time_t moment_of(const char *text, struct tm parsed)
 {
-    struct tm parsed = {.tm_hour = 23, .tm_min = 59, .tm_sec = 59};
     const char *rest = strptime(text, "%Y-%m-%d", &parsed);
     if (rest && *rest) {
         parsed.tm_sec = 0;
         rest = strptime(rest + 1, "%H:%M", &parsed);
         if (rest && *rest == ':')
             rest = strptime(rest, ":%S", &parsed);
-        rest = rest ? strptime(rest, "%z", &parsed) : NULL;
+        if (rest && *rest)
+            rest = strptime(rest, "%z", &parsed);
     }
     if (!rest || *rest)
         return -1;
     struct tm normalized = parsed;
     const time_t moment = timegm(&normalized);
     return normalized.tm_mday == parsed.tm_mday ? moment - parsed.tm_gmtoff : -1;
+}
+
+time_t rf_expiry_time(const char *text)
+{
+    return moment_of(text, (struct tm){.tm_hour = 23, .tm_min = 59, .tm_sec = 59});
+}
+
+time_t rf_cutoff_time(const char *text)
+{
+    return moment_of(text, (struct tm){0});
 }
 
 static char *check_expiry(const char *text)
@@ -31,9 +46,17 @@ static char *check_expiry(const char *text)
 
 const struct rf_pattern rf_pattern_expiry = {
     .name = "date",
-    .regex = "^[2-9][0-9]{3}-[0-9]{2}-[0-9]{2}([T ][0-9]{2}:[0-9]{2}(:[0-9]{2})?(Z|[+-][0-9]{2}:[0-9]{2}))?$",
+    .regex = "^" DATE "(" TIME ZONE ")?$",
     .max = 25,
     .wants = "a date such as \"2030-01-31\", or a time with its zone such as \"2030-01-31T18:00:00Z\"",
+    .check = check_expiry,
+};
+
+const struct rf_pattern rf_pattern_cutoff = {
+    .name = "date",
+    .regex = "^" DATE "(" TIME ZONE "?)?$",
+    .max = 25,
+    .wants = "a date such as \"2030-01-31\", or a time in UTC such as \"2030-01-31 18:00\"",
     .check = check_expiry,
 };
 

@@ -42,6 +42,14 @@ const struct rf_pattern rf_pattern_source = {
     .check = check_source,
 };
 
+const struct rf_pattern rf_pattern_join_source = {
+    .name = "source address",
+    .regex = "^[0-9A-Fa-f:.]+(/[1-9][0-9]{0,2})?$",
+    .max = 49,
+    .wants = "an IP address, or a network such as \"192.0.2.0/24\"",
+    .check = check_source,
+};
+
 const struct rf_pattern rf_pattern_update_time = {
     .name = "time of day",
     .regex = "^" TIME "$",

@@ -155,6 +155,7 @@ typedef struct rf_profile {
         unsigned overcommit; /* virtual processors of all guests for each of the machine's */
         struct {
             char *url, *sha256; /* both or neither; installer/system/identity.h */
+            char *before;       /* see rf_cutoff_time (profiles/schema/delivery.h); NULL: the newest backups */
         } restore;
     } node;
     struct {
@@ -207,6 +208,7 @@ typedef struct rf_profile {
         char *acme_directory; /* the URL that RF_TLS_ACME asks */
         struct rf_admin_port ssh, cockpit;
         bool cockpit_totp;
+        bool passwordless_export;
     } access;
     struct rf_updates updates;
     struct rf_monitoring monitoring;
@@ -221,12 +223,14 @@ typedef struct rf_profile {
         } keep;
         enum rf_prune prune;
         enum rf_test_interval test;
+        bool read_only;
     } backup;
     struct {
         char *id; /* NULL: a standalone node */
         struct rf_cluster_node *nodes;
         size_t nodes_count;
-        char *subnet; /* of the mesh */
+        char *subnet;           /* of the mesh */
+        struct rf_sources from; /* who reaches the cluster's sshd from outside the mesh; empty: everyone */
         struct {
             char *endpoint; /* NULL: no witness */
         } witness;

@@ -87,6 +87,10 @@ static void check_restore(const struct rf_rule_run *run)
         rf_rule_report(run, "node.restore", "`url` requires `sha256`; add the checksum that `sha256sum` prints");
     if (sha256 && !url && !rf_rule_broken(run, "node.restore.url"))
         rf_rule_report(run, "node.restore", "`sha256` requires `url`; add the URL of the backup");
+    if (run->profile->node.restore.before && !url && !sha256 && !rf_rule_broken(run, "node.restore.url"))
+        rf_rule_report(run, "node.restore", "`before` requires `url` and `sha256`; add them, or remove `before`");
+    if (run->profile->node.restore.before && !rf_node_child(run->root, "backup"))
+        rf_rule_report(run, "node.restore.before", "selects backups, but there is no `backup` section; add it");
 }
 
 /* RFC 1918, 3, and the shared addresses of RFC 6598. */
@@ -235,7 +239,8 @@ const struct rf_rule rf_rules[] = {
     {"handover",
      "At least one admin has an ssh-ed25519 or ssh-rsa key, to which the generated passwords are encrypted.",
      check_handover},
-    {"restore", "`node.restore` has both `url` and `sha256`, or neither.", check_restore},
+    {"restore", "`node.restore` has both `url` and `sha256`, or neither. `before` requires them and `backup`.",
+     check_restore},
     {"level", "`single` takes exactly one disk, `raid1` 2 to 24, `raid5` and `raid10` 3 to 24, `raid6` 4 to 24.",
      rf_rule_level},
     {"spares", "`single` has no spares; `storage.missing` and `storage.disks.spares` are mutually exclusive.",

@@ -121,6 +121,13 @@ static const struct rf_field profile_rows[] = {
      .pattern = &rf_pattern_sha256,
      .help = "The backup's checksum, as printed by `sha256sum`.",
      .example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"},
+    {.name = "node.restore.before",
+     .type = &rf_type_text,
+     .offset = PROFILE(node.restore.before),
+     .fallback_note = "the newest backups",
+     .pattern = &rf_pattern_cutoff,
+     .help = "Restores the newest backups made before this date or time (UTC), for example before a compromise.",
+     .example = "\"2030-01-31 18:00\""},
 
     {.name = "requires",
      .type = &rf_type_group,

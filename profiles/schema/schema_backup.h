@@ -60,4 +60,10 @@
      .choices = rf_test_choices,
      .help = "How often each guest's newest backup is booted on an isolated network and probed.",
      .example = "monthly"},
+    {.name = "backup.read_only",
+     .type = &rf_type_bool,
+     .offset = PROFILE(backup.read_only),
+     .fallback = "false",
+     .help = "Whether the node only restores from the repository and never writes to it, as in a restore rehearsal.",
+     .example = "true"},
     /* clang-format on */

@@ -50,6 +50,13 @@
      .fallback = "false",
      .help = "Whether a login also requires a one-time code (`richtfest totp show`).",
      .example = "true"},
+    {.name = "access.passwordless_export",
+     .type = &rf_type_bool,
+     .offset = PROFILE(access.passwordless_export),
+     .fallback = "true",
+     .help = "Whether admins can run `sudo richtfest state export` without their password. With `false`, an SSH key "
+             "alone no longer yields the CA key, the host keys and the backup credentials.",
+     .example = "false"},
 
     {.name = "updates",
      .type = &rf_type_group,
@@ -78,6 +85,14 @@
     {.name = "monitoring",
      .type = &rf_type_group,
      .help = "Metrics and alerts."},
+    {.name = "monitoring.heartbeat",
+     .type = &rf_type_text,
+     .offset = PROFILE(monitoring.heartbeat),
+     .fallback_note = "none",
+     .pattern = &rf_pattern_url,
+     .help = "A URL that the node calls after every monitoring run, so that an outside service can alert when the "
+             "calls stop. Give each node its own.",
+     .example = "https://heartbeat.msp.example/ping/musterkunde-n1"},
     {.name = "monitoring.metrics",
      .type = &rf_type_group,
      .help = "Prometheus metrics, served by node-exporter on port 9100."},

@@ -46,6 +46,7 @@ struct rf_monitoring {
     struct rf_email email;
     struct rf_webhook *webhooks;
     size_t webhooks_count;
+    char *heartbeat; /* a URL that may hold a token; or NULL */
 };
 
 /* Whether the list has this word, and whether it has any address or network. */
