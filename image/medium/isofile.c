@@ -48,9 +48,12 @@ static int import(const char *iso, IsoImage **ret_image, IsoDataSource **ret_sou
     iso_set_msgs_severities("NEVER", "NEVER", "");
     iso_read_opts_set_no_joliet(options, 1);
     iso_read_opts_set_no_md5(options, 1);
+    IsoReadImageFeatures *features = NULL; /* documented as optional, but libisofs 1.5.6 crashes without it */
     code = iso_data_source_new_from_file(iso, ret_source);
     if (code >= 0)
-        code = iso_image_import(*ret_image, *ret_source, options, NULL);
+        code = iso_image_import(*ret_image, *ret_source, options, &features);
+    if (features)
+        iso_read_image_features_destroy(features);
     return code < 0 ? not_an_iso(iso, code, err) : 0;
 }
 
