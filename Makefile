@@ -11,6 +11,7 @@ CFLAGS   ?= -O2 -g
 PREFIX   ?= /usr
 PYTHON   := /usr/bin/python3
 VERSION  := $(shell cat VERSION)
+COMMIT    = $(shell sh image/builder/commit.sh)
 WARN     := -Wall -Wextra -Werror -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wpointer-arith -Wvla
 HARDEN   := -D_FORTIFY_SOURCE=2 -fstack-protector-strong
 # Targets that need `deps` first call make again: these are read when make starts, and pkg-config may be missing until then.
@@ -30,15 +31,16 @@ LIBRARY  := $(BUILD)/librichtfest.a
 PROGRAM  := $(BUILD)/richtfest
 USER_DATA := postinstall/catalog/user-data.j2
 ISO      := $(BUILD)/richtfest.iso
-# The ISO of `make test` has only one recipe, so it must not replace the one that users install from.
+# The ISOs of `make test` and `make run` lack recipes, so they must not replace the one that users install from.
 TEST_ISO := $(BUILD)/test.iso
+RUN_ISO  := $(BUILD)/run.iso
 
 help:
 	@sed -n 's/^## //p' Makefile
 
-## make run       installs what is missing, builds everything, and brings the sample customer's server up in QEMU
+## make run       installs what is missing, builds an ISO for the sample profile, and brings its server up in QEMU
 run: deps
-	$(MAKE) iso
+	recipes=$$($(PYTHON) -m demo.run recipes) && $(MAKE) iso ISO=$(RUN_ISO) RECIPE=$$recipes
 	$(PYTHON) -m demo.run start
 
 ## make stop      ends that server
@@ -47,7 +49,7 @@ stop:
 
 ## make run-cluster   installs two nodes in QEMU, joins them and moves a running guest between them
 run-cluster: deps
-	$(MAKE) iso
+	$(MAKE) iso ISO=$(RUN_ISO) RECIPE=debian
 	$(PYTHON) -m demo.cluster
 
 ## make all       the program alone: build/richtfest
@@ -79,7 +81,7 @@ cli: $(PROGRAM)
 lab-core: test-iso
 	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py smoke lab
 
-## make lab       all tests in VMs, including the upgrade from the last release (takes hours)
+## make lab       all tests in VMs, including the upgrades from earlier releases (takes hours)
 lab: deps
 	@tests/deps.sh tests/lab/long-packages.txt tests/network/packages.txt
 	$(MAKE) iso
@@ -89,9 +91,10 @@ lab: deps
 	$(PYTHON) -m pytest -q -rs -p no:cacheprovider tests/network/test_sites.py
 	$(PYTHON) -m pytest -q -rs -p no:cacheprovider tests/lab
 
-## make release-iso   the last release's ISO, built from git history; the upgrade tests are skipped without it
+## make release-iso   the ISOs of earlier releases, from git history; the upgrade tests need them (RELEASE=COMMIT: only one)
 release-iso:
-	tests/compat/build_release.sh iso RECIPE=debian
+	set -e; for release in $(or $(RELEASE),$(notdir $(wildcard tests/compat/releases/*))); do \
+	  tests/compat/build_release.sh $$release iso RECIPE=debian; done
 
 ## make recipe-lab RECIPE=NAME   that recipe's image in QEMU with its seed, without a node; its directory beside it (PROFILE= GUEST= RECIPES=DIR KEEP=1)
 recipe-lab: $(PROGRAM)
@@ -166,10 +169,14 @@ copy = rm -rf "$(2)" && install -d "$(2)" && \
   tar -cf $(BUILD)/install.$$$$.tar --exclude=__pycache__ --mode=u+rw,go=rX $(1) && \
   tar -xpf $(BUILD)/install.$$$$.tar --no-same-owner -C "$(2)" && rm $(BUILD)/install.$$$$.tar
 
+# The manual links to these files.
+EXAMPLES := LICENSE profiles/musterkunde.yaml profiles/examples tests/machines/musterkunde-blank.json
+
 # The ISO's program is compiled for the ISO's own Debian release, so `image build` needs the source tree.
 install-workstation: install-program
 	$(call copy,Makefile VERSION $(ROOMS),$(SHARE)/richtfest/source)
-	$(call copy,README.md CHANGELOG.md SECURITY.md CONTRIBUTING.md docs,$(SHARE)/doc/richtfest)
+	umask 022 && echo $(COMMIT) >"$(SHARE)/richtfest/source/COMMIT"
+	$(call copy,README.md CHANGELOG.md SECURITY.md CONTRIBUTING.md docs $(EXAMPLES),$(SHARE)/doc/richtfest)
 	$(PROGRAM) manual pages "$(SHARE)/man/man1"
 	install -d "$(SHARE)/bash-completion/completions" "$(DESTDIR)$(ZSH_COMPLETIONS)"
 	umask 022 && $(PROGRAM) manual bash-completion >"$(SHARE)/bash-completion/completions/richtfest"
@@ -193,10 +200,17 @@ install-program: $(PROGRAM)
 	cp -dR --preserve=mode,timestamps image/data/guest-root/usr/lib/richtfest/. "$(SHARE)/richtfest/guest/"
 	chmod -R go=rX "$(SHARE)/richtfest"
 
-$(BUILD)/%.o: %.c
+$(BUILD)/%.o: %.c VERSION
 	@mkdir -p $(@D)
 	@echo "  CC -c $<"
 	@$(CC) $(CPPFLAGS) $(ALL_CFLAGS) -c $< -o $@
+
+# Only main.o names the commit, so a new commit leaves the library and the unit tests alone.
+$(MAIN): CPPFLAGS += -DRF_COMMIT='"$(COMMIT)"'
+$(MAIN): $(BUILD)/commit
+$(BUILD)/commit: FORCE
+	@mkdir -p $(@D)
+	@commit=$(COMMIT); echo $$commit | cmp -s - $@ || echo $$commit >$@
 
 # Embedded by the assembler, which -MMD does not track.
 $(BUILD)/postinstall/catalog/user_data.o: $(USER_DATA)
@@ -227,7 +241,7 @@ unit-build: $(UNIT_TESTS)
 clean:
 	rm -rf $(BUILD)
 
-.PHONY: deb install-program install-workstation
+.PHONY: FORCE deb install-program install-workstation
 .PHONY: run-cluster check test-iso release-iso
 .PHONY: help all run stop test unit cli lab-core lab recipe-lab iso bench deps lint lint-now lint-new format asan docs docs-check install unit-build clean
 .DEFAULT_GOAL := help

@@ -79,7 +79,7 @@ def run(cluster: Cluster) -> None:
 
 def main() -> int:
     try:
-        iso, program = build_file("richtfest.iso", "RF_ISO"), build_file("richtfest", "RF_PROGRAM")
+        iso, program = build_file("run.iso", "RF_ISO"), build_file("richtfest", "RF_PROGRAM")
         shutil.rmtree(FOLDER, ignore_errors=True)
         FOLDER.mkdir(mode=0o700, parents=True)
         with Cluster(FOLDER, iso, program, PrintedReports) as cluster:

@@ -3,6 +3,7 @@
 
     python3 -m demo.run start     starts it, or looks again at one that works already; ends with its status, and leaves it running
     python3 -m demo.run stop      ends it
+    python3 -m demo.run recipes   prints the recipes that the ISO needs for the profile
 
 RUN_MEMORY="8 GB", RUN_CORES=4, RUN_DISK="500 GB" and RUN_FIRMWARE=bios make it another machine; the profile's `requires`
 is adapted, and that is said. RUN_PROFILE=FILE takes another profile, RUN_KEEP=1 starts what is on the disks already.
@@ -18,7 +19,9 @@ import subprocess
 import sys
 import threading
 import time
+from typing import Any
 
+import yaml
 from demo.show import View, clock
 from demo.site import Site, Wrong, disk_bytes, memory_mib
 from richtfest_lab import background, host
@@ -35,6 +38,7 @@ from richtfest_lab.vm.qmp import Qmp
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), ".."))
 SITE = Site(os.environ.get("RUN_DIR") or os.path.join(ROOT, "run"))
+PROFILE = os.environ.get("RUN_PROFILE") or os.path.join(ROOT, "profiles", "examples", "directory.yaml")
 PAGE = "/musterkunde.yaml"
 FAILED, USAGE, INTERRUPTED = 3, 64, 130
 LONGEST = 3600  # seconds after which nobody should wait any longer
@@ -42,10 +46,10 @@ ENOUGH = 6 << 30  # bytes of memory that a real run has been seen to touch
 
 
 def build_file(name, variable):
-    """Something that `make iso` built."""
+    """Something that `make run` built."""
     path = os.path.abspath(os.environ.get(variable) or os.path.join(ROOT, os.environ.get("BUILD") or "build", name))
     if not os.path.exists(path):
-        raise LabMissing(f"{path} is not there; `make iso` builds it")
+        raise LabMissing(f"{path} is not there; `make run` builds it")
     return path
 
 
@@ -173,14 +177,13 @@ def start_web(port):
 def power_on():
     """Everything up to a running machine; what is there by then is written down."""
     keep = bool(os.environ.get("RUN_KEEP")) and os.path.exists(SITE.path("machine", "disk1.img"))
-    iso, program = build_file("richtfest.iso", "RF_ISO"), build_file("richtfest", "RF_PROGRAM")
+    iso, program = build_file("run.iso", "RF_ISO"), build_file("richtfest", "RF_PROGRAM")
     host.qemu()
     clean_folder(keep)
     key = Key(SITE.path("key"))
-    source = os.environ.get("RUN_PROFILE") or os.path.join(ROOT, "profiles", "examples", "directory.yaml")
     port = (SITE.load() or {}).get("web_port") if keep else None
     port = port or free_port()
-    text = profile.for_lab(source, key, f"http://{httpd.GUEST_SEES}:{port}/report")
+    text = profile.for_lab(PROFILE, key, f"http://{httpd.GUEST_SEES}:{port}/report")
     spec, changes = wanted_machine(text)
     warn()
     describe(spec, changes, port)
@@ -362,11 +365,27 @@ def press_power(state):
         print(f"Shutting it down: {error}")
 
 
+def load_yaml(path: str) -> Any:
+    with open(path, "rb") as file:
+        return yaml.safe_load(file)
+
+
+def print_recipes() -> int:
+    """The value of `make iso RECIPE=`. An ISO needs at least one recipe, and `debian` is the quickest to build."""
+    try:
+        used = {guest["recipe"].lower() for guest in load_yaml(PROFILE).get("guests") or []}
+        used = {name for name in used if "image" in load_yaml(f"{ROOT}/postinstall/recipes/{name}/recipe.yaml")}
+    except (OSError, yaml.YAMLError, AttributeError, KeyError, TypeError) as error:
+        raise Wrong(f"cannot read the guests' recipes from {PROFILE}: {error}") from error
+    print(",".join(sorted(used)) or "debian")
+    return 0
+
+
 def main(arguments):
     """One command."""
     if arguments[:1] == ["serve"] and len(arguments) == 2:
         return serve(int(arguments[1]))
-    command = {"start": start, "stop": stop}.get(arguments[0] if len(arguments) == 1 else "")
+    command = {"start": start, "stop": stop, "recipes": print_recipes}.get(" ".join(arguments))
     if not command:
         print(__doc__.strip(), file=sys.stderr)
         return USAGE

@@ -120,7 +120,7 @@ char *rf_help_text(void)
         if (!commands[i]->hidden)
             rf_append(&text, "  %-16s %s\n", commands[i]->name, commands[i]->summary);
     rf_append(&text, "  %-16s %s\n  %-16s %s\n\n%s", "help [COMMAND]", "show this list, or a command's options",
-              "--version", "print the version", exit_codes);
+              "--version", "print the version and commit", exit_codes);
     return text;
 }
 
@@ -216,7 +216,7 @@ static int dispatch(int argc, char **argv)
     if (strcmp(argv[0], "help") == 0 || asks_help(argv[0]))
         return help(argc - 1, argv + 1);
     if (strcmp(argv[0], "--version") == 0)
-        return printf("richtfest %s\n", RF_VERSION) < 0 ? RF_FAILED : RF_OK;
+        return printf("richtfest %s (commit %s)\n", RF_VERSION, RF_COMMIT) < 0 ? RF_FAILED : RF_OK;
     int words;
     const struct rf_subcommand *command = find(argc, argv, &words);
     if (!command && (argc == 1 || asks_help(argv[1])))

@@ -29,7 +29,7 @@ def run(*words, stdin=None):
 
 
 def test_version_is_the_file():
-    assert run("--version").stdout == f"richtfest {(TOP / 'VERSION').read_text().strip()}\n"
+    assert run("--version").stdout.split()[:2] == ["richtfest", (TOP / "VERSION").read_text().strip()]
 
 
 def test_help_lists_every_command_and_the_exit_codes():

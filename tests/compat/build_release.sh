@@ -1,13 +1,14 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Builds the released version from git history, in build/release. The arguments go to its Makefile:
+# Builds a release from git history, in build/releases/COMMIT. The other arguments go to its Makefile:
 #
-#     tests/compat/build_release.sh all                  build/release/build/richtfest
-#     tests/compat/build_release.sh iso RECIPE=debian    build/release/build/richtfest.iso
+#     tests/compat/build_release.sh cb1405d8 all                  build/releases/cb1405d8/build/richtfest
+#     tests/compat/build_release.sh cb1405d8 iso RECIPE=debian    build/releases/cb1405d8/build/richtfest.iso
 set -eu
-release=f919ad0
+release=$1
+shift
 cd "$(dirname "$0")/../.."
-target=build/release
+target=build/releases/$release
 if [ ! -e "$target/.commit-$release" ]; then
     if ! git cat-file -e "$release^{commit}"; then
         echo "cannot build release $release: this tree lacks that commit; use a full git clone" >&2

@@ -22,7 +22,7 @@ from pathlib import Path
 import shape
 
 HERE = Path(__file__).resolve().parent
-RELEASE = HERE / "release"
+RELEASE = HERE / "releases/f919ad0"
 RECORDING = RELEASE / "interface.json"
 STATE = Path("/var/lib/richtfest")
 SHIPPED_RECIPES = "source/postinstall/recipes"

@@ -17,7 +17,7 @@ def files(*patterns):
 
 
 def profile():
-    samples = files("profiles/**/*.yaml", "tests/machines/*.yaml", "tests/compat/release/profiles/*.yaml")
+    samples = files("profiles/**/*.yaml", "tests/machines/*.yaml", "tests/compat/releases/*/profiles/*.yaml")
     samples = [re.sub(rb"(?m)^ *#.*\n", b"", sample) for sample in samples]  # mutated comments test nothing
     cases = runpy.run_path(TOP / "tests/cli/profile_cases.py")
     texts = [text.replace("§", others[-1]) for text, _, others in cases["SPELLINGS"].values()]

@@ -23,8 +23,8 @@ from test_swap import STICK, bring_guest, sealed_again
 pytestmark = pytest.mark.long
 
 TOP = Path(__file__).resolve().parents[2]
-RELEASE = TOP / "build/release/build"
-RELEASE_PROFILE = TOP / "tests/compat/release/profiles/directory.yaml"
+RELEASE = TOP / "build/releases/f919ad0/build"
+RELEASE_PROFILE = TOP / "tests/compat/releases/f919ad0/profiles/directory.yaml"
 IDENTITY = ("/etc/machine-id /var/lib/richtfest/ssh/ssh_host_ed25519_key.pub "
             "/var/lib/richtfest/ssh/ssh_host_ecdsa_key.pub /var/lib/richtfest/ca/ca.pem")
 # These need real disks and libvirt, so tests/compat cannot cover them.
