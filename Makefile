@@ -165,7 +165,7 @@ install: install-program $(if $(FOR_NODE),,install-workstation)
 SHARE = $(DESTDIR)$(PREFIX)/share
 ZSH_COMPLETIONS ?= $(PREFIX)/share/zsh/$(if $(filter /usr,$(PREFIX)),vendor-completions,site-functions)
 # $(call copy,FILES,DIRECTORY): replaces DIRECTORY. Keeps links and execute bits, but not the checkout's owner and umask.
-copy = rm -rf "$(2)" && install -d "$(2)" && \
+copy = umask 022 && rm -rf "$(2)" && install -d "$(2)" && \
   tar -cf $(BUILD)/install.$$$$.tar --exclude=__pycache__ --mode=u+rw,go=rX $(1) && \
   tar -xpf $(BUILD)/install.$$$$.tar --no-same-owner -C "$(2)" && rm $(BUILD)/install.$$$$.tar
 
