@@ -9,7 +9,6 @@ RUN_MEMORY="8 GB", RUN_CORES=4, RUN_DISK="500 GB" and RUN_FIRMWARE=bios make it 
 is adapted, and that is said. RUN_PROFILE=FILE takes another profile, RUN_KEEP=1 starts what is on the disks already.
 """
 
-import calendar
 import os
 import re
 import shutil
@@ -32,6 +31,7 @@ from richtfest_lab.inputs.keys import Key
 from richtfest_lab.network import httpd
 from richtfest_lab.nodes.node import STATUS_SECONDS
 from richtfest_lab.nodes.reports import Reports, handover_of, passwords_in, run_ends
+from richtfest_lab.vm import slow_clock
 from richtfest_lab.vm.disks import Disk
 from richtfest_lab.vm.machine import Spec, free_port, launch, prepare
 from richtfest_lab.vm.qmp import Qmp
@@ -41,7 +41,7 @@ SITE = Site(os.environ.get("RUN_DIR") or os.path.join(ROOT, "run"))
 PROFILE = os.environ.get("RUN_PROFILE") or os.path.join(ROOT, "profiles", "examples", "directory.yaml")
 PAGE = "/musterkunde.yaml"
 FAILED, USAGE, INTERRUPTED = 3, 64, 130
-LONGEST = 3600  # seconds after which nobody should wait any longer
+LONGEST = 3600  # seconds of the server's clock after which nobody should wait any longer
 ENOUGH = 6 << 30  # bytes of memory that a real run has been seen to touch
 
 
@@ -63,10 +63,14 @@ def preferred_port(port):
             return free_port()
 
 
+def emulated() -> bool:
+    return host.accelerator().name == "tcg"
+
+
 def wanted_machine(text):
     """The machine that the profile requires, but for what the environment says otherwise: (Spec, what was shrunk)."""
     ask = os.environ.get
-    cores = int(ask("RUN_CORES") or text.get("requires.cores"))
+    cores = int(ask("RUN_CORES") or (host.nesting_cores() if emulated() else text.get("requires.cores")))
     memory = memory_mib("RUN_MEMORY", ask("RUN_MEMORY") or text.get("requires.memory"))
     disk = disk_bytes("RUN_DISK", ask("RUN_DISK") or text.get("requires.storage"))
     firmware = ask("RUN_FIRMWARE") or "uefi"
@@ -74,14 +78,14 @@ def wanted_machine(text):
         raise Wrong(f"RUN_FIRMWARE={firmware}: write uefi, uefi-secure or bios")
     changes = profile.shrink(
         text,
-        cores=cores if ask("RUN_CORES") else None,
+        cores=cores if ask("RUN_CORES") or emulated() else None,
         memory=memory if ask("RUN_MEMORY") else None,
         storage=disk if ask("RUN_DISK") else None,
     )
     count = int(text.get("storage.disks.count"))
     members = [Disk(f"disk{number}", size=disk, serial=f"RF-RUN-{number}") for number in range(1, count + 1)]
     forwards = {22: preferred_port(2222), 9090: preferred_port(9090)}
-    spec = Spec("run", firmware, cores, memory, members, forwards=forwards, balloon=True)
+    spec = Spec("run", firmware, cores, memory, members, forwards=forwards, balloon=True, slow_clock=True)
     return spec, changes
 
 
@@ -147,12 +151,22 @@ def warn():
         print(f"Warning: {free / 1e9:.1f} GB are free at {SITE.folder}; the server's disks may take about 8 GB.")
 
 
+def emulation_note(spec: Spec) -> str:
+    clock_note = f"its clock runs {spec.clock_factor} times slower than the host's, so that its guests boot"
+    if spec.cores > host.nesting_cores():
+        return f"with {spec.cores} emulated cores the server may panic, so unset RUN_CORES; {clock_note}"
+    return f"without KVM the server is stable only with one core, and {clock_note}"
+
+
 def describe(spec, changes, port):
     """What is about to happen."""
     accelerator = host.accelerator()
+    cores = f"{spec.cores} core{'s' if spec.cores > 1 else ''}"
     disks = f"{len(spec.disks)} disks of {spec.disks[0].size / 1e12:g} TB (sparse)"
-    print(f"The server: {spec.cores} cores, {spec.memory / 1024:g} GiB, {disks}, {spec.firmware.upper()}")
+    print(f"The server: {cores}, {spec.memory / 1024:g} GiB, {disks}, {spec.firmware.upper()}")
     print(f"The host:   {accelerator.name.upper()} ({accelerator.reason})")
+    if emulated():
+        print(f"Emulated:   {emulation_note(spec)}")
     for change in changes:
         print(f"Adapted:    {change} (in the profile that is served)")
     print(f"Profile:    http://{httpd.GUEST_SEES}:{port}{PAGE}, as the server sees it")
@@ -190,11 +204,11 @@ def power_on():
     with open(SITE.path("profile.yaml"), "w", encoding="utf-8") as file:
         file.write(text.text)
     if not os.path.exists(SITE.path("medium.iso")):
-        Iso(iso, SITE.path("medium.iso"), program).profile_url(f"http://{httpd.GUEST_SEES}:{port}{PAGE}")
+        Iso(iso, SITE.path("medium.iso"), program, nesting=True).profile_url(f"http://{httpd.GUEST_SEES}:{port}{PAGE}")
     spec.iso = SITE.path("medium.iso")
     prepare(spec, SITE.path("machine"))
     state = {"since": time.time(), "web_port": port, "ssh": spec.forwards[22], "cockpit": spec.forwards[9090],
-             "user": text.get("node.admins.0.name"), "kept": keep}
+             "user": text.get("node.admins.0.name"), "kept": keep, "clock_factor": spec.clock_factor}
     state["web"] = start_web(port)
     try:
         state["qemu"] = background.identity(launch(spec, SITE.path("machine"), outlive=True).pid)
@@ -212,7 +226,7 @@ def serve(port):
         """Keeps age files as files, which `age` can read."""
 
         def add(self, events):
-            super().add(events)
+            super().add([{**event, "received": time.time()} for event in events])
             for event in events:
                 keep_handover(event)
 
@@ -236,6 +250,11 @@ def keep_handover(event):
         file.write(text)
 
 
+def patience(state: dict[str, Any], seconds: int) -> int:
+    """A time limit by the server's clock, in seconds of the host."""
+    return seconds * state.get("clock_factor", 1)
+
+
 def follow(state):
     """Shows what is reported until the node's run has ended. Returns its last event, or a text that says what went
     wrong."""
@@ -253,8 +272,10 @@ def follow(state):
                     return event
             if not events and not SITE.running():
                 return "QEMU has ended; see " + short(SITE.path("machine", "qemu.log"))
-            if time.time() - state["since"] > LONGEST:
-                return f"it is not ready after {LONGEST // 60} minutes"
+            if "Kernel panic" in SITE.last_console_line():
+                return f"the server's kernel panicked: {SITE.last_console_line()}"
+            if time.time() - state["since"] > patience(state, LONGEST):
+                return f"it is not ready after {patience(state, LONGEST) // 60} minutes"
             view.tick(SITE.last_console_line() or "switched on")
             time.sleep(0.3)
     finally:
@@ -262,11 +283,8 @@ def follow(state):
 
 
 def event_time(event):
-    """When it happened, by the machine's clock where that can be read, else now."""
-    try:
-        return calendar.timegm(time.strptime(event["time"][:19], "%Y-%m-%dT%H:%M:%S"))
-    except (KeyError, ValueError):
-        return time.time()
+    """When the report arrived. The server's own time is of no use, because its clock may be slowed."""
+    return event.get("received") or time.time()
 
 
 def tell_failure(outcome):
@@ -304,14 +322,15 @@ def tell_success(state, ended):
 
 def status_table(state, key):
     """`richtfest status` over SSH, which may take its first breath just now."""
-    deadline = time.monotonic() + 60
+    deadline = time.monotonic() + patience(state, 60)
     while True:
         try:
             handed_over = SITE.path("handover", f"admin-{state['user']}.age")
             with open(handed_over, encoding="utf-8") as file:
                 password = passwords_in(key.decrypt(file.read()))[0]
             done = key.ssh(state["ssh"], "sudo -k -S -p '' richtfest status", user=state["user"], check=False,
-                           timeout=STATUS_SECONDS, input=f"{password}\n")
+                           timeout=patience(state, STATUS_SECONDS), input=f"{password}\n",
+                           ConnectTimeout=patience(state, 15), ServerAliveInterval=patience(state, 10))
             if done.returncode != 255:
                 return done
         except (LabError, OSError, IndexError) as error:
@@ -348,16 +367,18 @@ def stop():
         press_power(state)
     for who in ("qemu", "web"):
         background.end(state.get(who))
+    if state.get("qemu"):
+        slow_clock.clean_up(state["qemu"]["pid"])
     print("The server is stopped.")
     return 0
 
 
 def press_power(state):
-    """Lets the node shut down by itself, for up to two minutes."""
+    """Lets the node shut down by itself, for up to two minutes of its clock."""
     try:
         qmp = Qmp(SITE.path("machine", "qmp.sock"), timeout=5)
         qmp.command("system_powerdown")
-        deadline = time.monotonic() + 120
+        deadline = time.monotonic() + patience(state, 120)
         while background.runs(state["qemu"]) and time.monotonic() < deadline:
             time.sleep(0.5)
         qmp.close()

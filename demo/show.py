@@ -33,7 +33,7 @@ def progress_text(event):
         parts.append(size_text(done) + (f" of {size_text(total)}" if total else ""))
         if event.get("seconds", 0) > 0.5:
             parts.append(f"{size_text(done / event['seconds'])}/s")
-    elif unit:
+    elif unit and unit != "%":
         parts.append(f"{done}{f' of {total}' if total else ''} {unit}")
     if event.get("message"):
         parts.append(event["message"])
