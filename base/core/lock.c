@@ -65,7 +65,8 @@ int rf_lock_take(const char *path, const char *what, rf_lock_waiting *waiting, v
         return -1;
     if (!ours) {
         rf_autofree char *holder = holder_of(fd);
-        waiting(data, holder);
+        if (waiting)
+            waiting(data, holder);
         if (wait_for(fd, path, err) < 0)
             return -1;
     }

@@ -18,8 +18,8 @@ struct rf_lock {
 /* Who waits for whom; `holder` is "richtfest apply --node (process 812, since 2026-11-21 14:02:11 UTC)". */
 typedef void rf_lock_waiting(void *data, const char *holder);
 
-/* Takes the lock at `path` (made with 0600; its directory must be there), as `what` ("richtfest apply"). Where another holds it, `waiting` is
- * called once, then this blocks until that one ends; nothing bounds the wait but a signal that ends the process. *ret_waited
+/* Takes the lock at `path` (made with 0600; its directory must be there), as `what` ("richtfest apply"). Where another holds it, `waiting`
+ * (NULL: wait silently) is called once, then this blocks until that one ends; nothing bounds the wait but a signal that ends the process. *ret_waited
  * (may be NULL): what was read before it must be read again. */
 int rf_lock_take(const char *path, const char *what, rf_lock_waiting *waiting, void *data, struct rf_lock *ret_lock,
                  bool *ret_waited, rf_error **err);

@@ -100,19 +100,13 @@ char *rf_bundle_digest(const json_t *bundle)
     return digest;
 }
 
-static void wait_silently(void *data, const char *holder)
-{
-    (void)data;
-    (void)holder;
-}
-
 int rf_bundle_lock(const char *root, const char *name, struct rf_lock *ret_lock, rf_error **err)
 {
     rf_autofree char *directory = rf_format("%s" RF_RUN_DIR, root);
     rf_autofree char *path = rf_format("%s/cluster-%s.lock", directory, name);
     if (rf_make_dirs(directory, 0700, err) < 0)
         return -1;
-    return rf_lock_take(path, "richtfest cluster", wait_silently, NULL, ret_lock, NULL, err);
+    return rf_lock_take(path, "richtfest cluster", NULL, NULL, ret_lock, NULL, err);
 }
 
 static int write_json(const char *root, const char *file, const json_t *json, rf_error **err)

@@ -30,12 +30,6 @@ bool rf_ha_same(const char *left, const char *right)
     return left && right && strcmp(left, right) == 0;
 }
 
-static void wait_quietly(void *data, const char *holder)
-{
-    (void)data;
-    (void)holder;
-}
-
 static char *lock_path(const char *kind, const char *name, rf_error **err)
 {
     return rf_make_dirs(RF_HA_RUN, 0700, err) < 0 ? NULL : rf_format(RF_HA_RUN "/%s-%s.lock", kind, name);
@@ -44,7 +38,7 @@ static char *lock_path(const char *kind, const char *name, rf_error **err)
 int rf_ha_lock(const char *kind, const char *name, struct rf_lock *ret_lock, rf_error **err)
 {
     rf_autofree char *path = lock_path(kind, name, err);
-    return path ? rf_lock_take(path, "richtfest ha", wait_quietly, NULL, ret_lock, NULL, err) : -1;
+    return path ? rf_lock_take(path, "richtfest ha", NULL, NULL, ret_lock, NULL, err) : -1;
 }
 
 int rf_ha_try_lock(const char *kind, const char *name, struct rf_lock *ret_lock, rf_error **err)

@@ -89,6 +89,33 @@ static void who_holds_it_is_said_and_its_end_is_the_end_of_the_wait(void **state
     assert_non_null(strstr(now, "me (process "));
 }
 
+static void end_holder_once_blocked(pid_t waiter, pid_t holder)
+{
+    rf_autofree char *entry = rf_format("-> FLOCK  ADVISORY  WRITE %d ", (int)waiter);
+    for (bool blocked = false; !blocked && getppid() == waiter; usleep(1000)) {
+        rf_autofree char *locks = NULL;
+        blocked = rf_read_file("/proc/locks", 1 << 24, &locks, NULL, NULL) < 0 || strstr(locks, entry);
+    }
+    kill(holder, SIGKILL);
+}
+
+static void without_a_callback_it_waits_silently(void **state)
+{
+    (void)state;
+    rf_autofree char *path = rf_format("%s/silent", unit_scratch());
+    const pid_t waiter = getpid(), holder = hold(path), watcher = fork();
+    if (watcher == 0) {
+        end_holder_once_blocked(waiter, holder);
+        _exit(0);
+    }
+    rf_autolock struct rf_lock lock = {0};
+    bool waited = false;
+    assert_int_equal(rf_lock_take(path, "me", NULL, NULL, &lock, &waited, NULL), 0);
+    assert_true(waited);
+    assert_int_equal(waitpid(holder, NULL, 0), holder);
+    assert_int_equal(waitpid(watcher, NULL, 0), watcher);
+}
+
 /* A command that outlives this program (a daemon that it started) must not keep the next one waiting. */
 static void no_command_inherits_it(void **state)
 {
@@ -137,6 +164,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_can_do_without_never_waits),
+        cmocka_unit_test(without_a_callback_it_waits_silently),
         cmocka_unit_test(one_after_the_other),
         cmocka_unit_test(who_holds_it_is_said_and_its_end_is_the_end_of_the_wait),
         cmocka_unit_test(no_command_inherits_it),
