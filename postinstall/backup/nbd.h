@@ -2,7 +2,7 @@
 /* Disks over NBD: libnbd as the client, and qemu-nbd as the server of disks that no QEMU has open. */
 #pragma once
 
-#include "postinstall/backup/child.h"
+#include "base/run/child.h"
 
 #include <stdint.h>
 

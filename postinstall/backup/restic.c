@@ -143,6 +143,7 @@ int rf_restic_start(const rf_restic *restic, const char *const *arguments, const
     RF_CLEANUP(list_clear) struct list argv = command_line(restic, arguments);
     const struct rf_child_command command = {.argv = (const char *const *)argv.items,
                                              .env = (const char *const *)restic->env.items,
+                                             .without = "RESTIC_", /* an admin's own must not redirect a backup */
                                              .cwd = cwd,
                                              .stream = stream};
     return rf_child_start(&command, ret_child, err);

@@ -2,7 +2,7 @@
 /* A restic repository. Every function needs restic 0.17.1 or later, whose exit statuses name the cause. */
 #pragma once
 
-#include "postinstall/backup/child.h"
+#include "base/run/child.h"
 #include "profiles/schema/profile.h"
 
 #define RF_RESTIC_TAG "richtfest" /* of all our snapshots */

@@ -4,19 +4,17 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "base/run/child.h"
 #include "postinstall/cluster/rpc.h"
 
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 
-enum { CHUNK = 1 << 20, MESSAGE_MAX = 4096, THROTTLE_MS = 10 };
+enum { CHUNK = 1 << 20, MESSAGE_MAX = 4096, THROTTLE_MS = 10, END_MS = 10 * 60 * 1000 };
 
 struct extent {
     uint64_t offset, length;
@@ -74,29 +72,18 @@ static int send_file(struct sender *sender, off_t size, rf_error **err)
     return send_extent(sender, size, 0, err);
 }
 
-/* The runner cannot stream. If this process dies, ssh ends with its input. */
-static FILE *open_stream(const struct rf_move *move, int messages, pid_t *ret_pid, rf_error **err)
+static FILE *open_stream(const struct rf_move *move, struct rf_child *ret_ssh, rf_error **err)
 {
-    int ends[2];
-    posix_spawn_file_actions_t actions;
-    if (messages < 0 || pipe2(ends, O_CLOEXEC) < 0) {
-        rf_fail_errno(err, RF_FAILED, errno, "cannot create a pipe");
-        return NULL;
-    }
-    rf_autofd int reader = ends[0];
-    rf_autofile FILE *stream = fdopen(ends[1], "w");
     const char *const *argv = RF_ARGV("ssh", "-F", RF_CLUSTER_SSH_CONFIG, "-e", "none", "--", rf_move_text(move, "to"),
                                       "move-receive", move->name, rf_move_text(move, "id"));
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_adddup2(&actions, reader, STDIN_FILENO);
-    posix_spawn_file_actions_adddup2(&actions, messages, STDOUT_FILENO);
-    posix_spawn_file_actions_adddup2(&actions, messages, STDERR_FILENO);
-    const int failure = stream ? posix_spawnp(ret_pid, argv[0], &actions, NULL, (char *const *)argv, environ) : errno;
-    posix_spawn_file_actions_destroy(&actions);
-    if (!failure)
-        return RF_STEAL(stream);
-    rf_fail_errno(err, RF_FAILED, failure, "cannot run ssh");
-    return NULL;
+    if (rf_child_start(&(struct rf_child_command){.argv = argv, .feed = true}, ret_ssh, err) < 0)
+        return NULL;
+    FILE *stream = fdopen(ret_ssh->in, "w");
+    if (stream)
+        ret_ssh->in = -1;
+    else
+        rf_fail_errno(err, RF_FAILED, errno, "cannot write to ssh");
+    return stream;
 }
 
 static int fail_remote(const struct rf_move *move, int messages, rf_error **err)
@@ -112,27 +99,25 @@ static int fail_remote(const struct rf_move *move, int messages, rf_error **err)
 int rf_transfer_send(struct rf_move *move, rf_error **err)
 {
     struct stat file;
-    pid_t pid;
-    int status = -1;
+    rf_autochild struct rf_child ssh = {0};
     rf_autoerror rf_error *error = NULL;
     rf_autofree char *path = rf_move_disk(move), *buffer = rf_alloc(CHUNK);
     rf_autofd int disk = open(path, O_RDONLY | O_CLOEXEC);
     if (disk < 0 || fstat(disk, &file) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot open %s", path);
     signal(SIGPIPE, SIG_IGN);
-    rf_autofd int messages = memfd_create("ssh", MFD_CLOEXEC);
-    FILE *stream = open_stream(move, messages, &pid, err);
+    FILE *stream = open_stream(move, &ssh, err);
     if (!stream)
         return -1;
     struct sender sender = {move, path, disk, stream, buffer, 0, (uint64_t)file.st_blocks * 512, rf_now()};
     send_file(&sender, file.st_size, &error);
     const bool local = error && !ferror(stream);
     fclose(stream);
-    waitpid(pid, &status, 0);
+    const bool succeeded = rf_child_wait(&ssh, END_MS) && ssh.status == 0;
     if (rf_move_proceed(move, err) < 0)
         return -1;
     if (!local)
-        return error || status != 0 ? fail_remote(move, messages, err) : 0;
+        return error || !succeeded ? fail_remote(move, ssh.log, err) : 0;
     if (err)
         *err = RF_STEAL(error);
     return -1;

@@ -13,6 +13,7 @@ struct rf_child {
     bool ended;
     int status; /* once it has ended: the exit status, or 128 plus the signal */
     int pidfd;
+    int in;  /* standard input: a pipe if `feed` was set, else -1. Set it to -1 after closing it. */
     int out; /* standard output: a pipe if `stream` was set, else a memory file */
     int log; /* standard error: a memory file */
 };
@@ -20,8 +21,9 @@ struct rf_child {
 struct rf_child_command {
     const char *const *argv;
     const char *const *env; /* NULL-terminated "NAME=value" that override the caller's; or NULL */
+    const char *without;    /* the caller's variables with this prefix are not passed on; or NULL */
     const char *cwd;        /* or NULL */
-    bool stream;
+    bool stream, feed;
 };
 
 /* Starts the program without a terminal. It is killed when the calling thread ends. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/backup/child.h"
+#include "base/run/child.h"
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
@@ -18,24 +18,23 @@
 
 enum { NOT_STARTED = 127, PIPE_BYTES = 1 << 20, POLL_MS = 10 };
 
-/* The first entry of a name takes effect. An administrator's own RESTIC_* variables must not redirect a backup. */
-static const char **environment(const char *const *additions)
+/* The first entry of a name takes effect. */
+static const char **environment(const char *const *additions, const char *without)
 {
     const char **env = NULL;
     size_t count = 0;
     for (; additions && *additions; additions++)
         *(const char **)rf_array_add(&env, &count, sizeof(*env)) = *additions;
     for (char **entry = environ; *entry; entry++)
-        if (strncmp(*entry, "RESTIC_", strlen("RESTIC_")) != 0)
+        if (!without || strncmp(*entry, without, strlen(without)) != 0)
             *(const char **)rf_array_add(&env, &count, sizeof(*env)) = *entry;
     rf_array_add(&env, &count, sizeof(*env));
     return env;
 }
 
-__attribute__((noreturn)) static void execute(const struct rf_child_command *command, const char **env, int out,
+__attribute__((noreturn)) static void execute(const struct rf_child_command *command, const char **env, int in, int out,
                                               int log, pid_t parent)
 {
-    const int in = open("/dev/null", O_RDONLY);
     /* Without a terminal, ssh cannot stop at a prompt. setsid(2) would also leave the caller's scheduling group. */
     setpgid(0, 0);
     ioctl(open("/dev/tty", O_RDONLY), TIOCNOTTY);
@@ -51,20 +50,25 @@ __attribute__((noreturn)) static void execute(const struct rf_child_command *com
 
 int rf_child_start(const struct rf_child_command *command, struct rf_child *ret_child, rf_error **err)
 {
-    int ends[2] = {-1, -1};
+    int ends[2] = {-1, -1}, input[2] = {-1, -1};
+    if (!command->feed)
+        input[0] = open("/dev/null", O_RDONLY | O_CLOEXEC);
+    else if (pipe2(input, O_CLOEXEC) == 0)
+        fcntl(input[0], F_SETPIPE_SZ, PIPE_BYTES);
+    rf_autofd int source = input[0], in = input[1];
     if (!command->stream)
         ends[0] = memfd_create("out", MFD_CLOEXEC);
     else if (pipe2(ends, O_CLOEXEC) == 0)
         fcntl(ends[0], F_SETPIPE_SZ, PIPE_BYTES);
     rf_autofd int out = ends[0], sink = ends[1], log = memfd_create("log", MFD_CLOEXEC);
-    rf_autofree const char **env = environment(command->env);
-    const pid_t parent = getpid(), pid = out < 0 || log < 0 ? -1 : fork();
+    rf_autofree const char **env = environment(command->env, command->without);
+    const pid_t parent = getpid(), pid = source < 0 || out < 0 || log < 0 ? -1 : fork();
     if (pid == 0)
-        execute(command, env, command->stream ? sink : out, log, parent);
+        execute(command, env, source, command->stream ? sink : out, log, parent);
     if (pid < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot start %s", command->argv[0]);
-    *ret_child = (struct rf_child){.pid = pid, .pidfd = pidfd_open(pid, 0), .out = out, .log = log};
-    out = log = -1;
+    *ret_child = (struct rf_child){.pid = pid, .pidfd = pidfd_open(pid, 0), .in = in, .out = out, .log = log};
+    in = out = log = -1;
     if (ret_child->pidfd >= 0)
         return 0;
     rf_fail_errno(err, RF_FAILED, errno, "cannot watch %s", command->argv[0]);
@@ -121,6 +125,7 @@ void rf_child_close(struct rf_child *child)
         rf_child_wait(child, -1);
     }
     rf_guard_fd(&child->pidfd);
+    rf_guard_fd(&child->in);
     rf_guard_fd(&child->out);
     rf_guard_fd(&child->log);
     *child = (struct rf_child){0};
