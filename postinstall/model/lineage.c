@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/model/lineage.h"
+
+#include "base/core/file.h"
+#include "base/core/json.h"
+#include "base/core/memory.h"
+
+#include <string.h>
+#include <uuid/uuid.h>
+
+enum { RECORD_MAX = 4096 };
+
+static bool set_id(struct rf_lineage *lineage, const char *id)
+{
+    uuid_t parsed;
+    if (!id || uuid_parse(id, parsed) < 0)
+        return false;
+    uuid_unparse_lower(parsed, lineage->id);
+    return true;
+}
+
+static bool load(const char *path, const char *name, struct rf_lineage *lineage)
+{
+    rf_autojson json_t *record = rf_json_load(path, RECORD_MAX, NULL);
+    const char *guest = rf_json_string(record, "guest");
+    if (!guest || strcmp(guest, name) != 0 || !set_id(lineage, rf_json_string(record, "id")))
+        return false;
+    lineage->inherits = json_is_true(json_object_get(record, "inherits"));
+    return true;
+}
+
+int rf_lineage_save(const struct rf_lineage *lineage, const char *name, const char *path, rf_error **err)
+{
+    rf_autojson json_t *record =
+        json_pack("{s:s,s:s,s:b}", "guest", name, "id", lineage->id, "inherits", lineage->inherits);
+    rf_autofree char *text = rf_json_text(record);
+    return rf_write_file(path, text, strlen(text), 0600, err);
+}
+
+struct rf_lineage rf_lineage_of(const struct rf_node_guest *guest)
+{
+    rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE);
+    struct rf_lineage lineage = {.inherits = rf_guest_settled(guest)};
+    load(path, guest->asked->name, &lineage);
+    return lineage;
+}
+
+/* The id is the generation ID, which a cluster has shared already: a failover before the new record has reached the
+ * other node yields the same lineage there. */
+int rf_lineage_ensure(const struct rf_node_guest *guest, struct rf_lineage *ret_lineage, rf_error **err)
+{
+    rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE), *born = rf_guest_born(guest);
+    *ret_lineage = rf_lineage_of(guest);
+    if (*ret_lineage->id)
+        return 0;
+    if (!set_id(ret_lineage, born))
+        rf_uuid_random(ret_lineage->id);
+    return rf_lineage_save(ret_lineage, guest->asked->name, path, err);
+}
+
+/* "crm.qcow2" becomes "crm.lineage.json". */
+static char *beside(const char *disk)
+{
+    const char *dot = strrchr(disk, '.');
+    const size_t stem = dot && !strchr(dot, '/') ? (size_t)(dot - disk) : strlen(disk);
+    return rf_format("%.*s." RF_LINEAGE_FILE, (int)stem, disk);
+}
+
+int rf_lineage_begin(const struct rf_node_guest *guest, const char *source, rf_error **err)
+{
+    rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE), *exported = source ? beside(source) : NULL;
+    struct rf_lineage lineage = {0};
+    if (!exported || !load(exported, guest->asked->name, &lineage))
+        rf_uuid_random(lineage.id);
+    return rf_lineage_save(&lineage, guest->asked->name, path, err);
+}
+
+int rf_lineage_export(const rf_node_model *model, const char *name, const char *disk, rf_error **err)
+{
+    const struct rf_guest asked = {.name = (char *)name}; /* it may have left the profile */
+    const struct rf_node_guest guest = {.node = model, .asked = &asked};
+    rf_autofree char *path = beside(disk);
+    struct rf_lineage lineage;
+    if (!rf_guest_settled(&guest))
+        return rf_remove_file(path, err);
+    return rf_lineage_ensure(&guest, &lineage, err) < 0 ? -1 : rf_lineage_save(&lineage, name, path, err);
+}

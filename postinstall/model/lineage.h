@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * A lineage is the history of one disk. It begins when a guest's disk is created, and lasts through restores,
+ * rollbacks, moves and exports. Backups are selected and expired by lineage, because a guest's name can be reused.
+ */
+#pragma once
+
+#include "base/core/ident.h"
+#include "postinstall/model/node.h"
+
+#define RF_LINEAGE_FILE "lineage.json" /* in a guest's state, and so in the cluster's bundle and in its backups */
+
+struct rf_lineage {
+    char id[RF_UUID_TEXT]; /* "" until a guest from before lineages has been given one */
+    bool inherits;         /* the guest predates lineages, so the untagged backups of its name are its own */
+};
+
+/* The guest's lineage. A guest that is not provisioned and has none inherits nothing. Writes nothing. */
+struct rf_lineage rf_lineage_of(const struct rf_node_guest *guest);
+
+/* The same, after recording one for a guest that has none. */
+int rf_lineage_ensure(const struct rf_node_guest *guest, struct rf_lineage *ret_lineage, rf_error **err);
+
+/* Records the lineage of a new disk: that of the export `source` if it has one for this guest, else a new one.
+ * `source` may be NULL. */
+int rf_lineage_begin(const struct rf_node_guest *guest, const char *source, rf_error **err);
+
+/* Writes the lineage of guest `name` beside `disk`, its exported boot disk. */
+int rf_lineage_export(const rf_node_model *model, const char *name, const char *disk, rf_error **err);
+
+/* Writes the record of guest `name` to `path`. */
+int rf_lineage_save(const struct rf_lineage *lineage, const char *name, const char *path, rf_error **err);
