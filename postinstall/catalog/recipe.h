@@ -101,6 +101,8 @@ typedef struct rf_recipe {
     bool serves_directory; /* it holds the accounts, and enrols members (/usr/lib/richtfest/enrol) */
     char *zone;            /* the setting whose value is the DNS zone that this guest serves; or NULL */
     json_t *configure; /* array of strings: run with the guest's description when its settings changed; may be empty */
+    json_t *after_restore;  /* the same, run after a restore or rollback */
+    bool own_probe_account; /* a member logs in with a probe account of its own; a domain controller creates those */
     struct rf_recipe_backup backup;
     unsigned health_seconds; /* how long a guest may take until one probe says ok, and then the next */
     struct rf_recipe_probe *probes;

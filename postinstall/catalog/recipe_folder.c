@@ -70,6 +70,7 @@ static void check_programs(const struct folder *folder)
 {
     const rf_recipe *recipe = folder->recipe;
     check_argv(folder, recipe->configure, "configure");
+    check_argv(folder, recipe->after_restore, "after_restore");
     check_argv(folder, recipe->image_build, "image.build");
     check_argv(folder, recipe->backup.quiesce, "backup.quiesce");
     check_argv(folder, recipe->backup.thaw, "backup.thaw");
@@ -77,6 +78,8 @@ static void check_programs(const struct folder *folder)
         check_argv(folder, recipe->probes[i].argv, recipe->probes[i].name);
     if (recipe->serves_directory)
         check_program(folder, PROGRAMS "enrol", "'serves: directory'");
+    if (recipe->serves_directory && recipe->own_probe_account)
+        check_program(folder, PROGRAMS "enrol-probe", "'probe_account: own'");
 }
 
 /* Units of the recipe's own; those of packages are not known here. */

@@ -111,10 +111,12 @@ static void read_publish(rf_recipe *recipe, const struct rf_reader *root)
 
 static void read_directory(rf_recipe *recipe, const struct rf_reader *root)
 {
+    static const char *const accounts[] = {"shared", "own"};
     static const char *const wants[] = {"none", "optional", "required"}, *const serves[] = {"nothing", "directory"};
     recipe->wants_directory =
         (enum rf_recipe_directory)rf_reader_word(root, "directory", wants, RF_COUNT(wants), RF_DIRECTORY_NONE);
     recipe->serves_directory = rf_reader_word(root, "serves", serves, RF_COUNT(serves), 0) == 1;
+    recipe->own_probe_account = rf_reader_word(root, "probe_account", accounts, RF_COUNT(accounts), 0) == 1;
     recipe->zone = rf_strdup(rf_reader_string(root, "zone", false));
     if (recipe->zone && !rf_recipe_setting_named(recipe, recipe->zone))
         rf_reader_problem(root, "zone", "there is no setting '%s'", recipe->zone);
@@ -150,6 +152,7 @@ void rf_recipe_read_service(rf_recipe *recipe, const struct rf_reader *root)
         read_port(recipe, &at);
     read_publish(recipe, root);
     recipe->configure = rf_reader_argv(root, "configure");
+    recipe->after_restore = rf_reader_argv(root, "after_restore");
     read_backup(recipe, root);
 }
 
@@ -167,6 +170,7 @@ void rf_recipe_free_service(rf_recipe *recipe)
     free(recipe->publish.port_of);
     free(recipe->zone);
     json_decref(recipe->configure);
+    json_decref(recipe->after_restore);
     json_decref(recipe->backup.paths);
     json_decref(recipe->backup.quiesce);
     json_decref(recipe->backup.thaw);

@@ -21,8 +21,7 @@ void rf_agent_free(rf_agent *agent)
         agent->ops->release(agent);
 }
 
-/* Sends {"execute": name, "arguments": …} (the arguments are taken over) and returns the member "return". */
-static json_t *ask(rf_agent *agent, const char *name, json_t *arguments, unsigned seconds, rf_error **err)
+json_t *rf_agent_call(rf_agent *agent, const char *name, json_t *arguments, unsigned seconds, rf_error **err)
 {
     rf_autojson json_t *command = json_pack("{s:s}", "execute", name);
     if (arguments)
@@ -40,7 +39,7 @@ static json_t *ask(rf_agent *agent, const char *name, json_t *arguments, unsigne
 
 int rf_agent_ping(rf_agent *agent, unsigned seconds, rf_error **err)
 {
-    rf_autojson json_t *answer = ask(agent, "guest-ping", NULL, seconds, err);
+    rf_autojson json_t *answer = rf_agent_call(agent, "guest-ping", NULL, seconds, err);
     return answer ? 0 : -1;
 }
 
@@ -89,7 +88,8 @@ static json_t *exec_arguments(const json_t *argv, const char *input)
 /* 1 when the program has ended, 0 while it runs. */
 static int exec_ended(rf_agent *agent, json_int_t pid, struct rf_agent_result *ret_result, rf_error **err)
 {
-    rf_autojson json_t *status = ask(agent, "guest-exec-status", json_pack("{s:I}", "pid", pid), COMMAND_SECONDS, err);
+    rf_autojson json_t *status =
+        rf_agent_call(agent, "guest-exec-status", json_pack("{s:I}", "pid", pid), COMMAND_SECONDS, err);
     if (!status)
         return -1;
     if (!json_is_true(json_object_get(status, "exited")))
@@ -106,7 +106,7 @@ static int run(rf_agent *agent, const char *program, const json_t *argv, const c
                struct rf_agent_result *ret_result, rf_error **err)
 {
     double deadline = rf_now() + seconds;
-    rf_autojson json_t *started = ask(agent, "guest-exec", exec_arguments(argv, input), COMMAND_SECONDS, err);
+    rf_autojson json_t *started = rf_agent_call(agent, "guest-exec", exec_arguments(argv, input), COMMAND_SECONDS, err);
     if (!started)
         return rf_wrap(err, "cannot start %s in the guest", program);
     json_int_t pid = rf_json_integer(started, "pid", 0);

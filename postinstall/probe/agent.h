@@ -27,6 +27,9 @@ void rf_agent_free(rf_agent *agent);
 RF_GUARD(rf_agent, rf_agent_free);
 #define rf_autoagent RF_CLEANUP(rf_guard_rf_agent)
 
+/* Sends a command and returns the answer's member "return", which the caller owns. Takes over `arguments` (or NULL). */
+json_t *rf_agent_call(rf_agent *agent, const char *name, json_t *arguments, unsigned seconds, rf_error **err);
+
 /* Does it answer? May be repeated. */
 int rf_agent_ping(rf_agent *agent, unsigned seconds, rf_error **err);
 

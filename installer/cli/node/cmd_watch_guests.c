@@ -7,6 +7,7 @@
 #include "installer/engine/on_node.h"
 #include "installer/run/node_lock.h"
 #include "installer/run/session.h"
+#include "postinstall/health/condition_record.h"
 #include "postinstall/health/login_look.h"
 #include "postinstall/health/outage.h"
 #include "postinstall/monitor/load.h"
@@ -75,6 +76,7 @@ static int watch(rf_error **err)
     rf_autojson json_t *load = rf_load_sample(node.model, NULL); /* a failure only leaves a gap in the graphs */
     if (load)
         rf_load_record(node.model, load, NULL);
+    rf_condition_check_all(node.model);
     return 0;
 }
 
