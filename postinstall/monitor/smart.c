@@ -7,10 +7,8 @@
 
 enum {
     WEAR_WARNING = 90,
-    REALLOCATED_WARNING = 50, /* a few are common and harmless */
-    ATA_REALLOCATED = 5,
-    ATA_PENDING = 197,
-    ATA_UNCORRECTABLE = 198,
+    REALLOCATED_WARNING = 50,   /* a few are common and harmless */
+    ATA_REALLOCATED = 5,        /* the same for all vendors, under many names */
     NVME_TEST_FAILED_FIRST = 5, /* results 5 to 7 of the device self-test log */
     NVME_TEST_FAILED_LAST = 7,
 };
@@ -21,19 +19,33 @@ static void set_number(json_t *summary, const char *key, json_int_t value)
         json_object_set_new(summary, key, json_integer(value));
 }
 
-/* Their normalized value counts down from 100. The ids differ between vendors; the names come from smartctl. */
-static bool shows_life_left(const char *name)
+/* An id's meaning differs between vendors; the names come from smartctl's drive database. */
+static bool is_named(const json_t *attribute, const char *const *names)
 {
-    static const char *const names[] = {"Wear_Leveling_Count", "Media_Wearout_Indicator", "Percent_Lifetime_Remain",
-                                        "SSD_Life_Left"};
-    for (size_t i = 0; name && i < RF_COUNT(names); i++)
-        if (strcmp(name, names[i]) == 0)
+    for (; *names; names++)
+        if (strcmp(rf_json_string(attribute, "name") ?: "", *names) == 0)
             return true;
     return false;
 }
 
+/* Their normalized value counts down from 100. Some disks leave it and its threshold at 0 from the start. */
+static bool shows_life_left(const json_t *attribute)
+{
+    static const char *const always[] = {"Percent_Lifetime_Remain", NULL};
+    static const char *const if_used[] = {"Wear_Leveling_Count", "Media_Wearout_Indicator", "SSD_Life_Left", NULL};
+    const bool used = rf_json_integer(attribute, "value", 0) > 0 || rf_json_integer(attribute, "thresh", 0) > 0;
+    return is_named(attribute, always) || (used && is_named(attribute, if_used));
+}
+
 static void add_ata(json_t *summary, const json_t *report)
 {
+    static const char *const unreadable[] = {"Current_Pending_Sector",
+                                             "Pending_Sector_Count",
+                                             "Offline_Uncorrectable",
+                                             "Uncorrectable_Sector_Ct",
+                                             "Uncor_Read_Error_Ct",
+                                             "Total_Unc_Read_Failures",
+                                             NULL};
     const json_t *table = json_object_get(json_object_get(report, "ata_smart_attributes"), "table");
     for (size_t i = 0; i < json_array_size(table); i++) {
         const json_t *attribute = json_array_get(table, i);
@@ -42,9 +54,9 @@ static void add_ata(json_t *summary, const json_t *report)
         const char *raw = rf_json_string(json_object_get(attribute, "raw"), "string");
         if (raw && id == ATA_REALLOCATED)
             set_number(summary, "reallocated_sectors", strtoll(raw, NULL, 10));
-        if (raw && (id == ATA_PENDING || id == ATA_UNCORRECTABLE))
+        if (raw && is_named(attribute, unreadable))
             set_number(summary, "pending_sectors", strtoll(raw, NULL, 10));
-        if (value > 0 && shows_life_left(rf_json_string(attribute, "name")))
+        if (shows_life_left(attribute))
             set_number(summary, "wear_percent", 100 - value);
     }
 }
@@ -105,7 +117,9 @@ json_t *rf_smart_read(rf_runner *runner, const char *disk)
     if (strncmp(disk, "sd", 2) != 0 && strncmp(disk, "nvme", 4) != 0)
         return NULL;
     rf_autofree char *device = rf_format("/dev/%s", disk);
-    const struct rf_command command = {.argv = RF_ARGV("smartctl", "--json=c", "--all", device), .seconds = 20};
+    /* Many NVMe disks show their self-test log only for all namespaces, which smartctl 7.4 does not ask for. */
+    const char *type = disk[0] == 'n' ? "--device=nvme,0xffffffff" : "--device=auto";
+    const struct rf_command command = {.argv = RF_ARGV("smartctl", "--json=c", "--all", type, device), .seconds = 20};
     rf_autoresult struct rf_result result = {0};
     if (rf_run_status(runner, &command, &result, NULL) < 0)
         return NULL;

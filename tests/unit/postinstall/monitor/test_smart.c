@@ -16,6 +16,15 @@ static void warnings(void **state)
         {PASSED ATTRIBUTE(5, "Reallocated_Sector_Ct", 100, "8 (0 65535)"), NULL},
         {PASSED ATTRIBUTE(5, "Reallocated_Sector_Ct", 90, "50"), "reallocated sectors: 50"},
         {PASSED ATTRIBUTE(197, "Current_Pending_Sector", 100, "3"), "unreadable sectors: 3"},
+        {PASSED ATTRIBUTE(198, "Offline_Uncorrectable", 100, "2"), "unreadable sectors: 2"},
+        {PASSED ATTRIBUTE(197, "Current_Pending_ECC_Cnt", 100, "1"), NULL}, /* Crucial MX500: flips between 0 and 1 */
+        {PASSED ATTRIBUTE(198, "Host_Reads_GiB", 100, "48211"), NULL},      /* OCZ */
+        {PASSED ATTRIBUTE(5, "Reallocate_NAND_Blk_Cnt", 80, "64"), "reallocated sectors: 64"},
+        {PASSED ATTRIBUTE(202, "Percent_Lifetime_Remain", 0, "100"), "100 % of its write endurance used"},
+        {PASSED ATTRIBUTE(233, "Media_Wearout_Indicator", 0, "19572"),
+         NULL}, /* a new disk that does not use the value */
+        {PASSED "'ata_smart_attributes':{'table':[{'id':231,'name':'SSD_Life_Left','value':0,'thresh':10}]}",
+         "100 % of its write endurance used"},
         {PASSED ATTRIBUTE(177, "Wear_Leveling_Count", 7, "2900"), "93 % of its write endurance used"},
         {PASSED ATTRIBUTE(233, "NAND_Writes_GiB", 1, "2900"), NULL},
         {PASSED "'ata_smart_data':{'self_test':{'status':{'value':121,'passed':false}}}", "last self-test failed"},
@@ -38,7 +47,7 @@ static void a_disk_without_smart_has_no_summary(void **state)
     rf_autorunner rf_runner *runner = rf_runner_dry();
     assert_null(rf_smart_read(runner, "vda"));
     assert_null(rf_smart_read(runner, "nvme0n1"));
-    assert_string_equal(rf_runner_dry_text(runner), "smartctl --json=c --all /dev/nvme0n1\n");
+    assert_string_equal(rf_runner_dry_text(runner), "smartctl --json=c --all --device=nvme,0xffffffff /dev/nvme0n1\n");
 }
 
 int main(void)
