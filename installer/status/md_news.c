@@ -32,19 +32,13 @@ static bool says_more(const json_t *known, const char *event)
     return strcmp(event, "DegradedArray") == 0 && before && strncmp(before, "Fail", 4) == 0;
 }
 
-static void no_word(void *data, const char *holder)
-{
-    (void)data;
-    (void)holder;
-}
-
 /* Under a lock: mdadm's timer asks for arrays that lack a member while its monitor runs. */
 static int remember(const struct news_sink *self, const struct rf_event *event, const char *line, rf_error **err)
 {
     const bool failed = event->state == RF_STATE_FAILED;
     rf_autofree char *lock_path = rf_format("%s.lock", self->path);
     rf_autolock struct rf_lock lock = {0};
-    if (rf_lock_take(lock_path, "richtfest md-event", no_word, NULL, &lock, NULL, err) < 0)
+    if (rf_lock_take(lock_path, "richtfest md-event", NULL, NULL, &lock, NULL, err) < 0)
         return -1;
     rf_autojson json_t *news = rf_md_news_json(self->path);
     rf_autojson json_t *json = json_loads(line, 0, NULL);
