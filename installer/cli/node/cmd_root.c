@@ -128,14 +128,16 @@ const struct rf_subcommand rf_cmd_root_rollback = {
 
 struct snapshot_options {
     const char *before_apt;
+    bool json;
 };
 
 static const struct rf_option snapshot_known[] = {
     RF_OPTION_TEXT(struct snapshot_options, before_apt, "before-apt", "PID",
                    "take one snapshot for the apt run with this PID; only the newest are kept"),
+    RF_OPTION_FLAG(struct snapshot_options, json, "json", "print the snapshot's number and its source as JSON"),
     {0}};
 
-static int take_snapshot(const char *before_apt, rf_error **err)
+static int take_snapshot(const char *before_apt, bool as_json, rf_error **err)
 {
     rf_autorootcommand struct rf_root_command command = {0};
     unsigned number;
@@ -143,8 +145,13 @@ static int take_snapshot(const char *before_apt, rf_error **err)
     if (rf_root_command_open(&command, "richtfest root snapshot", err) < 0 ||
         rf_root_snapshot(&command.env, RF_ROOTS_TOP, command.roots, run, &number, err) < 0)
         return -1;
-    printf("boot environment %u is a snapshot of boot environment %u%s\n", number, command.roots->running,
-           before_apt ? "; run 'richtfest root rollback' to boot it" : "");
+    rf_autojson json_t *json = json_pack("{s:i,s:i}", "number", (int)number, "source", (int)command.roots->running);
+    rf_autofree char *text = rf_json_text(json);
+    if (as_json)
+        fputs(text, stdout);
+    else
+        printf("boot environment %u is a snapshot of boot environment %u%s\n", number, command.roots->running,
+               before_apt ? "; run 'richtfest root rollback' to boot it" : "");
     return 0;
 }
 
@@ -154,12 +161,12 @@ static int snapshot(const struct rf_subcommand *self, int argc, char **argv)
     rf_error *error = NULL;
     if (!rf_read_options_only(self, argc, argv, &options))
         return RF_USAGE;
-    return take_snapshot(options.before_apt, &error) < 0 ? rf_say_error(error) : RF_OK;
+    return take_snapshot(options.before_apt, options.json, &error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_root_snapshot = {
     .name = "root snapshot",
-    .usage = "[--before-apt PID]",
+    .usage = "[--before-apt PID] [--json]",
     .summary = "snapshot the running system as a new boot environment",
     .options = snapshot_known,
     .help = "apt takes a snapshot automatically before it changes packages; the newest three are kept.\n"
