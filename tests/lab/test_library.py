@@ -31,7 +31,7 @@ from richtfest_lab.vm.console import Console, plain
 from richtfest_lab.vm.machine import Machine, Spec, free_port
 from richtfest_lab.vm.qmp import QmpError
 
-pytestmark = pytest.mark.core
+pytestmark = pytest.mark.long
 
 PROFILE = """\
 # The customer.

@@ -13,7 +13,7 @@ from richtfest_lab.faults import degraded
 from richtfest_lab.nodes import kept
 from richtfest_lab.vm import disks
 
-pytestmark = pytest.mark.core
+pytestmark = pytest.mark.long
 
 SURVIVABLE = {"raid1x2": 2, "raid1x3": 6, "raid5x3": 3, "raid6x4": 10, "raid10x4": 8}
 

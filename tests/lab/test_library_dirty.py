@@ -8,7 +8,7 @@ import pytest
 
 from richtfest_lab.faults.dirty import BLANK, PRELUDE, STATES
 
-pytestmark = pytest.mark.core
+pytestmark = pytest.mark.long
 
 # Stands in for what needs block devices: two files are the disks, and their first partitions too.
 ON_FILES = """

@@ -11,7 +11,7 @@ import pytest
 
 import side_by_side
 
-pytestmark = pytest.mark.core
+pytestmark = pytest.mark.long
 
 HERE = os.path.dirname(__file__)
 TESTS = """

@@ -12,7 +12,7 @@ from richtfest_lab.benches import installation, uml
 from richtfest_lab.faults import kills as kills_of
 from richtfest_lab.faults.kills import Kills
 
-pytestmark = pytest.mark.core
+pytestmark = pytest.mark.long
 
 PICTURE = "[arrays]\nMD_LEVEL=raid1\n0\n[boot]\nRF-D0 esp 12  ./a\n[images]\n. d\n"
 STEPS = ["medium", "partition/1", "array/system", "root/unpack", "state", "boot/1", "mark"]

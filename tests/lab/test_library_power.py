@@ -20,7 +20,7 @@ from richtfest_lab.faults.ranges import Ranges
 from richtfest_lab.vm import command_line
 from richtfest_lab.vm.disks import Disk
 
-pytestmark = pytest.mark.core
+pytestmark = pytest.mark.long
 
 MIB = 1 << 20
 SIZE = 64 * MIB

@@ -22,7 +22,7 @@ from richtfest_lab.network import lan, neighbour
 from richtfest_lab.vm import agent, qmp
 from richtfest_lab.vm.machine import free_port
 
-pytestmark = pytest.mark.core
+pytestmark = pytest.mark.long
 
 TOP = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 CUSTOMER = os.path.join(TOP, "profiles", "musterkunde.yaml")

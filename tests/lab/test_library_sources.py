@@ -15,7 +15,7 @@ from richtfest_lab.network import neighbour
 from richtfest_lab.network.httpd import Server
 from richtfest_lab.network.pki import Authority
 
-pytestmark = pytest.mark.core
+pytestmark = pytest.mark.long
 
 
 def query(name, kind=1):

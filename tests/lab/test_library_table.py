@@ -9,7 +9,7 @@ import pytest
 
 from richtfest_lab.faults.table import Table
 
-pytestmark = pytest.mark.core
+pytestmark = pytest.mark.long
 
 COLUMNS = {"state": "state", "seconds": "done in"}
 
