@@ -1,9 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`guest upgrade` with the real Debian guest, its apt and its probes, on a node in a container."""
 
-import base64
 import glob
-import json
 import os
 import shutil
 
@@ -11,21 +9,13 @@ import pytest
 
 from conftest import IMAGES, LOGS
 from richtfest_lab import host
-from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.container_node import POOL, publish_command, running_node
 
 pytestmark = pytest.mark.long
 
 
 def in_guest(node, *argv):
-    def agent(command, **arguments):
-        request = json.dumps({"execute": command, "arguments": arguments})
-        return json.loads(node.virsh("qemu-agent-command", "--timeout", "120", "box", request))["return"]
-
-    pid = agent("guest-exec", path=argv[0], arg=argv[1:], **{"capture-output": True})["pid"]
-    done = wait_for(lambda: (status := agent("guest-exec-status", pid=pid))["exited"] and status, argv[0])
-    assert done["exitcode"] == 0, base64.b64decode(done.get("err-data", ""))
-    return base64.b64decode(done.get("out-data", "")).decode().strip()
+    return node.in_guest("box", *argv).stdout.strip()
 
 
 def guest_state(node):
@@ -45,7 +35,6 @@ def node(empty):
     images = [path for folder in folders for path in glob.glob(f"{folder}/*.qcow2")]
     if not images:
         pytest.skip(f"{host.CACHE} has no guest image (make iso creates it)")
-    empty.allow_guests()
     for image in images:
         shutil.copyfile(image, empty.path(f"{POOL}/base/{os.path.basename(image)}"))
     empty.configure("guests: [{name: box, recipe: debian, cores: 1, memory: 512 MB, disk: 8 GB}]")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The guest's `guest-upgrade` with the real apt, in a container instead of a guest. systemd is mocked."""
+"""The guest's `guest-upgrade` with the real apt, in a container instead of a guest."""
 
 import os
 
@@ -10,7 +10,6 @@ from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.container_node import STATE, publish_command, running_node
 
 pytestmark = pytest.mark.long
-SYSTEMD_RUN = '#!/bin/sh\nshift 4; rm -f /run/services-down; ("$@"; touch /run/services-down) >/run/unit.log 2>&1 &\n'
 
 
 @pytest.fixture(scope="module")
@@ -27,9 +26,8 @@ def install(guest, run):
 
 
 def test_packages_are_upgraded_and_failures_are_named(guest):
-    guest.path("/usr/local/bin/systemd-run").write_text(SYSTEMD_RUN)
     guest.run(*publish_command("demo", "1"))
-    guest.run("sh", "-ec", f"chmod +x /usr/local/bin/systemd-run; rm {STATE}/profile.yaml; touch /run/services-down; "
+    guest.run("sh", "-ec", f"rm {STATE}/profile.yaml; "
               "cp -a /usr/share/richtfest/guest/. /usr/lib/richtfest; dpkg -i /srv/security/demo.deb; "
               "echo 'deb [trusted=yes] file:/srv/security ./' >/etc/apt/sources.list")
     assert call(guest, "check").returncode == 0
@@ -38,8 +36,8 @@ def test_packages_are_upgraded_and_failures_are_named(guest):
     guest.run(*publish_command("demo", "2", "touch /run/reboot-required"))
     done = install(guest, "first")
     assert done.returncode == 0 and "note: packages: 1 upgraded" in done.stdout, done.stdout
-    assert call(guest, "reboot", "first").returncode == 1 and "--quiet --no-block reboot" in guest.systemctl_calls()
-    guest.run("sh", "-ec", "echo other >/run/boot; mount --bind /run/boot /proc/sys/kernel/random/boot_id")
+    call(guest, "reboot", "first")
+    assert guest.follow_reboot()
     done = call(guest, "reboot", "first")
     assert done.returncode == 0 and "rebooted for the kernel" in done.stdout
 

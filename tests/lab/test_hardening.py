@@ -14,7 +14,6 @@ import time
 import pytest
 
 from conftest import LOGS
-from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.container_node import ADDRESS, ADDRESS6, STATE, in_network, running_node
 
 pytestmark = pytest.mark.long
@@ -30,22 +29,10 @@ def bare(program):
 
 @pytest.fixture(scope="module")
 def node(bare):
-    """Cockpit's processes are started as its socket units would start them."""
     bare.apply("")
     bare.run("chpasswd", input=f"anna:{PASSWORD}\n")
-    bare.path("/etc/cockpit/cockpit.conf").write_text("[basic]\ntimeout = 300\n")  # for a loaded host
-    bare.run("mkdir", "-p", "/run/cockpit/wsinstance", "/run/cockpit/tls")
-    activate, cockpit = "systemd-socket-activate", "/usr/lib/cockpit"
-    bare.daemon(activate, "--accept", "--inetd", "--listen=/run/cockpit/session", f"{cockpit}/cockpit-session")
-    bare.daemon(activate, "--listen=/run/cockpit/wsinstance/http.sock", "--setenv=COCKPIT_WS_PROCESS_IDLE=3600",
-                f"{cockpit}/cockpit-ws", "--no-tls", "--port=0")
-    bare.daemon(activate, "--listen=9090", "--setenv=RUNTIME_DIRECTORY=/run/cockpit/tls",
-                f"{cockpit}/cockpit-tls", "--no-tls", "--idle-timeout=0")
-    with in_network(bare.network):
-        listener = socket.create_server(("::", 22), family=socket.AF_INET6, dualstack_ipv6=True, backlog=1024)
-    wait_for(lambda: reaches(bare, OFFICE6, 9090) and bare.path("/run/cockpit/session").exists(), "Cockpit")
-    with listener:
-        yield bare
+    bare.allow_plain_cockpit()
+    return bare
 
 
 def reaches(node, source, port):

@@ -5,7 +5,6 @@ import json
 import os
 import pathlib
 import re
-import stat
 import subprocess
 
 import pytest
@@ -16,7 +15,6 @@ from richtfest_lab.benches.container import wait_for
 from richtfest_lab.inputs.appliance import ova, ovf
 from richtfest_lab.nodes.container_node import POOL, STATE, running_node
 
-pytestmark = pytest.mark.long
 MIB = 1 << 20
 TOP = pathlib.Path(host.TOP)
 DISKS = [f"{POOL}/box.qcow2", f"{POOL}/box.disk2.qcow2"]
@@ -66,11 +64,9 @@ def overwrite(node, disk, text):
     node.run("qemu-io", "-c", "write -s /tmp/sector 512 512", DISKS[disk])
 
 
-def allow_backups(node):
+def allow_backups():
     if not os.path.exists("/dev/fuse"):
         pytest.skip("backups need /dev/fuse")
-    if not node.path("/dev/fuse").exists():
-        os.mknod(node.path("/dev/fuse"), stat.S_IFCHR | 0o600, os.stat("/dev/fuse").st_rdev)
 
 
 @pytest.fixture(scope="module")
@@ -85,7 +81,6 @@ def prepared(empty, tmp_path_factory):
     source = TOP / "tests/lab/richtfest_lab/guests/reader.s"
     subprocess.run([host.need("as", "binutils"), "--32", "-o", code, source], check=True)
     subprocess.run(["objcopy", "-O", "binary", "-j", ".text", code], check=True)
-    empty.allow_guests()
     contents = {"boot": code.read_bytes() + b"system\n\0", "data": bytes(512) + b"customer data\n\0"}
     for name, start in contents.items():
         empty.path(f"/root/{name}").write_bytes(start.ljust(9 * MIB - 200000, b"\0") + os.urandom(200000))
@@ -107,6 +102,7 @@ def node(prepared):
     return prepared
 
 
+@pytest.mark.core
 def test_an_imported_two_disk_ova_boots_with_its_data(node):
     richtfest(node, "apply", "--node")
     assert files(node) == [] and "guest import box FILE" in node.run("richtfest", "status", check=False).stdout
@@ -131,6 +127,7 @@ def test_an_imported_two_disk_ova_boots_with_its_data(node):
     assert apply_and_boot(node) == BOTH
 
 
+@pytest.mark.long
 def test_every_format_converts_exactly_and_a_truncated_one_leaves_nothing(node):
     configure(node, disks="")
     for name in ("raw", "qcow2", "qcow2 -c", "vmdk", "vmdk -o subformat=streamOptimized", "vhdx -o block_size=1M",
@@ -146,6 +143,7 @@ def test_every_format_converts_exactly_and_a_truncated_one_leaves_nothing(node):
     assert files(node) == [] and not node.path(f"{STATE}/guests/box").exists()
 
 
+@pytest.mark.long
 def test_a_refused_import_keeps_the_current_disks(node):
     richtfest(node, "guest", "import", "box", "/root/boot", "/root/data")
     node.path("/root/short.vmdk").write_bytes(node.path("/root/data.vmdk").read_bytes()[:-100000])
@@ -155,6 +153,7 @@ def test_a_refused_import_keeps_the_current_disks(node):
     node.run("qemu-img", "compare", "/root/data", DISKS[1])
 
 
+@pytest.mark.long
 def test_qemu_img_runs_unprivileged_and_sees_only_its_input(node):
     node.path("/usr/local/bin/qemu-img").write_text("#!/usr/bin/sh\necho $(id -u) $(ls /) >&2; exit 1\n")
     node.path("/usr/local/bin/qemu-img").chmod(0o755)
@@ -164,12 +163,13 @@ def test_qemu_img_runs_unprivileged_and_sees_only_its_input(node):
         node.path("/usr/local/bin/qemu-img").unlink()
 
 
+@pytest.mark.long
 def test_backups_cover_every_disk_or_fail(node):
     def save():
         richtfest(node, "backup", "run", "box")
         return json.loads(node.path(f"{STATE}/backup/jobs/backup.box.json").read_text())["success"]
 
-    allow_backups(node)
+    allow_backups()
     richtfest(node, "guest", "import", "box", "/root/vm.ova")
     assert apply_and_boot(node) == BOTH
     node.run("richtfest", "backup", "login", input="")
@@ -205,13 +205,14 @@ def test_backups_cover_every_disk_or_fail(node):
     refused(node, "is not recreated", "apply", "--node")
 
 
+@pytest.mark.long
 def test_a_restore_brings_back_uefi_variables_and_the_tpm(node):
     def firmware():
         node.virsh("destroy", "box", check=False)
         script = "cd /var/lib/libvirt; sha256sum qemu/nvram/* swtpm/*/*/*.permall"
         return node.run("sh", "-c", script, check=False).stdout
 
-    allow_backups(node)
+    allow_backups()
     configure(node, disks="", drivers="virtio, firmware: uefi, tpm: true")
     richtfest(node, "guest", "import", "box", "/root/boot")
     richtfest(node, "apply", "--node")
@@ -233,6 +234,7 @@ def test_a_restore_brings_back_uefi_variables_and_the_tpm(node):
     assert "Starting vTPM" not in log.read_text()  # swtpm_setup prints this when it creates a new TPM
 
 
+@pytest.mark.long
 def test_a_guest_boots_its_iso_until_a_system_is_installed(node, tmp_path):
     (tmp_path / "tree").mkdir()
     (tmp_path / "tree/boot").write_bytes(node.path("/root/boot").read_bytes()[:2048])

@@ -71,7 +71,6 @@ def bare(program):
 
 @pytest.fixture(scope="module")
 def served(bare):
-    bare.mock_storage()
     authority, tls = Authority(bare.folder, "Mail CA"), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(*authority.issue("127.0.0.1"))
     shutil.copy(authority.certificate, bare.path("/etc/ssl/certs/ca-certificates.crt"))
@@ -200,11 +199,6 @@ def scrape(node, source):
 
 def test_metrics_reach_only_the_listed_scraper(served):
     served.apply("monitoring: {metrics: {from: [192.0.2.7]}}", check=False)
-    assert "start richtfest-exporter.service" in served.systemctl_calls()
-    unit = served.path("/usr/lib/systemd/system/richtfest-exporter.service").read_text()
-    before, start = re.findall(r"^ExecStart(?:Pre)?=\+?(.*)", unit, re.M)
-    served.daemon("sh", "-ec",
-                  f". /etc/default/richtfest-exporter; {before}; setpriv --reuid prometheus {start}")
     wait_for(lambda: scrape(served, "192.0.2.7"), "the exporter")
     served.path("/sys/block/md127/md/degraded").write_text("1\n")
     monitor(served)
@@ -213,5 +207,5 @@ def test_metrics_reach_only_the_listed_scraper(served):
             'richtfest_problem{key="md/data"} 1', "richtfest_reboot_reasons 0"} <= set(lines)
     assert scrape(served, "192.0.2.200") is None
     served.apply("", check=False)
-    assert "stop richtfest-exporter.service" in served.systemctl_calls() and scrape(served, "192.0.2.7") is None
+    assert not served.is_active("richtfest-exporter.service") and scrape(served, "192.0.2.7") is None
     assert not served.path("/etc/default/richtfest-exporter").exists()

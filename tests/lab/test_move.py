@@ -93,7 +93,7 @@ def send(move, number):
         os.kill(int(children.read()), number)
 
 
-@pytest.mark.long
+@pytest.mark.core
 def test_a_running_guest_moves_there_and_back(pair):
     source, target = pair.ends("box")
     assert "Copy the disk and memory of box" in source.richtfest("guest", "move", "box", target.name).stdout

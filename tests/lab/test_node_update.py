@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`richtfest update` with the image's apt and unattended-upgrades, in containers.
 
-Boot environments and reboots are mocked here; test_upkeep.py has the real ones.
+Boot environments are mocked here; test_upkeep.py has the real ones.
 """
 
 import json
@@ -12,10 +12,9 @@ import time
 import pytest
 
 from conftest import LOGS
-from richtfest_lab import host
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
-from richtfest_lab.nodes.container_node import ARRAYS, POOL, STATE, SYSTEMCTL, publish_command, running_node
+from richtfest_lab.nodes.container_node import STATE, publish_command, running_node
 from richtfest_lab.nodes.container_pair import Pair
 
 pytestmark = pytest.mark.long
@@ -34,14 +33,16 @@ esac
 
 
 def prepare(node):
-    for name, text in (("richtfest", ROOTS), ("systemctl", SYSTEMCTL)):
-        node.path(f"/usr/local/bin/{name}").write_text(text)
-        node.path(f"/usr/local/bin/{name}").chmod(0o755)
-    shutil.copytree(f"{host.TOP}/image/data/root/etc/apt", node.path("/etc/apt"), dirs_exist_ok=True)
+    node.path("/usr/local/bin/richtfest").write_text(ROOTS)
+    node.path("/usr/local/bin/richtfest").chmod(0o755)
     node.run(*publish_command("demo", "1"))
     node.run(*publish_command("other", "1", security=False))
     node.run("sh", "-ec", "dpkg -i /srv/*/*.deb; "
              "printf 'deb [trusted=yes] file:/srv/%s ./\\n' security stable >/etc/apt/sources.list")
+    age(node)
+
+
+def age(node):
     node.run("sh", "-ec", "echo 1000000 0 >/run/uptime; mount --bind /run/uptime /proc/uptime")
 
 
@@ -52,7 +53,6 @@ def bare(program):
 
 @pytest.fixture(scope="module")
 def prepared(bare):
-    bare.mock_storage()
     prepare(bare)
     return bare
 
@@ -61,7 +61,6 @@ def prepared(bare):
 def node(prepared):
     prepared.configure("")
     prepared.run("sh", "-c", f"cd /run; rm -f volume-full reboot-required {MARK} {STATE}/update.json; : >snapshots")
-    prepared.systemctl_calls()
     return prepared
 
 
@@ -90,7 +89,7 @@ def test_only_security_updates_are_installed_after_one_snapshot(node):
     done = update(node)
     assert done.returncode == 0 and "A reboot is required for demo" in done.stdout, done.stdout
     assert (version(node), version(node, "other"), snapshots(node)) == ("2", "1", [f"1 {MARK}"])
-    assert not node.path(MARK).exists() and "reboot" not in node.systemctl_calls()
+    assert not node.path(MARK).exists() and not node.follow_reboot()
     status = node.json("status")["updates"]
     assert (status["installed"], status["pending"], status["reboot_required"]) == (["demo"], [], ["demo"])
     assert update(node).returncode == 0 and len(snapshots(node)) == 1
@@ -112,7 +111,7 @@ def test_nothing_is_installed_without_a_snapshot_or_an_archive(node):
 def test_a_failed_update_names_its_snapshot_and_is_completed_later(node):
     node.run(*publish_command("demo", "4", "test -e /run/repaired"))
     done = update(node, "--reboot")
-    assert done.returncode == 3 and "root rollback 7" in done.stdout and "reboot" not in node.systemctl_calls()
+    assert done.returncode == 3 and "root rollback 7" in done.stdout and not node.follow_reboot()
     node.path("/run/repaired").touch()
     done = update(node)
     assert done.returncode == 0 and len(snapshots(node)) == 1, done.stdout
@@ -135,8 +134,10 @@ def test_the_timer_follows_the_schedule_and_pauses_after_a_rollback(node):
 def test_reboots_happen_only_in_the_window_and_with_healthy_arrays(node):
     def reboots(start, end):
         node.configure(f'updates: {{automatic: false, window: "{clock(start)}-{clock(end)}"}}')
-        assert update(node, "--unattended").returncode == 0
-        return "reboot" in node.systemctl_calls()
+        done = update(node, "--unattended")
+        rebooted = node.follow_reboot()
+        assert rebooted or done.returncode == 0, done.stdout
+        return rebooted
 
     assert not reboots(-5, 60)
     node.path("/run/reboot-required").touch()
@@ -145,7 +146,9 @@ def test_reboots_happen_only_in_the_window_and_with_healthy_arrays(node):
     assert not reboots(-5, 60) and "degraded" in node.json("status")["updates"]["postponed"]
     node.path("/sys/block/md127/md/degraded").write_text("0\n")
     assert reboots(-5, 60)
+    age(node)
     node.path("/run/uptime").write_text("120 0\n")
+    node.path("/run/reboot-required").touch()
     assert not reboots(-5, 60)  # it has booted in this window
     node.path("/run/uptime").write_text("1000000 0\n")
 
@@ -160,8 +163,6 @@ def pair(program):
         except LabMissing as missing:
             pytest.skip(str(missing))
         for member in made.nodes:
-            member.run("sh", "-ec", f"{ARRAYS}cp -a {STATE} /run/state; mount --bind /run/state {STATE}; "
-                       f"mount -t tmpfs images {POOL}")
             prepare(member)
             member.run(*publish_command("demo", "2"))
         yield made
@@ -169,18 +170,17 @@ def pair(program):
 
 
 def test_cluster_members_take_turns_and_stop_at_a_broken_one(pair):
-    pair.n1.path("/run/services-down").touch()
+    pair.n1.run("systemctl", "stop", "ssh.service")
     done = update(pair.n1)
     assert done.returncode == 3 and "unhealthy after the update" in done.stdout, done.stdout
     done = update(pair.n2)
     assert done.returncode == 2 and "n1 is updating or has not recovered" in done.stdout and version(pair.n2) == "1"
     assert not pair.n2.path(f"{STATE}/update-turn.json").exists()
-    pair.n1.path("/run/services-down").unlink()
+    pair.n1.run("systemctl", "start", "ssh.service")
     pair.n1.path("/run/reboot-required").touch()
     done = update(pair.n1, "--reboot")
-    assert "reboot" in pair.n1.path("/run/systemctl.log").read_text().splitlines(), done.stdout
+    assert pair.n1.follow_reboot(), done.stdout
     assert update(pair.n2).returncode == 2
-    pair.n1.path("/run/reboot-required").unlink()
     assert update(pair.n1, "--unattended").returncode == 0  # the first run after the reboot
     assert update(pair.n2).returncode == 0 and version(pair.n2) == "2"
     assert "postponed" not in json.loads(pair.n2.path(f"{STATE}/update.json").read_text())

@@ -9,7 +9,6 @@ import pathlib
 import pytest
 
 from conftest import LOGS
-from richtfest_lab.benches.container import ip
 from richtfest_lab.inputs.iso import Iso
 from richtfest_lab.network.httpd import Server
 from richtfest_lab.nodes.container_node import CLIENTS, in_network, running_node
@@ -35,7 +34,6 @@ def outer(program):
 
 @pytest.fixture
 def site(outer):
-    ip("-n", outer.network, "route", "add", "default", "via", PROVIDER)
     with in_network(outer.world), Server(address=PROVIDER) as server:
         yield server
 
@@ -52,7 +50,6 @@ def publish_iso(outer, site, built_iso, program):
 def test_the_inner_node_installs_itself_and_is_healthy(outer, site, built_iso, program):
     guest = {"name": "inner", "recipe": "node", "cores": 1, "memory": "2 GB", "disk": "60 GB",
              "settings": publish_iso(outer, site, built_iso, program)}
-    outer.allow_guests()
     outer.configure(f"guests: [{json.dumps(guest)}]")
     assert outer.finish("apply", "--node")[0] == 0
     (reported,) = outer.json("status")["guests"]["guests"]

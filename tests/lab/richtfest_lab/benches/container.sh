@@ -1,29 +1,17 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-3.0-or-later
-# container.sh NODE-ROOT FOLDER HOSTNAME: PID 1 of a container, in new mount, PID and UTS namespaces. Changes to the
-# root are kept in FOLDER/upper.
+# container.sh ROOT FOLDER NAME CGROUP NSPAWN-ARGUMENT...: runs a container, in a mount namespace of its own, until it
+# is powered off. NAME is also its network namespace. Changes to ROOT are kept in FOLDER/upper, and /srv, which stands
+# for external storage, in FOLDER/srv.
 set -eu
-root=$2/root
-mount -t overlay overlay -o "lowerdir=$1,upperdir=$2/upper,workdir=$2/work" "$root"
-mount -t proc proc "$root/proc"
-mount -t sysfs -o ro sysfs "$root/sys"
-for disks in block class/block firmware; do
-    [ ! -d "$root/sys/$disks" ] || mount -t tmpfs tmpfs "$root/sys/$disks"
-done
-mount -t tmpfs -o mode=755 tmpfs "$root/run"
-mount -t tmpfs -o mode=755 tmpfs "$root/dev"
-mkdir "$root/dev/net" "$root/dev/pts" "$root/dev/shm" "$root/run/sshd" "$root/run/host"
-cp -a /dev/null /dev/zero /dev/random /dev/urandom "$root/dev"
-cp -a /dev/net/tun "$root/dev/net"
-mount -t devpts -o newinstance,ptmxmode=666 devpts "$root/dev/pts"
-ln -s pts/ptmx "$root/dev/ptmx"
-ln -s /proc/self/fd "$root/dev/fd"
-ln -s fd/0 "$root/dev/stdin"
-hostname "$3"
-cd "$root"
-pivot_root . run/host
-umount -l /run/host
-touch /run/booted
-# A shell reaps orphans while it waits.
-sleep infinity &
-wait
+lower=$1 folder=$2 name=$3 cgroup=$4
+shift 4
+echo $$ >"$cgroup/cgroup.procs"
+# The container's systemd needs the unified hierarchy, also on a host that uses both versions.
+[ ! -d /sys/fs/cgroup/unified ] || mount --bind /sys/fs/cgroup/unified /sys/fs/cgroup
+mount -t overlay overlay -o "lowerdir=$lower,upperdir=$folder/upper,workdir=$folder/work" "$folder/root"
+mount -t overlay overlay -o "lowerdir=$lower/srv,upperdir=$folder/srv,workdir=$folder/srv-work" "$folder/root/srv"
+export SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 SYSTEMD_NSPAWN_API_VFS_WRITABLE=network SYSTEMD_NSPAWN_LOCK=0
+exec systemd-nspawn --quiet --directory="$folder/root" --machine="$name" --register=no --keep-unit --console=pipe \
+    --network-namespace-path="/run/netns/$name" --capability=CAP_NET_ADMIN --resolv-conf=off --timezone=off \
+    --link-journal=no --kill-signal=SIGKILL "$@"

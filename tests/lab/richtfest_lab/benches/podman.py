@@ -51,26 +51,22 @@ def guest_root(kept: str) -> pathlib.Path:
 class PodmanGuest(Container):
     """Its only network has no other host, so it cannot reach a registry."""
 
+    init = ("sh", "-c", "sleep infinity & wait")  # a shell reaps orphans while it waits
+    options = ("--system-call-filter=@keyring bpf",)
+
     def __init__(self, folder: pathlib.Path, root: pathlib.Path, address: str) -> None:
-        self.name, self.folder, self.lower = "app", folder, root
-        self.network = f"rfp{os.getpid()}"
-        self.starter = self.pid = self.service = None
-        for part in ("upper", "work", "root"):
-            (folder / part).mkdir(parents=True)
+        self.prepare("app", folder, root)
+        self.service = None
         shutil.copytree(SHARED, self.stored("/usr/lib/richtfest"))
         shutil.copytree(RECIPE / "files", folder / "upper", dirs_exist_ok=True)
         self.install("/bin/true", "/usr/bin/systemctl")
         self.stored("/etc/containers/containers.conf").write_text(CONTAINERS_CONF)
         self.stored("/etc/containers/storage.conf").write_text(STORAGE_CONF)
-        ip("netns", "add", self.network)
         ip("-n", self.network, "link", "add", "eth0", "up", "type", "veth", "peer", "unused")
         ip("-n", self.network, "address", "add", f"{address}/24", "dev", "eth0")
-        for link in ("lo", "unused"):
-            ip("-n", self.network, "link", "set", link, "up")
+        ip("-n", self.network, "link", "set", "unused", "up")
 
-    def start_services(self) -> None:
-        # crun insists on this file system. From a cgroup namespace, mounting it leaves the host's options alone.
-        self.run("unshare", "--cgroup", "mount", "-t", "cgroup2", "-o", "ro", "cgroup2", "/sys/fs/cgroup")
+    def wait_ready(self) -> None:
         self.service = self.spawn("sh", "-c", "mkdir -p /run/podman; exec podman --log-level=warn system service "
                                   "--time=0 >>/var/log/podman.log 2>&1")  # fmt: skip
         wait_for(lambda: self.service.poll() is not None or self.path("/run/podman/podman.sock").exists(), "Podman")

@@ -5,11 +5,9 @@ import json
 import os
 import pathlib
 import signal
-import stat
 import subprocess
 from typing import Any
 
-from richtfest_lab import host
 from richtfest_lab.benches.container import Container, wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.inputs.keys import Key
@@ -47,13 +45,11 @@ class BackupNode(Container):
         self.key = Key(folder)
         self.server: subprocess.Popen[str] | None = None
         self.install(server, "/usr/bin/restic-rest-server")
-        self.install(f"{host.TOP}/image/data/root/usr/lib/richtfest/backup-files", "/usr/lib/richtfest/backup-files")
         self.install(self.key.path, f"{STATE}/ssh/ssh_host_ed25519_key")
         self.stored(f"{SERVED}/.htpasswd").write_text(rest_server.HTPASSWD)
 
     def start(self) -> None:
         super().start()
-        os.mknod(self.path("/dev/fuse"), stat.S_IFCHR | 0o600, os.stat("/dev/fuse").st_rdev)
         self.serve()
 
     def serve(self, *options: str) -> None:

@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A standalone node in a container, which runs `apply` for real. systemctl and the arrays' sysfs files are mocked."""
+"""A standalone node in a container, which runs `apply` for real. The arrays' sysfs files are mocked."""
 
 import contextlib
 import ctypes
 import json
-import pathlib
 import shlex
 import shutil
 import subprocess
@@ -13,7 +12,6 @@ from collections.abc import Iterator
 
 import pytest
 
-from richtfest_lab import host
 from richtfest_lab.benches.container import Container, ip
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.inputs.keys import Key
@@ -29,10 +27,6 @@ node:
   admins: [{{name: anna, ssh_keys: ["{key}"]}}]
 storage: {{disks: {{match: {{size: ">= 100 GB"}}, count: 2}}, level: raid1}}
 """
-SYSTEMCTL = """#!/bin/sh
-echo "$*" >>/run/systemctl.log
-[ "$1" != is-active ] || [ ! -e /run/services-down ]
-"""
 ARRAYS = """
 mkdir -p /dev/md
 for array in md126:system md127:data; do
@@ -42,9 +36,6 @@ for array in md126:system md127:data; do
     echo raid1 >$folder/level; echo 2 >$folder/raid_disks; echo 0 >$folder/degraded; echo clean >$folder/array_state
 done
 """
-# libvirt isolates bridge ports through sysfs. Only the container's own interfaces become writable.
-OWN_INTERFACES = """mkdir /run/sys; mount -t sysfs -o ro sysfs /run/sys
-mount --bind /run/sys/devices/virtual/net /sys/devices/virtual/net; mount -o remount,rw /sys/devices/virtual/net"""
 # The security archive is a directory; apt and unattended-upgrades know it by its Release file.
 PUBLISH = """
 cd /srv/$1
@@ -83,25 +74,18 @@ def in_network(name: str) -> Iterator[None]:
             setns(own.fileno(), CLONE_NEWNET)
 
 
-def furnish(container: Container) -> None:
-    """Adds Richtfest's static files and the mocked systemctl, before the container starts."""
-    top = pathlib.Path(host.TOP)
-    for folder in ("usr/lib/richtfest", "usr/lib/systemd"):
-        shutil.copytree(top / "image/data/root" / folder, container.stored(folder), symlinks=True, dirs_exist_ok=True)
-    shutil.copytree(top / "image/data/guest-root/usr/lib/richtfest", container.stored("/usr/share/richtfest/guest"))
-    container.stored("/usr/bin/systemctl").write_text(SYSTEMCTL)
-
-
 class ContainerNode(Container):
     """`world` is a network namespace at its uplink, with the addresses CLIENTS."""
 
     def __init__(self, folder: str, program: str) -> None:
         super().__init__("node", folder, program)
-        furnish(self)
         self.key, self.world, self.daemons = Key(self.folder), self.network + "w", contextlib.ExitStack()
         self.stored(f"{STATE}/profile.yaml").write_text(self.profile(""))
+        self.stored(f"{POOL}/base").mkdir(exist_ok=True)
+        self.at_boot("arrays", ARRAYS)
         ip("netns", "add", self.world)
         self.connect("uplink", [f"{ADDRESS}/24", f"{ADDRESS6}/64"], [f"{a}/{64 if ':' in a else 24}" for a in CLIENTS])
+        ip("-n", self.network, "route", "add", "default", "via", CLIENTS[0])
 
     def connect(self, link: str, ours: list[str], theirs: list[str]) -> None:
         ip("-n", self.network, "link", "add", link, "type", "veth", "peer", link, "netns", self.world)
@@ -118,14 +102,10 @@ class ContainerNode(Container):
     def profile(self, more: str) -> str:
         return PROFILE.format(key=self.key.public) + textwrap.dedent(more)
 
-    def mock_storage(self) -> None:
-        """Two clean arrays, and the volumes on file systems of their own."""
-        self.run("sh", "-ec", f"{ARRAYS}cp -a {STATE} /run/state; mount -t tmpfs state {STATE}; "
-                 f"cp -a /run/state/. {STATE}; mount -t tmpfs images {POOL}")
-
-    def allow_guests(self) -> None:
-        self.run("install", "-d", "-m", "755", f"{POOL}/base", "/run/systemd/resolve")  # dnsmasq watches resolv.conf
-        self.run("sh", "-ec", OWN_INTERFACES)
+    def allow_plain_cockpit(self) -> None:
+        """Without TLS, and with patience for a loaded host. Call it before the first connection."""
+        with self.path("/etc/cockpit/cockpit.conf").open("a") as settings:
+            settings.write("\n[WebService]\nAllowUnencrypted = true\n[basic]\ntimeout = 300\n")
 
     def finish(self, *words: str) -> tuple[int, str]:
         """The exit code and output of a richtfest command that may wait for a guest to boot."""
@@ -149,10 +129,8 @@ class ContainerNode(Container):
         """Runs until the container ends; its output goes to /run/daemons.log."""
         self.daemons.enter_context(self.spawn("sh", "-c", f"exec {shlex.join(words)} >>/run/daemons.log 2>&1"))
 
-    def systemctl_calls(self) -> list[str]:
-        """Since the last call."""
-        return self.run("sh", "-c", "touch /run/systemctl.log; cat /run/systemctl.log; : >/run/systemctl.log"
-                        ).stdout.splitlines()
+    def is_active(self, unit: str) -> bool:
+        return bool(self.run("systemctl", "is-active", "--quiet", unit, check=False).returncode == 0)
 
 
 def running_node(folder: str, program: str) -> Iterator[ContainerNode]:

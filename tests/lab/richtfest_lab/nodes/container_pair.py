@@ -10,6 +10,7 @@ import signal
 from richtfest_lab.benches.container import Container, ip, wait_for
 from richtfest_lab.guests import counter
 from richtfest_lab.inputs.keys import Key
+from richtfest_lab.nodes.container_node import ARRAYS
 
 STATE, POOL = "/var/lib/richtfest", "/var/lib/libvirt/images"
 PROFILE = """richtfest: 1
@@ -37,19 +38,18 @@ PATTERN = "-P 0x5a 1M 16M"  # data that the guest never touches
 
 
 class Member(Container):
-    def start(self):
-        super().start()
-        if self.path(f"{STATE}/cluster/sshd_config").exists():
-            self.serve()
-
     def serve(self):
-        self.run("/usr/sbin/sshd", "-f", f"{STATE}/cluster/sshd_config")
+        self.run("systemctl", "start", "richtfest-cluster-ssh.service")
+
+    def wait_ready(self):
+        super().wait_ready()
+        self.serve()
 
     def richtfest(self, *words, **options):
         return self.run("richtfest", *words, **options)
 
     def apply(self):
-        """`apply` up to its first step, which needs systemd. By then it has recorded the CPU and resolved moves."""
+        """`apply` up to its first step, so that no mesh is set up. By then it has recorded the CPU and resolved moves."""
         done = self.richtfest("apply", "--node", check=False, RICHTFEST_KILL_AT="sshd:before")
         assert done.returncode == -signal.SIGKILL and "warning" not in done.stdout, done.stdout
 
@@ -96,7 +96,8 @@ class Pair(contextlib.ExitStack):
         node = Member(name, self.folder, program)
         self.callback(node.close)
         node.stored(f"{STATE}/profile.yaml").write_text(PROFILE.format(node=name, key=Key(self.folder).public))
-        ip("-n", node.network, "link", "add", "virbr-guests", "up", "type", "bridge")
+        node.at_boot("network", "ip link add virbr-guests up type bridge")
+        node.at_boot("arrays", ARRAYS)
         return node
 
     def _join(self):

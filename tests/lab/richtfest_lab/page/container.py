@@ -8,10 +8,9 @@ import json
 import os
 import pathlib
 import shutil
-import stat
 
 from richtfest_lab import host
-from richtfest_lab.benches.container import ip, wait_for
+from richtfest_lab.benches.container import ip
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.nodes.backup_node import DISK, DOMAIN, HALT
 from richtfest_lab.nodes.container_node import ADDRESS, STATE, ContainerNode
@@ -41,9 +40,7 @@ class PageNode(ContainerNode):
         if not os.path.exists("/dev/fuse"):
             raise LabMissing("backups need /dev/fuse")
         super().__init__(folder, program)
-        shutil.copytree(PAGE, self.stored("/usr/share/cockpit/richtfest"))
         self.install(self.key.path, f"{STATE}/ssh/ssh_host_ed25519_key")
-        self.stored("/etc/sudoers.d/richtfest").write_text("\n".join(sudo_rules()) + "\n")
         ip("-n", self.world, "link", "set", "lo", "up")
 
     def output(self, *words, input=None):
@@ -52,7 +49,6 @@ class PageNode(ContainerNode):
 
     def add_guest(self):
         """Stores a profile with backups and the guest `box`, and starts that guest without applying the profile."""
-        os.mknod(self.path("/dev/fuse"), stat.S_IFCHR | 0o600, os.stat("/dev/fuse").st_rdev)
         self.configure(SITE)
         self.path("/tmp/sector").write_bytes(HALT)
         self.run("qemu-img", "create", "-f", "qcow2", DISK, "16M")
@@ -64,18 +60,8 @@ class PageNode(ContainerNode):
         self.run("richtfest", "backup", "login", input="")
 
     def start_cockpit(self):
-        """As its socket units would, but without TLS."""
         self.run("chpasswd", input=f"{USER}:{PASSWORD}\n")
-        self.path("/etc/cockpit/cockpit.conf").write_text("[basic]\ntimeout = 300\n")  # for a loaded host
-        self.run("mkdir", "-p", "/run/cockpit", "/run/dbus")
-        # Cockpit preloads pages that crash its bridge unless there is a system bus and a session bus.
-        self.run("sh", "-c", "dbus-daemon --system >/dev/null 2>&1")
-        self.path("/etc/environment").write_text("DBUS_SESSION_BUS_ADDRESS=unix:path=/run/dbus/system_bus_socket\n")
-        self.daemon("systemd-socket-activate", "--accept", "--inetd", "--listen=/run/cockpit/session",
-                    "/usr/lib/cockpit/cockpit-session")
-        self.daemon("/usr/lib/cockpit/cockpit-ws", "--no-tls", "--port=9090")
-        wait_for(lambda: self.run("ss", "-Hltn", "sport = :9090").stdout and self.path("/run/cockpit/session").exists(),
-                 "Cockpit")
+        self.allow_plain_cockpit()
 
     def record(self):
         """Runs the page's commands on a new node, and returns their output."""
@@ -129,6 +115,5 @@ def page_node(folder, program):
     shutil.rmtree(folder, ignore_errors=True)
     with contextlib.closing(PageNode(folder, program)) as node:
         node.start()
-        node.mock_storage()
         yield node
     shutil.rmtree(folder)
