@@ -2,6 +2,7 @@
 /* What people see while it works. */
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/core/printable.h"
 #include "base/core/units.h"
 #include "base/run/event.h"
 #include "base/run/repetition.h"
@@ -201,7 +202,7 @@ static void console_emit(rf_sink *sink, const struct rf_event *event, const char
 {
     (void)json;
     struct console_sink *self = (struct console_sink *)sink;
-    rf_autofree char *line = line_of(event);
+    rf_autofree char *line = rf_printable_lines(line_of(event)); /* a message may quote a guest */
     for (size_t i = 0; i < self->count; i++)
         show(&self->consoles[i], event, line);
 }

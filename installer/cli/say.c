@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* The program's words to the person who typed a command. */
 #include "base/core/memory.h"
+#include "base/core/printable.h"
 #include "installer/cli/subcommand.h"
 #include "installer/run/inputs.h"
 
@@ -10,7 +11,7 @@ int rf_say_error(rf_error *err)
 {
     rf_autofree char *text = rf_error_text(err);
     int code = rf_error_code(err);
-    fprintf(stderr, "richtfest: error: %s\n", text ? text : "unknown");
+    fprintf(stderr, "richtfest: error: %s\n", text ? rf_printable_lines(text) : "unknown");
     rf_error_free(err);
     return code;
 }
@@ -18,7 +19,7 @@ int rf_say_error(rf_error *err)
 int rf_say_problems(const rf_problems *problems, enum rf_code code)
 {
     rf_autofree char *text = rf_problems_text(problems);
-    fputs(text, stderr);
+    fputs(rf_printable_lines(text), stderr);
     return code;
 }
 

@@ -2,6 +2,7 @@
 #include "postinstall/guest/appliance.h"
 
 #include "base/core/memory.h"
+#include "base/core/printable.h"
 #include "base/core/units.h"
 #include "postinstall/guest/convert.h"
 #include "postinstall/guest/ova.h"
@@ -127,9 +128,11 @@ int rf_appliance_open(struct rf_appliance *appliance, const char *const *files, 
 {
     if (find_disks(appliance, files, err) < 0)
         return -1;
-    for (size_t i = 0; i < appliance->count; i++)
+    for (size_t i = 0; i < appliance->count; i++) {
+        rf_printable(appliance->disks[i].name); /* only shown; the disk is opened by its path */
         if (rf_disk_source_identify(&appliance->disks[i], i == 0, err) < 0)
             return rf_wrap(err, "cannot import %s", appliance->disks[i].name);
+    }
     return 0;
 }
 

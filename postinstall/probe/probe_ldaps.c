@@ -5,6 +5,7 @@
  * a node) is it not verified.
  */
 #include "base/core/memory.h"
+#include "base/core/printable.h"
 #include "postinstall/probe/probe.h"
 
 #include <curl/curl.h>
@@ -70,11 +71,11 @@ static enum rf_health ask(const struct rf_recipe_probe *probe, const struct rf_p
     if (!found) {
         /* libcurl's own words say what is wrong with a certificate; of all else how many milliseconds it took, which is no news each time */
         const char *said = code == CURLE_PEER_FAILED_VERIFICATION ? why : curl_easy_strerror(code);
-        *ret_words = rf_format("%s port %u: %s", context->address, port,
-                               code == CURLE_OK ? "no naming context in the root DSE" : said);
+        *ret_words = rf_printable(rf_format("%s port %u: %s", context->address, port,
+                                            code == CURLE_OK ? "no naming context in the root DSE" : said));
         return RF_HEALTH_WAITING;
     }
-    *ret_words = rf_format("answers for %.*s", (int)strcspn(found, "\r\n"), found);
+    *ret_words = rf_printable(rf_format("answers for %.*s", (int)strcspn(found, "\r\n"), found));
     return RF_HEALTH_OK;
 }
 

@@ -2,12 +2,12 @@
 /* richtfest events. */
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "base/core/printable.h"
 #include "installer/cli/json_output.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "installer/status/event_log.h"
 
-#include <ctype.h>
 #include <string.h>
 
 enum { LIMIT_MAX = 10000 };
@@ -29,10 +29,7 @@ static void print_event(const json_t *event)
     rf_autofree char *line =
         rf_format("%s  %-6s  %s%s%s", rf_json_string(event, "time"), rf_json_string(event, "state"), title ?: "",
                   title && message ? ": " : "", message ?: "");
-    for (char *c = line; *c; c++)
-        if (iscntrl((unsigned char)*c))
-            *c = ' ';
-    puts(line);
+    puts(rf_printable(line));
 }
 
 static int run(const struct rf_subcommand *self, int argc, char **argv)

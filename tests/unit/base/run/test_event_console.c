@@ -55,6 +55,22 @@ static void run_on(int fd, void (*run)(rf_events *events))
     run(events);
 }
 
+static void a_quoted_guest(rf_events *events)
+{
+    step(events, RF_STATE_FAILED, "upgrade", "Upgrade", -1, "\033[2J\r\xc2\x9bok\nnext");
+}
+
+static void a_message_cannot_control_the_terminal(void **state)
+{
+    (void)state;
+    rf_autofree char *directory = unit_directory(), *path = rf_format("%s/console", directory), *text = NULL;
+    rf_autofd int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    run_on(fd, a_quoted_guest);
+    assert_int_equal(rf_read_file(path, 1 << 16, &text, NULL, NULL), 0);
+    assert_string_equal(text, "[FAILED] Upgrade:  [2J ?ok\nnext\n");
+    rf_remove_tree(directory, NULL);
+}
+
 static void lines_where_nothing_is_redrawn(void **state)
 {
     (void)state;
@@ -270,6 +286,7 @@ static void a_console_that_was_hung_up_is_opened_again(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_message_cannot_control_the_terminal),
         cmocka_unit_test(lines_where_nothing_is_redrawn),
         cmocka_unit_test(a_percentage_is_printed_once),
         cmocka_unit_test(lanes_do_not_repeat_each_other),
