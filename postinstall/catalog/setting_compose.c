@@ -8,7 +8,7 @@
 #include <string.h>
 #include <yaml.h>
 
-enum { COMPOSE_MAX = 64 << 10, VARIABLE_MAX = 64, URL_PATH_MAX = 1024 };
+enum { COMPOSE_MAX = 64 << 10, COMPOSE_DEPTH_MAX = 64, VARIABLE_MAX = 64, URL_PATH_MAX = 1024 };
 
 static bool has_services(yaml_document_t *document)
 {
@@ -23,12 +23,33 @@ static bool has_services(yaml_document_t *document)
     return false;
 }
 
+/* libyaml's time grows with the square of the depth, so this stops at the limit. Syntax errors are left to the load. */
+static bool too_deep(const char *text)
+{
+    yaml_parser_t parser;
+    yaml_event_t event;
+    int depth = 0;
+    if (!yaml_parser_initialize(&parser))
+        abort(); /* out of memory, as in rf_alloc */
+    yaml_parser_set_input_string(&parser, (const unsigned char *)text, strlen(text));
+    for (bool more = true; more && depth <= COMPOSE_DEPTH_MAX && yaml_parser_parse(&parser, &event);) {
+        depth += event.type == YAML_MAPPING_START_EVENT || event.type == YAML_SEQUENCE_START_EVENT;
+        depth -= event.type == YAML_MAPPING_END_EVENT || event.type == YAML_SEQUENCE_END_EVENT;
+        more = event.type != YAML_DOCUMENT_END_EVENT && event.type != YAML_STREAM_END_EVENT;
+        yaml_event_delete(&event);
+    }
+    yaml_parser_delete(&parser);
+    return depth > COMPOSE_DEPTH_MAX;
+}
+
 /* By libyaml itself, because the profile's reader is stricter than compose. The guest checks the rest. */
 static char *compose_mistake(const char *text)
 {
     yaml_parser_t parser;
     yaml_document_t document;
     char *mistake = NULL;
+    if (too_deep(text))
+        return rf_format("nests lists and mappings more than %d levels deep", COMPOSE_DEPTH_MAX);
     if (!yaml_parser_initialize(&parser))
         abort(); /* out of memory, as in rf_alloc */
     yaml_parser_set_input_string(&parser, (const unsigned char *)text, strlen(text));

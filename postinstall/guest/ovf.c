@@ -6,6 +6,7 @@
 #include "base/core/units.h"
 #include "postinstall/guest/ova.h"
 #include "postinstall/libvirt/xml.h"
+#include "profiles/schema/profile.h"
 
 #include <libxml/parser.h>
 #include <libxml/uri.h>
@@ -71,12 +72,14 @@ static const char *firmware_of(const xmlNode *system, const xmlNode *hardware)
 static int add_disk(const xmlNode *envelope, const xmlNode *disk, json_t *added, json_t *files, rf_error **err)
 {
     rf_autofree char *id = rf_xml_attribute(disk, "diskId"), *reference = rf_xml_attribute(disk, "fileRef");
+    if (id && json_object_get(added, id))
+        return 0;
+    if (json_array_size(files) == RF_GUEST_DISKS_MAX)
+        return rf_fail(err, RF_FAILED, "a guest can have at most %d disks", RF_GUEST_DISKS_MAX);
     const xmlNode *file = find(rf_xml_child(envelope, "References"), "File", "id", reference);
     rf_autofree char *href = rf_xml_attribute(file, "href"), *parent = rf_xml_attribute(disk, "parentRef");
     rf_autofree char *compression = rf_xml_attribute(file, "compression"), *chunk = rf_xml_attribute(file, "chunkSize");
     rf_autofree char *name = href ? xmlURIUnescapeString(href, 0, NULL) : NULL;
-    if (id && json_object_get(added, id))
-        return 0;
     if (!id || !name)
         return rf_fail(err, RF_FAILED, "the OVF describes a disk without a file; import the disk files individually");
     if (parent)
@@ -100,9 +103,10 @@ static int read_item(const xmlNode *envelope, const xmlNode *item, json_t *added
         ovf->cores = (unsigned)quantity;
     if (type == RESOURCE_MEMORY && !ovf->memory)
         ovf->memory = memory_of(item);
-    if (!path)
+    const char *id = path ? path + strlen("/disk/") : NULL;
+    if (!id || json_object_get(added, id)) /* before the search, so that repeated items cost nothing */
         return 0;
-    const xmlNode *disk = find(rf_xml_child(envelope, "DiskSection"), "Disk", "diskId", path + strlen("/disk/"));
+    const xmlNode *disk = find(rf_xml_child(envelope, "DiskSection"), "Disk", "diskId", id);
     return add_disk(envelope, disk, added, ovf->files, err);
 }
 

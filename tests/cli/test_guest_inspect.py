@@ -139,6 +139,7 @@ BAD = {
     "compressed": (ova(ovf("a").replace("<File ", '<File ovf:compression="gzip" '), []), "compressed"),
     "two VMs": (ova(ovf("a").replace("</Envelope>", "<VirtualSystem/></Envelope>"), []), "exactly one VM"),
     "too many disks": (ova(ovf(*"a" * 17), [("a", MBR)]), "at most 16 disks"),
+    "stops at the 17th disk": (ova(ovf(*"a" * 17, "../a"), [("a", MBR)]), "at most 16 disks"),
 }
 
 
@@ -151,3 +152,11 @@ def test_a_guest_with_data_disks_cannot_be_highly_available():
     entry = "  - {name: erp, recipe: custom, ha: true, data_disks: [{size: 1 GB}]}\n"
     done = run("check", "-", stdin=PROFILE.read_text().replace("\nguests:\n", f"\nguests:\n{entry}"))
     assert done.returncode != 0 and "remove `ha` or `data_disks`" in done.stderr
+
+
+def test_a_name_in_an_ova_cannot_control_the_terminal(tmp_path):
+    name, path = "a\u009b2J\u202ez", tmp_path / "vm.ova"
+    assert_refused(path, ova(ovf(name), []), "lacks a?2J?z ")
+    path.write_bytes(ova(ovf(name), [(name, RAW)]))
+    done = run("guest", "inspect", path)
+    assert done.returncode == 0 and "vm.ova:a?2J?z (raw)" in done.stdout

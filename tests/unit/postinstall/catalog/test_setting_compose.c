@@ -27,6 +27,26 @@ static void a_compose_file_needs_valid_yaml_with_services(void **state)
     }
 }
 
+static char *nested(size_t levels)
+{
+    char *text = rf_strdup("services: {}\nx: ");
+    for (size_t i = 0; i < 2 * (levels - 1); i++)
+        rf_append(&text, "%s", i < levels - 1 ? "[" : "]");
+    return text;
+}
+
+static void nesting_is_limited(void **state)
+{
+    (void)state;
+    const struct rf_recipe_setting setting = {.type = &rf_setting_compose};
+    rf_autofree char *deepest = nested(64), *deeper = nested(65);
+    rf_autojson json_t *good = json_string(deepest), *bad = json_string(deeper);
+    rf_autofree char *none = rf_setting_wrong(&setting, good), *mistake = rf_setting_wrong(&setting, bad);
+    assert_null(none);
+    assert_non_null(mistake);
+    assert_non_null(strstr(mistake, "64 levels"));
+}
+
 /* The socket does not listen, so connections to its port are refused. */
 static int reserve_port(int fd)
 {
@@ -64,6 +84,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_compose_file_needs_valid_yaml_with_services),
+        cmocka_unit_test(nesting_is_limited),
         cmocka_unit_test(proxy_firewall_and_probes_follow_the_settings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
