@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <strings.h>
 
 #define BLANKS " \t"
 
@@ -30,11 +31,31 @@ static char *key_without_comment(const char *key)
     return rf_format("%.*s %.*s", (int)type, key, (int)strcspn(blob, BLANKS), blob);
 }
 
+/* ssh-keygen takes any first field for the principals, so a restriction there would silently have no effect. */
+static bool starts_with_option(const char *line)
+{
+    static const char *const options[] = {"cert-authority", "namespaces", "valid-after", "valid-before"};
+    rf_autofree char *field = rf_format("%.*s", (int)strcspn(line, BLANKS), line);
+    if (*field == '@' || strstr(field, "=\""))
+        return true;
+    for (char *rest = field, *word; (word = strsep(&rest, ","));) {
+        word[strcspn(word, "=")] = '\0';
+        for (size_t i = 0; i < RF_COUNT(options); i++)
+            if (strcasecmp(word, options[i]) == 0)
+                return true;
+    }
+    return false;
+}
+
 static int add_signer(char **signers, const char *line, rf_error **err)
 {
     const char *start = find_key(line);
     if (!start)
         return rf_fail(err, RF_USAGE, "expected an SSH public key, optionally after its principals and options");
+    if (starts_with_option(line))
+        return rf_fail(err, RF_USAGE,
+                       "an option or @marker in place of the principals has no effect; write `PRINCIPALS OPTIONS KEY` "
+                       "(* is any principal), and delete the line of a revoked key");
     rf_autofree char *key = key_without_comment(start), *problem = rf_ssh_key_check(key);
     if (problem)
         return rf_fail(err, RF_USAGE, "%s", problem);

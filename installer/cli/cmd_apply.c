@@ -63,7 +63,7 @@ static int engage(struct rf_session *session, const struct options *options, con
     rf_automachine rf_machine *machine = NULL;
     if (rf_cluster_before_apply(session, profile, &where, &merged, err) < 0 || rf_read_machine(NULL, &machine, err) < 0)
         return -1;
-    if (!options->node && rf_delivery_admit_file(options->profile, profile, machine, options->medium, err) < 0)
+    if (!options->node && rf_delivery_admit(profile, machine, err) < 0)
         return -1;
     if (machine->environment == RF_ENV_NODE) /* now, as the run may take hours; its end reports a failure */
         rf_grub_masks_update("", NULL);
@@ -84,6 +84,10 @@ static int apply(const struct options *options, const rf_profile *profile, struc
         rf_events_add(session.events, rf_sink_last_run(RF_STATE_LAST_RUN));
     if (on_node) /* what mdadm's monitor could not deliver; left there where that fails */
         rf_report_spool_move(RF_STATE_SPOOL_MD, RF_STATE_SPOOL, NULL);
+    if (!options->node && rf_delivery_verify_file(options->profile, profile, options->medium, &error) < 0) {
+        rf_session_end(&session, error, NULL); /* neither its network settings nor its report.url are trusted */
+        return (int)rf_error_code(error);
+    }
     rf_live_network_profile(&session, profile);
     rf_session_report(&session, profile->node.id, profile->report.url,
                       on_node ? RF_STATE_SPOOL : RF_RUN_DIR "/report.spool");

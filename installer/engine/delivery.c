@@ -8,6 +8,7 @@
 #include "image/medium/signers.h"
 #include "installer/engine/engine.h"
 #include "profiles/schema/delivery.h"
+#include "raid/inventory/inventory.h"
 
 #include <string.h>
 #include <strings.h>
@@ -87,10 +88,11 @@ int rf_delivery_read_signature(const char *profile_path, const char *path, char 
     return rf_fail(err, RF_BAD_PROFILE, "cannot read the signature: %s", why);
 }
 
-int rf_delivery_admit_file(const char *path, const rf_profile *profile, const rf_machine *machine, const char *medium,
-                           rf_error **err)
+int rf_delivery_verify_file(const char *path, const rf_profile *profile, const char *medium, rf_error **err)
 {
-    if (machine->environment == RF_ENV_NODE)
+    rf_automachine rf_machine *system = rf_alloc(sizeof(*system));
+    rf_inventory_system("", system);
+    if (system->environment == RF_ENV_NODE)
         return 0;
     rf_autofree char *region_file = rf_format("%s" RF_REGION_FILE, medium), *signature = NULL;
     rf_autoregion struct rf_region region = {0};
@@ -100,6 +102,11 @@ int rf_delivery_admit_file(const char *path, const rf_profile *profile, const rf
         (rf_delivery_read_signature(path, NULL, &signature, err) < 0 ||
          rf_signers_verify(region.signers, profile->text, strlen(profile->text), signature, NULL, err) < 0))
         return rf_wrap(err, "%s", path);
+    return 0;
+}
+
+int rf_delivery_admit(const rf_profile *profile, const rf_machine *machine, rf_error **err)
+{
     rf_autoproblems rf_problems problems = {0};
     const enum rf_code code = rf_delivery_check(profile, machine, time(NULL), &problems);
     return code == RF_OK ? 0 : rf_fail_problems(err, code, &problems);

@@ -24,7 +24,9 @@ enum rf_code rf_delivery_check(const rf_profile *profile, const rf_machine *mach
  * frees *ret_signature, which stays NULL if PROFILE.sig does not exist. */
 int rf_delivery_read_signature(const char *profile_path, const char *path, char **ret_signature, rf_error **err);
 
-/* The checks for a profile file that is applied by hand on a machine that is not a node yet. The signature is required
- * if the ISO mounted at `medium` has allowed signers. */
-int rf_delivery_admit_file(const char *path, const rf_profile *profile, const rf_machine *machine, const char *medium,
-                           rf_error **err);
+/* Checks the signature of a profile file that is applied by hand. It is required if the ISO mounted at `medium` has
+ * allowed signers, unless this machine is a node already. Call it before any setting of the profile is used. */
+int rf_delivery_verify_file(const char *path, const rf_profile *profile, const char *medium, rf_error **err);
+
+/* rf_delivery_check at the current time, with its problems as an error. */
+int rf_delivery_admit(const rf_profile *profile, const rf_machine *machine, rf_error **err);

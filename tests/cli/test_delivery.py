@@ -6,7 +6,7 @@ import os
 import subprocess
 
 import pytest
-from test_commands import MACHINES, run
+from test_commands import MACHINES, PROGRAM, run
 from test_netboot import MENU, PROFILE, make_iso
 
 URL = "https://h.example/p.yaml"
@@ -95,11 +95,37 @@ def test_each_command_refuses_a_forgery(iso, key, profile, reason, tmp_path, mon
         ('ops namespaces="richtfest",valid-before="20990101"', 0),
         ('ops namespaces="git"', 1),
         ('ops valid-before="20200101"', 1),
+        ("CN=ops", 0),
+        ('valid-before="20200101"', 64),
+        ("Valid-Before=20200101", 64),
+        ('namespaces="git"', 64),
+        ('from="192.0.2.1"', 64),
+        ('namespaces="git" valid-after="20200101"', 64),
+        ("@revoked", 64),
+        ("@cert-authority *", 64),
+        ("cert-authority", 64),
     ],
 )
 def test_options_of_allowed_signers_apply(key, profile, tmp_path, prefix, status):
     (tmp_path / "signers").write_text(f"{prefix} {key.with_suffix('.pub').read_text()}")
     assert run("check", "--allowed-signers", tmp_path / "signers", profile).returncode == status
+
+
+def test_apply_uses_nothing_of_a_profile_before_its_signature(iso, key, profile, tmp_path):
+    """On a machine without disks or network. An event that cannot be delivered would be left in the spool."""
+    if os.geteuid():
+        pytest.skip("needs root, for namespaces")
+    assert run("image", "customize", "--reset", "--allowed-signers", f"{key}.pub", iso).returncode == 0
+    medium = tmp_path / "run/medium"
+    medium.mkdir(parents=True)
+    subprocess.run(["bsdtar", "-xf", iso, "-C", medium], check=True)
+    profile.write_text(f"{PROFILE}report: {{url: 'http://127.0.0.1:9/'}}\n")
+    inside = """mount --bind "$0" /run && mount -t tmpfs none /var/lib && mount -t tmpfs none /sys &&
+                mkdir /sys/block && exec "$@" """
+    command = ["unshare", "--mount", "--net", "sh", "-c", inside, tmp_path / "run", PROGRAM]
+    done = subprocess.run([*command, "apply", profile, "--medium", medium], capture_output=True, text=True, timeout=300)
+    assert done.returncode == 1 and "changed after it was signed" in done.stdout + done.stderr
+    assert not list((tmp_path / "run").rglob("report.spool*"))
 
 
 def test_a_certificate_authority_can_be_the_signer(key, profile, tmp_path):
