@@ -8,6 +8,7 @@
 #include "base/core/units.h"
 #include "image/builder/iso_size.h"
 #include "image/builder/need.h"
+#include "image/medium/isofile.h"
 #include "image/rootfs/apt.h"
 #include "image/rootfs/mounted.h"
 #include "image/rootfs/sources.h"
@@ -60,6 +61,7 @@ void rf_build_free(rf_build *build)
     free(build->recipes_dir);
     free(build->data);
     free(build->version);
+    free(build->commit);
     free(build);
 }
 
@@ -353,12 +355,23 @@ int rf_build_look(const struct rf_image_options *options, rf_build **ret_build, 
     return 0;
 }
 
+static int read_commit(rf_build *build, rf_runner *runner, rf_error **err)
+{
+    rf_autofree char *script = rf_format("%s/image/builder/commit.sh", build->source);
+    rf_autofree char *printed = NULL;
+    if (rf_exists(script) && rf_run_output(runner, RF_ARGV("sh", script), &printed, err) < 0)
+        return -1;
+    build->commit = printed ? rf_format("%.*s", (int)strcspn(printed, "\n"), printed) : rf_strdup("unknown");
+    return 0;
+}
+
 int rf_build_open(const struct rf_image_options *options, rf_runner *runner, rf_build **ret_build, rf_error **err)
 {
     rf_autobuild rf_build *build = rf_alloc(sizeof(*build));
     if (resolve(build, options, err) < 0 || ask_archive(build, options, runner, err) < 0)
         return -1;
-    if (set_date(build, err) < 0 || read_recipes(build, options->recipe, err) < 0)
+    if (read_commit(build, runner, err) < 0 || set_date(build, err) < 0 ||
+        read_recipes(build, options->recipe, err) < 0)
         return -1;
     *ret_build = RF_STEAL(build);
     return 0;
@@ -423,7 +436,7 @@ static int check_needs(const struct rf_image_options *options, rf_error **err)
 {
     rf_autoproblems rf_problems problems = {0};
     rf_autobuild rf_build *build = rf_alloc(sizeof(*build));
-    if (resolve(build, options, err) < 0)
+    if (resolve(build, options, err) < 0 || (!build->guests_only && rf_isofile_check_output(build->output, err) < 0))
         return -1;
     rf_need_root(geteuid(), &problems);
     rf_need_tools(getenv("PATH"), &problems);

@@ -52,6 +52,7 @@ struct rf_build {
     bool refresh;
     bool bare;     /* for tests with tools that are not real: nothing is mounted in a namespace of its own */
     char *version; /* of the program: the checkout's file VERSION */
+    char *commit;  /* of the source tree (commit.sh); set by rf_build_open */
     time_t date;   /* SOURCE_DATE_EPOCH, or the archive's date */
     struct rf_archive archive;       /* which packages there are */
     struct rf_image_recipe *recipes; /* all; only the wanted ones are built */

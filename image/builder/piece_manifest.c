@@ -163,6 +163,7 @@ static int make(struct rf_step_env *env, const rf_build *build, const rf_build_p
         return -1;
     rf_autojson json_t *artefacts = rf_build_artefacts_json(build);
     const struct rf_manifest manifest = {.version = build->version,
+                                         .commit = build->commit,
                                          .suite = build->suite,
                                          .kernel = kernel,
                                          .date = build->date,

@@ -23,6 +23,7 @@ static int inputs(const rf_build *build, rf_build_piece *piece, rf_error **err)
 {
     rf_build_depends(piece, &rf_piece_build_root);
     rf_key_add(&piece->cached.key, "flags", "-O2 -s");
+    rf_key_add(&piece->cached.key, "commit", build->commit);
     for (size_t i = 0; i < RF_COUNT(files); i++) {
         rf_autofree char *path = rf_format("%s/%s", build->source, files[i]);
         if (rf_key_add_file(&piece->cached.key, files[i], path, err) < 0)
@@ -70,7 +71,9 @@ static int bring_sources(const rf_build *build, const char *work, rf_error **err
         if (rf_tree_sync(from, to, err) < 0)
             return -1;
     }
-    return 0;
+    /* For commit.sh, which has no git there. A new commit recompiles only main.o. */
+    rf_autofree char *commit = rf_format("%s/COMMIT", source), *line = rf_format("%s\n", build->commit);
+    return rf_write_file(commit, line, strlen(line), 0644, err);
 }
 
 struct compiling {

@@ -17,6 +17,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <sys/stat.h>
 
 enum { SECONDS = 600, ESP_BYTES = 8 << 20 };
 
@@ -136,10 +137,10 @@ static int add_config(const rf_build *build, const struct staging *staging, rf_e
 {
     rf_autofree char *from = rf_build_data(build, "iso/grub.cfg");
     rf_autofree char *to = rf_format("%s/boot/grub/grub.cfg", staging->tree);
-    const char *const values[] = {"VOLUME_ID",  staging->id,           "KERNEL",      RF_MEDIUM_KERNEL_FILE,
-                                  "INITRD",     RF_MEDIUM_INITRD_FILE, "ENVBLK",      RF_ENVBLK_FILE,
-                                  "NODE_MARKS", RF_NODE_MARK_DIR,      "NODE_CONFIG", RF_NODE_GRUB_CONFIG,
-                                  "VERSION",    build->version,        NULL};
+    const char *const values[] = {
+        "VOLUME_ID", staging->id,    "KERNEL",     RF_MEDIUM_KERNEL_FILE, "INITRD",      RF_MEDIUM_INITRD_FILE,
+        "ENVBLK",    RF_ENVBLK_FILE, "NODE_MARKS", RF_NODE_MARK_DIR,      "NODE_CONFIG", RF_NODE_GRUB_CONFIG,
+        "VERSION",   build->version, "COMMIT",     build->commit,         NULL};
     return rf_text_fill_file(from, to, values, build->date, err);
 }
 
@@ -249,7 +250,8 @@ static int fill_and_write(struct rf_step_env *env, const rf_build *build, const 
         return -1;
     if (run_xorriso(env, build, staging, err) < 0)
         return -1;
-    if (rename(staging->image, build->output) < 0)
+    /* It holds no secret until it is customized, and the user behind sudo must be able to read it. */
+    if (chmod(staging->image, 0644) < 0 || rename(staging->image, build->output) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", build->output);
     return 0;
 }

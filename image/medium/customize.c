@@ -124,7 +124,7 @@ static int customize_file(const char *iso, bool closed, const char *bytes, const
         return -1;
     rf_autofd int fd = open(iso, O_RDWR | O_CLOEXEC);
     if (fd < 0)
-        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "cannot open %s for writing", iso);
+        return rf_fail_errno(err, RF_BAD_MACHINE, errno, "cannot write %s (--output FILE customizes a copy)", iso);
     if (closed && fchmod(fd, 0600) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot restrict the permissions of %s", iso);
     return write_regions(fd, &target, bytes, envblk, err);
@@ -135,7 +135,8 @@ static int customize_copy(const struct rf_customize_options *options, const char
                           rf_error **err)
 {
     rf_autofree char *temporary = rf_format("%s.new", options->output);
-    if (rf_copy_file(options->iso, temporary, 0600, NULL, NULL, err) < 0)
+    if (rf_isofile_check_output(options->output, err) < 0 ||
+        rf_copy_file(options->iso, temporary, 0600, NULL, NULL, err) < 0)
         return -1;
     if (customize_file(temporary, true, bytes, envblk, err) < 0) {
         unlink(temporary);
@@ -257,6 +258,9 @@ int rf_image_customize(const struct rf_customize_options *options, rf_error **er
         check_signers_kept(&original, options, err) < 0)
         return -1;
     const bool secret = region.state_key || region.ticket || region.token || region.client_identity;
-    return options->output ? customize_copy(options, bytes, envblk, err)
-                           : customize_file(options->iso, secret, bytes, envblk, err);
+    if (options->output)
+        return customize_copy(options, bytes, envblk, err);
+    if (!options->reset)
+        chmod(options->iso, 0600); /* only its owner can; with a secret, customize_file insists */
+    return customize_file(options->iso, secret, bytes, envblk, err);
 }

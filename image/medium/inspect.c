@@ -215,6 +215,8 @@ char *rf_image_inspect_text(const json_t *inspected)
     rf_autofree char *size = rf_size_text((uint64_t)rf_json_integer(inspected, "size", 0));
     char *text = NULL;
     rf_append(&text, "%s: Richtfest %s, %s\n", rf_json_string(inspected, "iso"), text_or(manifest, "version"), size);
+    if (rf_json_string(manifest, "commit"))
+        rf_append(&text, "commit      %s\n", rf_json_string(manifest, "commit"));
     rf_append(&text, "suite       %s, kernel %s, dated %s\n", text_or(manifest, "suite"), text_or(manifest, "kernel"),
               text_or(manifest, "date"));
     append_custom(&text, json_object_get(inspected, "custom"));

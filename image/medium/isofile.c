@@ -5,12 +5,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdbool.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #define LIBISOFS_WITHOUT_LIBBURN yes
 #include <libisofs/libisofs.h>
 
-enum { BLOCK = 2048 };
+enum { BLOCK = 2048, FIRST_DESCRIPTOR = 16 * BLOCK };
 
 static void free_image(IsoImage **image)
 {
@@ -102,4 +104,21 @@ int rf_isofile_read(const char *iso, const struct rf_isofile *file, size_t max, 
     }
     *ret_bytes = RF_STEAL(bytes);
     return 0;
+}
+
+/* By its signature alone (ECMA-119, 8.1.2), so that a damaged ISO can be replaced. */
+static bool has_iso_signature(const char *path)
+{
+    char found[5];
+    rf_autofd int fd = open(path, O_RDONLY | O_CLOEXEC);
+    return fd >= 0 && pread(fd, found, sizeof(found), FIRST_DESCRIPTOR + 1) == sizeof(found) &&
+           memcmp(found, "CD001", sizeof(found)) == 0;
+}
+
+int rf_isofile_check_output(const char *path, rf_error **err)
+{
+    struct stat status;
+    if (stat(path, &status) < 0 || (S_ISREG(status.st_mode) && (status.st_size == 0 || has_iso_signature(path))))
+        return 0;
+    return rf_fail(err, RF_USAGE, "%s exists and is not an ISO file, or is unreadable; choose another --output", path);
 }

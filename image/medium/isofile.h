@@ -19,3 +19,6 @@ int rf_isofile_find(const char *iso, struct rf_isofile *files, size_t count, rf_
 
 /* The content of one file, NUL-terminated, the caller frees it; larger than `max` is an error. */
 int rf_isofile_read(const char *iso, const struct rf_isofile *file, size_t max, char **ret_bytes, rf_error **err);
+
+/* Fails with RF_USAGE unless an ISO may be written to `path`: nothing is there, or an empty file, or an ISO. */
+int rf_isofile_check_output(const char *path, rf_error **err);

@@ -14,6 +14,7 @@ struct rf_manifest_packages {
 
 struct rf_manifest {
     const char *version, *suite, *kernel;
+    const char *commit; /* may be NULL */
     time_t date;
     const char *archive; /* state of the archive */
     const char *sources;

@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "image/rootfs/sources.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -144,16 +145,16 @@ void rf_apt_parse_deb822(const char *text, const char *codename, struct rf_mirro
     end_stanza(&stanza, codename, mirrors);
 }
 
-static char *machine_codename(const char *sysroot)
+/* `name` ends in "=". */
+static char *os_release(const char *sysroot, const char *name)
 {
     rf_autofree char *path = rf_format("%s/etc/os-release", sysroot);
     rf_autofree char *text = NULL;
     if (rf_read_file(path, SOURCES_MAX, &text, NULL, NULL) < 0)
         return NULL;
     for (char *rest = text, *line; (line = strsep(&rest, "\n"));) {
-        static const char name[] = "VERSION_CODENAME=";
-        if (strncmp(line, name, sizeof(name) - 1) == 0) {
-            char *value = line + sizeof(name) - 1;
+        if (strncmp(line, name, strlen(name)) == 0) {
+            char *value = line + strlen(name);
             value += strspn(value, "\"'");
             return strndup(value, strcspn(value, "\"'"));
         }
@@ -194,7 +195,11 @@ static void read_directory(const char *directory, const char *codename, struct r
 
 int rf_apt_mirrors(const char *sysroot, struct rf_mirrors *ret_mirrors, rf_error **err)
 {
-    rf_autofree char *codename = machine_codename(sysroot);
+    rf_autofree char *id = os_release(sysroot, "ID="), *codename = os_release(sysroot, "VERSION_CODENAME=");
+    if (id && strcmp(id, "debian") != 0) { /* its own archive has no Debian releases */
+        *ret_mirrors = (struct rf_mirrors){.main = rf_strdup(RF_DEBIAN_ARCHIVE)};
+        return 0;
+    }
     if (!codename)
         return rf_fail(err, RF_BAD_MACHINE,
                        "this is not a Debian system (no VERSION_CODENAME in /etc/os-release); specify the archive with "

@@ -21,5 +21,6 @@ void rf_apt_parse_list(const char *text, const char *codename, struct rf_mirrors
 void rf_apt_parse_deb822(const char *text, const char *codename, struct rf_mirrors *mirrors);
 
 /* The mirrors of the machine below `sysroot` ("" for this one): etc/apt/sources.list, then etc/apt/sources.list.d sorted by
- * name. The codename is the machine's own (etc/os-release). RF_BAD_MACHINE where no mirror is found, with what to do. */
+ * name. The codename is the machine's own (etc/os-release). RF_BAD_MACHINE where no mirror is found, with what to do.
+ * Another distribution gets Debian's public archive. */
 int rf_apt_mirrors(const char *sysroot, struct rf_mirrors *ret_mirrors, rf_error **err);

@@ -5,6 +5,7 @@ import contextlib
 import json
 import os
 import pty
+import re
 import select
 import shutil
 import subprocess
@@ -115,3 +116,39 @@ def test_tab_completes_in_a_real_shell(prefix, tmp_path, shell):
     os.waitpid(pid, 0)
     typed = [line.replace("=", " ").rstrip("/") for line in (tmp_path / "typed").read_text().splitlines()]
     assert typed == list(COMPLETIONS.values())
+
+
+def test_the_installed_manual_has_no_dead_links(prefix):
+    for page in (prefix / "share/doc/richtfest").rglob("*.md"):
+        for link in re.findall(r"\]\((?!\w+:)([^)#\s]+)", page.read_text()):
+            assert (page.parent / link).exists(), f"{page}: {link}"
+
+
+def test_the_installed_samples_can_be_planned(prefix):
+    samples = prefix / "share/doc/richtfest"
+    machine = samples / "tests/machines/musterkunde-blank.json"
+    assert installed(prefix, "plan", samples / "profiles/musterkunde.yaml", "--machine", machine).returncode == 0
+
+
+def commit_of(source):
+    return subprocess.check_output(["sh", source / "image/builder/commit.sh"], text=True).strip()
+
+
+def test_program_and_installed_source_name_the_commit(prefix):
+    assert run("--version").stdout.endswith(f" (commit {(PROGRAM.parent / 'commit').read_text().strip()})\n")
+    assert commit_of(prefix / "share/richtfest/source") == commit_of(TOP)
+
+
+def test_the_commit_is_known_in_a_checkout_and_in_its_archive(tmp_path):
+    checkout = tmp_path / "checkout"
+    (checkout / "image/builder").mkdir(parents=True)
+    shutil.copy(TOP / "image/builder/commit.sh", checkout / "image/builder")
+    (checkout / "COMMIT").write_text("$Format:%H$\n")
+    shutil.copy(TOP / ".gitattributes", checkout)
+    assert commit_of(checkout) == "unknown"
+    script = """git init -q && git add . && git -c user.name=test -c user.email=test@example.org commit -qm test
+                git archive --prefix=archive/ HEAD | tar -xC .. && git rev-parse HEAD"""
+    commit = subprocess.check_output(["sh", "-ec", script], cwd=checkout, text=True)[:12]
+    assert commit_of(checkout) == commit_of(tmp_path / "archive") == commit
+    (checkout / "COMMIT").write_text("changed\n")
+    assert commit_of(checkout) == f"{commit}-dirty"

@@ -142,3 +142,25 @@ def test_an_unsuitable_server_is_refused_before_uploading(install, tmp_path, fac
     done = install("--yes", "--iso", make_iso(tmp_path), "root@127.0.0.1", survey=survey)
     assert done.returncode == 2 and message in done.stderr
     assert "mount" not in (tmp_path / "ssh.log").read_text()
+
+
+@pytest.mark.parametrize("kind", ["profile", "fifo"])
+def test_only_an_iso_is_overwritten(tmp_path, kind):
+    iso, profile, fifo = make_iso(tmp_path), tmp_path / "profile", tmp_path / "fifo"
+    profile.write_text(PROFILE)
+    os.mkfifo(fifo)
+    for words in (("customize", "--profile", profile, iso), ("build", "--plan", "--keyring", "/no/keyring")):
+        done = run("image", *words, "--output", tmp_path / kind)
+        assert done.returncode == 64 and "is not an ISO" in done.stderr
+    assert profile.read_text() == PROFILE and fifo.is_fifo()
+    (tmp_path / "copy.iso").touch()
+    for _ in range(2):
+        assert run("image", "customize", "--profile", profile, "--output", tmp_path / "copy.iso", iso).returncode == 0
+
+
+def test_an_iso_becomes_private_when_it_gets_a_profile(tmp_path):
+    iso = make_iso(tmp_path)
+    for words, mode in ((["--reset"], 0o644), (["--profile-url", "https://h.example/p?token"], 0o600)):
+        iso.chmod(0o644)
+        assert run("image", "customize", *words, iso).returncode == 0
+        assert iso.stat().st_mode & 0o777 == mode

@@ -72,6 +72,22 @@ static void only_what_changed_is_made_again(void **state)
     remade(&self, "manifest");
 }
 
+static void the_iso_is_readable_and_names_its_commit(void **state)
+{
+    FIXTURE(self);
+    const struct rf_image_options options = options_of(&self);
+    put(self.source, "image/builder/commit.sh", "", 0); /* the mocked runner answers every command with "apt 3.0" */
+    const mode_t before = umask(077);
+    assert_int_equal(build_all(&self, &options, NULL, NULL, NULL), 0);
+    umask(before);
+    struct stat status;
+    assert_int_equal(stat(self.output, &status), 0);
+    assert_int_equal(status.st_mode & 0777, 0644);
+    rf_autofree char *path = rf_format("%s.json", self.output);
+    rf_autojson json_t *manifest = rf_json_load(path, 1 << 20, NULL);
+    assert_string_equal(rf_json_string(manifest, "commit"), "apt 3.0");
+}
+
 static void a_failure_leaves_nothing_half_made(void **state)
 {
     FIXTURE(self);
@@ -341,6 +357,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(commands_are_as_reviewed),
         cmocka_unit_test(only_what_changed_is_made_again),
+        cmocka_unit_test(the_iso_is_readable_and_names_its_commit),
         cmocka_unit_test(a_failure_leaves_nothing_half_made),
         cmocka_unit_test(a_kill_anywhere_is_survived),
         cmocka_unit_test(archive_is_asked_once),

@@ -85,11 +85,25 @@ static void whole_machine(void **state)
     rf_remove_tree(directory, NULL);
 }
 
+static void other_distributions_use_debians_archive(void **state)
+{
+    (void)state;
+    rf_autofree char *directory = unit_directory();
+    rf_automirrors struct rf_mirrors found = {0};
+    put(directory, "etc/os-release", "VERSION_ID=24.04\nVERSION_CODENAME=noble\nID=ubuntu\nID_LIKE=debian\n");
+    put(directory, "etc/apt/sources.list", "deb http://u/ubuntu noble main\ndeb http://u/ubuntu noble-security main\n");
+    assert_int_equal(rf_apt_mirrors(directory, &found, NULL), 0);
+    assert_string_equal(found.main, "http://deb.debian.org/debian");
+    assert_null(found.security);
+    rf_remove_tree(directory, NULL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_line_form),
         cmocka_unit_test(deb822_form),
+        cmocka_unit_test(other_distributions_use_debians_archive),
         cmocka_unit_test(other_releases_do_not_count),
         cmocka_unit_test(whole_machine),
     };
