@@ -1,151 +1,178 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* Messages hold no figure that changes by itself, because a changed message is sent again. */
+#include "installer/engine/health_problems.h"
+
 #include "base/core/memory.h"
-#include "installer/engine/health_report.h"
-#include "installer/status/last_run.h"
+#include "installer/engine/health_checks.h"
 #include "postinstall/monitor/alerts.h"
-#include "postinstall/update/record.h"
-#include "raid/disk/arrays.h"
+#include "postinstall/monitor/metrics.h"
 
 #include <string.h>
 
-enum { FULL_PERCENT = 90, REBOOT_SECONDS = 8 * 24 * 3600 /* a weekly window has passed by then */ };
+struct verdict {
+    const json_t *report;
+    json_t *problems;  /* by key */
+    json_t *summaries; /* a set that keeps its order */
+    bool fails;
+};
 
-static const char *text_of(const json_t *object, const char *key)
+static void add(struct verdict *verdict, const struct rf_check *check, const char *key, const char *subject,
+                const struct rf_finding *finding)
 {
-    return rf_json_string(object, key) ?: "";
+    rf_autojson json_t *problem = json_pack("{s:s}", "key", key);
+    rf_problem_set(problem, "message", "%s", finding->message);
+    json_object_update_new(
+        problem, json_pack("{s:b,s:s,s:s*}", "fails", finding->fails, "check", check->key, "subject", subject));
+    if (finding->delay)
+        json_object_set_new(problem, "alert_delay", json_integer(finding->delay));
+    if (finding->fails || !json_object_get(verdict->problems, key)) /* a warning must not hide an error */
+        json_object_set(verdict->problems, key, problem);
+    verdict->fails |= finding->fails;
+    rf_autofree char *summary = check->summary ? rf_replace(check->summary, "*", subject ?: "") : NULL;
+    if (finding->fails && summary)
+        json_object_set_new(verdict->summaries, summary, json_true());
 }
 
-static void add_array(json_t *problems, json_t *array)
+static void pass_on(struct verdict *verdict, const struct rf_check *check, const json_t *problems, const char *subject)
 {
-    rf_autojson json_t *alone = json_pack("[O]", array);
-    rf_autofree char *key = rf_format("md/%s", text_of(array, "name"));
-    rf_autofree char *failed = rf_update_names(json_object_get(array, "failed"));
-    if (!rf_arrays_well(alone))
-        rf_problem_set(problems, key, "array %s needs attention: it is %s, with %lld of %lld members working%s%s",
-                       text_of(array, "name"), text_of(array, "state"), rf_json_integer(array, "working", 0),
-                       rf_json_integer(array, "members", 0), *failed ? "; faulty: " : "", failed);
-}
-
-static void add_disk(json_t *problems, json_t *disk)
-{
-    rf_autofree char *key = rf_format("disk/%lld", rf_json_integer(disk, "member", 0));
-    if (json_is_false(json_object_get(disk, "well")))
-        rf_problem_set(problems, key, "disk %lld (%s) cannot boot the node on its own: %s",
-                       rf_json_integer(disk, "member", 0), rf_json_string(disk, "identity") ?: "missing",
-                       text_of(disk, "why"));
-}
-
-static void add_smart(json_t *problems, json_t *disk)
-{
-    const char *identity = text_of(disk, "identity");
-    rf_autofree char *key = rf_format("smart/%s", identity);
-    if (rf_json_string(disk, "warning"))
-        rf_problem_set(problems, key, "replace disk %s (%s): %s", text_of(disk, "name"), identity,
-                       text_of(disk, "warning"));
-}
-
-static void add_guest(json_t *problems, json_t *guest)
-{
-    rf_autofree char *key = rf_format("watch/%s", text_of(guest, "name")),
-                     *certificate = rf_format("%s/certificate", key);
-    if (rf_json_string(guest, "outage"))
-        rf_problem_set(problems, key, "guest %s", text_of(guest, "outage"));
-    if (rf_json_string(guest, "certificate_warning"))
-        rf_problem_set(problems, certificate, "%s", text_of(guest, "certificate_warning"));
-}
-
-static void add_backup(json_t *problems, json_t *job)
-{
-    const char *id = text_of(job, "id"), *failure = rf_json_string(json_object_get(job, "failure"), "message");
-    rf_autofree char *overdue = rf_format("%s/overdue", id);
-    if (failure) /* the cause may differ with each hourly attempt */
-        rf_problem_set(problems, id, "job %s failed; 'sudo richtfest status' shows the cause", id);
-    if (json_is_true(json_object_get(job, "overdue")))
-        rf_problem_set(problems, overdue, "job %s is overdue", id);
-}
-
-static void add_each(json_t *problems, const json_t *list, void (*add)(json_t *problems, json_t *item))
-{
-    for (size_t i = 0; i < json_array_size(list); i++)
-        add(problems, json_array_get(list, i));
-}
-
-static void add_space(json_t *problems, const json_t *report, const char *volume)
-{
-    const json_t *space = json_object_get(json_object_get(report, "space"), volume);
-    rf_autofree char *key = rf_format("space/%s", volume);
-    if (rf_json_integer(space, "free", 0) < rf_json_integer(space, "size", 0) / 100 * (100 - FULL_PERCENT))
-        rf_problem_set(problems, key, "the %s volume is more than %d %% full", volume, FULL_PERCENT);
-}
-
-static void add_updates(json_t *problems, const json_t *updates, json_int_t now)
-{
-    rf_autofree char *pending = rf_update_names(json_object_get(updates, "pending"));
-    const bool paused = json_is_true(json_object_get(updates, "paused"));
-    const bool automatic = json_is_true(json_object_get(updates, "automatic"));
-    if (automatic && rf_json_string(updates, "error"))
-        rf_problem_set(problems, "update", "the node's update failed: %s", text_of(updates, "error"));
-    else if (automatic && *pending && !rf_json_string(updates, "postponed"))
-        rf_problem_set(problems, "update/held", "security updates are held back: %s; try 'sudo apt upgrade'", pending);
-    if (paused)
-        rf_problem_set(problems, "update/paused",
-                       "the node runs its snapshot from before an update, so automatic updates are paused; "
-                       "'sudo richtfest update' resumes them");
-    else if (json_is_true(json_object_get(updates, "overdue")))
-        rf_problem_set(problems, "update/overdue", "security updates are overdue; see 'sudo richtfest status'");
-    if (json_array_size(json_object_get(updates, "reboot_required")) &&
-        now - rf_json_integer(updates, "reboot_since", now) > REBOOT_SECONDS)
-        rf_problem_set(problems, "update/reboot", "an update has been waiting for a reboot for more than a week");
-}
-
-static void add_channels(json_t *problems, const json_t *report)
-{
-    const char *name;
-    json_t *why;
-    json_object_foreach(json_object_get(json_object_get(report, "alerts"), "channels"), name, why)
-    {
-        rf_autofree char *key = rf_format("alerts/%s", name);
-        if (json_is_string(why))
-            rf_problem_set(problems, key, "alerts to %s are not delivered; run 'sudo richtfest alerts test'", name);
+    for (size_t i = 0; i < json_array_size(problems); i++) {
+        const json_t *problem = json_array_get(problems, i);
+        rf_autofree char *message = rf_strdup(rf_json_string(problem, "message") ?: "");
+        const struct rf_finding finding = {message, json_is_true(json_object_get(problem, "fails")), 0};
+        add(verdict, check, rf_json_string(problem, "key") ?: check->key, subject, &finding);
     }
 }
 
-static void keep_unchecked(json_t *problems, const json_t *before)
+static char *subject_of(const struct rf_check *check, const json_t *item)
 {
+    if (!check->subject)
+        return NULL;
+    const char *name = rf_json_string(item, check->subject);
+    return name ? rf_strdup(name) : rf_format("%lld", rf_json_integer(item, check->subject, 0));
+}
+
+static void judge_item(struct verdict *verdict, const struct rf_check *check, const json_t *item)
+{
+    rf_autofree char *subject = subject_of(check, item), *key = rf_replace(check->key, "*", subject ?: "");
+    struct rf_finding finding = {.fails = check->fails};
+    if (check->list)
+        pass_on(verdict, check, rf_report_value(item, check->list), subject);
+    else
+        check->find(item, verdict->report, &finding);
+    if (finding.message)
+        add(verdict, check, key, subject, &finding);
+    free(finding.message);
+}
+
+static void judge_check(struct verdict *verdict, const struct rf_check *check)
+{
+    json_t *source = (json_t *)rf_report_value(verdict->report, check->source), *value;
+    const char *name;
+    if (!check->subject) {
+        judge_item(verdict, check, source);
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(source); i++)
+        judge_item(verdict, check, json_array_get(source, i));
+    json_object_foreach(source, name, value)
+    {
+        rf_autojson json_t *item = json_pack("{s:s,s:O}", check->subject, name, "value", value);
+        judge_item(verdict, check, item);
+    }
+}
+
+static void keep_unchecked(json_t *problems, json_t *before)
+{
+    static const char *const prefixes[] = {"watch/", "guest/", "ha/", "backup", "cluster/", "quorum", "witness"};
     const char *key;
     json_t *message;
-    json_object_foreach((json_t *)before, key, message)
+    json_object_foreach(before, key, message)
     {
-        if (strncmp(key, "watch/", strlen("watch/")) == 0 || strncmp(key, "backup", strlen("backup")) == 0)
-            json_object_set(problems, key, message);
+        for (size_t i = 0; i < RF_COUNT(prefixes); i++)
+            if (strncmp(key, prefixes[i], strlen(prefixes[i])) == 0 && !json_object_get(problems, key))
+                json_object_set_new(problems, key,
+                                    json_pack("{s:s,s:O,s:b}", "key", key, "message", message, "fails", false));
     }
 }
 
-json_t *rf_health_problems(const json_t *report, const json_t *before)
+void rf_health_judge(json_t *report, const json_t *state)
 {
-    json_t *problems = json_object();
-    const json_t *cluster = json_object_get(report, "cluster"), *arrays = json_object_get(report, "arrays");
-    rf_autofree char *absent = rf_arrays_absent_text(arrays),
-                     *run = rf_last_run_text(json_object_get(report, "last_run"));
-    add_each(problems, arrays, add_array);
-    if (*absent)
-        rf_problem_set(problems, "md", "%s", absent);
-    add_each(problems, json_object_get(report, "disks"), add_disk);
-    add_each(problems, json_object_get(report, "smart"), add_smart);
-    add_each(problems, json_object_get(report, "guests"), add_guest);
-    add_each(problems, json_object_get(json_object_get(report, "backup"), "jobs"), add_backup);
-    if (!json_object_get(report, "guests")) {
-        rf_problem_set(problems, "guests", "the guests cannot be checked: %s", text_of(report, "guests_error"));
-        keep_unchecked(problems, before);
+    rf_autojson json_t *problems = json_object(), *summaries = json_object();
+    struct verdict verdict = {report, problems, summaries, false};
+    const bool unreadable = rf_report_value(report, "watch.error");
+    for (const struct rf_check *check = rf_checks; check->key; check++)
+        if (!unreadable || !check->needs_records)
+            judge_check(&verdict, check);
+    if (unreadable)
+        keep_unchecked(problems, json_object_get(state, "problems"));
+    json_t *list = json_array();
+    rf_autofree char *unhealthy = NULL;
+    for (void *at = json_object_iter(problems); at; at = json_object_iter_next(problems, at))
+        json_array_append(list, json_object_iter_value(at));
+    for (void *at = json_object_iter(summaries); at; at = json_object_iter_next(summaries, at))
+        rf_append(&unhealthy, "%s%s", unhealthy ? ", " : "", json_object_iter_key(at));
+    json_object_update_new(
+        report, json_pack("{s:o,s:b,s:s*}", "problems", list, "healthy", !verdict.fails, "unhealthy", unhealthy));
+}
+
+json_t *rf_health_alerts(const json_t *report, json_t *state, time_t now)
+{
+    rf_autojson json_t *delayed = json_object();
+    json_t *alerts = json_object(), *problem;
+    size_t index;
+    json_array_foreach(json_object_get(report, "problems"), index, problem)
+    {
+        const char *key = rf_json_string(problem, "key");
+        const json_int_t since = rf_json_integer(json_object_get(state, "delayed"), key, now);
+        const bool open = json_object_get(json_object_get(state, "problems"), key);
+        if (open || llabs(now - since) >= rf_json_integer(problem, "alert_delay", 0))
+            json_object_set(alerts, key, json_object_get(problem, "message"));
+        else
+            json_object_set_new(delayed, key, json_integer(since));
     }
-    add_space(problems, report, "system");
-    add_space(problems, report, "images");
-    add_updates(problems, json_object_get(report, "updates"), rf_json_integer(report, "time", 0));
-    if (json_is_false(json_object_get(cluster, "healthy")))
-        rf_problem_set(problems, "cluster", "cluster membership: %s", text_of(cluster, "problem"));
-    if (*run)
-        rf_problem_set(problems, "apply", "%s", run);
-    add_channels(problems, report);
-    return problems;
+    if (state)
+        json_object_set(state, "delayed", delayed);
+    return alerts;
+}
+
+static bool is_event(const json_t *problem)
+{
+    for (const struct rf_check *check = rf_checks; check->key; check++)
+        if (strcmp(check->key, rf_json_string(problem, "check") ?: "") == 0)
+            return check->event;
+    return false;
+}
+
+json_t *rf_health_events(const json_t *report, const json_t *alerts, const json_t *reported)
+{
+    json_t *events = json_object(), *problem;
+    size_t index;
+    json_array_foreach(json_object_get(report, "problems"), index, problem)
+    {
+        const char *key = rf_json_string(problem, "key");
+        if (json_object_get(alerts, key) && (is_event(problem) || json_object_get(reported, key)))
+            json_object_set(events, key, json_object_get(alerts, key));
+    }
+    return events;
+}
+
+char *rf_health_text(const json_t *report)
+{
+    const char *unhealthy = rf_json_string(report, "unhealthy");
+    char *text = rf_strdup("");
+    size_t index;
+    json_t *problem;
+    json_array_foreach(json_object_get(report, "problems"), index, problem)
+    {
+        rf_append(&text, "%s  %-8s %-24s %s\n", index ? "" : "\nProblems:\n",
+                  json_is_true(json_object_get(problem, "fails")) ? "error" : "warning", rf_json_string(problem, "key"),
+                  rf_json_string(problem, "message"));
+    }
+    if (unhealthy)
+        rf_append(&text, "\nNOT healthy: %s; see above.\n", unhealthy);
+    else if (!json_is_true(json_object_get(report, "healthy")))
+        rf_append(&text, "\nUNKNOWN: some guests have no recent check; run `richtfest status`.\n");
+    else
+        rf_append(&text, "\n%s%s.\n", *text ? "Healthy, with warnings" : "All healthy",
+                  json_object_get(report, "recorded") ? " at the guests' last check" : "");
+    return text;
 }

@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* The node's state for alerts and metrics. Unlike `status`, it asks no guest, so it is cheap and cannot hang on one. */
+/* The node's state, collected once for `status`, alerts, metrics and the web page. */
 #pragma once
 
 #include "profiles/schema/profile.h"
 
-/*
- * {"time", "version", "arrays", "disks", "smart", "updates", "alerts", "cluster", "backup", "last_run"} as in `status`,
- * "space": {"system" or "images": {"size", "free"}}, and either "guests": [{"name", "healthy", "outage", "hostname",
- * "expires", "certificate_warning"}] or "guests_error". SMART values may be an hour old. The caller owns it.
- */
-json_t *rf_health_report(const rf_profile *profile);
+/* Where the guests' health comes from. Only RF_REPORT_PROBED reads SMART anew; otherwise it may be an hour old. */
+enum rf_report_depth {
+    RF_REPORT_WATCHED,  /* the records of `watch-guests`; asks neither libvirt nor a guest, so it cannot hang on them */
+    RF_REPORT_RECORDED, /* libvirt, and the probes' last results */
+    RF_REPORT_PROBED,   /* libvirt, and the probes, run now */
+};
 
-/* {KEY: MESSAGE} for everything in the report that needs an administrator. Problems that cannot be checked now are
- * taken over from `before`. The caller owns it. Pure. */
-json_t *rf_health_problems(const json_t *report, const json_t *before);
+/*
+ * The document of `status --json` before rf_health_judge; RF_REPORT_WATCHED leaves out what no check reads. "watch" is
+ * described in installer/engine/health_guests.h. The caller owns it. Fails if the profile's guests are invalid, but
+ * never for RF_REPORT_WATCHED.
+ */
+json_t *rf_health_report(const rf_profile *profile, enum rf_report_depth depth, rf_error **err);

@@ -3,6 +3,7 @@
 
 #include "base/core/config_file.h"
 #include "base/core/memory.h"
+#include "installer/engine/health_problems.h"
 #include "installer/engine/health_report.h"
 #include "installer/engine/on_node.h"
 #include "installer/engine/root_health.h"
@@ -59,8 +60,9 @@ static int check_roots(struct rf_maintenance *run, rf_error **err)
 /* {KEY: MESSAGE} for the unhealthy guests. */
 static json_t *guest_problems(const rf_profile *profile)
 {
-    rf_autojson json_t *report = rf_health_report(profile);
-    json_t *problems = rf_health_problems(report, NULL), *message;
+    rf_autojson json_t *report = rf_health_report(profile, RF_REPORT_WATCHED, NULL);
+    rf_health_judge(report, NULL);
+    json_t *problems = rf_health_alerts(report, NULL, time(NULL)), *message;
     const char *key;
     void *next;
     json_object_foreach_safe(problems, next, key, message)
@@ -88,20 +90,21 @@ static int take_snapshot(struct rf_maintenance *run, rf_error **err)
 {
     rf_autofree char *mark = rf_format("%u\n", rf_running_root()), *pid = rf_format("%d", (int)getpid()), *out = NULL;
     rf_autofree char *boot = rf_boot_id();
-    unsigned number = 0;
     if (rf_config_file_set("", RF_UPDATE_MARK, mark, 0644, err) < 0)
         return -1;
-    const int taken = command(run, RF_ARGV("richtfest", "root", "snapshot", "--before-apt", pid), &out, err);
+    const int taken = command(run, RF_ARGV("richtfest", "root", "snapshot", "--json", "--before-apt", pid), &out, err);
     rf_remove_file(RF_UPDATE_MARK, NULL);
     if (taken < 0)
         return rf_wrap(err, "nothing was installed, because the snapshot failed");
-    if (sscanf(out, "boot environment %u", &number) != 1)
+    rf_autojson json_t *snapshot = json_loads(out, 0, NULL);
+    const int number = (int)rf_json_integer(snapshot, "number", 0);
+    if (number <= 0)
         return rf_fail(err, RF_FAILED, "nothing was installed: 'richtfest root snapshot' named no boot environment");
     if (strcmp(boot, rf_json_string(run->record, "boot") ?: "") != 0)
-        json_object_update_new(run->record, json_pack("{s:s,s:i}", "boot", boot, "fallback", (int)number));
+        json_object_update_new(run->record, json_pack("{s:s,s:i}", "boot", boot, "fallback", number));
     json_object_update_new(run->record,
-                           json_pack("{s:i,s:i}", "snapshot", (int)number, "unfinished", (int)rf_running_root()));
-    rf_step_note(&run->env, "boot environment %u is the snapshot before this update", number);
+                           json_pack("{s:i,s:i}", "snapshot", number, "unfinished", (int)rf_running_root()));
+    rf_step_note(&run->env, "boot environment %d is the snapshot before this update", number);
     return rf_update_record_save("", run->record, err);
 }
 
@@ -205,7 +208,7 @@ static int move_ha_guests(struct rf_maintenance *run, rf_error **err)
 
 static int check_idle(const rf_profile *profile, rf_error **err)
 {
-    rf_autojson json_t *report = rf_health_report(profile);
+    rf_autojson json_t *report = rf_health_report(profile, RF_REPORT_WATCHED, NULL);
     const json_t *jobs = json_object_get(json_object_get(report, "backup"), "jobs");
     if (!rf_arrays_well(json_object_get(report, "arrays")))
         return rf_fail(err, RF_BAD_MACHINE, "an array is degraded or rebuilding");

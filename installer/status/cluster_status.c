@@ -6,7 +6,9 @@
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/leader.h"
 #include "postinstall/cluster/state.h"
+#include "postinstall/ha/corosync.h"
 #include "postinstall/ha/protection.h"
+#include "postinstall/ha/stack.h"
 
 #include <string.h>
 
@@ -32,7 +34,37 @@ static json_t *error_json(const rf_error *error)
     return text ? json_string(text) : NULL;
 }
 
-json_t *rf_membership_json(const rf_profile *profile)
+static void add_peers(json_t *membership, const rf_cluster *cluster)
+{
+    rf_autojson json_t *answers = rf_cluster_answers_load(cluster->root);
+    json_t *peers = json_array();
+    bool all_asked = true;
+    for (size_t i = 0; i < cluster->members_count; i++) {
+        const char *id = cluster->members[i].id;
+        const bool asked = json_object_get(answers, id);
+        if (&cluster->members[i] == cluster->self)
+            continue;
+        all_asked &= asked;
+        json_array_append_new(peers, json_pack("{s:s,s:o*}", "node", id, "reachable",
+                                               asked ? json_boolean(rf_rpc_result(answers, id)) : NULL));
+    }
+    json_object_set_new(membership, "peers", peers);
+    if (all_asked)
+        json_object_set_new(membership, "majority",
+                            json_boolean(rf_cluster_majority(cluster, answers, NULL, NULL) == 0));
+}
+
+static void add_witness(json_t *membership, const rf_cluster *cluster, rf_runner *runner)
+{
+    if (!rf_corosync_uses_witness(cluster) || !rf_stack_started())
+        return;
+    const struct rf_quorum quorum = rf_quorum_query(runner);
+    if (quorum.present)
+        json_object_set_new(membership, "witness",
+                            json_pack("{s:s,s:b}", "endpoint", cluster->witness->endpoint, "votes", quorum.witness));
+}
+
+json_t *rf_membership_json(const rf_profile *profile, rf_runner *runner)
 {
     static const char *const states[] = {"founding", "joining", "member", "removed"};
     rf_autoproblems rf_problems ignored = {0};
@@ -43,9 +75,15 @@ json_t *rf_membership_json(const rf_profile *profile)
     if (!cluster)
         return NULL;
     rf_cluster_problem(cluster, &problem);
-    return json_pack("{s:s,s:s,s:s?,s:o,s:b,s:o*}", "id", cluster->id, "state", states[cluster->state], "leader",
-                     rf_json_string(cluster->shared, "leader"), "bundle", rf_bundle_version(cluster->shared), "healthy",
-                     !problem, "problem", error_json(problem));
+    json_t *membership =
+        json_pack("{s:s,s:s,s:s?,s:o,s:b,s:o*}", "id", cluster->id, "state", states[cluster->state], "leader",
+                  rf_json_string(cluster->shared, "leader"), "bundle", rf_bundle_version(cluster->shared), "healthy",
+                  !problem, "problem", error_json(problem));
+    if (cluster->state == RF_CLUSTER_MEMBER) {
+        add_peers(membership, cluster);
+        add_witness(membership, cluster, runner);
+    }
+    return membership;
 }
 
 char *rf_membership_text(const json_t *membership)

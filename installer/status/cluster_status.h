@@ -5,8 +5,10 @@
 #include "postinstall/cluster/rpc.h"
 #include "postinstall/model/node.h"
 
-/* {"id", "state", "leader", "healthy", "problem"} of this node; NULL if it is standalone or locked. */
-json_t *rf_membership_json(const rf_profile *profile);
+/* {"id", "state", "leader", "healthy", "problem"} of this node; NULL if it is standalone or locked. A member also has
+ * "peers": [{"node", "reachable"}] and "majority" as of its last synchronization, and "witness": {"endpoint", "votes"}
+ * while Corosync runs with one. */
+json_t *rf_membership_json(const rf_profile *profile, rf_runner *runner);
 
 /* The same as lines of text; "" for NULL. The caller frees it. Pure. */
 char *rf_membership_text(const json_t *membership);

@@ -55,14 +55,6 @@ json_t *rf_smart_cached(const json_t *disks, time_t now)
     return json_incref(json_object_get(cache, "smart"));
 }
 
-bool rf_smart_well(const json_t *smart)
-{
-    for (size_t i = 0; i < json_array_size(smart); i++)
-        if (json_is_false(json_object_get(json_array_get(smart, i), "passed")))
-            return false;
-    return true;
-}
-
 /* null: everywhere. */
 static json_t *sources_json(const struct rf_sources *sources, bool in_force)
 {
@@ -90,6 +82,7 @@ void rf_upkeep_status_add(json_t *status, const rf_profile *profile, bool record
     json_object_set_new(status, "updates", rf_update_status("", profile, rf_running_root(), time(NULL)));
     json_object_set_new(status, "smart", recorded ? rf_smart_cached(disks, time(NULL)) : rf_smart_json(disks));
     json_object_set_new(status, "alerts", json_pack("{s:o}", "channels", rf_notify_channels("", profile, alerts)));
+    rf_notify_heartbeat_status(json_object_get(status, "alerts"), profile, alerts);
     json_object_set_new(status, "security", security_json(profile));
 }
 
@@ -134,5 +127,8 @@ char *rf_upkeep_status_text(const json_t *status)
         if (json_is_string(problem))
             rf_append(&text, "Alerts to %s are not delivered: %s\n", name, json_string_value(problem));
     }
+    const char *heartbeat = rf_json_string(json_object_get(status, "alerts"), "heartbeat");
+    if (heartbeat)
+        rf_append(&text, "The heartbeat is not delivered: %s\n", heartbeat);
     return text;
 }

@@ -16,8 +16,5 @@ json_t *rf_smart_cached(const json_t *disks, time_t now);
 /* Adds "updates", "smart" (cached if `recorded`), "alerts" and "security" to a status that has "disks". */
 void rf_upkeep_status_add(json_t *status, const rf_profile *profile, bool recorded);
 
-/* False if a disk reports that it is failing. Warnings do not count. Pure. */
-bool rf_smart_well(const json_t *smart);
-
 /* Those keys as lines of text. The caller frees it. Pure. */
 char *rf_upkeep_status_text(const json_t *status);

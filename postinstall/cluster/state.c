@@ -6,9 +6,10 @@
 #include "postinstall/cluster/bundle.h"
 
 #define PROBLEM RF_RUN_DIR "/cluster-problem"
+#define ANSWERS RF_RUN_DIR "/cluster-answers.json"
 #define APPLIED RF_RUN_DIR "/cluster-applied"
 
-enum { PROBLEM_MAX = 65536 };
+enum { PROBLEM_MAX = 65536, ANSWERS_MAX = 4 << 20 };
 
 static int set(const char *root, const char *path, const char *text, rf_error **err)
 {
@@ -50,6 +51,18 @@ int rf_cluster_problem(const rf_cluster *cluster, rf_error **err)
                    "this node has no ticket for cluster %s; run `richtfest cluster ticket %s` on a member, then "
                    "`richtfest cluster join FILE` here",
                    cluster->id, cluster->self->id);
+}
+
+void rf_cluster_answers_record(const char *root, const json_t *answers)
+{
+    rf_autofree char *text = rf_json_text(answers);
+    set(root, ANSWERS, text, NULL); /* without it, a dead member still shows in the mesh */
+}
+
+json_t *rf_cluster_answers_load(const char *root)
+{
+    rf_autofree char *path = rf_format("%s" ANSWERS, root);
+    return rf_json_load(path, ANSWERS_MAX, NULL);
 }
 
 /* NULL without a bundle. */

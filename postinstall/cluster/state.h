@@ -14,6 +14,11 @@ void rf_cluster_problem_record(const char *root, const rf_error *error);
  * confirmed member. */
 int rf_cluster_problem(const rf_cluster *cluster, rf_error **err);
 
+/* Keeps the other members' latest answers (rf_rpc_all's object) for `status` and alerts, which then need not wait for a
+ * dead member. The caller owns the loaded object, which is NULL before the first synchronization. */
+void rf_cluster_answers_record(const char *root, const json_t *answers);
+json_t *rf_cluster_answers_load(const char *root);
+
 /* Whether the bundle or the confirmation changed in a way that affects the plan since rf_cluster_mark_applied. */
 bool rf_cluster_needs_apply(const char *root);
 int rf_cluster_mark_applied(const char *root, rf_error **err);

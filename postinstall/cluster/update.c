@@ -6,6 +6,7 @@
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/files.h"
 #include "postinstall/cluster/leader.h"
+#include "postinstall/cluster/state.h"
 
 #include <string.h>
 
@@ -44,6 +45,7 @@ static int sync_once(const char *root, rf_runner *runner, json_t **ret_answers, 
     if (!cluster)
         return -1;
     *ret_answers = rf_rpc_all(cluster, runner, &(struct rf_rpc_call){.verb = "version"});
+    rf_cluster_answers_record(root, *ret_answers);
     const struct rf_cluster_member *newest = find_newest(cluster, *ret_answers);
     if (!newest)
         return 0;

@@ -71,9 +71,22 @@ static unsigned number_after(const char *text, const char *label)
     return line ? (unsigned)strtoul(line + strlen(label), NULL, 10) : 0;
 }
 
+/* The quorum device is listed as node 0, with the votes that it casts now. */
+static bool witness_votes(const char *text)
+{
+    for (const char *line = text; line; line = strchr(line + 1, '\n')) {
+        unsigned votes;
+        char name[8];
+        if (sscanf(line, " 0 %u %7s", &votes, name) == 2 && strcmp(name, "Qdevice") == 0)
+            return votes > 0;
+    }
+    return false;
+}
+
 struct rf_quorum rf_quorum_parse(const char *text)
 {
-    return (struct rf_quorum){number_after(text, "\nTotal votes:"), number_after(text, "\nQuorum:")};
+    return (struct rf_quorum){number_after(text, "\nTotal votes:"), number_after(text, "\nQuorum:"),
+                              witness_votes(text)};
 }
 
 struct rf_quorum rf_quorum_query(rf_runner *runner)

@@ -20,6 +20,7 @@ char *rf_corosync_config(const rf_cluster *cluster);
 /* All zero if Corosync does not run. */
 struct rf_quorum {
     unsigned present, required;
+    bool witness; /* its vote is among those present */
 };
 
 /* From the output of `corosync-quorumtool -s`, and by running it. */

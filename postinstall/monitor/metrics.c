@@ -23,8 +23,16 @@ static const struct gauge {
     {"smart_pending_sectors", "smart", "disk", "identity", "pending_sectors", "Unreadable sectors."},
     {"smart_reallocated_sectors", "smart", "disk", "identity", "reallocated_sectors", "Reallocated sectors."},
     {"smart_media_errors", "smart", "disk", "identity", "media_errors", "NVMe media errors."},
-    {"guest_healthy", "guests", "guest", "name", "healthy", "Whether the guest passed its periodic checks."},
-    {"certificate_expiry_timestamp_seconds", "guests", "hostname", "hostname", "expires",
+    {"guest_healthy", "watch.guests", "guest", "name", "healthy", "Whether the guest passed its periodic checks."},
+    {"guest_updates_failed", "watch.guests", "guest", "name", "condition.updates_failed",
+     "Whether the guest's last update failed."},
+    {"guest_reboot_required", "watch.guests", "guest", "name", "condition.reboot_required",
+     "Whether an update in the guest waits for a reboot."},
+    {"guest_end_of_support_timestamp_seconds", "watch.guests", "guest", "name", "condition.application.end_of_support",
+     "End of support of the guest's application."},
+    {"guest_protected", "watch.guests", "guest", "name", "ha.protected",
+     "Whether the highly available guest can fail over."},
+    {"certificate_expiry_timestamp_seconds", "watch.guests", "hostname", "hostname", "expires",
      "End of the ACME certificate."},
     {"backup_success_timestamp_seconds", "backup.jobs", "task", "id", "success.time", "Last success of the job."},
     {"backup_duration_seconds", "backup.jobs", "task", "id", "success.seconds", "Duration of that run."},
@@ -33,9 +41,12 @@ static const struct gauge {
     {"updates_pending", "updates", NULL, NULL, "pending", "Security updates that are not installed."},
     {"reboot_reasons", "updates", NULL, NULL, "reboot_required", "Outdated programs that require a reboot."},
     {"cluster_healthy", "cluster", NULL, NULL, "healthy", "Whether the node is a confirmed cluster member."},
+    {"cluster_member_reachable", "cluster.peers", "node", "node", "reachable", "Whether the other member answers."},
+    {"cluster_witness_votes", "cluster.witness", NULL, NULL, "votes", "Whether the witness votes."},
+    {"network_healthy", "network", NULL, NULL, "healthy", "Whether the gateway answers and the mesh's services run."},
 };
 
-static const json_t *follow(const json_t *json, const char *path)
+const json_t *rf_report_value(const json_t *json, const char *path)
 {
     for (size_t length; *path; path += length + (path[length] == '.')) {
         length = strcspn(path, ".");
@@ -55,9 +66,17 @@ static void append_header(char **text, const char *name, const char *help)
     rf_append(text, "# HELP richtfest_%s %s\n# TYPE richtfest_%s gauge\n", name, help, name);
 }
 
+static void append_family(char **text, const char *name, const char *help, const char *samples)
+{
+    if (!samples)
+        return;
+    append_header(text, name, help);
+    rf_append(text, "%s", samples);
+}
+
 static void append_sample(char **text, const struct gauge *gauge, const json_t *object)
 {
-    const json_t *value = follow(object, gauge->value);
+    const json_t *value = rf_report_value(object, gauge->value);
     if (!json_is_number(value) && !json_is_boolean(value) && !json_is_array(value))
         return;
     rf_append(text, "richtfest_%s", gauge->name);
@@ -73,31 +92,73 @@ static void append_sample(char **text, const struct gauge *gauge, const json_t *
 
 static void append_gauge(char **text, const struct gauge *gauge, const json_t *report)
 {
-    const json_t *source = follow(report, gauge->source);
+    const json_t *source = rf_report_value(report, gauge->source);
     rf_autofree char *samples = NULL;
     if (!gauge->label)
         append_sample(&samples, gauge, source);
     for (size_t i = 0; i < json_array_size(source); i++)
         append_sample(&samples, gauge, json_array_get(source, i));
-    if (!samples)
-        return;
-    append_header(text, gauge->name, gauge->help);
-    rf_append(text, "%s", samples);
+    append_family(text, gauge->name, gauge->help, samples);
 }
 
-char *rf_metrics_text(const json_t *report, const json_t *problems)
+static char *label_of(const json_t *object, const char *key)
+{
+    return escaped(rf_json_string(object, key) ?: "");
+}
+
+static void append_filesystems(char **text, const json_t *report, const char *key, const char *help)
+{
+    rf_autofree char *name = rf_format("guest_filesystem_%s_bytes", key), *samples = NULL;
+    size_t i, j;
+    json_t *guest, *filesystem;
+    json_array_foreach(rf_report_value(report, "watch.guests"), i, guest)
+    {
+        rf_autojson json_t *seen = json_object(); /* one duplicate would invalidate the file, and a guest names these */
+        json_array_foreach(rf_report_value(guest, "condition.filesystems"), j, filesystem)
+        {
+            rf_autofree char *guest_name = label_of(guest, "name"), *mount = label_of(filesystem, "mount");
+            if (!json_object_get(seen, mount))
+                rf_append(&samples, "richtfest_%s{guest=\"%s\",mount=\"%s\"} %lld\n", name, guest_name, mount,
+                          rf_json_integer(filesystem, key, 0));
+            json_object_set_new(seen, mount, json_true());
+        }
+    }
+    append_family(text, name, help, samples);
+}
+
+static void append_applications(char **text, const json_t *report)
+{
+    rf_autofree char *samples = NULL;
+    size_t index;
+    json_t *guest;
+    json_array_foreach(rf_report_value(report, "watch.guests"), index, guest)
+    {
+        const json_t *application = rf_report_value(guest, "condition.application");
+        rf_autofree char *guest_name = label_of(guest, "name"), *name = label_of(application, "name"),
+                         *version = label_of(application, "version");
+        if (application)
+            rf_append(&samples, "richtfest_guest_application_info{guest=\"%s\",application=\"%s\",version=\"%s\"} 1\n",
+                      guest_name, name, version);
+    }
+    append_family(text, "guest_application_info", "The guest's application and its version.", samples);
+}
+
+char *rf_metrics_text(const json_t *report, const json_t *alerts)
 {
     char *text = NULL;
     append_header(&text, "info", "The version of Richtfest.");
     rf_append(&text, "richtfest_info{version=\"" RF_VERSION "\"} 1\n");
     append_header(&text, "problems", "Number of open alerts.");
-    rf_append(&text, "richtfest_problems %zu\n", json_object_size(problems));
+    rf_append(&text, "richtfest_problems %zu\n", json_object_size(alerts));
     append_header(&text, "problem", "One sample per open alert.");
-    for (void *at = json_object_iter((json_t *)problems); at; at = json_object_iter_next((json_t *)problems, at)) {
+    for (void *at = json_object_iter((json_t *)alerts); at; at = json_object_iter_next((json_t *)alerts, at)) {
         rf_autofree char *key = escaped(json_object_iter_key(at));
         rf_append(&text, "richtfest_problem{key=\"%s\"} 1\n", key);
     }
     for (size_t i = 0; i < RF_COUNT(gauges); i++)
         append_gauge(&text, &gauges[i], report);
+    append_filesystems(&text, report, "size", "Size of a file system in the guest.");
+    append_filesystems(&text, report, "free", "Free space of a file system in the guest.");
+    append_applications(&text, report);
     return text;
 }

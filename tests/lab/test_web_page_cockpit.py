@@ -38,7 +38,7 @@ def turn_on_administrative_access(page):
 
 def check_limited_access(node, page):
     page.expect("#guests", "box image Not checked")
-    page.expect("#problems", "Disk 1 is missing")
+    page.expect("#problems", "Disk 1 needs attention")
     assert not page.button("Snapshot")
     for words in (["status", "--json"], ["profile", "show", "--json"], ["load", "--json", "--history", "x"]):
         refused = node.run("runuser", "-u", USER, "--", "sudo", "-n", "richtfest", *words, check=False)

@@ -11,6 +11,7 @@ import pytest
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.page import samples
 from richtfest_lab.page.browser import chromium
+from richtfest_lab.page.container import TOP
 from richtfest_lab.page.site import serving
 
 pytestmark = pytest.mark.core
@@ -88,6 +89,23 @@ def test_a_healthy_node_is_shown_without_running_probes(visit):
     assert changes(page) == []
 
 
+def test_the_page_shows_the_programs_problems_and_no_others(visit):
+    """The golden file has a problem of every check: tests/unit/installer/engine/test_health_problems.c."""
+    def shown(language):
+        return visit(answers, language=language).script("""return [...document.querySelectorAll("#problems li")].map(
+            item => [item.querySelector("a").textContent, item.lastChild.textContent])""")
+
+    answers = samples.degraded()
+    problems = answers["status"]["problems"] = json.loads((TOP / "tests/golden/installer/problems.json").read_text())
+    english, german = shown("en"), shown("de")
+    assert [message for _, message in german] == [
+        problem["message"] for problem in sorted(
+            problems, key=lambda problem: not problem["fails"] or problem["check"] == "watch/*/stale")]
+    assert [title for (title, _), (translated, _) in zip(english, german, strict=True) if title == translated] == []
+    answers["status"]["problems"] = []
+    assert shown("en") == []
+
+
 def test_graphs_without_measurements_have_no_scale(visit):
     page = visit({**samples.healthy(), "history": [], "load": []})
     page.expect("#load", "Memory")
@@ -119,7 +137,7 @@ def test_old_results_never_look_healthy(visit):
 
 def test_a_replacement_disk_is_added_only_after_consent_to_that_disk(visit):
     page = visit(samples.degraded())
-    page.expect("#problems", "Array data: Degraded", "Disk 2 is missing")
+    page.expect("#problems", "Array data needs attention", "Disk 2 needs attention disk 2 (missing)")
     assert page.text("#verdict") == "Needs attention" and page.text("#array-data").endswith("Degraded Active Missing")
     picture(page, "degraded")
     page.click("Accept disk")
@@ -169,20 +187,22 @@ def test_cluster_move_and_lost_quorum(visit):
     page.click("Move")
     page.finish()
     assert changes(page) == ["guest move --json --offline -- ts1 musterkunde-n3"]
-    page.script("site.answers.cluster = arguments[0]", samples.cluster(online=1)["cluster"])
+    page.script("Object.assign(site.answers, arguments[0])", samples.cluster(online=1))
     poll(page)
     go(page, "nodes")
     page.expect("#cluster", "No quorum", "1 of 3 nodes online", "Unreachable connection timed out")
     picture(page, "cluster")
     go(page, "")
     page.expect("#guests", "ts1 terminal-server Unknown musterkunde-n2")
-    assert page.text("#verdict") == "Needs attention"
+    page.expect("#problems", "Node musterkunde-n2: Unreachable")
+    assert page.text("#verdict") == "Warnings"
 
 
 def test_snapshot_and_rollback_ask_first_and_text_stays_text(visit):
     answers = samples.healthy()
     answers["snapshots"][0]["name"] = answers["events"][0]["message"] = MARKUP
-    answers["status"].update(healthy=False, unhealthy="guest crm")
+    answers["status"].update(healthy=False, unhealthy="guest crm",
+                             problems=[samples.problem("watch/*", "crm", f"web interface: {MARKUP}")])
     answers["status"]["guests"]["guests"][1]["healthy"] = False
     answers["status"]["guests"]["guests"][1]["probes"][2].update(state="broken", words=MARKUP)
     page = visit(answers)

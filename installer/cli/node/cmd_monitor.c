@@ -5,6 +5,7 @@
 #include "base/http/report_queue.h"
 #include "installer/cli/prompt.h"
 #include "installer/cli/subcommand.h"
+#include "installer/engine/health_problems.h"
 #include "installer/engine/health_report.h"
 #include "installer/engine/on_node.h"
 #include "installer/run/node_lock.h"
@@ -52,25 +53,10 @@ static int monitor_open(struct monitor *monitor, bool writes, rf_error **err)
     return 0;
 }
 
-/* Other problems reach report.url from the commands that detect them. */
-static json_t *reported_here(json_t *problems)
-{
-    static const char *const prefixes[] = {"smart/", "space/", "update/", "alerts/"};
-    json_t *own = json_object(), *message;
-    const char *key;
-    json_object_foreach(problems, key, message)
-    {
-        for (size_t i = 0; i < RF_COUNT(prefixes); i++)
-            if (strncmp(key, prefixes[i], strlen(prefixes[i])) == 0)
-                json_object_set(own, key, message);
-    }
-    return own;
-}
-
-static void emit_events(const struct monitor *monitor, json_t *problems, time_t now)
+static void emit_events(const struct monitor *monitor, const json_t *report, const json_t *alerts, time_t now)
 {
     json_t *record = json_object_get(monitor->state, "reported");
-    rf_autojson json_t *own = reported_here(problems), *due = rf_alerts_due(record, own, now, false);
+    rf_autojson json_t *own = rf_health_events(report, alerts, record), *due = rf_alerts_due(record, own, now, false);
     if (!json_array_size(due) && !rf_report_spool_count(SPOOL, NULL))
         return;
     rf_autosession struct rf_session session;
@@ -118,10 +104,13 @@ static int check_and_notify(rf_error **err)
     RF_CLEANUP(monitor_close) struct monitor monitor = {0};
     if (monitor_open(&monitor, true, err) < 0)
         return -1;
-    rf_autojson json_t *report = rf_health_report(monitor.profile);
-    rf_autojson json_t *problems = rf_health_problems(report, json_object_get(monitor.state, "problems"));
+    rf_autojson json_t *report = rf_health_report(monitor.profile, RF_REPORT_WATCHED, NULL);
+    rf_notify_heartbeat(monitor.profile, monitor.state, NULL); /* only now: a check that hangs must stop it */
+    rf_notify_heartbeat_status(json_object_get(report, "alerts"), monitor.profile, monitor.state);
+    rf_health_judge(report, monitor.state);
+    rf_autojson json_t *problems = rf_health_alerts(report, monitor.state, time(NULL));
     rf_notify("", monitor.profile, monitor.state, problems, time(NULL));
-    emit_events(&monitor, problems, time(NULL));
+    emit_events(&monitor, report, problems, time(NULL));
     if (rf_notify_save("", monitor.state, err) < 0 || write_metrics(report, problems, err) < 0)
         return -1;
     return finish_vpn_only(monitor.profile, err);
@@ -138,7 +127,7 @@ static int run_monitor(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_monitor = {
     .name = "monitor",
     .usage = "",
-    .summary = "send alerts and write metrics (run after each guest check)",
+    .summary = "send alerts and the heartbeat, and write metrics (run after each guest check)",
     .hidden = true,
     .run = run_monitor,
 };
@@ -160,8 +149,9 @@ static int list(const struct rf_subcommand *self, int argc, char **argv)
         return RF_USAGE;
     if (monitor_open(&monitor, false, &error) < 0)
         return rf_say_error(error);
-    rf_autojson json_t *report = rf_health_report(monitor.profile);
-    rf_autojson json_t *problems = rf_health_problems(report, json_object_get(monitor.state, "problems"));
+    rf_autojson json_t *report = rf_health_report(monitor.profile, RF_REPORT_WATCHED, NULL);
+    rf_health_judge(report, monitor.state);
+    rf_autojson json_t *problems = rf_health_alerts(report, monitor.state, time(NULL));
     rf_autofree char *json = rf_json_text(problems);
     if (options.json || !json_object_size(problems))
         fputs(options.json ? json : "No open alerts.\n", stdout);
@@ -213,25 +203,33 @@ const struct rf_subcommand rf_cmd_alerts_login = {
     .run = login,
 };
 
+static void print_result(const char *name, const rf_error *error, char **failed)
+{
+    rf_autofree char *why = rf_error_text(error);
+    printf("%s: %s\n", name, why ? why : "sent");
+    if (why)
+        rf_append(failed, "%s%s", *failed ? ", " : "", name);
+}
+
 static int send_tests(rf_error **err)
 {
     RF_CLEANUP(monitor_close) struct monitor monitor = {0};
     if (monitor_open(&monitor, true, err) < 0)
         return -1;
-    if (!rf_channel_name(monitor.profile, 0))
+    if (!rf_channel_name(monitor.profile, 0) && !monitor.profile->monitoring.heartbeat)
         return rf_fail(err, RF_BAD_PROFILE,
                        "the profile has no alert channel; add `monitoring.email` or `monitoring.webhooks`");
-    rf_autofree char *subject = rf_format("[%s] TEST", monitor.profile->node.hostname), *failed = NULL;
+    rf_autofree char *failed = NULL;
     const char *name;
     for (size_t i = 0; (name = rf_channel_name(monitor.profile, i)); i++) {
         rf_autoerror rf_error *error = NULL;
-        rf_channel_send("", monitor.profile, name, subject, "Alerts of this node reach you.\n", &error);
-        rf_notify_result(monitor.state, name, error, time(NULL));
-        rf_autofree char *why = rf_error_text(error);
-        printf("%s: %s\n", name, why ? why : "sent");
-        if (why)
-            rf_append(&failed, "%s%s", failed ? ", " : "", name);
+        rf_notify_test("", monitor.profile, monitor.state, name, time(NULL), &error);
+        print_result(name, error, &failed);
     }
+    rf_autoerror rf_error *heartbeat = NULL;
+    rf_notify_heartbeat(monitor.profile, monitor.state, &heartbeat);
+    if (monitor.profile->monitoring.heartbeat)
+        print_result("heartbeat", heartbeat, &failed);
     if (rf_notify_save("", monitor.state, err) < 0)
         return -1;
     return failed ? rf_fail(err, RF_FAILED, "the test message did not reach %s", failed) : 0;
@@ -248,7 +246,7 @@ static int test(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_alerts_test = {
     .name = "alerts test",
     .usage = "",
-    .summary = "send a test message to every alert channel",
+    .summary = "send a test message to every alert channel, and call the heartbeat URL",
     .help = "Exit status 3: at least one channel failed.\n",
     .run = test,
 };

@@ -46,6 +46,10 @@ def job(kind, title, age, message, name=None):
             "success": {"time": NOW - age, "message": message}, **({"guest": name} if name else {})}
 
 
+def problem(check, subject, message, fails=True):
+    return {"key": check.replace("*", subject), "check": check, "subject": subject, "message": message, "fails": fails}
+
+
 def status():
     disks = [{"member": member, "name": name, "identity": f"HGST HUS726T4TAL serial {serial}", "size": 4 * 10**12,
               "why": None, "well": True, "roles": {"system": "active", "data": "active"}}
@@ -54,7 +58,7 @@ def status():
             for kind, title, age, message in (("backup", "Backup", 7 * HOUR, "412 MB added"),
                                               ("backup-test", "Restore test", 55 * HOUR, "4 probes passed"))]
     return {
-        "time": NOW, "healthy": True, "disks": disks, "old_disk": None, "encryption": None,
+        "time": NOW, "healthy": True, "problems": [], "disks": disks, "old_disk": None, "encryption": None,
         "node": {"id": "musterkunde-n1", "hostname": "n1.musterkunde.example", "version": "0.1.0",
                  "uptime": 19.0 * 24 * HOUR, "addresses": "203.0.113.10"},
         "network": {"healthy": True, "problem": None, "warnings": []},
@@ -127,13 +131,18 @@ def degraded():
                              why="the disk is missing or its partition table is unreadable")
     for array in found["arrays"]:
         array.update(state="degraded", working=1)
+    found["problems"] = [
+        problem("disk/*", "2", f"disk 2 (missing) cannot boot the node on its own: {found['disks'][1]['why']}"),
+        *(problem("md/*", name, f"array {name} needs attention: it is degraded, with 1 of 2 members working")
+          for name in ("data", "system"))]
     return answers
 
 
 def rebuilding():
     answers = healthy()
     found = answers["status"]
-    found.update(healthy=False, unhealthy="an array")
+    found.update(healthy=False, unhealthy="an array", problems=[
+        problem("md/*", "data", "array data needs attention: it is rebuilding, with 1 of 2 members working")])
     found["disks"][1]["roles"]["data"] = "rebuilding"
     found["arrays"][0].update(state="rebuilding", working=1,
                               resync={"action": "recover", "percent": 42, "speed": 180 * 10**6, "seconds_left": 12760})
@@ -148,6 +157,8 @@ def cluster(online=3):
     away = own["guests"]["guests"].pop()
     own["guests"]["elsewhere"] = [{"node": "musterkunde-n2", **{key: away[key] for key in ("name", "recipe")},
                                    "address": away["address"]}]
+    own["problems"] = [problem("cluster/*", f"musterkunde-n{number}", "the member is unreachable", fails=False)
+                       for number in range(online + 1, 4)]
     nodes = []
     for number, guests in enumerate((own["guests"]["guests"], [away], []), 1):
         report = copy.deepcopy(own)

@@ -1,25 +1,64 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* From a health report to alerts and metrics. */
-#include "installer/engine/health_report.h"
+/* From a health report to the status, alerts and metrics. test_web_page_states.py continues with the golden file. */
+#include "installer/engine/health_checks.h"
+#include "installer/engine/health_problems.h"
 #include "postinstall/monitor/alerts.h"
 #include "postinstall/monitor/metrics.h"
 #include "tests/unit/unit.h"
 
 #define ARRAYS "'arrays':[{'name':'system','state':'clean'},{'name':'data','state':'clean'}]"
+#define GUEST(members) "{" ARRAYS ",'watch':{'guests':[{'name':'crm'," members "}]}}"
 
+enum { HOUR = 3600, DAY = 24 * HOUR };
+
+/* Together, these trigger every check. */
 static const char troubled[] =
-    "{'time':1000000," ARRAYS ",'disks':[{'member':2,'well':false,'why':'not found'}],"
+    "{'time':1000000,'arrays':[{'name':'data','state':'degraded','members':2,'working':1}],"
+    "'network':{'healthy':false,'problem':'the gateway does not answer','mesh':[{'node':'n3','connected':false}]},"
+    "'cluster':{'healthy':false,'problem':'unconfirmed','majority':false,"
+    "'peers':[{'node':'n2','reachable':false},{'node':'n3','reachable':true},{'node':'n4','reachable':true}],"
+    "'witness':{'endpoint':'w.example','votes':false}},'old_disk':'GRUB booted from an out-of-date disk',"
+    "'disks':[{'member':1,'well':true},{'member':2,'well':false,'why':'not found'}],"
     "'smart':[{'name':'sda','identity':'S\\\\1','passed':true,'warning':'unreadable sectors: 3'}],"
-    "'space':{'system':{'size':1000,'free':500},'images':{'size':1000,'free':99}},"
-    "'guests':[{'name':'crm','healthy':false,'outage':'crm is unhealthy: off','hostname':'crm.example',"
-    "'expires':1795228200,'certificate_warning':'expired'}],"
-    "'backup':{'jobs':[{'id':'backup/crm','overdue':true,'failure':{'message':'full'},'success':{'time':5}}]},"
-    "'updates':{'automatic':true,'pending':['libc6'],'reboot_required':['the kernel'],'reboot_since':1}}";
+    "'space':{'system':{'size':1000,'free':50},'images':{'size':1000,'free':99}},"
+    "'watch':{'guests':[{'name':'crm','healthy':false,'outage':'crm is unhealthy: off','hostname':'crm.example',"
+    "'expires':1795228200,'certificate_warning':'expired',"
+    "'ha':{'protected':false,'reason':'not-running','detail':'Pacemaker has not started it','growth_error':'full'}},"
+    "{'name':'cloud','healthy':false,'stale':true,'condition':{'updates_failed':true,'reboot_required':false,"
+    "'filesystems':[{'mount':'/a\\u0022','size':4000000000000,'free':7},{'mount':'/a\\u0022','size':1,'free':1}],"
+    "'application':{'name':'Nextcloud','version':'31.0.4','end_of_support':900000},"
+    "'problems':[{'key':'guest/cloud/space','message':'/ is full','fails':true},"
+    "{'key':'guest/cloud/support','message':'Nextcloud 31 is unsupported','fails':false}]}}]},"
+    "'backup':{'jobs':[{'id':'backup/crm','overdue':true,'failure':{'message':'full'},'success':{'time':5}}],"
+    "'problems':[{'key':'backup/crm/missing','message':'the last backup of crm is missing','fails':true}]},"
+    "'updates':{'automatic':true,'pending':['libc6'],'overdue':true,'reboot_required':['the kernel'],'reboot_since':1},"
+    "'last_run':{'state':'failed','at':'noon'},'alerts':{'channels':{'ops':'503','email':null},'heartbeat':'404'}}";
+static const char locked[] = "{" ARRAYS ",'watch':{'error':'locked'},'encryption':{'open':false},"
+                             "'space':{'images':{'unmounted':true}},"
+                             "'updates':{'automatic':true,'error':'no archive','paused':true}}";
 
 static json_t *parse(const char *text)
 {
     rf_autofree char *json = rf_replace(text, "'", "\"");
-    return json_loads(json, 0, NULL);
+    json_t *parsed = json_loads(json, 0, NULL);
+    assert_non_null(parsed);
+    return parsed;
+}
+
+static json_t *judged(const char *text, const json_t *state)
+{
+    json_t *report = parse(text);
+    rf_health_judge(report, state);
+    return report;
+}
+
+/* The open alerts after one run of the monitor; borrowed. */
+static json_t *monitor(json_t *state, const char *text, time_t now)
+{
+    rf_autojson json_t *report = judged(text, state);
+    json_t *alerts = rf_health_alerts(report, state, now);
+    json_object_set_new(state, "problems", alerts);
+    return alerts;
 }
 
 static void assert_keys(json_t *problems, const char *expected)
@@ -30,34 +69,142 @@ static void assert_keys(json_t *problems, const char *expected)
     assert_string_equal(keys, expected);
 }
 
-static void every_kind_of_problem_has_a_key_and_a_metric(void **state)
+static void assert_has(const char *text, const char *part)
+{
+    if (!strstr(text, part))
+        fail_msg("\"%s\" is missing from:\n%s", part, text);
+}
+
+static void follow_to_all_outputs(const char *text, json_t *all)
+{
+    rf_autojson json_t *state = json_object(), *record = json_object(), *report = judged(text, NULL);
+    monitor(state, text, 1);
+    json_t *alerts = monitor(state, text, DAY), *problems = json_object_get(report, "problems");
+    rf_autojson json_t *due = rf_alerts_due(record, alerts, DAY, true);
+    rf_autofree char *status = rf_health_text(report), *mail = rf_alerts_body(due);
+    rf_autofree char *metrics = rf_metrics_text(report, alerts);
+    for (size_t i = 0; i < json_array_size(problems); i++) {
+        const json_t *problem = json_array_get(problems, i);
+        rf_autofree char *label = rf_replace(rf_json_string(problem, "key"), "\\", "\\\\");
+        rf_autofree char *sample = rf_format("\nrichtfest_problem{key=\"%s\"} 1\n", label);
+        assert_has(status, rf_json_string(problem, "message"));
+        assert_has(mail, rf_json_string(problem, "message"));
+        assert_has(metrics, sample);
+    }
+    assert_int_equal(json_object_size(alerts), json_array_size(problems));
+    json_array_extend(all, problems);
+}
+
+static void every_check_reaches_status_alerts_metrics_and_the_page(void **state)
 {
     (void)state;
-    rf_autojson json_t *report = parse(troubled), *problems = rf_health_problems(report, NULL);
-    assert_keys(problems, "disk/2 smart/S\\1 watch/crm watch/crm/certificate backup/crm backup/crm/overdue "
-                          "space/images update/held update/reboot ");
-    rf_autofree char *metrics = rf_metrics_text(report, problems);
-    static const char *const lines[] = {"problems 9",
-                                        "smart_passed{disk=\"S\\\\1\"} 1",
-                                        "disk_healthy{member=\"2\"} 0",
-                                        "certificate_expiry_timestamp_seconds{hostname=\"crm.example\"} 1795228200",
-                                        "backup_success_timestamp_seconds{task=\"backup/crm\"} 5",
-                                        "updates_pending 1"};
-    for (size_t i = 0; i < RF_COUNT(lines); i++) {
-        rf_autofree char *line = rf_format("\nrichtfest_%s\n", lines[i]);
-        assert_non_null(strstr(metrics, line));
+    rf_autojson json_t *all = json_array(), *seen = json_object();
+    follow_to_all_outputs(troubled, all);
+    follow_to_all_outputs(locked, all);
+    for (size_t i = 0; i < json_array_size(all); i++)
+        json_object_set_new(seen, rf_json_string(json_array_get(all, i), "check"), json_true());
+    for (const struct rf_check *check = rf_checks; check->key; check++)
+        if (!json_object_get(seen, check->key))
+            fail_msg("no report of this test triggers the check %s", check->key);
+    rf_autofree char *text = rf_json_text(all);
+    unit_golden("tests/golden/installer/problems.json", text);
+}
+
+static void only_some_problems_fail_the_status(void **state)
+{
+    (void)state;
+    static const char *const rows[][2] = {
+        {troubled, "NOT healthy: the network, the cluster membership, a disk, an array, guest crm, guest cloud, the "
+                   "backups, the last run;"},
+        {locked, "NOT healthy: the encryption, the images volume;"},
+        {"{" ARRAYS ",'smart':[{'passed':false,'warning':'failed'}]}", "NOT healthy: a disk;"},
+        {"{" ARRAYS ",'smart':[{'passed':true,'warning':'worn'}]}", "\nHealthy, with warnings.\n"},
+        {"{" ARRAYS ",'cluster':{'peers':[{'node':'n2','reachable':false}]}}", "\nHealthy, with warnings.\n"},
+        {GUEST("'healthy':true,'ha':{'protected':false}"), "\nHealthy, with warnings.\n"},
+        {GUEST("'healthy':false,'stale':true"), "\nUNKNOWN: "},
+        {GUEST("'healthy':false"), "NOT healthy: guest crm;"},
+        {GUEST("'healthy':true,'outage':'over, but not noted yet','ha':{'protected':true}"), "\nAll healthy.\n"},
+    };
+    for (size_t i = 0; i < RF_COUNT(rows); i++) {
+        rf_autojson json_t *report = judged(rows[i][0], NULL);
+        rf_autofree char *text = rf_health_text(report);
+        assert_has(text, rows[i][1]);
+        assert_int_equal(json_is_true(json_object_get(report, "healthy")), !strpbrk(rows[i][1], ":"));
     }
 }
 
-static void what_cannot_be_checked_is_not_resolved(void **state)
+static void figures_become_metrics(void **state)
 {
     (void)state;
-    rf_autojson json_t *report = parse(troubled), *before = rf_health_problems(report, NULL);
-    rf_autojson json_t *locked = parse("{" ARRAYS ",'guests_error':'locked'}"),
-                       *healthy = parse("{" ARRAYS ",'guests':[]}");
-    rf_autojson json_t *unchecked = rf_health_problems(locked, before), *none = rf_health_problems(healthy, before);
-    assert_keys(unchecked, "guests watch/crm watch/crm/certificate backup/crm backup/crm/overdue ");
-    assert_keys(none, "");
+    rf_autojson json_t *report = judged(troubled, NULL), *alerts = json_object();
+    rf_autofree char *metrics = rf_metrics_text(report, alerts);
+    static const char *const lines[] = {
+        "smart_passed{disk=\"S\\\\1\"} 1",
+        "disk_healthy{member=\"2\"} 0",
+        "certificate_expiry_timestamp_seconds{hostname=\"crm.example\"} 1795228200",
+        "backup_success_timestamp_seconds{task=\"backup/crm\"} 5",
+        "updates_pending 1",
+        "guest_healthy{guest=\"crm\"} 0",
+        "guest_protected{guest=\"crm\"} 0",
+        "guest_updates_failed{guest=\"cloud\"} 1",
+        "guest_reboot_required{guest=\"cloud\"} 0",
+        "guest_end_of_support_timestamp_seconds{guest=\"cloud\"} 900000",
+        "guest_application_info{guest=\"cloud\",application=\"Nextcloud\",version=\"31.0.4\"} 1",
+        "guest_filesystem_size_bytes{guest=\"cloud\",mount=\"/a\\\"\"} 4000000000000",
+        "guest_filesystem_free_bytes{guest=\"cloud\",mount=\"/a\\\"\"} 7",
+        "cluster_member_reachable{node=\"n2\"} 0",
+        "cluster_witness_votes 0",
+        "network_healthy 0"};
+    for (size_t i = 0; i < RF_COUNT(lines); i++) {
+        rf_autofree char *line = rf_format("\nrichtfest_%s\n", lines[i]);
+        assert_has(metrics, line);
+    }
+    assert_null(strstr(metrics, "mount=\"/a\\\"\"} 1\n"));
+}
+
+static void what_cannot_be_checked_is_not_resolved(void **unused)
+{
+    (void)unused;
+    rf_autojson json_t *state = json_object();
+    monitor(state, troubled, 1);
+    assert_keys(monitor(state, "{" ARRAYS ",'watch':{'error':'locked'}}", 2),
+                "guests cluster/n2 cluster/n3 quorum witness watch/crm watch/crm/certificate guest/cloud/space "
+                "guest/cloud/support ha/crm ha/crm/space backup/crm backup/crm/overdue backup/crm/missing ");
+    assert_keys(monitor(state, "{" ARRAYS "}", 3), "");
+}
+
+static void a_transition_becomes_an_alert_only_if_it_lasts(void **unused)
+{
+    (void)unused;
+    static const char moving[] = GUEST("'ha':{'protected':false,'reason':'moving'}");
+    rf_autojson json_t *state = json_object();
+    assert_keys(monitor(state, moving, 0), "");
+    assert_keys(monitor(state, GUEST("'ha':{'protected':true}"), HOUR / 2), "");
+    assert_keys(monitor(state, moving, HOUR), "");
+    assert_keys(monitor(state, moving, 2 * HOUR - 1), "");
+    assert_keys(monitor(state, moving, 2 * HOUR), "ha/crm ");
+    assert_keys(monitor(state, moving, 2 * HOUR + 1), "ha/crm ");
+}
+
+static void a_resynchronization_is_one_message(void **unused)
+{
+    (void)unused;
+    rf_autojson json_t *state = json_object();
+    rf_autojson json_t *first =
+        json_incref(monitor(state, GUEST("'ha':{'protected':false,'reason':'resync','detail':'1%'}"), 0));
+    assert_keys(first, "ha/crm ");
+    assert_true(
+        json_equal(first, monitor(state, GUEST("'ha':{'protected':false,'reason':'resync','detail':'2%'}"), 1)));
+}
+
+static void report_url_gets_what_no_other_command_sends(void **state)
+{
+    (void)state;
+    rf_autojson json_t *report = judged(troubled, NULL), *alerts = rf_health_alerts(report, NULL, 0);
+    rf_autojson json_t *events = rf_health_events(report, alerts, NULL);
+    assert_keys(events, "network cluster/n2 cluster/n3 quorum witness boot/stale-disk smart/S\\1 space/system "
+                        "space/images guest/cloud/space guest/cloud/support ha/crm ha/crm/space backup/crm/missing "
+                        "update/held update/overdue update/reboot alerts/ops heartbeat ");
 }
 
 static void assert_due(json_t *record, const char *problems, time_t now, bool delivered, const char *expected)
@@ -83,7 +230,12 @@ static void a_channel_gets_what_it_has_missed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_kind_of_problem_has_a_key_and_a_metric),
+        cmocka_unit_test(every_check_reaches_status_alerts_metrics_and_the_page),
+        cmocka_unit_test(only_some_problems_fail_the_status),
+        cmocka_unit_test(figures_become_metrics),
+        cmocka_unit_test(a_transition_becomes_an_alert_only_if_it_lasts),
+        cmocka_unit_test(a_resynchronization_is_one_message),
+        cmocka_unit_test(report_url_gets_what_no_other_command_sends),
         cmocka_unit_test(what_cannot_be_checked_is_not_resolved),
         cmocka_unit_test(a_channel_gets_what_it_has_missed),
     };

@@ -3,7 +3,7 @@
 
 import { h, patch } from "./lib/dom.js";
 import { _, ago, duration, errorText } from "./lib/format.js";
-import { nodeVerdict } from "./lib/health.js";
+import { nodeVerdict } from "./lib/problems.js";
 import { checkNow, current, listeners, redraw, start, store } from "./lib/store.js";
 import { adminButton, alert, busy, button, row, state, subtle } from "./lib/widgets.js";
 import * as overview from "./views/overview.js";

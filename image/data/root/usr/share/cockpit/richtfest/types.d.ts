@@ -51,8 +51,9 @@ interface Updates {
     automatic: boolean; window: string | null; paused: boolean; overdue: boolean; reboot_required: string[];
     succeeded?: number; error?: string; postponed?: string; installed?: string[]; pending?: string[];
 }
+interface NodeProblem { key: string; message: string; fails: boolean; check?: string; subject?: string }
 interface Status {
-    time: number; healthy: boolean; unhealthy?: string;
+    time: number; healthy: boolean; unhealthy?: string; problems: NodeProblem[];
     node: { id: string; hostname: string; version: string; uptime: number; addresses: string };
     network: { healthy: boolean; problem: string | null; warnings: string[] };
     disks: Disk[]; smart: Smart[]; arrays: RaidArray[]; old_disk: string | null;

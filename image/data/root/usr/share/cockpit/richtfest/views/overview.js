@@ -4,7 +4,8 @@
 import { loadCharts, spanButtons } from "../lib/chart.js";
 import { h } from "../lib/dom.js";
 import { _, size } from "../lib/format.js";
-import { allGuests, clusterProblems, problems, storageProblems, updateVerdict, verdict } from "../lib/health.js";
+import { allGuests, updateVerdict, verdict } from "../lib/health.js";
+import { problems } from "../lib/problems.js";
 import { current, store } from "../lib/store.js";
 import { age, bar, card, icon, state, subtle } from "../lib/widgets.js";
 import { eventTable } from "./events.js";
@@ -18,7 +19,7 @@ const tile = (tab, title, summary, ...details) =>
 
 /** @param {Status} status */
 function nodesTile(status) {
-    const cluster = current(store.cluster), [problem] = clusterProblems(status);
+    const cluster = current(store.cluster), [problem] = problems(status, "nodes");
     if (!status.cluster)
         return tile("nodes", _("Nodes"), verdict("info", _("Single node")), subtle(status.node.addresses));
     if (!cluster)
@@ -41,8 +42,7 @@ function guestsTile(status) {
 
 /** @param {Status} status */
 function storageTile(status) {
-    const found = [...storageProblems(status)], pool = status.guests.pool;
-    const worst = found.find(({ tone }) => tone === "danger") ?? found[0];
+    const [worst] = problems(status, "storage"), pool = status.guests.pool;
     return tile("storage", _("Storage"),
                 worst ? verdict(worst.tone, _("Needs attention")) : verdict("success", _("Healthy")),
                 pool?.active && [subtle(_("$0 of $1 free", size(pool.free), size(pool.size))),
@@ -50,7 +50,8 @@ function storageTile(status) {
 }
 
 /** @param {Status} status */
-function backupsTile({ backup }) {
+function backupsTile(status) {
+    const { backup } = status, [worst] = problems(status, "backups");
     if (!backup)
         return tile("backups", _("Backups"), verdict("unknown", _("Not configured")));
     const saves = backup.jobs.filter(job => ["backup", "backup-node"].includes(job.kind));
@@ -60,7 +61,7 @@ function backupsTile({ backup }) {
     const tested = Math.max(0, ...tests.map(job => job.success?.time ?? 0));
     const test = tests.some(job => job.failure) ? _("Failed") : tested ? age(tested) : _("None yet");
     const summary = complete ? verdict("success", _("Up to date")) : verdict("unknown", _("Incomplete"));
-    return tile("backups", _("Backups"), backup.healthy ? summary : verdict("danger", _("Needs attention")),
+    return tile("backups", _("Backups"), worst ? verdict(worst.tone, _("Needs attention")) : summary,
                 complete && subtle(_("Last backup"), ": ", age(oldest)),
                 subtle(_("Restore test"), ": ", test));
 }

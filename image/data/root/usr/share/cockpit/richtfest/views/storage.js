@@ -3,7 +3,8 @@
 
 import { h } from "../lib/dom.js";
 import { _, duration, percent, rate, size } from "../lib/format.js";
-import { arrayVerdict, storageProblems, verdict } from "../lib/health.js";
+import { arrayVerdict, verdict } from "../lib/health.js";
+import { problems } from "../lib/problems.js";
 import { adminButton, alert, bar, card, icon, state, subtle, table } from "../lib/widgets.js";
 
 /** @param {Status} status @param {Disk} disk */
@@ -89,7 +90,7 @@ function diskRow(status, disk) {
 
 /** @param {Status} status */
 export function view(status) {
-    const found = [...storageProblems(status)], pool = status.guests.pool;
+    const found = problems(status, "storage"), pool = status.guests.pool;
     return [
         h("div.rf-stack", {}, newDiskNotice(status), status.storage.problems &&
             alert("warning", _("The disks do not match the profile"), status.storage.problems)),

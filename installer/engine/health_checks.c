@@ -1,0 +1,318 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/engine/health_checks.h"
+
+#include "base/core/memory.h"
+#include "installer/engine/encryption.h"
+#include "installer/status/last_run.h"
+#include "postinstall/update/record.h"
+#include "raid/disk/arrays.h"
+
+#include <string.h>
+
+enum {
+    FULL_PERCENT = 90,
+    REBOOT_SECONDS = 8 * 24 * 3600, /* a weekly window has passed by then */
+    TRANSITION_SECONDS = 3600,      /* for creating, booting, moving or replicating a guest */
+    STALE_SECONDS = 2 * 3600,       /* after a boot, the hourly login checks have no results yet */
+};
+
+#define CHECK(name)                                                                                                    \
+    static void name(const json_t *item, __attribute__((unused)) const json_t *report, struct rf_finding *finding)
+
+static const char *text_of(const json_t *object, const char *key)
+{
+    return rf_json_string(object, key) ?: "";
+}
+
+static bool is_true(const json_t *object, const char *key)
+{
+    return json_is_true(json_object_get(object, key));
+}
+
+static bool is_false(const json_t *object, const char *key)
+{
+    return json_is_false(json_object_get(object, key));
+}
+
+CHECK(network_down)
+{
+    if (is_false(item, "healthy"))
+        finding->message = rf_format("network: %s", text_of(item, "problem"));
+}
+
+CHECK(membership_unconfirmed)
+{
+    if (is_false(item, "healthy"))
+        finding->message = rf_format("cluster membership: %s", text_of(item, "problem"));
+}
+
+static bool mesh_disconnected(const json_t *report, const char *node)
+{
+    const json_t *mesh = json_object_get(json_object_get(report, "network"), "mesh");
+    for (size_t i = 0; i < json_array_size(mesh); i++)
+        if (strcmp(text_of(json_array_get(mesh, i), "node"), node) == 0)
+            return is_false(json_array_get(mesh, i), "connected");
+    return false;
+}
+
+CHECK(member_unreachable)
+{
+    const char *node = text_of(item, "node");
+    if (is_false(item, "reachable"))
+        finding->message = rf_format("cluster member %s is unreachable; see 'sudo richtfest status --cluster'", node);
+    else if (mesh_disconnected(report, node))
+        finding->message =
+            rf_format("there is no mesh connection to cluster member %s; see 'sudo richtfest status'", node);
+}
+
+CHECK(quorum_lost)
+{
+    if (is_false(item, "majority"))
+        finding->message = rf_strdup("this node reaches no majority of the cluster: the configuration cannot change");
+}
+
+CHECK(witness_lost)
+{
+    if (is_false(item, "votes"))
+        finding->message = rf_format("the witness at %s does not vote, so the loss of a node would stop all highly "
+                                     "available guests; check that it is running and reachable",
+                                     text_of(item, "endpoint"));
+}
+
+CHECK(booted_from_stale_disk)
+{
+    if (json_is_string(item))
+        finding->message = rf_strdup(json_string_value(item));
+}
+
+CHECK(disk_unbootable)
+{
+    if (!is_true(item, "well"))
+        finding->message =
+            rf_format("disk %lld (%s) cannot boot the node on its own: %s", rf_json_integer(item, "member", 0),
+                      rf_json_string(item, "identity") ?: "missing", text_of(item, "why"));
+}
+
+CHECK(smart_warning)
+{
+    finding->fails = is_false(item, "passed");
+    if (rf_json_string(item, "warning"))
+        finding->message = rf_format("replace disk %s (%s): %s", text_of(item, "name"), text_of(item, "identity"),
+                                     text_of(item, "warning"));
+}
+
+CHECK(array_degraded)
+{
+    rf_autojson json_t *alone = json_pack("[O]", item);
+    rf_autofree char *failed = rf_update_names(json_object_get(item, "failed"));
+    if (!rf_arrays_well(alone))
+        finding->message = rf_format("array %s needs attention: it is %s, with %lld of %lld members working%s%s",
+                                     text_of(item, "name"), text_of(item, "state"), rf_json_integer(item, "working", 0),
+                                     rf_json_integer(item, "members", 0), *failed ? "; faulty: " : "", failed);
+}
+
+CHECK(array_missing)
+{
+    rf_autofree char *absent = rf_arrays_absent_text(item);
+    if (*absent)
+        finding->message = RF_STEAL(absent);
+}
+
+CHECK(encryption_locked)
+{
+    if (!rf_encryption_well(item))
+        finding->message = rf_format("the encrypted volumes are %s; run 'sudo richtfest unlock'",
+                                     is_true(item, "open") ? "not mounted" : "locked");
+}
+
+CHECK(images_unmounted)
+{
+    if (is_true(item, "unmounted"))
+        finding->message = rf_strdup("the images volume is not mounted; see 'systemctl status "
+                                     "var-lib-libvirt-images.mount'");
+}
+
+static char *full(const json_t *space, const char *volume)
+{
+    if (rf_json_integer(space, "free", 0) >= rf_json_integer(space, "size", 0) / 100 * (100 - FULL_PERCENT))
+        return NULL;
+    return rf_format("the %s volume is more than %d %% full", volume, FULL_PERCENT);
+}
+
+CHECK(system_full)
+{
+    finding->message = full(item, "system");
+}
+
+CHECK(images_full)
+{
+    finding->message = full(item, "images");
+}
+
+CHECK(guests_unknown)
+{
+    if (rf_json_string(item, "error"))
+        finding->message = rf_format("the guests cannot be checked: %s", text_of(item, "error"));
+}
+
+CHECK(guest_unhealthy)
+{
+    if (!is_false(item, "healthy") || is_true(item, "stale"))
+        return;
+    if (rf_json_string(item, "outage")) {
+        finding->message = rf_format("guest %s", text_of(item, "outage"));
+        return;
+    }
+    finding->delay = TRANSITION_SECONDS;
+    finding->message = rf_format("guest %s is unhealthy: %s", text_of(item, "name"),
+                                 rf_json_string(item, "cause") ?: "see 'sudo richtfest status'");
+}
+
+CHECK(guest_unchecked)
+{
+    finding->delay = STALE_SECONDS;
+    if (is_true(item, "stale"))
+        finding->message = rf_format("guest %s has had no recent check; run 'sudo richtfest status', and see "
+                                     "'journalctl -u richtfest-watch -u richtfest-logins'",
+                                     text_of(item, "name"));
+}
+
+CHECK(certificate_overdue)
+{
+    if (rf_json_string(item, "certificate_warning"))
+        finding->message = rf_strdup(text_of(item, "certificate_warning"));
+}
+
+static bool has_reason(const json_t *verdict, const char *const *reasons)
+{
+    for (; *reasons; reasons++)
+        if (strcmp(text_of(verdict, "reason"), *reasons) == 0)
+            return true;
+    return false;
+}
+
+CHECK(guest_unprotected)
+{
+    static const char *const planned[] = {"pending", "enabling", "disabling", "moving", NULL};
+    static const char *const off[] = {"not-running", "no-current-replica", NULL}, *const resync[] = {"resync", NULL};
+    const json_t *verdict = json_object_get(item, "ha");
+    if (!is_false(verdict, "protected"))
+        return;
+    finding->delay = has_reason(verdict, planned) ? TRANSITION_SECONDS : 0;
+    finding->message = rf_format("highly available guest %s %s: %s", text_of(item, "name"),
+                                 has_reason(verdict, off) ? "is not running" : "cannot fail over",
+                                 has_reason(verdict, resync) ? "a replica is resynchronizing" /* no percentage */
+                                                             : text_of(verdict, "detail"));
+}
+
+CHECK(replica_full)
+{
+    if (rf_json_string(json_object_get(item, "ha"), "growth_error"))
+        finding->message = rf_format("the replicated volume of guest %s is filling up and cannot be enlarged; "
+                                     "'sudo richtfest status' shows the cause",
+                                     text_of(item, "name"));
+}
+
+CHECK(job_failed)
+{
+    if (json_object_get(item, "failure")) /* the cause may differ with each hourly attempt */
+        finding->message = rf_format("job %s failed; 'sudo richtfest status' shows the cause", text_of(item, "id"));
+}
+
+CHECK(job_overdue)
+{
+    if (is_true(item, "overdue"))
+        finding->message = rf_format("job %s is overdue", text_of(item, "id"));
+}
+
+CHECK(update_failed)
+{
+    if (is_true(item, "automatic") && rf_json_string(item, "error"))
+        finding->message = rf_format("the node's update failed: %s", text_of(item, "error"));
+}
+
+CHECK(update_held)
+{
+    rf_autofree char *pending = rf_update_names(json_object_get(item, "pending"));
+    if (is_true(item, "automatic") && *pending && !rf_json_string(item, "error") && !rf_json_string(item, "postponed"))
+        finding->message = rf_format("security updates are held back: %s; try 'sudo apt upgrade'", pending);
+}
+
+CHECK(update_paused)
+{
+    if (is_true(item, "paused"))
+        finding->message = rf_strdup("the node runs its snapshot from before an update, so automatic updates are "
+                                     "paused; 'sudo richtfest update' resumes them");
+}
+
+CHECK(update_overdue)
+{
+    if (is_true(item, "overdue") && !is_true(item, "paused"))
+        finding->message = rf_strdup("security updates are overdue; see 'sudo richtfest status'");
+}
+
+CHECK(reboot_overdue)
+{
+    const json_int_t now = rf_json_integer(report, "time", 0);
+    if (json_array_size(json_object_get(item, "reboot_required")) &&
+        now - rf_json_integer(item, "reboot_since", now) > REBOOT_SECONDS)
+        finding->message = rf_strdup("an update has been waiting for a reboot for more than a week");
+}
+
+CHECK(run_failed)
+{
+    if (!rf_last_run_well(item))
+        finding->message = rf_last_run_text(item);
+}
+
+CHECK(channel_broken)
+{
+    if (rf_json_string(item, "value"))
+        finding->message =
+            rf_format("alerts to %s are not delivered; run 'sudo richtfest alerts test'", text_of(item, "name"));
+}
+
+CHECK(heartbeat_failed)
+{
+    if (json_is_string(item))
+        finding->message = rf_strdup("the call of monitoring.heartbeat fails; 'sudo richtfest status' shows the cause");
+}
+
+#define GUESTS "watch.guests", "name"
+#define JOBS "backup.jobs", "id"
+
+const struct rf_check rf_checks[] = {
+    {"network", "network", NULL, network_down, .fails = true, .summary = "the network", .event = true},
+    {"cluster", "cluster", NULL, membership_unconfirmed, .fails = true, .summary = "the cluster membership"},
+    {"cluster/*", "cluster.peers", "node", member_unreachable, .event = true},
+    {"quorum", "cluster", NULL, quorum_lost, .event = true},
+    {"witness", "cluster.witness", NULL, witness_lost, .event = true},
+    {"boot/stale-disk", "old_disk", NULL, booted_from_stale_disk, .fails = true, .summary = "a disk", .event = true},
+    {"disk/*", "disks", "member", disk_unbootable, .fails = true, .summary = "a disk"},
+    {"smart/*", "smart", "identity", smart_warning, .summary = "a disk", .event = true},
+    {"md/*", "arrays", "name", array_degraded, .fails = true, .summary = "an array"},
+    {"md", "arrays", NULL, array_missing, .fails = true, .summary = "an array"},
+    {"encryption", "encryption", NULL, encryption_locked, .fails = true, .summary = "the encryption"},
+    {"images", "space.images", NULL, images_unmounted, .fails = true, .summary = "the images volume"},
+    {"space/system", "space.system", NULL, system_full, .event = true},
+    {"space/images", "space.images", NULL, images_full, .event = true},
+    {"guests", "watch", NULL, guests_unknown, .fails = false},
+    {"watch/*", GUESTS, guest_unhealthy, .fails = true, .summary = "guest *"},
+    {"watch/*/stale", GUESTS, guest_unchecked, .fails = true, .event = true},
+    {"watch/*/certificate", GUESTS, certificate_overdue, .fails = false},
+    {"guest/*/", GUESTS, .list = "condition.problems", .summary = "guest *", .event = true},
+    {"ha/*", GUESTS, guest_unprotected, .event = true},
+    {"ha/*/space", GUESTS, replica_full, .event = true},
+    {"*", JOBS, job_failed, .fails = true, .summary = "the backups", .needs_records = true},
+    {"*/overdue", JOBS, job_overdue, .fails = true, .summary = "the backups", .needs_records = true},
+    {"backup/", "backup", .list = "problems", .summary = "the backups", .event = true, .needs_records = true},
+    {"update", "updates", NULL, update_failed, .fails = false},
+    {"update/held", "updates", NULL, update_held, .event = true},
+    {"update/paused", "updates", NULL, update_paused, .event = true},
+    {"update/overdue", "updates", NULL, update_overdue, .event = true},
+    {"update/reboot", "updates", NULL, reboot_overdue, .event = true},
+    {"apply", "last_run", NULL, run_failed, .fails = true, .summary = "the last run"},
+    {"alerts/*", "alerts.channels", "name", channel_broken, .event = true},
+    {"heartbeat", "alerts.heartbeat", NULL, heartbeat_failed, .event = true},
+    {0},
+};
