@@ -17,9 +17,8 @@ import pytest
 from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.network.pki import Authority
-from richtfest_lab.nodes.container_node import ADDRESS, STATE, in_network, running_node
+from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, STATE, in_network, running_node
 
-pytestmark = pytest.mark.long
 controller = pytest.importorskip("aiosmtpd.controller", reason="needs python3-aiosmtpd")
 smtp = pytest.importorskip("aiosmtpd.smtp")
 PASSWORD, TOKEN = "smtp pässword", "T0KEN-of-the-hook"
@@ -30,6 +29,7 @@ monitoring:
   email: {server: "smtp://127.0.0.1:587", user: alerts, from: n1@test.example, to: [ops@test.example, b@test.example]}
   webhooks: [{name: slack}, {name: discord, format: discord}, {name: teams, format: teams}, {name: ntfy, format: text}]
 """
+METRICS = "/run/richtfest-metrics"
 HOOKS = ("slack", "discord", "teams", "ntfy")
 
 
@@ -42,6 +42,11 @@ class Inbox(http.server.BaseHTTPRequestHandler):
         if name not in self.down:
             self.messages.append((name, json.loads(body) if "json" in self.headers["Content-Type"] else body))
         self.send_response(503 if name in self.down else 200)
+        self.end_headers()
+
+    def do_GET(self):
+        self.messages.append(("heartbeat", self.path))
+        self.send_response(404 if "heartbeat" in self.down else 200)
         self.end_headers()
 
     def log_message(self, *_):
@@ -108,10 +113,11 @@ def monitor(node):
 
 def age(node, seconds):
     path = node.path(f"{STATE}/alerts.json")
-    times = re.compile(r'("(?:sent|failed_at)": )([1-9]\d*)')
+    times = re.compile(r'("(?:sent|failed_at|watch/box)": )([1-9]\d*)')
     path.write_text(times.sub(lambda m: f"{m[1]}{int(m[2]) - seconds}", path.read_text()))
 
 
+@pytest.mark.core
 def test_a_problem_is_sent_once_repeated_daily_and_resolved(node):
     assert monitor(node) == {"report": []}
     node.path("/sys/block/md127/md/degraded").write_text("1\n")
@@ -129,6 +135,66 @@ def test_a_problem_is_sent_once_repeated_daily_and_resolved(node):
     assert monitor(node)["email"]["Subject"] == "[n1.test.example] RESOLVED: md/data"
 
 
+@pytest.mark.core
+def test_status_alerts_and_metrics_have_the_same_problems(node):
+    """Also a guest that never came up, once it has had an hour."""
+    node.run("sh", "-ec", f"echo 'GRUB booted from an out-of-date disk' >/run/richtfest/old-disk; mkdir -p {METRICS}; "
+             f"ip route delete default via {CLIENTS[0]}")
+    try:
+        sent = monitor(node)
+        age(node, 3600)
+        later = monitor(node)
+        status, alerts = node.json("status"), node.json("alerts", "list")
+    finally:
+        node.run("sh", "-ec", f"rm /run/richtfest/old-disk; ip route add default via {CLIENTS[0]}")
+    assert sent["email"]["Subject"] == "[n1.test.example] PROBLEM: network, boot/stale-disk"
+    assert [event["step"] for event in sent["report"] if "step" in event] == ["network", "boot/stale-disk"]
+    assert "PROBLEM: guest box is unhealthy: it is not provisioned yet" in later["ntfy"]
+    exported = node.path(f"{METRICS}/richtfest.prom").read_text()
+    metrics = re.findall(r'^richtfest_problem\{key="(.*)"\} 1$', exported, re.M)
+    assert [problem["key"] for problem in status["problems"]] == list(alerts) == metrics == [
+        "network", "boot/stale-disk", "disk/1", "disk/2", "watch/box"]
+    assert status["unhealthy"] == "the network, a disk, guest box"
+
+
+@pytest.mark.core
+def test_the_heartbeat_is_called_and_its_failure_is_an_alert(node):
+    node.configure(CHANNELS + f"  heartbeat: http://user:{TOKEN}@127.0.0.1:8080/ping/{TOKEN}?k={TOKEN}\n")
+    assert monitor(node) == {"heartbeat": f"/ping/{TOKEN}?k={TOKEN}", "report": []}
+    Inbox.down.add("heartbeat")
+    sent = monitor(node)
+    assert sent["email"]["Subject"] == "[n1.test.example] PROBLEM: heartbeat"
+    shown = [node.run("richtfest", *words.split(), check=False).stdout
+             for words in ("status", "status --json", "alerts test")]
+    assert all("127.0.0.1:8080" in text and "HTTP status 404" in text for text in shown)
+    stored = [node.path(f"{STATE}/{name}").read_text() for name in ("alerts.json", "events.jsonl")]
+    assert TOKEN not in "".join([*shown, *stored, sent["ntfy"], node.journal()])
+    Inbox.down.clear()
+    assert monitor(node)["email"]["Subject"] == "[n1.test.example] RESOLVED: heartbeat"
+
+
+@pytest.mark.core
+def test_a_silent_channel_is_tested_weekly(node):
+    def idle(seconds):
+        """Without the daily reminders of the container's permanent problems."""
+        path = node.path(f"{STATE}/alerts.json")
+        state = json.loads(path.read_text())
+        for channel in state["channels"].values():
+            channel.update({key: channel[key] - seconds for key in ("tested", "failed_at") if key in channel})
+        path.write_text(json.dumps(state))
+        return monitor(node)
+
+    assert idle(6 * 24 * 3600) == {"report": []}
+    Inbox.down.add("slack")
+    sent = idle(24 * 3600)
+    assert sent["email"]["Subject"] == "[n1.test.example] TEST" and set(sent) == {"email", "report", *HOOKS[1:]}
+    assert monitor(node)["email"]["Subject"] == "[n1.test.example] PROBLEM: alerts/slack"
+    Inbox.down.clear()
+    assert "TEST" in idle(15 * 60)["slack"]["text"]
+    assert monitor(node)["email"]["Subject"] == "[n1.test.example] RESOLVED: alerts/slack"
+
+
+@pytest.mark.long
 def test_a_guest_outage_found_by_the_watch_is_sent(node):
     node.run("sh", "-ec", f"mkdir -p {STATE}/guests/box; echo {{}} >{STATE}/guests/box/settled.json")
     node.run("richtfest", "watch-guests")
@@ -139,6 +205,7 @@ def test_a_guest_outage_found_by_the_watch_is_sent(node):
     assert monitor(node)["slack"]["text"].endswith("guest box says &lt;!channel&gt; @\u200bhere [2J  \n")
 
 
+@pytest.mark.long
 def test_an_overdue_backup_is_sent(node):
     node.configure(CHANNELS + "backup: {repository: /srv/backup}\n")
     node.run("mkdir", "-p", f"{STATE}/backup/jobs")
@@ -146,6 +213,7 @@ def test_an_overdue_backup_is_sent(node):
     assert "PROBLEM: job backup-node is overdue" in monitor(node)["ntfy"]
 
 
+@pytest.mark.long
 def test_a_channel_that_is_down_is_reported_and_catches_up(node):
     Inbox.down.add("slack")
     node.path("/sys/block/md127/md/degraded").write_text("1\n")
@@ -162,6 +230,7 @@ def test_a_channel_that_is_down_is_reported_and_catches_up(node):
     assert TOKEN not in logs + status and PASSWORD not in logs + status
 
 
+@pytest.mark.long
 def test_the_test_command_names_what_is_wrong(node):
     assert node.run("richtfest", "alerts", "test").stdout.count(": sent\n") == 5
     Inbox.unknown.add("b@test.example")
@@ -175,6 +244,7 @@ def test_the_test_command_names_what_is_wrong(node):
     assert "certificate" in node.run("richtfest", "alerts", "test", check=False).stdout
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name, secret", [("slack", f"a.example/{TOKEN}"), ("slack", ""), (f"https://{TOKEN}", "x")])
 def test_a_bad_login_keeps_the_stored_secret(served, name, secret):
     served.configure(CHANNELS)
@@ -197,6 +267,7 @@ def scrape(node, source):
     return connection.getresponse().read().decode()
 
 
+@pytest.mark.long
 def test_metrics_reach_only_the_listed_scraper(served):
     served.apply("monitoring: {metrics: {from: [192.0.2.7]}}", check=False)
     wait_for(lambda: scrape(served, "192.0.2.7"), "the exporter")

@@ -17,7 +17,6 @@ from richtfest_lab.errors import LabMissing
 from richtfest_lab.nodes.container_node import STATE, publish_command, running_node
 from richtfest_lab.nodes.container_pair import Pair
 
-pytestmark = pytest.mark.long
 MARK = "/etc/richtfest-before-update"
 ROOTS = f"""#!/bin/sh
 case "$1 $2" in
@@ -25,7 +24,7 @@ case "$1 $2" in
 "root snapshot")
     [ ! -e /run/volume-full ] || {{ echo "No space left on device" >&2; exit 3; }}
     echo "$(dpkg-query -Wf '${{Version}}' demo) $(ls {MARK})" >>/run/snapshots
-    echo "boot environment 7 is a snapshot of boot environment 1" ;;
+    [ "$3" != --json ] || echo '{{"number": 7, "source": 1}}' ;;
 verify-boot*) ;;
 *) exec /usr/bin/richtfest "$@" ;;
 esac
@@ -80,6 +79,7 @@ def clock(minutes):
     return time.strftime("%H:%M", time.gmtime(time.time() + 60 * minutes))
 
 
+@pytest.mark.core
 def test_only_security_updates_are_installed_after_one_snapshot(node):
     node.daemon("demo", "1d")
     wait_for(lambda: "demo" in node.run("sh", "-c", "cat /proc/[0-9]*/comm", check=False).stdout, "the old program")
@@ -96,6 +96,7 @@ def test_only_security_updates_are_installed_after_one_snapshot(node):
     node.run("sh", "-c", "for p in /proc/[0-9]*; do [ $(cat $p/comm) != demo ] || kill ${p#/proc/}; done", check=False)
 
 
+@pytest.mark.long
 def test_nothing_is_installed_without_a_snapshot_or_an_archive(node):
     before = version(node)
     node.run(*publish_command("demo", "3"))
@@ -108,6 +109,7 @@ def test_nothing_is_installed_without_a_snapshot_or_an_archive(node):
     assert done.returncode == 3 and "cannot fetch the package lists" in node.json("alerts", "list")["update"]
 
 
+@pytest.mark.long
 def test_a_failed_update_names_its_snapshot_and_is_completed_later(node):
     node.run(*publish_command("demo", "4", "test -e /run/repaired"))
     done = update(node, "--reboot")
@@ -118,6 +120,7 @@ def test_a_failed_update_names_its_snapshot_and_is_completed_later(node):
     assert node.run("dpkg", "--audit").stdout == "" and "update" not in node.json("alerts", "list")
 
 
+@pytest.mark.long
 def test_the_timer_follows_the_schedule_and_pauses_after_a_rollback(node):
     node.run(*publish_command("demo", "5"))
     for settings in (f'{{at: "{clock(60)}"}}', f'{{at: "{clock(-5)}", automatic: false}}'):
@@ -131,6 +134,7 @@ def test_the_timer_follows_the_schedule_and_pauses_after_a_rollback(node):
     assert update(node, "--unattended").stdout == ""
 
 
+@pytest.mark.long
 def test_reboots_happen_only_in_the_window_and_with_healthy_arrays(node):
     def reboots(start, end):
         node.configure(f'updates: {{automatic: false, window: "{clock(start)}-{clock(end)}"}}')
@@ -169,6 +173,7 @@ def pair(program):
     shutil.rmtree(folder)
 
 
+@pytest.mark.long
 def test_cluster_members_take_turns_and_stop_at_a_broken_one(pair):
     pair.n1.run("systemctl", "stop", "ssh.service")
     done = update(pair.n1)
