@@ -172,7 +172,6 @@ char *rf_health_text(const json_t *report)
     else if (!json_is_true(json_object_get(report, "healthy")))
         rf_append(&text, "\nUNKNOWN: some guests have no recent check; run `richtfest status`.\n");
     else
-        rf_append(&text, "\n%s%s.\n", *text ? "Healthy, with warnings" : "All healthy",
-                  json_object_get(report, "recorded") ? " at the guests' last check" : "");
+        rf_append(&text, "\nAll healthy%s.\n", json_object_get(report, "recorded") ? " at the guests' last check" : "");
     return text;
 }
