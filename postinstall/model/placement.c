@@ -65,9 +65,10 @@ static char *reason(const rf_cluster *cluster, const char *name, const char *hos
                          "other nodes are off, run `richtfest cluster confirm`",
                          name);
     case RF_GUEST_LOST:
-        return rf_format("the disk of %s was lost with its former node; restore an export with `richtfest guest import "
-                         "%s FILE`, or give it up with `richtfest guest delete %s --with-its-disk`",
-                         name, name, name);
+        return rf_format("the disk of %s was lost with its former node; restore its backup with `richtfest backup "
+                         "restore %s` or an export with `richtfest guest import %s FILE`, or give it up with "
+                         "`richtfest guest delete %s --with-its-disk`",
+                         name, name, name, name);
     default:
         return NULL;
     }
