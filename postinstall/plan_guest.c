@@ -6,6 +6,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "base/http/fetch.h"
+#include "postinstall/backup/conflict.h"
 #include "postinstall/cluster/steps.h"
 #include "postinstall/facts.h"
 #include "postinstall/guest/artefact.h"
@@ -152,7 +153,8 @@ static void add_restore(rf_plan *plan, const struct rf_node_guest *guest, const 
     const struct rf_node_guest *directory = guest->directory;
     if (!is_true(marked, guest->asked->name))
         return;
-    rf_autofree char *title = rf_format("Restore %s from its newest backup", guest->asked->name);
+    rf_autofree char *title = rf_format("Restore %s from its newest backup%s", guest->asked->name,
+                                        guest->node->profile->node.restore.before ? " before the cut-off" : "");
     struct rf_step *step = add_step(plan, &rf_step_guest_restore, guest, false, title);
     view->made = view->disk = view->settled = true;
     if (!directory || !rf_placement_planned(directory) || !is_true(marked, directory->asked->name))
@@ -204,7 +206,8 @@ static void add_making(rf_plan *plan, const struct rf_node_guest *guest, const j
     rf_autofree char *domain = domain_title(guest, view);
     add_artefacts(plan, guest, view->settled);
     add_fetch(plan, guest, view);
-    add_step(plan, &rf_step_disk, guest, view->disk, disk);
+    const bool backed_up = guest->node->profile->backup.repository && guest->asked->backup;
+    add_step(plan, backed_up ? &rf_step_disk_unless_backed_up : &rf_step_disk, guest, view->disk, disk);
     add_data_disks(plan, guest, facts);
     add_step(plan, &rf_step_secret, guest, view->settled, secret);
     if (!view->settled)

@@ -3,9 +3,11 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/backup/conflict.h"
 #include "postinstall/backup/download.h"
 #include "postinstall/backup/job.h"
 #include "postinstall/backup/records.h"
+#include "postinstall/backup/series.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest_file.h"
 #include "postinstall/libvirt/pool.h"
@@ -27,12 +29,23 @@ static void remove_images(const struct rf_node_guest **guest)
     rf_job_remove_partial_images(*guest, NULL);
 }
 
+/* A backup from before lineages has no record of its own. The guest's stays if it covers such backups. */
+static int keep_lineage(const struct rf_node_guest *guest, const char *files, rf_error **err)
+{
+    rf_autofree char *record = rf_format("%s/state/" RF_LINEAGE_FILE, files);
+    const struct rf_lineage current = rf_series_of(guest->node, guest).lineage;
+    if (rf_exists(record) || !current.inherits || !*current.id)
+        return 0;
+    return rf_lineage_save(&current, guest->asked->name, record, err);
+}
+
 /* A kill between two of these leaves a provisioned guest without a disk, which is never seeded. */
 static int swap(const struct rf_node_guest *guest, const char *stage, size_t disks, json_t *details, rf_error **err)
 {
     rf_autofree char *files = rf_format("%s/files", stage), *kept = NULL;
     rf_autofree char *mark = rf_guest_state_path(guest, RF_RESTORE_MARK);
-    if (rf_guest_put_disk_away(guest, &kept, err) < 0)
+    if (keep_lineage(guest, files, err) < 0 || rf_conflict_forget(guest, err) < 0 ||
+        rf_guest_put_disk_away(guest, &kept, err) < 0)
         return -1;
     if (kept)
         json_object_set_new(details, "kept", json_string(kept));
@@ -50,7 +63,7 @@ int rf_guest_restore(struct rf_backup *backup, const struct rf_node_guest *guest
     const char *name = guest->asked->name;
     if (rf_guest_may_replace_disk(guest, err) < 0 || rf_backup_open(backup, RF_BACKUP_READ, err) < 0)
         return -1;
-    const char *snapshot = rf_json_string(rf_restic_choose(backup->snapshots, "guest", name, at, err), "id");
+    const char *snapshot = rf_json_string(rf_backup_choose(backup, name, at, err), "id");
     rf_autostage char *stage = snapshot ? rf_backup_stage(guest->node, name, err) : NULL;
     RF_CLEANUP(remove_images) const struct rf_node_guest *owner = guest;
     rf_autolock struct rf_lock held = {0};
@@ -85,7 +98,8 @@ static int restore_apply(struct rf_step_env *env, const void *arg, rf_error **er
     const int taken = rf_backup_lock(guest->node, name, false, &held, err);
     if (taken <= 0)
         return taken < 0 ? -1 : rf_fail(err, RF_FAILED, "another process is restoring %s", name);
-    if (rf_guest_restore(&backup, guest, NULL, NULL, details, err) < 0)
+    rf_autofree char *chosen = rf_read_line(mark); /* empty if an earlier release wrote it */
+    if (rf_guest_restore(&backup, guest, chosen && *chosen ? chosen : NULL, NULL, details, err) < 0)
         return rf_wrap(
             err, "%s stays off until its backup is restored ('richtfest backup restore %s --at ID' uses an older one)",
             name, name);

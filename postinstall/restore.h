@@ -7,13 +7,13 @@
 /* Waits for the node's lock, under which the disks are swapped. */
 typedef int rf_restore_lock(struct rf_lock *ret_lock, rf_error **err);
 
-/* Restores the backup `at` (see rf_restic_choose) of a guest that is shut down or has no disk; the next apply defines
+/* Restores the backup `at` (see rf_series_choose) of a guest that is shut down or has no disk; the next apply defines
  * and starts it. Sets "snapshot" in `details`, and "kept" to the path of the former disk, which is moved aside only
  * once the new one is complete. The caller holds the guest's backup lock, and with a NULL `lock` the node's too.
  * Repeatable. */
 int rf_guest_restore(struct rf_backup *backup, const struct rf_node_guest *guest, const char *at, rf_restore_lock *lock,
                      json_t *details, rf_error **err);
 
-/* Restores the newest backup of a guest that the installer has marked (postinstall/backup/records.h). Argument:
+/* Restores the backup that the installer has chosen for a guest (postinstall/backup/records.h). Argument:
  * rf_node_guest. */
 extern const struct rf_step_ops rf_step_guest_restore;

@@ -56,6 +56,7 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_backup_run,
     &rf_cmd_backup_list,
     &rf_cmd_backup_restore,
+    &rf_cmd_backup_confirm,
     &rf_cmd_backup_files,
     &rf_cmd_backup_test,
     &rf_cmd_backup_check,

@@ -8,41 +8,74 @@
 #include "postinstall/backup/keys.h"
 #include "postinstall/backup/records.h"
 #include "postinstall/backup/restic.h"
+#include "postinstall/backup/series.h"
+#include "profiles/schema/delivery.h"
 
 #include <string.h>
 
-#define GUESTS "guests" /* in the identity: name → address, of those to restore */
+#define GUESTS "guests" /* in the identity: name → snapshot, of those to restore */
+#define VPN_KEY "vpn/node.key"
 
 static bool is_restored(const rf_profile *profile, const struct rf_guest *guest)
 {
     return guest->backup && (!profile->cluster.id || strcmp(rf_profile_home(profile, guest), profile->node.id) == 0);
 }
 
+static const json_t *choose(const rf_profile *profile, const json_t *snapshots, const char *key, const char *name)
+{
+    const struct rf_series series = {.profile = profile, .key = key, .name = name};
+    const char *before = profile->node.restore.before;
+    return rf_series_newest(&series, snapshots, before ? rf_cutoff_time(before) - 1 : 0);
+}
+
 static int find_guests(struct rf_step_env *env, const rf_profile *profile, const json_t *snapshots, json_t *guests,
                        rf_error **err)
 {
+    rf_autofree char *today = rf_date_text(time(NULL));
+    for (size_t i = 0; i < json_array_size(snapshots); i++)
+        if (rf_snapshot_future(json_array_get(snapshots, i)))
+            rf_step_note(env, "skipping backup %.8s, which is dated in the future; this machine's clock shows %s",
+                         rf_json_string(json_array_get(snapshots, i), "id"), today);
     for (size_t i = 0; i < profile->guests_count; i++) {
         const struct rf_guest *guest = &profile->guests[i];
         if (!is_restored(profile, guest))
             continue;
-        const json_t *snapshot = rf_restic_choose(snapshots, "guest", guest->name, NULL, NULL);
+        const json_t *snapshot = choose(profile, snapshots, "guest", guest->name);
         if (!snapshot)
             return rf_fail(err, RF_BAD_PROFILE,
-                           "the repository has no backup of %s; remove that guest from the profile, or set `backup: "
-                           "false` for now to create it empty",
-                           guest->name);
+                           "the repository has no backup of %s from before %s; remove that guest from the profile, or "
+                           "set `backup: false` for now to create it empty",
+                           guest->name, profile->node.restore.before ? profile->node.restore.before : today);
         rf_autofree char *date = rf_date_text(rf_json_integer(snapshot, "time", 0));
         rf_step_note(env, "%s will be restored from its backup of %s", guest->name, date);
-        json_object_set_new(guests, guest->name, json_pack("s?", rf_json_string(snapshot, "address")));
+        json_object_set(guests, guest->name, (json_t *)snapshot);
     }
     return 0;
 }
 
-/* The exported file may predate VPN peers. Its repository keys stay, because they have just worked. */
+/* A peer's configuration names the node's VPN key, so it is of no use with another one. */
+static void add_peers(struct rf_step_env *env, json_t *pinned, json_t *newest)
+{
+    const bool same_vpn = json_equal(json_object_get(pinned, VPN_KEY), json_object_get(newest, VPN_KEY));
+    const char *name;
+    json_t *content;
+    json_object_foreach(newest, name, content)
+    {
+        const json_t *known = json_object_get(pinned, name);
+        if (!known && same_vpn && strncmp(name, "vpn/", strlen("vpn/")) == 0) {
+            json_object_set(pinned, name, content);
+            rf_step_note(env, "%s is newer than the export and comes from the repository", name);
+        } else if (!json_equal(known, content)) {
+            rf_step_note(env, "ignoring %s in the repository, which differs from the export", name);
+        }
+    }
+}
+
+/* Whoever controlled the old node could write the repository, so the export's checksum decides about all keys. */
 static void refresh(struct rf_step_env *env, const rf_deploy *deploy, const rf_restic *restic, const json_t *snapshots)
 {
-    const char *node = deploy->profile->node.id, *name;
-    const char *snapshot = rf_json_string(rf_restic_choose(snapshots, "node", node, NULL, NULL), "id");
+    const char *node = deploy->profile->node.id;
+    const char *snapshot = rf_json_string(choose(deploy->profile, snapshots, "node", node), "id");
     rf_autosecret char *text = NULL;
     rf_autojson json_t *newest = NULL;
     rf_autoerror rf_error *why = NULL;
@@ -51,16 +84,11 @@ static void refresh(struct rf_step_env *env, const rf_deploy *deploy, const rf_r
     if (rf_restic_run(restic, RF_ARGV("dump", "--no-lock", snapshot, "/identity.json"), &text, &why) < 0 ||
         rf_identity_parse(text, node, &newest, &why) < 0) {
         rf_autofree char *reason = rf_error_text(why);
-        rf_step_note(env, "using the exported identity, because its newest backup cannot be read: %s", reason);
+        rf_step_note(env, "using only the exported VPN peers, because the identity's backup cannot be read: %s",
+                     reason);
         return;
     }
-    json_t *content;
-    json_object_foreach(json_object_get(*deploy->identity, "files"), name, content)
-    {
-        if (strncmp(name, RF_BACKUP_KEYS_NAME "/", strlen(RF_BACKUP_KEYS_NAME "/")) == 0)
-            json_object_set(json_object_get(newest, "files"), name, content);
-    }
-    json_object_update(*deploy->identity, newest);
+    add_peers(env, json_object_get(*deploy->identity, "files"), json_object_get(newest, "files"));
 }
 
 static int verify(struct rf_step_env *env, const rf_deploy *deploy, const char *state, rf_error **err)
@@ -94,11 +122,13 @@ int rf_restore_guests_verify(struct rf_step_env *env, const rf_deploy *deploy, r
 
 int rf_restore_guests_mark(const rf_deploy *deploy, const char *state, rf_error **err)
 {
+    const char *password = rf_json_string(json_object_get(*deploy->identity, "files"), RF_BACKUP_KEYS_NAME "/password");
     for (size_t i = 0; i < deploy->profile->guests_count; i++) {
         const struct rf_guest *guest = &deploy->profile->guests[i];
-        const json_t *address = json_object_get(json_object_get(*deploy->identity, GUESTS), guest->name);
-        if (address && rf_restore_mark(state, guest, json_string_value(address), err) < 0)
+        const json_t *snapshot = json_object_get(json_object_get(*deploy->identity, GUESTS), guest->name);
+        if (snapshot &&
+            rf_restore_mark(state, guest, rf_json_string(snapshot, "address"), rf_json_string(snapshot, "id"), err) < 0)
             return -1;
     }
-    return 0;
+    return password ? rf_backup_key_mark_imported(state, password, err) : 0;
 }

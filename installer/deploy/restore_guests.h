@@ -5,7 +5,8 @@
 #include "installer/deploy/deploy.h"
 
 /* If the profile has `backup`: opens the repository with the keys in *deploy->identity, and requires a backup of
- * every guest that this node would create. Replaces the identity with its newest backup. Writes to no disk. */
+ * every guest that this node would create. Adds the VPN peers of the identity's newest backup.
+ * Writes to no disk. */
 int rf_restore_guests_verify(struct rf_step_env *env, const rf_deploy *deploy, rf_error **err);
 
 /* Marks those guests below `state`. */

@@ -3,7 +3,10 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/core/units.h"
 #include "postinstall/backup/keys.h"
+#include "postinstall/backup/series.h"
+#include "postinstall/backup/survey.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/pool_room.h"
 
@@ -15,6 +18,8 @@
 #include <sys/statvfs.h>
 
 #define QEMU_USER "libvirt-qemu"
+
+enum { FRESH_SECONDS = 60 };
 
 char *rf_backup_work_directory(const rf_node_model *model)
 {
@@ -49,27 +54,54 @@ int rf_backup_prepare(struct rf_backup *backup, rf_error **err)
     return backup->restic ? 0 : -1;
 }
 
-/* A repository that has vanished must raise an alert. Replacing it would hide the loss of every backup. */
+int rf_backup_writable(const rf_node_model *model, rf_error **err)
+{
+    return model->profile->backup.read_only ? rf_fail(err, RF_FAILED, RF_RESTIC_READ_ONLY) : 0;
+}
+
 int rf_backup_open(struct rf_backup *backup, enum rf_backup_access access, rf_error **err)
 {
     const rf_node_model *model = backup->model;
-    const char *repository = model->profile->backup.repository;
-    if (backup->snapshots)
+    if (backup->snapshots && access <= backup->access && rf_now() - backup->listed < FRESH_SECONDS)
         return 0;
-    if (rf_backup_configured(model, err) < 0 ||
+    json_decref(RF_STEAL(backup->snapshots));
+    if (rf_backup_configured(model, err) < 0 || (access == RF_BACKUP_WRITE && rf_backup_writable(model, err) < 0) ||
         (access != RF_BACKUP_READ && rf_backup_keys_ensure(backup->env->runner, model, err) < 0) ||
         rf_backup_prepare(backup, err) < 0)
         return -1;
-    rf_autofree char *state = rf_node_path(model, RF_BACKUP_STATE), *path = rf_format("%s/repository", state);
-    rf_autofree char *seen = rf_read_line(path);
-    const bool known = seen && strcmp(seen, repository) == 0;
-    backup->snapshots =
-        rf_restic_snapshots(backup->restic, access == RF_BACKUP_CREATE || (access == RF_BACKUP_WRITE && !known), err);
-    if (!backup->snapshots)
-        return -1;
-    if (known)
-        return 0;
-    return rf_make_dirs(state, 0700, err) < 0 ? -1 : rf_write_file(path, repository, strlen(repository), 0600, err);
+    backup->snapshots = rf_survey_take(backup, access, err);
+    backup->access = access;
+    backup->listed = rf_now();
+    return backup->snapshots ? 0 : -1;
+}
+
+int rf_backup_reopen(struct rf_backup *backup, rf_error **err)
+{
+    json_decref(RF_STEAL(backup->snapshots));
+    return rf_backup_open(backup, RF_BACKUP_READ, err);
+}
+
+const json_t *rf_backup_choose(const struct rf_backup *backup, const char *name, const char *at, rf_error **err)
+{
+    const struct rf_node_guest *guest = rf_node_guest_named(backup->model, name);
+    const struct rf_series series =
+        guest ? rf_series_of(backup->model, guest)
+              : (struct rf_series){.profile = backup->model->profile, .key = "guest", .name = name};
+    const json_t *chosen = rf_series_choose(&series, backup->snapshots, at, err);
+    if (!chosen)
+        return NULL;
+    rf_autofree char *date = rf_date_text(rf_json_integer(chosen, "time", 0));
+    rf_step_note(backup->env, "using backup %.8s of %s from %s%s", rf_json_string(chosen, "id"), name, date,
+                 *series.lineage.id && !rf_series_owns(&series, chosen)
+                     ? ", which is of another disk than the current one"
+                     : "");
+    for (size_t i = 0; !at && i < json_array_size(backup->snapshots); i++) {
+        const json_t *other = json_array_get(backup->snapshots, i);
+        if (rf_series_names(&series, other) && rf_snapshot_future(other))
+            rf_step_note(backup->env, "skipping backup %.8s, which is dated in the future",
+                         rf_json_string(other, "id"));
+    }
+    return chosen;
 }
 
 void rf_backup_close(struct rf_backup *backup)

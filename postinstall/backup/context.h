@@ -9,30 +9,42 @@
 
 #define RF_BACKUP_SOCKETS "/run/richtfest-backup" /* QEMU's user cannot enter RF_RUN_DIR */
 
-/* Set `env` and `model`; the rest starts as zeroes. */
-struct rf_backup {
-    struct rf_step_env *env;
-    const rf_node_model *model;
-    rf_restic *restic; /* set by rf_backup_open */
-    json_t *snapshots; /* the same; see rf_restic_snapshots */
-};
-
 enum rf_backup_access {
     RF_BACKUP_READ,
     RF_BACKUP_WRITE,  /* generates the keys, and creates the repository unless this node has seen it before */
     RF_BACKUP_CREATE, /* creates it even then */
 };
 
+/* Set `env` and `model`; the rest starts as zeroes. */
+struct rf_backup {
+    struct rf_step_env *env;
+    const rf_node_model *model;
+    rf_restic *restic;            /* set by rf_backup_open */
+    json_t *snapshots;            /* the same; see rf_restic_snapshots */
+    enum rf_backup_access access; /* how and when they were listed */
+    double listed;
+};
+
 /* RF_BAD_PROFILE if the profile has no `backup` section. */
 int rf_backup_configured(const rf_node_model *model, rf_error **err);
+
+/* Fails if the profile has `backup.read_only`. */
+int rf_backup_writable(const rf_node_model *model, rf_error **err);
 
 /* Sets `restic` without contacting the repository. */
 int rf_backup_prepare(struct rf_backup *backup, rf_error **err);
 
-/* Opens the profile's repository and lists its snapshots, unless that has been done. */
+/* Opens the profile's repository and surveys its snapshots, unless that has just been done. Snapshots borrowed
+ * earlier become invalid. */
 int rf_backup_open(struct rf_backup *backup, enum rf_backup_access access, rf_error **err);
 
-/* Frees what those two have set. */
+/* The same for reading, however recent the last survey is. */
+int rf_backup_reopen(struct rf_backup *backup, rf_error **err);
+
+/* rf_series_choose for guest `name`, which need not be in the profile. Prints the choice. */
+const json_t *rf_backup_choose(const struct rf_backup *backup, const char *name, const char *at, rf_error **err);
+
+/* Frees what these have set. */
 void rf_backup_close(struct rf_backup *backup);
 #define rf_autobackup RF_CLEANUP(rf_backup_close)
 

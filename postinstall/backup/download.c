@@ -29,7 +29,10 @@ struct download {
 
 static void download_clear(struct download *self)
 {
+    const bool killed = self->restic.pid && (!self->restic.ended || self->restic.status);
     rf_child_close(&self->restic);
+    if (killed)
+        rf_restic_unlock(self->backup->restic);
     rf_nbd_free(self->disk);
     rf_child_close(&self->server);
     rf_pool_release(&self->share);
@@ -193,8 +196,8 @@ int rf_backup_download(struct rf_backup *backup, const struct rf_node_guest *gue
     RF_CLEANUP(download_clear)
     struct download self = {backup, guest, stage, .segment = rf_alloc(RF_SEGMENT_BYTES)};
     rf_autoerror rf_error *why = NULL;
-    /* Without a lock, because a full or read-only repository must still restore. */
-    if (rf_restic_start(backup->restic, RF_ARGV("dump", "--no-lock", snapshot, "/"), NULL, true, &self.restic, err) < 0)
+    if (rf_restic_start(backup->restic, RF_ARGV("dump", rf_restic_read_lock(backup->restic), snapshot, "/"), NULL, true,
+                        &self.restic, err) < 0)
         return -1;
     self.tar.fd = self.restic.out;
     if (unpack(&self, &why) < 0) {

@@ -27,6 +27,13 @@ static const char *text_of(const json_t *success, const char *key)
     return text ? text : "unknown";
 }
 
+time_t rf_job_unfrozen_since(const json_t *success)
+{
+    if (strcmp(text_of(success, "consistency"), "crash-consistent") != 0)
+        return 0;
+    return rf_json_integer(success, "unfrozen_since", rf_json_integer(success, "time", 0));
+}
+
 static char *summarize_backup(const json_t *success)
 {
     rf_autofree char *size = size_of(success, "size"), *read = size_of(success, "read");
@@ -42,8 +49,9 @@ static char *summarize_snapshot(const json_t *success)
 
 static char *summarize_prune(const json_t *success)
 {
-    (void)success;
-    return rf_strdup("expired backups were removed");
+    const char *waiting = rf_json_string(success, "waiting_for");
+    return waiting ? rf_format("expired backups were removed; their space is freed after the backup of %s", waiting)
+                   : rf_strdup("expired backups were removed");
 }
 
 static char *summarize_check(const json_t *success)
@@ -269,6 +277,8 @@ int rf_job_run(struct rf_backup *backup, struct rf_job job, rf_job_work *work, c
     rf_autojson json_t *record = rf_job_record(backup->model, job), *details = json_object();
     rf_autoerror rf_error *error = NULL;
     const struct rf_step step = {.id = id, .title = title};
+    if (!json_object_get(record, "since"))
+        json_object_set_new(record, "since", json_integer(time(NULL)));
     json_object_set_new(record, "running", json_integer(time(NULL)));
     backup->env->step = &step;
     backup->env->started = rf_now();

@@ -21,6 +21,12 @@ const char *rf_job_kind_name(enum rf_job_kind kind);
 /* Whether jobs of this kind have a guest. */
 bool rf_job_per_guest(enum rf_job_kind kind);
 
+/* Whether jobs of this kind write snapshots. */
+static inline bool rf_job_saves(enum rf_job_kind kind)
+{
+    return kind == RF_JOB_BACKUP || kind == RF_JOB_NODE;
+}
+
 /* The step id of its events, such as "backup/crm", and a name for people. The caller frees them. */
 char *rf_job_id(struct rf_job job);
 char *rf_job_title(struct rf_job job);
@@ -40,6 +46,9 @@ json_t *rf_job_record(const rf_node_model *model, struct rf_job job);
 
 /* Sets a member of the record to `value`, which is taken over, unless the job is running. */
 void rf_job_note(const rf_node_model *model, struct rf_job job, const char *key, json_t *value);
+
+/* Since when a guest's backups have all been crash-consistent, from the last success; 0 if that one was not. */
+time_t rf_job_unfrozen_since(const json_t *success);
 
 /* One line about a success, from its record. The caller frees it. */
 char *rf_job_summary(enum rf_job_kind kind, const json_t *success);

@@ -10,11 +10,13 @@
 #include <string.h>
 
 #define PASSWORD "RESTIC_PASSWORD"
+#define AUTHORITY "RESTIC_CACERT"
 #define EXPORTED RF_BACKUP_STATE "/exported"
 
-enum { PASSWORD_LENGTH = 40, FILE_MAX = 65536 };
+enum { PASSWORD_LENGTH = 40, FILE_MAX = 65536, MARK_DIGITS = 4 };
 
 static const char *const names[] = {PASSWORD,
+                                    AUTHORITY,
                                     "RESTIC_REST_USERNAME",
                                     "RESTIC_REST_PASSWORD",
                                     "AWS_ACCESS_KEY_ID",
@@ -118,18 +120,36 @@ static int replace_password(const char *keys, const char *password, rf_error **e
     return rf_write_file(path, password, strlen(password), 0600, err);
 }
 
+/* A copy, because the other members and a restored node need it too. */
+static int replace_authority(const char *keys, const char *file, rf_error **err)
+{
+    rf_autofree char *path = rf_format("%s/" RF_BACKUP_CA, keys);
+    rf_autosecret char *text = NULL;
+    size_t size;
+    if (!*file)
+        return rf_remove_file(path, err);
+    if (rf_read_file(file, FILE_MAX, &text, &size, err) < 0)
+        return rf_wrap(err, AUTHORITY);
+    rf_autojson json_t *utf8 = json_string(text); /* as the identity requires */
+    if (!utf8 || strlen(text) != size || !strstr(text, "-----BEGIN CERTIFICATE-----") ||
+        strstr(text, "PRIVATE KEY-----"))
+        return rf_fail(err, RF_USAGE, AUTHORITY ": %s must hold only PEM certificates", file);
+    return rf_write_file(path, text, size, 0600, err);
+}
+
 int rf_backup_credentials_store(const char *keys, const json_t *given, rf_error **err)
 {
     rf_autojson json_t *stored = rf_backup_credentials(keys, NULL);
     rf_autofree char *path = rf_format("%s/credentials", keys);
     rf_autosecret char *text = rf_strdup("");
-    const char *password = rf_json_string(given, PASSWORD);
+    const char *password = rf_json_string(given, PASSWORD), *authority = rf_json_string(given, AUTHORITY);
     for (size_t i = 0; i < RF_COUNT(names); i++) {
         const char *value = rf_json_string(json_object_get(given, names[i]) ? given : stored, names[i]);
-        if (value && *value && strcmp(names[i], PASSWORD) != 0)
+        if (value && *value && strcmp(names[i], PASSWORD) != 0 && strcmp(names[i], AUTHORITY) != 0)
             rf_append(&text, "%s=%s\n", names[i], value);
     }
-    if (rf_make_dirs(keys, 0700, err) < 0 || (password && replace_password(keys, password, err) < 0))
+    if (rf_make_dirs(keys, 0700, err) < 0 || (authority && replace_authority(keys, authority, err) < 0) ||
+        (password && replace_password(keys, password, err) < 0))
         return -1;
     return rf_write_file(path, text, strlen(text), 0600, err);
 }
@@ -139,7 +159,7 @@ static char *password_mark(const rf_node_model *model)
 {
     char digest[RF_SHA256_HEX];
     rf_autofree char *path = rf_node_path(model, RF_BACKUP_KEYS "/password");
-    return rf_sha256_file(path, digest, NULL, NULL, NULL) < 0 ? NULL : rf_format("%.4s", digest);
+    return rf_sha256_file(path, digest, NULL, NULL, NULL) < 0 ? NULL : rf_format("%.*s", MARK_DIGITS, digest);
 }
 
 int rf_backup_key_mark_exported(const rf_node_model *model, rf_error **err)
@@ -149,6 +169,15 @@ int rf_backup_key_mark_exported(const rf_node_model *model, rf_error **err)
     if (!mark)
         return 0;
     return rf_make_dirs(state, 0700, err) < 0 ? -1 : rf_write_file(path, mark, strlen(mark), 0600, err);
+}
+
+int rf_backup_key_mark_imported(const char *state, const char *password, rf_error **err)
+{
+    char digest[RF_SHA256_HEX];
+    rf_autofree char *directory = rf_format("%s%s", state, &RF_BACKUP_STATE[strlen(RF_STATE_DIR)]);
+    rf_autofree char *path = rf_format("%s%s", state, &EXPORTED[strlen(RF_STATE_DIR)]);
+    rf_sha256(password, strlen(password), digest);
+    return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_write_file(path, digest, MARK_DIGITS, 0600, err);
 }
 
 bool rf_backup_key_exported(const rf_node_model *model)

@@ -11,6 +11,7 @@
 
 #define RF_BACKUP_KEYS_NAME "ca/backup"
 #define RF_BACKUP_KEYS RF_STATE_DIR "/" RF_BACKUP_KEYS_NAME
+#define RF_BACKUP_CA "cacert.pem"              /* in RF_BACKUP_KEYS: the private CA of the server, if it has one */
 #define RF_BACKUP_STATE RF_STATE_DIR "/backup" /* this node's records; no secrets */
 
 /* Generates the password, and an SSH key for an SFTP repository, unless they exist. */
@@ -23,7 +24,7 @@ json_t *rf_backup_credentials_parse(const char *text, rf_error **err);
 json_t *rf_backup_credentials(const char *keys, rf_error **err);
 
 /* Adds `given` to the credentials in `keys`; an empty value removes one. RESTIC_PASSWORD replaces the password, and
- * the former one is kept in a file beside it. */
+ * the former one is kept in a file beside it. RESTIC_CACERT names a PEM file, which is copied. */
 int rf_backup_credentials_store(const char *keys, const json_t *given, rf_error **err);
 
 /* Fails on a cluster member that does not lead, whose copy of the keys would be overwritten. */
@@ -32,3 +33,6 @@ int rf_backup_keys_writable(const rf_node_model *model, rf_error **err);
 /* Records that an administrator has the current password, and tells whether that is so. */
 int rf_backup_key_mark_exported(const rf_node_model *model, rf_error **err);
 bool rf_backup_key_exported(const rf_node_model *model);
+
+/* For the installer: records it below `state` (RF_STATE_DIR) for a password that came from an export. */
+int rf_backup_key_mark_imported(const char *state, const char *password, rf_error **err);

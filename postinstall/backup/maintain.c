@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/backup/maintain.h"
 
+#include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/run/argv.h"
+#include "postinstall/backup/keys.h"
 #include "postinstall/backup/save.h"
+#include "postinstall/backup/series.h"
+#include "postinstall/backup/survey.h"
 
+#include <sys/stat.h>
 #include <time.h>
 
 enum { CHECK_PARTS = 12, WEEK = 7 * 24 * 3600 };
@@ -12,36 +17,98 @@ enum { CHECK_PARTS = 12, WEEK = 7 * 24 * 3600 };
 /* These commands need the repository to themselves, which the lock of a killed backup would prevent. */
 static int run_exclusive(struct rf_backup *backup, const char *const *arguments, rf_error **err)
 {
-    if (rf_backup_open(backup, RF_BACKUP_READ, err) < 0 ||
-        rf_restic_run(backup->restic, RF_ARGV("unlock"), NULL, err) < 0)
+    if (!backup->model->profile->backup.read_only && rf_restic_run(backup->restic, RF_ARGV("unlock"), NULL, err) < 0)
         return -1;
     return rf_restic_run(backup->restic, arguments, NULL, err);
 }
 
-int rf_backup_prune(struct rf_backup *backup, rf_error **err)
+static void add_expired(const struct rf_backup *backup, const struct rf_node_guest *guest, json_t *all)
 {
-    const rf_node_model *model = backup->model;
-    rf_autofree char *daily = rf_format("--keep-daily=%u", model->profile->backup.keep.daily);
-    rf_autofree char *weekly = rf_format("--keep-weekly=%u", model->profile->backup.keep.weekly);
-    rf_autofree char *monthly = rf_format("--keep-monthly=%u", model->profile->backup.keep.monthly);
-    rf_autofree char *host = rf_backup_node_host(model->profile);
-    rf_autoargv struct rf_argv argv = {0};
-    /* A backup taken by hand before a change must outlive the next one of the same day. */
-    rf_argv_list(&argv, RF_ARGV("forget", "--prune", "--quiet", "--retry-lock=2h", "--tag", RF_RESTIC_TAG,
-                                "--group-by=host", "--keep-within=24h", daily, weekly, monthly, "--host", host));
-    for (size_t i = 0; i < model->guests_count; i++)
-        if (rf_guest_is_local(&model->guests[i]))
-            rf_argv_list(&argv, RF_ARGV("--host", model->guests[i].asked->name));
-    rf_argv_add(&argv, NULL);
-    const int pruned = run_exclusive(backup, argv.words, err);
-    json_decref(RF_STEAL(backup->snapshots));
-    return pruned;
+    const struct rf_series series = rf_series_of(backup->model, guest);
+    rf_autojson json_t *managed = rf_series_managed(&series, backup->snapshots);
+    rf_autojson json_t *expired = rf_series_expired(series.profile, managed);
+    json_array_extend(all, expired);
 }
 
-int rf_backup_check(struct rf_backup *backup, bool all, json_t *details, rf_error **err)
+/* restic 0.18 exits with 0 even if the server has refused to remove a snapshot. */
+static int forget(struct rf_backup *backup, const json_t *expired, rf_error **err)
+{
+    rf_autoargv struct rf_argv argv = {0};
+    rf_argv_list(&argv, RF_ARGV("forget", "--quiet", RF_RESTIC_WAIT));
+    for (size_t i = 0; i < json_array_size(expired); i++)
+        rf_argv_add(&argv, rf_json_string(json_array_get(expired, i), "id"));
+    rf_argv_add(&argv, NULL);
+    if (run_exclusive(backup, argv.words, err) < 0 || rf_backup_reopen(backup, err) < 0)
+        return -1;
+    if (rf_snapshot_find(backup->snapshots, rf_json_string(json_array_get(expired, 0), "id")))
+        return rf_fail(
+            err, RF_FAILED,
+            "the server does not remove expired backups; if it is append-only, set `backup.prune: elsewhere`");
+    return 0;
+}
+
+/* Another member's uploads are unknown, but its new guest without a backup is likely to have one. */
+static time_t upload_began(const struct rf_backup *backup, const struct rf_node_guest *guest)
+{
+    if (rf_guest_is_local(guest))
+        return rf_backup_unfinished_since(guest);
+    const struct rf_series series = rf_series_of(backup->model, guest);
+    rf_autojson json_t *managed = rf_series_managed(&series, backup->snapshots);
+    rf_autofree char *provisioned = rf_guest_state_path(guest, "settled.json");
+    struct stat status;
+    return guest->asked->backup && !json_array_size(managed) && stat(provisioned, &status) == 0 ? status.st_mtime : 0;
+}
+
+/* No snapshot refers to the data of an unfinished backup, so a prune would make it start from zero. A backup that
+ * never ends must not let the repository fill, though. */
+static const char *unfinished_guest(const struct rf_backup *backup)
+{
+    for (size_t i = 0; i < backup->model->guests_count; i++)
+        if (time(NULL) - upload_began(backup, &backup->model->guests[i]) < WEEK)
+            return backup->model->guests[i].asked->name;
+    return NULL;
+}
+
+int rf_backup_prune(struct rf_backup *backup, json_t *details, rf_error **err)
+{
+    const rf_node_model *model = backup->model;
+    rf_autofree char *pending = rf_node_path(model, RF_BACKUP_STATE "/prune-pending");
+    rf_autojson json_t *expired = json_array();
+    if (rf_backup_reopen(backup, err) < 0)
+        return -1;
+    add_expired(backup, NULL, expired);
+    for (size_t i = 0; i < model->guests_count; i++)
+        if (rf_guest_is_local(&model->guests[i]))
+            add_expired(backup, &model->guests[i], expired);
+    if (json_array_size(expired) && (rf_write_file(pending, "", 0, 0600, err) < 0 || forget(backup, expired, err) < 0))
+        return -1;
+    if (!rf_exists(pending))
+        return 0;
+    const char *unfinished = unfinished_guest(backup);
+    if (unfinished)
+        return json_object_set_new(details, "waiting_for", json_string(unfinished));
+    return run_exclusive(backup, RF_ARGV("prune", "--quiet", RF_RESTIC_WAIT), err) < 0 ? -1
+                                                                                       : rf_remove_file(pending, err);
+}
+
+static int refuse_loss(const rf_node_model *model, rf_error **err)
+{
+    rf_autojson json_t *findings = rf_survey_findings(model);
+    if (!json_object_size(json_object_get(findings, "lost")))
+        return 0;
+    return rf_fail(err, RF_FAILED,
+                   "backups have vanished from the repository before they expired; see 'richtfest status', find the "
+                   "cause, then run 'richtfest backup check --accept-loss'");
+}
+
+int rf_backup_check(struct rf_backup *backup, bool all, bool accept_loss, json_t *details, rf_error **err)
 {
     rf_autofree char *part =
         all ? rf_strdup("100%") : rf_format("%d/%d", (int)(time(NULL) / WEEK % CHECK_PARTS) + 1, CHECK_PARTS);
     json_object_set_new(details, "part", json_string(part));
-    return run_exclusive(backup, RF_ARGV("check", "--quiet", "--retry-lock=2h", "--read-data-subset", part), err);
+    if (rf_backup_open(backup, RF_BACKUP_READ, err) < 0 ||
+        (accept_loss && rf_survey_accept_loss(backup->model, err) < 0) ||
+        run_exclusive(backup, RF_ARGV("check", "--quiet", RF_RESTIC_WAIT, "--read-data-subset", part), err) < 0)
+        return -1;
+    return refuse_loss(backup->model, err);
 }

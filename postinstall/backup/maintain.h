@@ -4,8 +4,10 @@
 
 #include "postinstall/backup/context.h"
 
-/* Applies `backup.keep` to the snapshots of this node and its guests, and frees their space. */
-int rf_backup_prune(struct rf_backup *backup, rf_error **err);
+/* Applies `backup.keep` to the snapshots of this node and its guests' current lineages, and frees their space. While a
+ * guest's upload is unfinished, it postpones the latter and sets "waiting_for" in `details`. */
+int rf_backup_prune(struct rf_backup *backup, json_t *details, rf_error **err);
 
-/* Checks the repository's structure and reads its data: all of it, or a part that rotates weekly. */
-int rf_backup_check(struct rf_backup *backup, bool all, json_t *details, rf_error **err);
+/* Checks the repository's structure and reads its data: all of it, or a part that rotates weekly. Fails if backups have
+ * vanished, until it is called with `accept_loss`. */
+int rf_backup_check(struct rf_backup *backup, bool all, bool accept_loss, json_t *details, rf_error **err);

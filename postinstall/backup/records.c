@@ -173,7 +173,8 @@ static int write_mark(const char *directory, const char *name, const char *text,
     return rf_write_file(path, text, strlen(text), 0600, err);
 }
 
-int rf_restore_mark(const char *state, const struct rf_guest *guest, const char *address, rf_error **err)
+int rf_restore_mark(const char *state, const struct rf_guest *guest, const char *address, const char *snapshot,
+                    rf_error **err)
 {
     rf_autofree char *directory = rf_format("%s/guests/%s", state, guest->name);
     rf_autojson json_t *settled = json_pack("{s:s}", "recipe", guest->recipe);
@@ -181,7 +182,7 @@ int rf_restore_mark(const char *state, const struct rf_guest *guest, const char 
     if (rf_make_dirs(directory, 0700, err) < 0 || write_mark(directory, SETTLED, text, err) < 0 ||
         (address && write_mark(directory, RF_ADDRESS_FILE, address, err) < 0))
         return -1;
-    return write_mark(directory, RF_RESTORE_MARK, "", err);
+    return write_mark(directory, RF_RESTORE_MARK, snapshot, err);
 }
 
 json_t *rf_restore_marked(const char *root)

@@ -4,7 +4,7 @@
 
 #include "postinstall/model/node.h"
 
-#define RF_RESTORE_MARK "restore" /* in a guest's state: its disk is to come from a backup */
+#define RF_RESTORE_MARK "restore" /* in a guest's state: the id of the backup that its disk is to come from */
 
 /* Copies regular files and directories, readable by root alone. A missing `from` is fine. */
 int rf_records_copy(const char *from, const char *to, rf_error **err);
@@ -27,8 +27,9 @@ int rf_records_remove_firmware(const rf_node_model *model, const char *name, con
 char *rf_records_variables(const rf_node_model *model, const char *name);
 
 /* For the installer: marks a guest below `state` (RF_STATE_DIR) as provisioned, so that it is never seeded, and as
- * waiting for its backup. `address` may be NULL. */
-int rf_restore_mark(const char *state, const struct rf_guest *guest, const char *address, rf_error **err);
+ * waiting for the backup with the id `snapshot`. `address` may be NULL. */
+int rf_restore_mark(const char *state, const struct rf_guest *guest, const char *address, const char *snapshot,
+                    rf_error **err);
 
 /* The guests below `root` with that mark, as an object of name → true that the caller owns. */
 json_t *rf_restore_marked(const char *root);

@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/core/units.h"
 #include "base/run/command.h"
 #include "postinstall/backup/keys.h"
 #include "postinstall/probe/probe.h"
@@ -12,7 +13,7 @@
 #include <time.h>
 
 enum { EXIT_NO_REPOSITORY = 10, EXIT_PASSWORD = 12, EXIT_NOT_STARTED = 127 };
-enum { OPEN_RETRIES = 3, POLL_MS = 200, ID_MIN = 4 };
+enum { OPEN_RETRIES = 3, POLL_MS = 200, LIST_SECONDS = 900, LOCK_SECONDS = 60 };
 
 #define RETRYING "retrying after"
 #define DAMAGED "the repository is damaged; use another backup, and see docs/how-to/backup.md#repair-a-repository"
@@ -29,7 +30,12 @@ struct list {
 struct rf_restic {
     char *repository;
     struct list argv, env;
+    bool read_only;
 };
+
+/* The commands that write nothing once they have --no-lock. */
+static const char *const readers[] = {"cat", "check", "diff",    "dump",      "find",  "help",   "list",
+                                      "ls",  "mount", "restore", "snapshots", "stats", "version"};
 
 /* The first match in restic's messages names the cause. */
 static const struct {
@@ -44,7 +50,8 @@ static const struct {
     {"Access Denied", REFUSED},
     {"Access Key", REFUSED},
     {"request signature", REFUSED},
-    {"x509: ", "the server's TLS certificate is not valid or not trusted by this node"},
+    {"x509: ", "the server's TLS certificate is not valid or not trusted by this node; store a private CA as "
+               "RESTIC_CACERT with 'richtfest backup login'"},
     {"(403)", "the server forbids this; if it is append-only, set `backup.prune: elsewhere`"},
     {"dial tcp", UNREACHABLE},
     {"ssh: connect to", UNREACHABLE},
@@ -84,7 +91,7 @@ static void add_proxy(struct list *env, const rf_profile *profile)
 
 rf_restic *rf_restic_new(const rf_profile *profile, const char *keys, const char *cache, rf_error **err)
 {
-    rf_autofree char *password = rf_format("%s/password", keys);
+    rf_autofree char *password = rf_format("%s/password", keys), *authority = rf_format("%s/" RF_BACKUP_CA, keys);
     if (!rf_exists(password)) {
         rf_fail(err, RF_FAILED,
                 "this node has no backup password yet; run 'richtfest backup login', with RESTIC_PASSWORD if the "
@@ -98,6 +105,7 @@ rf_restic *rf_restic_new(const rf_profile *profile, const char *keys, const char
     json_t *value;
     rf_restic *restic = rf_alloc(sizeof(*restic));
     restic->repository = rf_strdup(profile->backup.repository);
+    restic->read_only = profile->backup.read_only;
     json_object_foreach(credentials, name, value)
     {
         add(&restic->env, rf_format("%s=%s", name, json_string_value(value)));
@@ -107,8 +115,12 @@ rf_restic *rf_restic_new(const rf_profile *profile, const char *keys, const char
     add(&restic->env, rf_strdup("GOMEMLIMIT=768MiB"));
     if (cache) /* /tmp is memory on a node */
         add(&restic->env, rf_format("TMPDIR=%s", cache));
+    if (rf_exists(authority))
+        add(&restic->env, rf_format("RESTIC_CACERT=%s", authority));
     add_proxy(&restic->env, profile);
     add(&restic->argv, rf_strdup("restic"));
+    if (restic->read_only)
+        add(&restic->argv, rf_strdup("--no-lock"));
     add(&restic->argv, cache ? rf_format("--cache-dir=%s", cache) : rf_strdup("--no-cache"));
     add(&restic->argv,
         rf_format("--option=sftp.args=-i %s/ssh_key -o UserKnownHostsFile=%s/known_hosts -o BatchMode=yes "
@@ -137,6 +149,14 @@ static struct list command_line(const rf_restic *restic, const char *const *argu
     return argv;
 }
 
+static int permit(const rf_restic *restic, const char *command, rf_error **err)
+{
+    for (size_t i = 0; i < RF_COUNT(readers); i++)
+        if (strcmp(command, readers[i]) == 0)
+            return 0;
+    return restic->read_only ? rf_fail(err, RF_FAILED, RF_RESTIC_READ_ONLY) : 0;
+}
+
 int rf_restic_start(const rf_restic *restic, const char *const *arguments, const char *cwd, bool stream,
                     struct rf_child *ret_child, rf_error **err)
 {
@@ -146,12 +166,14 @@ int rf_restic_start(const rf_restic *restic, const char *const *arguments, const
                                              .without = "RESTIC_", /* an admin's own must not redirect a backup */
                                              .cwd = cwd,
                                              .stream = stream};
-    return rf_child_start(&command, ret_child, err);
+    return permit(restic, arguments[0], err) < 0 ? -1 : rf_child_start(&command, ret_child, err);
 }
 
 int rf_restic_exec(const rf_restic *restic, const char *const *arguments, rf_error **err)
 {
     RF_CLEANUP(list_clear) struct list argv = command_line(restic, arguments);
+    if (permit(restic, arguments[0], err) < 0)
+        return -1;
     for (char **entry = restic->env.items; *entry; entry++)
         putenv(rf_strdup(*entry));
     execvp(argv.items[0], argv.items);
@@ -189,7 +211,8 @@ static int explain(const rf_restic *restic, const struct rf_child *child, rf_err
     if (child->status == EXIT_PASSWORD)
         cause = "wrong repository password; store the right one as RESTIC_PASSWORD with 'richtfest backup login'";
     else if (child->status == EXIT_NO_REPOSITORY)
-        cause = "there is no repository; check its storage, or create a new one with 'richtfest backup login'";
+        cause = "there is no repository; check that its storage is connected ('richtfest backup login' would start an "
+                "empty one)";
     else if (child->status == RF_RESTIC_LOCKED)
         cause = "the repository is locked by another restic; try again later";
     else if (child->status == EXIT_NOT_STARTED)
@@ -205,12 +228,13 @@ static int explain(const rf_restic *restic, const struct rf_child *child, rf_err
     return rf_fail(err, RF_FAILED, "%s: restic ended with status %d: %s", restic->repository, child->status, message);
 }
 
-void rf_restic_stop_if_full(const struct rf_child *child)
+bool rf_restic_full(const struct rf_child *child)
 {
     rf_autofree char *log = rf_child_text(child->log);
     for (size_t i = 0; i < RF_COUNT(causes); i++)
         if (strcmp(causes[i].cause, FULL) == 0 && strcasestr(log, causes[i].text))
-            rf_child_kill(child);
+            return true;
+    return false;
 }
 
 int rf_restic_finish(const rf_restic *restic, struct rf_child *child, rf_error **err)
@@ -230,14 +254,42 @@ int rf_restic_run(const rf_restic *restic, const char *const *arguments, char **
 }
 
 /* restic would retry for a quarter of an hour. That suits a transfer, but not the first contact. */
-static int list(const rf_restic *restic, struct rf_child *child, rf_error **err)
+static int run_briefly(const rf_restic *restic, const char *const *arguments, unsigned seconds, struct rf_child *child,
+                       rf_error **err)
 {
-    if (rf_restic_start(restic, RF_ARGV("snapshots", "--no-lock", "--json", "--tag", RF_RESTIC_TAG), NULL, false, child,
-                        err) < 0)
+    const double deadline = rf_now() + seconds;
+    if (rf_restic_start(restic, arguments, NULL, false, child, err) < 0)
         return -1;
-    while (!rf_child_wait(child, POLL_MS))
+    while (!rf_child_wait(child, POLL_MS)) {
+        if (rf_now() > deadline)
+            return rf_fail(err, RF_FAILED, "%s: " UNREACHABLE, restic->repository);
         if (retries(child) >= OPEN_RETRIES)
             rf_child_kill(child);
+    }
+    return 0;
+}
+
+bool rf_restic_unlock(const rf_restic *restic)
+{
+    rf_autochild struct rf_child child = {0};
+    return run_briefly(restic, RF_ARGV("unlock"), LOCK_SECONDS, &child, NULL) == 0 && child.status == 0;
+}
+
+const char *rf_restic_read_lock(const rf_restic *restic)
+{
+    rf_autochild struct rf_child child = {0};
+    const bool ended =
+        !restic->read_only && run_briefly(restic, RF_ARGV("cat", "config"), LOCK_SECONDS, &child, NULL) == 0;
+    const bool lockable =
+        ended && (child.status == 0 || (child.status == RF_RESTIC_LOCKED && rf_restic_unlock(restic)));
+    return lockable ? RF_RESTIC_WAIT : "--no-lock";
+}
+
+static int list(const rf_restic *restic, struct rf_child *child, rf_error **err)
+{
+    if (run_briefly(restic, RF_ARGV("snapshots", "--no-lock", "--json", "--tag", RF_RESTIC_TAG), LIST_SECONDS, child,
+                    err) < 0)
+        return -1;
     /* restic takes a missing S3 bucket for a temporary error, although its `init` creates one. */
     rf_autofree char *log = rf_child_text(child->log);
     if (child->status && strstr(log, "bucket does not exist"))
@@ -250,7 +302,7 @@ json_t *rf_restic_snapshots(const rf_restic *restic, bool create, rf_error **err
     rf_autochild struct rf_child child = {0};
     if (list(restic, &child, err) < 0)
         return NULL;
-    if (create && child.status == EXIT_NO_REPOSITORY)
+    if (create && !restic->read_only && child.status == EXIT_NO_REPOSITORY)
         return rf_restic_run(restic, RF_ARGV("init"), NULL, err) < 0 ? NULL : json_array();
     if (rf_restic_finish(restic, &child, err) < 0)
         return NULL;
@@ -274,11 +326,12 @@ static time_t parse_timestamp(const char *text)
 
 static json_t *describe(const json_t *snapshot)
 {
-    static const char *const keys[] = {"guest", "node", "address"};
+    static const char *const keys[] = {"guest", "node", "address", "lineage", "by"};
     const json_t *tags = json_object_get(snapshot, "tags");
     json_t *entry = json_pack("{s:s,s:I,s:I}", "id", rf_json_string(snapshot, "id"), "time",
                               (json_int_t)parse_timestamp(rf_json_string(snapshot, "time")), "size",
                               rf_json_integer(json_object_get(snapshot, "summary"), "total_bytes_processed", 0));
+    json_object_set(entry, "original", json_object_get(snapshot, "original"));
     for (size_t i = 0; entry && i < json_array_size(tags); i++) {
         const char *tag = json_string_value(json_array_get(tags, i));
         for (size_t k = 0; tag && k < RF_COUNT(keys); k++)
@@ -295,45 +348,4 @@ json_t *rf_restic_snapshots_parse(const char *text)
     for (size_t i = 0; i < json_array_size(listed); i++) /* restic sorts them by time */
         json_array_append_new(snapshots, describe(json_array_get(listed, i)));
     return snapshots;
-}
-
-/* The last second of the day, minute or second that `text` names; -1 if it names none. */
-static time_t parse_limit(const char *text)
-{
-    static const char *const formats[] = {"%Y-%m-%d", "%Y-%m-%d %H:%M", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M",
-                                          "%Y-%m-%dT%H:%M:%S"};
-    for (size_t i = 0; i < RF_COUNT(formats); i++) {
-        struct tm parts = {.tm_hour = 23, .tm_min = 59, .tm_sec = 59, .tm_isdst = -1};
-        const char *rest = strptime(text, formats[i], &parts);
-        if (rest && !*rest)
-            return mktime(&parts);
-    }
-    return -1;
-}
-
-const json_t *rf_restic_choose(const json_t *snapshots, const char *key, const char *name, const char *at,
-                               rf_error **err)
-{
-    const bool by_id = at && strlen(at) >= ID_MIN && !at[strspn(at, "0123456789abcdef")];
-    const time_t limit = at && !by_id ? parse_limit(at) : 0;
-    if (limit < 0) {
-        rf_fail(err, RF_USAGE, "'%s' is neither a backup's id nor a time such as '2026-03-01' or '2026-03-01 14:30'",
-                at);
-        return NULL;
-    }
-    for (size_t i = json_array_size(snapshots); i-- > 0;) {
-        const json_t *snapshot = json_array_get(snapshots, i);
-        const char *owner = rf_json_string(snapshot, key);
-        if (!owner || strcmp(owner, name) != 0)
-            continue;
-        if (!at || (by_id ? strncmp(rf_json_string(snapshot, "id"), at, strlen(at)) == 0
-                          : rf_json_integer(snapshot, "time", 0) <= limit))
-            return snapshot;
-    }
-    rf_fail(err, RF_FAILED, "the repository has no backup of %s%s%s; 'richtfest backup list' lists the backups", name,
-            !at     ? ""
-            : by_id ? " with the id "
-                    : " taken by ",
-            at ? at : "");
-    return NULL;
 }

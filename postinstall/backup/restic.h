@@ -7,11 +7,13 @@
 
 #define RF_RESTIC_TAG "richtfest" /* of all our snapshots */
 #define RF_RESTIC_LOCKED 11       /* exit status */
+#define RF_RESTIC_WAIT "--retry-lock=2h"
+#define RF_RESTIC_READ_ONLY "the profile has `backup.read_only: true`, so this node does not write to the repository"
 
 typedef struct rf_restic rf_restic;
 
 /* The profile's repository, with the password and credentials in the directory `keys`. `cache` is a directory, or
- * NULL for none. Contacts nothing. */
+ * NULL for none. Contacts nothing. With `backup.read_only`, every command that could write is refused. */
 rf_restic *rf_restic_new(const rf_profile *profile, const char *keys, const char *cache, rf_error **err);
 void rf_restic_free(rf_restic *restic);
 RF_GUARD(rf_restic, rf_restic_free);
@@ -21,8 +23,8 @@ RF_GUARD(rf_restic, rf_restic_free);
 int rf_restic_start(const rf_restic *restic, const char *const *arguments, const char *cwd, bool stream,
                     struct rf_child *ret_child, rf_error **err);
 
-/* Kills it if it has found the repository full, which it would retry for a quarter of an hour. */
-void rf_restic_stop_if_full(const struct rf_child *child);
+/* Whether it has found the repository full, which it would retry for a quarter of an hour. */
+bool rf_restic_full(const struct rf_child *child);
 
 /* Waits for its end. Any status but 0 is an error with the cause and a remedy. */
 int rf_restic_finish(const rf_restic *restic, struct rf_child *child, rf_error **err);
@@ -33,14 +35,17 @@ int rf_restic_run(const rf_restic *restic, const char *const *arguments, char **
 /* Replaces this process with restic; returns only on failure. */
 int rf_restic_exec(const rf_restic *restic, const char *const *arguments, rf_error **err);
 
-/* Our snapshots, oldest first, as an array of {"id", "time" (Unix), "guest" or "node", "address", "size"} that the
- * caller owns. Gives up soon on an unreachable server. With `create`, a missing repository is initialized. */
+/* The option for a long read: RF_RESTIC_WAIT, whose lock keeps a prune away, or "--no-lock" if the repository refuses
+ * locks, because a full or read-only one must still restore. */
+const char *rf_restic_read_lock(const rf_restic *restic);
+
+/* Removes the locks of killed processes, and returns whether that worked. Gives up soon. */
+bool rf_restic_unlock(const rf_restic *restic);
+
+/* Our snapshots, oldest first, as an array of {"id", "time" (Unix), "guest" or "node", "address", "lineage", "by" (the
+ * node that wrote it), "original" (its id before restic rewrote it), "size"} that the caller owns.
+ * Gives up soon on an unreachable server. With `create`, a missing repository is initialized. */
 json_t *rf_restic_snapshots(const rf_restic *restic, bool create, rf_error **err);
 
 /* The same from the output of `restic snapshots --json`; NULL if that is not an array. Pure. */
 json_t *rf_restic_snapshots_parse(const char *text);
-
-/* The newest snapshot whose member `key` ("guest" or "node") is `name`; borrowed. `at` may be NULL, the beginning of
- * an id, or a local time "YYYY-MM-DD[ HH:MM[:SS]]" by whose end it was taken. */
-const json_t *rf_restic_choose(const json_t *snapshots, const char *key, const char *name, const char *at,
-                               rf_error **err);

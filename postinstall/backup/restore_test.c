@@ -7,6 +7,7 @@
 #include "postinstall/backup/download.h"
 #include "postinstall/backup/records.h"
 #include "postinstall/backup/sandbox.h"
+#include "postinstall/backup/series.h"
 #include "postinstall/backup/test_network.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/libvirt/agent_libvirt.h"
@@ -217,10 +218,14 @@ static int prove(struct test *test, struct copy *copy, json_t *passed, rf_error 
     return 0;
 }
 
+/* A backup of another disk would prove nothing about the guest. */
 static int choose(const struct rf_backup *backup, struct copy *copy, const char *at, rf_error **err)
 {
-    copy->snapshot =
-        rf_json_string(rf_restic_choose(backup->snapshots, "guest", copy->guest->asked->name, at, err), "id");
+    const struct rf_series series = rf_series_of(backup->model, copy->guest);
+    if (!at && *series.lineage.id && rf_series_conflicts(&series, backup->snapshots))
+        return rf_fail(err, RF_FAILED, "the current disk of %s has no backup yet; run 'richtfest backup run %s'",
+                       series.name, series.name);
+    copy->snapshot = rf_json_string(rf_backup_choose(backup, series.name, at, err), "id");
     return copy->snapshot ? 0 : -1;
 }
 
@@ -255,5 +260,7 @@ int rf_restore_test(struct rf_backup *backup, const struct rf_node_guest *guest,
         (guest->directory && prove(&test, &test.directory, NULL, err) < 0) ||
         prove(&test, &test.subject, passed, err) < 0)
         return -1;
-    return json_object_update_new(details, json_pack("{s:s,s:O}", "snapshot", test.subject.snapshot, "probes", passed));
+    return json_object_update_new(
+        details, json_pack("{s:s,s:O,s:s*}", "snapshot", test.subject.snapshot, "probes", passed, "lineage",
+                           rf_json_string(rf_snapshot_find(backup->snapshots, test.subject.snapshot), "lineage")));
 }

@@ -4,7 +4,7 @@
 
 #include "postinstall/backup/context.h"
 
-/* Boots the guest's backup (`at` as in rf_restic_choose), after that of its domain controller, on an isolated network
+/* Boots the guest's backup (`at` as in rf_series_choose), after that of its domain controller, on an isolated network
  * and waits for the recipe's probes. Sets "snapshot" and "probes" in `details`, or only "skipped" with the reason if
  * the node lacks the memory. */
 int rf_restore_test(struct rf_backup *backup, const struct rf_node_guest *guest, const char *at, json_t *details,

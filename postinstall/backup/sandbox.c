@@ -24,10 +24,10 @@ static int mount_repository(rf_sandbox *sandbox, rf_error **err)
 {
     const rf_restic *restic = sandbox->backup->restic;
     rf_autofree char *path = rf_format("%s/repository", sandbox->stage), *ready = rf_format("%s/ids", path);
-    if (rf_make_dirs(path, 0700, err) < 0 ||
-        rf_restic_start(restic,
-                        RF_ARGV("mount", "--no-lock", "--tag", RF_RESTIC_TAG, "--path-template", "ids/%I", path), NULL,
-                        false, &sandbox->mount, err) < 0)
+    if (rf_make_dirs(path, 0700, err) < 0 || rf_restic_start(restic,
+                                                             RF_ARGV("mount", rf_restic_read_lock(restic), "--tag",
+                                                                     RF_RESTIC_TAG, "--path-template", "ids/%I", path),
+                                                             NULL, false, &sandbox->mount, err) < 0)
         return -1;
     if (rf_child_await(&sandbox->mount, ready, NULL) == 0)
         return 0;
@@ -57,7 +57,10 @@ void rf_sandbox_free(rf_sandbox *sandbox)
         rf_child_close(&sandbox->servers[i]);
     for (size_t i = 0; i < sandbox->views_count; i++)
         rf_disk_view_free(sandbox->views[i]);
+    const bool mounted = sandbox->mount.pid;
     rf_child_close(&sandbox->mount);
+    if (mounted)
+        rf_restic_unlock(sandbox->backup->restic);
     rf_backup_stage_remove(&sandbox->stage);
     rf_lock_release(&sandbox->lock);
     free(sandbox->domains);

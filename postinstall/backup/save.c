@@ -4,10 +4,13 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/backup/conflict.h"
 #include "postinstall/backup/keys.h"
 #include "postinstall/backup/records.h"
 #include "postinstall/backup/segment_view.h"
+#include "postinstall/backup/series.h"
 #include "postinstall/backup/source.h"
+#include "postinstall/backup/survey.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/libvirt/backup_job.h"
 #include "postinstall/libvirt/disks.h"
@@ -16,6 +19,7 @@
 #include "postinstall/network/proxy.h"
 
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 
 enum { WATCH_MS = 250 };
@@ -28,6 +32,7 @@ struct upload {
     const rf_segment_view *view; /* or NULL */
     uint64_t expected;           /* bytes to read from the view */
     bool scratch;                /* the guest's writes fill the pool meanwhile */
+    bool no_space;               /* in the repository */
 };
 
 static int attempt(struct rf_backup *backup, struct upload *upload, const char *patience, rf_error **err)
@@ -40,7 +45,8 @@ static int attempt(struct rf_backup *backup, struct upload *upload, const char *
                         upload->stage, false, &upload->restic, err) < 0)
         return -1;
     while (!rf_child_wait(&upload->restic, WATCH_MS)) {
-        rf_restic_stop_if_full(&upload->restic);
+        if (rf_restic_full(&upload->restic))
+            rf_child_kill(&upload->restic);
         if (upload->scratch && rf_backup_check_pool(backup->model, err) < 0)
             return -1;
         if (upload->view)
@@ -73,6 +79,7 @@ static int supervise(struct rf_backup *backup, struct upload *upload, json_t *de
 static int run_restic(struct rf_backup *backup, struct upload *upload, json_t *details, rf_error **err)
 {
     const int result = supervise(backup, upload, details, err);
+    upload->no_space = result < 0 && upload->restic.pid && rf_restic_full(&upload->restic);
     rf_child_close(&upload->restic);
     return result;
 }
@@ -84,14 +91,14 @@ static char *parent_path(const struct rf_node_guest *guest)
 }
 
 /* Why the parent is of no use, or NULL. */
-static const char *parent_problem(const struct rf_backup *backup, const char *name, const rf_manifest *parent,
-                                  const json_t *bitmaps)
+static const char *parent_problem(const struct rf_backup *backup, const rf_manifest *parent, const json_t *bitmaps)
 {
     const char *snapshot = parent ? rf_json_string(parent->about, "snapshot") : NULL;
     const char *bitmap = parent ? rf_json_string(parent->about, "bitmap") : NULL;
     if (!snapshot || !bitmap)
         return "this node has not backed the guest up before";
-    if (!rf_restic_choose(backup->snapshots, "guest", name, snapshot, NULL))
+    const char *found = rf_json_string(rf_snapshot_find(backup->snapshots, snapshot), "id");
+    if (!found || strcmp(found, snapshot) != 0)
         return "the previous backup is no longer in the repository";
     if (!json_is_true(json_object_get(bitmaps, bitmap)))
         return "the record of changes was lost in a crash, move, rollback or restore";
@@ -105,6 +112,7 @@ struct run {
     const char *full; /* why everything is read, or NULL */
     rf_manifest *parent, *manifest;
     uint64_t changed; /* bytes */
+    struct rf_lineage lineage;
 };
 
 static void run_clear(struct run *run)
@@ -137,15 +145,42 @@ static int describe_disk(struct run *run, const struct rf_backup_source *source,
     return 0;
 }
 
+static char *unfinished_path(const struct rf_node_guest *guest)
+{
+    return rf_node_path(guest->node, RF_BACKUP_STATE "/%s.unfinished", guest->asked->name);
+}
+
+time_t rf_backup_unfinished_since(const struct rf_node_guest *guest)
+{
+    rf_autofree char *path = unfinished_path(guest);
+    struct stat status;
+    return stat(path, &status) == 0 ? status.st_mtime : 0;
+}
+
+/* In a full repository, the next attempt needs the space more than the uploaded part. */
+static int upload_marked(struct run *run, struct upload *upload, rf_error **err)
+{
+    rf_autofree char *mark = unfinished_path(run->guest);
+    if (!rf_exists(mark) && rf_write_file(mark, "", 0, 0600, err) < 0)
+        return -1;
+    const int result = run_restic(run->backup, upload, run->details, err);
+    if (result == 0 || upload->no_space)
+        rf_remove_file(mark, NULL);
+    return result;
+}
+
+/* The stage is the snapshot's path, by which `restic forget` on another machine tells lineages apart. */
 static int upload_guest(struct run *run, const struct rf_backup_source *source, rf_error **err)
 {
     const char *name = run->guest->asked->name;
-    rf_autostage char *stage = rf_backup_stage(run->backup->model, name, err);
+    rf_autofree char *label = run->lineage.inherits ? rf_strdup(name) : rf_format("%s@%s", name, run->lineage.id);
+    rf_autostage char *stage = rf_backup_stage(run->backup->model, label, err);
     if (!stage)
         return -1;
     rf_autofree char *files = rf_format("%s/files", stage), *disk = rf_format("%s/disk", stage);
     rf_autofree char *manifest = rf_format("%s/" RF_MANIFEST_NAME, stage);
-    rf_autofree char *tags = rf_format(RF_RESTIC_TAG ",guest=%s,address=%s", name, run->guest->address);
+    rf_autofree char *tags = rf_format(RF_RESTIC_TAG ",guest=%s,address=%s,lineage=%s,by=%s", name, run->guest->address,
+                                       run->lineage.id, run->guest->node->profile->node.id);
     struct upload upload = {.stage = stage,
                             .host = name,
                             .tags = tags,
@@ -157,7 +192,7 @@ static int upload_guest(struct run *run, const struct rf_backup_source *source, 
     rf_autosegmentview rf_segment_view *view =
         rf_segment_view_mount(disk, run->manifest, source->nbd, &upload.restic, err);
     upload.view = view;
-    if (!view || run_restic(run->backup, &upload, run->details, err) < 0)
+    if (!view || upload_marked(run, &upload, err) < 0)
         return -1;
     json_object_update_new(run->details,
                            json_pack("{s:I,s:I,s:s,s:s*}", "size", (json_int_t)rf_manifest_bytes(run->manifest, 0),
@@ -227,6 +262,15 @@ static int keep_bitmap(rf_runner *runner, const struct rf_node_guest *guest, con
     return 0;
 }
 
+static void describe_history(struct run *run)
+{
+    rf_autojson json_t *record = rf_survey_record(run->guest->node, (struct rf_job){RF_JOB_BACKUP, run->guest});
+    const time_t unfrozen = rf_job_unfrozen_since(json_object_get(record, "success"));
+    json_object_set_new(run->details, "lineage", json_string(run->lineage.id));
+    if (unfrozen)
+        json_object_set_new(run->details, "unfrozen_since", json_integer(unfrozen));
+}
+
 /* The old bitmap goes only after the new parent is recorded, so a failed run loses no change. */
 static int commit(struct run *run, const char *bitmap, rf_error **err)
 {
@@ -234,9 +278,11 @@ static int commit(struct run *run, const char *bitmap, rf_error **err)
     const char *snapshot = rf_json_string(run->details, "snapshot");
     rf_autofree char *path = parent_path(guest);
     json_object_update_new(run->manifest->about, json_pack("{s:s,s:s}", "snapshot", snapshot, "bitmap", bitmap));
-    json_array_append_new(run->backup->snapshots, json_pack("{s:s,s:I,s:s}", "id", snapshot, "time",
-                                                            (json_int_t)time(NULL), "guest", guest->asked->name));
-    if (rf_manifest_save(run->manifest, path, err) < 0)
+    json_array_append_new(run->backup->snapshots,
+                          json_pack("{s:s,s:I,s:s,s:s}", "id", snapshot, "time", (json_int_t)time(NULL), "guest",
+                                    guest->asked->name, "lineage", run->lineage.id));
+    describe_history(run);
+    if (rf_manifest_save(run->manifest, path, err) < 0 || rf_conflict_forget(guest, err) < 0)
         return -1;
     /* If the guest is just starting or stopping, the next backup removes it. */
     keep_bitmap(run->backup->env->runner, guest, bitmap, NULL);
@@ -246,16 +292,18 @@ static int commit(struct run *run, const char *bitmap, rf_error **err)
 int rf_backup_guest(struct rf_backup *backup, const struct rf_node_guest *guest, bool full, json_t *details,
                     rf_error **err)
 {
-    const char *name = guest->asked->name;
+    struct rf_lineage lineage;
     rf_runner *runner = backup->env->runner;
     rf_autofree char *path = parent_path(guest);
-    if (check_guest(guest, err) < 0 || rf_backup_open(backup, RF_BACKUP_WRITE, err) < 0)
+    if (check_guest(guest, err) < 0 || rf_lineage_ensure(guest, &lineage, err) < 0 ||
+        rf_backup_open(backup, RF_BACKUP_WRITE, err) < 0 || rf_conflict_refuse(backup, guest, err) < 0)
         return -1;
     rf_autojson json_t *bitmaps = usable_bitmaps(runner, guest, err);
     if (!bitmaps)
         return -1;
-    RF_CLEANUP(run_clear) struct run run = {backup, guest, details, .parent = rf_manifest_load(path, NULL)};
-    const char *problem = parent_problem(backup, name, run.parent, bitmaps);
+    RF_CLEANUP(run_clear)
+    struct run run = {backup, guest, details, .parent = rf_manifest_load(path, NULL), .lineage = lineage};
+    const char *problem = parent_problem(backup, run.parent, bitmaps);
     const char *since = problem ? NULL : rf_json_string(run.parent->about, "bitmap");
     char uuid[RF_UUID_TEXT];
     rf_uuid_random(uuid);
@@ -264,11 +312,6 @@ int rf_backup_guest(struct rf_backup *backup, const struct rf_node_guest *guest,
     if (keep_bitmap(runner, guest, since, err) < 0 || transfer(&run, since, bitmap, err) < 0)
         return -1;
     return commit(&run, bitmap, err);
-}
-
-char *rf_backup_node_host(const rf_profile *profile)
-{
-    return rf_format("node.%s", profile->node.id); /* a guest's name has no dot */
 }
 
 static int stage_node(const rf_node_model *model, const char *identity, const char *stage, rf_error **err)
@@ -286,7 +329,7 @@ static int stage_node(const rf_node_model *model, const char *identity, const ch
 
 int rf_backup_node(struct rf_backup *backup, const char *identity, json_t *details, rf_error **err)
 {
-    rf_autofree char *host = rf_backup_node_host(backup->model->profile);
+    rf_autofree char *host = rf_format("node.%s", backup->model->profile->node.id); /* a guest's name has no dot */
     rf_autofree char *tags = rf_format(RF_RESTIC_TAG ",node=%s", backup->model->profile->node.id);
     rf_autostage char *stage = rf_backup_stage(backup->model, host, err);
     struct upload upload = {.stage = stage, .host = host, .tags = tags};

@@ -12,5 +12,5 @@ int rf_backup_guest(struct rf_backup *backup, const struct rf_node_guest *guest,
 /* Backs up `identity` (installer/system/identity.h), the profile, the delivered passwords and Caddy's state. */
 int rf_backup_node(struct rf_backup *backup, const char *identity, json_t *details, rf_error **err);
 
-/* restic's host name for this node's own snapshots; a guest's is its name. The caller frees it. */
-char *rf_backup_node_host(const rf_profile *profile);
+/* When this node began the guest's upload that has not succeeded yet; 0 if there is none. */
+time_t rf_backup_unfinished_since(const struct rf_node_guest *guest);

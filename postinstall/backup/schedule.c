@@ -4,11 +4,14 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/backup/keys.h"
+#include "postinstall/backup/problems.h"
+#include "postinstall/backup/survey.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/pool_room.h"
 
 enum { HOUR = 3600, DAY = 24 * HOUR, CHECK_DAYS = 7 };
 
-static bool is_backed_up(const struct rf_node_guest *guest)
+bool rf_backup_covers(const struct rf_node_guest *guest)
 {
     const enum rf_placement placement = rf_guest_placement(guest);
     return guest->asked->backup && rf_guest_settled(guest) &&
@@ -18,7 +21,7 @@ static bool is_backed_up(const struct rf_node_guest *guest)
 static bool is_scheduled(const rf_node_model *model, enum rf_job_kind kind)
 {
     const rf_profile *profile = model->profile;
-    if (!profile->backup.repository || kind == RF_JOB_RESTORE)
+    if (!profile->backup.repository || profile->backup.read_only || kind == RF_JOB_RESTORE)
         return false;
     if (kind == RF_JOB_PRUNE)
         return profile->backup.prune == RF_PRUNE_NODE;
@@ -35,11 +38,37 @@ struct rf_job *rf_backup_jobs(const rf_node_model *model, size_t *ret_count)
         const size_t count = !is_scheduled(model, kind) ? 0 : rf_job_per_guest(kind) ? model->guests_count : 1;
         for (size_t i = 0; i < count; i++) {
             const struct rf_job job = {kind, rf_job_per_guest(kind) ? &model->guests[i] : NULL};
-            if (!job.guest || is_backed_up(job.guest))
+            if (!job.guest || rf_backup_covers(job.guest))
                 *(struct rf_job *)rf_array_add(&jobs, ret_count, sizeof(job)) = job;
         }
     }
     return jobs;
+}
+
+/* A replicated disk is a block device, which holds all its bytes. */
+static uint64_t weight(const struct rf_job *job)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; job->guest && i < rf_guest_disk_count(job->guest); i++) {
+        rf_autofree char *disk = rf_guest_disk_at(job->guest, i);
+        bytes += rf_guest_placement(job->guest) == RF_GUEST_HA ? job->guest->disk : rf_pool_taken_by(disk);
+    }
+    return bytes;
+}
+
+static int by_urgency(const void *left, const void *right)
+{
+    const struct rf_job *a = left, *b = right;
+    if (!rf_job_saves(a->kind) || !rf_job_saves(b->kind))
+        return a->kind != b->kind ? (int)a->kind - (int)b->kind : (a->guest > b->guest) - (a->guest < b->guest);
+    const uint64_t first = weight(a), second = weight(b);
+    return (first > second) - (first < second);
+}
+
+void rf_backup_jobs_sort(struct rf_job *jobs, size_t count)
+{
+    if (count)
+        qsort(jobs, count, sizeof(*jobs), by_urgency);
 }
 
 /* The start of the last `days` periods that begin at `backup.at`. */
@@ -72,20 +101,24 @@ bool rf_job_due(const rf_profile *profile, enum rf_job_kind kind, const json_t *
     if (time_of(record, "skipped", now) >= today)
         return false;
     if (failed) /* backups are retried hourly, the expensive jobs daily */
-        return kind == RF_JOB_BACKUP || kind == RF_JOB_NODE ? now - failed >= HOUR : failed < today;
+        return rf_job_saves(kind) ? now - failed >= HOUR : failed < today;
     return time_of(record, "success", now) < period_start(profile, days, now);
+}
+
+time_t rf_job_waiting(const json_t *record, time_t now)
+{
+    const time_t succeeded = time_of(record, "success", now);
+    return now - (succeeded ? succeeded : rf_json_integer(record, "since", now));
 }
 
 bool rf_job_overdue(enum rf_job_kind kind, const json_t *record, time_t now)
 {
-    const time_t succeeded = time_of(record, "success", now);
-    const time_t since = succeeded ? succeeded : rf_json_integer(record, "since", now);
-    return (kind == RF_JOB_BACKUP || kind == RF_JOB_NODE) && now - since > RF_BACKUP_OVERDUE_HOURS * HOUR;
+    return rf_job_saves(kind) && rf_job_waiting(record, now) > RF_BACKUP_OVERDUE_HOURS * HOUR;
 }
 
 static json_t *job_status(const rf_node_model *model, struct rf_job job)
 {
-    rf_autojson json_t *record = rf_job_record(model, job);
+    rf_autojson json_t *record = rf_survey_record(model, job);
     rf_autofree char *id = rf_job_id(job), *title = rf_job_title(job);
     json_t *success = json_object_get(record, "success");
     rf_autofree char *summary = rf_job_summary(job.kind, success);
@@ -103,15 +136,20 @@ json_t *rf_backup_status(const rf_node_model *model)
         return NULL;
     size_t count;
     rf_autofree struct rf_job *jobs = rf_backup_jobs(model, &count);
-    json_t *list = json_array();
+    rf_autojson json_t *findings = rf_survey_findings(model);
+    json_t *list = json_array(), *problems = rf_backup_problems(model, findings, time(NULL));
     bool healthy = true;
+    for (size_t i = 0; i < json_array_size(problems); i++)
+        healthy = healthy && !json_is_true(json_object_get(json_array_get(problems, i), "fails"));
     for (size_t i = 0; i < count; i++) {
         json_t *job = job_status(model, jobs[i]);
         healthy = healthy && !json_object_get(job, "failure") && !json_is_true(json_object_get(job, "overdue"));
         json_array_append_new(list, job);
     }
-    return json_pack("{s:s,s:b,s:b,s:o}", "repository", model->profile->backup.repository, "healthy", healthy,
-                     "key_exported", rf_backup_key_exported(model), "jobs", list);
+    return json_pack("{s:s,s:b,s:b,s:o,s:o,s:b,s:O*,s:O*}", "repository", model->profile->backup.repository, "healthy",
+                     healthy, "key_exported", rf_backup_key_exported(model), "jobs", list, "problems", problems,
+                     "read_only", model->profile->backup.read_only, "append_only",
+                     json_object_get(findings, "append_only"), "error", json_object_get(findings, "error"));
 }
 
 static void append_outcome(char **text, const json_t *job, const char *key, const char *label)
@@ -128,6 +166,13 @@ char *rf_backup_status_text(const json_t *status)
         return rf_strdup("");
     const json_t *jobs = json_object_get(status, "jobs");
     char *text = rf_format("Backups to %s\n", rf_json_string(status, "repository"));
+    const json_t *append_only = json_object_get(status, "append_only");
+    if (append_only)
+        rf_append(&text, "  %s\n",
+                  json_is_true(append_only) ? "The repository is append-only."
+                                            : "The repository is not append-only: this node can delete its backups.");
+    if (rf_json_string(status, "error"))
+        rf_append(&text, "  FAILED to open the repository: %s\n", rf_json_string(status, "error"));
     for (size_t i = 0; i < json_array_size(jobs); i++) {
         const json_t *job = json_array_get(jobs, i);
         rf_append(&text, "  %s%s%s%s\n", rf_json_string(job, "title"),

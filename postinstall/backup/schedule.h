@@ -8,9 +8,17 @@
 
 #define RF_BACKUP_OVERDUE_HOURS 36
 
-/* The jobs that the profile schedules on this node, in the order in which they run. Guests count once they are
- * provisioned. The caller frees the array. */
+/* Whether the guest is provisioned, runs on this node and is not excluded from backups. */
+bool rf_backup_covers(const struct rf_node_guest *guest);
+
+/* The jobs that the profile schedules on this node. The caller frees the array. */
 struct rf_job *rf_backup_jobs(const rf_node_model *model, size_t *ret_count);
+
+/* Puts the identity first and then the guests from small to large, so that a long backup delays few others. */
+void rf_backup_jobs_sort(struct rf_job *jobs, size_t count);
+
+/* Seconds since the job's last success, or since it was first scheduled. */
+time_t rf_job_waiting(const json_t *record, time_t now);
 
 /* Whether a job with this record should run now. Uses the local time zone. */
 bool rf_job_due(const rf_profile *profile, enum rf_job_kind kind, const json_t *record, time_t now);
@@ -20,7 +28,8 @@ bool rf_job_overdue(enum rf_job_kind kind, const json_t *record, time_t now);
 
 /* The member "backup" of `status --json`, which the caller owns; NULL if the profile has no backups:
  * {"repository", "healthy", "key_exported", "jobs": [{"id", "kind", "guest", "title", "running", "overdue", …}]} with
- * "success", "failure" and "skipped" as in rf_job_record. Contacts nothing. */
+ * "success", "failure" and "skipped" as in rf_survey_record, "problems" (see rf_backup_problems), "read_only", and
+ * "append_only" and "error" as in rf_survey_findings. Contacts nothing. */
 json_t *rf_backup_status(const rf_node_model *model);
 
 /* The same for people; "" for NULL. The caller frees it. */

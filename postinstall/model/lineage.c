@@ -37,23 +37,24 @@ int rf_lineage_save(const struct rf_lineage *lineage, const char *name, const ch
     return rf_write_file(path, text, strlen(text), 0600, err);
 }
 
+/* A guest from before lineages takes its generation ID, which a cluster has shared already. A failover before the new
+ * record has reached the other node then yields the same lineage there. */
 struct rf_lineage rf_lineage_of(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE);
+    rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE), *born = rf_guest_born(guest);
     struct rf_lineage lineage = {.inherits = rf_guest_settled(guest)};
-    load(path, guest->asked->name, &lineage);
+    if (!load(path, guest->asked->name, &lineage) && lineage.inherits)
+        set_id(&lineage, born);
     return lineage;
 }
 
-/* The id is the generation ID, which a cluster has shared already: a failover before the new record has reached the
- * other node yields the same lineage there. */
 int rf_lineage_ensure(const struct rf_node_guest *guest, struct rf_lineage *ret_lineage, rf_error **err)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE), *born = rf_guest_born(guest);
-    *ret_lineage = rf_lineage_of(guest);
-    if (*ret_lineage->id)
+    rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE);
+    if (load(path, guest->asked->name, ret_lineage))
         return 0;
-    if (!set_id(ret_lineage, born))
+    *ret_lineage = rf_lineage_of(guest);
+    if (!*ret_lineage->id)
         rf_uuid_random(ret_lineage->id);
     return rf_lineage_save(ret_lineage, guest->asked->name, path, err);
 }
@@ -69,7 +70,7 @@ static char *beside(const char *disk)
 int rf_lineage_begin(const struct rf_node_guest *guest, const char *source, rf_error **err)
 {
     rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE), *exported = source ? beside(source) : NULL;
-    struct rf_lineage lineage = {0};
+    struct rf_lineage lineage = {.inherits = false};
     if (!exported || !load(exported, guest->asked->name, &lineage))
         rf_uuid_random(lineage.id);
     return rf_lineage_save(&lineage, guest->asked->name, path, err);

@@ -11,7 +11,7 @@
 #define RF_LINEAGE_FILE "lineage.json" /* in a guest's state, and so in the cluster's bundle and in its backups */
 
 struct rf_lineage {
-    char id[RF_UUID_TEXT]; /* "" until a guest from before lineages has been given one */
+    char id[RF_UUID_TEXT]; /* "": none yet */
     bool inherits;         /* the guest predates lineages, so the untagged backups of its name are its own */
 };
 

@@ -14,8 +14,8 @@ DOES_NOT_REPORT = {
     "guest cdrom",
     "cluster ticket", "cluster join", "cluster sync", "cluster confirm", "cluster takeover", "cluster remove",
     "cluster drain", "cluster witness", "ha promote", "alerts test", "alerts login",
-    "backup login", "backup key", "backup restic",
-    "root rollback", "root snapshot", "root prune", "root good",
+    "backup login", "backup confirm", "backup key", "backup restic",
+    "root rollback", "root prune", "root good",
 }  # fmt: skip
 WRONG = PROFILE.read_text().replace("level: raid1", "level: raid7")
 

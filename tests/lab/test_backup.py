@@ -282,7 +282,7 @@ def test_the_timer_backs_up_prunes_and_reports_overdue_backups(node):
                     "2020-01-01 00:00:00", "/etc/hostname")
     node.backup("due")
     listed = json.loads(node.backup("list", "--json").stdout)
-    assert [entry.get("guest", "node") for entry in listed] == ["another", "box", "node"]
+    assert [entry.get("guest", "node") for entry in listed] == ["another", "node", "box"]
     state = status(node)["backup"]
     assert state["healthy"] and not state["key_exported"]
     assert [job["id"] for job in state["jobs"] if "success" in job] == [

@@ -5,6 +5,7 @@
 #include "installer/cli/node/backup_command.h"
 #include "postinstall/backup/keys.h"
 #include "postinstall/backup/records.h"
+#include "postinstall/backup/survey.h"
 #include "postinstall/secrets/handover.h"
 
 #include <string.h>
@@ -40,7 +41,8 @@ static int log_in(rf_error **err)
     if (rf_backup_command_open(&command, err) < 0)
         return -1;
     const rf_node_model *model = command.node.model;
-    if (rf_backup_configured(model, err) < 0 || rf_backup_keys_writable(model, err) < 0)
+    if (rf_backup_configured(model, err) < 0 || rf_backup_keys_writable(model, err) < 0 ||
+        rf_survey_check_storage(model, err) < 0)
         return -1;
     rf_autojson json_t *given = read_credentials(err);
     if (!given || rf_backup_keys_ensure(command.env.runner, model, err) < 0)
@@ -53,6 +55,9 @@ static int log_in(rf_error **err)
         return -1;
     if (rf_backup_open(&command.backup, RF_BACKUP_CREATE, err) < 0)
         return -1;
+    rf_autojson json_t *findings = rf_survey_findings(model);
+    if (json_is_true(json_object_get(findings, "on_node")))
+        fputs("Warning: the repository is on the node's own disks and would be lost with them.\n", stderr);
     printf("%s is ready and holds %zu backups; now run 'richtfest state export' and keep the file off this node\n",
            model->profile->backup.repository, json_array_size(command.backup.snapshots));
     return 0;
@@ -115,6 +120,7 @@ const struct rf_subcommand rf_cmd_backup_login = {
             "  REST server          RESTIC_REST_USERNAME, RESTIC_REST_PASSWORD\n"
             "  S3                   AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_DEFAULT_REGION\n"
             "  SFTP                 none; the command prints the node's public key\n"
+            "  Private CA           RESTIC_CACERT, the path of a PEM file that is copied\n"
             "  Existing repository  RESTIC_PASSWORD; otherwise the node generates a password\n",
     .run = login,
 };

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* richtfest backup list, restore, files. */
+/* richtfest backup list, restore, confirm, files. */
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/units.h"
 #include "installer/cli/node/backup_command.h"
 #include "installer/run/node_lock.h"
+#include "postinstall/backup/conflict.h"
 #include "postinstall/backup/files.h"
+#include "postinstall/backup/series.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/guest_file.h"
+#include "postinstall/model/placement.h"
 #include "postinstall/probe/probe.h"
 #include "postinstall/restore.h"
 
@@ -56,8 +59,23 @@ static void print_snapshots(const json_t *snapshots)
         const char *guest = rf_json_string(snapshot, "guest"), *node = rf_json_string(snapshot, "node");
         rf_autofree char *id = rf_format("%.8s", rf_json_string(snapshot, "id"));
         rf_autofree char *owner = guest ? rf_strdup(guest) : rf_format("node %s", node ? node : "?");
+        if (json_is_true(json_object_get(snapshot, "other_disk")))
+            rf_append(&owner, " (another disk)");
+        if (json_is_true(json_object_get(snapshot, "future")))
+            rf_append(&owner, " (dated in the future)");
         print_row(id, snapshot, owner);
     }
+}
+
+static void annotate(const rf_node_model *model, json_t *snapshot)
+{
+    const char *name = rf_json_string(snapshot, "guest");
+    const struct rf_node_guest *guest = name ? rf_node_guest_named(model, name) : NULL;
+    const struct rf_series series = rf_series_of(model, guest);
+    if (*series.lineage.id && !rf_series_owns(&series, snapshot))
+        json_object_set_new(snapshot, "other_disk", json_true());
+    if (rf_snapshot_future(snapshot))
+        json_object_set_new(snapshot, "future", json_true());
 }
 
 static int list(const struct rf_subcommand *self, int argc, char **argv)
@@ -77,6 +95,7 @@ static int list(const struct rf_subcommand *self, int argc, char **argv)
     for (size_t i = 0; i < json_array_size(command.backup.snapshots); i++) {
         json_t *snapshot = json_array_get(command.backup.snapshots, i);
         const char *guest = rf_json_string(snapshot, "guest");
+        annotate(command.node.model, snapshot);
         if (!count || (guest && strcmp(guest, words[0]) == 0))
             json_array_append(shown, snapshot);
     }
@@ -123,6 +142,36 @@ static int restore(const struct rf_subcommand *self, int argc, char **argv)
     return rf_backup_command_end(&command, message);
 }
 
+static int confirm_guest(const char *name, rf_error **err)
+{
+    rf_autobackupcommand struct rf_backup_command command = {0};
+    if (rf_backup_command_open(&command, err) < 0)
+        return -1;
+    const struct rf_node_guest *guest = rf_backup_command_guest(&command, name, err);
+    if (!guest || rf_placement_refuse(guest->node, name, RF_PLACEMENT_AWAY, err) < 0 ||
+        rf_backup_open(&command.backup, RF_BACKUP_READ, err) < 0)
+        return -1;
+    const int confirmed = rf_conflict_confirm(&command.backup, guest, err);
+    if (confirmed > 0)
+        printf("%s starts a new series of backups, and the earlier ones are kept; now run 'richtfest %s'\n", name,
+               rf_guest_settled(guest) ? "backup run" : "apply --node");
+    else if (confirmed == 0)
+        printf("%s needs no confirmation\n", name);
+    return confirmed;
+}
+
+static int confirm(const struct rf_subcommand *self, int argc, char **argv)
+{
+    rf_error *error = NULL;
+    char **words;
+    const int count = rf_read_options(self, argc, argv, NULL, &words);
+    if (count < 0)
+        return RF_USAGE;
+    if (count != 1)
+        return rf_say_usage(self, "expected one guest");
+    return confirm_guest(words[0], &error) < 0 ? rf_say_error(error) : RF_OK;
+}
+
 static void print_files(const json_t *answer, const char *output)
 {
     const json_t *entries = json_object_get(answer, "entries");
@@ -146,7 +195,7 @@ static int read_files(const char *guest, size_t disk, const char *path, const st
         return rf_fail(err, RF_FAILED, "%s exists; choose a new file", options->output);
     if (rf_backup_command_open(&command, err) < 0 || rf_backup_open(&command.backup, RF_BACKUP_READ, err) < 0)
         return -1;
-    const json_t *snapshot = rf_restic_choose(command.backup.snapshots, "guest", guest, options->at, err);
+    const json_t *snapshot = rf_backup_choose(&command.backup, guest, options->at, err);
     rf_autojson json_t *answer =
         snapshot ? rf_backup_files(&command.backup, rf_json_string(snapshot, "id"), disk, path, output, err) : NULL;
     if (!answer)
@@ -203,8 +252,17 @@ const struct rf_subcommand rf_cmd_backup_restore = {
     .options = restore_options,
     .help =
         "Shut the guest down first. TIME is local, as in \"2026-03-01\" or \"2026-03-01 14:30\"; the default is the\n"
-        "newest backup. The guest's snapshots stay with the old disk.\n",
+        "newest backup of the guest's current disk. The guest's snapshots stay with the old disk.\n",
     .run = restore,
+};
+
+const struct rf_subcommand rf_cmd_backup_confirm = {
+    .name = "backup confirm",
+    .usage = "GUEST",
+    .summary = "allow a new disk under a name that has backups of another one",
+    .help =
+        "The earlier backups are kept and no longer expire. 'richtfest backup restore GUEST --at ID' restores one.\n",
+    .run = confirm,
 };
 
 const struct rf_subcommand rf_cmd_backup_files = {

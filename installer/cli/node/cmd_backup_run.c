@@ -9,11 +9,12 @@
 #include "postinstall/backup/restore_test.h"
 #include "postinstall/backup/save.h"
 #include "postinstall/backup/schedule.h"
+#include "postinstall/backup/survey.h"
 
 #include <string.h>
 
 struct options {
-    bool json, full;
+    bool json, full, accept_loss;
     const char *at;
 };
 
@@ -42,15 +43,15 @@ static int work_prune(struct rf_backup *backup, const struct rf_node_guest *gues
 {
     (void)guest;
     (void)data;
-    (void)details;
-    return rf_backup_prune(backup, err);
+    return rf_backup_prune(backup, details, err);
 }
 
 static int work_check(struct rf_backup *backup, const struct rf_node_guest *guest, const void *data, json_t *details,
                       rf_error **err)
 {
     (void)guest;
-    return rf_backup_check(backup, ((const struct options *)data)->full, details, err);
+    const struct options *options = data;
+    return rf_backup_check(backup, options->full, options->accept_loss, details, err);
 }
 
 static int work_test(struct rf_backup *backup, const struct rf_node_guest *guest, const void *data, json_t *details,
@@ -65,21 +66,43 @@ static rf_job_work *const works[RF_JOB_KINDS] = {[RF_JOB_BACKUP] = work_guest,
                                                  [RF_JOB_CHECK] = work_check,
                                                  [RF_JOB_TEST] = work_test};
 
+/* The scheduled jobs in the order in which they run. All start to wait now, however long the first one takes. */
+static struct rf_job *agenda(const rf_node_model *model, size_t *ret_count)
+{
+    struct rf_job *jobs = rf_backup_jobs(model, ret_count);
+    for (size_t i = 0; i < *ret_count; i++) {
+        rf_autojson json_t *record = rf_job_record(model, jobs[i]);
+        if (!json_object_get(record, "since"))
+            rf_job_note(model, jobs[i], "since", json_integer(time(NULL)));
+    }
+    rf_backup_jobs_sort(jobs, *ret_count);
+    return jobs;
+}
+
+static void run_all(struct rf_backup_command *command, enum rf_job_kind kind, const struct options *options)
+{
+    const rf_node_model *model = command->node.model;
+    size_t count = 0;
+    rf_autofree struct rf_job *jobs = kind == RF_JOB_BACKUP ? agenda(model, &count) : NULL;
+    for (size_t i = 0; i < count; i++)
+        if (rf_job_saves(jobs[i].kind))
+            rf_backup_command_job(command, jobs[i], works[jobs[i].kind], options);
+    for (size_t i = 0; kind == RF_JOB_TEST && i < model->guests_count; i++)
+        if (rf_backup_covers(&model->guests[i]))
+            rf_backup_command_job(command, (struct rf_job){kind, &model->guests[i]}, works[kind], options);
+    if (!rf_job_per_guest(kind))
+        rf_backup_command_job(command, (struct rf_job){kind, NULL}, works[kind], options);
+}
+
 /* The jobs of one kind for the named guests; without names, for all that are backed up. */
 static int run_kind(struct rf_backup_command *command, enum rf_job_kind kind, char **names, int count,
                     const struct options *options)
 {
-    size_t scheduled = 0;
-    rf_autofree struct rf_job *jobs = count ? NULL : rf_backup_jobs(command->node.model, &scheduled);
     for (int i = 0; i < count; i++)
         rf_backup_command_job(command, (struct rf_job){kind, rf_backup_command_guest(command, names[i], NULL)},
                               works[kind], options);
-    for (size_t i = 0; i < scheduled && rf_job_per_guest(kind); i++)
-        if (jobs[i].kind == RF_JOB_BACKUP)
-            rf_backup_command_job(command, (struct rf_job){kind, jobs[i].guest}, works[kind], options);
-    const enum rf_job_kind last = kind == RF_JOB_BACKUP && !count ? RF_JOB_NODE : kind;
-    if (!rf_job_per_guest(last))
-        rf_backup_command_job(command, (struct rf_job){last, NULL}, works[last], options);
+    if (!count)
+        run_all(command, kind, options);
     return rf_backup_command_end(command, "finished");
 }
 
@@ -99,6 +122,8 @@ static int run_by_hand(const struct rf_subcommand *self, int argc, char **argv, 
     for (int i = 0; i < count; i++)
         if (!rf_backup_command_guest(&command, names[i], &error))
             return rf_say_error(error);
+    if ((kind == RF_JOB_BACKUP || kind == RF_JOB_PRUNE) && rf_backup_writable(command.node.model, &error) < 0)
+        return rf_say_error(error);
     if (kind == RF_JOB_PRUNE && command.node.profile->backup.prune != RF_PRUNE_NODE) {
         rf_fail(&error, RF_FAILED, "the profile has `backup.prune: elsewhere`; prune from the machine that may delete");
         return rf_say_error(error);
@@ -161,7 +186,7 @@ static void recover_jobs(struct timer *timer, const char *only)
 
 static bool has_backup(const rf_node_model *model, const struct rf_node_guest *guest)
 {
-    rf_autojson json_t *record = rf_job_record(model, (struct rf_job){guest ? RF_JOB_BACKUP : RF_JOB_NODE, guest});
+    rf_autojson json_t *record = rf_survey_record(model, (struct rf_job){guest ? RF_JOB_BACKUP : RF_JOB_NODE, guest});
     return json_object_get(record, "success") != NULL;
 }
 
@@ -177,10 +202,8 @@ static bool may_start(const rf_node_model *model, struct rf_job job)
 static void report_overdue(struct timer *timer, struct rf_job job)
 {
     const rf_node_model *model = timer->command.node.model;
-    rf_autojson json_t *record = rf_job_record(model, job);
+    rf_autojson json_t *record = rf_survey_record(model, job);
     const bool overdue = rf_job_overdue(job.kind, record, time(NULL));
-    if (!json_object_get(record, "since"))
-        rf_job_note(model, job, "since", json_integer(time(NULL)));
     if (overdue == json_is_true(json_object_get(record, "overdue")))
         return;
     rf_autofree char *id = rf_job_id(job), *step = rf_format("%s/overdue", id), *title = rf_job_title(job);
@@ -208,10 +231,12 @@ static int due(const struct rf_subcommand *self, int argc, char **argv)
     if (rf_backup_command_open(&timer.command, &error) < 0)
         return rf_say_error(error);
     const rf_node_model *model = timer.command.node.model;
-    rf_autofree struct rf_job *jobs = rf_backup_jobs(model, &count);
     recover_jobs(&timer, NULL);
+    rf_autofree struct rf_job *jobs = agenda(model, &count);
+    if (model->profile->backup.repository && rf_survey_due(model))
+        rf_backup_open(&timer.command.backup, RF_BACKUP_READ, NULL); /* `status` reports the findings or the failure */
     for (size_t i = 0; i < count; i++) {
-        rf_autojson json_t *record = rf_job_record(model, jobs[i]);
+        rf_autojson json_t *record = rf_survey_record(model, jobs[i]);
         if (!json_object_get(record, "running") && rf_job_due(model->profile, jobs[i].kind, record, time(NULL)) &&
             may_start(model, jobs[i]))
             rf_backup_command_job(reporting(&timer), jobs[i], works[jobs[i].kind], &defaults);
@@ -251,6 +276,7 @@ static const struct rf_option test_options[] = {
     {0}};
 static const struct rf_option check_options[] = {
     RF_OPTION_FLAG(struct options, full, "full", "download and verify all data instead of a twelfth"),
+    RF_OPTION_FLAG(struct options, accept_loss, "accept-loss", "clear the alert about backups that have vanished"),
     JSON_OPTION,
     {0}};
 static const struct rf_option prune_options[] = {JSON_OPTION, {0}};
@@ -275,7 +301,7 @@ const struct rf_subcommand rf_cmd_backup_test = {
 
 const struct rf_subcommand rf_cmd_backup_check = {
     .name = "backup check",
-    .usage = "[--full] [--json]",
+    .usage = "[--full] [--accept-loss] [--json]",
     .summary = "verify the backup repository",
     .options = check_options,
     .run = check,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* When jobs are due, and which backup --at selects. */
+/* When jobs are due. */
 #include "postinstall/backup/schedule.h"
 #include "tests/unit/unit.h"
 
@@ -45,34 +45,12 @@ static void a_guest_that_never_had_a_backup_becomes_overdue(void **state)
     assert_true(rf_job_overdue(RF_JOB_BACKUP, record, two + 37 * HOUR));
 }
 
-static void at_selects_by_local_time_or_id(void **state)
-{
-    static const char *const cases[][2] = {{NULL, "bbbb22"},
-                                           {"2026-03-01", "aaaa11"},
-                                           {"2026-03-01 02:00", "aaaa11"},
-                                           {"2026-03-02T00:30", "bbbb22"},
-                                           {"aaaa", "aaaa11"},
-                                           {"2026-03-01 01:59", ""},
-                                           {"cccc", ""},
-                                           {"yesterday", ""}};
-    rf_autojson json_t *snapshots = rf_restic_snapshots_parse(
-        "[{\"id\":\"aaaa11\",\"time\":\"2026-03-01T02:00:30.123456789+01:00\",\"tags\":[\"guest=crm\"]},"
-        "{\"id\":\"bbbb22\",\"time\":\"2026-03-01T23:30:00Z\",\"tags\":[\"richtfest\",\"guest=crm\"]},"
-        "{\"id\":\"cccc33\",\"time\":\"2026-03-03T00:00:00Z\",\"tags\":[\"guest=crm2\",\"node=crm\"]},{}]");
-    (void)state;
-    for (size_t i = 0; i < RF_COUNT(cases); i++) {
-        const char *id = rf_json_string(rf_restic_choose(snapshots, "guest", "crm", cases[i][0], NULL), "id");
-        assert_string_equal(id ? id : "", cases[i][1]);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_backup_runs_once_a_day_and_is_retried_hourly),
         cmocka_unit_test(a_test_runs_weekly_and_is_retried_daily),
         cmocka_unit_test(a_guest_that_never_had_a_backup_becomes_overdue),
-        cmocka_unit_test(at_selects_by_local_time_or_id),
     };
     setenv("TZ", "CET-1", 1);
     tzset();

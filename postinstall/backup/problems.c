@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/backup/problems.h"
+
+#include "base/core/memory.h"
+#include "postinstall/backup/conflict.h"
+#include "postinstall/backup/keys.h"
+#include "postinstall/backup/schedule.h"
+#include "postinstall/backup/survey.h"
+#include "postinstall/model/lineage.h"
+
+#include <string.h>
+
+#define REPOSITORY "backup-repository"
+
+enum { HOUR = 3600, DAY = 24 * HOUR, MISSED_TESTS = 2 };
+enum effect { WARNS, FAILS };
+
+RF_PRINTF(5, 6)
+static void add(json_t *problems, enum effect effect, const char *subject, const char *suffix, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    rf_autofree char *message = rf_format_list(format, args);
+    va_end(args);
+    json_array_append_new(
+        problems, json_pack("{s:s+,s:s,s:b}", "key", subject, suffix, "message", message, "fails", effect == FAILS));
+}
+
+static void add_repository(json_t *problems, const rf_profile *profile, const json_t *findings)
+{
+    const json_t *future = json_object_get(findings, "future");
+    rf_autofree char *ids = NULL;
+    const char *job;
+    json_t *value;
+    for (size_t i = 0; i < json_array_size(future); i++)
+        rf_append(&ids, " %.8s", json_string_value(json_array_get(future, i)));
+    if (json_object_get(findings, "error"))
+        add(problems, FAILS, REPOSITORY, "",
+            "the backup repository cannot be opened; 'sudo richtfest status' shows the cause");
+    if (ids)
+        add(problems, FAILS, REPOSITORY, "/future",
+            "backups are dated in the future, so restores skip them; check the clock, and if it is right, remove them "
+            "with restic's 'forget%s'",
+            ids);
+    json_object_foreach(json_object_get(findings, "lost"), job, value)
+    {
+        add(problems, FAILS, job, "/missing",
+            "backups of %s have vanished from the repository before they expired; find the cause, then run 'sudo "
+            "richtfest backup check --accept-loss'",
+            strchr(job, '/') ? strchr(job, '/') + 1 : "the node's identity");
+    }
+    if (json_is_true(json_object_get(findings, "on_node")))
+        add(problems, WARNS, REPOSITORY, "/local",
+            "the backup repository is on the node's own disks and would be lost with them; move it to other storage");
+    if (profile->backup.read_only)
+        add(problems, WARNS, REPOSITORY, "/read-only",
+            "this node makes no backups; remove `backup.read_only` unless this is a rehearsal");
+}
+
+static void add_backup(json_t *problems, const struct rf_node_guest *guest, const char *id, const json_t *record,
+                       const json_t *findings, time_t now)
+{
+    const char *name = guest->asked->name, *conflict = rf_json_string(json_object_get(findings, "conflicts"), name);
+    const time_t unfrozen = rf_job_unfrozen_since(json_object_get(record, "success"));
+    if (conflict && !json_object_get(record, "success") && strcmp(conflict, rf_lineage_of(guest).id) == 0 &&
+        !rf_conflict_confirmed(guest))
+        add(problems, FAILS, id, "/lineage",
+            "%s is not backed up, because the backups under its name are of another disk; run 'sudo richtfest backup "
+            "restore %s' or 'sudo richtfest backup confirm %s'",
+            name, name, name);
+    /* The hour lets the next daily backup end, so that a single unfrozen one raises no alert. */
+    if (unfrozen && now - unfrozen > DAY + HOUR)
+        add(problems, WARNS, id, "/consistency",
+            "the backups of %s have been only crash-consistent for more than a day; start the QEMU guest agent in it",
+            name);
+}
+
+static void add_job(json_t *problems, const rf_node_model *model, struct rf_job job, const json_t *findings, time_t now)
+{
+    rf_autojson json_t *record = rf_survey_record(model, job);
+    rf_autofree char *id = rf_job_id(job);
+    if (job.kind == RF_JOB_BACKUP)
+        add_backup(problems, job.guest, id, record, findings, now);
+    if (job.kind == RF_JOB_TEST &&
+        rf_job_waiting(record, now) > (time_t)model->profile->backup.test * MISSED_TESTS * DAY + DAY / 2)
+        add(problems, WARNS, id, "/overdue",
+            "no restore test of %s has passed for two periods; 'sudo richtfest status' shows why",
+            job.guest->asked->name);
+    /* Only the leader knows whether the cluster's password has been exported. */
+    if (job.kind == RF_JOB_NODE && now - rf_json_integer(record, "since", now) > DAY &&
+        rf_backup_keys_writable(model, NULL) == 0 && !rf_backup_key_exported(model))
+        add(problems, WARNS, "backup-key", "",
+            "the backup password has not been exported, so no backup survives the loss of this node; run 'richtfest "
+            "state export' and keep the file elsewhere");
+}
+
+json_t *rf_backup_problems(const rf_node_model *model, const json_t *findings, time_t now)
+{
+    size_t count;
+    rf_autofree struct rf_job *jobs = rf_backup_jobs(model, &count);
+    json_t *problems = json_array();
+    add_repository(problems, model->profile, findings);
+    for (size_t i = 0; i < count; i++)
+        add_job(problems, model, jobs[i], findings, now);
+    return problems;
+}

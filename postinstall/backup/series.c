@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/backup/series.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "postinstall/backup/records.h"
+
+#include <string.h>
+
+enum { HOUR = 3600, DAY = 24 * HOUR, ID_MIN = 4 };
+
+static bool has(const json_t *snapshot, const char *key, const char *value)
+{
+    const char *found = rf_json_string(snapshot, key);
+    return found && value && strcmp(found, value) == 0;
+}
+
+static time_t time_of(const json_t *snapshot)
+{
+    return rf_json_integer(snapshot, "time", 0);
+}
+
+struct rf_series rf_series_of(const rf_node_model *model, const struct rf_node_guest *guest)
+{
+    if (!guest)
+        return (struct rf_series){model->profile, "node", model->profile->node.id, {.inherits = true}};
+    rf_autofree char *awaited = rf_guest_state_path(guest, RF_RESTORE_MARK); /* provisioned, but without a disk */
+    return (struct rf_series){model->profile, "guest", guest->asked->name,
+                              rf_exists(awaited) ? (struct rf_lineage){.inherits = false} : rf_lineage_of(guest)};
+}
+
+bool rf_series_names(const struct rf_series *series, const json_t *snapshot)
+{
+    return has(snapshot, series->key, series->name);
+}
+
+bool rf_series_owns(const struct rf_series *series, const json_t *snapshot)
+{
+    return rf_series_names(series, snapshot) &&
+           (rf_json_string(snapshot, "lineage") ? has(snapshot, "lineage", series->lineage.id)
+                                                : series->lineage.inherits);
+}
+
+bool rf_series_foreign(const struct rf_series *series, const json_t *snapshot)
+{
+    const char *writer = rf_json_string(snapshot, "by");
+    return writer && strcmp(writer, series->profile->node.id) != 0 && !rf_profile_cluster_node(series->profile, writer);
+}
+
+bool rf_snapshot_future(const json_t *snapshot)
+{
+    return time_of(snapshot) > time(NULL) + HOUR;
+}
+
+const json_t *rf_snapshot_find(const json_t *snapshots, const char *id)
+{
+    for (size_t i = 0; i < json_array_size(snapshots); i++)
+        if (has(json_array_get(snapshots, i), "id", id) || has(json_array_get(snapshots, i), "original", id))
+            return json_array_get(snapshots, i);
+    return NULL;
+}
+
+typedef bool filter(const struct rf_series *series, const json_t *snapshot);
+
+static bool any(const struct rf_series *series, const json_t *snapshots, filter *matches)
+{
+    for (size_t i = 0; i < json_array_size(snapshots); i++)
+        if (matches(series, json_array_get(snapshots, i)))
+            return true;
+    return false;
+}
+
+bool rf_series_conflicts(const struct rf_series *series, const json_t *snapshots)
+{
+    return any(series, snapshots, rf_series_names) && !any(series, snapshots, rf_series_owns);
+}
+
+static bool written_here(const struct rf_series *series, const json_t *snapshots, filter *matches)
+{
+    for (size_t i = 0; i < json_array_size(snapshots); i++) {
+        const json_t *snapshot = json_array_get(snapshots, i);
+        if (matches(series, snapshot) && rf_json_string(snapshot, "by") && !rf_series_foreign(series, snapshot))
+            return true;
+    }
+    return false;
+}
+
+static const json_t *newest(const struct rf_series *series, const json_t *snapshots, filter *matches, bool foreign,
+                            time_t limit)
+{
+    for (size_t i = json_array_size(snapshots); i-- > 0;) {
+        const json_t *snapshot = json_array_get(snapshots, i);
+        if (matches(series, snapshot) && (foreign || !rf_series_foreign(series, snapshot)) &&
+            !rf_snapshot_future(snapshot) && (!limit || time_of(snapshot) <= limit))
+            return snapshot;
+    }
+    return NULL;
+}
+
+/* A foreign snapshot of the lineage is either the guest's past on another node, or a copy that lives on there. */
+const json_t *rf_series_newest(const struct rf_series *series, const json_t *snapshots, time_t limit)
+{
+    const json_t *own =
+        newest(series, snapshots, rf_series_owns, !written_here(series, snapshots, rf_series_owns), limit);
+    if (own || (!limit && any(series, snapshots, rf_series_owns)))
+        return own;
+    own = newest(series, snapshots, rf_series_owns, true, limit);
+    return own ? own
+               : newest(series, snapshots, rf_series_names, !written_here(series, snapshots, rf_series_names), limit);
+}
+
+/* The last second of the day, minute or second that `text` names; -1 if it names none. */
+static time_t parse_limit(const char *text)
+{
+    static const char *const formats[] = {"%Y-%m-%d", "%Y-%m-%d %H:%M", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M",
+                                          "%Y-%m-%dT%H:%M:%S"};
+    for (size_t i = 0; i < RF_COUNT(formats); i++) {
+        struct tm parts = {.tm_hour = 23, .tm_min = 59, .tm_sec = 59, .tm_isdst = -1};
+        const char *rest = strptime(text, formats[i], &parts);
+        if (rest && !*rest)
+            return mktime(&parts);
+    }
+    return -1;
+}
+
+static const json_t *with_id(const struct rf_series *series, const json_t *snapshots, const char *id)
+{
+    for (size_t i = json_array_size(snapshots); i-- > 0;) {
+        const json_t *snapshot = json_array_get(snapshots, i);
+        if (rf_series_names(series, snapshot) && strncmp(rf_json_string(snapshot, "id"), id, strlen(id)) == 0)
+            return snapshot;
+    }
+    return NULL;
+}
+
+const json_t *rf_series_choose(const struct rf_series *series, const json_t *snapshots, const char *at, rf_error **err)
+{
+    const bool by_id = at && strlen(at) >= ID_MIN && !at[strspn(at, "0123456789abcdef")];
+    const time_t limit = at && !by_id ? parse_limit(at) : 0;
+    if (limit < 0) {
+        rf_fail(err, RF_USAGE, "'%s' is neither a backup's id nor a time such as '2026-03-01' or '2026-03-01 14:30'",
+                at);
+        return NULL;
+    }
+    const json_t *snapshot = by_id ? with_id(series, snapshots, at) : rf_series_newest(series, snapshots, limit);
+    if (snapshot)
+        return snapshot;
+    if (!at && any(series, snapshots, rf_series_names))
+        rf_fail(err, RF_FAILED,
+                "the backups of %s are dated in the future; check this node's clock, or choose one with --at ID",
+                series->name);
+    else
+        rf_fail(err, RF_FAILED, "the repository has no backup of %s%s%s; 'richtfest backup list' lists the backups",
+                series->name,
+                !at     ? ""
+                : by_id ? " with the id "
+                        : " taken by ",
+                at ? at : "");
+    return NULL;
+}
+
+json_t *rf_series_managed(const struct rf_series *series, const json_t *snapshots)
+{
+    json_t *managed = json_array();
+    for (size_t i = 0; i < json_array_size(snapshots); i++) {
+        json_t *snapshot = json_array_get(snapshots, i);
+        if (rf_series_owns(series, snapshot) && !rf_series_foreign(series, snapshot) && !rf_snapshot_future(snapshot))
+            json_array_append(managed, snapshot);
+    }
+    return managed;
+}
+
+static int newest_first(const void *left, const void *right)
+{
+    const time_t a = time_of(*(json_t *const *)left), b = time_of(*(json_t *const *)right);
+    return (a < b) - (a > b);
+}
+
+struct rule {
+    const char *format; /* names a period */
+    unsigned left;
+    char last[16];
+};
+
+static bool keeps(struct rule *rule, time_t when, bool oldest)
+{
+    char period[sizeof(rule->last)] = "";
+    struct tm parts;
+    if (localtime_r(&when, &parts))
+        strftime(period, sizeof(period), rule->format, &parts);
+    if (!rule->left || (!oldest && strcmp(period, rule->last) == 0))
+        return false;
+    memcpy(rule->last, period, sizeof(period));
+    rule->left--;
+    return true;
+}
+
+/* The rules of `restic forget`, which cannot group a lineage with its untagged past and counts future snapshots as
+ * periods. A backup taken by hand before a change must outlive the next one of the same day. */
+json_t *rf_series_expired(const rf_profile *profile, const json_t *managed)
+{
+    struct rule rules[] = {{"%F", profile->backup.keep.daily, ""},
+                           {"%G-%V", profile->backup.keep.weekly, ""},
+                           {"%Y-%m", profile->backup.keep.monthly, ""}};
+    const size_t count = json_array_size(managed);
+    rf_autofree json_t **sorted = rf_alloc((count + 1) * sizeof(*sorted));
+    json_t *expired = json_array();
+    for (size_t i = 0; i < count; i++)
+        sorted[i] = json_array_get(managed, i);
+    qsort(sorted, count, sizeof(*sorted), newest_first);
+    for (size_t i = 0; i < count; i++) {
+        bool kept = time_of(sorted[i]) > time_of(sorted[0]) - DAY;
+        for (size_t r = 0; r < RF_COUNT(rules); r++)
+            kept |= keeps(&rules[r], time_of(sorted[i]), i == count - 1);
+        if (!kept)
+            json_array_append(expired, sorted[i]);
+    }
+    return expired;
+}

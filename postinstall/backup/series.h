@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* Which snapshots (see rf_restic_snapshots) belong to a guest's disk or to a node, and which of them to use or keep. */
+#pragma once
+
+#include "base/core/json.h"
+#include "postinstall/model/lineage.h"
+
+#include <time.h>
+
+struct rf_series {
+    const rf_profile *profile;
+    const char *key, *name; /* "guest" or "node", and its name */
+    struct rf_lineage lineage;
+};
+
+/* The series of the guest's current disk, or with NULL that of the node's identity. */
+struct rf_series rf_series_of(const rf_node_model *model, const struct rf_node_guest *guest);
+
+/* Whether the snapshot has the series' name, and whether it is of its lineage too. */
+bool rf_series_names(const struct rf_series *series, const json_t *snapshot);
+bool rf_series_owns(const struct rf_series *series, const json_t *snapshot);
+
+/* Whether a node outside this node's cluster wrote it. */
+bool rf_series_foreign(const struct rf_series *series, const json_t *snapshot);
+
+/* Whether its date is more than an hour ahead of the clock. */
+bool rf_snapshot_future(const json_t *snapshot);
+
+/* The snapshot with this id, or the one that restic rewrote it to; borrowed. */
+const json_t *rf_snapshot_find(const json_t *snapshots, const char *id);
+
+/* Whether there are snapshots of the name, but none of the lineage. */
+bool rf_series_conflicts(const struct rf_series *series, const json_t *snapshots);
+
+/* The snapshot to restore, borrowed. `at` may be NULL, the beginning of an id, or a local time "YYYY-MM-DD[ HH:MM[:SS]]"
+ * by whose end it was taken. Only an id selects a future snapshot. The lineage's own come before others of the name,
+ * and this cluster's before foreign ones. */
+const json_t *rf_series_choose(const struct rf_series *series, const json_t *snapshots, const char *at, rf_error **err);
+
+/* The same for the newest one taken by `limit`, or NULL. A limit of 0 means none. */
+const json_t *rf_series_newest(const struct rf_series *series, const json_t *snapshots, time_t limit);
+
+/* The snapshots to which this node applies `backup.keep`: owned, not foreign and not future. The caller owns the
+ * array. */
+json_t *rf_series_managed(const struct rf_series *series, const json_t *snapshots);
+
+/* Those of `managed`, in any order, that `backup.keep` no longer covers. The caller owns the array. */
+json_t *rf_series_expired(const rf_profile *profile, const json_t *managed);

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* Compares the repository with this node's records, so that `status` reports only backups that exist. */
+#pragma once
+
+#include "postinstall/backup/job.h"
+
+/* Fails for a repository in a directory on the node's own file systems. One that an earlier release created there
+ * keeps working, unless its path has been seen on other storage. */
+int rf_survey_check_storage(const rf_node_model *model, rf_error **err);
+
+/* Lists the snapshots (see rf_restic_snapshots) and records the findings, or the failure. */
+json_t *rf_survey_take(const struct rf_backup *backup, enum rf_backup_access access, rf_error **err);
+
+/* Whether the last survey is an hour old, has failed or concerns another repository. */
+bool rf_survey_due(const rf_node_model *model);
+
+/* The findings about the profile's repository, all optional: {"time", "error", "on_node", "append_only", "future":
+ * [ID], "lost": {JOB: true}, "conflicts": {GUEST: LINEAGE}}. The caller owns them; never NULL. */
+json_t *rf_survey_findings(const rf_node_model *model);
+
+/* rf_job_record without a success that concerns a vanished snapshot, another repository or another lineage. */
+json_t *rf_survey_record(const rf_node_model *model, struct rf_job job);
+
+/* Clears "lost". */
+int rf_survey_accept_loss(const rf_node_model *model, rf_error **err);
