@@ -73,3 +73,10 @@ bool rf_ip_is_public(const char *text)
                                         "169.254.0.0/16", "fc00::/7",      "fe80::/9"};
     return rf_ip_is_unicast(text) && is_outside(text, local, RF_COUNT(local));
 }
+
+bool rf_ip_is_loopback(const char *text)
+{
+    struct rf_ip ip;
+    return rf_ip_parse(text, &ip) &&
+           ((ip.prefix >= 8 && rf_ip_overlap(text, "127.0.0.0/8")) || (ip.prefix >= 127 && rf_ip_overlap(text, "::1")));
+}

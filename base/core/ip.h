@@ -24,6 +24,9 @@ bool rf_ip_equal(const char *left, const char *right);
 /* Whether two networks (or single addresses) have an address in common. */
 bool rf_ip_overlap(const char *left, const char *right);
 
+/* Whether it is a loopback address or network. */
+bool rf_ip_is_loopback(const char *text);
+
 /* Whether an interface can have this address: it is not unspecified, loopback, multicast or broadcast. */
 bool rf_ip_is_unicast(const char *text);
 

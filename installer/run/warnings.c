@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/run/warnings.h"
 
+#include "base/core/ip.h"
 #include "base/core/memory.h"
 #include "installer/run/deprecated.h"
 #include "installer/run/inputs.h"
+
+#include <string.h>
 
 static void warn_without_directory(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
 {
@@ -23,10 +26,33 @@ static void warn_without_directory(const struct rf_node_guest *guest, size_t ind
     }
 }
 
+static void warn_plain_repository(const rf_profile *profile, rf_problems *warnings)
+{
+    static const char plain[] = "rest:http://";
+    const char *repository = profile->backup.repository;
+    if (repository && strncmp(repository, plain, strlen(plain)) == 0)
+        rf_profile_problem(profile, warnings, "backup.repository",
+                           "HTTP sends the backup server's credentials unencrypted; use `rest:https://` unless the "
+                           "network is trusted");
+}
+
+/* The firewall cannot match a host name. */
+static void warn_named_members(const rf_profile *profile, rf_problems *warnings)
+{
+    for (size_t i = 0; profile->cluster.from.count && i < profile->cluster.nodes_count; i++) {
+        const struct rf_cluster_node *node = &profile->cluster.nodes[i];
+        if (!rf_ip_family(node->endpoint))
+            rf_profile_problem(profile, warnings, "cluster.from",
+                               "must include the address of %s, because its endpoint is a host name", node->id);
+    }
+}
+
 void rf_check_warnings(const rf_node_model *model, rf_problems *warnings)
 {
     rf_deprecated_warn(model->profile, warnings);
     rf_check_example_key(model->profile, warnings);
+    warn_plain_repository(model->profile, warnings);
+    warn_named_members(model->profile, warnings);
     for (size_t i = 0; i < model->guests_count; i++)
         if (!model->guests[i].directory)
             warn_without_directory(&model->guests[i], i, warnings);

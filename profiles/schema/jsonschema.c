@@ -19,7 +19,7 @@ static json_t *field_schema(const struct rf_table *table, const struct rf_field 
     json_t *schema = json_object();
     json_object_set_new(schema, "description", json_string(field->help));
     rf_autojson json_t *type = field->type->schema(table, field);
-    json_object_update(schema, rf_field_may_be_empty(field) ? rf_schema_or_empty(type) : type);
+    json_object_update(schema, rf_field_may_be_empty(field) && !field->restricts ? rf_schema_or_empty(type) : type);
     if (field->fallback)
         json_object_set_new(schema, "default", value_json(field, field->fallback));
     rf_autojson json_t *example = field->example ? value_json(field, field->example) : NULL;

@@ -197,6 +197,15 @@ static void report_twice(struct rf_parse *parse, const char *path, const rf_node
                      first->key_line);
 }
 
+/* Commenting out the last entry of a list leaves such a key. */
+static void report_empty_restriction(struct rf_parse *parse, const char *path, const rf_node *child)
+{
+    rf_autofree char *full = join(path, child->key);
+    if (parse->deprecated)
+        rf_problem_at(parse->deprecated, parse->file, child->key_line, child->key_column, full,
+                      "has no entries, which admits everyone; list the allowed sources, or remove this key");
+}
+
 /* The keys that are in the text; `filled` says of each row of the table whether it was one of them. Misspelt keys come after the
  * well-written ones, so that none takes another's place. */
 static void parse_children(struct rf_parse *parse, const struct rf_table *table, const struct rf_field *group,
@@ -207,6 +216,8 @@ static void parse_children(struct rf_parse *parse, const struct rf_table *table,
         const struct rf_field *row = find_row(table, group, child->key);
         if (first != child)
             report_twice(parse, path, child, first);
+        else if (row && rf_node_empty(child) && row->restricts)
+            report_empty_restriction(parse, path, child);
         else if (row && rf_node_empty(child) && rf_field_may_be_empty(row))
             continue;
         else if (row)

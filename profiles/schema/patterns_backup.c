@@ -24,6 +24,14 @@ static char *repository_mistake(const char *text)
     return rf_strdup("the repository contains credentials; remove them and store them with `richtfest backup login`");
 }
 
+static char *deprecated_repository(const char *text)
+{
+    if (strncmp(text, "//", 2) != 0)
+        return NULL;
+    return rf_strdup("a path that starts with \"//\" is a directory on the node, not a network share; mount the share "
+                     "in /etc/fstab and write its mount point");
+}
+
 const struct rf_pattern rf_pattern_repository = {
     .name = "restic repository",
     .regex = "^(rest:https?://" HOST PORT "(/" PATH "*)?|s3:(https?://)?" HOST PORT "/" PATH "+|sftp:" USER HOST
@@ -32,6 +40,7 @@ const struct rf_pattern rf_pattern_repository = {
     .wants = "\"rest:https://HOST/PATH\", \"s3:HOST/BUCKET\", \"sftp:USER@HOST:PATH\" or an absolute path",
     .secret = true,
     .mistake = repository_mistake,
+    .deprecated = deprecated_repository,
 };
 
 const struct rf_pattern rf_pattern_backup_time = {

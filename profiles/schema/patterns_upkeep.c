@@ -4,19 +4,50 @@
 #include "base/core/ip.h"
 #include "base/core/memory.h"
 
+#include <arpa/inet.h>
 #include <string.h>
 
 #define TIME "([01][0-9]|2[0-3]):[0-5][0-9]"
 #define DAY "(Mon|Tue|Wed|Thu|Fri|Sat|Sun)"
 #define HOST "([A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?|\\[[0-9A-Fa-f:]+\\])"
 
-enum { WINDOW_MINUTES_MIN = 30 };
+enum { WINDOW_MINUTES_MIN = 30, SHORT_PREFIX4 = 16, SHORT_PREFIX6 = 32, MAPPED_PREFIX = 96 };
 
 static char *check_source(const char *text)
 {
     if (strcmp(text, RF_SOURCE_VPN) == 0 || strcmp(text, RF_SOURCE_LOCALHOST) == 0 || rf_ip_family(text))
         return NULL;
     return rf_format("\"%s\" is not a valid IP address or network", text);
+}
+
+/* The network that `ip` is in, without its prefix length. Returns false if `ip` has no host bits. */
+static bool network_of(struct rf_ip ip, char ret_text[INET6_ADDRSTRLEN])
+{
+    bool host_bits = false;
+    for (unsigned bit = ip.prefix; bit < 8 * (ip.family == RF_IPV6 ? 16U : 4U); bit++) {
+        const unsigned char mask = (unsigned char)(0x80 >> bit % 8);
+        host_bits |= (ip.bytes[bit / 8] & mask) != 0;
+        ip.bytes[bit / 8] &= (unsigned char)~mask;
+    }
+    inet_ntop(ip.family == RF_IPV6 ? AF_INET6 : AF_INET, ip.bytes, ret_text, INET6_ADDRSTRLEN);
+    return host_bits;
+}
+
+/* A host's address with its LAN's prefix is common. With a much shorter prefix, a digit is missing. */
+static char *deprecated_source(const char *text)
+{
+    struct rf_ip ip;
+    char address[INET6_ADDRSTRLEN];
+    if (!rf_ip_parse(text, &ip))
+        return NULL;
+    if (ip.prefix >= MAPPED_PREFIX && rf_ip_overlap(text, "::ffff:0:0/96"))
+        return rf_format("\"%s\" is an IPv4-mapped address, which matches no client; write \"%s/%u\"", text,
+                         inet_ntop(AF_INET, ip.bytes + MAPPED_PREFIX / 8, address, sizeof(address)),
+                         ip.prefix - MAPPED_PREFIX);
+    if (ip.prefix < (ip.family == RF_IPV6 ? SHORT_PREFIX6 : SHORT_PREFIX4) && network_of(ip, address))
+        return rf_format("\"%s\" admits all of %s/%u; correct the prefix length, or write that network", text, address,
+                         ip.prefix);
+    return NULL;
 }
 
 static char *check_window(const char *text)
@@ -40,6 +71,7 @@ const struct rf_pattern rf_pattern_source = {
     .max = 49,
     .wants = "an IP address, a network such as \"198.51.100.0/24\", `vpn` or `localhost`",
     .check = check_source,
+    .deprecated = deprecated_source,
 };
 
 const struct rf_pattern rf_pattern_join_source = {
@@ -48,6 +80,7 @@ const struct rf_pattern rf_pattern_join_source = {
     .max = 49,
     .wants = "an IP address, or a network such as \"192.0.2.0/24\"",
     .check = check_source,
+    .deprecated = deprecated_source,
 };
 
 const struct rf_pattern rf_pattern_update_time = {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* Rules between fields: administrative access, updates and alerts. */
+#include "base/core/ip.h"
 #include "base/core/memory.h"
 #include "profiles/schema/rule.h"
 
@@ -21,6 +22,26 @@ static const char *why_address_needed(const rf_profile *profile)
     return profile->cluster.id ? "the VPN reaches only the cluster member with the front role" : NULL;
 }
 
+static bool only_loopback_addresses(const struct rf_sources *sources)
+{
+    for (size_t i = 0; i < sources->count; i++)
+        if (rf_ip_family(sources->items[i]) && !rf_ip_is_loopback(sources->items[i]))
+            return false;
+    return rf_sources_have_address(sources);
+}
+
+/* Releases took a loopback address for a way in. Reading it as `localhost` now would reopen such a node's SSH. */
+static void check_loopback(const struct rf_rule_run *run)
+{
+    const rf_profile *profile = run->profile;
+    if (!only_loopback_addresses(&profile->access.ssh.from))
+        return;
+    const char *why = why_address_needed(profile);
+    rf_profile_problem(profile, run->parse->deprecated, "access.ssh.from",
+                       "a loopback address admits no remote client%s%s; %s", why ? ", and " : "", why ? why : "",
+                       why ? "add the address or network that you connect from" : "remove it");
+}
+
 void rf_rule_admin_access(const struct rf_rule_run *run)
 {
     const rf_profile *profile = run->profile;
@@ -28,6 +49,7 @@ void rf_rule_admin_access(const struct rf_rule_run *run)
     check_vpn(run, "access.ssh.from", ssh);
     check_vpn(run, "access.cockpit.from", &profile->access.cockpit.from);
     check_vpn(run, "monitoring.metrics.from", &profile->monitoring.metrics_from);
+    check_loopback(run);
     const bool only_words = (rf_sources_have(ssh, RF_SOURCE_VPN) || rf_sources_have(ssh, RF_SOURCE_LOCALHOST)) &&
                             !rf_sources_have_address(ssh);
     if (only_words && why_address_needed(profile))

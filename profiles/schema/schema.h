@@ -71,6 +71,7 @@ struct rf_field {
     const struct rf_type *type;
     size_t offset; /* in the table's object */
     bool required;
+    bool restricts;            /* a list whose absence admits everyone, so that a key without a value is a mistake */
     const char *fallback;      /* the default, as one would write it; NULL: zeroed */
     const char *fallback_note; /* the default in words where it is no fixed value; or NULL */
     const char *help;          /* one sentence (or two) for the reference and editors */

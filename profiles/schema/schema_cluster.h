@@ -30,12 +30,13 @@
      .type = &rf_type_texts,
      .offset = PROFILE(cluster.from.items),
      .count_offset = PROFILE(cluster.from.count),
+     .restricts = true,
      .min = 1,
      .max = 64,
      .pattern = &rf_pattern_join_source,
      .fallback_note = "everywhere",
-     .help = "The addresses or networks from which nodes may join (TCP port 7022). List the address from which each "
-             "new node connects.",
+     .help = "Who may reach the cluster's SSH service (TCP port 7022), besides the endpoints in `nodes` that are IP "
+             "addresses. List the source address of every other node.",
      .example = "192.0.2.0/24"},
     {.name = "cluster.witness", .type = &rf_type_group, .help = "A host at a third site that adds a quorum vote."},
     {.name = "cluster.witness.endpoint",

@@ -43,6 +43,7 @@ def directory(line):
 DISK = plus("guests:\n  - name: files\n    recipe: debian\n    disk: §")
 BAND = plus("  disks:\n    match:\n      size: §")
 MAC = plus("network:\n  uplink:\n    match:\n      mac: §")
+SSH_FROM = plus("access:\n  ssh:\n    from: [§]")
 MEMBER = directory("groups: [Vertrieb]") + "  - {name: ts1, recipe: debian, directory: §}\n"
 
 # name: (profile, the clean value, other spellings of it)
@@ -122,6 +123,14 @@ DEPRECATED = {
     "local number": (setting("terminal-server", "users: [{name: §}]"), '"10042"', "useradd"),
     "country name": (setting("nextcloud", "phone_region: §"), "Deutschland", "two-letter"),
     "address as host": (setting("tryton", "host: §"), "192.168.1.10", "is an IP address"),
+    "empty SSH sources": (plus("access:\n  ssh:\n    §\n    # - 198.51.100.7"), "from:", "admits everyone"),
+    "empty Cockpit sources": (plus("access:\n  cockpit:\n    §\n    totp: true"), "from: ~", "admits everyone"),
+    "short prefix": (SSH_FROM, "198.51.100.7/2", "admits all of 192.0.0.0/2"),
+    "short IPv6 prefix": (SSH_FROM, '"2001:db8::7/6"', "admits all of 2000::/6"),
+    "mapped address": (SSH_FROM, '"::ffff:198.51.100.7"', 'write "198.51.100.7/32"'),
+    "mapped scraper": (plus("monitoring:\n  metrics:\n    from: [§]"), '"::ffff:10.0.0.0/104"', 'write "10.0.0.0/8"'),
+    "only loopback": (plus("access:\n  ssh:\n    from: §"), '[127.0.0.1, "::1"]', "nobody could log in"),
+    "network share": (plus("backup:\n  repository: §"), "//nas/backup", "not a network share"),
 }
 
 COMPANY = setting("tryton", "company: §")
