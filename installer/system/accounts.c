@@ -39,7 +39,7 @@ int rf_accounts_make(rf_runner *runner, const char *root, const rf_profile *prof
         const char *name = profile->node.admins[i].name;
         if (!has_account(root, name) && rf_run_argv(runner,
                                                     RF_ARGV("useradd", "--root", root, "--create-home", "--shell",
-                                                            "/bin/bash", "--groups", "sudo,libvirt", name),
+                                                            "/bin/bash", "--groups", "sudo", name),
                                                     err) < 0)
             return rf_wrap(err, "node.admins: cannot create the account %s", name);
     }

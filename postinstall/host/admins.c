@@ -21,7 +21,11 @@ enum { TEXT_MAX = 65536, PASSWORD_LENGTH = 20 };
 
 #define KEYS_MARK "# Written by richtfest from the profile.\n"
 
-static const char *const admin_groups[] = {"sudo", "libvirt"};
+#define ADMIN_GROUP "sudo"
+
+/* polkit lets this group manage libvirt without a password, which equals root. Earlier releases put admins into it, and
+ * still do when they deploy a newer boot environment. */
+#define LIBVIRT_GROUP "libvirt"
 
 char *rf_sshd_config(void)
 {
@@ -123,10 +127,16 @@ static enum rf_probe admin_probe(struct rf_step_env *env, const void *arg, rf_er
     (void)err;
     const struct rf_node_admin *admin = arg;
     rf_autofree char *path = keys_path(admin), *keys = rf_admin_keys(admin->asked);
-    bool done = account_exists(admin) && holds(path, keys) && !locked(admin);
-    for (size_t i = 0; i < RF_COUNT(admin_groups); i++)
-        done = done && group_has(admin, admin_groups[i]);
+    const bool done = account_exists(admin) && holds(path, keys) && !locked(admin) && group_has(admin, ADMIN_GROUP) &&
+                      !group_has(admin, LIBVIRT_GROUP);
     return done ? RF_PROBE_DONE : RF_PROBE_TODO;
+}
+
+static int leave_group(struct rf_step_env *env, const struct rf_node_admin *admin, const char *group, rf_error **err)
+{
+    if (!group_has(admin, group))
+        return 0;
+    return rf_run_argv(env->runner, RF_ARGV("gpasswd", "--delete", admin->asked->name, group), err);
 }
 
 /* The keys first: from then on the admin gets in, whatever fails later. */
@@ -143,11 +153,10 @@ static int admin_apply(struct rf_step_env *env, const void *arg, rf_error **err)
         return -1;
     if (locked(admin) && rf_run_argv(env->runner, RF_ARGV("usermod", "--expiredate", "", name), err) < 0)
         return -1;
-    for (size_t i = 0; i < RF_COUNT(admin_groups); i++)
-        if (!group_has(admin, admin_groups[i]) &&
-            rf_run_argv(env->runner, RF_ARGV("usermod", "--append", "--groups", admin_groups[i], name), err) < 0)
-            return -1;
-    return 0;
+    if (!group_has(admin, ADMIN_GROUP) &&
+        rf_run_argv(env->runner, RF_ARGV("usermod", "--append", "--groups", ADMIN_GROUP, name), err) < 0)
+        return -1;
+    return leave_group(env, admin, LIBVIRT_GROUP, err);
 }
 
 const struct rf_step_ops rf_step_admin = {"admin", admin_probe, admin_apply, NULL};
@@ -194,11 +203,7 @@ static int lock_account(struct rf_step_env *env, const struct rf_node_admin *adm
         return 0;
     if (rf_run_argv(env->runner, RF_ARGV("usermod", "--expiredate", LOCKED_DAY, name), err) < 0)
         return -1;
-    for (size_t i = 0; i < RF_COUNT(admin_groups); i++)
-        if (group_has(admin, admin_groups[i]) &&
-            rf_run_argv(env->runner, RF_ARGV("gpasswd", "--delete", name, admin_groups[i]), err) < 0)
-            return -1;
-    return 0;
+    return leave_group(env, admin, ADMIN_GROUP, err) < 0 ? -1 : leave_group(env, admin, LIBVIRT_GROUP, err);
 }
 
 static int old_apply(struct rf_step_env *env, const void *arg, rf_error **err)

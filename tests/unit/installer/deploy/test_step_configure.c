@@ -51,7 +51,7 @@ static void everything_is_written(void **state)
     assert_int_equal(deployed_mode(&self, ROOT "/boot/grub/grub.cfg"), 0600);
     const char *said = rf_runner_dry_text(self.runner);
     assert_non_null(strstr(said, "useradd --root"));
-    assert_non_null(strstr(said, "--groups sudo,libvirt jiku"));
+    assert_non_null(strstr(said, "--groups sudo jiku"));
 }
 
 /* A node that an earlier version encrypted has no such volume, and would wait for it at each boot. */

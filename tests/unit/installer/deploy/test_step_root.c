@@ -43,7 +43,7 @@ static void a_complete_root_gets_its_name(void **state)
                         "btrfs subvolume create /" ROOT ".partial\n"
                         "unsquashfs -percentage -force -data-queue 16 -frag-queue 16 -dest /" ROOT
                         ".partial /medium/live/root.squashfs\n"
-                        "useradd --root /" ROOT ".partial --create-home --shell /bin/bash --groups sudo,libvirt jiku\n"
+                        "useradd --root /" ROOT ".partial --create-home --shell /bin/bash --groups sudo jiku\n"
                         "btrfs filesystem sync /" ROOT ".partial\n");
 }
 

@@ -18,8 +18,7 @@ static void the_account_gets_its_keys_first(void **state)
     rf_autofree char *keys = fixture_read(&fixture, RF_SSH_KEYS_DIR "/jiku");
     assert_non_null(strstr(keys, TEST_KEY "\n"));
     assert_string_equal(rf_runner_dry_text(fixture.runner), "useradd --create-home --shell /bin/bash jiku\n"
-                                                            "usermod --append --groups sudo jiku\n"
-                                                            "usermod --append --groups libvirt jiku\n");
+                                                            "usermod --append --groups sudo jiku\n");
     fixture_close(&fixture);
 }
 
@@ -31,12 +30,12 @@ static void only_what_is_missing_is_done(void **state)
     const struct rf_node_admin *admin = &fixture.model->admins[0];
     rf_autofree char *keys = rf_admin_keys(admin->asked);
     fixture_write(&fixture, "/etc/passwd", "root:x:0:0::/root:/bin/sh\njiku:x:1000:1000::/home/jiku:/bin/bash\n", 0644);
-    fixture_write(&fixture, "/etc/group", "sudo:x:27:other,jiku\nlibvirt:x:110:\n", 0644);
+    fixture_write(&fixture, "/etc/group", "sudo:x:27:other,jiku\nlibvirt:x:110:jiku\n", 0644);
     fixture_write(&fixture, RF_SSH_KEYS_DIR "/jiku", keys, 0644);
     assert_int_equal(rf_step_admin.probe(&fixture.env, admin, NULL), RF_PROBE_TODO);
     assert_int_equal(rf_step_admin.apply(&fixture.env, admin, NULL), 0);
-    assert_string_equal(rf_runner_dry_text(fixture.runner), "usermod --append --groups libvirt jiku\n");
-    fixture_write(&fixture, "/etc/group", "sudo:x:27:other,jiku\nlibvirt:x:110:jiku\n", 0644);
+    assert_string_equal(rf_runner_dry_text(fixture.runner), "gpasswd --delete jiku libvirt\n");
+    fixture_write(&fixture, "/etc/group", "sudo:x:27:other,jiku\nlibvirt:x:110:\n", 0644);
     assert_int_equal(rf_step_admin.probe(&fixture.env, admin, NULL), RF_PROBE_DONE);
     fixture_write(&fixture, RF_SSH_KEYS_DIR "/jiku", "ssh-ed25519 an-old-one\n", 0644);
     assert_int_equal(rf_step_admin.probe(&fixture.env, admin, NULL), RF_PROBE_TODO);
@@ -227,7 +226,7 @@ static void who_comes_back_is_unlocked(void **state)
     const struct rf_node_admin *admin = &fixture.model->admins[0];
     rf_autofree char *keys = rf_admin_keys(admin->asked);
     fixture_write(&fixture, "/etc/passwd", "jiku:x:1000:1000::/home/jiku:/bin/bash\n", 0644);
-    fixture_write(&fixture, "/etc/group", "sudo:x:27:jiku\nlibvirt:x:110:jiku\n", 0644);
+    fixture_write(&fixture, "/etc/group", "sudo:x:27:jiku\n", 0644);
     fixture_write(&fixture, "/etc/shadow", "jiku:$y$j9T$abc$def:20000:0:99999:7::1:\n", 0600);
     fixture_write(&fixture, RF_SSH_KEYS_DIR "/jiku", keys, 0644);
     assert_int_equal(rf_step_admin.probe(&fixture.env, admin, NULL), RF_PROBE_TODO);
