@@ -113,17 +113,19 @@ static size_t extensions_of(const struct rf_certificate_request *request, struct
 {
     size_t count = 0;
     bool server = request->kind == RF_CERTIFICATE_SERVER, root = request->kind == RF_CERTIFICATE_ROOT;
+    const bool anchor = request->kind == RF_CERTIFICATE_ANCHOR;
     rf_autofree char *constraints = constraints_text(request);
     char *names = server ? names_text(request, "") : NULL;
-    ret[count++] = (struct extension){NID_basic_constraints, rf_strdup(server ? "critical,CA:FALSE"
-                                                                       : root ? "critical,CA:TRUE,pathlen:1"
-                                                                              : "critical,CA:TRUE,pathlen:0")};
+    ret[count++] =
+        (struct extension){NID_basic_constraints, rf_strdup(server           ? "critical,CA:FALSE"
+                                                            : root || anchor ? "critical,CA:TRUE,pathlen:1"
+                                                                             : "critical,CA:TRUE,pathlen:0")};
     ret[count++] =
         (struct extension){NID_key_usage, rf_strdup(server ? "critical,digitalSignature"
                                                            : "critical,keyCertSign,cRLSign,digitalSignature")};
     if (!root)
         ret[count++] = (struct extension){NID_ext_key_usage, rf_strdup("serverAuth,clientAuth")};
-    if (request->kind == RF_CERTIFICATE_AUTHORITY)
+    if (request->kind == RF_CERTIFICATE_AUTHORITY || anchor)
         ret[count++] = (struct extension){NID_name_constraints, rf_format("critical,%s", constraints)};
     if (names)
         ret[count++] = (struct extension){NID_subject_alt_name, names};

@@ -13,6 +13,7 @@
 enum rf_certificate_kind {
     RF_CERTIFICATE_ROOT,      /* signs itself and others */
     RF_CERTIFICATE_AUTHORITY, /* signed by the root; signs certificates for its hosts only (RFC 5280, 4.2.1.10) */
+    RF_CERTIFICATE_ANCHOR,    /* the root's name and key, but valid only for TLS with its hosts: for devices to trust */
     RF_CERTIFICATE_SERVER,    /* for its hosts and its address; a client's too */
 };
 

@@ -116,11 +116,12 @@ static void applications(struct rf_html *html, const json_t *facts)
     rf_html_table(html, url_columns, published);
     if (strcmp(rf_json_string(facts, "tls"), "own") == 0)
         rf_html_element(html, "p", NULL,
-                        "The certificates come from the server's own CA. Import `/var/lib/richtfest/ca/ca.pem` from "
-                        "the server as a trusted root certificate on every device.",
+                        "The certificates come from the server's own CA. Import "
+                        "`/etc/richtfest/proxy/devices.pem` from the server as a trusted root certificate on every "
+                        "device. It is valid only for the names above.",
                         "Die Zertifikate stammen von der eigenen CA des Servers. Importieren Sie "
-                        "`/var/lib/richtfest/ca/ca.pem` vom Server auf jedem Gerät als vertrauenswürdiges "
-                        "Stammzertifikat.");
+                        "`/etc/richtfest/proxy/devices.pem` vom Server auf jedem Gerät als vertrauenswürdiges "
+                        "Stammzertifikat. Es gilt nur für die oben genannten Namen.");
 }
 
 static void dns(struct rf_html *html, const json_t *facts)

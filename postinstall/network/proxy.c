@@ -241,6 +241,13 @@ static bool authority_good(const rf_node_model *model)
            rf_certificate_matches(certificate, key);
 }
 
+static bool anchor_good(const rf_node_model *model)
+{
+    autoauthority struct authority wanted = authority_of(model);
+    rf_autofree char *certificate = read_text(model, RF_PROXY_ANCHOR);
+    return rf_ca_anchor_good(model, certificate, wanted.hosts);
+}
+
 static int active(struct rf_step_env *env, rf_error **err)
 {
     struct rf_command command = {.argv = RF_ARGV("systemctl", "is-active", "--quiet", UNIT)};
@@ -253,7 +260,8 @@ static enum rf_probe probe_service(struct rf_step_env *env, const rf_node_model 
     rf_autofree char *wanted = rf_proxy_text(model), *path = rf_node_path(model, "%s", RF_PROXY_FILE);
     if (!rf_node_published(model))
         return rf_exists(path) ? RF_PROBE_TODO : RF_PROBE_DONE;
-    if (!holds(model, RF_PROXY_FILE, wanted) || !holds(model, DROP_IN, drop_in) || !authority_good(model))
+    if (!holds(model, RF_PROXY_FILE, wanted) || !holds(model, DROP_IN, drop_in) || !authority_good(model) ||
+        !anchor_good(model))
         return RF_PROBE_TODO;
     if (rf_front_standby(model))
         return RF_PROBE_DONE;
@@ -284,6 +292,17 @@ static int give_authority(const rf_node_model *model, gid_t group, rf_error **er
         rf_account_give(path, geteuid(), group, err) < 0)
         return -1;
     return write_text(model, AUTHORITY, certificate, 0644, err);
+}
+
+static int write_anchor(const rf_node_model *model, rf_error **err)
+{
+    autoauthority struct authority wanted = authority_of(model);
+    rf_autofree char *certificate = NULL;
+    if (anchor_good(model))
+        return 0;
+    return rf_ca_anchor(model, wanted.hosts, &certificate, err) < 0
+               ? -1
+               : write_text(model, RF_PROXY_ANCHOR, certificate, 0644, err);
 }
 
 /* As its own user: what it makes on the way must be its own. */
@@ -349,7 +368,8 @@ static int proxy_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     if (!rf_node_published(model))
         return stop(env, model, err);
     if (rf_account_find(model, ACCOUNT, &account, err) < 0 || make_places(model, &account, err) < 0 ||
-        give_authority(model, account.gid, err) < 0 || write_configuration(env, model, err) < 0)
+        give_authority(model, account.gid, err) < 0 || write_anchor(model, err) < 0 ||
+        write_configuration(env, model, err) < 0)
         return -1;
     const bool retry = retries_acme(model); /* before Caddy starts: a fallback issued in this run stays */
     if (take_over(env, err) < 0 || (retry && discard_fallbacks(env, model, err) < 0))

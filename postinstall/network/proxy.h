@@ -15,7 +15,8 @@
 #define RF_PROXY_TOP "/etc/richtfest"      /* on nodes with encrypted disks a mount: installer/system/private.c */
 #define RF_PROXY_DIR RF_PROXY_TOP "/proxy" /* Caddyfile, root.pem, authority.pem, authority.key (0640, Caddy's group) */
 #define RF_PROXY_FILE RF_PROXY_DIR "/Caddyfile"
-#define RF_PROXY_STATE RF_STATE_DIR "/caddy" /* Caddy's own */
+#define RF_PROXY_ANCHOR RF_PROXY_DIR "/devices.pem" /* the CA, constrained to the public hostnames */
+#define RF_PROXY_STATE RF_STATE_DIR "/caddy"        /* Caddy's own */
 
 /* The guest's ACME certificate from Caddy's storage (PEM, possibly expired), or NULL. The caller frees it. */
 char *rf_proxy_acme_certificate(const struct rf_node_guest *guest);

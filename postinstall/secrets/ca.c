@@ -114,3 +114,19 @@ bool rf_ca_good(const rf_node_model *model, const char *certificate, const struc
     rf_autofree char *authority = rf_ca_certificate(model);
     return authority && rf_certificate_good(certificate, request, authority);
 }
+
+int rf_ca_anchor(const rf_node_model *model, const char *const *hosts, char **ret_certificate, rf_error **err)
+{
+    rf_autofree char *name = name_of(model);
+    rf_autosecret char *key = read_text(model, "key.pem");
+    const struct rf_certificate_request request = {
+        .kind = RF_CERTIFICATE_ANCHOR, .name = name, .hosts = hosts, .days = YEARS * 365};
+    return rf_certificate_make(&request, key, NULL, NULL, ret_certificate, err);
+}
+
+bool rf_ca_anchor_good(const rf_node_model *model, const char *certificate, const char *const *hosts)
+{
+    rf_autofree char *name = name_of(model);
+    return rf_ca_good(model, certificate,
+                      &(struct rf_certificate_request){.kind = RF_CERTIFICATE_ANCHOR, .name = name, .hosts = hosts});
+}

@@ -25,5 +25,11 @@ char *rf_ca_certificate_path(const rf_node_model *model);
 int rf_ca_issue(const rf_node_model *model, const struct rf_certificate_request *request, char **ret_key,
                 char **ret_certificate, rf_error **err);
 
+/* The CA's certificate, constrained to `hosts` (NULL-terminated, not empty). The caller frees it. */
+int rf_ca_anchor(const rf_node_model *model, const char *const *hosts, char **ret_certificate, rf_error **err);
+
+/* Whether `certificate` (may be NULL) is that, and need not be renewed. */
+bool rf_ca_anchor_good(const rf_node_model *model, const char *certificate, const char *const *hosts);
+
 /* Is it a certificate of this authority that need not be renewed? NULL is none. */
 bool rf_ca_good(const rf_node_model *model, const char *certificate, const struct rf_certificate_request *request);

@@ -4,6 +4,8 @@
 #include "postinstall/secrets/ca.h"
 #include "tests/unit/postinstall/fixture.h"
 
+#include <openssl/pem.h>
+#include <openssl/x509v3.h>
 #include <sys/stat.h>
 
 static void open_company(struct fixture *fixture)
@@ -88,6 +90,58 @@ static void a_certificate_of_another_authority_does_not_count(void **state)
     assert_false(rf_proxy_has_acme(&fixture.model->guests[1]));
     store(&fixture, "ca.musterkunde.example-8443-v2-dv90", 90);
     assert_true(rf_proxy_has_acme(&fixture.model->guests[1]));
+    fixture_close(&fixture);
+}
+
+static X509 *parsed(const char *pem)
+{
+    BIO *bio = BIO_new_mem_buf(pem, -1);
+    X509 *certificate = PEM_read_bio_X509(bio, NULL, NULL, NULL);
+    BIO_free(bio);
+    assert_non_null(certificate);
+    return certificate;
+}
+
+/* What a device that trusts `trusted` says of a certificate for `host`, signed by the CA or by the proxy. */
+static int verdict(const struct fixture *fixture, const char *trusted, const char *host, bool by_proxy)
+{
+    const struct rf_certificate_request request = {
+        .kind = RF_CERTIFICATE_SERVER, .name = "site", .hosts = (const char *const[]){host, NULL}, .days = 1};
+    rf_autofree char *anchor = fixture_read(fixture, trusted), *leaf = NULL, *key = NULL;
+    rf_autofree char *issuer = fixture_read(fixture, by_proxy ? RF_PROXY_DIR "/authority.pem" : RF_STATE_CA "/ca.pem");
+    rf_autofree char *signer = fixture_read(fixture, by_proxy ? RF_PROXY_DIR "/authority.key" : RF_STATE_CA "/key.pem");
+    assert_int_equal(rf_certificate_key(&key, NULL), 0);
+    assert_int_equal(rf_certificate_make(&request, key, issuer, signer, &leaf, NULL), 0);
+    X509 *root = parsed(anchor), *site = parsed(leaf);
+    X509_STORE *store = X509_STORE_new();
+    X509_STORE_CTX *context = X509_STORE_CTX_new();
+    STACK_OF(X509) *sent = sk_X509_new_null();
+    sk_X509_push(sent, parsed(issuer));
+    X509_STORE_add_cert(store, root);
+    X509_STORE_CTX_init(context, store, site, sent);
+    X509_STORE_CTX_set_purpose(context, X509_PURPOSE_SSL_SERVER);
+    X509_verify_cert(context);
+    const int outcome = X509_STORE_CTX_get_error(context);
+    X509_STORE_CTX_free(context);
+    X509_STORE_free(store);
+    sk_X509_pop_free(sent, X509_free);
+    X509_free(root);
+    X509_free(site);
+    return outcome;
+}
+
+static void devices_trust_the_ca_only_for_the_public_hostnames(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    open_company(&fixture);
+    assert_int_equal(rf_step_proxy.apply(&fixture.env, fixture.model, NULL), 0);
+    assert_int_equal(verdict(&fixture, RF_PROXY_ANCHOR, "crm.musterkunde.example", true), X509_V_OK);
+    assert_int_equal(verdict(&fixture, RF_PROXY_ANCHOR, "bank.example", false), X509_V_ERR_PERMITTED_VIOLATION);
+    assert_int_equal(verdict(&fixture, RF_STATE_CA "/ca.pem", "bank.example", false), X509_V_OK);
+    rf_autofree char *path = rf_format("%s" RF_PROXY_ANCHOR, fixture.root);
+    assert_int_equal(unlink(path), 0); /* as after an upgrade */
+    assert_int_equal(rf_step_proxy.probe(&fixture.env, fixture.model, NULL), RF_PROBE_TODO);
     fixture_close(&fixture);
 }
 
@@ -249,6 +303,7 @@ int main(void)
         cmocka_unit_test(the_configuration_is_as_it_was_reviewed),
         cmocka_unit_test(the_own_ca_is_no_issuer_beside_a_certificate_by_acme),
         cmocka_unit_test(a_certificate_of_another_authority_does_not_count),
+        cmocka_unit_test(devices_trust_the_ca_only_for_the_public_hostnames),
         cmocka_unit_test(it_is_validated_before_it_counts),
         cmocka_unit_test(it_starts_when_its_files_can_be_read),
         cmocka_unit_test(its_key_is_not_written_below_a_mount_that_is_missing),
