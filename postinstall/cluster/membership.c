@@ -165,17 +165,17 @@ static int add_member(json_t *bundle, const char *node, const json_t *keys, rf_e
     return 0;
 }
 
-int rf_edit_admit(const struct rf_change *change, rf_error **err)
+/* 1 if the ticket admits the joiner, 0 if it has done so already. */
+static int check_ticket(const json_t *bundle, const char *id, const json_t *joiner, rf_error **err)
 {
     const char *node;
-    const json_t *joiner = json_object_get(change->args, "joiner"), *keys = json_object_get(joiner, "keys");
-    json_t *ticket = find_ticket(change->bundle, rf_json_string(change->args, "ticket"), &node);
+    const json_t *ticket = find_ticket(bundle, id, &node), *keys = json_object_get(joiner, "keys");
     if (!ticket)
         return rf_fail(err, RF_BAD_MACHINE, "the ticket was superseded or revoked; use the newest one");
     if (!same(rf_json_string(joiner, "node"), node))
         return rf_fail(err, RF_BAD_MACHINE, "the ticket is only valid for node %s", node);
     if (is_set(ticket, "used")) {
-        if (keys_in_common(rf_bundle_entry(change->bundle, "members", node), keys) == RF_COUNT(key_names))
+        if (keys_in_common(rf_bundle_entry(bundle, "members", node), keys) == RF_COUNT(key_names))
             return 0; /* the same machine resumes an interrupted join */
         return rf_fail(err, RF_BAD_MACHINE,
                        "the ticket was already used by another installation; if %s was reinstalled, run `richtfest "
@@ -188,8 +188,19 @@ int rf_edit_admit(const struct rf_change *change, rf_error **err)
         rf_autofree char *why = rf_error_text(expired);
         return rf_fail(err, RF_BAD_MACHINE, "%s", why);
     }
+    return 1;
+}
+
+int rf_edit_admit(const struct rf_change *change, rf_error **err)
+{
+    const char *node, *id = rf_json_string(change->args, "ticket");
+    const json_t *joiner = json_object_get(change->args, "joiner");
+    const int valid = check_ticket(change->bundle, id, joiner, err);
+    if (valid <= 0)
+        return valid;
+    json_t *ticket = find_ticket(change->bundle, id, &node);
     if (check_listed(change->bundle, node, err) < 0 || check_joiner(change->bundle, joiner, err) < 0 ||
-        add_member(change->bundle, node, keys, err) < 0)
+        add_member(change->bundle, node, json_object_get(joiner, "keys"), err) < 0)
         return -1;
     json_object_set_new(ticket, "used", json_true());
     return 0;
@@ -301,6 +312,9 @@ int rf_verb_remove(const struct rf_rpc_request *request, json_t **ret_result, rf
 int rf_verb_join(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
 {
     (void)ret_result;
+    rf_autojson json_t *bundle = rf_cluster_bundle_read(request->cluster->root, err);
+    if (!bundle || check_ticket(bundle, request->ticket, request->args, err) < 0) /* without the leader's lock */
+        return -1;
     rf_autojson json_t *args = json_pack("{s:s,s:O}", "ticket", request->ticket, "joiner", request->args);
     return rf_leader_submit(request->cluster, request->runner, "admit", rf_edit_admit, args, err);
 }

@@ -12,7 +12,7 @@
 
 #define KEY_REFUSED "refused the key: it is unknown there, or was replaced or revoked"
 
-enum { SSH_FAILED = 255, MESSAGE_MAX = 2 * RF_CLUSTER_BUNDLE_MAX, TICKET_MESSAGE_MAX = 4096 };
+enum { SSH_FAILED = 255, MESSAGE_MAX = 2 * RF_CLUSTER_BUNDLE_MAX, TICKET_MESSAGE_MAX = 4096, TICKET_READ_SECONDS = 30 };
 
 static const char *last_line(char *text)
 {
@@ -154,7 +154,9 @@ static size_t read_bounded(void *buffer, size_t size, void *data)
 static int handle(const struct rf_rpc_verb *verb, struct rf_rpc_request request, json_t **ret_result, rf_error **err)
 {
     size_t left = request.caller ? MESSAGE_MAX : TICKET_MESSAGE_MAX;
+    alarm(request.caller ? 0 : TICKET_READ_SECONDS); /* a ticket's holder must not keep a root process waiting */
     rf_autojson json_t *message = json_load_callback(read_bounded, &left, JSON_REJECT_DUPLICATES, NULL);
+    alarm(0);
     const char *version = rf_json_string(message, "version");
     request.args = json_object_get(message, "args");
     if (version && rf_json_integer(message, "format", 0) != RF_CLUSTER_FORMAT)

@@ -8,11 +8,12 @@
 #include "postinstall/cluster/rpc.h"
 
 #include <string.h>
+#include <time.h>
 
 #define HEADER "# Written by richtfest from the cluster's bundle.\n"
 #define AUTHORIZED_KEYS RF_STATE_CLUSTER "/authorized_keys"
 
-enum { CONNECT_SECONDS = 10, CONNECT_SECONDS_EMULATED = 30, ARGUMENTS_MAX = 64 };
+enum { CONNECT_SECONDS = 10, CONNECT_SECONDS_EMULATED = 30, ARGUMENTS_MAX = 64, TICKET_GRACE_SECONDS = 7 * 86400 };
 
 /* One ssh_config(5) option per line. */
 static char *client_options(const struct rf_ssh_target *target)
@@ -66,18 +67,27 @@ static char *server_config(const json_t *bundle)
     return rf_format(HEADER "Port %d\nHostKey " RF_CLUSTER_HOST_KEY "\nAuthorizedKeysFile " AUTHORIZED_KEYS "\n"
                             "AllowUsers root\nPermitRootLogin forced-commands-only\nAuthenticationMethods publickey\n"
                             "KexAlgorithms curve25519-sha256\nUsePAM no\nDisableForwarding yes\nPermitTTY no\n"
-                            "PermitUserRC no\nPidFile none\nLogLevel ERROR\nLoginGraceTime 60\nMaxStartups 128\n"
+                            "PermitUserRC no\nPidFile none\nLogLevel INFO\nLoginGraceTime 60\nMaxStartups 128\n"
                             "PerSourceMaxStartups 32\nClientAliveInterval 15\nClientAliveCountMax 4\n",
                      RF_CLUSTER_SSH_PORT);
 }
 
-static void authorize(char **text, const char *role, const char *id, const char *key)
+static void authorize(char **text, const char *options, const char *role, const char *id, const char *key)
 {
     if (id && rf_key_is_ssh(key))
-        rf_append(text, "restrict,command=\"exec richtfest cluster serve --%s %s\" %s\n", role, id, key);
+        rf_append(text, "restrict,%scommand=\"exec richtfest cluster serve --%s %s\" %s\n", options, role, id, key);
 }
 
-/* Used and expired tickets stay listed, so that their holder is told why the join is refused. */
+/* For a grace period, the holder of an expired ticket is told why the join is refused, or resumes an interrupted one. */
+static void authorize_ticket(char **text, const json_t *ticket)
+{
+    char options[64];
+    struct tm utc;
+    const time_t end = (time_t)rf_json_integer(ticket, "expires", 0) + TICKET_GRACE_SECONDS;
+    if (gmtime_r(&end, &utc) && strftime(options, sizeof(options), "expiry-time=\"%Y%m%d%H%M%SZ\",", &utc))
+        authorize(text, options, "ticket", rf_json_string(ticket, "id"), rf_json_string(ticket, "key"));
+}
+
 static char *authorized_keys(const json_t *bundle)
 {
     char *text = rf_strdup(HEADER);
@@ -85,11 +95,11 @@ static char *authorized_keys(const json_t *bundle)
     json_t *entry;
     json_object_foreach(json_object_get(bundle, "members"), id, entry)
     {
-        authorize(&text, "member", id, rf_json_string(entry, "client_key"));
+        authorize(&text, "", "member", id, rf_json_string(entry, "client_key"));
     }
     json_object_foreach(json_object_get(bundle, "tickets"), id, entry)
     {
-        authorize(&text, "ticket", rf_json_string(entry, "id"), rf_json_string(entry, "key"));
+        authorize_ticket(&text, entry);
     }
     return text;
 }

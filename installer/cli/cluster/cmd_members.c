@@ -5,6 +5,7 @@
 #include "base/core/units.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
+#include "installer/run/audit.h"
 #include "postinstall/cluster/membership.h"
 #include "postinstall/cluster/ticket.h"
 #include "postinstall/cluster/update.h"
@@ -70,12 +71,13 @@ static int issue(const struct rf_ticket_order *order, const char *output, rf_err
     rf_autosecret char *ticket = cluster ? rf_cluster_ticket(cluster, runner, order, err) : NULL;
     if (!ticket)
         return -1;
+    rf_autofree char *date = rf_date_text(time(NULL) + order->seconds);
+    rf_audit("cluster-ticket", "issued a ticket for %s, valid until %s", order->node, date);
     rf_autosecret char *line = rf_format("%s\n", ticket);
     if (!output)
         fputs(line, stdout);
     else if (rf_write_file(output, line, strlen(line), 0600, err) < 0)
         return rf_wrap(err, "cannot save the ticket; repeat the command");
-    rf_autofree char *date = rf_date_text(time(NULL) + order->seconds);
     fprintf(stderr, "The ticket lets %s join once, until %s. Keep it secret: it gives access to the whole cluster.\n",
             order->node, date);
     print_lost(order->node);
@@ -127,8 +129,11 @@ static int run_remove(const struct rf_subcommand *self, int argc, char **argv)
     if (!cluster || rf_ha_before_remove(cluster, runner, removal.node, &error) < 0 ||
         rf_cluster_remove(cluster, runner, &removal, &error) < 0)
         return rf_say_error(error);
+    rf_audit("cluster-remove", "removed %s", removal.node);
     printf("%s is removed and its keys are revoked. Delete it from cluster.nodes and apply the profile.\n"
-           "Wipe its disks before giving them away: they held the cluster's secrets.\n",
+           "Wipe its disks before giving them away: they held the cluster's secrets.\n"
+           "The CA key, the VPN keys and the backup repository's password and credentials are unchanged. If the node\n"
+           "is not trusted, replace the credentials on the backup server and run `richtfest backup login`.\n",
            removal.node);
     print_lost(cluster->self->id);
     return RF_OK;

@@ -3,6 +3,7 @@
 
 #include "installer/cli/cluster/move_client.h"
 #include "installer/cli/cluster/move_verbs.h"
+#include "installer/run/audit.h"
 #include "installer/status/cluster_status.h"
 #include "postinstall/cluster/membership.h"
 #include "postinstall/cluster/update.h"
@@ -40,7 +41,14 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {0},
 };
 
+static int logged_join(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
+{
+    const int outcome = rf_verb_join(request, ret_result, err);
+    rf_audit("cluster-join", "%s a join with ticket %s", outcome < 0 ? "refused" : "accepted", request->ticket);
+    return outcome;
+}
+
 const struct rf_rpc_verb rf_ticket_verbs[] = {
-    {.name = "join", .handle = rf_verb_join},
+    {.name = "join", .handle = logged_join},
     {0},
 };

@@ -5,6 +5,7 @@
 #include "base/core/paths.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
+#include "installer/run/audit.h"
 #include "installer/system/identity.h"
 #include "postinstall/backup/keys.h"
 #include "postinstall/secrets/handover.h"
@@ -29,6 +30,7 @@ static int export(const char *file, rf_error **err)
     if (rf_on_node_open(&node, err) < 0 || seal(&node, &armored, err) < 0 ||
         (file && rf_write_file(file, armored, strlen(armored), 0600, err) < 0))
         return -1;
+    rf_audit("state-export", "exported the node's identity");
     if (!file && (fputs(armored, stdout) < 0 || fflush(stdout) != 0))
         return rf_fail(err, RF_FAILED, "cannot write all output to standard output");
     if (node.profile->backup.repository) {
@@ -64,6 +66,7 @@ const struct rf_subcommand rf_cmd_state_export = {
         "and VPN keys (profile: node.restore; docs/how-to/replace-hardware.md). Export again whenever VPN peers "
         "change:\n"
         "    ssh NODE sudo richtfest state export >node.state.age\n"
-        "The backup contains no guests. With `backup` in the profile, it contains the keys of their repository.\n",
+        "The backup contains no guests. With `backup` in the profile, it contains the keys of their repository.\n"
+        "Every export is logged. With `access.passwordless_export: false`, sudo asks for the password.\n",
     .run = run,
 };

@@ -1,0 +1,30 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Valid settings that `check` warns about, and the log of exports."""
+import json
+
+import pytest
+from profile_cases import plus
+from test_commands import run
+
+CLUSTER = "cluster: {{id: kunde-n1, from: [192.0.2.0/24], nodes: [{{id: kunde-n1, endpoint: {}}}]}}"
+
+
+@pytest.mark.parametrize("section,warning", [
+    ("backup: {repository: 'rest:http://backup.example/a'}", "credentials unencrypted"),
+    ("backup: {repository: 'rest:https://backup.example/a'}", None),
+    (CLUSTER.format("n1.kunde.example"), "must include the address of kunde-n1"),
+    (CLUSTER.format("192.0.2.1"), None),
+    ("access: {ssh: {from: [198.51.100.7/24, 10.0.0.0/8, 127.0.0.1]}, cockpit: {from: [127.0.0.1]}}", None),
+])
+def test_check(section, warning):
+    done = run("check", "-", stdin=plus(section))
+    assert done.returncode == 0, done.stderr
+    assert warning in done.stderr if warning else "warning" not in done.stderr
+
+
+def test_an_export_is_logged(node):
+    (node.state / "ssh/ssh_host_ed25519_key").write_text("SECRET HOST KEY\n")
+    done = node("state", "export")
+    assert done.returncode == 0 and done.stdout.startswith("-----BEGIN AGE") and "identity (" not in done.stdout
+    event = json.loads((node.state / "events.jsonl").read_text().splitlines()[0])
+    assert event["step"] == "audit/state-export" and "exported the node's identity (user " in event["message"]
