@@ -26,6 +26,7 @@ static const struct {
     {"ca/backup/ssh_key", 0600, 0700},
     {"ca/backup/ssh_key.pub", 0600, 0700},
     {"ca/backup/known_hosts", 0600, 0700},
+    {"ca/backup/cacert.pem", 0600, 0700},
     {"vpn/node.key", 0640,
      0750}, /* networkd reads it, once the node has given it to its group (postinstall/network/vpn.c) */
     {"vpn/*.peer", 0600, 0750},
