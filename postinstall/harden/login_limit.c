@@ -40,19 +40,13 @@ static json_t *load(const char *path, time_t now)
     return clients;
 }
 
-static void wait_silently(void *data, const char *holder)
-{
-    (void)data;
-    (void)holder;
-}
-
 static int lock_file(const char *path, struct rf_lock *lock, rf_error **err)
 {
     rf_autofree char *directory = rf_format("%.*s", (int)(strrchr(path, '/') - path), path);
     rf_autofree char *name = rf_format("%s.lock", path);
     if (rf_make_dirs(directory, 0700, err) < 0)
         return -1;
-    return rf_lock_take(name, "richtfest login-limit", wait_silently, NULL, lock, NULL, err);
+    return rf_lock_take(name, "richtfest login-limit", NULL, NULL, lock, NULL, err);
 }
 
 static int save(const char *path, const json_t *clients, rf_error **err)

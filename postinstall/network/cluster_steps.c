@@ -36,12 +36,6 @@ void rf_cluster_network_facts(json_t *files, const char *root)
 
 typedef int cluster_action(const rf_node_model *model, const rf_cluster *cluster, rf_runner *runner, rf_error **err);
 
-static void wait_quietly(void *data, const char *holder)
-{
-    (void)data;
-    (void)holder;
-}
-
 /* `apply` and `cluster sync` run concurrently. Each acts under a lock on a fresh view, so that a plan made earlier
  * cannot restore a revoked key or a former leader's role. */
 static int with_current_view(const rf_node_model *model, struct rf_step_env *env, cluster_action *action,
@@ -50,7 +44,7 @@ static int with_current_view(const rf_node_model *model, struct rf_step_env *env
     rf_autofree char *directory = rf_node_path(model, RF_RUN_DIR), *path = rf_format("%s/mesh.lock", directory);
     rf_autolock struct rf_lock lock = {0};
     if (rf_make_dirs(directory, 0700, err) < 0 ||
-        rf_lock_take(path, "cluster network", wait_quietly, NULL, &lock, NULL, err) < 0)
+        rf_lock_take(path, "cluster network", NULL, NULL, &lock, NULL, err) < 0)
         return -1;
     if (model->cluster->state == RF_CLUSTER_REMOVED)
         return action(model, model->cluster, env->runner, err);

@@ -17,18 +17,12 @@
 
 enum { JOURNAL_MAX = 1 << 20 };
 
-static void wait_quietly(void *data, const char *holder)
-{
-    (void)data;
-    (void)holder;
-}
-
 int rf_uplink_lock(const rf_node_model *node, struct rf_lock *ret_lock, rf_error **err)
 {
     rf_autofree char *directory = rf_node_path(node, RF_RUN_DIR), *path = rf_format("%s/uplink.lock", directory);
     if (rf_make_dirs(directory, 0700, err) < 0)
         return -1;
-    return rf_lock_take(path, "an uplink change", wait_quietly, NULL, ret_lock, NULL, err);
+    return rf_lock_take(path, "an uplink change", NULL, NULL, ret_lock, NULL, err);
 }
 
 int rf_uplink_recover(rf_runner *runner, const rf_node_model *node, rf_error **err)
