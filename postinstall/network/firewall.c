@@ -4,6 +4,7 @@
 
 #include "base/core/memory.h"
 #include "postinstall/network/cluster_rules.h"
+#include "postinstall/network/custom_rules.h"
 #include "postinstall/network/isolation_lan.h"
 #include "postinstall/network/ruleset.h"
 #include "postinstall/network/sources.h"
@@ -93,9 +94,19 @@ static enum rf_probe firewall_probe(struct rf_step_env *env, const void *arg, rf
     return rf_ruleset_probe(&ruleset, arg, env, err);
 }
 
+static int load(struct rf_step_env *env, const rf_node_model *model, rf_error **err)
+{
+    rf_autofree char *path = rf_node_path(model, "%s", RF_FIREWALL_FILE);
+    if (!rf_custom_rules_exist(model->root))
+        return rf_ruleset_apply(&ruleset, model, env, err);
+    return rf_ruleset_write(&ruleset, model, err) < 0
+               ? -1
+               : rf_run_argv(env->runner, RF_ARGV(RF_FIREWALL_LOADER, path), err);
+}
+
 static int firewall_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
-    if (rf_ruleset_apply(&ruleset, arg, env, err) < 0)
+    if (load(env, arg, err) < 0)
         return -1;
     return rf_lan_teach(arg, env, err); /* the file loads those of the guests anew, too */
 }

@@ -6,6 +6,7 @@
 #include "base/core/memory.h"
 #include "postinstall/network/cluster_rules.h"
 #include "postinstall/network/isolation_lan.h"
+#include "postinstall/network/protected.h"
 #include "postinstall/network/ruleset.h"
 
 #include <errno.h>
@@ -21,6 +22,8 @@ enum {
 /* A port itself passes nothing on: what comes in by one has gone around the bridge (postinstall/network/firewall.c). */
 #define PORTS "{ \"" RF_PORT_PREFIX "*\", \"" RF_LAN_PORT_PREFIX "*\" }"
 #define VPN "\"" RF_VPN_INTERFACE "\""
+#define LIBVIRT_BRIDGES "\"virbr*\"" /* ours, and those of networks that were defined by hand */
+#define CUSTOM_MARK "0x00007266"     /* set by an administrator's own rules; see docs/reference/node.md */
 
 /* What nft takes as a comment: a recipe's title is free text. The caller frees it. */
 static char *comment_of(const char *who, const struct rf_recipe_port *port, const struct rf_node_guest *to)
@@ -131,7 +134,7 @@ static void append_owners(char **text, const rf_node_model *model)
                   "    set taken {\n        type ipv4_addr\n        elements = %s\n    }\n\n",
                   owners, addresses);
     rf_append(text, "    chain forward {\n"
-                    "        type filter hook forward priority filter; policy accept;\n"
+                    "        type filter hook forward priority filter; policy drop;\n"
                     "        iifname " PORTS " drop\n");
     if (owners)
         rf_append(text, "        iifname " BRIDGE " ip saddr @taken ip saddr . ether saddr != @owners drop\n");
@@ -157,11 +160,29 @@ static void append_cluster_chains(char **text, const rf_node_model *model)
     rf_cluster_rules_guests(text, model, vpn_rules);
 }
 
+/* The end of the chain `forward`. Traffic within a bridge passes that chain only if br_netfilter is loaded. libvirt has
+ * rules of its own for what enters its other networks. */
+static void append_outward(char **text, const rf_node_model *model)
+{
+    for (size_t i = 0; i < model->bridges_count; i++)
+        rf_append(text, "        iifname \"%s\" oifname \"%s\" accept\n", model->bridges[i].device,
+                  model->bridges[i].device);
+    rf_append(text, "        meta mark " CUSTOM_MARK " accept comment \"custom rules\"\n"
+                    "        iifname " LIBVIRT_BRIDGES " goto outward\n"
+                    "        oifname " LIBVIRT_BRIDGES " accept\n"
+                    "    }\n\n"
+                    "    chain outward {\n"
+                    "        ip daddr 169.254.0.0/16 reject with icmp admin-prohibited comment \"link-local\"\n"
+                    "        ip daddr . tcp dport @" RF_PROTECTED_SET " reject with tcp reset\n"
+                    "        accept\n");
+}
+
 /* What the node passes on. */
 static char *routed(const rf_node_model *model)
 {
     const char *subnet = model->profile->network.guests.subnet;
     char *text = NULL;
+    rf_protected_set(&text, model->profile);
     append_owners(&text, model);
     rf_cluster_rules_forward(&text, model);
     rf_append(&text, "        iifname " BRIDGE " oifname " BRIDGE " goto between\n"
@@ -169,6 +190,7 @@ static char *routed(const rf_node_model *model)
                      "        oifname " VPN " ct state new drop\n"
                      "        iifname " VPN " drop\n");
     rf_lan_routed(&text, model);
+    append_outward(&text, model);
     rf_append(&text,
               "    }\n\n"
               "    chain between {\n"

@@ -70,12 +70,16 @@ enum rf_probe rf_ruleset_probe(const struct rf_ruleset *ruleset, const rf_node_m
     return RF_PROBE_DONE;
 }
 
-int rf_ruleset_apply(const struct rf_ruleset *ruleset, const rf_node_model *model, struct rf_step_env *env,
-                     rf_error **err)
+int rf_ruleset_write(const struct rf_ruleset *ruleset, const rf_node_model *model, rf_error **err)
 {
     rf_autofree char *path = rf_node_path(model, "%s", ruleset->path), *text = rf_ruleset_text(ruleset, model);
     rf_autofree char *directory = rf_strdup(path);
-    if (rf_make_dirs(dirname(directory), 0755, err) < 0 || rf_write_file(path, text, strlen(text), 0755, err) < 0)
-        return -1;
-    return rf_run_argv(env->runner, RF_ARGV("nft", "-f", path), err);
+    return rf_make_dirs(dirname(directory), 0755, err) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0755, err);
+}
+
+int rf_ruleset_apply(const struct rf_ruleset *ruleset, const rf_node_model *model, struct rf_step_env *env,
+                     rf_error **err)
+{
+    rf_autofree char *path = rf_node_path(model, "%s", ruleset->path);
+    return rf_ruleset_write(ruleset, model, err) < 0 ? -1 : rf_run_argv(env->runner, RF_ARGV("nft", "-f", path), err);
 }

@@ -21,6 +21,9 @@ char *rf_ruleset_text(const struct rf_ruleset *ruleset, const rf_node_model *mod
 enum rf_probe rf_ruleset_probe(const struct rf_ruleset *ruleset, const rf_node_model *model, struct rf_step_env *env,
                                rf_error **err);
 
+/* Only writes the file. */
+int rf_ruleset_write(const struct rf_ruleset *ruleset, const rf_node_model *model, rf_error **err);
+
 /* Writes the file and loads it. */
 int rf_ruleset_apply(const struct rf_ruleset *ruleset, const rf_node_model *model, struct rf_step_env *env,
                      rf_error **err);

@@ -2,6 +2,7 @@
 /* The text of the rules; what they do with packets is tests/network/. */
 #include "postinstall/network/isolation.h"
 #include "postinstall/network/isolation_lan.h"
+#include "postinstall/network/protected.h"
 #include "tests/unit/postinstall/fixture.h"
 
 #include <arpa/inet.h>
@@ -43,6 +44,23 @@ static void without_guests_it_fails_closed(void **state)
     rf_autofree char *text = rf_isolation_text(fixture.model);
     fixture.model->guests_count = count;
     assert_golden("richtfest-guests-none.nft", text);
+    fixture_close(&fixture);
+}
+
+static void the_tang_server_is_protected_by_address_or_by_name(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    fixture_open_with(&fixture, fixture_company, NULL, rf_runner_dry());
+    fixture.profile->storage.encryption.tang.url = (char *)"http://203.0.113.9:8000/tang";
+    rf_autofree char *text = rf_isolation_text(fixture.model);
+    assert_non_null(strstr(text, "elements = { 203.0.113.9 . 8000 }"));
+    assert_false(rf_protected_has_names(fixture.profile));
+    fixture.profile->storage.encryption.tang.url = (char *)"https://localhost";
+    assert_true(rf_protected_has_names(fixture.profile));
+    assert_int_equal(rf_step_protected.apply(&fixture.env, fixture.model, NULL), 0);
+    assert_non_null(strstr(rf_runner_dry_text(fixture.runner), "richtfest_guests protected { 127.0.0.1 . 443"));
+    fixture.profile->storage.encryption.tang.url = NULL;
     fixture_close(&fixture);
 }
 
@@ -187,6 +205,7 @@ int main(void)
         cmocka_unit_test(the_rules_are_as_they_were_reviewed),
         cmocka_unit_test(guests_in_the_customers_networks),
         cmocka_unit_test(without_guests_it_fails_closed),
+        cmocka_unit_test(the_tang_server_is_protected_by_address_or_by_name),
         cmocka_unit_test(a_title_can_not_be_a_rule),
         cmocka_unit_test(it_is_written_loaded_and_switched_on),
         cmocka_unit_test(the_nodes_own_address_is_no_guests),
