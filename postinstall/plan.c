@@ -66,6 +66,10 @@ static void add_admins(const rf_node_model *model, const json_t *facts, rf_plan 
                         admin->asked->name, admin->asked->ssh_keys_count, admin->asked->ssh_keys_count == 1 ? "" : "s");
         step->done = same_digest(json_object_get(known, "keys"), keys);
     }
+}
+
+static void add_passwords(const rf_node_model *model, const json_t *facts, rf_plan *plan)
+{
     for (size_t i = 0; i < model->admins_count; i++) {
         const struct rf_node_admin *admin = &model->admins[i];
         const json_t *known = json_object_get(json_object_get(facts, "admins"), admin->asked->name);
@@ -288,6 +292,8 @@ void rf_node_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *
         rf_plan_add(plan, &rf_step_sshd, model, RF_PHASE_NODE, "sshd", "Restrict SSH logins to the admins' keys");
     step->done = same_digest(json_object_get(json_object_get(facts, "files"), RF_SSHD_CONFIG), sshd);
     add_admins(model, facts, plan);
+    rf_restrictions_plan_add(model, facts, plan);
+    add_passwords(model, facts, plan);
     add_admins_old(model, facts, plan);
     add_http_proxy(model, facts, plan);
     if (is_true(facts, "locked")) { /* people get in, with what `sudo richtfest unlock` takes */

@@ -6,11 +6,15 @@
 #include "base/core/memory.h"
 #include "postinstall/harden/access.h"
 #include "postinstall/harden/cockpit_login.h"
+#include "postinstall/harden/export_password.h"
 #include "postinstall/monitor/exporter.h"
+#include "postinstall/network/custom_rules.h"
+#include "postinstall/network/isolation.h"
+#include "postinstall/network/protected.h"
 
 #include <string.h>
 
-enum { LANE_ACCESS = 89980, LANE_COCKPIT, LANE_EXPORTER };
+enum { LANE_ACCESS = 89980, LANE_COCKPIT, LANE_EXPORTER, LANE_EXPORT, LANE_CUSTOM_RULES, LANE_PROTECTED };
 
 static json_t *digest_of(const char *root, const char *file)
 {
@@ -21,8 +25,10 @@ static json_t *digest_of(const char *root, const char *file)
 
 void rf_upkeep_facts(json_t *facts, const char *root)
 {
-    rf_autojson json_t *known = json_pack("{s:o*,s:o*,s:s*}", "access", digest_of(root, RF_ACCESS_FILE), "exporter",
-                                          digest_of(root, RF_EXPORTER_FILE), "cockpit", rf_cockpit_login_state(root));
+    rf_autojson json_t *known =
+        json_pack("{s:o*,s:o*,s:o*,s:o*,s:s*}", "custom_rules", rf_custom_rules_exist(root) ? json_true() : NULL,
+                  "export", digest_of(root, RF_EXPORT_SUDOERS), "access", digest_of(root, RF_ACCESS_FILE), "exporter",
+                  digest_of(root, RF_EXPORTER_FILE), "cockpit", rf_cockpit_login_state(root));
     if (json_object_size(known))
         json_object_set(facts, "upkeep", known);
 }
@@ -64,20 +70,58 @@ static void add_access(const rf_node_model *model, const char *digest, rf_plan *
     rf_autofree char *title = NULL, *before = rf_access_text(model, false), *after = rf_access_text(model, true);
     append_port(&title, "Allow SSH", &model->profile->access.ssh);
     append_port(&title, "; Cockpit", &model->profile->access.cockpit);
+    if (model->profile->cluster.from.count)
+        append_port(&title, "; cluster SSH", &(struct rf_admin_port){.from = model->profile->cluster.from});
     add(plan, &rf_step_access, model, LANE_ACCESS, has_digest(digest, before) || has_digest(digest, after), title);
+}
+
+static void add_cockpit_login(const rf_node_model *model, const char *state, rf_plan *plan)
+{
+    const bool totp = model->profile->access.cockpit_totp;
+    if (state || totp)
+        add(plan, &rf_step_cockpit_login, model, LANE_COCKPIT, state && strcmp(state, totp ? "totp" : "limit") == 0,
+            totp ? "Limit failed Cockpit logins and require a one-time code" : "Limit failed Cockpit logins");
+}
+
+static void add_export_password(const rf_node_model *model, const char *digest, rf_plan *plan)
+{
+    const char *rule = rf_export_password_rule(model->profile);
+    if (rule || digest)
+        add(plan, &rf_step_export_password, model, LANE_EXPORT, has_digest(digest, rule),
+            rule ? "Require the sudo password for 'state export'" : "Allow 'state export' without the sudo password");
+}
+
+void rf_restrictions_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *plan)
+{
+    const json_t *known = json_object_get(facts, "upkeep");
+    add_access(model, rf_json_string(known, "access"), plan);
+    add_export_password(model, rf_json_string(known, "export"), plan);
+    if (model->profile->access.cockpit_totp)
+        add_cockpit_login(model, rf_json_string(known, "cockpit"), plan);
+}
+
+static bool has_step(const rf_plan *plan, const struct rf_step_ops *ops)
+{
+    for (size_t i = 0; i < plan->count; i++)
+        if (plan->steps[i].ops == ops)
+            return true;
+    return false;
 }
 
 void rf_upkeep_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *plan)
 {
     const json_t *known = json_object_get(facts, "upkeep");
-    const char *cockpit = rf_json_string(known, "cockpit"), *exporter = rf_json_string(known, "exporter");
-    const bool totp = model->profile->access.cockpit_totp;
+    const char *exporter = rf_json_string(known, "exporter");
     rf_autofree char *settings = rf_exporter_text(model->profile);
-    add_access(model, rf_json_string(known, "access"), plan);
-    if (cockpit || totp)
-        add(plan, &rf_step_cockpit_login, model, LANE_COCKPIT, cockpit && strcmp(cockpit, totp ? "totp" : "limit") == 0,
-            totp ? "Limit failed Cockpit logins and require a one-time code" : "Limit failed Cockpit logins");
+    if (!model->profile->access.cockpit_totp) /* then its failure is no reason to hold up the guests */
+        add_cockpit_login(model, rf_json_string(known, "cockpit"), plan);
     if (settings || exporter)
         add(plan, &rf_step_exporter, model, LANE_EXPORTER, has_digest(exporter, settings),
             settings ? "Serve Prometheus metrics" : "Stop serving Prometheus metrics");
+    if (json_is_true(json_object_get(known, "custom_rules")))
+        add(plan, &rf_step_custom_rules, model, LANE_CUSTOM_RULES, true,
+            "Check the custom firewall rules in " RF_RULESETS_DIR);
+    if (rf_protected_has_names(model->profile) && has_step(plan, &rf_step_isolation))
+        add(plan, &rf_step_protected, model, LANE_PROTECTED, true,
+            "Resolve the hosts whose administrative ports guests must not reach");
 }

@@ -10,3 +10,7 @@ void rf_upkeep_facts(json_t *facts, const char *root);
 
 /* Appends the steps, each as an independent job. Pure. */
 void rf_upkeep_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *plan);
+
+/* Adds the restrictions that the profile asks for: sources, TOTP and the export password. Plan them before the admins'
+ * passwords and before every other step that can end the run. */
+void rf_restrictions_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *plan);

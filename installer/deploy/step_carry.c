@@ -9,6 +9,7 @@
 #include "base/core/paths.h"
 #include "installer/deploy/deploy.h"
 #include "installer/system/private.h"
+#include "postinstall/harden/access.h"
 
 #include <pwd.h>
 #include <shadow.h>
@@ -30,6 +31,7 @@ static const struct {
     {"/var/lib/libvirt/swtpm", NULL},
     {"/etc/cockpit/ws-certs.d", NULL},
     {"/var/lib/caddy", "caddy"},
+    {RF_ACCESS_FILE, NULL}, /* or SSH and Cockpit would be open to everyone until the first run */
 };
 
 static char *running_path(const rf_deploy *deploy, const char *path)

@@ -10,6 +10,7 @@
 #include "installer/remote/remote_live.h"
 #include "installer/remote/toolkit.h"
 #include "installer/run/cmdline.h"
+#include "postinstall/harden/access.h"
 #include "profiles/uplink_args.h"
 #include "raid/inventory/inventory.h"
 
@@ -23,7 +24,7 @@
 /* Prints NAME=VALUE words, using only what every Unix has. */
 static const char survey_script[] =
     "echo " OUTPUT_MARK " platform=$(uname -s)/$(uname -m) uid=$(id -u)\n"
-    "set -- $SSH_CONNECTION; echo address=$3 port=$4\n"
+    "set -- $SSH_CONNECTION; echo client=$1 address=$3 port=$4\n"
     "[ ! -r /proc/meminfo ] || while read -r name kib _; do echo \"${name%:}=$kib\"; done </proc/meminfo\n"
     "[ ! -e " RF_STATE_PROFILE " ] || echo richtfest=node\n"
     "[ ! -e " RF_MEDIUM_MANIFEST " ] || echo richtfest=live\n";
@@ -194,6 +195,19 @@ static int make_command_line(struct takeover *self, const json_t *network, rf_er
     return 0;
 }
 
+/* Only a warning: another host may be meant to administer the node. VPN-only SSH starts out open. */
+static void warn_of_lockout(const struct takeover *self)
+{
+    const struct rf_sources *from = &self->remote->profile->access.ssh.from;
+    rf_autofree char *client = surveyed(self, "client");
+    client[strcspn(client, "%")] = '\0';
+    if (*client && rf_sources_have_address(from) && !rf_access_lists(from, client))
+        fprintf(stderr,
+                "warning: access.ssh.from does not list %s, the address that you connect from, so the installed node "
+                "will block this workstation\n",
+                client);
+}
+
 static int plan(struct takeover *self, rf_error **err)
 {
     rf_autofree char *output = NULL;
@@ -204,6 +218,7 @@ static int plan(struct takeover *self, rf_error **err)
         return rf_fail(err, RF_FAILED, "the server's inventory is not valid JSON");
     if (make_command_line(self, json_object_get(facts, "network"), err) < 0)
         return -1;
+    warn_of_lockout(self);
     return rf_remote_confirm(self->remote, json_object_get(facts, "machine"), self->command_line, err);
 }
 

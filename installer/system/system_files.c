@@ -6,6 +6,7 @@
 #include "image/medium/region.h"
 #include "installer/system/fstab.h"
 #include "installer/system/private.h"
+#include "postinstall/harden/export_password.h"
 #include "postinstall/host/admins.h"
 #include "postinstall/host/host.h"
 #include "postinstall/network/firewall.h"
@@ -124,6 +125,12 @@ static char *sudoers(const rf_profile *profile, const struct rf_system_ids *ids)
                      "/usr/bin/richtfest load --json, /usr/bin/richtfest load --json --history\n");
 }
 
+static char *export_sudoers(const rf_profile *profile, const struct rf_system_ids *ids)
+{
+    (void)ids;
+    return rf_strdup(rf_export_password_rule(profile));
+}
+
 static char *firewall(const rf_profile *profile, const struct rf_system_ids *ids)
 {
     (void)profile;
@@ -153,6 +160,7 @@ static const struct {
     {"/etc/ssh/sshd_config.d/05-host-keys.conf", 0644, host_keys},
     {RF_SSHD_CONFIG, 0644, sshd},
     {"/etc/sudoers.d/richtfest", 0440, sudoers},
+    {RF_EXPORT_SUDOERS, 0440, export_sudoers},
     {"/etc/nftables.conf", 0644, firewall},
     {"/etc/kernel-img.conf", 0644, kernel_links},
 };

@@ -6,6 +6,7 @@
 #include "base/core/memory.h"
 #include "postinstall/network/mesh.h"
 #include "postinstall/network/sources.h"
+#include "postinstall/network/vpn.h"
 
 #include <string.h>
 
@@ -18,7 +19,7 @@ static bool restricts(const struct rf_admin_port *port)
 
 bool rf_access_restricted(const rf_profile *profile)
 {
-    return restricts(&profile->access.ssh) || restricts(&profile->access.cockpit);
+    return restricts(&profile->access.ssh) || restricts(&profile->access.cockpit) || profile->cluster.from.count;
 }
 
 static bool vpn_only(const rf_profile *profile)
@@ -51,16 +52,40 @@ static void append_port(char **text, const char *name, const struct rf_admin_por
     rf_append(text, "        %s\n    }\n\n", open || !port->from.count ? allow : "counter drop");
 }
 
+/* Members call each other at their endpoints, not through the mesh. */
+static void append_cluster(char **text, const rf_profile *profile)
+{
+    rf_append(text, "    chain cluster {\n");
+    rf_sources_rules(text, &profile->cluster.from, "accept");
+    for (size_t i = 0; i < profile->cluster.nodes_count; i++)
+        rf_sources_rules(text, &(struct rf_sources){&profile->cluster.nodes[i].endpoint, 1}, "accept");
+    rf_append(text, "        counter drop\n    }\n\n");
+}
+
+static bool lists_vpn(const rf_profile *profile)
+{
+    return rf_sources_have(&profile->access.ssh.from, RF_SOURCE_VPN);
+}
+
 static char *body(const rf_profile *profile, bool vpn_used)
 {
     char *text = NULL;
+    if (lists_vpn(profile))
+        rf_append(&text, "    set " RF_VPN_SSH_SET " { type ipv4_addr; size 1024; flags dynamic; }\n");
+    if (profile->cluster.from.count)
+        append_cluster(&text, profile);
     append_port(&text, "sshd", &profile->access.ssh, vpn_only(profile) && !vpn_used);
     append_port(&text, "cockpit", &profile->access.cockpit, false);
     rf_append(&text, "    chain input {\n"
                      "        type filter hook input priority filter - 1; policy accept;\n"
                      "        iif lo accept\n"
-                     "        iifname \"" RF_MESH_PREFIX "*\" accept\n"
-                     "        ct state new tcp dport vmap { 22 : goto sshd, 9090 : goto cockpit }\n"
+                     "        iifname \"" RF_MESH_PREFIX "*\" accept\n");
+    if (lists_vpn(profile))
+        rf_append(&text, "        iifname \"" RF_VPN_INTERFACE "\" ct state new tcp dport 22 add @" RF_VPN_SSH_SET
+                         " { ip saddr }\n");
+    if (profile->cluster.from.count)
+        rf_append(&text, "        ct state new tcp dport %d goto cluster\n", RF_CLUSTER_SSH_PORT);
+    rf_append(&text, "        ct state new tcp dport vmap { 22 : goto sshd, 9090 : goto cockpit }\n"
                      "    }\n");
     return text;
 }
@@ -95,41 +120,62 @@ bool rf_access_deferred(const char *root, const rf_profile *profile)
     return vpn_only(profile) && rf_config_file_is(root, RF_ACCESS_VPN_USED, NULL);
 }
 
-/* wg(8) prints "KEY<tab>TIME" for each peer, with 0 for never. */
-static bool handshake_seen(rf_runner *runner)
+bool rf_access_lists(const struct rf_sources *from, const char *client)
 {
-    rf_autofree char *out = NULL;
-    if (rf_run_output(runner, RF_ARGV("wg", "show", RF_VPN_INTERFACE, "latest-handshakes"), &out, NULL) < 0)
-        return false;
-    for (const char *tab = out; (tab = strchr(tab, '\t')); tab++)
-        if (strtoull(tab + 1, NULL, 10))
-            return true;
-    return false;
-}
-
-static bool stays_open(const char *root, const rf_profile *profile, rf_runner *runner)
-{
-    return rf_access_deferred(root, profile) && !handshake_seen(runner);
-}
-
-bool rf_access_admits(const char *root, const rf_profile *profile, rf_runner *runner, const char *client)
-{
-    const struct rf_sources *from = &profile->access.ssh.from;
-    if (!from->count || rf_ip_overlap(client, "127.0.0.0/8") || rf_ip_overlap(client, "::1"))
+    if (!from->count || rf_ip_is_loopback(client))
         return true;
     for (size_t i = 0; i < from->count; i++)
         if (rf_ip_overlap(client, from->items[i]))
             return true;
-    return (rf_sources_have(from, RF_SOURCE_VPN) && rf_ip_overlap(client, profile->access.vpn.subnet)) ||
-           (profile->cluster.id && rf_ip_overlap(client, profile->cluster.subnet)) || stays_open(root, profile, runner);
+    return false;
 }
 
+/* Whether the peer with this address can still connect after the VPN is configured as in `profile`. */
+static bool keeps_peer(const char *root, const rf_profile *profile, const char *client)
+{
+    rf_autofree char *peer = rf_vpn_peer_in_force(root, client), *kept = rf_vpn_peers_kept(root, profile);
+    rf_autofree char *line = peer ? rf_format("%s\n", peer) : NULL;
+    return line && strstr(kept, line);
+}
+
+bool rf_access_port_admits(const char *root, const rf_profile *profile, const struct rf_admin_port *port,
+                           const char *client)
+{
+    rf_autofree char *peer = rf_vpn_peer_in_force(root, client);
+    if (peer && port->from.count)
+        return keeps_peer(root, profile, client) &&
+               (rf_sources_have(&port->from, RF_SOURCE_VPN) || rf_access_lists(&port->from, client));
+    return rf_access_lists(&port->from, client) ||
+           (profile->cluster.id && rf_ip_overlap(client, profile->cluster.subnet));
+}
+
+bool rf_access_admits(const char *root, const rf_profile *profile, rf_runner *runner, const char *client)
+{
+    if (rf_access_port_admits(root, profile, &profile->access.ssh, client))
+        return true;
+    rf_autofree char *peer = rf_vpn_peer_in_force(root, client);
+    if (peer || !vpn_only(profile))
+        return false;
+    rf_autofree char *proven = rf_vpn_proven_peers(root, profile, runner, NULL);
+    return !proven;
+}
+
+static char *proven_peers(struct rf_step_env *env, const rf_node_model *model, bool *ret_stale)
+{
+    return lists_vpn(model->profile) ? rf_vpn_proven_peers(model->root, model->profile, env->runner, ret_stale) : NULL;
+}
+
+/* The record is left alone while `vpn` is not listed. A stale address is flushed before another peer gets it. */
 static enum rf_probe probe(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const rf_node_model *model = arg;
     if (!rf_access_restricted(model->profile))
         return rf_config_file_is(model->root, RF_ACCESS_FILE, NULL) ? RF_PROBE_DONE : RF_PROBE_TODO;
-    const struct rf_ruleset rules = ruleset(!stays_open(model->root, model->profile, env->runner));
+    bool stale = false;
+    rf_autofree char *proven = proven_peers(env, model, &stale);
+    if (stale || (lists_vpn(model->profile) && !rf_config_file_is(model->root, RF_ACCESS_VPN_USED, proven)))
+        return RF_PROBE_TODO;
+    const struct rf_ruleset rules = ruleset(proven != NULL);
     return rf_ruleset_probe(&rules, model, env, err);
 }
 
@@ -145,12 +191,12 @@ static int apply(struct rf_step_env *env, const void *arg, rf_error **err)
     const rf_node_model *model = arg;
     if (!rf_access_restricted(model->profile))
         return remove_rules(env, model, err);
-    const bool open = stays_open(model->root, model->profile, env->runner);
-    if (open)
-        rf_step_note(env, "SSH stays open to the internet until a VPN peer has connected");
-    else if (vpn_only(model->profile) && rf_config_file_set(model->root, RF_ACCESS_VPN_USED, "", 0600, err) < 0)
+    rf_autofree char *proven = proven_peers(env, model, NULL);
+    if (vpn_only(model->profile) && !proven)
+        rf_step_note(env, "SSH stays open to the internet until a VPN peer has connected to it through the VPN");
+    if (lists_vpn(model->profile) && rf_config_file_set(model->root, RF_ACCESS_VPN_USED, proven, 0600, err) < 0)
         return -1;
-    const struct rf_ruleset rules = ruleset(!open);
+    const struct rf_ruleset rules = ruleset(proven != NULL);
     return rf_ruleset_apply(&rules, model, env, err);
 }
 

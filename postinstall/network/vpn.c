@@ -2,7 +2,9 @@
 /* networkd's files, and networkd. */
 #include "postinstall/network/vpn.h"
 
+#include "base/core/config_file.h"
 #include "base/core/file.h"
+#include "base/core/ip.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/units.h"
@@ -15,7 +17,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-enum { APPEAR_SECONDS = 60, POLL_MS = 200, KEEPALIVE = 25 };
+enum { APPEAR_SECONDS = 60, POLL_MS = 200, KEEPALIVE = 25, CONFIG_MAX = 1 << 20 };
 
 #define ACCOUNT "systemd-network" /* who reads the node's key (systemd.netdev(5), PrivateKeyFile=) */
 #define APPLIED RF_STATE_VPN "/applied"
@@ -293,6 +295,44 @@ static int vpn_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 }
 
 const struct rf_step_ops rf_step_vpn = {"vpn", vpn_probe, vpn_apply, NULL};
+
+static char *installed_text(const char *root, const char *file)
+{
+    rf_autofree char *path = rf_format("%s%s", root, file);
+    char *text = NULL;
+    return rf_read_file(path, CONFIG_MAX, &text, NULL, NULL) < 0 ? NULL : text;
+}
+
+char *rf_vpn_peer_in_force(const char *root, const char *address)
+{
+    rf_autofree char *netdev = installed_text(root, RF_VPN_NETDEV), *network = installed_text(root, RF_VPN_NETWORK);
+    rf_autofree char *port = rf_config_value(netdev, "ListenPort"), *node = rf_config_value(network, "Address");
+    for (const char *cursor = netdev; port && node;) {
+        rf_autofree char *key = rf_config_next(&cursor, "PublicKey");
+        rf_autofree char *allowed = key ? rf_config_next(&cursor, "AllowedIPs") : NULL;
+        if (!allowed)
+            break;
+        if (rf_ip_equal(allowed, address))
+            return rf_format("%s %s %.*s %s", key, address, (int)strcspn(node, "/"), node, port);
+    }
+    return NULL;
+}
+
+char *rf_vpn_peers_kept(const char *root, const rf_profile *profile)
+{
+    const rf_node_model model = {.profile = profile, .root = (char *)root};
+    const struct rf_subnet subnet = subnet_of(profile);
+    rf_autofree char *node = rf_subnet_node(&subnet);
+    rf_autovpnaddresses char **addresses = rf_vpn_addresses(&model);
+    char *text = rf_strdup("");
+    for (size_t i = 0; i < profile->access.vpn.peers_count; i++) {
+        char public[RF_VPN_KEY];
+        public_of(&model, &profile->access.vpn.peers[i], public);
+        if (*public)
+            rf_append(&text, "%s %s %s %u\n", public, addresses[i], node, profile->access.vpn.port);
+    }
+    return text;
+}
 
 /* The resolver for peers: a directory that answers them; it forwards what it does not know. NULL: none does. */
 static const struct rf_node_guest *resolver(const rf_node_model *model)

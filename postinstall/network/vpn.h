@@ -25,6 +25,13 @@ char *rf_vpn_applied(const char *root);
  * themselves). Without peers it takes the interface away. Argument: rf_node_model. Repeatable. */
 extern const struct rf_step_ops rf_step_vpn;
 
+/* Names the peer that has `address` in the configuration in force, by all that its own configuration depends on: "KEY
+ * ADDRESS NODE-ADDRESS PORT". NULL if there is none. The caller frees it. */
+char *rf_vpn_peer_in_force(const char *root, const char *address);
+
+/* The same, one per line, for every peer of `profile` that has its key already. The caller frees it. */
+char *rf_vpn_peers_kept(const char *root, const rf_profile *profile);
+
 /* The host that peers connect to, an IPv6 address in brackets; the caller frees it. */
 char *rf_vpn_endpoint(const rf_node_model *model);
 

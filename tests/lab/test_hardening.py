@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Source restrictions, rate limits and TOTP, with the image's nft, PAM and Cockpit in a container."""
+"""Admins' privileges, source restrictions, rate limits and TOTP, with the image's polkit, nft, PAM and Cockpit."""
 
 import base64
 import hmac
@@ -7,16 +7,17 @@ import http.client
 import json
 import os
 import re
+import select
 import socket
 import struct
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from conftest import LOGS
 from richtfest_lab.nodes.container_node import ADDRESS, ADDRESS6, STATE, in_network, running_node
 
-pytestmark = pytest.mark.long
 OFFICE, COLLEAGUE, STRANGER, OFFICE6, STRANGER6 = "192.0.2.7", "192.0.2.8", "192.0.2.200", "2001:db8::7", "2001:db8::8"
 PEER, PASSWORD = "10.21.0.2", "correct horse"
 VPN = "vpn: {peers: [{name: laptop}]}"
@@ -45,13 +46,13 @@ def reaches(node, source, port):
         return False
 
 
-def login(node, source, password, code=None):
+def login(node, source, password, code=None, application="cockpit"):
     """Returns the HTTP status and the text of the reply, or "asks" if Cockpit wants a code and there is none."""
     def get(authorization):
         connection = http.client.HTTPConnection(ADDRESS, 9090, timeout=330, source_address=(source, 0))
         with in_network(node.world):
             connection.connect()
-        connection.request("GET", "/cockpit/login", headers={"Authorization": authorization})
+        connection.request("GET", f"/{application}/login", headers={"Authorization": authorization})
         response = connection.getresponse()
         return response, response.reason + response.read().decode()
 
@@ -70,6 +71,7 @@ def totp(uri):
     return f"{(struct.unpack_from('>I', digest, digest[-1] & 15)[0] & 0x7fffffff) % 10 ** 6:06}"
 
 
+@pytest.mark.core
 def test_only_listed_sources_connect(node):
     assert all(reaches(node, source, port) for source in (STRANGER, STRANGER6) for port in (22, 9090))
     node.apply(f'access: {{ssh: {{from: [{OFFICE}/25, {OFFICE}, "{OFFICE6}"]}}, cockpit: {{from: [{COLLEAGUE}]}}}}')
@@ -83,6 +85,7 @@ def test_only_listed_sources_connect(node):
     assert "richtfest_access" not in node.run("nft", "list", "tables").stdout
 
 
+@pytest.mark.core
 def test_a_profile_that_blocks_its_own_session_is_refused(node):
     node.apply("")
     stored = node.path(f"{STATE}/profile.yaml").read_text()
@@ -95,22 +98,118 @@ def test_a_profile_that_blocks_its_own_session_is_refused(node):
     assert not reaches(node, STRANGER, 22)
 
 
-def test_vpn_only_ssh_waits_for_the_first_handshake(node):
-    """A veth pair and a script stand for WireGuard, which not every host kernel has."""
-    node.apply(f"access: {{ssh: {{from: [vpn]}}, cockpit: {{from: [vpn]}}, {VPN}}}", check=False)
+@pytest.fixture
+def vpn(node):
+    """A veth pair stands for WireGuard, which not every host kernel has, and networkd is kept away from it."""
+    stub = node.path("/usr/local/bin/networkctl")
+    stub.write_text("#!/bin/sh\n")
+    stub.chmod(0o755)
+    node.connect("rf-vpn", ["10.21.0.1/24"], [f"{PEER}/24"])
+    yield
+    node.run("ip", "link", "delete", "rf-vpn")
+    node.apply("")
+    stub.unlink()
+
+
+@pytest.mark.core
+def test_vpn_only_ssh_is_closed_only_while_a_peer_is_known_to_work(node, vpn):
+    access = f"access: {{ssh: {{from: [vpn]}}, cockpit: {{from: [vpn]}}, {VPN}}}"
+    node.apply(access)
+    assert reaches(node, PEER, 9090)  # using the VPN for something else proves nothing
     node.run("richtfest", "monitor")
     assert reaches(node, STRANGER, 22) and not reaches(node, STRANGER, 9090)
-    assert "SSH becomes VPN-only once a VPN peer has connected" in node.run("richtfest", "status", check=False).stdout
-    wg = node.path("/usr/local/bin/wg")
-    wg.write_text("#!/bin/sh\nprintf 'a=\\t0\\nb=\\t1795228200\\n'\n")
-    wg.chmod(0o755)
+    assert node.json("status")["security"]["ssh_awaits_vpn"]
+    assert reaches(node, PEER, 22)
     node.run("richtfest", "monitor")
-    wg.unlink()
-    node.run("richtfest", "apply", "--node", check=False)  # like after a reboot, there is no handshake now
-    node.connect("rf-vpn", ["10.21.0.1/24"], [f"{PEER}/24"])
-    assert not reaches(node, STRANGER, 22) and reaches(node, PEER, 22) and reaches(node, PEER, 9090)
+    node.run("sh", "-ec", "systemctl restart nftables; richtfest apply --node")  # as at boot
+    assert not reaches(node, STRANGER, 22) and reaches(node, PEER, 22)
+
+    renamed = access.replace("laptop", "notebook")
+    done = node.apply(renamed, check=False, SSH_CONNECTION=f"{PEER} 50000 10.21.0.1 22")
+    assert done.returncode == 2 and "access.vpn would lock you out" in done.stdout
+    assert "SSH stays open" in node.apply(renamed).stdout  # at the console
+    node.run("richtfest", "monitor")
+    assert reaches(node, STRANGER, 22)
 
 
+@pytest.mark.core
+def test_a_cockpit_session_cannot_close_both_ports_to_itself(node):
+    """The session's first process runs the command as the web page does."""
+    node.apply("")
+    bridge = node.path("/usr/local/bin/cockpit-bridge")
+    bridge.write_text(f"#!/bin/sh\necho '{PASSWORD}' | sudo -S setsid --fork --wait richtfest apply /run/new.yaml "
+                      ">~/applied 2>&1\nexec /usr/bin/cockpit-bridge\n")
+    bridge.chmod(0o755)
+    try:
+        for cockpit, said in ((OFFICE, f"this session comes from {COLLEAGUE}"), (COLLEAGUE, "now this node's profile")):
+            node.path("/run/new.yaml").write_text(
+                node.profile(f"access: {{ssh: {{from: [{OFFICE}]}}, cockpit: {{from: [{cockpit}]}}}}"))
+            assert login(node, COLLEAGUE, PASSWORD)[0] == 200
+            assert said in node.path("/home/anna/applied").read_text()
+    finally:
+        bridge.unlink()
+
+
+def as_admin(node, *words, **options):
+    return node.run("runuser", "-u", "anna", "--", *words, check=False, **options)
+
+
+@pytest.mark.core
+def test_admins_manage_libvirt_only_with_their_password(node):
+    """Cockpit's page for virtual machines calls libvirt-dbus, as root once administrative access is on."""
+    virsh = ["virsh", "--connect", "qemu:///system", "pool-list"]
+    dbus = ["busctl", "call", "org.libvirt", "/org/libvirt/QEMU", "org.libvirt.Connect", "ListDomains", "u", "0"]
+    node.run("usermod", "--append", "--groups", "libvirt", "anna")  # as earlier releases did
+    assert as_admin(node, *virsh).returncode == 0
+    node.apply("")
+    for command, refusal in ((virsh, "authentication"), (dbus, "Access denied")):
+        assert refusal in as_admin(node, *command).stdout
+        assert as_admin(node, "sudo", "-kS", *command, input=f"{PASSWORD}\n").returncode == 0
+
+
+@pytest.mark.core
+def test_the_login_page_connects_to_no_other_host(node):
+    node.apply("")
+    with in_network(node.network), socket.create_server(("127.0.0.1", 0)) as listener, ThreadPoolExecutor() as pool:
+        host = f"127.0.0.1:{listener.getsockname()[1]}"
+        reply = pool.submit(login, node, STRANGER, "wrong", application=f"cockpit+={host}")
+        while not reply.done():
+            if select.select([listener], [], [], 0.1)[0]:
+                listener.accept()[0].close()
+                pytest.fail("Cockpit connected to the host that the client named")
+    assert reply.result()[0] in (401, 403)
+
+
+@pytest.mark.core
+def test_the_export_requires_the_password_if_the_profile_says_so(node):
+    export = ["richtfest", "state", "export"]
+    node.apply("access: {passwordless_export: false}")
+    assert "a password is required" in as_admin(node, "sudo", "-kn", *export).stdout
+    assert "BEGIN AGE" in as_admin(node, "sudo", "-kS", *export, input=f"{PASSWORD}\n").stdout
+    node.apply("")
+    assert "BEGIN AGE" in as_admin(node, "sudo", "-kn", *export).stdout
+    assert node.path(f"{STATE}/events.jsonl").read_text().count("exported the node's identity (user anna") == 2
+    assert "exported the node's identity (user anna" in node.journal()
+
+
+@pytest.mark.core
+def test_a_faulty_custom_rule_file_is_reported_and_opens_nothing(node):
+    node.apply(f"access: {{ssh: {{from: [{OFFICE}]}}}}")
+    custom = node.path("/etc/nftables.d/office.nft")
+    custom.write_text("table inet office { typo }\n")
+    try:
+        node.run("systemctl", "restart", "nftables")
+        assert reaches(node, OFFICE, 22) and not reaches(node, STRANGER, 22)
+        node.run("nft", "delete", "table", "inet", "richtfest")
+        done = node.run("richtfest", "apply", "--node", check=False)
+        assert done.returncode == 3 and "office.nft" in done.stdout
+        assert "policy drop" in node.run("nft", "list", "table", "inet", "richtfest").stdout
+        assert "office.nft" in node.run("richtfest", "status", check=False).stdout
+    finally:
+        custom.unlink()
+
+
+@pytest.mark.long
 def test_connections_are_limited_per_address(node):
     node.apply("access: {ssh: {rate_limit: 5}}", check=False)
     for flooder, neighbour in ((STRANGER, None), (STRANGER6, OFFICE6)):
@@ -119,6 +218,7 @@ def test_connections_are_limited_per_address(node):
     assert reaches(node, OFFICE, 22) and reaches(node, STRANGER, 9090)
 
 
+@pytest.mark.long
 def test_failed_logins_block_only_their_address(node):
     node.apply("", check=False)
     assert [login(node, STRANGER, "wrong")[0] for _ in range(10)] == [401] * 10
@@ -129,6 +229,7 @@ def test_failed_logins_block_only_their_address(node):
     assert list(json.loads(node.path("/run/richtfest/cockpit-logins.json").read_text())) == [STRANGER]
 
 
+@pytest.mark.long
 def test_totp(node):
     said = node.apply("access: {cockpit: {totp: true}}", check=False).stdout
     uri = node.run("richtfest", "totp", "show", "anna").stdout
