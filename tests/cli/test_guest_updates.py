@@ -30,6 +30,7 @@ def night(guest, tmp_path, monkeypatch):
     for name in ("STATE", "REBOOT_DUE"):
         monkeypatch.setattr(work.updates, name, str(tmp_path / name))
     monkeypatch.setattr(work.updates, "TIMER", str(TREE / "usr/lib/systemd/system/richtfest-updates.timer"))
+    monkeypatch.setattr(work.updates, "ADDED", {})
     monkeypatch.setattr(work.guest, "LOCK", str(tmp_path / "LOCK"))
     monkeypatch.setattr(os, "fchown", lambda *_: None)
     monkeypatch.setattr(work, "REBOOT_REQUIRED", str(tmp_path / "required"))
