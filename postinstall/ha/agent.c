@@ -34,7 +34,7 @@ int rf_agent_start(rf_runner *runner, const char *name, unsigned minor, rf_error
     if (!rf_drbd_primary(&state) || rf_drbd_peer_primary(&state))
         return rf_fail(err, RF_FAILED, "guest %s is not started: %s is not primary on this node alone", name, device);
     if (rf_agent_define(libvirt, name, err) < 0 || rf_domain_set_disk(libvirt, name, device, err) < 0 ||
-        rf_domain_start(libvirt, name, err) < 0)
+        rf_domain_boot(libvirt, name, err) < 0)
         return -1;
     /* If this fails, the next `cluster sync` records the placement. */
     rf_run_argv(runner, RF_ARGV("systemd-run", "--quiet", "--collect", "--no-block", "richtfest", "ha", "follow"),

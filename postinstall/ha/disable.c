@@ -8,6 +8,7 @@
 #include "postinstall/ha/converge.h"
 #include "postinstall/ha/drbd.h"
 #include "postinstall/ha/pacemaker.h"
+#include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/model/pool_room.h"
 
@@ -100,7 +101,7 @@ int rf_ha_disable(struct rf_ha *ha, const char *name, rf_error **err)
     if (release(ha, &replica, image, err) < 0)
         return -1;
     const int purged = rf_ha_converge(ha->model, ha->env, err); /* Pacemaker forgets the guest before it starts */
-    return rf_domain_start(ha->model->libvirt, name, purged < 0 ? NULL : err) < 0 ? -1 : purged;
+    return rf_domain_boot(ha->model->libvirt, name, purged < 0 ? NULL : err) < 0 ? -1 : purged;
 }
 
 int rf_ha_delete(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)

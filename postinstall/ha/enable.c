@@ -170,7 +170,7 @@ static int replicate(struct rf_ha *ha, const struct rf_node_guest *guest, const 
     if (transfer(ha, &replica, image, err) == 0)
         return 0;
     if (was_running && !rf_domain_process(name) && !rf_ha_copied("", &replica))
-        rf_domain_start(ha->model->libvirt, name, NULL);
+        rf_domain_boot(ha->model->libvirt, name, NULL);
     return -1;
 }
 

@@ -112,14 +112,6 @@ int rf_definition_refresh(rf_libvirt *libvirt, const char *root, const char *nam
     return rf_definition_save(libvirt, root, name, err);
 }
 
-int rf_domain_start(rf_libvirt *libvirt, const char *name, rf_error **err)
-{
-    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
-    if (!domain)
-        return -1;
-    return virDomainCreate(domain) < 0 ? rf_libvirt_fail(err, "cannot start guest %s", name) : 0;
-}
-
 /* A guest that is still booting misses the first press of the button. */
 int rf_domain_shut_down(rf_libvirt *libvirt, const char *name, unsigned seconds, rf_error **err)
 {

@@ -22,9 +22,6 @@ int rf_domain_set_disk(rf_libvirt *libvirt, const char *name, const char *path, 
 /* rf_definition_save, unless the records are current: rewriting them would create a new bundle. */
 int rf_definition_refresh(rf_libvirt *libvirt, const char *root, const char *name, rf_error **err);
 
-/* Starts a defined domain. */
-int rf_domain_start(rf_libvirt *libvirt, const char *name, rf_error **err);
-
 /* Shuts the guest down. Returns 1 once its QEMU has ended, 0 if it has not after `seconds`. */
 int rf_domain_shut_down(rf_libvirt *libvirt, const char *name, unsigned seconds, rf_error **err);
 

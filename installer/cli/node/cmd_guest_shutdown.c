@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest guest shutdown. */
 #include "base/core/memory.h"
-#include "base/core/units.h"
 #include "installer/cli/node/guest_result.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
-#include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/replicated.h"
 #include "postinstall/model/placement.h"
 
-enum { SHUTDOWN_SECONDS = 300, POLL_US = 500000 };
+enum { SHUTDOWN_SECONDS = 300 };
 
 struct options {
     bool json;
@@ -18,19 +17,6 @@ static const struct rf_option known[] = {
     RF_OPTION_FLAG(struct options, json, "json", "print the result as a JSON event"),
     {0}};
 
-static int wait_until_off(rf_libvirt *libvirt, const char *name, rf_error **err)
-{
-    struct rf_domain_status status;
-    for (const double end = rf_now() + SHUTDOWN_SECONDS; rf_now() < end; usleep(POLL_US)) {
-        if (rf_domain_status(libvirt, name, &status, err) < 0)
-            return -1;
-        if (!status.active)
-            return 0;
-    }
-    return rf_fail(err, RF_FAILED, "%s is still running after %d s; 'sudo virsh destroy %s' cuts its power", name,
-                   SHUTDOWN_SECONDS, name);
-}
-
 static int shut_down(const char *name, bool json, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
@@ -39,10 +25,14 @@ static int shut_down(const char *name, bool json, rf_error **err)
     if (!rf_node_guest_named(node.model, name))
         return rf_fail(err, RF_FAILED, "the node's profile has no guest '%s'; 'richtfest guest list' lists the guests",
                        name);
-    if (rf_placement_refuse(node.model, name, RF_PLACEMENT_UNSURE | RF_PLACEMENT(RF_GUEST_HA), err) < 0 ||
-        rf_domain_request_shutdown(node.model->libvirt, name, err) < 0 ||
-        wait_until_off(node.model->libvirt, name, err) < 0)
+    if (rf_placement_refuse(node.model, name, RF_PLACEMENT_UNSURE | RF_PLACEMENT(RF_GUEST_HA), err) < 0)
         return -1;
+    const int off = rf_domain_shut_down(node.model->libvirt, name, SHUTDOWN_SECONDS, err);
+    if (off < 0)
+        return -1;
+    if (!off)
+        return rf_fail(err, RF_FAILED, "%s is still running after %d s; 'sudo virsh destroy %s' cuts its power", name,
+                       SHUTDOWN_SECONDS, name);
     rf_autofree char *message = rf_format("%s is shut down", name);
     rf_guest_result(node.profile, "shutdown", name, message, json);
     return 0;
