@@ -9,6 +9,7 @@
 #include "postinstall/facts.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest/grow.h"
+#include "postinstall/health/condition_record.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/bitmap.h"
 #include "postinstall/libvirt/clone.h"
@@ -20,6 +21,7 @@
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/libvirt/xml.h"
+#include "postinstall/model/lineage.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/secrets/handed_over.h"
@@ -173,7 +175,8 @@ static int clone_running(const rf_node_model *model, virDomainPtr domain, const 
 {
     rf_autofree char *pool = rf_node_path(model, "%s", RF_POOL_DIR);
     rf_autofree int *clones = rf_alloc(export->count * sizeof(*clones));
-    const int result = rf_domain_clone_disks(domain, disks, pool, clones, err);
+    rf_autoagent rf_agent *agent = rf_agent_libvirt(model->libvirt, virDomainGetName(domain));
+    const int result = rf_domain_clone_disks(domain, agent, disks, pool, clones, err);
     for (size_t i = 0; i < export->count; i++) {
         export->disks[i].clone = clones[i];
         free(export->disks[i].from);
@@ -230,6 +233,8 @@ static int write_out(rf_runner *runner, const rf_node_model *model, virDomainPtr
     for (const struct exported *disk = export->disks; disk < export->disks + export->count; disk++)
         if (rename(disk->new, disk->target) < 0)
             return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", disk->new, disk->target);
+    if (rf_lineage_export(model, name, export->disks[0].target, err) < 0)
+        return -1;
     return rf_write_file(words, xml, strlen(xml), 0600, err);
 }
 
@@ -333,7 +338,8 @@ static int refuse_running(virDomainPtr domain, rf_error **err)
     const char *name = virDomainGetName(domain);
     const int active = rf_domain_active(domain, err);
     if (active > 0)
-        return rf_fail(err, RF_FAILED, "%s is running; shut it down first ('sudo virsh shutdown %s')", name, name);
+        return rf_fail(err, RF_FAILED, "%s is running; shut it down first ('sudo richtfest guest shutdown %s')", name,
+                       name);
     return active;
 }
 
@@ -530,7 +536,8 @@ static int remove_drives(const rf_node_model *model, const char *name, rf_error 
 static int remove_files(const rf_node_model *model, const char *name, const char *disk, rf_error **err)
 {
     rf_autofree char *state = rf_node_path(model, "%s/%s", RF_STATE_GUESTS, name);
-    if ((disk && rf_remove_file(disk, err) < 0) || remove_data_disks(model, name, err) < 0)
+    if ((disk && rf_remove_file(disk, err) < 0) || remove_data_disks(model, name, err) < 0 ||
+        rf_condition_remove(model, name, err) < 0)
         return -1;
     return remove_drives(model, name, err) < 0 || rf_remove_tree(state, err) < 0
                ? -1

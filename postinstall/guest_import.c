@@ -12,7 +12,9 @@
 #include "postinstall/libvirt/cdrom.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/guest_address.h"
+#include "postinstall/model/lineage.h"
 #include "postinstall/model/pool_room.h"
+#include "postinstall/model/restored.h"
 #include "postinstall/secrets/secret.h"
 
 #include <errno.h>
@@ -31,7 +33,7 @@ static void staged_clear(struct staged *staged)
 }
 
 /* The guest's passwords are not generated again. Only those that probes need are, and the guest is reconfigured. */
-static int mark_provisioned(const struct rf_node_guest *guest, rf_error **err)
+static int mark_provisioned(const struct rf_node_guest *guest, const char *source, rf_error **err)
 {
     char born[RF_UUID_TEXT];
     rf_autofree char *state = rf_guest_state_path(guest, ""), *birth = rf_guest_state_path(guest, "born");
@@ -39,7 +41,8 @@ static int mark_provisioned(const struct rf_node_guest *guest, rf_error **err)
     rf_autofree char *text = rf_format("{\"uuid\": \"%s\", \"recipe\": \"%s\"}\n", guest->uuid, guest->recipe->name);
     rf_uuid_random(born);
     if (rf_remove_tree(state, err) < 0 || rf_make_dirs(state, 0700, err) < 0 || rf_guest_address_keep(guest, err) < 0 ||
-        rf_write_file(birth, born, strlen(born), 0600, err) < 0 || rf_secret_mark_known(guest, err) < 0)
+        rf_write_file(birth, born, strlen(born), 0600, err) < 0 || rf_secret_mark_known(guest, err) < 0 ||
+        rf_lineage_begin(guest, source, err) < 0 || (source && rf_restored_mark(guest, NULL, err) < 0))
         return -1;
     return rf_write_file(settled, text, strlen(text), 0600, err);
 }
@@ -110,12 +113,13 @@ static int convert_all(rf_runner *runner, const struct rf_node_guest *guest, con
 
 /* The mark comes first, so that no run seeds an imported disk. The boot disk comes last, so that none starts the guest
  * without its data disks. */
-static int place_all(const struct rf_node_guest *guest, const struct staged *staged, size_t count, rf_error **err)
+static int place_all(const struct rf_node_guest *guest, const struct staged *staged, size_t count, const char *source,
+                     rf_error **err)
 {
     rf_autofree char *appeared = existing_disk(guest);
     if (appeared)
         return rf_fail(err, RF_FAILED, "%s was created during the import; nothing was changed", appeared);
-    if (mark_provisioned(guest, err) < 0)
+    if (mark_provisioned(guest, source, err) < 0)
         return -1;
     while (count--) {
         rf_autofree char *disk = rf_guest_disk_at(guest, count);
@@ -138,7 +142,7 @@ int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const 
     rf_autofree char *former = existing_disk(guest);
     if (ret_kept && former && rf_guest_put_disk_away(guest, ret_kept, err) < 0)
         return -1;
-    return place_all(guest, &staged, appliance.count, err);
+    return place_all(guest, &staged, appliance.count, files[0], err);
 }
 
 static int check_drive(const struct rf_node_guest *guest, rf_error **err)
@@ -166,7 +170,7 @@ static int create_boot_disk(rf_runner *runner, const struct rf_node_guest *guest
     RF_CLEANUP(staged_clear) struct staged staged = {{rf_node_new_image_path(guest->node, guest->asked->name, 0)}};
     if (rf_disk_create_empty(runner, staged.paths[0], guest->disk, err) < 0)
         return -1;
-    return place_all(guest, &staged, 1, err);
+    return place_all(guest, &staged, 1, NULL, err);
 }
 
 int rf_guest_insert_iso(rf_runner *runner, const struct rf_node_guest *guest, const char *iso, rf_error **err)

@@ -13,8 +13,8 @@
 
 #include <string.h>
 
-#define PROGRAM "/usr/lib/richtfest/guest-upgrade"
-#define WHAT "upgrade"
+#define PROGRAM RF_UPGRADE_PROGRAM
+#define WHAT RF_UPGRADE_CHANGE
 
 enum { AGENT_SECONDS = 30, INSTALL_SECONDS = 2 * 3600, PAUSE_SECONDS = 5 };
 
@@ -38,7 +38,8 @@ static int probes_pass(const struct rf_guest_upgrade *upgrade, unsigned seconds,
     }
 }
 
-static int check_guest(const struct rf_guest_upgrade *upgrade, rf_error **err)
+/* *ret_stages: the guest's program has the commands prepare, stop and resume. */
+static int check_guest(const struct rf_guest_upgrade *upgrade, bool *ret_stages, rf_error **err)
 {
     const struct rf_node_guest *guest = upgrade->guest;
     rf_autoagentresult struct rf_agent_result result = {0};
@@ -54,7 +55,30 @@ static int check_guest(const struct rf_guest_upgrade *upgrade, rf_error **err)
     rf_autofree char *request = json_dumps(upgrade->release ?: json_null(), JSON_ENCODE_ANY);
     if (rf_agent_exec(upgrade->agent, argv, request, rf_guest_answer_seconds(guest, AGENT_SECONDS), &result, err) < 0)
         return rf_wrap(err, "its recipe scripts may be too old ('sudo richtfest apply --node' updates them)");
+    *ret_stages = strstr(result.out, "stages:") != NULL;
     return result.status ? rf_fail(err, RF_FAILED, "%.*s", (int)strcspn(result.err, "\n"), result.err) : 0;
+}
+
+static int run_command(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, const char *command,
+                       rf_error **err)
+{
+    rf_autojson json_t *argv = json_pack("[s,s]", PROGRAM, command);
+    return rf_guest_exec(env, upgrade->agent, argv, NULL, upgrade->seconds, err);
+}
+
+/* Downloads while the application still runs, then stops it, so that a rollback discards no user's work. */
+static int prepare(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, rf_error **err)
+{
+    char run[RF_UUID_TEXT];
+    rf_uuid_random(run);
+    rf_autojson json_t *argv = json_pack("[s,s,s]", PROGRAM, "prepare", run);
+    rf_autofree char *request = json_dumps(upgrade->release ?: json_null(), JSON_ENCODE_ANY);
+    if (rf_guest_exec(env, upgrade->agent, argv, request, rf_guest_patience(upgrade->guest, INSTALL_SECONDS), err) < 0)
+        return -1;
+    if (run_command(env, upgrade, "stop", err) == 0)
+        return 0;
+    run_command(env, upgrade, "resume", NULL);
+    return -1;
 }
 
 /* Always a new one: going back to that of an earlier attempt would lose everything written since. */
@@ -108,11 +132,14 @@ static int roll_back(struct rf_step_env *env, const struct rf_guest_upgrade *upg
 int rf_guest_upgrade(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, rf_error **err)
 {
     rf_autoerror rf_error *error = NULL;
-    if (check_guest(upgrade, &error) < 0) {
+    bool stages = false;
+    if (check_guest(upgrade, &stages, &error) < 0 || (stages && prepare(env, upgrade, &error) < 0)) {
         rf_autofree char *why = rf_error_text(error);
         return rf_fail(err, RF_BAD_MACHINE, "%s was not upgraded: %s", upgrade->guest->asked->name, why);
     }
     rf_autofree char *snapshot = take_snapshot(env, upgrade->guest, err);
+    if (!snapshot && stages)
+        run_command(env, upgrade, "resume", NULL);
     if (!snapshot)
         return -1;
     return run_in_guest(env, upgrade, snapshot, &error) < 0 ? roll_back(env, upgrade, snapshot, error, err) : 0;

@@ -6,6 +6,9 @@
 #include "postinstall/model/node.h"
 #include "postinstall/probe/agent.h"
 
+#define RF_UPGRADE_PROGRAM "/usr/lib/richtfest/guest-upgrade"
+#define RF_UPGRADE_CHANGE "upgrade" /* ends the name of its snapshot */
+
 struct rf_guest_upgrade {
     const struct rf_node_guest *guest;
     rf_agent *agent;

@@ -5,24 +5,33 @@
 #include "base/core/ident.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/guest/after_restore.h"
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/untold.h"
 #include "postinstall/guest_file.h"
+#include "postinstall/guest_upgrade.h"
 #include "postinstall/ha/agent.h"
+#include "postinstall/health/condition_record.h"
+#include "postinstall/health/guest_exec.h"
+#include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/bitmap.h"
 #include "postinstall/libvirt/disks.h"
+#include "postinstall/libvirt/domain.h"
+#include "postinstall/libvirt/genid.h"
 #include "postinstall/libvirt/libvirt.h"
+#include "postinstall/libvirt/ports.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/restored.h"
+#include "postinstall/probe/probe.h"
 #include "postinstall/secrets/secret.h"
 
 #include <errno.h>
-#include <libvirt/virterror.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
 
-enum { AGAIN_SECONDS = 2, OPTIONAL_AGENT_SECONDS = 10 };
+enum { AGAIN_SECONDS = 2, OPTIONAL_AGENT_SECONDS = 10, COMMAND_SECONDS = 10, HOOK_SECONDS = 120 };
 
 /* What it was told and asked for, as digests, and its certificate, whose key it may no longer have. */
 static const char *const beliefs[] = {RF_CONFIGURED_FILE, "enrolled.json", "grown", "certificate.pem"};
@@ -36,40 +45,34 @@ int rf_guest_forget_changes(const struct rf_node_guest *guest, rf_error **err)
         if (rf_remove_file(path, err) < 0)
             return -1;
     }
-    if (rf_secret_forget_member(guest, err) < 0)
+    if (rf_secret_forget_member(guest, err) < 0 || rf_restored_mark(guest, NULL, err) < 0)
         return -1;
     rf_uuid_random(born); /* a directory's members are enrolled in that one */
     return rf_write_file(mark, born, strlen(born), 0600, err);
 }
 
-/* The agent sets the system time first, and then fails if the guest has no hwclock. The node supplies the RTC. */
-static bool only_hwclock_failed(void)
-{
-    return strstr(virGetLastErrorMessage(), "set hardware clock to system time") != NULL;
-}
-
 /* The agent may need a moment: its channel is a new one. */
-static int set_clock(virDomainPtr domain, unsigned patience, rf_error **err)
-{
-    const double deadline = rf_now() + patience;
-    for (;;) {
-        struct timespec now;
-        clock_gettime(CLOCK_REALTIME, &now);
-        if (virDomainSetTime(domain, (long long)now.tv_sec, (unsigned)now.tv_nsec, 0) == 0 || only_hwclock_failed())
-            return 0;
-        const int code = virGetLastErrorCode();
-        const bool may_come = code == VIR_ERR_AGENT_UNRESPONSIVE || code == VIR_ERR_AGENT_UNSYNCED;
-        if (!may_come || rf_now() > deadline)
-            return rf_libvirt_fail(err, "cannot set the clock through the guest agent");
-        sleep(AGAIN_SECONDS);
-    }
-}
-
-static void tell_clock(virDomainPtr domain, unsigned patience, char **words)
+static int set_clock(rf_agent *agent, unsigned patience, rf_error **err)
 {
     rf_autoerror rf_error *why = NULL;
-    const char *name = virDomainGetName(domain);
-    if (virDomainIsActive(domain) != 1 || set_clock(domain, patience, &why) == 0)
+    struct timespec now;
+    for (const double deadline = rf_now() + patience; rf_now() < deadline; sleep(AGAIN_SECONDS))
+        if (rf_agent_ping(agent, COMMAND_SECONDS, NULL) == 0)
+            break;
+    clock_gettime(CLOCK_REALTIME, &now);
+    json_t *arguments = json_pack("{s:I}", "time", (json_int_t)now.tv_sec * 1000000000 + now.tv_nsec);
+    rf_autojson json_t *answer = rf_agent_call(agent, "guest-set-time", arguments, COMMAND_SECONDS, &why);
+    rf_autofree char *text = answer ? NULL : rf_error_text(why);
+    /* The agent sets the system time first, and then fails if the guest has no hwclock. The node supplies the RTC. */
+    if (answer || strstr(text, "set hardware clock to system time"))
+        return 0;
+    return rf_fail(err, RF_FAILED, "%s", text);
+}
+
+static void tell_clock(const char *name, rf_agent *agent, unsigned patience, char **words)
+{
+    rf_autoerror rf_error *why = NULL;
+    if (set_clock(agent, patience, &why) == 0)
         return;
     rf_autofree char *text = rf_error_text(why);
     rf_append(words,
@@ -133,6 +136,72 @@ static void tell_newer_disks(virDomainPtr domain, size_t before, char **words)
                   i + 1);
 }
 
+/* A guest with a hook resumes disconnected. */
+static int revert(const struct rf_node_guest *guest, virDomainPtr domain, const char *snapshot, rf_error **err)
+{
+    const int paused = rf_restored_pending(guest) ? rf_snapshot_rollback_paused(domain, snapshot, err)
+                                                  : rf_snapshot_rollback(domain, snapshot, NULL, err);
+    if (paused < 0 || (paused && rf_ports_connect(guest, false, err) < 0))
+        return -1;
+    if (paused && virDomainResume(domain) < 0)
+        return rf_libvirt_fail(err, "cannot resume %s after the rollback", guest->asked->name);
+    return 0;
+}
+
+static void tell_failure(const rf_error *why, char **words)
+{
+    rf_autofree char *text = rf_error_text(why);
+    rf_append(words, "%s\n", text);
+}
+
+static void run_hook(const struct rf_node_guest *guest, rf_agent *agent, char **words)
+{
+    rf_autoerror rf_error *why = NULL;
+    struct rf_step_env env = {.started = rf_now()};
+    if (!rf_restored_pending(guest))
+        return;
+    if (rf_domain_running(guest, NULL) != 1) {
+        rf_append(words, "start the guest with 'richtfest apply --node', which runs its after-restore hook before "
+                         "clients can connect\n");
+        return;
+    }
+    if (rf_after_restore(&env, guest, agent, rf_guest_answer_seconds(guest, HOOK_SECONDS), &why) < 0) {
+        tell_failure(why, words);
+        return;
+    }
+    rf_autojson json_t *record = rf_condition_load(guest);
+    const char *warning = rf_json_string(json_object_get(record, "report"), "restore_warning");
+    rf_autofree char *line = warning && rf_condition_is_current(guest, record) ? rf_probe_last_line(warning) : NULL;
+    rf_append(words, "the recipe's after-restore hook has run%s%s\n", line ? ": " : "", line ?: "");
+}
+
+/* An upgrade stops the application before its snapshot. If this fails, a timer in the guest starts it. */
+static void resume_application(const struct rf_node_guest *guest, rf_agent *agent, const char *snapshot)
+{
+    rf_autojson json_t *argv = json_pack("[s,s]", RF_UPGRADE_PROGRAM, "resume");
+    rf_autoagentresult struct rf_agent_result result = {0};
+    if (rf_snapshot_is_before(snapshot, RF_UPGRADE_CHANGE))
+        rf_agent_ask(agent, argv, "", rf_guest_answer_seconds(guest, HOOK_SECONDS), &result, NULL);
+}
+
+/* Once the guest is rolled back, failures become advice. */
+static void bring_up_to_date(const struct rf_node_guest *guest, virDomainPtr domain, const char *snapshot,
+                             unsigned patience, char **words)
+{
+    rf_autoerror rf_error *why = NULL;
+    rf_autoagent rf_agent *agent = rf_agent_libvirt(guest->node->libvirt, guest->asked->name);
+    const bool agent_optional = guest->recipe && guest->recipe->fetch.manual, active = virDomainIsActive(domain) == 1;
+    if (agent_optional && patience > OPTIONAL_AGENT_SECONDS)
+        patience = OPTIONAL_AGENT_SECONDS;
+    if (!rf_genid_current(domain, guest) && rf_genid_renew(domain, guest, &why) < 0)
+        tell_failure(why, words);
+    if (active)
+        tell_clock(guest->asked->name, agent, patience, words);
+    run_hook(guest, agent, words);
+    if (active)
+        resume_application(guest, agent, snapshot);
+}
+
 int rf_guest_rollback(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,
                       char **ret_snapshot, char **ret_words, rf_error **err)
 {
@@ -155,14 +224,43 @@ int rf_guest_rollback(const rf_node_model *model, const char *name, const char *
     if (!disks)
         return -1;
     drop_bitmaps(domain, disks);
-    if (rf_snapshot_rollback(domain, chosen, NULL, err) < 0)
+    if (revert(guest, domain, chosen, err) < 0)
         return -1;
     tell_newer_disks(domain, json_array_size(disks), &words);
-    const bool agent_optional = named && named->recipe->fetch.manual;
-    tell_clock(domain, agent_optional && patience > OPTIONAL_AGENT_SECONDS ? OPTIONAL_AGENT_SECONDS : patience, &words);
+    bring_up_to_date(guest, domain, chosen, patience, &words);
     if (settled)
         tell_rest(guest, taken, &words);
     *ret_snapshot = RF_STEAL(chosen);
     *ret_words = RF_STEAL(words);
+    return 0;
+}
+
+static char *age_text(int64_t seconds)
+{
+    const bool days = seconds >= 2 * 86400, hours = seconds >= 2 * 3600;
+    const long long count = seconds < 0 ? 0 : seconds / (days ? 86400 : hours ? 3600 : 60);
+    return rf_format("%lld %s%s", count, days ? "day" : hours ? "hour" : "minute", count == 1 ? "" : "s");
+}
+
+int rf_guest_rollback_undoable(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,
+                               char **ret_snapshot, char **ret_words, rf_error **err)
+{
+    int64_t taken = 0;
+    rf_autoerror rf_error *why = NULL, *not_pruned = NULL;
+    rf_autofree char *chosen = NULL, *undo = NULL, *advice = NULL;
+    rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
+    if (!domain || rf_placement_refuse(model, name, RF_PLACEMENT_UNSURE, err) < 0 ||
+        rf_snapshot_choose(domain, snapshot, &chosen, &taken, err) < 0)
+        return -1;
+    rf_snapshot_undo(model, domain, &undo, &why); /* a full pool must not prevent the rollback */
+    if (rf_guest_rollback(model, name, chosen, patience, ret_snapshot, &advice, err) < 0)
+        return -1;
+    rf_autofree char *age = age_text(time(NULL) - taken), *reason = undo ? NULL : rf_error_text(why);
+    *ret_words =
+        undo ? rf_format("the snapshot is %s old; to undo the rollback, run 'richtfest guest rollback %s %s'\n%s", age,
+                         name, undo, advice)
+             : rf_format("the snapshot is %s old; the rollback cannot be undone (%s)\n%s", age, reason, advice);
+    if (rf_snapshot_prune_undo(domain, &not_pruned) < 0)
+        tell_failure(not_pruned, ret_words);
     return 0;
 }

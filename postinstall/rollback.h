@@ -14,6 +14,10 @@
 int rf_guest_rollback(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,
                       char **ret_snapshot, char **ret_words, rf_error **err);
 
-/* Forgets the changes that the guest has received and gives it a new generation ID, because its disk is an older one
- * now. Repeatable. */
+/* The same after a snapshot of the present state, if one can be taken. *ret_words also gives the snapshot's age. */
+int rf_guest_rollback_undoable(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,
+                               char **ret_snapshot, char **ret_words, rf_error **err);
+
+/* Forgets the changes that the guest has received, gives it a new generation ID and marks it for its `after_restore`
+ * hook, because its disk is an older one now. Repeatable. */
 int rf_guest_forget_changes(const struct rf_node_guest *guest, rf_error **err);

@@ -6,6 +6,7 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/guest/probe_account.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/domain.h"
@@ -36,6 +37,8 @@ json_t *rf_enrol_request(const struct rf_node_guest *guest, const json_t *secret
     const char *group = rf_json_string(guest->settings, "group");
     if (group)
         json_object_set_new(request, "groups", json_pack("[s]", group));
+    if (rf_probe_account_wanted(guest))
+        json_object_set_new(request, "own_probe", json_true());
     return request;
 }
 
@@ -65,17 +68,27 @@ static bool same(const json_t *recorded, const json_t *now, const char *key)
     return then && strcmp(then, wanted) == 0;
 }
 
-static enum rf_probe enrol_probe(struct rf_step_env *env, const void *arg, rf_error **err)
+static bool is_recorded(const struct rf_node_guest *guest)
 {
-    (void)env;
-    (void)err;
-    const struct rf_node_guest *guest = arg;
     rf_autofree char *path = rf_guest_state_path(guest, RECORD);
     rf_autojson json_t *now = record_now(guest),
                        *recorded = rf_exists(path) ? rf_json_load(path, RECORD_MAX, NULL) : NULL;
     bool no_secrets = !*rf_json_string(now, "secrets");
-    return same(recorded, now, "request") && (no_secrets || same(recorded, now, "secrets")) ? RF_PROBE_DONE
-                                                                                            : RF_PROBE_TODO;
+    return same(recorded, now, "request") && (no_secrets || same(recorded, now, "secrets"));
+}
+
+static enum rf_probe enrol_probe(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    (void)env;
+    (void)err;
+    return is_recorded(arg) && !rf_probe_account_missing(arg) ? RF_PROBE_DONE : RF_PROBE_TODO;
+}
+
+/* Not a second probe: a domain controller with older programs leaves the probe account to a later run. */
+static int enrol_verify(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    (void)env;
+    return is_recorded(arg) ? 0 : rf_fail(err, RF_FAILED, "verification failed: the enrolment is not recorded");
 }
 
 int rf_enrol_ask(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *directory, unsigned seconds,
@@ -86,10 +99,11 @@ int rf_enrol_ask(struct rf_step_env *env, const struct rf_node_guest *guest, rf_
     rf_autojson json_t *argv = json_pack("[s]", PROGRAM), *now = record_now(guest);
     rf_autosecret char *input = json_dumps(request, JSON_COMPACT);
     rf_autofree char *text = rf_json_text(now);
-    if (rf_guest_exec(env, directory, argv, input, seconds, err) < 0)
-        return rf_wrap(err, "domain controller %s", guest->directory->asked->name);
     if (rf_make_dirs(state, 0700, err) < 0)
         return -1;
+    if (rf_guest_exec(env, directory, argv, input, seconds, err) < 0 ||
+        rf_probe_account_ensure(env, guest, directory, seconds, err) < 0)
+        return rf_wrap(err, "domain controller %s", guest->directory->asked->name);
     return rf_write_file(path, text, strlen(text), 0600, err);
 }
 
@@ -102,4 +116,4 @@ static int enrol_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     return rf_enrol_ask(env, guest, agent, rf_guest_patience(guest, SECONDS), err);
 }
 
-const struct rf_step_ops rf_step_enrol = {"enrol", enrol_probe, enrol_apply, NULL};
+const struct rf_step_ops rf_step_enrol = {"enrol", enrol_probe, enrol_apply, enrol_verify};

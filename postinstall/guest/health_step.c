@@ -2,13 +2,20 @@
 #include "postinstall/guest/health_step.h"
 
 #include "base/core/json.h"
+#include "postinstall/guest/after_restore.h"
 #include "postinstall/guest/configure.h"
+#include "postinstall/health/guest_exec.h"
 #include "postinstall/health/status_ask.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/domain.h"
+#include "postinstall/model/restored.h"
 
 int rf_health_come_up(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, rf_error **err)
 {
+    const unsigned seconds = rf_guest_patience(guest, guest->recipe->health_seconds);
+    if (rf_restored_pending(guest) &&
+        (rf_health_wait_agent(env, guest, agent, err) < 0 || rf_after_restore(env, guest, agent, seconds, err) < 0))
+        return -1;
     if (!rf_configure_owed(guest))
         return rf_health_wait(env, guest, agent, err);
     return rf_health_wait_agent(env, guest, agent, err);
@@ -20,7 +27,7 @@ static enum rf_probe health_probe(struct rf_step_env *env, const void *arg, rf_e
     (void)err;
     const struct rf_node_guest *guest = arg;
     rf_autojson json_t *recorded = rf_health_recorded(guest);
-    if (!recorded)
+    if (!recorded || rf_restored_pending(guest))
         return RF_PROBE_TODO;
     rf_autoagent rf_agent *agent = rf_agent_libvirt(guest->node->libvirt, guest->asked->name);
     return rf_status_well(guest, agent) ? RF_PROBE_DONE : RF_PROBE_TODO;

@@ -7,9 +7,12 @@
 #include <stdbool.h>
 #include <sys/ioctl.h>
 
+enum { PING_SECONDS = 5, FREEZE_SECONDS = 60, THAW_ATTEMPTS = 3 };
+
 /* Resumes and thaws the domain at the end of the scope. */
 struct pause {
     virDomainPtr domain;
+    rf_agent *agent;
     bool frozen, suspended;
 };
 
@@ -17,8 +20,10 @@ static void resume(struct pause *pause)
 {
     if (pause->suspended)
         virDomainResume(pause->domain);
-    if (pause->frozen)
-        virDomainFSThaw(pause->domain, NULL, 0, 0);
+    for (int attempt = 0; pause->frozen && attempt < THAW_ATTEMPTS; attempt++) {
+        rf_autojson json_t *thawed = rf_agent_call(pause->agent, "guest-fsfreeze-thaw", NULL, FREEZE_SECONDS, NULL);
+        pause->frozen = !thawed;
+    }
 }
 
 static int clone_file(const char *from, const char *directory, int *ret_clone, rf_error **err)
@@ -35,13 +40,15 @@ static int clone_file(const char *from, const char *directory, int *ret_clone, r
 }
 
 /* QEMU flushes the disks when the domain is suspended. Without an agent, the file systems are as after a power cut. */
-int rf_domain_clone_disks(virDomainPtr domain, const json_t *disks, const char *directory, int *ret_clones,
-                          rf_error **err)
+int rf_domain_clone_disks(virDomainPtr domain, rf_agent *agent, const json_t *disks, const char *directory,
+                          int *ret_clones, rf_error **err)
 {
-    RF_CLEANUP(resume) struct pause pause = {.domain = domain};
+    RF_CLEANUP(resume) struct pause pause = {.domain = domain, .agent = agent};
     for (size_t i = 0; i < json_array_size(disks); i++)
         ret_clones[i] = -1;
-    pause.frozen = virDomainFSFreeze(domain, NULL, 0, 0) >= 0;
+    pause.frozen = rf_agent_ping(agent, PING_SECONDS, NULL) == 0; /* a freeze that times out may still take effect */
+    if (pause.frozen)
+        json_decref(rf_agent_call(agent, "guest-fsfreeze-freeze", NULL, FREEZE_SECONDS, NULL));
     pause.suspended = virDomainSuspend(domain) == 0;
     if (!pause.suspended)
         return rf_libvirt_fail(err, "cannot pause %s", virDomainGetName(domain));

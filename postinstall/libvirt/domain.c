@@ -6,8 +6,10 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/libvirt/domain_xml.h"
+#include "postinstall/libvirt/genid.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/off.h"
+#include "postinstall/libvirt/ports.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/libvirt/tuning.h"
 #include "postinstall/libvirt/uefi.h"
@@ -15,6 +17,7 @@
 #include "postinstall/model/guest_address.h"
 #include "postinstall/model/guest_past.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/restored.h"
 
 #include <libvirt/virterror.h>
 #include <string.h>
@@ -156,7 +159,7 @@ static enum rf_probe domain_probe(struct rf_step_env *env, const void *arg, rf_e
     rf_domain_digest(guest, wanted);
     bool done = digest && strcmp(digest, wanted) == 0 && drives_as_wanted(domain, guest) &&
                 starts_as_wanted(domain, guest) && tuned(domain, guest) && rf_guest_address_kept(guest) &&
-                rf_guest_zone_kept(guest);
+                rf_guest_zone_kept(guest) && rf_genid_current(domain, guest);
     return done ? RF_PROBE_DONE : RF_PROBE_TODO;
 }
 
@@ -320,6 +323,15 @@ static int enough_memory(const struct rf_node_guest *guest, virConnectPtr connec
                    guest->asked->name, needs, has, others);
 }
 
+/* A restored guest stays unreachable until its hook has run. */
+static int resume(const struct rf_node_guest *guest, virDomainPtr domain, int *ret_resumed, rf_error **err)
+{
+    if (rf_restored_pending(guest) && rf_ports_connect(guest, false, err) < 0)
+        return -1;
+    *ret_resumed = virDomainResume(domain);
+    return 0;
+}
+
 /* The memory is given out before the next one asks for it. */
 static int create(const struct rf_node_guest *guest, virConnectPtr connection, virDomainPtr domain, int *ret_created,
                   rf_error **err)
@@ -328,8 +340,9 @@ static int create(const struct rf_node_guest *guest, virConnectPtr connection, v
     (void)lock;
     if (enough_memory(guest, connection, err) < 0)
         return -1;
-    *ret_created = virDomainCreate(domain);
-    return 0;
+    const bool restored = rf_restored_pending(guest);
+    *ret_created = restored ? virDomainCreateWithFlags(domain, VIR_DOMAIN_START_PAUSED) : virDomainCreate(domain);
+    return restored && *ret_created == 0 ? resume(guest, domain, ret_created, err) : 0;
 }
 
 /* The domain's state. Its guest may be off, and its QEMU still at work on what that has written: until it has ended libvirt starts no other. */
@@ -367,7 +380,8 @@ static int bring_up(struct rf_step_env *env, const struct rf_node_guest *guest, 
     case VIR_DOMAIN_BLOCKED:
         return 0;
     case VIR_DOMAIN_PAUSED:
-        result = virDomainResume(domain);
+        if (resume(guest, domain, &result, err) < 0)
+            return -1;
         break;
     case VIR_DOMAIN_PMSUSPENDED:
         result = virDomainPMWakeup(domain, 0);

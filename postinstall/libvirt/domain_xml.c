@@ -23,6 +23,7 @@
 #include "base/core/units.h"
 #include "postinstall/libvirt/cdrom.h"
 #include "postinstall/libvirt/disks.h"
+#include "postinstall/libvirt/genid.h"
 #include "postinstall/libvirt/installer_drive.h"
 #include "postinstall/libvirt/platform.h"
 #include "postinstall/libvirt/tuning.h"
@@ -276,6 +277,8 @@ static xmlDoc *build(const struct rf_node_guest *guest, bool with_seed, const ch
     xmlNewProp(root, (const xmlChar *)"type", (const xmlChar *)(guest->node->kvm ? "kvm" : "qemu"));
     rf_xml_add_text(root, "name", guest->asked->name);
     rf_xml_add_text(root, "uuid", guest->uuid);
+    if (digest) /* a new ID is no reason for a snapshot or a restart */
+        rf_genid_set(root, guest);
     if (guest->recipe->title)
         rf_xml_add_text(root, "description", guest->recipe->title);
     rf_autofree char *tuning = digest ? rf_tuning_text(guest) : NULL;

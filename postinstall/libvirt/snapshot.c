@@ -16,6 +16,8 @@
 #include <string.h>
 #include <time.h>
 
+#define UNDO "rollback"
+
 static void free_snapshot(virDomainSnapshotPtr *snapshot)
 {
     if (*snapshot)
@@ -64,7 +66,7 @@ int rf_snapshot_room(struct rf_step_env *env, const rf_node_model *model, virDom
         return active;
     if (virDomainGetInfo(domain, &info) < 0)
         return rf_libvirt_fail(err, "cannot query the memory size of %s", name);
-    rf_autofree char *disk = rf_node_path(model, "%s/%s.qcow2", RF_POOL_DIR, name);
+    rf_autofree char *disk = rf_node_image_path(model, name, 0);
     if (rf_pool_need(env, model, disk, info.memory * RF_KIB, ret_share, err) < 0)
         return rf_wrap(err, "cannot take a snapshot of %s with its memory", name);
     return 0;
@@ -114,14 +116,37 @@ json_t *rf_snapshot_list(virDomainPtr domain, rf_error **err)
     return list;
 }
 
+static bool is_automatic(const char *name)
+{
+    return strncmp(name, RF_SNAPSHOT_PREFIX, strlen(RF_SNAPSHOT_PREFIX)) == 0;
+}
+
+bool rf_snapshot_is_before(const char *name, const char *what)
+{
+    rf_autofree char *suffix = rf_format("-%s", what);
+    return is_automatic(name) && strlen(name) > strlen(suffix) &&
+           strcmp(name + strlen(name) - strlen(suffix), suffix) == 0;
+}
+
+/* Repeating a rollback must return to the same snapshot, not undo the first. */
+static const char *default_of(const json_t *list)
+{
+    for (size_t i = json_array_size(list); i-- > 0;) {
+        const char *name = rf_json_string(json_array_get(list, i), "name");
+        if (!rf_snapshot_is_before(name, UNDO))
+            return name;
+    }
+    return NULL;
+}
+
 static int find(virDomainPtr domain, const char *name, virDomainSnapshotPtr *ret_snapshot, rf_error **err)
 {
     rf_autojson json_t *list = rf_snapshot_list(domain, err);
     size_t count = json_array_size(list);
-    const char *newest = count ? rf_json_string(json_array_get(list, count - 1), "name") : NULL;
+    const char *newest = default_of(list);
     if (!list)
         return -1;
-    if (!count)
+    if (!count || (!name && !newest))
         return rf_fail(err, RF_FAILED, "%s has no snapshot", virDomainGetName(domain));
     *ret_snapshot = virDomainSnapshotLookupByName(domain, name ? name : newest, 0);
     if (*ret_snapshot)
@@ -146,17 +171,36 @@ int rf_snapshot_choose(virDomainPtr domain, const char *name, char **ret_name, i
     return 0;
 }
 
+static int revert(virDomainPtr domain, virDomainSnapshotPtr snapshot, unsigned flags, rf_error **err)
+{
+    if (virDomainRevertToSnapshot(snapshot, VIR_DOMAIN_SNAPSHOT_REVERT_FORCE | flags) < 0)
+        return rf_libvirt_fail(err, "cannot roll %s back to %s", virDomainGetName(domain),
+                               virDomainSnapshotGetName(snapshot));
+    return 0;
+}
+
 int rf_snapshot_rollback(virDomainPtr domain, const char *name, char **ret_name, rf_error **err)
 {
     autosnapshot virDomainSnapshotPtr snapshot = NULL;
     if (find(domain, name, &snapshot, err) < 0)
         return -1;
-    if (virDomainRevertToSnapshot(snapshot, VIR_DOMAIN_SNAPSHOT_REVERT_FORCE) < 0)
-        return rf_libvirt_fail(err, "cannot roll %s back to %s", virDomainGetName(domain),
-                               virDomainSnapshotGetName(snapshot));
+    if (revert(domain, snapshot, 0, err) < 0)
+        return -1;
     if (ret_name)
         *ret_name = rf_strdup(virDomainSnapshotGetName(snapshot));
     return 0;
+}
+
+int rf_snapshot_rollback_paused(virDomainPtr domain, const char *name, rf_error **err)
+{
+    autosnapshot virDomainSnapshotPtr snapshot = NULL;
+    if (find(domain, name, &snapshot, err) < 0)
+        return -1;
+    rf_autofree char *xml = virDomainSnapshotGetXMLDesc(snapshot, 0);
+    rf_autoxml xmlDoc *document = xml ? rf_xml_parse("snapshot", xml, NULL) : NULL;
+    rf_autofree char *state = document ? (char *)xmlNodeGetContent(rf_xml_child(rf_xml_root(document), "state")) : NULL;
+    const bool running = state && strcmp(state, "running") == 0; /* the flag would start a guest that was off */
+    return revert(domain, snapshot, running ? VIR_DOMAIN_SNAPSHOT_REVERT_PAUSED : 0, err) < 0 ? -1 : running;
 }
 
 int rf_snapshot_delete(virDomainPtr domain, const char *name, rf_error **err)
@@ -170,18 +214,45 @@ int rf_snapshot_delete(virDomainPtr domain, const char *name, rf_error **err)
 }
 
 /* The oldest of our own beyond those that are kept. */
-static int prune(virDomainPtr domain, rf_error **err)
+static int prune(virDomainPtr domain, bool undo, rf_error **err)
 {
     rf_autojson json_t *list = rf_snapshot_list(domain, err);
     size_t own = 0;
     for (size_t i = json_array_size(list); i-- > 0;) {
         const char *name = rf_json_string(json_array_get(list, i), "name");
-        if (strncmp(name, RF_SNAPSHOT_PREFIX, strlen(RF_SNAPSHOT_PREFIX)) != 0)
+        if (!is_automatic(name) || rf_snapshot_is_before(name, UNDO) != undo)
             continue;
         if (++own > RF_SNAPSHOTS_KEPT && rf_snapshot_delete(domain, name, err) < 0)
             return -1;
     }
     return list ? 0 : -1;
+}
+
+int rf_snapshot_prune_undo(virDomainPtr domain, rf_error **err)
+{
+    return prune(domain, true, err);
+}
+
+int rf_snapshot_undo(const rf_node_model *model, virDomainPtr domain, char **ret_name, rf_error **err)
+{
+    rf_autopoolshare struct rf_pool_share share = {0};
+    struct rf_step_env env = {0};
+    rf_autofree char *time = now_text(), *name = rf_format(RF_SNAPSHOT_PREFIX "%s-" UNDO, time);
+    if (rf_snapshot_room(&env, model, domain, &share, err) < 0)
+        return -1;
+    return rf_snapshot_take(domain, name, "the state before a rollback", ret_name, err);
+}
+
+char *rf_snapshot_expired(virDomainPtr domain, int64_t now)
+{
+    rf_autojson json_t *list = rf_snapshot_list(domain, NULL);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *one = json_array_get(list, i);
+        const int64_t taken = rf_json_integer(one, "taken", 0);
+        if (is_automatic(rf_json_string(one, "name")) && taken > 0 && now - taken > RF_SNAPSHOT_DAYS * 86400)
+            return rf_strdup(rf_json_string(one, "name"));
+    }
+    return NULL;
 }
 
 /* libvirt says so where this machine can't have one. */
@@ -211,7 +282,7 @@ int rf_snapshot_before(struct rf_step_env *env, const struct rf_node_guest *gues
         return rf_wrap(err, "nothing was changed because the snapshot failed");
     if (rf_snapshot_take(domain, name, "taken before the engine changed the guest", &taken, &why) == 0) {
         rf_step_note(env, "snapshot taken: %s", taken);
-        return prune(domain, err);
+        return prune(domain, false, err);
     }
     rf_autofree char *text = rf_error_text(why);
     if (unsupported()) {
@@ -224,7 +295,6 @@ int rf_snapshot_before(struct rf_step_env *env, const struct rf_node_guest *gues
 /* The newest of our own that was taken before such a change; the caller frees it. NULL: there is none, or nobody can say. */
 static char *newest_before(const struct rf_node_guest *guest, const char *what)
 {
-    rf_autofree char *suffix = rf_format("-%s", what);
     virConnectPtr connection = rf_libvirt_connect(guest->node->libvirt, NULL);
     rf_autodomain virDomainPtr domain = NULL;
     if (!connection || rf_domain_find(connection, guest->asked->name, &domain, NULL) != 1)
@@ -232,9 +302,7 @@ static char *newest_before(const struct rf_node_guest *guest, const char *what)
     rf_autojson json_t *list = rf_snapshot_list(domain, NULL);
     for (size_t i = json_array_size(list); i-- > 0;) {
         const char *name = rf_json_string(json_array_get(list, i), "name");
-        const size_t length = strlen(name);
-        if (strncmp(name, RF_SNAPSHOT_PREFIX, strlen(RF_SNAPSHOT_PREFIX)) == 0 && length > strlen(suffix) &&
-            strcmp(name + length - strlen(suffix), suffix) == 0)
+        if (rf_snapshot_is_before(name, what))
             return rf_strdup(name);
     }
     return NULL;

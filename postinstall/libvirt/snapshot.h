@@ -12,6 +12,7 @@
 
 #define RF_SNAPSHOT_PREFIX "richtfest-" /* of those that this program takes by itself */
 #define RF_SNAPSHOTS_KEPT 3             /* of those; people's own are never removed */
+#define RF_SNAPSHOT_DAYS 30             /* after which an automatic one expires */
 
 /* Takes one; `name` NULL makes one up from the time. The name goes to *ret_name (may be NULL), the caller frees it. */
 int rf_snapshot_take(virDomainPtr domain, const char *name, const char *description, char **ret_name, rf_error **err);
@@ -24,13 +25,29 @@ int rf_snapshot_room(struct rf_step_env *env, const rf_node_model *model, virDom
 /* Array of {"name", "description", "taken": seconds since 1970, "current": bool}, the oldest first. The caller owns it; NULL and *err. */
 json_t *rf_snapshot_list(virDomainPtr domain, rf_error **err);
 
-/* Which one is meant: `name`, or the newest one (NULL). Its name goes to *ret_name, the caller frees it, and when it was taken (seconds since 1970) to
+/* Which one is meant: `name`, or (NULL) the newest one that rf_snapshot_undo did not take. Its name goes to *ret_name, the caller frees it, and when it was taken (seconds since 1970) to
  * *ret_taken. RF_FAILED where there is none. */
 int rf_snapshot_choose(virDomainPtr domain, const char *name, char **ret_name, int64_t *ret_taken, rf_error **err);
 
 /* Back to it: disk, memory and definition as they were. What happened since is lost. `name` NULL: the newest one.
  * What else there is to be done: postinstall/rollback.h. */
 int rf_snapshot_rollback(virDomainPtr domain, const char *name, char **ret_name, rf_error **err);
+
+/* The same, but a snapshot of a running guest is not resumed: returns 1 then, and else 0. */
+int rf_snapshot_rollback_paused(virDomainPtr domain, const char *name, rf_error **err);
+
+/* Saves the present state before a rollback. The caller frees *ret_name. These snapshots are counted apart from the
+ * other automatic ones, so they displace none of those. */
+int rf_snapshot_undo(const rf_node_model *model, virDomainPtr domain, char **ret_name, rf_error **err);
+
+/* Removes the snapshots of rf_snapshot_undo beyond the newest RF_SNAPSHOTS_KEPT. */
+int rf_snapshot_prune_undo(virDomainPtr domain, rf_error **err);
+
+/* Whether the snapshot was taken automatically before a change of this kind. Pure. */
+bool rf_snapshot_is_before(const char *name, const char *what);
+
+/* The oldest automatic snapshot that is older than RF_SNAPSHOT_DAYS, or NULL. The caller frees it. */
+char *rf_snapshot_expired(virDomainPtr domain, int64_t now);
 
 /* Removes one; RF_FAILED where there is none of that name. */
 int rf_snapshot_delete(virDomainPtr domain, const char *name, rf_error **err);

@@ -33,6 +33,9 @@ struct rf_recipe_probe {
     char *when, *is;  /* asked only where this setting has this value; or NULL: always */
 };
 
+/* Among a member's kept secrets: the password of its own probe accounts, which then replaces `directory.probe`. */
+#define RF_SECRET_PROBE "directory_probe"
+
 /* What a probe may ask. */
 struct rf_probe_context {
     rf_agent *agent;

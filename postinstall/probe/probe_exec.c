@@ -8,6 +8,8 @@
 #include "base/core/memory.h"
 #include "postinstall/probe/probe.h"
 
+#include <string.h>
+
 enum { STATUS_OK = 0, STATUS_BROKEN = 2 };
 
 static const char *missing(const struct rf_recipe_probe *probe)
@@ -28,12 +30,21 @@ static json_t *argv_of(const struct rf_recipe_probe *probe, const json_t *settin
     return argv;
 }
 
+static const char *secret_of(const struct rf_recipe_probe *probe, const struct rf_probe_context *context)
+{
+    if (!probe->secret)
+        return NULL;
+    if (!probe->of_directory)
+        return rf_json_string(context->secrets, probe->secret);
+    const char *own = strcmp(probe->secret, "probe") == 0 ? rf_json_string(context->secrets, RF_SECRET_PROBE) : NULL;
+    return own ?: rf_json_string(context->directory_secrets, probe->secret);
+}
+
 static enum rf_health ask(const struct rf_recipe_probe *probe, const struct rf_probe_context *context, char **ret_words)
 {
     rf_error *why = NULL;
     rf_autoagentresult struct rf_agent_result result = {0};
-    const json_t *secrets = probe->of_directory ? context->directory_secrets : context->secrets;
-    const char *secret = probe->secret ? rf_json_string(secrets, probe->secret) : NULL;
+    const char *secret = secret_of(probe, context);
     rf_autosecret char *input = secret ? rf_format("%s\n", secret) : rf_strdup("");
     rf_autojson json_t *argv = argv_of(probe, context->settings);
     if (rf_agent_ask(context->agent, argv, input, probe->seconds, &result, &why) < 0)

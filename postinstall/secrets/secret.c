@@ -100,6 +100,15 @@ json_t *rf_secret_kept(const struct rf_node_guest *guest)
     return load(guest, KEPT);
 }
 
+int rf_secret_keep(const struct rf_node_guest *guest, const char *key, const char *value, rf_error **err)
+{
+    rf_autojson json_t *kept = rf_secret_kept(guest) ?: json_object();
+    if (!value)
+        return json_object_del(kept, key) < 0 ? 0 : store(guest, KEPT, kept, err);
+    json_object_set_new(kept, key, json_string(value));
+    return store(guest, KEPT, kept, err);
+}
+
 json_t *rf_secret_load(const struct rf_node_guest *guest)
 {
     json_t *pending = rf_secret_pending(guest);

@@ -38,6 +38,9 @@ json_t *rf_secret_pending(const struct rf_node_guest *guest);
 /* Only those that are kept; or NULL. */
 json_t *rf_secret_kept(const struct rf_node_guest *guest);
 
+/* Adds or replaces a kept secret, or removes it if `value` is NULL. Repeatable. */
+int rf_secret_keep(const struct rf_node_guest *guest, const char *key, const char *value, rf_error **err);
+
 /* Does it have any that are handed over? */
 bool rf_secret_for_people(const struct rf_node_guest *guest);
 

@@ -215,7 +215,7 @@ const struct rf_subcommand rf_cmd_guest_snapshot = {
     .options = snapshot_known,
     .help = "A running guest is paused while its memory is saved. Cockpit shows the same snapshots.\n"
             "Snapshots whose names start with " RF_SNAPSHOT_PREFIX
-            " are taken automatically before a change; the last three are kept.\n",
+            " are taken automatically before a change; the last three are kept for 30 days.\n",
     .run = snapshot,
 };
 
@@ -225,13 +225,14 @@ static int bring_back(const char *guest, const char *name, bool json, rf_error *
     rf_autofree char *back = NULL, *words = NULL;
     if (rf_on_node_open_alone(&node, "richtfest guest rollback", err) < 0)
         return -1;
-    if (rf_guest_rollback(node.model, guest, name, AGENT_SECONDS, &back, &words, err) < 0)
+    if (rf_guest_rollback_undoable(node.model, guest, name, AGENT_SECONDS, &back, &words, err) < 0)
         return -1;
     rf_autofree char *message = rf_format("%s was rolled back to snapshot %s\n%s", guest, back, words);
     if (message[strlen(message) - 1] == '\n')
         message[strlen(message) - 1] = '\0';
     rf_guest_result(node.profile, "rollback", guest, message, json);
-    return 0;
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    return rf_ha_publish(node.model, runner, guest, err);
 }
 
 static const struct rf_option rollback_known[] = {
@@ -256,7 +257,9 @@ const struct rf_subcommand rf_cmd_guest_rollback = {
     .usage = "GUEST [SNAPSHOT] [--json]",
     .summary = "roll a guest back to a snapshot (default: the newest)",
     .options = rollback_known,
-    .help = "All changes in the guest since the snapshot are lost. A running guest's clock is set from the node.\n"
+    .help = "Undoes all changes in the guest since the snapshot. The present state is first saved as a snapshot "
+            "named\n" RF_SNAPSHOT_PREFIX
+            "TIME-rollback, which is never the default. A running guest's clock is set from the node.\n"
             "'richtfest apply --node' then reconfigures the guest and, if it is a domain member, enrols it again.\n",
     .run = rollback,
 };

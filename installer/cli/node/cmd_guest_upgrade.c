@@ -122,10 +122,11 @@ const struct rf_subcommand rf_cmd_guest_upgrade = {
     .usage = "GUEST [--release URL --sha256 SUM | --packages-only] [--no-reboot] [--timeout SECONDS] [--json]",
     .summary = "upgrade a guest's packages and application, and roll back if that fails",
     .options = known,
-    .help = "Takes a snapshot, upgrades, reboots the guest if required and runs its probes. Without --release,\n"
-            "Nextcloud and Dolibarr are upgraded to the release of the node's ISO, if that is newer.\n"
+    .help = "Downloads everything, stops the application, takes a snapshot, upgrades, reboots the guest if required\n"
+            "and runs its probes. Without --release, Nextcloud and Dolibarr are upgraded to the release of the\n"
+            "node's ISO, if that is newer.\n"
             "A rollback also discards what users have written since the snapshot.\n"
-            "Exit status 2: the upgrade was refused and nothing changed.\n"
+            "Exit status 2: the upgrade was refused or a download failed, and nothing changed.\n"
             "Exit status 3: it failed; the message says whether the guest was rolled back.\n",
     .run = run,
 };

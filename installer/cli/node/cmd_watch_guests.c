@@ -7,11 +7,13 @@
 #include "installer/engine/on_node.h"
 #include "installer/run/node_lock.h"
 #include "installer/run/session.h"
+#include "postinstall/guest/after_restore.h"
 #include "postinstall/health/condition_record.h"
 #include "postinstall/health/login_look.h"
 #include "postinstall/health/outage.h"
 #include "postinstall/monitor/load.h"
 #include "postinstall/network/renewal.h"
+#include "postinstall/snapshot_expiry.h"
 #include "raid/disk/grub_mask.h"
 
 #define WHAT "richtfest watch-guests"
@@ -55,6 +57,19 @@ static int quiet(rf_error **err)
     return rf_node_lock_try(RF_RUN_DIR, WHAT, &lock, err);
 }
 
+/* After the report, which must not wait for this. */
+static int maintain(const rf_node_model *model, rf_error **err)
+{
+    rf_autolock struct rf_lock lock = {0};
+    const int taken = rf_node_lock_try(RF_RUN_DIR, WHAT, &lock, err);
+    if (taken <= 0)
+        return taken;
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_after_restore_retry(model);
+    rf_snapshots_expire(model, runner, time(NULL));
+    return 0;
+}
+
 /* Nobody has to wait while guests are asked; what was seen while somebody else began to change them says nothing. Where somebody is at it already, a
  * guest that has died is told of all the same. */
 static int watch(rf_error **err)
@@ -77,7 +92,7 @@ static int watch(rf_error **err)
     if (load)
         rf_load_record(node.model, load, NULL);
     rf_condition_check_all(node.model);
-    return 0;
+    return alone ? maintain(node.model, err) : 0;
 }
 
 /* In a process of its own: a login may hang for minutes, and a guest that dies meanwhile is told of and started again by the other one. */

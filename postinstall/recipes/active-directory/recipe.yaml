@@ -101,9 +101,13 @@ secrets:
 
 # It holds the accounts that other guests ask for: /usr/lib/richtfest/enrol in its image makes room for a member.
 serves: directory
+probe_account: own   # /usr/lib/richtfest/enrol-probe creates each member's probe accounts
 
 # Changed settings reach a finished guest: this is run with its description on standard input.
 configure: [/usr/lib/richtfest/ad-provision, "-"]
+
+# Run after a restore or rollback, before the guest is reachable.
+after_restore: [/usr/lib/richtfest/ad-restored]
 
 # This guest answers DNS for the zone in this setting: the node forwards the zone's names to it.
 zone: realm

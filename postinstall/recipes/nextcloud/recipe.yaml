@@ -38,6 +38,7 @@ defaults: {cores: 2, memory: 6 GB, disk: 200 GB}
 minimums: {cores: 1, memory: 2 GB, disk: 12 GB}
 
 directory: optional
+probe_account: own
 
 settings:
   host:
@@ -76,6 +77,7 @@ ports:
   - {protocol: tcp, port: 80, title: "web interface, WebDAV, CalDAV"}
 
 configure: [/usr/lib/richtfest/nextcloud-provision, "-"]
+after_restore: [/usr/lib/richtfest/nextcloud-restored]
 
 backup:
   paths: [/var/backups/richtfest, /srv/nextcloud, /var/www/nextcloud/config, /etc/richtfest]

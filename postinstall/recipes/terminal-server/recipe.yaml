@@ -44,6 +44,7 @@ defaults: {cores: 2, memory: 6 GB, disk: 80 GB}
 minimums: {cores: 1, memory: 2 GB, disk: 10 GB}
 
 directory: optional
+probe_account: own
 
 settings:
   group:

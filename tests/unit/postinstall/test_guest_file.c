@@ -152,7 +152,7 @@ static void deleting_takes_all_of_it(void **state)
         fixture_write(&fixture, drives[i], "x", 0600);
     assert_int_equal(virDomainCreate(domain), 0);
     assert_int_equal(rf_guest_delete(fixture.model, "old", &error), -1);
-    assert_error(error, "old is running; shut it down first ('sudo virsh shutdown old')");
+    assert_error(error, "old is running; shut it down first ('sudo richtfest guest shutdown old')");
     assert_int_equal(virDomainDestroy(domain), 0);
     assert_int_equal(rf_guest_delete(fixture.model, "old", &error), 0);
     rf_autofree char *left = rf_format("%s" POOL "/old.qcow2", fixture.root);

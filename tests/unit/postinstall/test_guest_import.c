@@ -22,7 +22,7 @@ static void one_that_has_a_disk_keeps_it_beside_the_new_one(void **state)
     fixture_write(&fixture, POOL "/dc1.qcow2", "made anew", 0600);
     assert_int_equal(virDomainCreate(domain), 0);
     assert_int_equal(rf_guest_import(fixture.runner, guest, RF_ARGV(file), &kept, &error), -1);
-    assert_error(error, "dc1 is running; shut it down first ('sudo virsh shutdown dc1')");
+    assert_error(error, "dc1 is running; shut it down first ('sudo richtfest guest shutdown dc1')");
     assert_int_equal(virDomainDestroy(domain), 0);
     assert_int_equal(rf_guest_import(fixture.runner, guest, RF_ARGV("/nonexistent"), &kept, &error), -1);
     assert_error_has(error, "cannot read /nonexistent"); /* and nothing was touched */

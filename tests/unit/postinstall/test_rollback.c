@@ -13,6 +13,7 @@
 
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <libvirt/libvirt-qemu.h>
 #include <libvirt/virterror.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -29,15 +30,21 @@ static struct clock_fake *guests_clock(void)
     return &fake;
 }
 
-int virDomainSetTime(virDomainPtr domain, long long seconds, unsigned nseconds, unsigned flags)
+char *virDomainQemuAgentCommand(virDomainPtr domain, const char *command, int timeout, unsigned flags)
 {
     (void)domain;
-    (void)nseconds;
     (void)flags;
-    if (guests_clock()->failures)
-        return -1;
-    guests_clock()->seconds = seconds;
-    return 0;
+    rf_autojson json_t *parsed = json_loads(command, 0, NULL);
+    const json_int_t nanoseconds = rf_json_integer(json_object_get(parsed, "arguments"), "time", 0);
+    assert_true(timeout > 0); /* libvirt's default waits forever, with the node's lock held */
+    if (guests_clock()->failures > 0) {
+        guests_clock()->failures--;
+        return NULL;
+    }
+    if (nanoseconds && guests_clock()->failures)
+        return NULL;
+    guests_clock()->seconds = nanoseconds / 1000000000;
+    return rf_strdup(PONG);
 }
 
 const char *virGetLastErrorMessage(void)
@@ -45,18 +52,6 @@ const char *virGetLastErrorMessage(void)
     const char *(*real)(void);
     *(void **)&real = dlsym(RTLD_NEXT, "virGetLastErrorMessage");
     return guests_clock()->message ? guests_clock()->message : real();
-}
-
-int virGetLastErrorCode(void)
-{
-    int (*real)(void);
-    *(void **)&real = dlsym(RTLD_NEXT, "virGetLastErrorCode");
-    if (guests_clock()->failures == 0)
-        return real();
-    if (guests_clock()->failures < 0)
-        return VIR_ERR_OPERATION_UNSUPPORTED;
-    guests_clock()->failures--;
-    return VIR_ERR_AGENT_UNRESPONSIVE;
 }
 
 static virDomainPtr define(const struct fixture *fixture, const char *name)

@@ -55,6 +55,7 @@ LAN_WIDEST = 8  # bits of the widest network that a lease may be of
 CREDENTIALS = "security-credentials"  # cloud-init keeps values below this key out of its world-readable files
 ARTEFACTS = "/usr/share/richtfest/artefacts"  # NAME/… each: what Debian does not carry, unpacked by the image build, or by artefacts()
 DRIVE = "/dev/disk/by-label/artefacts"  # what this image was built without, and the node has brought since
+PROBE_TYPE = "richtfest-probe"  # the employeeType of the members' own probe accounts
 T0 = time.monotonic()
 _script = os.path.basename(sys.argv[0])
 _lock = None
@@ -204,6 +205,8 @@ def load():
     g["secrets"] = g.pop(CREDENTIALS, None) or {}
     g.pop(CREDENTIALS.replace("-", "_"), None)  # cloud-init's alias for templates
     g.setdefault("settings", {})
+    if g.get("directory") and "directory_probe" in g["secrets"]:
+        g["directory"]["probe_accounts"] = own_probe_accounts(g["name"])
     return g
 
 
@@ -482,16 +485,35 @@ def members_filter(dn, guid):
     return f"(|(memberOf:1.2.840.113556.1.4.1941:={ldap_escaped(dn)})(memberOf=<GUID={guid}>))"
 
 
+def own_probe_accounts(member: str) -> list[str]:
+    """The prefixes are short because a guest's name has up to 15 characters and an account's 20."""
+    return [f"rfp-{member}", f"rfs-{member}"]
+
+
+def probe_accounts(g: dict | None = None) -> list[str]:
+    """The account that login probes use, and the one that must be refused where a group is required."""
+    return ((g or public()).get("directory") or {}).get("probe_accounts") or ["richtfest-probe", "richtfest-stranger"]
+
+
+def probe_filter(g: dict) -> str:
+    """LDAP filter terms that refuse the probe accounts whose passwords other guests know."""
+    if not (own := (g.get("directory") or {}).get("probe_accounts")):
+        return ""
+    ours = "".join(f"(sAMAccountName={name})" for name in own)
+    return (f"(|(!(employeeType={PROBE_TYPE})){ours})"
+            "(!(sAMAccountName=richtfest-probe))(!(sAMAccountName=richtfest-stranger))")
+
+
 def group_filter(g, password):
-    """An LDAP filter for the members of settings.group; empty where everybody may in."""
+    """LDAP filter terms, to be joined with "&", for who may log in: the members of settings.group, or everybody."""
     name = g["settings"].get("group")
     if not g.get("directory") or not name:
-        return ""
+        return probe_filter(g)
     found = ldap_search(g, password, f"(&(objectClass=group)(sAMAccountName={ldap_escaped(name)}))", "objectGUID")
     if not found:
         later(f"the domain has no group {name} yet")
     number = uuid.UUID(bytes_le=found[0]["objectGUID"][0].encode("utf-8", "surrogateescape"))
-    return members_filter(found[0]["dn"][0], number)
+    return members_filter(found[0]["dn"][0], number) + probe_filter(g)
 
 
 # Health scripts: a table of questions; each returns (status, words). 0 yes, 1 not yet, 2 never.

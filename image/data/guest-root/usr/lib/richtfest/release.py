@@ -2,7 +2,8 @@
 """Upgrades a recipe's application to another release archive.
 
 The recipe's upgrade_application.py provides NAME, TREE (the application's directory), version(tree) and
-install(tree, old, new), which puts the unpacked release in place. Failures are RuntimeErrors; the node then rolls back.
+install(tree, old, new), which puts the unpacked release in place. An optional obstacle(old, new) says why a release
+cannot be installed. Failures are RuntimeErrors.
 """
 import hashlib
 import http.client
@@ -22,6 +23,7 @@ import unpack
 Version = tuple[int, ...]
 FORMATS = {b"BZh": "tar.bz2", b"\x1f\x8b": "tar.gz", b"\xfd7zXZ": "tar.xz", b"PK": "zip"}
 TIMEOUT = 120
+STAGE = ".upgrade"  # appended to the application's directory
 
 
 def parse(text: str) -> Version:
@@ -76,23 +78,60 @@ def replace(tree: str, new: str) -> None:
     os.rename(new, tree)
 
 
-def upgrade(application: types.ModuleType, wanted: dict) -> str:
-    """`wanted` has url and sha256, and a version if the node chose it. Returns a note for the administrator."""
-    old = application.version(application.TREE)
-    if "version" in wanted and parse(wanted["version"]) <= old:
-        return f"{application.NAME} stays at {show(old)}: the node knows no newer release; name one with --release"
-    work = application.TREE + ".upgrade"
-    shutil.rmtree(work, ignore_errors=True)
-    os.mkdir(work)
-    try:
+def obstacle(application: types.ModuleType, old: Version, new: Version) -> str | None:
+    if new < old:
+        return f"{application.NAME} cannot be downgraded from {show(old)} to {show(new)}"
+    return application.obstacle(old, new) if hasattr(application, "obstacle") else None
+
+
+def discard(application: types.ModuleType) -> None:
+    shutil.rmtree(application.TREE + STAGE, ignore_errors=True)
+
+
+def stage(application: types.ModuleType, wanted: dict) -> Version:
+    """Unpacks the release beside the application, unless it is there already, and returns its version."""
+    work = application.TREE + STAGE
+    if guest.get(work + "/sha256") != wanted["sha256"]:
+        discard(application)
+        os.mkdir(work)
         download(wanted["url"], wanted["sha256"], work + "/archive")
         extract(work + "/archive", work + "/tree")
-        new = application.version(work + "/tree")
-        if new < old:
-            raise RuntimeError(f"{application.NAME} cannot be downgraded from {show(old)} to {show(new)}")
-        if new == old:
-            return f"{application.NAME} is at {show(old)} already"
-        application.install(work + "/tree", old, new)
+        os.unlink(work + "/archive")
+        os.sync()
+        with open(work + "/sha256", "w") as file:
+            file.write(wanted["sha256"])
+    return application.version(work + "/tree")
+
+
+def prepare(application: types.ModuleType, wanted: dict) -> str | None:
+    """Downloads and checks the release without touching the application. Returns a note if it is not to be installed.
+
+    `wanted` has url and sha256, and a version if the node chose it.
+    """
+    old = application.version(application.TREE)
+    if "version" in wanted:
+        pinned = parse(wanted["version"])
+        why = "the node knows no newer release" if pinned <= old else obstacle(application, old, pinned)
+        if why:
+            return f"{application.NAME} stays at {show(old)}: {why}; name one with --release"
+    try:
+        new = stage(application, wanted)
+        if why := obstacle(application, old, new):
+            raise RuntimeError(why)
+    except BaseException:
+        discard(application)
+        raise
+    return f"{application.NAME} is at {show(old)} already" if new == old else None
+
+
+def upgrade(application: types.ModuleType, wanted: dict) -> str:
+    """Returns a note for the administrator."""
+    try:
+        if note := prepare(application, wanted):
+            return note
+        old, new = application.version(application.TREE), stage(application, wanted)
+        os.unlink(application.TREE + STAGE + "/sha256")  # install() changes the staged tree
+        application.install(application.TREE + STAGE + "/tree", old, new)
     finally:
-        shutil.rmtree(work)
+        discard(application)
     return f"{application.NAME} was upgraded from {show(old)} to {show(new)}"

@@ -13,7 +13,6 @@ import release
 
 NAME, TREE = "Dolibarr", dolibarr.TREE
 LOCK = dolibarr.DATA + "/documents/install.lock"
-UNITS = ("apache2.service", "php8.4-fpm.service", "richtfest-dolibarr-users.timer")
 
 
 def version(tree: str) -> release.Version:
@@ -41,7 +40,6 @@ def step(script: str, *versions: str) -> None:
 
 
 def install(tree: str, old: release.Version, new: release.Version) -> None:
-    guest.systemctl("stop", *UNITS, "richtfest-dolibarr-users.service")
     os.rename(dolibarr.CONFIG, tree + "/htdocs/conf/conf.php")
     if os.path.isdir(TREE + "/htdocs/custom"):
         shutil.rmtree(tree + "/htdocs/custom", ignore_errors=True)
@@ -54,4 +52,3 @@ def install(tree: str, old: release.Version, new: release.Version) -> None:
         step("upgrade2.php", *versions)
     step("step5.php", release.show(old), release.show(new))
     guest.put(LOCK, "", 0o444, "www-data", "www-data")
-    guest.systemctl("start", *UNITS)

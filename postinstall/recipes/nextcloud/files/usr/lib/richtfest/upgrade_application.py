@@ -12,7 +12,6 @@ import nextcloud
 import release
 
 NAME, TREE = "Nextcloud", nextcloud.TREE
-UNITS = ("apache2.service", "php8.4-fpm.service", "richtfest-nextcloud-cron.timer")
 
 
 def version(tree: str) -> release.Version:
@@ -49,11 +48,14 @@ def carry_over(tree: str) -> None:
     guest.run("chown", "-R", "www-data:www-data", tree)
 
 
-def install(tree: str, old: release.Version, new: release.Version) -> None:
+def obstacle(old: release.Version, new: release.Version) -> str | None:
     if new[0] > old[0] + 1:
-        raise RuntimeError(f"Nextcloud cannot skip a major release; upgrade to the latest {old[0] + 1}.x first")
+        return f"Nextcloud cannot skip a major release; upgrade to the latest {old[0] + 1}.x first"
+    return None
+
+
+def install(tree: str, old: release.Version, new: release.Version) -> None:
     wanted = enabled_apps() - (shipped_apps(TREE) - shipped_apps(tree))
-    guest.systemctl("stop", *UNITS, "richtfest-nextcloud-cron.service")
     carry_over(tree)
     release.replace(TREE, tree)
     occ("upgrade")
@@ -64,4 +66,3 @@ def install(tree: str, old: release.Version, new: release.Version) -> None:
     occ("maintenance:update:htaccess")
     status, out, _ = nextcloud.occ("integrity:check-core", "--output=json", check=False)
     guest.put(nextcloud.INTEGRITY, out if status else "clean\n")
-    guest.systemctl("start", *UNITS)
