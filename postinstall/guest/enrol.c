@@ -37,6 +37,13 @@ json_t *rf_enrol_request(const struct rf_node_guest *guest, const json_t *secret
     const char *group = rf_json_string(guest->settings, "group");
     if (group)
         json_object_set_new(request, "groups", json_pack("[s]", group));
+    return request;
+}
+
+/* For a request that rf_probe_account_ensure follows. */
+static json_t *request_of(const struct rf_node_guest *guest, const json_t *secrets)
+{
+    json_t *request = rf_enrol_request(guest, secrets);
     if (rf_probe_account_wanted(guest))
         json_object_set_new(request, "own_probe", json_true());
     return request;
@@ -45,7 +52,7 @@ json_t *rf_enrol_request(const struct rf_node_guest *guest, const json_t *secret
 /* Of what is asked now, and of which directory: with the passwords, as long as there are any. */
 static void digest_of(const struct rf_node_guest *guest, const json_t *secrets, char ret_hex[RF_SHA256_HEX])
 {
-    rf_autojson json_t *request = rf_enrol_request(guest, secrets);
+    rf_autojson json_t *request = request_of(guest, secrets);
     rf_autofree char *born = rf_guest_born(guest->directory);
     json_object_set_new(request, "directory", json_string(born ? born : ""));
     rf_autosecret char *text = rf_json_text(request);
@@ -95,7 +102,7 @@ int rf_enrol_ask(struct rf_step_env *env, const struct rf_node_guest *guest, rf_
                  rf_error **err)
 {
     rf_autofree char *path = rf_guest_state_path(guest, RECORD), *state = rf_guest_state_path(guest, "");
-    rf_autojson json_t *pending = rf_secret_pending(guest), *request = rf_enrol_request(guest, pending);
+    rf_autojson json_t *pending = rf_secret_pending(guest), *request = request_of(guest, pending);
     rf_autojson json_t *argv = json_pack("[s]", PROGRAM), *now = record_now(guest);
     rf_autosecret char *input = json_dumps(request, JSON_COMPACT);
     rf_autofree char *text = rf_json_text(now);
