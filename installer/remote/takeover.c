@@ -218,7 +218,6 @@ static int plan(struct takeover *self, rf_error **err)
         return rf_fail(err, RF_FAILED, "the server's inventory is not valid JSON");
     if (make_command_line(self, json_object_get(facts, "network"), err) < 0)
         return -1;
-    warn_of_lockout(self);
     return rf_remote_confirm(self->remote, json_object_get(facts, "machine"), self->command_line, err);
 }
 
@@ -248,8 +247,11 @@ static int boot(struct takeover *self, rf_error **err)
 int rf_takeover(struct rf_remote *remote, rf_error **err)
 {
     RF_CLEANUP(clear) struct takeover self = {.remote = remote};
-    if (log_in(&self, err) < 0 || check_system(&self, err) < 0 || check_memory(&self, err) < 0 ||
-        stage(&self, err) < 0 || plan(&self, err) < 0 || (!remote->options->dry_run && boot(&self, err) < 0))
+    if (log_in(&self, err) < 0)
+        return rf_wrap(err, "%s was not changed", remote->host);
+    warn_of_lockout(&self);
+    if (check_system(&self, err) < 0 || check_memory(&self, err) < 0 || stage(&self, err) < 0 || plan(&self, err) < 0 ||
+        (!remote->options->dry_run && boot(&self, err) < 0))
         return rf_wrap(err, "%s was not changed", remote->host);
     return 0;
 }

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Valid settings that `check` warns about, and the log of exports."""
+"""Valid settings that `check` and `install` warn about, and the log of exports."""
 import json
+import os
 
 import pytest
 from profile_cases import plus
 from test_commands import run
+from test_netboot import PROFILE, make_iso
 
 CLUSTER = "cluster: {{id: kunde-n1, from: [192.0.2.0/24], nodes: [{{id: kunde-n1, endpoint: {}}}]}}"
 
@@ -28,3 +30,15 @@ def test_an_export_is_logged(node):
     assert done.returncode == 0 and done.stdout.startswith("-----BEGIN AGE") and "identity (" not in done.stdout
     event = json.loads((node.state / "events.jsonl").read_text().splitlines()[0])
     assert event["step"] == "audit/state-export" and "exported the node's identity (user " in event["message"]
+
+
+@pytest.mark.parametrize("sources, warned", [("192.0.2.0/24", False), ("198.51.100.7", True), ("vpn", False)])
+def test_install_warns_if_the_node_would_block_the_workstation(tmp_path, monkeypatch, sources, warned):
+    """The mocked ssh runs nothing, and reports a server that is refused right after the warning."""
+    (tmp_path / "ssh").write_text("#!/bin/sh\necho richtfest-output platform=none client=192.0.2.7\n")
+    (tmp_path / "ssh").chmod(0o755)
+    monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
+    access = f"access: {{ssh: {{from: [{sources}]}}, vpn: {{peers: [{{name: laptop}}]}}}}\n"
+    done = run("install", "--yes", "--iso", make_iso(tmp_path), "root@127.0.0.1", "-", stdin=PROFILE + access)
+    assert "the server runs none" in done.stderr and ("does not list 192.0.2.7" in done.stderr) == warned

@@ -160,6 +160,15 @@ static void what_all_roots_share_stays_where_it_is(void **state)
     assert_null(strstr(said, "nvram"));
 }
 
+static void source_restrictions_hold_from_the_first_boot(void **state)
+{
+    DEPLOYED(self, rf_runner_dry());
+    beside(&self, "1000");
+    deployed_put(&self, TOP "/roots/1/etc/nftables.d/richtfest-access.nft", "x");
+    assert_int_equal(deployed_apply(&self, &rf_step_carry, NULL), 0);
+    assert_non_null(strstr(rf_runner_dry_text(self.runner), "/roots/2.new/etc/nftables.d/richtfest-access.nft\n"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -170,6 +179,7 @@ int main(void)
         cmocka_unit_test(without_room_nothing_is_unpacked),
         cmocka_unit_test(a_running_node_is_flushed_by_name),
         cmocka_unit_test(what_the_root_has_become_is_brought),
+        cmocka_unit_test(source_restrictions_hold_from_the_first_boot),
         cmocka_unit_test(what_all_roots_share_stays_where_it_is),
     };
     return cmocka_run_group_tests_name("installer/step_switch", tests, NULL, NULL);
