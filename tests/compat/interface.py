@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Records a program's interface in release/interface.json: flags, exit codes, JSON keys and enumerated values.
+"""Records a release's interface in releases/COMMIT/interface.json: flags, exit codes, JSON keys and enumerated values.
 
-    tests/compat/interface.py SOURCE_TREE/build/richtfest
+    tests/compat/interface.py COMMIT SOURCE_TREE/build/richtfest
 
 The commands run on the release's input files, in namespaces that hide this machine's state, disks and network.
 """
@@ -22,8 +22,7 @@ from pathlib import Path
 import shape
 
 HERE = Path(__file__).resolve().parent
-RELEASE = HERE / "releases/f919ad0"
-RECORDING = RELEASE / "interface.json"
+RELEASES = HERE / "releases"
 STATE = Path("/var/lib/richtfest")
 SHIPPED_RECIPES = "source/postinstall/recipes"
 HIDDEN_COMMANDS = ["docs", "md-event", "uplink", "watch-guests", "watch-logins"]  # units and hooks call these
@@ -77,9 +76,12 @@ def write_attributes(directory, attributes):
 def flags(program):
     """Maps each command to its flags. A flag that takes a value ends in "="."""
     commands = re.findall(r"(?m)^  ([a-z][a-z-]*(?: [a-z]+)?) ", run(program, "help").stdout)
+    listed = run(program, "manual", "commands")
+    if listed.returncode == 0:
+        commands = [row["name"] for row in json.loads(listed.stdout)]
     found = {}
     for command in sorted({*commands, *HIDDEN_COMMANDS} - {"help"}):
-        rows = re.findall(r"(?m)^  (--[a-z0-9-]+)( [A-Z])?", run(program, "help", *command.split()).stdout)
+        rows = re.findall(r"(?m)^  (--[a-z0-9-]+)( [A-Z]| [a-z]+\|)?", run(program, "help", *command.split()).stdout)
         found[command] = [name + ("=" if value else "") for name, value in rows]
     return found
 
@@ -160,8 +162,8 @@ class Observer:
         """The release's recipes stand for those that users have written since."""
         os.environ["RICHTFEST_RECIPES"] = "recipes"
         self.command("recipe list", "old recipes: ")
-        for name in ("musterkunde", "nextcloud"):
-            self.command(f"plan profiles/{name}.yaml --machine machines/musterkunde-blank.json --json", "old recipes: ")
+        for profile in filter(os.path.exists, ("profiles/musterkunde.yaml", "profiles/nextcloud.yaml")):
+            self.command(f"plan {profile} --machine machines/musterkunde-blank.json --json", "old recipes: ")
         os.environ["RICHTFEST_RECIPES"] = SHIPPED_RECIPES
         for recipe in sorted(Path("recipes").iterdir()):
             self.command(f"recipe check {recipe}")
@@ -215,10 +217,21 @@ class Observer:
         state = run("age", "--decrypt", "--identity", "key", "state.age").stdout
         self.note("exported state", shape.fields(documents(state)))
 
+    def further_commands(self):
+        """The cases for what a release added. The node is gone for those that are not meant for it."""
+        lines = re.findall(r"(?m)^[^#\n].*", Path("commands.txt").read_text()) if Path("commands.txt").exists() else []
+        for line in lines:
+            if line.startswith("node: "):
+                self.command(line.removeprefix("node: "), "node: ")
+        shutil.rmtree(STATE)
+        for line in lines:
+            if not line.startswith("node: "):
+                self.command(line)
 
-def prepare(source):
+
+def prepare(release, source):
     """Copies the release's files here. `recipe check` only looks for a recipe's programs, so empty ones will do."""
-    shutil.copytree(RELEASE, ".", dirs_exist_ok=True)
+    shutil.copytree(RELEASES / release, ".", dirs_exist_ok=True)
     for name in Path("recipe-files.txt").read_text().split():
         write(Path("recipes", name), "")
         Path("recipes", name).chmod(0o755)
@@ -228,39 +241,40 @@ def prepare(source):
     write_attributes("/sys", SYSFS)
 
 
-def observe_in_sandbox(program, source):
+def observe_in_sandbox(release, program, source):
     if os.listdir("/sys") or os.listdir("/var/lib"):
         sys.exit("--sandboxed is for internal use: it would change this machine")
     os.umask(0o022)
     os.environ["no_proxy"] = "127.0.0.1"
     with tempfile.TemporaryDirectory() as scratch:
         os.chdir(scratch)
-        prepare(source)
+        prepare(release, source)
         observer = Observer(program)
         for part in (observer.profiles, observer.plans, observer.recipes, observer.seeds, observer.without_a_node,
-                     observer.failed_installation, observer.on_a_node):
+                     observer.failed_installation, observer.on_a_node, observer.further_commands):
             part()
     return observer.cases
 
 
-def observe(program, source):
+def observe(release, program, source):
     """Maps each case to its "fields" and, for a command, its "exit" code and "stderr"."""
-    command = [*unshare(), sys.executable, __file__, "--sandboxed", program, source]
+    command = [*unshare(), sys.executable, __file__, "--sandboxed", release, program, source]
     return json.loads(subprocess.check_output(command))
 
 
-def record(program):
-    cases = observe(program, program.parents[1])
+def record(release, program):
+    cases = observe(release, program, program.parents[1])
     for case in cases.values():
         case.pop("stderr", None)
     text = json.dumps({"flags": flags(program), "cases": cases}, indent=1)
-    RECORDING.write_text(re.sub(r"(?s)\[\n.*?\n *\]", lambda one: json.dumps(json.loads(one[0])), text) + "\n")
+    text = re.sub(r"(?s)\[\n.*?\n *\]", lambda one: json.dumps(json.loads(one[0])), text)
+    (RELEASES / release / "interface.json").write_text(text + "\n")
 
 
 if __name__ == "__main__":
-    if len(sys.argv) == 4 and sys.argv[1] == "--sandboxed":
+    if len(sys.argv) == 5 and sys.argv[1] == "--sandboxed":
         json.dump(observe_in_sandbox(*sys.argv[2:]), sys.stdout)
-    elif len(sys.argv) == 2:
-        record(Path(sys.argv[1]).resolve())
+    elif len(sys.argv) == 3:
+        record(sys.argv[1], Path(sys.argv[2]).resolve())
     else:
         sys.exit(__doc__)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The built program still offers what interface.py recorded from the last release."""
+"""The built program still offers what interface.py recorded from each release."""
 
+import functools
 import json
 import os
 import shutil
@@ -16,25 +17,31 @@ import shape
 TOP = interface.HERE.parents[1]
 BUILD = Path(os.environ.get("BUILD", TOP / "build"))
 PROGRAM = Path(os.environ.get("RF_PROGRAM", BUILD / "richtfest")).absolute()
-RECORDED = json.loads(interface.RECORDING.read_text())
+RECORDED = {path.name: json.loads((path / "interface.json").read_text())
+            for path in sorted(interface.RELEASES.iterdir())}
 USAGE = 64
+
+
+def each(part):
+    return [(release, name) for release, recorded in RECORDED.items() for name in recorded[part]]
 
 
 @pytest.fixture(scope="module")
 def observed():
+    """A function from a release to the results of its cases."""
     for tool in ("unshare", "age", "ssh-keygen"):
         if not shutil.which(tool):
             pytest.skip(f"{tool} is not installed (make deps)")
     sandbox = subprocess.run([*interface.unshare(), "true"], capture_output=True, text=True)
     if sandbox.returncode:
         pytest.skip(f"cannot create mount and network namespaces: {sandbox.stderr.strip()}")
-    return interface.observe(PROGRAM, TOP)
+    return functools.cache(lambda release: interface.observe(release, PROGRAM, TOP))
 
 
-@pytest.mark.parametrize("command", RECORDED["flags"])
-def test_command_accepts_its_flags(command):
+@pytest.mark.parametrize(("release", "command"), each("flags"))
+def test_command_accepts_its_flags(release, command):
     """The parser names the first flag that it rejects. Trailing unknown flags keep the command from running."""
-    flags = [f"{flag}value" if flag.endswith("=") else flag for flag in RECORDED["flags"][command]]
+    flags = [f"{flag}value" if flag.endswith("=") else flag for flag in RECORDED[release]["flags"][command]]
     if not flags:
         assert interface.run(PROGRAM, "help", *command.split()).returncode == 0
     for flag in flags:
@@ -42,26 +49,28 @@ def test_command_accepts_its_flags(command):
         assert done.returncode == USAGE and "--zz-first" in done.stderr, f"{flag}: {done.stderr}"
 
 
-@pytest.mark.parametrize("case", RECORDED["cases"])
-def test_case_gives_the_same_result(case, observed):
-    old, new = RECORDED["cases"][case], observed[case]
+@pytest.mark.parametrize(("release", "case"), each("cases"))
+def test_case_gives_the_same_result(release, case, observed):
+    old, new = RECORDED[release]["cases"][case], observed(release)[case]
     assert new.get("exit") == old.get("exit"), new["stderr"]
     lost = shape.missing(old["fields"], new["fields"])
     assert not lost, "\n".join(lost)
 
 
-@pytest.mark.parametrize("name", sorted(os.listdir(interface.RELEASE / "recipes")))
-def test_shipped_recipe_keeps_its_settings(name):
+@pytest.mark.parametrize(("release", "name"), [(path.parts[-3], path.name)
+                                               for path in sorted(interface.RELEASES.glob("*/recipes/*"))])
+def test_shipped_recipe_keeps_its_settings(release, name):
     """A profile may use any setting of the release's recipes, and omit any that was optional."""
     old, new = (yaml.safe_load((top / "recipes" / name / "recipe.yaml").read_text()).get("settings", {})
-                for top in (interface.RELEASE, TOP / "postinstall"))
+                for top in (interface.RELEASES / release, TOP / "postinstall"))
     assert old.keys() <= new.keys()
     for key, setting in new.items():
         assert not setting.get("required") or old.get(key, {}).get("required"), f"{key} is now required"
 
 
-def test_every_case_is_recorded(observed):
-    assert observed.keys() == RECORDED["cases"].keys(), "record again: see docs/testing.md"
+@pytest.mark.parametrize("release", RECORDED)
+def test_every_case_is_recorded(release, observed):
+    assert observed(release).keys() == RECORDED[release]["cases"].keys(), "record again: see docs/testing.md"
 
 
 def test_comparison_allows_additions_and_finds_removals():
