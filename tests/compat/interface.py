@@ -4,7 +4,8 @@
 
     tests/compat/interface.py COMMIT SOURCE_TREE/build/richtfest
 
-The commands run on the release's input files, in namespaces that hide this machine's state, disks and network.
+The commands run on the release's input files, in namespaces that hide this machine's state, disks, network and
+processes.
 """
 
 import http.server
@@ -56,7 +57,7 @@ exec "$@"
 def unshare():
     """The command prefix that enters the sandbox."""
     user = ["--map-root-user"] if os.geteuid() else []
-    return ["unshare", *user, "--mount", "--net", "sh", "-c", SANDBOX, "sh"]
+    return ["unshare", *user, "--mount", "--net", "--pid", "--fork", "--mount-proc", "sh", "-c", SANDBOX, "sh"]
 
 
 def run(program, *words):
