@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/backup/problems.h"
 
+#include "base/core/file.h"
 #include "base/core/memory.h"
 #include "postinstall/backup/conflict.h"
 #include "postinstall/backup/keys.h"
@@ -75,6 +76,13 @@ static void add_backup(json_t *problems, const struct rf_node_guest *guest, cons
             name);
 }
 
+/* Only the leader knows whether the cluster's password has been exported, and a locked node cannot read it. */
+static bool needs_export(const rf_node_model *model)
+{
+    rf_autofree char *password = rf_node_path(model, RF_BACKUP_KEYS "/password");
+    return rf_exists(password) && rf_backup_keys_writable(model, NULL) == 0 && !rf_backup_key_exported(model);
+}
+
 static void add_job(json_t *problems, const rf_node_model *model, struct rf_job job, const json_t *findings, time_t now)
 {
     rf_autojson json_t *record = rf_survey_record(model, job);
@@ -86,9 +94,7 @@ static void add_job(json_t *problems, const rf_node_model *model, struct rf_job 
         add(problems, WARNS, id, "/overdue",
             "no restore test of %s has passed for two periods; 'sudo richtfest status' shows why",
             job.guest->asked->name);
-    /* Only the leader knows whether the cluster's password has been exported. */
-    if (job.kind == RF_JOB_NODE && now - rf_json_integer(record, "since", now) > DAY &&
-        rf_backup_keys_writable(model, NULL) == 0 && !rf_backup_key_exported(model))
+    if (job.kind == RF_JOB_NODE && now - rf_json_integer(record, "since", now) > DAY && needs_export(model))
         add(problems, WARNS, "backup-key", "",
             "the backup password has not been exported, so no backup survives the loss of this node; run 'richtfest "
             "state export' and keep the file elsewhere");
