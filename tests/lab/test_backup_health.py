@@ -63,7 +63,7 @@ def test_deleted_snapshots_are_reported_until_the_loss_is_accepted(node):
     assert node.state()["healthy"]
 
 
-@pytest.mark.core
+@pytest.mark.long
 def test_a_future_backup_is_reported_and_not_restored(node):
     future = node.redate(node.save(), "2236-01-01 00:00:00")
     node.fill(2)
@@ -74,7 +74,7 @@ def test_a_future_backup_is_reported_and_not_restored(node):
     node.assert_holds(2)
 
 
-@pytest.mark.core
+@pytest.mark.long
 def test_storage_that_is_not_mounted_is_refused(node):
     node.configure("/mnt/backup", SHORT)
     node.refused(OWN, "login", input="")
@@ -170,7 +170,7 @@ def test_jobs_behind_a_long_backup_become_overdue(node):
     assert due.wait() == 0, due.stdout.read()
 
 
-@pytest.mark.long
+@pytest.mark.core
 def test_pruning_spares_an_unfinished_upload(node):
     node.redate(node.save(), "2020-01-01 00:00:00")
     latest = node.save()
@@ -190,7 +190,7 @@ def test_pruning_spares_an_unfinished_upload(node):
     assert "unused" not in node.restic("check") and node.problems() == {}
 
 
-@pytest.mark.long
+@pytest.mark.core
 def test_a_restore_locks_the_repository_if_it_can(node):
     add_data(node, 32)
     node.save()
