@@ -64,9 +64,10 @@ def overwrite(node, disk, text):
     node.run("qemu-io", "-c", "write -s /tmp/sector 512 512", DISKS[disk])
 
 
-def allow_backups():
+def allow_backups(node):
     if not os.path.exists("/dev/fuse"):
         pytest.skip("backups need /dev/fuse")
+    node.run("rm", "-rf", "/srv/backup", f"{STATE}/backup")  # an earlier test's backups are of another disk
 
 
 @pytest.fixture(scope="module")
@@ -169,7 +170,7 @@ def test_backups_cover_every_disk_or_fail(node):
         richtfest(node, "backup", "run", "box")
         return json.loads(node.path(f"{STATE}/backup/jobs/backup.box.json").read_text())["success"]
 
-    allow_backups()
+    allow_backups(node)
     richtfest(node, "guest", "import", "box", "/root/vm.ova")
     assert apply_and_boot(node) == BOTH
     node.run("richtfest", "backup", "login", input="")
@@ -212,7 +213,7 @@ def test_a_restore_brings_back_uefi_variables_and_the_tpm(node):
         script = "cd /var/lib/libvirt; sha256sum qemu/nvram/* swtpm/*/*/*.permall"
         return node.run("sh", "-c", script, check=False).stdout
 
-    allow_backups()
+    allow_backups(node)
     configure(node, disks="", drivers="virtio, firmware: uefi, tpm: true")
     richtfest(node, "guest", "import", "box", "/root/boot")
     richtfest(node, "apply", "--node")
