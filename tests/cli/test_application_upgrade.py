@@ -104,3 +104,21 @@ def test_nextcloud_keeps_added_apps_and_notices_disabled_ones(installed, monkeyp
     assert read_tree(site.tree) == nextcloud_files("35.0.1", "files") | added
     with pytest.raises(RuntimeError, match="disabled the apps calendar"):
         site.upgrade(nextcloud_files("36.0.0", "files"), kind="bztar")
+
+
+def test_a_pin_two_major_releases_ahead_is_skipped_without_a_download(installed):
+    site = installed("nextcloud", nextcloud_files("34.0.4", "files"))
+    note = site.upgrade(nextcloud_files("36.0.0", "files"), version="36.0.0", url="file:///nowhere")
+    assert "stays at 34.0.4" in note and "latest 35.x first" in note
+
+
+def test_a_prepared_release_is_installed_without_the_network(dolibarr, monkeypatch):
+    release, before = dolibarr.hook.release, read_tree(dolibarr.tree)
+    upgrade = release.upgrade
+
+    def in_two_stages(hook, wanted):
+        assert release.prepare(hook, wanted) is None and read_tree(dolibarr.tree) == before
+        return upgrade(hook, wanted | {"url": "file:///nowhere"})
+
+    monkeypatch.setattr(release, "upgrade", in_two_stages)
+    assert "upgraded from 22.0.4 to 24.0.3" in dolibarr.upgrade(DOLIBARR_24)

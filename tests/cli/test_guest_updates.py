@@ -168,3 +168,12 @@ def test_status_says_it_where_it_says_that_a_guest_is_configured(night, tmp_path
     for status, words in ((0, "configured; 2 security updates pending (libssl3t64, samba-libs)"), (1, "configured")):
         monkeypatch.setattr(health.guest, "provisioned", lambda unit, status=status: (status, "configured"))
         assert health.provisioned("x.service") == (status, words)
+
+
+def test_an_older_guest_gets_logrotate(night, tmp_path):
+    work, run = night
+    work.updates.ADDED["logrotate"] = str(tmp_path / "logrotate")
+    assert "apt-get logrotate" in run()[1]
+    (tmp_path / "logrotate").touch()
+    assert "apt-get logrotate" not in run()[1]
+    assert "logrotate" in (TOP / "image/data/guest.packages").read_text().split()

@@ -2,7 +2,9 @@
 """`guest upgrade` with the real Debian guest, its apt and its probes, on a node in a container."""
 
 import glob
+import json
 import os
+import re
 import shutil
 
 import pytest
@@ -68,3 +70,34 @@ def test_a_good_upgrade_stays_and_reboots_the_guest(node):
     assert code == 0 and "1 upgraded" in said and "rebooted for the kernel" in said
     after = guest_state(node)
     assert (after[0], after[2]) == ("3", data) and after[1] != boot
+
+
+def test_the_hook_runs_disconnected_after_a_rollback_and_an_import(node):
+    def genid():
+        return re.search("<genid>(.*)</genid>", node.virsh("dumpxml", "box"))[1]
+
+    hook = "if timeout 5 bash -c ': </dev/tcp/10.20.0.1/53'; then echo connected; else echo cut; fi >>/srv/hook"
+    with node.path("/usr/share/richtfest/recipes/debian/recipe.yaml").open("a") as recipe:
+        recipe.write(f"after_restore: {json.dumps(['/bin/sh', '-c', hook])}\n")
+    in_guest(node, "sh", "-c", hook)
+    seen = {genid()}
+    assert node.finish("guest", "snapshot", "box", "mine")[0] == 0
+    code, said = node.finish("guest", "rollback", "box")
+    assert code == 0 and "hook has run" in said and "to undo" in said and "clock" not in said
+    seen.add(genid())
+    node.run("mkdir", "/srv/export")
+    for words in (["shutdown", "box"], ["export", "box", "/srv/export"],
+                  ["import", "box", "/srv/export/box.qcow2", "--replace-its-disk"]):
+        assert node.finish("guest", *words)[0] == 0
+    assert node.finish("apply", "--node")[0] == 0
+    in_guest(node, "sh", "-c", hook)
+    assert in_guest(node, "cat", "/srv/hook").split() == ["connected", "cut", "cut", "connected"]
+    assert len(seen | {genid()}) == 3
+
+
+def test_a_full_disk_is_reported(node):
+    in_guest(node, "sh", "-c", "fallocate -l $(df --output=avail -B1 / | tail -1) /srv/ballast")
+    assert node.finish("watch-guests")[0] == 0
+    code, said = node.finish("status")
+    in_guest(node, "rm", "/srv/ballast")
+    assert code != 0 and "/ is full" in said

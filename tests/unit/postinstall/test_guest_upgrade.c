@@ -7,6 +7,7 @@
 
 #define EXITS(status) PID, ENDED(status, "")
 #define READY PONG, EXITS("0") /* the recipe's only probe, and `guest-upgrade check` */
+#define STAGED PONG, PID, ENDED("0", ", \"out-data\": \"c3RhZ2VzOg==\"") /* the same, which prints "stages:" */
 
 static void assert_upgrade(struct fake_agent fake, enum rf_code code, const char *message, size_t snapshots)
 {
@@ -55,11 +56,20 @@ static void an_unhealthy_guest_is_left_alone(void **state)
     assert_upgrade(FAKE(PONG, EXITS("2")), RF_BAD_MACHINE, "box was not upgraded", 0);
 }
 
+static void a_failed_download_causes_no_snapshot_or_rollback(void **state)
+{
+    (void)state;
+    assert_upgrade(FAKE(STAGED, EXITS("2")), RF_BAD_MACHINE, "box was not upgraded", 0);
+    assert_upgrade(FAKE(STAGED, EXITS("0"), EXITS("2"), EXITS("0")), RF_BAD_MACHINE, "box was not upgraded", 0);
+    assert_upgrade(FAKE(STAGED, EXITS("0"), EXITS("0"), EXITS("0"), EXITS("0"), PONG), RF_OK, NULL, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_good_upgrade_keeps_its_snapshot),
         cmocka_unit_test(a_failed_installation_or_probe_is_rolled_back),
+        cmocka_unit_test(a_failed_download_causes_no_snapshot_or_rollback),
         cmocka_unit_test(an_unhealthy_guest_is_left_alone),
     };
     return cmocka_run_group_tests_name("postinstall/guest_upgrade", tests, NULL, NULL);

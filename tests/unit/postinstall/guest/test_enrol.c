@@ -91,12 +91,49 @@ static void what_changes_is_asked_again(void **state)
     fixture_close(&fixture);
 }
 
+static char *probe_input(const struct rf_node_guest *guest)
+{
+    rf_autojson json_t *argv = json_pack("[s]", "/login"), *own = rf_secret_kept(guest);
+    rf_autojson json_t *shared = json_pack("{s:s}", "probe", "shared");
+    const struct rf_recipe_probe probe = {.argv = argv, .secret = (char *)"probe", .of_directory = true};
+    struct fake_agent fake = FAKE(PID, ENDED("0", ""));
+    const struct rf_probe_context context = {.agent = &fake.agent, .secrets = own, .directory_secrets = shared};
+    rf_autofree char *words = NULL;
+    rf_probe_exec.ask(&probe, &context, &words);
+    return fake.asked;
+}
+
+static void a_member_gets_its_own_probe_password_once_the_controller_can(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    const struct rf_node_guest *guest = open_member(&fixture);
+    guest->recipe->own_probe_account = guest->directory->recipe->own_probe_account = true;
+    struct fake_agent older = FAKE(PID, ENDED("0", ""), PID, ENDED("1", ""));
+    assert_int_equal(rf_enrol_ask(&fixture.env, guest, &older.agent, 20, NULL), 0);
+    assert_int_equal(rf_step_enrol.verify(&fixture.env, guest, NULL), 0);
+    assert_int_equal(rf_step_enrol.probe(&fixture.env, guest, NULL), RF_PROBE_TODO);
+    rf_autofree char *before = probe_input(guest);
+    assert_non_null(strstr(before, "c2hhcmVkCg==")); /* "shared\n" */
+    struct fake_agent newer = FAKE(PID, ENDED("0", ""), PID, ENDED("0", ""), PID, ENDED("0", ""));
+    assert_int_equal(rf_enrol_ask(&fixture.env, guest, &newer.agent, 20, NULL), 0);
+    assert_int_equal(rf_step_enrol.probe(&fixture.env, guest, NULL), RF_PROBE_DONE);
+    rf_autofree char *after = probe_input(guest);
+    rf_autojson json_t *secrets = rf_secret_load(guest);
+    assert_non_null(rf_json_string(secrets, RF_SECRET_PROBE));
+    assert_null(strstr(after, "c2hhcmVkCg=="));
+    rf_agent_free(&older.agent);
+    rf_agent_free(&newer.agent);
+    fixture_close(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_request_is_as_agreed),
         cmocka_unit_test(it_is_asked_until_it_is_done),
         cmocka_unit_test(never_ends_it),
+        cmocka_unit_test(a_member_gets_its_own_probe_password_once_the_controller_can),
         cmocka_unit_test(what_changes_is_asked_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
