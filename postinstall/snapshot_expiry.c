@@ -3,8 +3,8 @@
 
 #include "base/core/memory.h"
 #include "postinstall/backup/context.h"
-#include "postinstall/guest_file.h"
 #include "postinstall/ha/follow.h"
+#include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/placement.h"
 
@@ -15,15 +15,14 @@ static int expire(const struct rf_node_guest *guest, rf_runner *runner, time_t n
     const char *name = guest->asked->name;
     if (!rf_guest_is_local(guest) || rf_placement_refuse(guest->node, name, RF_PLACEMENT_UNSURE, NULL) < 0)
         return 0;
-    rf_autodomain virDomainPtr domain = rf_guest_domain(guest->node, name, NULL);
-    rf_autofree char *expired = domain ? rf_snapshot_expired(domain, now) : NULL;
-    if (!expired || (rf_guest_placement(guest) == RF_GUEST_HA && virDomainIsActive(domain) != 1))
+    if (!rf_snapshot_any_expired(guest, now) ||
+        (rf_guest_placement(guest) == RF_GUEST_HA && rf_domain_running(guest, NULL) != 1))
         return 0; /* a replicated disk is open only while its guest runs */
     rf_autolock struct rf_lock backup = {0};
     const int idle = rf_backup_lock(guest->node, name, false, &backup, err);
     if (idle <= 0)
         return idle;
-    return rf_snapshot_delete(domain, expired, err) < 0 ? -1 : rf_ha_publish(guest->node, runner, name, err);
+    return rf_snapshot_remove_expired(guest, now, err) < 0 ? -1 : rf_ha_publish(guest->node, runner, name, err);
 }
 
 void rf_snapshots_expire(const rf_node_model *model, rf_runner *runner, time_t now)

@@ -96,9 +96,9 @@ static void ask_report(const struct rf_node_guest *guest, rf_agent *agent, json_
 {
     rf_autojson json_t *argv = json_pack("[s,s]", "/usr/lib/richtfest/guest-health", "condition");
     rf_autoagentresult struct rf_agent_result result = {0};
-    json_object_set_new(record, "asked", json_integer(now));
     if (rf_agent_ask(agent, argv, "", rf_guest_answer_seconds(guest, REPORT_SECONDS), &result, NULL) < 0)
         return;
+    json_object_set_new(record, "asked", json_integer(now));
     rf_autojson json_t *report = result.status ? NULL : json_loads(result.out, 0, NULL);
     if (!json_is_object(report))
         return;

@@ -8,6 +8,8 @@
 #include "base/core/paths.h"
 #include "base/core/units.h"
 #include "postinstall/libvirt/libvirt.h"
+#include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/retire.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/replica.h"
 
@@ -243,7 +245,7 @@ int rf_snapshot_undo(const rf_node_model *model, virDomainPtr domain, char **ret
     return rf_snapshot_take(domain, name, "the state before a rollback", ret_name, err);
 }
 
-char *rf_snapshot_expired(virDomainPtr domain, int64_t now)
+static char *oldest_expired(virDomainPtr domain, int64_t now)
 {
     rf_autojson json_t *list = rf_snapshot_list(domain, NULL);
     for (size_t i = 0; i < json_array_size(list); i++) {
@@ -253,6 +255,22 @@ char *rf_snapshot_expired(virDomainPtr domain, int64_t now)
             return rf_strdup(rf_json_string(one, "name"));
     }
     return NULL;
+}
+
+bool rf_snapshot_any_expired(const struct rf_node_guest *guest, int64_t now)
+{
+    rf_autodomain virDomainPtr domain = rf_domain_require(guest->node->libvirt, guest->asked->name, NULL);
+    rf_autofree char *name = domain && rf_domain_ours(domain) ? oldest_expired(domain, now) : NULL;
+    return name != NULL;
+}
+
+int rf_snapshot_remove_expired(const struct rf_node_guest *guest, int64_t now, rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = rf_domain_require(guest->node->libvirt, guest->asked->name, err);
+    if (!domain)
+        return -1;
+    rf_autofree char *name = oldest_expired(domain, now);
+    return name ? rf_snapshot_delete(domain, name, err) : 0;
 }
 
 /* libvirt says so where this machine can't have one. */

@@ -46,8 +46,11 @@ int rf_snapshot_prune_undo(virDomainPtr domain, rf_error **err);
 /* Whether the snapshot was taken automatically before a change of this kind. Pure. */
 bool rf_snapshot_is_before(const char *name, const char *what);
 
-/* The oldest automatic snapshot that is older than RF_SNAPSHOT_DAYS, or NULL. The caller frees it. */
-char *rf_snapshot_expired(virDomainPtr domain, int64_t now);
+/* Whether the guest has an automatic snapshot that is older than RF_SNAPSHOT_DAYS. */
+bool rf_snapshot_any_expired(const struct rf_node_guest *guest, int64_t now);
+
+/* Removes the oldest of those, if there is one. */
+int rf_snapshot_remove_expired(const struct rf_node_guest *guest, int64_t now, rf_error **err);
 
 /* Removes one; RF_FAILED where there is none of that name. */
 int rf_snapshot_delete(virDomainPtr domain, const char *name, rf_error **err);

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The guests' programs against the real Samba and Tryton of their images: restores, probe accounts and upgrades."""
+"""The guests' programs against the real services of their images: restores, probe accounts and upgrades."""
 
 import contextlib
 import json
@@ -61,7 +61,7 @@ def enrol(dc, name, address, own=False):
     dc.program("enrol", given={"member": name, "fqdn": f"{name}.ad.test.example", "address": address, "own_probe": own,
                                "service": {"name": f"svc-{name}", "password": "Aa1-service-password"},
                                "computer": {"name": name.upper(), "password": "Aa1-join-password"},
-                               "groups": ["staff"]})
+                               "groups": ["office"]})
 
 
 def member(dc, guest, describe, address, settings):
@@ -76,7 +76,7 @@ def member(dc, guest, describe, address, settings):
                  "service": f"svc-{guest.name}", "service_dn": f"CN=svc-{guest.name},OU=Richtfest,{BASE}",
                  "computer": guest.name.upper()}
     secrets = {"directory_service": "Aa1-service-password", "directory_join": "Aa1-join-password"}
-    return describe(guest.name, address, {"group": "staff", **settings}, secrets, directory=directory)
+    return describe(guest.name, address, {"group": "office", **settings}, secrets, directory=directory)
 
 
 @pytest.fixture(scope="module")
@@ -99,7 +99,8 @@ def on_domain(dc, code):
 
 def new_rid(dc, name):
     return int(on_domain(dc, f"db.newuser('{name}', 'Aa1-user-password')\n"
-                             f"print(int.from_bytes(ad.find(db, '{name}', ['objectSid'])['objectSid'][0][-4:], 'little'))"))
+                             f"sid = ad.find(db, '{name}', ['objectSid'])['objectSid'][0]\n"
+                             "print(int.from_bytes(sid[-4:], 'little'))"))
 
 
 def condition(guest):
@@ -168,13 +169,29 @@ def await_login(crm, password):
 def test_a_member_admits_only_its_own_probe_account(dc, crm):
     assert await_login(crm, SHARED).startswith("richtfest-probe: ")
     for name in ("crm", "ts1"):
-        dc.program("enrol-probe", given={"member": name, "password": OWN, "groups": ["staff"]})
+        dc.program("enrol-probe", given={"member": name, "password": OWN, "groups": ["office"]})
     assert logs_in(crm, "rfp-ts1", OWN)
     crm.description["security-credentials"]["directory_probe"] = OWN
     crm.program("tryton-provision", "-", given=crm.description)
     assert await_login(crm, OWN).startswith("rfp-crm: ")
     assert not any(logs_in(crm, *other) for other in (("rfp-ts1", OWN), ("rfs-crm", OWN), ("richtfest-probe", SHARED)))
-    assert 'PROBE = "rfp-crm"' in crm.path("/usr/lib/python3/dist-packages/trytond/modules/richtfest/res.py").read_text()
+    module = crm.path("/usr/lib/python3/dist-packages/trytond/modules/richtfest/res.py")
+    assert 'PROBE = "rfp-crm"' in module.read_text()
+
+
+@pytest.mark.long
+def test_the_terminal_server_admits_only_its_own_probe_account(dc, describe):
+    with container("ts1", "terminal-server") as ts:
+        description = member(dc, ts, describe, "10.20.0.12", {})
+        description["security-credentials"]["directory_probe"] = OWN
+        for name in ("crm", "ts1"):
+            dc.program("enrol-probe", given={"member": name, "password": OWN, "groups": ["office"]})
+        wait_for(lambda: ts.program("ts-provision", "-", given=description, check=False).returncode == 0, "the join")
+        wait_for(lambda: not ts.run("systemctl", "list-jobs", "--no-legend").stdout.strip(), "xrdp")
+        assert ts.program("ts-health", "desktop", given=OWN).stdout.startswith("rfp-ts1: desktop started")
+        for user, password in (("rfs-ts1", OWN), ("rfp-crm", OWN), ("richtfest-probe", SHARED)):
+            assert ts.run("xrdp-sesrun", "-t", "Xorg", "-F", "0", user, input=password, check=False).returncode != 0
+            assert f"Access denied for user {user}" in ts.journal()
 
 
 def stage(guest, *words):
@@ -199,9 +216,11 @@ def test_an_upgrade_downloads_first_and_keeps_the_application_stopped(crm):
     crm.run(*publish_command("demo", "2", "systemctl restart richtfest-tryton; systemctl is-active richtfest-tryton "
                                           ">/run/during || true"))
     assert stage(crm, "prepare", "2").returncode == 0 and state() == "active"
-    for command in ("stop", "stop", "resume"):
-        crm.program("guest-upgrade", command)
-        wait_for(lambda: (state() == "active") == (command == "resume"), command)
+    for _ in range(2):
+        crm.program("guest-upgrade", "stop")
+        assert state() != "active"
+    crm.program("guest-upgrade", "resume")
+    wait_for(lambda: state() == "active", "Tryton")
     crm.program("guest-upgrade", "stop")
     crm.run("mv", "/srv/security", "/srv/unreachable")
     done = stage(crm, "install", "3")

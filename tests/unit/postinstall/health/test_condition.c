@@ -101,11 +101,24 @@ static void the_guests_report_becomes_problems(void **state)
     fixture_close(&fixture);
 }
 
+static void a_report_that_timed_out_is_requested_at_the_next_check(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    const struct rf_node_guest *box = open_box(&fixture);
+    struct fake_agent busy = FAKE(ROOMY, PID, "");
+    rf_condition_check(box, &busy.agent, false, NOW);
+    check(box, NOW + 1, ROOMY, "{}");
+    rf_agent_free(&busy.agent);
+    fixture_close(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_full_disk_is_a_problem_at_the_next_check),
         cmocka_unit_test(only_writable_file_systems_count_and_each_once),
+        cmocka_unit_test(a_report_that_timed_out_is_requested_at_the_next_check),
         cmocka_unit_test(the_guests_report_becomes_problems),
     };
     return cmocka_run_group_tests_name("postinstall/condition", tests, NULL, NULL);
