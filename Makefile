@@ -71,6 +71,17 @@ test: deps
 test-iso:
 	$(MAKE) iso ISO=$(TEST_ISO) RECIPE=debian
 
+## make failover  a power cut in a cluster with DRBD and Pacemaker, in user-mode Linux
+failover: test-iso
+	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py failover
+
+## make rehearsal  the sample customer's node in a container: work, backups, faults, alerts, restores (CHAPTER=WORD)
+rehearsal: deps
+	@tests/deps.sh tests/lab/long-packages.txt
+	$(MAKE) iso ISO=$(BUILD)/rehearsal.iso RECIPE=active-directory,tryton,terminal-server
+	$(PYTHON) -m pytest -v -rs -p no:cacheprovider --durations=0 $(if $(CHAPTER),-k '$(CHAPTER)') \
+	  tests/lab/test_rehearsal.py
+
 ## make unit | cli | lab-core   parts of make test
 unit: unit-build
 	$(PYTHON) tests/all.py unit
@@ -242,7 +253,7 @@ clean:
 	rm -rf $(BUILD)
 
 .PHONY: FORCE deb install-program install-workstation
-.PHONY: run-cluster check test-iso release-iso
+.PHONY: failover rehearsal run-cluster check test-iso release-iso
 .PHONY: help all run stop test unit cli lab-core lab recipe-lab iso bench deps lint lint-now lint-new format asan docs docs-check install unit-build clean
 .DEFAULT_GOAL := help
 -include $(OBJECTS:.o=.d) $(UNIT_TESTS:=.d)

@@ -3,6 +3,7 @@
 """Runs the tests of `make test` and prints one total.
 
     tests/all.py [PART...]      unit, cli, compat, boot, network, lab, smoke, or check for the first three; default: all
+    tests/all.py failover       is no part of that default: fencing needs an idle host
 
 Unit tests (cmocka) report in TAP; the others use pytest. A unit test that is not built counts as failed. A lab test
 that lacks QEMU, firmware or the ISO is skipped with its reason.
@@ -144,6 +145,7 @@ QUEUES = [
     (1, [pytest_job("smoke", SMOKE)]),
     (2, [*CHECK, pytest_job("lab", "-m", "core", f"--ignore={SMOKE}", "tests/lab")]),
     (2, [*network_jobs(), pytest_job("boot", BOOT_CHOICE)]),
+    (1, [pytest_job("failover", "tests/lab/test_ha.py::test_power_cut")]),
 ]
 PRINTING = threading.Lock()
 
@@ -193,7 +195,7 @@ def run_parts(parts):
 
 def main(names):
     known = {part_of(job) for _, jobs in QUEUES for job in jobs}
-    parts = set(names or known)
+    parts = set(names or known - {"failover"})
     if "check" in parts:
         parts = parts - {"check"} | set(map(part_of, CHECK))
     if parts - known:
