@@ -35,6 +35,8 @@ cockpit.locale({
         "Back up $0": "$0 sichern",
         "Back up all": "Alle sichern",
         "Back up now": "Jetzt sichern",
+        "Of another disk": "Von einer anderen Festplatte",
+        "Dated in the future": "In der Zukunft datiert",
         "Backups": "Sicherungen",
         "Backups are not configured. Add a backup section to the profile.":
             "Sicherungen sind nicht eingerichtet. Ergänzen Sie im Profil den Abschnitt „backup“.",

@@ -79,7 +79,7 @@ interface LoadPoint { time: number; node: Load; guests: Record<string, Load | un
 interface RunEvent { time: string; state: string; step?: string; title?: string; message?: string; done?: number;
                      total?: number; unit?: string }
 interface Snapshot { name: string; taken: number; description?: string | null }
-interface Backup { id: string; time: number; size: number; guest?: string }
+interface Backup { id: string; time: number; size: number; guest?: string; other_disk?: boolean; future?: boolean }
 interface Step { id: string; title: string; destroys: string | null; done: boolean }
 interface ProfileError { line: number | null; key: string | null; message: string }
 

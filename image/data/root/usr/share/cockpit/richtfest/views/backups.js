@@ -36,7 +36,9 @@ const guestRow = (jobs, guest) => [
 /** @param {Status} status @param {Backup} backup @returns {Child[]} */
 function backupRow(status, backup) {
     const guest = status.guests.guests.find(({ name }) => name === backup.guest);
-    return [backup.guest, dateTime(backup.time), size(backup.size), h("code", {}, backup.id.slice(0, 8)),
+    const taken = [dateTime(backup.time), backup.other_disk && subtle(_("Of another disk")),
+                   backup.future && subtle(_("Dated in the future"))];
+    return [backup.guest, taken, size(backup.size), h("code", {}, backup.id.slice(0, 8)),
             h("div.rf-actions", {}, guest && adminButton(
                 _("Restore"), async () => (await backupActions()).restore(guest, backup), { small: true }))];
 }
