@@ -2,6 +2,7 @@
 #include "postinstall/monitor/alerts.h"
 
 #include "base/core/memory.h"
+#include "base/core/printable.h"
 
 #include <string.h>
 
@@ -17,12 +18,7 @@ void rf_problem_set(json_t *problems, const char *key, const char *format, ...)
     while (end && ((text[end] & 0xc0) == 0x80 || text[end - 1] == '\n'))
         end--;
     text[end] = '\0';
-    json_t *valid = json_string(text);
-    for (unsigned char *at = (unsigned char *)text; *at; at++)
-        if (*at < ' ' || (!valid && *at > '~'))
-            *at = ' ';
-    json_decref(valid);
-    json_object_set_new(problems, key, json_string(text));
+    json_object_set_new(problems, key, json_string(rf_printable(text)));
 }
 
 static void note(json_t *record, const json_t *problems, time_t now)

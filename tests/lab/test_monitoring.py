@@ -202,7 +202,7 @@ def test_a_guest_outage_found_by_the_watch_is_sent(node):
     node.run("richtfest", "watch-guests")
     assert "PROBLEM: guest box is unhealthy: " in monitor(node)["ntfy"]
     node.path(f"{STATE}/guests/box/outage-message").write_bytes(b"box says <!channel> @here\x1b[2J \xff")
-    assert monitor(node)["slack"]["text"].endswith("guest box says &lt;!channel&gt; @\u200bhere [2J  \n")
+    assert monitor(node)["slack"]["text"].endswith("guest box says &lt;!channel&gt; @\u200bhere [2J ?\n")
 
 
 @pytest.mark.long
