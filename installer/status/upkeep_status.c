@@ -94,7 +94,7 @@ static void append_security(char **text, const json_t *security)
     rf_append(text, "Access: SSH from %s; Cockpit from %s, %s TOTP.\n", *ssh ? ssh : "everywhere",
               *cockpit ? cockpit : "everywhere", json_is_true(json_object_get(security, "totp")) ? "with" : "without");
     if (json_is_true(json_object_get(security, "ssh_awaits_vpn")))
-        rf_append(text, "SSH becomes VPN-only once a VPN peer has connected.\n");
+        rf_append(text, "SSH is open to everyone until a VPN peer has connected to it through the VPN.\n");
     if (*blocked)
         rf_append(text, "Blocked from Cockpit for up to %d minutes after failed logins: %s.\n",
                   RF_LOGIN_BLOCK_SECONDS / 60, blocked);

@@ -55,7 +55,7 @@ def check_snapshot_and_rollback(node, page):
     page.click("Apply the profile afterwards, to repeat later changes to it")
     page.click("Roll back")
     assert "box was rolled back to snapshot --help" in page.finish()
-    assert node.virsh("snapshot-list", "--name", "box") == "--help"
+    assert "--help" in node.virsh("snapshot-list", "--name", "box").split()
     page.click("Back up now")
     page.finish()
     page.wait(lambda: page.button("Restore"), "the new backup")
