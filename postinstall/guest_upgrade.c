@@ -133,9 +133,11 @@ int rf_guest_upgrade(struct rf_step_env *env, const struct rf_guest_upgrade *upg
 {
     rf_autoerror rf_error *error = NULL;
     bool stages = false;
-    if (check_guest(upgrade, &stages, &error) < 0 || (stages && prepare(env, upgrade, &error) < 0)) {
+    const bool refused = check_guest(upgrade, &stages, &error) < 0;
+    if (refused || (stages && prepare(env, upgrade, &error) < 0)) {
         rf_autofree char *why = rf_error_text(error);
-        return rf_fail(err, RF_BAD_MACHINE, "%s was not upgraded: %s", upgrade->guest->asked->name, why);
+        return rf_fail(err, refused ? RF_BAD_MACHINE : RF_FAILED, "%s was not upgraded: %s",
+                       upgrade->guest->asked->name, why);
     }
     rf_autofree char *snapshot = take_snapshot(env, upgrade->guest, err);
     if (!snapshot && stages)

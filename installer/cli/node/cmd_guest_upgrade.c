@@ -126,7 +126,7 @@ const struct rf_subcommand rf_cmd_guest_upgrade = {
             "and runs its probes. Without --release, Nextcloud and Dolibarr are upgraded to the release of the\n"
             "node's ISO, if that is newer.\n"
             "A rollback also discards what users have written since the snapshot.\n"
-            "Exit status 2: the upgrade was refused or a download failed, and nothing changed.\n"
-            "Exit status 3: it failed; the message says whether the guest was rolled back.\n",
+            "Exit status 2: the upgrade was refused, and nothing changed.\n"
+            "Exit status 3: it failed; the message says whether the guest is unchanged or was rolled back.\n",
     .run = run,
 };

@@ -59,8 +59,8 @@ static void an_unhealthy_guest_is_left_alone(void **state)
 static void a_failed_download_causes_no_snapshot_or_rollback(void **state)
 {
     (void)state;
-    assert_upgrade(FAKE(STAGED, EXITS("2")), RF_BAD_MACHINE, "box was not upgraded", 0);
-    assert_upgrade(FAKE(STAGED, EXITS("0"), EXITS("2"), EXITS("0")), RF_BAD_MACHINE, "box was not upgraded", 0);
+    assert_upgrade(FAKE(STAGED, EXITS("2")), RF_FAILED, "box was not upgraded", 0);
+    assert_upgrade(FAKE(STAGED, EXITS("0"), EXITS("2"), EXITS("0")), RF_FAILED, "box was not upgraded", 0);
     assert_upgrade(FAKE(STAGED, EXITS("0"), EXITS("0"), EXITS("0"), EXITS("0"), PONG), RF_OK, NULL, 1);
 }
 
