@@ -25,8 +25,10 @@ struct rf_series rf_series_of(const rf_node_model *model, const struct rf_node_g
     if (!guest)
         return (struct rf_series){model->profile, "node", model->profile->node.id, {.inherits = true}};
     rf_autofree char *awaited = rf_guest_state_path(guest, RF_RESTORE_MARK); /* provisioned, but without a disk */
-    return (struct rf_series){model->profile, "guest", guest->asked->name,
-                              rf_exists(awaited) ? (struct rf_lineage){.inherits = false} : rf_lineage_of(guest)};
+    struct rf_series series = {model->profile, "guest", guest->asked->name, {.inherits = false}};
+    if (!rf_exists(awaited))
+        series.lineage = rf_lineage_of(guest);
+    return series;
 }
 
 bool rf_series_names(const struct rf_series *series, const json_t *snapshot)

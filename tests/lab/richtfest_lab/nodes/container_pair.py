@@ -49,7 +49,7 @@ class Member(Container):
         return self.run("richtfest", *words, **options)
 
     def apply(self):
-        """`apply` up to its first step, so that no mesh is set up. By then it has recorded the CPU and resolved moves."""
+        """`apply` up to its first step, so without the mesh. By then it has recorded the CPU and resolved moves."""
         done = self.richtfest("apply", "--node", check=False, RICHTFEST_KILL_AT="sshd:before")
         assert done.returncode == -signal.SIGKILL and "warning" not in done.stdout, done.stdout
 

@@ -38,13 +38,12 @@ static void a_complete_root_gets_its_name(void **state)
     assert_true(there(&self, ROOT "/etc/os-release"));
     assert_false(there(&self, ROOT ".partial"));
     rf_autofree char *text = commands(&self);
-    assert_string_equal(text,
-                        "btrfs subvolume delete /" ROOT ".partial\n"
-                        "btrfs subvolume create /" ROOT ".partial\n"
-                        "unsquashfs -percentage -force -data-queue 16 -frag-queue 16 -dest /" ROOT
-                        ".partial /medium/live/root.squashfs\n"
-                        "useradd --root /" ROOT ".partial --create-home --shell /bin/bash --groups sudo jiku\n"
-                        "btrfs filesystem sync /" ROOT ".partial\n");
+    assert_string_equal(text, "btrfs subvolume delete /" ROOT ".partial\n"
+                              "btrfs subvolume create /" ROOT ".partial\n"
+                              "unsquashfs -percentage -force -data-queue 16 -frag-queue 16 -dest /" ROOT
+                              ".partial /medium/live/root.squashfs\n"
+                              "useradd --root /" ROOT ".partial --create-home --shell /bin/bash --groups sudo jiku\n"
+                              "btrfs filesystem sync /" ROOT ".partial\n");
 }
 
 /* Each command in turn. The last one puts it onto the disk: a name before that would be a lie after a power cut. */
