@@ -88,6 +88,8 @@ bool rf_status_well(const struct rf_node_guest *guest, rf_agent *agent)
     for (size_t i = 0; well && i < count; i++) {
         rf_autojson json_t *one = ask_one(guest, i, agent, false);
         well = rf_health_all_ok(one, 1);
+        if (well) /* after a boot, the logins would otherwise count as unchecked until their hourly turn */
+            rf_probe_record(guest, one);
     }
     return well;
 }

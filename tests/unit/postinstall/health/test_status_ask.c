@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "base/core/paths.h"
+#include "postinstall/health/probe_cache.h"
 #include "postinstall/health/status_ask.h"
 #include "tests/unit/postinstall/agent.h"
 #include "tests/unit/postinstall/fixture.h"
@@ -81,6 +82,8 @@ static void a_run_gives_them_the_same_time_and_a_dead_guest_none(void **state)
                       mute = FAKE("", PID, FINE, PID, ENDED("0", ""));
     assert_true(rf_status_well(&guest, &well.agent));
     assert_non_null(strstr(well.asked, "\"175\""));
+    rf_autojson json_t *recorded = rf_probe_cache_load(&guest, time(NULL));
+    assert_true(json_is_false(json_object_get(recorded, "stale")));
     assert_false(rf_status_well(&guest, &mute.agent));
     assert_null(strstr(mute.asked, "guest-exec"));
     rf_agent_free(&well.agent);
