@@ -180,15 +180,6 @@ static void add_data_disks(rf_plan *plan, const struct rf_node_guest *guest, con
     add_step(plan, &rf_step_data_disks, guest, done, title);
 }
 
-/* The facts know only guests that are defined, which an imported one is not yet. */
-static bool awaits_system(const struct rf_node_guest *guest, struct guest_view *view)
-{
-    if (!guest->recipe->fetch.manual)
-        return false;
-    view->settled = view->settled || rf_guest_settled(guest);
-    return !view->settled;
-}
-
 /* Until the guest is defined. */
 static void add_making(rf_plan *plan, const struct rf_node_guest *guest, const json_t *facts,
                        const struct guest_view *view)
@@ -271,7 +262,9 @@ void rf_guest_plan_add(const struct rf_node_guest *guest, const json_t *facts, r
     if (replicated ? !view.running : !rf_placement_plan_add(guest, plan)) /* its disk is open only while it runs */
         return;
     add_restore(plan, guest, facts, &view);
-    if (awaits_system(guest, &view))
+    /* The facts know only guests that are defined, which a restored or imported one is not yet. */
+    view.settled = view.settled || rf_guest_settled(guest);
+    if (guest->recipe->fetch.manual && !view.settled) /* it awaits its system */
         return;
     rf_remote_directory_plan_add(guest, view.settled, plan);
     add_making(plan, guest, facts, &view);

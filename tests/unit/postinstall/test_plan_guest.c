@@ -108,8 +108,23 @@ static void killed_at_any_point_it_converges(void **state)
     }
 }
 
+/* Its health step waits only for the agent, and leaves the probes to the reconfiguration. */
+static void a_restored_guest_is_reconfigured_although_it_has_no_domain_yet(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    fixture_open(&fixture, NULL, rf_runner_dry());
+    fixture_write(&fixture, RF_STATE_GUESTS "/dc1/settled.json", "{}", 0600);
+    rf_autoplan rf_plan *plan = rf_plan_new();
+    rf_guest_plan_add(&fixture.model->guests[0], NULL, plan);
+    assert_string_equal(plan->steps[plan->count - 1].id, "configure/dc1");
+    fixture_close(&fixture);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(killed_at_any_point_it_converges)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(killed_at_any_point_it_converges),
+        cmocka_unit_test(a_restored_guest_is_reconfigured_although_it_has_no_domain_yet)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
