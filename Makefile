@@ -66,6 +66,7 @@ test: deps
 	@tests/deps.sh tests/network/packages.txt
 	$(MAKE) $(PARALLEL) $(PROGRAM)
 	$(MAKE) $(filter -j%,$(PARALLEL)) test-iso unit-build
+	$(MAKE) iso GUESTS_ONLY=$(BUILD)/test-images RECIPE=active-directory
 	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py
 
 test-iso:
@@ -117,7 +118,8 @@ recipe-lab: $(PROGRAM)
 ##                SECURITY_MIRROR=URL, NO_SECURITY=1, NO_FIRMWARE=1, REFRESH=0|1)
 iso:
 	@$(MAKE) $(PARALLEL) $(PROGRAM)
-	$(PROGRAM) image build --output $(ISO) --cache $(or $(CACHE),$(BUILD)/cache) \
+	$(PROGRAM) image build $(if $(GUESTS_ONLY),--guests-only $(GUESTS_ONLY),--output $(ISO)) \
+	  --cache $(or $(CACHE),$(BUILD)/cache) \
 	  $(if $(MIRROR),--mirror $(MIRROR)) $(if $(SUITE),--suite $(SUITE)) $(if $(RECIPE),--recipe $(RECIPE)) \
 	  $(if $(SECURITY_MIRROR),--security-mirror $(SECURITY_MIRROR)) $(if $(filter 1,$(NO_SECURITY)),--no-security) \
 	  $(if $(filter 1,$(NO_FIRMWARE)),--no-firmware) $(if $(filter 1,$(REFRESH)),--refresh) \
