@@ -23,6 +23,7 @@ QEMU_CONF = 'security_driver = "none"\ncgroup_controllers = []\nnamespaces = []\
 TOP, HERE = pathlib.Path(host.TOP), pathlib.Path(__file__).parent
 VOLUMES = ("/var/lib/richtfest", "/var/lib/libvirt/images")
 RUNNING = ("starting", "running", "degraded")
+LOGIND = ("org.freedesktop.login1", "/org/freedesktop/login1", "org.freedesktop.login1.Manager")
 REBOOT = 133  # the exit status of systemd-nspawn
 # These need disks, firmware or the clock, or would configure the NIC that the bench owns.
 NEED_HARDWARE = ("chrony.service", "smartmontools.service", "mdmonitor.service", "lvm2-monitor.service",
@@ -202,7 +203,9 @@ class Container:
 
     def follow_reboot(self, seconds=PATIENCE):
         """Returns whether the node was rebooting. If so, it is up again."""
-        if self.run("systemctl", "is-system-running", check=False).stdout.strip() in RUNNING:
+        # logind waits for libvirt's inhibitor before it tells systemd.
+        preparing = self.run("busctl", "get-property", *LOGIND, "PreparingForShutdown", check=False).stdout
+        if "b false" in preparing and self.run("systemctl", "is-system-running", check=False).stdout.strip() in RUNNING:
             return False
         if not self.wait_off(seconds):
             raise LabError(f"{self.name} powered off instead of rebooting")

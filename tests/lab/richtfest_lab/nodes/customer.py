@@ -1,0 +1,161 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The sample customer on a node in a container that runs from its own units and timers.
+
+It is provisioned once per set of guest images, and kept with its guests suspended to disk, which saves a third of the
+rehearsal's time under emulation. Each run starts from a copy, with the current program."""
+
+import contextlib
+import fcntl
+import hashlib
+import json
+import pathlib
+import shutil
+import subprocess
+from collections.abc import Iterator
+from typing import Any
+
+from richtfest_lab import host
+from richtfest_lab.benches.container import TOP, node_root, wait_for
+from richtfest_lab.errors import LabError
+from richtfest_lab.guests import recipe_lab
+from richtfest_lab.inputs.profile import Profile
+from richtfest_lab.nodes.container_node import POOL, STATE, ContainerNode
+
+GUESTS = {"dc1": "active-directory", "crm": "tryton", "ts1": "terminal-server"}
+APPLY_SECONDS = 3600
+# A container has no disks, and always says so.
+NO_DISKS = {"disk/1", "disk/2"}
+REPOSITORY = "/srv/backup"
+TIMER = f"[Unit]\nConditionPathExists={REPOSITORY}\n[Timer]\nOnCalendar=*:*:0/20\nAccuracySec=1s\n"
+RESUME = f"""[ -e /etc/bench/suspended ] || exit 0
+for guest in {" ".join(GUESTS)}; do
+    [ "$(virsh domstate $guest)" = running ] || virsh start $guest
+    timeout 300 sh -c "until virsh domtime $guest; do sleep 1; done"
+    virsh domtime $guest --now || :  # it sets the system clock, and then misses hwclock
+done
+rm /etc/bench/suspended
+"""
+
+
+def sample_profile(public_key: str) -> Profile:
+    """Without Nextcloud, which needs a download, and without the VPN, which needs the host's kernel."""
+    profile = Profile.load(TOP / "profiles/musterkunde.yaml").set("node.admins.0.ssh_keys", [public_key])
+    profile.remove("guests.3").remove("requires").remove("network.uplink").remove("access.vpn")
+    for number in range(len(GUESTS)):
+        profile.set(f"guests.{number}.cores", 1).set(f"guests.{number}.memory", "2 GB")
+        profile.set(f"guests.{number}.disk", "10 GB")
+    return profile.set("access.tls", "own").set("updates", {"automatic": False})
+
+
+class CustomerNode(ContainerNode):
+    def __init__(self, folder: pathlib.Path, program: str) -> None:
+        super().__init__(str(folder), program)
+        self.make_automatic()
+        self.stored("/etc/systemd/system/richtfest-backup.timer.d/often.conf").write_text(TIMER)
+        # Every `apply` tests the logins. Their hourly repetition would time out beside a backup on two emulating cores.
+        self.at_boot("logins", "systemctl --quiet mask richtfest-logins.timer")
+        self.stored("/etc/bench/resume").write_text(RESUME)
+        self.stored("/etc/systemd/system/richtfest-apply.service.d/resume.conf").write_text(
+            "[Service]\nExecStartPre=sh -e /etc/bench/resume\n")
+
+    def profile(self, more: str) -> str:
+        return f"{sample_profile(self.key.public).text.rstrip()}\n{more}"
+
+    def unit(self, name: str, what: str) -> str:
+        return str(self.run("systemctl", "show", "--value", "--property", what, name).stdout.strip())
+
+    def wait_applied(self) -> None:
+        """Waits for the run that the boot has started."""
+        unit = "richtfest-apply.service"
+        wait_for(lambda: self.unit(unit, "ExecMainExitTimestampMonotonic") != "0", unit, APPLY_SECONDS, 3)
+        if self.unit(unit, "ExecMainStatus") != "0":
+            raise LabError(f"{unit} failed:\n{self.journal('--boot', '--lines=60', '--unit', unit)}")
+
+    def suspend_guests(self) -> None:
+        self.run("systemctl", "stop", "richtfest-*.timer", "richtfest-watch.service")
+        for guest in GUESTS:
+            self.virsh("managedsave", guest)
+        self.path("/etc/bench/suspended").touch()
+
+    def succeed(self, *words: str) -> str:
+        code, output = self.finish(*words)
+        assert code == 0, output
+        return output
+
+    def check_now(self) -> None:
+        """What the timer starts every three minutes: the guests' check, and then alerts and metrics."""
+        self.wait_idle("richtfest-watch.service", "richtfest-monitor.service")
+        self.run("systemctl", "reset-failed", "richtfest-watch*", "richtfest-monitor*")  # the start limit
+        self.run("systemctl", "start", "richtfest-watch.service")
+        self.wait_idle("richtfest-monitor.service")
+        assert self.unit("richtfest-monitor.service", "Result") == "success"
+
+    def wait_idle(self, *units: str) -> None:
+        wait_for(lambda: not any(self.unit(name, "Job") for name in units), " and ".join(units), APPLY_SECONDS, 0.5)
+
+    def status(self) -> Any:
+        return json.loads(self.run("sh", "-c", "richtfest status --json --recorded 2>/dev/null", check=False).stdout)
+
+    def problems(self) -> dict[str, str]:
+        return {entry["key"]: entry["message"] for entry in self.status()["problems"] if entry["key"] not in NO_DISKS}
+
+    def guest(self, name: str) -> Any:
+        return next(guest for guest in self.status()["guests"]["guests"] if guest["name"] == name)
+
+    def passwords(self, guest: str) -> dict[str, str]:
+        """By account, as an admin decrypts them."""
+        output = self.run("richtfest", "secrets", "show", guest).stdout
+        lines = self.key.decrypt(output[output.index("-----BEGIN"):]).splitlines()
+        pairs = (line.partition(": ") for line in lines)
+        return {title.split()[-1]: value for title, _, value in pairs if "password" in title}
+
+
+def fingerprint(images: pathlib.Path) -> str:
+    digest = hashlib.sha256((sample_profile("key").text + pathlib.Path(node_root()).parent.name).encode())
+    for image in sorted(images.iterdir()):
+        with image.open("rb") as file:
+            digest.update(hashlib.file_digest(file, "sha256").digest())
+    return digest.hexdigest()[:12]
+
+
+def provision(folder: pathlib.Path, images: pathlib.Path, program: str) -> None:
+    shutil.rmtree(folder, ignore_errors=True)
+    with contextlib.closing(CustomerNode(folder, program)) as node:
+        for image in images.iterdir():
+            shutil.move(image, node.stored(f"{POOL}/base/{image.name}"))
+        node.start()
+        node.wait_applied()
+        node.suspend_guests()
+        node.shut_down()
+
+
+def cached(kept: pathlib.Path, program: str) -> pathlib.Path:
+    images = kept / "customer.images"
+    shutil.rmtree(images, ignore_errors=True)
+    recipe_lab.build_images(program, str(images), GUESTS.values(), host.CACHE, str(TOP / "postinstall/recipes"))
+    folder = kept / f"customer-{fingerprint(images)}"
+    if not folder.exists():
+        print("provisioning the customer, once for these guest images", flush=True)
+        for outdated in kept.glob("customer-*"):
+            shutil.rmtree(outdated)
+        provision(kept / "customer.new", images, program)
+        (kept / "customer.new").rename(folder)
+    shutil.rmtree(images)
+    return folder
+
+
+@contextlib.contextmanager
+def customer_node(kept: pathlib.Path, folder: pathlib.Path, program: str, more: str) -> Iterator[CustomerNode]:
+    """Yields the node while it boots with `more` in its profile. Its journal stays in `folder`.log."""
+    shutil.rmtree(folder, ignore_errors=True)
+    kept.mkdir(parents=True, exist_ok=True)
+    with (kept / "customer.lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        subprocess.run(["cp", "--archive", "--reflink=auto", cached(kept, program), folder], check=True)
+    with contextlib.closing(CustomerNode(folder, program)) as node:
+        node.stored(f"{STATE}/profile.yaml").write_text(node.profile(more))
+        node.start()
+        try:
+            yield node
+        finally:
+            folder.with_suffix(".log").write_text(node.run("journalctl", "--no-pager", check=False).stdout)

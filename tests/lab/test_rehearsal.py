@@ -1,0 +1,271 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`make rehearsal`: one story on the sample customer's node, with real guests, clients and timers.
+
+Each test is a chapter. What it needs from earlier ones is a fixture, so every chapter also runs alone."""
+
+import contextlib
+import dataclasses
+import json
+import pathlib
+import time
+
+import pytest
+
+from conftest import KEPT, LOGS
+from richtfest_lab.benches.container import ip, wait_for
+from richtfest_lab.clients import rdp, web
+from richtfest_lab.clients.tryton import Tryton
+from richtfest_lab.errors import LabMissing
+from richtfest_lab.network.httpd import Server
+from richtfest_lab.network.mailbox import mail_server
+from richtfest_lab.network.relay import relay
+from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, STATE, in_network
+from richtfest_lab.nodes.customer import GUESTS, REPOSITORY, customer_node
+
+pytestmark = pytest.mark.long
+PROVIDER = CLIENTS[0]
+MONITORING = f"""monitoring:
+  email: {{server: "smtp://{PROVIDER}:25", tls: false, from: n1@test.example, to: [ops@test.example]}}
+  heartbeat: http://{PROVIDER}:8080/alive
+"""
+BACKUP = f"backup: {{repository: {REPOSITORY}, test: never}}\n"
+PARTY, LETTER, TEXT = "Müller & Söhne GmbH", "/home/anna/offer.txt", "An offer, written on the laptop\n"
+
+
+@pytest.fixture(scope="module")
+def booting(program):
+    try:
+        rdp.check_host()
+        with customer_node(pathlib.Path(KEPT), pathlib.Path(LOGS, "rehearsal"), program, MONITORING + BACKUP) as node:
+            ip("-n", node.world, "link", "set", "lo", "up")
+            yield node
+    except LabMissing as missing:
+        pytest.skip(str(missing))
+
+
+@dataclasses.dataclass
+class Provider:
+    mail: object
+    web: Server
+
+
+@pytest.fixture(scope="module")
+def provider(booting):
+    """Receives the node's alerts and its heartbeat."""
+    with mail_server(booting.world, PROVIDER) as mail, contextlib.ExitStack() as stack:
+        with in_network(booting.world):
+            site = stack.enter_context(Server(8080, address=PROVIDER))
+        site.pages["/alive"] = "ok"
+        yield Provider(mail, site)
+
+
+@pytest.fixture(scope="module")
+def node(booting, provider):
+    booting.wait_applied()
+    return booting
+
+
+class Office:
+    """The users' side: the CRM by its public hostname, and the desktop."""
+
+    def __init__(self, node, https, remote_desktop):
+        self.node, self.rdp_port, self.passwords = node, remote_desktop, node.passwords("dc1")
+        self.site = web.Site("crm.musterkunde.example", https, node.path(f"{STATE}/ca/ca.pem"))
+
+    def crm(self, user):
+        return Tryton(self.site).login(user, self.passwords[user])
+
+    def parties(self, user):
+        session = self.crm(user)
+        return [party["name"] for party in
+                session.call("model.party.party.search_read", [], 0, None, None, ["name"], session.context)]
+
+    def as_anna(self, *argv):
+        return self.node.in_guest("ts1", "/usr/sbin/runuser", "-u", "anna", "--", *argv, check=False)
+
+    @contextlib.contextmanager
+    def desktop(self, folder):
+        """Anna's, with `folder` as the laptop's drive. Yields that drive's path in her session."""
+        drive = f"/home/anna/thinclient_drives/{rdp.DRIVE_NAME}"
+        (folder / "connected").touch()
+        with rdp.Desktop(str(folder), self.rdp_port, "anna", self.passwords["anna"], drive=folder):
+            wait_for(lambda: self.as_anna("test", "-e", f"{drive}/connected").returncode == 0, "the desktop", pause=5)
+            yield drive
+
+
+@pytest.fixture(scope="module")
+def office(node):
+    with relay(node.world, ADDRESS, 443) as https, relay(node.network, node.guest("ts1")["address"], 3389) as desktop:
+        yield Office(node, https, desktop)
+
+
+@pytest.fixture(scope="module")
+def party(office):
+    return office.crm("anna").create("party.party", name=PARTY)
+
+
+@pytest.fixture(scope="module")
+def letter(office, tmp_path_factory):
+    laptop = tmp_path_factory.mktemp("laptop")
+    (laptop / "offer.txt").write_text(TEXT)
+    with office.desktop(laptop) as drive:
+        assert office.as_anna("cp", f"{drive}/offer.txt", LETTER).returncode == 0
+
+
+@pytest.fixture(scope="module")
+def backed_up(node, party, letter):
+    """By the timer, after the users' work."""
+    def finished():
+        jobs = node.status()["backup"]["jobs"]
+        assert not [job for job in jobs if "failure" in job]
+        return all("success" in job for job in jobs)
+
+    node.run("richtfest", "backup", "login", input="")
+    node.run("richtfest", "state", "export")
+    node.run("systemctl", "start", "richtfest-backup.timer")
+    wait_for(finished, "the first backups", 1800, 10)
+    # From here on, the chapters decide when the next check is due.
+    node.run("systemctl", "stop", "richtfest-backup.timer")
+    node.wait_idle("richtfest-backup.service")
+
+
+def assert_healthy(node):
+    node.check_now()
+    assert node.problems() == {}
+    assert [(guest["name"], guest["healthy"]) for guest in node.status()["guests"]["guests"]] == [
+        (name, True) for name in GUESTS]
+
+
+@contextlib.contextmanager
+def alerted(node, provider, check):
+    """Yields a function that asserts an alert after one run of `check`. After the block, it must be resolved."""
+    raised = []
+
+    def expect(*keys):
+        check(node)
+        node.check_now()
+        problems, mail = node.problems(), provider.mail.take()
+        raised.extend(problems[key] for key in keys)
+        assert {f"PROBLEM: {message}" for message in raised} <= set(mail)
+
+    yield expect
+    check(node)
+    assert_healthy(node)
+    assert raised and {f"RESOLVED: {message}" for message in raised} <= set(provider.mail.take())
+
+
+def an_hour_later(node):
+    """The backup timer's run that compares the repository with the node's records."""
+    path = node.path(f"{STATE}/backup/survey.json")
+    survey = json.loads(path.read_text())
+    path.write_text(json.dumps(survey | {"time": survey["time"] - 3600}))
+    node.run("systemctl", "reset-failed", "richtfest-backup*")  # the start limit
+    node.run("systemctl", "start", "--no-block", "richtfest-backup.service")
+    node.wait_idle("richtfest-backup.service")
+
+
+def restic(node, *words):
+    return node.run("richtfest", "backup", "restic", "--", *words).stdout
+
+
+def test_the_node_boots_to_healthy_guests(node, provider):
+    assert_healthy(node)
+    assert node.run("systemctl", "list-units", "--failed", "--no-legend").stdout == ""
+    assert provider.web.asked("/alive")
+
+
+def test_an_admin_without_the_password_reads_health_and_controls_nothing(node):
+    def ssh(command):
+        with in_network(node.world):
+            return node.key.ssh(22, command, check=False, HostName=ADDRESS)
+
+    assert len(json.loads(ssh("sudo -n richtfest status --json --recorded").stdout)["guests"]["guests"]) == len(GUESTS)
+    assert "password is required" in ssh("sudo -n virsh suspend crm").stderr
+    assert "authentication" in ssh("virsh --connect qemu:///system suspend crm").stderr
+    assert node.virsh("domstate", "crm") == "running"
+
+
+def test_users_work(office, party, letter):
+    assert PARTY in office.parties("bernd")
+    assert office.as_anna("cat", LETTER).stdout == TEXT
+
+
+def test_the_timer_backs_everything_up(node, backed_up):
+    jobs = {job["id"] for job in node.status()["backup"]["jobs"]}
+    assert jobs >= {"backup-node", *(f"backup/{name}" for name in GUESTS)}
+    assert_healthy(node)
+
+
+def test_deleted_snapshots_raise_an_alert(node, provider, backed_up):
+    with alerted(node, provider, an_hour_later) as expect:
+        node.run("sh", "-ec", f"rm {REPOSITORY}/snapshots/*")
+        expect("backup-node/missing", *(f"backup/{name}/missing" for name in GUESTS))
+        node.succeed("backup", "check", "--accept-loss")
+
+
+def test_a_snapshot_from_the_future_raises_an_alert(node, provider, backed_up):
+    def snapshots():
+        return {path.name for path in node.path(f"{REPOSITORY}/snapshots").iterdir()}
+
+    before = snapshots()
+    (saved,) = (job["success"] for job in node.status()["backup"]["jobs"] if job["id"] == "backup/crm")
+    with alerted(node, provider, an_hour_later) as expect:
+        restic(node, "rewrite", "--new-time", f"{time.gmtime().tm_year + 5}-01-01 12:00:00", saved["snapshot"])
+        expect("backup-repository/future")
+        restic(node, "forget", *(snapshots() - before))
+
+
+def test_an_unmounted_repository_raises_an_alert(node, provider, backed_up):
+    with alerted(node, provider, an_hour_later) as expect:
+        node.run("sh", "-ec", "mkdir /run/unplugged; mount --bind /srv /run/unplugged; umount /srv")
+        expect("backup-repository")
+        assert not node.path(REPOSITORY).exists()
+        node.run("sh", "-ec", "mount --bind /run/unplugged /srv; umount /run/unplugged; rmdir /run/unplugged")
+
+
+def test_a_full_guest_disk_raises_an_alert(node, provider):
+    with alerted(node, provider, lambda _: None) as expect:
+        node.in_guest("ts1", "sh", "-ec", "fallocate -l $(($(df --output=avail / | tail -1) - 50000))KiB /var/filler")
+        expect("guest/ts1/space")
+        node.in_guest("ts1", "rm", "/var/filler")
+
+
+def test_a_deleted_file_is_restored(node, office, backed_up):
+    assert office.as_anna("rm", LETTER).returncode == 0
+    node.succeed("backup", "files", "ts1", LETTER, "--output", "/root/offer.txt")
+    restored = node.path("/root/offer.txt").read_text()
+    assert restored == TEXT
+    assert office.as_anna("sh", "-c", 'printf %s "$1" >"$2"', "-", restored, LETTER).returncode == 0
+
+
+def test_the_restored_crm_has_the_deleted_record(node, office, party, backed_up):
+    office.crm("anna").delete("party.party", party)
+    assert PARTY not in office.parties("bernd")
+    node.succeed("guest", "shutdown", "crm")
+    node.succeed("backup", "restore", "crm")
+    node.succeed("apply", "--node")
+    assert PARTY in office.parties("bernd")
+    assert_healthy(node)
+
+
+def test_a_rolled_back_controller_reuses_no_sid(node):
+    def new_sid(name):
+        node.in_guest("dc1", "samba-tool", "user", "add", name, "--random-password")
+        return node.in_guest("dc1", "samba-tool", "user", "show", name, "--attributes=objectSid").stdout.split()[-1]
+
+    node.succeed("guest", "snapshot", "dc1", "before")
+    forgotten = new_sid("clara")
+    node.succeed("guest", "rollback", "dc1", "before")
+    assert new_sid("dieter") != forgotten and forgotten.startswith("S-1-5-21-")
+
+
+def test_users_find_their_data_after_a_reboot(node, office, party, letter, tmp_path):
+    node.run("systemctl", "reboot", check=False)
+    assert node.follow_reboot(900)
+    node.wait_applied()
+    assert PARTY in office.parties("anna")
+    with office.desktop(tmp_path) as drive:
+        assert office.as_anna("cp", LETTER, f"{drive}/found.txt").returncode == 0
+    assert (tmp_path / "found.txt").read_text() == TEXT
+    node.check_now()
+    assert set(node.problems()) <= {"guest/dc1/restore-warning"}
