@@ -74,7 +74,7 @@ static unsigned number_after(const char *text, const char *label)
 /* The quorum device is listed as node 0, with the votes that it casts now. */
 static bool witness_votes(const char *text)
 {
-    for (const char *line = text; line; line = strchr(line + 1, '\n')) {
+    for (const char *line = text; line && *line; line = strchr(line + 1, '\n')) {
         unsigned votes;
         char name[8];
         if (sscanf(line, " 0 %u %7s", &votes, name) == 2 && strcmp(name, "Qdevice") == 0)
