@@ -145,7 +145,7 @@ QUEUES = [
     (1, [pytest_job("smoke", SMOKE)]),
     (2, [*CHECK, pytest_job("lab", "-m", "core", f"--ignore={SMOKE}", "tests/lab")]),
     (2, [*network_jobs(), pytest_job("boot", BOOT_CHOICE)]),
-    (1, [pytest_job("failover", "tests/lab/test_ha.py::test_power_cut")]),
+    (1, [pytest_job("failover", "tests/lab/test_failover.py")]),
 ]
 PRINTING = threading.Lock()
 

@@ -165,7 +165,8 @@ def test_isolation(site):
     assert_one_history(site)
 
 
-def test_power_cut(site):
+def fail_over(site):
+    """Cuts the power of the guest's node. Returns (that node, its successor)."""
     active, standby = site.protected(site.n1)
     if not active.front():
         active.sh(f"crm_resource --resource front --move --node {active.name}")
@@ -184,6 +185,13 @@ def test_power_cut(site):
     until("the bundle follows", lambda: standby.bundle()["guests"][GUEST]["node"] == standby.name)
     assert standby.bundle()["leader"] == standby.name
     assert standby.protection()["reason"] == "peer-down" and has_snapshot(standby)
+    problems = set(json.loads(standby.sh("richtfest alerts list --json || :")))
+    assert {f"ha/{GUEST}", f"cluster/{active.name}"} <= problems and "witness" not in problems
+    return active, standby
+
+
+def test_power_cut(site):
+    active, standby = fail_over(site)
     active.start()
     assert site.protected(standby)[0] is standby and active.front() == []
     assert_one_history(site)
