@@ -248,17 +248,6 @@ def test_the_restored_crm_has_the_deleted_record(node, office, party, backed_up)
     assert_healthy(node)
 
 
-def test_a_rolled_back_controller_reuses_no_sid(node):
-    def new_sid(name):
-        node.in_guest("dc1", "samba-tool", "user", "add", name, "--random-password")
-        return node.in_guest("dc1", "samba-tool", "user", "show", name, "--attributes=objectSid").stdout.split()[-1]
-
-    node.succeed("guest", "snapshot", "dc1", "before")
-    forgotten = new_sid("clara")
-    node.succeed("guest", "rollback", "dc1", "before")
-    assert new_sid("dieter") != forgotten and forgotten.startswith("S-1-5-21-")
-
-
 def test_users_find_their_data_after_a_reboot(node, office, party, letter, tmp_path):
     node.run("systemctl", "reboot", check=False)
     assert node.follow_reboot(900)
@@ -267,5 +256,16 @@ def test_users_find_their_data_after_a_reboot(node, office, party, letter, tmp_p
     with office.desktop(tmp_path) as drive:
         assert office.as_anna("cp", LETTER, f"{drive}/found.txt").returncode == 0
     assert (tmp_path / "found.txt").read_text() == TEXT
-    node.check_now()
-    assert set(node.problems()) <= {"guest/dc1/restore-warning"}
+    assert_healthy(node)
+
+
+def test_a_rolled_back_controller_reuses_no_sid(node):
+    """The last chapter, because the next `apply` would reconfigure the controller and its members."""
+    def new_sid(name):
+        node.in_guest("dc1", "samba-tool", "user", "add", name, "--random-password")
+        return node.in_guest("dc1", "samba-tool", "user", "show", name, "--attributes=objectSid").stdout.split()[-1]
+
+    node.succeed("guest", "snapshot", "dc1", "before")
+    forgotten = new_sid("clara")
+    node.succeed("guest", "rollback", "dc1", "before")
+    assert new_sid("dieter") != forgotten and forgotten.startswith("S-1-5-21-")
