@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The sample customer on a node in a container that runs from its own units and timers.
 
-It is provisioned once per set of guest images, and kept with its guests suspended to disk, which saves a third of the
-rehearsal's time under emulation. Each run starts from a copy, with the current program."""
+It is provisioned once per set of guest images, and kept with its guests suspended to disk, because they take minutes
+to boot under emulation. Each run starts from a copy, with the current program."""
 
 import contextlib
 import fcntl
