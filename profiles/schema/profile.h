@@ -85,6 +85,11 @@ struct rf_guest {
     struct rf_data_disk *data_disks;
     size_t data_disks_count;
     bool ha;
+    struct {
+        char *to;           /* the node that keeps the copy; NULL: the guest is not replicated */
+        char *every;        /* see rf_interval_seconds */
+        uint64_t bandwidth; /* bytes per second; 0: cluster.bandwidth */
+    } replicate;
     bool backup;
     unsigned line, column;
 };
@@ -123,6 +128,8 @@ struct rf_peer {
 
 enum rf_fencing { RF_FENCING_WATCHDOG, RF_FENCING_SOFTDOG };
 
+enum rf_timing { RF_TIMING_STANDARD, RF_TIMING_LAN };
+
 enum rf_prune { RF_PRUNE_NODE, RF_PRUNE_ELSEWHERE };
 
 /* Days between two restore tests. */
@@ -132,6 +139,7 @@ enum rf_proxmox_filesystem { RF_PROXMOX_ZFS, RF_PROXMOX_EXT4, RF_PROXMOX_XFS };
 
 struct rf_cluster_node {
     char *id, *endpoint;
+    char *second_address; /* on an independent network, for Corosync's second link; or NULL */
 };
 
 typedef struct rf_profile {
@@ -235,6 +243,10 @@ typedef struct rf_profile {
             char *endpoint; /* NULL: no witness */
         } witness;
         enum rf_fencing fencing;
+        char *watchdog; /* the identity of the hardware watchdog to use, or NULL */
+        enum rf_timing timing;
+        char *tie_breaker;  /* the node that survives a split, or NULL */
+        uint64_t bandwidth; /* bytes per second between two nodes; 0: unknown */
         struct {
             char *switch_url; /* or NULL; may hold a token */
         } front;

@@ -285,13 +285,14 @@ const struct rf_rule rf_rules[] = {
      rf_rule_bridged},
     {"cluster",
      "`cluster.nodes` lists this node; ids and endpoints are unique; `cluster.subnet` is a private network of at least "
-     "32 addresses that overlaps neither another subnet nor an endpoint.",
+     "32 addresses that overlaps neither another subnet nor an endpoint. All nodes or none have a `second_address`; "
+     "`timing: lan` requires them and a hardware watchdog.",
      rf_rule_cluster},
-    {"placement", "`guests[].node` names one of `cluster.nodes`.", rf_rule_placement},
-    {"ha",
-     "`guests[].ha` requires three nodes, or two and a witness. It excludes `bridge`, `data_disks` and "
-     "`unlock: passphrase`.",
-     rf_rule_ha},
+    {"placement",
+     "`guests[].node`, `guests[].replicate.to` and `cluster.tie_breaker` name one of `cluster.nodes`. `replicate` "
+     "excludes `ha`.",
+     rf_rule_placement},
+    {"ha", "`guests[].ha` requires three nodes, or two and a witness. It excludes `unlock: passphrase`.", rf_rule_ha},
     {"admin-access",
      "The source `vpn` requires VPN peers. `access.ssh.from` must list an address, unless it is `vpn` on a standalone "
      "node without encryption.",

@@ -56,6 +56,34 @@ static void check_mesh_subnet(const struct rf_rule_run *run)
         rf_rule_report(run, key, "\"%s\" overlaps access.vpn.subnet; choose another subnet", subnet);
 }
 
+static void check_second_addresses(const struct rf_rule_run *run)
+{
+    const rf_profile *profile = run->profile;
+    const struct rf_cluster_node *nodes = profile->cluster.nodes;
+    size_t count = 0;
+    for (size_t i = 0; i < profile->cluster.nodes_count; i++)
+        count += nodes[i].second_address != NULL;
+    for (size_t i = 0; count && i < profile->cluster.nodes_count; i++) {
+        rf_autofree char *node = rf_format("cluster.nodes[%zu]", i), *path = rf_format("%s.second_address", node);
+        if (!nodes[i].second_address) {
+            rf_rule_report(run, node, "has no `second_address`; set it on all nodes or on none");
+            continue;
+        }
+        check_endpoint(run, path, nodes[i].second_address, profile->cluster.nodes_count);
+        for (size_t earlier = 0; earlier < i; earlier++)
+            if (same_endpoint(nodes[i].second_address, nodes[earlier].second_address))
+                rf_rule_report(run, path, "is also that of cluster.nodes[%zu]; each node needs its own", earlier);
+    }
+    if (profile->cluster.timing == RF_TIMING_LAN && !count)
+        rf_rule_report(run, "cluster.timing", "`lan` requires two links; give every node a `second_address`");
+}
+
+static void check_listed(const struct rf_rule_run *run, const char *path, const char *node)
+{
+    if (node && !rf_profile_cluster_node(run->profile, node))
+        rf_rule_report(run, path, "\"%s\" is not in cluster.nodes; add it there, or remove this key", node);
+}
+
 void rf_rule_cluster(const struct rf_rule_run *run)
 {
     const rf_profile *profile = run->profile;
@@ -68,16 +96,24 @@ void rf_rule_cluster(const struct rf_rule_run *run)
         rf_rule_report(run, "cluster.nodes", "does not list this node; add `{id: %s, endpoint: ADDRESS}`",
                        profile->node.id);
     check_mesh_subnet(run);
+    check_second_addresses(run);
+    check_listed(run, "cluster.tie_breaker", profile->cluster.tie_breaker);
+    if (profile->cluster.timing == RF_TIMING_LAN && profile->cluster.fencing == RF_FENCING_SOFTDOG)
+        rf_rule_report(run, "cluster.timing", "`lan` requires a hardware watchdog; remove `fencing: softdog`");
 }
 
 void rf_rule_placement(const struct rf_rule_run *run)
 {
     const rf_profile *profile = run->profile;
     for (size_t i = 0; i < profile->guests_count; i++) {
-        const char *node = profile->guests[i].node;
-        rf_autofree char *path = rf_format("guests[%zu].node", i);
-        if (node && !rf_profile_cluster_node(profile, node))
-            rf_rule_report(run, path, "\"%s\" is not in cluster.nodes; add it there, or remove this key", node);
+        const struct rf_guest *guest = &profile->guests[i];
+        rf_autofree char *node = rf_format("guests[%zu].node", i), *to = rf_format("guests[%zu].replicate.to", i);
+        check_listed(run, node, guest->node);
+        check_listed(run, to, guest->replicate.to);
+        if (guest->replicate.to && guest->ha)
+            rf_rule_report(run, to, "`ha` already replicates this guest; remove `ha` or `replicate`");
+        else if (guest->replicate.to && profile->cluster.nodes_count == 1)
+            rf_rule_report(run, to, "replication requires a second node in cluster.nodes");
     }
 }
 
@@ -95,10 +131,6 @@ void rf_rule_ha(const struct rf_rule_run *run)
                            "needs three votes to tell a failed node from a broken link, but the profile has %zu; list "
                            "three nodes in cluster.nodes, or two and a cluster.witness",
                            votes);
-        if (profile->guests[i].bridge)
-            rf_rule_report(run, path, "a guest with a `bridge` cannot run on another node; remove one of the two keys");
-        if (profile->guests[i].data_disks_count)
-            rf_rule_report(run, path, "only a guest's boot disk can be replicated; remove `ha` or `data_disks`");
         if (profile->storage.encryption.unlock == RF_UNLOCK_PASSPHRASE)
             rf_rule_report(run, path,
                            "a fenced node must unlock its disks unattended; set storage.encryption.unlock to `tpm2` "

@@ -3,6 +3,7 @@
 #include "base/core/units.h"
 #include "profiles/schema/delivery.h"
 #include "profiles/schema/patterns_backup.h"
+#include "profiles/schema/patterns_cluster.h"
 #include "profiles/schema/patterns_proxmox.h"
 #include "profiles/schema/patterns_upkeep.h"
 #include "profiles/schema/patterns_uplink.h"
@@ -25,6 +26,7 @@ static const struct rf_choice authorities[] = {{"acme", RF_TLS_ACME}, {"own", RF
 static const struct rf_choice fencings[] = {{"watchdog", RF_FENCING_WATCHDOG},
                                             {"softdog", RF_FENCING_SOFTDOG},
                                             {NULL, 0}};
+static const struct rf_choice timings[] = {{"standard", RF_TIMING_STANDARD}, {"lan", RF_TIMING_LAN}, {NULL, 0}};
 /* As `lsblk -o TRAN` names them, and the paravirtual ones. */
 static const struct rf_choice transports[] = {{"ata", 0},  {"fc", 0},     {"iscsi", 0}, {"mmc", 0},
                                               {"nvme", 0}, {"sas", 0},    {"sata", 0},  {"scsi", 0},

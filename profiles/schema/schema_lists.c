@@ -2,6 +2,7 @@
 #include "profiles/schema/schema_lists.h"
 
 #include "base/core/units.h"
+#include "profiles/schema/patterns_cluster.h"
 #include "profiles/schema/patterns_uplink.h"
 
 #define ADMIN(member) offsetof(struct rf_admin, member)
@@ -93,8 +94,7 @@ static const struct rf_field guest_rows[] = {
      .min = 0,
      .max = RF_GUEST_DISKS_MAX - 1,
      .fallback_note = "none",
-     .help = "Further disks, numbered from 2. They are imported or created empty. A guest with data disks cannot be "
-             "moved to another node.",
+     .help = "Further disks, numbered from 2. They are imported or created empty.",
      .example = "[{size: 200 GB}]"},
     {.name = "settings",
      .type = &rf_type_free,
@@ -213,9 +213,34 @@ static const struct rf_field guest_rows[] = {
      .type = &rf_type_bool,
      .offset = GUEST(ha),
      .fallback = "false",
-     .help = "Replicate the guest's disk synchronously and restart the guest on another node if its node fails. "
+     .help = "Replicate the guest's disks synchronously and restart the guest on another node if its node fails. "
              "Requires three votes and a watchdog on every node.",
      .example = "true"},
+    {.name = "replicate",
+     .type = &rf_type_group,
+     .help = "Keep a recent copy of the guest on another node, for a manual `richtfest guest failover`."},
+    {.name = "replicate.to",
+     .type = &rf_type_text,
+     .offset = GUEST(replicate.to),
+     .required = true,
+     .pattern = &rf_pattern_node_id,
+     .help = "The node that keeps the copy. While the guest runs there, its former node keeps the copy.",
+     .example = "musterkunde-n2"},
+    {.name = "replicate.every",
+     .type = &rf_type_text,
+     .offset = GUEST(replicate.every),
+     .fallback = "15min",
+     .pattern = &rf_pattern_interval,
+     .help = "How often the copy is updated. A failover loses the writes since then.",
+     .example = "1h"},
+    {.name = "replicate.bandwidth",
+     .type = &rf_type_size,
+     .offset = GUEST(replicate.bandwidth),
+     .min = 100 * RF_KIB,
+     .max = RF_TIB,
+     .fallback_note = "`cluster.bandwidth`",
+     .help = "Bytes per second that a transfer may send.",
+     .example = "5 MB"},
 };
 
 const struct rf_table rf_guest_table = {guest_rows, RF_COUNT(guest_rows), sizeof(struct rf_guest), GUEST(line),
@@ -236,6 +261,13 @@ static const struct rf_field member_rows[] = {
      .pattern = &rf_pattern_node_endpoint,
      .help = "The address or host name at which the other nodes reach it.",
      .example = "192.0.2.1"},
+    {.name = "second_address",
+     .type = &rf_type_text,
+     .offset = offsetof(struct rf_cluster_node, second_address),
+     .fallback_note = "one link",
+     .pattern = &rf_pattern_address,
+     .help = "Its address on a second, independent network, which carries another Corosync link. Set it on all nodes.",
+     .example = "192.168.99.1"},
 };
 
 const struct rf_table rf_member_table = {member_rows, RF_COUNT(member_rows), sizeof(struct rf_cluster_node), 0, 0};

@@ -27,7 +27,7 @@ FOLDERS = {
     "profiles": "yaml schema .",
     "raid": "inventory disk array volume .",
     "image": "rootfs medium cache builder",
-    "postinstall": "probe catalog model secrets network host libvirt health guest cluster ha move backup harden monitor update .",
+    "postinstall": "probe catalog model secrets network host libvirt health guest cluster ha move backup replication harden monitor update .",
     "installer": "run system boot status deploy engine document proxmox live remote cli cli/node cli/workstation cli/cluster",
 }
 # Files outside postinstall/libvirt/ that use libvirt directly. This list may only shrink.
