@@ -143,7 +143,7 @@ int rf_ha_converge(const rf_node_model *model, struct rf_step_env *env, rf_error
     const int followed = rf_ha_follow(model, env, err);
     rf_error **next = followed < 0 ? NULL : err;
     if (rf_ha_lock("node", "converge", &lock, next) < 0 || rf_ha_reload(&ha, next) < 0 ||
-        (!leaving() && run(&ha, next) < 0))
+        (!leaving() && !rf_stack_paused() && run(&ha, next) < 0))
         return -1;
     return followed;
 }

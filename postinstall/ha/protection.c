@@ -257,6 +257,44 @@ void rf_protection_add(const rf_node_model *model, rf_runner *runner, json_t *he
     add_all(model, runner, &pacemaker, elsewhere);
 }
 
+static int check_guests(const rf_node_model *model, rf_runner *runner, const struct rf_pacemaker *pacemaker,
+                        rf_error **err)
+{
+    struct rf_replica replica;
+    for (size_t cursor = 0; rf_replica_next(model->cluster, &cursor, &replica);) {
+        const struct rf_node_guest *guest = rf_node_guest_named(model, replica.guest);
+        if (replica.stopped)
+            continue;
+        rf_autojson json_t *verdict =
+            rf_protection_query(model->cluster, runner, pacemaker, &replica, guest ? guest->memory : 0);
+        if (!json_is_true(json_object_get(verdict, "protected")))
+            return rf_fail(err, RF_BAD_MACHINE, "HA guest %s is not protected: %s", replica.guest,
+                           rf_json_string(verdict, "detail"));
+    }
+    return 0;
+}
+
+int rf_protection_may_leave(const rf_node_model *model, rf_runner *runner, const char *node, rf_error **err)
+{
+    const rf_cluster *cluster = model->cluster;
+    rf_autopacemaker struct rf_pacemaker pacemaker = {0};
+    struct rf_replica any = {0};
+    size_t cursor = 0;
+    if (!cluster || (!rf_replica_next(cluster, &cursor, &any) && !rf_cluster_setting(cluster, "ha")))
+        return 0;
+    if (rf_pacemaker_read(runner, &pacemaker, NULL) < 0)
+        return rf_fail(err, RF_BAD_MACHINE, NOT_RUNNING);
+    for (size_t i = 0; i < cluster->members_count; i++) {
+        const struct rf_cluster_member *member = &cluster->members[i];
+        if (rf_ha_same(member->id, node) || rf_pacemaker_down(&pacemaker, member->id))
+            continue;
+        rf_autojson json_t *answer = ask(cluster, runner, member, any.guest);
+        if (rf_json_integer(answer, "votes", 0) <= rf_json_integer(answer, "quorum", 0))
+            return rf_fail(err, RF_BAD_MACHINE, "without %s, %s would lose quorum and reset itself", node, member->id);
+    }
+    return check_guests(model, runner, &pacemaker, err);
+}
+
 void rf_protection_append(char **text, const json_t *guest)
 {
     const json_t *verdict = json_object_get(guest, "ha");

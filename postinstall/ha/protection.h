@@ -37,6 +37,10 @@ const char *rf_protection_choose(const rf_cluster *cluster, const struct rf_pace
 /* Adds "ha" to each object in status's two lists whose guest has, or should have, replicas. */
 void rf_protection_add(const rf_node_model *model, rf_runner *runner, json_t *here, json_t *elsewhere);
 
+/* Fails with RF_BAD_MACHINE and the reason unless `node` may stop its stack now: every other node keeps its quorum, with
+ * the witness's vote on each, and every replicated guest that should run is protected. Succeeds without HA. */
+int rf_protection_may_leave(const rf_node_model *model, rf_runner *runner, const char *node, rf_error **err);
+
 /* Appends the line for such a guest, if it has one. */
 void rf_protection_append(char **text, const json_t *guest);
 

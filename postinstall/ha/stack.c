@@ -7,6 +7,7 @@
 #include "postinstall/cluster/update.h"
 #include "postinstall/ha/cib.h"
 #include "postinstall/ha/corosync.h"
+#include "postinstall/ha/pacemaker.h"
 #include "postinstall/ha/watchdog.h"
 #include "postinstall/network/mesh.h"
 
@@ -185,13 +186,44 @@ static bool pacemaker_runs_elsewhere(rf_runner *runner)
     return rf_run_output(runner, RF_ARGV("corosync-cpgtool", "-n"), &groups, NULL) == 0 && strstr(groups, "crmd");
 }
 
-int rf_stack_stop(rf_runner *runner, bool together, rf_error **err)
+bool rf_stack_node_down(rf_runner *runner, const char *node)
+{
+    rf_autopacemaker struct rf_pacemaker pacemaker = {0};
+    return rf_stack_started() && rf_pacemaker_read(runner, &pacemaker, NULL) == 0 && rf_pacemaker_quorate(&pacemaker) &&
+           rf_pacemaker_fences(&pacemaker) && rf_pacemaker_down(&pacemaker, node);
+}
+
+static int stop_pacemaker(rf_runner *runner, rf_error **err)
 {
     const struct rf_command stop = {.argv = RF_ARGV("systemctl", "stop", RF_PACEMAKER_UNIT), .seconds = STOP_SECONDS};
     rf_autoresult struct rf_result result = {0};
+    return rf_run(runner, &stop, &result, err);
+}
+
+int rf_stack_pause(rf_runner *runner, struct rf_lock *ret_lock, rf_error **err)
+{
+    rf_autolock struct rf_lock converge = {0};
+    if (rf_ha_lock("node", "pause", ret_lock, err) < 0 || rf_ha_lock("node", "converge", &converge, err) < 0)
+        return -1;
+    if (!rf_stack_started())
+        return 0;
+    if (stop_pacemaker(runner, err) < 0 ||
+        rf_run_service(runner, RF_ARGV("systemctl", "stop", QDEVICE_UNIT, COROSYNC_UNIT), err) < 0)
+        return -1;
+    return rf_remove_file(STARTED, err);
+}
+
+bool rf_stack_paused(void)
+{
+    rf_autolock struct rf_lock lock = {0};
+    return rf_ha_try_lock("node", "pause", &lock, NULL) == 0;
+}
+
+int rf_stack_stop(rf_runner *runner, bool together, rf_error **err)
+{
     if (!rf_exists(RF_COROSYNC_KEY) && !rf_stack_started())
         return 0;
-    if (rf_run(runner, &stop, &result, err) < 0)
+    if (stop_pacemaker(runner, err) < 0)
         return -1;
     if (together && pacemaker_runs_elsewhere(runner))
         return 0;

@@ -25,6 +25,17 @@ bool rf_stack_started(void);
 /* Configures and starts the stack, or has a running one follow a change of members without a restart. */
 int rf_stack_start(const struct rf_ha *ha, rf_error **err);
 
+/* Whether Pacemaker runs here, has quorum, and knows that `node` has been fenced or has left cleanly. */
+bool rf_stack_node_down(rf_runner *runner, const char *node);
+
+/* Stops the stack on this node cleanly and keeps its configuration. Pacemaker first shuts down or hands over whatever
+ * still runs here. Until *ret_lock is released, neither `cluster sync` nor a package's scripts can start the stack; the
+ * first `cluster sync` after that does. Ask rf_protection_may_leave first. */
+int rf_stack_pause(rf_runner *runner, struct rf_lock *ret_lock, rf_error **err);
+
+/* Whether a process holds that lock. */
+bool rf_stack_paused(void);
+
 /* Stops Pacemaker, and then the rest and its configuration. With `together`, the rest waits for a later call that finds
  * Pacemaker stopped on all nodes: one that lost quorum before that would reset itself. */
 int rf_stack_stop(rf_runner *runner, bool together, rf_error **err);
