@@ -44,7 +44,8 @@ static int stop_guest(struct rf_ha *ha, const struct rf_replica *replica, const 
     rf_autofree char *id = rf_format(RF_CIB_GUEST, replica->volume);
     rf_autopoolshare struct rf_pool_share share = {0};
     uint64_t end;
-    if (replica->state == RF_REPLICA_ACTIVE && (reserve(ha, replica->device, temporary, &share, &end, err) < 0 ||
+    rf_autofree char *device = rf_replica_device(replica, 0);
+    if (replica->state == RF_REPLICA_ACTIVE && (reserve(ha, device, temporary, &share, &end, err) < 0 ||
                                                 rf_ha_set_state(ha, replica, RF_REPLICA_DISABLING, err) < 0))
         return -1;
     rf_step_note(ha->env, "shutting %s down to copy its disk", replica->guest);
@@ -95,7 +96,8 @@ int rf_ha_disable(struct rf_ha *ha, const char *name, rf_error **err)
     if (!rf_drbd_primary(&state))
         return rf_fail(err, RF_FAILED, "cannot copy the disk of %s back: its replica on this node is not primary",
                        name);
-    if (stop_guest(ha, &replica, temporary, err) < 0 || copy_back(ha, replica.device, temporary, image, err) < 0)
+    rf_autofree char *device = rf_replica_device(&replica, 0);
+    if (stop_guest(ha, &replica, temporary, err) < 0 || copy_back(ha, device, temporary, image, err) < 0)
         return rf_wrap(err, "cannot copy the disk of %s back", name);
     replica.state = RF_REPLICA_DISABLING;
     if (release(ha, &replica, image, err) < 0)

@@ -13,9 +13,9 @@
 
 enum { PROC_MAX = 1 << 20, DRBDADM_SECONDS = 180 };
 
-struct rf_drbd_state rf_drbd_parse(const char *text, unsigned minor)
+static struct rf_drbd_state parse_volume(const char *text, unsigned minor)
 {
-    struct rf_drbd_state state = {.synced = -1};
+    struct rf_drbd_state state = {.synced = -1, .volumes = 1};
     rf_autofree char *heading = rf_format("\n%2u: cs:", minor);
     const char *line = text ? strstr(text, heading) : NULL;
     if (!line || sscanf(line + strlen(heading), "%23s ro:%15[^/]/%15s ds:%15[^/]/%15s", state.connection, state.role,
@@ -27,11 +27,53 @@ struct rf_drbd_state rf_drbd_parse(const char *text, unsigned minor)
     return state;
 }
 
+/* `order` lists the better values, best first; any other is worse than these. */
+static void keep_worse(char *kept, const char *value, const char *const *order)
+{
+    for (; *order && strcmp(*order, value) != 0; order++)
+        if (strcmp(*order, kept) == 0) {
+            memcpy(kept, value, strlen(value) + 1);
+            return;
+        }
+}
+
+static void add_volume(struct rf_drbd_state *state, const struct rf_drbd_state *volume)
+{
+    static const char *const disks[] = {"UpToDate", "Consistent", "DUnknown", "Outdated", "Inconsistent", NULL};
+    keep_worse(state->connection, volume->connection, RF_ARGV("Connected"));
+    keep_worse(state->role, volume->role, RF_ARGV("Primary"));
+    keep_worse(state->peer_role, volume->peer_role, RF_ARGV("Secondary", "Unknown"));
+    keep_worse(state->disk, volume->disk, disks);
+    keep_worse(state->peer_disk, volume->peer_disk, disks);
+    if (volume->synced >= 0 && (state->synced < 0 || volume->synced < state->synced))
+        state->synced = volume->synced;
+    state->volumes++;
+}
+
+struct rf_drbd_state rf_drbd_parse(const char *text, unsigned minor)
+{
+    struct rf_drbd_state state = parse_volume(text, minor);
+    for (unsigned i = 1; state.volumes && i < RF_GUEST_DISKS_MAX; i++) {
+        const struct rf_drbd_state volume = parse_volume(text, minor + i * RF_DRBD_MINORS);
+        if (volume.volumes)
+            add_volume(&state, &volume);
+    }
+    return state;
+}
+
 struct rf_drbd_state rf_drbd_state(unsigned minor)
 {
     rf_autofree char *text = NULL;
     rf_read_file(PROC_DRBD, PROC_MAX, &text, NULL, NULL);
     return rf_drbd_parse(text, minor);
+}
+
+struct rf_drbd_state rf_drbd_replica_state(const struct rf_replica *replica)
+{
+    struct rf_drbd_state state = rf_drbd_state(replica->minor);
+    if (state.volumes && state.volumes < replica->disks)
+        snprintf(state.disk, sizeof(state.disk), "Diskless");
+    return state;
 }
 
 bool rf_drbd_connected(const struct rf_drbd_state *state)

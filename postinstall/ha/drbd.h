@@ -6,19 +6,22 @@
 #include "postinstall/model/replica.h"
 
 #define RF_DRBD_PORT 7800 /* plus the minor number */
-#define RF_DRBD_MINORS 256
 
-/* DRBD's own terms; all empty if the resource is down. */
+/* DRBD's own terms, each for the volume that is worst off; all empty if the resource is down. */
 struct rf_drbd_state {
     char connection[24], role[16], peer_role[16], disk[16], peer_disk[16];
     int synced; /* percent during a resynchronization, else -1 */
+    size_t volumes;
 };
 
-/* From the text of /proc/drbd (may be NULL). Pure. */
+/* Of the resource whose boot disk has `minor`, from the text of /proc/drbd (may be NULL). Pure. */
 struct rf_drbd_state rf_drbd_parse(const char *text, unsigned minor);
 
 /* This node's state now. */
 struct rf_drbd_state rf_drbd_state(unsigned minor);
+
+/* The same, but a volume of the bundle that this node has not brought up counts as diskless. */
+struct rf_drbd_state rf_drbd_replica_state(const struct rf_replica *replica);
 
 /* Whether the link is up; both copies are current; this node is primary; the peer is known to be primary. */
 bool rf_drbd_connected(const struct rf_drbd_state *state);

@@ -138,7 +138,8 @@ static int transfer(const struct rf_ha *ha, const struct rf_replica *replica, co
         return -1;
     if (stat(image, &before) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", image);
-    if (copy(ha->env, image, replica->device, err) < 0)
+    rf_autofree char *device = rf_replica_device(replica, 0);
+    if (copy(ha->env, image, device, err) < 0)
         return -1;
     if (rf_domain_process(replica->guest) || stat(image, &after) < 0 || after.st_mtime != before.st_mtime)
         return rf_fail(err, RF_FAILED, "%s was started during the copy", replica->guest);
@@ -179,8 +180,9 @@ static int activate(struct rf_ha *ha, const char *name, rf_error **err)
     rf_libvirt *libvirt = ha->model->libvirt;
     struct rf_replica replica;
     rf_replica_find(ha->cluster, name, &replica);
-    if (rf_domain_set_disk(libvirt, name, replica.device, err) < 0 ||
-        rf_definition_refresh(libvirt, "", name, err) < 0 || rf_cluster_share(ha->cluster, ha->env->runner, err) < 0 ||
+    rf_autofree char *device = rf_replica_device(&replica, 0);
+    if (rf_domain_set_disk(libvirt, name, device, err) < 0 || rf_definition_refresh(libvirt, "", name, err) < 0 ||
+        rf_cluster_share(ha->cluster, ha->env->runner, err) < 0 ||
         rf_ha_set_state(ha, &replica, RF_REPLICA_ACTIVE, err) < 0 || rf_ha_converge(ha->model, ha->env, err) < 0)
         return -1;
     const double deadline = rf_now() + START_SECONDS;

@@ -25,7 +25,7 @@ static int prepare(const rf_cluster *cluster, rf_runner *runner, const struct rf
     if (fresh && (rf_drbd_down(runner, replica->volume, err) < 0 || rf_volume_reset(runner, replica->volume, err) < 0))
         return -1;
     const bool changed = config && !rf_config_file_is("", path, config);
-    if (rf_volume_ensure(runner, replica->volume, replica->size, err) < 0 ||
+    if (rf_volume_ensure(runner, replica->volume, replica->sizes[0], err) < 0 ||
         (changed && rf_config_file_set("", path, config, 0644, err) < 0))
         return -1;
     const struct rf_drbd_state state = rf_drbd_state(replica->minor);
@@ -92,7 +92,7 @@ static int prepare_both(const struct rf_ha *ha, const struct rf_replica *replica
     const char *id = rf_replica_peer(replica, ha->cluster->self->id);
     const struct rf_cluster_member *peer = rf_cluster_member(ha->cluster, id);
     rf_autojson json_t *args = json_pack("{s:s,s:s,s:I,s:b}", "guest", replica->guest, "volume", replica->volume,
-                                         "size", (json_int_t)replica->size, "fresh", fresh);
+                                         "size", (json_int_t)replica->sizes[0], "fresh", fresh);
     if (!peer)
         return rf_fail(err, RF_FAILED, "the second replica of %s is not on a member", replica->guest);
     if (prepare(ha->cluster, ha->env->runner, replica, fresh, err) < 0)
@@ -117,7 +117,7 @@ int rf_verb_ha_prepare(const struct rf_rpc_request *request, json_t **ret_result
         !rf_ha_same(replica.volume, rf_json_string(request->args, "volume")) ||
         !rf_replica_peer(&replica, request->cluster->self->id) || (fresh && replica.state != RF_REPLICA_ENABLING))
         return rf_fail(err, RF_FAILED, "this node's bundle does not match the request; try again");
-    replica.size = (uint64_t)size;
+    replica.sizes[0] = (uint64_t)size;
     return prepare(request->cluster, request->runner, &replica, fresh, err);
 }
 
@@ -134,16 +134,17 @@ static int grow(const struct rf_ha *ha, const struct rf_replica *replica, rf_err
     rf_libvirt *libvirt = ha->model->libvirt;
     struct rf_disk_usage usage;
     struct rf_replica larger = *replica;
-    if (rf_domain_disk_usage(libvirt, replica->guest, replica->device, &usage, err) < 0)
+    rf_autofree char *device = rf_replica_device(replica, 0);
+    if (rf_domain_disk_usage(libvirt, replica->guest, device, &usage, err) < 0)
         return -1;
-    if (rf_volume_short(replica->size, usage.capacity, usage.memory, usage.allocated))
-        larger.size = rf_volume_size(usage.capacity, usage.memory, usage.allocated);
-    if (device_size(replica) >= larger.size)
+    if (rf_volume_short(replica->sizes[0], usage.capacity, usage.memory, usage.allocated))
+        larger.sizes[0] = rf_volume_size(usage.capacity, usage.memory, usage.allocated);
+    if (device_size(replica) >= larger.sizes[0])
         return 0;
     if (prepare_both(ha, &larger, false, err) < 0 ||
         rf_ha_update_guest(ha->cluster, ha->env->runner, replica,
-                           json_pack("{s:{s:I}}", "ha", "size", (json_int_t)larger.size), false, err) < 0 ||
-        rf_run_argv(ha->env->runner, RF_ARGV("drbdsetup", "resize", replica->device, "--assume-clean"), err) < 0)
+                           json_pack("{s:{s:I}}", "ha", "size", (json_int_t)larger.sizes[0]), false, err) < 0 ||
+        rf_run_argv(ha->env->runner, RF_ARGV("drbdsetup", "resize", device, "--assume-clean"), err) < 0)
         return -1;
     return usage.full ? rf_domain_resume(libvirt, replica->guest, err) : 0;
 }

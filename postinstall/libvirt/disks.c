@@ -9,11 +9,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-char *rf_disk_target(const struct rf_node_guest *guest, size_t index)
-{
-    return rf_format("%cd%c", guest->recipe->plain ? 's' : 'v', index ? 'c' + (int)index : 'a');
-}
-
 static bool has(const json_t *disks, const char *key, const char *value)
 {
     for (size_t i = 0; value && i < json_array_size(disks); i++) {

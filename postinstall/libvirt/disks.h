@@ -5,11 +5,7 @@
 #include "base/core/json.h"
 #include "base/run/command.h"
 #include "postinstall/libvirt/libvirt.h"
-#include "postinstall/model/node.h"
-
-/* "vda" or "sda" for the boot disk. Data disks start at "vdd" or "sdd", after the seed and the artefacts. The caller
- * frees it. */
-char *rf_disk_target(const struct rf_node_guest *guest, size_t index);
+#include "postinstall/model/disks.h"
 
 /* [{"target", "path", "format"}] with the boot disk first: the disks of the definition, and those that only the running
  * domain has. "path" is absent if a disk is neither a file nor a block device. The caller owns it. */

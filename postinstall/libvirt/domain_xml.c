@@ -28,7 +28,6 @@
 #include "postinstall/libvirt/platform.h"
 #include "postinstall/libvirt/tuning.h"
 #include "postinstall/libvirt/uefi.h"
-#include "postinstall/model/replica.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -110,28 +109,19 @@ static void add_target(xmlNode *disk, const struct rf_node_guest *guest, const c
 }
 
 /* The digest, which is taken untuned, always covers the image file: replicating a disk is no change of the guest. */
-static void add_disk(xmlNode *devices, const struct rf_node_guest *guest, bool tuned)
+static void add_disk(xmlNode *devices, const struct rf_node_guest *guest, size_t index, bool tuned)
 {
-    struct rf_replica replica;
-    const bool block = tuned && rf_replica_in_use(guest->node->cluster, guest->asked->name, &replica);
-    rf_autofree char *path = block ? rf_guest_disk_path(guest) : rf_guest_image_path(guest);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    const struct rf_guest_disk *listed = &disks.items[index];
+    const bool block = tuned && listed->device;
     xmlNode *disk = rf_xml_add(devices, "disk", "type", block ? "block" : "file", "device", "disk", NULL);
     rf_xml_add(disk, "driver", "name", "qemu", "type", "qcow2", "cache", "none", "discard", "unmap", NULL);
-    rf_xml_add(disk, "source", block ? "dev" : "file", path, NULL);
-    add_target(disk, guest, "da");
-    rf_xml_add_format(disk, "serial", "%s", guest->asked->name);
-    if (tuned)
-        rf_tuning_add_disk(disk, guest);
-}
-
-static void add_data_disk(xmlNode *devices, const struct rf_node_guest *guest, size_t index, bool tuned)
-{
-    rf_autofree char *path = rf_guest_disk_at(guest, index), *target = rf_disk_target(guest, index);
-    xmlNode *disk = rf_xml_add(devices, "disk", "type", "file", "device", "disk", NULL);
-    rf_xml_add(disk, "driver", "name", "qemu", "type", "qcow2", "cache", "none", "discard", "unmap", NULL);
-    rf_xml_add(disk, "source", "file", path, NULL);
-    add_target(disk, guest, target + 1);
-    rf_xml_add_format(disk, "serial", "disk%zu", index + 1);
+    rf_xml_add(disk, "source", block ? "dev" : "file", block ? listed->device : listed->image, NULL);
+    add_target(disk, guest, listed->target + 1);
+    if (index)
+        rf_xml_add_format(disk, "serial", "disk%zu", index + 1);
+    else
+        rf_xml_add_format(disk, "serial", "%s", guest->asked->name);
     if (tuned)
         rf_tuning_add_disk(disk, guest);
 }
@@ -239,9 +229,9 @@ static void add_headless_video(xmlNode *devices)
 static void add_devices(xmlNode *root, const struct rf_node_guest *guest, bool with_seed, bool tuned)
 {
     xmlNode *devices = rf_xml_add(root, "devices", NULL);
-    add_disk(devices, guest, tuned);
+    add_disk(devices, guest, 0, tuned);
     for (size_t i = 1; i < rf_guest_disk_count(guest); i++)
-        add_data_disk(devices, guest, i, tuned);
+        add_disk(devices, guest, i, tuned);
     rf_autofree char *artefacts = rf_guest_artefacts_path(guest);
     rf_autofree char *seed = with_seed ? rf_guest_seed_path(guest) : NULL;
     if (guest->recipe->fetch.installer)

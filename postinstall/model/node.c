@@ -7,7 +7,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/units.h"
-#include "postinstall/model/replica.h"
+#include "postinstall/model/disks.h"
 
 #include <stdarg.h>
 #include <string.h>
@@ -68,15 +68,7 @@ char *rf_guest_state_path(const struct rf_node_guest *guest, const char *file)
 
 char *rf_guest_disk_path(const struct rf_node_guest *guest)
 {
-    struct rf_replica replica;
-    if (rf_replica_in_use(guest->node->cluster, guest->asked->name, &replica))
-        return rf_strdup(replica.device);
-    return rf_guest_image_path(guest);
-}
-
-char *rf_guest_image_path(const struct rf_node_guest *guest)
-{
-    return rf_node_image_path(guest->node, guest->asked->name, 0);
+    return rf_guest_disk_at(guest, 0);
 }
 
 size_t rf_guest_disk_count(const struct rf_node_guest *guest)
@@ -91,7 +83,9 @@ uint64_t rf_guest_disk_bytes(const struct rf_node_guest *guest, size_t index)
 
 char *rf_guest_disk_at(const struct rf_node_guest *guest, size_t index)
 {
-    return index ? rf_node_image_path(guest->node, guest->asked->name, index) : rf_guest_disk_path(guest);
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    return index < disks.count ? rf_strdup(disks.items[index].path)
+                               : rf_node_image_path(guest->node, guest->asked->name, index);
 }
 
 /* No guest's name has a dot, so these are no other guest's files. */

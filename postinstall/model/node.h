@@ -135,12 +135,11 @@ bool rf_node_vpn(const rf_node_model *model);
 /* Places of one guest; the caller frees them. */
 char *rf_guest_state_path(const struct rf_node_guest *guest, const char *file); /* below RF_STATE_GUESTS/<name>/ */
 char *rf_guest_disk_path(const struct rf_node_guest *guest);                    /* its image file, or its DRBD device */
-char *rf_guest_image_path(const struct rf_node_guest *guest);
 char *rf_guest_seed_path(const struct rf_node_guest *guest);
 char *rf_guest_artefacts_path(const struct rf_node_guest *guest); /* the drive with what its image lacks */
 
 /* Disks have an index: 0 is the boot disk, and the profile's `data_disks` follow. Messages and file names count from 1.
- * The caller frees the paths. */
+ * postinstall/model/disks.h has the whole list. The caller frees the paths. */
 size_t rf_guest_disk_count(const struct rf_node_guest *guest);
 uint64_t rf_guest_disk_bytes(const struct rf_node_guest *guest, size_t index); /* in the profile; whole MiB */
 char *rf_guest_disk_at(const struct rf_node_guest *guest, size_t index);

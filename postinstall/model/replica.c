@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/model/replica.h"
 
+#include "base/core/memory.h"
+
 #include <string.h>
 
 const char *rf_replica_state_name(enum rf_replica_state state)
@@ -29,11 +31,14 @@ bool rf_replica_find(const rf_cluster *cluster, const char *name, struct rf_repl
         .host = rf_json_string(guest, "node"),
         .state = state_named(rf_json_string(entry, "state")),
         .minor = (unsigned)rf_json_integer(entry, "minor", 0),
-        .size = (uint64_t)rf_json_integer(entry, "size", 0),
+        .disks = 1,
+        .sizes = {(uint64_t)rf_json_integer(entry, "size", 0)},
         .moving = json_object_get(guest, "move") != NULL,
         .stopped = json_is_true(json_object_get(entry, "stopped")),
     };
-    snprintf(ret_replica->device, sizeof(ret_replica->device), "/dev/drbd%u", ret_replica->minor);
+    const json_t *data_sizes = json_object_get(entry, "data_sizes");
+    for (size_t i = 0; i < json_array_size(data_sizes) && ret_replica->disks < RF_GUEST_DISKS_MAX; i++)
+        ret_replica->sizes[ret_replica->disks++] = (uint64_t)json_integer_value(json_array_get(data_sizes, i));
     return ret_replica->volume && ret_replica->nodes[0] && ret_replica->nodes[1] && ret_replica->host;
 }
 
@@ -55,6 +60,16 @@ bool rf_replica_next(const rf_cluster *cluster, size_t *cursor, struct rf_replic
         }
     }
     return false;
+}
+
+unsigned rf_replica_minor(const struct rf_replica *replica, size_t index)
+{
+    return replica->minor + (unsigned)index * RF_DRBD_MINORS;
+}
+
+char *rf_replica_device(const struct rf_replica *replica, size_t index)
+{
+    return rf_format("/dev/drbd%u", rf_replica_minor(replica, index));
 }
 
 const char *rf_replica_peer(const struct rf_replica *replica, const char *node)

@@ -1,8 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* The replicated disk of a highly available guest, as recorded in guests.NAME.ha of the cluster's bundle. */
+/* The replicated disks of a highly available guest, as recorded in guests.NAME.ha of the cluster's bundle. */
 #pragma once
 
 #include "postinstall/model/cluster.h"
+#include "profiles/schema/profile.h"
+
+/* A guest's boot disk has a minor number below this. Each further disk adds it once more, so the boot disk's number
+ * reserves the others. */
+#define RF_DRBD_MINORS 256
 
 enum rf_replica_state {
     RF_REPLICA_ENABLING,  /* the image file is still the guest's disk */
@@ -17,11 +22,11 @@ struct rf_replica {
     const char *nodes[2];
     const char *host; /* the recorded placement, which lags behind a failover */
     enum rf_replica_state state;
-    unsigned minor;
-    uint64_t size;
+    unsigned minor;                     /* of the boot disk */
+    size_t disks;                       /* the volumes of the DRBD resource */
+    uint64_t sizes[RF_GUEST_DISKS_MAX]; /* "size", then "data_sizes" */
     bool moving;
-    bool stopped;    /* the guest has left the profile */
-    char device[24]; /* "/dev/drbd0" */
+    bool stopped; /* the guest has left the profile */
 };
 
 /* False if the guest has no such entry or `cluster` is NULL. */
@@ -32,6 +37,10 @@ bool rf_replica_in_use(const rf_cluster *cluster, const char *name, struct rf_re
 
 /* Iterates over all entries; *cursor starts at 0. */
 bool rf_replica_next(const rf_cluster *cluster, size_t *cursor, struct rf_replica *ret_replica);
+
+/* The minor number of a disk, and its device: "/dev/drbd0". The caller frees it. */
+unsigned rf_replica_minor(const struct rf_replica *replica, size_t index);
+char *rf_replica_device(const struct rf_replica *replica, size_t index);
 
 /* The node with the other copy; NULL if `node` (may be NULL) holds none. */
 const char *rf_replica_peer(const struct rf_replica *replica, const char *node);

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* The one list of a guest's disks: where each is stored, and under which name the guest sees it. */
+#pragma once
+
+#include "base/core/memory.h"
+#include "postinstall/model/node.h"
+
+struct rf_guest_disk {
+    char *target;     /* "vda"; NULL if the guest has left the profile */
+    char *image;      /* its image file, which does not exist while the disk is replicated */
+    char *device;     /* its DRBD device while the guest is highly available; otherwise NULL */
+    const char *path; /* what QEMU opens: `device` if set, else `image` */
+    uint64_t bytes;   /* the size in the profile; 0 if the guest has left it */
+};
+
+/* The boot disk first, then the data disks. */
+struct rf_guest_disks {
+    size_t count;
+    struct rf_guest_disk items[RF_GUEST_DISKS_MAX];
+};
+
+/* The disks in the guest's profile, whether or not they exist yet. Pure. */
+struct rf_guest_disks rf_guest_disks(const struct rf_node_guest *guest);
+
+/* The same by name. For a guest that has left the profile: its replicas, or else its image files up to the last one
+ * that exists. The boot disk is always listed. */
+struct rf_guest_disks rf_node_disks(const rf_node_model *model, const char *name);
+
+void rf_guest_disks_clear(struct rf_guest_disks *disks);
+#define rf_autodisks RF_CLEANUP(rf_guest_disks_clear)
+
+/* "vda" or "sda" for the boot disk. Data disks start at "vdd" or "sdd", after the seed and the artefacts. The caller
+ * frees it. */
+char *rf_disk_target(const struct rf_node_guest *guest, size_t index);
