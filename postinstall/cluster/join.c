@@ -53,8 +53,8 @@ static int ask_admission(const char *root, rf_runner *runner, const struct rf_ti
     rf_autotemporary char *identity = rf_format("%s" RF_RUN_DIR "/ticket_key", root);
     if (!keys || rf_key_write(ticket->seed, identity, err) < 0)
         return -1;
-    rf_autojson json_t *args = json_pack("{s:s,s:s,s:b,s:O}", "node", ticket->node, "version", RF_VERSION, "encrypted",
-                                         rf_cluster_encrypted(root), "keys", keys);
+    rf_autojson json_t *args = json_pack("{s:s,s:s,s:i,s:b,s:O}", "node", ticket->node, "version", RF_VERSION, "level",
+                                         RF_CLUSTER_LEVEL, "encrypted", rf_cluster_encrypted(root), "keys", keys);
     const struct rf_ssh_target target = {ticket->leader, ticket->endpoint, ticket->host_key, identity};
     return rf_rpc_to(runner, &target, &(struct rf_rpc_call){"join", args, JOIN_SECONDS}, NULL, err);
 }

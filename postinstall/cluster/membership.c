@@ -202,6 +202,7 @@ int rf_edit_admit(const struct rf_change *change, rf_error **err)
     if (check_listed(change->bundle, node, err) < 0 || check_joiner(change->bundle, joiner, err) < 0 ||
         add_member(change->bundle, node, json_object_get(joiner, "keys"), err) < 0)
         return -1;
+    json_object_set(rf_bundle_entry(change->bundle, "members", node), "level", json_object_get(joiner, "level"));
     json_object_set_new(ticket, "used", json_true());
     return 0;
 }

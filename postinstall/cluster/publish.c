@@ -138,7 +138,7 @@ static json_t *first_bundle(const rf_node_model *model, json_t *keys)
                                "id", model->cluster->id, "epoch", 1, "serial", 1, "leader", self, "subnet",
                                model->profile->cluster.subnet, "encrypted", rf_cluster_encrypted(model->root),
                                "members", self, keys, "guests", "settings", "secrets", "seed", seed);
-    merge(keys, json_pack("{s:i,s:i}", "index", 1, "generation", 1));
+    merge(keys, json_pack("{s:i,s:i,s:i}", "index", 1, "generation", 1, "level", RF_CLUSTER_LEVEL));
     merge(bundle, json_pack("{s:{s:s}}", "settings", RF_CLUSTER_GUEST_DOMAIN, model->profile->node.hostname));
     rf_autojson json_t *existing = rf_guest_addresses(model->root), *patch = rf_publish_patch(model);
     json_t *address;

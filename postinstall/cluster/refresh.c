@@ -6,6 +6,7 @@
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/join.h"
 #include "postinstall/cluster/leader.h"
+#include "postinstall/cluster/level.h"
 #include "postinstall/cluster/state.h"
 #include "postinstall/cluster/update.h"
 
@@ -41,6 +42,13 @@ int rf_cluster_listen(const char *root, rf_runner *runner, rf_error **err)
     return open_port(runner, err);
 }
 
+/* A peer that refuses this node's key is running, and has replaced or removed it. */
+static bool alone_in_pair(const rf_cluster *cluster, const json_t *answers)
+{
+    const json_t *peer = json_object_iter_value(json_object_iter((json_t *)answers));
+    return cluster->members_count == 2 && rf_json_string(peer, "error") && !rf_rpc_key_refused(peer);
+}
+
 /* Any decision that was made without this node is known to at least one node of a majority. */
 static int confirm(const char *root, const json_t *answers, rf_error **err)
 {
@@ -49,6 +57,8 @@ static int confirm(const char *root, const json_t *answers, rf_error **err)
         return -1;
     if (rf_cluster_confirmed(cluster))
         return 0;
+    if (rf_cluster_mark_alone(root, alone_in_pair(cluster, answers), err) < 0)
+        return -1;
     if (rf_cluster_majority(cluster, answers, NULL, err) < 0)
         return rf_wrap(err, "the guests' placement is unconfirmed since this node booted");
     return rf_cluster_confirm(root, err);
@@ -68,7 +78,9 @@ static int refresh(const char *root, rf_runner *runner, json_t **ret_answers, rf
     rf_autocluster rf_cluster *cluster = rf_cluster_load(root, err);
     if (!cluster || rf_cluster_sync(cluster, runner, ret_answers, err) < 0)
         return -1;
-    return confirm(root, *ret_answers, err);
+    if (confirm(root, *ret_answers, err) < 0)
+        return -1;
+    return rf_cluster_record_levels(root, runner, *ret_answers, err);
 }
 
 int rf_cluster_refresh(const char *root, rf_runner *runner, json_t **ret_answers, rf_error **err)

@@ -22,6 +22,11 @@ int rf_cluster_confirm(const char *root, rf_error **err)
     return set(root, RF_CLUSTER_CONFIRMED, "", err) < 0 ? -1 : set(root, PROBLEM, NULL, err);
 }
 
+int rf_cluster_mark_alone(const char *root, bool alone, rf_error **err)
+{
+    return set(root, RF_CLUSTER_ALONE, alone ? "" : NULL, err);
+}
+
 void rf_cluster_problem_record(const char *root, const rf_error *error)
 {
     rf_autofree char *why = rf_error_text(error);
@@ -70,7 +75,9 @@ static char *plan_inputs(const char *root)
 {
     rf_autojson json_t *bundle = rf_cluster_bundle_read(root, NULL);
     rf_autofree char *digest = bundle ? rf_bundle_digest(bundle) : NULL;
-    return digest ? rf_format("%s %d\n", digest, rf_config_file_is(root, RF_CLUSTER_CONFIRMED, "")) : NULL;
+    const bool confirmed = rf_config_file_is(root, RF_CLUSTER_CONFIRMED, "");
+    const bool alone = !confirmed && rf_config_file_is(root, RF_CLUSTER_ALONE, "");
+    return digest ? rf_format("%s %d%s\n", digest, confirmed, alone ? " alone" : "") : NULL;
 }
 
 bool rf_cluster_needs_apply(const char *root)

@@ -7,6 +7,9 @@
 /* Records that the stored placement is current, so guests may start. Clears the recorded problem. */
 int rf_cluster_confirm(const char *root, rf_error **err);
 
+/* Records whether this node is alone in a pair; see rf_cluster_guest_confirmed. */
+int rf_cluster_mark_alone(const char *root, bool alone, rf_error **err);
+
 /* Records why founding, joining or confirming failed, for the plan and for `status`. */
 void rf_cluster_problem_record(const char *root, const rf_error *error);
 

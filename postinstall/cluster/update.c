@@ -145,6 +145,7 @@ int rf_verb_version(const struct rf_rpc_request *request, json_t **ret_result, r
 {
     (void)err;
     *ret_result = rf_bundle_version(request->cluster->shared);
+    json_object_set_new(*ret_result, "level", json_integer(RF_CLUSTER_LEVEL));
     return 0;
 }
 

@@ -51,6 +51,9 @@ void rf_cluster_facts(json_t *facts, const char *root)
     rf_autofree char *confirmed = rf_format("%s" RF_CLUSTER_CONFIRMED, root);
     if (!rf_exists(confirmed))
         json_object_set_new(json_object_get(facts, "cluster"), "unconfirmed", json_true());
+    rf_autofree char *alone = rf_format("%s" RF_CLUSTER_ALONE, root);
+    if (!rf_exists(confirmed) && rf_exists(alone))
+        json_object_set_new(json_object_get(facts, "cluster"), "alone", json_true());
 }
 
 /* A copy that lives as long as the view. */
@@ -77,6 +80,7 @@ static void add_member(rf_cluster *cluster, const rf_profile *profile, const cha
         .id = keep(cluster, id),
         .index = index,
         .generation = (unsigned)rf_json_integer(entry, "generation", 1),
+        .level = entry ? (unsigned)rf_json_integer(entry, "level", 0) : RF_CLUSTER_LEVEL,
         /* The profile wins, so that a node whose address has changed can be reached to publish that change. */
         .endpoint = keep(cluster, listed && listed->endpoint ? listed->endpoint : rf_json_string(entry, "endpoint")),
         .mesh_key = rf_json_string(entry, "mesh_key"),
@@ -153,6 +157,10 @@ rf_cluster *rf_cluster_new(const rf_profile *profile, const json_t *facts, const
         return NULL;
     rf_cluster *cluster = rf_alloc(sizeof(*cluster));
     cluster->strings = json_array();
+    cluster->replicated = json_object();
+    for (size_t i = 0; i < profile->guests_count; i++)
+        if (profile->guests[i].replicate.to)
+            json_object_set_new(cluster->replicated, profile->guests[i].name, json_true());
     cluster->shared = known ? json_deep_copy(known) : json_object();
     cluster->id = keep(cluster, stored_id ? stored_id : profile->cluster.id);
     cluster->root = keep(cluster, root);
@@ -205,6 +213,7 @@ void rf_cluster_free(rf_cluster *cluster)
         return;
     json_decref(cluster->shared);
     json_decref(cluster->strings);
+    json_decref(cluster->replicated);
     free(cluster);
 }
 
@@ -213,12 +222,37 @@ bool rf_cluster_confirmed(const rf_cluster *cluster)
     return cluster->leader && !json_object_get(cluster->shared, "unconfirmed");
 }
 
+bool rf_cluster_guest_confirmed(const rf_cluster *cluster, const char *name)
+{
+    const json_t *entry = rf_cluster_guest(cluster, name);
+    if (rf_cluster_confirmed(cluster))
+        return true;
+    /* Any other key ("move", "ha", a replica) means that the guest's disk may also be on the other node. */
+    const size_t plain = 1U + (json_object_get(entry, "address") != NULL) + (json_object_get(entry, "lost") != NULL);
+    return cluster->leader && json_object_get(cluster->shared, "alone") && rf_json_string(entry, "node") &&
+           json_object_size(entry) <= plain && !json_object_get(cluster->replicated, name);
+}
+
 const struct rf_cluster_member *rf_cluster_member(const rf_cluster *cluster, const char *id)
 {
     for (size_t i = 0; cluster && id && i < cluster->members_count; i++)
         if (strcmp(cluster->members[i].id, id) == 0)
             return &cluster->members[i];
     return NULL;
+}
+
+bool rf_cluster_member_supports(const rf_cluster *cluster, const char *id, unsigned level)
+{
+    const struct rf_cluster_member *member = rf_cluster_member(cluster, id);
+    return member && member->level >= level;
+}
+
+bool rf_cluster_all_support(const rf_cluster *cluster, unsigned level)
+{
+    for (size_t i = 0; cluster && i < cluster->members_count; i++)
+        if (cluster->members[i].level < level)
+            return false;
+    return true;
 }
 
 const json_t *rf_cluster_guest(const rf_cluster *cluster, const char *name)

@@ -10,6 +10,7 @@
 #define RF_CLUSTER_MESH_KEY RF_STATE_CLUSTER "/mesh.key"     /* this node's WireGuard private key, base64 */
 #define RF_CLUSTER_TICKET RF_STATE_DIR "/cluster-ticket"     /* 0600; present until the node has joined */
 #define RF_CLUSTER_CONFIRMED RF_RUN_DIR "/cluster-confirmed" /* the placement has been confirmed since boot */
+#define RF_CLUSTER_ALONE RF_RUN_DIR "/cluster-alone"         /* unconfirmed, but in a pair whose other node is silent */
 
 #define RF_CLUSTER_FORMAT 1 /* of bundles, tickets and RPC messages */
 #define RF_CLUSTER_BUNDLE_MAX (64U << 20)
@@ -20,10 +21,17 @@
 
 #define RF_CLUSTER_GUEST_DOMAIN "guest_domain" /* setting: the DNS domain of guests without a domain controller */
 
+/* What a member's program understands. State that a lower level would misread waits for rf_cluster_all_support. */
+enum {
+    RF_CLUSTER_LEVEL_1 = 1,                /* Richtfest 0.2; 0.1 records no level, which is 0 */
+    RF_CLUSTER_LEVEL = RF_CLUSTER_LEVEL_1, /* of this program */
+};
+
 struct rf_cluster_member {
     const char *id;
     unsigned index;       /* 1 to 16; stable, also across a rebuild. 0: this node, while it is not a member */
     unsigned generation;  /* 1, and one more after each rebuild */
+    unsigned level;       /* as last recorded; falls again after a rollback */
     const char *endpoint; /* host name, IPv4 or IPv6 address */
     char address[16];     /* in the mesh: cluster.subnet + index */
     const char *mesh_key, *host_key, *client_key; /* public keys; NULL before founding and while revoked */
@@ -50,6 +58,7 @@ typedef struct rf_cluster {
     /* private */
     struct rf_cluster_member witness_storage;
     json_t *strings;
+    json_t *replicated; /* the names of the profile's guests with `replicate`, as keys */
 } rf_cluster;
 
 /* The stored bundle, including its secrets; the caller owns it. NULL and *err if it is missing or unusable. */
@@ -74,8 +83,18 @@ RF_GUARD(rf_cluster, rf_cluster_free);
 /* Whether this node may rely on the recorded placement: it is founding, or a member that has been confirmed. */
 bool rf_cluster_confirmed(const rf_cluster *cluster);
 
+/* Whether it may rely on one guest's placement: as above, or it is alone in a pair, and the other node cannot have
+ * taken that guest over without it. That excludes guests that are moving, highly available or replicated. */
+bool rf_cluster_guest_confirmed(const rf_cluster *cluster, const char *name);
+
 /* The member with this id, or NULL. Both arguments may be NULL. */
 const struct rf_cluster_member *rf_cluster_member(const rf_cluster *cluster, const char *id);
+
+/* Whether the bundle records at least `level` for that member, reachable or not; false for a non-member. Pure. */
+bool rf_cluster_member_supports(const rf_cluster *cluster, const char *id, unsigned level);
+
+/* The same for all members; true for a standalone node (NULL). Pure. */
+bool rf_cluster_all_support(const rf_cluster *cluster, unsigned level);
 
 /* A guest's entry {"node", "address", ...} and the id of its recorded host; NULL if there is none or no cluster. */
 const json_t *rf_cluster_guest(const rf_cluster *cluster, const char *name);
