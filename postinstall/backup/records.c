@@ -6,6 +6,7 @@
 #include "base/core/paths.h"
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/off.h"
+#include "postinstall/libvirt/uefi.h"
 #include "postinstall/model/guest_address.h"
 #include "postinstall/secrets/handed_over.h"
 
@@ -14,8 +15,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define VARIABLES "/var/lib/libvirt/qemu/nvram"
-#define TPMS "/var/lib/libvirt/swtpm"
 #define SETTLED "settled.json"
 
 static const char *const variable_formats[] = {"qcow2", "fd"};
@@ -59,19 +58,22 @@ int rf_records_copy(const char *from, const char *to, rf_error **err)
     return copy_except(from, to, hidden, err);
 }
 
-static char *variables_path(const rf_node_model *model, const char *name, size_t format)
+static struct rf_firmware firmware_in(const char *files, const char *suffix)
 {
-    return rf_node_path(model, VARIABLES "/%s_VARS.%s", name, variable_formats[format]);
+    return (struct rf_firmware){rf_format("%s/nvram.%s", files, suffix), rf_format("%s/tpm", files)};
 }
 
-char *rf_records_variables(const rf_node_model *model, const char *name)
+/* The suffix of the UEFI variables in `files`. */
+static const char *stored_format(const char *files)
 {
-    for (size_t i = 0; i < RF_COUNT(variable_formats); i++) {
-        rf_autofree char *path = variables_path(model, name, i);
-        if (rf_exists(path))
-            return RF_STEAL(path);
-    }
-    return NULL;
+    rf_autofirmware struct rf_firmware raw = firmware_in(files, "fd");
+    return rf_exists(raw.nvram) ? "fd" : "qcow2";
+}
+
+struct rf_firmware rf_records_firmware(const rf_node_model *model, const char *name, const char *uuid,
+                                       const char *files)
+{
+    return rf_firmware_named(model->root, name, uuid, stored_format(files));
 }
 
 static int collect_handover(const struct rf_node_guest *guest, const char *files, rf_error **err)
@@ -90,13 +92,14 @@ static int collect_handover(const struct rf_node_guest *guest, const char *files
 
 static int collect_domain(const struct rf_node_guest *guest, const char *files, rf_error **err)
 {
-    rf_autojson json_t *definition = rf_definition_read(guest->node->libvirt, guest->asked->name, err);
+    const char *name = guest->asked->name, *suffix = rf_uefi_raw(guest) ? "fd" : "qcow2";
+    rf_autojson json_t *definition = rf_definition_read(guest->node->libvirt, name, err);
     const char *xml = rf_json_string(definition, "domain");
-    rf_autofree char *variables = rf_records_variables(guest->node, guest->asked->name);
-    rf_autofree char *copy = variables ? rf_format("%s/nvram%s", files, strrchr(variables, '.')) : NULL;
-    rf_autofree char *tpm = rf_node_path(guest->node, TPMS "/%s", guest->uuid), *tpm_copy = rf_format("%s/tpm", files);
+    rf_autofirmware struct rf_firmware own = rf_firmware_named(guest->node->root, name, guest->uuid, suffix);
+    rf_autofirmware struct rf_firmware copy = firmware_in(files, suffix);
+    rf_autojson json_t *state = xml ? rf_firmware_capture(guest->node->libvirt, name, &own, err) : NULL;
     rf_autofree char *path = rf_format("%s/domain.xml", files);
-    if (!xml || (variables && rf_records_copy(variables, copy, err) < 0) || rf_records_copy(tpm, tpm_copy, err) < 0)
+    if (!state || rf_firmware_write(state, &copy, err) < 0)
         return -1;
     return rf_write_file(path, xml, strlen(xml), 0600, err);
 }
@@ -109,38 +112,17 @@ int rf_records_collect(const struct rf_node_guest *guest, const char *files, rf_
     return collect_domain(guest, files, err);
 }
 
-int rf_records_remove_firmware(const rf_node_model *model, const char *name, const char *uuid, rf_error **err)
-{
-    rf_autofree char *tpm = rf_node_path(model, TPMS "/%s", uuid);
-    for (size_t i = 0; i < RF_COUNT(variable_formats); i++) {
-        rf_autofree char *path = variables_path(model, name, i);
-        if (rf_remove_file(path, err) < 0)
-            return -1;
-    }
-    return rf_remove_tree(tpm, err);
-}
-
-/* libvirt hands the files to their users when the domain starts, but not the directories above them. */
 int rf_records_install_firmware(const rf_node_model *model, const char *name, const char *uuid, const char *files,
                                 rf_error **err)
 {
-    rf_autofree char *tpms = rf_node_path(model, TPMS), *tpm = rf_format("%s/%s", tpms, uuid);
-    rf_autofree char *tpm_copy = rf_format("%s/tpm", files);
-    if (rf_records_remove_firmware(model, name, uuid, err) < 0)
-        return -1;
     for (size_t i = 0; i < RF_COUNT(variable_formats); i++) {
-        rf_autofree char *from = rf_format("%s/nvram.%s", files, variable_formats[i]);
-        rf_autofree char *to = variables_path(model, name, i);
-        if (rf_records_copy(from, to, err) < 0)
+        rf_autofirmware struct rf_firmware former = rf_firmware_named(model->root, name, uuid, variable_formats[i]);
+        if (rf_firmware_remove(&former, err) < 0)
             return -1;
     }
-    if (!rf_exists(tpm_copy))
-        return 0;
-    if (rf_records_copy(tpm_copy, tpm, err) < 0)
-        return -1;
-    if (chmod(tpms, 0711) < 0 || chmod(tpm, 0711) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "cannot change %s", tpm);
-    return 0;
+    rf_autofirmware struct rf_firmware copy = firmware_in(files, stored_format(files));
+    rf_autofirmware struct rf_firmware own = rf_records_firmware(model, name, uuid, files);
+    return rf_firmware_copy(&copy, &own, err);
 }
 
 static int clear_state(const char *state, rf_error **err)

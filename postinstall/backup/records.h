@@ -2,6 +2,7 @@
 /* What belongs to a guest besides its disk: the directory `files` of a backup. */
 #pragma once
 
+#include "postinstall/libvirt/firmware.h"
 #include "postinstall/model/node.h"
 
 #define RF_RESTORE_MARK "restore" /* in a guest's state: the id of the backup that its disk is to come from */
@@ -20,11 +21,9 @@ int rf_records_install(const struct rf_node_guest *guest, const char *files, rf_
 int rf_records_install_firmware(const rf_node_model *model, const char *name, const char *uuid, const char *files,
                                 rf_error **err);
 
-/* Removes them. */
-int rf_records_remove_firmware(const rf_node_model *model, const char *name, const char *uuid, rf_error **err);
-
-/* The path of the domain's UEFI variables if they exist, else NULL. The caller frees it. */
-char *rf_records_variables(const rf_node_model *model, const char *name);
+/* Where that puts them. */
+struct rf_firmware rf_records_firmware(const rf_node_model *model, const char *name, const char *uuid,
+                                       const char *files);
 
 /* For the installer: marks a guest below `state` (RF_STATE_DIR) as provisioned, so that it is never seeded, and as
  * waiting for the backup with the id `snapshot`. `address` may be NULL. */

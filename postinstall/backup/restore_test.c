@@ -29,6 +29,7 @@ struct copy {
     const char *snapshot;
     char *name;
     char uuid[RF_UUID_TEXT];
+    struct rf_firmware firmware;
     json_t *secrets; /* those that its probes needed when the backup was taken */
 };
 
@@ -42,8 +43,8 @@ struct test {
 
 static void copy_clear(struct copy *copy)
 {
-    if (copy->name)
-        rf_records_remove_firmware(copy->guest->node, copy->name, copy->uuid, NULL);
+    rf_firmware_remove(&copy->firmware, NULL);
+    rf_firmware_clear(&copy->firmware);
     free(copy->name);
     json_decref(copy->secrets);
 }
@@ -83,15 +84,16 @@ static void detach_nics(struct test *test, xmlNode *devices)
     }
 }
 
-static int install_firmware(const struct test *test, const struct copy *copy, xmlNode *os, rf_error **err)
+static int install_firmware(const struct test *test, struct copy *copy, xmlNode *os, rf_error **err)
 {
     const rf_node_model *model = copy->guest->node;
     rf_autofree char *files = rf_sandbox_path(test->sandbox, copy->snapshot, "files");
+    copy->firmware = rf_records_firmware(model, copy->name, copy->uuid, files);
     if (rf_records_install_firmware(model, copy->name, copy->uuid, files, err) < 0)
         return -1;
-    rf_autofree char *variables = rf_records_variables(model, copy->name);
+    const char *variables = copy->firmware.nvram;
     drop(os, RF_ARGV("nvram"));
-    if (variables)
+    if (rf_exists(variables))
         set(rf_xml_add_text(os, "nvram", variables), "format", strstr(variables, ".qcow2") ? "qcow2" : "raw");
     return 0;
 }
@@ -127,7 +129,7 @@ static int attach_disks(struct test *test, const struct copy *copy, xmlNode *dev
 }
 
 /* The hardware that a restored guest would get, with nothing that leads to the real one. */
-static int adapt(struct test *test, const struct copy *copy, xmlNode *domain, rf_error **err)
+static int adapt(struct test *test, struct copy *copy, xmlNode *domain, rf_error **err)
 {
     xmlNode *devices = rf_xml_child(domain, "devices");
     xmlNode *log = rf_xml_child(rf_xml_child(devices, "serial"), "log");

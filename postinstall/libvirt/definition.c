@@ -3,13 +3,17 @@
 
 #include "base/core/file.h"
 #include "base/core/json.h"
+#include "base/core/kvm.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/platform.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/libvirt/xml.h"
 
 #include <string.h>
+
+#define RECORD "definition.json"
 
 enum { FORMAT = 1, RECORD_MAX = 16 << 20 };
 
@@ -126,12 +130,15 @@ int rf_definition_forget(rf_libvirt *libvirt, const char *name, rf_error **err)
     return 0;
 }
 
+struct rf_firmware rf_definition_firmware(const char *root, const json_t *definition)
+{
+    return rf_firmware_of_xml(root, rf_json_string(definition, "domain"));
+}
+
 char *rf_definition_nvram(const json_t *definition)
 {
-    const char *xml = rf_json_string(definition, "domain");
-    rf_autoxml xmlDoc *document = xml ? rf_xml_parse("domain", xml, NULL) : NULL;
-    const xmlNode *nvram = document ? rf_xml_child(rf_xml_child(rf_xml_root(document), "os"), "nvram") : NULL;
-    return nvram ? (char *)xmlNodeGetContent(nvram) : NULL;
+    rf_autofirmware struct rf_firmware firmware = rf_definition_firmware("", definition);
+    return RF_STEAL(firmware.nvram);
 }
 
 char *rf_definition_snapshots(const json_t *definition, bool automatic)
@@ -149,44 +156,59 @@ char *rf_definition_snapshots(const json_t *definition, bool automatic)
     return names;
 }
 
-static char *record_path(const char *root, const char *name, const char *file)
+static struct rf_firmware firmware_in(const char *directory)
 {
-    return rf_format("%s" RF_STATE_GUESTS "/%s/%s", root, name, file);
+    return (struct rf_firmware){rf_format("%s/nvram", directory), rf_format("%s/tpm", directory)};
+}
+
+/* The definition is written last: a record that has one is complete. */
+int rf_definition_save_in(rf_libvirt *libvirt, const char *root, const char *name, const char *directory,
+                          rf_error **err)
+{
+    rf_autojson json_t *definition = rf_definition_read(libvirt, name, err);
+    rf_autofirmware struct rf_firmware own = rf_definition_firmware(root, definition), copy = firmware_in(directory);
+    rf_autojson json_t *state = definition ? rf_firmware_capture(libvirt, name, &own, err) : NULL;
+    const struct rf_firmware dropped = {own.nvram ? NULL : copy.nvram, own.tpm ? NULL : copy.tpm};
+    if (!state || rf_make_dirs(directory, 0700, err) < 0 || rf_firmware_write(state, &copy, err) < 0)
+        return -1;
+    rf_autofree char *path = rf_format("%s/" RECORD, directory), *text = rf_json_text(definition);
+    rf_autojson json_t *recorded = rf_json_load(path, RECORD_MAX, NULL);
+    if (!json_equal(recorded, definition) && rf_write_file(path, text, strlen(text), 0600, err) < 0)
+        return -1;
+    return rf_firmware_remove(&dropped, err);
+}
+
+static void adapt(rf_libvirt *libvirt, const char *root, json_t *definition)
+{
+    rf_autofree char *no_kvm = rf_kvm_problem(root);
+    rf_autofree char *xml = rf_platform_adapt(libvirt, rf_json_string(definition, "domain"), !no_kvm);
+    if (xml)
+        json_object_set_new(definition, "domain", json_string(xml));
+}
+
+int rf_definition_restore_from(rf_libvirt *libvirt, const char *root, const char *name, const char *directory,
+                               rf_error **err)
+{
+    struct rf_domain_status status;
+    rf_autofree char *path = rf_format("%s/" RECORD, directory);
+    rf_autojson json_t *definition = rf_json_load(path, RECORD_MAX, err);
+    rf_autofirmware struct rf_firmware own = rf_definition_firmware(root, definition), copy = firmware_in(directory);
+    if (!definition || rf_domain_status(libvirt, name, &status, err) < 0)
+        return -1;
+    if (!status.active && rf_firmware_copy(&copy, &own, err) < 0)
+        return -1;
+    adapt(libvirt, root, definition);
+    return rf_definition_write(libvirt, definition, err);
 }
 
 int rf_definition_save(rf_libvirt *libvirt, const char *root, const char *name, rf_error **err)
 {
-    rf_autojson json_t *definition = rf_definition_read(libvirt, name, err);
-    if (!definition)
-        return -1;
-    rf_autofree char *path = record_path(root, name, "definition.json"), *text = rf_json_text(definition);
-    rf_autofree char *nvram = rf_definition_nvram(definition), *copy = record_path(root, name, "nvram");
-    if (nvram && rf_copy_file(nvram, copy, 0600, NULL, NULL, err) < 0)
-        return -1;
-    return rf_write_file(path, text, strlen(text), 0600, err);
-}
-
-static json_t *load(const char *root, const char *name, rf_error **err)
-{
-    rf_autofree char *path = record_path(root, name, "definition.json");
-    return rf_json_load(path, RECORD_MAX, err);
-}
-
-int rf_definition_restore_nvram(const char *root, const char *name, rf_error **err)
-{
-    rf_autojson json_t *definition = load(root, name, err);
-    if (!definition)
-        return -1;
-    rf_autofree char *nvram = rf_definition_nvram(definition), *copy = record_path(root, name, "nvram");
-    return nvram ? rf_copy_file(copy, nvram, 0600, NULL, NULL, err) : 0;
+    rf_autofree char *directory = rf_format("%s" RF_STATE_GUESTS "/%s", root, name);
+    return rf_definition_save_in(libvirt, root, name, directory, err);
 }
 
 int rf_definition_restore(rf_libvirt *libvirt, const char *root, const char *name, rf_error **err)
 {
-    struct rf_domain_status status;
-    rf_autojson json_t *definition = load(root, name, err);
-    if (!definition || rf_domain_status(libvirt, name, &status, err) < 0 ||
-        (!status.active && rf_definition_restore_nvram(root, name, err) < 0))
-        return -1;
-    return rf_definition_write(libvirt, definition, err);
+    rf_autofree char *directory = rf_format("%s" RF_STATE_GUESTS "/%s", root, name);
+    return rf_definition_restore_from(libvirt, root, name, directory, err);
 }

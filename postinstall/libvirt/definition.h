@@ -2,11 +2,12 @@
 /*
  * What libvirt stores about a guest, in a form that another node can restore:
  *   {"format": 1, "domain": XML, "snapshots": [{"xml": XML, "current": BOOL}]}, parents before children.
+ * The guest record is a directory with that document (definition.json) and the firmware state (nvram, tpm/).
  * No function here touches a disk, and all may be repeated.
  */
 #pragma once
 
-#include "postinstall/libvirt/libvirt.h"
+#include "postinstall/libvirt/firmware.h"
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -23,6 +24,9 @@ int rf_definition_forget_snapshots(rf_libvirt *libvirt, const char *name, rf_err
 /* Undefines the domain if it is defined, and keeps its UEFI variables and TPM. */
 int rf_definition_forget(rf_libvirt *libvirt, const char *name, rf_error **err);
 
+/* Where the definition's domain has its UEFI variables and TPM on this node. `definition` may be NULL. */
+struct rf_firmware rf_definition_firmware(const char *root, const json_t *definition);
+
 /* The path of the UEFI variables, or NULL. The caller frees it. */
 char *rf_definition_nvram(const json_t *definition);
 
@@ -30,11 +34,15 @@ char *rf_definition_nvram(const json_t *definition);
  * the text. */
 char *rf_definition_snapshots(const json_t *definition, bool automatic);
 
-/* Stores the definition and the UEFI variables among the guest's records below `root`, which the cluster shares. */
+/* Stores the record of a guest, which may be running, in `directory`. Leaves unchanged files untouched. */
+int rf_definition_save_in(rf_libvirt *libvirt, const char *root, const char *name, const char *directory,
+                          rf_error **err);
+
+/* Defines the guest from the record in `directory`, with a CPU and machine type that this node can run. Installs the
+ * firmware state too, unless the domain is active. */
+int rf_definition_restore_from(rf_libvirt *libvirt, const char *root, const char *name, const char *directory,
+                               rf_error **err);
+
+/* The same two for the guest's state directory below `root`, which the cluster shares. */
 int rf_definition_save(rf_libvirt *libvirt, const char *root, const char *name, rf_error **err);
-
-/* Defines the guest from these records. The UEFI variables of an active domain are left alone. */
 int rf_definition_restore(rf_libvirt *libvirt, const char *root, const char *name, rf_error **err);
-
-/* Restores only the UEFI variables: their file must exist before the guest migrates to this node. */
-int rf_definition_restore_nvram(const char *root, const char *name, rf_error **err);

@@ -127,6 +127,15 @@ json_t *rf_platform_baseline(rf_libvirt *libvirt, const json_t *recorded, const 
     return baseline(connection, type, machine, cpus, RF_COUNT(cpus), err);
 }
 
+static json_t *platform_of(xmlNode *domain)
+{
+    xmlNode *cpu = rf_xml_child(domain, "cpu");
+    rf_autofree char *type = rf_xml_attribute(domain, "type");
+    rf_autofree char *machine = rf_xml_attribute(rf_xml_child(rf_xml_child(domain, "os"), "type"), "machine");
+    rf_autofree char *text = has_attribute(cpu, "mode", "custom") ? cpu_text(cpu) : NULL;
+    return json_pack("{s:s*,s:s*,s:s*}", "type", type, "machine", machine, "cpu", text);
+}
+
 json_t *rf_platform_of_domain(rf_libvirt *libvirt, const char *name, bool live, rf_error **err)
 {
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
@@ -134,13 +143,7 @@ json_t *rf_platform_of_domain(rf_libvirt *libvirt, const char *name, bool live, 
     if (domain && !xml)
         rf_libvirt_fail(err, "cannot read the definition of %s", name);
     rf_autoxml xmlDoc *document = xml ? rf_xml_parse("domain", xml, err) : NULL;
-    if (!document)
-        return NULL;
-    xmlNode *root = rf_xml_root(document), *cpu = rf_xml_child(root, "cpu");
-    rf_autofree char *type = rf_xml_attribute(root, "type");
-    rf_autofree char *machine = rf_xml_attribute(rf_xml_child(rf_xml_child(root, "os"), "type"), "machine");
-    rf_autofree char *text = has_attribute(cpu, "mode", "custom") ? cpu_text(cpu) : NULL;
-    return json_pack("{s:s*,s:s*,s:s*}", "type", type, "machine", machine, "cpu", text);
+    return document ? platform_of(rf_xml_root(document)) : NULL;
 }
 
 int rf_platform_check(rf_libvirt *libvirt, const json_t *platform, rf_error **err)
@@ -175,4 +178,46 @@ xmlNode *rf_platform_add_cpu(xmlNode *domain, const json_t *platform)
     xmlNode *cpu = rf_xml_add(domain, "cpu", "mode", "custom", "match", "exact", "check", "none", NULL);
     copy_cpu(cpu, rf_xml_root(recorded));
     return cpu;
+}
+
+static void replace_cpu(xmlNode *domain, const json_t *platform)
+{
+    xmlNode *former = rf_xml_child(domain, "cpu"), *topology = rf_xml_child(former, "topology");
+    xmlNode *cpu = rf_platform_add_cpu(domain, platform);
+    if (cpu && topology)
+        xmlAddChild(cpu, xmlCopyNode(topology, 1));
+    xmlUnlinkNode(former);
+    xmlFreeNode(former);
+}
+
+/* Features are not compared: libvirt's comparison can reject the very CPU that a guest runs on, and a guest boots
+ * without those that the node lacks. */
+bool rf_platform_fit(xmlNode *domain, const json_t *host, bool machine_known)
+{
+    rf_autojson json_t *own = platform_of(domain);
+    rf_autofree char *group = rf_platform_group(own), *wanted = rf_platform_group(host);
+    const char *type = rf_json_string(host, "type");
+    const bool foreign =
+        json_object_get(own, "cpu") ? strcmp(group, wanted) != 0 : !has_attribute(domain, "type", type);
+    if (foreign) {
+        xmlSetProp(domain, (const xmlChar *)"type", (const xmlChar *)type);
+        replace_cpu(domain, host);
+    }
+    if (!machine_known)
+        xmlSetProp(rf_xml_child(rf_xml_child(domain, "os"), "type"), (const xmlChar *)"machine",
+                   (const xmlChar *)rf_json_string(host, "machine"));
+    return foreign || !machine_known;
+}
+
+char *rf_platform_adapt(rf_libvirt *libvirt, const char *xml, bool kvm)
+{
+    rf_autoxml xmlDoc *document = xml ? rf_xml_parse("domain", xml, NULL) : NULL;
+    rf_autojson json_t *host = document ? rf_platform_host(libvirt, kvm, NULL) : NULL;
+    virConnectPtr connection = host ? rf_libvirt_connect(libvirt, NULL) : NULL;
+    if (!connection)
+        return NULL;
+    rf_autojson json_t *own = platform_of(rf_xml_root(document));
+    rf_autoxml xmlDoc *known =
+        capabilities(connection, rf_json_string(host, "type"), rf_json_string(own, "machine"), NULL);
+    return rf_platform_fit(rf_xml_root(document), host, known != NULL) ? rf_xml_text(document) : NULL;
 }

@@ -32,3 +32,10 @@ const json_t *rf_platform_recorded(const rf_node_model *model);
 
 /* Appends the platform's <cpu> to a domain and returns it; NULL if `platform` is NULL or has none. */
 xmlNode *rf_platform_add_cpu(xmlNode *domain, const json_t *platform);
+
+/* Gives a <domain> the accelerator and CPU of `host` if its own are of another group, and the machine type of `host`
+ * unless `machine_known`. Returns whether anything changed. Pure. */
+bool rf_platform_fit(xmlNode *domain, const json_t *host, bool machine_known);
+
+/* A domain's XML, fitted to this node; NULL if it needs no change or libvirt cannot tell. The caller frees it. */
+char *rf_platform_adapt(rf_libvirt *libvirt, const char *xml, bool kvm);

@@ -62,12 +62,38 @@ static void groups_differ_by_accelerator_and_vendor(void **state)
     assert_string_equal(group, "kvm-AMD");
 }
 
+#define DOMAIN(type, cpu) "<domain type='" type "'><os><type machine='pc-q35-11.0'/></os>" cpu "</domain>"
+#define CUSTOM(vendor) "<cpu mode='custom'><model>own</model><vendor>" vendor "</vendor><topology cores='4'/></cpu>"
+
+/* NULL if the domain is left alone on an AMD node with KVM. */
+static char *fitted(const char *xml, bool machine_known)
+{
+    rf_autojson json_t *host = json_pack("{s:s,s:s,s:s}", "type", "kvm", "machine", "pc-q35-10.0", "cpu", CPU);
+    rf_autoxml xmlDoc *document = rf_xml_parse("domain", xml, NULL);
+    return rf_platform_fit(rf_xml_root(document), host, machine_known) ? rf_xml_text(document) : NULL;
+}
+
+static void a_definition_is_fitted_only_where_this_node_cannot_run_it(void **state)
+{
+    (void)state;
+    assert_null(fitted(DOMAIN("kvm", CUSTOM("AMD")), true));
+    assert_null(fitted(DOMAIN("kvm", "<cpu mode='host-passthrough'/>"), true));
+    rf_autofree char *intel = fitted(DOMAIN("kvm", CUSTOM("Intel")), true);
+    assert_true(strstr(intel, ">EPYC<") && strstr(intel, "cores=\"4\"") && strstr(intel, "pc-q35-11.0"));
+    assert_null(strstr(intel, "Intel"));
+    rf_autofree char *emulated = fitted(DOMAIN("qemu", "<cpu mode='maximum'/>"), true);
+    assert_true(strstr(emulated, "type=\"kvm\"") && !strstr(emulated, "maximum"));
+    rf_autofree char *newer = fitted(DOMAIN("kvm", CUSTOM("AMD")), false);
+    assert_true(strstr(newer, "pc-q35-10.0") && strstr(newer, ">own<"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_member_defines_guests_with_the_baseline_of_its_group),
         cmocka_unit_test(other_guests_keep_their_definition_and_digest),
         cmocka_unit_test(groups_differ_by_accelerator_and_vendor),
+        cmocka_unit_test(a_definition_is_fitted_only_where_this_node_cannot_run_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
