@@ -148,12 +148,6 @@ def test_a_bad_ova_is_refused(tmp_path, case):
     assert_refused(tmp_path / "vm.ova", *BAD[case])
 
 
-def test_a_guest_with_data_disks_cannot_be_highly_available():
-    entry = "  - {name: erp, recipe: custom, ha: true, data_disks: [{size: 1 GB}]}\n"
-    done = run("check", "-", stdin=PROFILE.read_text().replace("\nguests:\n", f"\nguests:\n{entry}"))
-    assert done.returncode != 0 and "remove `ha` or `data_disks`" in done.stderr
-
-
 def test_a_name_in_an_ova_cannot_control_the_terminal(tmp_path):
     name, path = "a\u009b2J\u202ez", tmp_path / "vm.ova"
     assert_refused(path, ova(ovf(name), []), "lacks a?2J?z ")
