@@ -9,8 +9,7 @@ import subprocess
 import tempfile
 
 from richtfest_lab import host
-from richtfest_lab.benches.container import node_root
-from richtfest_lab.errors import LabMissing
+from richtfest_lab.inputs import debian
 
 PACKAGE = "restic-rest-server"
 USER, PASSWORD = "customer", "rest secret: $x 'y'"
@@ -19,19 +18,8 @@ HTPASSWD = f"{USER}:{{SHA}}{base64.b64encode(hashlib.sha1(PASSWORD.encode()).dig
 
 
 def download(target: pathlib.Path) -> None:
-    root = node_root()
-    source = pathlib.Path(root, "etc/apt/sources.list").read_text().splitlines()[0]
     with tempfile.TemporaryDirectory() as folder:
-        pathlib.Path(folder, "lists/partial").mkdir(parents=True)
-        pathlib.Path(folder, "sources.list").write_text(source.replace("signed-by=", f"signed-by={root}") + "\n")
-        settings = (f"Dir::Etc::SourceList={folder}/sources.list", "Dir::Etc::SourceParts=-", f"Dir::Cache={folder}",
-                    f"Dir::State::Lists={folder}/lists", "Acquire::Languages=none", "APT::Sandbox::User=root")
-        for action in (["update"], ["download", PACKAGE]):
-            done = subprocess.run(["apt-get", *(f"-o{setting}" for setting in settings), *action], cwd=folder,
-                                  capture_output=True, text=True, check=False)
-            if done.returncode:
-                raise LabMissing(f"cannot download {PACKAGE}: {done.stderr}")
-        subprocess.run(["dpkg-deb", "-x", *pathlib.Path(folder).glob("*.deb"), folder], check=True)
+        subprocess.run(["dpkg-deb", "-x", debian.download(PACKAGE, pathlib.Path(folder)), folder], check=True)
         target.parent.mkdir(parents=True, exist_ok=True)
         shutil.move(f"{folder}/usr/bin/{PACKAGE}", target)
 

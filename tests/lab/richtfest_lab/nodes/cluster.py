@@ -180,8 +180,11 @@ class Cluster:
             return self.members[verdict["active"]], self.members[verdict["standby"]]
 
         active, standby = wait_until(protected, f"{GUEST} to be protected", pause=30)
-        active.wait_guest(GUEST)
+        self.wait_guest(active)
         return active, standby
+
+    def wait_guest(self, member):
+        member.wait_guest(GUEST)
 
     def delete_disks(self):
         """Frees the servers' space and keeps their logs."""

@@ -1,0 +1,35 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Packages from the Debian suite of the image's node root."""
+
+import pathlib
+import re
+import subprocess
+
+from richtfest_lab.benches.container import node_root
+from richtfest_lab.errors import LabMissing
+
+
+def download(package: str, folder: pathlib.Path) -> pathlib.Path:
+    """Returns the package's file. `folder` must be empty."""
+    root = node_root()
+    source = pathlib.Path(root, "etc/apt/sources.list").read_text().splitlines()[0]
+    (folder / "lists/partial").mkdir(parents=True)
+    (folder / "sources.list").write_text(source.replace("signed-by=", f"signed-by={root}") + "\n")
+    settings = (f"Dir::Etc::SourceList={folder}/sources.list", "Dir::Etc::SourceParts=-", f"Dir::Cache={folder}",
+                f"Dir::State::Lists={folder}/lists", "Acquire::Languages=none", "APT::Sandbox::User=root")
+    for action in (["update"], ["download", package]):
+        done = subprocess.run(["apt-get", *(f"-o{setting}" for setting in settings), *action], cwd=folder,
+                              capture_output=True, text=True, check=False)
+        if done.returncode:
+            raise LabMissing(f"cannot download {package}: {done.stderr}")
+    return next(folder.glob("*.deb"))
+
+
+def newer(package: str, version: str, folder: pathlib.Path) -> bytes:
+    """The real package with its maintainer scripts, under another version. `folder` must be empty."""
+    tree, result = folder / "tree", folder / "newer"
+    subprocess.run(["dpkg-deb", "--raw-extract", download(package, folder), tree], check=True)
+    control = tree / "DEBIAN/control"
+    control.write_text(re.sub(r"(?m)^Version: .*", f"Version: {version}", control.read_text()))
+    subprocess.run(["dpkg-deb", "--root-owner-group", "--build", tree, result], check=True, stdout=subprocess.DEVNULL)
+    return result.read_bytes()
