@@ -180,6 +180,9 @@ typedef struct rf_profile {
         } guests;
         struct rf_bridge *bridges;
         size_t bridges_count;
+        struct {
+            char *mac; /* NULL: none */
+        } second_link;
     } network;
     struct {
         struct rf_disk_match match;
