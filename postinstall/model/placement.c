@@ -18,7 +18,7 @@ static enum rf_placement classify(const rf_cluster *cluster, const char *name, c
         return RF_GUEST_HA;
     if (host && (strcmp(host, cluster->self->id) != 0 || cluster->state == RF_CLUSTER_REMOVED))
         return RF_GUEST_ELSEWHERE;
-    if (host && !rf_cluster_confirmed(cluster))
+    if (host && !rf_cluster_guest_confirmed(cluster, name))
         return RF_GUEST_UNCONFIRMED;
     return json_is_true(json_object_get(entry, "lost")) ? RF_GUEST_LOST : RF_GUEST_HERE;
 }
