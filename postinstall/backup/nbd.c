@@ -24,6 +24,7 @@
     X(get_size)                                                                                                        \
     X(pread)                                                                                                           \
     X(pwrite)                                                                                                          \
+    X(zero)                                                                                                            \
     X(flush)                                                                                                           \
     X(shutdown)                                                                                                        \
     X(block_status)
@@ -102,51 +103,88 @@ int rf_nbd_write(rf_nbd *nbd, const void *bytes, size_t size, uint64_t offset, r
     return nbd->pwrite(nbd->handle, bytes, size, offset, 0) < 0 ? fail(nbd, "write", err) : 0;
 }
 
+int rf_nbd_zero(rf_nbd *nbd, uint64_t size, uint64_t offset, rf_error **err)
+{
+    return nbd->zero(nbd->handle, size, offset, 0) < 0 ? fail(nbd, "write", err) : 0;
+}
+
 int rf_nbd_flush(rf_nbd *nbd, rf_error **err)
 {
     return nbd->flush(nbd->handle, 0) < 0 ? fail(nbd, "flush", err) : 0;
 }
 
-/* A reply may describe less than was asked for, and a different amount for each context. */
-struct map {
-    uint64_t size;
-    struct {
-        bool *flags;
-        uint64_t end;
-    } data, dirty;
+struct listing {
+    struct rf_extents *extents;
+    enum rf_extent_kind kind;
+    uint64_t reached, end;
 };
 
+static void add_extent(struct rf_extents *extents, uint64_t offset, uint64_t end)
+{
+    struct rf_extent *last = extents->count ? &extents->items[extents->count - 1] : NULL;
+    extents->bytes += end - offset;
+    if (last && last->end == offset)
+        last->end = end;
+    else
+        *(struct rf_extent *)rf_array_add(&extents->items, &extents->count, sizeof(*last)) =
+            (struct rf_extent){offset, end};
+}
+
+/* A reply may describe less than was asked for, and its last extent may reach further. */
 static int take_extents(void *user, const char *context, uint64_t offset, uint32_t *entries, size_t count, int *error)
 {
-    struct map *map = user;
+    struct listing *listing = user;
     const bool allocation = strcmp(context, LIBNBD_CONTEXT_BASE_ALLOCATION) == 0;
-    bool *flags = allocation ? map->data.flags : map->dirty.flags;
     (void)error;
-    for (size_t i = 0; i + 1 < count && offset < map->size; i += 2) {
-        const uint64_t end = offset + entries[i] < map->size ? offset + entries[i] : map->size;
-        const bool set = allocation ? !(entries[i + 1] & LIBNBD_STATE_ZERO) : entries[i + 1] & 1;
-        for (uint64_t segment = offset / RF_SEGMENT_BYTES; set && segment * RF_SEGMENT_BYTES < end; segment++)
-            flags[segment] = true;
-        offset = end;
+    if (allocation != (listing->kind == RF_EXTENT_DATA))
+        return 0;
+    for (size_t i = 0; i + 1 < count && offset < listing->end; i += 2) {
+        const uint64_t end = offset + entries[i] < listing->end ? offset + entries[i] : listing->end;
+        if (allocation ? !(entries[i + 1] & LIBNBD_STATE_ZERO) : entries[i + 1] & 1)
+            add_extent(listing->extents, offset, end);
+        listing->reached = offset = end;
     }
-    *(allocation ? &map->data.end : &map->dirty.end) = offset;
+    return 0;
+}
+
+int rf_nbd_extents(rf_nbd *nbd, enum rf_extent_kind kind, struct rf_extent range, struct rf_extents *ret_extents,
+                   rf_error **err)
+{
+    struct listing listing = {ret_extents, kind, range.offset, range.end};
+    const nbd_extent_callback callback = {.callback = take_extents, .user_data = &listing};
+    while (listing.reached < range.end) {
+        const uint64_t offset = listing.reached, rest = range.end - offset;
+        if (nbd->block_status(nbd->handle, rest < MAP_BYTES ? rest : MAP_BYTES, offset, callback, 0) < 0)
+            return fail(nbd, "map", err);
+        if (listing.reached <= offset)
+            return rf_fail(err, RF_FAILED, "cannot map the disk: QEMU's answer is incomplete");
+    }
+    return 0;
+}
+
+void rf_extents_clear(struct rf_extents *extents)
+{
+    free(extents->items);
+    *extents = (struct rf_extents){0};
+}
+
+static int flag_segments(rf_nbd *nbd, enum rf_extent_kind kind, bool *flags, rf_error **err)
+{
+    rf_autoextents struct rf_extents extents = {0};
+    if (rf_nbd_extents(nbd, kind, (struct rf_extent){0, nbd->size}, &extents, err) < 0)
+        return -1;
+    for (size_t i = 0; i < extents.count; i++)
+        for (uint64_t at = extents.items[i].offset / RF_SEGMENT_BYTES; at * RF_SEGMENT_BYTES < extents.items[i].end;
+             at++)
+            flags[at] = true;
     return 0;
 }
 
 int rf_nbd_map(rf_nbd *nbd, bool *data, bool *dirty, rf_error **err)
 {
-    struct map map = {.size = nbd->size, .data.flags = data, .dirty.flags = dirty};
-    const nbd_extent_callback extents = {.callback = take_extents, .user_data = &map};
-    for (uint64_t offset = 0; offset < nbd->size;) {
-        const uint64_t rest = nbd->size - offset;
-        if (nbd->block_status(nbd->handle, rest < MAP_BYTES ? rest : MAP_BYTES, offset, extents, 0) < 0)
-            return fail(nbd, "map", err);
-        const uint64_t end = nbd->dirty_context && map.dirty.end < map.data.end ? map.dirty.end : map.data.end;
-        if (end <= offset)
-            return rf_fail(err, RF_FAILED, "cannot map the disk: QEMU's answer is incomplete");
-        offset = end;
-    }
-    return 0;
+    if (flag_segments(nbd, RF_EXTENT_DATA, data, err) < 0)
+        return -1;
+    return nbd->dirty_context ? flag_segments(nbd, RF_EXTENT_DIRTY, dirty, err) : 0;
 }
 
 int rf_nbd_serve(const char *socket, const char *const *arguments, const char *temporary, struct rf_child *ret_server,

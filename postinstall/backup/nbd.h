@@ -20,7 +20,31 @@ uint64_t rf_nbd_size(const rf_nbd *nbd);
 /* Each blocks until the server has answered. */
 int rf_nbd_read(rf_nbd *nbd, void *bytes, size_t size, uint64_t offset, rf_error **err);
 int rf_nbd_write(rf_nbd *nbd, const void *bytes, size_t size, uint64_t offset, rf_error **err);
+int rf_nbd_zero(rf_nbd *nbd, uint64_t size, uint64_t offset, rf_error **err);
 int rf_nbd_flush(rf_nbd *nbd, rf_error **err);
+
+struct rf_extent {
+    uint64_t offset, end;
+};
+
+/* In order, and not adjacent. All zero: none. */
+struct rf_extents {
+    struct rf_extent *items;
+    size_t count;
+    uint64_t bytes;
+};
+
+void rf_extents_clear(struct rf_extents *extents);
+#define rf_autoextents RF_CLEANUP(rf_extents_clear)
+
+enum rf_extent_kind {
+    RF_EXTENT_DATA,  /* may hold other bytes than zeroes */
+    RF_EXTENT_DIRTY, /* is marked in the bitmap that rf_nbd_connect was given */
+};
+
+/* Adds the parts of `range` that are of this kind to the empty list *ret_extents. */
+int rf_nbd_extents(rf_nbd *nbd, enum rf_extent_kind kind, struct rf_extent range, struct rf_extents *ret_extents,
+                   rf_error **err);
 
 /* Sets one flag per segment in each array: it may hold other bytes than zeroes; the bitmap marks a part of it. */
 int rf_nbd_map(rf_nbd *nbd, bool *data, bool *dirty, rf_error **err);

@@ -15,12 +15,13 @@
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 
 enum { PING_SECONDS = 10, FREEZE_SECONDS = 60, THAW_ATTEMPTS = 3 };
 
-static char *socket_path(const struct rf_node_guest *guest)
+static char *socket_path(const struct rf_node_guest *guest, const char *file)
 {
-    return rf_format(RF_BACKUP_SOCKETS "/%s/nbd.sock", guest->asked->name);
+    return rf_format(RF_BACKUP_SOCKETS "/%s/%s", guest->asked->name, file);
 }
 
 static char *scratch_path(const struct rf_node_guest *guest, size_t index)
@@ -68,7 +69,7 @@ static int freeze(const struct rf_node_guest *guest, rf_error **err)
 
 static int end_export(const struct rf_node_guest *guest, rf_error **err)
 {
-    rf_autofree char *socket = socket_path(guest);
+    rf_autofree char *socket = socket_path(guest, "");
     if (rf_backup_job_end(guest->node->libvirt, guest->asked->name, socket, err) < 0)
         return -1;
     for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
@@ -106,7 +107,7 @@ static int open_live(struct rf_step_env *env, struct rf_backup_source *source, c
     if (rf_backup_check_pool(guest->node, err) < 0)
         return -1;
     source->live = true;
-    source->consistency = freeze(guest, &why) == 0 ? "frozen" : "crash-consistent";
+    source->consistency = !source->for_copy && freeze(guest, &why) == 0 ? "frozen" : "crash-consistent";
     const int begun = rf_backup_job_begin(guest->node->libvirt, guest->asked->name, &export, err);
     if (thaw(guest, begun < 0 ? NULL : err) < 0 || begun < 0)
         return -1;
@@ -166,13 +167,22 @@ static int open_stopped(struct rf_step_env *env, struct rf_backup_source *source
     return 0;
 }
 
+/* QEMU opens its scratch files there. A node without backups has no such directory yet. */
+static int make_work_directory(const rf_node_model *model, rf_error **err)
+{
+    rf_autofree char *work = rf_backup_work_directory(model);
+    if (rf_make_dirs(work, 0711, err) < 0)
+        return -1;
+    return chmod(work, 0711) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot change %s", work) : 0;
+}
+
 int rf_backup_source_open(struct rf_step_env *env, struct rf_backup_source *source, rf_error **err)
 {
     const struct rf_node_guest *guest = source->guest;
-    rf_autofree char *socket = socket_path(guest);
+    rf_autofree char *socket = socket_path(guest, source->for_copy ? RF_BACKUP_COPY_SOCKET : "nbd.sock");
     struct rf_domain_status status;
     if (rf_domain_status(guest->node->libvirt, guest->asked->name, &status, err) < 0 ||
-        rf_backup_socket_directory(guest->asked->name, err) < 0)
+        make_work_directory(guest->node, err) < 0 || rf_backup_socket_directory(guest->asked->name, err) < 0)
         return -1;
     return (status.active ? open_live : open_stopped)(env, source, socket, err);
 }

@@ -5,11 +5,12 @@
 #include "postinstall/backup/context.h"
 #include "postinstall/backup/nbd.h"
 
-/* Set `guest`, `bitmap` and `since`; the rest starts as zeroes. */
+/* Set `guest`, `bitmap`, `since` and `for_copy`; the rest starts as zeroes. */
 struct rf_backup_source {
     const struct rf_node_guest *guest;
     const char *bitmap; /* is created, and records the changes after that moment */
     const char *since;  /* a usable bitmap whose changes `nbd` reports, or NULL */
+    bool for_copy;      /* for replication: never freezes the guest, and yields to rf_backup_job_preempt */
     rf_nbd *nbd[RF_GUEST_DISKS_MAX];
     const char *consistency; /* "frozen", "crash-consistent" or "offline" */
     bool live;

@@ -104,6 +104,13 @@ int rf_backup_job_end(rf_libvirt *libvirt, const char *name, const char *socket,
     return 0;
 }
 
+void rf_backup_job_preempt(virDomainPtr domain)
+{
+    rf_autofree char *job = virDomainIsActive(domain) == 1 ? virDomainBackupGetXMLDesc(domain, 0) : NULL;
+    if (job && strstr(job, "/" RF_BACKUP_COPY_SOCKET))
+        virDomainAbortJob(domain);
+}
+
 json_t *rf_backup_bitmaps(rf_runner *runner, rf_libvirt *libvirt, const char *name, const char *disk, rf_error **err)
 {
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
@@ -114,5 +121,5 @@ int rf_backup_bitmaps_keep(rf_runner *runner, rf_libvirt *libvirt, const char *n
                            rf_error **err)
 {
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
-    return domain ? rf_bitmaps_remove(runner, domain, disk, keep, err) : -1;
+    return domain ? rf_bitmaps_remove(runner, domain, disk, RF_BITMAP_BACKUP, keep, err) : -1;
 }

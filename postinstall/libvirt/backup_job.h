@@ -6,6 +6,7 @@
 #include "profiles/schema/profile.h"
 
 #define RF_BACKUP_EXPORT_BITMAP "changed"
+#define RF_BACKUP_COPY_SOCKET "copy.sock" /* the file name that marks an export as replication's */
 
 struct rf_backup_export {
     struct rf_backup_disk {
@@ -21,10 +22,14 @@ struct rf_backup_export {
 /* Starts the export, which outlives this process. */
 int rf_backup_job_begin(rf_libvirt *libvirt, const char *name, const struct rf_backup_export *export, rf_error **err);
 
-/* Ends the export that uses `socket`, also that of a killed process. Succeeds if there is none. */
+/* Ends the export whose socket's path contains `socket`, also that of a killed process. Succeeds if there is none. */
 int rf_backup_job_end(rf_libvirt *libvirt, const char *name, const char *socket, rf_error **err);
 
-/* rf_bitmaps_list and rf_bitmaps_remove for a domain by name. */
+/* Ends an export for replication if there is one, because it would block a snapshot, rollback, resize or migration.
+ * That transfer fails and is repeated later. */
+void rf_backup_job_preempt(virDomainPtr domain);
+
+/* rf_bitmaps_list, and rf_bitmaps_remove for the backups' bitmaps, for a domain by name. */
 json_t *rf_backup_bitmaps(rf_runner *runner, rf_libvirt *libvirt, const char *name, const char *disk, rf_error **err);
 int rf_backup_bitmaps_keep(rf_runner *runner, rf_libvirt *libvirt, const char *name, const char *disk, const char *keep,
                            rf_error **err);

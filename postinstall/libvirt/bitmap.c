@@ -2,6 +2,7 @@
 #include "postinstall/libvirt/bitmap.h"
 
 #include "base/core/memory.h"
+#include "postinstall/libvirt/backup_job.h"
 
 #include <libvirt/libvirt-qemu.h>
 #include <string.h>
@@ -95,14 +96,20 @@ static int remove_one(rf_runner *runner, virDomainPtr domain, const char *disk, 
     return done ? 0 : -1;
 }
 
-int rf_bitmaps_remove(rf_runner *runner, virDomainPtr domain, const char *disk, const char *keep, rf_error **err)
+static enum rf_bitmap_use use_of(const char *name)
+{
+    return strncmp(name, RF_BITMAP_COPY_PREFIX, strlen(RF_BITMAP_COPY_PREFIX)) == 0 ? RF_BITMAP_COPY : RF_BITMAP_BACKUP;
+}
+
+int rf_bitmaps_remove(rf_runner *runner, virDomainPtr domain, const char *disk, unsigned uses, const char *keep,
+                      rf_error **err)
 {
     rf_autojson json_t *found = find(runner, domain, disk, err);
     const char *name;
     json_t *bitmap;
     json_object_foreach(found, name, bitmap)
     {
-        if ((!keep || strcmp(name, keep) != 0) &&
+        if ((uses & use_of(name)) && (!keep || strcmp(name, keep) != 0) &&
             remove_one(runner, domain, disk, name, rf_json_string(bitmap, "node"), err) < 0)
             return -1;
     }
@@ -112,5 +119,6 @@ int rf_bitmaps_remove(rf_runner *runner, virDomainPtr domain, const char *disk, 
 void rf_bitmaps_drop(virDomainPtr domain, const char *disk)
 {
     rf_autorunner rf_runner *runner = rf_runner_real();
-    rf_bitmaps_remove(runner, domain, disk, NULL, NULL);
+    rf_backup_job_preempt(domain);
+    rf_bitmaps_remove(runner, domain, disk, RF_BITMAP_BACKUP | RF_BITMAP_COPY, NULL, NULL);
 }

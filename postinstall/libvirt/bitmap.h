@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * The persistent dirty bitmaps in a guest's disk that record its changes since a backup. libvirt keeps no checkpoint
- * for them between backups, because checkpoints would get in the way of moving and undefining the guest.
+ * The persistent dirty bitmaps in a guest's disk that record its changes since a backup, or since the point that its
+ * standby has. libvirt keeps no checkpoint for them, because checkpoints would get in the way of moving and undefining
+ * the guest.
  */
 #pragma once
 
@@ -10,14 +11,19 @@
 #include "postinstall/libvirt/libvirt.h"
 
 #define RF_BITMAP_PREFIX "richtfest-"
+/* Within the former, so that a release without replication drops these too before it changes a disk. */
+#define RF_BITMAP_COPY_PREFIX RF_BITMAP_PREFIX "copy-"
+
+enum rf_bitmap_use { RF_BITMAP_BACKUP = 1, RF_BITMAP_COPY = 2 };
 
 /* Our bitmaps in `disk`, the domain's qcow2 image: an object of name → whether it has recorded every write. The
  * caller owns it. */
 json_t *rf_bitmaps_list(rf_runner *runner, virDomainPtr domain, const char *disk, rf_error **err);
 
-/* Removes all of ours but `keep`, which may be NULL. */
-int rf_bitmaps_remove(rf_runner *runner, virDomainPtr domain, const char *disk, const char *keep, rf_error **err);
+/* Removes those for `uses`, a set of rf_bitmap_use, except `keep`, which may be NULL. */
+int rf_bitmaps_remove(rf_runner *runner, virDomainPtr domain, const char *disk, unsigned uses, const char *keep,
+                      rf_error **err);
 
-/* Removes all of ours if possible, so the next backup reads the whole disk. QEMU neither reverts a disk that has a
- * bitmap to a snapshot, nor resizes one whose bitmap a crash has spoilt. */
+/* Removes all of ours if possible, so the next backup and replication read the whole disk. QEMU neither reverts a disk
+ * that has a bitmap to a snapshot, nor resizes one whose bitmap a crash has spoilt. */
 void rf_bitmaps_drop(virDomainPtr domain, const char *disk);
