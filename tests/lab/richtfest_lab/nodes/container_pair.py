@@ -6,9 +6,10 @@ import json
 import os
 import pathlib
 import signal
+import uuid
 
 from richtfest_lab.benches.container import Container, ip, wait_for
-from richtfest_lab.guests import counter
+from richtfest_lab.guests import counter, uefi_counter
 from richtfest_lab.inputs.keys import Key
 from richtfest_lab.nodes.container_node import ARRAYS
 
@@ -28,13 +29,29 @@ guests:
   - {{name: other, recipe: debian, memory: 512 MB, disk: 4 GB}}
 """
 NETWORK = "<network><name>guests</name><forward mode='bridge'/><bridge name='virbr-guests'/></network>"
-DOMAIN = """<domain type='qemu'><name>{name}</name><memory unit='MiB'>32</memory>{cpu}
-<os><type machine='{machine}'>hvm</type>{firmware}</os><features><acpi/></features><devices>
-<disk type='file'><driver type='qcow2' cache='none' discard='unmap'/><source file='{disk}'/><target dev='vda'/></disk>
+DOMAIN = """<domain type='qemu'><name>{name}</name><uuid>{uuid}</uuid><memory unit='MiB'>{memory}</memory>{cpu}
+<os><type machine='{machine}'>hvm</type>{firmware}</os><features><acpi/>{features}</features><devices>{devices}
 <interface type='network'><source network='guests'/><model type='virtio'/><rom enabled='no'/></interface>
 <serial type='pty'><log file='/var/log/libvirt/qemu/{name}-console.log' append='on'/></serial>
 </devices></domain>"""
+DISK = """<disk type='file'><driver type='qcow2' cache='none' discard='unmap'/><source file='{path}'/>
+<target dev='{target}'/></disk>"""
+TPM = "<tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm>"
+NVRAMS, TPMS = "/var/lib/libvirt/qemu/nvram", "/var/lib/libvirt/swtpm"
+SECURE_BOOT = """<loader readonly='yes' secure='yes' type='pflash'>/usr/share/OVMF/OVMF_CODE_4M.ms.fd</loader>
+<nvram format='qcow2'>{path}</nvram>"""
+NAMESPACE = uuid.UUID("b1f0c6a4-5a1e-4f0b-9d57-3c1d7e0a9e21")  # base/core/ident.c
 PATTERN = "-P 0x5a 1M 16M"  # data that the guest never touches
+DATA_PATTERN = "-P 0x6b 5M 2M"  # the same on each data disk
+
+
+def guest_uuid(guest):
+    """As the cluster derives it."""
+    return str(uuid.uuid5(uuid.uuid5(NAMESPACE, "n1"), f"guest/{guest}"))
+
+
+def disk_path(guest, index=0):
+    return f"{POOL}/{guest}{f'.disk{index + 1}' if index else ''}.qcow2"
 
 
 class Member(Container):
@@ -67,8 +84,18 @@ class Member(Container):
 
     def files(self, guest):
         """The guest's disks, UEFI variables and move journals."""
-        folders = (POOL, "/var/lib/libvirt/qemu/nvram", f"{STATE}/cluster/moves")
+        folders = (POOL, NVRAMS, f"{STATE}/cluster/moves")
         return sorted(path.name for folder in folders for path in self.path(folder).glob(f"*{guest}*"))
+
+    def tpm(self, guest):
+        """The state of the guest's TPM, or None."""
+        path = self.path(f"{TPMS}/{guest_uuid(guest)}/tpm2/tpm2-00.permall")
+        return path.read_bytes() if path.exists() else None
+
+    def console(self, guest):
+        """What the guest has printed on this node; uefi_counter parses it."""
+        path = self.path(f"/var/log/libvirt/qemu/{guest}-console.log")
+        return path.read_text(errors="replace") if path.exists() else ""
 
     def writes(self, guest):
         """The (boot, write) numbers that the guest has acknowledged on this node."""
@@ -76,9 +103,14 @@ class Member(Container):
 
 
 class Pair(contextlib.ExitStack):
-    def form(self, folder, program):
+    def form(self, folder, program, profile=PROFILE):
+        """`profile` is a template with the fields of PROFILE. Both it and `program` may be a dict by node name."""
+        def own(value, name):
+            return value[name] if isinstance(value, dict) else value
+
         self.folder = pathlib.Path(folder)
-        self.nodes = self.n1, self.n2 = [self._add(name, program) for name in ("n1", "n2")]
+        self.nodes = self.n1, self.n2 = [self._add(name, own(program, name), own(profile, name))
+                                         for name in ("n1", "n2")]
         for link, subnet in (("uplink", "192.0.2"), ("mesh", "10.22.0")):
             ip("-n", self.n1.network, "link", "add", link, "type", "veth", "peer", link, "netns", self.n2.network)
             for index, node in enumerate(self.nodes, 1):
@@ -92,10 +124,10 @@ class Pair(contextlib.ExitStack):
         self._join()
         return self
 
-    def _add(self, name, program):
+    def _add(self, name, program, profile):
         node = Member(name, self.folder, program)
         self.callback(node.close)
-        node.stored(f"{STATE}/profile.yaml").write_text(PROFILE.format(node=name, key=Key(self.folder).public))
+        node.stored(f"{STATE}/profile.yaml").write_text(profile.format(node=name, key=Key(self.folder).public))
         node.at_boot("network", "ip link add virbr-guests up type bridge")
         node.at_boot("arrays", ARRAYS)
         return node
@@ -126,23 +158,48 @@ class Pair(contextlib.ExitStack):
         """(the guest's recorded host, the other node)"""
         return self.nodes if self.n1.bundle()["guests"][guest]["node"] == "n1" else self.nodes[::-1]
 
-    def create(self, guest, firmware=""):
-        """Replaces the guest with a new, provisioned one on its recorded host, and starts it."""
+    def create(self, guest, firmware="", data_disks=0, tpm=False, devices=""):
+        """Replaces the guest with a new, provisioned one on its recorded host, and starts it.
+
+        The profile must list as many `data_disks`. `firmware` and `devices` are libvirt's XML."""
         self.delete(guest)
-        node, disk = self.ends(guest)[0], f"{POOL}/{guest}.qcow2"
-        (platform,) = node.bundle()["settings"]["platforms"].values()
+        node = self.ends(guest)[0]
         node.path("/tmp/sector").write_bytes(counter.boot_sector(self.folder))
-        node.run("qemu-img", "create", "-f", "qcow2", disk, "4G")
-        node.run("qemu-io", "-c", "write -s /tmp/sector 0 512", "-c", f"write {PATTERN}", disk)
+        node.run("qemu-img", "create", "-f", "qcow2", disk_path(guest), "4G")
+        node.run("qemu-io", "-c", "write -s /tmp/sector 0 512", "-c", f"write {PATTERN}", disk_path(guest))
+        for index in range(1, data_disks + 1):
+            node.run("qemu-img", "create", "-f", "qcow2", disk_path(guest, index), "1G")
+            node.run("qemu-io", "-c", f"write {DATA_PATTERN}", disk_path(guest, index))
+        self._start(guest, 1 + data_disks, devices + TPM * tpm, firmware=firmware, features="", memory=32)
+        if not firmware:
+            wait_for(lambda: node.writes(guest), f"the first write of {guest}")
+
+    def create_uefi(self, guest):
+        """The same with uefi_counter's guest, which has Secure Boot, a TPM and one data disk."""
+        self.delete(guest)
+        node, nvram = self.ends(guest)[0], f"{NVRAMS}/{guest}_VARS.qcow2"
+        for index, image in enumerate(uefi_counter.disks(self.folder)):
+            node.path("/tmp/image").write_bytes(image.read_bytes())
+            node.run("qemu-img", "convert", "-f", "raw", "-O", "qcow2", "/tmp/image", disk_path(guest, index))
+        node.run("qemu-img", "convert", "-f", "raw", "-O", "qcow2", uefi_counter.VARIABLES, nvram)
+        self._start(guest, 2, TPM, firmware=SECURE_BOOT.format(path=nvram), features="<smm state='on'/>", memory=128)
+        wait_for(lambda: uefi_counter.acknowledged(node.console(guest)), f"the first write of {guest}")
+
+    def _start(self, guest, disks, devices, **fields):
+        node = self.ends(guest)[0]
+        (platform,) = node.bundle()["settings"]["platforms"].values()
+        drives = "".join(DISK.format(path=disk_path(guest, index), target=f"vd{'adefghijk'[index]}")
+                         for index in range(disks))
         node.virsh("define", "/dev/stdin", input=DOMAIN.format(
-            name=guest, disk=disk, firmware=firmware, cpu=platform["cpu"], machine=platform["machine"]))
+            name=guest, uuid=guest_uuid(guest), devices=drives + devices, cpu=platform["cpu"],
+            machine=platform["machine"], **fields))
         os.makedirs(node.path(f"{STATE}/guests/{guest}"), exist_ok=True)
         node.path(f"{STATE}/guests/{guest}/settled.json").write_text("{}\n")
         node.virsh("start", guest)
-        if not firmware:
-            wait_for(lambda: node.writes(guest), f"the first write of {guest}")
 
     def delete(self, guest):
         for node in self.nodes:
             node.virsh(f"destroy {guest}; undefine --nvram --snapshots-metadata {guest}", check=False)
-            node.run("rm", "-f", f"{POOL}/{guest}.qcow2", f"/var/log/libvirt/qemu/{guest}-console.log")
+            for disk in node.path(POOL).glob(f"{guest}.disk*.qcow2"):
+                disk.unlink()
+            node.run("rm", "-f", disk_path(guest), f"/var/log/libvirt/qemu/{guest}-console.log")
