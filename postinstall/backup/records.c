@@ -122,7 +122,8 @@ int rf_records_install_firmware(const rf_node_model *model, const char *name, co
     }
     rf_autofirmware struct rf_firmware copy = firmware_in(files, stored_format(files));
     rf_autofirmware struct rf_firmware own = rf_records_firmware(model, name, uuid, files);
-    return rf_firmware_copy(&copy, &own, err);
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    return rf_firmware_copy(&copy, &own, err) < 0 ? -1 : rf_firmware_drop_snapshots(runner, &own, err);
 }
 
 static int clear_state(const char *state, rf_error **err)

@@ -199,6 +199,16 @@ int rf_firmware_copy(const struct rf_firmware *from, const struct rf_firmware *t
     return state ? rf_firmware_write(state, to, err) : -1;
 }
 
+int rf_firmware_drop_snapshots(rf_runner *runner, const struct rf_firmware *place, rf_error **err)
+{
+    if (!place->nvram || !has_snapshots(place->nvram))
+        return 0;
+    rf_autotemporary char *flat = rf_format("%s.flat", place->nvram);
+    if (rf_run_argv(runner, RF_ARGV("qemu-img", "convert", "-f", "qcow2", "-O", "qcow2", place->nvram, flat), err) < 0)
+        return -1;
+    return rf_copy_file(flat, place->nvram, 0600, NULL, NULL, err);
+}
+
 int rf_firmware_remove(const struct rf_firmware *place, rf_error **err)
 {
     if (place->nvram && rf_remove_file(place->nvram, err) < 0)

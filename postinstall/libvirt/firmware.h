@@ -6,6 +6,7 @@
  */
 #pragma once
 
+#include "base/run/command.h"
 #include "postinstall/libvirt/libvirt.h"
 
 #include <jansson.h>
@@ -38,6 +39,10 @@ int rf_firmware_write(const json_t *state, const struct rf_firmware *place, rf_e
 
 /* Reads, then writes. */
 int rf_firmware_copy(const struct rf_firmware *from, const struct rf_firmware *to, rf_error **err);
+
+/* Removes the internal snapshots of the variables, for a guest whose disks have lost theirs: QEMU would refuse to use
+ * their names again. No guest may be running from `place`. */
+int rf_firmware_drop_snapshots(rf_runner *runner, const struct rf_firmware *place, rf_error **err);
 
 /* Deletes both parts. */
 int rf_firmware_remove(const struct rf_firmware *place, rf_error **err);

@@ -2,8 +2,10 @@
 #include "postinstall/libvirt/migration.h"
 
 #include "base/core/file.h"
+#include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/libvirt/backup_job.h"
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/node.h"
@@ -20,29 +22,55 @@ enum {
     ABORT_SECONDS = 60,
     CLEAN_ABORT_SECONDS = 10,
     POLL_MS = 200,
-    PORT_FIRST = 49152, /* libvirt's range for incoming migrations */
+    RELAX_PASSES = 2, /* in multiples of the guest's memory; QEMU aims at a pause of 300 ms until then */
+    RELAXED_PAUSE_MS = 2000,
+    GIVE_UP_PASSES = 5,
+    GIVE_UP_SECONDS = 60, /* on a fast link, throttling needs more passes than that */
+    PORT_FIRST = 49152,   /* libvirt's range for incoming migrations */
     PORT_LAST = 49215,
 };
 
-static int check_device(const xmlNode *device, const char *name, const char *disk, bool live, rf_error **err)
+static const char too_busy[] = "the guest changes its memory faster than the link can copy it; try again when it is "
+                               "less busy, or use --offline";
+
+static bool listed(const struct rf_guest_disks *disks, const char *path)
+{
+    for (size_t i = 0; i < disks->count; i++)
+        if (strcmp(disks->items[i].path, path) == 0)
+            return true;
+    return false;
+}
+
+static bool of_this_node(const xmlNode *device)
 {
     const char *kind = (const char *)device->name;
+    rf_autofree char *backend = rf_xml_attribute(rf_xml_child(device, "backend"), "type");
+    return strcmp(kind, "hostdev") == 0 || strcmp(kind, "filesystem") == 0 ||
+           (strcmp(kind, "tpm") == 0 && backend && strcmp(backend, "emulator") != 0);
+}
+
+/* Returns 1 for one of `disks`. */
+static int check_device(const xmlNode *device, const char *name, const struct rf_guest_disks *disks, bool live,
+                        rf_error **err)
+{
     const xmlNode *source = rf_xml_child(device, "source");
-    if (strcmp(kind, "hostdev") == 0 || strcmp(kind, "filesystem") == 0)
+    if (of_this_node(device))
         return rf_fail(err, RF_FAILED, "%s uses a device or directory of this node; detach it first", name);
-    if (strcmp(kind, "disk") != 0 || !source)
+    if (strcmp((const char *)device->name, "disk") != 0 || !source)
         return 0;
     static const char *const attributes[] = {"file", "dev", "volume", "dir"};
     for (size_t i = 0; i < RF_COUNT(attributes); i++) {
         rf_autofree char *path = rf_xml_attribute(source, attributes[i]);
-        if (path && strcmp(path, disk) != 0)
+        if (path && listed(disks, path))
+            return 1;
+        if (path)
             return rf_fail(err, RF_FAILED, "%s has another drive, %s, that cannot move; %s", name, path,
                            live ? "it is detached at the next shutdown, so use --offline" : "detach it first");
     }
     return 0;
 }
 
-static int check_devices(virDomainPtr domain, const char *disk, bool live, rf_error **err)
+static int check_devices(virDomainPtr domain, const struct rf_guest_disks *disks, bool live, rf_error **err)
 {
     const char *name = virDomainGetName(domain);
     rf_autofree char *xml = virDomainGetXMLDesc(domain, live ? 0 : VIR_DOMAIN_XML_INACTIVE);
@@ -58,26 +86,49 @@ static int check_devices(virDomainPtr domain, const char *disk, bool live, rf_er
                        "guest down and start it once",
                        name);
     xmlNode *devices = rf_xml_child(rf_xml_root(document), "devices");
-    for (xmlNode *device = xmlFirstElementChild(devices); device; device = xmlNextElementSibling(device))
-        if (check_device(device, name, disk, live, err) < 0)
+    size_t attached = 0;
+    for (xmlNode *device = xmlFirstElementChild(devices); device; device = xmlNextElementSibling(device)) {
+        const int own = check_device(device, name, disks, live, err);
+        if (own < 0)
             return -1;
+        attached += (size_t)own;
+    }
+    if (attached < disks->count)
+        return rf_fail(err, RF_FAILED, "a data disk of %s is not attached yet; %s", name,
+                       live ? "use --offline, or shut the guest down and start it once"
+                            : "run 'richtfest apply --node'");
+    return 0;
+}
+
+int rf_migration_check_disks(rf_libvirt *libvirt, const char *name, const struct rf_guest_disks *disks, bool live,
+                             json_t *capacities, rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
+    if (!domain || check_devices(domain, disks, false, err) < 0 ||
+        (live && check_devices(domain, disks, true, err) < 0))
+        return -1;
+    const int saved = virDomainHasManagedSaveImage(domain, 0);
+    if (saved > 0)
+        return rf_fail(err, RF_FAILED, "%s has a saved memory state on this node; start the guest first", name);
+    if (saved < 0)
+        return rf_libvirt_fail(err, "cannot inspect %s", name);
+    for (size_t i = 0; capacities && i < disks->count; i++) {
+        virDomainBlockInfo info;
+        if (virDomainGetBlockInfo(domain, disks->items[i].path, &info, 0) < 0)
+            return rf_libvirt_fail(err, "cannot inspect disk %zu of %s", i + 1, name);
+        json_array_append_new(capacities, json_integer((json_int_t)info.capacity));
+    }
     return 0;
 }
 
 int rf_migration_check_source(rf_libvirt *libvirt, const char *name, const char *disk, bool live,
                               uint64_t *ret_capacity, rf_error **err)
 {
-    virDomainBlockInfo info;
-    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
-    if (!domain || check_devices(domain, disk, false, err) < 0 || (live && check_devices(domain, disk, true, err) < 0))
+    const struct rf_guest_disks disks = {1, {{.path = disk}}};
+    rf_autojson json_t *capacities = json_array();
+    if (rf_migration_check_disks(libvirt, name, &disks, live, capacities, err) < 0)
         return -1;
-    const int saved = virDomainHasManagedSaveImage(domain, 0);
-    if (saved > 0)
-        return rf_fail(err, RF_FAILED, "%s has a saved memory state on this node; start the guest first", name);
-    if (saved < 0 || (ret_capacity && virDomainGetBlockInfo(domain, disk, &info, 0) < 0))
-        return rf_libvirt_fail(err, "cannot inspect the disk of %s", name);
-    if (ret_capacity)
-        *ret_capacity = info.capacity;
+    *ret_capacity = (uint64_t)json_integer_value(json_array_get(capacities, 0));
     return 0;
 }
 
@@ -101,6 +152,13 @@ struct job {
     rf_error *error;
 };
 
+/* In MiB per second, for each of `streams`. No limit is a number too: with 0, libvirt would reuse an earlier one. */
+static unsigned long speed(const struct rf_migration *migration, size_t streams)
+{
+    const uint64_t each = migration->bandwidth / (streams ? streams : 1);
+    return migration->bandwidth ? (each + RF_MIB - 1) / RF_MIB : INT64_MAX / RF_MIB;
+}
+
 static void *migrate(void *data)
 {
     struct job *job = data;
@@ -109,11 +167,11 @@ static void *migrate(void *data)
     virTypedParameter parameters[] = {
         {VIR_MIGRATE_PARAM_URI, VIR_TYPED_PARAM_STRING, {.s = uri}},
         {VIR_MIGRATE_PARAM_LISTEN_ADDRESS, VIR_TYPED_PARAM_STRING, {.s = (char *)migration->address}},
-        {VIR_MIGRATE_PARAM_BANDWIDTH, VIR_TYPED_PARAM_ULLONG, {.ul = (migration->bandwidth + RF_MIB - 1) / RF_MIB}},
+        {VIR_MIGRATE_PARAM_BANDWIDTH, VIR_TYPED_PARAM_ULLONG, {.ul = speed(migration, migration->copied_disks)}},
     };
     /* Throttling and synchronous writes make a busy guest converge. */
     unsigned flags = VIR_MIGRATE_LIVE | VIR_MIGRATE_PAUSED | VIR_MIGRATE_AUTO_CONVERGE | VIR_MIGRATE_ABORT_ON_ERROR;
-    if (migration->copy_disk)
+    if (migration->copied_disks)
         flags |= VIR_MIGRATE_NON_SHARED_DISK | VIR_MIGRATE_NON_SHARED_SYNCHRONOUS_WRITES;
     rf_autodomain virDomainPtr arrived =
         virDomainMigrate3(job->domain, job->target, parameters, RF_COUNT(parameters), flags);
@@ -159,10 +217,37 @@ static void abort_job(virDomainPtr domain, double began)
         cut_connections(virDomainGetName(domain));
 }
 
+enum rf_migration_pace rf_migration_pace(uint64_t sent, uint64_t memory, double seconds)
+{
+    if (sent > GIVE_UP_PASSES * memory && seconds > GIVE_UP_SECONDS)
+        return RF_MIGRATION_TOO_BUSY;
+    return sent > RELAX_PASSES * memory ? RF_MIGRATION_RELAXED : RF_MIGRATION_STEADY;
+}
+
+struct memory_phase {
+    double began; /* 0 while the disks are copied */
+    enum rf_migration_pace pace;
+};
+
+static void steer(const struct job *job, const virDomainJobInfo *info, struct memory_phase *phase)
+{
+    if (!info->memTotal)
+        return;
+    if (phase->began == 0) { /* the disks shared the limit until now */
+        phase->began = rf_now();
+        virDomainMigrateSetMaxSpeed(job->domain, speed(job->migration, 1), 0);
+    }
+    const enum rf_migration_pace pace = rf_migration_pace(info->memProcessed, info->memTotal, rf_now() - phase->began);
+    if (pace == RF_MIGRATION_RELAXED && phase->pace == RF_MIGRATION_STEADY)
+        virDomainMigrateSetMaxDowntime(job->domain, RELAXED_PAUSE_MS, 0);
+    phase->pace = pace;
+}
+
 /* Waits for the job's thread. Returns why the job was aborted, or NULL. */
 static const char *supervise(struct rf_step_env *env, const struct job *job, pthread_t thread)
 {
     const char *reason = NULL;
+    struct memory_phase phase = {0};
     uint64_t sent = 0;
     double advanced = rf_now(), wanted = advanced;
     while (!joined_within_a_second(thread)) {
@@ -171,9 +256,12 @@ static const char *supervise(struct rf_step_env *env, const struct job *job, pth
             sent = info.dataProcessed;
             advanced = rf_now();
             rf_step_progress(env, sent, sent + info.dataRemaining, "bytes");
+            steer(job, &info, &phase);
         }
         if (job->migration->cancelled && job->migration->cancelled())
             reason = "cancelled";
+        else if (phase.pace == RF_MIGRATION_TOO_BUSY)
+            reason = too_busy;
         else if (rf_now() - advanced > (sent ? STALL_SECONDS : SETUP_SECONDS))
             reason = "no data reaches the target; check the mesh between the nodes";
         if (reason)
@@ -184,13 +272,14 @@ static const char *supervise(struct rf_step_env *env, const struct job *job, pth
     return reason;
 }
 
-int rf_migration_run(struct rf_step_env *env, const struct rf_migration *migration, rf_error **err)
+int rf_migration_run(struct rf_step_env *env, const struct rf_migration *migration, bool *ret_too_busy, rf_error **err)
 {
     pthread_t thread;
     rf_autodomain virDomainPtr domain = rf_domain_require(migration->source, migration->name, err);
     struct job job = {migration, domain, domain ? rf_libvirt_connect(migration->target, err) : NULL, NULL};
     if (!job.target)
         return -1;
+    rf_backup_job_preempt(domain);
     const int failure = pthread_create(&thread, NULL, migrate, &job);
     if (failure)
         return rf_fail_errno(err, RF_FAILED, failure, "cannot start the migration thread");
@@ -198,6 +287,7 @@ int rf_migration_run(struct rf_step_env *env, const struct rf_migration *migrati
     rf_autoerror rf_error *error = job.error;
     if (!error)
         return 0;
+    *ret_too_busy = reason == too_busy;
     if (err)
         *err = RF_STEAL(error);
     return reason ? rf_wrap(err, "%s", reason) : -1;

@@ -9,28 +9,43 @@
 
 #include "base/run/step.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/model/disks.h"
 
 struct rf_migration {
     rf_libvirt *source, *target;
     const char *name;
     const char *address;     /* the target's mesh address */
-    bool copy_disk;          /* into an existing image of the same path and size; otherwise the disk is shared */
+    size_t copied_disks;     /* how many go into existing images of the same path and size; 0: the disks are shared */
     uint64_t bandwidth;      /* bytes per second; 0: unlimited */
     bool (*cancelled)(void); /* optional; polled while the migration runs */
 };
 
-/* Fails if the guest depends on anything of this node but `disk`. If `live`, its running configuration counts too.
- * *ret_capacity (optional) is the disk's virtual size. */
+/* Fails unless the guest has exactly `disks`, and depends on nothing else of this node. If `live`, its running
+ * configuration counts too. `capacities` (optional) is an array that gets each disk's virtual size. */
+int rf_migration_check_disks(rf_libvirt *libvirt, const char *name, const struct rf_guest_disks *disks, bool live,
+                             json_t *capacities, rf_error **err);
+
+/* The same for a guest with one disk. */
 int rf_migration_check_source(rf_libvirt *libvirt, const char *name, const char *disk, bool live,
                               uint64_t *ret_capacity, rf_error **err);
+
+enum rf_migration_pace {
+    RF_MIGRATION_STEADY,
+    RF_MIGRATION_RELAXED, /* permit a longer pause at the end */
+    RF_MIGRATION_TOO_BUSY,
+};
+
+/* What to do `seconds` into the memory phase, having sent `sent` bytes of a guest with `memory` bytes. Pure. */
+enum rf_migration_pace rf_migration_pace(uint64_t sent, uint64_t memory, double seconds);
 
 /* Fails unless the guest network and the image pool are active. */
 int rf_migration_check_target(rf_libvirt *libvirt, rf_error **err);
 
 /* Blocks and reports progress. The guest must have no snapshot metadata. On success the source's QEMU has exited and
  * the caller resumes and defines the guest on the target. After a failure the guest has not run on the target, but a
- * paused copy may remain there: call rf_migration_abort, then look at both sides. */
-int rf_migration_run(struct rf_step_env *env, const struct rf_migration *migration, rf_error **err);
+ * paused copy may remain there: call rf_migration_abort, then look at both sides. *ret_too_busy: it was aborted
+ * because the memory phase did not converge. */
+int rf_migration_run(struct rf_step_env *env, const struct rf_migration *migration, bool *ret_too_busy, rf_error **err);
 
 /* Ends an outgoing migration, also that of a killed process, and resumes the guest if it is still here. */
 int rf_migration_abort(rf_libvirt *libvirt, const char *name, rf_error **err);

@@ -7,6 +7,7 @@
 #include "base/core/memory.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/libvirt/platform.h"
+#include "postinstall/model/bridges.h"
 
 #include <string.h>
 
@@ -47,10 +48,33 @@ static int join_group(const rf_node_model *model, rf_runner *runner, const json_
     return rf_cluster_update(cluster, runner, &(struct rf_cluster_update){patch, expect, .minority = true}, err);
 }
 
+static int record_bridges(const rf_node_model *model, rf_runner *runner, rf_error **err)
+{
+    json_t *names = rf_cluster_bridges_patch(model->cluster, model->profile);
+    if (!names)
+        return 0;
+    rf_autojson json_t *patch = json_pack("{s:{s:{s:o}}}", "settings", "bridges", model->cluster->self->id, names);
+    return rf_cluster_update(model->cluster, runner, &(struct rf_cluster_update){patch, .minority = true}, err);
+}
+
+/* The profile's rules know only the node where a guest is created. */
+static void warn_about_bridges(const rf_node_model *model, struct rf_step_env *env)
+{
+    for (size_t i = 0; i < model->guests_count; i++) {
+        const struct rf_node_guest *guest = &model->guests[i];
+        if (rf_guest_is_local(guest) && guest->asked->bridge && !guest->bridge)
+            rf_step_note(env, "warning: %s gets no LAN NIC on this node; add the bridge `%s` to `network.bridges`",
+                         guest->asked->name, guest->asked->bridge);
+    }
+}
+
 int rf_baseline_record(const rf_node_model *model, struct rf_step_env *env, rf_error **err)
 {
     if (!model->cluster || model->cluster->state != RF_CLUSTER_MEMBER)
         return 0;
+    warn_about_bridges(model, env);
+    if (record_bridges(model, env->runner, err) < 0)
+        return rf_wrap(err, "cannot record this node's bridges in the cluster");
     rf_autofree char *no_kvm = rf_kvm_problem(model->root);
     rf_autojson json_t *own = rf_platform_host(model->libvirt, !no_kvm, err);
     if (!own || join_group(model, env->runner, own, err) < 0)

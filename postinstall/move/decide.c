@@ -43,12 +43,10 @@ int rf_move_choose(const struct rf_move_request *request, const struct rf_move_s
 {
     const char *name = request->guest;
     const bool live = subject->active && !request->offline;
-    if (subject->bridge)
-        return rf_fail(err, RF_BAD_MACHINE, "%s has a `bridge`, which ties it to this node's LAN", name);
-    if (subject->tpm)
-        return rf_fail(err, RF_BAD_MACHINE, "%s has a TPM, whose state cannot leave this node", name);
-    if (subject->data_disks)
-        return rf_fail(err, RF_BAD_MACHINE, "%s has data disks, and a move would copy only its boot disk", name);
+    if (subject->old_target && (subject->data_disks || subject->tpm))
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "%s runs an older Richtfest, which cannot take a guest with %s; upgrade it first",
+                       request->target, subject->tpm ? "a TPM" : "data disks");
     if (subject->iso && subject->settled)
         return rf_fail(err, RF_BAD_MACHINE, "%s has an ISO inserted; run 'richtfest guest cdrom %s --eject' first",
                        name, name);
@@ -64,6 +62,8 @@ int rf_move_choose(const struct rf_move_request *request, const struct rf_move_s
                        "a live move would discard the snapshots of %s (%s); keep them with --offline, or confirm with "
                        "--drop-snapshots",
                        name, subject->snapshots);
+    if (subject->standby && !subject->old_target && !live && (!subject->snapshots || request->drop_snapshots))
+        return RF_MOVE_INCREMENT;
     return live ? RF_MOVE_LIVE : RF_MOVE_OFFLINE;
 }
 

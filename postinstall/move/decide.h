@@ -8,16 +8,20 @@ struct rf_move_request {
     const char *guest, *target;
     bool offline;        /* shut a running guest down for the move */
     bool drop_snapshots; /* a live copy may discard the administrator's snapshots */
-    uint64_t bandwidth;  /* bytes per second; 0: unlimited */
+    uint64_t bandwidth;  /* bytes per second; 0: cluster.bandwidth, or unlimited without it */
+    bool allow_offline;  /* move offline if a live move is refused or does not converge */
 };
 
-enum rf_move_kind { RF_MOVE_LIVE, RF_MOVE_OFFLINE, RF_MOVE_REPLICATED, RF_MOVE_REPLICATED_OFFLINE };
+enum rf_move_kind { RF_MOVE_LIVE, RF_MOVE_OFFLINE, RF_MOVE_REPLICATED, RF_MOVE_REPLICATED_OFFLINE, RF_MOVE_INCREMENT };
 
 /* What the source knows about the guest. */
 struct rf_move_subject {
-    bool settled, bridge, tpm, replicated;
+    bool settled, replicated;
     bool active, running;
-    bool data_disks, iso;
+    bool iso;
+    bool data_disks, tpm;
+    bool old_target;       /* it runs a release that moves only a boot disk and UEFI variables */
+    bool standby;          /* the target has a recent copy from replication */
     const char *snapshots; /* the names of those that an administrator took, or NULL */
 };
 

@@ -5,7 +5,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/update.h"
-#include "postinstall/libvirt/libvirt.h"
+#include "postinstall/libvirt/definition.h"
 
 #include <glob.h>
 #include <string.h>
@@ -17,11 +17,14 @@ enum { JOURNAL_MAX = 32 << 20 };
 static const char *const suffixes[] = {[RF_MOVE_SOURCE] = ".out.json", [RF_MOVE_TARGET] = ".in.json"};
 static const char *const intent_keys[] = {"id", "from", "to", "kind"};
 
+__attribute__((weak)) const struct rf_move_ops rf_move_increment = {.kind = "increment"};
+
 static const struct rf_move_ops *const variants[] = {
     [RF_MOVE_LIVE] = &rf_move_live,
     [RF_MOVE_OFFLINE] = &rf_move_offline,
     [RF_MOVE_REPLICATED] = &rf_move_replicated,
     [RF_MOVE_REPLICATED_OFFLINE] = &rf_move_replicated_offline,
+    [RF_MOVE_INCREMENT] = &rf_move_increment,
 };
 
 const struct rf_move_ops *rf_move_variant(enum rf_move_kind kind)
@@ -210,9 +213,31 @@ int rf_move_call(const struct rf_move *move, const char *verb, json_t *args, uns
     return rf_rpc(move->cluster, move->env->runner, target, &call, ret_result, err);
 }
 
-char *rf_move_disk(const struct rf_move *move)
+size_t rf_move_disk_count(const json_t *record)
 {
-    return rf_node_path(move->model, RF_POOL_DIR "/%s.qcow2", move->name);
+    const json_int_t count = rf_json_integer(record, "disks", 1);
+    return count < 1 ? 1 : count > RF_GUEST_DISKS_MAX ? RF_GUEST_DISKS_MAX : (size_t)count;
+}
+
+char *rf_move_disk(const struct rf_move *move, size_t index)
+{
+    return rf_node_image_path(move->model, move->name, index);
+}
+
+char *rf_move_released_disk(const struct rf_move *move, size_t index)
+{
+    rf_autofree char *infix = rf_disk_infix(index);
+    return rf_node_path(move->model, RF_POOL_DIR "/.%s%s.qcow2.moved", move->name, infix);
+}
+
+struct rf_firmware rf_move_firmware(const struct rf_move *move)
+{
+    return rf_definition_firmware(move->model->root, json_object_get(move->journal, "definition"));
+}
+
+bool rf_move_keeps_snapshots(const struct rf_move *move)
+{
+    return move->ops->shared || !(move->ops->live || move->ops->seeded);
 }
 
 int rf_move_proceed(const struct rf_move *move, rf_error **err)

@@ -2,12 +2,14 @@
 /*
  * One move as one of its two nodes sees it. Each keeps a journal, and the bundle has the intent:
  *   guests.NAME.move = {"id", "from", "to", "kind"}
- * A journal has the same keys, plus "running" and "definition" (postinstall/libvirt/definition.h).
+ * A journal has the same keys, plus "running", "definition" (postinstall/libvirt/definition.h) and "disks", their
+ * number, which is 1 if absent.
  */
 #pragma once
 
 #include "base/run/step.h"
 #include "postinstall/cluster/bundle.h"
+#include "postinstall/libvirt/firmware.h"
 #include "postinstall/model/node.h"
 #include "postinstall/move/decide.h"
 
@@ -25,7 +27,9 @@ struct rf_move {
     /* Only while the command runs: */
     const struct rf_move_request *request;
     bool (*cancelled)(void);
+    struct rf_lock *node_lock;
     rf_libvirt *peer;
+    bool try_offline; /* what failed may concern only a live move */
 };
 
 typedef int rf_move_function(struct rf_move *move, rf_error **err);
@@ -39,13 +43,15 @@ struct rf_move_stage {
 struct rf_move_ops {
     const char *kind;
     bool live;                          /* the guest keeps running */
-    bool shared;                        /* both nodes have the disk, and Pacemaker starts the guest */
+    bool shared;                        /* both nodes have the disks, and Pacemaker starts the guest */
+    bool seeded;                        /* the target has a recent copy of the disks, without snapshots */
     const struct rf_move_stage *stages; /* after the intent is recorded; ends with a NULL id */
     /* Optional and repeatable: runs when `host` has the guest for good, before the intent is removed. */
     int (*finish)(const struct rf_move *move, const char *host, rf_error **err);
 };
 
-extern const struct rf_move_ops rf_move_live, rf_move_offline, rf_move_replicated, rf_move_replicated_offline;
+extern const struct rf_move_ops rf_move_live, rf_move_offline, rf_move_replicated, rf_move_replicated_offline,
+    rf_move_increment;
 
 /* The ops of a kind that rf_move_choose has returned. */
 const struct rf_move_ops *rf_move_variant(enum rf_move_kind kind);
@@ -89,8 +95,18 @@ rf_move_function rf_move_announce, rf_move_commit, rf_move_withdraw;
 int rf_move_call(const struct rf_move *move, const char *verb, json_t *args, unsigned seconds, json_t **ret_result,
                  rf_error **err);
 
-/* The guest's disk in the pool. The caller frees it. */
-char *rf_move_disk(const struct rf_move *move);
+/* How many disks a journal or a request lists. */
+size_t rf_move_disk_count(const json_t *record);
+
+/* A disk's image in the pool, and its name on the source once the guest is released. The caller frees them. */
+char *rf_move_disk(const struct rf_move *move, size_t index);
+char *rf_move_released_disk(const struct rf_move *move, size_t index);
+
+/* Where the guest of the journal has its UEFI variables and TPM on this node. */
+struct rf_firmware rf_move_firmware(const struct rf_move *move);
+
+/* Whether the guest arrives with its snapshots. */
+bool rf_move_keeps_snapshots(const struct rf_move *move);
 
 /* Fails if the administrator has cancelled the command. */
 int rf_move_proceed(const struct rf_move *move, rf_error **err);

@@ -7,6 +7,8 @@
 #include "postinstall/cluster/update.h"
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/model/bridges.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/move/source.h"
 #include "postinstall/move/target.h"
@@ -68,6 +70,24 @@ int rf_move_recover(const rf_node_model *model, struct rf_step_env *env, rf_erro
     return outcome;
 }
 
+/* It would stay behind, and get in the way of the guest's return. */
+static int refuse_stray_disks(const struct rf_move *move, size_t count, rf_error **err)
+{
+    for (size_t i = count; i < RF_GUEST_DISKS_MAX; i++) {
+        rf_autofree char *disk = rf_move_disk(move, i);
+        if (rf_exists(disk))
+            return rf_fail(err, RF_BAD_MACHINE, "%s is not in the `data_disks` of %s; add it again, or remove the file",
+                           disk, move->name);
+    }
+    return 0;
+}
+
+static bool has_standby_copy(const struct rf_move *move, const struct rf_node_guest *guest)
+{
+    const char *standby = rf_json_string(rf_cluster_guest(move->cluster, move->name), "standby");
+    return guest->asked->replicate.to && standby && strcmp(standby, move->request->target) == 0;
+}
+
 /* Chooses the variant and drafts the journal. */
 static int draft(struct rf_move *move, rf_error **err)
 {
@@ -76,33 +96,41 @@ static int draft(struct rf_move *move, rf_error **err)
     char id[RF_UUID_TEXT];
     if (!guest)
         return rf_fail(err, RF_BAD_MACHINE, "%s is not in the profile; add it again, or delete it", move->name);
-    if (rf_placement_refuse(move->model, move->name, RF_PLACEMENT(RF_GUEST_LOST), err) < 0)
+    if (rf_placement_refuse(move->model, move->name, RF_PLACEMENT(RF_GUEST_LOST), err) < 0 ||
+        rf_cluster_require_bridge(move->cluster, guest->asked, move->request->target, err) < 0 ||
+        refuse_stray_disks(move, rf_guest_disk_count(guest), err) < 0)
         return -1;
     const bool settled = rf_guest_settled(guest);
     rf_autojson json_t *definition = settled ? rf_definition_read(move->model->libvirt, move->name, err) : NULL;
     if ((settled && !definition) || rf_domain_status(move->model->libvirt, move->name, &status, err) < 0)
         return -1;
     rf_autofree char *snapshots = rf_definition_snapshots(definition, false);
-    rf_autofree char *second = rf_guest_disk_at(guest, 1), *iso = rf_node_installer_path(move->model, move->name);
+    rf_autofree char *iso = rf_node_installer_path(move->model, move->name);
+    rf_autofirmware struct rf_firmware firmware = rf_definition_firmware(move->model->root, definition);
     const struct rf_move_subject subject = {
-        .data_disks = rf_guest_disk_count(guest) > 1 || rf_exists(second),
+        .data_disks = rf_guest_disk_count(guest) > 1,
         .iso = rf_exists(iso),
         .settled = settled,
-        .bridge = guest->asked->bridge != NULL,
-        .tpm = guest->recipe->tpm,
+        .tpm = firmware.tpm != NULL,
+        .old_target = !rf_cluster_member_supports(move->cluster, move->request->target, RF_CLUSTER_LEVEL_1),
+        .standby = has_standby_copy(move, guest),
         .replicated = json_object_get(rf_cluster_guest(move->cluster, move->name), "ha") != NULL,
         .active = status.active,
         .running = status.running,
         .snapshots = snapshots,
     };
+    move->try_offline = status.running && !move->request->offline;
     const int kind = rf_move_choose(move->request, &subject, err);
     if (kind < 0)
         return -1;
+    if (kind == RF_MOVE_LIVE && subject.standby)
+        rf_step_note(move->env, "%s has a copy of %s: --offline would send only the last increment",
+                     move->request->target, move->name);
     rf_uuid_random(id);
     move->ops = rf_move_variant(kind);
-    move->journal =
-        json_pack("{s:s,s:s,s:s,s:s,s:b,s:O}", "id", id, "from", move->cluster->self->id, "to", move->request->target,
-                  "kind", move->ops->kind, "running", status.active, "definition", definition);
+    move->journal = json_pack("{s:s,s:s,s:s,s:s,s:b,s:i,s:O}", "id", id, "from", move->cluster->self->id, "to",
+                              move->request->target, "kind", move->ops->kind, "running", status.active, "disks",
+                              (int)rf_guest_disk_count(guest), "definition", definition);
     return 0;
 }
 
@@ -119,9 +147,13 @@ static int admit(struct rf_move *move, rf_error **err)
 static int record(struct rf_move *move, rf_error **err)
 {
     if (rf_cluster_share(move->cluster, move->env->runner, err) < 0 ||
-        rf_move_note(move, "released", json_false(), err) < 0)
+        rf_move_note(move, "released", json_false(), err) < 0 || rf_move_announce(move, err) < 0)
         return -1;
-    return rf_move_announce(move, err);
+    /* From here on the intent keeps other commands off the guest, as it does on the target. A replicated move is short,
+     * and must not meet a restart of the HA stack. */
+    if (move->node_lock && !move->ops->shared)
+        rf_lock_release(move->node_lock);
+    return 0;
 }
 
 struct step {
@@ -178,25 +210,42 @@ static int resolve(struct rf_move *move, const rf_error *failure, rf_error **err
                    rf_cluster_placement(move->cluster, move->name));
 }
 
+static int admit_and_run(struct rf_move *move, const char *kill_at, rf_error **err)
+{
+    rf_autoerror rf_error *error = NULL;
+    const char *target = move->request->target;
+    if (admit(move, &error) < 0) {
+        rf_autofree char *why = rf_error_text(error);
+        return rf_fail(err, RF_BAD_MACHINE, "cannot move %s to %s: %s", move->name, target, why);
+    }
+    move->try_offline = false;
+    if (run_stages(move, kill_at, &error) < 0 && resolve(move, error, err) < 0)
+        return -1;
+    if (*rf_move_text(move, "not_started"))
+        return rf_fail(err, RF_FAILED, "%s is on %s now, but is not running: %s", move->name, target,
+                       rf_move_text(move, "not_started"));
+    return 0;
+}
+
 int rf_move_guest(const rf_node_model *model, struct rf_step_env *env, const struct rf_move_request *request,
                   const struct rf_move_options *options, rf_error **err)
 {
-    rf_autoerror rf_error *error = NULL;
-    rf_automove struct rf_move move = {
-        .model = model, .env = env, .name = request->guest, .request = request, .cancelled = options->cancelled};
+    struct rf_move_request limited = *request;
+    if (!limited.bandwidth)
+        limited.bandwidth = model->profile->cluster.bandwidth;
+    rf_automove struct rf_move move = {.model = model,
+                                       .env = env,
+                                       .name = request->guest,
+                                       .request = &limited,
+                                       .cancelled = options->cancelled,
+                                       .node_lock = options->node_lock};
     if (recover_side(model, env, move.name, RF_MOVE_TARGET, true, err) < 0 ||
         recover_side(model, env, move.name, RF_MOVE_SOURCE, true, err) < 0 || rf_move_open(&move, true, err) < 0)
         return -1;
     if (rf_move_placed(&move, request->target))
         return 0;
-    if (admit(&move, &error) < 0) {
-        rf_autofree char *why = rf_error_text(error);
-        return rf_fail(err, RF_BAD_MACHINE, "cannot move %s to %s: %s", move.name, request->target, why);
-    }
-    if (run_stages(&move, options->kill_at, &error) < 0 && resolve(&move, error, err) < 0)
-        return -1;
-    if (*rf_move_text(&move, "not_started"))
-        return rf_fail(err, RF_FAILED, "%s is on %s now, but is not running: %s", move.name, request->target,
-                       rf_move_text(&move, "not_started"));
-    return 0;
+    const int outcome = admit_and_run(&move, options->kill_at, err);
+    if (options->try_offline)
+        *options->try_offline = outcome < 0 && move.try_offline;
+    return outcome;
 }

@@ -2,13 +2,16 @@
 /* Moving a guest to another cluster member. The guest's current host, the source, coordinates. */
 #pragma once
 
+#include "base/core/lock.h"
 #include "base/run/step.h"
 #include "postinstall/model/node.h"
 #include "postinstall/move/decide.h"
 
 struct rf_move_options {
-    bool (*cancelled)(void); /* optional; ignored once the target has the guest */
-    const char *kill_at;     /* see struct rf_apply_options */
+    bool (*cancelled)(void);   /* optional; ignored once the target has the guest */
+    const char *kill_at;       /* see struct rf_apply_options */
+    struct rf_lock *node_lock; /* optional; released before disks are copied, which may take days */
+    bool *try_offline;         /* optional; set if a live move was refused, or undone because it did not converge */
 };
 
 /* Runs on the source, whose node lock the caller holds. RF_BAD_MACHINE is a refusal: nothing was changed. After any

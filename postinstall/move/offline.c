@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* Moves a guest that is off, or is shut down for it, by copying its disk image with all snapshots. */
+/* Moves a guest that is off, or is shut down for it, by copying its disk images with all snapshots. */
 #include "base/core/digest.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
@@ -14,6 +14,7 @@ enum { VERIFY_SECONDS = 24 * 3600 };
 
 struct checksum {
     struct rf_move *move;
+    size_t index;
     uint64_t size;
     json_t *remote;
     rf_error *error;
@@ -22,7 +23,8 @@ struct checksum {
 static void *ask_checksum(void *data)
 {
     struct checksum *checksum = data;
-    rf_move_call(checksum->move, "move-checksum", NULL, VERIFY_SECONDS, &checksum->remote, &checksum->error);
+    rf_move_call(checksum->move, "move-checksum", json_pack("{s:i}", "disk", (int)checksum->index), VERIFY_SECONDS,
+                 &checksum->remote, &checksum->error);
     return NULL;
 }
 
@@ -33,14 +35,14 @@ static void report(void *data, uint64_t done)
 }
 
 /* Both nodes read at once, because the guest is down meanwhile. */
-static int verify(struct rf_move *move, rf_error **err)
+static int verify_disk(struct rf_move *move, size_t index, rf_error **err)
 {
     char own[RF_SHA256_HEX];
     pthread_t thread;
     struct stat status = {0};
-    rf_autofree char *disk = rf_move_disk(move);
+    rf_autofree char *disk = rf_move_disk(move, index);
     stat(disk, &status);
-    struct checksum checksum = {.move = move, .size = (uint64_t)status.st_size};
+    struct checksum checksum = {.move = move, .index = index, .size = (uint64_t)status.st_size};
     const int failure = pthread_create(&thread, NULL, ask_checksum, &checksum);
     if (failure)
         return rf_fail_errno(err, RF_FAILED, failure, "cannot start a thread");
@@ -58,15 +60,23 @@ static int verify(struct rf_move *move, rf_error **err)
     return rf_move_proceed(move, err);
 }
 
+static int verify(struct rf_move *move, rf_error **err)
+{
+    for (size_t i = 0; i < rf_move_disk_count(move->journal); i++)
+        if (verify_disk(move, i, err) < 0)
+            return -1;
+    return 0;
+}
+
 static const struct rf_move_stage stages[] = {
     {"shutdown", "Make sure that GUEST is shut down", rf_source_shut_down},
-    {"prepare", "Create the disk of GUEST on NODE", rf_source_prepare},
-    {"transfer", "Copy the disk of GUEST with its snapshots", rf_transfer_send},
+    {"prepare", "Create the disks of GUEST on NODE", rf_source_prepare},
+    {"transfer", "Copy the disks of GUEST with their snapshots", rf_transfer_send},
     {"verify", "Verify the copy on NODE", verify},
     {"release", "Hand GUEST over to NODE", rf_source_release},
     {"arrive", "Define GUEST on NODE", rf_source_arrive},
     {"commit", "Record NODE as the host of GUEST", rf_source_commit},
-    {"clean", "Delete the old disk of GUEST", rf_source_clean},
+    {"clean", "Delete the old disks of GUEST", rf_source_clean},
     {0},
 };
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/move/source.h"
 
-#include "base/core/base64.h"
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
@@ -17,21 +16,25 @@
 #include <string.h>
 #include <time.h>
 
-enum { NVRAM_MAX = 32 << 20, POLL_MS = 500 };
+enum { POLL_MS = 500 };
 
-static char *released_disk(const struct rf_move *move)
+static uint64_t bytes_to_copy(const struct rf_move *move, const struct rf_guest_disks *disks)
 {
-    return rf_node_path(move->model, RF_POOL_DIR "/.%s.qcow2.moved", move->name);
+    uint64_t bytes = 0;
+    for (size_t i = 0; !move->ops->shared && !move->ops->seeded && i < disks->count; i++)
+        bytes += rf_pool_taken_by(disks->items[i].image);
+    return bytes;
 }
 
 /* What the target must provide. */
 static json_t *needs(const struct rf_move *move, rf_error **err)
 {
     rf_libvirt *libvirt = move->model->libvirt;
-    rf_autofree char *disk = rf_guest_disk_path(rf_node_guest_named(move->model, move->name));
-    uint64_t capacity = 0, memory = 0;
-    if (rf_migration_check_source(libvirt, move->name, disk, move->ops->live, move->ops->shared ? NULL : &capacity,
-                                  err) < 0 ||
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(move->model, move->name);
+    rf_autojson json_t *capacities = json_array();
+    const bool sized = move->ops->live && !move->ops->shared;
+    uint64_t memory = 0;
+    if (rf_migration_check_disks(libvirt, move->name, &disks, move->ops->live, sized ? capacities : NULL, err) < 0 ||
         rf_domain_memory(libvirt, move->name, move->ops->live, &memory, err) < 0)
         return NULL;
     json_t *platform = rf_platform_of_domain(libvirt, move->name, move->ops->live, err);
@@ -40,8 +43,9 @@ static json_t *needs(const struct rf_move *move, rf_error **err)
     /* libvirt's comparison can reject the very CPU that a guest runs on; then the migration itself decides. */
     if (rf_platform_check(libvirt, platform, NULL) < 0)
         json_object_del(platform, "cpu");
-    const uint64_t taken = move->ops->shared ? 0 : rf_pool_taken_by(disk);
-    return json_pack("{s:I,s:I,s:I,s:o,s:b}", "capacity", (json_int_t)capacity, "bytes", (json_int_t)taken, "memory",
+    /* "capacity" is for a target of level 0. */
+    return json_pack("{s:i,s:O,s:O*,s:I,s:I,s:o,s:b}", "disks", (int)disks.count, "capacities", capacities, "capacity",
+                     json_array_get(capacities, 0), "bytes", (json_int_t)bytes_to_copy(move, &disks), "memory",
                      (json_int_t)memory, "platform", platform, "running", rf_move_flag(move, "running"));
 }
 
@@ -51,24 +55,20 @@ int rf_source_check(struct rf_move *move, rf_error **err)
     return args ? rf_move_call(move, "move-check", args, RF_MOVE_CALL_SECONDS, NULL, err) : -1;
 }
 
-static int add_nvram(json_t *args, const json_t *definition, rf_error **err)
+static json_t *read_firmware(const struct rf_move *move, rf_error **err)
 {
-    rf_autofree char *path = rf_definition_nvram(definition), *data = NULL;
-    size_t size;
-    if (!path || !rf_exists(path))
-        return 0;
-    if (rf_read_file(path, NVRAM_MAX, &data, &size, err) < 0)
-        return -1;
-    rf_autofree char *text = rf_base64_encode(data, size);
-    return json_object_set_new(args, "nvram", json_string(text));
+    rf_autofirmware struct rf_firmware place = rf_move_firmware(move);
+    return rf_firmware_capture(move->model->libvirt, move->name, &place, err);
 }
 
 int rf_source_prepare(struct rf_move *move, rf_error **err)
 {
     rf_autojson json_t *args = needs(move, err), *definition = json_copy(json_object_get(move->journal, "definition"));
-    if (!args || add_nvram(args, definition, err) < 0)
+    rf_autojson json_t *firmware = args ? read_firmware(move, err) : NULL;
+    if (!firmware)
         return -1;
-    if (move->ops->live && !move->ops->shared)
+    json_object_update(args, firmware);
+    if (!rf_move_keeps_snapshots(move))
         json_object_set_new(definition, "snapshots", json_array());
     json_object_set(args, "definition", definition);
     return rf_move_call(move, "move-prepare", RF_STEAL(args), RF_MOVE_CALL_SECONDS, NULL, err);
@@ -115,15 +115,15 @@ int rf_source_migrate(struct rf_move *move, rf_error **err)
         .target = move->peer,
         .name = move->name,
         .address = member->address,
-        .copy_disk = !move->ops->shared,
+        .copied_disks = move->ops->shared ? 0 : rf_move_disk_count(move->journal),
         .bandwidth = move->request->bandwidth,
         .cancelled = move->cancelled,
     };
-    if (dropped && migration.copy_disk)
+    if (dropped && migration.copied_disks)
         rf_step_note(move->env, "these snapshots are discarded when the move completes: %s", dropped);
     if (rf_move_proceed(move, err) < 0 || rf_definition_forget_snapshots(migration.source, move->name, err) < 0)
         return -1;
-    return rf_migration_run(move->env, &migration, err);
+    return rf_migration_run(move->env, &migration, &move->try_offline, err);
 }
 
 /* The open connection keeps the pause short. If it is lost, the target resumes the guest on arrival. */
@@ -150,20 +150,35 @@ int rf_source_release(struct rf_move *move, rf_error **err)
     return require_off(move, err) < 0 ? -1 : rf_move_note(move, "released", json_true(), err);
 }
 
+/* Gives the disks their released names, or their own again. */
+static int rename_disks(const struct rf_move *move, bool release, rf_error **err)
+{
+    for (size_t i = 0; !move->ops->shared && i < rf_move_disk_count(move->journal); i++) {
+        rf_autofree char *disk = rf_move_disk(move, i), *released = rf_move_released_disk(move, i);
+        const char *from = release ? disk : released, *to = release ? released : disk;
+        if (rf_exists(from) && rf_disk_place(from, to, err) < 0)
+            return -1;
+    }
+    return 0;
+}
+
 /* Afterwards nothing can start the guest here, not even virsh or Cockpit. */
 static int disable_here(const struct rf_move *move, rf_error **err)
 {
-    rf_autofree char *disk = rf_move_disk(move), *released = released_disk(move);
     if (rf_pool_there(move->model, err) < 0 || require_off(move, err) < 0 ||
         rf_definition_forget(move->model->libvirt, move->name, err) < 0)
         return -1;
-    return !move->ops->shared && rf_exists(disk) ? rf_disk_place(disk, released, err) : 0;
+    return rename_disks(move, true, err);
 }
 
+/* A migration carries the firmware state, but the target loses it if its QEMU ends before the guest is defined. */
 int rf_source_arrive(struct rf_move *move, rf_error **err)
 {
     rf_autojson json_t *result = NULL;
-    if (disable_here(move, err) < 0 || rf_move_call(move, "move-arrive", NULL, RF_MOVE_CALL_SECONDS, &result, err) < 0)
+    if (disable_here(move, err) < 0)
+        return -1;
+    json_t *firmware = move->ops->live ? read_firmware(move, err) : json_object();
+    if (!firmware || rf_move_call(move, "move-arrive", firmware, RF_MOVE_CALL_SECONDS, &result, err) < 0)
         return -1;
     if (json_object_get(result, "not_started"))
         json_object_set(move->journal, "not_started", json_object_get(result, "not_started"));
@@ -203,16 +218,24 @@ static int clean_shared(const struct rf_move *move, rf_error **err)
     return !kept && remove_observations(move, err) < 0 ? -1 : rf_move_forget(move, err);
 }
 
+static int remove_released(const struct rf_move *move, rf_error **err)
+{
+    rf_autofirmware struct rf_firmware firmware = rf_move_firmware(move);
+    for (size_t i = 0; i < rf_move_disk_count(move->journal); i++) {
+        rf_autofree char *released = rf_move_released_disk(move, i);
+        if (rf_remove_file(released, err) < 0)
+            return -1;
+    }
+    return rf_firmware_remove(&firmware, err);
+}
+
 int rf_source_clean(struct rf_move *move, rf_error **err)
 {
-    rf_autofree char *released = released_disk(move);
-    rf_autofree char *nvram = rf_definition_nvram(json_object_get(move->journal, "definition"));
     if (move->ops->shared)
         return clean_shared(move, err);
-    if (!rf_move_flag(move, "released")) /* not this move's doing, so the disk may be the only copy */
+    if (!rf_move_flag(move, "released")) /* not this move's doing, so the disks may be the only copy */
         return rf_move_forget(move, err);
-    if (disable_here(move, err) < 0 || rf_remove_file(released, err) < 0 || (nvram && rf_remove_file(nvram, err) < 0) ||
-        remove_observations(move, err) < 0)
+    if (disable_here(move, err) < 0 || remove_released(move, err) < 0 || remove_observations(move, err) < 0)
         return -1;
     rf_pool_refresh(move->model);
     return rf_move_forget(move, err);
@@ -223,13 +246,12 @@ static int restore_here(struct rf_move *move, rf_error **err)
 {
     rf_libvirt *libvirt = move->model->libvirt;
     const json_t *definition = json_object_get(move->journal, "definition");
-    rf_autofree char *disk = rf_move_disk(move), *released = released_disk(move);
     rf_autofree char *boot = rf_read_line("/proc/sys/kernel/random/boot_id");
     if (!definition || (boot && strcmp(boot, rf_move_text(move, "restored")) == 0))
         return 0;
     if (rf_move_flag(move, "released") && rf_move_note(move, "released", json_false(), err) < 0)
         return -1;
-    if (rf_pool_there(move->model, err) < 0 || (rf_exists(released) && rf_disk_place(released, disk, err) < 0) ||
+    if (rf_pool_there(move->model, err) < 0 || rename_disks(move, false, err) < 0 ||
         rf_migration_abort(libvirt, move->name, err) < 0 || rf_definition_write(libvirt, definition, err) < 0)
         return -1;
     const int off = await_shutdown(move, err);
@@ -241,13 +263,22 @@ static int restore_here(struct rf_move *move, rf_error **err)
     return rf_move_note(move, "restored", json_string(boot ? boot : ""), err);
 }
 
+static bool disk_missing(const struct rf_move *move)
+{
+    for (size_t i = 0; i < rf_move_disk_count(move->journal); i++) {
+        rf_autofree char *disk = rf_move_disk(move, i);
+        if (!rf_exists(disk))
+            return true;
+    }
+    return false;
+}
+
 static int undo(struct rf_move *move, rf_error **err)
 {
-    rf_autofree char *disk = rf_move_disk(move);
     if (restore_here(move, err) < 0)
         return -1;
     /* A target that misses this call deletes its copy once the intent is gone, which must not hit the last one. */
-    const bool last = !move->ops->shared && !rf_exists(disk);
+    const bool last = !move->ops->shared && disk_missing(move);
     if (rf_move_call(move, "move-discard", json_pack("{s:b}", "keep", last), 0, NULL, last ? err : NULL) < 0 && last &&
         rf_cluster_member(move->cluster, rf_move_text(move, "to")))
         return -1;

@@ -3,7 +3,7 @@
  * The source's side of a move.
  *
  * Until "released" is in the journal the guest belongs to the source, which can undo the move alone. From then on it
- * belongs to the target, and the source keeps its disk under another name until the cluster has recorded the move.
+ * belongs to the target, and the source keeps its disks under other names until the cluster has recorded the move.
  */
 #pragma once
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/move/target.h"
 
-#include "base/core/base64.h"
 #include "base/core/digest.h"
 #include "base/core/file.h"
 #include "base/core/json.h"
@@ -17,8 +16,10 @@
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/capacity.h"
 #include "postinstall/model/pool_room.h"
+#include "postinstall/network/isolation_lan.h"
 
 #include <fcntl.h>
+#include <net/if.h>
 #include <string.h>
 
 static bool same_move(const struct rf_move *move, const json_t *args)
@@ -49,7 +50,7 @@ static int check_room(const struct rf_move *move, const json_t *args, rf_error *
 {
     const uint64_t bytes = (uint64_t)rf_json_integer(args, "bytes", 0);
     const uint64_t memory = (uint64_t)rf_json_integer(args, "memory", 0) + RF_GUEST_OVERHEAD;
-    rf_autofree char *disk = rf_move_disk(move);
+    rf_autofree char *disk = rf_move_disk(move, 0);
     rf_autopoolshare struct rf_pool_share share = {0};
     uint64_t left = 0;
     if (rf_pool_reserve(move->env, move->model, disk, bytes, &share, err) < 0 ||
@@ -62,19 +63,45 @@ static int check_room(const struct rf_move *move, const json_t *args, rf_error *
     return 0;
 }
 
-static int check_vacant(const struct rf_move *move, rf_error **err)
+/* A boot environment that was deployed while the guest was here still defines it after it has left. */
+static bool is_leftover(const struct rf_move *move)
+{
+    char uuid[VIR_UUID_STRING_BUFLEN];
+    rf_autodomain virDomainPtr domain = rf_domain_require(move->model->libvirt, move->name, NULL);
+    return domain && virDomainGetUUIDString(domain, uuid) == 0 &&
+           strcmp(uuid, rf_node_guest_named(move->model, move->name)->uuid) == 0;
+}
+
+static int check_vacant(const struct rf_move *move, const json_t *args, rf_error **err)
 {
     struct rf_domain_status status;
-    rf_autofree char *disk = rf_move_disk(move);
     if (rf_domain_status(move->model->libvirt, move->name, &status, err) < 0)
         return -1;
     if (rf_move_has_journal(move, RF_MOVE_SOURCE) || rf_move_has_journal(move, RF_MOVE_TARGET))
         return rf_fail(err, RF_BAD_MACHINE, "an earlier move of %s is unfinished; run 'richtfest cluster sync' there",
                        move->name);
-    if (status.active || (status.defined && !move->ops->shared))
+    if (status.active || (status.defined && !move->ops->shared && !is_leftover(move)))
         return rf_fail(err, RF_BAD_MACHINE, "another virtual machine is named %s; rename or remove it", move->name);
-    if (rf_exists(disk) && !move->ops->shared)
-        return rf_fail(err, RF_BAD_MACHINE, "%s exists already; rename or remove it", disk);
+    for (size_t i = 0; !move->ops->shared && i < rf_move_disk_count(args); i++) {
+        rf_autofree char *disk = rf_move_disk(move, i);
+        if (rf_exists(disk))
+            return rf_fail(err, RF_BAD_MACHINE, "%s exists already; rename or remove it", disk);
+    }
+    return 0;
+}
+
+/* Without its firewall rules, the guest's LAN NIC would pass nothing. */
+static int check_lan(const struct rf_move *move, rf_error **err)
+{
+    const struct rf_node_guest *guest = rf_node_guest_named(move->model, move->name);
+    char device[IF_NAMESIZE] = "";
+    if (!guest->asked->bridge)
+        return 0;
+    if (guest->bridge)
+        rf_bridge_device(guest->bridge, device);
+    if (!if_nametoindex(device) || !rf_lan_admits(guest, move->env->runner))
+        return rf_fail(err, RF_BAD_MACHINE, "the bridge `%s` is not set up for %s; run 'richtfest apply --node' there",
+                       guest->asked->bridge, move->name);
     return 0;
 }
 
@@ -87,7 +114,7 @@ int rf_target_check(struct rf_move *move, const json_t *args, json_t **ret_resul
                        move->name);
     if ((move->journal && rf_target_recover(move, err) < 0) || rf_move_identify(move, args, err) < 0 ||
         rf_pool_there(move->model, err) < 0 || rf_migration_check_target(libvirt, err) < 0 ||
-        check_vacant(move, err) < 0)
+        check_vacant(move, args, err) < 0 || check_lan(move, err) < 0)
         return -1;
     if (move->ops->live && rf_platform_check(libvirt, json_object_get(args, "platform"), err) < 0)
         return rf_wrap(err, "%s can only move here with --offline", move->name);
@@ -104,21 +131,26 @@ static void adapt_definition(const struct rf_move *move, json_t *journal)
     json_object_set_new(json_object_get(journal, "definition"), "domain", json_string(xml));
 }
 
-static int write_nvram(const json_t *args, rf_error **err)
+static int install_firmware(const struct rf_move *move, const json_t *args, rf_error **err)
 {
-    size_t size = 0;
-    const char *text = rf_json_string(args, "nvram");
-    rf_autofree char *path = rf_definition_nvram(json_object_get(args, "definition"));
-    if (!text || !path)
-        return 0;
-    rf_autofree char *data = rf_base64_decode(text, &size);
-    return data ? rf_write_file(path, data, size, 0600, err) : rf_fail(err, RF_FAILED, "invalid UEFI variables");
+    rf_autofirmware struct rf_firmware place = rf_move_firmware(move);
+    if (rf_firmware_write(args, &place, err) < 0)
+        return -1;
+    return rf_move_keeps_snapshots(move) ? 0 : rf_firmware_drop_snapshots(move->env->runner, &place, err);
 }
 
-static int create_disk(const struct rf_move *move, const json_t *args, rf_error **err)
+static int remove_firmware(const struct rf_move *move, rf_error **err)
 {
-    rf_autofree char *disk = rf_move_disk(move);
-    rf_autofree char *size = rf_format("%lld", (long long)rf_json_integer(args, "capacity", 0));
+    rf_autofirmware struct rf_firmware place = rf_move_firmware(move);
+    return rf_firmware_remove(&place, err);
+}
+
+static int create_disk(const struct rf_move *move, const json_t *args, size_t index, rf_error **err)
+{
+    const json_t *capacity = json_array_get(json_object_get(args, "capacities"), index);
+    rf_autofree char *disk = rf_move_disk(move, index);
+    rf_autofree char *size =
+        rf_format("%lld", json_integer_value(capacity ? capacity : json_object_get(args, "capacity")));
     if (rf_write_file(disk, "", 0, 0600, err) < 0)
         return -1;
     if (!move->ops->live)
@@ -133,20 +165,31 @@ int rf_target_prepare(struct rf_move *move, const json_t *args, json_t **ret_res
     json_decref(move->journal);
     move->journal = json_deep_copy(args);
     json_object_del(move->journal, "nvram");
+    json_object_del(move->journal, "tpm");
     if (!rf_move_intended(move))
         return rf_fail(err, RF_FAILED, "the cluster does not list this move of %s", move->name);
     if (!rf_guest_settled(rf_node_guest_named(move->model, move->name))) /* it would be provisioned again */
         return rf_fail(err, RF_FAILED, "the records of %s have not arrived; run 'richtfest cluster sync'", move->name);
-    if (rf_move_note(move, "arrived", json_false(), err) < 0 || write_nvram(args, err) < 0)
+    if (rf_move_note(move, "arrived", json_false(), err) < 0 ||
+        (!move->ops->shared && rf_definition_forget(move->model->libvirt, move->name, err) < 0) ||
+        remove_firmware(move, err) < 0 || install_firmware(move, args, err) < 0)
         return -1;
-    return move->ops->shared ? 0 : create_disk(move, args, err);
+    for (size_t i = 0; !move->ops->shared && i < rf_move_disk_count(args); i++)
+        if (create_disk(move, args, i, err) < 0)
+            return -1;
+    return 0;
 }
 
 int rf_target_checksum(struct rf_move *move, const json_t *args, json_t **ret_result, rf_error **err)
 {
     char hex[RF_SHA256_HEX];
-    rf_autofree char *disk = rf_move_disk(move);
-    if (require_move(move, args, err) < 0 || rf_disk_flush(disk, err) < 0)
+    const size_t index = (size_t)rf_json_integer(args, "disk", 0);
+    if (require_move(move, args, err) < 0)
+        return -1;
+    if (index >= rf_move_disk_count(move->journal))
+        return rf_fail(err, RF_FAILED, "this move of %s has no disk %zu", move->name, index + 1);
+    rf_autofree char *disk = rf_move_disk(move, index);
+    if (rf_disk_flush(disk, err) < 0)
         return -1;
     rf_lock_release(&move->lock); /* a source that has given up must not wait for this */
     rf_autofd int fd = open(disk, O_RDONLY | O_CLOEXEC);
@@ -217,24 +260,35 @@ static int take_over(struct rf_move *move, json_t **ret_result, rf_error **err)
 
 int rf_target_arrive(struct rf_move *move, const json_t *args, json_t **ret_result, rf_error **err)
 {
+    struct rf_domain_status status;
     if (recorded(move, args))
         return 0;
-    return require_move(move, args, err) < 0 ? -1 : take_over(move, ret_result, err);
+    if (require_move(move, args, err) < 0 || rf_domain_status(move->model->libvirt, move->name, &status, err) < 0)
+        return -1;
+    if (!status.active && !rf_move_flag(move, "arrived") && install_firmware(move, args, err) < 0)
+        return -1;
+    return take_over(move, ret_result, err);
+}
+
+static int discard_disk(const struct rf_move *move, size_t index, bool keep, rf_error **err)
+{
+    rf_autofree char *disk = rf_move_disk(move, index), *infix = rf_disk_infix(index);
+    rf_autofree char *kept = rf_node_path(move->model, RF_POOL_DIR "/%s%s.before-move-%s.qcow2", move->name, infix,
+                                          rf_move_text(move, "id"));
+    return keep && rf_exists(disk) ? rf_disk_place(disk, kept, err) : rf_remove_file(disk, err);
 }
 
 static int discard(const struct rf_move *move, bool keep, rf_error **err)
 {
-    rf_autofree char *disk = rf_move_disk(move);
-    rf_autofree char *nvram = rf_definition_nvram(json_object_get(move->journal, "definition"));
-    rf_autofree char *kept =
-        rf_node_path(move->model, RF_POOL_DIR "/%s.before-move-%s.qcow2", move->name, rf_move_text(move, "id"));
     if (rf_domain_kill(move->model->libvirt, move->name, err) < 0)
         return -1;
     if (move->ops->shared)
         return rf_move_forget(move, err);
-    if (rf_pool_there(move->model, err) < 0 || (keep && rf_exists(disk) && rf_disk_place(disk, kept, err) < 0) ||
-        rf_remove_file(disk, err) < 0 || (nvram && rf_remove_file(nvram, err) < 0))
+    if (rf_pool_there(move->model, err) < 0 || (!keep && remove_firmware(move, err) < 0))
         return -1;
+    for (size_t i = 0; i < rf_move_disk_count(move->journal); i++)
+        if (discard_disk(move, i, keep, err) < 0)
+            return -1;
     rf_pool_refresh(move->model);
     return rf_move_forget(move, err);
 }

@@ -10,10 +10,10 @@ typedef int rf_target_verb(struct rf_move *move, const json_t *args, json_t **re
 /* Refuses a guest that does not fit. */
 rf_target_verb rf_target_check;
 
-/* Checks again, starts the journal and creates the empty disk and the UEFI variables. */
+/* Checks again, starts the journal and creates the empty disks and installs the firmware state. */
 rf_target_verb rf_target_prepare;
 
-/* Flushes the copy and reads it back: {"sha256"}. */
+/* Flushes the copy of the disk with the index "disk" (0 if absent) and reads it back: {"sha256"}. */
 rf_target_verb rf_target_checksum;
 
 /* {"state": enum rf_move_peer} */
@@ -22,7 +22,7 @@ rf_target_verb rf_target_state;
 /* Takes a released guest over. If it should run and does not, {"not_started"} has the reason. */
 rf_target_verb rf_target_arrive;
 
-/* Deletes the copy, or with "keep" renames it. Refuses once the guest has arrived. */
+/* Deletes the copies, or with "keep" renames them. Refuses once the guest has arrived. */
 rf_target_verb rf_target_discard;
 
 /* Resolves the journal as far as the target can without the source. */

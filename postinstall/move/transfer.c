@@ -6,6 +6,7 @@
 #include "base/core/units.h"
 #include "base/run/child.h"
 #include "postinstall/cluster/rpc.h"
+#include "postinstall/model/pool_room.h"
 
 #include <endian.h>
 #include <errno.h>
@@ -20,22 +21,26 @@ struct extent {
     uint64_t offset, length;
 };
 
-struct sender {
-    struct rf_move *move;
+struct image {
     const char *path;
     int disk;
     FILE *stream;
+};
+
+struct sender {
+    struct rf_move *move;
     char *buffer;
     uint64_t sent, total; /* without holes */
     double started;
 };
 
-static int send_extent(const struct sender *sender, off_t offset, size_t length, rf_error **err)
+static int send_extent(const struct sender *sender, const struct image *image, off_t offset, size_t length,
+                       rf_error **err)
 {
     const struct extent extent = {htole64((uint64_t)offset), htole64(length)};
-    if (fwrite(&extent, sizeof(extent), 1, sender->stream) != 1 ||
-        fwrite(sender->buffer, 1, length, sender->stream) != length || fflush(sender->stream) != 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "cannot send %s", sender->path);
+    if (fwrite(&extent, sizeof(extent), 1, image->stream) != 1 ||
+        fwrite(sender->buffer, 1, length, image->stream) != length || fflush(image->stream) != 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot send %s", image->path);
     return 0;
 }
 
@@ -50,32 +55,33 @@ static void pace(struct sender *sender, size_t bytes)
         usleep(THROTTLE_MS * 1000);
 }
 
-static int send_file(struct sender *sender, off_t size, rf_error **err)
+static int send_file(struct sender *sender, const struct image *image, off_t size, rf_error **err)
 {
     for (off_t offset = 0, end = 0; offset < size;) {
         if (offset == end) {
-            offset = lseek(sender->disk, offset, SEEK_DATA);
+            offset = lseek(image->disk, offset, SEEK_DATA);
             if (offset < 0 && errno == ENXIO)
                 break;
-            if (offset < 0 || (end = lseek(sender->disk, offset, SEEK_HOLE)) < 0)
-                return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", sender->path);
+            if (offset < 0 || (end = lseek(image->disk, offset, SEEK_HOLE)) < 0)
+                return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", image->path);
         }
         const ssize_t got =
-            pread(sender->disk, sender->buffer, end - offset < CHUNK ? (size_t)(end - offset) : CHUNK, offset);
+            pread(image->disk, sender->buffer, end - offset < CHUNK ? (size_t)(end - offset) : CHUNK, offset);
         if (got <= 0)
-            return rf_fail_errno(err, RF_FAILED, got < 0 ? errno : ENODATA, "cannot read %s", sender->path);
-        if (rf_move_proceed(sender->move, err) < 0 || send_extent(sender, offset, (size_t)got, err) < 0)
+            return rf_fail_errno(err, RF_FAILED, got < 0 ? errno : ENODATA, "cannot read %s", image->path);
+        if (rf_move_proceed(sender->move, err) < 0 || send_extent(sender, image, offset, (size_t)got, err) < 0)
             return -1;
         offset += got;
         pace(sender, (size_t)got);
     }
-    return send_extent(sender, size, 0, err);
+    return send_extent(sender, image, size, 0, err);
 }
 
-static FILE *open_stream(const struct rf_move *move, struct rf_child *ret_ssh, rf_error **err)
+static FILE *open_stream(const struct rf_move *move, size_t index, struct rf_child *ret_ssh, rf_error **err)
 {
+    rf_autofree char *number = index ? rf_format("%zu", index) : NULL;
     const char *const *argv = RF_ARGV("ssh", "-F", RF_CLUSTER_SSH_CONFIG, "-e", "none", "--", rf_move_text(move, "to"),
-                                      "move-receive", move->name, rf_move_text(move, "id"));
+                                      "move-receive", move->name, rf_move_text(move, "id"), number);
     if (rf_child_start(&(struct rf_child_command){.argv = argv, .feed = true}, ret_ssh, err) < 0)
         return NULL;
     FILE *stream = fdopen(ret_ssh->in, "w");
@@ -96,21 +102,22 @@ static int fail_remote(const struct rf_move *move, int messages, rf_error **err)
     return rf_fail(err, RF_FAILED, "%s: %.*s", rf_move_text(move, "to"), (int)strcspn(cause, "\r\n"), cause);
 }
 
-int rf_transfer_send(struct rf_move *move, rf_error **err)
+static int send_disk(struct sender *sender, size_t index, rf_error **err)
 {
+    struct rf_move *move = sender->move;
     struct stat file;
     rf_autochild struct rf_child ssh = {0};
     rf_autoerror rf_error *error = NULL;
-    rf_autofree char *path = rf_move_disk(move), *buffer = rf_alloc(CHUNK);
+    rf_autofree char *path = rf_move_disk(move, index);
     rf_autofd int disk = open(path, O_RDONLY | O_CLOEXEC);
     if (disk < 0 || fstat(disk, &file) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot open %s", path);
     signal(SIGPIPE, SIG_IGN);
-    FILE *stream = open_stream(move, &ssh, err);
+    FILE *stream = open_stream(move, index, &ssh, err);
     if (!stream)
         return -1;
-    struct sender sender = {move, path, disk, stream, buffer, 0, (uint64_t)file.st_blocks * 512, rf_now()};
-    send_file(&sender, file.st_size, &error);
+    const struct image image = {path, disk, stream};
+    send_file(sender, &image, file.st_size, &error);
     const bool local = error && !ferror(stream);
     fclose(stream);
     const bool succeeded = rf_child_wait(&ssh, END_MS) && ssh.status == 0;
@@ -121,6 +128,21 @@ int rf_transfer_send(struct rf_move *move, rf_error **err)
     if (err)
         *err = RF_STEAL(error);
     return -1;
+}
+
+int rf_transfer_send(struct rf_move *move, rf_error **err)
+{
+    const size_t count = rf_move_disk_count(move->journal);
+    rf_autofree char *buffer = rf_alloc(CHUNK);
+    struct sender sender = {.move = move, .buffer = buffer, .started = rf_now()};
+    for (size_t i = 0; i < count; i++) {
+        rf_autofree char *path = rf_move_disk(move, i);
+        sender.total += rf_pool_taken_by(path);
+    }
+    for (size_t i = 0; i < count; i++)
+        if (send_disk(&sender, i, err) < 0)
+            return -1;
+    return 0;
 }
 
 static int write_at(int fd, const char *data, size_t length, off_t offset)
@@ -134,11 +156,12 @@ static int write_at(int fd, const char *data, size_t length, off_t offset)
     return 0;
 }
 
-int rf_transfer_receive(struct rf_move *move, const char *id, FILE *stream, rf_error **err)
+int rf_transfer_receive(struct rf_move *move, const char *id, size_t index, FILE *stream, rf_error **err)
 {
-    rf_autofree char *path = rf_move_disk(move), *buffer = rf_alloc(CHUNK);
-    if (!move->journal || strcmp(id, rf_move_text(move, "id")) != 0 || rf_move_flag(move, "arrived"))
+    if (!move->journal || strcmp(id, rf_move_text(move, "id")) != 0 || rf_move_flag(move, "arrived") ||
+        index >= rf_move_disk_count(move->journal))
         return rf_fail(err, RF_FAILED, "this move of %s is not prepared", move->name);
+    rf_autofree char *path = rf_move_disk(move, index), *buffer = rf_alloc(CHUNK);
     rf_autofd int disk = open(path, O_WRONLY | O_CLOEXEC);
     if (disk < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot open %s", path);

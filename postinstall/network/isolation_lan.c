@@ -179,8 +179,10 @@ static void append_from(char **text, const rf_node_model *model)
     rf_append(text, "\n    chain lan {\n"
                     "        iifname . ether saddr != @lan_ports drop\n"
                     "        ether type arp goto lan_arp\n"
-                    "        ether type ip goto lan_ip\n"
-                    "        drop\n    }\n"
+                    "        ether type ip goto lan_ip\n");
+    if (model->cluster) /* QEMU's RARP tells the switches where a migrated guest is */
+        rf_append(text, "        ether type 0x8035 accept comment \"announcements after a move\"\n");
+    rf_append(text, "        drop\n    }\n"
                     "\n    chain lan_arp {\n"
                     "        iifname . arp saddr ether != @lan_ports drop\n"
                     "        arp saddr ip 0.0.0.0 accept comment \"is it free?\"\n"
@@ -400,6 +402,13 @@ int rf_lan_teach(const rf_node_model *model, struct rf_step_env *env, rf_error *
     rf_append(&addresses, " }");
     return rf_run_argv(env->runner,
                        RF_ARGV("nft", "add", "element", "bridge", "richtfest_guests", "lan_node", addresses), err);
+}
+
+bool rf_lan_admits(const struct rf_node_guest *guest, rf_runner *runner)
+{
+    rf_autofree char *port = port_element(guest), *element = rf_format("{ %s }", port);
+    return rf_run_argv(runner, RF_ARGV("nft", "get", "element", "bridge", "richtfest_guests", "lan_ports", element),
+                       NULL) == 0;
 }
 
 /* The guest that the profile gives this address of the node's own, or NULL. */

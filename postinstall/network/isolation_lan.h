@@ -39,3 +39,6 @@ int rf_lan_taught(const rf_node_model *model, struct rf_step_env *env, rf_error 
 /* Fails where the profile gives a guest an address that the node itself has now: that can't be known before, the node's comes by DHCP. A step beside the
  * guests: nothing of that one card passes, and no other guest has to stay down for it. Looks at every run, changes nothing. Argument: rf_node_model. */
 extern const struct rf_step_ops rf_step_lan_addresses;
+
+/* Whether the loaded rules know the LAN NIC of this bridged guest. */
+bool rf_lan_admits(const struct rf_node_guest *guest, rf_runner *runner);

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/cli/cluster/move_client.h"
 
+#include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "installer/cli/cluster/move_events.h"
 #include "installer/engine/on_node.h"
 #include "installer/run/session.h"
 #include "postinstall/cluster/keys.h"
@@ -43,17 +45,45 @@ static bool caller_gone(void)
 }
 
 /* While the move waits for the lock, a signal still ends the process. */
-static int move_from_here(struct rf_step_env *env, const struct rf_move_request *request, bool (*cancelled)(void),
-                          rf_error **err)
+static int attempt(struct rf_step_env *env, const struct rf_move_request *request, bool (*cancelled)(void),
+                   bool *ret_try_offline, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
     rf_autofree char *kill_at = rf_session_kill_at();
     if (rf_on_node_open_alone(&node, "richtfest guest move", err) < 0)
         return -1;
+    const struct rf_move_options options = {cancelled, kill_at, &node.lock, ret_try_offline};
     handle_signals(on_signal);
-    const int outcome = rf_move_guest(node.model, env, request, &(struct rf_move_options){cancelled, kill_at}, err);
+    const int outcome = rf_move_guest(node.model, env, request, &options, err);
     handle_signals(SIG_DFL);
     return outcome;
+}
+
+static void say_waiting(void *data, const char *holder)
+{
+    rf_step_note(data, "waiting for %s", holder);
+}
+
+/* A node sends one guest at a time, so that moves neither exceed the bandwidth nor count on the same free space. */
+static int move_from_here(struct rf_step_env *env, const struct rf_move_request *request, bool (*cancelled)(void),
+                          rf_error **err)
+{
+    rf_autolock struct rf_lock turn = {0};
+    rf_autoerror rf_error *error = NULL;
+    rf_autofree char *what = rf_format("the move of %s", request->guest);
+    bool try_offline = false;
+    if (rf_make_dirs(RF_RUN_DIR, 0700, err) < 0 ||
+        rf_lock_take(RF_RUN_DIR "/move.lock", what, say_waiting, env, &turn, NULL, err) < 0)
+        return -1;
+    if (attempt(env, request, cancelled, &try_offline, &error) == 0)
+        return 0;
+    rf_autofree char *why = rf_error_text(error);
+    if (!try_offline || !request->allow_offline || cancelled())
+        return rf_fail(err, rf_error_code(error), "%s", why);
+    struct rf_move_request offline = *request;
+    offline.offline = true;
+    rf_step_note(env, "trying an offline move instead: %s", why);
+    return attempt(env, &offline, cancelled, NULL, err);
 }
 
 int rf_verb_move(const struct rf_rpc_request *rpc, rf_error **err)
@@ -64,6 +94,7 @@ int rf_verb_move(const struct rf_rpc_request *rpc, rf_error **err)
         .guest = rf_json_string(args, "guest"),
         .target = rf_json_string(args, "target"),
         .offline = json_is_true(json_object_get(args, "offline")),
+        .allow_offline = json_is_true(json_object_get(args, "allow_offline")),
         .drop_snapshots = json_is_true(json_object_get(args, "drop_snapshots")),
         .bandwidth = (uint64_t)rf_json_integer(args, "bandwidth", 0),
     };
@@ -79,84 +110,30 @@ int rf_verb_move(const struct rf_rpc_request *rpc, rf_error **err)
     return 0;
 }
 
-struct relay {
-    rf_events *events;
-    char *pending; /* an incomplete line */
-    json_t *end;   /* the run's last event */
-};
-
-static enum rf_state state_named(const char *name)
-{
-    for (enum rf_state state = RF_STARTED; state <= RF_WAITING; state++)
-        if (strcmp(rf_state_name(state), name) == 0)
-            return state;
-    return RF_PROGRESS;
-}
-
-static void relay_line(struct relay *relay, const char *line)
-{
-    rf_autojson json_t *json = json_loads(line, 0, NULL);
-    const json_t *seconds = json_object_get(json, "seconds");
-    if (!rf_json_string(json, "state")) { /* standard error: whom the move waits for, or SSH's complaint */
-        fprintf(stderr, "%s\n", line);
-        return;
-    }
-    const struct rf_event event = {
-        .step = rf_json_string(json, "step"),
-        .title = rf_json_string(json, "title"),
-        .state = state_named(rf_json_string(json, "state")),
-        .message = rf_json_string(json, "message"),
-        .seconds = seconds ? json_number_value(seconds) : -1,
-        .done = (uint64_t)rf_json_integer(json, "done", 0),
-        .total = (uint64_t)rf_json_integer(json, "total", 0),
-        .unit = rf_json_string(json, "unit"),
-        .code = (enum rf_code)rf_json_integer(json, "code", RF_OK),
-    };
-    if (!event.step && !relay->end && (event.state == RF_DONE || event.state == RF_STATE_FAILED))
-        relay->end = RF_STEAL(json);
-    else
-        rf_emit(relay->events, &event);
-}
-
-static void relay_output(void *data, const char *text, size_t size)
-{
-    struct relay *relay = data;
-    rf_append(&relay->pending, "%.*s", (int)size, text);
-    for (char *end; (end = strchr(relay->pending, '\n')); memmove(relay->pending, end + 1, strlen(end + 1) + 1)) {
-        *end = '\0';
-        relay_line(relay, relay->pending);
-    }
-}
-
 static int move_from(const rf_cluster *cluster, const struct rf_cluster_member *source, struct rf_step_env *env,
                      const struct rf_move_request *request, rf_error **err)
 {
     const struct rf_ssh_target target = {source->id, source->endpoint, source->host_key, RF_CLUSTER_CLIENT_KEY};
-    rf_autojson json_t *args = json_pack("{s:s,s:s,s:b,s:b,s:I}", "guest", request->guest, "target", request->target,
-                                         "offline", request->offline, "drop_snapshots", request->drop_snapshots,
-                                         "bandwidth", (json_int_t)request->bandwidth);
+    rf_autojson json_t *args =
+        json_pack("{s:s,s:s,s:b,s:b,s:b,s:I}", "guest", request->guest, "target", request->target, "offline",
+                  request->offline, "allow_offline", request->allow_offline, "drop_snapshots", request->drop_snapshots,
+                  "bandwidth", (json_int_t)request->bandwidth);
     rf_autofree char *input = rf_json_text(args);
-    struct relay relay = {.events = env->events};
+    rf_autorelay struct rf_relay relay = {.events = env->events, .text = stderr};
     const struct rf_command command = {.input = input,
                                        .input_size = strlen(input),
                                        .seconds = REMOTE_SECONDS,
-                                       .on_output = relay_output,
+                                       .on_output = rf_relay_output,
                                        .data = &relay};
     rf_autoresult struct rf_result result = {0};
-    const int ran = rf_cluster_ssh(env->runner, &target, "move", command, &result, err);
-    rf_autojson json_t *end = relay.end;
-    free(relay.pending);
-    if (ran < 0)
+    if (rf_cluster_ssh(env->runner, &target, "move", command, &result, err) < 0)
         return -1;
-    if (!end)
+    if (!relay.end)
         return rf_fail(
             err, RF_FAILED,
             "lost the connection to %s, which completes or undoes the move; see 'richtfest status --cluster'",
             source->id);
-    if (json_object_get(end, "code"))
-        return rf_fail(err, (enum rf_code)rf_json_integer(end, "code", RF_FAILED), "%s",
-                       rf_json_string(end, "message"));
-    return rf_cluster_sync(cluster, env->runner, NULL, err);
+    return rf_relay_outcome(&relay, err) < 0 ? -1 : rf_cluster_sync(cluster, env->runner, NULL, err);
 }
 
 static rf_cluster *current_view(rf_runner *runner, json_t **ret_answers, rf_error **err)

@@ -9,7 +9,7 @@
 /* Whether SIGINT, SIGTERM or SIGHUP has cancelled a move that ran in this process. */
 bool rf_move_cancelled(void);
 
-/* Fails like rf_move_guest. Takes the node lock of the guest's host. */
+/* Fails like rf_move_guest. Takes the node lock of the guest's host, but not while disks are copied. */
 int rf_move_dispatch(struct rf_step_env *env, const struct rf_move_request *request, rf_error **err);
 
 /* The host's end of that: reads the request from standard input and writes events. */

@@ -63,11 +63,13 @@ int rf_verb_move_receive(const struct rf_rpc_request *request, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
     rf_autofree char *words = rf_strdup(request->words);
-    char *id = words;
+    char *rest = words;
     if (rf_on_node_open_partly(&node, err) < 0)
         return -1;
-    rf_automove struct rf_move move = {.model = node.model, .side = RF_MOVE_TARGET, .name = strsep(&id, " ")};
-    return rf_move_open(&move, true, err) < 0 ? -1 : rf_transfer_receive(&move, id ? id : "", stdin, err);
+    rf_automove struct rf_move move = {.model = node.model, .side = RF_MOVE_TARGET, .name = strsep(&rest, " ")};
+    const char *id = strsep(&rest, " ");
+    const size_t index = rest ? strtoul(rest, NULL, 10) : 0;
+    return rf_move_open(&move, true, err) < 0 ? -1 : rf_transfer_receive(&move, id ? id : "", index, stdin, err);
 }
 
 int rf_verb_move_room(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)

@@ -48,9 +48,6 @@ static void other_guests_keep_their_definition_and_digest(void **state)
     rf_autofree char *unrecorded = as_member(&fixture, "n2", "kvm"), *emulated = as_member(&fixture, "n1", "qemu");
     assert_string_equal(unrecorded, standalone);
     assert_string_equal(emulated, standalone);
-    fixture.model->guests[0].recipe->tpm = true;
-    rf_autofree char *before = domain_text(&fixture.model->guests[0]), *after = as_member(&fixture, "n1", "kvm");
-    assert_string_equal(after, before);
     fixture_close(&fixture);
 }
 

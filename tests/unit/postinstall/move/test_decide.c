@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "base/core/json.h"
+#include "postinstall/libvirt/migration.h"
+#include "postinstall/model/bridges.h"
 #include "postinstall/move/decide.h"
 #include "tests/unit/unit.h"
 
@@ -62,11 +64,18 @@ static void the_variant_follows_the_guest_and_the_flags(void **state)
         {{RUNNING, .snapshots = "mine"}, true, false, RF_MOVE_OFFLINE},
         {{STOPPED, .snapshots = "mine"}, false, false, RF_MOVE_OFFLINE},
         {{RUNNING, .replicated = true, .snapshots = "mine"}, false, false, RF_MOVE_REPLICATED},
+        {{RUNNING, .tpm = true, .data_disks = true}, false, false, RF_MOVE_LIVE},
+        {{RUNNING, .old_target = true}, false, false, RF_MOVE_LIVE},
+        {{RUNNING, .standby = true}, false, false, RF_MOVE_LIVE},
+        {{RUNNING, .standby = true}, true, false, RF_MOVE_INCREMENT},
+        {{STOPPED, .standby = true, .snapshots = "mine"}, false, false, RF_MOVE_OFFLINE},
+        {{STOPPED, .standby = true, .snapshots = "mine"}, false, true, RF_MOVE_INCREMENT},
+        {{STOPPED, .standby = true, .old_target = true}, false, false, RF_MOVE_OFFLINE},
         {{RUNNING, .replicated = true}, true, false, RF_MOVE_REPLICATED_OFFLINE},
         {{STOPPED, .replicated = true}, false, false, RF_MOVE_REPLICATED_OFFLINE},
     };
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
-        const struct rf_move_request request = {"crm", "n2", rows[i].offline, rows[i].drop_snapshots, 0};
+        const struct rf_move_request request = {"crm", "n2", rows[i].offline, rows[i].drop_snapshots, 0, false};
         assert_int_equal(rf_move_choose(&request, &rows[i].subject, NULL), rows[i].kind);
     }
 }
@@ -78,9 +87,9 @@ static void guests_that_cannot_move_are_refused(void **state)
         struct rf_move_subject subject;
         const char *refusal;
     } rows[] = {
-        {{RUNNING, .bridge = true}, "has a `bridge`"},
-        {{STOPPED, .tpm = true}, "has a TPM"},
-        {{STOPPED, .data_disks = true}, "has data disks"},
+        {{STOPPED, .old_target = true, .tpm = true},
+         "n2 runs an older Richtfest, which cannot take a guest with a TPM"},
+        {{STOPPED, .old_target = true, .data_disks = true}, "with data disks; upgrade it first"},
         {{RUNNING, .iso = true}, "has an ISO inserted"},
         {{.active = true, .running = true}, "still being provisioned"},
         {{STOPPED, .active = true}, "is paused"},
@@ -88,7 +97,8 @@ static void guests_that_cannot_move_are_refused(void **state)
     };
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
         rf_error *error = NULL;
-        assert_int_equal(rf_move_choose(&(struct rf_move_request){.guest = "crm"}, &rows[i].subject, &error), -1);
+        assert_int_equal(
+            rf_move_choose(&(struct rf_move_request){.guest = "crm", .target = "n2"}, &rows[i].subject, &error), -1);
         assert_int_equal(rf_error_code(error), RF_BAD_MACHINE);
         assert_error_has(error, rows[i].refusal);
     }
@@ -157,12 +167,60 @@ static void a_drain_prefers_the_most_free_memory(void **state)
     assert_targets("n2", "{\"n1\":9,\"n2\":1}", "[]");
 }
 
+static void a_bridged_guest_needs_a_member_that_has_recorded_its_bridge(void **state)
+{
+    (void)state;
+    rf_autojson json_t *shared =
+        json_pack("{s:{s:{s:{s:b,s:b}}}}", "settings", "bridges", "n1", "lan", true, "dmz", true);
+    rf_cluster cluster = four_nodes(shared);
+    const struct rf_guest bridged = {.name = "crm", .bridge = "lan"}, routed = {.name = "crm"};
+    rf_error *missing = NULL, *old = NULL;
+    cluster.members[1].level = RF_CLUSTER_LEVEL_1;
+    assert_int_equal(rf_cluster_require_bridge(&cluster, &bridged, "n1", NULL), 0);
+    assert_int_equal(rf_cluster_require_bridge(&cluster, &routed, "n3", NULL), 0);
+    assert_int_equal(rf_cluster_require_bridge(&cluster, &bridged, "n2", &missing), -1);
+    assert_error_has(missing, "n2 has no bridge `lan`, which crm needs");
+    assert_int_equal(rf_cluster_require_bridge(&cluster, &bridged, "n3", &old), -1);
+    assert_error_has(old, "n3 runs an older Richtfest");
+}
+
+static void bridges_are_recorded_only_when_they_change(void **state)
+{
+    (void)state;
+    rf_autojson json_t *shared =
+        json_pack("{s:{s:{s:{s:b,s:b}}}}", "settings", "bridges", "n1", "lan", true, "dmz", true);
+    rf_cluster cluster = four_nodes(shared);
+    struct rf_bridge bridges[] = {{.name = "lan"}, {.name = "dmz"}};
+    rf_profile profile = {.network = {.bridges = bridges, .bridges_count = 2}};
+    cluster.self = &cluster.members[0];
+    assert_null(rf_cluster_bridges_patch(&cluster, &profile));
+    profile.network.bridges_count = 1;
+    rf_autojson json_t *patch = rf_cluster_bridges_patch(&cluster, &profile);
+    rf_autojson json_t *expected = json_pack("{s:b,s:n}", "lan", true, "dmz");
+    assert_true(json_equal(patch, expected));
+    profile.network.bridges_count = 0;
+    cluster.self = &cluster.members[1];
+    assert_null(rf_cluster_bridges_patch(&cluster, &profile));
+}
+
+static void the_memory_phase_is_bounded(void **state)
+{
+    (void)state;
+    assert_int_equal(rf_migration_pace(1500, 1000, 86400), RF_MIGRATION_STEADY); /* a slow link alone is fine */
+    assert_int_equal(rf_migration_pace(2500, 1000, 86400), RF_MIGRATION_RELAXED);
+    assert_int_equal(rf_migration_pace(9000, 1000, 10), RF_MIGRATION_RELAXED);
+    assert_int_equal(rf_migration_pace(5500, 1000, 61), RF_MIGRATION_TOO_BUSY);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(impossible_requests_are_refused),
         cmocka_unit_test(the_variant_follows_the_guest_and_the_flags),
         cmocka_unit_test(guests_that_cannot_move_are_refused),
+        cmocka_unit_test(a_bridged_guest_needs_a_member_that_has_recorded_its_bridge),
+        cmocka_unit_test(bridges_are_recorded_only_when_they_change),
+        cmocka_unit_test(the_memory_phase_is_bounded),
         cmocka_unit_test(the_source_resolves_each_state),
         cmocka_unit_test(the_target_resolves_each_state),
         cmocka_unit_test(a_drain_prefers_the_most_free_memory),
