@@ -26,6 +26,7 @@
 #include "postinstall/network/uplink.h"
 #include "postinstall/network/vpn.h"
 #include "postinstall/plan_guest.h"
+#include "postinstall/replication/follow.h"
 #include "postinstall/secrets/ca.h"
 #include "postinstall/secrets/handover.h"
 #include "postinstall/upkeep_plan.h"
@@ -323,6 +324,7 @@ void rf_node_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *
     }
     for (size_t i = 0; i < model->guests_count; i++)
         rf_guest_plan_add(&model->guests[i], facts, plan);
+    rf_replication_plan_add(model, plan);
     if (json_is_true(json_object_get(facts, "emulated")))
         start_in_turn(plan);
     rf_retired_plan_add(model, facts, plan);

@@ -61,10 +61,18 @@ static char *reason(const rf_cluster *cluster, const char *name, const char *hos
     case RF_GUEST_UNCONFIRMED:
         if (cluster->state != RF_CLUSTER_MEMBER)
             return rf_format("%s waits until this node has joined cluster %s", name, cluster->id);
+        if (json_object_get(rf_cluster_guest(cluster, name), "standby"))
+            return rf_format("%s is replicated and waits until a majority of the nodes confirms that it has not failed "
+                             "over; only if you are sure of that, run `richtfest cluster confirm`",
+                             name);
         return rf_format("%s waits until a majority of the nodes confirms that it is still placed here; if the "
                          "other nodes are off, run `richtfest cluster confirm`",
                          name);
     case RF_GUEST_LOST:
+        if (json_object_get(rf_cluster_guest(cluster, name), "standby"))
+            return rf_format("%s has no disk on this node; run `richtfest guest failover %s` on the node that has its "
+                             "copy, or restore its backup with `richtfest backup restore %s`",
+                             name, name, name);
         return rf_format("the disk of %s was lost with its former node; restore its backup with `richtfest backup "
                          "restore %s` or an export with `richtfest guest import %s FILE`, or give it up with "
                          "`richtfest guest delete %s --with-its-disk`",

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/cli/cluster/verbs.h"
 
+#include "installer/cli/cluster/copy_verbs.h"
 #include "installer/cli/cluster/move_client.h"
 #include "installer/cli/cluster/move_verbs.h"
 #include "installer/run/audit.h"
@@ -36,6 +37,9 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = "ha-prepare", .handle = rf_verb_ha_prepare},
     {.name = "ha-state", .handle = rf_verb_ha_state},
     {.name = "ha-leave", .handle = rf_verb_ha_leave},
+    {.name = "copy-offer", .handle = rf_verb_copy_offer},
+    {.name = "copy-receive", .stream = rf_verb_copy_receive},
+    {.name = "copy-adopt", .handle = rf_verb_copy_adopt},
     {.name = "update-turn", .handle = rf_verb_update_turn},
     /* end */
     {0},

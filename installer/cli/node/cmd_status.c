@@ -19,6 +19,7 @@
 #include "installer/status/upkeep_status.h"
 #include "postinstall/backup/schedule.h"
 #include "postinstall/monitor/notify.h"
+#include "postinstall/replication/status.h"
 #include "postinstall/status.h"
 #include "raid/disk/arrays.h"
 
@@ -53,6 +54,8 @@ static void print_text(const json_t *status)
     printf("\n%s", upkeep);
     rf_autofree char *backup = rf_backup_status_text(json_object_get(status, "backup"));
     printf("%s%s", *backup ? "\n" : "", backup);
+    rf_autofree char *replication = rf_replication_status_text(json_object_get(status, "replication"));
+    printf("%s%s", *replication ? "\n" : "", replication);
     rf_autofree char *run = rf_last_run_text(json_object_get(status, "last_run"));
     rf_autofree char *verdict = rf_health_text(status);
     printf("%s%s%s", *run ? "\n" : "", run, verdict);

@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest guest replicate and guest failover. */
+#include "base/core/kvm.h"
+#include "base/core/memory.h"
+#include "base/core/units.h"
+#include "installer/cli/node/guest_result.h"
+#include "installer/cli/subcommand.h"
+#include "installer/engine/on_node.h"
+#include "installer/run/audit.h"
+#include "installer/run/node_lock.h"
+#include "installer/run/session.h"
+#include "postinstall/backup/context.h"
+#include "postinstall/cluster/bundle.h"
+#include "postinstall/cluster/update.h"
+#include "postinstall/failover.h"
+#include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/model/placement.h"
+#include "postinstall/model/restored.h"
+#include "postinstall/replication/copy.h"
+#include "postinstall/replication/follow.h"
+#include "postinstall/replication/role.h"
+#include "postinstall/replication/send.h"
+
+struct options {
+    bool compare, replace, scheduled, off, json;
+};
+
+#define JSON_OPTION RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines")
+
+static const struct rf_option replicate_known[] = {
+    RF_OPTION_FLAG(struct options, compare, "compare", "read all data on both nodes, and send what differs"),
+    RF_OPTION_FLAG(struct options, replace, "replace-copy", "send all data, and overwrite the copy of an earlier disk"),
+    RF_OPTION_FLAG(struct options, scheduled, "if-due", "do nothing unless a transfer is due and can start at once"),
+    JSON_OPTION,
+    {0}};
+
+static const struct rf_option failover_known[] = {
+    RF_OPTION_FLAG(struct options, off, "source-is-off", "confirm that the guest's unreachable host is powered off"),
+    JSON_OPTION,
+    {0}};
+
+typedef int command(const char *name, const struct options *options, struct rf_step_env *env, rf_error **err);
+
+static int run(const struct rf_subcommand *self, int argc, char **argv, command *work)
+{
+    struct options options = {0};
+    rf_error *error = NULL;
+    char **words;
+    const int count = rf_read_options(self, argc, argv, &options, &words);
+    if (count != 1)
+        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected one guest");
+    rf_autosession struct rf_session session;
+    rf_session_open(&session, options.json ? RF_AUDIENCE_JSON : RF_AUDIENCE_TERMINAL, NULL, "cluster");
+    struct rf_step_env env = {.runner = session.runner, .events = options.scheduled ? NULL : session.events};
+    if (work(words[0], &options, &env, &error) == 0)
+        return RF_OK;
+    if (options.json)
+        rf_session_end(&session, error, NULL);
+    return rf_say_error(error);
+}
+
+static const struct rf_node_guest *find_guest(const rf_node_model *model, const char *name, rf_error **err)
+{
+    const struct rf_node_guest *guest = rf_node_guest_named(model, name);
+    if (!guest)
+        rf_fail(err, RF_BAD_MACHINE, "the profile has no guest '%s'; 'richtfest guest list' lists the guests", name);
+    else if (!rf_copy_standby(guest))
+        rf_fail(err, RF_BAD_MACHINE, "%s is not replicated; give it `replicate` in the profile", name);
+    else
+        return guest;
+    return NULL;
+}
+
+/* qemu-img locks the disks of a guest that is off, which would make `apply` fail to start it. Returns 0 if busy. */
+static int lock_for_transfer(const struct rf_node_guest *guest, bool wait, struct rf_lock *backup, struct rf_lock *node,
+                             rf_error **err)
+{
+    static const char what[] = "richtfest guest replicate";
+    struct rf_domain_status status;
+    const int taken = rf_backup_lock(guest->node, guest->asked->name, wait, backup, err);
+    if (taken <= 0)
+        return taken;
+    if (rf_domain_status(guest->node->libvirt, guest->asked->name, &status, err) < 0)
+        return -1;
+    if (status.active)
+        return 1;
+    if (!wait)
+        return rf_node_lock_try(RF_RUN_DIR, what, node, err);
+    return rf_node_lock(RF_RUN_DIR, what, node, NULL, err) < 0 ? -1 : 1;
+}
+
+/* The guest was created again on the node that has the copy of its earlier disk. */
+static int remove_own_copy(const struct rf_node_guest *guest, rf_error **err)
+{
+    rf_autolock struct rf_lock lock = {0};
+    if (rf_copy_lock(guest->node, guest->asked->name, RF_COPY_POINT, true, &lock, err) < 0)
+        return -1;
+    return rf_copy_remove(guest->node, guest->asked->name, RF_COPY_CURRENT, err);
+}
+
+static void report_transfer(const struct rf_node_guest *guest, const json_t *sent, const struct options *options,
+                            struct rf_step_env *env)
+{
+    rf_autofree char *bytes = rf_size_text((uint64_t)rf_json_integer(sent, "bytes", 0));
+    rf_autofree char *seconds = rf_seconds_text(json_number_value(json_object_get(sent, "seconds")));
+    rf_autofree char *message = rf_format("the copy of %s on %s is current; the %s sent %s in %s", guest->asked->name,
+                                          rf_copy_standby(guest), rf_json_string(sent, "method"), bytes, seconds);
+    if (options->json)
+        rf_emit_message(env->events, RF_DONE, "%s", message);
+    else
+        puts(message);
+}
+
+static int replicate(const char *name, const struct options *options, struct rf_step_env *env, rf_error **err)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    rf_autolock struct rf_lock backup = {0}, alone = {0};
+    rf_autofree char *kill_at = rf_session_kill_at();
+    const struct rf_node_guest *guest = rf_on_node_open(&node, err) < 0 ? NULL : find_guest(node.model, name, err);
+    if (!guest)
+        return -1;
+    if (options->scheduled && !rf_replication_due(guest))
+        return 0;
+    if (rf_placement_refuse(node.model, name, ~RF_PLACEMENT(RF_GUEST_HERE), err) < 0)
+        return -1;
+    const int locked = lock_for_transfer(guest, !options->scheduled, &backup, &alone, err);
+    if (locked <= 0)
+        return locked;
+    const struct rf_send_options sending = {
+        .compare = options->compare, .replace = options->replace, .until_exported = &alone, .kill_at = kill_at};
+    rf_autojson json_t *sent = rf_send(guest, env, &sending, err);
+    if (!sent || (options->replace && remove_own_copy(guest, err) < 0))
+        return -1;
+    report_transfer(guest, sent, options, env);
+    return 0;
+}
+
+static int run_replicate(const struct rf_subcommand *self, int argc, char **argv)
+{
+    return run(self, argc, argv, replicate);
+}
+
+const struct rf_subcommand rf_cmd_guest_replicate = {
+    .name = "guest replicate",
+    .usage = "GUEST [--compare | --replace-copy] [--if-due] [--json]",
+    .summary = "update a replicated guest's copy now",
+    .options = replicate_known,
+    .help = "Run it on the guest's host, which also does this automatically at the interval in the profile.\n"
+            "An interrupted transfer leaves the previous copy whole.\n",
+    .run = run_replicate,
+};
+
+static void report_failover(const struct rf_node_guest *guest, const json_t *point, bool json)
+{
+    const rf_profile *profile = guest->node->profile;
+    rf_autofree char *age = rf_point_age_text(point);
+    rf_autofree char *message =
+        rf_format("%s runs on %s from its copy of %s%s", guest->asked->name, profile->node.id, age,
+                  rf_restored_pending(guest) ? "; clients can connect once its after-restore hook has run" : "");
+    rf_audit("guest-failover", "%s", message);
+    rf_guest_result(profile, "failover", guest->asked->name, message, json);
+}
+
+static int failover(const char *name, const struct options *options, struct rf_step_env *env, rf_error **err)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    rf_autolock struct rf_lock alone = {0}, backup = {0};
+    rf_autojson json_t *answers = NULL;
+    rf_autofree char *kill_at = rf_session_kill_at(), *no_kvm = rf_kvm_problem("");
+    rf_autocluster rf_cluster *cluster = rf_node_check(err) < 0 ? NULL : rf_cluster_load("", err);
+    if (!cluster || rf_node_lock(RF_RUN_DIR, "richtfest guest failover", &alone, NULL, err) < 0 ||
+        rf_cluster_sync(cluster, env->runner, &answers, err) < 0 || rf_on_node_open_partly(&node, err) < 0)
+        return -1;
+    node.model->kvm = !no_kvm;
+    const struct rf_node_guest *guest = find_guest(node.model, name, err);
+    const int idle = guest ? rf_backup_lock(node.model, name, false, &backup, err) : -1;
+    if (idle <= 0)
+        return idle < 0
+                   ? -1
+                   : rf_fail(err, RF_BAD_MACHINE, "a backup, restore or transfer of %s is running on this node", name);
+    const struct rf_failover_options asked = {.source_is_off = options->off, .answers = answers, .kill_at = kill_at};
+    rf_autojson json_t *point = rf_failover(guest, env, &asked, err);
+    if (!point)
+        return -1;
+    report_failover(guest, point, options->json);
+    rf_run_argv(env->runner, RF_ARGV("systemctl", "start", "--no-block", RF_CLUSTER_SYNC_UNIT),
+                NULL); /* or the timer */
+    return 0;
+}
+
+static int run_failover(const struct rf_subcommand *self, int argc, char **argv)
+{
+    return run(self, argc, argv, failover);
+}
+
+const struct rf_subcommand rf_cmd_guest_failover = {
+    .name = "guest failover",
+    .usage = "GUEST [--source-is-off] [--json]",
+    .summary = "start a replicated guest from its copy on this node",
+    .options = failover_known,
+    .help = "Run it on the standby. The writes since the last transfer are lost; without --source-is-off the command\n"
+            "shows the copy's age. If the former host was the leader, this node becomes the leader. When the former\n"
+            "host returns, it keeps its disks aside and becomes the standby.\n"
+            "Exit status 2: refused, and nothing changed. Exit status 3: it failed; run it again.\n",
+    .run = run_failover,
+};

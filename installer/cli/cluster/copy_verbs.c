@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/cli/cluster/copy_verbs.h"
+
+#include "installer/engine/on_node.h"
+#include "installer/run/session.h"
+#include "postinstall/cluster/leader.h"
+#include "postinstall/replication/move.h"
+#include "postinstall/replication/receive.h"
+#include "postinstall/replication/stale.h"
+
+#include <signal.h>
+
+int rf_verb_copy_offer(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    struct rf_step_env env = {.runner = request->runner};
+    const char *name = rf_json_string(request->args, "guest");
+    const json_t *version = json_object_get(request->args, "version");
+    if (rf_cluster_pull(request->cluster, request->runner, request->caller, version, err) < 0 ||
+        rf_on_node_open_partly(&node, err) < 0)
+        return -1;
+    const struct rf_node_guest *guest = rf_receive_admit(node.model, name, request->caller->id, err);
+    if (!guest || rf_stale_retire(node.model, &env, name, err) < 0) /* it may have only just heard of the failover */
+        return -1;
+    *ret_result = rf_receive_offer(guest, request->args, err);
+    return *ret_result ? 0 : -1;
+}
+
+int rf_verb_copy_receive(const struct rf_rpc_request *request, rf_error **err)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    rf_autofree char *kill_at = rf_session_kill_at();
+    struct rf_step_env env = {.runner = request->runner};
+    struct rf_stream stream = {.in = STDIN_FILENO, .out = STDOUT_FILENO};
+    signal(SIGPIPE, SIG_IGN);
+    if (rf_on_node_open_partly(&node, err) < 0)
+        return -1;
+    const struct rf_node_guest *guest = rf_receive_admit(node.model, request->words, request->caller->id, err);
+    return guest ? rf_receive(guest, &env, &stream, kill_at, err) : -1;
+}
+
+int rf_verb_copy_adopt(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    struct rf_step_env env = {.runner = request->runner};
+    if (rf_on_node_open_partly(&node, err) < 0)
+        return -1;
+    rf_automove struct rf_move move = {
+        .model = node.model, .env = &env, .side = RF_MOVE_TARGET, .name = rf_json_string(request->args, "guest")};
+    return rf_move_open(&move, true, err) < 0 ? -1 : rf_target_adopt_copy(&move, request->args, ret_result, err);
+}

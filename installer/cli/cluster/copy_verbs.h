@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* The verbs that a replicated guest's host calls on its standby. */
+#pragma once
+
+#include "postinstall/cluster/rpc.h"
+
+/* "copy-offer" and the stream "copy-receive GUEST" (postinstall/replication/receive.h), and a move's "copy-adopt". */
+int rf_verb_copy_offer(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
+int rf_verb_copy_receive(const struct rf_rpc_request *request, rf_error **err);
+int rf_verb_copy_adopt(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);

@@ -1,0 +1,298 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/failover.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/core/units.h"
+#include "postinstall/backup/conflict.h"
+#include "postinstall/backup/records.h"
+#include "postinstall/cluster/leader.h"
+#include "postinstall/cluster/refresh.h"
+#include "postinstall/cluster/state.h"
+#include "postinstall/cluster/update.h"
+#include "postinstall/guest/disk.h"
+#include "postinstall/libvirt/definition.h"
+#include "postinstall/libvirt/domain.h"
+#include "postinstall/libvirt/genid.h"
+#include "postinstall/libvirt/platform.h"
+#include "postinstall/libvirt/pool.h"
+#include "postinstall/model/capacity.h"
+#include "postinstall/move/job.h"
+#include "postinstall/replication/copy.h"
+#include "postinstall/replication/image.h"
+#include "postinstall/replication/record.h"
+#include "postinstall/replication/role.h"
+#include "postinstall/replication/stages.h"
+#include "postinstall/replication/stale.h"
+#include "postinstall/rollback.h"
+
+#include <string.h>
+
+enum {
+    DOMAIN_MAX = 1 << 20,
+    /* A takeover raises the epoch by one. Those on the cut-off former host must not outrank the failover. */
+    EPOCH_LEAP = 100,
+};
+
+struct failover {
+    const struct rf_node_guest *guest;
+    const rf_node_model *model;
+    const char *name;
+    const struct rf_failover_options *options;
+    const json_t *point;
+    xmlDoc *domain;
+    struct rf_move *move; /* this node's side of an interrupted move, if it has a journal */
+};
+
+char *rf_point_age_text(const json_t *point)
+{
+    const time_t taken = rf_json_integer(point, "time", 0), now = time(NULL);
+    rf_autofree char *date = rf_date_text(taken), *age = rf_seconds_text(now > taken ? (double)(now - taken) : 0);
+    return rf_format("%s (%s old)", date, age);
+}
+
+/* The guest's recorded host, if that is another member and does not answer. */
+static const struct rf_cluster_member *silent_host(const struct rf_node_guest *guest, const json_t *answers)
+{
+    const rf_cluster *cluster = guest->node->cluster;
+    const struct rf_cluster_member *host =
+        rf_cluster_member(cluster, rf_cluster_placement(cluster, guest->asked->name));
+    return host && host != cluster->self && !rf_rpc_result(answers, host->id) ? host : NULL;
+}
+
+static int check_placement(const struct rf_node_guest *guest, const json_t *answers, rf_error **err)
+{
+    const rf_cluster *cluster = guest->node->cluster;
+    const char *name = guest->asked->name, *self = cluster->self->id, *host = rf_cluster_placement(cluster, name);
+    const json_t *entry = rf_cluster_guest(cluster, name);
+    const char *target = rf_json_string(json_object_get(entry, "move"), "to");
+    rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, 0);
+    if (json_object_get(entry, "ha"))
+        return rf_fail(err, RF_BAD_MACHINE, "%s is highly available; Pacemaker fails it over", name);
+    if (target && !rf_same_id(target, self))
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "%s was being moved to %s and may be running there; run 'richtfest cluster sync' there", name,
+                       target);
+    if (rf_same_id(host, self) && rf_exists(disk))
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "%s is on this node already; to replace it with the copy, first run 'richtfest guest delete %s "
+                       "--with-its-disk'",
+                       name, name);
+    if (host && rf_rpc_result(answers, host) && !json_object_get(entry, "lost"))
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "%s, the host of %s, is running; 'richtfest guest move %s %s --offline' loses no writes", host,
+                       name, name, self);
+    return 0;
+}
+
+/* A failover confirms this node's placement, which must not start a guest that has itself failed over meanwhile. */
+static int check_own_guests(const struct rf_node_guest *guest, const json_t *answers, rf_error **err)
+{
+    const rf_cluster *cluster = guest->node->cluster;
+    const char *name;
+    json_t *entry;
+    if (rf_cluster_confirmed(cluster) || rf_cluster_majority(cluster, answers, NULL, NULL) == 0)
+        return 0;
+    json_object_foreach(json_object_get(cluster->shared, "guests"), name, entry)
+    {
+        if (strcmp(name, guest->asked->name) != 0 && json_object_get(entry, "standby") &&
+            rf_same_id(rf_json_string(entry, "node"), cluster->self->id))
+            return rf_fail(err, RF_BAD_MACHINE,
+                           "this node has booted alone and also hosts %s; if that has not failed over meanwhile, run "
+                           "'richtfest cluster confirm' first",
+                           name);
+    }
+    return 0;
+}
+
+static int check_members(const struct rf_node_guest *guest, const json_t *answers, rf_error **err)
+{
+    const rf_cluster *cluster = guest->node->cluster;
+    const struct rf_cluster_member *off = silent_host(guest, answers), *leader = cluster->leader;
+    rf_autoerror rf_error *why = NULL;
+    const char *id;
+    json_t *answer;
+    json_object_foreach((json_t *)answers, id, answer)
+    {
+        if (rf_rpc_key_refused(answer))
+            return rf_fail(err, RF_BAD_MACHINE,
+                           "%s is running and refuses this node's key, so this node was replaced or removed", id);
+    }
+    if (leader != cluster->self && leader != off && !rf_rpc_result(answers, leader->id))
+        return rf_fail(err, RF_BAD_MACHINE, "the leader %s does not answer; run 'richtfest cluster takeover' first",
+                       leader->id);
+    if (rf_cluster_majority(cluster, answers, off ? off->id : NULL, &why) == 0)
+        return check_own_guests(guest, answers, err);
+    rf_autofree char *text = rf_error_text(why);
+    return rf_fail(err, RF_BAD_MACHINE, "%s; start more nodes, or remove those that are lost", text);
+}
+
+int rf_failover_check(const struct rf_node_guest *guest, const json_t *point, const struct rf_failover_options *options,
+                      rf_error **err)
+{
+    const struct rf_cluster_member *off = silent_host(guest, options->answers);
+    rf_autofree char *age = rf_point_age_text(point);
+    if (check_placement(guest, options->answers, err) < 0 || check_members(guest, options->answers, err) < 0)
+        return -1;
+    if (guest->asked->bridge && !guest->bridge) /* its own profile counts: this node may not have recorded it yet */
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "this node lacks the bridge %s of %s; add it to `network.bridges` and apply the profile",
+                       guest->asked->bridge, guest->asked->name);
+    if (off && !options->source_is_off)
+        return rf_fail(
+            err, RF_BAD_MACHINE,
+            "the copy of %s is from %s, and later writes would be lost; make sure that %s is powered off, then "
+            "add --source-is-off",
+            guest->asked->name, age, off->id);
+    return 0;
+}
+
+static int check_memory(const struct rf_node_guest *guest, rf_error **err)
+{
+    const uint64_t needed = guest->memory + RF_GUEST_OVERHEAD;
+    uint64_t left;
+    if (rf_domain_memory_left(guest->node, &left, err) < 0)
+        return -1;
+    if (left >= needed)
+        return 0;
+    rf_autofree char *needs = rf_size_text_binary_versus(needed, left), *has = rf_size_text_binary_versus(left, needed);
+    return rf_fail(err, RF_BAD_MACHINE,
+                   "%s needs %s of memory, but this node has only %s left; shut down another guest", guest->asked->name,
+                   needs, has);
+}
+
+/* ISO images are not replicated, and libvirt starts no guest whose medium is missing. */
+static void eject_missing_media(const xmlNode *devices)
+{
+    for (xmlNode *disk = devices ? devices->children : NULL; disk; disk = disk->next) {
+        xmlNode *source = rf_xml_child(disk, "source");
+        rf_autofree char *device = rf_xml_attribute(disk, "device"), *file = rf_xml_attribute(source, "file");
+        if (rf_same_id(device, "cdrom") && file && !rf_exists(file)) {
+            xmlUnlinkNode(source);
+            xmlFreeNode(source);
+        }
+    }
+}
+
+static int read_domain(struct failover *failover, rf_error **err)
+{
+    rf_autofree char *record = rf_copy_record(failover->model, failover->name, RF_COPY_CURRENT);
+    rf_autofree char *path = rf_format("%s/" RF_RECORD_DOMAIN, record), *text = NULL;
+    if (rf_read_file(path, DOMAIN_MAX, &text, NULL, err) < 0)
+        return -1;
+    rf_autofree char *adapted = rf_platform_adapt(failover->model->libvirt, text, failover->model->kvm);
+    failover->domain = rf_xml_parse(path, adapted ?: text, err);
+    if (!failover->domain)
+        return -1;
+    const xmlNode *root = rf_xml_root(failover->domain);
+    rf_autofree char *name = (char *)xmlNodeGetContent(rf_xml_child(root, "name"));
+    if (!rf_same_id(name, failover->name))
+        return rf_fail(err, RF_BAD_MACHINE, "%s does not define %s", path, failover->name);
+    eject_missing_media(rf_xml_child(root, "devices"));
+    return 0;
+}
+
+/* As `lost`, the guest is neither created nor started by anything else until it has its disks. */
+static int place(void *job, struct rf_step_env *env, rf_error **err)
+{
+    const struct failover *failover = job;
+    const rf_cluster *cluster = failover->model->cluster;
+    const struct rf_cluster_member *off = silent_host(failover->guest, failover->options->answers);
+    const char *host = rf_cluster_placement(cluster, failover->name);
+    const char *former = rf_same_id(host, cluster->self->id) ? NULL : host;
+    if (off && off == cluster->leader &&
+        rf_cluster_lead_after(cluster, env->runner, failover->options->answers, err) < 0)
+        return -1;
+    rf_autocluster rf_cluster *fresh = rf_cluster_load(cluster->root, err);
+    if (!fresh)
+        return -1;
+    const json_int_t epoch = rf_json_integer(fresh->shared, "epoch", 0);
+    rf_autojson json_t *patch =
+        json_pack("{s:I,s:{s:{s:s,s:s,s:b,s:n,s:s*,s:s*}}}", "epoch", epoch + EPOCH_LEAP, "guests", failover->name,
+                  "node", cluster->self->id, "address", failover->guest->address, "lost", true, "move", "standby",
+                  former, "stale", former);
+    rf_autojson json_t *expect =
+        json_pack("{s:I,s:{s:{s:s?}}}", "epoch", epoch, "guests", failover->name, "node", host);
+    const struct rf_cluster_update update = {.patch = patch, .expect = expect, .without = off ? off->id : NULL};
+    if (rf_cluster_update(fresh, env->runner, &update, err) < 0 || rf_move_forget(failover->move, err) < 0)
+        return -1;
+    return rf_cluster_confirm(cluster->root, err);
+}
+
+/* The record has the guest's lineage, so its backups continue. */
+static int define(void *job, struct rf_step_env *env, rf_error **err)
+{
+    const struct failover *failover = job;
+    const struct rf_node_guest *guest = failover->guest;
+    rf_autofree char *record = rf_copy_record(failover->model, failover->name, RF_COPY_CURRENT);
+    if (rf_stale_put_aside(failover->model, env, failover->name, err) < 0 || rf_conflict_forget(guest, err) < 0 ||
+        rf_records_install(guest, record, err) < 0 || rf_guest_forget_changes(guest, err) < 0)
+        return -1;
+    rf_genid_set(rf_xml_root(failover->domain), guest);
+    rf_autofree char *xml = rf_xml_text(failover->domain);
+    rf_autojson json_t *definition = json_pack("{s:i,s:s}", "format", 1, "domain", xml);
+    return rf_definition_write(failover->model->libvirt, definition, err);
+}
+
+/* The copy stays whole until the one rename that gives the guest its boot disk. */
+static int adopt_disks(void *job, struct rf_step_env *env, rf_error **err)
+{
+    const struct failover *failover = job;
+    const rf_node_model *model = failover->model;
+    rf_autofree char *pool = rf_node_path(model, RF_POOL_DIR);
+    for (size_t i = rf_point_disks(failover->point); i-- > 0;) {
+        rf_autofree char *copy = rf_copy_disk(model, failover->name, RF_COPY_CURRENT, i);
+        rf_autofree char *disk = rf_node_image_path(model, failover->name, i);
+        if (rf_image_fit(env->runner, copy, rf_point_size(failover->point, i), err) < 0 ||
+            (i ? rf_image_link : rf_disk_place)(copy, disk, err) < 0 || rf_directory_flush(pool, err) < 0)
+            return -1;
+    }
+    rf_pool_refresh(model);
+    return rf_copy_remove(model, failover->name, RF_COPY_CURRENT, err);
+}
+
+static int start(void *job, struct rf_step_env *env, rf_error **err)
+{
+    const struct failover *failover = job;
+    rf_autocluster rf_cluster *fresh = rf_cluster_load(failover->model->root, err);
+    if (!fresh || rf_cluster_report_restored(fresh, env->runner, err) < 0 ||
+        rf_step_start.apply(env, failover->guest, err) < 0)
+        return rf_wrap(err, "%s is on this node now, but has not started; 'richtfest apply --node' tries again",
+                       failover->name);
+    return 0;
+}
+
+static const struct rf_stage stages[] = {
+    {"failover/place", "Record this node as the host of GUEST", place},
+    {"failover/define", "Define GUEST from its copy", define},
+    {"failover/disks", "Make the copy the disks of GUEST", adopt_disks},
+    {"failover/start", "Start GUEST", start},
+    {0},
+};
+
+static void failover_clear(struct failover *failover)
+{
+    xmlFreeDoc(failover->domain);
+}
+
+json_t *rf_failover(const struct rf_node_guest *guest, struct rf_step_env *env,
+                    const struct rf_failover_options *options, rf_error **err)
+{
+    const rf_node_model *model = guest->node;
+    const char *name = guest->asked->name;
+    rf_autolock struct rf_lock lock = {0};
+    rf_automove struct rf_move move = {.model = model, .env = env, .side = RF_MOVE_TARGET, .name = name};
+    if (rf_pool_there(model, err) < 0 || rf_move_open(&move, true, err) < 0 ||
+        rf_copy_lock(model, name, RF_COPY_POINT, true, &lock, err) < 0)
+        return NULL;
+    if (rf_move_flag(&move, "arrived")) {
+        rf_fail(err, RF_BAD_MACHINE, "%s has arrived here by a move, so its disks are newer than the copy", name);
+        return NULL;
+    }
+    rf_autojson json_t *point = rf_copy_point(model, name, err);
+    RF_CLEANUP(failover_clear) struct failover failover = {guest, model, name, options, point, .move = &move};
+    if (!point || rf_failover_check(guest, point, options, err) < 0 || check_memory(guest, err) < 0 ||
+        read_domain(&failover, err) < 0 || rf_stages_run(stages, &failover, name, env, options->kill_at, err) < 0)
+        return NULL;
+    return RF_STEAL(point);
+}

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* Starting a replicated guest from its copy on this node. */
+#pragma once
+
+#include "base/core/json.h"
+#include "base/run/step.h"
+#include "postinstall/model/node.h"
+
+struct rf_failover_options {
+    bool source_is_off;    /* the administrator's word */
+    const json_t *answers; /* of rf_cluster_sync, which has run before the model was made */
+    const char *kill_at;   /* see struct rf_apply_options */
+};
+
+/* Refuses (RF_BAD_MACHINE) a failover to `point` that the cluster's state does not allow. Changes nothing. */
+int rf_failover_check(const struct rf_node_guest *guest, const json_t *point, const struct rf_failover_options *options,
+                      rf_error **err);
+
+/* Places the guest here, makes the copy its disks and starts it like a restored guest. Needs no answer from the former
+ * host, even if that is the leader. The caller holds the node lock and the guest's backup lock. Returns the point,
+ * which the caller owns. Repeatable until the guest has its disks; from then on `apply` does the rest. */
+json_t *rf_failover(const struct rf_node_guest *guest, struct rf_step_env *env,
+                    const struct rf_failover_options *options, rf_error **err);
+
+/* "2026-11-21 14:02 UTC (7 min 05 s old)". The caller frees it. */
+char *rf_point_age_text(const json_t *point);

@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/replication/copy.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/core/units.h"
+#include "postinstall/replication/image.h"
+#include "postinstall/replication/role.h"
+#include "postinstall/replication/stream.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/file.h>
+#include <uuid/uuid.h>
+
+#define POINT_FILE "point.json"
+#define DISK_MAX (2048 * RF_TIB) /* qcow2's limit with 64 KiB clusters */
+
+enum { POINT_MAX = 65536, SECTOR = 512 };
+
+char *rf_copy_directory(const rf_node_model *model, const char *name, enum rf_copy_slot slot)
+{
+    return rf_node_path(model, RF_COPIES_DIR "/%s%s", name, slot == RF_COPY_NEXT ? ".next" : "");
+}
+
+static char *path_in(const rf_node_model *model, const char *name, enum rf_copy_slot slot, const char *file)
+{
+    rf_autofree char *directory = rf_copy_directory(model, name, slot);
+    return rf_format("%s/%s", directory, file);
+}
+
+char *rf_copy_disk(const rf_node_model *model, const char *name, enum rf_copy_slot slot, size_t index)
+{
+    rf_autofree char *file = rf_format("disk%zu.qcow2", index + 1);
+    return path_in(model, name, slot, file);
+}
+
+char *rf_copy_record(const rf_node_model *model, const char *name, enum rf_copy_slot slot)
+{
+    return path_in(model, name, slot, "record");
+}
+
+size_t rf_point_disks(const json_t *point)
+{
+    return json_array_size(json_object_get(point, "disks"));
+}
+
+uint64_t rf_point_size(const json_t *point, size_t index)
+{
+    return (uint64_t)json_integer_value(json_array_get(json_object_get(point, "disks"), index));
+}
+
+static bool is_uuid(const char *text)
+{
+    uuid_t parsed;
+    return text && uuid_parse(text, parsed) == 0;
+}
+
+int rf_point_check(const json_t *point, const char *name, rf_error **err)
+{
+    const json_int_t format = rf_json_integer(point, "format", 0);
+    if (format > RF_COPY_FORMAT)
+        return rf_fail(err, RF_FAILED, "the copy of %s has format %lld; upgrade Richtfest on the standby", name,
+                       format);
+    bool valid = format == RF_COPY_FORMAT && rf_same_id(rf_json_string(point, "guest"), name) &&
+                 is_uuid(rf_json_string(point, "id")) && is_uuid(rf_json_string(point, "lineage")) &&
+                 rf_point_disks(point) >= 1 && rf_point_disks(point) <= RF_GUEST_DISKS_MAX;
+    for (size_t i = 0; valid && i < rf_point_disks(point); i++) {
+        const uint64_t size = rf_point_size(point, i);
+        valid = size && size <= DISK_MAX && size % SECTOR == 0;
+    }
+    return valid ? 0 : rf_fail(err, RF_FAILED, "the description of the copy of %s is invalid", name);
+}
+
+json_t *rf_copy_point(const rf_node_model *model, const char *name, rf_error **err)
+{
+    rf_autofree char *path = path_in(model, name, RF_COPY_CURRENT, POINT_FILE);
+    if (!rf_exists(path)) {
+        rf_fail(err, RF_BAD_MACHINE, "this node has no copy of %s", name);
+        return NULL;
+    }
+    rf_autojson json_t *point = rf_json_load(path, POINT_MAX, err);
+    if (!point || rf_point_check(point, name, err) < 0)
+        return NULL;
+    for (size_t i = 0; i < rf_point_disks(point); i++) {
+        rf_autofree char *disk = rf_copy_disk(model, name, RF_COPY_CURRENT, i);
+        if (!rf_exists(disk)) {
+            rf_fail(err, RF_BAD_MACHINE, "the copy of %s is incomplete: %s is missing", name, disk);
+            return NULL;
+        }
+    }
+    return RF_STEAL(point);
+}
+
+int rf_copy_begin(const rf_node_model *model, const char *name, size_t disks, rf_error **err)
+{
+    rf_autofree char *next = rf_copy_directory(model, name, RF_COPY_NEXT);
+    rf_autojson json_t *kept = json_object();
+    if (rf_make_dirs(next, 0700, err) < 0)
+        return -1;
+    for (size_t i = 0; i < disks; i++) {
+        rf_autofree char *disk = rf_copy_disk(model, name, RF_COPY_NEXT, i);
+        json_object_set_new(kept, disk, json_true());
+    }
+    rf_autodir DIR *entries = opendir(next);
+    for (const struct dirent *entry; entries && (entry = readdir(entries));) {
+        rf_autofree char *path = rf_format("%s/%s", next, entry->d_name);
+        if (entry->d_name[0] != '.' && !json_object_get(kept, path) && rf_remove_tree(path, err) < 0)
+            return -1;
+    }
+    return 0;
+}
+
+int rf_copy_switch(const rf_node_model *model, const json_t *point, rf_error **err)
+{
+    const char *name = rf_json_string(point, "guest");
+    rf_autofree char *next = rf_copy_directory(model, name, RF_COPY_NEXT), *text = rf_json_text(point);
+    rf_autofree char *current = rf_copy_directory(model, name, RF_COPY_CURRENT);
+    rf_autofree char *path = path_in(model, name, RF_COPY_NEXT, POINT_FILE), *all = rf_node_path(model, RF_COPIES_DIR);
+    for (size_t i = 0; i < rf_point_disks(point); i++) {
+        rf_autofree char *disk = rf_copy_disk(model, name, RF_COPY_NEXT, i);
+        if (rf_disk_flush(disk, err) < 0)
+            return -1;
+    }
+    if (rf_write_file(path, text, strlen(text), 0600, err) < 0)
+        return -1;
+    if (renameat2(AT_FDCWD, next, AT_FDCWD, current, rf_exists(current) ? RENAME_EXCHANGE : RENAME_NOREPLACE) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", next, current);
+    return rf_directory_flush(all, err) < 0 ? -1 : rf_remove_tree(next, err);
+}
+
+int rf_copy_remove(const rf_node_model *model, const char *name, enum rf_copy_slot slot, rf_error **err)
+{
+    rf_autofree char *directory = rf_copy_directory(model, name, slot), *point = path_in(model, name, slot, POINT_FILE);
+    return rf_remove_file(point, err) < 0 ? -1 : rf_remove_tree(directory, err); /* the rest is no copy any more */
+}
+
+json_t *rf_copy_names(const rf_node_model *model)
+{
+    json_t *names = json_object();
+    rf_autofree char *path = rf_node_path(model, RF_COPIES_DIR);
+    rf_autodir DIR *entries = opendir(path);
+    for (const struct dirent *entry; entries && (entry = readdir(entries));)
+        if (entry->d_name[0] != '.')
+            json_object_setn_new(names, entry->d_name, strcspn(entry->d_name, "."), json_true());
+    return names;
+}
+
+static char *lock_path(const rf_node_model *model, const char *name, enum rf_copy_lock lock)
+{
+    return rf_node_path(model, RF_COPY_RUN_DIR "/%s.%s.lock", name, lock == RF_COPY_POINT ? "point" : "transfer");
+}
+
+int rf_copy_lock(const rf_node_model *model, const char *name, enum rf_copy_lock lock, bool wait,
+                 struct rf_lock *ret_lock, rf_error **err)
+{
+    rf_autofree char *directory = rf_node_path(model, RF_COPY_RUN_DIR), *path = lock_path(model, name, lock);
+    if (rf_make_dirs(directory, 0700, err) < 0)
+        return -1;
+    if (!wait)
+        return rf_lock_try(path, "replication", ret_lock, err);
+    return rf_lock_take(path, "replication", NULL, NULL, ret_lock, NULL, err) < 0 ? -1 : 1;
+}
+
+bool rf_copy_transferring(const rf_node_model *model, const char *name)
+{
+    rf_autofree char *path = lock_path(model, name, RF_COPY_TRANSFER);
+    rf_autofd int lock = open(path, O_RDONLY | O_CLOEXEC);
+    return lock >= 0 && flock(lock, LOCK_SH | LOCK_NB) < 0;
+}

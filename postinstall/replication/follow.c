@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/replication/follow.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "postinstall/backup/context.h"
+#include "postinstall/cluster/publish.h"
+#include "postinstall/cluster/update.h"
+#include "postinstall/libvirt/pool.h"
+#include "postinstall/model/lineage.h"
+#include "postinstall/model/placement.h"
+#include "postinstall/replication/copy.h"
+#include "postinstall/replication/history.h"
+#include "postinstall/replication/role.h"
+#include "postinstall/replication/send.h"
+#include "postinstall/replication/stale.h"
+
+typedef int guest_task(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err);
+
+bool rf_replication_due(const struct rf_node_guest *guest)
+{
+    if (rf_copy_role(guest) != RF_COPY_SOURCE || rf_guest_placement(guest) != RF_GUEST_HERE || !rf_guest_settled(guest))
+        return false;
+    rf_autojson json_t *history = rf_history_load(guest);
+    return rf_history_due(history, rf_copy_interval(guest), time(NULL));
+}
+
+static int schedule(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
+{
+    const struct rf_node_guest *guest = rf_node_guest_named(model, name);
+    rf_autofree char *unit = rf_format("richtfest-replicate@%s.service", name);
+    if (!guest || rf_copy_role(guest) == RF_COPY_NONE || !rf_guest_settled(guest))
+        return 0;
+    if (rf_history_ensure(guest, err) < 0)
+        return -1;
+    if (!rf_replication_due(guest) || rf_copy_transferring(model, name))
+        return 0;
+    return rf_run_argv(env->runner, RF_ARGV("systemctl", "start", "--no-block", unit), err);
+}
+
+/* On the guest's own host, the copy is obsolete once the disk that it stands for has arrived. */
+static bool superseded(const struct rf_node_guest *guest, const json_t *point)
+{
+    rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, 0);
+    return rf_exists(disk) && (!point || rf_same_id(rf_json_string(point, "lineage"), rf_lineage_of(guest).id));
+}
+
+bool rf_copy_wanted(const rf_node_model *model, const char *name, const json_t *point)
+{
+    const struct rf_node_guest *guest = rf_node_guest_named(model, name);
+    const json_t *entry = rf_cluster_guest(model->cluster, name);
+    if (json_object_get(entry, "lost") || json_object_get(entry, "move"))
+        return true;
+    if (!guest || !guest->asked->replicate.to)
+        return false;
+    if (!entry) /* deleted, but about to be created again, and empty */
+        return true;
+    const enum rf_copy_role role = rf_copy_role(guest);
+    return role == RF_COPY_STANDBY || (role == RF_COPY_SOURCE && !superseded(guest, point));
+}
+
+/* The model may be older than a transfer, failover or move that has just ended. */
+static bool is_current(const rf_node_model *model, const char *name)
+{
+    rf_autocluster rf_cluster *fresh = rf_cluster_load(model->root, NULL);
+    const json_t *before = rf_cluster_guest(model->cluster, name), *now = rf_cluster_guest(fresh, name);
+    return fresh && (before == now || json_equal(before, now)) &&
+           json_equal(json_object_get(fresh->shared, "profile_digest"),
+                      json_object_get(model->cluster->shared, "profile_digest"));
+}
+
+static int remove_copy(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
+{
+    rf_autolock struct rf_lock transfer = {0}, reading = {0};
+    rf_autojson json_t *point = rf_copy_point(model, name, NULL);
+    if (rf_copy_wanted(model, name, point))
+        return 0;
+    int taken = rf_copy_lock(model, name, RF_COPY_TRANSFER, false, &transfer, err);
+    if (taken > 0)
+        taken = rf_copy_lock(model, name, RF_COPY_POINT, false, &reading, err);
+    if (taken <= 0 || !is_current(model, name))
+        return taken < 0 ? -1 : 0;
+    if (rf_copy_remove(model, name, RF_COPY_NEXT, err) < 0 || rf_copy_remove(model, name, RF_COPY_CURRENT, err) < 0)
+        return -1;
+    if (point)
+        rf_step_note(env, "deleted the copy of %s, which is no longer needed here", name);
+    return 0;
+}
+
+static bool replicates(const rf_node_model *model, const char *name)
+{
+    const struct rf_node_guest *guest = rf_node_guest_named(model, name);
+    return guest && rf_copy_role(guest) != RF_COPY_NONE;
+}
+
+static int remove_history(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
+{
+    (void)env;
+    return replicates(model, name) ? 0 : rf_history_remove(model, name, err);
+}
+
+/* Needs a majority: only then can no standby fail the guest over any more. */
+static int stop_sending(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
+{
+    const rf_cluster *cluster = model->cluster;
+    rf_autolock struct rf_lock lock = {0};
+    rf_autojson json_t *patch = json_pack("{s:{s:{s:n}}}", "guests", name, "standby");
+    rf_autojson json_t *expect = json_pack("{s:{s:{s:s}}}", "guests", name, "node", cluster->self->id);
+    if (!rf_copy_recorded_standby(cluster, name) || replicates(model, name) ||
+        !rf_same_id(rf_cluster_placement(cluster, name), cluster->self->id))
+        return 0;
+    const int taken = rf_backup_lock(model, name, false, &lock, err);
+    if (taken <= 0)
+        return taken;
+    if (rf_placement_of(model, name) == RF_GUEST_HERE && rf_send_forget(model, env->runner, name, err) < 0)
+        return -1;
+    return rf_cluster_update(cluster, env->runner, &(struct rf_cluster_update){.patch = patch, .expect = expect}, err);
+}
+
+static int acknowledge_failover(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
+{
+    const rf_cluster *cluster = model->cluster;
+    const char *former = rf_json_string(rf_cluster_guest(cluster, name), "stale");
+    rf_autofree char *disk = rf_node_image_path(model, name, 0);
+    const bool retired = rf_same_id(former, cluster->self->id) && !rf_exists(disk) && !rf_pool_unmounted(model->root);
+    if (!former || (rf_cluster_member(cluster, former) && !retired))
+        return 0;
+    rf_autojson json_t *patch = json_pack("{s:{s:{s:n}}}", "guests", name, "stale");
+    rf_autojson json_t *expect = json_pack("{s:{s:{s:s}}}", "guests", name, "stale", former);
+    const struct rf_cluster_update update = {.patch = patch, .expect = expect, .minority = true};
+    return rf_cluster_update(cluster, env->runner, &update, err);
+}
+
+/* One guest's failure does not hold up the others. Keeps the first error. */
+static void for_each(const rf_node_model *model, struct rf_step_env *env, const json_t *names, guest_task *task,
+                     rf_error **first)
+{
+    const char *name;
+    json_t *value;
+    json_object_foreach((json_t *)names, name, value)
+    {
+        task(model, env, name, *first ? NULL : first);
+    }
+}
+
+/* An edit of the stored profile counts only once it is published. */
+static bool profile_settled(const rf_node_model *model)
+{
+    rf_autojson json_t *patch = rf_publish_patch(model);
+    return rf_cluster_confirmed(model->cluster) && !json_object_get(patch, "profile");
+}
+
+int rf_replication_follow(const rf_node_model *model, struct rf_step_env *env, rf_error **err)
+{
+    if (model->cluster->state != RF_CLUSTER_MEMBER)
+        return 0;
+    rf_autoerror rf_error *error = NULL;
+    const json_t *guests = json_object_get(model->cluster->shared, "guests");
+    for_each(model, env, guests, rf_stale_retire, &error);
+    if (profile_settled(model)) {
+        rf_autojson json_t *copies = rf_copy_names(model), *histories = rf_history_names(model);
+        for_each(model, env, copies, remove_copy, &error);
+        for_each(model, env, histories, remove_history, &error);
+        for_each(model, env, guests, stop_sending, &error);
+        for_each(model, env, guests, acknowledge_failover, &error);
+    }
+    for_each(model, env, guests, schedule, &error);
+    if (!error)
+        return 0;
+    if (err)
+        *err = RF_STEAL(error);
+    return -1;
+}
+
+static bool as_recorded(const struct rf_node_guest *guest)
+{
+    const char *wanted = rf_copy_standby(guest),
+               *recorded = rf_copy_recorded_standby(guest->node->cluster, guest->asked->name);
+    return wanted == recorded || rf_same_id(wanted, recorded);
+}
+
+static enum rf_probe announce_probe(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    (void)env;
+    (void)err;
+    return as_recorded(arg) ? RF_PROBE_DONE : RF_PROBE_TODO;
+}
+
+/* The synchronization after each run does the work, so that a first copy does not hold the node's lock for hours. */
+static int announce_apply(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    (void)arg;
+    (void)err;
+    rf_step_note(env, "this continues in the background; see 'richtfest status'");
+    return 0;
+}
+
+static int announce_verify(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    (void)env;
+    (void)arg;
+    (void)err;
+    return 0;
+}
+
+void rf_replication_plan_add(const rf_node_model *model, rf_plan *plan)
+{
+    static const struct rf_step_ops ops = {"replicate", announce_probe, announce_apply, announce_verify};
+    for (const struct rf_node_guest *guest = model->guests; guest < model->guests + model->guests_count; guest++) {
+        const char *name = guest->asked->name, *standby = rf_copy_standby(guest);
+        const char *recorded = rf_copy_recorded_standby(model->cluster, name);
+        if (!rf_guest_is_local(guest) || (!standby && !recorded))
+            continue;
+        rf_autofree char *id = rf_format("replicate/%s", name);
+        rf_autofree char *title =
+            standby ? rf_format("Replicate %s to %s every %s", name, standby, guest->asked->replicate.every)
+                    : rf_format("Stop replicating %s", name);
+        struct rf_step *step = rf_plan_add(plan, &ops, guest, RF_PHASE_NODE, id, "%s", title);
+        step->lane = guest->lane;
+        step->independent = true;
+        step->done = as_recorded(guest);
+        if (recorded && !step->done && !rf_same_id(recorded, guest->host))
+            step->destroys = rf_format("the copy of %s on %s", name, recorded);
+    }
+}

@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/replication/stale.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "postinstall/guest/disk.h"
+#include "postinstall/libvirt/definition.h"
+#include "postinstall/libvirt/disks.h"
+#include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/pool.h"
+#include "postinstall/move/job.h"
+#include "postinstall/replication/copy.h"
+#include "postinstall/replication/image.h"
+#include "postinstall/replication/role.h"
+
+#include <glob.h>
+#include <sys/stat.h>
+#include <time.h>
+
+#define ASIDE RF_POOL_DIR "/%s.before-failover-" /* among the names that `guest import` and a restore keep */
+
+json_t *rf_stale_disks(const rf_node_model *model, const char *name)
+{
+    json_t *paths = json_array();
+    rf_autofree char *pattern = rf_node_path(model, ASIDE "*.qcow2", name);
+    RF_CLEANUP(globfree) glob_t found = {0};
+    glob(pattern, 0, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc; i++)
+        json_array_append_new(paths, json_string(found.gl_pathv[i]));
+    return paths;
+}
+
+/* There is no orderly shutdown: it would go on answering on the address that the current guest has. */
+static int remove_domain(const rf_node_model *model, const char *name, rf_error **err)
+{
+    virConnectPtr connection = rf_libvirt_connect(model->libvirt, err);
+    rf_autodomain virDomainPtr domain = NULL;
+    if (!connection || rf_domain_find(connection, name, &domain, err) < 0)
+        return -1;
+    if (!domain)
+        return 0;
+    rf_autojson json_t *disks = rf_domain_disks(domain, err);
+    rf_autofree char *own = rf_node_image_path(model, name, 0);
+    if (!disks)
+        return -1;
+    if (!rf_same_id(rf_json_string(json_array_get(disks, 0), "path"), own))
+        return rf_fail(err, RF_BAD_MACHINE, "another virtual machine is named %s; rename or remove it", name);
+    return rf_domain_kill(model->libvirt, name, err) < 0 ? -1 : rf_definition_forget(model->libvirt, name, err);
+}
+
+static bool same_file(const char *one, const char *other)
+{
+    struct stat a, b;
+    return stat(one, &a) == 0 && stat(other, &b) == 0 && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
+}
+
+static char *aside_prefix(const rf_node_model *model, const char *name)
+{
+    char when[32];
+    struct tm utc;
+    const time_t now = time(NULL);
+    strftime(when, sizeof(when), "%Y-%m-%dT%H-%M-%SZ", gmtime_r(&now, &utc));
+    return rf_node_path(model, ASIDE "%s", name, when);
+}
+
+/* The boot disk goes last, because it is what makes the next run repeat this. */
+static int rename_disks(const rf_node_model *model, struct rf_step_env *env, const char *name, const char *prefix,
+                        rf_error **err)
+{
+    for (size_t i = RF_GUEST_DISKS_MAX; i-- > 0;) {
+        rf_autofree char *disk = rf_node_image_path(model, name, i), *infix = rf_disk_infix(i);
+        rf_autofree char *kept = rf_format("%s%s.qcow2", prefix, infix);
+        rf_autofree char *copy = rf_copy_disk(model, name, RF_COPY_CURRENT, i);
+        if (same_file(disk, copy) && rf_remove_file(disk, err) < 0)
+            return -1;
+        if (!rf_exists(disk))
+            continue;
+        if (rf_disk_place(disk, kept, err) < 0)
+            return -1;
+        rf_step_note(env, "the former disk of %s is kept as %s", name, kept);
+    }
+    rf_pool_refresh(model);
+    return 0;
+}
+
+int rf_stale_put_aside(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
+{
+    rf_autofree char *prefix = aside_prefix(model, name);
+    return remove_domain(model, name, err) < 0 ? -1 : rename_disks(model, env, name, prefix, err);
+}
+
+/* Most blocks are still equal, so the first comparison sends little. Without the clones it sends everything. */
+static void seed_next_point(const rf_node_model *model, const char *name)
+{
+    rf_autolock struct rf_lock lock = {0};
+    if (rf_copy_lock(model, name, RF_COPY_TRANSFER, false, &lock, NULL) <= 0 || rf_copy_begin(model, name, 0, NULL) < 0)
+        return;
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
+        rf_autofree char *disk = rf_node_image_path(model, name, i), *next = rf_copy_disk(model, name, RF_COPY_NEXT, i);
+        if (rf_image_reflink(disk, next, NULL) <= 0)
+            return;
+    }
+}
+
+static bool is_stale(const struct rf_move *move)
+{
+    const rf_cluster *cluster = move->cluster;
+    const json_t *entry = rf_cluster_guest(cluster, move->name);
+    const char *host = rf_json_string(entry, "node"), *former = rf_json_string(entry, "stale");
+    if (!host || rf_same_id(host, cluster->self->id) || json_object_get(entry, "ha") ||
+        rf_same_id(rf_json_string(json_object_get(entry, "move"), "to"), cluster->self->id) ||
+        rf_move_has_journal(move, RF_MOVE_TARGET) || rf_move_has_journal(move, RF_MOVE_SOURCE))
+        return false;
+    return json_object_get(entry, "standby") || rf_same_id(former, cluster->self->id);
+}
+
+int rf_stale_retire(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
+{
+    rf_autofree char *disk = rf_node_image_path(model, name, 0), *prefix = aside_prefix(model, name);
+    rf_automove struct rf_move move = {.model = model, .env = env, .name = name};
+    if (!rf_exists(disk) || rf_same_id(rf_cluster_placement(model->cluster, name), model->cluster->self->id))
+        return 0;
+    const int opened = rf_move_open(&move, false, err); /* a move also leaves a disk on a node that is not the host */
+    if (opened <= 0 || !is_stale(&move))
+        return opened < 0 ? -1 : 0;
+    if (remove_domain(model, name, err) < 0)
+        return rf_wrap(err, "%s is on %s now, but cannot be removed here", name,
+                       rf_cluster_placement(move.cluster, name));
+    seed_next_point(model, name);
+    return rename_disks(model, env, name, prefix, err);
+}

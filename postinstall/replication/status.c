@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/replication/status.h"
+
+#include "base/core/memory.h"
+#include "base/core/units.h"
+#include "postinstall/model/bridges.h"
+#include "postinstall/model/lineage.h"
+#include "postinstall/replication/copy.h"
+#include "postinstall/replication/history.h"
+#include "postinstall/replication/role.h"
+#include "postinstall/replication/stale.h"
+
+enum {
+    FAILURES_FOR_ALERT = 2, /* a snapshot or a reboot may end a single transfer */
+    CLOCK_SLACK_SECONDS = 3600,
+};
+
+enum effect { WARNS, FAILS };
+
+RF_PRINTF(5, 6)
+static void add_problem(json_t *problems, enum effect effect, const char *name, const char *suffix, const char *format,
+                        ...)
+{
+    va_list args;
+    va_start(args, format);
+    rf_autofree char *message = rf_format_list(format, args);
+    va_end(args);
+    json_array_append_new(problems, json_pack("{s:s++,s:s,s:b}", "key", "replication/", name, suffix, "message",
+                                              message, "fails", effect == FAILS));
+}
+
+static bool is_true(const json_t *object, const char *key)
+{
+    return json_is_true(json_object_get(object, key));
+}
+
+/* The standby reports what it has, and the source what was last acknowledged. */
+static json_t *guest_status(const struct rf_node_guest *guest, const json_t *point, time_t now)
+{
+    const char *name = guest->asked->name;
+    const bool source = rf_copy_role(guest) == RF_COPY_SOURCE, running = rf_copy_transferring(guest->node, name);
+    rf_autojson json_t *history = rf_history_load(guest), *success = json_copy(json_object_get(history, "success"));
+    const json_int_t taken = rf_json_integer(source ? success : point, "time", 0);
+    const json_int_t waited = now - (taken ?: rf_json_integer(history, "since", now));
+    const json_int_t failures = rf_json_integer(history, "failures", 0) - running;
+    json_object_del(success, "point");
+    json_t *status = json_pack(
+        "{s:s,s:s,s:s,s:s,s:i,s:b,s:b,s:I,s:O*,s:O*}", "name", name, "role", source ? "source" : "standby", "source",
+        guest->host, "standby", rf_copy_standby(guest), "every", (int)rf_copy_interval(guest), "running", running,
+        "overdue",
+        waited > rf_copy_max_age(guest) || waited<-CLOCK_SLACK_SECONDS, "failures", failures> 0 ? failures : 0,
+        "success", success, "failure", failures > 0 ? json_object_get(history, "failure") : NULL);
+    if (taken)
+        json_object_update_new(status, json_pack("{s:I,s:I}", "time", taken, "age", waited > 0 ? waited : 0));
+    return status;
+}
+
+static void judge(const json_t *status, json_t *problems)
+{
+    const char *name = rf_json_string(status, "name"), *standby = rf_json_string(status, "standby");
+    rf_autofree char *date = rf_date_text(rf_json_integer(status, "time", 0));
+    if (is_true(status, "overdue") && json_object_get(status, "time"))
+        add_problem(problems, FAILS, name, "/age",
+                    "the copy of %s on %s is from %s; a failover would lose all later writes", name, standby, date);
+    else if (is_true(status, "overdue"))
+        add_problem(problems, FAILS, name, "/age", "%s has no copy on %s yet, so it cannot fail over", name, standby);
+    if (rf_json_integer(status, "failures", 0) >= FAILURES_FOR_ALERT)
+        add_problem(problems, WARNS, name, "",
+                    "the replication of %s from %s to %s fails; 'sudo richtfest status' shows the cause", name,
+                    rf_json_string(status, "source"), standby);
+}
+
+static void add_kept_disks(const rf_node_model *model, const char *name, json_t *problems)
+{
+    rf_autojson json_t *kept = rf_stale_disks(model, name);
+    rf_autofree char *paths = NULL;
+    for (size_t i = 0; i < json_array_size(kept); i++)
+        rf_append(&paths, "%s%s", i ? ", " : "", json_string_value(json_array_get(kept, i)));
+    if (paths)
+        add_problem(problems, WARNS, name, "/stale",
+                    "the failover of %s left writes behind that its copy lacked; recover what you need, then delete %s",
+                    name, paths);
+}
+
+static void add_guest(const struct rf_node_guest *guest, time_t now, json_t *guests, json_t *problems)
+{
+    const char *name = guest->asked->name;
+    const enum rf_copy_role role = rf_copy_role(guest);
+    add_kept_disks(guest->node, name, problems);
+    if (role == RF_COPY_NONE)
+        return;
+    rf_autojson json_t *point = rf_copy_point(guest->node, name, NULL);
+    json_t *status = guest_status(guest, point, now);
+    json_array_append_new(guests, status);
+    judge(status, problems);
+    if (rf_cluster_member(guest->node->cluster, rf_copy_standby(guest)) &&
+        rf_cluster_require_bridge(guest->node->cluster, guest->asked, rf_copy_standby(guest), NULL) < 0)
+        add_problem(problems, WARNS, name, "/bridge",
+                    "%s cannot fail over: %s lacks its bridge %s; add it to `network.bridges` there", name,
+                    rf_copy_standby(guest), guest->asked->bridge);
+    const struct rf_lineage lineage = rf_lineage_of(guest);
+    if (point && *lineage.id && !rf_same_id(rf_json_string(point, "lineage"), lineage.id))
+        add_problem(problems, FAILS, name, "/lineage",
+                    "%s was created again, and this node keeps the copy of its earlier disk; see "
+                    "docs/how-to/replication.md to return to that copy or to overwrite it",
+                    name);
+}
+
+json_t *rf_replication_status(const rf_node_model *model, time_t now)
+{
+    rf_autojson json_t *guests = json_array(), *problems = json_array();
+    for (size_t i = 0; model->cluster && i < model->guests_count; i++)
+        add_guest(&model->guests[i], now, guests, problems);
+    if (!json_array_size(guests) && !json_array_size(problems))
+        return NULL;
+    return json_pack("{s:O,s:O}", "guests", guests, "problems", problems);
+}
+
+static void append_guest(char **text, const json_t *guest)
+{
+    const json_t *failure = json_object_get(guest, "failure");
+    rf_autofree char *date = rf_date_text(rf_json_integer(guest, "time", 0));
+    rf_autofree char *age = rf_seconds_text((double)rf_json_integer(guest, "age", 0));
+    rf_autofree char *failed = rf_date_text(rf_json_integer(failure, "time", 0));
+    rf_append(text, "  %s from %s to %s: ", rf_json_string(guest, "name"), rf_json_string(guest, "source"),
+              rf_json_string(guest, "standby"));
+    if (json_object_get(guest, "time"))
+        rf_append(text, "copy of %s (%s old)", date, age);
+    else
+        rf_append(text, "no copy yet");
+    rf_append(text, "%s%s\n", is_true(guest, "overdue") ? ", OVERDUE" : "",
+              is_true(guest, "running") ? ", transfer running" : "");
+    if (failure)
+        rf_append(text, "    FAILED %s: %s\n", failed, rf_json_string(failure, "message"));
+}
+
+char *rf_replication_status_text(const json_t *status)
+{
+    const json_t *guests = json_object_get(status, "guests");
+    char *text = rf_strdup(json_array_size(guests) ? "Replication\n" : "");
+    for (size_t i = 0; i < json_array_size(guests); i++)
+        append_guest(&text, json_array_get(guests, i));
+    return text;
+}
