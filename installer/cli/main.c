@@ -89,6 +89,7 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_root_snapshot,
     &rf_cmd_root_prune,
     &rf_cmd_root_good,
+    &rf_cmd_root_carry,
     &rf_cmd_docs,
     &rf_cmd_manual,
     &rf_cmd_md_event,

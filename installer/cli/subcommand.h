@@ -37,6 +37,8 @@ extern const struct rf_subcommand rf_cmd_backup_login, rf_cmd_backup_run, rf_cmd
     rf_cmd_backup_files, rf_cmd_backup_test, rf_cmd_backup_check, rf_cmd_backup_prune, rf_cmd_backup_key,
     rf_cmd_backup_confirm, rf_cmd_backup_restic, rf_cmd_backup_due, rf_cmd_backup_cleanup;
 extern const struct rf_subcommand rf_cmd_load, rf_cmd_events, rf_cmd_profile_show, rf_cmd_guest_shutdown;
+extern const struct rf_subcommand rf_cmd_reboot, rf_cmd_rejoin, rf_cmd_cluster_maintain, rf_cmd_apt_guard,
+    rf_cmd_root_carry;
 extern const struct rf_subcommand rf_cmd_guest_move, rf_cmd_cluster_drain;
 extern const struct rf_subcommand rf_cmd_guest_routes, rf_cmd_front_switch, rf_cmd_cluster_witness;
 extern const struct rf_subcommand rf_cmd_ha_promote, rf_cmd_ha_agent, rf_cmd_ha_fence, rf_cmd_ha_unfence,

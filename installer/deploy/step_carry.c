@@ -7,6 +7,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "installer/boot/guest_state.h"
 #include "installer/deploy/deploy.h"
 #include "installer/system/private.h"
 #include "postinstall/harden/access.h"
@@ -22,13 +23,6 @@ static const struct {
     const char *path, *owner;
 } folders[] = {
     {"/home", NULL},
-    {"/etc/libvirt/qemu", NULL},
-    {"/etc/libvirt/storage", NULL},
-    {"/etc/libvirt/secrets", NULL},
-    {"/var/lib/libvirt/qemu/nvram", NULL},
-    {"/var/lib/libvirt/qemu/snapshot", NULL},
-    {"/var/lib/libvirt/qemu/checkpoint", NULL},
-    {"/var/lib/libvirt/swtpm", NULL},
     {"/etc/cockpit/ws-certs.d", NULL},
     {"/var/lib/caddy", "caddy"},
     {RF_ACCESS_FILE, NULL}, /* or SSH and Cockpit would be open to everyone until the first run */
@@ -60,11 +54,16 @@ static int give_to(struct rf_step_env *env, const rf_deploy *deploy, const char 
     return rf_run_argv(env->runner, RF_ARGV("chown", "--recursive", "--no-dereference", owner, where), err);
 }
 
+static bool has_private(const rf_deploy *deploy)
+{
+    rf_autofree char *private = rf_deploy_state(deploy, &RF_STATE_PRIVATE[strlen(RF_STATE_DIR)]);
+    return rf_exists(private);
+}
+
 /* With encrypted disks all roots have it. What lies below the mount is older: from before it moved there. */
 static bool is_shared(const rf_deploy *deploy, const char *path)
 {
-    rf_autofree char *private = rf_deploy_state(deploy, &RF_STATE_PRIVATE[strlen(RF_STATE_DIR)]);
-    return rf_exists(private) && rf_private_mounts_at(path);
+    return has_private(deploy) && rf_private_mounts_at(path);
 }
 
 static int copy_folder(struct rf_step_env *env, const rf_deploy *deploy, size_t row, rf_error **err)
@@ -126,6 +125,9 @@ static int carry_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     for (size_t i = 0; i < RF_COUNT(folders); i++)
         if (copy_folder(env, deploy, i, err) < 0)
             return rf_wrap(err, "cannot copy %s to the new boot environment", folders[i].path);
+    rf_autofree char *from = running_path(deploy, ""), *to = rf_deploy_root(deploy, "");
+    if (rf_guest_state_copy(env->runner, from, to, has_private(deploy), err) < 0)
+        return -1;
     if (give_homes(env, deploy, err) < 0)
         return rf_wrap(err, "cannot set the owners of the admins' home directories");
     return keep_passwords(env, deploy, err) < 0 ? rf_wrap(err, "cannot copy the admins' passwords") : 0;

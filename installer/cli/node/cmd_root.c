@@ -2,6 +2,7 @@
 /* richtfest root list, rollback, snapshot, prune. */
 #include "base/core/memory.h"
 #include "installer/boot/apt_run.h"
+#include "installer/boot/guest_state.h"
 #include "installer/boot/root_profile.h"
 #include "installer/cli/root_command.h"
 #include "installer/cli/subcommand.h"
@@ -91,12 +92,14 @@ static int roll_back(unsigned number, rf_error **err)
                                       .target = RF_ROOTS_TARGET,
                                       .number = number};
     make_fit(&command, number);
-    if (rf_root_switch_to(&command.env, command.roots, &to, &trial, err) < 0)
+    /* The shutdown repeats this, unless the power fails first. */
+    if (rf_guest_state_push(command.runner, RF_ROOTS_TOP, "", command.roots, number, err) < 0 ||
+        rf_root_switch_to(&command.env, command.roots, &to, &trial, err) < 0)
         return -1;
     if (trial)
         printf("boot environment %u boots next, with boot counting: if it is not healthy within %d boots, the node "
                "falls back to boot environment %u.\n"
-               "Reboot when convenient: systemctl reboot\n",
+               "Reboot when convenient: sudo richtfest reboot\n",
                number, RF_TRIAL_TRIES, command.roots->running);
     else
         printf("boot environment %u is now the default\n", number);

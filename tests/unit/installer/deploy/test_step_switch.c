@@ -113,12 +113,11 @@ static void a_running_node_is_flushed_by_name(void **state)
     assert_string_equal(rf_runner_dry_text(self.runner), wanted);
 }
 
-/* Homes, definitions and keys; a folder that the root has not is none. Hashes travel by standard input alone. */
+/* Homes and keys; a folder that the root has not is none. Hashes travel by standard input alone. */
 static void what_the_root_has_become_is_brought(void **state)
 {
     DEPLOYED(self, rf_runner_dry());
     beside(&self, "1000");
-    deployed_put(&self, TOP "/roots/1/etc/libvirt/qemu/dc1.xml", "x");
     rf_autofree char *home = rf_format(TOP "/roots/2.new/home/%s/x", self.profile->node.admins[0].name);
     rf_autofree char *passwd =
         rf_format("root:x:0:0::/root:/bin/sh\ncaddy:x:990:989::/:/bin/sh\n%s:x:1000:1000::/home:/bin/sh\n",
@@ -134,19 +133,18 @@ static void what_the_root_has_become_is_brought(void **state)
     rf_autofree char *from = rf_format("%s/system/roots/1", self.target),
                      *to = rf_format("%s/system/roots/2.new", self.target);
     rf_autofree char *wanted =
-        rf_format("cp --archive --reflink=auto --no-target-directory %s/etc/libvirt/qemu %s/etc/libvirt/qemu\n"
-                  "cp --archive --reflink=auto --no-target-directory %s/var/lib/caddy %s/var/lib/caddy\n"
+        rf_format("cp --archive --reflink=auto --no-target-directory %s/var/lib/caddy %s/var/lib/caddy\n"
                   "chown --recursive --no-dereference 990:989 %s/var/lib/caddy\n"
                   "chown --recursive --no-dereference 1000:1000 %s/home/%s\n"
                   "chpasswd --encrypted --root %s <…\n",
-                  from, to, from, to, to, to, self.profile->node.admins[0].name, to);
+                  from, to, to, to, self.profile->node.admins[0].name, to);
     assert_string_equal(rf_runner_dry_text(self.runner), wanted);
 }
 
 /* An older root has the guests' TPMs in the clear below its mounts, as they once were. Nobody wants them in another one. */
 static void what_all_roots_share_stays_where_it_is(void **state)
 {
-    DEPLOYED(self, rf_runner_dry());
+    DEPLOYED(self, rf_runner_real());
     beside(&self, "1000");
     deployed_put(&self, TOP "/roots/1/var/lib/libvirt/swtpm/uuid/tpm2", "old");
     deployed_put(&self, TOP "/roots/1/var/lib/libvirt/qemu/nvram/crm.fd", "old");
@@ -154,10 +152,10 @@ static void what_all_roots_share_stays_where_it_is(void **state)
     rf_autofree char *private = rf_deploy_state(self.deploy, "/private");
     assert_int_equal(rf_make_dirs(private, 0755, NULL), 0);
     assert_int_equal(deployed_apply(&self, &rf_step_carry, NULL), 0);
-    const char *said = rf_runner_dry_text(self.runner);
-    assert_non_null(strstr(said, "/qemu/snapshot "));
-    assert_null(strstr(said, "swtpm"));
-    assert_null(strstr(said, "nvram"));
+    rf_autofree char *snapshot = rf_deploy_root(self.deploy, "/var/lib/libvirt/qemu/snapshot/crm.xml");
+    rf_autofree char *tpm = rf_deploy_root(self.deploy, "/var/lib/libvirt/swtpm");
+    rf_autofree char *nvram = rf_deploy_root(self.deploy, "/var/lib/libvirt/qemu/nvram");
+    assert_true(rf_exists(snapshot) && !rf_exists(tpm) && !rf_exists(nvram));
 }
 
 static void source_restrictions_hold_from_the_first_boot(void **state)
