@@ -8,6 +8,7 @@
 #include "installer/engine/cluster_apply.h"
 #include "installer/engine/delivery.h"
 #include "installer/engine/engine.h"
+#include "installer/engine/leave.h"
 #include "installer/engine/on_node.h"
 #include "installer/live/live.h"
 #include "installer/run/inputs.h"
@@ -16,7 +17,9 @@
 #include "installer/run/node_lock.h"
 #include "installer/status/last_run.h"
 #include "installer/system/trust.h"
+#include "postinstall/ha/stack.h"
 #include "postinstall/harden/lockout.h"
+#include "postinstall/network/uplink.h"
 #include "raid/disk/grub_mask.h"
 
 #include <string.h>
@@ -70,6 +73,19 @@ static int engage(struct rf_session *session, const struct options *options, con
     return rf_engine_apply(session, merged ? merged : profile, machine, &where, NULL, err);
 }
 
+/* A member that loses its peers during a network change would reset itself. An unattended run moves no guests for
+ * that; its step `uplink` refuses instead. */
+static int engage_guarded(struct rf_session *session, const struct options *options, const rf_profile *profile,
+                          struct rf_lock *lock, rf_error **err)
+{
+    struct rf_step_env env = {.runner = session->runner, .events = session->events};
+    rf_autoleave struct rf_leave leave = {
+        .profile = profile, .env = &env, .command = "richtfest apply", .node_lock = lock};
+    if (!options->unattended && rf_stack_started() && rf_uplink_interrupts(profile) && rf_leave(&leave, false, err) < 0)
+        return rf_wrap(err, "the profile was not applied, because it changes the uplink");
+    return engage(session, options, profile, err);
+}
+
 /* Lets the next one on before the last reports are delivered, which may take a minute. */
 static int apply(const struct options *options, const rf_profile *profile, struct rf_lock *lock)
 {
@@ -91,7 +107,7 @@ static int apply(const struct options *options, const rf_profile *profile, struc
     rf_live_network_profile(&session, profile);
     rf_session_report(&session, profile->node.id, profile->report.url,
                       on_node ? RF_STATE_SPOOL : RF_RUN_DIR "/report.spool");
-    int outcome = engage(&session, options, profile, &error);
+    int outcome = engage_guarded(&session, options, profile, lock, &error);
     rf_lock_release(lock);
     rf_cluster_after_apply(&session);
     rf_session_end(&session, error,

@@ -3,17 +3,14 @@
 
 #include "base/core/config_file.h"
 #include "base/core/memory.h"
-#include "installer/engine/health_problems.h"
 #include "installer/engine/health_report.h"
-#include "installer/engine/on_node.h"
 #include "installer/engine/root_health.h"
 #include "installer/run/node_lock.h"
 #include "installer/status/upkeep_status.h"
-#include "postinstall/ha/protection.h"
+#include "postinstall/ha/stack.h"
 #include "postinstall/update/packages.h"
 #include "postinstall/update/record.h"
 #include "postinstall/update/stale.h"
-#include "postinstall/update/turn.h"
 #include "raid/disk/arrays.h"
 
 #include <string.h>
@@ -39,9 +36,11 @@ static int command(struct rf_maintenance *run, const char *const *argv, char **r
 
 static int without_lock(struct rf_maintenance *run, const char *const *argv, rf_error **err)
 {
-    rf_lock_release(run->lock);
+    rf_lock_release(run->leave.node_lock);
     const int outcome = command(run, argv, NULL, err);
-    return rf_node_lock(RF_RUN_DIR, "richtfest update", run->lock, NULL, outcome < 0 ? NULL : err) < 0 ? -1 : outcome;
+    return rf_node_lock(RF_RUN_DIR, run->leave.command, run->leave.node_lock, NULL, outcome < 0 ? NULL : err) < 0
+               ? -1
+               : outcome;
 }
 
 /* Updating a system that is about to be replaced is pointless, and a reboot must not complete someone's deployment. */
@@ -55,35 +54,6 @@ static int check_roots(struct rf_maintenance *run, rf_error **err)
         json_is_true(json_object_get(roots, "on_trial")))
         return rf_fail(err, RF_BAD_MACHINE, "a switch of boot environments is unfinished; see 'richtfest root list'");
     return 0;
-}
-
-/* {KEY: MESSAGE} for the unhealthy guests. */
-static json_t *guest_problems(const rf_profile *profile)
-{
-    rf_autojson json_t *report = rf_health_report(profile, RF_REPORT_WATCHED, NULL);
-    rf_health_judge(report, NULL);
-    json_t *problems = rf_health_alerts(report, NULL, time(NULL)), *message;
-    const char *key;
-    void *next;
-    json_object_foreach_safe(problems, next, key, message)
-    {
-        if (strcmp(key, "guests") != 0 && (strncmp(key, "watch/", 6) != 0 || strchr(key + 6, '/')))
-            json_object_del(problems, key);
-    }
-    return problems;
-}
-
-static int take_turn(struct rf_maintenance *run, rf_error **err)
-{
-    if (!run->profile->cluster.id || run->force)
-        return 0;
-    rf_autoerror rf_error *error = NULL;
-    rf_autocluster rf_cluster *cluster = rf_cluster_load("", &error);
-    rf_autojson json_t *known = guest_problems(run->profile);
-    if (cluster && rf_turn_take(cluster, run->env.runner, known, &error) == 0)
-        return 0;
-    rf_autofree char *why = rf_error_text(error);
-    return rf_fail(err, RF_BAD_MACHINE, "cluster members update one at a time: %s; --force overrides this", why);
 }
 
 static int take_snapshot(struct rf_maintenance *run, rf_error **err)
@@ -114,10 +84,38 @@ static bool unfinished(const struct rf_maintenance *run)
     return rf_json_integer(run->record, "unfinished", -1) == rf_running_root();
 }
 
-static int list_pending(struct rf_maintenance *run, rf_error **err)
+/* The pending packages that can be installed: those of the cluster stack, and the others. */
+struct pending {
+    json_t *stack;
+    size_t others;
+};
+
+static void pending_clear(struct pending *pending)
 {
-    json_t *pending = rf_packages_pending(run->env.runner, err);
-    return pending ? json_object_set_new(run->record, "pending", pending) : -1;
+    json_decref(pending->stack);
+}
+#define autopending RF_CLEANUP(pending_clear)
+
+static int list_pending(struct rf_maintenance *run, struct pending *ret, rf_error **err)
+{
+    rf_autojson json_t *all = rf_packages_pending(run->env.runner, err);
+    rf_autojson json_t *installable = all ? rf_packages_installable(run->env.runner, all, err) : NULL;
+    if (!installable)
+        return -1;
+    ret->stack = json_array();
+    for (size_t i = 0; i < json_array_size(installable); i++)
+        if (rf_package_in_stack(json_string_value(json_array_get(installable, i))))
+            json_array_append(ret->stack, json_array_get(installable, i));
+    ret->others = json_array_size(installable) - json_array_size(ret->stack);
+    json_object_set(run->record, "pending", all);
+    if (!json_array_size(ret->stack) || !rf_stack_started()) {
+        json_object_del(run->record, "deferred");
+        json_object_del(run->record, "deferred_since");
+        return 0;
+    }
+    if (!json_object_get(run->record, "deferred_since"))
+        json_object_set_new(run->record, "deferred_since", json_integer(time(NULL)));
+    return json_object_set(run->record, "deferred", ret->stack);
 }
 
 static json_t *difference(const json_t *names, const json_t *others)
@@ -133,10 +131,11 @@ static json_t *difference(const json_t *names, const json_t *others)
     return rest;
 }
 
-static int install(struct rf_maintenance *run, rf_error **err)
+static int install(struct rf_maintenance *run, bool stack, rf_error **err)
 {
+    autopending struct pending after = {0};
     rf_autojson json_t *before = json_incref(json_object_get(run->record, "pending"));
-    if (rf_packages_install(run->env.runner, err) < 0 || list_pending(run, err) < 0)
+    if (rf_packages_install(run->env.runner, stack, err) < 0 || list_pending(run, &after, err) < 0)
         return -1;
     json_object_set_new(run->record, "installed", difference(before, json_object_get(run->record, "pending")));
     if (rf_restart_exposed("", run->env.runner, err) < 0)
@@ -156,54 +155,59 @@ static int fail_with_way_back(const struct rf_maintenance *run, const rf_error *
                    rf_json_integer(run->record, "snapshot", 0));
 }
 
-int rf_maintenance_update(struct rf_maintenance *run, rf_error **err)
+/* Not even --force stops a stack that the HA guests depend on. */
+static int stop_stack(struct rf_maintenance *run, rf_error **err)
+{
+    const int outcome = run->may_leave && rf_stack_started() ? rf_leave(&run->leave, false, err)
+                                                             : rf_leave_keep_stopped(&run->leave, err);
+    return outcome < 0 ? rf_wrap(err, "the updates of the cluster stack have to wait") : 0;
+}
+
+static int repair(struct rf_maintenance *run, rf_error **err)
+{
+    const int interrupted = rf_packages_stack_interrupted(run->env.runner, err);
+    if (interrupted < 0 || (interrupted && stop_stack(run, err) < 0))
+        return -1;
+    if (unfinished(run))
+        rf_packages_repair(run->env.runner, NULL); /* if it fails, a newer version may fix the package */
+    return 0;
+}
+
+static int snapshot_and_install(struct rf_maintenance *run, bool stack, rf_error **err)
 {
     rf_autoerror rf_error *error = NULL;
-    if (check_roots(run, err) < 0)
+    if (!unfinished(run) && take_snapshot(run, err) < 0)
         return -1;
-    umask(022); /* maintainer scripts rely on it */
-    if (unfinished(run) && rf_packages_repair(run->env.runner, &error) < 0)
-        rf_error_free(RF_STEAL(error)); /* a newer version may fix the package */
-    if (rf_packages_refresh(run->env.runner, err) < 0 || list_pending(run, err) < 0)
-        return -1;
-    if (!unfinished(run)) {
-        json_object_del(run->record, "unfinished");
-        const int installable = rf_packages_installable(run->env.runner, json_object_get(run->record, "pending"), err);
-        if (installable <= 0)
-            return installable < 0 ? -1 : rf_remove_file(RF_UPDATE_MARK, err);
-    }
-    if (take_turn(run, err) < 0 || (!unfinished(run) && take_snapshot(run, err) < 0))
-        return -1;
-    const int installed = install(run, &error);
+    const int installed = install(run, stack, &error);
     return installed < 0 ? fail_with_way_back(run, error, err) : installed;
 }
 
-/* With HA, a member may leave only while every replicated guest would survive that. */
-static int move_ha_guests(struct rf_maintenance *run, rf_error **err)
+int rf_maintenance_update(struct rf_maintenance *run, rf_error **err)
 {
-    rf_autoonnode struct rf_on_node node = {0};
-    rf_autojson json_t *guests = json_array();
-    if (rf_on_node_open(&node, err) < 0)
+    rf_autoerror rf_error *refusal = NULL;
+    autopending struct pending pending = {0};
+    if (check_roots(run, err) < 0)
         return -1;
-    for (size_t i = 0; i < node.model->guests_count; i++)
-        json_array_append_new(guests, json_pack("{s:s}", "name", node.model->guests[i].asked->name));
-    rf_protection_add(node.model, run->env.runner, guests, NULL);
-    for (size_t i = 0; i < json_array_size(guests); i++) {
-        const json_t *guest = json_array_get(guests, i), *ha = json_object_get(guest, "ha");
-        if (ha && !json_is_true(json_object_get(ha, "protected")))
-            return rf_fail(err, RF_BAD_MACHINE, "HA guest %s is not protected: %s", rf_json_string(guest, "name"),
-                           rf_json_string(ha, "detail") ?: "see 'richtfest status'");
-    }
-    for (size_t i = 0; i < json_array_size(guests); i++) {
-        const json_t *guest = json_array_get(guests, i), *ha = json_object_get(guest, "ha");
-        const char *name = rf_json_string(guest, "name"), *standby = rf_json_string(ha, "standby");
-        if (!standby || strcmp(rf_json_string(ha, "active") ?: "", run->profile->node.id) != 0)
-            continue;
-        rf_step_note(&run->env, "moving %s to %s", name, standby);
-        if (without_lock(run, RF_ARGV("richtfest", "guest", "move", name, standby), err) < 0)
-            return -1;
-    }
-    return 0;
+    umask(022); /* maintainer scripts rely on it */
+    if (repair(run, err) < 0 || rf_packages_refresh(run->env.runner, err) < 0 || list_pending(run, &pending, err) < 0)
+        return -1;
+    if (!unfinished(run))
+        json_object_del(run->record, "unfinished");
+    const bool others = pending.others || unfinished(run);
+    const bool stack_due = json_array_size(pending.stack) && (run->may_leave || !rf_stack_started());
+    if (!others && !stack_due)
+        return rf_remove_file(RF_UPDATE_MARK, err);
+    if (rf_leave_take_turn(&run->leave, err) < 0)
+        return -1;
+    const bool stack = stack_due && stop_stack(run, &refusal) == 0;
+    const int installed = others || stack ? snapshot_and_install(run, stack, err) : 0;
+    rf_autofree char *why = rf_error_text(refusal);
+    if (installed < 0 || !why)
+        return installed;
+    if (!run->leave.force)
+        return rf_fail(err, rf_error_code(refusal), "%s", why);
+    rf_step_note(&run->env, "%s", why);
+    return installed;
 }
 
 static int check_idle(const rf_profile *profile, rf_error **err)
@@ -218,28 +222,22 @@ static int check_idle(const rf_profile *profile, rf_error **err)
     return 0;
 }
 
-int rf_maintenance_prepare_reboot(struct rf_maintenance *run, rf_error **err)
+/* A rollback is the remedy for an unfinished update, and needs its reboot. */
+static int check_system(struct rf_maintenance *run, bool by_hand, rf_error **err)
 {
-    if (unfinished(run))
-        return rf_fail(err, RF_BAD_MACHINE, "the last update is unfinished");
-    if (check_roots(run, err) < 0 || check_idle(run->profile, err) < 0 || take_turn(run, err) < 0)
+    rf_autoerror rf_error *switching = NULL;
+    if (!by_hand && check_roots(run, err) < 0)
         return -1;
-    return run->profile->cluster.id && !run->force ? move_ha_guests(run, err) : 0;
+    if (by_hand && unfinished(run))
+        check_roots(run, &switching);
+    if (unfinished(run) && rf_error_code(switching) != RF_BAD_MACHINE)
+        return rf_fail(err, RF_BAD_MACHINE, "the last update is unfinished");
+    return check_idle(run->profile, err);
 }
 
-int rf_maintenance_finish(struct rf_maintenance *run, rf_error **err)
+int rf_maintenance_prepare_reboot(struct rf_maintenance *run, bool by_hand, rf_error **err)
 {
-    rf_autojson json_t *known = rf_turn_held("");
-    if (!known)
-        return 0;
-    if (unfinished(run) || rf_update_rolled_back("", rf_running_root()))
-        return rf_fail(err, RF_BAD_MACHINE, "the other members wait until 'sudo richtfest update' succeeds here");
-    if (rf_root_health(run->env.runner, "", run->profile->storage.encryption.unlock, err) < 0)
-        return rf_wrap(err, "the other members wait until this node is healthy");
-    rf_autojson json_t *problems = run->force ? NULL : guest_problems(run->profile);
-    for (void *at = json_object_iter(problems); at; at = json_object_iter_next(problems, at))
-        if (!json_object_get(known, json_object_iter_key(at)))
-            return rf_fail(err, RF_BAD_MACHINE, "the other members wait until this node is healthy: %s",
-                           json_string_value(json_object_iter_value(at)));
-    return rf_turn_release("", err);
+    if (!(by_hand && run->leave.force) && check_system(run, by_hand, err) < 0)
+        return -1;
+    return rf_leave(&run->leave, run->leave.force, err);
 }

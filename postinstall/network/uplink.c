@@ -24,6 +24,9 @@ enum { TEXT_MAX = 65536 };
 /* The settings that were last rolled back. */
 #define REJECTED RF_CONFIG_DIR "/uplink-rejected"
 
+/* While SBD runs, a node that loses its peers for some seconds resets itself. */
+#define FENCING_ARMED "/run/sbd.pid"
+
 static bool same(const char *left, const char *right)
 {
     return left && right ? strcasecmp(left, right) == 0 : left == right;
@@ -225,6 +228,11 @@ static int reconfigure(struct rf_step_env *env, const rf_node_model *model, bool
         return rf_fail(err, RF_BAD_MACHINE,
                        "these network.uplink settings were rolled back earlier; correct them, or "
                        "retry with `richtfest apply --node`");
+    rf_autofree char *armed = rf_node_path(model, FENCING_ARMED);
+    if (rf_exists(armed) && rf_uplink_wait(env->runner, model, &current, 0, rf_gateway_seconds(), NULL) == 0)
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "the uplink was not changed, because the interruption could reset this cluster member; run "
+                       "`richtfest apply --node`, which moves its HA guests away first");
     if (guard_change(env, err) < 0 || rf_config_file_set(model->root, REJECTED, attempt, 0644, err) < 0)
         return -1;
     if (rf_uplink_change(env->runner, model, &files, err) < 0)
@@ -234,6 +242,23 @@ static int reconfigure(struct rf_step_env *env, const rf_node_model *model, bool
     return rf_config_file_set(model->root, REJECTED, NULL, 0, err);
 }
 
+static bool needs_reconfiguring(const rf_node_model *model, const rf_profile *profile, const json_t *facts)
+{
+    const char *wanted = profile->network.uplink.match_mac;
+    rf_autofree char *settings = rf_uplink_new_settings(profile, facts);
+    rf_autouplinkfiles struct rf_uplink_files current = rf_uplink_files_read(model->root);
+    rf_autofree struct rf_card *nics = NULL;
+    const bool selects = current.text[RF_FILE_OTHER_NICS] || (!wanted && rf_cards(model, &nics) > 1);
+    return settings || selects || moves_to(model, wanted);
+}
+
+bool rf_uplink_interrupts(const rf_profile *profile)
+{
+    const rf_node_model node = {.root = (char *)""};
+    rf_autojson json_t *facts = rf_uplink_facts(node.root);
+    return rf_uplink_differs(profile, facts) && needs_reconfiguring(&node, profile, facts);
+}
+
 static int apply(struct rf_step_env *env, const rf_node_model *model, bool unattended, rf_error **err)
 {
     const char *wanted = model->profile->network.uplink.match_mac;
@@ -241,13 +266,9 @@ static int apply(struct rf_step_env *env, const rf_node_model *model, bool unatt
     if (rf_uplink_lock(model, &lock, err) < 0 || rf_uplink_recover(env->runner, model, err) < 0)
         return -1;
     rf_autojson json_t *facts = rf_uplink_facts(model->root);
-    rf_autofree char *settings = rf_uplink_new_settings(model->profile, facts);
-    rf_autouplinkfiles struct rf_uplink_files current = rf_uplink_files_read(model->root);
     if (check_card(model, wanted, is_set(facts, "bridge"), err) < 0)
         return -1;
-    rf_autofree struct rf_card *nics = NULL;
-    const bool selects = current.text[RF_FILE_OTHER_NICS] || (!wanted && rf_cards(model, &nics) > 1);
-    if (settings || selects || moves_to(model, wanted))
+    if (needs_reconfiguring(model, model->profile, facts))
         return reconfigure(env, model, unattended, err);
     return rename_nic(env, model, err);
 }

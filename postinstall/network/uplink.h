@@ -31,3 +31,6 @@ extern const struct rf_step_ops rf_step_uplink;
 
 /* The same, but it does not retry settings that were rolled back while the current ones work. */
 extern const struct rf_step_ops rf_step_uplink_unattended;
+
+/* Whether applying the profile would reconfigure the uplink, and so interrupt its connections. */
+bool rf_uplink_interrupts(const rf_profile *profile);

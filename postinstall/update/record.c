@@ -5,8 +5,15 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/update/stale.h"
+#include "postinstall/update/turn.h"
 
-enum { FILE_MAX = 1 << 20, OVERDUE_SECONDS = 3 * 24 * 3600, NAMES_SHOWN = 4 };
+enum {
+    FILE_MAX = 1 << 20,
+    OVERDUE_SECONDS = 3 * 24 * 3600,
+    DEFERRED_SECONDS = 8 * 24 * 3600, /* a weekly window has passed by then */
+    TURN_SECONDS = 3600,
+    NAMES_SHOWN = 4,
+};
 
 json_t *rf_update_record(const char *root)
 {
@@ -27,6 +34,29 @@ bool rf_update_rolled_back(const char *root, unsigned running)
     return origin && strtoul(origin, NULL, 10) != running;
 }
 
+static void add_problem(json_t *problems, const char *key, const char *message)
+{
+    json_array_append_new(problems, json_pack("{s:s,s:s,s:b}", "key", key, "message", message, "fails", false));
+}
+
+/* Without a window, nothing but an administrator installs the deferred packages. */
+static json_t *problems_of(const json_t *status, time_t now)
+{
+    json_t *problems = json_array();
+    rf_autofree char *names = rf_update_names(json_object_get(status, "deferred"));
+    rf_autofree char *waiting = rf_format(
+        "security updates that restart the cluster stack %s: %s; run 'sudo richtfest update'",
+        rf_json_string(status, "window") ? "have waited for more than a week" : "need a maintenance window", names);
+    if (*names && json_is_true(json_object_get(status, "automatic")) &&
+        (!rf_json_string(status, "window") || now - rf_json_integer(status, "deferred_since", now) > DEFERRED_SECONDS))
+        add_problem(problems, "update/stack", waiting);
+    if (now - rf_json_integer(json_object_get(status, "turn"), "since", now) > TURN_SECONDS)
+        add_problem(problems, "update/turn",
+                    "this node has been in maintenance for more than an hour, and no other cluster member can update "
+                    "or reboot; 'sudo richtfest status' shows the cause");
+    return problems;
+}
+
 json_t *rf_update_status(const char *root, const rf_profile *profile, unsigned running, time_t now)
 {
     json_t *status = rf_update_record(root);
@@ -37,6 +67,8 @@ json_t *rf_update_status(const char *root, const rf_profile *profile, unsigned r
                           automatic && rf_update_rolled_back(root, running), "overdue",
                           automatic && now - (succeeded > since ? succeeded : since) > OVERDUE_SECONDS,
                           "reboot_required", rf_reboot_reasons(root)));
+    json_object_update_new(status, json_pack("{s:o*}", "turn", rf_turn_status(root)));
+    json_object_set_new(status, "problems", problems_of(status, now));
     return status;
 }
 
@@ -56,8 +88,22 @@ static void append_reboot(char **text, const json_t *status)
     const char *window = rf_json_string(status, "window");
     rf_autofree char *names = rf_update_names(reasons);
     if (json_array_size(reasons))
-        rf_append(text, "A reboot is required for %s; %s%srun 'sudo richtfest update --reboot'.\n", names,
+        rf_append(text, "A reboot is required for %s; %s%srun 'sudo richtfest reboot'.\n", names,
                   window ? "wait for the maintenance window" : "", window ? ", or " : "");
+}
+
+static void append_cluster(char **text, const json_t *status)
+{
+    const json_t *turn = json_object_get(status, "turn");
+    const char *waiting = rf_json_string(turn, "waiting");
+    rf_autofree char *names = rf_update_names(json_object_get(status, "deferred"));
+    rf_autofree char *since = rf_date_text((time_t)rf_json_integer(turn, "since", 0));
+    if (*names)
+        rf_append(text, "Updates of %s restart the cluster stack; %srun 'sudo richtfest update'.\n", names,
+                  rf_json_string(status, "window") ? "wait for the maintenance window, or " : "");
+    if (turn)
+        rf_append(text, "In maintenance since %s (%s), so the other members wait%s%s.\n", since,
+                  rf_json_string(turn, "command") ?: "richtfest update", waiting ? ": " : "", waiting ?: "");
 }
 
 char *rf_update_status_text(const json_t *status)
@@ -77,6 +123,7 @@ char *rf_update_status_text(const json_t *status)
         rf_append(&text, "The last update failed: %s\n", error);
     if (postponed)
         rf_append(&text, "Maintenance is postponed: %s\n", postponed);
+    append_cluster(&text, status);
     append_reboot(&text, status);
     return text;
 }

@@ -13,6 +13,8 @@
  *   attempted, succeeded  the last runs
  *   error, postponed      why the last run failed, or has to wait
  *   installed, pending    package names
+ *   deferred              those pending packages that wait for the window because they restart the cluster stack
+ *   deferred_since        since when there are any
  *   snapshot              the boot environment taken before the last changes
  *   fallback, boot        the first such snapshot of a boot, and that boot's ID
  *   unfinished            the boot environment whose update has begun but not succeeded
@@ -33,8 +35,8 @@ int rf_update_record_save(const char *root, const json_t *record, rf_error **err
 /* Whether boot environment `running` is the snapshot before an update: installing it again would undo the rollback. */
 bool rf_update_rolled_back(const char *root, unsigned running);
 
-/* For `status`: the record's keys, "automatic", "window", "paused", "overdue" and "reboot_required" (the reasons). The
- * caller owns it. */
+/* For `status`: the record's keys, "automatic", "window", "paused", "overdue", "reboot_required" (the reasons), "turn"
+ * (rf_turn_status) and "problems". The caller owns it. */
 json_t *rf_update_status(const char *root, const rf_profile *profile, unsigned running, time_t now);
 
 /* The same as lines of text. The caller frees it. Pure. */

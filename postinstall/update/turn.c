@@ -4,12 +4,45 @@
 #include "base/core/config_file.h"
 #include "base/core/memory.h"
 
+#include <sys/stat.h>
+
+#define DETAILS "turn"
+
 enum { FILE_MAX = 1 << 20 };
 
 json_t *rf_turn_held(const char *root)
 {
     rf_autofree char *path = rf_format("%s" RF_UPDATE_TURN, root);
     return rf_exists(path) ? rf_json_load(path, FILE_MAX, NULL) ?: json_object() : NULL;
+}
+
+const json_t *rf_turn_detail(const json_t *note, const char *key)
+{
+    return json_object_get(json_object_get(note, DETAILS), key);
+}
+
+/* A note without details was written once, when the turn was taken. */
+json_t *rf_turn_status(const char *root)
+{
+    rf_autofree char *path = rf_format("%s" RF_UPDATE_TURN, root);
+    rf_autojson json_t *note = rf_turn_held(root);
+    struct stat file;
+    if (!note || stat(path, &file) < 0)
+        return NULL;
+    json_t *status = json_pack("{s:I}", "since", (json_int_t)file.st_mtime);
+    json_object_update(status, json_object_get(note, DETAILS));
+    return status;
+}
+
+int rf_turn_record(const char *root, const char *key, json_t *value, rf_error **err)
+{
+    rf_autojson json_t *note = rf_turn_held(root), *details = rf_turn_status(root), *owned = value;
+    if (!note || !details)
+        return 0;
+    json_object_set(details, key, owned);
+    json_object_set(note, DETAILS, details);
+    rf_autofree char *text = rf_json_text(note);
+    return rf_config_file_set(root, RF_UPDATE_TURN, text, 0600, err);
 }
 
 int rf_turn_release(const char *root, rf_error **err)
@@ -25,7 +58,7 @@ int rf_turn_judge(const json_t *answers, rf_error **err)
     {
         const json_t *held = json_object_get(rf_rpc_result(answers, id), "held");
         if (json_is_true(held))
-            return rf_fail(err, RF_BAD_MACHINE, "%s is updating or has not recovered from its update", id);
+            return rf_fail(err, RF_BAD_MACHINE, "%s is updating or has not recovered from its maintenance", id);
         if (!json_is_false(held))
             return rf_fail(err, RF_BAD_MACHINE, "%s does not answer (%s)", id, rf_json_string(answer, "error") ?: "?");
     }

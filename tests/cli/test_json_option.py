@@ -13,7 +13,7 @@ DOES_NOT_REPORT = {
     "guest console", "guest export", "guest import", "guest resize", "guest delete",
     "guest cdrom",
     "cluster ticket", "cluster join", "cluster sync", "cluster confirm", "cluster takeover", "cluster remove",
-    "cluster drain", "cluster witness", "ha promote", "alerts test", "alerts login",
+    "cluster drain", "cluster maintain", "cluster witness", "ha promote", "alerts test", "alerts login",
     "backup login", "backup confirm", "backup key", "backup restic",
     "root rollback", "root prune", "root good",
 }  # fmt: skip

@@ -96,6 +96,36 @@ def test_only_security_updates_are_installed_after_one_snapshot(node):
     node.run("sh", "-c", "for p in /proc/[0-9]*; do [ $(cat $p/comm) != demo ] || kill ${p#/proc/}; done", check=False)
 
 
+@pytest.mark.core
+def test_a_running_cluster_stack_is_left_alone_by_the_nightly_update_and_by_apt(node):
+    """Only the stack's marker is set here; test_maintenance.py has the real one."""
+    node.run(*publish_command("corosync-demo", "1"))
+    node.run("sh", "-ec", "dpkg -i /srv/security/corosync-demo.deb; mkdir -p /run/richtfest-ha; "
+             "touch /run/richtfest-ha/started")
+    node.run(*publish_command("corosync-demo", "2"))
+    node.run(*publish_command("demo", "2.5"))
+    node.configure(f'updates: {{at: "{clock(-5)}"}}')
+    done = update(node, "--unattended")
+    assert (done.returncode, version(node), version(node, "corosync-demo")) == (0, "2.5", "1"), done.stdout
+    assert node.json("status")["updates"]["deferred"] == ["corosync-demo"]
+    done = node.run("apt-get", "-y", "install", "corosync-demo", check=False)
+    assert done.returncode and "cluster maintain" in done.stdout and version(node, "corosync-demo") == "1", done.stdout
+    node.run("rm", "-r", "/run/richtfest-ha")
+    assert update(node).returncode == 0 and version(node, "corosync-demo") == "2"
+    assert "update/stack" not in node.json("alerts", "list")
+
+
+@pytest.mark.core
+def test_reboot_refuses_a_degraded_array_unless_forced(node):
+    node.path("/sys/block/md127/md/degraded").write_text("1\n")
+    done = node.run("richtfest", "reboot", check=False)
+    assert done.returncode == 2 and "degraded" in done.stdout and not node.follow_reboot(), done.stdout
+    done = node.run("richtfest", "reboot", "--force", check=False)
+    assert node.follow_reboot(), done.stdout
+    node.path("/sys/block/md127/md/degraded").write_text("0\n")
+    age(node)
+
+
 @pytest.mark.long
 def test_nothing_is_installed_without_a_snapshot_or_an_archive(node):
     before = version(node)
@@ -182,10 +212,28 @@ def test_cluster_members_take_turns_and_stop_at_a_broken_one(pair):
     assert done.returncode == 2 and "n1 is updating or has not recovered" in done.stdout and version(pair.n2) == "1"
     assert not pair.n2.path(f"{STATE}/update-turn.json").exists()
     pair.n1.run("systemctl", "start", "ssh.service")
-    pair.n1.path("/run/reboot-required").touch()
-    done = update(pair.n1, "--reboot")
-    assert pair.n1.follow_reboot(), done.stdout
-    assert update(pair.n2).returncode == 2
-    assert update(pair.n1, "--unattended").returncode == 0  # the first run after the reboot
+    assert update(pair.n1).returncode == 0
     assert update(pair.n2).returncode == 0 and version(pair.n2) == "2"
     assert "postponed" not in json.loads(pair.n2.path(f"{STATE}/update.json").read_text())
+
+
+@pytest.mark.long
+def test_the_turn_outlasts_a_reboot_and_a_kill_until_the_member_has_recovered(pair):
+    turn = f"{STATE}/update-turn.json"
+    pair.n1.run("systemctl", "mask", "--now", "richtfest-rejoin.service")
+    done = pair.n1.run("richtfest", "reboot", check=False)
+    assert pair.n1.follow_reboot(), done.stdout
+    done = pair.n2.run("richtfest", "reboot", check=False)
+    assert done.returncode == 2 and "n1 is updating" in done.stdout and not pair.n2.follow_reboot(), done.stdout
+    pair.n1.run("sh", "-ec", "systemctl unmask richtfest-rejoin.service; systemctl start richtfest-rejoin.service")
+    wait_for(lambda: not pair.n1.path(turn).exists(), "n1 to pass the turn on")
+
+    done = pair.n2.run("richtfest", "cluster", "maintain", "--", "sh", "-c",
+                       "richtfest reboot; systemctl stop ssh; kill -KILL $PPID", check=False)
+    assert "another command is maintaining" in done.stdout, done.stdout
+    wait_for(lambda: "SSH is not running" in pair.n2.path(turn).read_text(), "the reason")
+    assert pair.n1.run("richtfest", "cluster", "maintain", "true", check=False).returncode == 2
+    pair.n2.run("systemctl", "start", "ssh")
+    wait_for(lambda: not pair.n2.path(turn).exists(), "n2 to pass the turn on")
+    assert pair.n1.run("richtfest", "cluster", "maintain", "false", check=False).returncode == 3
+    assert not pair.n1.path(turn).exists()

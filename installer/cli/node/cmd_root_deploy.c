@@ -106,8 +106,8 @@ static int deploy_and_report(const struct options *options, struct rf_root_comma
     rf_emit_message(session.events, RF_STARTED,
                     "Richtfest %s: deploying boot environment %u next to boot environment %u on node %s", RF_VERSION,
                     number, command->roots->running, profile->node.id);
-    rf_autofree char *said =
-        rf_format("boot environment %u boots next, with boot counting; reboot when convenient", number);
+    rf_autofree char *said = rf_format(
+        "boot environment %u boots next, with boot counting; run 'sudo richtfest reboot' when convenient", number);
     deploy_root(&session, command, medium_dir, number, written, &error);
     rf_lock_release(&command->lock);
     rf_session_end(&session, error, said);

@@ -3,9 +3,10 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/http/report_queue.h"
-#include "installer/cli/root_command.h"
+#include "installer/cli/node/reboot.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/maintenance.h"
+#include "installer/engine/on_node.h"
 #include "installer/run/node_lock.h"
 #include "installer/run/session.h"
 #include "installer/status/upkeep_status.h"
@@ -18,7 +19,6 @@
 #include <string.h>
 
 #define WHAT "richtfest update"
-#define SPOOL RF_STATE_DIR "/report-update.spool"
 
 enum { SETTLE_SECONDS = 3600 }; /* a node that has just booted is left alone: it may be setting up its guests */
 
@@ -28,7 +28,7 @@ struct options {
 
 static const struct rf_option known[] = {
     RF_OPTION_FLAG(struct options, reboot, "reboot", "reboot afterwards if an update requires it"),
-    RF_OPTION_FLAG(struct options, force, "force", "in a cluster, ignore the other members and HA guests"),
+    RF_OPTION_FLAG(struct options, force, "force", "in a cluster, do not wait for the other members"),
     RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines on standard output"),
     RF_OPTION_FLAG(struct options, unattended, "unattended", "do only what the profile schedules for this time"),
     {0}};
@@ -46,6 +46,7 @@ static void survive_signals(void)
 {
     const struct sigaction action = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
     sigaction(SIGHUP, &action, NULL);
+    sigaction(SIGPIPE, &action, NULL);
     sigaction(SIGINT, &action, NULL);
     sigaction(SIGTERM, &action, NULL);
 }
@@ -116,31 +117,6 @@ static int update(struct rf_maintenance *run, rf_error **err)
     return 0;
 }
 
-/* Boots the updated system with boot counting, against its snapshot from before this boot's updates. */
-static int arm_fallback(const struct rf_maintenance *run, rf_error **err)
-{
-    rf_autorootcommand struct rf_root_command command = {0};
-    rf_autofree char *boot = rf_boot_id();
-    bool trial;
-    if (strcmp(boot, rf_json_string(run->record, "boot") ?: "") != 0)
-        return 0;
-    if (rf_root_command_open(&command, WHAT, err) < 0 || rf_root_command_disks(&command, err) < 0)
-        return -1;
-    const struct rf_root *fallback =
-        rf_roots_find(command.roots, (unsigned)rf_json_integer(run->record, "fallback", 0));
-    fallback = fallback ?: rf_roots_find(command.roots, (unsigned)rf_json_integer(run->record, "snapshot", 0));
-    if (!fallback || fallback->of != command.roots->running)
-        return rf_fail(err, RF_FAILED, "the snapshot before the update has been removed");
-    const struct rf_root_switch to = {.layout = command.layout,
-                                      .node_id = run->profile->node.id,
-                                      .top = RF_ROOTS_TOP,
-                                      .target = RF_ROOTS_TARGET,
-                                      .number = command.roots->running};
-    rf_roots from_snapshot = *command.roots; /* a switch falls back to the boot environment that it starts from */
-    from_snapshot.running = fallback->number;
-    return rf_root_switch_to(&command.env, &from_snapshot, &to, &trial, err);
-}
-
 /* 1: the node is ready to reboot. */
 static int work(const struct options *options, struct rf_maintenance *run, rf_error **err)
 {
@@ -149,14 +125,7 @@ static int work(const struct options *options, struct rf_maintenance *run, rf_er
         return -1;
     if (!reboot_required(run->record) || !may_reboot(options, run->profile) || interrupted)
         return 0;
-    if (rf_maintenance_prepare_reboot(run, err) < 0)
-        return rf_wrap(err, "not rebooting");
-    rf_autoerror rf_error *error = NULL;
-    if (arm_fallback(run, &error) < 0) {
-        rf_autofree char *why = rf_error_text(error);
-        rf_step_note(&run->env, "rebooting without boot counting: %s", why);
-    }
-    return 1;
+    return rf_reboot_prepare(run, false, err) < 0 ? -1 : 1;
 }
 
 static void note_postponed(json_t *record, const rf_error *error)
@@ -166,12 +135,10 @@ static void note_postponed(json_t *record, const rf_error *error)
         rf_problem_set(record, "postponed", "%s", why);
 }
 
-static int pass_turn(struct rf_maintenance *run)
+/* Waiting releases the node lock, so the record is saved before. `status` shows a turn that is not passed on. */
+static void pass_turn(const struct options *options, struct rf_maintenance *run)
 {
-    rf_autoerror rf_error *error = NULL;
-    const int outcome = rf_maintenance_finish(run, &error);
-    note_postponed(run->record, error);
-    return outcome;
+    rf_leave_return(&run->leave, !options->unattended && !interrupted, NULL);
 }
 
 /* Returns the exit status, or -1 to reboot. The reports have been delivered by then. */
@@ -181,19 +148,19 @@ static int work_and_report(const struct options *options, struct rf_maintenance 
     rf_autoerror rf_error *error = NULL;
     rf_session_open(&session, options->json || options->unattended ? RF_AUDIENCE_JSON : RF_AUDIENCE_TERMINAL,
                     RF_STATE_EVENTS, run->profile->node.id);
-    rf_session_report(&session, NULL, run->profile->report.url, SPOOL);
+    rf_session_report(&session, NULL, run->profile->report.url, RF_UPDATE_SPOOL);
     run->env.events = session.events;
     const int outcome = work(options, run, &error);
     const bool postponed = rf_error_code(error) == RF_BAD_MACHINE, quiet = postponed && options->unattended;
     note_postponed(run->record, postponed ? error : NULL);
-    if (outcome <= 0)
-        pass_turn(run);
     rf_update_record_save("", run->record, error ? NULL : &error);
+    if (outcome <= 0)
+        pass_turn(options, run);
     rf_autojson json_t *status = rf_update_status("", run->profile, rf_running_root(), time(NULL));
     rf_autofree char *summary = rf_update_status_text(status);
     summary[strlen(summary) - 1] = '\0';
     if (outcome <= 0)
-        rf_lock_release(run->lock);
+        rf_lock_release(run->leave.node_lock);
     rf_session_end(&session, quiet ? NULL : error, outcome > 0 ? "rebooting to complete an update" : summary);
     run->env.events = NULL;
     return outcome > 0 ? -1 : quiet ? RF_OK : (int)rf_error_code(error);
@@ -213,20 +180,24 @@ static int maintain(const struct options *options, rf_error **err)
         return locked;
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autojson json_t *record = rf_update_record("");
-    struct rf_maintenance run = {
-        .profile = profile, .env = {.runner = runner}, .record = record, .lock = &lock, .force = options->force};
+    rf_automaintenance struct rf_maintenance run = {
+        .profile = profile,
+        .env = {.runner = runner},
+        .record = record,
+        .leave = {.profile = profile, .env = &run.env, .command = WHAT, .node_lock = &lock, .force = options->force},
+        .may_leave = !options->unattended || rf_window_opened(&profile->updates, time(NULL))};
     json_object_del(record, "postponed");
     if (!profile->updates.automatic)
         json_object_del(record, "since");
     else if (!json_object_get(record, "since"))
         json_object_set_new(record, "since", json_integer(time(NULL)));
     const bool reboot = reboot_required(record) && may_reboot(options, profile);
-    if (!update_due(options, &run) && !reboot && !rf_report_spool_count(SPOOL, NULL)) {
-        pass_turn(&run);
+    if (!update_due(options, &run) && !reboot && !rf_report_spool_count(RF_UPDATE_SPOOL, NULL)) {
+        pass_turn(options, &run);
         return rf_update_record_save("", record, err);
     }
     const int code = work_and_report(options, &run);
-    return code >= 0 ? code : rf_run_service(runner, RF_ARGV("systemctl", "reboot"), err);
+    return code >= 0 ? code : rf_leave_reboot(&run.leave, err);
 }
 
 static int run(const struct rf_subcommand *self, int argc, char **argv)
@@ -248,6 +219,8 @@ const struct rf_subcommand rf_cmd_update = {
     .options = known,
     .help = "The node does this every night. Guests keep running unless it reboots. Ctrl-C or a lost connection does\n"
             "not interrupt the installation. If the node does not come up after --reboot, it boots the snapshot.\n"
+            "Updates of Corosync, Pacemaker, SBD and DRBD's tools are installed by hand or in the maintenance window:\n"
+            "the node moves its HA guests away first, and the command waits until they are protected again.\n"
             "Exit status 2: the update or reboot has to wait, for example for another cluster member.\n"
             "Exit status 3: the update failed.\n",
     .run = run,

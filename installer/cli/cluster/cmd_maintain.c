@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest cluster maintain, and the apt hook that points to it. */
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "installer/cli/subcommand.h"
+#include "installer/engine/leave.h"
+#include "installer/engine/on_node.h"
+#include "installer/run/node_lock.h"
+#include "installer/run/session.h"
+#include "postinstall/ha/stack.h"
+#include "postinstall/update/packages.h"
+#include "postinstall/update/record.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <spawn.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+
+#define WHAT "richtfest cluster maintain"
+
+enum { HOOK_INPUT_MAX = 16 << 20 };
+
+struct options {
+    bool force;
+};
+
+static const struct rf_option known[] = {
+    RF_OPTION_FLAG(struct options, force, "force", "go on even if a check fails; HA guests may restart or stay off"),
+    {0}};
+
+static void ignore(int number)
+{
+    (void)number;
+}
+
+/* Not through a runner: the command gets the terminal. Its signals reach this process too, which must keep the stack
+ * stopped until the command has ended. */
+static int run_in_terminal(char **argv, rf_error **err)
+{
+    static const int signals[] = {SIGHUP, SIGINT, SIGQUIT, SIGPIPE};
+    const struct sigaction action = {.sa_handler = ignore, .sa_flags = SA_RESTART};
+    pid_t pid;
+    int status;
+    for (size_t i = 0; i < RF_COUNT(signals); i++)
+        sigaction(signals[i], &action, NULL);
+    umask(022);
+    const int failure = posix_spawnp(&pid, argv[0], NULL, NULL, argv, environ);
+    if (failure || waitpid(pid, &status, 0) < 0)
+        return rf_fail_errno(err, RF_FAILED, failure ?: errno, "cannot run %s", argv[0]);
+    if (status == 0)
+        return 0;
+    return rf_fail(err, RF_FAILED, "%s failed with exit status %d", argv[0],
+                   WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
+}
+
+/* The command may need the node lock, as apt's hooks do. */
+static int run_outside(struct rf_leave *leave, char **argv, rf_error **err)
+{
+    int outcome = rf_leave(leave, leave->force, err);
+    rf_lock_release(leave->node_lock);
+    if (outcome == 0)
+        outcome = run_in_terminal(argv, err);
+    rf_autoerror rf_error *pending = NULL;
+    rf_leave_return(leave, true, &pending);
+    rf_autofree char *why = rf_error_text(pending);
+    if (why)
+        rf_step_note(leave->env, "%s", why);
+    return outcome;
+}
+
+static int maintain(const struct options *options, char **argv, rf_error **err)
+{
+    rf_autoproblems rf_problems ignored = {0};
+    rf_autoprofile rf_profile *profile = NULL;
+    rf_autolock struct rf_lock lock = {0};
+    if (rf_node_profile(&profile, &ignored, err) < 0)
+        return -1;
+    if (!profile->cluster.id)
+        return rf_fail(err, RF_BAD_MACHINE, "this node is not a cluster member; run the command directly");
+    if (rf_node_lock(RF_RUN_DIR, WHAT, &lock, NULL, err) < 0)
+        return -1;
+    rf_autoerror rf_error *error = NULL;
+    rf_autosession struct rf_session session;
+    rf_session_open(&session, RF_AUDIENCE_TERMINAL, RF_STATE_EVENTS, profile->node.id);
+    struct rf_step_env env = {.runner = session.runner, .events = session.events};
+    rf_autoleave struct rf_leave leave = {
+        .profile = profile, .env = &env, .command = WHAT, .node_lock = &lock, .force = options->force};
+    run_outside(&leave, argv, &error);
+    rf_session_end(&session, error, "the maintenance command has finished");
+    return (int)rf_error_code(error);
+}
+
+static int run_maintain(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct options options = {0};
+    rf_error *error = NULL;
+    char **words;
+    const int count = rf_read_options(self, argc, argv, &options, &words);
+    if (count < 1)
+        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected a command, such as: -- apt upgrade");
+    const int code = maintain(&options, words, &error);
+    return code < 0 ? rf_say_error(error) : code;
+}
+
+const struct rf_subcommand rf_cmd_cluster_maintain = {
+    .name = "cluster maintain",
+    .usage = "[--force] -- COMMAND …",
+    .summary = "run a command while this member is out of service",
+    .options = known,
+    .help =
+        "Checks the cluster and moves the HA guests like 'richtfest reboot', and stops Corosync and Pacemaker. After\n"
+        "the command they start again, and the HA guests are protected again. Other guests keep running.\n"
+        "Exit status 2: the node cannot leave now. Exit status 3: a move or the command failed.\n",
+    .run = run_maintain,
+};
+
+static int check_packages(rf_error **err)
+{
+    rf_autofree char *input = NULL;
+    if (rf_read_file("/dev/stdin", HOOK_INPUT_MAX, &input, NULL, err) < 0)
+        return -1;
+    rf_autojson json_t *changes = rf_packages_stack_changes(input);
+    rf_autofree char *names = rf_update_names(changes);
+    if (!*names || !rf_stack_started())
+        return 0;
+    return rf_fail(err, RF_BAD_MACHINE,
+                   "changing %s would restart the cluster stack, which can stop HA guests or reset a node; nothing was "
+                   "installed. Run apt as 'sudo " WHAT " -- apt ...'",
+                   names);
+}
+
+static int run_apt_guard(const struct rf_subcommand *self, int argc, char **argv)
+{
+    rf_error *error = NULL;
+    if (!rf_read_options_only(self, argc, argv, NULL))
+        return RF_USAGE;
+    return check_packages(&error) < 0 ? rf_say_error(error) : RF_OK;
+}
+
+const struct rf_subcommand rf_cmd_apt_guard = {
+    .name = "apt-guard",
+    .usage = "",
+    .summary = "stop apt from changing the packages of a running cluster stack",
+    .hidden = true,
+    .run = run_apt_guard,
+};
