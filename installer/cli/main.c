@@ -55,6 +55,8 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_guest_resize,
     &rf_cmd_guest_delete,
     &rf_cmd_guest_move,
+    &rf_cmd_guest_replicate,
+    &rf_cmd_guest_failover,
     &rf_cmd_backup_login,
     &rf_cmd_backup_run,
     &rf_cmd_backup_list,

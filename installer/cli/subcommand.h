@@ -39,7 +39,8 @@ extern const struct rf_subcommand rf_cmd_backup_login, rf_cmd_backup_run, rf_cmd
 extern const struct rf_subcommand rf_cmd_load, rf_cmd_events, rf_cmd_profile_show, rf_cmd_guest_shutdown;
 extern const struct rf_subcommand rf_cmd_reboot, rf_cmd_rejoin, rf_cmd_cluster_maintain, rf_cmd_apt_guard,
     rf_cmd_root_carry;
-extern const struct rf_subcommand rf_cmd_guest_move, rf_cmd_cluster_drain;
+extern const struct rf_subcommand rf_cmd_guest_move, rf_cmd_cluster_drain, rf_cmd_guest_replicate,
+    rf_cmd_guest_failover;
 extern const struct rf_subcommand rf_cmd_guest_routes, rf_cmd_front_switch, rf_cmd_cluster_witness;
 extern const struct rf_subcommand rf_cmd_ha_promote, rf_cmd_ha_agent, rf_cmd_ha_fence, rf_cmd_ha_unfence,
     rf_cmd_ha_follow, rf_cmd_ha_apply;
