@@ -4,6 +4,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/update.h"
+#include "postinstall/model/replica.h"
 
 #include <string.h>
 
@@ -76,6 +77,13 @@ static int hand_over_lead(const rf_cluster *cluster, struct rf_step_env *env, co
     return 0;
 }
 
+/* Pacemaker promotes the other replica when the node leaves. */
+static bool kept_off(const rf_cluster *cluster, const char *name)
+{
+    struct rf_replica replica;
+    return rf_replica_in_use(cluster, name, &replica) && replica.stopped;
+}
+
 static void collect(char **failures, const rf_error *error)
 {
     rf_autofree char *why = rf_error_text(error);
@@ -98,7 +106,7 @@ int rf_drain_run(const rf_cluster *cluster, struct rf_step_env *env, const struc
     {
         rf_autoerror rf_error *error = NULL;
         const char *host = rf_json_string(entry, "node");
-        if (host && strcmp(host, drain->node) == 0 && !drain->cancelled() &&
+        if (host && strcmp(host, drain->node) == 0 && !kept_off(fresh, name) && !drain->cancelled() &&
             evacuate(fresh, env, drain, name, &error) < 0)
             collect(&failures, error);
     }

@@ -17,8 +17,6 @@ enum { JOURNAL_MAX = 32 << 20 };
 static const char *const suffixes[] = {[RF_MOVE_SOURCE] = ".out.json", [RF_MOVE_TARGET] = ".in.json"};
 static const char *const intent_keys[] = {"id", "from", "to", "kind"};
 
-__attribute__((weak)) const struct rf_move_ops rf_move_increment = {.kind = "increment"};
-
 static const struct rf_move_ops *const variants[] = {
     [RF_MOVE_LIVE] = &rf_move_live,
     [RF_MOVE_OFFLINE] = &rf_move_offline,

@@ -5,6 +5,7 @@ import contextlib
 import json
 import os
 import pathlib
+import shutil
 import signal
 import uuid
 
@@ -178,10 +179,10 @@ class Pair(contextlib.ExitStack):
         """The same with uefi_counter's guest, which has Secure Boot, a TPM and one data disk."""
         self.delete(guest)
         node, nvram = self.ends(guest)[0], f"{NVRAMS}/{guest}_VARS.qcow2"
-        for index, image in enumerate(uefi_counter.disks(self.folder)):
-            node.path("/tmp/image").write_bytes(image.read_bytes())
-            node.run("qemu-img", "convert", "-f", "raw", "-O", "qcow2", "/tmp/image", disk_path(guest, index))
-        node.run("qemu-img", "convert", "-f", "raw", "-O", "qcow2", uefi_counter.VARIABLES, nvram)
+        boot, data = uefi_counter.disks(self.folder)
+        for raw, path in ((boot, disk_path(guest)), (data, disk_path(guest, 1)), (uefi_counter.VARIABLES, nvram)):
+            shutil.copy(raw, node.path("/tmp/raw"))
+            node.run("qemu-img", "convert", "-f", "raw", "-O", "qcow2", "/tmp/raw", path)
         self._start(guest, 2, TPM, firmware=SECURE_BOOT.format(path=nvram), features="<smm state='on'/>", memory=128)
         wait_for(lambda: uefi_counter.acknowledged(node.console(guest)), f"the first write of {guest}")
 
