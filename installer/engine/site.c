@@ -128,16 +128,29 @@ static enum rf_preflight_stage stage_of(const struct rf_site *site, const struct
     return RF_PREFLIGHT_INSTALL;
 }
 
+static void add_warnings(struct rf_site *site, const rf_problems *warnings)
+{
+    if (!warnings->count)
+        return;
+    rf_autofree char *text = rf_warnings_text(warnings);
+    rf_append(&site->warnings, "%s%.*s", site->warnings ? "\n" : "", (int)strlen(text) - 1, text); /* no last newline */
+}
+
+static void warn_of_failover(struct rf_site *site, const rf_machine *machine)
+{
+    rf_autoproblems rf_problems warnings = {0};
+    if (site->node)
+        rf_capacity_check_failover(site->node, site->node->profile->node.id, machine->memory, &warnings);
+    add_warnings(site, &warnings);
+}
+
 static void preflight(struct rf_site *site, const rf_profile *profile, const rf_machine *machine,
                       const struct rf_site_options *options, rf_problems *problems)
 {
     rf_autoproblems rf_problems warnings = {0};
     rf_preflight(profile, machine, stage_of(site, options), problems, &warnings);
     rf_deprecated_warn(profile, &warnings);
-    if (!warnings.count)
-        return;
-    site->warnings = rf_warnings_text(&warnings);
-    site->warnings[strlen(site->warnings) - 1] = '\0'; /* the last newline */
+    add_warnings(site, &warnings);
 }
 
 int rf_site_new(const rf_profile *profile, const rf_machine *machine, const struct rf_site_options *options,
@@ -157,6 +170,7 @@ int rf_site_new(const rf_profile *profile, const rf_machine *machine, const stru
     if (rf_node_plan(profile, facts, NULL, site->plan, &site->node, problems, err) < 0)
         return -1;
     check_capacity(site, machine, problems);
+    warn_of_failover(site, machine);
     site->waiting = site->node ? rf_node_left_off(site->node, facts) : NULL;
     if (site->deploy && site->node)
         rf_deploy_need_images(site->deploy, site->node);

@@ -47,6 +47,16 @@ static void warn_named_members(const rf_profile *profile, rf_problems *warnings)
     }
 }
 
+static void warn_unprotected_directory(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
+{
+    rf_autofree char *key = rf_format("guests[%zu].ha", index);
+    if (guest->asked->ha && guest->directory != guest && !guest->directory->asked->ha)
+        rf_profile_problem(
+            guest->node->profile, warnings, key,
+            "nobody can log in to %s while the node of its domain controller is down; set `ha` on %s too",
+            guest->asked->name, guest->directory->asked->name);
+}
+
 void rf_check_warnings(const rf_node_model *model, rf_problems *warnings)
 {
     rf_deprecated_warn(model->profile, warnings);
@@ -56,4 +66,6 @@ void rf_check_warnings(const rf_node_model *model, rf_problems *warnings)
     for (size_t i = 0; i < model->guests_count; i++)
         if (!model->guests[i].directory)
             warn_without_directory(&model->guests[i], i, warnings);
+        else
+            warn_unprotected_directory(&model->guests[i], i, warnings);
 }

@@ -3,6 +3,9 @@
 
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/model/replica.h"
+
+#include <string.h>
 
 enum { RESERVE_PART = 50 };
 
@@ -59,6 +62,49 @@ static void check_cores(const rf_node_model *model, unsigned cores, const char *
             sum, has, cores, profile->node.reserve.cores, profile->node.overcommit, own * profile->node.overcommit);
 }
 
+/* Until the replicas exist, only a pair leaves no doubt about the second node. */
+static bool fails_over_to(const struct rf_node_guest *guest, const char *node)
+{
+    struct rf_replica replica;
+    if (!guest->asked->ha)
+        return false;
+    if (rf_replica_find(guest->node->cluster, guest->asked->name, &replica))
+        return rf_replica_peer(&replica, node) != NULL;
+    return guest->node->profile->cluster.nodes_count == 2;
+}
+
+static void check_takeover(const rf_node_model *model, const char *node, const char *failed, uint64_t memory,
+                           rf_problems *warnings)
+{
+    uint64_t own = 0, taken = 0;
+    const uint64_t room = rf_capacity_room(model->profile, memory);
+    rf_autofree char *names = NULL;
+    for (size_t i = 0; i < model->guests_count; i++) {
+        const struct rf_node_guest *guest = &model->guests[i];
+        if (guest->host && strcmp(guest->host, node) == 0) {
+            own += needs(guest);
+        } else if (guest->host && strcmp(guest->host, failed) == 0 && fails_over_to(guest, node)) {
+            taken += needs(guest);
+            rf_append(&names, "%s%s", names ? ", " : "", guest->asked->name);
+        }
+    }
+    if (!taken || own + taken <= room)
+        return;
+    rf_autofree char *sum = rf_size_text_binary_versus(own + taken, room),
+                     *left = rf_size_text_binary_versus(room, own + taken), *total = rf_size_text_binary(memory);
+    rf_profile_problem(model->profile, warnings, "guests",
+                       "if %s fails, %s needs %s of memory for its own guests and %s, but a node with %s has only %s "
+                       "for guests; reduce the guests' memory, or remove `ha` from some",
+                       failed, node, sum, names, total, left);
+}
+
+void rf_capacity_check_failover(const rf_node_model *model, const char *node, uint64_t memory, rf_problems *warnings)
+{
+    const rf_profile *profile = model->profile;
+    for (size_t i = 0; memory && i < profile->cluster.nodes_count; i++)
+        check_takeover(model, node, profile->cluster.nodes[i].id, memory, warnings);
+}
+
 void rf_capacity_check(const rf_node_model *model, uint64_t memory, unsigned cores, rf_problems *problems)
 {
     if (model->guests_count == 0)
@@ -78,4 +124,6 @@ void rf_capacity_check_required(const rf_node_model *model, rf_problems *problem
         check_memory(model, memory, has, problems);
     if (model->guests_count && cores)
         check_cores(model, cores, "requires.cores guarantees only", problems);
+    for (size_t i = 0; i < model->profile->cluster.nodes_count; i++)
+        rf_capacity_check_failover(model, model->profile->cluster.nodes[i].id, memory, problems);
 }

@@ -21,5 +21,8 @@ void rf_capacity_check(const rf_node_model *model, uint64_t memory, unsigned cor
 /* The same for the least machine that the profile takes, as far as `requires` says it. No error of the profile: the machine may have more. Pure. */
 void rf_capacity_check_required(const rf_node_model *model, rf_problems *problems);
 
+/* Warns if `node`, with `memory` bytes, could not also run the highly available guests of a failed node. Pure. */
+void rf_capacity_check_failover(const rf_node_model *model, const char *node, uint64_t memory, rf_problems *warnings);
+
 /* Bytes that all guests together may have of `memory`. Pure. */
 uint64_t rf_capacity_room(const rf_profile *profile, uint64_t memory);
