@@ -3,6 +3,7 @@
 
 #include "base/core/memory.h"
 #include "postinstall/network/mesh.h"
+#include "postinstall/network/second_link.h"
 
 enum { TCP_IP_HEADERS = 40 };
 
@@ -18,6 +19,18 @@ static bool clustered(const rf_node_model *model)
     return model && model->cluster && model->profile->cluster.id;
 }
 
+/* Corosync encrypts and authenticates this link itself. */
+static void append_second_link(char **text, const rf_profile *profile)
+{
+    const char *own = rf_second_link_address(profile);
+    for (size_t i = 0; own && i < profile->cluster.nodes_count; i++) {
+        const char *other = profile->cluster.nodes[i].second_address;
+        if (other && other != own)
+            rf_append(text, "        ip saddr %s ip daddr %s udp dport %u accept comment \"second link\"\n", other, own,
+                      RF_SECOND_LINK_PORT);
+    }
+}
+
 void rf_cluster_rules_input(char **text, const rf_node_model *model)
 {
     if (!clustered(model))
@@ -28,6 +41,7 @@ void rf_cluster_rules_input(char **text, const rf_node_model *model)
               "        tcp dport %u accept comment \"cluster SSH\"\n"
               "        udp dport %u-%u accept comment \"cluster mesh\"\n",
               RF_CLUSTER_SSH_PORT, RF_CLUSTER_MESH_PORT + 1, RF_CLUSTER_MESH_PORT + RF_CLUSTER_WITNESS_INDEX);
+    append_second_link(text, model->profile);
 }
 
 /* Mesh addresses are trusted, so forged ones are dropped before connection tracking, input and forwarding. */

@@ -8,6 +8,7 @@
 #include "postinstall/network/front.h"
 #include "postinstall/network/mesh.h"
 #include "postinstall/network/routing.h"
+#include "postinstall/network/second_link.h"
 
 #include <glob.h>
 #include <string.h>
@@ -22,7 +23,7 @@ void rf_cluster_network_facts(json_t *files, const char *root)
 {
     rf_autofree char *pattern =
         rf_format("%s{" RF_UNIT_DIR "richtfest-*.service," RF_MESH_DIR "rf*.conf," RF_BIRD_FILE "," RF_ROUTING_SYSCTL
-                  ",/etc/systemd/{network,system/caddy.service.d}/richtfest-front.conf}",
+                  "," RF_SECOND_LINK_FILE ",/etc/systemd/{network,system/caddy.service.d}/richtfest-front.conf}",
                   root);
     RF_CLEANUP(globfree) glob_t found = {0};
     if (!present(root, RF_UNIT_DIR RF_MESH_UNIT) || glob(pattern, GLOB_BRACE, NULL, &found) != 0)
@@ -188,6 +189,7 @@ void rf_cluster_network_plan_add(const rf_node_model *model, const json_t *facts
     step->done = rf_service_recorded(&bird, files) && rf_service_recorded(&monitor, files);
     step = add_step(plan, &step_front, model, "Configure the front role for HTTPS and the VPN");
     step->done = rf_service_recorded(&front, files);
+    rf_second_link_plan_add(model, files, plan);
 }
 
 static int follow(const rf_node_model *model, const rf_cluster *cluster, rf_runner *runner, rf_error **err)

@@ -44,16 +44,19 @@ static void append_sources(char **text, const rf_node_model *model)
 static void append_sessions(char **text, const rf_node_model *model)
 {
     const struct rf_subnet mesh = rf_subnet_read(model->profile->cluster.subnet);
-    rf_append(text, "template bgp mesh {\n"
-                    "    local as 64512;\n"
-                    "    direct;\n"
-                    "    hold time 24;\n"
-                    "    keepalive time 4;\n"
-                    "    connect delay time 1;\n"
-                    "    connect retry time 5;\n"
-                    "    error wait time 1, 5;\n"
-                    "    ipv4 { next hop self; import all; export where source != RTS_BGP; };\n"
-                    "}\n\n");
+    const unsigned hold = model->profile->cluster.timing == RF_TIMING_LAN ? 12 : 24;
+    rf_append(text,
+              "template bgp mesh {\n"
+              "    local as 64512;\n"
+              "    direct;\n"
+              "    hold time %u;\n"
+              "    keepalive time %u;\n"
+              "    connect delay time 1;\n"
+              "    connect retry time 5;\n"
+              "    error wait time 1, 5;\n"
+              "    ipv4 { next hop self; import all; export where source != RTS_BGP; };\n"
+              "}\n\n",
+              hold, hold / 6);
     for (unsigned index = 1; index <= RF_CLUSTER_NODES_MAX; index++) {
         rf_autofree char *address = rf_subnet_address(&mesh, index);
         if (index != model->cluster->self->index)
