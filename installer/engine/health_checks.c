@@ -196,7 +196,7 @@ CHECK(guest_unprotected)
     static const char *const planned[] = {"pending", "enabling", "disabling", "moving", NULL};
     static const char *const off[] = {"not-running", "no-current-replica", NULL}, *const resync[] = {"resync", NULL};
     const json_t *verdict = json_object_get(item, "ha");
-    if (!is_false(verdict, "protected"))
+    if (!is_false(verdict, "protected") || strcmp(text_of(verdict, "reason"), "stopped") == 0)
         return;
     finding->delay = has_reason(verdict, planned) ? TRANSITION_SECONDS : 0;
     finding->message = rf_format("highly available guest %s %s: %s", text_of(item, "name"),
@@ -233,6 +233,8 @@ CHECK(update_failed)
 
 CHECK(update_held)
 {
+    if (json_equal(json_object_get(item, "pending"), json_object_get(item, "deferred")))
+        return; /* they wait for the window */
     rf_autofree char *pending = rf_update_names(json_object_get(item, "pending"));
     if (is_true(item, "automatic") && *pending && !rf_json_string(item, "error") && !rf_json_string(item, "postponed"))
         finding->message = rf_format("security updates are held back: %s; try 'sudo apt upgrade'", pending);
@@ -303,14 +305,18 @@ const struct rf_check rf_checks[] = {
     {"guest/*/", GUESTS, .list = "condition.problems", .summary = "guest *", .event = true},
     {"ha/*", GUESTS, guest_unprotected, .event = true},
     {"ha/*/space", GUESTS, replica_full, .event = true},
+    {"ha/", "ha", .list = "problems", .event = true},
     {"*", JOBS, job_failed, .fails = true, .summary = "the backups", .needs_records = true},
     {"*/overdue", JOBS, job_overdue, .fails = true, .summary = "the backups", .needs_records = true},
     {"backup/", "backup", .list = "problems", .summary = "the backups", .event = true, .needs_records = true},
+    {"replication/", "replication", .list = "problems", .summary = "the replication", .event = true,
+     .needs_records = true},
     {"update", "updates", NULL, update_failed, .fails = false},
     {"update/held", "updates", NULL, update_held, .event = true},
     {"update/paused", "updates", NULL, update_paused, .event = true},
     {"update/overdue", "updates", NULL, update_overdue, .event = true},
     {"update/reboot", "updates", NULL, reboot_overdue, .event = true},
+    {"update/", "updates", .list = "problems", .event = true},
     {"apply", "last_run", NULL, run_failed, .fails = true, .summary = "the last run"},
     {"alerts/*", "alerts.channels", "name", channel_broken, .event = true},
     {"heartbeat", "alerts.heartbeat", NULL, heartbeat_failed, .event = true},

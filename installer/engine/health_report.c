@@ -19,9 +19,11 @@
 #include "installer/status/undelivered.h"
 #include "installer/status/upkeep_status.h"
 #include "postinstall/backup/schedule.h"
+#include "postinstall/ha/problems.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/network/cluster_status.h"
 #include "postinstall/network/uplink.h"
+#include "postinstall/replication/status.h"
 #include "postinstall/status.h"
 #include "raid/disk/arrays.h"
 
@@ -127,7 +129,9 @@ static void add_modelled(json_t *report, rf_runner *runner)
     if (!node.model)
         return;
     rf_cluster_network_status(node.model, runner, json_object_get(report, "network"));
+    add_if_any(report, "ha", rf_ha_problems(node.model, runner, time(NULL)));
     add_if_any(report, "backup", rf_backup_status(node.model));
+    add_if_any(report, "replication", known ? rf_replication_status(node.model, time(NULL)) : NULL);
 }
 
 json_t *rf_health_report(const rf_profile *profile, enum rf_report_depth depth, rf_error **err)

@@ -53,22 +53,23 @@ static xmlNode *add_primitive(xmlNode *parent, const char *id, const char *provi
 /* Without startup-fencing=false, a node that joins or boots just after the others would be declared fenced and reset
  * itself. DRBD covers that case: a restarted replica is not promoted before it has met its peer. With the
  * policy "stop", SBD learns of a lost quorum only after an election, which can outlast the others' wait. */
-static void add_properties(xmlNode *root)
+static void add_properties(xmlNode *root, unsigned wait_seconds)
 {
+    rf_autofree char *wait = rf_format("%u", wait_seconds);
     xmlNode *set =
         rf_xml_add(rf_xml_add(root, "crm_config", NULL), "cluster_property_set", "id", "cib-bootstrap-options", NULL);
-    add_pairs(set, LIST("stonith-enabled", "true", "stonith-watchdog-timeout", "30", "no-quorum-policy", "fence",
+    add_pairs(set, LIST("stonith-enabled", "true", "stonith-watchdog-timeout", wait, "no-quorum-policy", "fence",
                         "startup-fencing", "false", "pe-input-series-max", "200", "pe-warn-series-max", "200",
                         "pe-error-series-max", "200"));
 }
 
-xmlDoc *rf_cib_base(const rf_cluster *cluster)
+xmlDoc *rf_cib_base(const rf_cluster *cluster, unsigned wait_seconds)
 {
     static const struct operation operations[] = {
         {"start", "0", "120s", NULL}, {"stop", "0", "180s", NULL}, {"monitor", "30s", "60s", NULL}, {0}};
     xmlDoc *document = rf_xml_new("configuration");
     xmlNode *root = rf_xml_root(document);
-    add_properties(root);
+    add_properties(root, wait_seconds);
     xmlNode *front = add_primitive(rf_xml_add(root, "resources", NULL), RF_CIB_FRONT, "richtfest", "front", operations);
     add_meta(front, LIST("target-role", "Started"));
     xmlNode *constraints = rf_xml_add(root, "constraints", NULL);
@@ -81,6 +82,15 @@ xmlDoc *rf_cib_base(const rf_cluster *cluster)
     }
     add_pairs(rf_xml_add(rf_xml_add(root, "rsc_defaults", NULL), "meta_attributes", "id", "defaults", NULL),
               LIST("resource-stickiness", "1000", "migration-threshold", "3", "failure-timeout", "120s"));
+    return document;
+}
+
+/* The score outweighs the stickiness, but not a drained node's. */
+xmlDoc *rf_cib_front_home(const char *node)
+{
+    xmlDoc *document = rf_xml_new("configuration");
+    rf_xml_add(rf_xml_add(rf_xml_root(document), "constraints", NULL), "rsc_location", "id", RF_CIB_HOME, "rsc",
+               RF_CIB_FRONT, "node", node, "score", "2000", NULL);
     return document;
 }
 

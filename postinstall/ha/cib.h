@@ -9,6 +9,7 @@
 #include "postinstall/model/replica.h"
 
 #define RF_CIB_FRONT "front"
+#define RF_CIB_HOME "front-home"
 #define RF_CIB_GUEST "guest-%s" /* with the volume */
 #define RF_CIB_DRBD "drbd-%s"
 #define RF_CIB_DISK "disk-%s"   /* the promotable clone of RF_CIB_DRBD */
@@ -18,7 +19,10 @@
 #define RF_HA_SHUTDOWN_SECONDS 120 /* until a guest that ignores the power button is powered off */
 
 /* Fencing, defaults and the front role. The caller frees each document. */
-xmlDoc *rf_cib_base(const rf_cluster *cluster);
+xmlDoc *rf_cib_base(const rf_cluster *cluster, unsigned wait_seconds);
+
+/* The constraint RF_CIB_HOME, which draws the front role to `node`. */
+xmlDoc *rf_cib_front_home(const char *node);
 
 /* A guest, its disk and their constraints. */
 xmlDoc *rf_cib_guest(const struct rf_replica *replica);

@@ -9,9 +9,12 @@
 #include "postinstall/ha/drbd.h"
 #include "postinstall/ha/fence.h"
 #include "postinstall/ha/follow.h"
+#include "postinstall/ha/front_home.h"
 #include "postinstall/ha/pacemaker.h"
 #include "postinstall/ha/replicas.h"
+#include "postinstall/ha/report.h"
 #include "postinstall/ha/stack.h"
+#include "postinstall/ha/timing.h"
 #include "postinstall/libvirt/replicated.h"
 
 #include <sys/stat.h>
@@ -28,17 +31,17 @@ static int hand_over_front(const struct rf_ha *ha, bool to_pacemaker, rf_error *
 }
 
 /* The admin epoch makes this CIB win against the empty one of a node that has started alone. */
-static int configure_base(const struct rf_ha *ha, const struct rf_pacemaker *pacemaker, rf_error **err)
+static int configure_base(const struct rf_ha *ha, struct rf_pacemaker *pacemaker, rf_error **err)
 {
     rf_runner *runner = ha->env->runner;
-    rf_autoxml xmlDoc *base = rf_cib_base(ha->cluster);
+    rf_autoxml xmlDoc *base = rf_cib_base(ha->cluster, rf_timing_wait(ha, pacemaker));
     if (!rf_cluster_setting(ha->cluster, "ha") && hand_over_front(ha, true, err) < 0)
         return -1;
-    if (rf_pacemaker_contains(pacemaker, base))
-        return 0;
-    if (rf_run_argv(runner, RF_ARGV("cibadmin", "--modify", "--xml-text", "<cib admin_epoch=\"1\"/>"), err) < 0)
+    if (!rf_pacemaker_contains(pacemaker, base) &&
+        (rf_run_argv(runner, RF_ARGV("cibadmin", "--modify", "--xml-text", "<cib admin_epoch=\"1\"/>"), err) < 0 ||
+         rf_pacemaker_merge(runner, base, err) < 0 || rf_pacemaker_read(runner, pacemaker, err) < 0))
         return -1;
-    return rf_pacemaker_merge(runner, base, err);
+    return rf_timing_release(ha, err);
 }
 
 static int tend_hosted(const struct rf_ha *ha, const struct rf_pacemaker *pacemaker, const struct rf_replica *replica,
@@ -60,9 +63,8 @@ static int tend(const struct rf_ha *ha, const struct rf_pacemaker *pacemaker, co
                                    rf_replica_peer(replica, self)};
     const struct rf_drbd_state state = rf_drbd_state(replica->minor);
     rf_autofree char *owner = rf_pacemaker_fence_owner(pacemaker, replica->volume);
-    rf_autofree char *original = rf_ha_original_path("", replica->volume);
-    if (fence.peer && replica->state == RF_REPLICA_ACTIVE && rf_drbd_in_sync(&state) &&
-        (rf_remove_file(original, err) < 0 || (owner && rf_unfence_peer(ha->env->runner, &fence, err) < 0)))
+    if (fence.peer && replica->state == RF_REPLICA_ACTIVE && rf_drbd_in_sync(&state) && owner &&
+        rf_unfence_peer(ha->env->runner, &fence, err) < 0)
         return -1;
     return rf_ha_same(replica->host, self) ? tend_hosted(ha, pacemaker, replica, err) : 0;
 }
@@ -80,7 +82,7 @@ static int configure(struct rf_ha *ha, double deadline, rf_error **err)
         rf_run_argv(runner, RF_ARGV("pkill", "--exact", "pacemaker-fence"), NULL);
     if (ha->cluster->leader == ha->cluster->self && configure_base(ha, &pacemaker, err) < 0)
         return -1;
-    int result = 0;
+    int result = rf_front_home_follow(ha, &pacemaker, err);
     for (size_t cursor = 0; rf_replica_next(ha->cluster, &cursor, &replica);)
         if (tend(ha, &pacemaker, &replica, result < 0 ? NULL : err) < 0)
             result = -1;
@@ -174,8 +176,8 @@ int rf_ha_before_remove(const rf_cluster *cluster, rf_runner *runner, const char
         return -1;
     if (rf_pacemaker_down(&pacemaker, node))
         return 0;
-    const struct rf_quorum quorum = rf_quorum_query(runner);
-    if (quorum.present <= quorum.required)
+    rf_autojson json_t *report = rf_ha_report_of(cluster, runner, cluster->self, NULL);
+    if (!rf_ha_report_spare_vote(report))
         return rf_fail(err, RF_BAD_MACHINE, "without %s the cluster would lose quorum; start the missing nodes", node);
     return rf_rpc(cluster, runner, member, &(struct rf_rpc_call){"ha-leave", NULL, LEAVE_SECONDS}, NULL, err);
 }

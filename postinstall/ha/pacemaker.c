@@ -77,6 +77,12 @@ bool rf_pacemaker_fences(const struct rf_pacemaker *pacemaker)
                                     "//crm_config//nvpair[@name='stonith-watchdog-timeout']/@value>0");
 }
 
+unsigned rf_pacemaker_fencing_wait(const struct rf_pacemaker *pacemaker)
+{
+    rf_autofree char *text = value(pacemaker->config, "//crm_config//nvpair[@name='stonith-watchdog-timeout']/@value");
+    return text ? (unsigned)strtoul(text, NULL, 10) : 0;
+}
+
 bool rf_pacemaker_online(const struct rf_pacemaker *pacemaker, const char *node)
 {
     return holds(pacemaker->status,

@@ -20,6 +20,9 @@ void rf_pacemaker_clear(struct rf_pacemaker *pacemaker);
 bool rf_pacemaker_quorate(const struct rf_pacemaker *pacemaker);
 bool rf_pacemaker_fences(const struct rf_pacemaker *pacemaker);
 
+/* The seconds that the cluster waits for a lost node to reset itself; 0 if that is not configured. */
+unsigned rf_pacemaker_fencing_wait(const struct rf_pacemaker *pacemaker);
+
 /* Whether the node can run resources; whether it has left cleanly or been fenced. A lost node is neither. */
 bool rf_pacemaker_online(const struct rf_pacemaker *pacemaker, const char *node);
 bool rf_pacemaker_down(const struct rf_pacemaker *pacemaker, const char *node);

@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/ha/protection.h"
 
-#include "base/core/file.h"
 #include "base/core/memory.h"
-#include "base/core/units.h"
 #include "postinstall/ha/corosync.h"
 #include "postinstall/ha/drbd.h"
 #include "postinstall/ha/replicas.h"
 #include "postinstall/ha/stack.h"
-
-#include <string.h>
+#include "postinstall/model/capacity.h"
 
 #define NOT_RUNNING "Pacemaker does not run on this node; see `journalctl -u richtfest-cluster-sync -u pacemaker`"
-
-enum { ASK_SECONDS = 45, MEMINFO_MAX = 65536 };
 
 /* Always returns false, for `return unprotected(...)`. */
 RF_PRINTF(3, 4) static bool unprotected(json_t *verdict, const char *reason, const char *format, ...)
@@ -99,11 +94,21 @@ static bool standby_ready(const struct rf_protection_input *input, const char *s
     if (!json_is_true(json_object_get(input->standby, "records")))
         return unprotected(verdict, "standby-not-ready", "%s does not have its definition yet", standby);
     if ((uint64_t)rf_json_integer(input->standby, "memory", 0) < input->memory)
-        return unprotected(verdict, "no-memory", "%s has too little free memory to run it", standby);
-    if (rf_json_integer(input->standby, "votes", 0) <= rf_json_integer(input->standby, "quorum", 0))
-        return unprotected(verdict, RF_PROTECTION_NO_SPARE_VOTE,
-                           "the witness or another node is missing, so one more failure would cost the quorum");
+        return unprotected(verdict, "no-memory", "%s has too little free memory for the guests that it would take over",
+                           standby);
     return true;
+}
+
+/* Votes are counted per node: one may have the witness's while the other does not. */
+static bool spare_vote(const json_t *report, const char *node, json_t *verdict)
+{
+    if (rf_json_string(report, "error"))
+        return unprotected(verdict, "unknown", "%s did not report on its votes: %s", node,
+                           rf_json_string(report, "error"));
+    return rf_ha_report_spare_vote(report) ||
+           unprotected(verdict, RF_PROTECTION_NO_SPARE_VOTE,
+                       "%s lacks the vote of the witness or of another node, so one more failure would cost the quorum",
+                       node);
 }
 
 static char *active_node(const struct rf_pacemaker *pacemaker, const struct rf_replica *replica)
@@ -120,63 +125,58 @@ json_t *rf_protection_judge(const struct rf_protection_input *input)
     const char *standby = rf_replica_peer(replica, active);
     json_t *verdict = json_pack("{s:b,s:[s,s],s:s*,s:s*}", "protected", false, "nodes", replica->nodes[0],
                                 replica->nodes[1], "active", active, "standby", standby);
-    if (cluster_works(input, verdict) && guest_runs(input, active, verdict) && standby_ready(input, standby, verdict))
+    if (cluster_works(input, verdict) && guest_runs(input, active, verdict) && standby_ready(input, standby, verdict) &&
+        spare_vote(input->standby, standby, verdict) && spare_vote(input->active, active, verdict))
         json_object_set_new(verdict, "protected", json_true());
     return verdict;
 }
 
-static json_int_t available_memory(void)
+/* NULL if `node` is NULL or offline. */
+static json_t *report_of(const rf_cluster *cluster, rf_runner *runner, const struct rf_pacemaker *pacemaker,
+                         const struct rf_replica *replica, const char *node)
 {
-    rf_autofree char *text = NULL;
-    rf_read_file("/proc/meminfo", MEMINFO_MAX, &text, NULL, NULL);
-    const char *line = text ? strstr(text, "MemAvailable:") : NULL;
-    return line ? strtoll(line + strlen("MemAvailable:"), NULL, 10) * (json_int_t)RF_KIB : 0;
-}
-
-static json_t *report(rf_runner *runner, const struct rf_replica *replica)
-{
-    const struct rf_drbd_state state = rf_drbd_state(replica->minor);
-    const struct rf_quorum quorum = rf_quorum_query(runner);
-    rf_autofree char *records = rf_format(RF_STATE_GUESTS "/%s/definition.json", replica->guest);
-    return json_pack("{s:s,s:s,s:s,s:i,s:i,s:i,s:b,s:I,s:b}", "connection", state.connection, "disk", state.disk,
-                     "peer_disk", state.peer_disk, "synced", state.synced, "votes", quorum.present, "quorum",
-                     quorum.required, "records", rf_exists(records), "memory", available_memory(), "fencer",
-                     rf_pacemaker_fencer_ready(runner));
-}
-
-int rf_verb_ha_state(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
-{
-    const char *name = rf_json_string(request->args, "guest");
-    struct rf_replica replica;
-    if (!name || !rf_replica_find(request->cluster, name, &replica))
-        return rf_fail(err, RF_FAILED, "this node's bundle has no such replica");
-    *ret_result = report(request->runner, &replica);
-    return 0;
-}
-
-static json_t *ask(const rf_cluster *cluster, rf_runner *runner, const struct rf_cluster_member *member,
-                   const char *guest)
-{
-    rf_autojson json_t *args = json_pack("{s:s}", "guest", guest);
-    rf_autoerror rf_error *why = NULL;
-    json_t *result = NULL;
-    if (rf_rpc(cluster, runner, member, &(struct rf_rpc_call){"ha-state", args, ASK_SECONDS}, &result, &why) == 0)
-        return result;
-    rf_autofree char *text = rf_error_text(why);
-    return json_pack("{s:s}", "error", text);
+    const struct rf_cluster_member *member = rf_cluster_member(cluster, node);
+    if (!member || (member != cluster->self && !rf_pacemaker_online(pacemaker, node)))
+        return NULL;
+    return rf_ha_report_of(cluster, runner, member, replica);
 }
 
 json_t *rf_protection_query(const rf_cluster *cluster, rf_runner *runner, const struct rf_pacemaker *pacemaker,
                             const struct rf_replica *replica, uint64_t memory)
 {
     rf_autofree char *active = active_node(pacemaker, replica);
-    const struct rf_cluster_member *standby = rf_cluster_member(cluster, rf_replica_peer(replica, active));
-    rf_autojson json_t *local = rf_replica_peer(replica, cluster->self->id) ? report(runner, replica) : NULL;
-    const bool remote = standby && standby != cluster->self && rf_pacemaker_online(pacemaker, standby->id);
-    rf_autojson json_t *answer = remote ? ask(cluster, runner, standby, replica->guest) : NULL;
-    const struct rf_protection_input input = {pacemaker, replica, local, standby == cluster->self ? local : answer,
-                                              memory};
+    const char *self = cluster->self->id, *standby = rf_replica_peer(replica, active);
+    rf_autojson json_t *local =
+        rf_replica_peer(replica, self) ? report_of(cluster, runner, pacemaker, replica, self) : NULL;
+    rf_autojson json_t *of_standby =
+        rf_ha_same(standby, self) ? json_incref(local) : report_of(cluster, runner, pacemaker, replica, standby);
+    rf_autojson json_t *of_active =
+        rf_ha_same(active, self) ? json_incref(local) : report_of(cluster, runner, pacemaker, replica, active);
+    const struct rf_protection_input input = {pacemaker, replica, local, of_standby, memory, of_active};
     return rf_protection_judge(&input);
+}
+
+uint64_t rf_protection_memory(const rf_node_model *model, const struct rf_pacemaker *pacemaker,
+                              const struct rf_replica *replica)
+{
+    rf_autofree char *active = active_node(pacemaker, replica);
+    struct rf_replica other;
+    uint64_t sum = 0;
+    for (size_t cursor = 0; rf_replica_next(model->cluster, &cursor, &other);) {
+        const struct rf_node_guest *guest = rf_node_guest_named(model, other.guest);
+        rf_autofree char *host = active_node(pacemaker, &other);
+        if (guest && rf_ha_same(host, active) &&
+            rf_ha_same(rf_replica_peer(&other, host), rf_replica_peer(replica, active)))
+            sum += guest->memory + RF_GUEST_OVERHEAD;
+    }
+    return sum;
+}
+
+static json_t *verdict_of(const rf_node_model *model, rf_runner *runner, const struct rf_pacemaker *pacemaker,
+                          const struct rf_replica *replica)
+{
+    return rf_protection_query(model->cluster, runner, pacemaker, replica,
+                               rf_protection_memory(model, pacemaker, replica));
 }
 
 static size_t load_of(const rf_cluster *cluster, const char *node)
@@ -235,7 +235,7 @@ static void add_all(const rf_node_model *model, rf_runner *runner, const struct 
         const struct rf_node_guest *guest = rf_node_guest_named(model, rf_json_string(entry, "name"));
         struct rf_replica replica;
         if (guest && rf_replica_find(model->cluster, guest->asked->name, &replica)) {
-            json_t *verdict = rf_protection_query(model->cluster, runner, pacemaker, &replica, guest->memory);
+            json_t *verdict = verdict_of(model, runner, pacemaker, &replica);
             rf_autofree char *problem = rf_replicas_growth_problem(replica.volume);
             if (problem)
                 json_object_set_new(verdict, "growth_error", json_string(problem));
@@ -262,11 +262,9 @@ static int check_guests(const rf_node_model *model, rf_runner *runner, const str
 {
     struct rf_replica replica;
     for (size_t cursor = 0; rf_replica_next(model->cluster, &cursor, &replica);) {
-        const struct rf_node_guest *guest = rf_node_guest_named(model, replica.guest);
         if (replica.stopped)
             continue;
-        rf_autojson json_t *verdict =
-            rf_protection_query(model->cluster, runner, pacemaker, &replica, guest ? guest->memory : 0);
+        rf_autojson json_t *verdict = verdict_of(model, runner, pacemaker, &replica);
         if (!json_is_true(json_object_get(verdict, "protected")))
             return rf_fail(err, RF_BAD_MACHINE, "HA guest %s is not protected: %s", replica.guest,
                            rf_json_string(verdict, "detail"));
@@ -288,9 +286,15 @@ int rf_protection_may_leave(const rf_node_model *model, rf_runner *runner, const
         const struct rf_cluster_member *member = &cluster->members[i];
         if (rf_ha_same(member->id, node) || rf_pacemaker_down(&pacemaker, member->id))
             continue;
-        rf_autojson json_t *answer = ask(cluster, runner, member, any.guest);
-        if (rf_json_integer(answer, "votes", 0) <= rf_json_integer(answer, "quorum", 0))
-            return rf_fail(err, RF_BAD_MACHINE, "without %s, %s would lose quorum and reset itself", node, member->id);
+        rf_autojson json_t *report = rf_ha_report_of(cluster, runner, member, any.guest ? &any : NULL);
+        if (rf_json_string(report, "error"))
+            return rf_fail(err, RF_BAD_MACHINE, "%s did not report on its votes: %s", member->id,
+                           rf_json_string(report, "error"));
+        if (!rf_ha_report_spare_vote(report))
+            return rf_fail(err, RF_BAD_MACHINE,
+                           "without %s, %s would lose quorum and reset itself: it lacks the vote of the witness or of "
+                           "another node",
+                           node, member->id);
     }
     return check_guests(model, runner, &pacemaker, err);
 }

@@ -6,28 +6,32 @@
  */
 #pragma once
 
-#include "postinstall/cluster/rpc.h"
 #include "postinstall/ha/context.h"
 #include "postinstall/ha/pacemaker.h"
+#include "postinstall/ha/report.h"
 
 #define RF_PROTECTION_NO_SPARE_VOTE "no-spare-vote"
 
-/* What one node knows about its replica: {"connection", "disk", "peer_disk", "synced", "votes", "quorum", "records",
- * "memory", "fencer"}, or {"error"}. */
+/* The reports are those of report.h. */
 struct rf_protection_input {
     const struct rf_pacemaker *pacemaker;
     const struct rf_replica *replica;
     const json_t *local;   /* of this node; NULL if it has no replica */
     const json_t *standby; /* of the node that would take over */
-    uint64_t memory;       /* of the guest */
+    uint64_t memory;       /* that the standby node needs */
+    const json_t *active;  /* of the node that runs it */
 };
 
 /* The verdict; the caller owns it. Pure. */
 json_t *rf_protection_judge(const struct rf_protection_input *input);
 
-/* Collects the input, asking the standby node if that is another one, and judges it. */
+/* Collects the input, asking the other nodes, and judges it. */
 json_t *rf_protection_query(const rf_cluster *cluster, rf_runner *runner, const struct rf_pacemaker *pacemaker,
                             const struct rf_replica *replica, uint64_t memory);
+
+/* What the standby node needs for all guests that would fail over together with this one. Pure. */
+uint64_t rf_protection_memory(const rf_node_model *model, const struct rf_pacemaker *pacemaker,
+                              const struct rf_replica *replica);
 
 /* The member that gets the second replica of a guest on `host`. NULL and the reason in *ret_why (the caller frees it)
  * if the cluster is not ready for that. Pure. */
@@ -43,6 +47,3 @@ int rf_protection_may_leave(const rf_node_model *model, rf_runner *runner, const
 
 /* Appends the line for such a guest, if it has one. */
 void rf_protection_append(char **text, const json_t *guest);
-
-/* The verb "ha-state". */
-int rf_verb_ha_state(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);

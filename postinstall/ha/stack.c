@@ -8,6 +8,8 @@
 #include "postinstall/ha/cib.h"
 #include "postinstall/ha/corosync.h"
 #include "postinstall/ha/pacemaker.h"
+#include "postinstall/ha/qdevice.h"
+#include "postinstall/ha/timing.h"
 #include "postinstall/ha/watchdog.h"
 #include "postinstall/network/mesh.h"
 
@@ -15,9 +17,8 @@
 #include <time.h>
 
 #define COROSYNC_UNIT "corosync.service"
-#define QDEVICE_UNIT "corosync-qdevice.service"
 #define DROP_IN(unit) RF_UNIT_DIR unit ".d/richtfest.conf"
-#define STARTED RF_HA_RUN "/started"
+#define STARTED RF_HA_RUN "/started"      /* holds the name of the timers */
 #define LOADED RF_HA_RUN "/corosync.conf" /* what the running Corosync has read */
 #define UNCLEAN RF_STATE_DIR "/ha-running"
 #define SYSTEMD_WATCHDOG "/run/systemd/system.conf.d/richtfest-without-watchdog.conf"
@@ -51,30 +52,37 @@ static const char pacemaker_drop_in[] =
     GATE "Wants=virt-guest-shutdown.target\n"
          "After=virt-guest-shutdown.target libvirtd.service libvirt-guests.service\n"
          "After=virtlogd.service systemd-machined.service\n"
-         "After=" QDEVICE_UNIT " " RF_CLUSTER_SSH_UNIT "\n"
+         "After=" RF_QDEVICE_UNIT " " RF_CLUSTER_SSH_UNIT "\n"
          "RequiresMountsFor=" RF_POOL_DIR " " RF_STATE_DIR "\n"
          "\n[Service]\n"
          "Environment=PCMK_logfile=none\n"
          "ExecStopPost=-rm -f " UNCLEAN "\n";
 
-/* The timeout is half of stonith-watchdog-timeout (cib.c). Flushing would hang on a frozen DRBD device. Without -n, SBD
- * looks for the hostname in Pacemaker, takes its absence for a node that is still starting, and never resets it. */
-struct rf_service rf_stack_files(const char *node, const char *watchdog)
+/* The script may wait for the peer for ever, which must not hold up Pacemaker's start. */
+static const char qdevice_drop_in[] = GATE "\n[Service]\n"
+                                           "Type=exec\n"
+                                           "Environment=TZ=UTC\n"
+                                           "ExecStart=\n"
+                                           "ExecStart=/usr/lib/richtfest/qdevice\n";
+
+/* Flushing would hang on a frozen DRBD device. Without -n, SBD looks for the hostname in Pacemaker, takes its absence
+ * for a node that is still starting, and never resets it. */
+struct rf_service rf_stack_files(const char *node, const char *watchdog, const struct rf_timers *timers)
 {
     struct rf_service service = {0};
     rf_service_add(&service, "/etc/default/sbd",
                    rf_format(RF_GENERATED "SBD_OPTS=\"-n %s\"\n"
                                           "SBD_WATCHDOG_DEV=%s\n"
-                                          "SBD_WATCHDOG_TIMEOUT=15\n"
+                                          "SBD_WATCHDOG_TIMEOUT=%u\n"
                                           "SBD_TIMEOUT_ACTION=noflush,reboot\n"
                                           "SBD_PACEMAKER=yes\n"
                                           "SBD_STARTMODE=always\n"
                                           "SBD_DELAY_START=no\n"
                                           "SBD_SYNC_RESOURCE_STARTUP=yes\n"
                                           "SBD_MOVE_TO_ROOT_CGROUP=auto\n",
-                             node, watchdog));
+                             node, watchdog, timers->watchdog_seconds));
     rf_service_add(&service, DROP_IN(COROSYNC_UNIT), rf_strdup(GATE "After=" RF_MESH_UNIT "\n"));
-    rf_service_add(&service, DROP_IN(QDEVICE_UNIT), rf_strdup(GATE));
+    rf_service_add(&service, DROP_IN(RF_QDEVICE_UNIT), rf_strdup(qdevice_drop_in));
     rf_service_add(&service, DROP_IN("sbd.service"), rf_strdup(GATE));
     rf_service_add(&service, DROP_IN(RF_PACEMAKER_UNIT), rf_strdup(pacemaker_drop_in));
     return service;
@@ -83,6 +91,12 @@ struct rf_service rf_stack_files(const char *node, const char *watchdog)
 bool rf_stack_started(void)
 {
     return rf_exists(STARTED);
+}
+
+const struct rf_timers *rf_stack_timers(void)
+{
+    const struct rf_timers *lan = &rf_timers[RF_TIMING_LAN];
+    return rf_config_file_is("", STARTED, lan->name) ? lan : &rf_timers[RF_TIMING_STANDARD];
 }
 
 static int write_key(const rf_cluster *cluster, rf_error **err)
@@ -111,51 +125,71 @@ static void outlast_fencing(struct rf_step_env *env)
 }
 
 /* A watchdog has one owner. systemd releases it when it reloads, and takes it again at the next boot. */
-static int configure(const struct rf_ha *ha, const char *corosync, rf_error **err)
+static int configure(const struct rf_ha *ha, const struct rf_timers *timers, const char *corosync, rf_error **err)
 {
     rf_runner *runner = ha->env->runner;
-    rf_autofree char *watchdog = rf_watchdog_require(runner, ha->model->profile->cluster.fencing, err);
+    rf_autofree char *watchdog = rf_watchdog_require(runner, ha->model->profile, timers, err);
     if (!watchdog || write_key(ha->cluster, err) < 0 ||
         rf_config_file_set("", RF_COROSYNC_FILE, corosync, 0644, err) < 0)
         return -1;
     outlast_fencing(ha->env);
-    rf_autoservice struct rf_service files = rf_stack_files(ha->cluster->self->id, watchdog);
+    rf_autoservice struct rf_service files = rf_stack_files(ha->cluster->self->id, watchdog, timers);
     for (size_t i = 0; i < files.count; i++)
         if (rf_config_file_set("", files.files[i].path, files.files[i].text, 0644, err) < 0)
             return -1;
     if (rf_config_file_set("", SYSTEMD_WATCHDOG, RF_GENERATED "[Manager]\nRuntimeWatchdogSec=0\n", 0644, err) < 0 ||
         rf_run_service(runner,
-                       RF_ARGV("systemctl", "unmask", "--quiet", "--no-reload", COROSYNC_UNIT, QDEVICE_UNIT,
+                       RF_ARGV("systemctl", "unmask", "--quiet", "--no-reload", COROSYNC_UNIT, RF_QDEVICE_UNIT,
                                "sbd.service", RF_PACEMAKER_UNIT),
                        err) < 0 ||
         rf_run_service(runner, RF_ARGV("systemctl", "daemon-reload"), err) < 0 ||
-        rf_config_file_set("", LOADED, corosync, 0600, err) < 0 || rf_config_file_set("", STARTED, "", 0600, err) < 0)
+        rf_config_file_set("", LOADED, corosync, 0600, err) < 0 ||
+        rf_config_file_set("", STARTED, timers->name, 0600, err) < 0)
         return -1;
     return rf_run_service(runner, RF_ARGV("systemctl", "start", COROSYNC_UNIT), err);
 }
 
-/* A change that would cost the quorum, and so reset the nodes, waits until enough of them are online. */
-static int reload(const struct rf_ha *ha, const char *corosync, rf_error **err)
+static int load(rf_runner *runner, const char *corosync, rf_error **err)
 {
-    rf_runner *runner = ha->env->runner;
-    if (rf_config_file_is("", LOADED, corosync) || rf_corosync_votes(ha->cluster) < RF_HA_VOTES ||
-        !rf_corosync_may_reload(ha->cluster, runner))
-        return 0;
     if (rf_config_file_set("", RF_COROSYNC_FILE, corosync, 0644, err) < 0 ||
         rf_run_argv(runner, RF_ARGV("corosync-cfgtool", "-R"), err) < 0)
         return -1;
     return rf_config_file_set("", LOADED, corosync, 0600, err);
 }
 
-static int follow_witness(rf_runner *runner, rf_error **err)
+static bool second_link_needed(const struct rf_ha *ha)
 {
+    rf_autofree char *links = rf_corosync_links(ha->env->runner);
+    for (size_t i = 0; i < ha->cluster->members_count; i++) {
+        const unsigned index = ha->cluster->members[i].index;
+        if (rf_corosync_link(links, index, 1).connected && !rf_corosync_link(links, index, 0).connected)
+            return true;
+    }
+    return false;
+}
+
+/* A change that would cost the quorum, and so reset the nodes, waits until enough of them are online. */
+static int reload(const struct rf_ha *ha, const char *corosync, const char *at_start, rf_error **err)
+{
+    rf_runner *runner = ha->env->runner;
     rf_autofree char *loaded = NULL;
     if (rf_read_file(LOADED, RF_PROFILE_MAX, &loaded, NULL, err) < 0)
         return -1;
-    const bool wanted = strstr(loaded, "model: net");
-    if (wanted == rf_unit_active(runner, QDEVICE_UNIT))
+    if (rf_ha_same(loaded, corosync))
         return 0;
-    return rf_run_service(runner, RF_ARGV("systemctl", wanted ? "start" : "stop", "--no-block", QDEVICE_UNIT), err);
+    if (rf_ha_same(loaded, at_start))
+        return load(runner, corosync, err);
+    rf_autofree char *between = rf_corosync_config_between(loaded, corosync);
+    if (rf_corosync_votes(ha->cluster) < RF_HA_VOTES || !rf_corosync_may_reload(ha->cluster, runner) ||
+        (between && second_link_needed(ha)))
+        return 0;
+    return between && load(runner, between, err) < 0 ? -1 : load(runner, corosync, err);
+}
+
+static int follow_witness(const struct rf_ha *ha, rf_error **err)
+{
+    rf_autofree char *loaded = NULL;
+    return rf_read_file(LOADED, RF_PROFILE_MAX, &loaded, NULL, err) < 0 ? -1 : rf_qdevice_follow(ha, loaded, err);
 }
 
 /* A queued start would cancel the stop that an administrator or a shutdown is waiting for. */
@@ -169,9 +203,12 @@ static bool pacemaker_idle(rf_runner *runner)
 int rf_stack_start(const struct rf_ha *ha, rf_error **err)
 {
     rf_runner *runner = ha->env->runner;
-    rf_autofree char *corosync = rf_corosync_config(ha->cluster);
     const bool running = rf_stack_started() && rf_unit_active(runner, COROSYNC_UNIT);
-    if ((running ? reload(ha, corosync, err) : configure(ha, corosync, err)) < 0 || follow_witness(runner, err) < 0)
+    const struct rf_timers *timers = running ? rf_stack_timers() : rf_timing_at_start(ha->model->profile, ha->cluster);
+    rf_autofree char *corosync = rf_corosync_config(ha->model->profile, ha->cluster, timers),
+                     *at_start = rf_corosync_config_at_start(corosync);
+    if ((!running && configure(ha, timers, at_start, err) < 0) || reload(ha, corosync, at_start, err) < 0 ||
+        follow_witness(ha, err) < 0)
         return -1;
     if (!pacemaker_idle(runner))
         return 0;
@@ -208,7 +245,7 @@ int rf_stack_pause(rf_runner *runner, struct rf_lock *ret_lock, rf_error **err)
     if (!rf_stack_started())
         return 0;
     if (stop_pacemaker(runner, err) < 0 ||
-        rf_run_service(runner, RF_ARGV("systemctl", "stop", QDEVICE_UNIT, COROSYNC_UNIT), err) < 0)
+        rf_run_service(runner, RF_ARGV("systemctl", "stop", RF_QDEVICE_UNIT, COROSYNC_UNIT), err) < 0)
         return -1;
     return rf_remove_file(STARTED, err);
 }
@@ -227,7 +264,7 @@ int rf_stack_stop(rf_runner *runner, bool together, rf_error **err)
         return -1;
     if (together && pacemaker_runs_elsewhere(runner))
         return 0;
-    if (rf_run_service(runner, RF_ARGV("systemctl", "stop", QDEVICE_UNIT, COROSYNC_UNIT), err) < 0 ||
+    if (rf_run_service(runner, RF_ARGV("systemctl", "stop", RF_QDEVICE_UNIT, COROSYNC_UNIT), err) < 0 ||
         rf_remove_file(SYSTEMD_WATCHDOG, err) < 0 ||
         rf_run_service(runner, RF_ARGV("systemctl", "daemon-reload"), err) < 0 ||
         rf_run_argv(runner, RF_ARGV("find", CIB_DIR, "-type", "f", "-delete"), err) < 0 ||

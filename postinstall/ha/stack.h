@@ -6,6 +6,7 @@
 #pragma once
 
 #include "postinstall/ha/context.h"
+#include "postinstall/ha/timers.h"
 #include "postinstall/network/service.h"
 
 #define RF_PACEMAKER_UNIT "pacemaker.service"
@@ -17,12 +18,15 @@ bool rf_ha_requested(const rf_profile *profile);
 bool rf_stack_wanted(const rf_profile *profile, const rf_cluster *cluster);
 
 /* SBD's settings and the units' drop-ins. Pure; the caller clears the result. */
-struct rf_service rf_stack_files(const char *node, const char *watchdog);
+struct rf_service rf_stack_files(const char *node, const char *watchdog, const struct rf_timers *timers);
 
 /* Whether the stack has been started since this node booted, and not shut down again. */
 bool rf_stack_started(void);
 
-/* Configures and starts the stack, or has a running one follow a change of members without a restart. */
+/* The timers that it was started with. */
+const struct rf_timers *rf_stack_timers(void);
+
+/* Configures and starts the stack, or has a running one follow a change of members, links or votes without a restart. */
 int rf_stack_start(const struct rf_ha *ha, rf_error **err);
 
 /* Whether Pacemaker runs here, has quorum, and knows that `node` has been fenced or has left cleanly. */

@@ -3,15 +3,19 @@
 #pragma once
 
 #include "base/run/command.h"
-#include "profiles/schema/profile.h"
+#include "postinstall/ha/timers.h"
 
-/* The device of that kind below `root` ("/dev/watchdog0"), or NULL. The caller frees it. */
+/* A device of that kind below `root` ("/dev/watchdog0") that can reset the node in time: the one with the identity
+ * `preferred` (may be NULL), else the first. NULL if there is none. The caller frees it. */
+char *rf_watchdog_choose(const char *root, enum rf_fencing kind, const char *preferred, const struct rf_timers *timers);
+
+/* The first one that suits the standard timers. */
 char *rf_watchdog_find(const char *root, enum rf_fencing kind);
 
-/* The same on this node; loads softdog if the profile chooses it. NULL and *err if there is none. */
-char *rf_watchdog_require(rf_runner *runner, enum rf_fencing kind, rf_error **err);
+/* The profile's choice on this node; loads softdog if needed. NULL and *err if there is none. */
+char *rf_watchdog_require(rf_runner *runner, const rf_profile *profile, const struct rf_timers *timers, rf_error **err);
 
 /* Why a node without a hardware watchdog is refused. */
 #define RF_WATCHDOG_MISSING                                                                                            \
-    "this node has no hardware watchdog, so it cannot be fenced; enable one in the firmware or the virtual server, "   \
-    "or set `cluster.fencing: softdog`"
+    "this node has no hardware watchdog that can reset it within 15 s, so it cannot be fenced; enable one in the "     \
+    "firmware or the virtual server, or set `cluster.fencing: softdog`"

@@ -13,6 +13,10 @@
 #include "postinstall/cluster/refresh.h"
 #include "postinstall/cluster/state.h"
 #include "postinstall/cluster/update.h"
+#include "postinstall/ha/converge.h"
+#include "postinstall/ha/front_home.h"
+#include "postinstall/ha/qdevice.h"
+#include "postinstall/network/cluster_steps.h"
 
 #include <string.h>
 
@@ -37,6 +41,21 @@ static void warn_unreachable(const json_t *answers)
     }
 }
 
+/* A profile that this release refuses, such as one that a newer release stored before a rollback, must not cost the
+ * cluster this node's vote and replicas. These hooks take what matters from the bundle. */
+static void run_vital_hooks(struct rf_step_env *env, int *code)
+{
+    static rf_sync_hook *const hooks[] = {rf_cluster_network_follow, rf_ha_converge};
+    rf_autoonnode struct rf_on_node node = {0};
+    if (rf_private_there("", NULL) < 0 || rf_on_node_open_partly(&node, NULL) < 0 || !node.model->cluster)
+        return;
+    for (size_t i = 0; i < RF_COUNT(hooks); i++) {
+        rf_error *error = NULL;
+        hooks[i](node.model, env, &error);
+        report(code, &error);
+    }
+}
+
 static void run_hooks(rf_runner *runner, int *code)
 {
     rf_error *error = NULL;
@@ -48,8 +67,10 @@ static void run_hooks(rf_runner *runner, int *code)
         if (rf_on_node_open(&node, &error) == 0 && node.model->cluster)
             (*hook)(node.model, &env, &error);
         report(code, &error);
-        if (!node.model)
+        if (!node.model) {
+            run_vital_hooks(&env, code);
             break;
+        }
     }
     rf_events_free(events);
 }
@@ -189,6 +210,15 @@ static int check_not_revoked(const json_t *answers, rf_error **err)
     return 0;
 }
 
+/* The caller has vouched that the nodes which do not answer are off. One that answers may hold the witness's vote. */
+static int confirm(const rf_cluster *cluster, const json_t *answers, rf_error **err)
+{
+    bool alone = rf_cluster_setting(cluster, "ha");
+    for (size_t i = 0; i < cluster->members_count; i++)
+        alone &= !rf_rpc_result(answers, cluster->members[i].id);
+    return alone && rf_qdevice_go_alone(err) < 0 ? -1 : rf_cluster_confirm("", err);
+}
+
 static int run_confirm(const struct rf_subcommand *self, int argc, char **argv)
 {
     if (!rf_read_options_only(self, argc, argv, NULL))
@@ -197,7 +227,7 @@ static int run_confirm(const struct rf_subcommand *self, int argc, char **argv)
     rf_autojson json_t *answers = NULL;
     rf_error *error = NULL;
     rf_autocluster rf_cluster *cluster = survey(runner, &answers, &error);
-    if (!cluster || check_not_revoked(answers, &error) < 0 || rf_cluster_confirm("", &error) < 0)
+    if (!cluster || check_not_revoked(answers, &error) < 0 || confirm(cluster, answers, &error) < 0)
         return rf_say_error(error);
     printf("The guests placed on %s are being started; see `richtfest status`.\n", cluster->self->id);
     return sync_in_background(runner);
@@ -207,7 +237,9 @@ const struct rf_subcommand rf_cmd_cluster_confirm = {
     .name = "cluster confirm",
     .usage = "",
     .summary = "start this node's guests although no majority has answered since it booted",
-    .help = "Use it only if no other node has taken over this node's guests while it was off.\n",
+    .help = "Use it only if no other node has taken over this node's guests while it was off.\n"
+            "In a pair with high availability, the other node must be powered off: this node then asks the witness\n"
+            "for its vote without having met it.\n",
     .run = run_confirm,
 };
 
@@ -237,7 +269,13 @@ static int take_over(const rf_cluster *cluster, rf_runner *runner, const json_t 
                        leader);
     if (!options->force && rf_cluster_majority(cluster, answers, leader, err) < 0)
         return rf_wrap(err, "this node may lack recent changes; start more nodes, or add --force");
-    return rf_cluster_lead_after(cluster, runner, answers, err) < 0 ? -1 : rf_cluster_confirm("", err);
+    return rf_cluster_lead_after(cluster, runner, answers, err) < 0 ? -1 : confirm(cluster, answers, err);
+}
+
+static int claim_front(rf_runner *runner, rf_error **err)
+{
+    rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
+    return cluster ? rf_front_home_claim(cluster, runner, err) : -1;
 }
 
 static int run_takeover(const struct rf_subcommand *self, int argc, char **argv)
@@ -249,7 +287,7 @@ static int run_takeover(const struct rf_subcommand *self, int argc, char **argv)
     rf_autojson json_t *answers = NULL;
     rf_error *error = NULL;
     rf_autocluster rf_cluster *cluster = survey(runner, &answers, &error);
-    if (!cluster || take_over(cluster, runner, answers, &options, &error) < 0)
+    if (!cluster || take_over(cluster, runner, answers, &options, &error) < 0 || claim_front(runner, &error) < 0)
         return rf_say_error(error);
     printf("%s is the leader of cluster %s.\n", cluster->self->id, cluster->id);
     return sync_in_background(runner);
@@ -261,6 +299,8 @@ const struct rf_subcommand rf_cmd_cluster_takeover = {
     .summary = "make this node the cluster's leader",
     .options = takeover_known,
     .help = "The leader records all changes and serves HTTPS and the VPN. No guest moves.\n"
-            "A running leader hands over by itself; a former leader follows the new one when it returns.\n",
+            "A running leader hands over by itself; a former leader follows the new one when it returns.\n"
+            "With high availability and without cluster.front.switch_url, HTTPS and the VPN return to this node after\n"
+            "each failure from now on, so point DNS at it.\n",
     .run = run_takeover,
 };

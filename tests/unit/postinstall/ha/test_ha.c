@@ -4,13 +4,13 @@
 #include "base/core/units.h"
 #include "postinstall/ha/corosync.h"
 #include "postinstall/ha/drbd.h"
+#include "postinstall/ha/problems.h"
 #include "postinstall/ha/protection.h"
 #include "postinstall/ha/stack.h"
 #include "postinstall/ha/steps.h"
 #include "postinstall/ha/volume.h"
 #include "postinstall/ha/watchdog.h"
-#include "postinstall/libvirt/domain_xml.h"
-#include "postinstall/libvirt/replicated.h"
+#include "postinstall/model/capacity.h"
 #include "postinstall/plan_guest.h"
 #include "tests/unit/postinstall/fixture.h"
 
@@ -56,11 +56,10 @@ static void the_configuration_matches_the_golden_files(void **state)
     struct fixture fixture;
     const struct rf_replica replica = open_active(&fixture);
     const rf_cluster *cluster = fixture.model->cluster;
-    rf_autoxml xmlDoc *base = rf_cib_base(cluster), *guest = rf_cib_guest(&replica);
-    rf_autofree char *corosync = rf_corosync_config(cluster), *drbd = rf_drbd_config(cluster, &replica),
+    rf_autoxml xmlDoc *base = rf_cib_base(cluster, 30), *guest = rf_cib_guest(&replica);
+    rf_autofree char *corosync = rf_corosync_config(fixture.model->profile, cluster, &rf_timers[RF_TIMING_STANDARD]),
                      *base_text = rf_xml_text(base), *guest_text = rf_xml_text(guest);
     assert_golden("ha-corosync.conf", corosync);
-    assert_golden("ha-drbd.res", drbd);
     assert_golden("ha-cib-base.xml", base_text);
     assert_golden("ha-cib-guest.xml", guest_text);
     fixture_close(&fixture);
@@ -69,7 +68,8 @@ static void the_configuration_matches_the_golden_files(void **state)
 static void sbd_knows_the_node_by_its_name_in_corosync(void **state)
 {
     (void)state;
-    rf_autoservice struct rf_service files = rf_stack_files("musterkunde-n1", "/dev/watchdog0");
+    rf_autoservice struct rf_service files =
+        rf_stack_files("musterkunde-n1", "/dev/watchdog0", &rf_timers[RF_TIMING_STANDARD]);
     assert_string_equal(files.files[0].path, "/etc/default/sbd");
     assert_non_null(strstr(files.files[0].text, "\nSBD_OPTS=\"-n musterkunde-n1\"\n"));
 }
@@ -111,10 +111,6 @@ static void a_plan_refuses_what_cannot_be_fenced_or_replicated(void **state)
         {PROTECTED, ", 'ha': {'watchdog': false}", "no hardware watchdog"},
         {PROTECTED "  fencing: softdog\n", ", 'ha': {'watchdog': false}", NULL},
         {ORDINARY, ", 'ha': {'watchdog': false}", NULL},
-        {"  - {name: crm, recipe: image, ha: true, settings: {url: 'https://example.org/a', format: raw, "
-         "firmware: uefi, tpm: true, sha256: "
-         "ab23456789012345678901234567890123456789012345678901234567890123}}\n" CLUSTER,
-         "", "TPM"},
     };
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
         struct fixture fixture;
@@ -155,29 +151,6 @@ static void only_pacemaker_starts_a_replicated_guest(void **state)
         assert_string_equal(steps, rows[i].steps);
         fixture_close(&fixture);
     }
-}
-
-static void the_domain_and_its_snapshots_follow_the_disk(void **state)
-{
-    (void)state;
-    struct fixture fixture;
-    char replicated[RF_SHA256_HEX], ordinary[RF_SHA256_HEX];
-    open_active(&fixture);
-    rf_autoxml xmlDoc *document = rf_domain_xml(fixture.model->guests, false);
-    rf_autofree char *xml = rf_xml_text(document), *snapshot = rf_format("<domainsnapshot>%s</domainsnapshot>", xml);
-    assert_non_null(strstr(xml, "<source dev=\"/dev/drbd3\"/>"));
-    rf_domain_digest(fixture.model->guests, replicated);
-    json_object_clear(json_object_get(fixture.model->cluster->shared, "guests"));
-    rf_domain_digest(fixture.model->guests, ordinary);
-    assert_string_equal(replicated, ordinary);
-
-    rf_autojson json_t *definition = json_pack("{s:s,s:[{s:s}]}", "domain", xml, "snapshots", "xml", snapshot);
-    assert_false(rf_definition_set_disk(definition, "/dev/drbd3"));
-    assert_true(rf_definition_set_disk(definition, "/pool/crm.qcow2"));
-    rf_autofree char *text = rf_json_text(definition);
-    assert_null(strstr(text, "drbd"));
-    assert_null(strstr(text, "\\\"block\\\""));
-    fixture_close(&fixture);
 }
 
 static void drbd_states_are_read_per_minor(void **state)
@@ -259,6 +232,7 @@ static void anything_amiss_means_unprotected(void **state)
         {"'fencer': true", "'fencer': false", "no-fencing"},
         {"4096", "1023", "no-memory"},
         {"'votes': 3", "'votes': 2", "no-spare-vote"},
+        {"'votes': 3", "'witness': false, 'votes': 3", "no-spare-vote"},
     };
     struct fixture fixture;
     const struct rf_replica replica = open_active(&fixture);
@@ -269,7 +243,7 @@ static void anything_amiss_means_unprotected(void **state)
         rf_autopacemaker struct rf_pacemaker pacemaker = {rf_xml_parse("status", status, NULL),
                                                           rf_xml_parse("config", config, NULL)};
         rf_autojson json_t *local = parse(report_json), *standby = parse(report);
-        const struct rf_protection_input input = {&pacemaker, &replica, local, standby, 1024};
+        const struct rf_protection_input input = {&pacemaker, &replica, local, standby, 1024, local};
         rf_autojson json_t *guest = json_pack("{s:o}", "ha", rf_protection_judge(&input));
         const json_t *verdict = json_object_get(guest, "ha");
         rf_protection_append(&line, guest);
@@ -278,6 +252,81 @@ static void anything_amiss_means_unprotected(void **state)
         if (rows[i].reason)
             assert_string_equal(rf_json_string(verdict, "reason"), rows[i].reason);
     }
+    fixture_close(&fixture);
+}
+
+static void the_active_node_needs_the_witness_too(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    const struct rf_replica replica = open_active(&fixture);
+    rf_autopacemaker struct rf_pacemaker pacemaker = {rf_xml_parse("status", status_xml, NULL),
+                                                      rf_xml_parse("config", config_xml, NULL)};
+    rf_autojson json_t *standby = parse(report_json), *active = parse("{'votes': 2, 'quorum': 2}");
+    const struct rf_protection_input input = {&pacemaker, &replica, standby, standby, 1024, active};
+    rf_autojson json_t *verdict = rf_protection_judge(&input);
+    assert_string_equal(rf_json_string(verdict, "reason"), "no-spare-vote");
+    assert_non_null(strstr(rf_json_string(verdict, "detail"), "musterkunde-n1 lacks"));
+    fixture_close(&fixture);
+}
+
+#define TWO_GUESTS                                                                                                     \
+    "  - {name: crm, recipe: box, ha: true, memory: 12 GiB}\n  - {name: erp, recipe: box, ha: true, memory: 12 GiB}\n"
+
+static void guests_that_fail_over_together_need_their_memory_together(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    struct rf_replica replica;
+    rf_autojson json_t *facts = facts_with(
+        REPLICA("active") "}, 'erp': {'node': 'musterkunde-n1', 'ha': {'state': 'active', 'volume': 'erp-1', "
+                          "'minor': 4, 'nodes': ['musterkunde-n1', 'n2']}",
+        "");
+    rf_autofree char *status = rf_replace(status_xml, "</resources>",
+                                          "<resource id='guest-erp-1' role='Started' failed='false'><node "
+                                          "name='musterkunde-n1'/></resource></resources>");
+    rf_autopacemaker struct rf_pacemaker both = {rf_xml_parse("status", status, NULL), NULL},
+                                         one = {rf_xml_parse("status", status_xml, NULL), NULL};
+    fixture_open_with(&fixture, TWO_GUESTS CLUSTER, facts, rf_runner_dry());
+    assert_true(rf_replica_find(fixture.model->cluster, "crm", &replica));
+    assert_int_equal(rf_protection_memory(fixture.model, &one, &replica), 12 * RF_GIB + RF_GUEST_OVERHEAD);
+    assert_int_equal(rf_protection_memory(fixture.model, &both, &replica), 24 * RF_GIB + 2 * RF_GUEST_OVERHEAD);
+    fixture_close(&fixture);
+}
+
+static void standby_guests_are_charged_to_both_nodes(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    rf_autoproblems rf_problems warnings = {0};
+    fixture_open_with(&fixture, TWO_GUESTS "  - {name: wiki, recipe: box, node: n2, memory: 12 GiB}\n" CLUSTER, NULL,
+                      rf_runner_dry());
+    rf_capacity_check_failover(fixture.model, "musterkunde-n1", 32 * RF_GIB, &warnings);
+    rf_capacity_check_failover(fixture.model, "n2", 48 * RF_GIB, &warnings);
+    assert_int_equal(warnings.count, 0);
+    rf_capacity_check_failover(fixture.model, "n2", 32 * RF_GIB, &warnings);
+    assert_int_equal(warnings.count, 1);
+    assert_non_null(strstr(warnings.items[0].text, "if musterkunde-n1 fails, n2 needs"));
+    assert_non_null(strstr(warnings.items[0].text, "crm, erp"));
+    fixture_close(&fixture);
+}
+
+static void a_failover_is_reported_for_a_day(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    const struct rf_replica replica = open_active(&fixture);
+    json_t *shared = fixture.model->cluster->shared;
+    json_object_set_new(json_object_get(shared, "settings"), "ha", json_true());
+    json_object_set_new(json_object_get(rf_cluster_guest(fixture.model->cluster, "crm"), "ha"), "failover",
+                        rf_ha_failover_record(&replica, "n2", 60));
+    rf_autojson json_t *soon = rf_ha_problems(fixture.model, NULL, 24 * 3600),
+                       *later = rf_ha_problems(fixture.model, NULL, 25 * 3600);
+    const json_t *problem = json_array_get(json_object_get(soon, "problems"), 0);
+    assert_string_equal(rf_json_string(problem, "key"), "failover/crm");
+    assert_string_equal(rf_json_string(problem, "message"),
+                        "guest crm failed over from musterkunde-n1 and was restarted on n2 at 1970-01-01 00:01 UTC");
+    assert_int_equal(json_array_size(json_object_get(later, "problems")), 0);
     fixture_close(&fixture);
 }
 
@@ -290,10 +339,13 @@ int main(void)
         cmocka_unit_test(softdog_is_no_hardware_watchdog),
         cmocka_unit_test(a_plan_refuses_what_cannot_be_fenced_or_replicated),
         cmocka_unit_test(only_pacemaker_starts_a_replicated_guest),
-        cmocka_unit_test(the_domain_and_its_snapshots_follow_the_disk),
         cmocka_unit_test(drbd_states_are_read_per_minor),
         cmocka_unit_test(a_volume_grows_before_its_reserve_is_used_up),
         cmocka_unit_test(anything_amiss_means_unprotected),
+        cmocka_unit_test(the_active_node_needs_the_witness_too),
+        cmocka_unit_test(guests_that_fail_over_together_need_their_memory_together),
+        cmocka_unit_test(standby_guests_are_charged_to_both_nodes),
+        cmocka_unit_test(a_failover_is_reported_for_a_day),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

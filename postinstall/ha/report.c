@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/ha/report.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "postinstall/ha/corosync.h"
+#include "postinstall/ha/drbd.h"
+#include "postinstall/ha/pacemaker.h"
+#include "postinstall/ha/qdevice.h"
+#include "postinstall/ha/stack.h"
+#include "postinstall/libvirt/domain.h"
+#include "postinstall/libvirt/libvirt.h"
+
+enum { ASK_SECONDS = 45, LIBVIRT_SECONDS = 20 };
+
+/* A mistake elsewhere in the profile must not keep this node from answering. */
+static rf_profile *stored_profile(rf_error **err)
+{
+    rf_autoproblems rf_problems problems = {0};
+    rf_autosecret char *text = NULL;
+    size_t size;
+    if (rf_read_file(RF_STATE_PROFILE, RF_PROFILE_MAX, &text, &size, err) < 0)
+        return NULL;
+    rf_profile *profile = rf_profile_glean(RF_STATE_PROFILE, text, size, &problems);
+    if (!profile)
+        rf_fail(err, RF_BAD_PROFILE, "cannot read the profile; run `richtfest check " RF_STATE_PROFILE "`");
+    return profile;
+}
+
+static int add_replica(json_t *report, const rf_profile *profile, const struct rf_replica *replica, rf_error **err)
+{
+    rf_autolibvirt rf_libvirt *libvirt = rf_libvirt_new(RF_LIBVIRT_URI, LIBVIRT_SECONDS);
+    const rf_node_model node = {.profile = profile, .root = (char *)"", .libvirt = libvirt};
+    const struct rf_drbd_state state = rf_drbd_replica_state(replica);
+    rf_autofree char *records = rf_format(RF_STATE_GUESTS "/%s/definition.json", replica->guest);
+    uint64_t memory = 0;
+    if (rf_domain_memory_left(&node, &memory, err) < 0)
+        return -1;
+    return json_object_update_new(report, json_pack("{s:s,s:s,s:s,s:i,s:b,s:I}", "connection", state.connection, "disk",
+                                                    state.disk, "peer_disk", state.peer_disk, "synced", state.synced,
+                                                    "records", rf_exists(records), "memory", (json_int_t)memory));
+}
+
+static json_t *own_report(const rf_cluster *cluster, rf_runner *runner, const struct rf_replica *replica,
+                          rf_error **err)
+{
+    rf_autoprofile rf_profile *profile = stored_profile(err);
+    if (!profile)
+        return NULL;
+    const struct rf_quorum quorum = rf_quorum_query(runner);
+    rf_autojson json_t *report =
+        json_pack("{s:i,s:i,s:s,s:b}", "votes", quorum.present, "quorum", quorum.required, "timing",
+                  rf_stack_timers()->name, "fencer", rf_pacemaker_fencer_ready(runner));
+    if (rf_corosync_uses_witness(cluster))
+        json_object_set_new(report, "witness",
+                            json_boolean(quorum.witness && rf_qdevice_current(profile, cluster, runner)));
+    return replica && add_replica(report, profile, replica, err) < 0 ? NULL : RF_STEAL(report);
+}
+
+int rf_verb_ha_state(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
+{
+    const char *name = rf_json_string(request->args, "guest");
+    struct rf_replica replica;
+    if (name && !rf_replica_find(request->cluster, name, &replica))
+        return rf_fail(err, RF_FAILED, "this node's bundle has no such replica");
+    *ret_result = own_report(request->cluster, request->runner, name ? &replica : NULL, err);
+    return *ret_result ? 0 : -1;
+}
+
+json_t *rf_ha_report_of(const rf_cluster *cluster, rf_runner *runner, const struct rf_cluster_member *member,
+                        const struct rf_replica *replica)
+{
+    rf_autojson json_t *args = json_pack("{s:s*}", "guest", replica ? replica->guest : NULL);
+    const struct rf_rpc_call call = {"ha-state", args, ASK_SECONDS};
+    rf_autoerror rf_error *why = NULL;
+    json_t *report = NULL;
+    if (member == cluster->self)
+        report = own_report(cluster, runner, replica, &why);
+    else
+        rf_rpc(cluster, runner, member, &call, &report, &why);
+    rf_autofree char *text = report ? NULL : rf_error_text(why);
+    return report ?: json_pack("{s:s}", "error", text);
+}
+
+bool rf_ha_report_spare_vote(const json_t *report)
+{
+    return rf_json_integer(report, "votes", 0) > rf_json_integer(report, "quorum", 0) &&
+           !json_is_false(json_object_get(report, "witness"));
+}
