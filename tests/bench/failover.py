@@ -7,7 +7,7 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from richtfest_lab.benches import uml
+from richtfest_lab.benches import failover_log, uml
 from richtfest_lab.benches.ha_bench import GUEST, Host, Site, until
 from richtfest_lab.nodes.container_pair import POOL, Pair
 
@@ -65,16 +65,20 @@ def throughput(node: Host, device: str) -> float:
     return (MEBIBYTES << 20) / float(seconds) / 1e6
 
 
-def failover(site: Site, active: Host, standby: Host) -> tuple[float, float]:
-    """Seconds from the power cut until the other node starts QEMU, and until the guest writes again."""
-    log, seen = site.shared / standby.name / f"{GUEST}.log", len(standby.counted())
-    size = log.stat().st_size if log.exists() else 0
+def failover(add: Add, site: Site, limit: int) -> Host:
+    """Cuts the power of the guest's node, and returns that node."""
+    active, standby = site.protected(site.n1)
+    seen, start = len(standby.counted()), len(standby.journal())
     active.power_cut()
     cut = time.monotonic()
-    until("QEMU is started", lambda: log.exists() and log.stat().st_size > size, 0.2)
-    started = time.monotonic()
     until("the guest writes", lambda: len(standby.counted()) > seen, 0.2)
-    return started - cut, time.monotonic() - cut
+    writing = time.monotonic() - cut
+    phases = until("the start is logged", lambda: failover_log.phases(standby.journal()[start:]), 1)
+    add(f"power cut to guest start, timing: {site.timing}", f"{phases.total:.1f} s", f"{limit} s")
+    for name, seconds in phases._asdict().items():
+        add(f"of that: {name} ({site.timing})", f"{seconds:.1f} s")
+    add(f"power cut to the guest's next write ({site.timing})", f"{writing:.1f} s")
+    return active
 
 
 def measure(add: Add, site: Site) -> None:
@@ -85,9 +89,9 @@ def measure(add: Add, site: Site) -> None:
     replicated = throughput(active, f"/dev/drbd{active.bundle()['guests'][GUEST]['ha']['minor']}")
     add("floor: synchronous writes to a local volume", f"{local:.1f} MB/s")
     add("replicated writes / floor", f"{replicated / local:.2f}")
-    restart, writing = failover(site, active, standby)
-    add("power cut to guest restart", f"{restart:.0f} s", "60 s")
-    add("power cut to the guest's next write", f"{writing:.0f} s")
+    failover(add, site, 45).start()
+    site.change_timing("lan")
+    failover(add, site, 30)
 
 
 def rows_ha(add: Add, folder: str, iso: str) -> None:

@@ -151,7 +151,7 @@ def test_a_fencer_that_started_without_the_configuration_is_restarted(site):
     assert site.protected(active)[0] is active
 
 
-def test_isolation(site):
+def isolate(site):
     active, standby = site.protected(site.n1)
     seen, boots = len(standby.counted()), active.boots()
     site.isolate(active)
@@ -163,6 +163,10 @@ def test_isolation(site):
     active.start()
     assert site.protected(standby)[0] is standby
     assert_one_history(site)
+
+
+def test_isolation(site):
+    isolate(site)
 
 
 def fail_over(site):
@@ -185,16 +189,59 @@ def fail_over(site):
     until("the bundle follows", lambda: standby.bundle()["guests"][GUEST]["node"] == standby.name)
     assert standby.bundle()["leader"] == standby.name
     assert standby.protection()["reason"] == "peer-down" and has_snapshot(standby)
-    problems = set(json.loads(standby.sh("richtfest alerts list --json || :")))
-    assert {f"ha/{GUEST}", f"cluster/{active.name}"} <= problems and "witness" not in problems
+    problems = standby.problems()
+    assert {f"ha/{GUEST}", f"failover/{GUEST}", f"cluster/{active.name}"} <= problems and "witness" not in problems
     return active, standby
 
 
-def test_power_cut(site):
-    active, standby = fail_over(site)
-    active.start()
-    assert site.protected(standby)[0] is standby and active.front() == []
+def outlast_the_witness(site, failed, survivor):
+    """The witness stays away until the failed node has rejoined."""
+    boots = (survivor.boots(), survivor.counted()[-1][0])
+    site.isolate(site.witness)
+    until("the outage is reported", lambda: "witness" in survivor.problems())
+    survivor.wait_writing()
+    failed.start()
+    survivor.wait_replica("ds:UpToDate/UpToDate", 10)
+    wait_reason(survivor, "no-spare-vote")
+    site.isolate(site.witness, False)
+    assert site.protected(survivor)[0] is survivor and (survivor.boots(), survivor.counted()[-1][0]) == boots
     assert_one_history(site)
+
+
+def test_power_cut_and_then_an_outage_of_the_witness(site):
+    active, standby = fail_over(site)
+    outlast_the_witness(site, active, standby)
+    assert active.front() == []
+
+
+def fencing_wait(node):
+    return int(node.sh("crm_attribute --query --quiet --name stonith-watchdog-timeout"))
+
+
+def test_the_short_timers_fence_in_time(site):
+    boots = (site.n1.boots(), site.n2.boots())
+    site.change_timing("lan")
+    until("the wait is lowered", lambda: fencing_wait(site.n1) == 16)
+    assert (site.n1.boots(), site.n2.boots()) == boots
+    isolate(site)
+    outlast_the_witness(site, *fail_over(site))
+    site.change_timing("standard")
+    assert fencing_wait(site.n1) == 30
+
+
+def test_without_switch_url_the_front_role_returns_to_its_home(site):
+    active, home = site.protected(site.n1)
+    site.switch_url = False
+    site.apply(active)
+    home.sh("richtfest cluster takeover")
+    until("the front role follows the takeover", lambda: (active.front(), home.front()) == ([], FRONT))
+    home.power_off()
+    until("its absence is reported", lambda: "front" in active.problems())
+    home.start()
+    until("the front role returns", lambda: (active.front(), home.front()) == ([], FRONT))
+    site.protected(active)
+    site.switch_url = True
+    site.apply(active)
 
 
 def test_shutdown_resets_nobody(site):

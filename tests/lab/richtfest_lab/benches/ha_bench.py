@@ -40,13 +40,15 @@ modprobe softdog nowayout=0
 printf '[Manager]\nWatchdogDevice=/dev/watchdog1\n' >/usr/lib/systemd/system.conf.d/bench.conf
 echo 'KERNEL=="dm-*", TAG+="systemd"' >/usr/lib/udev/rules.d/99-systemd.rules; udevadm control --reload
 ip link set lo up; ip link set vec0 name eth0; ip link set eth0 up; ip address add 192.0.2.{number}/24 dev eth0
+ip address add 192.168.99.{number}/24 dev eth0
 ip route add default via 192.0.2.254
 # Unattended runs print to the consoles listed here, which would corrupt the output of the bench's commands.
 mount --bind /dev/null /sys/class/tty/console/active
 mkdir -p /run/lab /run/tree
 mount -t hostfs -o {shared} none /run/lab
 mount -t hostfs -o ro,{top} none /run/tree
-[ -z "{program}" ] || cp -r /run/tree/image/data/root/usr/lib/ocf /run/tree/image/data/root/usr/lib/systemd /usr/lib/
+[ -z "{program}" ] || cp -r /run/tree/image/data/root/usr/lib/ocf /run/tree/image/data/root/usr/lib/systemd \
+    /run/tree/image/data/root/usr/lib/richtfest /usr/lib/
 cat >/usr/bin/wg-quick <<'END'
 #!/bin/sh -e
 file=/etc/wireguard/$2.conf
@@ -110,6 +112,11 @@ mkdir -p /var/log/libvirt/qemu /run/lab/{name}; mount --bind /run/lab/{name} /va
 printf '#!/bin/sh\n[ "$1" != list ] || cat /etc/nftables.conf /etc/nftables.d/* 2>/dev/null || :\n' >/usr/sbin/nft
 printf '#!/bin/sh\n' >/usr/sbin/tc
 """
+# `timing: lan` refuses softdog, so it passes for hardware here.
+HARDWARE_WATCHDOG = r"""
+mount -t tmpfs tmpfs /sys/class/watchdog; mkdir /sys/class/watchdog/watchdog1
+echo bench >/sys/class/watchdog/watchdog1/identity
+"""
 WITNESS = r"""
 install -D -m 600 /run/lab/key.pub /root/.ssh/authorized_keys
 systemctl enable --quiet ssh.service
@@ -151,6 +158,8 @@ class Host(UmlBench):
             self.sh(FIRST_BOOT + (FORMAT.format(images=self.images) if self.images else WITNESS))
         if self.images:
             self.sh(MOUNT.format(name=self.name))
+        if self.site.timing == "lan":
+            self.sh(HARDWARE_WATCHDOG)
         self.sh("udevadm control --exit")
         self.installed = bool(self.images)
         self.tell("exec /usr/lib/systemd/systemd --unit=bench.service --show-status=no")
@@ -174,6 +183,13 @@ class Host(UmlBench):
     def boots(self) -> int:
         """How often the kernel has started. It starts again after a reset."""
         return Path(self.folder, "console.log").read_text(errors="replace").count("Checking that ptrace can change")
+
+    def journal(self) -> str:
+        """Of all boots."""
+        return (self.site.shared / f"{self.name}.log").read_text(errors="replace")
+
+    def problems(self) -> set[str]:
+        return set(json.loads(self.sh("richtfest alerts list --json || :")))
 
     def protection(self) -> dict[str, Any]:
         """The guest's "ha" in `richtfest status`."""
@@ -254,6 +270,7 @@ class Site(contextlib.ExitStack):
     def __init__(self, iso: str, folder: str, ticks: int = 18) -> None:
         super().__init__()
         self.iso, self.folder = iso, Path(folder).resolve()
+        self.timing, self.switch_url = "standard", True
         self.shared = self.folder / "shared"
         self.shared.mkdir(parents=True)
         (self.shared / "cpu.jsonl").touch()
@@ -289,6 +306,9 @@ class Site(contextlib.ExitStack):
     def profile(self, node: Host) -> str:
         settings = (f"url: '{self.web.url('/counter.raw')}', sha256: '{hashlib.sha256(self.image).hexdigest()}', "
                     f"format: raw, health: running, host: {HOSTNAME}")
+        lan = self.timing == "lan"
+        nodes = ", ".join(f"{{id: n{n}, endpoint: 192.0.2.{n}{f', second_address: 192.168.99.{n}' * lan}}}" for n in (1, 2))
+        front = f"switch_url: '{self.web.url('/switch')}'" * self.switch_url
         return f"""richtfest: 1
 node:
   id: {node.name}
@@ -300,10 +320,10 @@ storage: {{level: single}}
 backup: {{repository: /run/lab/repository, test: never}}
 cluster:
   id: n1
-  nodes: [{{id: n1, endpoint: 192.0.2.1}}, {{id: n2, endpoint: 192.0.2.2}}]
+  nodes: [{nodes}]
   witness: {{endpoint: 192.0.2.3}}
-  fencing: softdog
-  front: {{switch_url: '{self.web.url('/switch')}'}}
+  {"timing: lan" if lan else "fencing: softdog"}
+  front: {{{front}}}
 access: {{tls: own, vpn: {{endpoint: vpn.bench.example, peers: [{{name: laptop}}]}}}}
 guests: [{{name: {GUEST}, recipe: image, memory: 128 MiB, disk: 1 GiB, ha: true, settings: {{{settings}}}}}]
 """
@@ -337,6 +357,26 @@ guests: [{{name: {GUEST}, recipe: image, memory: 128 MiB, disk: 1 GiB, ha: true,
         self.join(self.n2, self.n1)
         self.witness.start()
         self.set_up_witness(self.n1)
+
+    def apply(self, node: Host) -> None:
+        """Applies the profile after a change of this object's settings."""
+        node.put("/run/profile.yaml", self.profile(node))
+        node.sh("richtfest apply /run/profile.yaml")
+
+    def change_timing(self, timing: str) -> None:
+        """Restarts the stack on one node after the other, as their reboots would. The guest restarts once."""
+        active, standby = self.protected(self.n1)
+        self.timing = timing
+        for node in (active, standby):
+            node.sh(HARDWARE_WATCHDOG if timing == "lan" else "umount /sys/class/watchdog")
+        self.apply(active)
+        for node in (active, standby):
+            node.sh("richtfest cluster sync")
+        for node, other in ((standby, active), (active, standby)):
+            node.sh("systemctl stop pacemaker; systemctl stop corosync; rm /run/richtfest-ha/started\n"
+                    "richtfest cluster sync")
+            other.sh("richtfest cluster sync")
+            self.protected(other)
 
     def protected(self, asked: Host) -> tuple[Host, Host]:
         """Waits until the guest is protected and the bundle has followed. Returns (active, standby)."""
