@@ -104,6 +104,9 @@ cockpit.locale({
         "Hand-over document": "Übergabedokument",
         "Health": "Zustand",
         "Healthy": "In Ordnung",
+        "Highly available guests move to their second node first. All other guests restart with the node.":
+            "Hochverfügbare Gäste ziehen zuerst auf ihren zweiten Knoten um. Alle anderen Gäste starten mit dem" +
+            " Knoten neu.",
         "Hostname": "Hostname",
         "Hour": "Stunde",
         "I have checked what is overwritten": "Ich habe geprüft, was überschrieben wird",
@@ -112,6 +115,7 @@ cockpit.locale({
         "If the guest is off now, apply the profile to start it.":
             "Falls der Gast jetzt ausgeschaltet ist, wenden Sie das Profil an, um ihn zu starten.",
         "in": "ein",
+        "In maintenance": "In Wartung",
         "In sync": "Synchron",
         "Incomplete": "Unvollständig",
         "Install": "Installieren",
@@ -186,7 +190,9 @@ cockpit.locale({
         "QR code": "QR-Code",
         "Quorum": "Quorum",
         "read": "gelesen",
+        "Reboot": "Neu starten",
         "Reboot required": "Neustart erforderlich",
+        "Reboot the node": "Knoten neu starten",
         "Rebuild frozen": "Wiederaufbau angehalten",
         "Rebuilding": "Wiederaufbau",
         "Recent events": "Letzte Ereignisse",
@@ -203,7 +209,6 @@ cockpit.locale({
         "Run": "Lauf",
         "Run “richtfest state export” and keep the file elsewhere.":
             "Führen Sie „richtfest state export“ aus und bewahren Sie die Datei anderswo auf.",
-        "Run “sudo richtfest update --reboot”.": "Führen Sie „sudo richtfest update --reboot“ aus.",
         "Running": "Läuft",
         "Running for $0": "Laufzeit: $0",
         "Scan the code with the WireGuard app. It contains the device's private key.":
@@ -296,6 +301,7 @@ cockpit.locale({
         "Version": "Version",
         "Waiting for": "Wartet auf",
         "Waiting for another array": "Wartet auf ein anderes Array",
+        "Waiting for the window": "Wartet auf das Wartungsfenster",
         "Warnings": "Warnungen",
         "Wear": "Verschleiß",
         "Working": "In Arbeit",

@@ -50,6 +50,7 @@ interface Job { id: string; kind: string; guest?: string; title: string; running
 interface Updates {
     automatic: boolean; window: string | null; paused: boolean; overdue: boolean; reboot_required: string[];
     succeeded?: number; error?: string; postponed?: string; installed?: string[]; pending?: string[];
+    deferred?: string[]; turn?: { since: number; waiting?: string };
 }
 interface NodeProblem { key: string; message: string; fails: boolean; check?: string; subject?: string }
 interface Status {

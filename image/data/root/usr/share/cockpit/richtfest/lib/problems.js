@@ -42,6 +42,7 @@ function heading({ check = "", key, subject = "" }) {
         "update/paused": ["updates", _("Updates: $0", _("Paused"))],
         "update/overdue": ["updates", _("Updates: $0", _("Overdue"))],
         "update/reboot": ["updates", _("Reboot required")],
+        "update/": ["updates", key === "update/turn" ? _("In maintenance") : _("Updates pending")],
         "apply": ["profile", _("The profile could not be applied")],
         "alerts/*": ["profile", _("Alerts to $0 are not delivered", subject)],
         "heartbeat": ["profile", _("The heartbeat is not delivered")],

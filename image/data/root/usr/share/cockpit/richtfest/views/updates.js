@@ -13,6 +13,14 @@ const install = () => confirmTask({
     commands: () => [{ words: ["update", "--json"] }],
 });
 
+const reboot = () => confirmTask({
+    title: _("Reboot the node"),
+    label: _("Reboot"),
+    danger: true,
+    body: () => _("Highly available guests move to their second node first. All other guests restart with the node."),
+    commands: () => [{ words: ["reboot", "--json"] }],
+});
+
 /** @param {Status} status */
 export const view = ({ updates }) => card("updates", _("Security updates"), facts([
     [_("State"), [state(updateVerdict(updates)), subtle(updates.error), subtle(updates.postponed)]],
@@ -21,6 +29,7 @@ export const view = ({ updates }) => card("updates", _("Security updates"), fact
     [_("Last run"), updates.succeeded ? age(updates.succeeded) : _("Not run yet")],
     [_("Last installed"), updates.installed?.join(", ")],
     [_("Not installed"), updates.pending?.join(", ")],
-    [_("Reboot required"), updates.reboot_required.length > 0 &&
-        [updates.reboot_required.join(", "), subtle(_("Run “sudo richtfest update --reboot”."))]],
-]), adminButton(_("Install now"), install, { small: true }));
+    [_("Waiting for the window"), updates.deferred?.join(", ")],
+    [_("In maintenance"), updates.turn && [age(updates.turn.since), subtle(updates.turn.waiting)]],
+    [_("Reboot required"), updates.reboot_required.join(", ")],
+]), [adminButton(_("Install now"), install, { small: true }), adminButton(_("Reboot"), reboot, { small: true })]);
