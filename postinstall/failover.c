@@ -51,12 +51,13 @@ char *rf_point_age_text(const json_t *point)
     return rf_format("%s (%s old)", date, age);
 }
 
-/* The guest's recorded host, if that is another member and does not answer. */
+/* The guest's host, or its former one after an interrupted failover, if that is another member and does not answer. */
 static const struct rf_cluster_member *silent_host(const struct rf_node_guest *guest, const json_t *answers)
 {
     const rf_cluster *cluster = guest->node->cluster;
-    const struct rf_cluster_member *host =
-        rf_cluster_member(cluster, rf_cluster_placement(cluster, guest->asked->name));
+    const json_t *entry = rf_cluster_guest(cluster, guest->asked->name);
+    const bool here = rf_same_id(rf_json_string(entry, "node"), cluster->self->id);
+    const struct rf_cluster_member *host = rf_cluster_member(cluster, rf_json_string(entry, here ? "stale" : "node"));
     return host && host != cluster->self && !rf_rpc_result(answers, host->id) ? host : NULL;
 }
 

@@ -123,3 +123,17 @@ int rf_backup_bitmaps_keep(rf_runner *runner, rf_libvirt *libvirt, const char *n
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
     return domain ? rf_bitmaps_remove(runner, domain, disk, RF_BITMAP_BACKUP, keep, err) : -1;
 }
+
+int rf_copy_bitmaps_keep(rf_runner *runner, rf_libvirt *libvirt, const char *name, const char *disk, const char *keep,
+                         rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
+    return domain ? rf_bitmaps_remove(runner, domain, disk, RF_BITMAP_COPY, keep, err) : -1;
+}
+
+void rf_backup_job_preempt_named(rf_libvirt *libvirt, const char *name)
+{
+    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, NULL);
+    if (domain)
+        rf_backup_job_preempt(domain);
+}

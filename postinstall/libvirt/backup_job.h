@@ -28,8 +28,11 @@ int rf_backup_job_end(rf_libvirt *libvirt, const char *name, const char *socket,
 /* Ends an export for replication if there is one, because it would block a snapshot, rollback, resize or migration.
  * That transfer fails and is repeated later. */
 void rf_backup_job_preempt(virDomainPtr domain);
+void rf_backup_job_preempt_named(rf_libvirt *libvirt, const char *name);
 
-/* rf_bitmaps_list, and rf_bitmaps_remove for the backups' bitmaps, for a domain by name. */
+/* rf_bitmaps_list, and rf_bitmaps_remove for the backups' or replication's bitmaps, for a domain by name. */
 json_t *rf_backup_bitmaps(rf_runner *runner, rf_libvirt *libvirt, const char *name, const char *disk, rf_error **err);
 int rf_backup_bitmaps_keep(rf_runner *runner, rf_libvirt *libvirt, const char *name, const char *disk, const char *keep,
                            rf_error **err);
+int rf_copy_bitmaps_keep(rf_runner *runner, rf_libvirt *libvirt, const char *name, const char *disk, const char *keep,
+                         rf_error **err);

@@ -51,12 +51,11 @@ static int keep_bitmap(const rf_node_model *model, rf_runner *runner, const char
                        rf_error **err)
 {
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
-    rf_autodomain virDomainPtr domain = rf_domain_require(model->libvirt, name, err);
-    for (size_t i = 0; domain && i < disks.count; i++)
+    for (size_t i = 0; i < disks.count; i++)
         if (rf_exists(disks.items[i].path) &&
-            rf_bitmaps_remove(runner, domain, disks.items[i].path, RF_BITMAP_COPY, keep, err) < 0)
+            rf_copy_bitmaps_keep(runner, model->libvirt, name, disks.items[i].path, keep, err) < 0)
             return -1;
-    return domain ? 0 : -1;
+    return 0;
 }
 
 int rf_send_forget(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)

@@ -5,9 +5,9 @@
 #include "base/core/memory.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/libvirt/definition.h"
-#include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/pool.h"
+#include "postinstall/libvirt/xml.h"
 #include "postinstall/move/job.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/image.h"
@@ -30,20 +30,31 @@ json_t *rf_stale_disks(const rf_node_model *model, const char *name)
     return paths;
 }
 
+static bool uses_disk(const json_t *definition, const char *path)
+{
+    rf_autoxml xmlDoc *document = rf_xml_parse("domain", rf_json_string(definition, "domain"), NULL);
+    const xmlNode *devices = document ? rf_xml_child(rf_xml_root(document), "devices") : NULL;
+    for (const xmlNode *device = devices ? devices->children : NULL; device; device = device->next) {
+        rf_autofree char *file = rf_xml_attribute(rf_xml_child(device, "source"), "file");
+        if (rf_same_id(file, path))
+            return true;
+    }
+    return false;
+}
+
 /* There is no orderly shutdown: it would go on answering on the address that the current guest has. */
 static int remove_domain(const rf_node_model *model, const char *name, rf_error **err)
 {
-    virConnectPtr connection = rf_libvirt_connect(model->libvirt, err);
-    rf_autodomain virDomainPtr domain = NULL;
-    if (!connection || rf_domain_find(connection, name, &domain, err) < 0)
+    struct rf_domain_status status;
+    if (rf_domain_status(model->libvirt, name, &status, err) < 0)
         return -1;
-    if (!domain)
+    if (!status.defined && !status.active)
         return 0;
-    rf_autojson json_t *disks = rf_domain_disks(domain, err);
+    rf_autojson json_t *definition = rf_definition_read(model->libvirt, name, err);
     rf_autofree char *own = rf_node_image_path(model, name, 0);
-    if (!disks)
+    if (!definition)
         return -1;
-    if (!rf_same_id(rf_json_string(json_array_get(disks, 0), "path"), own))
+    if (!uses_disk(definition, own))
         return rf_fail(err, RF_BAD_MACHINE, "another virtual machine is named %s; rename or remove it", name);
     return rf_domain_kill(model->libvirt, name, err) < 0 ? -1 : rf_definition_forget(model->libvirt, name, err);
 }

@@ -64,11 +64,7 @@ static const struct rf_node_guest *find_guest(const rf_node_model *model, const 
     const struct rf_node_guest *guest = rf_node_guest_named(model, name);
     if (!guest)
         rf_fail(err, RF_BAD_MACHINE, "the profile has no guest '%s'; 'richtfest guest list' lists the guests", name);
-    else if (!rf_copy_standby(guest))
-        rf_fail(err, RF_BAD_MACHINE, "%s is not replicated; give it `replicate` in the profile", name);
-    else
-        return guest;
-    return NULL;
+    return guest;
 }
 
 /* qemu-img locks the disks of a guest that is off, which would make `apply` fail to start it. Returns 0 if busy. */
@@ -119,6 +115,8 @@ static int replicate(const char *name, const struct options *options, struct rf_
     const struct rf_node_guest *guest = rf_on_node_open(&node, err) < 0 ? NULL : find_guest(node.model, name, err);
     if (!guest)
         return -1;
+    if (!options->scheduled && !rf_copy_standby(guest))
+        return rf_fail(err, RF_BAD_MACHINE, "%s is not replicated; give it `replicate` in the profile", name);
     if (options->scheduled && !rf_replication_due(guest))
         return 0;
     if (rf_placement_refuse(node.model, name, ~RF_PLACEMENT(RF_GUEST_HERE), err) < 0)
