@@ -25,6 +25,8 @@ from richtfest_lab.nodes.replicated_pair import (
     wait_idle,
     write,
 )
+from richtfest_lab.page import samples
+from test_web_page_contract import shapes
 
 MIB = 1 << 20
 DISK, DATA_DISK = disk_path("box"), disk_path("box", 1)
@@ -138,6 +140,8 @@ def test_a_guest_fails_over_to_its_last_whole_point_and_moves_back(pair):
     write(source, "write -P 0x22 1G 2M")
     killed = source.richtfest("guest", "replicate", "box", check=False, RICHTFEST_KILL_AT="replicate/commit:before")
     assert killed.returncode == -signal.SIGKILL and point(standby) == whole
+    wanted = shapes({"replication": samples.replicated(online=1)["status"]["replication"]})
+    assert wanted <= shapes({"replication": status(source)["replication"]})  # what the page reads
     refused(standby, "is running; 'richtfest guest move box", "failover", "box", "--source-is-off")
 
     source.power_off()

@@ -198,6 +198,40 @@ def test_cluster_move_and_lost_quorum(visit):
     assert page.text("#verdict") == "Warnings"
 
 
+def test_replication_and_failover(visit):
+    page = visit(samples.replicated(), "guests/crm")
+    page.expect("#replication", "Up to date", "musterkunde-n1 → musterkunde-n2", "4 minutes ago", "48 MB")
+    page.click("Replicate now")
+    page.finish()
+    page.open("Move")
+    page.click("musterkunde-n2")
+    page.click("Shut the guest down for the move, which sends only the last changes")
+    page.click("Discard the guest's snapshots instead of copying all its data")
+    page.click("Move")
+    page.finish()
+    assert changes(page) == ["guest replicate --json -- crm",
+                             "guest move --json --offline --drop-snapshots -- crm musterkunde-n2"]
+    go(page, "guests/ts1")
+    page.expect("#replication", "musterkunde-n2 → musterkunde-n1")
+    assert "Fail over" not in page.text("#replication")  # its host is online
+    page.script("Object.assign(site.answers, arguments[0])", samples.replicated(online=1))
+    poll(page)
+    page.open("Fail over")
+    page.expect("dialog", "Everything written in ts1 since", "7 minutes ago")
+    assert not page.button("Fail over")
+    page.click("I have made sure that musterkunde-n2 is powered off")
+    picture(page, "failover")
+    page.click("Fail over")
+    page.finish()
+    assert changes(page) == ["guest failover --json --source-is-off -- ts1"]
+    go(page, "guests/crm")
+    page.expect("#replication", "Failed", "cannot reach musterkunde-n2")
+    picture(page, "replication")
+    go(page, "")
+    page.expect("#problems", "Replication of crm")
+    page.expect("#guests", "Copy on musterkunde-n1: 7 minutes ago")
+
+
 def test_snapshot_and_rollback_ask_first_and_text_stays_text(visit):
     answers = samples.healthy()
     answers["snapshots"][0]["name"] = answers["events"][0]["message"] = MARKUP

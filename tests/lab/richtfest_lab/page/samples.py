@@ -172,3 +172,20 @@ def cluster(online=3):
     answers["cluster"] = {"id": "musterkunde", "node": "musterkunde-n1", "majority": online > 1, "nodes": nodes,
                           "guests": placed}
     return answers
+
+
+def replicated(online=3):
+    """The cluster, whose first node sends crm to the second and keeps the copy of ts1."""
+    def copy_of(name, source, standby, age):
+        return {"name": name, "source": f"musterkunde-n{source}", "standby": f"musterkunde-n{standby}", "every": 900,
+                "running": False, "overdue": False, "time": NOW - age, "success": {"bytes": 48 * 10**6}}
+
+    answers = cluster(online)
+    sent, kept = copy_of("crm", 1, 2, 240), copy_of("ts1", 2, 1, 420)
+    answers["status"]["replication"] = {"guests": [sent, kept]}
+    if online == 1:
+        sent["failure"] = {"time": NOW - 60, "message": "cannot reach musterkunde-n2: Connection timed out"}
+        answers["status"]["problems"].append({
+            "key": "replication/crm", "check": "replication/", "fails": False,
+            "message": "the replication of crm from musterkunde-n1 to musterkunde-n2 fails"})
+    return answers

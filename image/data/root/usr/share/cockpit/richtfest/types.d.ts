@@ -52,6 +52,8 @@ interface Updates {
     succeeded?: number; error?: string; postponed?: string; installed?: string[]; pending?: string[];
     deferred?: string[]; turn?: { since: number; waiting?: string };
 }
+interface Replication { name: string; source: string; standby: string; every: number; running: boolean;
+                        overdue: boolean; time?: number; success?: { bytes: number }; failure?: Outcome }
 interface NodeProblem { key: string; message: string; fails: boolean; check?: string; subject?: string }
 interface Status {
     time: number; healthy: boolean; unhealthy?: string; problems: NodeProblem[];
@@ -68,6 +70,7 @@ interface Status {
     vpn: { peers: string[] };
     security: { ssh_from: string[] | null; cockpit_from: string[] | null; totp: boolean };
     backup?: { repository: string; healthy: boolean; key_exported: boolean; jobs: Job[] };
+    replication?: { guests: Replication[] };
     cluster?: { id: string; healthy: boolean; problem?: string };
 }
 interface Member { id: string; endpoint: string; state: string; member: boolean; leader: boolean; drained: boolean;

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-// Snapshot, rollback and move.
+// Snapshot, rollback, move, replication and failover.
 
 import { h } from "../lib/dom.js";
-import { _, dateTime } from "../lib/format.js";
-import { checkNow, current, store } from "../lib/store.js";
+import { _, ago, dateTime } from "../lib/format.js";
+import { checkNow, current, now, store } from "../lib/store.js";
 import { alert } from "../lib/widgets.js";
+import { replicationOf } from "../views/replication.js";
 import { APPLY_STORED, newDiskWarning } from "./apply.js";
 import { checkbox, field, radios, textInput } from "./dialog.js";
-import { confirmTask } from "./task.js";
+import { confirmTask, runTask } from "./task.js";
 
 /** @param {Guest} guest */
 export function snapshot({ name }) {
@@ -52,7 +53,9 @@ export function rollback(status, { name }, item) {
 /** @param {Status} status @param {PlacedGuest} guest */
 export function move(status, { name, node = status.node.id }) {
     const target = field(""), offline = field(false), drop = field(false);
-    const options = () => offline.value ? ["--offline"] : drop.value ? ["--drop-snapshots"] : [];
+    const toStandby = () => replicationOf(status, name)?.standby === target.value;
+    const mayDrop = () => !offline.value || toStandby();
+    const options = () => [...offline.value ? ["--offline"] : [], ...drop.value && mayDrop() ? ["--drop-snapshots"] : []];
     const targets = () => current(store.cluster)?.nodes
         .filter(member => member.id !== node && member.status && !member.drained) ?? [];
     confirmTask({
@@ -63,9 +66,33 @@ export function move(status, { name, node = status.node.id }) {
             targets().length
                 ? radios(_("Target node"), target, targets().map(({ id }) => [id, id]))
                 : alert("warning", _("No other node can take guests now")),
-            checkbox(_("Shut the guest down for the move, which keeps its snapshots"), offline),
-            !offline.value && checkbox(_("Discard the guest's snapshots, which a live move cannot keep"), drop),
+            checkbox(toStandby() ? _("Shut the guest down for the move, which sends only the last changes")
+                : _("Shut the guest down for the move, which keeps its snapshots"), offline),
+            mayDrop() && checkbox(offline.value ? _("Discard the guest's snapshots instead of copying all its data")
+                : _("Discard the guest's snapshots, which a live move cannot keep"), drop),
         ],
         commands: () => [{ words: ["guest", "move", "--json", ...options(), "--", name, target.value] }],
+    });
+}
+
+/** @param {Replication} copy */
+export const replicate = ({ name }) =>
+    runTask(_("Replicate $0", name), [{ words: ["guest", "replicate", "--json", "--", name] }]);
+
+/** @param {Replication} copy */
+export function failOver({ name, source, standby, time = 0 }) {
+    const off = field(false);
+    confirmTask({
+        title: _("Fail over $0", name),
+        label: _("Fail over"),
+        danger: true,
+        ready: () => off.value,
+        body: () => [
+            alert("warning", _("Everything written in $0 since $1 is lost.", name, dateTime(time)),
+                  `${_("Copy taken")}: ${ago(now() - time)}`),
+            _("The guest starts on $0 from its copy. If $1 is only cut off, the guest runs twice.", standby, source),
+            checkbox(_("I have made sure that $0 is powered off", source), off),
+        ],
+        commands: () => [{ words: ["guest", "failover", "--json", "--source-is-off", "--", name] }],
     });
 }

@@ -7,6 +7,7 @@ import { _, memorySize } from "../lib/format.js";
 import { allGuests, guestVerdict, powerState } from "../lib/health.js";
 import { current, store } from "../lib/store.js";
 import { adminButton, age, bar, externalLink, state, subtle, table, tag } from "../lib/widgets.js";
+import { copyAge, replicationOf } from "./replication.js";
 
 export const guestActions = () => import("../actions/guest.js");
 
@@ -22,7 +23,8 @@ export const guestHealth = guest => [
 /** @param {Status} status @param {PlacedGuest} guest */
 function location(status, guest) {
     const move = current(store.cluster)?.guests.find(({ name }) => name === guest.name)?.move;
-    return move ? `${move.from} → ${move.to}` : guest.node ?? status.node.id;
+    const copy = replicationOf(status, guest.name);
+    return [move ? `${move.from} → ${move.to}` : guest.node ?? status.node.id, copy && copyAge(copy)];
 }
 
 /** @param {string} name */

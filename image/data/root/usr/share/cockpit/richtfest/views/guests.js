@@ -11,6 +11,7 @@ import { adminButton, age, alert, button, card, externalLink, facts, loaded, nee
     from "../lib/widgets.js";
 import { backupActions, backupTable } from "./backups.js";
 import { applicationLink, guestActions, guestHealth, guestTable } from "./guest-table.js";
+import { replicationCard } from "./replication.js";
 
 /** @param {Probe} probe */
 function probeVerdict(probe) {
@@ -92,6 +93,7 @@ export function view(status, name) {
         h("div.rf-columns", {},
           card("details", guest.name, details(status, guest), buttons(status, guest)),
           card("probes", _("Probes"), probeTable(guest))),
+        replicationCard(status, guest.name),
         guest.node ? subtle(_("Load, snapshots and backups are on the page of node $0.", guest.node))
             : localCards(status, guest),
     ];
