@@ -12,6 +12,31 @@ static const struct section {
 } sections[] = {{"node", "admins"}, {"node", "timezone"}, {"network", "guests"},
                 {NULL, "cluster"},  {NULL, "access"},     {NULL, "guests"}};
 
+static const struct section heartbeat = {"monitoring", "heartbeat"};
+
+/* The keys of Richtfest 0.1 in each mapping that it checks against its schema. This list is final. */
+static const struct {
+    const char *path, *keys;
+} keys_0_1[] = {
+    {"node", " admins timezone "},
+    {"node.admins", " name ssh_keys "},
+    {"network.guests", " subnet "},
+    {"cluster", " id nodes subnet witness fencing front "},
+    {"cluster.nodes", " id endpoint "},
+    {"cluster.witness", " endpoint "},
+    {"cluster.front", " switch_url "},
+    {"access", " tls acme_directory email vpn ssh cockpit "},
+    {"access.vpn", " subnet port endpoint peers "},
+    {"access.vpn.peers", " name public_key "},
+    {"access.ssh", " from rate_limit "},
+    {"access.cockpit", " from rate_limit totp "},
+    {"guests", " name recipe cores memory disk data_disks settings directory address reach bridge vlan lan weight io "
+               "node backup ha "},
+    {"guests.data_disks", " size "},
+    {"guests.lan", " address gateway open "},
+    {"guests.io", " iops bandwidth "},
+};
+
 static rf_node *read_map(const char *text)
 {
     rf_autoproblems rf_problems ignored = {0};
@@ -100,4 +125,83 @@ char *rf_shared_replace(const char *profile, const char *shared)
 char *rf_shared_complete(const char *profile, const char *shared)
 {
     return merge(profile, shared, false);
+}
+
+static bool known_to_0_1(const char *path, const char *key)
+{
+    rf_autofree char *word = rf_format(" %s ", key);
+    for (size_t i = 0; i < RF_COUNT(keys_0_1); i++)
+        if (strcmp(keys_0_1[i].path, path) == 0)
+            return strstr(keys_0_1[i].keys, word);
+    return true;
+}
+
+/* `path` is `shown` without the positions in lists. */
+static void list_unknown(const rf_node *node, const char *path, const char *shown, char **unknown)
+{
+    for (size_t i = 0; i < node->count; i++) {
+        const char *key = node->children[i].key, *dot = *path ? "." : "";
+        rf_autofree char *below = key ? rf_format("%s%s%s", path, dot, key) : rf_strdup(path);
+        rf_autofree char *name = key ? rf_format("%s%s%s", shown, dot, key) : rf_format("%s[%zu]", shown, i);
+        if (key && !known_to_0_1(path, key))
+            rf_append(unknown, "%s%s", *unknown ? ", " : "", name);
+        else
+            list_unknown(&node->children[i], below, name, unknown);
+    }
+}
+
+char *rf_shared_unknown_to_0_1(const char *shared)
+{
+    rf_autonode rf_node *root = read_map(shared);
+    char *unknown = NULL;
+    if (root)
+        list_unknown(root, "", "", &unknown);
+    return unknown;
+}
+
+char *rf_section_get(const char *profile, const char *name)
+{
+    const struct section section = {NULL, name};
+    rf_autonode rf_node *from = read_map(profile), *to = read_map("{}");
+    graft(to, from, &section);
+    if (find(to, &heartbeat) && find(to, &section)->count == 1)
+        return NULL;
+    drop(child_of(to, heartbeat.parent), heartbeat.key);
+    return to->count ? rf_yaml_emit(to) : NULL;
+}
+
+char *rf_section_set(const char *profile, const char *name, const char *section)
+{
+    rf_autonode rf_node *to = read_map(profile), *from = read_map(section), *own = read_map(profile);
+    if (!to)
+        return NULL;
+    graft(to, from, &(struct section){NULL, name});
+    graft(to, own, &heartbeat);
+    return rf_yaml_emit(to);
+}
+
+static bool same_node(const rf_node *left, const rf_node *right)
+{
+    if (!right || left->kind != right->kind || left->count != right->count)
+        return false;
+    for (size_t i = 0; i < left->count; i++) {
+        const rf_node *child = &left->children[i];
+        if (!same_node(child, child->key ? rf_node_child(right, child->key) : &right->children[i]))
+            return false;
+    }
+    return left->kind != RF_NODE_TEXT || strcmp(left->text, right->text) == 0;
+}
+
+bool rf_section_equal(const char *name, const char *left, const char *right)
+{
+    rf_autonode rf_node *first = read_map(left), *second = read_map(right);
+    const rf_node *a = child_of(first, name), *b = child_of(second, name);
+    return a && a->count ? same_node(a, b) : !b || !b->count;
+}
+
+bool rf_section_is_local(const char *section)
+{
+    rf_autonode rf_node *root = read_map(section);
+    const rf_node *repository = find(root, &(struct section){"backup", "repository"});
+    return repository && repository->kind == RF_NODE_TEXT && repository->text[0] == '/';
 }

@@ -4,12 +4,14 @@
 #include "base/core/config_file.h"
 #include "base/core/memory.h"
 #include "base/core/private.h"
+#include "installer/engine/cluster_validate.h"
 #include "installer/engine/engine.h"
 #include "installer/engine/on_node.h"
 #include "installer/run/inputs.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/publish.h"
 #include "postinstall/cluster/refresh.h"
+#include "postinstall/cluster/sections.h"
 #include "postinstall/cluster/state.h"
 #include "postinstall/move/baseline.h"
 #include "postinstall/move/move.h"
@@ -48,7 +50,8 @@ static int parse(const char *file, const char *text, rf_profile **ret_profile, r
 int rf_cluster_complete_profile(const rf_profile *given, rf_profile **ret_profile, rf_error **err)
 {
     rf_autojson json_t *bundle = rf_cluster_bundle_read("", NULL);
-    rf_autosecret char *text = rf_shared_complete(given->text, rf_json_string(bundle, "profile"));
+    rf_autosecret char *shared = rf_shared_complete(given->text, rf_json_string(bundle, "profile"));
+    rf_autosecret char *text = shared ? rf_sections_complete(shared, bundle) : NULL;
     if (!text || strcmp(text, given->text) == 0)
         return 0;
     if (parse(given->file, text, ret_profile, err) < 0)
@@ -113,11 +116,15 @@ static int publish(struct rf_session *session, const rf_node_model *model, const
 {
     if (!path && !rf_config_file_is("", RF_STATE_PROFILE, model->profile->text))
         return rf_fail(err, RF_FAILED, "another node has just changed the profile; try again");
-    rf_autojson json_t *patch = rf_publish_patch(model);
-    if (rf_cluster_publish(model, session->runner, err) < 0)
+    rf_autojson json_t *patch = rf_publish_changes(model);
+    if (rf_cluster_validate(model->cluster, session->runner, patch, err) < 0)
+        return rf_wrap(err, "nothing was changed");
+    if (rf_cluster_publish(model, session->runner, patch, err) < 0)
         return -1;
     rf_emit_message(session->events, RF_PROGRESS, "published the shared sections in cluster %s", model->cluster->id);
-    return json_object_get(patch, "profile") ? keep(session, model->profile, path, err) : 0;
+    return json_object_get(patch, "profile") || json_object_get(patch, "sections")
+               ? keep(session, model->profile, path, err)
+               : 0;
 }
 
 static int found_or_publish(struct rf_session *session, const rf_profile *profile,
@@ -127,12 +134,27 @@ static int found_or_publish(struct rf_session *session, const rf_profile *profil
     if (!model || !model->cluster || !model->cluster->leader)
         return 0;
     const bool founding = model->cluster->state == RF_CLUSTER_FOUNDING;
-    rf_autojson json_t *patch = rf_publish_patch(model);
+    rf_autojson json_t *patch = rf_publish_changes(model);
     if (!founding && (options->unattended || !json_object_size(patch)))
         return 0;
+    rf_autofree char *refused = options->keep ? NULL : rf_bundle_profile_refused("", profile->text);
+    if (refused) { /* the stored profile is outdated, not edited */
+        rf_emit_message(session->events, RF_PROGRESS,
+                        "warning: publishing nothing, because this node cannot use the cluster's profile: %s", refused);
+        return 0;
+    }
     if (validate(profile, options, err) < 0)
         return -1;
     return (founding ? found : publish)(session, model, options->keep, err);
+}
+
+static void note_own_sections(struct rf_session *session, const rf_profile *profile)
+{
+    rf_autojson json_t *bundle = rf_cluster_bundle_read("", NULL);
+    rf_autojson json_t *own = bundle ? rf_sections_own("", profile->text, bundle) : NULL;
+    for (size_t i = 0; i < json_array_size(own); i++)
+        rf_emit_message(session->events, RF_PROGRESS, "the section `%s` applies to this node only",
+                        json_string_value(json_array_get(own, i)));
 }
 
 static void run_hooks(struct rf_session *session, const rf_profile *profile)
@@ -162,6 +184,8 @@ int rf_cluster_before_apply(struct rf_session *session, const rf_profile *given,
     const rf_profile *profile = *ret_profile ? *ret_profile : given;
     if (found_or_publish(session, profile, options, err) < 0)
         return -1;
+    if (!options->unattended)
+        note_own_sections(session, profile);
     run_hooks(session, profile);
     /* If another node has published meanwhile, this plan is outdated and the sync service starts another run. */
     const bool current = options->keep || rf_config_file_is("", RF_STATE_PROFILE, profile->text);

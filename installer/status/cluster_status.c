@@ -64,6 +64,37 @@ static void add_witness(json_t *membership, const rf_cluster *cluster, rf_runner
                             json_pack("{s:s,s:b}", "endpoint", cluster->witness->endpoint, "votes", quorum.witness));
 }
 
+static const char *member_with_backups(const rf_cluster *cluster)
+{
+    for (size_t i = 0; i < cluster->members_count; i++) {
+        const struct rf_cluster_member *member = &cluster->members[i];
+        if (member != cluster->self &&
+            rf_json_string(rf_bundle_entry(cluster->shared, "members", member->id), "repository"))
+            return member->id;
+    }
+    return NULL;
+}
+
+static void add_profile_problems(json_t *membership, const rf_cluster *cluster, const rf_profile *profile)
+{
+    json_t *problems = json_array();
+    rf_autofree char *refused = rf_bundle_profile_refused(cluster->root, profile->text);
+    const char *other = member_with_backups(cluster);
+    if (refused)
+        json_array_append_new(
+            problems, json_pack("{s:s,s:s++,s:b}", "key", "cluster-profile", "message",
+                                "this node keeps its previous profile, because it cannot use the cluster's (", refused,
+                                "); upgrade this node, or change the profile on another member", "fails", false));
+    if (other && !profile->backup.repository)
+        json_array_append_new(
+            problems,
+            json_pack(
+                "{s:s,s:s+,s:b}", "key", "cluster-backup", "message", other,
+                " makes backups, but this node has no `backup` section, so guests that run here are not backed up",
+                "fails", false));
+    json_object_set_new(membership, "profile_problems", problems);
+}
+
 json_t *rf_membership_json(const rf_profile *profile, rf_runner *runner)
 {
     static const char *const states[] = {"founding", "joining", "member", "removed"};
@@ -81,6 +112,7 @@ json_t *rf_membership_json(const rf_profile *profile, rf_runner *runner)
                   !problem, "problem", error_json(problem));
     if (cluster->state == RF_CLUSTER_MEMBER) {
         add_peers(membership, cluster);
+        add_profile_problems(membership, cluster, profile);
         add_witness(membership, cluster, runner);
     }
     return membership;

@@ -59,8 +59,7 @@ static bool was_deleted_here(const struct rf_node_guest *guest)
 /* A repository that cannot be opened does not keep the guest from being created: its first backup checks again. */
 static int check_creation(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
 {
-    rf_autofree char *disk = rf_guest_disk_path(guest),
-                     *password = rf_node_path(guest->node, RF_BACKUP_KEYS "/password");
+    rf_autofree char *disk = rf_guest_disk_path(guest), *password = rf_backup_keys_path(guest->node, "password");
     rf_autobackup struct rf_backup backup = {.env = env, .model = guest->node};
     rf_autoerror rf_error *why = NULL;
     if (rf_exists(disk) || !rf_exists(password) || was_deleted_here(guest))

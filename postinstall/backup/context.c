@@ -44,7 +44,7 @@ int rf_backup_prepare(struct rf_backup *backup, rf_error **err)
 {
     const rf_node_model *model = backup->model;
     rf_autofree char *work = rf_backup_work_directory(model), *cache = rf_format("%s/cache", work);
-    rf_autofree char *keys = rf_node_path(model, RF_BACKUP_KEYS);
+    rf_autofree char *keys = rf_backup_keys_path(model, "");
     if (backup->restic)
         return 0;
     if (rf_backup_configured(model, err) < 0 || rf_pool_there(model, err) < 0 || make_passable(work, err) < 0 ||

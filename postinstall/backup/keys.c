@@ -5,6 +5,7 @@
 #include "base/core/file.h"
 #include "base/core/lock.h"
 #include "base/core/memory.h"
+#include "postinstall/cluster/sections.h"
 
 #include <errno.h>
 #include <string.h>
@@ -23,10 +24,38 @@ static const char *const names[] = {PASSWORD,
                                     "AWS_SECRET_ACCESS_KEY",
                                     "AWS_DEFAULT_REGION"};
 
-int rf_backup_keys_writable(const rf_node_model *model, rf_error **err)
+char *rf_backup_keys_path(const rf_node_model *model, const char *file)
+{
+    const bool own = rf_backup_keys_own(model->root, model->profile);
+    return rf_node_path(model, "%s%s%s", own ? RF_BACKUP_OWN_KEYS : RF_BACKUP_KEYS, *file ? "/" : "", file);
+}
+
+bool rf_backup_keys_writable(const rf_node_model *model)
+{
+    return !model->cluster || model->cluster->leader == model->cluster->self ||
+           rf_backup_keys_own(model->root, model->profile);
+}
+
+/* While the cluster has no `backup` section, the shared keys are those of the leader's repository. */
+int rf_backup_keys_separate(const rf_node_model *model, rf_error **err)
+{
+    const rf_cluster *cluster = model->cluster;
+    if (!cluster || cluster->state != RF_CLUSTER_MEMBER || !rf_cluster_all_support(cluster, RF_CLUSTER_LEVEL_1))
+        return 0;
+    rf_autojson json_t *bundle = rf_cluster_bundle_read(model->root, err);
+    rf_autofree char *shared = rf_sections_repository(bundle);
+    const char *own = model->profile->backup.repository;
+    if (!bundle)
+        return -1;
+    if (shared ? strcmp(shared, own) == 0 : cluster->leader == cluster->self || *own != '/')
+        return 0;
+    return rf_backup_keys_make_own(model->root, model->profile, err);
+}
+
+int rf_backup_keys_need_leader(const rf_node_model *model, rf_error **err)
 {
     const struct rf_cluster_member *leader = model->cluster ? model->cluster->leader : NULL;
-    if (!model->cluster || leader == model->cluster->self)
+    if (rf_backup_keys_writable(model) || (leader && leader->level >= RF_CLUSTER_LEVEL_1))
         return 0;
     return rf_fail(err, RF_FAILED,
                    "the cluster's leader distributes the backup keys; run 'richtfest backup login' on %s",
@@ -44,23 +73,50 @@ static int generate_ssh_key(rf_runner *runner, const rf_node_model *model, const
     return rf_disk_flush(key, err) < 0 ? -1 : rf_disk_flush(public, err);
 }
 
+static bool lacks(const char *keys, const char *file)
+{
+    rf_autofree char *path = rf_format("%s/%s", keys, file);
+    return !rf_exists(path);
+}
+
+static bool lacks_ssh_key(const rf_node_model *model, const char *keys)
+{
+    return strncmp(model->profile->backup.repository, "sftp:", strlen("sftp:")) == 0 && lacks(keys, "ssh_key.pub");
+}
+
+static int generate(rf_runner *runner, const rf_node_model *model, const char *keys, rf_error **err)
+{
+    rf_autofree char *path = rf_format("%s/password", keys), *key = rf_format("%s/ssh_key", keys);
+    rf_autosecret char *password = rf_password(PASSWORD_LENGTH);
+    if (rf_make_dirs(keys, 0700, err) < 0 ||
+        (!rf_exists(path) && rf_write_file(path, password, strlen(password), 0600, err) < 0))
+        return -1;
+    return lacks_ssh_key(model, keys) ? generate_ssh_key(runner, model, key, err) : 0;
+}
+
+/* The leader keeps the first proposal, so members that start together end up with one password. */
+static int propose(rf_runner *runner, const rf_node_model *model, rf_error **err)
+{
+    rf_autofree char *draft = rf_node_path(model, RF_RUN_DIR "/backup-keys");
+    const bool failed = rf_remove_tree(draft, err) < 0 || generate(runner, model, draft, err) < 0 ||
+                        rf_backup_keys_submit(model->cluster, runner, draft, false, err) < 0;
+    rf_remove_tree(draft, NULL);
+    return failed ? -1 : 0;
+}
+
 int rf_backup_keys_ensure(rf_runner *runner, const rf_node_model *model, rf_error **err)
 {
-    rf_autofree char *keys = rf_node_path(model, RF_BACKUP_KEYS), *path = rf_format("%s/password", keys);
-    rf_autofree char *key = rf_format("%s/ssh_key", keys), *public = rf_format("%s.pub", key);
-    rf_autofree char *run = rf_node_path(model, RF_RUN_DIR), *lock_path = rf_format("%s/backup-keys.lock", run);
-    const bool sftp = strncmp(model->profile->backup.repository, "sftp:", strlen("sftp:")) == 0;
+    rf_autofree char *keys = rf_backup_keys_path(model, "");
+    rf_autofree char *run = rf_node_path(model, RF_RUN_DIR), *lock_path = rf_node_path(model, RF_BACKUP_KEYS_LOCK);
     rf_autolock struct rf_lock lock = {0};
     if (rf_make_dirs(run, 0700, err) < 0 ||
         rf_lock_take(lock_path, "richtfest backup", NULL, NULL, &lock, NULL, err) < 0)
         return -1;
-    if (rf_exists(path) && (!sftp || rf_exists(public)))
+    if (!lacks(keys, "password") && !lacks_ssh_key(model, keys))
         return 0;
-    rf_autosecret char *password = rf_password(PASSWORD_LENGTH);
-    if (rf_backup_keys_writable(model, err) < 0 || rf_make_dirs(keys, 0700, err) < 0 ||
-        (!rf_exists(path) && rf_write_file(path, password, strlen(password), 0600, err) < 0))
+    if (rf_backup_keys_need_leader(model, err) < 0)
         return -1;
-    return sftp && !rf_exists(public) ? generate_ssh_key(runner, model, key, err) : 0;
+    return rf_backup_keys_writable(model) ? generate(runner, model, keys, err) : propose(runner, model, err);
 }
 
 static int parse_line(json_t *credentials, const char *line, size_t length, unsigned number, rf_error **err)
@@ -158,7 +214,7 @@ int rf_backup_credentials_store(const char *keys, const json_t *given, rf_error 
 static char *password_mark(const rf_node_model *model)
 {
     char digest[RF_SHA256_HEX];
-    rf_autofree char *path = rf_node_path(model, RF_BACKUP_KEYS "/password");
+    rf_autofree char *path = rf_backup_keys_path(model, "password");
     return rf_sha256_file(path, digest, NULL, NULL, NULL) < 0 ? NULL : rf_format("%.*s", MARK_DIGITS, digest);
 }
 

@@ -7,12 +7,13 @@
 
 #include "base/core/paths.h"
 #include "base/run/command.h"
+#include "postinstall/cluster/backup_keys.h"
 #include "postinstall/model/node.h"
 
-#define RF_BACKUP_KEYS_NAME "ca/backup"
-#define RF_BACKUP_KEYS RF_STATE_DIR "/" RF_BACKUP_KEYS_NAME
-#define RF_BACKUP_CA "cacert.pem"              /* in RF_BACKUP_KEYS: the private CA of the server, if it has one */
 #define RF_BACKUP_STATE RF_STATE_DIR "/backup" /* this node's records; no secrets */
+
+/* The path of `file` among the keys that this node uses; with "", of their directory. The caller frees it. */
+char *rf_backup_keys_path(const rf_node_model *model, const char *file);
 
 /* Generates the password, and an SSH key for an SFTP repository, unless they exist. */
 int rf_backup_keys_ensure(rf_runner *runner, const rf_node_model *model, rf_error **err);
@@ -27,8 +28,14 @@ json_t *rf_backup_credentials(const char *keys, rf_error **err);
  * the former one is kept in a file beside it. RESTIC_CACERT names a PEM file, which is copied. */
 int rf_backup_credentials_store(const char *keys, const json_t *given, rf_error **err);
 
-/* Fails on a cluster member that does not lead, whose copy of the keys would be overwritten. */
-int rf_backup_keys_writable(const rf_node_model *model, rf_error **err);
+/* Whether this node changes its keys itself. On other cluster members, that is up to the leader. */
+bool rf_backup_keys_writable(const rf_node_model *model);
+
+/* Fails if it is up to the leader, and that runs a release which takes no keys from other members. */
+int rf_backup_keys_need_leader(const rf_node_model *model, rf_error **err);
+
+/* Before a login: gives a member whose repository is not the cluster's its own keys, so that the others keep theirs. */
+int rf_backup_keys_separate(const rf_node_model *model, rf_error **err);
 
 /* Records that an administrator has the current password, and tells whether that is so. */
 int rf_backup_key_mark_exported(const rf_node_model *model, rf_error **err);

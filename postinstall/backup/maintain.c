@@ -69,7 +69,7 @@ static const char *unfinished_guest(const struct rf_backup *backup)
     return NULL;
 }
 
-int rf_backup_prune(struct rf_backup *backup, json_t *details, rf_error **err)
+int rf_backup_prune(struct rf_backup *backup, bool scheduled, json_t *details, rf_error **err)
 {
     const rf_node_model *model = backup->model;
     rf_autofree char *pending = rf_node_path(model, RF_BACKUP_STATE "/prune-pending");
@@ -84,6 +84,8 @@ int rf_backup_prune(struct rf_backup *backup, json_t *details, rf_error **err)
         return -1;
     if (!rf_exists(pending))
         return 0;
+    if (scheduled && !rf_cluster_maintains_repository(model->cluster, model->profile))
+        return 0; /* that member's own backups expire as often, and its prune frees the space of all */
     const char *unfinished = unfinished_guest(backup);
     if (unfinished)
         return json_object_set_new(details, "waiting_for", json_string(unfinished));

@@ -5,8 +5,9 @@
 #include "postinstall/backup/context.h"
 
 /* Applies `backup.keep` to the snapshots of this node and its guests' current lineages, and frees their space. While a
- * guest's upload is unfinished, it postpones the latter and sets "waiting_for" in `details`. */
-int rf_backup_prune(struct rf_backup *backup, json_t *details, rf_error **err);
+ * guest's upload is unfinished, it postpones the latter and sets "waiting_for" in `details`. A `scheduled`
+ * run frees space only on the member that maintains the repository. */
+int rf_backup_prune(struct rf_backup *backup, bool scheduled, json_t *details, rf_error **err);
 
 /* Checks the repository's structure and reads its data: all of it, or a part that rotates weekly. Fails if backups have
  * vanished, until it is called with `accept_loss`. */

@@ -79,8 +79,8 @@ static void add_backup(json_t *problems, const struct rf_node_guest *guest, cons
 /* Only the leader knows whether the cluster's password has been exported, and a locked node cannot read it. */
 static bool needs_export(const rf_node_model *model)
 {
-    rf_autofree char *password = rf_node_path(model, RF_BACKUP_KEYS "/password");
-    return rf_exists(password) && rf_backup_keys_writable(model, NULL) == 0 && !rf_backup_key_exported(model);
+    rf_autofree char *password = rf_backup_keys_path(model, "password");
+    return rf_exists(password) && rf_backup_keys_writable(model) && !rf_backup_key_exported(model);
 }
 
 static void add_job(json_t *problems, const rf_node_model *model, struct rf_job job, const json_t *findings, time_t now)

@@ -25,8 +25,10 @@ static bool is_scheduled(const rf_node_model *model, enum rf_job_kind kind)
         return false;
     if (kind == RF_JOB_PRUNE)
         return profile->backup.prune == RF_PRUNE_NODE;
-    if (kind == RF_JOB_CHECK) /* members share the repository */
-        return !model->cluster || model->cluster->leader == model->cluster->self;
+    if (kind == RF_JOB_CHECK) /* in Richtfest 0.1, members do not tell which repository they use */
+        return rf_cluster_all_support(model->cluster, RF_CLUSTER_LEVEL_1)
+                   ? rf_cluster_maintains_repository(model->cluster, profile)
+                   : model->cluster->leader == model->cluster->self;
     return kind != RF_JOB_TEST || profile->backup.test != RF_TEST_NEVER;
 }
 

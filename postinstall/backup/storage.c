@@ -66,7 +66,7 @@ static void set_proxy(CURL *curl, const rf_profile *profile)
 /* The HTTP status, or 0. */
 static long delete_nothing(const rf_node_model *model, const char *base)
 {
-    rf_autofree char *keys = rf_node_path(model, RF_BACKUP_KEYS), *authority = rf_format("%s/" RF_BACKUP_CA, keys);
+    rf_autofree char *keys = rf_backup_keys_path(model, ""), *authority = rf_format("%s/" RF_BACKUP_CA, keys);
     rf_autofree char *url = rf_format("%s%ssnapshots/%064d", base, base[strlen(base) - 1] == '/' ? "" : "/", 0);
     rf_autojson json_t *credentials = rf_backup_credentials(keys, NULL);
     CURL *curl = curl_easy_init();

@@ -4,7 +4,9 @@
 #include "base/core/digest.h"
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/cluster/alert_secrets.h"
 #include "postinstall/cluster/files.h"
+#include "postinstall/cluster/sections.h"
 #include "postinstall/cluster/ssh.h"
 #include "profiles/shared.h"
 
@@ -94,6 +96,7 @@ char *rf_bundle_digest(const json_t *bundle)
     json_object_del(shared, "joining");
     json_object_set_new(shared, "provisioned", provisioned_guests(bundle));
     json_object_set(shared, "vpn", rf_bundle_entry(bundle, "files", "vpn"));
+    json_object_set(shared, "sections", json_object_get(bundle, "sections"));
     rf_autosecret char *text = json_dumps(shared, JSON_COMPACT | JSON_SORT_KEYS);
     char *digest = rf_alloc(RF_SHA256_HEX);
     rf_sha256(text, strlen(text), digest);
@@ -118,6 +121,25 @@ static int write_json(const char *root, const char *file, const json_t *json, rf
     return rf_write_file(path, text, strlen(text), 0600, err);
 }
 
+char *rf_bundle_objection(const char *current, const char *next)
+{
+    rf_autoproblems rf_problems before = {0}, after = {0};
+    rf_autoprofile rf_profile *valid = rf_profile_parse("", current, strlen(current), &before);
+    rf_autoprofile rf_profile *changed = valid ? rf_profile_parse("", next, strlen(next), &after) : NULL;
+    if (!valid || changed)
+        return NULL;
+    return rf_format("%s: %s", after.items[0].key ? after.items[0].key : "profile", after.items[0].text);
+}
+
+char *rf_bundle_profile_refused(const char *root, const char *profile)
+{
+    rf_autojson json_t *bundle = rf_cluster_bundle_read(root, NULL);
+    rf_autosecret char *merged = rf_shared_replace(profile, rf_json_string(bundle, "profile"));
+    rf_autosecret char *next = merged ? rf_sections_preview(root, merged, json_object_get(bundle, "sections")) : NULL;
+    return next && strcmp(next, profile) != 0 ? rf_bundle_objection(profile, next) : NULL;
+}
+
+/* A member keeps a profile that works: with one that it cannot read, it would start neither guests nor Corosync. */
 static int write_profile(const char *root, const json_t *bundle, rf_error **err)
 {
     rf_autofree char *path = rf_format("%s" RF_STATE_PROFILE, root), *backup = rf_format("%s.before", path);
@@ -129,12 +151,19 @@ static int write_profile(const char *root, const json_t *bundle, rf_error **err)
     rf_autosecret char *merged = rf_shared_replace(own, rf_json_string(bundle, "profile"));
     if (!merged || strlen(merged) > RF_PROFILE_MAX)
         return rf_fail(err, RF_BAD_PROFILE, "cannot merge the cluster's sections into %s: invalid or too large", path);
-    if (strcmp(merged, own) == 0)
+    rf_autojson json_t *stored = rf_cluster_bundle_read(root, NULL);
+    rf_autofree char *objection = json_object_get(stored, "members") ? rf_bundle_objection(own, merged) : NULL;
+    if (strcmp(merged, own) == 0 || objection)
         return 0;
     if (rf_write_file(backup, own, strlen(own), 0600, err) < 0 ||
         rf_write_file(path, merged, strlen(merged), 0600, err) < 0)
         return -1;
     return 1;
+}
+
+static int follow_sections(const char *root, const json_t *bundle, rf_error **err)
+{
+    return rf_sections_follow(root, bundle, err) < 0 ? -1 : rf_alert_secrets_install(root, bundle, err);
 }
 
 static int activate(const char *root, const char *self, const json_t *next, rf_error **err)
@@ -143,7 +172,8 @@ static int activate(const char *root, const char *self, const json_t *next, rf_e
     rf_autojson json_t *previous = rf_cluster_bundle_read(root, NULL);
     const bool same_profile = json_equal(json_object_get(previous, "profile"), json_object_get(next, "profile"));
     if (rf_cluster_ssh_write(root, next, err) < 0 || rf_files_install(root, previous, next, self, err) < 0 ||
-        (!same_profile && write_profile(root, next, err) < 0) || write_json(root, RF_CLUSTER_BUNDLE, next, err) < 0)
+        (!same_profile && write_profile(root, next, err) < 0) || follow_sections(root, next, err) < 0 ||
+        write_json(root, RF_CLUSTER_BUNDLE, next, err) < 0)
         return -1;
     return rf_remove_file(journal, err);
 }
@@ -213,4 +243,9 @@ int rf_bundle_restore_ssh(const char *root, rf_error **err)
 int rf_bundle_restore_profile(const char *root, rf_error **err)
 {
     return restore(root, write_profile, err);
+}
+
+int rf_bundle_follow_sections(const char *root, rf_error **err)
+{
+    return restore(root, follow_sections, err);
 }

@@ -41,3 +41,12 @@ int rf_bundle_restore_ssh(const char *root, rf_error **err);
 
 /* Resets the shared sections of the node's profile to the stored bundle. Returns 1 if they differed. */
 int rf_bundle_restore_profile(const char *root, rf_error **err);
+
+/* rf_sections_follow for the stored bundle, which an earlier release may have activated. */
+int rf_bundle_follow_sections(const char *root, rf_error **err);
+
+/* The first problem of the profile `next`, if `current` has none; else NULL. The caller frees it. Pure. */
+char *rf_bundle_objection(const char *current, const char *next);
+
+/* Why the stored `profile` lacks changes of the stored bundle, or NULL. The caller frees it. */
+char *rf_bundle_profile_refused(const char *root, const char *profile);

@@ -4,9 +4,11 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/private.h"
+#include "postinstall/cluster/backup_keys.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/keys.h"
 #include "postinstall/cluster/rpc.h"
+#include "postinstall/cluster/sections.h"
 #include "postinstall/cluster/state.h"
 #include "postinstall/model/guest_address.h"
 
@@ -59,6 +61,20 @@ static int ask_admission(const char *root, rf_runner *runner, const struct rf_ti
     return rf_rpc_to(runner, &target, &(struct rf_rpc_call){"join", args, JOIN_SECONDS}, NULL, err);
 }
 
+/* The cluster's keys replace this node's, which may be the only ones for its repository. */
+static int keep_backup_keys(const char *root, const json_t *bundle, rf_error **err)
+{
+    rf_autofree char *shared = rf_sections_repository(bundle);
+    rf_autofree char *password = rf_format("%s" RF_BACKUP_KEYS "/password", root);
+    rf_autoprofile rf_profile *profile = stored_profile(root, err);
+    if (!profile)
+        return -1;
+    const char *own = profile->backup.repository;
+    if (!own || !rf_exists(password) || (shared && strcmp(shared, own) == 0))
+        return 0;
+    return rf_backup_keys_make_own(root, profile, err);
+}
+
 static int fetch_bundle(const char *root, rf_runner *runner, const struct rf_ticket *ticket, rf_error **err)
 {
     rf_autofree char *identity = rf_format("%s" RF_CLUSTER_CLIENT_KEY, root);
@@ -68,6 +84,8 @@ static int fetch_bundle(const char *root, rf_runner *runner, const struct rf_tic
         return -1;
     if (!rf_bundle_entry(bundle, "members", ticket->node))
         return rf_fail(err, RF_FAILED, "%s was removed while it was joining", ticket->node);
+    if (keep_backup_keys(root, bundle, err) < 0)
+        return -1;
     return rf_bundle_store(root, runner, ticket->node, bundle, err) < 0 ? -1 : 0;
 }
 

@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/files.h"
+#include "postinstall/cluster/state.h"
 #include "postinstall/cluster/update.h"
 
 #include <string.h>
@@ -38,12 +39,37 @@ int rf_cluster_majority(const rf_cluster *cluster, const json_t *answers, const 
     return rf_fail(err, RF_FAILED, "no majority: only %zu of %zu nodes answered%s", present, total, reasons);
 }
 
-static int check_majority(const rf_cluster *cluster, const struct rf_change *change, const json_t *answers,
-                          rf_error **err)
+/* Only one partition has Corosync's quorum, so a member that it has fenced cannot be deciding anything itself. */
+static const char *unaccounted_for(const rf_cluster *cluster, rf_runner *runner, const json_t *answers,
+                                   const char *without)
 {
-    if (json_is_true(json_object_get(change->args, "minority")))
+    for (size_t i = 0; i < cluster->members_count; i++) {
+        const struct rf_cluster_member *member = &cluster->members[i];
+        if (member == cluster->self || !counts(cluster, member, answers) || rf_rpc_result(answers, member->id) ||
+            (without && strcmp(without, member->id) == 0))
+            continue;
+        if (rf_rpc_key_refused(json_object_get(answers, member->id)) || !rf_leader_node_fenced(runner, member->id))
+            return member->id;
+    }
+    return NULL;
+}
+
+static int check_majority(const rf_cluster *cluster, rf_runner *runner, const struct rf_change *change,
+                          const json_t *answers, rf_error **err)
+{
+    const char *without = rf_json_string(change->args, "without");
+    rf_autoerror rf_error *error = NULL;
+    if (json_is_true(json_object_get(change->args, "minority")) ||
+        rf_cluster_majority(cluster, answers, without, &error) == 0)
         return 0;
-    return rf_cluster_majority(cluster, answers, rf_json_string(change->args, "without"), err);
+    const char *absent = unaccounted_for(cluster, runner, answers, without);
+    rf_autofree char *why = rf_error_text(error);
+    if (!absent)
+        return 0;
+    return rf_fail(err, RF_FAILED,
+                   "%s; start %s or, if it is lost for good, run `richtfest cluster ticket %s --replace`, which marks "
+                   "its unreplicated guests as lost",
+                   why, absent, absent);
 }
 
 static void tidy(json_t *bundle, const json_t *answers)
@@ -78,7 +104,7 @@ static int distribute(const rf_cluster *cluster, rf_runner *runner, const struct
         return stored < 0 ? -1 : rf_fail(err, RF_FAILED, "another node has taken over as the leader; try again");
     const struct rf_rpc_call call = {.verb = "store", .args = change->bundle};
     rf_autojson json_t *receipts = rf_rpc_reachable(cluster, runner, change->answers, &call);
-    if (check_majority(cluster, change, receipts, err) < 0)
+    if (check_majority(cluster, runner, change, receipts, err) < 0)
         return rf_wrap(err, "the change is stored on %s but not confirmed", cluster->self->id);
     return 0;
 }
@@ -109,7 +135,7 @@ int rf_leader_commit(const struct rf_rpc_request *request, rf_edit *edit, json_t
     if (edit(&change, err) < 0)
         return -1;
     tidy(next, answers);
-    if (check_majority(cluster, &change, answers, err) < 0)
+    if (check_majority(cluster, request->runner, &change, answers, err) < 0)
         return rf_wrap(err, "nothing was changed");
     /* Repeating an unconfirmed change edits nothing, but must still reach a majority. */
     const bool confirm = !json_is_true(json_object_get(request->args, "minority"));
@@ -117,6 +143,14 @@ int rf_leader_commit(const struct rf_rpc_request *request, rf_edit *edit, json_t
         return -1;
     *ret_version = rf_bundle_version(next);
     return 0;
+}
+
+static int fail_asking(const rf_cluster *cluster, rf_error **err)
+{
+    rf_autojson json_t *answers = rf_cluster_answers_load(cluster->root);
+    if (!json_object_get(json_object_get(answers, cluster->leader->id), "error"))
+        return rf_wrap(err, "asking the leader");
+    return rf_wrap(err, "asking the leader (if it is off, run `richtfest cluster takeover --leader-is-off`)");
 }
 
 int rf_leader_submit(const rf_cluster *cluster, rf_runner *runner, const char *verb, rf_edit *edit, const json_t *args,
@@ -130,7 +164,7 @@ int rf_leader_submit(const rf_cluster *cluster, rf_runner *runner, const char *v
     if (fresh->leader == fresh->self)
         return rf_leader_commit(&request, edit, &version, err);
     if (rf_rpc(fresh, runner, fresh->leader, &(struct rf_rpc_call){verb, args, COMMIT_SECONDS}, &version, err) < 0)
-        return rf_wrap(err, "asking the leader");
+        return fail_asking(fresh, err);
     return rf_cluster_pull(fresh, runner, fresh->leader, version, err);
 }
 

@@ -7,6 +7,7 @@
 #include "postinstall/cluster/files.h"
 #include "postinstall/cluster/keys.h"
 #include "postinstall/cluster/refresh.h"
+#include "postinstall/cluster/sections.h"
 #include "postinstall/cluster/state.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/model/guest_address.h"
@@ -89,9 +90,19 @@ static json_t *premises(const rf_node_model *model, const json_t *patch)
     return expect;
 }
 
-int rf_cluster_publish(const rf_node_model *model, rf_runner *runner, rf_error **err)
+json_t *rf_publish_changes(const rf_node_model *model)
 {
-    rf_autojson json_t *patch = rf_publish_patch(model), *expect = premises(model, patch);
+    rf_autojson json_t *bundle = rf_cluster_bundle_read(model->root, NULL);
+    rf_autojson json_t *sections = rf_sections_changed(model->root, model->profile->text, bundle);
+    json_t *patch = rf_publish_patch(model);
+    if (json_object_size(sections))
+        json_object_set(patch, "sections", sections);
+    return patch;
+}
+
+int rf_cluster_publish(const rf_node_model *model, rf_runner *runner, const json_t *patch, rf_error **err)
+{
+    rf_autojson json_t *expect = premises(model, patch);
     const struct rf_cluster_update update = {.patch = patch, .expect = expect};
     if (rf_cluster_update(model->cluster, runner, &update, err) < 0)
         return rf_wrap(err, "cannot publish the profile's shared sections");
@@ -147,6 +158,7 @@ static json_t *first_bundle(const rf_node_model *model, json_t *keys)
         merge(bundle, json_pack("{s:{s:{s:s,s:O}}}", "guests", name, "node", self, "address", address));
     }
     rf_bundle_patch(bundle, patch);
+    json_object_set_new(bundle, "sections", rf_sections_offered(model->profile->text, NULL, true));
     return bundle;
 }
 

@@ -8,8 +8,11 @@
 /* The merge patch that makes the bundle match the model's profile; empty if it does. The caller owns it. Pure. */
 json_t *rf_publish_patch(const rf_node_model *model);
 
-/* On a member: has the leader store that patch, which needs a majority. */
-int rf_cluster_publish(const rf_node_model *model, rf_runner *runner, rf_error **err);
+/* The same with the changes of the sections that this node follows (sections.h). */
+json_t *rf_publish_changes(const rf_node_model *model);
+
+/* On a member: has the leader store such a patch, which needs a majority. */
+int rf_cluster_publish(const rf_node_model *model, rf_runner *runner, const json_t *patch, rf_error **err);
 
 /* On the founder: writes the first bundle, in which this node hosts the guests that it has. Refuses if another
  * listed node already belongs to a cluster. */

@@ -3,10 +3,10 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/cluster/announce.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/join.h"
 #include "postinstall/cluster/leader.h"
-#include "postinstall/cluster/level.h"
 #include "postinstall/cluster/state.h"
 #include "postinstall/cluster/update.h"
 
@@ -78,9 +78,9 @@ static int refresh(const char *root, rf_runner *runner, json_t **ret_answers, rf
     rf_autocluster rf_cluster *cluster = rf_cluster_load(root, err);
     if (!cluster || rf_cluster_sync(cluster, runner, ret_answers, err) < 0)
         return -1;
-    if (confirm(root, *ret_answers, err) < 0)
+    if (rf_bundle_follow_sections(root, err) < 0 || confirm(root, *ret_answers, err) < 0)
         return -1;
-    return rf_cluster_record_levels(root, runner, *ret_answers, err);
+    return rf_cluster_announce(root, runner, *ret_answers, err);
 }
 
 int rf_cluster_refresh(const char *root, rf_runner *runner, json_t **ret_answers, rf_error **err)

@@ -2,6 +2,7 @@
 #include "postinstall/model/cluster.h"
 
 #include "base/core/address.h"
+#include "base/core/digest.h"
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/private.h"
@@ -253,6 +254,34 @@ bool rf_cluster_all_support(const rf_cluster *cluster, unsigned level)
         if (cluster->members[i].level < level)
             return false;
     return true;
+}
+
+char *rf_cluster_repository_tag(const rf_profile *profile)
+{
+    char digest[RF_SHA256_HEX];
+    const char *repository = profile->backup.repository;
+    if (!repository)
+        return NULL;
+    rf_autofree char *use = rf_format("%s\n%s\n%d %d", repository, *repository == '/' ? profile->node.id : "",
+                                      (int)profile->backup.prune, profile->backup.read_only);
+    rf_sha256(use, strlen(use), digest);
+    return rf_format("%.16s", digest);
+}
+
+bool rf_cluster_maintains_repository(const rf_cluster *cluster, const rf_profile *profile)
+{
+    rf_autofree char *own = rf_cluster_repository_tag(profile);
+    const struct rf_cluster_member *chosen = NULL;
+    for (size_t i = 0; cluster && own && i < cluster->members_count; i++) {
+        const struct rf_cluster_member *member = &cluster->members[i];
+        const json_t *entry = json_object_get(json_object_get(cluster->shared, "members"), member->id);
+        const char *tag = member == cluster->self ? own
+                          : member->client_key    ? rf_json_string(entry, "repository")
+                                                  : NULL;
+        if (tag && strcmp(tag, own) == 0 && (!chosen || member == cluster->leader))
+            chosen = member;
+    }
+    return !chosen || chosen == cluster->self;
 }
 
 const json_t *rf_cluster_guest(const rf_cluster *cluster, const char *name)

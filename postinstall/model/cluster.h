@@ -96,6 +96,13 @@ bool rf_cluster_member_supports(const rf_cluster *cluster, const char *id, unsig
 /* The same for all members; true for a standalone node (NULL). Pure. */
 bool rf_cluster_all_support(const rf_cluster *cluster, unsigned level);
 
+/* Equal for nodes that use one backup repository in the same way; NULL without backups. The caller frees it. Pure. */
+char *rf_cluster_repository_tag(const rf_profile *profile);
+
+/* Whether this node checks and prunes its repository for all members that use it: the leader if it is one of them,
+ * else the first. True for a standalone node (NULL). Pure. */
+bool rf_cluster_maintains_repository(const rf_cluster *cluster, const rf_profile *profile);
+
 /* A guest's entry {"node", "address", ...} and the id of its recorded host; NULL if there is none or no cluster. */
 const json_t *rf_cluster_guest(const rf_cluster *cluster, const char *name);
 const char *rf_cluster_placement(const rf_cluster *cluster, const char *name);

@@ -3,10 +3,8 @@
 #pragma once
 
 #include "base/core/paths.h"
+#include "postinstall/cluster/alert_secrets.h"
 #include "profiles/schema/profile.h"
-
-/* Outside the encrypted volume, so that a node can report that its disks are locked. */
-#define RF_ALERT_SECRETS RF_STATE_DIR "/alerts"
 
 /* The name of the profile's nth channel, borrowed; NULL after the last. */
 const char *rf_channel_name(const rf_profile *profile, size_t index);

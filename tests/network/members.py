@@ -18,6 +18,7 @@ from typing import Any
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = pathlib.Path(os.environ.get("RF_PROGRAM", TOP / os.environ.get("BUILD", "build") / "richtfest"))
+RELEASE = TOP / "build/releases/cb1405d8/build/richtfest"  # make release-iso builds it
 SSH_UNIT = TOP / "image/data/root/usr/lib/systemd/system/richtfest-cluster-ssh.service"
 STATE = "/var/lib/richtfest"
 PATH = "/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -159,6 +160,14 @@ class Node(Host):
 
     def sync(self, code: int = 0) -> str:
         return self.richtfest("cluster", "sync", code=code)
+
+    def downgrade(self) -> None:
+        """Runs the program of Richtfest 0.1 from now on."""
+        shutil.copy(RELEASE, self.path("/run/release"))
+        self.run("mount", "--bind", "/run/release", "/usr/local/sbin/richtfest")
+
+    def upgrade(self) -> None:
+        self.run("umount", "--lazy", "/usr/local/sbin/richtfest")
 
     def power_off(self) -> None:
         self.run("sh", "-ec", "systemctl stop richtfest-cluster-ssh.service; rm -rf /run/richtfest /run/systemctl.log")

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A running cluster: publishing, catching up, nodes that are down, takeover, removal and rebuilding."""
+import json
+
 import pytest
 from members import STATE, Site, missing
 
@@ -58,8 +60,32 @@ def test_changes_need_a_majority_and_reach_a_node_that_was_away(site):
     assert "dee" in n1.profile()
 
 
-def test_a_booting_node_waits_for_its_peer_or_for_confirmation(site):
-    n1, n2 = site.cluster(2, guests=[WEB, BOX])
+def test_a_node_of_a_pair_starts_the_guests_that_its_peer_cannot_have_taken(site):
+    names = ("box", "moving", "copied", "standby")
+    guests = [BOX.replace("box", name) for name in names]
+    guests[2] = guests[2].replace("}", ", replicate: {to: n1}}")
+    n1, n2 = site.cluster(2, guests=guests)
+    n1.power_off()
+    n2.power_off()
+    bundle = n2.bundle()
+    bundle["guests"]["moving"]["move"] = {"id": "1", "from": "n2", "to": "n1", "kind": "offline"}
+    bundle["guests"]["standby"]["standby"] = "n1"
+    bundle["guests"]["copied"].pop("standby", None)
+    n2.path(f"{STATE}/cluster/bundle.json").write_text(json.dumps(bundle))
+    assert "start/box" not in n2.steps()
+    assert "unconfirmed" in n2.sync(code=3)
+    assert [step for step in n2.steps() if step.startswith("start/")] == ["start/box"]
+    assert not n2.json("status")["cluster"]["healthy"]
+
+    changed = site.profile(2, 2, guests, admins=["bob"])
+    assert "cluster takeover --leader-is-off" in n2.apply(changed, code=3)
+    n2.richtfest("cluster", "takeover", "--leader-is-off")
+    assert "cluster ticket n1 --replace" in n2.apply(changed, code=3)
+
+
+def test_a_booting_node_waits_for_its_peers_or_for_confirmation(site):
+    n1, n2, n3 = site.cluster(3, guests=[WEB, BOX])
+    n3.power_off()
     n1.power_off()
     n2.power_off()
     assert "unconfirmed" in n2.sync(code=3)
@@ -73,7 +99,8 @@ def test_a_booting_node_waits_for_its_peer_or_for_confirmation(site):
     everything = n2.json("status", "--cluster")
     assert not everything["healthy"] and not everything["majority"]
     assert [(node["id"], node["state"], node["cockpit"]) for node in everything["nodes"]] == [
-        ("n1", "unreachable", "https://192.0.2.1:9090/"), ("n2", "online", "https://192.0.2.2:9090/")]
+        ("n1", "unreachable", "https://192.0.2.1:9090/"), ("n2", "online", "https://192.0.2.2:9090/"),
+        ("n3", "unreachable", "https://192.0.2.3:9090/")]
     assert [(guest["name"], guest["node"]) for guest in everything["guests"]] == [("web", "n1"), ("box", "n2")]
     assert "NOT healthy: node n1" in n2.richtfest("status", "--cluster", code=3)
 
@@ -82,7 +109,7 @@ def test_a_booting_node_waits_for_its_peer_or_for_confirmation(site):
     assert steps_of(n1, "web") == ["placement/web"]
     n1.sync()
     assert "start/web" in n1.steps()
-    nodes = n2.json("status", "--cluster")["nodes"]
+    nodes = n2.json("status", "--cluster")["nodes"][:2]
     assert [(node["state"], node["status"]["node"]["id"]) for node in nodes] == [("online", "n1"), ("online", "n2")]
 
 

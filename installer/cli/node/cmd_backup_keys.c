@@ -25,14 +25,18 @@ static json_t *read_credentials(rf_error **err)
 }
 
 /* Tries the new values on a copy of the keys, so that a typing error cannot stop the scheduled backups. */
-static int try_credentials(const rf_node_model *model, const json_t *given, rf_error **err)
+static int store_credentials(rf_runner *runner, const rf_node_model *model, const json_t *given, rf_error **err)
 {
+    rf_autofree char *stored = rf_backup_keys_path(model, "");
     rf_autostage char *keys = rf_backup_stage(model, "_login", err);
-    if (!keys || rf_records_copy(RF_BACKUP_KEYS, keys, err) < 0 || rf_backup_credentials_store(keys, given, err) < 0)
+    if (!keys || rf_records_copy(stored, keys, err) < 0 || rf_backup_credentials_store(keys, given, err) < 0)
         return -1;
     rf_autorestic rf_restic *restic = rf_restic_new(model->profile, keys, NULL, err);
     rf_autojson json_t *snapshots = restic ? rf_restic_snapshots(restic, true, err) : NULL;
-    return snapshots ? 0 : rf_wrap(err, "the input was not stored");
+    if (!snapshots)
+        return rf_wrap(err, "the input was not stored");
+    return rf_backup_keys_writable(model) ? rf_backup_credentials_store(stored, given, err)
+                                          : rf_backup_keys_submit(model->cluster, runner, keys, true, err);
 }
 
 static int log_in(rf_error **err)
@@ -41,17 +45,17 @@ static int log_in(rf_error **err)
     if (rf_backup_command_open(&command, err) < 0)
         return -1;
     const rf_node_model *model = command.node.model;
-    if (rf_backup_configured(model, err) < 0 || rf_backup_keys_writable(model, err) < 0 ||
+    if (rf_backup_configured(model, err) < 0 || rf_backup_keys_need_leader(model, err) < 0 ||
         rf_survey_check_storage(model, err) < 0)
         return -1;
     rf_autojson json_t *given = read_credentials(err);
-    if (!given || rf_backup_keys_ensure(command.env.runner, model, err) < 0)
+    if (!given || (json_object_size(given) && rf_backup_keys_separate(model, err) < 0) ||
+        rf_backup_keys_ensure(command.env.runner, model, err) < 0)
         return -1;
-    rf_autofree char *ssh_key = rf_read_line(RF_BACKUP_KEYS "/ssh_key.pub");
+    rf_autofree char *public = rf_backup_keys_path(model, "ssh_key.pub"), *ssh_key = rf_read_line(public);
     if (ssh_key)
         fprintf(stderr, "The SFTP account must accept this key:\n%s\n", ssh_key);
-    if (json_object_size(given) &&
-        (try_credentials(model, given, err) < 0 || rf_backup_credentials_store(RF_BACKUP_KEYS, given, err) < 0))
+    if (json_object_size(given) && store_credentials(command.env.runner, model, given, err) < 0)
         return -1;
     if (rf_backup_open(&command.backup, RF_BACKUP_CREATE, err) < 0)
         return -1;
@@ -80,8 +84,9 @@ static int print_key(rf_error **err)
         return -1;
     const rf_node_model *model = command.node.model;
     rf_autofree char *recipients = rf_profile_recipients(model->profile, NULL);
+    rf_autofree char *path = rf_backup_keys_path(model, "password");
     if (rf_backup_configured(model, err) < 0 || rf_backup_keys_ensure(command.env.runner, model, err) < 0 ||
-        rf_read_file(RF_BACKUP_KEYS "/password", INPUT_MAX, &password, NULL, err) < 0 ||
+        rf_read_file(path, INPUT_MAX, &password, NULL, err) < 0 ||
         rf_handover_encrypt(command.env.runner, model, recipients, password, &armored, err) < 0)
         return -1;
     if (fputs(armored, stdout) < 0 || fflush(stdout) != 0)

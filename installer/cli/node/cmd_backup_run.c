@@ -14,7 +14,7 @@
 #include <string.h>
 
 struct options {
-    bool json, full, accept_loss;
+    bool json, full, accept_loss, scheduled;
     const char *at;
 };
 
@@ -42,8 +42,7 @@ static int work_prune(struct rf_backup *backup, const struct rf_node_guest *gues
                       rf_error **err)
 {
     (void)guest;
-    (void)data;
-    return rf_backup_prune(backup, details, err);
+    return rf_backup_prune(backup, ((const struct options *)data)->scheduled, details, err);
 }
 
 static int work_check(struct rf_backup *backup, const struct rf_node_guest *guest, const void *data, json_t *details,
@@ -223,7 +222,7 @@ static void report_overdue(struct timer *timer, struct rf_job job)
 static int due(const struct rf_subcommand *self, int argc, char **argv)
 {
     RF_CLEANUP(timer_close) struct timer timer = {0};
-    const struct options defaults = {0};
+    const struct options defaults = {.scheduled = true};
     rf_error *error = NULL;
     size_t count;
     if (!rf_read_options_only(self, argc, argv, NULL))

@@ -178,7 +178,13 @@ static int store_secret(const char *name, rf_error **err)
     if (monitor_open(&monitor, true, err) < 0 || rf_channel_login("", monitor.profile, name, secret, err) < 0)
         return -1;
     rf_notify_result(monitor.state, name, NULL, time(NULL));
-    printf("stored; check it with 'sudo richtfest alerts test'\n");
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autoerror rf_error *error = NULL;
+    const int shared = rf_alert_secret_publish("", runner, name, secret, &error);
+    rf_autofree char *why = rf_error_text(error);
+    if (why)
+        fprintf(stderr, "richtfest: warning: the other members did not get the secret; repeat this later: %s\n", why);
+    printf("stored%s; check it with 'sudo richtfest alerts test'\n", shared > 0 ? " for the cluster" : "");
     return rf_notify_save("", monitor.state, err);
 }
 
@@ -199,7 +205,7 @@ const struct rf_subcommand rf_cmd_alerts_login = {
     .usage = "CHANNEL",
     .summary = "store the SMTP password or a webhook's URL",
     .help = "CHANNEL is `email` or the name of one of `monitoring.webhooks`. The secret is read from the terminal or\n"
-            "from standard input, and only root can read it afterwards. In a cluster, repeat this on each node.\n",
+            "from standard input, and only root can read it afterwards. Cluster members share it.\n",
     .run = login,
 };
 
