@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "installer/deploy/recover_cluster.h"
 #include "installer/system/identity.h"
 #include "postinstall/backup/keys.h"
 #include "postinstall/backup/records.h"
@@ -16,11 +17,6 @@
 #define GUESTS "guests" /* in the identity: name → snapshot, of those to restore */
 #define VPN_KEY "vpn/node.key"
 
-static bool is_restored(const rf_profile *profile, const struct rf_guest *guest)
-{
-    return guest->backup && (!profile->cluster.id || strcmp(rf_profile_home(profile, guest), profile->node.id) == 0);
-}
-
 static const json_t *choose(const rf_profile *profile, const json_t *snapshots, const char *key, const char *name)
 {
     const struct rf_series series = {.profile = profile, .key = key, .name = name};
@@ -28,9 +24,100 @@ static const json_t *choose(const rf_profile *profile, const json_t *snapshots, 
     return rf_series_newest(&series, snapshots, before ? rf_cutoff_time(before) - 1 : 0);
 }
 
-static int find_guests(struct rf_step_env *env, const rf_profile *profile, const json_t *snapshots, json_t *guests,
-                       rf_error **err)
+/* NULL and *err if it cannot be read; NULL alone if there is none. */
+static json_t *read_identity(const rf_restic *restic, const json_t *snapshot, rf_error **err)
 {
+    rf_autosecret char *text = NULL;
+    json_t *identity = NULL;
+    if (snapshot &&
+        rf_restic_run(restic, RF_ARGV("dump", "--no-lock", rf_json_string(snapshot, "id"), "/identity.json"), &text,
+                      err) == 0)
+        rf_identity_parse(text, rf_json_string(snapshot, "node"), &identity, err);
+    return identity;
+}
+
+struct placement {
+    json_t *guests; /* name → {"node", "address"} */
+    json_int_t time;
+};
+
+static void placement_clear(struct placement *placement)
+{
+    json_decref(placement->guests);
+}
+
+/* The newest that any member has backed up, or else the export's. Richtfest 0.1 recorded none. */
+static struct placement last_placement(const rf_deploy *deploy, const rf_restic *restic, const json_t *snapshots)
+{
+    const rf_profile *profile = deploy->profile;
+    struct placement last = {json_incref(json_object_get(json_object_get(*deploy->identity, "cluster"), "guests")), 0};
+    for (size_t i = 0; i < profile->cluster.nodes_count; i++) {
+        const json_t *snapshot = choose(profile, snapshots, "node", profile->cluster.nodes[i].id);
+        const json_int_t when = rf_json_integer(snapshot, "time", 0);
+        rf_autojson json_t *identity = when > last.time ? read_identity(restic, snapshot, NULL) : NULL;
+        json_t *guests = json_object_get(json_object_get(identity, "cluster"), "guests");
+        if (!guests)
+            continue;
+        placement_clear(&last);
+        last = (struct placement){json_incref(guests), when};
+    }
+    return last;
+}
+
+static const char *last_host(const rf_profile *profile, const struct rf_guest *guest, const json_t *snapshot,
+                             const struct placement *placement)
+{
+    const char *writer = rf_json_string(snapshot, "by");
+    const char *recorded = rf_json_string(json_object_get(placement->guests, guest->name), "node");
+    const char *const hosts[] = {rf_json_integer(snapshot, "time", 0) > placement->time ? writer : NULL, recorded,
+                                 writer, rf_profile_home(profile, guest)};
+    for (size_t i = 0; i < RF_COUNT(hosts); i++)
+        if (hosts[i] && rf_profile_cluster_node(profile, hosts[i]))
+            return hosts[i];
+    return profile->node.id;
+}
+
+static int require_backup(struct rf_step_env *env, const rf_profile *profile, const char *name, const json_t *snapshot,
+                          rf_error **err)
+{
+    rf_autofree char *today = rf_date_text(time(NULL)), *date = rf_date_text(rf_json_integer(snapshot, "time", 0));
+    if (!snapshot)
+        return rf_fail(err, RF_BAD_PROFILE,
+                       "the repository has no backup of %s from before %s; remove that guest from the profile, or "
+                       "set `backup: false` for now to create it empty",
+                       name, profile->node.restore.before ? profile->node.restore.before : today);
+    rf_step_note(env, "%s will be restored from its backup of %s", name, date);
+    return 0;
+}
+
+/* Another member may have a repository of its own, so it chooses the backup itself. */
+static int place_guest(struct rf_step_env *env, const rf_deploy *deploy, const struct rf_guest *guest,
+                       const json_t *snapshot, const struct placement *placement, rf_error **err)
+{
+    const rf_profile *profile = deploy->profile;
+    const char *host = last_host(profile, guest, snapshot, placement), *before = profile->node.restore.before;
+    const char *address =
+        rf_json_string(snapshot ? snapshot : json_object_get(placement->guests, guest->name), "address");
+    const bool here = strcmp(host, profile->node.id) == 0;
+    if (guest->backup && (here || snapshot) && require_backup(env, profile, guest->name, snapshot, err) < 0)
+        return -1;
+    if (guest->backup && !snapshot)
+        rf_step_note(env, "this repository has no backup of %s, which stays off unless %s has one", guest->name, host);
+    rf_step_note(env, "%s will run on %s", guest->name, host);
+    json_t *restore = NULL;
+    if (guest->backup && here)
+        restore = json_pack("{s:s}", "snapshot", rf_json_string(snapshot, "id"));
+    else if (guest->backup)
+        restore = json_pack("{s:I}", "before", (json_int_t)(before ? rf_cutoff_time(before) : 0));
+    rf_recover_place(profile, *deploy->identity, guest->name, host, address, restore);
+    return 0;
+}
+
+static int find_guests(struct rf_step_env *env, const rf_deploy *deploy, const rf_restic *restic,
+                       const json_t *snapshots, json_t *guests, rf_error **err)
+{
+    const rf_profile *profile = deploy->profile;
+    RF_CLEANUP(placement_clear) struct placement placement = last_placement(deploy, restic, snapshots);
     rf_autofree char *today = rf_date_text(time(NULL));
     for (size_t i = 0; i < json_array_size(snapshots); i++)
         if (rf_snapshot_future(json_array_get(snapshots, i)))
@@ -38,17 +125,15 @@ static int find_guests(struct rf_step_env *env, const rf_profile *profile, const
                          rf_json_string(json_array_get(snapshots, i), "id"), today);
     for (size_t i = 0; i < profile->guests_count; i++) {
         const struct rf_guest *guest = &profile->guests[i];
-        if (!is_restored(profile, guest))
-            continue;
-        const json_t *snapshot = choose(profile, snapshots, "guest", guest->name);
-        if (!snapshot)
-            return rf_fail(err, RF_BAD_PROFILE,
-                           "the repository has no backup of %s from before %s; remove that guest from the profile, or "
-                           "set `backup: false` for now to create it empty",
-                           guest->name, profile->node.restore.before ? profile->node.restore.before : today);
-        rf_autofree char *date = rf_date_text(rf_json_integer(snapshot, "time", 0));
-        rf_step_note(env, "%s will be restored from its backup of %s", guest->name, date);
-        json_object_set(guests, guest->name, (json_t *)snapshot);
+        const json_t *snapshot = guest->backup ? choose(profile, snapshots, "guest", guest->name) : NULL;
+        if (profile->cluster.id) {
+            if (place_guest(env, deploy, guest, snapshot, &placement, err) < 0)
+                return -1;
+        } else if (guest->backup) {
+            if (require_backup(env, profile, guest->name, snapshot, err) < 0)
+                return -1;
+            json_object_set(guests, guest->name, (json_t *)snapshot);
+        }
     }
     return 0;
 }
@@ -74,15 +159,10 @@ static void add_peers(struct rf_step_env *env, json_t *pinned, json_t *newest)
 /* Whoever controlled the old node could write the repository, so the export's checksum decides about all keys. */
 static void refresh(struct rf_step_env *env, const rf_deploy *deploy, const rf_restic *restic, const json_t *snapshots)
 {
-    const char *node = deploy->profile->node.id;
-    const char *snapshot = rf_json_string(choose(deploy->profile, snapshots, "node", node), "id");
-    rf_autosecret char *text = NULL;
-    rf_autojson json_t *newest = NULL;
+    const json_t *snapshot = choose(deploy->profile, snapshots, "node", deploy->profile->node.id);
     rf_autoerror rf_error *why = NULL;
-    if (!snapshot)
-        return;
-    if (rf_restic_run(restic, RF_ARGV("dump", "--no-lock", snapshot, "/identity.json"), &text, &why) < 0 ||
-        rf_identity_parse(text, node, &newest, &why) < 0) {
+    rf_autojson json_t *newest = read_identity(restic, snapshot, &why);
+    if (why) {
         rf_autofree char *reason = rf_error_text(why);
         rf_step_note(env, "using only the exported VPN peers, because the identity's backup cannot be read: %s",
                      reason);
@@ -102,7 +182,7 @@ static int verify(struct rf_step_env *env, const rf_deploy *deploy, const char *
         return -1;
     rf_autorestic rf_restic *restic = rf_restic_new(deploy->profile, keys, NULL, err);
     rf_autojson json_t *snapshots = restic ? rf_restic_snapshots(restic, false, err) : NULL, *guests = json_object();
-    if (!snapshots || find_guests(env, deploy->profile, snapshots, guests, err) < 0)
+    if (!snapshots || find_guests(env, deploy, restic, snapshots, guests, err) < 0)
         return -1;
     refresh(env, deploy, restic, snapshots);
     return json_object_set(*deploy->identity, GUESTS, guests);
@@ -130,5 +210,7 @@ int rf_restore_guests_mark(const rf_deploy *deploy, const char *state, rf_error 
             rf_restore_mark(state, guest, rf_json_string(snapshot, "address"), rf_json_string(snapshot, "id"), err) < 0)
             return -1;
     }
+    if (rf_recover_write(*deploy->identity, state, err) < 0)
+        return -1;
     return password ? rf_backup_key_mark_imported(state, password, err) : 0;
 }

@@ -6,8 +6,8 @@
 
 /* If the profile has `backup`: opens the repository with the keys in *deploy->identity, and requires a backup of
  * every guest that this node would create. Adds the VPN peers of the identity's newest backup.
- * Writes to no disk. */
+ * A cluster's founder places all guests instead, after rf_recover_prepare. Writes to no disk. */
 int rf_restore_guests_verify(struct rf_step_env *env, const rf_deploy *deploy, rf_error **err);
 
-/* Marks those guests below `state`. */
+/* Marks those guests, or the cluster's recovery, below `state`. */
 int rf_restore_guests_mark(const rf_deploy *deploy, const char *state, rf_error **err);

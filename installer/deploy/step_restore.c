@@ -10,6 +10,7 @@
 #include "base/http/fetch.h"
 #include "image/medium/region.h"
 #include "installer/deploy/deploy.h"
+#include "installer/deploy/recover_cluster.h"
 #include "installer/deploy/restore_guests.h"
 #include "installer/system/identity.h"
 
@@ -52,7 +53,7 @@ static int fetch(struct rf_step_env *env, const rf_profile *profile, char **ret_
                    found, profile->node.restore.sha256);
 }
 
-static int read_key(const rf_deploy *deploy, char **ret_key, rf_error **err)
+static int read_key(const rf_deploy *deploy, char **ret_key, bool *ret_has_ticket, rf_error **err)
 {
     rf_autofree char *path = rf_format("%s" RF_REGION_FILE, deploy->medium);
     rf_autoregion struct rf_region region = {0};
@@ -62,6 +63,7 @@ static int read_key(const rf_deploy *deploy, char **ret_key, rf_error **err)
         return rf_fail(err, RF_BAD_PROFILE,
                        "node.restore: the installation medium has no decryption key; add one with `richtfest image "
                        "customize --state-key FILE`, or remove node.restore to create a new identity");
+    *ret_has_ticket = region.ticket != NULL;
     *ret_key = RF_STEAL(region.state_key);
     return 0;
 }
@@ -78,9 +80,23 @@ static int open_identity(rf_runner *runner, const char *body, size_t size, const
                                        .secret = true};
     if (rf_write_file(file, body, size, 0600, err) < 0 || rf_run(runner, &command, &result, err) < 0)
         return -1;
-    int parsed = rf_identity_parse(result.out, deploy->profile->node.id, deploy->identity, err);
+    int parsed = rf_identity_parse_for(result.out, deploy->profile, deploy->identity, err);
     explicit_bzero(result.out, result.out_size);
     return parsed;
+}
+
+/* A ticket on the medium means that the cluster is still there. */
+static int prepare(struct rf_step_env *env, const rf_deploy *deploy, const char *key, bool has_ticket, rf_error **err)
+{
+    const rf_profile *profile = deploy->profile;
+    const char *owner = rf_json_string(*deploy->identity, "node");
+    if (strcmp(owner, profile->node.id) != 0)
+        rf_step_note(env, "the export is that of %s, so this node gets the cluster's keys and new host keys", owner);
+    if (profile->cluster.id && !has_ticket)
+        rf_recover_prepare(profile, key, *deploy->identity);
+    if (profile->cluster.id && (has_ticket || !rf_recover_founds(profile)))
+        return 0;
+    return rf_restore_guests_verify(env, deploy, err);
 }
 
 static int restore_apply(struct rf_step_env *env, const void *arg, rf_error **err)
@@ -89,10 +105,11 @@ static int restore_apply(struct rf_step_env *env, const void *arg, rf_error **er
     rf_autosecret char *key = NULL;
     rf_autofree char *body = NULL;
     size_t size;
-    if (read_key(deploy, &key, err) < 0)
+    bool has_ticket = false;
+    if (read_key(deploy, &key, &has_ticket, err) < 0)
         return -1;
     if (fetch(env, deploy->profile, &body, &size, err) < 0 ||
-        open_identity(env->runner, body, size, key, deploy, err) < 0 || rf_restore_guests_verify(env, deploy, err) < 0)
+        open_identity(env->runner, body, size, key, deploy, err) < 0 || prepare(env, deploy, key, has_ticket, err) < 0)
         return rf_wrap(err, "node.restore failed; nothing was written to this machine's disks");
     return 0;
 }

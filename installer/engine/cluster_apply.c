@@ -15,6 +15,7 @@
 #include "postinstall/cluster/state.h"
 #include "postinstall/move/baseline.h"
 #include "postinstall/move/move.h"
+#include "postinstall/recover.h"
 #include "profiles/shared.h"
 
 #include <string.h>
@@ -29,6 +30,7 @@ static int report_restored(const rf_node_model *model, struct rf_step_env *env, 
 /* Run on a member under the node lock, before the plan is made, each with a fresh model. A failure is only reported. */
 static member_hook *const before_planning[] = {
     report_restored,
+    rf_recover_guests,
     rf_move_recover,
     rf_baseline_record,
 };

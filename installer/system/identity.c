@@ -3,6 +3,8 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/cluster/backup_keys.h"
+#include "postinstall/cluster/recovery.h"
 
 #include <errno.h>
 #include <fnmatch.h>
@@ -75,6 +77,25 @@ static int read_row(const char *state, const char *pattern, json_t *files, rf_er
     return 0;
 }
 
+/* A member with keys of its own exports those, because they open its repository. */
+static int read_own_backup_keys(const char *state, const rf_profile *profile, json_t *files, rf_error **err)
+{
+    rf_autofree char *own = rf_format("%s%s", state, &RF_BACKUP_OWN_KEYS[strlen(RF_STATE_DIR)]);
+    rf_autofree char *mark = rf_format("%s/repository", own), *repository = rf_read_line(mark);
+    if (!repository || !profile->backup.repository || strcmp(repository, profile->backup.repository) != 0)
+        return 0;
+    for (size_t i = 0; i < RF_COUNT(rows); i++) {
+        const char *name = rows[i].pattern;
+        if (strncmp(name, RF_BACKUP_KEYS_NAME "/", sizeof(RF_BACKUP_KEYS_NAME)) != 0)
+            continue;
+        rf_autofree char *path = rf_format("%s%s", own, name + strlen(RF_BACKUP_KEYS_NAME));
+        json_object_del(files, name);
+        if (rf_exists(path) && read_one(path, name, files, err) < 0)
+            return -1;
+    }
+    return 0;
+}
+
 int rf_identity_read(const char *state, const rf_profile *profile, char **ret_text, rf_error **err)
 {
     rf_autojson json_t *files = json_object();
@@ -83,8 +104,11 @@ int rf_identity_read(const char *state, const rf_profile *profile, char **ret_te
             return -1;
     if (!rf_json_string(files, HOST_KEY))
         return rf_fail(err, RF_FAILED, "%s/%s is missing or unreadable (root is required)", state, HOST_KEY);
-    rf_autojson json_t *identity = json_pack("{s:i,s:s,s:s,s:O}", "richtfest_identity", FORMAT, "node",
-                                             profile->node.id, "profile", profile->text, "files", files);
+    if (read_own_backup_keys(state, profile, files, err) < 0)
+        return -1;
+    rf_autojson json_t *identity =
+        json_pack("{s:i,s:s,s:s,s:O,s:o*}", "richtfest_identity", FORMAT, "node", profile->node.id, "profile",
+                  profile->text, "files", files, "cluster", rf_recovery_record(state));
     *ret_text = rf_json_text(identity);
     return 0;
 }
@@ -119,6 +143,26 @@ int rf_identity_parse(const char *text, const char *node_id, json_t **ret_identi
     if (check_files(json_object_get(identity, "files"), err) < 0)
         return -1;
     *ret_identity = RF_STEAL(identity);
+    return 0;
+}
+
+int rf_identity_parse_for(const char *text, const rf_profile *profile, json_t **ret_identity, rf_error **err)
+{
+    rf_autojson json_t *document = json_loads(text, JSON_REJECT_DUPLICATES, NULL);
+    const char *node = rf_json_string(document, "node"), *name;
+    json_t *content;
+    void *next;
+    if (!node || strcmp(node, profile->node.id) == 0 || !rf_profile_cluster_node(profile, node))
+        return rf_identity_parse(text, profile->node.id, ret_identity, err);
+    if (rf_identity_parse(text, node, ret_identity, err) < 0)
+        return -1;
+    json_t *files = json_object_get(*ret_identity, "files");
+    json_object_foreach_safe(files, next, name, content)
+    {
+        if (strncmp(name, "ca/", strlen("ca/")) != 0 && strncmp(name, "vpn/", strlen("vpn/")) != 0)
+            json_object_del(files, name);
+    }
+    json_object_del(json_object_get(*ret_identity, "cluster"), "mesh_key");
     return 0;
 }
 

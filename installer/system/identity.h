@@ -5,6 +5,8 @@
  * that is true any more, and a guest that was set up and has lost its disk is refused.
  *
  *   {"richtfest_identity": 1, "node": "musterkunde-n1", "profile": "…", "files": {"ssh/ssh_host_ed25519_key": "…", …}}
+ *
+ * A cluster member adds "cluster" (rf_recovery_record).
  */
 #pragma once
 
@@ -20,6 +22,10 @@ int rf_identity_read(const char *state, const rf_profile *profile, char **ret_te
 /* Takes such a document. RF_BAD_PROFILE: it is none, is another node's, or holds files that no node of this version has. The caller owns
  * *ret_identity. Pure. */
 int rf_identity_parse(const char *text, const char *node_id, json_t **ret_identity, rf_error **err);
+
+/* The same, but also takes the identity of another node in `cluster.nodes`, without the keys that are that node's
+ * alone. Pure. */
+int rf_identity_parse_for(const char *text, const rf_profile *profile, json_t **ret_identity, rf_error **err);
 
 /* Writes its files below `state`, over those that are there, and says whether all are there. Repeatable; a kill leaves some of them, each whole. */
 int rf_identity_write(const json_t *identity, const char *state, rf_error **err);

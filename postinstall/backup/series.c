@@ -121,6 +121,8 @@ static time_t parse_limit(const char *text)
         const char *rest = strptime(text, formats[i], &parts);
         if (rest && !*rest)
             return mktime(&parts);
+        if (rest && strcmp(rest, " UTC") == 0)
+            return timegm(&parts);
     }
     return -1;
 }

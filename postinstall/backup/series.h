@@ -33,7 +33,8 @@ const json_t *rf_snapshot_find(const json_t *snapshots, const char *id);
 bool rf_series_conflicts(const struct rf_series *series, const json_t *snapshots);
 
 /* The snapshot to restore, borrowed. `at` may be NULL, the beginning of an id, or a local time "YYYY-MM-DD[ HH:MM[:SS]]"
- * by whose end it was taken. Only an id selects a future snapshot. The lineage's own come before others of the name,
+ * by whose end it was taken; " UTC" may follow.
+ * Only an id selects a future snapshot. The lineage's own come before others of the name,
  * and this cluster's before foreign ones. */
 const json_t *rf_series_choose(const struct rf_series *series, const json_t *snapshots, const char *at, rf_error **err);
 

@@ -7,6 +7,7 @@
 #include "postinstall/cluster/backup_keys.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/keys.h"
+#include "postinstall/cluster/recovery.h"
 #include "postinstall/cluster/rpc.h"
 #include "postinstall/cluster/sections.h"
 #include "postinstall/cluster/state.h"
@@ -51,7 +52,8 @@ static int check_node(const char *root, const struct rf_ticket *ticket, bool rem
 
 static int ask_admission(const char *root, rf_runner *runner, const struct rf_ticket *ticket, rf_error **err)
 {
-    rf_autojson json_t *keys = rf_cluster_keys(root, err);
+    rf_autofree char *ticket_key = rf_key_public(ticket->seed);
+    rf_autojson json_t *keys = rf_recovery_keys(root, ticket_key, err);
     rf_autotemporary char *identity = rf_format("%s" RF_RUN_DIR "/ticket_key", root);
     if (!keys || rf_key_write(ticket->seed, identity, err) < 0)
         return -1;
@@ -128,7 +130,17 @@ int rf_cluster_join(const char *root, rf_runner *runner, const struct rf_ticket 
     rf_autolock struct rf_lock lock = {0};
     if (rf_bundle_lock(root, "join", &lock, err) < 0 || join(root, runner, ticket, err) < 0)
         return rf_wrap(err, "cannot join cluster %s", ticket->cluster);
-    return rf_remove_file(stored, err);
+    return rf_recovery_finish(root, err) < 0 ? -1 : rf_remove_file(stored, err);
+}
+
+static int explain_recovery(const char *root, const struct rf_ticket *ticket, rf_error **err)
+{
+    if (!rf_recovery_pending(root))
+        return -1;
+    return rf_wrap(err,
+                   "waiting for %s to be restored with the same state key (otherwise, run `richtfest cluster ticket %s "
+                   "--replace` on a member and `richtfest cluster join FILE` here)",
+                   ticket->leader, ticket->node);
 }
 
 int rf_cluster_join_stored(const char *root, rf_runner *runner, rf_error **err)
@@ -142,7 +154,7 @@ int rf_cluster_join_stored(const char *root, rf_runner *runner, rf_error **err)
     if (member) /* interrupted just before this */
         return rf_remove_file(path, err);
     if (rf_ticket_read(path, &ticket, &error) == 0)
-        return rf_cluster_join(root, runner, &ticket, err);
+        return rf_cluster_join(root, runner, &ticket, err) < 0 ? explain_recovery(root, &ticket, err) : 0;
     rf_autofree char *why = rf_error_text(error);
     return rf_exists(path) ? rf_fail(err, RF_BAD_MACHINE, "%s", why) : 0; /* else another process has just joined */
 }

@@ -6,6 +6,7 @@
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/files.h"
 #include "postinstall/cluster/keys.h"
+#include "postinstall/cluster/recovery.h"
 #include "postinstall/cluster/refresh.h"
 #include "postinstall/cluster/sections.h"
 #include "postinstall/cluster/state.h"
@@ -157,6 +158,7 @@ static json_t *first_bundle(const rf_node_model *model, json_t *keys)
     {
         merge(bundle, json_pack("{s:{s:{s:s,s:O}}}", "guests", name, "node", self, "address", address));
     }
+    rf_recovery_extend(model->root, bundle);
     rf_bundle_patch(bundle, patch);
     json_object_set_new(bundle, "sections", rf_sections_offered(model->profile->text, NULL, true));
     return bundle;
@@ -169,13 +171,14 @@ int rf_cluster_found(const rf_node_model *model, rf_runner *runner, rf_error **e
     if (rf_bundle_lock(root, "join", &lock, err) < 0 || check_first(model, runner, err) < 0 ||
         ensure_ca(model, runner, err) < 0)
         return rf_wrap(err, "cannot found cluster %s", model->cluster->id);
-    rf_autojson json_t *keys = rf_cluster_keys(root, err);
+    rf_autojson json_t *keys = rf_recovery_keys(root, NULL, err);
     rf_autojson json_t *bundle = keys ? first_bundle(model, keys) : NULL;
     json_t *files = bundle ? rf_files_changed(root, bundle, self, err) : NULL;
     if (!files)
         return -1;
     json_object_set_new(bundle, "files", files);
-    if (rf_bundle_store(root, runner, self, bundle, err) < 0 || rf_cluster_confirm(root, err) < 0)
+    if (rf_bundle_store(root, runner, self, bundle, err) < 0 || rf_cluster_confirm(root, err) < 0 ||
+        rf_recovery_finish(root, err) < 0)
         return -1;
     return rf_cluster_listen(root, runner, err);
 }

@@ -114,12 +114,17 @@ int rf_cluster_report_restored(const rf_cluster *cluster, rf_runner *runner, rf_
     {
         const char *host = rf_json_string(guest, "node");
         rf_autofree char *disk = rf_format("%s" RF_POOL_DIR "/%s.qcow2", cluster->root, name);
-        rf_autojson json_t *patch = json_pack("{s:{s:{s:n}}}", "guests", name, "lost");
         if (json_object_get(guest, "lost") && host && strcmp(host, cluster->self->id) == 0 && rf_exists(disk) &&
-            update_guest(cluster, runner, name, patch, err) < 0)
+            rf_cluster_report_found(cluster, runner, name, err) < 0)
             return rf_wrap(err, "cannot record that %s has a disk again", name);
     }
     return 0;
+}
+
+int rf_cluster_report_found(const rf_cluster *cluster, rf_runner *runner, const char *name, rf_error **err)
+{
+    rf_autojson json_t *patch = json_pack("{s:{s:{s:n,s:n}}}", "guests", name, "lost", "restore");
+    return update_guest(cluster, runner, name, patch, err);
 }
 
 int rf_cluster_forget_guest(const rf_cluster *cluster, rf_runner *runner, const char *name, rf_error **err)

@@ -14,5 +14,8 @@ int rf_cluster_refresh(const char *root, rf_runner *runner, json_t **ret_answers
 /* Tells the leader about lost guests of this node that have a disk again. */
 int rf_cluster_report_restored(const rf_cluster *cluster, rf_runner *runner, rf_error **err);
 
+/* The same for one guest that has a disk, or is marked to get one from its backup. */
+int rf_cluster_report_found(const rf_cluster *cluster, rf_runner *runner, const char *name, rf_error **err);
+
 /* Drops a deleted guest's placement, address and records from the cluster. */
 int rf_cluster_forget_guest(const rf_cluster *cluster, rf_runner *runner, const char *name, rf_error **err);

@@ -53,6 +53,8 @@ static int placement_apply(struct rf_step_env *env, const void *arg, rf_error **
 {
     (void)env;
     const struct rf_node_guest *guest = arg;
+    if (json_object_get(rf_cluster_guest(guest->node->cluster, guest->asked->name), "restore"))
+        return rf_fail(err, RF_FAILED, "%s is restored from its backup once the leader answers", guest->asked->name);
     rf_autofree char *why = rf_placement_reason(guest->node, guest->asked->name);
     return rf_fail(err, rf_guest_placement(guest) == RF_GUEST_LOST ? RF_BAD_MACHINE : RF_FAILED, "%s", why);
 }

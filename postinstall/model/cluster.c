@@ -37,12 +37,25 @@ json_t *rf_cluster_bundle_public(const json_t *bundle)
     return shared;
 }
 
+static void add_recovery(json_t *facts, const char *root)
+{
+    rf_autofree char *path = rf_format("%s" RF_CLUSTER_RECOVERY, root);
+    rf_autojson json_t *recovery = rf_json_load(path, RF_CLUSTER_BUNDLE_MAX, NULL);
+    const json_t *bundle = json_object_get(recovery, "bundle");
+    if (!bundle)
+        return;
+    json_object_set_new(facts, "cluster", rf_cluster_bundle_public(bundle));
+    json_object_set_new(json_object_get(facts, "cluster"), "recovers", json_true());
+}
+
 void rf_cluster_facts(json_t *facts, const char *root)
 {
     rf_autofree char *path = rf_format("%s" RF_CLUSTER_BUNDLE, root), *ticket = rf_format("%s" RF_CLUSTER_TICKET, root);
     if (!rf_exists(path)) {
         if (rf_exists(ticket))
             json_object_set_new(facts, "cluster", json_pack("{s:b}", "ticket", true));
+        else
+            add_recovery(facts, root);
         return;
     }
     rf_autoerror rf_error *error = NULL;
@@ -112,7 +125,8 @@ static void add_members(rf_cluster *cluster, const rf_profile *profile)
 
 static void add_newcomer(rf_cluster *cluster, const rf_profile *profile)
 {
-    const bool founds = strcmp(cluster->id, profile->node.id) == 0 && !json_object_get(cluster->shared, "ticket");
+    const bool founds = json_object_get(cluster->shared, "recovers") ||
+                        (strcmp(cluster->id, profile->node.id) == 0 && !json_object_get(cluster->shared, "ticket"));
     cluster->state = founds ? RF_CLUSTER_FOUNDING : RF_CLUSTER_JOINING;
     add_member(cluster, profile, profile->node.id, founds ? 1 : 0, NULL);
     cluster->leader = founds ? cluster->members : NULL;

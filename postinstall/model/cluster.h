@@ -7,8 +7,11 @@
 
 #define RF_STATE_CLUSTER RF_STATE_DIR "/cluster" /* 0700; a link into the private volume on encrypted nodes */
 #define RF_CLUSTER_BUNDLE RF_STATE_CLUSTER "/bundle.json"
-#define RF_CLUSTER_MESH_KEY RF_STATE_CLUSTER "/mesh.key"     /* this node's WireGuard private key, base64 */
-#define RF_CLUSTER_TICKET RF_STATE_DIR "/cluster-ticket"     /* 0600; present until the node has joined */
+#define RF_CLUSTER_MESH_KEY RF_STATE_CLUSTER "/mesh.key" /* this node's WireGuard private key, base64 */
+#define RF_CLUSTER_TICKET RF_STATE_DIR "/cluster-ticket" /* 0600; present until the node has joined */
+/* From the installer until founding or joining; see postinstall/cluster/recovery.h. The CA's directory is encrypted. */
+#define RF_CLUSTER_RECOVERY_NAME "ca/recovery.local"
+#define RF_CLUSTER_RECOVERY RF_STATE_DIR "/" RF_CLUSTER_RECOVERY_NAME
 #define RF_CLUSTER_CONFIRMED RF_RUN_DIR "/cluster-confirmed" /* the placement has been confirmed since boot */
 #define RF_CLUSTER_ALONE RF_RUN_DIR "/cluster-alone"         /* unconfirmed, but in a pair whose other node is silent */
 
@@ -67,7 +70,7 @@ json_t *rf_cluster_bundle_read(const char *root, rf_error **err);
 /* The part of a bundle that holds no secrets; the caller owns it. */
 json_t *rf_cluster_bundle_public(const json_t *bundle);
 
-/* Adds the key "cluster" to a node's facts, unless the node has neither a bundle nor a ticket. */
+/* Adds the key "cluster" to a node's facts, unless the node has neither a bundle, a ticket nor a cluster to recover. */
 void rf_cluster_facts(json_t *facts, const char *root);
 
 /* Builds the view from a profile and `facts` (may be NULL); it borrows from neither. NULL for a standalone node.

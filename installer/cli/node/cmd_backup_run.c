@@ -10,6 +10,7 @@
 #include "postinstall/backup/save.h"
 #include "postinstall/backup/schedule.h"
 #include "postinstall/backup/survey.h"
+#include "postinstall/cluster/recovery.h"
 
 #include <string.h>
 
@@ -35,6 +36,8 @@ static int work_node(struct rf_backup *backup, const struct rf_node_guest *guest
     if (rf_backup_open(backup, RF_BACKUP_WRITE, err) < 0 ||
         rf_identity_read(RF_STATE_DIR, backup->model->profile, &identity, err) < 0)
         return -1;
+    rf_autofree char *hosted = rf_recovery_hosted(backup->model->cluster);
+    json_object_set_new(details, "hosted", json_string(hosted));
     return rf_backup_node(backup, identity, details, err);
 }
 
@@ -198,6 +201,15 @@ static bool may_start(const rf_node_model *model, struct rf_job job)
     return rf_node_lock_try(RF_RUN_DIR, "richtfest backup due", &lock, NULL) > 0;
 }
 
+/* The recovery of a cluster takes the guests' placement from the identity's backups. */
+static bool placement_changed(const rf_node_model *model, struct rf_job job)
+{
+    rf_autojson json_t *record = job.kind == RF_JOB_NODE ? rf_job_record(model, job) : NULL;
+    rf_autofree char *hosted = rf_recovery_hosted(model->cluster);
+    const char *saved = rf_json_string(json_object_get(record, "success"), "hosted");
+    return record && hosted && !json_object_get(record, "failure") && (!saved || strcmp(saved, hosted) != 0);
+}
+
 static void report_overdue(struct timer *timer, struct rf_job job)
 {
     const rf_node_model *model = timer->command.node.model;
@@ -236,7 +248,8 @@ static int due(const struct rf_subcommand *self, int argc, char **argv)
         rf_backup_open(&timer.command.backup, RF_BACKUP_READ, NULL); /* `status` reports the findings or the failure */
     for (size_t i = 0; i < count; i++) {
         rf_autojson json_t *record = rf_survey_record(model, jobs[i]);
-        if (!json_object_get(record, "running") && rf_job_due(model->profile, jobs[i].kind, record, time(NULL)) &&
+        if (!json_object_get(record, "running") &&
+            (rf_job_due(model->profile, jobs[i].kind, record, time(NULL)) || placement_changed(model, jobs[i])) &&
             may_start(model, jobs[i]))
             rf_backup_command_job(reporting(&timer), jobs[i], works[jobs[i].kind], &defaults);
         report_overdue(&timer, jobs[i]);

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/recover.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "postinstall/backup/records.h"
+#include "postinstall/cluster/refresh.h"
+#include "postinstall/model/placement.h"
+
+#include <time.h>
+
+/* As `backup restore --at` takes it. The node's time zone may still change before the restore. */
+static char *choice_of(const json_t *order)
+{
+    char text[sizeof("2030-01-31 18:00:00")] = "";
+    const time_t last = (time_t)rf_json_integer(order, "before", 0) - 1;
+    struct tm utc;
+    if (rf_json_string(order, "snapshot"))
+        return rf_strdup(rf_json_string(order, "snapshot"));
+    if (last > 0 && gmtime_r(&last, &utc))
+        strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S", &utc);
+    return rf_format("%s%s", text, *text ? " UTC" : "");
+}
+
+int rf_recover_guests(const rf_node_model *model, struct rf_step_env *env, rf_error **err)
+{
+    rf_autofree char *state = rf_node_path(model, RF_STATE_DIR);
+    for (size_t i = 0; i < model->guests_count; i++) {
+        const struct rf_node_guest *guest = &model->guests[i];
+        const json_t *order = json_object_get(rf_cluster_guest(model->cluster, guest->asked->name), "restore");
+        rf_autofree char *disk = rf_guest_disk_path(guest), *choice = choice_of(order);
+        if (!order || rf_guest_placement(guest) != RF_GUEST_LOST || rf_exists(disk))
+            continue;
+        if (rf_restore_mark(state, guest->asked, guest->address, choice, err) < 0 ||
+            rf_cluster_report_found(model->cluster, env->runner, guest->asked->name, err) < 0)
+            return rf_wrap(err, "cannot schedule the restore of %s", guest->asked->name);
+    }
+    return 0;
+}
