@@ -9,9 +9,9 @@
 #include "postinstall/facts.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest/grow.h"
+#include "postinstall/ha/release.h"
 #include "postinstall/health/condition_record.h"
 #include "postinstall/libvirt/agent_libvirt.h"
-#include "postinstall/libvirt/bitmap.h"
 #include "postinstall/libvirt/clone.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/domain.h"
@@ -28,7 +28,6 @@
 
 #include <errno.h>
 #include <glob.h>
-#include <inttypes.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -194,10 +193,12 @@ static int convert(rf_runner *runner, const char *format, const char *from, cons
 }
 
 /* At most what the disk takes itself. In the pool some is left to the guests that run; elsewhere it only has to fit. */
-static int room_for(const rf_node_model *model, const char *disk, const char *directory, const char *new,
+static int room_for(rf_runner *runner, const rf_node_model *model, const struct exported *disk, const char *directory,
                     struct rf_pool_share *ret_share, rf_error **err)
 {
-    const uint64_t needed = rf_pool_taken_by(disk);
+    uint64_t needed = rf_pool_taken_by(disk->from); /* 0 for a block device */
+    if (!needed && rf_disk_measure(runner, disk->format, disk->from, &needed, err) < 0)
+        return -1;
     struct rf_step_env env = {0};
     struct statvfs status;
     struct stat target, pool;
@@ -205,7 +206,7 @@ static int room_for(const rf_node_model *model, const char *disk, const char *di
     if (stat(directory, &target) < 0 || statvfs(directory, &status) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "%s", directory);
     if (stat(path, &pool) == 0 && pool.st_dev == target.st_dev)
-        return rf_pool_need(&env, model, new, needed, ret_share, err);
+        return rf_pool_need(&env, model, disk->new, needed, ret_share, err);
     const uint64_t left = (uint64_t)status.f_bavail * status.f_frsize;
     if (left >= needed)
         return 0;
@@ -226,7 +227,7 @@ static int write_out(rf_runner *runner, const rf_node_model *model, virDomainPtr
         struct exported *disk = &export->disks[i];
         rf_autopoolshare struct rf_pool_share share = {0};
         disk->new = rf_format("%s/.%s.new", directory, strrchr(disk->target, '/') + 1);
-        if (room_for(model, disk->from, directory, disk->new, &share, err) < 0 ||
+        if (room_for(runner, model, disk, directory, &share, err) < 0 ||
             convert(runner, disk->format, disk->from, disk->new, err) < 0 || rf_disk_flush(disk->new, err) < 0)
             return -1;
     }
@@ -300,11 +301,21 @@ static int list_export(const rf_node_model *model, const char *name, const json_
     return export->count ? 0 : rf_fail(err, RF_FAILED, "%s has no file-backed disk", name);
 }
 
-static int refuse_replicated(const rf_node_model *model, const char *name, rf_error **err)
+/* A replica cannot be cloned, and is readable only where it is primary. */
+static int check_replicated(const rf_node_model *model, virDomainPtr domain, rf_error **err)
 {
-    if (rf_placement_of(model, name) != RF_GUEST_HA)
+    const char *name = virDomainGetName(domain);
+    struct rf_replica replica;
+    if (!rf_replica_in_use(model->cluster, name, &replica))
         return 0;
-    return rf_fail(err, RF_FAILED, "the disk of %s is replicated; apply `ha: false` for this guest first", name);
+    if (strcmp(replica.host, model->cluster->self->id) != 0)
+        return rf_fail(err, RF_FAILED, "%s is on node %s; run the command there", name, replica.host);
+    if (!replica.stopped || rf_domain_active(domain, NULL) != 0)
+        return rf_fail(err, RF_FAILED,
+                       "%s is highly available and can be exported only while it is off; shut it down first ('sudo "
+                       "richtfest guest shutdown %s')",
+                       name, name);
+    return 0;
 }
 
 int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *name, const char *directory,
@@ -315,7 +326,7 @@ int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *n
     rf_autojson json_t *disks = domain ? rf_domain_disks(domain, err) : NULL;
     rf_autolock struct rf_lock lock = {0};
     RF_CLEANUP(export_clear) struct export export = {0};
-    if (!disks || (rf_domain_active(domain, NULL) != 0 && refuse_replicated(model, name, err) < 0) ||
+    if (!disks || check_replicated(model, domain, err) < 0 ||
         list_export(model, name, disks, directory, &export, err) < 0 ||
         (guest && export.count < rf_guest_disk_count(guest) && rf_guest_require_disks(guest, err) < 0) ||
         alone(model, name, waiting, &lock, err) < 0)
@@ -375,7 +386,8 @@ static char *kept_path(const struct rf_node_guest *guest, const char *when, size
 static void bring_back(const struct rf_node_guest *guest, const char *when, size_t count)
 {
     while (count--) {
-        rf_autofree char *disk = rf_guest_disk_at(guest, count), *kept = kept_path(guest, when, count);
+        rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, count),
+                         *kept = kept_path(guest, when, count);
         rf_disk_place(kept, disk, NULL);
     }
 }
@@ -391,7 +403,8 @@ static int put_away(const struct rf_node_guest *guest, virDomainPtr domain, char
     size_t done = 0;
     strftime(when, sizeof(when), "%Y-%m-%dT%H-%M-%SZ", gmtime_r(&now, &utc));
     for (; done < RF_GUEST_DISKS_MAX; done++) {
-        rf_autofree char *disk = rf_guest_disk_at(guest, done), *kept = kept_path(guest, when, done);
+        rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, done),
+                         *kept = kept_path(guest, when, done);
         if (!rf_exists(disk))
             continue;
         if (rf_disk_place(disk, kept, err) < 0)
@@ -408,8 +421,7 @@ static int put_away(const struct rf_node_guest *guest, virDomainPtr domain, char
 
 int rf_guest_may_get_disk(const struct rf_node_guest *guest, rf_error **err)
 {
-    if (rf_placement_refuse(guest->node, guest->asked->name, RF_PLACEMENT_UNSURE, err) < 0 ||
-        refuse_replicated(guest->node, guest->asked->name, err) < 0)
+    if (rf_placement_refuse(guest->node, guest->asked->name, RF_PLACEMENT_UNSURE, err) < 0)
         return -1;
     return rf_pool_there(guest->node, err);
 }
@@ -417,13 +429,21 @@ int rf_guest_may_get_disk(const struct rf_node_guest *guest, rf_error **err)
 int rf_guest_may_replace_disk(const struct rf_node_guest *guest, rf_error **err)
 {
     rf_autodomain virDomainPtr domain = NULL;
-    return rf_guest_may_get_disk(guest, err) < 0 ? -1 : find_off(guest, &domain, err);
+    if (rf_guest_may_get_disk(guest, err) < 0 || rf_ha_may_release(guest->node, guest->asked->name, err) < 0)
+        return -1;
+    return find_off(guest, &domain, err);
 }
 
 int rf_guest_put_disk_away(const struct rf_node_guest *guest, char **ret_kept, rf_error **err)
 {
     rf_autodomain virDomainPtr domain = NULL;
-    return find_off(guest, &domain, err) < 0 ? -1 : put_away(guest, domain, ret_kept, err);
+    rf_autofree char *replicas = NULL;
+    if (find_off(guest, &domain, err) < 0 || rf_ha_release(guest->node, guest->asked->name, &replicas, err) < 0 ||
+        put_away(guest, domain, ret_kept, err) < 0)
+        return -1;
+    if (replicas)
+        rf_append(ret_kept, "%s%s", *ret_kept ? ", " : "", replicas);
+    return 0;
 }
 
 char *rf_guest_kept_disks(const rf_node_model *model, const char *name)
@@ -437,18 +457,6 @@ char *rf_guest_kept_disks(const rf_node_model *model, const char *name)
         rf_append(&text, "%s%s", text ? "\n" : "", found.gl_pathv[i]);
     globfree(&found);
     return text;
-}
-
-static int enlarge(rf_runner *runner, virDomainPtr domain, const char *disk, uint64_t bytes, bool active,
-                   rf_error **err)
-{
-    rf_autofree char *size = rf_format("%" PRIu64, bytes);
-    rf_bitmaps_drop(domain, disk);
-    if (!active)
-        return rf_run_argv(runner, RF_ARGV("qemu-img", "resize", "-q", "-f", "qcow2", disk, size), err);
-    if (virDomainBlockResize(domain, disk, bytes, VIR_DOMAIN_BLOCK_RESIZE_BYTES) < 0)
-        return rf_libvirt_fail(err, "cannot grow the disk of %s", virDomainGetName(domain));
-    return 0;
 }
 
 /* A larger disk alone is of no use: the guest's partition and file system are as they were. */
@@ -479,7 +487,8 @@ int rf_guest_resize(rf_runner *runner, const rf_node_model *model, const char *n
         return rf_fail(err, RF_FAILED, "the disk of %s is %s; a disk cannot be shrunk", name, has);
     }
     const int active = rf_domain_active(domain, err);
-    if (active < 0 || (ours && rf_grow_forget(guest, err) < 0) || enlarge(runner, domain, disk, bytes, active, err) < 0)
+    if (active < 0 || (ours && rf_grow_forget(guest, err) < 0) ||
+        rf_domain_grow_disk(runner, model->libvirt, name, disk, bytes, err) < 0)
         return -1;
     if (ours && active)
         return take_space(guest, bytes, ret_words, err);
@@ -492,11 +501,12 @@ int rf_guest_resize_data_disk(rf_runner *runner, const rf_node_model *model, con
                               uint64_t bytes, rf_error **err)
 {
     rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
-    rf_autofree char *disk = rf_node_image_path(model, name, index);
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
+    const char *disk = index < disks.count ? disks.items[index].path : NULL;
     virDomainBlockInfo now = {0};
     if (!domain)
         return -1;
-    if (!rf_exists(disk))
+    if (!disk || !rf_exists(disk))
         return rf_fail(err, RF_FAILED, "%s has no disk %zu; add it to `data_disks` in the profile", name, index + 1);
     if (virDomainGetBlockInfo(domain, disk, &now, 0) < 0)
         return rf_libvirt_fail(err, "cannot query disk %zu of %s", index + 1, name);
@@ -523,7 +533,7 @@ static int remove_drives(const rf_node_model *model, const char *name, rf_error 
     rf_autofree char *seed = rf_node_seed_path(model, name), *drive = rf_node_artefacts_path(model, name);
     rf_autofree char *wanted = rf_format("%s.wanted", drive),
                      *half_drive = rf_node_path(model, "%s/..%s.artefacts.iso.new", RF_POOL_DIR, name);
-    rf_autofree char *half = rf_node_path(model, "%s/.%s.qcow2.new", RF_POOL_DIR, name);
+    rf_autofree char *half = rf_node_new_image_path(model, name, 0);
     rf_autofree char *installer = rf_node_installer_path(model, name);
     const char *const paths[] = {seed, drive, wanted, half_drive, half, installer};
     for (size_t i = 0; i < RF_COUNT(paths); i++)

@@ -22,7 +22,8 @@ json_t *rf_guest_list(const rf_node_model *model, rf_error **err);
  * cloned, which takes a second where the file system can clone; where it can't, the guest has to be shut down first. A
  * directory that holds guests' disks or images is refused. What is there under these names is replaced when the new is
  * complete. One at a time exports a guest: whoever else does is waited for, and `waiting` is told (base/core/lock.h). A
- * kill leaves DIRECTORY/.NAME.qcow2.new, which the next export replaces. */
+ * kill leaves DIRECTORY/.NAME.qcow2.new, which the next export replaces. A highly available guest must be shut down,
+ * and the caller must then hold the node's lock. */
 int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *name, const char *directory,
                     rf_lock_waiting *waiting, rf_error **err);
 
@@ -32,14 +33,16 @@ char *rf_guest_export_path(const char *directory, const char *name, size_t index
 /* The number of disks that an export of the guest writes; 0 if libvirt cannot be asked. */
 size_t rf_guest_attached_disks(const rf_node_model *model, const char *name);
 
-/* Fails unless the guest belongs here, is not replicated, and the pool is mounted. */
+/* Fails unless the guest may belong here, and the pool is mounted. */
 int rf_guest_may_get_disk(const struct rf_node_guest *guest, rf_error **err);
 
-/* Fails unless the guest's disk may be replaced: the guest belongs here, is not replicated and is shut down. */
+/* Fails unless the guest's disk may be replaced: the guest belongs here and is shut down, or it is highly
+ * available and has no usable replica (postinstall/ha/release.h). */
 int rf_guest_may_replace_disk(const struct rf_node_guest *guest, rf_error **err);
 
 /* Checks that again, then undefines the guest and renames its disks, as an import does. *ret_kept is the new paths,
- * separated by commas, which the caller frees; it stays NULL if there is no disk. */
+ * separated by commas, which the caller frees; it stays NULL if there is no disk. A highly available guest is an
+ * ordinary one afterwards, which the model does not show: its new disks go to rf_node_image_path. */
 int rf_guest_put_disk_away(const struct rf_node_guest *guest, char **ret_kept, rf_error **err);
 
 /* Disks that such imports have kept, a path a line; NULL: none. The caller frees it. */

@@ -13,6 +13,7 @@
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/guest_address.h"
 #include "postinstall/model/lineage.h"
+#include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/model/restored.h"
 #include "postinstall/secrets/secret.h"
@@ -47,15 +48,20 @@ static int mark_provisioned(const struct rf_node_guest *guest, const char *sourc
     return rf_write_file(settled, text, strlen(text), 0600, err);
 }
 
-/* The first of the guest's disks that exists, or NULL. */
-static char *existing_disk(const struct rf_node_guest *guest)
+/* The first of the guest's image files that exists, or NULL. */
+static char *existing_image(const struct rf_node_guest *guest)
 {
     for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
-        rf_autofree char *path = rf_guest_disk_at(guest, i);
+        rf_autofree char *path = rf_node_image_path(guest->node, guest->asked->name, i);
         if (rf_exists(path))
             return RF_STEAL(path);
     }
     return NULL;
+}
+
+static char *existing_disk(const struct rf_node_guest *guest)
+{
+    return rf_guest_placement(guest) == RF_GUEST_HA ? rf_guest_disk_path(guest) : existing_image(guest);
 }
 
 static int check_guest(const struct rf_node_guest *guest, bool replace, rf_error **err)
@@ -116,13 +122,13 @@ static int convert_all(rf_runner *runner, const struct rf_node_guest *guest, con
 static int place_all(const struct rf_node_guest *guest, const struct staged *staged, size_t count, const char *source,
                      rf_error **err)
 {
-    rf_autofree char *appeared = existing_disk(guest);
+    rf_autofree char *appeared = existing_image(guest);
     if (appeared)
         return rf_fail(err, RF_FAILED, "%s was created during the import; nothing was changed", appeared);
     if (mark_provisioned(guest, source, err) < 0)
         return -1;
     while (count--) {
-        rf_autofree char *disk = rf_guest_disk_at(guest, count);
+        rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, count);
         if (rf_disk_place(staged->paths[count], disk, err) < 0)
             return -1;
     }
@@ -149,6 +155,11 @@ static int check_drive(const struct rf_node_guest *guest, rf_error **err)
 {
     if (!guest->recipe->fetch.manual)
         return rf_fail(err, RF_FAILED, "%s has no CD drive for your own ISOs; guests of the recipe `custom` have one",
+                       guest->asked->name);
+    if (rf_guest_placement(guest) == RF_GUEST_HA)
+        return rf_fail(err, RF_FAILED,
+                       "%s is highly available, and its other node would lack the ISO; copy the files "
+                       "over the network, or apply `ha: false` first",
                        guest->asked->name);
     return rf_guest_may_get_disk(guest, err);
 }

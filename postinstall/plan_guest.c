@@ -255,22 +255,31 @@ void rf_guest_plan_add(const struct rf_node_guest *guest, const json_t *facts, r
 {
     struct guest_view view = view_of(guest, facts);
     const bool replicated = rf_guest_placement(guest) == RF_GUEST_HA && rf_guest_is_local(guest);
+    const bool starts = replicated && rf_ha_guest_starts(guest);
+    if (replicated)
+        rf_ha_disks_plan_add(guest, plan);
     if (rf_guest_is_local(guest) && rf_ha_guest_in_transit(guest, facts)) {
         rf_ha_guest_plan_add(guest, plan);
         return;
     }
-    if (replicated ? !view.running : !rf_placement_plan_add(guest, plan)) /* its disk is open only while it runs */
+    /* The disks of a replicated guest that is off may be in use on the other node, unless Pacemaker keeps it off. */
+    if (replicated ? !view.running && !starts : !rf_placement_plan_add(guest, plan))
         return;
     add_restore(plan, guest, facts, &view);
     /* The facts know only guests that are defined, which a restored or imported one is not yet. */
     view.settled = view.settled || rf_guest_settled(guest);
-    if (guest->recipe->fetch.manual && !view.settled) /* it awaits its system */
+    if (guest->recipe->fetch.manual && !view.settled) { /* it awaits its system; the plan shows what `ha` will cost */
+        rf_ha_guest_plan_add(guest, plan);
         return;
+    }
     rf_remote_directory_plan_add(guest, view.settled, plan);
     add_making(plan, guest, facts, &view);
+    if (starts)
+        rf_ha_guest_plan_add(guest, plan);
     if (!rf_guest_left_off(guest, facts))
         add_running(plan, guest, facts, &view);
-    rf_ha_guest_plan_add(guest, plan);
+    if (!starts)
+        rf_ha_guest_plan_add(guest, plan);
 }
 
 void rf_retired_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *plan)

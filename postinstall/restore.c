@@ -17,7 +17,8 @@
 static int place_disks(const struct rf_node_guest *guest, size_t count, rf_error **err)
 {
     while (count--) {
-        rf_autofree char *image = rf_job_partial_image(guest, count), *disk = rf_guest_disk_at(guest, count);
+        rf_autofree char *image = rf_job_partial_image(guest, count),
+                         *disk = rf_node_image_path(guest->node, guest->asked->name, count);
         if (rf_disk_place(image, disk, err) < 0)
             return -1;
     }

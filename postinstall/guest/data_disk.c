@@ -14,6 +14,13 @@
 
 int rf_data_disks_listed(const struct rf_node_guest *guest, rf_error **err)
 {
+    struct rf_replica replica;
+    if (rf_replica_in_use(guest->node->cluster, guest->asked->name, &replica) &&
+        replica.disks > rf_guest_disk_count(guest))
+        return rf_fail(err, RF_FAILED,
+                       "disk %zu of %s is replicated but not in the profile; list it in `data_disks` again, or apply "
+                       "`ha: false` before removing it",
+                       replica.disks, guest->asked->name);
     for (size_t i = rf_guest_disk_count(guest); i < RF_GUEST_DISKS_MAX; i++) {
         rf_autofree char *path = rf_guest_disk_at(guest, i);
         if (rf_exists(path))
@@ -66,6 +73,9 @@ static int create(struct rf_step_env *env, const struct rf_node_guest *guest, si
 {
     const char *name = guest->asked->name;
     rf_autotemporary char *new = rf_node_new_image_path(guest->node, name, index);
+    if (rf_guest_placement(guest) == RF_GUEST_HA)
+        return rf_fail(err, RF_FAILED, "the replica of disk %zu of %s is not up on this node; see `richtfest status`",
+                       index + 1, name);
     const int defined = rf_guest_settled(guest) ? rf_guest_disk_defined(guest, index, err) : 0;
     if (defined > 0)
         return rf_fail(err, RF_FAILED,
@@ -95,9 +105,6 @@ static int grow(struct rf_step_env *env, const struct rf_node_guest *guest, size
 static int data_disks_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const struct rf_node_guest *guest = arg;
-    if (rf_guest_placement(guest) == RF_GUEST_HA)
-        return rf_fail(err, RF_FAILED, "%s is still replicated; apply `ha: false` before adding `data_disks`",
-                       guest->asked->name);
     for (size_t i = 1; i < rf_guest_disk_count(guest); i++) {
         rf_autofree char *path = rf_guest_disk_at(guest, i);
         const enum rf_probe state = probe_one(env, guest, i, err);

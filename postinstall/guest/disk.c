@@ -230,7 +230,7 @@ static int copy_base(struct rf_step_env *env, const struct rf_node_guest *guest,
 static int create(struct rf_step_env *env, const struct rf_node_guest *guest, const char *path, rf_error **err)
 {
     /* A half-written one takes room that the others need. */
-    rf_autotemporary char *new = rf_node_path(guest->node, "%s/.%s.qcow2.new", RF_POOL_DIR, guest->asked->name);
+    rf_autotemporary char *new = rf_node_new_image_path(guest->node, guest->asked->name, 0);
     const bool fetched = rf_guest_fetch_url(guest);
     if ((fetched ? copy_fetched(env, guest, new, err) : copy_base(env, guest, new, err)) < 0 ||
         (fetched && modernise(env, new, err) < 0) || grow_image(env, guest, new, err) < 0)

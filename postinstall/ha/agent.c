@@ -5,6 +5,7 @@
 #include "base/core/units.h"
 #include "postinstall/ha/cib.h"
 #include "postinstall/ha/drbd.h"
+#include "postinstall/ha/record.h"
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/replicated.h"
@@ -13,36 +14,52 @@
 
 enum { LIBVIRT_SECONDS = 60, KILL_SECONDS = 30 };
 
-int rf_agent_define(rf_libvirt *libvirt, const char *name, rf_error **err)
+int rf_agent_define(rf_libvirt *libvirt, const struct rf_replica *replica, const char *self, rf_error **err)
 {
+    const char *name = replica->guest;
     struct rf_domain_status status;
     if (rf_domain_status(libvirt, name, &status, err) < 0)
         return -1;
-    return status.defined ? 0 : rf_definition_restore(libvirt, "", name, err);
+    if (status.defined && (status.active || replica->moving || rf_ha_same(replica->host, self)))
+        return 0;
+    return rf_definition_restore(libvirt, "", name, err);
+}
+
+static int boot(const char *name, unsigned minor, rf_error **err)
+{
+    rf_autolibvirt rf_libvirt *libvirt = rf_libvirt_new(RF_LIBVIRT_URI, LIBVIRT_SECONDS);
+    rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
+    struct rf_replica replica;
+    if (!cluster)
+        return -1;
+    if (!rf_replica_find(cluster, name, &replica) || replica.minor != minor)
+        return rf_fail(err, RF_FAILED, "the bundle does not assign /dev/drbd%u to it", minor);
+    const struct rf_drbd_state state = rf_drbd_state(minor);
+    if (!rf_drbd_primary(&state) || rf_drbd_peer_primary(&state))
+        return rf_fail(err, RF_FAILED, "/dev/drbd%u is not primary on this node alone", minor);
+    if (rf_agent_define(libvirt, &replica, cluster->self->id, err) < 0 ||
+        rf_domain_set_disks(libvirt, &replica, true, err) < 0)
+        return -1;
+    return rf_domain_boot(libvirt, name, err);
 }
 
 int rf_agent_start(rf_runner *runner, const char *name, unsigned minor, rf_error **err)
 {
-    rf_autolibvirt rf_libvirt *libvirt = rf_libvirt_new(RF_LIBVIRT_URI, LIBVIRT_SECONDS);
-    rf_autofree char *device = rf_format("/dev/drbd%u", minor);
     rf_autolock struct rf_lock lock = {0};
     if (rf_ha_lock("domain", name, &lock, err) < 0)
         return -1;
     if (rf_domain_process(name))
         return 0;
-    const struct rf_drbd_state state = rf_drbd_state(minor);
-    if (!rf_drbd_primary(&state) || rf_drbd_peer_primary(&state))
-        return rf_fail(err, RF_FAILED, "guest %s is not started: %s is not primary on this node alone", name, device);
-    if (rf_agent_define(libvirt, name, err) < 0 || rf_domain_set_disk(libvirt, name, device, err) < 0 ||
-        rf_domain_boot(libvirt, name, err) < 0)
-        return -1;
+    if (boot(name, minor, err) < 0)
+        return rf_wrap(err, "guest %s is not started", name);
+    rf_record_mark_running(name);
     /* If this fails, the next `cluster sync` records the placement. */
     rf_run_argv(runner, RF_ARGV("systemd-run", "--quiet", "--collect", "--no-block", "richtfest", "ha", "follow"),
                 NULL);
     return 0;
 }
 
-int rf_agent_stop(const char *name, rf_error **err)
+static int end_qemu(const char *name, rf_error **err)
 {
     rf_autolibvirt rf_libvirt *libvirt = rf_libvirt_new(RF_LIBVIRT_URI, KILL_SECONDS);
     struct rf_domain_status status;
@@ -63,10 +80,30 @@ int rf_agent_stop(const char *name, rf_error **err)
     return rf_fail(err, RF_FAILED, "the QEMU process of guest %s does not end", name);
 }
 
-bool rf_agent_running(const char *name)
+int rf_agent_stop(rf_runner *runner, const char *name, rf_error **err)
+{
+    if (rf_domain_process(name))
+        rf_record_mark_running(name);
+    if (end_qemu(name, err) < 0)
+        return -1;
+    rf_record_publish_last(runner, name);
+    return 0;
+}
+
+bool rf_agent_monitor(rf_runner *runner, const char *name)
+{
+    if (rf_agent_held(name))
+        return true;
+    if (!rf_domain_process(name))
+        return false;
+    rf_record_watch(runner, name);
+    return true;
+}
+
+bool rf_agent_held(const char *name)
 {
     rf_autolock struct rf_lock lock = {0};
-    return rf_ha_try_lock("hold", name, &lock, NULL) == 0 || rf_domain_process(name);
+    return rf_ha_try_lock("hold", name, &lock, NULL) == 0;
 }
 
 int rf_agent_hold(const char *name, struct rf_lock *ret_lock, rf_error **err)

@@ -70,25 +70,47 @@ int rf_ha_update_guest(const rf_cluster *cluster, rf_runner *runner, const struc
 int rf_ha_set_state(const struct rf_ha *ha, const struct rf_replica *replica, enum rf_replica_state state,
                     rf_error **err)
 {
-    json_t *change = json_pack("{s:{s:s}}", "ha", "state", rf_replica_state_name(state));
-    return rf_ha_update_guest(ha->cluster, ha->env->runner, replica, change, false, err);
+    return rf_ha_change(ha, replica, json_pack("{s:s}", "state", rf_replica_state_name(state)), err);
 }
 
-int rf_ha_retire(const struct rf_ha *ha, const struct rf_replica *replica, rf_error **err)
+int rf_ha_change(const struct rf_ha *ha, const struct rf_replica *replica, json_t *change, rf_error **err)
+{
+    return rf_ha_update_guest(ha->cluster, ha->env->runner, replica, json_pack("{s:o}", "ha", change), false, err);
+}
+
+int rf_ha_retire(const struct rf_ha *ha, const struct rf_replica *replica, const struct rf_retirement *how,
+                 rf_error **err)
 {
     rf_autojson json_t *expect = unchanged(replica);
-    rf_autojson json_t *patch = json_pack("{s:{s:{s:n}},s:{s:{s:b}}}", "guests", replica->guest, "ha", "settings",
-                                          RF_HA_RETIRED, replica->volume, true);
-    const struct rf_cluster_update update = {.patch = patch, .expect = expect};
+    rf_autojson json_t *patch = json_pack("{s:{s:{s:n,s:s}},s:{s:{s:{s:s,s:O*}}}}", "guests", replica->guest, "ha",
+                                          "node", ha->cluster->self->id, "settings", RF_HA_RETIRED, replica->volume,
+                                          "guest", replica->guest, "keep", how ? how->keep : NULL);
+    const struct rf_cluster_update update = {.patch = patch, .expect = expect, .without = how ? how->without : NULL};
     return rf_cluster_update(ha->cluster, ha->env->runner, &update, err);
 }
 
-char *rf_ha_image_path(const char *root, const char *name)
+int rf_ha_find(struct rf_ha *ha, const char *name, struct rf_replica *ret_replica, rf_error **err)
 {
-    return rf_format("%s" RF_POOL_DIR "/%s.qcow2", root, name);
+    if (rf_ha_reload(ha, err) < 0)
+        return -1;
+    if (!rf_replica_find(ha->cluster, name, ret_replica))
+        return rf_fail(err, RF_FAILED, "the bundle no longer lists the replicas of %s; try again", name);
+    return 0;
 }
 
-char *rf_ha_original_path(const char *root, const char *volume)
+char *rf_ha_original_path(const char *root, const char *volume, size_t index)
 {
-    return rf_format("%s" RF_POOL_DIR "/.%s.original", root, volume);
+    rf_autofree char *infix = rf_disk_infix(index);
+    return rf_format("%s" RF_POOL_DIR "/.%s%s.original", root, volume, infix);
+}
+
+/* The boot disk's goes last, because it marks the copy as complete. */
+int rf_ha_remove_originals(const char *volume, rf_error **err)
+{
+    for (size_t i = RF_GUEST_DISKS_MAX; i-- > 0;) {
+        rf_autofree char *original = rf_ha_original_path("", volume, i);
+        if (rf_remove_file(original, err) < 0)
+            return -1;
+    }
+    return 0;
 }

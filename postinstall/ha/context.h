@@ -39,14 +39,25 @@ bool rf_ha_pause(double deadline);
 int rf_ha_update_guest(const rf_cluster *cluster, rf_runner *runner, const struct rf_replica *replica, json_t *change,
                        bool minority, rf_error **err);
 
-/* The same for the state, with a majority. */
+/* The same for guests.NAME.ha, and for its state, with a majority. */
+int rf_ha_change(const struct rf_ha *ha, const struct rf_replica *replica, json_t *change, rf_error **err);
 int rf_ha_set_state(const struct rf_ha *ha, const struct rf_replica *replica, enum rf_replica_state state,
                     rf_error **err);
 
-/* Removes guests.NAME.ha and releases the volume for deletion. */
-int rf_ha_retire(const struct rf_ha *ha, const struct rf_replica *replica, rf_error **err);
+struct rf_retirement {
+    json_t *keep;        /* {NODE: true} for the nodes that keep their storage; or NULL */
+    const char *without; /* a fenced node, which does not count towards the majority; or NULL */
+};
 
-/* The guest's image file, and the name it has from the end of its copy until both replicas are in sync. The caller
- * frees them. */
-char *rf_ha_image_path(const char *root, const char *name);
-char *rf_ha_original_path(const char *root, const char *volume);
+/* Removes guests.NAME.ha, places the guest on this node and releases the volume for deletion. `how` may be NULL. */
+int rf_ha_retire(const struct rf_ha *ha, const struct rf_replica *replica, const struct rf_retirement *how,
+                 rf_error **err);
+
+/* Reloads, and fails unless the guest has an entry. */
+int rf_ha_find(struct rf_ha *ha, const char *name, struct rf_replica *ret_replica, rf_error **err);
+
+/* The name of an image file from the end of its copy until both replicas are in sync. The caller frees it. */
+char *rf_ha_original_path(const char *root, const char *volume, size_t index);
+
+/* Deletes those files. */
+int rf_ha_remove_originals(const char *volume, rf_error **err);

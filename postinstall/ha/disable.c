@@ -10,6 +10,7 @@
 #include "postinstall/ha/pacemaker.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/replicated.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/pool_room.h"
 
 #include <errno.h>
@@ -31,35 +32,43 @@ static int image_end(rf_runner *runner, const char *device, uint64_t *ret_end, r
     return *ret_end ? 0 : rf_fail(err, RF_FAILED, "cannot read the image on %s: %s", device, result.err);
 }
 
-static int reserve(const struct rf_ha *ha, const char *device, const char *path, struct rf_pool_share *ret_share,
-                   uint64_t *ret_end, rf_error **err)
+/* Fails before the shutdown if the pool cannot take all disks. */
+static int check_space(const struct rf_ha *ha, const struct rf_guest_disks *disks, const char *name, rf_error **err)
 {
-    if (rf_remove_file(path, err) < 0 || image_end(ha->env->runner, device, ret_end, err) < 0)
-        return -1;
-    return rf_pool_need(ha->env, ha->model, path, *ret_end, ret_share, err);
+    rf_autopoolshare struct rf_pool_share share = {0};
+    uint64_t total = 0, end;
+    for (size_t i = 0; i < disks->count; i++) {
+        rf_autofree char *temporary = rf_node_new_image_path(ha->model, name, i);
+        if (rf_remove_file(temporary, err) < 0 || image_end(ha->env->runner, disks->items[i].device, &end, err) < 0)
+            return -1;
+        total += end;
+    }
+    return rf_pool_need(ha->env, ha->model, disks->items[0].image, total, &share, err);
 }
 
-static int stop_guest(struct rf_ha *ha, const struct rf_replica *replica, const char *temporary, rf_error **err)
+static int stop_guest(struct rf_ha *ha, const struct rf_replica *replica, rf_error **err)
 {
     rf_autofree char *id = rf_format(RF_CIB_GUEST, replica->volume);
-    rf_autopoolshare struct rf_pool_share share = {0};
-    uint64_t end;
-    rf_autofree char *device = rf_replica_device(replica, 0);
-    if (replica->state == RF_REPLICA_ACTIVE && (reserve(ha, device, temporary, &share, &end, err) < 0 ||
+    rf_autodisks struct rf_guest_disks disks = rf_replica_disks("", replica, true);
+    if (replica->state == RF_REPLICA_ACTIVE && (check_space(ha, &disks, replica->guest, err) < 0 ||
                                                 rf_ha_set_state(ha, replica, RF_REPLICA_DISABLING, err) < 0))
         return -1;
-    rf_step_note(ha->env, "shutting %s down to copy its disk", replica->guest);
+    if (rf_domain_process(replica->guest))
+        rf_step_note(ha->env, "shutting %s down to copy its disk%s", replica->guest, disks.count > 1 ? "s" : "");
     if (rf_ha_converge(ha->model, ha->env, err) < 0 || rf_pacemaker_stop(ha->env->runner, id, err) < 0)
         return -1;
     return rf_domain_process(replica->guest) ? rf_fail(err, RF_FAILED, "%s is still running", replica->guest) : 0;
 }
 
-static int copy_back(const struct rf_ha *ha, const char *device, const char *temporary, const char *image,
-                     rf_error **err)
+static int copy_back(const struct rf_ha *ha, const struct rf_replica *replica, size_t index, rf_error **err)
 {
+    rf_autofree char *device = rf_replica_device(replica, index), *image = rf_image_path("", replica->guest, index);
+    rf_autotemporary char *temporary = rf_node_new_image_path(ha->model, replica->guest, index);
     rf_autopoolshare struct rf_pool_share share = {0};
     uint64_t end;
-    if (rf_remove_file(image, err) < 0 || reserve(ha, device, temporary, &share, &end, err) < 0)
+    if (rf_remove_file(image, err) < 0 || rf_remove_file(temporary, err) < 0 ||
+        image_end(ha->env->runner, device, &end, err) < 0 ||
+        rf_pool_need(ha->env, ha->model, temporary, end, &share, err) < 0)
         return -1;
     rf_autofree char *source =
         rf_format("driver=raw,size=%" PRIu64 ",file.driver=host_device,file.filename=%s", end, device);
@@ -76,53 +85,39 @@ static int copy_back(const struct rf_ha *ha, const char *device, const char *tem
     return rf_disk_flush(image, err);
 }
 
-static int release(struct rf_ha *ha, const struct rf_replica *replica, const char *image, rf_error **err)
+int rf_ha_copy_back(struct rf_ha *ha, const struct rf_replica *replica, rf_error **err)
 {
-    if (rf_domain_set_disk(ha->model->libvirt, replica->guest, image, err) < 0)
+    struct rf_replica disabling = *replica;
+    disabling.state = RF_REPLICA_DISABLING;
+    int result = stop_guest(ha, replica, err);
+    for (size_t i = 0; result == 0 && i < replica->disks; i++)
+        result = copy_back(ha, replica, i, err);
+    if (result < 0)
+        return rf_wrap(err, "cannot copy the disks of %s back", replica->guest);
+    if (rf_domain_set_disks(ha->model->libvirt, replica, false, err) < 0)
         return -1;
-    return rf_ha_retire(ha, replica, err);
+    return rf_ha_retire(ha, &disabling, NULL, err);
 }
 
 int rf_ha_disable(struct rf_ha *ha, const char *name, rf_error **err)
 {
-    rf_autofree char *image = rf_ha_image_path("", name);
-    rf_autotemporary char *temporary = rf_format(RF_POOL_DIR "/.%s.qcow2.new", name);
+    rf_libvirt *libvirt = ha->model->libvirt;
     struct rf_replica replica;
     if (!rf_replica_find(ha->cluster, name, &replica))
         return 0;
     if (replica.state == RF_REPLICA_ENABLING)
-        return rf_ha_retire(ha, &replica, err) < 0 ? -1 : rf_ha_converge(ha->model, ha->env, err);
+        return rf_ha_retire(ha, &replica, NULL, err) < 0 ? -1 : rf_ha_converge(ha->model, ha->env, err);
     const struct rf_drbd_state state = rf_drbd_state(replica.minor);
     if (!rf_drbd_primary(&state))
-        return rf_fail(err, RF_FAILED, "cannot copy the disk of %s back: its replica on this node is not primary",
-                       name);
-    rf_autofree char *device = rf_replica_device(&replica, 0);
-    if (stop_guest(ha, &replica, temporary, err) < 0 || copy_back(ha, device, temporary, image, err) < 0)
-        return rf_wrap(err, "cannot copy the disk of %s back", name);
-    replica.state = RF_REPLICA_DISABLING;
-    if (release(ha, &replica, image, err) < 0)
+        return rf_fail(err, RF_FAILED,
+                       "cannot copy the disks of %s back: its replica on this node is not primary; if no replica is "
+                       "usable, run `richtfest backup restore %s`",
+                       name, name);
+    if (rf_ha_copy_back(ha, &replica, err) < 0)
         return -1;
     const int purged = rf_ha_converge(ha->model, ha->env, err); /* Pacemaker forgets the guest before it starts */
-    return rf_domain_boot(ha->model->libvirt, name, purged < 0 ? NULL : err) < 0 ? -1 : purged;
-}
-
-int rf_ha_delete(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)
-{
-    struct rf_step_env env = {.runner = runner};
-    rf_autoha struct rf_ha ha = {model, &env, NULL};
-    rf_autofree char *image = rf_ha_image_path("", name);
-    struct rf_replica replica;
-    if (!rf_replica_find(model->cluster, name, &replica))
-        return 0;
-    if (!rf_ha_same(replica.host, model->cluster->self->id))
-        return rf_fail(err, RF_FAILED, "%s is on %s; delete it there", name, replica.host);
-    if (!replica.stopped)
-        return rf_fail(err, RF_FAILED, "%s is highly available; remove it from the profile and apply that first", name);
-    if (rf_domain_process(name))
-        return rf_fail(err, RF_FAILED, "%s is still shutting down; try again when it is off", name);
-    if (rf_ha_reload(&ha, err) < 0 || release(&ha, &replica, image, err) < 0)
-        return -1;
-    return rf_ha_converge(model, &env, err);
+    const bool stays_off = replica.shut_down && ha->model->unattended;
+    return (stays_off ? rf_domain_mark_off : rf_domain_boot)(libvirt, name, purged < 0 ? NULL : err) < 0 ? -1 : purged;
 }
 
 /* Being primary once records that the peer is outdated; Pacemaker then promotes the replica as usual. */
@@ -144,7 +139,8 @@ int rf_ha_promote(const rf_node_model *model, rf_runner *runner, const char *nam
         return rf_fail(err, RF_BAD_MACHINE, "this node must have quorum, and %s must be off", peer);
     if (!rf_ha_same(state.disk, "UpToDate") && !rf_ha_same(state.disk, "Consistent") &&
         !rf_ha_same(state.disk, "Outdated"))
-        return rf_fail(err, RF_BAD_MACHINE, "the replica of %s on this node is incomplete; restore a backup", name);
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "the replica of %s on this node is incomplete; run `richtfest backup restore %s`", name, name);
     if (rf_pacemaker_remove_constraint(runner, fence, err) < 0)
         return -1;
     if (!rf_ha_same(state.disk, "UpToDate") && (rf_drbdadm(runner, "primary", "--force", replica.volume, err) < 0 ||

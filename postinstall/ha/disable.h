@@ -4,12 +4,12 @@
 
 #include "postinstall/ha/context.h"
 
-/* Copies the disk back to an image file, with one shutdown, and releases the replicas. Repeatable. */
+/* Copies the disks back to image files, with one shutdown, and releases the replicas. Repeatable. */
 int rf_ha_disable(struct rf_ha *ha, const char *name, rf_error **err);
 
-/* Before `guest delete`: releases the replicas of a guest that has left the profile and is off, and refuses for any
- * other that has some. Does nothing for an ordinary guest. */
-int rf_ha_delete(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err);
+/* Its first half, for a replica that is primary here: the guest is then an ordinary one, and off. Follow it with
+ * rf_ha_converge. */
+int rf_ha_copy_back(struct rf_ha *ha, const struct rf_replica *replica, rf_error **err);
 
 /* Declares this node's replica current although its peer, which must be down, may have later writes. */
 int rf_ha_promote(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/ha/follow.h"
 
+#include "base/core/memory.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/ha/agent.h"
 #include "postinstall/ha/drbd.h"
@@ -39,13 +40,24 @@ static int adopt(const struct rf_ha *ha, const struct rf_replica *replica, rf_er
     const char *self = ha->cluster->self->id;
     rf_autolock struct rf_lock lock = {0};
     if (rf_ha_lock("domain", replica->guest, &lock, err) < 0 ||
-        rf_agent_define(ha->model->libvirt, replica->guest, err) < 0)
+        rf_agent_define(ha->model->libvirt, replica, self, err) < 0)
         return -1;
     if (rf_ha_same(replica->host, self) && !replica->moving)
-        return rf_domain_process(replica->guest) ? rf_definition_refresh(ha->model->libvirt, "", replica->guest, err)
-                                                 : 0;
+        return rf_definition_save(ha->model->libvirt, "", replica->guest, err);
     rf_lock_release(&lock);
     return rf_ha_update_guest(ha->cluster, ha->env->runner, replica, json_pack("{s:s,s:n}", "node", self, "move"), true,
+                              err);
+}
+
+/* virsh, Cockpit or a rollback has started a guest that was shut down. Pacemaker must know, or could not stop it. */
+static int follow_start(const struct rf_ha *ha, const struct rf_pacemaker *pacemaker, const struct rf_replica *replica,
+                        rf_error **err)
+{
+    rf_autofree char *id = rf_format(RF_CIB_GUEST, replica->volume), *node = rf_pacemaker_location(pacemaker, id);
+    if (!replica->shut_down || node || !rf_ha_same(replica->host, ha->cluster->self->id) ||
+        rf_agent_held(replica->guest) || !rf_domain_process(replica->guest))
+        return 0;
+    return rf_ha_update_guest(ha->cluster, ha->env->runner, replica, json_pack("{s:{s:n}}", "ha", "shut_down"), true,
                               err);
 }
 
@@ -72,8 +84,9 @@ static int follow_guest(const struct rf_ha *ha, const struct rf_pacemaker *pacem
         end_move(ha, replica, err) < 0)
         return -1;
     const struct rf_drbd_state state = rf_drbd_state(replica->minor);
-    return rf_drbd_primary(&state) && !rf_drbd_peer_primary(&state) ? adopt(ha, replica, err)
-                                                                    : forget(ha, replica, err);
+    if (!rf_drbd_primary(&state) || rf_drbd_peer_primary(&state))
+        return forget(ha, replica, err);
+    return follow_start(ha, pacemaker, replica, err) < 0 ? -1 : adopt(ha, replica, err);
 }
 
 /* The bundle is read after Pacemaker's state: a move is recorded in the former before it shows in the latter. */
@@ -103,7 +116,7 @@ int rf_ha_publish(const rf_node_model *model, rf_runner *runner, const char *nam
     struct rf_replica replica;
     if (!rf_replica_in_use(model->cluster, name, &replica))
         return 0;
-    if (rf_definition_refresh(model->libvirt, model->root, name, err) < 0)
+    if (rf_definition_save(model->libvirt, model->root, name, err) < 0)
         return -1;
     return rf_cluster_share(model->cluster, runner, err);
 }

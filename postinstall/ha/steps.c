@@ -6,9 +6,14 @@
 #include "postinstall/ha/converge.h"
 #include "postinstall/ha/disable.h"
 #include "postinstall/ha/enable.h"
+#include "postinstall/ha/estimate.h"
+#include "postinstall/ha/extend.h"
+#include "postinstall/ha/peer.h"
+#include "postinstall/ha/power.h"
 #include "postinstall/ha/protection.h"
 #include "postinstall/ha/stack.h"
 #include "postinstall/ha/watchdog.h"
+#include "postinstall/model/disks.h"
 
 #define APPLY_UNIT "richtfest-apply.service"
 
@@ -44,8 +49,6 @@ void rf_ha_check(const rf_node_model *model, const json_t *facts, rf_problems *p
         rf_autofree char *key = rf_format("guests[%td].ha", guest->asked - profile->guests);
         if (!guest->asked->ha)
             continue;
-        if (guest->recipe->tpm)
-            rf_profile_problem(profile, problems, key, "the state of a guest's TPM is not replicated; remove `ha`");
         if (profile->cluster.fencing == RF_FENCING_WATCHDOG && json_is_false(fact(facts, "watchdog")) &&
             !model->unattended)
             rf_profile_problem(profile, problems, key, RF_WATCHDOG_MISSING);
@@ -61,21 +64,15 @@ static int no_verification(struct rf_step_env *env, const void *arg, rf_error **
     return 0;
 }
 
-static int set_stopped(struct rf_ha *ha, const struct rf_replica *replica, bool stopped, rf_error **err)
-{
-    json_t *change = json_pack("{s:{s:o}}", "ha", "stopped", stopped ? json_true() : json_null());
-    if (rf_ha_update_guest(ha->cluster, ha->env->runner, replica, change, false, err) < 0)
-        return -1;
-    return rf_ha_converge(ha->model, ha->env, err);
-}
-
 /* A guest that has left the profile keeps its replicas until it is deleted. */
 static int stop_retired(struct rf_ha *ha, rf_error **err)
 {
     struct rf_replica replica;
     for (size_t cursor = 0; rf_replica_next(ha->cluster, &cursor, &replica);)
-        if (rf_ha_same(replica.host, ha->cluster->self->id) && !replica.stopped &&
-            !rf_node_guest_named(ha->model, replica.guest) && set_stopped(ha, &replica, true, err) < 0)
+        if (rf_ha_same(replica.host, ha->cluster->self->id) && !replica.left &&
+            !rf_node_guest_named(ha->model, replica.guest) &&
+            (rf_ha_change(ha, &replica, json_pack("{s:b}", "stopped", true), err) < 0 ||
+             rf_ha_converge(ha->model, ha->env, err) < 0))
             return -1;
     return 0;
 }
@@ -88,28 +85,64 @@ static int node_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     return stop_retired(&ha, err);
 }
 
-static bool settled_as_asked(const rf_cluster *cluster, const struct rf_node_guest *guest)
+/* What the guest's `ha` key and its disks still require. */
+enum due {
+    DUE_NOTHING,
+    DUE_ENABLE,
+    DUE_DISABLE,
+    DUE_REACTIVATE, /* `ha` is back before its removal was complete, or the guest is back in the profile */
+    DUE_START,      /* after `guest shutdown`, or after adding disks */
+};
+
+static bool lacks_disks(const struct rf_replica *replica, const struct rf_node_guest *guest)
+{
+    return replica->adding || replica->disks < rf_guest_disk_count(guest);
+}
+
+/* Only an administrator's `apply` starts a guest that was shut down. */
+static enum due due(const rf_cluster *cluster, const struct rf_node_guest *guest, bool unattended)
 {
     struct rf_replica replica;
-    if (!rf_replica_find(cluster, guest->asked->name, &replica))
-        return !guest->asked->ha;
-    return guest->asked->ha && replica.state == RF_REPLICA_ACTIVE && !replica.stopped;
+    const bool found = rf_replica_find(cluster, guest->asked->name, &replica);
+    if (!guest->asked->ha)
+        return found ? DUE_DISABLE : DUE_NOTHING;
+    if (!found || replica.state == RF_REPLICA_ENABLING)
+        return DUE_ENABLE;
+    if (replica.state != RF_REPLICA_ACTIVE || replica.left)
+        return DUE_REACTIVATE;
+    if (replica.shut_down)
+        return unattended ? DUE_NOTHING : DUE_START;
+    return lacks_disks(&replica, guest) ? DUE_START : DUE_NOTHING;
+}
+
+static enum due due_in(const rf_cluster *cluster, const struct rf_node_guest *guest)
+{
+    return due(cluster, guest, guest->node->unattended);
 }
 
 /* The node for the second replica, or NULL and the reason to wait. */
 static const char *ready(const struct rf_ha *ha, const struct rf_node_guest *guest, char **ret_why)
 {
     rf_autopacemaker struct rf_pacemaker pacemaker = {0};
+    rf_autoerror rf_error *unfit = NULL;
     struct rf_replica replica;
     if (rf_stack_started())
         rf_pacemaker_read(ha->env->runner, &pacemaker, NULL);
     const char *peer = rf_protection_choose(ha->cluster, &pacemaker, ha->cluster->self->id, ret_why);
-    if (peer && rf_replica_find(ha->cluster, guest->asked->name, &replica))
+    if (!peer)
+        return NULL;
+    if (rf_replica_find(ha->cluster, guest->asked->name, &replica))
         peer = rf_replica_peer(&replica, ha->cluster->self->id);
-    if (*ret_why || (peer && rf_pacemaker_online(&pacemaker, peer) && rf_guest_settled(guest)))
-        return peer;
-    *ret_why = rf_strdup(rf_guest_settled(guest) ? "the second node is not online" : "it has not been healthy yet");
-    return NULL;
+    else
+        peer = rf_ha_fitting_peer(ha->cluster, &pacemaker, guest, peer);
+    if (!rf_guest_settled(guest))
+        *ret_why = rf_strdup(guest->recipe->fetch.manual ? "it has no system; import or install one"
+                                                         : "it has not been healthy yet");
+    else if (!peer || !rf_pacemaker_online(&pacemaker, peer))
+        *ret_why = rf_strdup("the second node is not online");
+    else if (rf_ha_require_peer(ha->cluster, guest, peer, &unfit) < 0)
+        *ret_why = rf_error_text(unfit);
+    return *ret_why ? NULL : peer;
 }
 
 static bool ours(const struct rf_ha *ha, const struct rf_node_guest *guest)
@@ -128,14 +161,18 @@ static int enable_when_ready(struct rf_ha *ha, const struct rf_node_guest *guest
     return 0;
 }
 
-/* `ha` is back before its removal was complete, or the guest is back in the profile. */
+/* An interrupted removal may have left copies of the disks. */
 static int reactivate(struct rf_ha *ha, const struct rf_replica *replica, rf_error **err)
 {
-    rf_autofree char *image = rf_ha_image_path("", replica->guest);
-    json_t *change = json_pack("{s:{s:s,s:n}}", "ha", "state", rf_replica_state_name(RF_REPLICA_ACTIVE), "stopped");
-    if (rf_ha_update_guest(ha->cluster, ha->env->runner, replica, change, false, err) < 0 ||
-        rf_remove_file(image, err) < 0)
+    rf_autodisks struct rf_guest_disks disks = rf_replica_disks("", replica, true);
+    json_t *change = json_pack("{s:s,s:n}", "state", rf_replica_state_name(RF_REPLICA_ACTIVE), "stopped");
+    if (!ha->model->unattended)
+        json_object_set_new(change, "shut_down", json_null());
+    if (rf_ha_change(ha, replica, change, err) < 0)
         return -1;
+    for (size_t i = 0; i < disks.count; i++)
+        if (rf_remove_file(disks.items[i].image, err) < 0)
+            return -1;
     return rf_ha_converge(ha->model, ha->env, err);
 }
 
@@ -145,35 +182,72 @@ static enum rf_probe guest_probe(struct rf_step_env *env, const void *arg, rf_er
     rf_autoha struct rf_ha ha = {guest->node, env, NULL};
     if (rf_ha_reload(&ha, err) < 0)
         return RF_PROBE_ERROR;
-    return settled_as_asked(ha.cluster, guest) || !ours(&ha, guest) ? RF_PROBE_DONE : RF_PROBE_TODO;
+    return due_in(ha.cluster, guest) == DUE_NOTHING || !ours(&ha, guest) ? RF_PROBE_DONE : RF_PROBE_TODO;
 }
 
 static int guest_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const struct rf_node_guest *guest = arg;
+    const char *name = guest->asked->name;
     rf_autoha struct rf_ha ha = {guest->node, env, NULL};
     struct rf_replica replica;
     rf_ha_converge(ha.model, env, NULL); /* the step `ha` reports its failures */
     if (rf_ha_reload(&ha, err) < 0)
         return -1;
-    const bool found = rf_replica_find(ha.cluster, guest->asked->name, &replica);
-    if (found && replica.state == RF_REPLICA_ENABLING && rf_ha_copied("", &replica))
+    if (rf_replica_find(ha.cluster, name, &replica) && replica.state == RF_REPLICA_ENABLING &&
+        rf_ha_copied("", &replica))
         return rf_ha_enable(&ha, guest, NULL, err);
-    if (!guest->asked->ha)
-        return rf_ha_disable(&ha, guest->asked->name, err);
-    if (found && replica.state != RF_REPLICA_ENABLING)
+    switch (due_in(ha.cluster, guest)) {
+    case DUE_ENABLE:
+        return enable_when_ready(&ha, guest, err);
+    case DUE_DISABLE:
+        return rf_ha_disable(&ha, name, err);
+    case DUE_REACTIVATE:
         return reactivate(&ha, &replica, err);
-    return enable_when_ready(&ha, guest, err);
+    case DUE_START:
+        return rf_ha_activate(&ha, &replica, err) < 0 ? -1 : rf_ha_wait_started(name, err);
+    default:
+        return 0;
+    }
+}
+
+/* An addition that has begun is finished before anything else happens to the replicas. */
+static bool disks_due(const rf_cluster *cluster, const struct rf_node_guest *guest)
+{
+    struct rf_replica replica;
+    return rf_replica_in_use(cluster, guest->asked->name, &replica) && replica.state == RF_REPLICA_ACTIVE &&
+           (replica.adding || (due_in(cluster, guest) == DUE_START && lacks_disks(&replica, guest)));
+}
+
+static enum rf_probe disks_probe(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    const struct rf_node_guest *guest = arg;
+    rf_autoha struct rf_ha ha = {guest->node, env, NULL};
+    if (rf_ha_reload(&ha, err) < 0)
+        return RF_PROBE_ERROR;
+    return disks_due(ha.cluster, guest) && ours(&ha, guest) ? RF_PROBE_TODO : RF_PROBE_DONE;
+}
+
+static int disks_apply(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    const struct rf_node_guest *guest = arg;
+    rf_autoha struct rf_ha ha = {guest->node, env, NULL};
+    struct rf_replica replica;
+    if (rf_ha_find(&ha, guest->asked->name, &replica, err) < 0 ||
+        rf_ha_require_peer(ha.cluster, guest, rf_replica_peer(&replica, replica.host), err) < 0)
+        return -1;
+    return rf_ha_extend(&ha, guest, err);
 }
 
 static const struct rf_step_ops step_node = {"ha", NULL, node_apply, no_verification};
 static const struct rf_step_ops step_guest = {"ha", guest_probe, guest_apply, no_verification};
+static const struct rf_step_ops step_disks = {"replicas", disks_probe, disks_apply, no_verification};
 
 static bool retired_runs(const rf_node_model *model)
 {
     struct rf_replica replica;
     for (size_t cursor = 0; rf_replica_next(model->cluster, &cursor, &replica);)
-        if (!replica.stopped && !rf_node_guest_named(model, replica.guest))
+        if (!replica.left && !rf_node_guest_named(model, replica.guest))
             return true;
     return false;
 }
@@ -192,36 +266,62 @@ void rf_ha_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *pl
     step->done = wanted && started && !retired_runs(model);
 }
 
-void rf_ha_guest_plan_add(const struct rf_node_guest *guest, rf_plan *plan)
+static void add_guest_step(rf_plan *plan, const struct rf_step_ops *ops, const struct rf_node_guest *guest,
+                           const char *title)
 {
-    const rf_cluster *cluster = guest->node->cluster;
-    if (!cluster || !cluster->leader || settled_as_asked(cluster, guest))
-        return;
-    rf_autofree char *id = rf_format("ha/%s", guest->asked->name);
-    struct rf_step *step =
-        rf_plan_add(plan, &step_guest, guest, RF_PHASE_NODE, id, "%s the disk of %s %s; this shuts the guest down once",
-                    guest->asked->ha ? "Replicate" : "Copy", guest->asked->name,
-                    guest->asked->ha ? "to a second node" : "back to a file");
+    rf_autofree char *id = rf_format("%s/%s", ops->name, guest->asked->name);
+    struct rf_step *step = rf_plan_add(plan, ops, guest, RF_PHASE_NODE, id, "%s", title);
     step->lane = guest->lane;
     step->independent = true;
 }
 
+void rf_ha_guest_plan_add(const struct rf_node_guest *guest, rf_plan *plan)
+{
+    const rf_cluster *cluster = guest->node->cluster;
+    const char *name = guest->asked->name;
+    const enum due what = cluster ? due_in(cluster, guest) : DUE_NOTHING;
+    rf_autofree char *title = NULL;
+    if (what == DUE_ENABLE)
+        title = rf_ha_enable_title(guest);
+    else if (what == DUE_DISABLE)
+        title = rf_format("Copy the disks of %s back to files; this shuts the guest down once", name);
+    else if (what != DUE_NOTHING)
+        title = rf_format("Have Pacemaker start %s", name);
+    if (title)
+        add_guest_step(plan, &step_guest, guest, title);
+}
+
+void rf_ha_disks_plan_add(const struct rf_node_guest *guest, rf_plan *plan)
+{
+    rf_autofree char *title =
+        rf_format("Add replicas for the new data disks of %s; this shuts the guest down once", guest->asked->name);
+    if (disks_due(guest->node->cluster, guest))
+        add_guest_step(plan, &step_disks, guest, title);
+}
+
 bool rf_ha_guest_in_transit(const struct rf_node_guest *guest, const json_t *facts)
 {
+    const enum due what = due_in(guest->node->cluster, guest);
     struct rf_replica replica;
     if (!rf_replica_find(guest->node->cluster, guest->asked->name, &replica))
         return false;
     if (replica.state == RF_REPLICA_ENABLING)
         return json_object_get(fact(facts, "copied"), guest->asked->name);
-    return !settled_as_asked(guest->node->cluster, guest);
+    return what == DUE_DISABLE || what == DUE_REACTIVATE;
+}
+
+bool rf_ha_guest_starts(const struct rf_node_guest *guest)
+{
+    return due_in(guest->node->cluster, guest) == DUE_START;
 }
 
 static bool conversion_due(const struct rf_ha *ha)
 {
     for (size_t i = 0; i < ha->model->guests_count; i++) {
         const struct rf_node_guest *guest = &ha->model->guests[i];
+        const enum due what = due(ha->cluster, guest, true);
         rf_autofree char *why = NULL;
-        if (!settled_as_asked(ha->cluster, guest) && ours(ha, guest) && (!guest->asked->ha || ready(ha, guest, &why)))
+        if (what != DUE_NOTHING && ours(ha, guest) && (what == DUE_DISABLE || ready(ha, guest, &why)))
             return true;
     }
     return false;

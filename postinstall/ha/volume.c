@@ -44,6 +44,12 @@ static uint64_t round_up(uint64_t bytes)
     return (bytes + EXTENT - 1) / EXTENT * EXTENT;
 }
 
+char *rf_volume_name(const char *volume, size_t index)
+{
+    rf_autofree char *infix = rf_disk_infix(index);
+    return rf_format("%s%s", volume, infix);
+}
+
 uint64_t rf_volume_size(uint64_t disk, uint64_t memory, uint64_t allocated)
 {
     return round_up((allocated > disk ? allocated : disk) + disk / 4 + memory);
@@ -270,7 +276,12 @@ bool rf_volume_present(const char *volume)
 
 int rf_volume_delete(rf_runner *runner, const char *volume, rf_error **err)
 {
-    if (delete_part(runner, volume, "meta", err) < 0 || delete_part(runner, volume, "new", err) < 0)
-        return -1;
-    return delete_part(runner, volume, "data", err);
+    for (size_t i = RF_GUEST_DISKS_MAX; i-- > 0;) {
+        rf_autofree char *name = rf_volume_name(volume, i);
+        if ((!i || rf_volume_present(name)) &&
+            (delete_part(runner, name, "meta", err) < 0 || delete_part(runner, name, "new", err) < 0 ||
+             delete_part(runner, name, "data", err) < 0))
+            return -1;
+    }
+    return 0;
 }

@@ -9,14 +9,19 @@
 #include <inttypes.h>
 #include <string.h>
 
-static bool has(const json_t *disks, const char *key, const char *value)
+static const json_t *find_disk(const json_t *disks, const char *key, const char *value)
 {
     for (size_t i = 0; value && i < json_array_size(disks); i++) {
         const char *found = rf_json_string(json_array_get(disks, i), key);
         if (found && strcmp(found, value) == 0)
-            return true;
+            return json_array_get(disks, i);
     }
-    return false;
+    return NULL;
+}
+
+static bool has(const json_t *disks, const char *key, const char *value)
+{
+    return find_disk(disks, key, value) != NULL;
 }
 
 static void add_disk(json_t *disks, const xmlNode *disk)
@@ -55,6 +60,16 @@ json_t *rf_domain_disks(virDomainPtr domain, rf_error **err)
     if (add_disks(disks, domain, VIR_DOMAIN_XML_INACTIVE, err) < 0 || add_disks(disks, domain, 0, err) < 0)
         return NULL;
     return RF_STEAL(disks);
+}
+
+int rf_domain_attached_as(virDomainPtr domain, const char *path, char **ret_target, rf_error **err)
+{
+    rf_autojson json_t *disks = json_array();
+    if (add_disks(disks, domain, 0, err) < 0)
+        return -1;
+    const json_t *disk = find_disk(disks, "path", path);
+    *ret_target = rf_strdup(rf_json_string(disk, "target"));
+    return disk != NULL;
 }
 
 json_t *rf_domain_data_disk_sizes(virDomainPtr domain)

@@ -17,6 +17,7 @@
 #include "postinstall/model/guest_address.h"
 #include "postinstall/model/guest_past.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/replica.h"
 #include "postinstall/model/restored.h"
 
 #include <libvirt/virterror.h>
@@ -219,11 +220,23 @@ static void tell_emulated(struct rf_step_env *env, const rf_node_model *model)
                  model->kvm_reason ? ": " : "", model->kvm_reason ? model->kvm_reason : "");
 }
 
+/* Pacemaker runs the guest on this node, or keeps it off there. */
+static bool replicated_here(const struct rf_node_guest *guest)
+{
+    if (rf_guest_placement(guest) != RF_GUEST_HA)
+        return false;
+    if (rf_domain_running(guest, NULL) == 1)
+        return true;
+    rf_autocluster rf_cluster *cluster = rf_cluster_load(guest->node->root, NULL);
+    struct rf_replica replica;
+    return rf_replica_in_use(cluster, guest->asked->name, &replica) && replica.stopped &&
+           strcmp(replica.host, cluster->self->id) == 0;
+}
+
 static int domain_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const struct rf_node_guest *guest = arg;
-    const bool replicated = rf_guest_placement(guest) == RF_GUEST_HA && rf_domain_running(guest, NULL) == 1;
-    if (!replicated && rf_guest_require_here(guest, err) < 0)
+    if (!replicated_here(guest) && rf_guest_require_here(guest, err) < 0)
         return -1;
     virConnectPtr connection = rf_libvirt_connect(guest->node->libvirt, err);
     if (!connection)

@@ -43,16 +43,10 @@ static void add_topology(xmlNode *cpu, const struct rf_node_guest *guest, bool f
         rf_xml_add(cpu, "topology", "sockets", "1", "cores", cores, "threads", "1", NULL);
 }
 
-/* A guest that can never move keeps this node's own CPU, so joining a cluster costs it no restart. */
-static const json_t *cluster_platform(const struct rf_node_guest *guest)
-{
-    return guest->asked->bridge || guest->recipe->tpm ? NULL : rf_platform_recorded(guest->node);
-}
-
 static void add_processor(xmlNode *root, const struct rf_node_guest *guest, bool for_digest)
 {
     rf_xml_add_format(root, "vcpu", "%u", guest->cores);
-    xmlNode *cpu = rf_platform_add_cpu(root, cluster_platform(guest));
+    xmlNode *cpu = rf_platform_add_cpu(root, rf_platform_recorded(guest->node));
     if (!cpu && guest->node->kvm)
         cpu = rf_xml_add(root, "cpu", "mode", "host-passthrough", "check", "none", "migratable", "on", NULL);
     else if (!cpu)
@@ -73,7 +67,7 @@ static void add_platform(xmlNode *root, const struct rf_node_guest *guest)
     xmlNode *os = rf_xml_add(root, "os", "firmware", raw ? "efi" : NULL, NULL);
     xmlNode *type = rf_xml_add_text(os, "type", "hvm");
     xmlNewProp(type, (const xmlChar *)"arch", (const xmlChar *)"x86_64");
-    const char *machine = rf_json_string(cluster_platform(guest), "machine");
+    const char *machine = rf_json_string(rf_platform_recorded(guest->node), "machine");
     xmlNewProp(type, (const xmlChar *)"machine", (const xmlChar *)(machine ? machine : "q35"));
     if (guest->recipe->uefi && !raw)
         rf_uefi_add(os, guest);

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/libvirt/replicated.h"
 
-#include "base/core/digest.h"
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/units.h"
 #include "postinstall/libvirt/definition.h"
+#include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/xml.h"
+#include "postinstall/model/disks.h"
 
 #include <string.h>
 
@@ -26,15 +27,26 @@ pid_t rf_domain_process(const char *name)
     return memmem(line, size, mark, strlen(mark)) ? pid : 0;
 }
 
-static bool set_source(xmlNode *disk, const char *path)
+/* The boot disk is known by its target, wherever it is stored. A disk that was attached by hand is none of the list. */
+static const char *new_source(const struct rf_guest_disks *disks, const char *target, const char *source)
 {
-    const bool block = strncmp(path, "/dev/", strlen("/dev/")) == 0;
+    if (target && (strcmp(target, "vda") == 0 || strcmp(target, "sda") == 0))
+        return disks->items[0].path;
+    for (size_t i = 1; source && i < disks->count; i++)
+        if (strcmp(source, disks->items[i].image) == 0 || strcmp(source, disks->items[i].device) == 0)
+            return disks->items[i].path;
+    return NULL;
+}
+
+static bool set_source(xmlNode *disk, const struct rf_guest_disks *disks)
+{
     xmlNode *source = rf_xml_child(disk, "source");
     rf_autofree char *target = rf_xml_attribute(rf_xml_child(disk, "target"), "dev");
-    rf_autofree char *current = rf_xml_attribute(source, block ? "dev" : "file");
-    if (!source || !target || (strcmp(target, "vda") != 0 && strcmp(target, "sda") != 0) ||
-        (current && strcmp(current, path) == 0))
+    rf_autofree char *current = rf_xml_attribute(source, "dev") ?: rf_xml_attribute(source, "file");
+    const char *path = source ? new_source(disks, target, current) : NULL;
+    if (!path || (current && strcmp(current, path) == 0))
         return false;
+    const bool block = strncmp(path, "/dev/", strlen("/dev/")) == 0;
     xmlSetProp(disk, (const xmlChar *)"type", (const xmlChar *)(block ? "block" : "file"));
     xmlUnsetProp(source, (const xmlChar *)(block ? "file" : "dev"));
     xmlSetProp(source, (const xmlChar *)(block ? "dev" : "file"), (const xmlChar *)path);
@@ -42,36 +54,38 @@ static bool set_source(xmlNode *disk, const char *path)
 }
 
 /* A snapshot holds up to two copies of the domain. */
-static bool set_sources(xmlNode *node, const char *path)
+static bool set_sources(xmlNode *node, const struct rf_guest_disks *disks)
 {
-    bool changed = xmlStrEqual(node->name, (const xmlChar *)"disk") && set_source(node, path);
+    bool changed = xmlStrEqual(node->name, (const xmlChar *)"disk") && set_source(node, disks);
     for (xmlNode *child = xmlFirstElementChild(node); child; child = xmlNextElementSibling(child))
-        changed |= set_sources(child, path);
+        changed |= set_sources(child, disks);
     return changed;
 }
 
-static bool set_in(json_t *object, const char *key, const char *path)
+static bool set_in(json_t *object, const char *key, const struct rf_guest_disks *disks)
 {
     rf_autoxml xmlDoc *document = rf_xml_parse("definition", rf_json_string(object, key), NULL);
-    if (!document || !set_sources(rf_xml_root(document), path))
+    if (!document || !set_sources(rf_xml_root(document), disks))
         return false;
     rf_autofree char *text = rf_xml_text(document);
     json_object_set_new(object, key, json_string(text));
     return true;
 }
 
-bool rf_definition_set_disk(json_t *definition, const char *path)
+bool rf_definition_set_disks(json_t *definition, const struct rf_replica *replica, bool on_devices)
 {
+    rf_autodisks struct rf_guest_disks disks = rf_replica_disks("", replica, on_devices);
     const json_t *snapshots = json_object_get(definition, "snapshots");
-    bool changed = set_in(definition, "domain", path);
+    bool changed = set_in(definition, "domain", &disks);
     for (size_t i = 0; i < json_array_size(snapshots); i++)
-        changed |= set_in(json_array_get(snapshots, i), "xml", path);
+        changed |= set_in(json_array_get(snapshots, i), "xml", &disks);
     return changed;
 }
 
 /* Rewriting replaces the snapshot metadata, so the only other copy stays in a journal until that has succeeded. */
-int rf_domain_set_disk(rf_libvirt *libvirt, const char *name, const char *path, rf_error **err)
+int rf_domain_set_disks(rf_libvirt *libvirt, const struct rf_replica *replica, bool on_devices, rf_error **err)
 {
+    const char *name = replica->guest;
     rf_autofree char *journal = rf_format(RF_STATE_GUESTS "/%s/definition.local", name);
     const bool interrupted = rf_exists(journal);
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
@@ -83,33 +97,12 @@ int rf_domain_set_disk(rf_libvirt *libvirt, const char *name, const char *path, 
         interrupted ? rf_json_load(journal, RECORD_MAX, err) : rf_definition_read(libvirt, name, err);
     if (!definition)
         return -1;
-    if (!rf_definition_set_disk(definition, path) && !interrupted)
+    if (!rf_definition_set_disks(definition, replica, on_devices) && !interrupted)
         return 0;
     rf_autofree char *text = rf_json_text(definition);
     if (rf_write_file(journal, text, strlen(text), 0600, err) < 0 || rf_definition_write(libvirt, definition, err) < 0)
         return -1;
     return rf_remove_file(journal, err);
-}
-
-static bool same_content(const char *left, const char *right)
-{
-    char first[RF_SHA256_HEX], second[RF_SHA256_HEX];
-    return rf_sha256_file(left, first, NULL, NULL, NULL) == 0 && rf_sha256_file(right, second, NULL, NULL, NULL) == 0 &&
-           strcmp(first, second) == 0;
-}
-
-int rf_definition_refresh(rf_libvirt *libvirt, const char *root, const char *name, rf_error **err)
-{
-    rf_autojson json_t *definition = rf_definition_read(libvirt, name, err);
-    if (!definition)
-        return -1;
-    rf_autofree char *path = rf_format("%s" RF_STATE_GUESTS "/%s/definition.json", root, name);
-    rf_autofree char *copy = rf_format("%s" RF_STATE_GUESTS "/%s/nvram", root, name);
-    rf_autofree char *nvram = rf_definition_nvram(definition);
-    rf_autojson json_t *recorded = rf_json_load(path, RECORD_MAX, NULL);
-    if (json_equal(recorded, definition) && (!nvram || same_content(nvram, copy)))
-        return 0;
-    return rf_definition_save(libvirt, root, name, err);
 }
 
 /* A guest that is still booting misses the first press of the button. */
@@ -128,23 +121,35 @@ int rf_domain_shut_down(rf_libvirt *libvirt, const char *name, unsigned seconds,
     return 0;
 }
 
+static bool out_of_space(virDomainPtr domain, const char *target)
+{
+    virDomainDiskError errors[RF_GUEST_DISKS_MAX] = {0};
+    const int count = virDomainGetDiskErrors(domain, errors, RF_COUNT(errors), 0);
+    bool full = false;
+    for (int i = 0; i < count; i++) {
+        full |= errors[i].error == VIR_DOMAIN_DISK_ERROR_NO_SPACE && strcmp(errors[i].disk, target) == 0;
+        free(errors[i].disk);
+    }
+    return full;
+}
+
 int rf_domain_disk_usage(rf_libvirt *libvirt, const char *name, const char *path, struct rf_disk_usage *ret_usage,
                          rf_error **err)
 {
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
+    rf_autofree char *target = NULL;
     virDomainBlockInfo disk;
-    virDomainDiskError error = {0};
-    if (!domain)
-        return -1;
+    const int attached = domain ? rf_domain_attached_as(domain, path, &target, err) : -1;
+    if (attached <= 0)
+        return attached;
     if (virDomainGetBlockInfo(domain, path, &disk, 0) < 0)
-        return rf_libvirt_fail(err, "cannot query the disk of guest %s", name);
-    const bool full = virDomainGetDiskErrors(domain, &error, 1, 0) > 0 && error.error == VIR_DOMAIN_DISK_ERROR_NO_SPACE;
-    free(error.disk);
+        return rf_libvirt_fail(err, "cannot query disk %s of guest %s", target, name);
+    const bool full = out_of_space(domain, target);
     /* libvirt reports the size of the device until QEMU has written to it. */
     const uint64_t written = disk.allocation < disk.physical ? disk.allocation : 0;
     *ret_usage = (struct rf_disk_usage){.capacity = disk.capacity,
                                         .memory = virDomainGetMaxMemory(domain) * RF_KIB,
                                         .allocated = full ? disk.physical : written,
                                         .full = full};
-    return 0;
+    return 1;
 }

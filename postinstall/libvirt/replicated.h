@@ -3,6 +3,7 @@
 #pragma once
 
 #include "postinstall/libvirt/libvirt.h"
+#include "postinstall/model/replica.h"
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -12,15 +13,12 @@
 /* The process id of the guest's QEMU, or 0. Works while libvirt is down or busy. */
 pid_t rf_domain_process(const char *name);
 
-/* Points the guest's own disk in a definition (definition.h), and in its snapshots, to a file or to a block device
- * below /dev. Returns whether anything changed. Pure. */
-bool rf_definition_set_disk(json_t *definition, const char *path);
+/* Points the guest's disks in a definition (definition.h), and in its snapshots, to the replica's devices or back to
+ * the image files. Returns whether anything changed. Pure. */
+bool rf_definition_set_disks(json_t *definition, const struct rf_replica *replica, bool on_devices);
 
 /* The same for a defined domain that is off. Also disables autostart. */
-int rf_domain_set_disk(rf_libvirt *libvirt, const char *name, const char *path, rf_error **err);
-
-/* rf_definition_save, unless the records are current: rewriting them would create a new bundle. */
-int rf_definition_refresh(rf_libvirt *libvirt, const char *root, const char *name, rf_error **err);
+int rf_domain_set_disks(rf_libvirt *libvirt, const struct rf_replica *replica, bool on_devices, rf_error **err);
 
 /* Shuts the guest down. Returns 1 once its QEMU has ended, 0 if it has not after `seconds`. */
 int rf_domain_shut_down(rf_libvirt *libvirt, const char *name, unsigned seconds, rf_error **err);
@@ -28,9 +26,9 @@ int rf_domain_shut_down(rf_libvirt *libvirt, const char *name, unsigned seconds,
 struct rf_disk_usage {
     uint64_t capacity, memory;
     uint64_t allocated; /* the highest offset that this QEMU has written */
-    bool full;          /* the guest is paused because its disk ran out of space */
+    bool full;          /* the guest is paused because this disk ran out of space */
 };
 
-/* Of a running guest whose disk is `path`. */
+/* Of the disk `path` of a guest. Returns 1, or 0 if no such disk is attached. */
 int rf_domain_disk_usage(rf_libvirt *libvirt, const char *name, const char *path, struct rf_disk_usage *ret_usage,
                          rf_error **err);

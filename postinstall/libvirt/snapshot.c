@@ -7,6 +7,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/units.h"
+#include "postinstall/libvirt/backup_job.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/retire.h"
@@ -46,6 +47,7 @@ int rf_snapshot_take(virDomainPtr domain, const char *name, const char *descript
     if (description)
         rf_xml_add_text(rf_xml_root(document), "description", description);
     rf_autofree char *xml = rf_xml_text(document);
+    rf_backup_job_preempt(domain);
     autosnapshot virDomainSnapshotPtr snapshot =
         virDomainSnapshotCreateXML(domain, xml, VIR_DOMAIN_SNAPSHOT_CREATE_ATOMIC);
     if (!snapshot)
@@ -210,6 +212,7 @@ int rf_snapshot_delete(virDomainPtr domain, const char *name, rf_error **err)
     autosnapshot virDomainSnapshotPtr snapshot = NULL;
     if (find(domain, name, &snapshot, err) < 0)
         return -1;
+    rf_backup_job_preempt(domain);
     if (virDomainSnapshotDelete(snapshot, 0) < 0)
         return rf_libvirt_fail(err, "cannot remove snapshot %s of %s", name, virDomainGetName(domain));
     return 0;

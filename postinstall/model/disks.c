@@ -2,24 +2,44 @@
 #include "postinstall/model/disks.h"
 
 #include "base/core/file.h"
-#include "postinstall/model/replica.h"
+#include "base/core/paths.h"
 
 char *rf_disk_target(const struct rf_node_guest *guest, size_t index)
 {
     return rf_format("%cd%c", guest->recipe->plain ? 's' : 'v', index ? 'c' + (int)index : 'a');
 }
 
-static struct rf_guest_disks locate(const rf_node_model *model, const char *name, size_t count)
+/* No guest's name has a dot, so these are no other guest's files. */
+char *rf_image_path(const char *root, const char *name, size_t index)
+{
+    rf_autofree char *infix = rf_disk_infix(index);
+    return rf_format("%s" RF_POOL_DIR "/%s%s.qcow2", root, name, infix);
+}
+
+/* `replica` is NULL for a guest on image files. */
+static struct rf_guest_disks list(const char *root, const char *name, const struct rf_replica *replica, size_t count)
 {
     struct rf_guest_disks disks = {.count = count};
-    struct rf_replica replica;
-    const size_t replicated = rf_replica_in_use(model->cluster, name, &replica) ? replica.disks : 0;
     for (size_t i = 0; i < count; i++) {
         struct rf_guest_disk *disk = &disks.items[i];
-        disk->image = rf_node_image_path(model, name, i);
-        disk->device = i < replicated ? rf_replica_device(&replica, i) : NULL;
-        disk->path = disk->device ? disk->device : disk->image;
+        disk->image = rf_image_path(root, name, i);
+        disk->device = replica ? rf_replica_device(replica, i) : NULL;
+        disk->path = replica ? disk->device : disk->image;
     }
+    return disks;
+}
+
+static struct rf_guest_disks locate(const rf_node_model *model, const char *name, size_t count)
+{
+    struct rf_replica replica;
+    return list(model->root, name, rf_replica_in_use(model->cluster, name, &replica) ? &replica : NULL, count);
+}
+
+struct rf_guest_disks rf_replica_disks(const char *root, const struct rf_replica *replica, bool on_devices)
+{
+    struct rf_guest_disks disks = list(root, replica->guest, replica, replica->disks);
+    for (size_t i = 0; i < disks.count && !on_devices; i++)
+        disks.items[i].path = disks.items[i].image;
     return disks;
 }
 

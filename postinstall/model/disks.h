@@ -4,6 +4,7 @@
 
 #include "base/core/memory.h"
 #include "postinstall/model/node.h"
+#include "postinstall/model/replica.h"
 
 struct rf_guest_disk {
     char *target;     /* "vda"; NULL if the guest has left the profile */
@@ -26,8 +27,14 @@ struct rf_guest_disks rf_guest_disks(const struct rf_node_guest *guest);
  * that exists. The boot disk is always listed. */
 struct rf_guest_disks rf_node_disks(const rf_node_model *model, const char *name);
 
+/* The disks that a replica has volumes for, whatever its state. `path` is the device if `on_devices`. Pure. */
+struct rf_guest_disks rf_replica_disks(const char *root, const struct rf_replica *replica, bool on_devices);
+
 void rf_guest_disks_clear(struct rf_guest_disks *disks);
 #define rf_autodisks RF_CLEANUP(rf_guest_disks_clear)
+
+/* rf_node_image_path for a caller without a model. The caller frees it. */
+char *rf_image_path(const char *root, const char *name, size_t index);
 
 /* "vda" or "sda" for the boot disk. Data disks start at "vdd" or "sdd", after the seed and the artefacts. The caller
  * frees it. */

@@ -88,7 +88,6 @@ char *rf_guest_disk_at(const struct rf_node_guest *guest, size_t index)
                                : rf_node_image_path(guest->node, guest->asked->name, index);
 }
 
-/* No guest's name has a dot, so these are no other guest's files. */
 char *rf_disk_infix(size_t index)
 {
     return index ? rf_format(".disk%zu", index + 1) : rf_strdup("");
@@ -96,8 +95,7 @@ char *rf_disk_infix(size_t index)
 
 char *rf_node_image_path(const rf_node_model *model, const char *name, size_t index)
 {
-    rf_autofree char *infix = rf_disk_infix(index);
-    return rf_node_path(model, "%s/%s%s.qcow2", RF_POOL_DIR, name, infix);
+    return rf_image_path(model->root, name, index);
 }
 
 char *rf_node_new_image_path(const rf_node_model *model, const char *name, size_t index)

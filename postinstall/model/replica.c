@@ -20,6 +20,23 @@ static enum rf_replica_state state_named(const char *name)
     return RF_REPLICA_ACTIVE;
 }
 
+void rf_replica_read_sizes(struct rf_replica *replica, const json_t *object)
+{
+    const json_t *data_sizes = json_object_get(object, "data_sizes");
+    replica->sizes[0] = (uint64_t)rf_json_integer(object, "size", 0);
+    replica->disks = 1;
+    for (size_t i = 0; i < json_array_size(data_sizes) && replica->disks < RF_GUEST_DISKS_MAX; i++)
+        replica->sizes[replica->disks++] = (uint64_t)json_integer_value(json_array_get(data_sizes, i));
+}
+
+json_t *rf_replica_sizes(const struct rf_replica *replica)
+{
+    json_t *data_sizes = replica->disks > 1 ? json_array() : json_null();
+    for (size_t i = 1; i < replica->disks; i++)
+        json_array_append_new(data_sizes, json_integer((json_int_t)replica->sizes[i]));
+    return json_pack("{s:I,s:o}", "size", (json_int_t)replica->sizes[0], "data_sizes", data_sizes);
+}
+
 bool rf_replica_find(const rf_cluster *cluster, const char *name, struct rf_replica *ret_replica)
 {
     const json_t *guest = rf_cluster_guest(cluster, name), *entry = json_object_get(guest, "ha");
@@ -31,14 +48,13 @@ bool rf_replica_find(const rf_cluster *cluster, const char *name, struct rf_repl
         .host = rf_json_string(guest, "node"),
         .state = state_named(rf_json_string(entry, "state")),
         .minor = (unsigned)rf_json_integer(entry, "minor", 0),
-        .disks = 1,
-        .sizes = {(uint64_t)rf_json_integer(entry, "size", 0)},
         .moving = json_object_get(guest, "move") != NULL,
-        .stopped = json_is_true(json_object_get(entry, "stopped")),
+        .left = json_is_true(json_object_get(entry, "stopped")),
+        .shut_down = json_is_true(json_object_get(entry, "shut_down")),
+        .adding = (size_t)rf_json_integer(entry, "adding", 0),
     };
-    const json_t *data_sizes = json_object_get(entry, "data_sizes");
-    for (size_t i = 0; i < json_array_size(data_sizes) && ret_replica->disks < RF_GUEST_DISKS_MAX; i++)
-        ret_replica->sizes[ret_replica->disks++] = (uint64_t)json_integer_value(json_array_get(data_sizes, i));
+    ret_replica->stopped = ret_replica->left || ret_replica->shut_down || ret_replica->adding;
+    rf_replica_read_sizes(ret_replica, entry);
     return ret_replica->volume && ret_replica->nodes[0] && ret_replica->nodes[1] && ret_replica->host;
 }
 

@@ -26,7 +26,10 @@ struct rf_replica {
     size_t disks;                       /* the volumes of the DRBD resource */
     uint64_t sizes[RF_GUEST_DISKS_MAX]; /* "size", then "data_sizes" */
     bool moving;
-    bool stopped; /* the guest has left the profile */
+    bool left;      /* the guest has left the profile: "stopped" in the bundle */
+    bool shut_down; /* by `guest shutdown` */
+    size_t adding;  /* while disks are being added, the index of the first new one; otherwise 0 */
+    bool stopped;   /* for any of these three reasons, Pacemaker keeps the guest off */
 };
 
 /* False if the guest has no such entry or `cluster` is NULL. */
@@ -37,6 +40,10 @@ bool rf_replica_in_use(const rf_cluster *cluster, const char *name, struct rf_re
 
 /* Iterates over all entries; *cursor starts at 0. */
 bool rf_replica_next(const rf_cluster *cluster, size_t *cursor, struct rf_replica *ret_replica);
+
+/* The volumes' sizes as a merge patch, {"size", "data_sizes"}, which the caller owns; and reading them. */
+json_t *rf_replica_sizes(const struct rf_replica *replica);
+void rf_replica_read_sizes(struct rf_replica *replica, const json_t *object);
 
 /* The minor number of a disk, and its device: "/dev/drbd0". The caller frees it. */
 unsigned rf_replica_minor(const struct rf_replica *replica, size_t index);

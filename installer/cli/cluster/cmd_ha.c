@@ -8,6 +8,7 @@
 #include "postinstall/ha/drbd.h"
 #include "postinstall/ha/fence.h"
 #include "postinstall/ha/follow.h"
+#include "postinstall/ha/record.h"
 #include "postinstall/ha/steps.h"
 
 enum { OCF_SUCCESS = 0, OCF_ERR_GENERIC = 1, OCF_NOT_RUNNING = 7 };
@@ -78,20 +79,22 @@ static int agent(const struct rf_subcommand *self, int argc, char **argv)
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autoerror rf_error *error = NULL;
     unsigned minor;
+    if (argc == 3 && rf_ha_same(argv[1], "publish"))
+        return rf_record_publish(runner, argv[2], &error) < 0 ? rf_say_error(RF_STEAL(error)) : RF_OK;
     if (argc != 4 || !read_minor(argv[3], &minor))
         return rf_say_usage(self, "expected an action, a guest and a DRBD minor number");
     const bool start = rf_ha_same(argv[1], "start");
     if (rf_ha_same(argv[1], "monitor"))
-        return rf_agent_running(argv[2]) ? OCF_SUCCESS : OCF_NOT_RUNNING;
+        return rf_agent_monitor(runner, argv[2]) ? OCF_SUCCESS : OCF_NOT_RUNNING;
     if (!start && !rf_ha_same(argv[1], "stop"))
         return rf_say_usage(self, "unknown action %s", argv[1]);
-    const int outcome = start ? rf_agent_start(runner, argv[2], minor, &error) : rf_agent_stop(argv[2], &error);
+    const int outcome = start ? rf_agent_start(runner, argv[2], minor, &error) : rf_agent_stop(runner, argv[2], &error);
     return ocf_result(outcome, error);
 }
 
 const struct rf_subcommand rf_cmd_ha_agent = {
     .name = "ha agent",
-    .usage = "start|stop|monitor GUEST MINOR",
+    .usage = "start|stop|monitor GUEST MINOR, or publish GUEST",
     .summary = "run an action of the resource agent ocf:richtfest:guest",
     .hidden = true,
     .run = agent,
@@ -124,8 +127,10 @@ static int apply_steps(const rf_node_model *model, rf_error **err)
     rf_autorunner rf_runner *runner = rf_runner_real();
     struct rf_step_env env = {.runner = runner, .events = rf_events_new(NULL)};
     rf_events_add(env.events, rf_sink_console(STDERR_FILENO));
-    for (size_t i = 0; i < model->guests_count; i++)
+    for (size_t i = 0; i < model->guests_count; i++) {
+        rf_ha_disks_plan_add(&model->guests[i], plan);
         rf_ha_guest_plan_add(&model->guests[i], plan);
+    }
     const int result = rf_plan_apply(plan, &env, &(struct rf_apply_options){.phase = RF_PHASE_NODE}, NULL, err);
     rf_events_free(env.events);
     return result;
@@ -145,7 +150,7 @@ static int apply(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_ha_apply = {
     .name = "ha apply",
     .usage = "",
-    .summary = "run only the steps ha/GUEST of the node's plan, even for a guest that cannot start",
+    .summary = "run only the steps replicas/GUEST and ha/GUEST of the node's plan, even for a guest that cannot start",
     .hidden = true,
     .run = apply,
 };

@@ -8,7 +8,7 @@
 #include "postinstall/cluster/refresh.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/guest_file.h"
-#include "postinstall/ha/disable.h"
+#include "postinstall/ha/release.h"
 #include "postinstall/model/placement.h"
 
 /* NULL where there are others than two, which was said. */
@@ -27,11 +27,23 @@ static void say_waiting(void *data, const char *holder)
     fprintf(stderr, "richtfest: waiting for %s; press Ctrl-C to cancel\n", holder);
 }
 
+/* Replicas are read in place, so the node's lock must keep the guest from being started and the node from rebooting. */
+static int open_for_export(struct rf_on_node *node, const char *guest, rf_error **err)
+{
+    rf_autoonnode struct rf_on_node unlocked = {0};
+    if (rf_on_node_open(&unlocked, err) < 0)
+        return -1;
+    if (rf_placement_of(unlocked.model, guest) == RF_GUEST_HA)
+        return rf_on_node_open_alone(node, "richtfest guest export", err);
+    return rf_on_node_open(node, err);
+}
+
 static int export_guest(const char *guest, const char *directory, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
     rf_autorunner rf_runner *runner = rf_runner_real();
-    if (rf_on_node_open(&node, err) < 0 || rf_guest_export(runner, node.model, guest, directory, say_waiting, err) < 0)
+    if (open_for_export(&node, guest, err) < 0 ||
+        rf_guest_export(runner, node.model, guest, directory, say_waiting, err) < 0)
         return -1;
     for (size_t i = 0, count = rf_guest_attached_disks(node.model, guest); i < count; i++) {
         rf_autofree char *path = rf_guest_export_path(directory, guest, i);
@@ -63,7 +75,8 @@ const struct rf_subcommand rf_cmd_guest_export = {
     .summary = "export a guest's disks and definition to a directory",
     .help =
         "A running guest is paused for about a second. The export omits snapshots, the passwords stored on the node,\n"
-        "UEFI variables and TPM state. If the disk is encrypted with the TPM (BitLocker), keep its recovery key.\n",
+        "UEFI variables and TPM state. If the disk is encrypted with the TPM (BitLocker), keep its recovery key.\n"
+        "Shut a highly available guest down first.\n",
     .run = export,
 };
 
@@ -147,10 +160,9 @@ static int delete_everywhere(const rf_node_model *model, const char *guest, rf_e
 static int release_replicas(const char *guest, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
-    rf_autorunner rf_runner *runner = rf_runner_real();
     if (rf_on_node_open_alone(&node, "richtfest guest delete", err) < 0)
         return -1;
-    return rf_ha_delete(node.model, runner, guest, err);
+    return rf_ha_release(node.model, guest, NULL, err);
 }
 
 static int delete_guest(const char *guest, rf_error **err)

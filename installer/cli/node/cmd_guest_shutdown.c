@@ -4,6 +4,7 @@
 #include "installer/cli/node/guest_result.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
+#include "postinstall/ha/power.h"
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/model/placement.h"
 
@@ -17,6 +18,18 @@ static const struct rf_option known[] = {
     RF_OPTION_FLAG(struct options, json, "json", "print the result as a JSON event"),
     {0}};
 
+static int power_off(const rf_node_model *model, const char *name, rf_error **err)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    if (rf_placement_of(model, name) == RF_GUEST_HA)
+        return rf_ha_shut_down(model, runner, name, SHUTDOWN_SECONDS, err);
+    const int off = rf_domain_shut_down(model->libvirt, name, SHUTDOWN_SECONDS, err);
+    if (off == 0)
+        return rf_fail(err, RF_FAILED, "%s is still running after %d s; 'sudo virsh destroy %s' cuts its power", name,
+                       SHUTDOWN_SECONDS, name);
+    return off;
+}
+
 static int shut_down(const char *name, bool json, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
@@ -25,14 +38,8 @@ static int shut_down(const char *name, bool json, rf_error **err)
     if (!rf_node_guest_named(node.model, name))
         return rf_fail(err, RF_FAILED, "the node's profile has no guest '%s'; 'richtfest guest list' lists the guests",
                        name);
-    if (rf_placement_refuse(node.model, name, RF_PLACEMENT_UNSURE | RF_PLACEMENT(RF_GUEST_HA), err) < 0)
+    if (rf_placement_refuse(node.model, name, RF_PLACEMENT_UNSURE, err) < 0 || power_off(node.model, name, err) < 0)
         return -1;
-    const int off = rf_domain_shut_down(node.model->libvirt, name, SHUTDOWN_SECONDS, err);
-    if (off < 0)
-        return -1;
-    if (!off)
-        return rf_fail(err, RF_FAILED, "%s is still running after %d s; 'sudo virsh destroy %s' cuts its power", name,
-                       SHUTDOWN_SECONDS, name);
     rf_autofree char *message = rf_format("%s is shut down", name);
     rf_guest_result(node.profile, "shutdown", name, message, json);
     return 0;
@@ -56,6 +63,7 @@ const struct rf_subcommand rf_cmd_guest_shutdown = {
     .usage = "GUEST [--json]",
     .summary = "shut a guest down and wait until it is off",
     .options = known,
-    .help = "Waits up to five minutes and never cuts the power. 'richtfest apply --node' starts the guest again.\n",
+    .help = "Waits up to five minutes and never cuts the power. 'richtfest apply --node' starts the guest again.\n"
+            "A highly available guest stays off until then, even if its node fails or reboots.\n",
     .run = run,
 };

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/ha/power.h"
+
+#include "base/core/memory.h"
+#include "base/core/units.h"
+#include "postinstall/cluster/update.h"
+#include "postinstall/ha/agent.h"
+#include "postinstall/ha/converge.h"
+#include "postinstall/ha/pacemaker.h"
+#include "postinstall/libvirt/definition.h"
+#include "postinstall/libvirt/replicated.h"
+
+enum { START_SECONDS = 300 };
+
+/* Pacemaker's own stop would cut the power after two minutes. The hold keeps it from restarting the guest meanwhile. */
+int rf_ha_stop(struct rf_ha *ha, const char *name, json_t *change, unsigned seconds, rf_error **err)
+{
+    rf_autojson json_t *patch = json_pack("{s:o}", "ha", change);
+    rf_autolock struct rf_lock hold = {0};
+    struct rf_replica replica;
+    if (rf_agent_hold(name, &hold, err) < 0)
+        return -1;
+    const int off = rf_domain_shut_down(ha->model->libvirt, name, seconds, err);
+    if (off == 0)
+        return rf_fail(err, RF_FAILED,
+                       "%s is still running after %u s; shut it down from inside while this command "
+                       "waits, or run 'sudo virsh destroy %s' then to cut its power",
+                       name, seconds, name);
+    if (off < 0 || rf_ha_find(ha, name, &replica, err) < 0)
+        return -1;
+    if (rf_ha_update_guest(ha->cluster, ha->env->runner, &replica, json_incref(patch), true, err) < 0)
+        return rf_wrap(err, "cannot record the shutdown of %s, so Pacemaker starts it again", name);
+    rf_autofree char *id = rf_format(RF_CIB_GUEST, replica.volume);
+    rf_ha_converge(ha->model, ha->env, NULL); /* outlasts a run with the earlier bundle, which would undo the stop */
+    return rf_pacemaker_stop(ha->env->runner, id, err);
+}
+
+/* An older release would start the guest again after a failover. */
+int rf_ha_shut_down(const rf_node_model *model, rf_runner *runner, const char *name, unsigned seconds, rf_error **err)
+{
+    struct rf_step_env env = {.runner = runner};
+    rf_autoha struct rf_ha ha = {model, &env, NULL};
+    struct rf_replica replica;
+    if (rf_ha_find(&ha, name, &replica, err) < 0)
+        return -1;
+    const char *self = ha.cluster->self->id, *peer = rf_replica_peer(&replica, self);
+    if (!rf_ha_same(replica.host, self))
+        return rf_fail(err, RF_FAILED, "%s is on node %s; run the command there", name, replica.host);
+    if (!rf_cluster_member_supports(ha.cluster, peer, RF_CLUSTER_LEVEL_1) && rf_cluster_member(ha.cluster, peer))
+        return rf_fail(err, RF_FAILED, "%s runs a release that cannot keep %s off; upgrade that node first", peer,
+                       name);
+    return rf_ha_stop(&ha, name, json_pack("{s:b}", "shut_down", true), seconds, err);
+}
+
+int rf_ha_activate(struct rf_ha *ha, const struct rf_replica *replica, rf_error **err)
+{
+    rf_libvirt *libvirt = ha->model->libvirt;
+    if (rf_agent_define(libvirt, replica, ha->cluster->self->id, err) < 0 ||
+        rf_definition_save(libvirt, "", replica->guest, err) < 0 ||
+        rf_cluster_share(ha->cluster, ha->env->runner, err) < 0)
+        return -1;
+    json_t *change = json_pack("{s:{s:s,s:n,s:n,s:n}}", "ha", "state", rf_replica_state_name(RF_REPLICA_ACTIVE),
+                               "stopped", "shut_down", "adding");
+    const bool only_start = replica->state == RF_REPLICA_ACTIVE; /* must work while the other node is down */
+    if (rf_ha_update_guest(ha->cluster, ha->env->runner, replica, change, only_start, err) < 0)
+        return -1;
+    return rf_ha_converge(ha->model, ha->env, err);
+}
+
+int rf_ha_wait_started(const char *name, rf_error **err)
+{
+    const double deadline = rf_now() + START_SECONDS;
+    while (!rf_domain_process(name))
+        if (!rf_ha_pause(deadline))
+            return rf_fail(err, RF_FAILED, "Pacemaker has not started %s; see `crm_mon -1`", name);
+    return 0;
+}
