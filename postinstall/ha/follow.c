@@ -7,6 +7,7 @@
 #include "postinstall/ha/drbd.h"
 #include "postinstall/ha/move.h"
 #include "postinstall/ha/pacemaker.h"
+#include "postinstall/ha/problems.h"
 #include "postinstall/ha/stack.h"
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/lifecycle.h"
@@ -45,8 +46,11 @@ static int adopt(const struct rf_ha *ha, const struct rf_replica *replica, rf_er
     if (rf_ha_same(replica->host, self) && !replica->moving)
         return rf_definition_save(ha->model->libvirt, "", replica->guest, err);
     rf_lock_release(&lock);
-    return rf_ha_update_guest(ha->cluster, ha->env->runner, replica, json_pack("{s:s,s:n}", "node", self, "move"), true,
-                              err);
+    json_t *change = json_pack("{s:s,s:n}", "node", self, "move");
+    if (!rf_ha_same(replica->host, self) && !replica->stopped)
+        json_object_set_new(change, "ha",
+                            json_pack("{s:o}", "failover", rf_ha_failover_record(replica, self, time(NULL))));
+    return rf_ha_update_guest(ha->cluster, ha->env->runner, replica, change, true, err);
 }
 
 /* virsh, Cockpit or a rollback has started a guest that was shut down. Pacemaker must know, or could not stop it. */
