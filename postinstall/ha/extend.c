@@ -50,8 +50,8 @@ static int begin(struct rf_ha *ha, const struct rf_node_guest *guest, const stru
                       SHUTDOWN_SECONDS, err);
 }
 
-/* The guest has never seen these volumes, so they may be formatted again. One that has left the profile in the
- * meantime gets the smallest image. */
+/* The guest is defined with these volumes only after the bundle has recorded them as formatted. A disk that has left
+ * the profile in the meantime gets the smallest image. */
 static int format(const struct rf_ha *ha, const struct rf_node_guest *guest, const struct rf_replica *replica,
                   rf_error **err)
 {
@@ -73,6 +73,8 @@ static int add_volumes(struct rf_ha *ha, const struct rf_node_guest *guest, rf_e
     if (rf_ha_find(ha, guest->asked->name, &replica, err) < 0)
         return -1;
     const struct rf_replica larger = with_new_disks(replica, guest);
+    if (replica.adding == larger.disks)
+        return rf_ha_extend_end(runner, &replica, err);
     if (set_maintenance(runner, &replica, true, err) < 0 ||
         rf_ha_change(ha, &replica, rf_replica_sizes(&larger), err) < 0 ||
         rf_ha_find(ha, guest->asked->name, &replica, err) < 0 || rf_replicas_bring_up(ha, &replica, err) < 0 ||
@@ -83,7 +85,8 @@ static int add_volumes(struct rf_ha *ha, const struct rf_node_guest *guest, rf_e
         return rf_ha_extend_end(runner, &replica, err) < 0
                    ? -1
                    : rf_fail(err, RF_FAILED, "the other replica has become primary, so its node continues");
-    if (rf_drbdadm(runner, "primary", NULL, replica.volume, err) < 0 || format(ha, guest, &replica, err) < 0)
+    if (rf_drbdadm(runner, "primary", NULL, replica.volume, err) < 0 || format(ha, guest, &replica, err) < 0 ||
+        rf_ha_change(ha, &replica, json_pack("{s:I}", "adding", (json_int_t)replica.disks), err) < 0)
         return -1;
     return rf_ha_extend_end(runner, &replica, err);
 }

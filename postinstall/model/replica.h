@@ -28,7 +28,7 @@ struct rf_replica {
     bool moving;
     bool left;      /* the guest has left the profile: "stopped" in the bundle */
     bool shut_down; /* by `guest shutdown` */
-    size_t adding;  /* while disks are being added, the index of the first new one; otherwise 0 */
+    size_t adding;  /* while disks are being added, the number of those that are ready; otherwise 0 */
     bool stopped;   /* for any of these three reasons, Pacemaker keeps the guest off */
 };
 

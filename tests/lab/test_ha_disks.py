@@ -27,10 +27,6 @@ class DiskSite(Site):
         sizes = ", ".join(f"{{size: {size}}}" for size in self.data_disks)
         return super().profile(node).replace("ha: true", f"ha: {self.ha}, data_disks: [{sizes}]")
 
-    def apply(self, node):
-        node.put("/run/profile.yaml", self.profile(node))
-        return node.sh("richtfest apply /run/profile.yaml 2>&1")
-
     def form(self):
         self.found()
         write(self.n1, 1, 0x11)
@@ -182,7 +178,7 @@ def test_import_when_the_host_is_lost_during_a_resync(site):
     until("the leader follows", lambda: standby.bundle()["leader"] == standby.name)
     assert f"replica {volume} on {active.name}" in standby.sh(f"richtfest {import_command(site)}")
     standby.sh("echo 'global { usage-count no; }' >/etc/drbd.d/global_common.conf\n"
-               "richtfest cluster confirm; richtfest apply --node")
+               "richtfest apply --node")
     standby.wait_writing()
     assert not entry(standby) and holds(standby, 1, 0x55)
     active.start()
