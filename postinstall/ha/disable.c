@@ -46,7 +46,7 @@ static int check_space(const struct rf_ha *ha, const struct rf_guest_disks *disk
     return rf_pool_need(ha->env, ha->model, disks->items[0].image, total, &share, err);
 }
 
-static int stop_guest(struct rf_ha *ha, const struct rf_replica *replica, rf_error **err)
+static int stop_guest(const struct rf_ha *ha, const struct rf_replica *replica, rf_error **err)
 {
     rf_autofree char *id = rf_format(RF_CIB_GUEST, replica->volume);
     rf_autodisks struct rf_guest_disks disks = rf_replica_disks("", replica, true);
@@ -85,7 +85,7 @@ static int copy_back(const struct rf_ha *ha, const struct rf_replica *replica, s
     return rf_disk_flush(image, err);
 }
 
-int rf_ha_copy_back(struct rf_ha *ha, const struct rf_replica *replica, rf_error **err)
+int rf_ha_copy_back(const struct rf_ha *ha, const struct rf_replica *replica, rf_error **err)
 {
     struct rf_replica disabling = *replica;
     disabling.state = RF_REPLICA_DISABLING;

@@ -9,7 +9,7 @@ int rf_ha_disable(struct rf_ha *ha, const char *name, rf_error **err);
 
 /* Its first half, for a replica that is primary here: the guest is then an ordinary one, and off. Follow it with
  * rf_ha_converge. */
-int rf_ha_copy_back(struct rf_ha *ha, const struct rf_replica *replica, rf_error **err);
+int rf_ha_copy_back(const struct rf_ha *ha, const struct rf_replica *replica, rf_error **err);
 
 /* Declares this node's replica current although its peer, which must be down, may have later writes. */
 int rf_ha_promote(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err);

@@ -2,6 +2,7 @@
 #include "postinstall/ha/release.h"
 
 #include "base/core/memory.h"
+#include "base/core/units.h"
 #include "postinstall/ha/converge.h"
 #include "postinstall/ha/disable.h"
 #include "postinstall/ha/drbd.h"
@@ -108,6 +109,21 @@ static int retire(struct rf_ha *ha, const struct situation *now, json_t *keep, r
     return rf_ha_retire(ha, &now->replica, &how, err);
 }
 
+/* This can take hours, so it shows its progress. */
+static int copy_back(const struct rf_ha *ha, const struct rf_replica *replica, rf_error **err)
+{
+    rf_autofree char *id = rf_format("ha/%s", replica->guest);
+    rf_autofree char *title = rf_format("Copy the replicated disks of %s to files, to keep them", replica->guest);
+    const struct rf_step step = {.id = id, .title = title};
+    struct rf_step_env env = {
+        .runner = ha->env->runner, .events = rf_events_new(NULL), .step = &step, .started = rf_now()};
+    struct rf_ha shown = {ha->model, &env, ha->cluster};
+    rf_events_add(env.events, rf_sink_console(STDERR_FILENO));
+    const int result = rf_ha_copy_back(&shown, replica, err);
+    rf_events_free(env.events);
+    return result;
+}
+
 int rf_ha_release(const rf_node_model *model, const char *name, char **ret_kept, rf_error **err)
 {
     rf_autorunner rf_runner *runner = rf_runner_real();
@@ -120,7 +136,7 @@ int rf_ha_release(const rf_node_model *model, const char *name, char **ret_kept,
     const bool preserve = ret_kept && now.replica.state != RF_REPLICA_ENABLING;
     rf_autojson json_t *keep = preserve && !now.usable ? keepers(&now, ret_kept) : NULL;
     if (rf_ha_extend_end(runner, &now.replica, err) < 0 ||
-        (preserve && now.usable ? rf_ha_copy_back(&ha, &now.replica, err) : retire(&ha, &now, keep, err)) < 0)
+        (preserve && now.usable ? copy_back(&ha, &now.replica, err) : retire(&ha, &now, keep, err)) < 0)
         return -1;
     return rf_ha_converge(model, &env, err);
 }
