@@ -114,14 +114,12 @@ static int copy_back(const struct rf_ha *ha, const struct rf_replica *replica, r
 {
     rf_autofree char *id = rf_format("ha/%s", replica->guest);
     rf_autofree char *title = rf_format("Copy the replicated disks of %s to files, to keep them", replica->guest);
+    rf_autoevents rf_events *events = rf_events_new(NULL);
     const struct rf_step step = {.id = id, .title = title};
-    struct rf_step_env env = {
-        .runner = ha->env->runner, .events = rf_events_new(NULL), .step = &step, .started = rf_now()};
+    struct rf_step_env env = {.runner = ha->env->runner, .events = events, .step = &step, .started = rf_now()};
     struct rf_ha shown = {ha->model, &env, ha->cluster};
-    rf_events_add(env.events, rf_sink_console(STDERR_FILENO));
-    const int result = rf_ha_copy_back(&shown, replica, err);
-    rf_events_free(env.events);
-    return result;
+    rf_events_add(events, rf_sink_console(STDERR_FILENO));
+    return rf_ha_copy_back(&shown, replica, err);
 }
 
 int rf_ha_release(const rf_node_model *model, const char *name, char **ret_kept, rf_error **err)
