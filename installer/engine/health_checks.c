@@ -287,6 +287,7 @@ const struct rf_check rf_checks[] = {
     {"network", "network", NULL, network_down, .fails = true, .summary = "the network", .event = true},
     {"cluster", "cluster", NULL, membership_unconfirmed, .fails = true, .summary = "the cluster membership"},
     {"cluster/*", "cluster.peers", "node", member_unreachable, .event = true},
+    {"cluster-profile", "cluster", .list = "profile_problems", .event = true},
     {"quorum", "cluster", NULL, quorum_lost, .event = true},
     {"witness", "cluster.witness", NULL, witness_lost, .event = true},
     {"boot/stale-disk", "old_disk", NULL, booted_from_stale_disk, .fails = true, .summary = "a disk", .event = true},

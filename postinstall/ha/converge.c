@@ -24,9 +24,12 @@
 
 enum { ELECTION_SECONDS = 45, LEAVE_SECONDS = 900 };
 
+/* The other settings describe a CIB that is new, or about to be deleted. */
 static int hand_over_front(const struct rf_ha *ha, bool to_pacemaker, rf_error **err)
 {
-    rf_autojson json_t *patch = json_pack("{s:{s:o}}", "settings", "ha", to_pacemaker ? json_true() : json_null());
+    rf_autojson json_t *patch =
+        json_pack("{s:{s:o,s:n,s:n}}", "settings", "ha", to_pacemaker ? json_true() : json_null(), RF_FRONT_HOME,
+                  RF_TIMING_SHORT_WAIT);
     return rf_cluster_update(ha->cluster, ha->env->runner, &(struct rf_cluster_update){.patch = patch}, err);
 }
 
@@ -34,9 +37,9 @@ static int hand_over_front(const struct rf_ha *ha, bool to_pacemaker, rf_error *
 static int configure_base(const struct rf_ha *ha, struct rf_pacemaker *pacemaker, rf_error **err)
 {
     rf_runner *runner = ha->env->runner;
-    rf_autoxml xmlDoc *base = rf_cib_base(ha->cluster, rf_timing_wait(ha, pacemaker));
     if (!rf_cluster_setting(ha->cluster, "ha") && hand_over_front(ha, true, err) < 0)
         return -1;
+    rf_autoxml xmlDoc *base = rf_cib_base(ha->cluster, rf_timing_wait(ha, pacemaker));
     if (!rf_pacemaker_contains(pacemaker, base) &&
         (rf_run_argv(runner, RF_ARGV("cibadmin", "--modify", "--xml-text", "<cib admin_epoch=\"1\"/>"), err) < 0 ||
          rf_pacemaker_merge(runner, base, err) < 0 || rf_pacemaker_read(runner, pacemaker, err) < 0))

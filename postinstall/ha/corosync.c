@@ -109,9 +109,9 @@ char *rf_corosync_config(const rf_profile *profile, const rf_cluster *cluster, c
     return text;
 }
 
-/* The quorum device keeps its vote only if it sees wait_for_all. Corosync itself reads that key only when it starts, and
- * must not act on it: it would wait for all three votes after a power cut, and again after the moment in which a peer
- * rejoins during an outage of the witness, which would reset the survivor. The quorum device waits instead. */
+/* The quorum device keeps its vote only if it sees wait_for_all. Corosync itself reads that key only when it starts,
+ * and must not act on it: two nodes that boot would wait for the witness too, and a survivor that is inquorate for an
+ * instant while its peer rejoins would remain so. The quorum device's script waits instead. */
 char *rf_corosync_config_at_start(const char *config)
 {
     return rf_replace(config, WAIT_FOR_ALL, "");

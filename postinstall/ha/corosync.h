@@ -49,7 +49,8 @@ struct rf_corosync_link {
     unsigned microseconds; /* the lowest latency seen */
 };
 
-/* The state of this node's links, to be passed to rf_corosync_link. NULL if Corosync does not run. The caller frees it. */
+/* The state of this node's links, to be passed to rf_corosync_link. NULL if Corosync does not run. The caller frees
+ * it. */
 char *rf_corosync_links(rf_runner *runner);
 
 /* One link to the member with this index. Pure. */

@@ -8,11 +8,9 @@
 #include <netdb.h>
 #include <string.h>
 
-#define SETTING "front_home"
-
 static const struct rf_cluster_member *recorded(const rf_cluster *cluster)
 {
-    return rf_cluster_member(cluster, json_string_value(rf_cluster_setting(cluster, SETTING)));
+    return rf_cluster_member(cluster, json_string_value(rf_cluster_setting(cluster, RF_FRONT_HOME)));
 }
 
 static bool tied_to_one_node(const rf_node_model *model)
@@ -28,13 +26,15 @@ const struct rf_cluster_member *rf_front_home(const rf_node_model *model)
 /* Needs no majority: the usual occasion is that the former home has failed. */
 static int record(const rf_cluster *cluster, rf_runner *runner, const struct rf_cluster_member *home, rf_error **err)
 {
-    rf_autojson json_t *patch = json_pack("{s:{s:s?}}", "settings", SETTING, home ? home->id : NULL);
+    rf_autojson json_t *patch = json_pack("{s:{s:s?}}", "settings", RF_FRONT_HOME, home ? home->id : NULL);
     return rf_cluster_update(cluster, runner, &(struct rf_cluster_update){.patch = patch, .minority = true}, err);
 }
 
 int rf_front_home_claim(const rf_cluster *cluster, rf_runner *runner, rf_error **err)
 {
-    return recorded(cluster) == cluster->self ? 0 : record(cluster, runner, cluster->self, err);
+    if (!rf_cluster_setting(cluster, "ha") || recorded(cluster) == cluster->self)
+        return 0;
+    return record(cluster, runner, cluster->self, err);
 }
 
 static void free_addresses(struct addrinfo **list)
@@ -64,8 +64,8 @@ static const char *public_name(const rf_node_model *model)
     return model->profile->access.vpn.endpoint;
 }
 
-/* DNS does not tell behind NAT. Until Pacemaker has placed the role, the leader has it; afterwards the leader is wherever
- * the last reboot left it, and the founder is the better guess. */
+/* DNS does not tell behind NAT. Until Pacemaker has placed the role, the leader has it; afterwards the leader is
+ * wherever the last reboot left it, and the founder is the better guess. */
 static const struct rf_cluster_member *guess(const struct rf_ha *ha)
 {
     const rf_cluster *cluster = ha->cluster;

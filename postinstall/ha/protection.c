@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "postinstall/ha/corosync.h"
 #include "postinstall/ha/drbd.h"
+#include "postinstall/ha/peer.h"
 #include "postinstall/ha/replicas.h"
 #include "postinstall/ha/stack.h"
 #include "postinstall/model/capacity.h"
@@ -29,7 +30,10 @@ static bool cluster_works(const struct rf_protection_input *input, json_t *verdi
     if (input->replica->state == RF_REPLICA_DISABLING)
         return unprotected(verdict, "disabling", "its disk is being copied back to a file");
     if (input->replica->stopped)
-        return unprotected(verdict, "stopped", "it is not in the profile");
+        return unprotected(verdict, "stopped", "%s",
+                           input->replica->left        ? "it is not in the profile"
+                           : input->replica->shut_down ? "it was shut down"
+                                                       : "it is getting a new data disk");
     if (!input->pacemaker->status)
         return unprotected(verdict, "no-cluster", NOT_RUNNING);
     if (!rf_pacemaker_quorate(input->pacemaker))
@@ -93,6 +97,10 @@ static bool standby_ready(const struct rf_protection_input *input, const char *s
         return unprotected(verdict, "standby-not-ready", "Pacemaker would not start it on %s yet", standby);
     if (!json_is_true(json_object_get(input->standby, "records")))
         return unprotected(verdict, "standby-not-ready", "%s does not have its definition yet", standby);
+    if (json_is_false(json_object_get(input->standby, "libvirt")))
+        return unprotected(verdict, "standby-not-ready", "libvirt does not answer on %s", standby);
+    if (input->obstacle)
+        return unprotected(verdict, "standby-not-ready", "%s", input->obstacle);
     if ((uint64_t)rf_json_integer(input->standby, "memory", 0) < input->memory)
         return unprotected(verdict, "no-memory", "%s has too little free memory for the guests that it would take over",
                            standby);
@@ -141,9 +149,11 @@ static json_t *report_of(const rf_cluster *cluster, rf_runner *runner, const str
     return rf_ha_report_of(cluster, runner, member, replica);
 }
 
-json_t *rf_protection_query(const rf_cluster *cluster, rf_runner *runner, const struct rf_pacemaker *pacemaker,
-                            const struct rf_replica *replica, uint64_t memory)
+/* Completes `input` with the nodes' reports, and judges it. */
+static json_t *ask_and_judge(const rf_cluster *cluster, rf_runner *runner, struct rf_protection_input input)
 {
+    const struct rf_pacemaker *pacemaker = input.pacemaker;
+    const struct rf_replica *replica = input.replica;
     rf_autofree char *active = active_node(pacemaker, replica);
     const char *self = cluster->self->id, *standby = rf_replica_peer(replica, active);
     rf_autojson json_t *local =
@@ -152,8 +162,17 @@ json_t *rf_protection_query(const rf_cluster *cluster, rf_runner *runner, const 
         rf_ha_same(standby, self) ? json_incref(local) : report_of(cluster, runner, pacemaker, replica, standby);
     rf_autojson json_t *of_active =
         rf_ha_same(active, self) ? json_incref(local) : report_of(cluster, runner, pacemaker, replica, active);
-    const struct rf_protection_input input = {pacemaker, replica, local, of_standby, memory, of_active};
+    input.local = local;
+    input.standby = of_standby;
+    input.active = of_active;
     return rf_protection_judge(&input);
+}
+
+json_t *rf_protection_query(const rf_cluster *cluster, rf_runner *runner, const struct rf_pacemaker *pacemaker,
+                            const struct rf_replica *replica, uint64_t memory)
+{
+    const struct rf_protection_input input = {.pacemaker = pacemaker, .replica = replica, .memory = memory};
+    return ask_and_judge(cluster, runner, input);
 }
 
 uint64_t rf_protection_memory(const rf_node_model *model, const struct rf_pacemaker *pacemaker,
@@ -175,8 +194,16 @@ uint64_t rf_protection_memory(const rf_node_model *model, const struct rf_pacema
 static json_t *verdict_of(const rf_node_model *model, rf_runner *runner, const struct rf_pacemaker *pacemaker,
                           const struct rf_replica *replica)
 {
-    return rf_protection_query(model->cluster, runner, pacemaker, replica,
-                               rf_protection_memory(model, pacemaker, replica));
+    const struct rf_node_guest *guest = rf_node_guest_named(model, replica->guest);
+    rf_autofree char *active = active_node(pacemaker, replica), *obstacle = NULL;
+    rf_autoerror rf_error *why = NULL;
+    if (guest && active && rf_ha_require_peer(model->cluster, guest, rf_replica_peer(replica, active), &why) < 0)
+        obstacle = rf_error_text(why);
+    const struct rf_protection_input input = {.pacemaker = pacemaker,
+                                              .replica = replica,
+                                              .obstacle = obstacle,
+                                              .memory = rf_protection_memory(model, pacemaker, replica)};
+    return ask_and_judge(model->cluster, runner, input);
 }
 
 static size_t load_of(const rf_cluster *cluster, const char *node)
@@ -262,7 +289,7 @@ static int check_guests(const rf_node_model *model, rf_runner *runner, const str
 {
     struct rf_replica replica;
     for (size_t cursor = 0; rf_replica_next(model->cluster, &cursor, &replica);) {
-        if (replica.stopped)
+        if (replica.stopped && !replica.adding)
             continue;
         rf_autojson json_t *verdict = verdict_of(model, runner, pacemaker, &replica);
         if (!json_is_true(json_object_get(verdict, "protected")))

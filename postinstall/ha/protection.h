@@ -20,6 +20,7 @@ struct rf_protection_input {
     const json_t *standby; /* of the node that would take over */
     uint64_t memory;       /* that the standby node needs */
     const json_t *active;  /* of the node that runs it */
+    const char *obstacle;  /* why the standby node could not run this kind of guest; or NULL */
 };
 
 /* The verdict; the caller owns it. Pure. */
@@ -41,8 +42,8 @@ const char *rf_protection_choose(const rf_cluster *cluster, const struct rf_pace
 /* Adds "ha" to each object in status's two lists whose guest has, or should have, replicas. */
 void rf_protection_add(const rf_node_model *model, rf_runner *runner, json_t *here, json_t *elsewhere);
 
-/* Fails with RF_BAD_MACHINE and the reason unless `node` may stop its stack now: every other node keeps its quorum, with
- * the witness's vote on each, and every replicated guest that should run is protected. Succeeds without HA. */
+/* Fails with RF_BAD_MACHINE and the reason unless `node` may stop its stack now: every other node keeps its quorum,
+ * with the witness's vote on each, and every replicated guest that should run is protected. Succeeds without HA. */
 int rf_protection_may_leave(const rf_node_model *model, rf_runner *runner, const char *node, rf_error **err);
 
 /* Appends the line for such a guest, if it has one. */

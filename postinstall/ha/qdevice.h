@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * The quorum device: the daemon on each node that casts the witness's vote. With the algorithm lms it keeps casting the
- * vote while the witness is unreachable. That is safe only because a node that boots does not ask for the vote before it
- * has met its peer: /usr/lib/richtfest/qdevice waits for that, or for rf_qdevice_go_alone.
+ * vote while the witness is unreachable. That is safe only because a node that boots does not ask for the vote before
+ * it has met its peer: /usr/lib/richtfest/qdevice waits for that, or for rf_qdevice_go_alone.
  */
 #pragma once
 

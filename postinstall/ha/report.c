@@ -27,18 +27,18 @@ static rf_profile *stored_profile(rf_error **err)
     return profile;
 }
 
-static int add_replica(json_t *report, const rf_profile *profile, const struct rf_replica *replica, rf_error **err)
+static void add_replica(json_t *report, const rf_profile *profile, const struct rf_replica *replica)
 {
     rf_autolibvirt rf_libvirt *libvirt = rf_libvirt_new(RF_LIBVIRT_URI, LIBVIRT_SECONDS);
     const rf_node_model node = {.profile = profile, .root = (char *)"", .libvirt = libvirt};
     const struct rf_drbd_state state = rf_drbd_replica_state(replica);
     rf_autofree char *records = rf_format(RF_STATE_GUESTS "/%s/definition.json", replica->guest);
     uint64_t memory = 0;
-    if (rf_domain_memory_left(&node, &memory, err) < 0)
-        return -1;
-    return json_object_update_new(report, json_pack("{s:s,s:s,s:s,s:i,s:b,s:I}", "connection", state.connection, "disk",
-                                                    state.disk, "peer_disk", state.peer_disk, "synced", state.synced,
-                                                    "records", rf_exists(records), "memory", (json_int_t)memory));
+    const bool answered = rf_domain_memory_left(&node, &memory, NULL) == 0;
+    json_object_update_new(report,
+                           json_pack("{s:s,s:s,s:s,s:i,s:b,s:b,s:I}", "connection", state.connection, "disk",
+                                     state.disk, "peer_disk", state.peer_disk, "synced", state.synced, "records",
+                                     rf_exists(records), "libvirt", answered, "memory", (json_int_t)memory));
 }
 
 static json_t *own_report(const rf_cluster *cluster, rf_runner *runner, const struct rf_replica *replica,
@@ -54,7 +54,9 @@ static json_t *own_report(const rf_cluster *cluster, rf_runner *runner, const st
     if (rf_corosync_uses_witness(cluster))
         json_object_set_new(report, "witness",
                             json_boolean(quorum.witness && rf_qdevice_current(profile, cluster, runner)));
-    return replica && add_replica(report, profile, replica, err) < 0 ? NULL : RF_STEAL(report);
+    if (replica)
+        add_replica(report, profile, replica);
+    return RF_STEAL(report);
 }
 
 int rf_verb_ha_state(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)

@@ -2,9 +2,9 @@
 /*
  * What one node knows about its own part of high availability:
  *   {"votes", "quorum", "witness", "timing", "fencer"}, and for a replica
- *   {"connection", "disk", "peer_disk", "synced", "records", "memory"}; or {"error"}.
- * "witness" is false if the node could not rely on the witness's vote. Release cb1405d8 reports neither that nor
- * "timing", and answers only about a replica.
+ *   {"connection", "disk", "peer_disk", "synced", "records", "libvirt", "memory"}; or {"error"}.
+ * "witness" is false if the node could not rely on the witness's vote. Release cb1405d8 lacks that, "timing" and
+ * "libvirt", and answers only about a replica.
  */
 #pragma once
 

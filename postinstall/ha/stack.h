@@ -26,7 +26,8 @@ bool rf_stack_started(void);
 /* The timers that it was started with. */
 const struct rf_timers *rf_stack_timers(void);
 
-/* Configures and starts the stack, or has a running one follow a change of members, links or votes without a restart. */
+/* Configures and starts the stack, or has a running one follow a change of members, links or votes without a
+ * restart. */
 int rf_stack_start(const struct rf_ha *ha, rf_error **err);
 
 /* Whether Pacemaker runs here, has quorum, and knows that `node` has been fenced or has left cleanly. */

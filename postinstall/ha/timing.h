@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * Changing cluster.timing on a running cluster. SBD cannot change its timeout, so a node keeps the timers that its stack
- * started with. Pacemaker's wait, which all nodes share, must cover the slowest: it is raised first and lowered last.
- * While it is low, the bundle's setting RF_TIMING_SHORT_WAIT makes every node start with the short timers.
+ * Changing cluster.timing on a running cluster. SBD cannot change its timeout, so a node keeps the timers that its
+ * stack started with. Pacemaker's wait, which all nodes share, must cover the slowest: it is raised first and lowered
+ * last. While it is low, the bundle's setting RF_TIMING_SHORT_WAIT makes every node start with the short timers.
  */
 #pragma once
 

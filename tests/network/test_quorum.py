@@ -54,7 +54,7 @@ def test_after_a_joint_power_cut_a_node_needs_its_peer_or_a_confirmation():
         n1.power_cut()
         n2.power_cut()
         n2.cut()
-        n2.node.sync()
+        assert "no majority" in n2.node.sync(code=3)
         assert "alone" in n2.problems() and not n2.quorate()
         n2.node.richtfest("cluster", "confirm")
         until("n2 has quorum", n2.quorate)

@@ -81,7 +81,8 @@ class Voter:
     def __init__(self, node: members.Node) -> None:
         self.node, self.number = node, int(node.id[1:])
         self.address = f"10.22.0.{self.number}"
-        self.sh(f"{MACHINE}ip address add {self.address}/24 dev eth0; ip address add 192.168.99.{self.number}/24 dev eth0")
+        self.sh(f"{MACHINE}ip address add {self.address}/24 dev eth0\n"
+                f"ip address add 192.168.99.{self.number}/24 dev eth0")
 
     def sh(self, script: str) -> str:
         return self.node.run("sh", "-ec", script).stdout

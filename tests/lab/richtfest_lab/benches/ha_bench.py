@@ -307,7 +307,8 @@ class Site(contextlib.ExitStack):
         settings = (f"url: '{self.web.url('/counter.raw')}', sha256: '{hashlib.sha256(self.image).hexdigest()}', "
                     f"format: raw, health: running, host: {HOSTNAME}")
         lan = self.timing == "lan"
-        nodes = ", ".join(f"{{id: n{n}, endpoint: 192.0.2.{n}{f', second_address: 192.168.99.{n}' * lan}}}" for n in (1, 2))
+        nodes = ", ".join(f"{{id: n{n}, endpoint: 192.0.2.{n}{f', second_address: 192.168.99.{n}' * lan}}}"
+                          for n in (1, 2))
         front = f"switch_url: '{self.web.url('/switch')}'" * self.switch_url
         return f"""richtfest: 1
 node:

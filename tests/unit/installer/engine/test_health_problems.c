@@ -17,6 +17,7 @@ static const char troubled[] =
     "'network':{'healthy':false,'problem':'the gateway does not answer','mesh':[{'node':'n3','connected':false}]},"
     "'cluster':{'healthy':false,'problem':'unconfirmed','majority':false,"
     "'peers':[{'node':'n2','reachable':false},{'node':'n3','reachable':true},{'node':'n4','reachable':true}],"
+    "'profile_problems':[{'key':'cluster-profile','message':'this node keeps its previous profile','fails':false}],"
     "'witness':{'endpoint':'w.example','votes':false}},'old_disk':'GRUB booted from an out-of-date disk',"
     "'disks':[{'member':1,'well':true},{'member':2,'well':false,'why':'not found'}],"
     "'smart':[{'name':'sda','identity':'S\\\\1','passed':true,'warning':'unreadable sectors: 3'}],"
@@ -29,9 +30,12 @@ static const char troubled[] =
     "'application':{'name':'Nextcloud','version':'31.0.4','end_of_support':900000},"
     "'problems':[{'key':'guest/cloud/space','message':'/ is full','fails':true},"
     "{'key':'guest/cloud/support','message':'Nextcloud 31 is unsupported','fails':false}]}}]},"
+    "'ha':{'problems':[{'key':'failover/crm','message':'guest crm failed over from n2','fails':false}]},"
+    "'replication':{'problems':[{'key':'replication/cloud','message':'the copy of cloud is too old','fails':false}]},"
     "'backup':{'jobs':[{'id':'backup/crm','overdue':true,'failure':{'message':'full'},'success':{'time':5}}],"
     "'problems':[{'key':'backup/crm/missing','message':'the last backup of crm is missing','fails':true}]},"
-    "'updates':{'automatic':true,'pending':['libc6'],'overdue':true,'reboot_required':['the kernel'],'reboot_since':1},"
+    "'updates':{'automatic':true,'pending':['libc6'],'overdue':true,'reboot_required':['the kernel'],'reboot_since':1,"
+    "'problems':[{'key':'update/turn','message':'this node is in maintenance','fails':false}]},"
     "'last_run':{'state':'failed','at':'noon'},'alerts':{'channels':{'ops':'503','email':null},'heartbeat':'404'}}";
 static const char locked[] = "{" ARRAYS ",'watch':{'error':'locked'},'encryption':{'open':false},"
                              "'space':{'images':{'unmounted':true}},"
@@ -202,9 +206,10 @@ static void report_url_gets_what_no_other_command_sends(void **state)
     (void)state;
     rf_autojson json_t *report = judged(troubled, NULL), *alerts = rf_health_alerts(report, NULL, 0);
     rf_autojson json_t *events = rf_health_events(report, alerts, NULL);
-    assert_keys(events, "network cluster/n2 cluster/n3 quorum witness boot/stale-disk smart/S\\1 space/system "
-                        "space/images guest/cloud/space guest/cloud/support ha/crm ha/crm/space backup/crm/missing "
-                        "update/held update/overdue update/reboot alerts/ops heartbeat ");
+    assert_keys(events, "network cluster/n2 cluster/n3 cluster-profile quorum witness boot/stale-disk smart/S\\1 "
+                        "space/system space/images guest/cloud/space guest/cloud/support ha/crm ha/crm/space "
+                        "failover/crm backup/crm/missing replication/cloud update/held update/overdue update/reboot "
+                        "update/turn alerts/ops heartbeat ");
 }
 
 static void assert_due(json_t *record, const char *problems, time_t now, bool delivered, const char *expected)
