@@ -4,8 +4,10 @@
 #include "installer/cli/cluster/copy_verbs.h"
 #include "installer/cli/cluster/move_client.h"
 #include "installer/cli/cluster/move_verbs.h"
+#include "installer/engine/cluster_validate.h"
 #include "installer/run/audit.h"
 #include "installer/status/cluster_status.h"
+#include "postinstall/cluster/backup_keys.h"
 #include "postinstall/cluster/membership.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/ha/converge.h"
@@ -19,6 +21,8 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = "store", .handle = rf_verb_store},
     {.name = "update", .handle = rf_verb_update},
     {.name = "share", .handle = rf_verb_share},
+    {.name = "validate", .handle = rf_verb_validate},
+    {.name = "backup-keys", .handle = rf_verb_backup_keys},
     {.name = "status", .handle = rf_verb_status},
     {.name = "ticket", .handle = rf_verb_ticket},
     {.name = "admit", .handle = rf_verb_admit},
