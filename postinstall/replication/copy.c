@@ -136,10 +136,10 @@ int rf_copy_remove(const rf_node_model *model, const char *name, enum rf_copy_sl
     return rf_remove_file(point, err) < 0 ? -1 : rf_remove_tree(directory, err); /* the rest is no copy any more */
 }
 
-json_t *rf_copy_names(const rf_node_model *model)
+json_t *rf_copy_names_in(const rf_node_model *model, const char *directory)
 {
     json_t *names = json_object();
-    rf_autofree char *path = rf_node_path(model, RF_COPIES_DIR);
+    rf_autofree char *path = rf_node_path(model, "%s", directory);
     rf_autodir DIR *entries = opendir(path);
     for (const struct dirent *entry; entries && (entry = readdir(entries));)
         if (entry->d_name[0] != '.')

@@ -38,8 +38,8 @@ int rf_copy_switch(const rf_node_model *model, const json_t *point, rf_error **e
 /* Deletes a slot. Repeatable. */
 int rf_copy_remove(const rf_node_model *model, const char *name, enum rf_copy_slot slot, rf_error **err);
 
-/* The guests that have anything in either slot, as the keys of an object that the caller owns. */
-json_t *rf_copy_names(const rf_node_model *model);
+/* The guests that have an entry NAME or NAME.* in `directory`, as the keys of an object that the caller owns. */
+json_t *rf_copy_names_in(const rf_node_model *model, const char *directory);
 
 enum rf_copy_lock {
     RF_COPY_TRANSFER, /* held during a transfer, on both nodes; it covers RF_COPY_NEXT */

@@ -158,7 +158,7 @@ int rf_replication_follow(const rf_node_model *model, struct rf_step_env *env, r
     const json_t *guests = json_object_get(model->cluster->shared, "guests");
     for_each(model, env, guests, rf_stale_retire, &error);
     if (profile_settled(model)) {
-        rf_autojson json_t *copies = rf_copy_names(model), *histories = rf_history_names(model);
+        rf_autojson json_t *copies = rf_copy_names_in(model, RF_COPIES_DIR), *histories = rf_history_names(model);
         for_each(model, env, copies, remove_copy, &error);
         for_each(model, env, histories, remove_history, &error);
         for_each(model, env, guests, stop_sending, &error);

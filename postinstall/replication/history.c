@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/replication/copy.h"
 #include "postinstall/replication/role.h"
 
 #include <string.h>
@@ -90,13 +91,7 @@ bool rf_history_due(const json_t *history, unsigned interval, time_t now)
 
 json_t *rf_history_names(const rf_node_model *model)
 {
-    json_t *names = json_object();
-    rf_autofree char *path = rf_node_path(model, HISTORIES);
-    rf_autodir DIR *entries = opendir(path);
-    for (const struct dirent *entry; entries && (entry = readdir(entries));)
-        if (entry->d_name[0] != '.')
-            json_object_setn_new(names, entry->d_name, strcspn(entry->d_name, "."), json_true());
-    return names;
+    return rf_copy_names_in(model, HISTORIES);
 }
 
 int rf_history_remove(const rf_node_model *model, const char *name, rf_error **err)

@@ -273,6 +273,7 @@ def test_snapshots_rollbacks_and_resizes_interrupt_a_transfer_and_are_replicated
 def test_backups_and_replication_each_keep_their_own_bitmap(pair):
     source, standby = pair.ends("box")
     source.virsh("suspend", "box")
+    source.richtfest("cluster", "takeover")
     with edited(pair, "guests:", "backup: {repository: /var/backups/repository}\nguests:"):
         pair.sync()
         source.richtfest("backup", "run", "box")
@@ -338,6 +339,14 @@ def test_uefi_variables_and_the_tpm_are_part_of_the_point(pair):
     (found,) = uefi_counter.found(standby.console("box"))
     assert (found.variable, found.tpm, [boots for boots, _ in found.disks]) == (1, 1, [1, 1])
     assert found.disks[0][1] - found.disks[1][1] in (-1, 0, 1)  # one moment for both disks
+    pair.link("uplink", "up")
+    pair.sync()
+    replicate(standby)
+    standby.virsh("destroy", "box")
+    standby.richtfest("guest", "move", "box", source.name)  # over the firmware state of the stale guest
+    source.virsh("start", "box")
+    (_, found) = wait_for(lambda: (boots := uefi_counter.found(source.console("box")))[1:] and boots, "the third boot")
+    assert (found.variable, found.tpm) == (2, 2)
 
 
 @pytest.mark.long
@@ -370,7 +379,8 @@ def test_a_recreated_guest_does_not_overwrite_the_copy(pair):
         refused(source, "the copy is of an earlier disk of box and is kept", "replicate", "box")
     pair.sync()
     assert point(standby) == good
-    assert problems(source) == {"replication/box"} and problems(standby) == {"replication/box", "replication/box/lineage"}
+    assert problems(source) == {"replication/box"}
+    assert problems(standby) == {"replication/box", "replication/box/lineage"}
     source.virsh("suspend", "box")
     replicate(source, "--replace-copy")
     assert pair.same(source, standby) and problems(source) == problems(standby) == set()
@@ -426,10 +436,11 @@ def test_both_nodes_alert_on_an_old_copy(pair):
 def test_removing_the_key_removes_the_copy_and_the_bitmap(pair):
     source, standby = pair.ends("box")
     replicate(source)
-    source.path("/root/new.yaml").write_text(source.path(PROFILE).read_text().replace(REPLICATE, ""))
+    without = pair.n1.path(PROFILE).read_text().replace(REPLICATE, "")
+    source.path("/root/new.yaml").write_text(without.replace("n1\n  hostname", f"{source.name}\n  hostname"))
     assert f"the copy of box on {standby.name}" in source.richtfest("plan", "/root/new.yaml").stdout
     original = standby.path(PROFILE).read_text()
-    standby.path(PROFILE).write_text(original.replace(REPLICATE, ""))
+    standby.path(PROFILE).write_text(without.replace("n1\n  hostname", f"{standby.name}\n  hostname"))
     standby.richtfest("cluster", "sync")
     assert point(standby), "an edit that is not published deletes nothing"
     standby.path(PROFILE).write_text(original)

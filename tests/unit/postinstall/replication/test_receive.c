@@ -32,7 +32,7 @@ static void put_json(struct rf_stream *stream, enum rf_frame_type type, const ch
     assert_int_equal(rf_stream_send_json(stream, type, message, NULL), 0);
 }
 
-/* The stream: `begin`, a block of the byte `fill` at 0, `extra` without a payload, and `commit`. NULL leaves one out. */
+/* The stream: `begin`, a block of the byte `fill` at 0, `extra` without a payload, and `commit`. NULL omits one. */
 static rf_error *receive(const char *begin, char fill, const struct rf_frame *extra, const char *commit)
 {
     static char block[RF_BLOCK_BYTES];

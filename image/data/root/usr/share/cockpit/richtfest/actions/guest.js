@@ -55,7 +55,8 @@ export function move(status, { name, node = status.node.id }) {
     const target = field(""), offline = field(false), drop = field(false);
     const toStandby = () => replicationOf(status, name)?.standby === target.value;
     const mayDrop = () => !offline.value || toStandby();
-    const options = () => [...offline.value ? ["--offline"] : [], ...drop.value && mayDrop() ? ["--drop-snapshots"] : []];
+    const options = () => [...offline.value ? ["--offline"] : [],
+                           ...drop.value && mayDrop() ? ["--drop-snapshots"] : []];
     const targets = () => current(store.cluster)?.nodes
         .filter(member => member.id !== node && member.status && !member.drained) ?? [];
     confirmTask({

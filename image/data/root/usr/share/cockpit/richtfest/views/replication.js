@@ -41,8 +41,9 @@ function needsFailover(copy) {
 
 /** @param {Status} status @param {Replication} copy */
 const buttons = (status, copy) => [
-    copy.source === status.node.id && adminButton(
-        _("Replicate now"), async () => (await guestActions()).replicate(copy), { small: true, disabled: copy.running }),
+    copy.source === status.node.id &&
+        adminButton(_("Replicate now"), async () => (await guestActions()).replicate(copy),
+                    { small: true, disabled: copy.running }),
     copy.standby === status.node.id && !!copy.time && needsFailover(copy) &&
         adminButton(_("Fail over"), async () => (await guestActions()).failOver(copy), { small: true, kind: "danger" }),
 ];
