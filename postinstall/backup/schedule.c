@@ -8,12 +8,16 @@
 #include "postinstall/backup/survey.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
+#include "postinstall/model/replica.h"
 
 enum { HOUR = 3600, DAY = 24 * HOUR, CHECK_DAYS = 7 };
 
 bool rf_backup_covers(const struct rf_node_guest *guest)
 {
     const enum rf_placement placement = rf_guest_placement(guest);
+    struct rf_replica replica;
+    if (rf_replica_find(guest->node->cluster, guest->asked->name, &replica) && replica.shut_down)
+        return false; /* no node has its disks open */
     return guest->asked->backup && rf_guest_settled(guest) &&
            (placement == RF_GUEST_HERE || (placement == RF_GUEST_HA && rf_guest_is_local(guest)));
 }
@@ -53,7 +57,8 @@ static uint64_t weight(const struct rf_job *job)
     uint64_t bytes = 0;
     for (size_t i = 0; job->guest && i < rf_guest_disk_count(job->guest); i++) {
         rf_autofree char *disk = rf_guest_disk_at(job->guest, i);
-        bytes += rf_guest_placement(job->guest) == RF_GUEST_HA ? job->guest->disk : rf_pool_taken_by(disk);
+        bytes +=
+            rf_guest_placement(job->guest) == RF_GUEST_HA ? rf_guest_disk_bytes(job->guest, i) : rf_pool_taken_by(disk);
     }
     return bytes;
 }

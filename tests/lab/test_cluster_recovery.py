@@ -97,7 +97,7 @@ def test_every_guest_returns_to_the_node_where_it_last_ran(site, program):
     for node in (n1, n2):
         richtfest(node, "backup", "run")
     richtfest(n1, "guest", "move", "box", "n2")
-    richtfest(n2, "backup", "due")
+    richtfest(n1, "backup", "due")  # only the identity tells of the move
     assert len(json.loads(richtfest(n1, "backup", "list", "box", "--json"))) == 1
     before, members = placement(n1), bundle(n1)["members"]
     assert [before[guest][0] for guest in ("box", "erp")] == ["n2", "n2"]
