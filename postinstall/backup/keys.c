@@ -12,7 +12,6 @@
 
 #define PASSWORD "RESTIC_PASSWORD"
 #define AUTHORITY "RESTIC_CACERT"
-#define EXPORTED RF_BACKUP_STATE "/exported"
 
 enum { PASSWORD_LENGTH = 40, FILE_MAX = 65536, MARK_DIGITS = 4 };
 
@@ -221,7 +220,7 @@ static char *password_mark(const rf_node_model *model)
 int rf_backup_key_mark_exported(const rf_node_model *model, rf_error **err)
 {
     rf_autofree char *mark = password_mark(model);
-    rf_autofree char *state = rf_node_path(model, RF_BACKUP_STATE), *path = rf_node_path(model, EXPORTED);
+    rf_autofree char *state = rf_node_path(model, RF_BACKUP_STATE), *path = rf_node_path(model, RF_BACKUP_EXPORTED);
     if (!mark)
         return 0;
     return rf_make_dirs(state, 0700, err) < 0 ? -1 : rf_write_file(path, mark, strlen(mark), 0600, err);
@@ -231,14 +230,22 @@ int rf_backup_key_mark_imported(const char *state, const char *password, rf_erro
 {
     char digest[RF_SHA256_HEX];
     rf_autofree char *directory = rf_format("%s%s", state, &RF_BACKUP_STATE[strlen(RF_STATE_DIR)]);
-    rf_autofree char *path = rf_format("%s%s", state, &EXPORTED[strlen(RF_STATE_DIR)]);
+    rf_autofree char *path = rf_format("%s%s", state, &RF_BACKUP_EXPORTED[strlen(RF_STATE_DIR)]);
     rf_sha256(password, strlen(password), digest);
     return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_write_file(path, digest, MARK_DIGITS, 0600, err);
 }
 
 bool rf_backup_key_exported(const rf_node_model *model)
 {
-    rf_autofree char *mark = password_mark(model), *path = rf_node_path(model, EXPORTED);
+    rf_autofree char *mark = password_mark(model), *path = rf_node_path(model, RF_BACKUP_EXPORTED);
     rf_autofree char *stored = rf_read_line(path);
+    rf_autojson json_t *wanted = json_string(mark);
+    const char *id;
+    json_t *member;
+    json_object_foreach(model->cluster ? json_object_get(model->cluster->shared, "members") : NULL, id, member)
+    {
+        if (json_equal(json_object_get(member, "exported"), wanted))
+            return true;
+    }
     return mark && stored && strcmp(mark, stored) == 0;
 }

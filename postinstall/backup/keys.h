@@ -37,7 +37,7 @@ int rf_backup_keys_need_leader(const rf_node_model *model, rf_error **err);
 /* Before a login: gives a member whose repository is not the cluster's its own keys, so that the others keep theirs. */
 int rf_backup_keys_separate(const rf_node_model *model, rf_error **err);
 
-/* Records that an administrator has the current password, and tells whether that is so. */
+/* Records that an administrator has the current password, and tells whether that is so, from any member. */
 int rf_backup_key_mark_exported(const rf_node_model *model, rf_error **err);
 bool rf_backup_key_exported(const rf_node_model *model);
 

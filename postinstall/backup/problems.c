@@ -76,7 +76,7 @@ static void add_backup(json_t *problems, const struct rf_node_guest *guest, cons
             name);
 }
 
-/* Only the leader knows whether the cluster's password has been exported, and a locked node cannot read it. */
+/* The leader warns for all that share the password, and a locked node cannot read it. */
 static bool needs_export(const rf_node_model *model)
 {
     rf_autofree char *password = rf_backup_keys_path(model, "password");

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/cluster/announce.h"
 
+#include "base/core/file.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/alert_secrets.h"
+#include "postinstall/cluster/backup_keys.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/sections.h"
 #include "postinstall/cluster/update.h"
@@ -43,6 +45,9 @@ static void add_members(const struct news *news)
     }
     rf_autofree char *repository = rf_cluster_repository_tag(news->profile);
     set_member(news, cluster->self, "repository", repository ? json_string(repository) : json_null());
+    rf_autofree char *path = rf_format("%s" RF_BACKUP_EXPORTED, cluster->root), *exported = rf_read_line(path);
+    if (exported)
+        set_member(news, cluster->self, "exported", json_string(exported));
 }
 
 /* Waiting for all members lets the leader's sections win, in whichever order the nodes are upgraded. */

@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/leader.h"
+#include "postinstall/cluster/sections.h"
 #include "postinstall/cluster/update.h"
 
 #include <string.h>
@@ -66,6 +67,45 @@ int rf_backup_keys_make_own(const char *root, const rf_profile *profile, rf_erro
     return rf_config_file_set(root, REPOSITORY, profile->backup.repository, 0600, err);
 }
 
+static int keep_for_own_repository(const char *root, const json_t *bundle, rf_error **err)
+{
+    rf_autofree char *path = rf_format("%s" RF_STATE_PROFILE, root), *shared = rf_sections_repository(bundle);
+    rf_autoproblems rf_problems ignored = {0};
+    rf_autosecret char *text = NULL;
+    size_t size;
+    if (rf_read_file(path, RF_PROFILE_MAX, &text, &size, err) < 0)
+        return -1;
+    rf_autoprofile rf_profile *profile = rf_profile_glean(path, text, size, &ignored);
+    const char *own = profile ? profile->backup.repository : NULL;
+    return own && shared && strcmp(own, shared) != 0 ? rf_backup_keys_make_own(root, profile, err) : 0;
+}
+
+static const json_t *password_in(const json_t *bundle)
+{
+    const json_t *entries = json_object_get(rf_bundle_entry(bundle, "files", "ca"), "entries");
+    return json_object_get(json_object_get(entries, RF_BACKUP_KEYS_NAME "/password"), "data");
+}
+
+int rf_backup_keys_protect(const char *root, const json_t *previous, const json_t *next, rf_error **err)
+{
+    if (!password_in(previous) || json_equal(password_in(previous), password_in(next)))
+        return 0;
+    return keep_for_own_repository(root, next, err);
+}
+
+/* The leader's own files change before its bundle does. */
+static int protect_leader(const char *root, const json_t *args, rf_error **err)
+{
+    const char *password = rf_json_string(json_object_get(args, "keys"), "password");
+    rf_autojson json_t *bundle = rf_cluster_bundle_read(root, err);
+    if (!bundle)
+        return -1;
+    if (!password_in(bundle) || !json_is_true(json_object_get(args, "replace")) ||
+        rf_config_file_is(root, RF_BACKUP_KEYS "/password", password))
+        return 0;
+    return keep_for_own_repository(root, bundle, err);
+}
+
 int rf_backup_keys_submit(const rf_cluster *cluster, rf_runner *runner, const char *directory, bool replace,
                           rf_error **err)
 {
@@ -88,6 +128,7 @@ int rf_verb_backup_keys(const struct rf_rpc_request *request, json_t **ret_resul
     if (cluster->leader != cluster->self)
         return rf_fail(err, RF_FAILED, "this node is no longer the leader; try again");
     if (rf_lock_take(lock_path, "richtfest cluster", NULL, NULL, &lock, NULL, err) < 0 ||
+        protect_leader(cluster->root, request->args, err) < 0 ||
         write_keys(directory, json_object_get(request->args, "keys"),
                    json_is_true(json_object_get(request->args, "replace")), err) < 0 ||
         rf_cluster_share(cluster, request->runner, err) < 0)

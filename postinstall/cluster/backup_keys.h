@@ -10,6 +10,7 @@
 #define RF_BACKUP_KEYS_NAME "ca/backup"
 #define RF_BACKUP_KEYS RF_STATE_DIR "/" RF_BACKUP_KEYS_NAME
 #define RF_BACKUP_OWN_KEYS RF_BACKUP_KEYS ".local"
+#define RF_BACKUP_EXPORTED RF_STATE_DIR "/backup/exported" /* a short digest of the password that was exported here */
 #define RF_BACKUP_KEYS_LOCK RF_RUN_DIR "/backup-keys.lock"
 #define RF_BACKUP_CA "cacert.pem" /* among the keys: the private CA of the server, if it has one */
 
@@ -18,6 +19,9 @@ bool rf_backup_keys_own(const char *root, const rf_profile *profile);
 
 /* Creates them as a copy of the shared ones, unless they exist. */
 int rf_backup_keys_make_own(const char *root, const rf_profile *profile, rf_error **err);
+
+/* Does that before the bundle `next` replaces the password, if this node's repository is not the cluster's. */
+int rf_backup_keys_protect(const char *root, const json_t *previous, const json_t *next, rf_error **err);
 
 /* Has the leader store the keys in `directory` as the shared ones, and fetches the result. Without `replace`, it only
  * takes those that it lacks. */

@@ -5,6 +5,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/alert_secrets.h"
+#include "postinstall/cluster/backup_keys.h"
 #include "postinstall/cluster/files.h"
 #include "postinstall/cluster/sections.h"
 #include "postinstall/cluster/ssh.h"
@@ -148,7 +149,8 @@ static int write_profile(const char *root, const json_t *bundle, rf_error **err)
         return 0;
     if (rf_read_file(path, RF_PROFILE_MAX, &own, NULL, err) < 0)
         return -1;
-    rf_autosecret char *merged = rf_shared_replace(own, rf_json_string(bundle, "profile"));
+    rf_autosecret char *published = rf_sections_reset(root, own, bundle);
+    rf_autosecret char *merged = rf_shared_replace(published, rf_json_string(bundle, "profile"));
     if (!merged || strlen(merged) > RF_PROFILE_MAX)
         return rf_fail(err, RF_BAD_PROFILE, "cannot merge the cluster's sections into %s: invalid or too large", path);
     rf_autojson json_t *stored = rf_cluster_bundle_read(root, NULL);
@@ -171,7 +173,8 @@ static int activate(const char *root, const char *self, const json_t *next, rf_e
     rf_autofree char *journal = rf_format("%s" JOURNAL, root);
     rf_autojson json_t *previous = rf_cluster_bundle_read(root, NULL);
     const bool same_profile = json_equal(json_object_get(previous, "profile"), json_object_get(next, "profile"));
-    if (rf_cluster_ssh_write(root, next, err) < 0 || rf_files_install(root, previous, next, self, err) < 0 ||
+    if (rf_cluster_ssh_write(root, next, err) < 0 || rf_backup_keys_protect(root, previous, next, err) < 0 ||
+        rf_files_install(root, previous, next, self, err) < 0 ||
         (!same_profile && write_profile(root, next, err) < 0) || follow_sections(root, next, err) < 0 ||
         write_json(root, RF_CLUSTER_BUNDLE, next, err) < 0)
         return -1;

@@ -91,6 +91,16 @@ char *rf_sections_preview(const char *root, const char *profile, const json_t *s
     return next;
 }
 
+char *rf_sections_reset(const char *root, const char *profile, const json_t *bundle)
+{
+    rf_autojson json_t *changed = rf_sections_changed(root, profile, bundle);
+    char *next = rf_strdup(profile);
+    for (size_t i = 0; i < RF_COUNT(names); i++)
+        if (json_object_get(changed, names[i]))
+            set_section(&next, names[i], json_string_value(rf_bundle_entry(bundle, "sections", names[i])));
+    return next;
+}
+
 char *rf_sections_complete(const char *profile, const json_t *bundle)
 {
     char *next = rf_strdup(profile);

@@ -24,6 +24,9 @@ char *rf_sections_complete(const char *profile, const json_t *bundle);
 /* The patch of "sections" for the followed ones that `profile` changes. The caller owns it. */
 json_t *rf_sections_changed(const char *root, const char *profile, const json_t *bundle);
 
+/* `profile` without those changes. */
+char *rf_sections_reset(const char *root, const char *profile, const json_t *bundle);
+
 /* The patch for those that the bundle lacks and `profile` has. The leader's come first. The caller owns it. Pure. */
 json_t *rf_sections_offered(const char *profile, const json_t *bundle, bool leader);
 

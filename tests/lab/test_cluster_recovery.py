@@ -8,14 +8,12 @@ import shutil
 import pytest
 
 from conftest import LOGS
-from richtfest_lab import host
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.network import rest_server
 from richtfest_lab.nodes.container_node import POOL, STATE
-from richtfest_lab.nodes.container_site import REPOSITORY, Site
+from richtfest_lab.nodes.container_site import RELEASE_PROGRAM, REPOSITORY, Site
 
-RELEASE = os.path.join(host.TOP, "build/releases/cb1405d8/build/richtfest")
 BACKUP = f"backup: {{repository: '{REPOSITORY}', test: never}}\n"
 GUEST = ("  - {{name: {}, recipe: custom, cores: 1, memory: 128 MiB, disk: 1 GiB, "
          "settings: {{health: running, firmware: bios}}{}}}\n")
@@ -51,14 +49,14 @@ def content(guest):
     return (HALT + f"the data of {guest}".encode()).ljust(1 << 20, b"\0")
 
 
-def form(site, program, first, second, hosts):
+def form(site, program, first, second):
     n1, n2 = site.add(1, program, site.profile(1) + first), site.add(2, program, site.profile(2) + second)
     n1.start()
     n2.start()
     richtfest(n1, "apply", "--node")
     richtfest(n1, "cluster", "ticket", "n2", "--output", "/root/ticket")
     richtfest(n2, "cluster", "join", "-", input=n1.path("/root/ticket").read_text())
-    for node, guest in zip((n1, n2), hosts):
+    for node, guest in ((n1, "box"), (n2, "erp")):
         node.path("/root/disk").write_bytes(content(guest))
         richtfest(node, "guest", "import", guest, "/root/disk")
     for node in (n2, n1):
@@ -72,11 +70,15 @@ def export(node):
     return node.path("/root/export").read_text()
 
 
+def wait_running(node, guest):
+    wait_for(lambda: guest in node.virsh("list", "--name").split(), f"{guest} to run on {node.name}", pause=1)
+
+
 def assert_recovered(nodes, before):
     n1 = nodes["n1"]
     for guest, (name, _) in before.items():
         node = nodes[name]
-        wait_for(lambda: guest in node.virsh("list", "--name").split(), f"{guest} to run on {name}", pause=1)
+        wait_running(node, guest)
         node.run("qemu-img", "dd", "-U", "bs=1M", "count=1", f"if={POOL}/{guest}.qcow2", "of=/root/start")
         assert node.path("/root/start").read_bytes() == content(guest)
     for name, node in nodes.items():
@@ -91,7 +93,7 @@ def assert_recovered(nodes, before):
 @pytest.mark.core
 def test_every_guest_returns_to_the_node_where_it_last_ran(site, program):
     box, erp = GUEST.format("box", ""), GUEST.format("erp", ", node: n2")
-    n1, n2 = form(site, program, f"{BACKUP}guests:\n{box}{erp}", "", ("box", "erp"))
+    n1, n2 = form(site, program, f"{BACKUP}guests:\n{box}{erp}", "")
     richtfest(n2, "backup", "login", input=rest_server.CREDENTIALS)
     exports = export(n1), export(n2)
     for node in (n1, n2):
@@ -116,10 +118,10 @@ def test_every_guest_returns_to_the_node_where_it_last_ran(site, program):
 
 
 @pytest.mark.long
-@pytest.mark.skipif(not os.path.exists(RELEASE), reason="the release is not built (make release-iso)")
+@pytest.mark.skipif(not os.path.exists(RELEASE_PROGRAM), reason="the release is not built (make release-iso)")
 def test_one_export_and_the_backups_of_the_last_release_suffice(site, program):
     shared = f"{BACKUP}guests:\n{GUEST.format('box', '')}{GUEST.format('erp', ', node: n2, replicate: {to: n1}')}"
-    n1, n2 = form(site, RELEASE, shared.replace(", replicate: {to: n1}", ""), BACKUP, ("box", "erp"))
+    n1, n2 = form(site, RELEASE_PROGRAM, shared.replace(", replicate: {to: n1}", ""), BACKUP)
     richtfest(n1, "backup", "login", input=rest_server.CREDENTIALS)
     richtfest(n1, "cluster", "sync")
     for node in (n1, n2):

@@ -59,11 +59,14 @@ def test_members_follow_the_cluster_unless_they_brought_their_own(site):
     n2.richtfest("backup", "key")
     passwords = {node.path(f"{STATE}/ca/backup/password").read_text() for node in (n1, n2, n3)}
     assert len(passwords) == 1 and "three's" not in passwords
-    (n3.path("/run/key.age")).write_text(n3.run("richtfest", "backup", "key").stdout)
+    n2.sync()
+    assert [node.json("status")["backup"]["key_exported"] for node in (n1, n2, n3)] == [True, True, False]
+    n3.path("/run/key.age").write_text(n3.run("richtfest", "backup", "key").stdout)
     assert n3.run("age", "-d", "-i", str(site.directory / "key"), "/run/key.age").stdout == "three's"
 
     n2.apply(site.profile(2, 3) + BACKUP.replace("one", "two"))
-    assert "backup.example/two" in n1.profile() and "webhooks" in n2.profile() and "backup.example/three" in n3.profile()
+    assert "backup.example/two" in n1.profile() and "webhooks" in n2.profile()
+    assert "backup.example/three" in n3.profile()
     assert "`backup` applies to this node only" in n3.apply(site.profile(3, 3) + own.replace("three", "four"))
     assert "backup.example/two" in n1.profile()
 
@@ -71,10 +74,27 @@ def test_members_follow_the_cluster_unless_they_brought_their_own(site):
     n3.apply(site.profile(3, 3, admins=["ada", "bob"]))
     n3.sync()
     assert "backup.example/two" in n3.profile() and secret(n3) == "https://chat.example/second"
-    n1.path(f"{STATE}/profile.yaml").write_text(site.profile(1, 3, admins=["ada", "bob"]) + HOOK % "n1")
+    stored, edited = n1.path(f"{STATE}/profile.yaml"), site.profile(1, 3, admins=["ada", "bob"]) + HOOK % "n1"
+    stored.write_text(edited)
+    assert "reset unpublished changes" in n1.apply(None, "--unattended") and "backup.example/two" in n1.profile()
+    stored.write_text(edited)
     n1.apply()
     n1.sync()
     assert not any("backup" in node.profile() or "updates" in node.profile() for node in (n1, n2, n3))
+
+
+def test_a_new_shared_password_leaves_another_repository_its_own(site):
+    n1 = site.install(1, site.profile(1, 2) + BACKUP)
+    n1.apply()
+    n2 = join(site, n1, 2, 2, BACKUP.replace("one", "two"))
+    n2.richtfest("backup", "key")
+    password = n1.path(f"{STATE}/ca/backup/password")
+    former = password.read_text()
+    password.write_text("changed")
+    n1.sync()
+    n2.path("/run/key.age").write_text(n2.run("richtfest", "backup", "key").stdout)
+    assert n2.run("age", "-d", "-i", str(site.directory / "key"), "/run/key.age").stdout == former
+    assert n2.path(f"{STATE}/ca/backup/password").read_text() == "changed"
 
 
 def test_what_a_member_cannot_share_or_use_is_reported(site):
@@ -87,8 +107,7 @@ def test_what_a_member_cannot_share_or_use_is_reported(site):
 
     stored = n2.path(f"{STATE}/profile.yaml")
     stored.write_text(site.profile(2, 2).replace("level: raid1", "level: raid1, encryption: {unlock: passphrase}"))
-    n1.apply(n1.profile() + "updates: {at: '03:10'}\n")
-    n1.path(f"{STATE}/profile.yaml").write_text(n1.path("/run/new.yaml").read_text())
+    n1.path(f"{STATE}/profile.yaml").write_text(n1.profile() + "updates: {at: '03:10'}\n")
     n1.sync()
     assert "03:10" in n2.profile()
     window = n1.profile().replace("at: '03:10'", "window: 'Sun 03:00-05:00'")

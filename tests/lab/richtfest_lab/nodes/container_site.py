@@ -14,11 +14,13 @@ import subprocess
 import sys
 
 from richtfest_lab import host
-from richtfest_lab.benches.container import Container, ip, wait_for
+from richtfest_lab.benches.container import Container, copy_tree, ip, node_root, wait_for
 from richtfest_lab.inputs.keys import Key
 from richtfest_lab.network import rest_server
 from richtfest_lab.nodes.container_node import ARRAYS, POOL, STATE
 
+RELEASE = os.path.join(host.TOP, "build/releases/cb1405d8")
+RELEASE_PROGRAM = f"{RELEASE}/build/richtfest"
 SERVER = "192.0.2.100"
 REPOSITORY = f"rest:http://{SERVER}:8000/customer"
 NODE = """richtfest: 1
@@ -35,7 +37,8 @@ def build_restore_steps(program: str, folder: pathlib.Path) -> pathlib.Path:
     """Links restore_steps.c with the library that `program` was made from."""
     flags = subprocess.run(["make", "-s", "--eval=flags: ; @echo $(CPPFLAGS) $(LIBS)", "flags"], cwd=host.TOP,
                            check=True, stdout=subprocess.PIPE, text=True).stdout
-    source, library = pathlib.Path(__file__).with_name("restore_steps.c"), pathlib.Path(program).parent / "librichtfest.a"
+    source = pathlib.Path(__file__).with_name("restore_steps.c")
+    library = pathlib.Path(program).with_name("librichtfest.a")
     subprocess.run([host.need("gcc", "gcc"), "-o", folder / "restore_steps", source, library, *shlex.split(flags)],
                    cwd=host.TOP, check=True)
     return folder / "restore_steps"
@@ -70,6 +73,8 @@ class Site(contextlib.ExitStack):
     def add(self, number: int, program: str, profile: str) -> Container:
         """A node that has yet to be started."""
         node = self.nodes[number] = Container(f"n{number}", self.folder, program)
+        if program == RELEASE_PROGRAM:  # today's units call commands that it lacks
+            copy_tree(f"{RELEASE}/image/data/root", node.folder / "upper")
         node.install(host.need("wireguard-go", "wireguard-go"), "/usr/bin/wireguard-go")
         node.stored(f"{STATE}/profile.yaml").write_text(profile)
         node.stored(f"{POOL}/base").mkdir()
@@ -94,9 +99,11 @@ class Site(contextlib.ExitStack):
         if not key.exists():
             subprocess.run([host.need("age-keygen", "age"), "-o", key], check=True, stderr=subprocess.DEVNULL)
             build_restore_steps(program, self.folder)
-        sealed = subprocess.check_output(
-            ["bash", "-eo", "pipefail", "-c", 'age -d -i "$1" | age -r "$(age-keygen -y "$2")"', "-", self.key.path, key],
-            input=export.encode())
+            (self.folder / "restic-bin").mkdir()  # the host's may be too old
+            (self.folder / "restic-bin/restic").symlink_to(f"{node_root()}/usr/bin/restic")
+        script = 'age -d -i "$1" | age -r "$(age-keygen -y "$2")"'
+        sealed = subprocess.check_output(["bash", "-eo", "pipefail", "-c", script, "-", self.key.path, key],
+                                         input=export.encode())
         (self.folder / f"www/n{number}.age").write_bytes(sealed)
         restore = f"  restore: {{url: 'http://{SERVER}/n{number}.age', sha256: {hashlib.sha256(sealed).hexdigest()}}}\n"
         node = self.add(number, program, self.profile(number, restore) + shared)
@@ -105,6 +112,7 @@ class Site(contextlib.ExitStack):
         (target / "system/roots/1/etc").mkdir(parents=True)
         (target / "system/state").symlink_to(state)
         subprocess.run(["ip", "netns", "exec", node.network, steps, profile, key.read_text().splitlines()[-1],
-                        node.folder / "medium", target], cwd=host.TOP, check=True)
+                        node.folder / "medium", target], cwd=host.TOP, check=True,
+                       env={"PATH": f"{self.folder}/restic-bin:{os.environ['PATH']}"})
         node.make_automatic()
         return node

@@ -7,6 +7,7 @@
 #include "base/core/memory.h"
 #include "image/medium/region.h"
 #include "installer/deploy/deploy.h"
+#include "installer/engine/engine.h"
 #include "raid/plan.h"
 
 #include <string.h>
