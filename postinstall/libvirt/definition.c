@@ -130,15 +130,16 @@ int rf_definition_forget(rf_libvirt *libvirt, const char *name, rf_error **err)
     return 0;
 }
 
+bool rf_definition_has_uuid(rf_libvirt *libvirt, const char *name, const char *uuid)
+{
+    char own[VIR_UUID_STRING_BUFLEN];
+    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, NULL);
+    return domain && virDomainGetUUIDString(domain, own) == 0 && strcmp(own, uuid) == 0;
+}
+
 struct rf_firmware rf_definition_firmware(const char *root, const json_t *definition)
 {
     return rf_firmware_of_xml(root, rf_json_string(definition, "domain"));
-}
-
-char *rf_definition_nvram(const json_t *definition)
-{
-    rf_autofirmware struct rf_firmware firmware = rf_definition_firmware("", definition);
-    return RF_STEAL(firmware.nvram);
 }
 
 char *rf_definition_snapshots(const json_t *definition, bool automatic)

@@ -24,11 +24,11 @@ int rf_definition_forget_snapshots(rf_libvirt *libvirt, const char *name, rf_err
 /* Undefines the domain if it is defined, and keeps its UEFI variables and TPM. */
 int rf_definition_forget(rf_libvirt *libvirt, const char *name, rf_error **err);
 
+/* Whether libvirt confirms that the domain `name` has this UUID. */
+bool rf_definition_has_uuid(rf_libvirt *libvirt, const char *name, const char *uuid);
+
 /* Where the definition's domain has its UEFI variables and TPM on this node. `definition` may be NULL. */
 struct rf_firmware rf_definition_firmware(const char *root, const json_t *definition);
-
-/* The path of the UEFI variables, or NULL. The caller frees it. */
-char *rf_definition_nvram(const json_t *definition);
 
 /* The snapshots' names, separated by commas, or NULL; those that Richtfest took only if `automatic`. The caller frees
  * the text. */

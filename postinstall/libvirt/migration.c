@@ -121,17 +121,6 @@ int rf_migration_check_disks(rf_libvirt *libvirt, const char *name, const struct
     return 0;
 }
 
-int rf_migration_check_source(rf_libvirt *libvirt, const char *name, const char *disk, bool live,
-                              uint64_t *ret_capacity, rf_error **err)
-{
-    const struct rf_guest_disks disks = {1, {{.path = disk}}};
-    rf_autojson json_t *capacities = json_array();
-    if (rf_migration_check_disks(libvirt, name, &disks, live, capacities, err) < 0)
-        return -1;
-    *ret_capacity = (uint64_t)json_integer_value(json_array_get(capacities, 0));
-    return 0;
-}
-
 int rf_migration_check_target(rf_libvirt *libvirt, rf_error **err)
 {
     virConnectPtr connection = rf_libvirt_connect(libvirt, err);

@@ -25,10 +25,6 @@ struct rf_migration {
 int rf_migration_check_disks(rf_libvirt *libvirt, const char *name, const struct rf_guest_disks *disks, bool live,
                              json_t *capacities, rf_error **err);
 
-/* The same for a guest with one disk. */
-int rf_migration_check_source(rf_libvirt *libvirt, const char *name, const char *disk, bool live,
-                              uint64_t *ret_capacity, rf_error **err);
-
 enum rf_migration_pace {
     RF_MIGRATION_STEADY,
     RF_MIGRATION_RELAXED, /* permit a longer pause at the end */

@@ -146,13 +146,27 @@ json_t *rf_platform_of_domain(rf_libvirt *libvirt, const char *name, bool live, 
     return document ? platform_of(rf_xml_root(document)) : NULL;
 }
 
+static int check_group(rf_libvirt *libvirt, const json_t *platform, rf_error **err)
+{
+    const char *group = rf_json_string(platform, "group"), *type = rf_json_string(platform, "type");
+    if (!group)
+        return 0;
+    rf_autojson json_t *host = rf_platform_host(libvirt, type && strcmp(type, "kvm") == 0, err);
+    if (!host)
+        return -1;
+    rf_autofree char *own = rf_platform_group(host);
+    return strcmp(own, group) == 0 ? 0 : rf_fail(err, RF_FAILED, "incompatible CPU: %s instead of %s", own, group);
+}
+
 int rf_platform_check(rf_libvirt *libvirt, const json_t *platform, rf_error **err)
 {
     const char *machine = rf_json_string(platform, "machine");
     virConnectPtr connection = rf_libvirt_connect(libvirt, err);
     rf_autoxml xmlDoc *known =
         connection ? capabilities(connection, rf_json_string(platform, "type"), machine, err) : NULL;
-    return known ? check_cpu(connection, platform, machine, err) : -1;
+    if (!known || check_cpu(connection, platform, machine, err) < 0)
+        return -1;
+    return check_group(libvirt, platform, err);
 }
 
 const json_t *rf_platform_recorded(const rf_node_model *model)

@@ -24,7 +24,7 @@ json_t *rf_platform_baseline(rf_libvirt *libvirt, const json_t *recorded, const 
  * The caller owns it. */
 json_t *rf_platform_of_domain(rf_libvirt *libvirt, const char *name, bool live, rf_error **err);
 
-/* Fails with the reason unless this host can run `platform`. */
+/* Fails with the reason unless this host can run `platform`, which may name a "group" instead of a "cpu". */
 int rf_platform_check(rf_libvirt *libvirt, const json_t *platform, rf_error **err);
 
 /* The recorded platform for this node's guests, borrowed; NULL on a standalone node or if there is none yet. Pure. */

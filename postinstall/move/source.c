@@ -40,9 +40,12 @@ static json_t *needs(const struct rf_move *move, rf_error **err)
     json_t *platform = rf_platform_of_domain(libvirt, move->name, move->ops->live, err);
     if (!platform)
         return NULL;
-    /* libvirt's comparison can reject the very CPU that a guest runs on; then the migration itself decides. */
-    if (rf_platform_check(libvirt, platform, NULL) < 0)
+    /* libvirt's comparison can reject the very CPU that a guest runs on; then only the vendors are compared. */
+    if (json_object_get(platform, "cpu") && rf_platform_check(libvirt, platform, NULL) < 0) {
+        rf_autofree char *group = rf_platform_group(platform);
+        json_object_set_new(platform, "group", json_string(group));
         json_object_del(platform, "cpu");
+    }
     /* "capacity" is for a target of level 0. */
     return json_pack("{s:i,s:O,s:O*,s:I,s:I,s:o,s:b}", "disks", (int)disks.count, "capacities", capacities, "capacity",
                      json_array_get(capacities, 0), "bytes", (json_int_t)bytes_to_copy(move, &disks), "memory",

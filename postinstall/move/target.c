@@ -66,10 +66,7 @@ static int check_room(const struct rf_move *move, const json_t *args, rf_error *
 /* A boot environment that was deployed while the guest was here still defines it after it has left. */
 static bool is_leftover(const struct rf_move *move)
 {
-    char uuid[VIR_UUID_STRING_BUFLEN];
-    rf_autodomain virDomainPtr domain = rf_domain_require(move->model->libvirt, move->name, NULL);
-    return domain && virDomainGetUUIDString(domain, uuid) == 0 &&
-           strcmp(uuid, rf_node_guest_named(move->model, move->name)->uuid) == 0;
+    return rf_definition_has_uuid(move->model->libvirt, move->name, rf_node_guest_named(move->model, move->name)->uuid);
 }
 
 static int check_vacant(const struct rf_move *move, const json_t *args, rf_error **err)

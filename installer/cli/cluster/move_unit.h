@@ -17,7 +17,7 @@ struct rf_move_unit {
 /* Whether this process is that service. It then prints JSON events and ends with rf_session_end. */
 bool rf_move_in_unit(void);
 
-/* False inside the service, without systemd, at a test's kill point, and for a subject that no node or guest can have. */
+/* False inside the service, without systemd, at a test's kill point, and for an invalid name. */
 bool rf_move_needs_unit(const struct rf_move_unit *unit);
 
 /* Starts the service and waits for it. Fails with its error and code. */
