@@ -6,15 +6,35 @@ import os
 import re
 import shutil
 import signal
+import uuid
 
 import pytest
 
 from conftest import LOGS
+from richtfest_lab import host
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
-from richtfest_lab.nodes.container_pair import PATTERN, POOL, STATE, Pair
+from richtfest_lab.guests import counter, uefi_counter
+from richtfest_lab.nodes import container_pair
+from richtfest_lab.nodes.container_pair import DATA_PATTERN, PATTERN, POOL, STATE, Pair, disk_path, guest_uuid
 
-DISK = f"{POOL}/box.qcow2"
+DISK, DATA = disk_path("box"), disk_path("box", 1)
+FILES = ["box.disk2.qcow2", "box.qcow2"]
+UNIT = "richtfest-move-box"
+RELEASE = os.path.join(host.TOP, "build/releases/cb1405d8/build/richtfest")
+PROFILE = container_pair.PROFILE.replace("name: box,", "name: box, data_disks: [{{size: 1 GB}}], bridge: lan,") + """
+network:
+  uplink: {{match: {{mac: "52:54:00:00:00:01"}}}}
+  bridges: [{{name: lan, mac: "52:54:00:00:00:02"}}]
+"""
+LAN_PORT = f"rfl-{guest_uuid('box')[:8]}"
+LAN_MAC = "52:54:00:" + uuid.uuid5(uuid.uuid5(container_pair.NAMESPACE, "n1"), "guest/box/lan").bytes[13:].hex(":")
+LAN_NIC = f"""<interface type='bridge'><mac address='{LAN_MAC}'/><source bridge='rfb-lan'/><target dev='{LAN_PORT}'/>
+<model type='virtio'/><rom enabled='no'/></interface>"""
+LAN_RULES = f"""table bridge richtfest_guests {{
+    set lan_ports {{ type ifname . ether_addr; elements = {{ "{LAN_PORT}" . {LAN_MAC} }}; }}
+}}
+"""
 AUTOMATIC = "richtfest-2026-01-01T00-00-00Z-define"
 NVRAM = "/var/lib/libvirt/qemu/nvram/box_VARS.fd"
 UEFI = ("<loader readonly='yes' type='pflash'>/usr/share/OVMF/OVMF_CODE_4M.fd</loader>"
@@ -28,29 +48,38 @@ def formed(program):
     shutil.rmtree(folder, ignore_errors=True)
     with Pair() as made:
         try:
-            made.form(folder, program)
+            made.form(folder, program, PROFILE)
         except LabMissing as missing:
             pytest.skip(str(missing))
         yield made
     shutil.rmtree(folder)
 
 
+def set_up_lan(node):
+    """What `apply` would do after the mesh, which containers lack."""
+    node.run("ip", "link", "add", "rfb-lan", "up", "type", "bridge", check=False)
+    node.run("nft", "-f", "-", input=LAN_RULES)
+
+
 @pytest.fixture
 def pair(formed):
-    """With a new guest `box`, on the node where the last test left it."""
-    formed.create("box")
+    """With a new guest `box` that has a data disk, a TPM and a LAN NIC, on the node where the last test left it."""
+    for node in formed.nodes:
+        set_up_lan(node)
+    formed.create("box", data_disks=1, tpm=True, devices=LAN_NIC)
     yield formed
     formed.link("uplink", "up")
     formed.link("mesh", "up")
     formed.sync()
 
 
-def assert_only_on(pair, node, files=("box.qcow2",)):
+def assert_only_on(pair, node, files=FILES, tpm=True):
     for member in pair.nodes:
         entry = member.bundle()["guests"]["box"]
         assert (entry["node"], entry.get("move")) == (node.name, None)
         assert member.files("box") == (sorted(files) if member is node else [])
         assert (member.state("box") is not None) == (member is node)
+        assert (member.tpm("box") is not None) == (tpm and member is node)
 
 
 def assert_runs_on(pair, node, boots):
@@ -62,6 +91,7 @@ def assert_runs_on(pair, node, boots):
     assert len(numbers) == len(set(numbers))
     assert node.writes("box")[-1][0] == boots
     node.run("qemu-io", "-r", "-U", "-c", f"read {PATTERN}", DISK)
+    node.run("qemu-io", "-r", "-U", "-c", f"read {DATA_PATTERN}", DATA)
 
 
 def assert_refused(pair, text, *flags):
@@ -70,7 +100,7 @@ def assert_refused(pair, text, *flags):
     done = source.richtfest("guest", "move", "box", target.name, *flags, check=False)
     assert done.returncode == 2 and text in done.stdout, done.stdout
     assert source.bundle()["guests"] == before
-    assert target.files("box") == [] and source.files("box") == ["box.qcow2"]
+    assert target.files("box") == [] and source.files("box") == FILES
 
 
 def kill_at(point, source, target, *flags):
@@ -96,14 +126,30 @@ def send(move, number):
 @pytest.mark.core
 def test_a_running_guest_moves_there_and_back(pair):
     source, target = pair.ends("box")
-    assert "Copy the disk and memory of box" in source.richtfest("guest", "move", "box", target.name).stdout
+    assert "Copy the disks and memory of box" in source.richtfest("guest", "move", "box", target.name).stdout
     assert target.path(DISK).stat().st_blocks * 512 < 32 << 20
     assert target.path(f"{STATE}/guests/box/settled.json").exists()
+    wait_for(lambda: f"{LAN_MAC} dev {LAN_PORT}" in target.run("bridge", "fdb").stdout, "the guest's announcement")
     said = source.richtfest("guest", "move", "box", source.name).stdout  # no longer the host
-    assert "Copy the disk and memory of box" in said and said.endswith(f"box is on {source.name}\n")
+    assert "Copy the disks and memory of box" in said and said.endswith(f"box is on {source.name}\n")
     assert source.richtfest("guest", "move", "box", source.name).stdout == f"box is on {source.name}\n"
     pair.sync()
     assert_runs_on(pair, source, boots=1)
+
+
+@pytest.mark.core
+def test_a_copy_outlives_its_session_and_frees_the_node_lock(pair):
+    source, target = pair.ends("box")
+    target.virsh("define", "/dev/stdin", input=source.virsh("dumpxml", "--inactive", "box"))  # as after a deployment
+    move = begin_slow_move(source, target, "--offline")
+    source.run("flock", "--nonblock", "/run/richtfest/lock", "true")
+    send(move, signal.SIGHUP)
+    move.communicate()
+    again = source.richtfest("guest", "move", "box", target.name, check=False)
+    assert again.returncode == 2 and f"systemctl stop {UNIT}" in again.stdout, again.stdout
+    wait_for(lambda: source.run("systemctl", "is-active", UNIT, check=False).returncode, "the end of the move", pause=1)
+    pair.sync()
+    assert_runs_on(pair, target, boots=2)
 
 
 @pytest.mark.long
@@ -111,7 +157,7 @@ def test_snapshots_are_kept_offline_and_dropped_only_with_consent(pair):
     source, target = pair.ends("box")
     source.virsh(f"snapshot-create-as box {AUTOMATIC}; snapshot-create-as box mine")
     assert_refused(pair, "snapshots of box (mine)")
-    source.richtfest("guest", "move", "box", target.name, "--offline")
+    assert "trying an offline move" in source.richtfest("guest", "move", "box", target.name, "--allow-offline").stdout
     pair.sync()
     assert_runs_on(pair, target, boots=2)
     assert target.snapshots("box") == ["mine", AUTOMATIC]
@@ -140,7 +186,7 @@ def test_a_stopped_guest_is_copied_with_its_holes_and_stays_off(pair):
 
 @pytest.mark.long
 def test_uefi_variables_follow(pair):
-    pair.create("box", firmware=UEFI)
+    pair.create("box", firmware=UEFI, data_disks=1)
     source, target = pair.ends("box")
     source.virsh("destroy", "box")
     with source.path(NVRAM).open("r+b") as variables:
@@ -152,8 +198,53 @@ def test_uefi_variables_follow(pair):
     before = target.path(NVRAM).stat().st_size
     target.richtfest("guest", "move", "box", source.name)
     pair.sync()
-    assert_only_on(pair, source, ["box.qcow2", "box_VARS.fd"])
+    assert_only_on(pair, source, [*FILES, "box_VARS.fd"], tpm=False)
     assert source.state("box") == "running" and source.path(NVRAM).stat().st_size == before
+
+
+def next_boot(node, action):
+    """What the UEFI guest finds when it boots after `action`."""
+    seen = len(uefi_counter.found(node.console("box")))
+    action()
+    return wait_for(lambda: uefi_counter.found(node.console("box"))[seen:], "the guest to boot")[0]
+
+
+@pytest.mark.long
+def test_secure_boot_variables_and_the_tpm_keep_their_contents(pair):
+    pair.create_uefi("box")
+    source, target = pair.ends("box")
+    nvram = f"{container_pair.NVRAMS}/box_VARS.qcow2"
+    source.virsh("snapshot-create-as", "box", AUTOMATIC)
+    source.run("qemu-img", "convert", "-U", nvram, "/tmp/before")
+    next_boot(source, lambda: source.virsh("reset", "box"))
+    kill_at("prepare:after", source, target)
+    target.run("qemu-img", "convert", nvram, "/tmp/sent")  # since the snapshot, QEMU had cached the changes
+    assert target.path("/tmp/sent").read_bytes() != source.path("/tmp/before").read_bytes()
+    source.richtfest("guest", "move", "box", target.name)
+    target.virsh("snapshot-create-as", "box", AUTOMATIC)  # the variables have lost the former one too
+    found = next_boot(source, lambda: target.richtfest("guest", "move", "box", source.name, "--offline"))
+    assert (found.variable, found.tpm) == (2, 2)
+    assert found.disks == [uefi_counter.acknowledged(target.console("box"))[-1]] * 2
+    kill_at("release:after", source, target)
+    target.virsh("destroy", "box")  # libvirt deletes the TPM of a transient domain
+    found = next_boot(target, lambda: source.richtfest("cluster", "sync"))
+    assert (found.variable, found.tpm) == (3, 3)
+    pair.sync()
+    assert_only_on(pair, target, [*FILES, "box_VARS.qcow2"])
+
+
+@pytest.mark.long
+def test_a_guest_that_is_too_busy_moves_offline(pair):
+    source, target = pair.ends("box")
+    source.virsh("destroy", "box")
+    source.path("/tmp/sector").write_bytes(counter.boot_sector(pair.folder, name="busy"))
+    for disk in (DISK, DATA):
+        source.run("qemu-img", "create", "-f", "qcow2", disk, "1M")
+    source.run("qemu-io", "-c", "write -s /tmp/sector 0 512", DISK)
+    source.virsh("setmaxmem box 8M --config; start box")
+    said = source.richtfest("guest", "move", "box", target.name, "--bandwidth", "1MiB", "--allow-offline").stdout
+    assert re.search(f"trying an offline move.*faster than the link.*box stays on {source.name}", said), said
+    assert target.state("box") == "running"
 
 
 @pytest.mark.long
@@ -179,7 +270,10 @@ def test_an_interrupted_copy_is_undone_with_its_snapshots(pair, flags, number):
     source, target = pair.ends("box")
     source.virsh("snapshot-create-as", "box", "mine")
     move = begin_slow_move(source, target, "--drop-snapshots", *flags)
-    send(move, number)
+    if number == signal.SIGINT:
+        send(move, number)
+    else:
+        source.run("systemctl", "kill", "--signal=KILL", UNIT)
     said = move.communicate()[0]
     if number == signal.SIGINT:
         assert move.returncode == 3 and f"box stays on {source.name}" in said, said
@@ -190,14 +284,14 @@ def test_an_interrupted_copy_is_undone_with_its_snapshots(pair, flags, number):
 
 
 @pytest.mark.long
-def test_the_host_undoes_the_move_of_a_caller_that_is_gone(pair):
+def test_the_host_undoes_a_move_that_another_member_cancels(pair):
     source, target = pair.ends("box")
     move = begin_slow_move(target, target)
     pair.sync()  # leaves a move in progress alone
     assert "move" in source.bundle()["guests"]["box"] and move.poll() is None
-    send(move, signal.SIGKILL)
-    move.communicate()
-    wait_for(lambda: source.files("box") == ["box.qcow2"], "the end of the move")
+    send(move, signal.SIGINT)
+    assert "was cancelled" in move.communicate()[0] and move.returncode == 3
+    wait_for(lambda: source.files("box") == FILES, "the end of the move")
     assert_runs_on(pair, source, boots=1)
 
 
@@ -220,6 +314,7 @@ def test_a_node_fails_during_the_copy(pair, victim):
     node.power_off()
     move.communicate(timeout=600)
     node.start()
+    set_up_lan(node)
     source.richtfest("cluster", "sync")
     pair.sync()
     assert_runs_on(pair, source, boots=2 if node is source else 1)
@@ -236,6 +331,7 @@ def test_the_source_waits_for_a_target_that_may_run_the_guest(pair):
     pair.link("uplink", "up")
     target.power_off()
     target.start()
+    set_up_lan(target)
     source.richtfest("cluster", "sync")
     pair.sync()
     assert_runs_on(pair, target, boots=2)
@@ -246,7 +342,7 @@ def test_the_source_takes_the_guest_back_from_a_target_that_lost_it(pair):
     source, target = pair.ends("box")
     kill_at("release:after", source, target)
     target.virsh("destroy", "box")
-    target.run("rm", DISK, f"{STATE}/cluster/moves/box.in.json")
+    target.run("rm", DISK, DATA, f"{STATE}/cluster/moves/box.in.json")
     source.richtfest("cluster", "sync")
     assert_runs_on(pair, source, boots=2)
 
@@ -293,11 +389,21 @@ def test_refusals(pair):
     pair.link("uplink", "down")
     assert_refused(pair, f"cannot reach {target.name}")
     pair.link("uplink", "up")
-    target.path(DISK).write_text("somebody's data")
+    target.run("nft", "delete", "table", "bridge", "richtfest_guests")
+    assert_refused(pair, "the bridge `lan` is not set up")
+    set_up_lan(target)
+    source.path(disk_path("box", 2)).touch()
+    assert "is not in the `data_disks`" in source.richtfest("guest", "move", "box", target.name, check=False).stdout
+    source.path(disk_path("box", 2)).unlink()
+    stranger = "<domain type='qemu'><name>box</name><memory>4096</memory><os><type>hvm</type></os></domain>"
+    target.virsh("define", "/dev/stdin", input=stranger)
+    assert_refused(pair, "another virtual machine is named box")
+    target.virsh("undefine", "box")
+    target.path(DATA).write_text("somebody's data")
     done = source.richtfest("guest", "move", "box", target.name, check=False)
     assert done.returncode == 2 and "exists already" in done.stdout
-    assert target.path(DISK).read_text() == "somebody's data"
-    target.path(DISK).unlink()
+    assert target.path(DATA).read_text() == "somebody's data"
+    target.path(DATA).unlink()
     source.virsh("suspend", "box")
     assert_refused(pair, "box is paused")
     source.virsh("resume", "box")
@@ -354,6 +460,9 @@ def test_a_guest_with_an_incompatible_cpu_moves_only_offline(pair):
     platform["cpu"] = with_avx512(platform["cpu"])
     error = pair.call(target.name, "move-check", guest="box", kind="live", platform=platform)["error"]
     assert "--offline: incompatible CPU" in error and "avx512f" in error
+    vendor = {"type": platform["type"], "machine": platform["machine"], "group": "qemu-Other"}
+    error = pair.call(target.name, "move-check", guest="box", kind="live", platform=vendor)["error"]
+    assert "--offline: incompatible CPU" in error and "qemu-Other" in error
     kill_at("release:after", source, target, "--offline")
     journal = target.path(f"{STATE}/cluster/moves/box.in.json")
     journal.write_text(json.dumps({**json.loads(journal.read_text()), "platform": platform}))
@@ -361,4 +470,39 @@ def test_a_guest_with_an_incompatible_cpu_moves_only_offline(pair):
     assert "richtfest:guest" in target.virsh("dumpxml", "box")  # the target's own definition replaces the test's
     target.richtfest("guest", "move", "box", source.name)
     pair.sync()
-    assert_runs_on(pair, source, boots=2)
+    assert source.state("box") == "running" and source.files("box") == FILES and target.files("box") == []
+
+
+def run_program(node, program):
+    shutil.copy(program, node.path("/usr/bin/richtfest.new"))
+    node.run("mv", "/usr/bin/richtfest.new", "/usr/bin/richtfest")
+
+
+@pytest.mark.long
+def test_a_member_of_the_last_release_exchanges_the_guests_that_it_knows(pair, program):
+    if not os.path.exists(RELEASE):
+        pytest.skip("tests/compat/build_release.sh cb1405d8 builds the release")
+    pair.create("other", firmware=UEFI.replace("box_VARS", "other_VARS"))
+    new, old = pair.ends("box")
+    new.richtfest("guest", "move", "other", new.name)
+    run_program(old, RELEASE)
+    try:
+        pair.sync()
+        pair.sync()
+        assert_refused(pair, f"{old.name} runs an older Richtfest")
+        for state in ("running", "shut off"):
+            for source, target in ((new, old), (old, new)):
+                # The other release finishes what this one has begun.
+                source.richtfest("guest", "move", "other", target.name, check=False,
+                                 RICHTFEST_KILL_AT="move/release:after")
+                run_program(source, program if source is old else RELEASE)
+                source.richtfest("cluster", "sync")
+                run_program(source, RELEASE if source is old else program)
+                pair.sync()
+                assert target.state("other") == state and source.files("other") == []
+                assert target.files("other") == ["other.qcow2", "other_VARS.fd"]
+                target.run("qemu-io", "-r", "-U", "-c", f"read {PATTERN}", disk_path("other"))
+            new.virsh("destroy", "other", check=False)
+    finally:
+        run_program(old, program)
+        pair.delete("other")

@@ -10,9 +10,9 @@ from pathlib import Path
 from richtfest_lab import host
 
 
-def boot_sector(folder: Path, ticks: int = 2) -> bytes:
-    """The guest pauses for `ticks` times 55 ms between writes."""
-    source, code = Path(__file__).with_suffix(".s"), folder / "counter"
+def boot_sector(folder: Path, ticks: int = 2, name: str = "counter") -> bytes:
+    """The guest pauses for `ticks` times 55 ms between writes. `name` selects another source beside this file."""
+    source, code = Path(__file__).with_name(f"{name}.s"), folder / name
     subprocess.run([host.need("as", "binutils"), "--32", "--defsym", f"TICKS={ticks}", "-o", code, source], check=True)
     subprocess.run(["objcopy", "-O", "binary", "-j", ".text", code], check=True)
     return code.read_bytes()

@@ -33,6 +33,20 @@ static void guests_in_the_customers_networks(void **state)
     fixture_close(&fixture);
 }
 
+static void on_a_member_a_migrated_guest_may_announce_itself(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    fixture_open_with(&fixture, fixture_bridges, NULL, rf_runner_dry());
+    fixture.model->cluster = &(rf_cluster){0};
+    rf_autofree char *text = rf_lan_bridged(fixture.model);
+    fixture.model->cluster = NULL;
+    const char *own_mac_only = strstr(text, "iifname . ether saddr != @lan_ports drop");
+    assert_non_null(own_mac_only);
+    assert_non_null(strstr(own_mac_only, "ether type 0x8035 accept"));
+    fixture_close(&fixture);
+}
+
 /* What was there of guests that have left the profile is mute. */
 static void without_guests_it_fails_closed(void **state)
 {
@@ -204,6 +218,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_rules_are_as_they_were_reviewed),
         cmocka_unit_test(guests_in_the_customers_networks),
+        cmocka_unit_test(on_a_member_a_migrated_guest_may_announce_itself),
         cmocka_unit_test(without_guests_it_fails_closed),
         cmocka_unit_test(the_tang_server_is_protected_by_address_or_by_name),
         cmocka_unit_test(a_title_can_not_be_a_rule),
