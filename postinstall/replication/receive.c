@@ -16,7 +16,7 @@
 
 #include <sys/stat.h>
 
-enum { CLOSE_MS = 10 * 60 * 1000 };
+enum { CLOSE_MS = 10 * 60 * 1000, CHECKPOINT_SECONDS = 5 };
 
 struct receiver {
     const struct rf_node_guest *guest;
@@ -27,6 +27,7 @@ struct receiver {
     bool incremental;
     bool damaged; /* an image of the next point has failed, so no later transfer may build on it */
     uint64_t received;
+    double flushed;
     rf_nbd *nbd[RF_GUEST_DISKS_MAX];
     struct rf_child servers[RF_GUEST_DISKS_MAX];
     char *buffer; /* RF_DATA_BYTES */
@@ -234,6 +235,22 @@ static int check_frame(const struct receiver *receiver, const struct rf_frame *f
     return 0;
 }
 
+/* qemu-nbd caches the tables that map new data, so a power cut would otherwise cost a comparison all its progress. */
+static int write_data(struct receiver *receiver, const struct rf_frame *frame, rf_error **err)
+{
+    rf_nbd *nbd = receiver->nbd[frame->disk];
+    if (rf_nbd_write(nbd, receiver->buffer, frame->length, frame->offset, err) < 0)
+        return -1;
+    receiver->received += frame->length;
+    if (receiver->incremental || rf_now() - receiver->flushed < CHECKPOINT_SECONDS)
+        return 0;
+    for (size_t i = 0; i <= frame->disk; i++)
+        if (rf_nbd_flush(receiver->nbd[i], err) < 0)
+            return -1;
+    receiver->flushed = rf_now();
+    return 0;
+}
+
 static int apply_frame(struct receiver *receiver, const struct rf_frame *frame, rf_error **err)
 {
     if (check_frame(receiver, frame, err) < 0)
@@ -252,8 +269,7 @@ static int apply_frame(struct receiver *receiver, const struct rf_frame *frame, 
         if (rf_stream_payload(receiver->stream, frame, receiver->buffer, err) < 0 ||
             rf_backup_check_pool(receiver->model, err) < 0)
             return -1;
-        receiver->damaged = rf_nbd_write(nbd, receiver->buffer, frame->length, frame->offset, err) < 0;
-        receiver->received += frame->length;
+        receiver->damaged = write_data(receiver, frame, err) < 0;
     }
     return receiver->damaged ? -1 : 0;
 }

@@ -6,6 +6,7 @@ import json
 import os
 import shutil
 import signal
+import time
 
 import pytest
 
@@ -109,7 +110,7 @@ def begin_slow_transfer(source, standby, *command):
     write(source, "write -P 0x77 1G 32M")
     transfer = source.spawn("richtfest", *(command or ("guest", "replicate", "box")))
     new, old = standby.path(f"{COPY}.next/disk1.qcow2"), standby.path(f"{COPY}/disk1.qcow2")
-    before = old.stat().st_size if old.exists() else 16 * MIB
+    before = old.stat().st_size if old.exists() else 0
     wait_for(lambda: transfer.poll() is not None or (new.exists() and new.stat().st_size > before + MIB), "data")
     assert transfer.poll() is None, transfer.stdout.read()
     return transfer
@@ -211,15 +212,18 @@ def test_a_kill_at_any_stage_leaves_a_whole_point_and_loses_no_change(pair):
 def test_a_first_copy_continues_after_the_standby_loses_power(pair):
     source, standby = pair.ends("box")
     source.virsh("suspend", "box")
-    with edited(pair, "every: 1h}", "every: 1h, bandwidth: 8 MiB}"):
+    with slow(pair):
+        started = time.monotonic()
         transfer = begin_slow_transfer(source, standby)
+        flushed = ("qemu-io", "-r", "-U", "-c", "read -P 0x5a 1M 3M", f"{COPY}.next/disk1.qcow2")
+        wait_for(lambda: standby.run(*flushed, check=False).returncode == 0, "a flush", pause=1)
+        assert standby.path(flushed[-1]).stat().st_size < (time.monotonic() - started + 2) * MIB  # the rate limit
         standby.power_off()
         assert "lost the connection" in transfer.communicate()[0]
         pair.boot(standby)
         pair.sync()
-        refused(standby, "has no copy of box", "failover", "box", "--source-is-off")
-        sent = replicate(source)
-    assert sent["seconds"] > sent["bytes"] / (8 * MIB) - 1  # the rate limit
+    refused(standby, "has no copy of box", "failover", "box", "--source-is-off")
+    assert replicate(source)["bytes"] < (16 + 32 + 2 - 2) * MIB
     assert pair.same(source, standby)
 
 
@@ -274,7 +278,7 @@ def test_backups_and_replication_each_keep_their_own_bitmap(pair):
     source, standby = pair.ends("box")
     source.virsh("suspend", "box")
     source.richtfest("cluster", "takeover")
-    with edited(pair, "guests:", "backup: {repository: /var/backups/repository}\nguests:"):
+    with edited(pair, "guests:", "backup: {repository: /srv/local}\nguests:"):
         pair.sync()
         source.richtfest("backup", "run", "box")
         replicate(source)
@@ -284,6 +288,15 @@ def test_backups_and_replication_each_keep_their_own_bitmap(pair):
         assert replicate(source)["method"] == "increment" and pair.same(source, standby)
         assert "reading the whole disk" not in source.richtfest("backup", "run", "box").stdout
         assert len(bitmaps(source)) == 2
+        pair.sync()
+        shutil.copytree(source.path("/srv/local"), standby.path("/srv/local"))  # stands for a shared repository
+        pair.link("uplink", "down")
+        standby.richtfest("guest", "failover", "box", "--source-is-off")
+        standby.richtfest("backup", "run", "box")
+        listed = json.loads(standby.richtfest("backup", "list", "--json").stdout)
+        assert [backup.get("other_disk", False) for backup in listed if backup.get("guest") == "box"] == [False] * 4
+        pair.link("uplink", "up")
+        pair.sync()
 
 
 @pytest.mark.long
