@@ -56,3 +56,13 @@ def test_backups_of_both_formats_are_restored_and_continued(node):
     backup(node, "run", "erp")
     assert snapshots(node, "erp")[:-1] == old["erp"]
     backup(node, "check", "--full")
+
+    def firmware_files(snapshot):
+        paths = backup(node, "restic", "--", "ls", snapshot).split()
+        return [path for path in paths if path.startswith(("/files/nvram", "/files/tpm"))]
+
+    backup(node, "run", "box")
+    assert firmware_files(snapshots(node, "box")[-1]) == firmware_files(old["box"][-1]) != []
+    backup(node, "test", "box")
+    assert node.run("sh", "-c", "ls /var/lib/libvirt/swtpm | wc -l; ls /var/lib/libvirt/qemu/nvram").stdout.split() == [
+        "1", "box_VARS.qcow2"]
