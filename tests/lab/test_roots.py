@@ -122,7 +122,9 @@ def check_rollback(node, newest):
     before = identity(node)
     assert f"boot environment {newest} boots next, with boot counting" in node.sudo("richtfest root rollback").stdout
     assert "with boot counting" in node.sudo("richtfest status", check=False).stdout
+    node.sudo("touch /etc/libvirt/qemu/after-the-snapshot")
     listed, by_number = boot_until(node, runs_well(newest), BOOT_SECONDS)
+    node.sudo("rm /etc/libvirt/qemu/after-the-snapshot")  # libvirt's state follows the switch
     assert listed["before"] == 1 and by_number[newest]["good"], listed
     assert node.ssh("ls -d /usr/share/lab-*").stdout.split() == [f"/usr/share/lab-{number}" for number in range(1, PACKAGES)]
     assert re.search(rf"subvol=/?roots/{newest}\b", node.ssh("findmnt -no OPTIONS /").stdout)
