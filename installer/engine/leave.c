@@ -247,7 +247,10 @@ static int check_recovered(const rf_profile *profile, rf_runner *runner, const j
     const unsigned running = rf_running_root();
     if (rebooting())
         return rf_fail(err, RF_BAD_MACHINE, "the node is about to reboot");
-    if (rf_json_integer(record, "unfinished", -1) == running || rf_update_rolled_back("", running))
+    /* A failed update must stop at this node, but a deliberate rollback blocks nobody. Release 0.1 took the turn only
+     * for updates, and recorded no command. */
+    const bool updating = json_is_true(rf_turn_detail(note, "update")) || !rf_turn_detail(note, "command");
+    if (updating && (rf_json_integer(record, "unfinished", -1) == running || rf_update_rolled_back("", running)))
         return rf_fail(err, RF_BAD_MACHINE, "'sudo richtfest update' has not succeeded here");
     if (rf_root_health(runner, "", profile->storage.encryption.unlock, err) < 0)
         return -1;

@@ -11,6 +11,7 @@
 #include "postinstall/update/packages.h"
 #include "postinstall/update/record.h"
 #include "postinstall/update/stale.h"
+#include "postinstall/update/turn.h"
 #include "raid/disk/arrays.h"
 
 #include <string.h>
@@ -176,7 +177,7 @@ static int repair(struct rf_maintenance *run, rf_error **err)
 static int snapshot_and_install(struct rf_maintenance *run, bool stack, rf_error **err)
 {
     rf_autoerror rf_error *error = NULL;
-    if (!unfinished(run) && take_snapshot(run, err) < 0)
+    if (rf_turn_record("", "update", json_true(), err) < 0 || (!unfinished(run) && take_snapshot(run, err) < 0))
         return -1;
     const int installed = install(run, stack, &error);
     return installed < 0 ? fail_with_way_back(run, error, err) : installed;

@@ -107,7 +107,8 @@ def test_a_running_cluster_stack_is_left_alone_by_the_nightly_update_and_by_apt(
     node.configure(f'updates: {{at: "{clock(-5)}"}}')
     done = update(node, "--unattended")
     assert (done.returncode, version(node), version(node, "corosync-demo")) == (0, "2.5", "1"), done.stdout
-    assert node.json("status")["updates"]["deferred"] == ["corosync-demo"]
+    alerts = node.json("alerts", "list")
+    assert "corosync-demo" in alerts["update/stack"] and "update/held" not in alerts
     done = node.run("apt-get", "-y", "install", "corosync-demo", check=False)
     assert done.returncode and "cluster maintain" in done.stdout and version(node, "corosync-demo") == "1", done.stdout
     node.run("rm", "-r", "/run/richtfest-ha")
@@ -217,9 +218,10 @@ def test_cluster_members_take_turns_and_stop_at_a_broken_one(pair):
     assert "postponed" not in json.loads(pair.n2.path(f"{STATE}/update.json").read_text())
 
 
-@pytest.mark.long
+@pytest.mark.core
 def test_the_turn_outlasts_a_reboot_and_a_kill_until_the_member_has_recovered(pair):
     turn = f"{STATE}/update-turn.json"
+    pair.n1.path(MARK).write_text("1\n")  # a deliberate rollback, which blocks nobody
     pair.n1.run("systemctl", "mask", "--now", "richtfest-rejoin.service")
     done = pair.n1.run("richtfest", "reboot", check=False)
     assert pair.n1.follow_reboot(), done.stdout

@@ -7,6 +7,7 @@
 #include "installer/run/node_lock.h"
 #include "installer/run/session.h"
 #include "postinstall/update/record.h"
+#include "postinstall/update/turn.h"
 
 #include <signal.h>
 #include <string.h>
@@ -36,7 +37,7 @@ static int arm_fallback(const struct rf_maintenance *run, rf_error **err)
         return -1;
     if (command.roots->choice.root != command.roots->running || rf_roots_on_trial(command.roots))
         return 0; /* a deployment or rollback has its own fallback */
-    if (rf_root_command_disks(&command, err) < 0)
+    if (rf_turn_record("", "update", json_true(), err) < 0 || rf_root_command_disks(&command, err) < 0)
         return -1;
     const struct rf_root *fallback =
         rf_roots_find(command.roots, (unsigned)rf_json_integer(run->record, "fallback", 0));
