@@ -228,11 +228,11 @@ class Host(UmlBench):
         self.sh(f"systemd-run -q -G -u move -p StandardOutput=truncate:/run/move.log richtfest guest move {GUEST} "
                 f"{target.name}\nuntil grep -q ro:Primary/Primary /proc/drbd; do\n"
                 "test -e /run/systemd/transient/move.service || { cat /run/move.log; exit 1; }; sleep 2; done\n"
-                "systemctl kill --kill-whom=main -s STOP move")
+                f"systemctl kill --kill-whom=main -s STOP richtfest-move-{GUEST}")
 
     def resume_move(self) -> str:
         """Lets that move run to its end, and returns its output."""
-        return self.sh("systemctl kill -s CONT move\n"
+        return self.sh(f"systemctl kill -s CONT richtfest-move-{GUEST}\n"
                        "while test -e /run/systemd/transient/move.service; do sleep 5; done; cat /run/move.log")
 
     def start_fencer_without_cib(self) -> None:
