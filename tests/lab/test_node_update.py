@@ -15,9 +15,12 @@ from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.nodes.container_node import STATE, publish_command, running_node
-from richtfest_lab.nodes.container_pair import Pair
+from richtfest_lab.nodes.container_pair import PROFILE, Pair
 
 MARK = "/etc/richtfest-before-update"
+FRONT = "front: {{switch_url: 'http://127.0.0.1:9/switch'}}"
+UPLINK = "/etc/systemd/network/20-uplink.network"
+NEW_UPLINK = "network: {uplink: {address: 192.0.2.99/24, gateway: 192.0.2.7}}\n"
 ROOTS = f"""#!/bin/sh
 case "$1 $2" in
 "root list") echo '{{"running": 1, "default": 1}}' ;;
@@ -117,6 +120,18 @@ def test_a_running_cluster_stack_is_left_alone_by_the_nightly_update_and_by_apt(
 
 
 @pytest.mark.core
+def test_an_automatic_run_does_not_change_the_uplink_under_a_running_watchdog(node):
+    working = "[Match]\nName=uplink\n[Network]\nAddress=192.0.2.1/24\nGateway=192.0.2.7\n"
+    node.path(UPLINK).write_text(working)
+    node.path("/run/sbd.pid").touch()
+    node.configure(NEW_UPLINK)
+    done = node.run("richtfest", "apply", "--node", "--unattended", check=False)
+    assert done.returncode == 2 and "could reset this cluster member" in node.path(f"{STATE}/events.jsonl").read_text()
+    assert node.path(UPLINK).read_text() == working
+    node.run("rm", UPLINK, "/run/sbd.pid", f"{STATE}/last_run.json")
+
+
+@pytest.mark.core
 def test_reboot_refuses_a_degraded_array_unless_forced(node):
     node.path("/sys/block/md127/md/degraded").write_text("1\n")
     done = node.run("richtfest", "reboot", check=False)
@@ -194,7 +209,7 @@ def pair(program):
     shutil.rmtree(folder, ignore_errors=True)
     with Pair() as made:
         try:
-            made.form(folder, program)
+            made.form(folder, program, PROFILE.replace("cluster:\n", f"cluster:\n  {FRONT}\n"))
         except LabMissing as missing:
             pytest.skip(str(missing))
         for member in made.nodes:
@@ -225,8 +240,15 @@ def test_the_turn_outlasts_a_reboot_and_a_kill_until_the_member_has_recovered(pa
     pair.n1.run("systemctl", "mask", "--now", "richtfest-rejoin.service")
     done = pair.n1.run("richtfest", "reboot", check=False)
     assert pair.n1.follow_reboot(), done.stdout
+    assert pair.n2.bundle()["leader"] == "n2"  # and so has the front role
     done = pair.n2.run("richtfest", "reboot", check=False)
     assert done.returncode == 2 and "n1 is updating" in done.stdout and not pair.n2.follow_reboot(), done.stdout
+    pair.n2.path(UPLINK).write_text("[Match]\nName=none\n")
+    pair.n2.path("/run/new.yaml").write_text(pair.n2.path(f"{STATE}/profile.yaml").read_text() + NEW_UPLINK)
+    pair.n2.run("install", "-D", "/dev/null", "/run/richtfest-ha/started")
+    done = pair.n2.run("richtfest", "apply", "/run/new.yaml", check=False)
+    assert done.returncode == 2 and "changes the uplink" in done.stdout and "n1 is updating" in done.stdout, done.stdout
+    pair.n2.run("rm", UPLINK, "/run/richtfest-ha/started")
     pair.n1.run("sh", "-ec", "systemctl unmask richtfest-rejoin.service; systemctl start richtfest-rejoin.service")
     wait_for(lambda: not pair.n1.path(turn).exists(), "n1 to pass the turn on")
 
