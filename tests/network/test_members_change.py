@@ -83,6 +83,30 @@ def test_a_node_of_a_pair_starts_the_guests_that_its_peer_cannot_have_taken(site
     assert "cluster ticket n1 --replace" in n2.apply(changed, code=3)
 
 
+def test_a_fenced_member_is_not_needed_for_a_change(site):
+    """Pacemaker's answers are mocked."""
+    n1, n2 = site.cluster(2)
+    n2.power_off()
+    options = {"stonith-enabled": "true", "have-watchdog": "true", "stonith-watchdog-timeout": "30"}
+    config = "".join(f"<nvpair name='{name}' value='{value}'/>" for name, value in options.items())
+    n1.path("/run/cibadmin.xml").write_text(f"<configuration><crm_config>{config}</crm_config></configuration>")
+    for tool in ("cibadmin", "crm_mon"):
+        (site.tools / tool).write_text(f"#!/bin/sh\ncat /run/{tool}.xml\n")
+        (site.tools / tool).chmod(0o755)
+    n1.run("install", "-D", "/dev/null", "/run/richtfest-ha/started")
+    changed = site.profile(1, 2, admins=["bob"])
+    for quorum, unclean in (("false", "false"), ("true", "true"), ("true", "false")):
+        assert "bob" not in n1.bundle()["profile"]
+        n1.path("/run/crm_mon.xml").write_text(
+            f"<pacemaker-result><summary><current_dc with_quorum='{quorum}'/></summary><nodes>"
+            f"<node name='n2' online='false' unclean='{unclean}' pending='false'/></nodes></pacemaker-result>")
+        n1.path("/run/new.yaml").write_text(changed)
+        n1.run("richtfest", "apply", "/run/new.yaml", code=None, env={"RICHTFEST_KILL_AT": "sshd:before"})
+    assert "bob" in n1.bundle()["profile"]
+    n2.sync()
+    assert "bob" in n2.profile()
+
+
 def test_a_booting_node_waits_for_its_peers_or_for_confirmation(site):
     n1, n2, n3 = site.cluster(3, guests=[WEB, BOX])
     n3.power_off()

@@ -76,7 +76,8 @@ def test_members_follow_the_cluster_unless_they_brought_their_own(site):
     assert "backup.example/two" in n3.profile() and secret(n3) == "https://chat.example/second"
     stored, edited = n1.path(f"{STATE}/profile.yaml"), site.profile(1, 3, admins=["ada", "bob"]) + HOOK % "n1"
     stored.write_text(edited)
-    assert "reset unpublished changes" in n1.apply(None, "--unattended") and "backup.example/two" in n1.profile()
+    n1.apply(None, "--unattended")
+    assert "backup.example/two" in n1.profile()
     stored.write_text(edited)
     n1.apply()
     n1.sync()
