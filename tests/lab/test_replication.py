@@ -101,6 +101,19 @@ def edited(pair, old, new):
         publish(pair.n1, new, old)
 
 
+@contextlib.contextmanager
+def local_backups(pair):
+    """A repository that is a path belongs to each node's own profile."""
+    originals = {node: node.path(PROFILE).read_text() for node in pair.nodes}
+    for node, text in originals.items():
+        node.path(PROFILE).write_text(text + "backup: {repository: /srv/local}\n")
+    try:
+        yield
+    finally:
+        for node, text in originals.items():
+            node.path(PROFILE).write_text(text)
+
+
 def slow(pair):
     return edited(pair, "every: 1h}", "every: 1h, bandwidth: 1 MiB}")
 
@@ -278,8 +291,7 @@ def test_backups_and_replication_each_keep_their_own_bitmap(pair):
     source, standby = pair.ends("box")
     source.virsh("suspend", "box")
     source.richtfest("cluster", "takeover")
-    with edited(pair, "guests:", "backup: {repository: /srv/local}\nguests:"):
-        pair.sync()
+    with local_backups(pair):
         source.richtfest("backup", "run", "box")
         replicate(source)
         write(source, "write -P 0x21 1G 1M")
