@@ -76,6 +76,7 @@ cockpit.locale({
         "The guests cannot be checked": "Die Gäste können nicht geprüft werden",
         "The guests' volume is not mounted": "Das Volume der Gäste ist nicht eingehängt",
         "The heartbeat is not delivered": "Der Heartbeat wird nicht zugestellt",
+        "The shared settings need attention": "Die gemeinsamen Einstellungen brauchen Aufmerksamkeit",
         "The system volume is more than 90 % full": "Das System-Volume ist zu über 90 % belegt",
         "The witness does not vote": "Der Witness gibt keine Stimme ab",
         "checked": "geprüft",

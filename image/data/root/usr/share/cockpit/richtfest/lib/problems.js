@@ -16,6 +16,7 @@ function heading({ check = "", key, subject = "" }) {
         "network": ["nodes", _("The network does not work")],
         "cluster": ["nodes", _("The cluster membership is not confirmed")],
         "cluster/*": ["nodes", _("Node $0: $1", subject, _("Unreachable"))],
+        "cluster-profile": ["profile", _("The shared settings need attention")],
         "quorum": ["nodes", _("No quorum")],
         "witness": ["nodes", _("The witness does not vote")],
         "boot/stale-disk": ["storage", _("The node booted from an outdated disk")],
