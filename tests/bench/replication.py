@@ -30,6 +30,15 @@ def fill(pair: ReplicatedPair, gigabytes: int) -> int:
     return len(offsets) * CHUNK
 
 
+def first_copy(pair: ReplicatedPair) -> float:
+    """Seconds. It may take longer than a container waits for an ordinary command."""
+    started = time.monotonic()
+    process = pair.ends("box")[0].spawn("richtfest", "guest", "replicate", "box")
+    output = process.communicate()[0]
+    assert process.returncode == 0, output
+    return time.monotonic() - started
+
+
 def increment(pair: ReplicatedPair, size: int, number: int) -> tuple[float, float]:
     """Seconds of the whole command, and the bytes on the wire for each byte that was written here."""
     source = pair.ends("box")[0]
@@ -51,10 +60,10 @@ def rows(add: Callable[[str, str, str], None], folder: str, program: str, sizes:
         pair.form(folder, program)
         for gigabytes in sizes:
             size = fill(pair, gigabytes)
-            first = replicate(pair.ends("box")[0])
+            first = first_copy(pair)
             seconds, ratios = zip(*(increment(pair, size, number) for number in range(ROUNDS)), strict=True)
             times.append(statistics.median(seconds))
-            add(f"first copy, {gigabytes} GB", f"{first['seconds']:.1f} s", "")
+            add(f"first copy, {gigabytes} GB", f"{first:.1f} s", "")
             add(f"increment: bytes sent / changed extents, {gigabytes} GB", f"{max(ratios):.2f}", "1.2")
     add(f"increment of {EXTENTS * EXTENT >> 20} MiB, {sizes[1]} GB / {sizes[0]} GB",
         f"{times[1]:.2f} s / {times[0]:.2f} s = {times[1] / times[0]:.2f}", "2")
