@@ -52,15 +52,16 @@ static xmlNode *add_primitive(xmlNode *parent, const char *id, const char *provi
 
 /* Without startup-fencing=false, a node that joins or boots just after the others would be declared fenced and reset
  * itself. DRBD covers that case: a restarted replica is not promoted before it has met its peer. With the
- * policy "stop", SBD learns of a lost quorum only after an election, which can outlast the others' wait. */
+ * policy "stop", SBD learns of a lost quorum only after an election, which can outlast the others' wait.
+ * Busy guests are normal load, for which Pacemaker would otherwise run a failover's actions one at a time. */
 static void add_properties(xmlNode *root, unsigned wait_seconds)
 {
     rf_autofree char *wait = rf_format("%u", wait_seconds);
     xmlNode *set =
         rf_xml_add(rf_xml_add(root, "crm_config", NULL), "cluster_property_set", "id", "cib-bootstrap-options", NULL);
     add_pairs(set, LIST("stonith-enabled", "true", "stonith-watchdog-timeout", wait, "no-quorum-policy", "fence",
-                        "startup-fencing", "false", "pe-input-series-max", "200", "pe-warn-series-max", "200",
-                        "pe-error-series-max", "200"));
+                        "startup-fencing", "false", "load-threshold", "0%", "pe-input-series-max", "200",
+                        "pe-warn-series-max", "200", "pe-error-series-max", "200"));
 }
 
 xmlDoc *rf_cib_base(const rf_cluster *cluster, unsigned wait_seconds)

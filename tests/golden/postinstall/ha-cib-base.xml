@@ -5,6 +5,7 @@
       <nvpair id="cib-bootstrap-options-stonith-watchdog-timeout" name="stonith-watchdog-timeout" value="30"/>
       <nvpair id="cib-bootstrap-options-no-quorum-policy" name="no-quorum-policy" value="fence"/>
       <nvpair id="cib-bootstrap-options-startup-fencing" name="startup-fencing" value="false"/>
+      <nvpair id="cib-bootstrap-options-load-threshold" name="load-threshold" value="0%"/>
       <nvpair id="cib-bootstrap-options-pe-input-series-max" name="pe-input-series-max" value="200"/>
       <nvpair id="cib-bootstrap-options-pe-warn-series-max" name="pe-warn-series-max" value="200"/>
       <nvpair id="cib-bootstrap-options-pe-error-series-max" name="pe-error-series-max" value="200"/>
