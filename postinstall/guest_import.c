@@ -7,6 +7,7 @@
 #include "postinstall/guest/convert.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/guest/disk.h"
+#include "postinstall/guest/exported_firmware.h"
 #include "postinstall/guest/image_header.h"
 #include "postinstall/guest_file.h"
 #include "postinstall/libvirt/cdrom.h"
@@ -117,15 +118,18 @@ static int convert_all(rf_runner *runner, const struct rf_node_guest *guest, con
     return 0;
 }
 
+static int check_no_image(const struct rf_node_guest *guest, rf_error **err)
+{
+    rf_autofree char *appeared = existing_image(guest);
+    return appeared ? rf_fail(err, RF_FAILED, "%s was created during the import; nothing was changed", appeared) : 0;
+}
+
 /* The mark comes first, so that no run seeds an imported disk. The boot disk comes last, so that none starts the guest
  * without its data disks. */
 static int place_all(const struct rf_node_guest *guest, const struct staged *staged, size_t count, const char *source,
                      rf_error **err)
 {
-    rf_autofree char *appeared = existing_image(guest);
-    if (appeared)
-        return rf_fail(err, RF_FAILED, "%s was created during the import; nothing was changed", appeared);
-    if (mark_provisioned(guest, source, err) < 0)
+    if (check_no_image(guest, err) < 0 || mark_provisioned(guest, source, err) < 0)
         return -1;
     while (count--) {
         rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, count);
@@ -142,11 +146,15 @@ int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const 
     rf_autoappliance struct rf_appliance appliance = {0};
     RF_CLEANUP(staged_clear) struct staged staged = {0};
     if (check_guest(guest, ret_kept != NULL, err) < 0 || rf_appliance_open(&appliance, files, err) < 0 ||
-        rf_appliance_check(runner, &appliance, err) < 0 || check_fit(guest, &appliance, err) < 0 ||
-        convert_all(runner, guest, &appliance, &staged, err) < 0)
+        rf_appliance_check(runner, &appliance, err) < 0 || check_fit(guest, &appliance, err) < 0)
+        return -1;
+    rf_autojson json_t *firmware = rf_exported_firmware_read(guest, files[0], err);
+    if (!firmware || convert_all(runner, guest, &appliance, &staged, err) < 0)
         return -1;
     rf_autofree char *former = existing_disk(guest);
     if (ret_kept && former && rf_guest_put_disk_away(guest, ret_kept, err) < 0)
+        return -1;
+    if (check_no_image(guest, err) < 0 || rf_exported_firmware_install(runner, guest, firmware, err) < 0)
         return -1;
     return place_all(guest, &staged, appliance.count, files[0], err);
 }

@@ -235,6 +235,32 @@ def test_a_restore_brings_back_uefi_variables_and_the_tpm(node):
     assert "Starting vTPM" not in log.read_text()  # swtpm_setup prints this when it creates a new TPM
 
 
+@pytest.mark.core
+def test_an_export_carries_uefi_variables_and_on_request_the_tpm(node):
+    variables, exported = "/var/lib/libvirt/qemu/nvram/box_VARS.qcow2", node.path("/srv/box.firmware")
+    again = ("guest", "import", "box", "/srv/box.qcow2", "--replace-its-disk")
+
+    def tpm():
+        return [path.read_bytes() for path in node.path("/var/lib/libvirt/swtpm").glob("*/*/*.permall")]
+
+    configure(node, disks="", drivers="virtio, firmware: uefi, tpm: true")
+    richtfest(node, "guest", "import", "box", "/root/boot")
+    richtfest(node, "apply", "--node")
+    node.virsh("destroy", "box")
+    node.run("qemu-io", "-c", "write -P 0x5a 500k 1k", variables)
+    saved = tpm()
+    assert "omits box's TPM state" in richtfest(node, "guest", "export", "box", "/srv")
+    assert os.listdir(exported) == ["nvram.raw"]
+    richtfest(node, "guest", "export", "--with-tpm", "box", "/srv")
+    richtfest(node, *again)
+    node.run("qemu-io", "-r", "-f", "qcow2", "-c", "read -P 0x5a 500k 1k", variables)
+    assert tpm() == saved != []
+    richtfest(node, "apply", "--node")
+    node.virsh("destroy", "box")
+    os.truncate(exported / "nvram.raw", 1000)
+    refused(node, "does not hold this firmware's UEFI variables", *again)
+
+
 @pytest.mark.long
 def test_a_guest_boots_its_iso_until_a_system_is_installed(node, tmp_path):
     (tmp_path / "tree").mkdir()

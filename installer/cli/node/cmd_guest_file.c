@@ -7,6 +7,7 @@
 #include "installer/engine/on_node.h"
 #include "postinstall/cluster/refresh.h"
 #include "postinstall/guest/data_disk.h"
+#include "postinstall/guest/exported_firmware.h"
 #include "postinstall/guest_file.h"
 #include "postinstall/ha/release.h"
 #include "postinstall/model/placement.h"
@@ -38,45 +39,55 @@ static int open_for_export(struct rf_on_node *node, const char *guest, rf_error 
     return rf_on_node_open(node, err);
 }
 
-static int export_guest(const char *guest, const char *directory, rf_error **err)
+static int export_guest(const char *guest, const char *directory, bool with_tpm, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
     rf_autorunner rf_runner *runner = rf_runner_real();
     if (open_for_export(&node, guest, err) < 0 ||
         rf_guest_export(runner, node.model, guest, directory, say_waiting, err) < 0)
         return -1;
+    rf_autofree char *boot_disk = rf_guest_export_path(directory, guest, 0);
+    const int tpm_omitted = rf_exported_firmware_write(runner, node.model, guest, boot_disk, with_tpm, err);
+    if (tpm_omitted < 0)
+        return -1;
     for (size_t i = 0, count = rf_guest_attached_disks(node.model, guest); i < count; i++) {
         rf_autofree char *path = rf_guest_export_path(directory, guest, i);
         printf("%s\n", path);
     }
     printf("%s/%s.xml\n", directory, guest);
-    const struct rf_node_guest *known = rf_node_guest_named(node.model, guest);
-    if (known && known->recipe->uefi)
+    if (tpm_omitted)
         fprintf(stderr,
-                "richtfest: the export omits %s's UEFI variables%s, which are reset on import (the firmware finds the "
-                "boot loader automatically%s)\n",
-                guest, known->recipe->tpm ? " and TPM state" : "",
-                known->recipe->tpm ? "; a disk encrypted with the TPM requires its recovery key" : "");
+                "richtfest: the export omits %s's TPM state, so a disk that is encrypted with the TPM requires its "
+                "recovery key; --with-tpm includes it\n",
+                guest);
     return 0;
 }
 
+struct export_options {
+    bool with_tpm;
+};
+
+static const struct rf_option export_known[] = {
+    RF_OPTION_FLAG(struct export_options, with_tpm, "with-tpm", "include the TPM, whose keys can unlock the disks"),
+    {0}};
+
 static int export(const struct rf_subcommand *self, int argc, char **argv)
 {
+    struct export_options options = {0};
     rf_error *error = NULL;
-    char **words = two_words(self, argc, argv, NULL, "expected a guest and a directory");
+    char **words = two_words(self, argc, argv, &options, "expected a guest and a directory");
     if (!words)
         return RF_USAGE;
-    return export_guest(words[0], words[1], &error) < 0 ? rf_say_error(error) : RF_OK;
+    return export_guest(words[0], words[1], options.with_tpm, &error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_guest_export = {
     .name = "guest export",
-    .usage = "GUEST DIR",
+    .usage = "[--with-tpm] GUEST DIR",
     .summary = "export a guest's disks and definition to a directory",
-    .help =
-        "A running guest is paused for about a second. The export omits snapshots, the passwords stored on the node,\n"
-        "UEFI variables and TPM state. If the disk is encrypted with the TPM (BitLocker), keep its recovery key.\n"
-        "Shut a highly available guest down first.\n",
+    .options = export_known,
+    .help = "A running guest is paused for about a second. Shut a highly available guest down first. The export\n"
+            "includes the UEFI variables, and omits snapshots and the passwords stored on the node.\n",
     .run = export,
 };
 
