@@ -217,7 +217,7 @@ static int activate(struct rf_ha *ha, const char *name, rf_error **err)
             return -1;
     if (rf_domain_set_disks(ha->model->libvirt, &replica, true, err) < 0 || rf_ha_activate(ha, &replica, err) < 0)
         return -1;
-    return rf_ha_wait_started(name, err);
+    return rf_ha_wait_started(ha->model->libvirt, name, err);
 }
 
 int rf_ha_enable(struct rf_ha *ha, const struct rf_node_guest *guest, const char *peer, rf_error **err)

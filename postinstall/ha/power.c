@@ -8,6 +8,7 @@
 #include "postinstall/ha/converge.h"
 #include "postinstall/ha/pacemaker.h"
 #include "postinstall/libvirt/definition.h"
+#include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/replicated.h"
 
 enum { START_SECONDS = 300 };
@@ -67,10 +68,12 @@ int rf_ha_activate(struct rf_ha *ha, const struct rf_replica *replica, rf_error 
     return rf_ha_converge(ha->model, ha->env, err);
 }
 
-int rf_ha_wait_started(const char *name, rf_error **err)
+/* QEMU exists well before libvirt lets the guest run, and a health check would take it for paused. */
+int rf_ha_wait_started(rf_libvirt *libvirt, const char *name, rf_error **err)
 {
     const double deadline = rf_now() + START_SECONDS;
-    while (!rf_domain_process(name))
+    struct rf_domain_status status;
+    while (!rf_domain_process(name) || rf_domain_status(libvirt, name, &status, NULL) < 0 || !status.running)
         if (!rf_ha_pause(deadline))
             return rf_fail(err, RF_FAILED, "Pacemaker has not started %s; see `crm_mon -1`", name);
     return 0;

@@ -16,4 +16,4 @@ int rf_ha_shut_down(const rf_node_model *model, rf_runner *runner, const char *n
 int rf_ha_activate(struct rf_ha *ha, const struct rf_replica *replica, rf_error **err);
 
 /* Waits until the guest runs on this node. */
-int rf_ha_wait_started(const char *name, rf_error **err);
+int rf_ha_wait_started(rf_libvirt *libvirt, const char *name, rf_error **err);

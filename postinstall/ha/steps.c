@@ -205,7 +205,7 @@ static int guest_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     case DUE_REACTIVATE:
         return reactivate(&ha, &replica, err);
     case DUE_START:
-        return rf_ha_activate(&ha, &replica, err) < 0 ? -1 : rf_ha_wait_started(name, err);
+        return rf_ha_activate(&ha, &replica, err) < 0 ? -1 : rf_ha_wait_started(ha.model->libvirt, name, err);
     default:
         return 0;
     }
