@@ -56,7 +56,8 @@ int rf_ha_retire(const struct rf_ha *ha, const struct rf_replica *replica, const
 /* Reloads, and fails unless the guest has an entry. */
 int rf_ha_find(struct rf_ha *ha, const char *name, struct rf_replica *ret_replica, rf_error **err);
 
-/* The name of an image file from the end of its copy until both replicas are in sync. The caller frees it. */
+/* The name of an image file from the end of its copy until both replicas are in sync, and while it is being
+ * copied back. The caller frees it. */
 char *rf_ha_original_path(const char *root, const char *volume, size_t index);
 
 /* Deletes those files. */

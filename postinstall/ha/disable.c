@@ -33,13 +33,12 @@ static int image_end(rf_runner *runner, const char *device, uint64_t *ret_end, r
 }
 
 /* Fails before the shutdown if the pool cannot take all disks. */
-static int check_space(const struct rf_ha *ha, const struct rf_guest_disks *disks, const char *name, rf_error **err)
+static int check_space(const struct rf_ha *ha, const struct rf_guest_disks *disks, rf_error **err)
 {
     rf_autopoolshare struct rf_pool_share share = {0};
     uint64_t total = 0, end;
     for (size_t i = 0; i < disks->count; i++) {
-        rf_autofree char *temporary = rf_node_new_image_path(ha->model, name, i);
-        if (rf_remove_file(temporary, err) < 0 || image_end(ha->env->runner, disks->items[i].device, &end, err) < 0)
+        if (image_end(ha->env->runner, disks->items[i].device, &end, err) < 0)
             return -1;
         total += end;
     }
@@ -50,8 +49,8 @@ static int stop_guest(const struct rf_ha *ha, const struct rf_replica *replica, 
 {
     rf_autofree char *id = rf_format(RF_CIB_GUEST, replica->volume);
     rf_autodisks struct rf_guest_disks disks = rf_replica_disks("", replica, true);
-    if (replica->state == RF_REPLICA_ACTIVE && (check_space(ha, &disks, replica->guest, err) < 0 ||
-                                                rf_ha_set_state(ha, replica, RF_REPLICA_DISABLING, err) < 0))
+    if (replica->state == RF_REPLICA_ACTIVE &&
+        (check_space(ha, &disks, err) < 0 || rf_ha_set_state(ha, replica, RF_REPLICA_DISABLING, err) < 0))
         return -1;
     if (rf_domain_process(replica->guest))
         rf_step_note(ha->env, "shutting %s down to copy its disk%s", replica->guest, disks.count > 1 ? "s" : "");
@@ -60,10 +59,11 @@ static int stop_guest(const struct rf_ha *ha, const struct rf_replica *replica, 
     return rf_domain_process(replica->guest) ? rf_fail(err, RF_FAILED, "%s is still running", replica->guest) : 0;
 }
 
+/* The temporary file must not be rf_node_new_image_path, where an import has staged its disks by now. */
 static int copy_back(const struct rf_ha *ha, const struct rf_replica *replica, size_t index, rf_error **err)
 {
     rf_autofree char *device = rf_replica_device(replica, index), *image = rf_image_path("", replica->guest, index);
-    rf_autotemporary char *temporary = rf_node_new_image_path(ha->model, replica->guest, index);
+    rf_autotemporary char *temporary = rf_ha_original_path("", replica->volume, index);
     rf_autopoolshare struct rf_pool_share share = {0};
     uint64_t end;
     if (rf_remove_file(image, err) < 0 || rf_remove_file(temporary, err) < 0 ||

@@ -182,5 +182,5 @@ def test_import_when_the_host_is_lost_during_a_resync(site):
     standby.wait_writing()
     assert not entry(standby) and holds(standby, 1, 0x55)
     active.start()
-    assert site.protected(standby)[0] is standby
-    assert volume in active.sh(f"lvs; ls {POOL}/replicas 2>&- || :")
+    until("the old host retires the replica", lambda: volume not in active.sh("ls /etc/drbd.d"))
+    assert volume in active.sh(f"lvs; ls {POOL}/replicas 2>&- || :") and GUEST not in active.sh("virsh list --all")
