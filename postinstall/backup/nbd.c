@@ -151,10 +151,10 @@ int rf_nbd_extents(rf_nbd *nbd, enum rf_extent_kind kind, struct rf_extent range
                    rf_error **err)
 {
     struct listing listing = {ret_extents, kind, range.offset, range.end};
-    const nbd_extent_callback callback = {.callback = take_extents, .user_data = &listing};
+    const nbd_extent_callback taker = {.callback = take_extents, .user_data = &listing};
     while (listing.reached < range.end) {
         const uint64_t offset = listing.reached, rest = range.end - offset;
-        if (nbd->block_status(nbd->handle, rest < MAP_BYTES ? rest : MAP_BYTES, offset, callback, 0) < 0)
+        if (nbd->block_status(nbd->handle, rest < MAP_BYTES ? rest : MAP_BYTES, offset, taker, 0) < 0)
             return fail(nbd, "map", err);
         if (listing.reached <= offset)
             return rf_fail(err, RF_FAILED, "cannot map the disk: QEMU's answer is incomplete");
