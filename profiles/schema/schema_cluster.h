@@ -80,7 +80,7 @@
      .offset = PROFILE(cluster.bandwidth),
      .min = 100 * RF_KIB,
      .max = RF_TIB,
-     .fallback_note = "80 MiB for each resync, and no limit otherwise",
+     .fallback_note = "80 MiB for all resyncs together, and no limit otherwise",
      .help = "Bytes per second that resyncs, moves and replication may send between nodes. 100 Mbit/s are 12 MB.",
      .example = "10 MB"},
     {.name = "cluster.front", .type = &rf_type_group, .help = "The movable role that serves HTTPS and the VPN."},
