@@ -67,6 +67,17 @@ def test_after_a_joint_power_cut_a_node_needs_its_peer_or_a_confirmation():
         until("two votes suffice", lambda: n1.quorate() and n2.quorate())
 
 
+@pytest.mark.parametrize("timing", ["standard", "lan"])
+def test_an_isolated_node_gives_up_the_vote_that_it_kept(timing):
+    with Pair(nodes=two_links(), timing=timing) as pair:
+        n1, n2 = pair.voters
+        pair.settle()
+        n1.cut(n2.address, "192.168.99.2", WITNESS)
+        alone(n2)
+        alone(n1)
+        assert (n1.losses(), n2.losses()) == (1, 0) and n2.quorate() and not n1.quorate()
+
+
 def test_a_new_tie_breaker_decides_a_split():
     with Pair() as pair:
         n1, n2 = pair.voters
