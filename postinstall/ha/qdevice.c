@@ -22,7 +22,7 @@ static const char *field(const char *text, const char *label)
 
 static bool starts_with(const char *text, const char *prefix)
 {
-    return strncmp(text, prefix, strlen(prefix)) == 0;
+    return strstr(text, prefix) == text;
 }
 
 /* The daemon prints its local time, which its unit sets to UTC. */
