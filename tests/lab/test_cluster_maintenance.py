@@ -5,10 +5,11 @@ import json
 
 import pytest
 
+from richtfest_lab.benches.failover_log import phases
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.guests import uefi_counter
 from richtfest_lab.inputs import debian
-from richtfest_lab.nodes.cluster import LONG, wait_until
+from richtfest_lab.nodes.cluster import GUEST, LONG, wait_until
 from richtfest_lab.nodes.container_node import PUBLISH
 from richtfest_lab.nodes.encrypted_cluster import EncryptedCluster, upload
 
@@ -68,8 +69,21 @@ def cut_power(cluster, active, standby):
     (found,) = uefi_counter.found(cluster.console(standby))[earlier:]
     assert (found.variable, found.tpm, len(found.disks)) == (boots, boots, 2)
     assert all(disk[0] == boots and disk[1] >= writes for disk in found.disks)
+    print("failover:", phases(standby.sudo("journalctl -b -o short-precise").stdout))
     cluster.power_on(active)
     assert wait_settled(cluster, active) == (standby, active)
+
+
+def export_and_import(cluster, active):
+    """The guest continues from its export, and is replicated again."""
+    active.richtfest(f"guest shutdown {GUEST}")
+    last = uefi_counter.acknowledged(cluster.console(active))[-1]
+    earlier = len(uefi_counter.found(cluster.console(active)))
+    active.richtfest(f"guest export --with-tpm {GUEST} /root")
+    active.richtfest(f"guest import {GUEST} /root/{GUEST}.qcow2 /root/{GUEST}.disk2.qcow2 --replace-its-disk")
+    active.richtfest("apply --node")
+    wait_settled(cluster, active)
+    assert uefi_counter.found(cluster.console(active))[earlier] == uefi_counter.Found(last[0], last[0], [last, last])
 
 
 def resets(members):
@@ -95,6 +109,7 @@ def test_the_guest_and_https_survive_maintenance_and_a_power_cut(cluster):
     survivor = n2.boot_id()
     cut_power(cluster, n1, n2)
     assert n2.boot_id() == survivor
+    export_and_import(cluster, n2)
     numbers = [write for member in members for _, write in uefi_counter.acknowledged(cluster.console(member))]
     assert len(numbers) == len(set(numbers)), "the guest ran twice, or from an older disk"
     wait_until(lambda: json.loads(n1.richtfest("status --cluster --json").stdout)["healthy"], "a healthy cluster", LONG)
