@@ -21,7 +21,7 @@ pytestmark = pytest.mark.long
 RELEASE = TOP / "build/releases/cb1405d8/build/richtfest.iso"
 
 
-@pytest.fixture
+@pytest.fixture(scope="module")
 def site():
     folder = os.path.join(LOGS, "cluster-upgrade")
     shutil.rmtree(folder, ignore_errors=True)
@@ -87,3 +87,16 @@ def test_a_cluster_is_upgraded_node_by_node(site, built_iso):
     assert stored_writes(n2) >= acknowledged
     assert "early" in n2.sh(f"virsh snapshot-list --name {GUEST}")
     until("HTTPS is back on the founder", lambda: (n1.front(), n2.front()) == (["caddy", "vpn", "address"], []))
+
+
+def test_the_old_releases_replica_is_copied_back_to_a_file(site):
+    """Continues on the upgraded cluster."""
+    host = site.n2
+    assert levels(host) == [1, 1]
+    before, (boots, writes) = history(site), host.counted()[-1]
+    host.put("/run/profile.yaml", site.profile(host).replace("ha: true", "ha: false"))
+    print(host.sh("richtfest apply /run/profile.yaml"), flush=True)
+    host.wait_writing()
+    assert history(site) == {**before, "guest boots": boots + 1} and host.counted()[-1][1] > writes
+    assert f"{GUEST}.qcow2" in host.sh(f"virsh domblklist {GUEST}")
+    assert "early" in host.sh(f"virsh snapshot-list --name {GUEST}")
