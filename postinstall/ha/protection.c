@@ -29,11 +29,10 @@ static bool cluster_works(const struct rf_protection_input *input, json_t *verdi
         return unprotected(verdict, "enabling", "its disk has not been copied to the replicas yet");
     if (input->replica->state == RF_REPLICA_DISABLING)
         return unprotected(verdict, "disabling", "its disk is being copied back to a file");
+    if (input->replica->adding)
+        return unprotected(verdict, "enabling", "it is off until its new data disk is replicated");
     if (input->replica->stopped)
-        return unprotected(verdict, "stopped", "%s",
-                           input->replica->left        ? "it is not in the profile"
-                           : input->replica->shut_down ? "it was shut down"
-                                                       : "it is getting a new data disk");
+        return unprotected(verdict, "stopped", input->replica->left ? "it is not in the profile" : "it was shut down");
     if (!input->pacemaker->status)
         return unprotected(verdict, "no-cluster", NOT_RUNNING);
     if (!rf_pacemaker_quorate(input->pacemaker))

@@ -331,6 +331,49 @@ static void a_failover_is_reported_for_a_day(void **state)
     fixture_close(&fixture);
 }
 
+/* The reason "stopped" raises no alert, so it must not cover a guest that nobody wanted off. */
+static void a_guest_that_is_off_for_a_new_disk_is_not_stopped(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    struct rf_replica replica = open_active(&fixture);
+    const struct rf_pacemaker pacemaker = {0};
+    replica.stopped = true;
+    replica.adding = 1;
+    rf_autojson json_t *verdict =
+        rf_protection_judge(&(struct rf_protection_input){.pacemaker = &pacemaker, .replica = &replica});
+    assert_string_equal(rf_json_string(verdict, "reason"), "enabling");
+    fixture_close(&fixture);
+}
+
+static void a_guest_that_is_shut_down_is_reported_as_not_backed_up(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *profile;
+        bool shut_down, reported;
+    } rows[] = {
+        {PROTECTED "backup: {repository: /srv/backup}\n", true, true},
+        {PROTECTED "backup: {repository: /srv/backup}\n", false, false},
+        {PROTECTED, true, false},
+    };
+    rf_autojson json_t *facts = facts_with(REPLICA("active"), "");
+    for (size_t i = 0; i < RF_COUNT(rows); i++) {
+        struct fixture fixture;
+        fixture_open_with(&fixture, rows[i].profile, facts, rf_runner_dry());
+        const rf_cluster *cluster = fixture.model->cluster;
+        json_object_set_new(json_object_get(cluster->shared, "settings"), "ha", json_true());
+        json_object_set_new(json_object_get(rf_cluster_guest(cluster, "crm"), "ha"), "shut_down",
+                            json_boolean(rows[i].shut_down));
+        rf_autojson json_t *report = rf_ha_problems(fixture.model, NULL, 0);
+        const json_t *problems = json_object_get(report, "problems");
+        assert_int_equal(json_array_size(problems), rows[i].reported);
+        if (rows[i].reported)
+            assert_string_equal(rf_json_string(json_array_get(problems, 0), "key"), "ha/crm/backup");
+        fixture_close(&fixture);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -343,6 +386,8 @@ int main(void)
         cmocka_unit_test(drbd_states_are_read_per_minor),
         cmocka_unit_test(a_volume_grows_before_its_reserve_is_used_up),
         cmocka_unit_test(anything_amiss_means_unprotected),
+        cmocka_unit_test(a_guest_that_is_off_for_a_new_disk_is_not_stopped),
+        cmocka_unit_test(a_guest_that_is_shut_down_is_reported_as_not_backed_up),
         cmocka_unit_test(the_active_node_needs_the_witness_too),
         cmocka_unit_test(guests_that_fail_over_together_need_their_memory_together),
         cmocka_unit_test(standby_guests_are_charged_to_both_nodes),
