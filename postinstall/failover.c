@@ -56,7 +56,7 @@ static const struct rf_cluster_member *silent_host(const struct rf_node_guest *g
 {
     const rf_cluster *cluster = guest->node->cluster;
     const json_t *entry = rf_cluster_guest(cluster, guest->asked->name);
-    const bool here = rf_same_id(rf_json_string(entry, "node"), cluster->self->id);
+    const bool here = rf_ha_same(rf_json_string(entry, "node"), cluster->self->id);
     const struct rf_cluster_member *host = rf_cluster_member(cluster, rf_json_string(entry, here ? "stale" : "node"));
     return host && host != cluster->self && !rf_rpc_result(answers, host->id) ? host : NULL;
 }
@@ -70,11 +70,11 @@ static int check_placement(const struct rf_node_guest *guest, const json_t *answ
     rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, 0);
     if (json_object_get(entry, "ha"))
         return rf_fail(err, RF_BAD_MACHINE, "%s is highly available; Pacemaker fails it over", name);
-    if (target && !rf_same_id(target, self))
+    if (target && !rf_ha_same(target, self))
         return rf_fail(err, RF_BAD_MACHINE,
                        "%s was being moved to %s and may be running there; run 'richtfest cluster sync' there", name,
                        target);
-    if (rf_same_id(host, self) && rf_exists(disk))
+    if (rf_ha_same(host, self) && rf_exists(disk))
         return rf_fail(err, RF_BAD_MACHINE,
                        "%s is on this node already; to replace it with the copy, first run 'richtfest guest delete %s "
                        "--with-its-disk'",
@@ -97,7 +97,7 @@ static int check_own_guests(const struct rf_node_guest *guest, const json_t *ans
     json_object_foreach(json_object_get(cluster->shared, "guests"), name, entry)
     {
         if (strcmp(name, guest->asked->name) != 0 && json_object_get(entry, "standby") &&
-            rf_same_id(rf_json_string(entry, "node"), cluster->self->id))
+            rf_ha_same(rf_json_string(entry, "node"), cluster->self->id))
             return rf_fail(err, RF_BAD_MACHINE,
                            "this node has booted alone and also hosts %s; if that has not failed over meanwhile, run "
                            "'richtfest cluster confirm' first",
@@ -168,7 +168,7 @@ static void eject_missing_media(const xmlNode *devices)
     for (xmlNode *disk = devices ? devices->children : NULL; disk; disk = disk->next) {
         xmlNode *source = rf_xml_child(disk, "source");
         rf_autofree char *device = rf_xml_attribute(disk, "device"), *file = rf_xml_attribute(source, "file");
-        if (rf_same_id(device, "cdrom") && file && !rf_exists(file)) {
+        if (rf_ha_same(device, "cdrom") && file && !rf_exists(file)) {
             xmlUnlinkNode(source);
             xmlFreeNode(source);
         }
@@ -187,7 +187,7 @@ static int read_domain(struct failover *failover, rf_error **err)
         return -1;
     const xmlNode *root = rf_xml_root(failover->domain);
     rf_autofree char *name = (char *)xmlNodeGetContent(rf_xml_child(root, "name"));
-    if (!rf_same_id(name, failover->name))
+    if (!rf_ha_same(name, failover->name))
         return rf_fail(err, RF_BAD_MACHINE, "%s does not define %s", path, failover->name);
     eject_missing_media(rf_xml_child(root, "devices"));
     return 0;
@@ -200,7 +200,7 @@ static int place(void *job, struct rf_step_env *env, rf_error **err)
     const rf_cluster *cluster = failover->model->cluster;
     const struct rf_cluster_member *off = silent_host(failover->guest, failover->options->answers);
     const char *host = rf_cluster_placement(cluster, failover->name);
-    const char *former = rf_same_id(host, cluster->self->id) ? NULL : host;
+    const char *former = rf_ha_same(host, cluster->self->id) ? NULL : host;
     if (off && off == cluster->leader &&
         rf_cluster_lead_after(cluster, env->runner, failover->options->answers, err) < 0)
         return -1;

@@ -239,12 +239,6 @@ static int write_out(rf_runner *runner, const rf_node_model *model, virDomainPtr
     return rf_write_file(words, xml, strlen(xml), 0600, err);
 }
 
-static bool same_file(const char *one, const char *other)
-{
-    struct stat a, b;
-    return stat(one, &a) == 0 && stat(other, &b) == 0 && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
-}
-
 /* A directory is another's by any name (links, bind mounts, "."): the export's file must not get the name of a disk or of an image. */
 static int check_target(const rf_node_model *model, const char *name, const struct exported *disk,
                         const char *directory, rf_error **err)
@@ -252,13 +246,13 @@ static int check_target(const rf_node_model *model, const char *name, const stru
     static const char *const own[] = {RF_POOL_DIR, RF_BASE_IMAGES, RF_FETCHED_DIR, RF_ARTEFACTS_HAND};
     for (size_t i = 0; i < RF_COUNT(own); i++) {
         rf_autofree char *path = rf_node_path(model, "%s", own[i]);
-        if (same_file(directory, path))
+        if (rf_same_file(directory, path))
             return rf_fail(err, RF_FAILED,
                            "%s contains the guests' disks and base images; choose another directory (a new "
                            "subdirectory of %s is allowed)",
                            directory, RF_POOL_DIR);
     }
-    if (same_file(disk->target, disk->from))
+    if (rf_same_file(disk->target, disk->from))
         return rf_fail(err, RF_FAILED, "%s is the disk of %s itself; choose another directory", disk->target, name);
     return 0;
 }

@@ -323,3 +323,16 @@ int rf_mounts_private(rf_error **err)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot create a mount namespace");
     return 0;
 }
+
+bool rf_same_file(const char *one, const char *other)
+{
+    struct stat a, b;
+    return stat(one, &a) == 0 && stat(other, &b) == 0 && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
+}
+
+char *rf_path_beside(const char *path, const char *suffix)
+{
+    const char *dot = strrchr(path, '.');
+    const size_t stem = dot && !strchr(dot, '/') ? (size_t)(dot - path) : strlen(path);
+    return rf_format("%.*s.%s", (int)stem, path, suffix);
+}

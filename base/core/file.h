@@ -55,6 +55,12 @@ int rf_copy_file(const char *from, const char *to, mode_t mode,
 /* access(2) with F_OK: follows links, says no where a directory on the way can't be searched. */
 bool rf_exists(const char *path);
 
+/* Whether both paths exist and lead to one file. */
+bool rf_same_file(const char *one, const char *other);
+
+/* `path` with `suffix` in place of its extension: "a/crm.qcow2" becomes "a/crm.SUFFIX". The caller frees it. */
+char *rf_path_beside(const char *path, const char *suffix);
+
 /* Does it lie on another device than the folder above it? A file system that is mounted within itself (a bind mount) does not show. */
 bool rf_is_mounted(const char *path);
 

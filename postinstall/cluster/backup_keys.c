@@ -69,14 +69,11 @@ int rf_backup_keys_make_own(const char *root, const rf_profile *profile, rf_erro
 
 static int keep_for_own_repository(const char *root, const json_t *bundle, rf_error **err)
 {
-    rf_autofree char *path = rf_format("%s" RF_STATE_PROFILE, root), *shared = rf_sections_repository(bundle);
-    rf_autoproblems rf_problems ignored = {0};
-    rf_autosecret char *text = NULL;
-    size_t size;
-    if (rf_read_file(path, RF_PROFILE_MAX, &text, &size, err) < 0)
+    rf_autofree char *shared = rf_sections_repository(bundle);
+    rf_autoprofile rf_profile *profile = rf_stored_profile(root, err);
+    if (!profile)
         return -1;
-    rf_autoprofile rf_profile *profile = rf_profile_glean(path, text, size, &ignored);
-    const char *own = profile ? profile->backup.repository : NULL;
+    const char *own = profile->backup.repository;
     return own && shared && strcmp(own, shared) != 0 ? rf_backup_keys_make_own(root, profile, err) : 0;
 }
 

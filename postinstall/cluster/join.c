@@ -17,24 +17,10 @@
 
 enum { JOIN_SECONDS = 600 }; /* the leader admits one node at a time */
 
-static rf_profile *stored_profile(const char *root, rf_error **err)
-{
-    rf_autofree char *path = rf_format("%s" RF_STATE_PROFILE, root);
-    rf_autoproblems rf_problems ignored = {0};
-    rf_autosecret char *text = NULL;
-    size_t size;
-    if (rf_read_file(path, RF_PROFILE_MAX, &text, &size, err) < 0)
-        return NULL;
-    rf_profile *profile = rf_profile_glean(path, text, size, &ignored);
-    if (!profile)
-        rf_fail(err, RF_BAD_PROFILE, "cannot read node.id; run `richtfest check %s`", path);
-    return profile;
-}
-
 /* A guest's MAC address, UUID and certificate derive from the cluster in which it was created. */
 static int check_node(const char *root, const struct rf_ticket *ticket, bool removed, rf_error **err)
 {
-    rf_autoprofile rf_profile *profile = stored_profile(root, err);
+    rf_autoprofile rf_profile *profile = rf_stored_profile(root, err);
     if (!profile)
         return -1;
     rf_profile expected = *profile; /* borrowed; a running node may lack the section, which the join then adds */
@@ -68,7 +54,7 @@ static int keep_backup_keys(const char *root, const json_t *bundle, rf_error **e
 {
     rf_autofree char *shared = rf_sections_repository(bundle);
     rf_autofree char *password = rf_format("%s" RF_BACKUP_KEYS "/password", root);
-    rf_autoprofile rf_profile *profile = stored_profile(root, err);
+    rf_autoprofile rf_profile *profile = rf_stored_profile(root, err);
     if (!profile)
         return -1;
     const char *own = profile->backup.repository;

@@ -11,13 +11,6 @@
 
 enum { VARIABLES_BYTES = 540672 }; /* of OVMF's 4 MB build */
 
-static char *directory_beside(const char *disk)
-{
-    const char *dot = strrchr(disk, '.');
-    const size_t stem = dot && !strchr(dot, '/') ? (size_t)(dot - disk) : strlen(disk);
-    return rf_format("%.*s.firmware", (int)stem, disk);
-}
-
 static int convert(rf_runner *runner, const char *from_format, const char *from, const char *to_format, const char *to,
                    rf_error **err)
 {
@@ -34,7 +27,7 @@ int rf_exported_firmware_write(rf_runner *runner, const rf_node_model *model, co
     rf_autojson json_t *definition = rf_definition_read(model->libvirt, name, err);
     rf_autofirmware struct rf_firmware own = rf_firmware_of_xml(model->root, rf_json_string(definition, "domain"));
     rf_autojson json_t *state = definition ? rf_firmware_capture(model->libvirt, name, &own, err) : NULL;
-    rf_autofree char *directory = directory_beside(disk), *tpm = rf_format("%s/tpm", directory);
+    rf_autofree char *directory = rf_path_beside(disk, "firmware"), *tpm = rf_format("%s/tpm", directory);
     rf_autofree char *raw = rf_format("%s/nvram.raw", directory);
     rf_autotemporary char *native = rf_format("%s/nvram", directory);
     if (!state || rf_remove_tree(directory, err) < 0)
@@ -50,7 +43,7 @@ int rf_exported_firmware_write(rf_runner *runner, const rf_node_model *model, co
 
 json_t *rf_exported_firmware_read(const struct rf_node_guest *guest, const char *disk, rf_error **err)
 {
-    rf_autofree char *directory = directory_beside(disk);
+    rf_autofree char *directory = rf_path_beside(disk, "firmware");
     rf_autofirmware struct rf_firmware place = {guest->recipe->uefi ? rf_format("%s/nvram.raw", directory) : NULL,
                                                 guest->recipe->tpm ? rf_format("%s/tpm", directory) : NULL};
     struct stat file;

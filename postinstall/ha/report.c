@@ -13,20 +13,6 @@
 
 enum { ASK_SECONDS = 45, LIBVIRT_SECONDS = 20 };
 
-/* A mistake elsewhere in the profile must not keep this node from answering. */
-static rf_profile *stored_profile(rf_error **err)
-{
-    rf_autoproblems rf_problems problems = {0};
-    rf_autosecret char *text = NULL;
-    size_t size;
-    if (rf_read_file(RF_STATE_PROFILE, RF_PROFILE_MAX, &text, &size, err) < 0)
-        return NULL;
-    rf_profile *profile = rf_profile_glean(RF_STATE_PROFILE, text, size, &problems);
-    if (!profile)
-        rf_fail(err, RF_BAD_PROFILE, "cannot read the profile; run `richtfest check " RF_STATE_PROFILE "`");
-    return profile;
-}
-
 static void add_replica(json_t *report, const rf_profile *profile, const struct rf_replica *replica)
 {
     rf_autolibvirt rf_libvirt *libvirt = rf_libvirt_new(RF_LIBVIRT_URI, LIBVIRT_SECONDS);
@@ -44,7 +30,7 @@ static void add_replica(json_t *report, const rf_profile *profile, const struct 
 static json_t *own_report(const rf_cluster *cluster, rf_runner *runner, const struct rf_replica *replica,
                           rf_error **err)
 {
-    rf_autoprofile rf_profile *profile = stored_profile(err);
+    rf_autoprofile rf_profile *profile = rf_stored_profile("", err);
     if (!profile)
         return NULL;
     const struct rf_quorum quorum = rf_quorum_query(runner);

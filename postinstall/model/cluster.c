@@ -193,22 +193,31 @@ rf_cluster *rf_cluster_new(const rf_profile *profile, const json_t *facts, const
     return cluster;
 }
 
-rf_cluster *rf_cluster_load(const char *root, rf_error **err)
+rf_profile *rf_stored_profile(const char *root, rf_error **err)
 {
     rf_autofree char *path = rf_format("%s" RF_STATE_PROFILE, root);
+    rf_autoproblems rf_problems ignored = {0};
     rf_autosecret char *text = NULL;
     size_t size;
-    if (rf_private_there(root, err) < 0 || rf_read_file(path, RF_PROFILE_MAX, &text, &size, err) < 0)
+    if (rf_read_file(path, RF_PROFILE_MAX, &text, &size, err) < 0)
         return NULL;
-    rf_autoproblems rf_problems ignored = {0}; /* a mistake in the profile must not cut the node off from its peers */
-    rf_autoprofile rf_profile *profile = rf_profile_glean(path, text, size, &ignored);
-    rf_autojson json_t *facts = json_object();
-    rf_cluster_facts(facts, root);
-    rf_autocluster rf_cluster *cluster = profile ? rf_cluster_new(profile, facts, root, &ignored) : NULL;
-    const char *damage = rf_json_string(json_object_get(facts, "cluster"), "error");
+    rf_profile *profile = rf_profile_glean(path, text, size, &ignored);
     if (!profile)
         rf_fail(err, RF_BAD_PROFILE, "cannot read node.id; run `richtfest check %s`", path);
-    else if (damage)
+    return profile;
+}
+
+rf_cluster *rf_cluster_load(const char *root, rf_error **err)
+{
+    rf_autoprofile rf_profile *profile = rf_private_there(root, err) < 0 ? NULL : rf_stored_profile(root, err);
+    if (!profile)
+        return NULL;
+    rf_autoproblems rf_problems ignored = {0};
+    rf_autojson json_t *facts = json_object();
+    rf_cluster_facts(facts, root);
+    rf_autocluster rf_cluster *cluster = rf_cluster_new(profile, facts, root, &ignored);
+    const char *damage = rf_json_string(json_object_get(facts, "cluster"), "error");
+    if (damage)
         rf_fail(err, RF_FAILED, "%s", damage);
     else if (!cluster)
         rf_fail(err, RF_BAD_MACHINE, "this node is standalone: its profile has no `cluster` section");

@@ -77,6 +77,9 @@ void rf_cluster_facts(json_t *facts, const char *root);
  * Conflicts between the two are added to `problems`. Pure. */
 rf_cluster *rf_cluster_new(const rf_profile *profile, const json_t *facts, const char *root, rf_problems *problems);
 
+/* What can be understood of the stored profile: a mistake in it must not cut a node off from its peers. */
+rf_profile *rf_stored_profile(const char *root, rf_error **err);
+
 /* A fresh view from the stored profile and bundle. Fails unless this node is a member. */
 rf_cluster *rf_cluster_load(const char *root, rf_error **err);
 void rf_cluster_free(rf_cluster *cluster);

@@ -59,17 +59,10 @@ int rf_lineage_ensure(const struct rf_node_guest *guest, struct rf_lineage *ret_
     return rf_lineage_save(ret_lineage, guest->asked->name, path, err);
 }
 
-/* "crm.qcow2" becomes "crm.lineage.json". */
-static char *beside(const char *disk)
-{
-    const char *dot = strrchr(disk, '.');
-    const size_t stem = dot && !strchr(dot, '/') ? (size_t)(dot - disk) : strlen(disk);
-    return rf_format("%.*s." RF_LINEAGE_FILE, (int)stem, disk);
-}
-
 int rf_lineage_begin(const struct rf_node_guest *guest, const char *source, rf_error **err)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE), *exported = source ? beside(source) : NULL;
+    rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE),
+                     *exported = source ? rf_path_beside(source, RF_LINEAGE_FILE) : NULL;
     struct rf_lineage lineage = {.inherits = false};
     if (!exported || !load(exported, guest->asked->name, &lineage))
         rf_uuid_random(lineage.id);
@@ -80,7 +73,7 @@ int rf_lineage_export(const rf_node_model *model, const char *name, const char *
 {
     const struct rf_guest asked = {.name = (char *)name}; /* it may have left the profile */
     const struct rf_node_guest guest = {.node = model, .asked = &asked};
-    rf_autofree char *path = beside(disk);
+    rf_autofree char *path = rf_path_beside(disk, RF_LINEAGE_FILE);
     struct rf_lineage lineage;
     if (!rf_guest_settled(&guest))
         return rf_remove_file(path, err);

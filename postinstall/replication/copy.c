@@ -63,7 +63,7 @@ int rf_point_check(const json_t *point, const char *name, rf_error **err)
     if (format > RF_COPY_FORMAT)
         return rf_fail(err, RF_FAILED, "the copy of %s has format %lld; upgrade Richtfest on the standby", name,
                        format);
-    bool valid = format == RF_COPY_FORMAT && rf_same_id(rf_json_string(point, "guest"), name) &&
+    bool valid = format == RF_COPY_FORMAT && rf_ha_same(rf_json_string(point, "guest"), name) &&
                  is_uuid(rf_json_string(point, "id")) && is_uuid(rf_json_string(point, "lineage")) &&
                  rf_point_disks(point) >= 1 && rf_point_disks(point) <= RF_GUEST_DISKS_MAX;
     for (size_t i = 0; valid && i < rf_point_disks(point); i++) {

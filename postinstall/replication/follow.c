@@ -42,7 +42,7 @@ static int schedule(const rf_node_model *model, struct rf_step_env *env, const c
 static bool superseded(const struct rf_node_guest *guest, const json_t *point)
 {
     rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, 0);
-    return rf_exists(disk) && (!point || rf_same_id(rf_json_string(point, "lineage"), rf_lineage_of(guest).id));
+    return rf_exists(disk) && (!point || rf_ha_same(rf_json_string(point, "lineage"), rf_lineage_of(guest).id));
 }
 
 bool rf_copy_wanted(const rf_node_model *model, const char *name, const json_t *point)
@@ -107,7 +107,7 @@ static int stop_sending(const rf_node_model *model, struct rf_step_env *env, con
     rf_autojson json_t *patch = json_pack("{s:{s:{s:n}}}", "guests", name, "standby");
     rf_autojson json_t *expect = json_pack("{s:{s:{s:s}}}", "guests", name, "node", cluster->self->id);
     if (!rf_copy_recorded_standby(cluster, name) || replicates(model, name) ||
-        !rf_same_id(rf_cluster_placement(cluster, name), cluster->self->id))
+        !rf_ha_same(rf_cluster_placement(cluster, name), cluster->self->id))
         return 0;
     const int taken = rf_backup_lock(model, name, false, &lock, err);
     if (taken <= 0)
@@ -122,7 +122,7 @@ static int acknowledge_failover(const rf_node_model *model, struct rf_step_env *
     const rf_cluster *cluster = model->cluster;
     const char *former = rf_json_string(rf_cluster_guest(cluster, name), "stale");
     rf_autofree char *disk = rf_node_image_path(model, name, 0);
-    const bool retired = rf_same_id(former, cluster->self->id) && !rf_exists(disk) && !rf_pool_unmounted(model->root);
+    const bool retired = rf_ha_same(former, cluster->self->id) && !rf_exists(disk) && !rf_pool_unmounted(model->root);
     if (!former || (rf_cluster_member(cluster, former) && !retired))
         return 0;
     rf_autojson json_t *patch = json_pack("{s:{s:{s:n}}}", "guests", name, "stale");
@@ -176,7 +176,7 @@ static bool as_recorded(const struct rf_node_guest *guest)
 {
     const char *wanted = rf_copy_standby(guest),
                *recorded = rf_copy_recorded_standby(guest->node->cluster, guest->asked->name);
-    return wanted == recorded || rf_same_id(wanted, recorded);
+    return wanted == recorded || rf_ha_same(wanted, recorded);
 }
 
 static enum rf_probe announce_probe(struct rf_step_env *env, const void *arg, rf_error **err)
@@ -219,7 +219,7 @@ void rf_replication_plan_add(const rf_node_model *model, rf_plan *plan)
         step->lane = guest->lane;
         step->independent = true;
         step->done = as_recorded(guest);
-        if (recorded && !step->done && !rf_same_id(recorded, guest->host))
+        if (recorded && !step->done && !rf_ha_same(recorded, guest->host))
             step->destroys = rf_format("the copy of %s on %s", name, recorded);
     }
 }

@@ -31,8 +31,8 @@ json_t *rf_history_load(const struct rf_node_guest *guest)
 {
     rf_autofree char *path = history_path(guest->node, guest->asked->name);
     rf_autojson json_t *history = rf_json_load(path, HISTORY_MAX, NULL);
-    const bool current = rf_same_id(rf_json_string(history, "role"), role_name(guest)) &&
-                         rf_same_id(rf_json_string(history, "peer"), rf_copy_peer(guest));
+    const bool current = rf_ha_same(rf_json_string(history, "role"), role_name(guest)) &&
+                         rf_ha_same(rf_json_string(history, "peer"), rf_copy_peer(guest));
     return current ? RF_STEAL(history) : json_object();
 }
 

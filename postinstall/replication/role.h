@@ -7,6 +7,7 @@
  */
 #pragma once
 
+#include "postinstall/ha/context.h"
 #include "postinstall/model/node.h"
 
 enum rf_copy_role { RF_COPY_NONE, RF_COPY_SOURCE, RF_COPY_STANDBY };
@@ -24,6 +25,3 @@ const char *rf_copy_peer(const struct rf_node_guest *guest);
 /* The seconds between two transfers, and the age at which a copy is overdue. */
 unsigned rf_copy_interval(const struct rf_node_guest *guest);
 unsigned rf_copy_max_age(const struct rf_node_guest *guest);
-
-/* Whether two ids are set and equal. */
-bool rf_same_id(const char *left, const char *right);

@@ -101,7 +101,7 @@ static int record_standby(const struct sender *sender, rf_runner *runner, rf_err
     const rf_cluster *cluster = sender->guest->node->cluster;
     rf_autojson json_t *patch = json_pack("{s:{s:{s:s}}}", "guests", sender->name, "standby", sender->standby);
     rf_autojson json_t *expect = json_pack("{s:{s:{s:s}}}", "guests", sender->name, "node", cluster->self->id);
-    if (rf_same_id(rf_copy_recorded_standby(cluster, sender->name), sender->standby))
+    if (rf_ha_same(rf_copy_recorded_standby(cluster, sender->name), sender->standby))
         return 0;
     return rf_cluster_update(cluster, runner, &(struct rf_cluster_update){.patch = patch, .expect = expect}, err);
 }

@@ -36,7 +36,7 @@ static bool uses_disk(const json_t *definition, const char *path)
     const xmlNode *devices = document ? rf_xml_child(rf_xml_root(document), "devices") : NULL;
     for (const xmlNode *device = devices ? devices->children : NULL; device; device = device->next) {
         rf_autofree char *file = rf_xml_attribute(rf_xml_child(device, "source"), "file");
-        if (rf_same_id(file, path))
+        if (rf_ha_same(file, path))
             return true;
     }
     return false;
@@ -59,12 +59,6 @@ static int remove_domain(const rf_node_model *model, const char *name, rf_error 
     return rf_domain_kill(model->libvirt, name, err) < 0 ? -1 : rf_definition_forget(model->libvirt, name, err);
 }
 
-static bool same_file(const char *one, const char *other)
-{
-    struct stat a, b;
-    return stat(one, &a) == 0 && stat(other, &b) == 0 && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
-}
-
 static char *aside_prefix(const rf_node_model *model, const char *name)
 {
     char when[32];
@@ -82,7 +76,7 @@ static int rename_disks(const rf_node_model *model, struct rf_step_env *env, con
         rf_autofree char *disk = rf_node_image_path(model, name, i), *infix = rf_disk_infix(i);
         rf_autofree char *kept = rf_format("%s%s.qcow2", prefix, infix);
         rf_autofree char *copy = rf_copy_disk(model, name, RF_COPY_CURRENT, i);
-        if (same_file(disk, copy) && rf_remove_file(disk, err) < 0)
+        if (rf_same_file(disk, copy) && rf_remove_file(disk, err) < 0)
             return -1;
         if (!rf_exists(disk))
             continue;
@@ -118,18 +112,18 @@ static bool is_stale(const struct rf_move *move)
     const rf_cluster *cluster = move->cluster;
     const json_t *entry = rf_cluster_guest(cluster, move->name);
     const char *host = rf_json_string(entry, "node"), *former = rf_json_string(entry, "stale");
-    if (!host || rf_same_id(host, cluster->self->id) || json_object_get(entry, "ha") ||
-        rf_same_id(rf_json_string(json_object_get(entry, "move"), "to"), cluster->self->id) ||
+    if (!host || rf_ha_same(host, cluster->self->id) || json_object_get(entry, "ha") ||
+        rf_ha_same(rf_json_string(json_object_get(entry, "move"), "to"), cluster->self->id) ||
         rf_move_has_journal(move, RF_MOVE_TARGET) || rf_move_has_journal(move, RF_MOVE_SOURCE))
         return false;
-    return json_object_get(entry, "standby") || rf_same_id(former, cluster->self->id);
+    return json_object_get(entry, "standby") || rf_ha_same(former, cluster->self->id);
 }
 
 int rf_stale_retire(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
 {
     rf_autofree char *disk = rf_node_image_path(model, name, 0), *prefix = aside_prefix(model, name);
     rf_automove struct rf_move move = {.model = model, .env = env, .name = name};
-    if (!rf_exists(disk) || rf_same_id(rf_cluster_placement(model->cluster, name), model->cluster->self->id))
+    if (!rf_exists(disk) || rf_ha_same(rf_cluster_placement(model->cluster, name), model->cluster->self->id))
         return 0;
     const int opened = rf_move_open(&move, false, err); /* a move also leaves a disk on a node that is not the host */
     if (opened <= 0 || !is_stale(&move))

@@ -99,7 +99,7 @@ static void add_guest(const struct rf_node_guest *guest, time_t now, json_t *gue
                     "%s cannot fail over: %s lacks its bridge %s; add it to `network.bridges` there", name,
                     rf_copy_standby(guest), guest->asked->bridge);
     const struct rf_lineage lineage = rf_lineage_of(guest);
-    if (point && *lineage.id && !rf_same_id(rf_json_string(point, "lineage"), lineage.id))
+    if (point && *lineage.id && !rf_ha_same(rf_json_string(point, "lineage"), lineage.id))
         add_problem(problems, FAILS, name, "/lineage",
                     "%s was created again, and this node keeps the copy of its earlier disk; see "
                     "docs/how-to/replication.md to return to that copy or to overwrite it",
