@@ -5,9 +5,10 @@
 #include "postinstall/ha/corosync.h"
 #include "postinstall/ha/front_home.h"
 #include "postinstall/ha/qdevice.h"
+#include "postinstall/ha/record.h"
 #include "postinstall/ha/stack.h"
 
-enum { FAILOVER_SECONDS = 24 * 3600, LAN_MICROSECONDS = 2000 };
+enum { FAILOVER_SECONDS = 24 * 3600, UNPUBLISHED_SECONDS = 300, LAN_MICROSECONDS = 2000 };
 
 RF_PRINTF(3, 4) static void add(json_t *problems, const char *key, const char *format, ...)
 {
@@ -53,6 +54,20 @@ static void add_paused_backups(json_t *problems, const rf_node_model *model)
                 "guest %s is shut down, so its writes since the last backup are not backed up; start it, or set "
                 "`ha: false`",
                 replica.guest);
+    }
+}
+
+static void add_unpublished(json_t *problems, const rf_node_model *model, time_t now)
+{
+    struct rf_replica replica;
+    for (size_t cursor = 0; rf_replica_next(model->cluster, &cursor, &replica);) {
+        const time_t since = rf_record_failing_since(model->root, replica.guest);
+        rf_autofree char *key = rf_format("ha/%s/firmware", replica.guest);
+        if (since && now - since >= UNPUBLISHED_SECONDS)
+            add(problems, key,
+                "changes to the definition, UEFI variables or TPM of guest %s do not reach the other node, and a "
+                "failover would lose them; see 'journalctl -u richtfest-ha-publish-%s'",
+                replica.guest, replica.guest);
     }
 }
 
@@ -108,6 +123,7 @@ json_t *rf_ha_problems(const rf_node_model *model, rf_runner *runner, time_t now
     json_t *problems = json_array();
     add_failovers(problems, model->cluster, now);
     add_paused_backups(problems, model);
+    add_unpublished(problems, model, now);
     add_front(problems, model);
     if (!*model->root && rf_stack_started())
         add_stack(problems, model, runner);

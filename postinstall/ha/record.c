@@ -19,6 +19,12 @@ static char *mark_path(const char *name)
     return rf_format(RF_HA_RUN "/%s.published", name);
 }
 
+/* Created by the first of the attempts that have failed in a row. */
+static char *failure_path(const char *name)
+{
+    return rf_format(RF_HA_RUN "/%s.unpublished", name);
+}
+
 static void add_times(char **signature, const char *pattern)
 {
     RF_CLEANUP(globfree) glob_t found = {0};
@@ -68,16 +74,17 @@ void rf_record_watch(rf_runner *runner, const char *name)
 
 void rf_record_publish_last(rf_runner *runner, const char *name)
 {
-    rf_autofree char *mark = mark_path(name), *signature = signature_of(name);
-    const struct rf_command publish = {.argv = RF_ARGV("richtfest", "ha", "agent", "publish", name),
+    rf_autofree char *mark = mark_path(name), *failure = failure_path(name), *signature = signature_of(name);
+    const struct rf_command command = {.argv = RF_ARGV("richtfest", "ha", "agent", "publish", name),
                                        .seconds = LAST_SECONDS};
     rf_autoresult struct rf_result result = {0};
     if (rf_exists(mark) && !rf_config_file_is("", mark, signature))
-        rf_run(runner, &publish, &result, NULL);
+        rf_run(runner, &command, &result, NULL);
     rf_remove_file(mark, NULL);
+    rf_remove_file(failure, NULL);
 }
 
-int rf_record_publish(rf_runner *runner, const char *name, rf_error **err)
+static int publish(rf_runner *runner, const char *name, rf_error **err)
 {
     rf_autolibvirt rf_libvirt *libvirt = rf_libvirt_new(RF_LIBVIRT_URI, LIBVIRT_SECONDS);
     rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
@@ -91,4 +98,19 @@ int rf_record_publish(rf_runner *runner, const char *name, rf_error **err)
     if (rf_cluster_share(cluster, runner, err) < 0)
         return -1;
     return rf_exists(mark) ? rf_config_file_set("", mark, signature, 0600, err) : 0;
+}
+
+int rf_record_publish(rf_runner *runner, const char *name, rf_error **err)
+{
+    rf_autofree char *failure = failure_path(name);
+    const int result = publish(runner, name, err);
+    rf_config_file_set("", failure, result < 0 ? "" : NULL, 0600, NULL);
+    return result;
+}
+
+time_t rf_record_failing_since(const char *root, const char *name)
+{
+    rf_autofree char *failure = failure_path(name), *path = rf_format("%s%s", root, failure);
+    struct stat file;
+    return stat(path, &file) == 0 ? file.st_mtime : 0;
 }

@@ -14,7 +14,7 @@ from richtfest_lab.nodes.container_pair import STATE, TPMS, Pair, guest_uuid
 pytestmark = pytest.mark.core
 
 OWN, SHARED = f"{TPMS}/{guest_uuid('box')}/tpm2", f"{STATE}/guests/box/tpm/tpm2"
-NOT_RUNNING = 7
+NOT_RUNNING, FAILING = 7, "/run/richtfest-ha/box.unpublished"
 
 
 @pytest.fixture
@@ -51,7 +51,12 @@ def test_the_monitor_and_the_stop_publish_changes(pair):
     assert standby.bundle()["serial"] == serial
 
     host.path(f"{OWN}/key").write_text("while running")
+    host.run("mount", "--bind", "--read-only", f"{STATE}/guests/box", f"{STATE}/guests/box")
     monitor(host)
+    assert host.path(FAILING).exists()
+    host.run("umount", f"{STATE}/guests/box")
+    monitor(host)
+    assert not host.path(FAILING).exists()
     assert standby.path(f"{SHARED}/key").read_text() == "while running"
 
     host.path(f"{OWN}/key").write_text("at shutdown")

@@ -6,6 +6,7 @@
 #include "postinstall/ha/drbd.h"
 #include "postinstall/ha/problems.h"
 #include "postinstall/ha/protection.h"
+#include "postinstall/ha/record.h"
 #include "postinstall/ha/stack.h"
 #include "postinstall/ha/steps.h"
 #include "postinstall/ha/volume.h"
@@ -374,6 +375,22 @@ static void a_guest_that_is_shut_down_is_reported_as_not_backed_up(void **state)
     }
 }
 
+static void a_record_that_stays_unpublished_is_reported(void **state)
+{
+    (void)state;
+    rf_autojson json_t *facts = facts_with(REPLICA("active"), "");
+    struct fixture fixture;
+    fixture_open_with(&fixture, PROTECTED, facts, rf_runner_dry());
+    json_object_set_new(json_object_get(fixture.model->cluster->shared, "settings"), "ha", json_true());
+    assert_int_equal(rf_config_file_set(fixture.model->root, RF_HA_RUN "/crm.unpublished", "", 0600, NULL), 0);
+    const time_t since = rf_record_failing_since(fixture.model->root, "crm");
+    rf_autojson json_t *early = rf_ha_problems(fixture.model, NULL, since + 299);
+    rf_autojson json_t *late = rf_ha_problems(fixture.model, NULL, since + 300);
+    assert_int_equal(json_array_size(json_object_get(early, "problems")), 0);
+    assert_string_equal(rf_json_string(json_array_get(json_object_get(late, "problems"), 0), "key"), "ha/crm/firmware");
+    fixture_close(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -388,6 +405,7 @@ int main(void)
         cmocka_unit_test(anything_amiss_means_unprotected),
         cmocka_unit_test(a_guest_that_is_off_for_a_new_disk_is_not_stopped),
         cmocka_unit_test(a_guest_that_is_shut_down_is_reported_as_not_backed_up),
+        cmocka_unit_test(a_record_that_stays_unpublished_is_reported),
         cmocka_unit_test(the_active_node_needs_the_witness_too),
         cmocka_unit_test(guests_that_fail_over_together_need_their_memory_together),
         cmocka_unit_test(standby_guests_are_charged_to_both_nodes),
