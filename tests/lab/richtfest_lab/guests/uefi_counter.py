@@ -13,6 +13,7 @@ from richtfest_lab import host
 # Debian's published test key, which these variables trust for Secure Boot.
 VARIABLES, KEY = "/usr/share/OVMF/OVMF_VARS_4M.snakeoil.fd", "/usr/share/ovmf/PkKek-1-snakeoil"
 COUNTER_SECTOR, MARKER = 8192, b"CONT"
+SIZE = 9 << 20  # whole cylinders, or the partition that mformat enters would end beyond the disk
 FLAGS = ["-Os", "-Wall", "-Wextra", "-Werror", "-ffreestanding", "-fpie", "-fno-stack-protector", "-fno-ident",
          "-fno-asynchronous-unwind-tables", "-mno-red-zone", "-mgeneral-regs-only"]
 
@@ -32,7 +33,7 @@ def disks(folder: Path) -> tuple[Path, Path]:
     """Raw images of the boot disk, which is one FAT file system, and of a data disk."""
     boot, data = folder / "boot.raw", folder / "data.raw"
     for disk in (boot, data):
-        disk.write_bytes((bytes(COUNTER_SECTOR * 512) + MARKER).ljust(8 << 20, b"\0"))
+        disk.write_bytes((bytes(COUNTER_SECTOR * 512) + MARKER).ljust(SIZE, b"\0"))
     subprocess.run([host.need("mformat", "mtools"), "-i", boot, "-T", "2880", "-h", "2", "-s", "18", "::"], check=True)
     subprocess.run(["mmd", "-i", boot, "::EFI", "::EFI/BOOT"], check=True)
     subprocess.run(["mcopy", "-i", boot, application(folder), "::EFI/BOOT/BOOTX64.EFI"], check=True)

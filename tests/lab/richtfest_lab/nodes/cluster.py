@@ -47,6 +47,11 @@ class Member(Node):
         super().__init__(machine, key)
         self.id, self.address, self.site = node_id, ADDRESSES[node_id], site
 
+    def ssh(self, command, **options):
+        """Over one connection, because each login costs an emulated node several seconds."""
+        shared = {"ControlMaster": "auto", "ControlPath": f"/run/richtfest-lab-{os.getpid()}-%C", "ControlPersist": 120}
+        return super().ssh(command, **shared, **options)
+
     def trouble(self):
         return None if self.machine.alive() else f"QEMU of {self.id} has ended\n{self.machine.qemu_log()}"
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 import base64
 import contextlib
 import dataclasses
+import gzip
 import pathlib
 import socket
 import ssl
@@ -30,7 +31,7 @@ ENTRY = {"name": GUEST, "recipe": "custom", "cores": 1, "memory": "256 MiB", "di
 
 
 def upload(member: Member, path: str, data: bytes) -> None:
-    member.sudo(f"sh -c 'base64 -d >{path}'", input=base64.encodebytes(data).decode())
+    member.sudo(f"sh -c 'base64 -d | gunzip >{path}'", input=base64.encodebytes(gzip.compress(data)).decode())
 
 
 class EncryptedCluster(Cluster):
