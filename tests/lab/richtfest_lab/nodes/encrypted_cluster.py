@@ -2,7 +2,7 @@
 """Two servers that unlock their disks by TPM, a witness, and an HA guest with a data disk, Secure Boot and a TPM.
 
 The guest is guests/uefi_counter.c. The servers offer no nested virtualization, because UEFI firmware in a nested guest
-can crash the outer emulator. They emulate the guest instead, and need no slowed clock."""
+can crash the outer emulator. They emulate the guest instead."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ class EncryptedCluster(Cluster):
         self.tpms: dict[str, Tpm] = {}
 
     def _spec(self, node_id: str, iso: str) -> Any:
-        spec = dataclasses.replace(super()._spec(node_id, iso), virtualization=False, slow_clock=False)
+        spec = dataclasses.replace(super()._spec(node_id, iso), virtualization=False)
         if node_id != WITNESS:
             self.tpms[node_id] = self._stack.enter_context(Tpm(self.folder / node_id))
             spec.extra += self.tpms[node_id].arguments()
