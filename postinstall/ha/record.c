@@ -74,14 +74,13 @@ void rf_record_watch(rf_runner *runner, const char *name)
 
 void rf_record_publish_last(rf_runner *runner, const char *name)
 {
-    rf_autofree char *mark = mark_path(name), *failure = failure_path(name), *signature = signature_of(name);
+    rf_autofree char *mark = mark_path(name), *signature = signature_of(name);
     const struct rf_command command = {.argv = RF_ARGV("richtfest", "ha", "agent", "publish", name),
                                        .seconds = LAST_SECONDS};
     rf_autoresult struct rf_result result = {0};
     if (rf_exists(mark) && !rf_config_file_is("", mark, signature))
         rf_run(runner, &command, &result, NULL);
     rf_remove_file(mark, NULL);
-    rf_remove_file(failure, NULL);
 }
 
 static int publish(rf_runner *runner, const char *name, rf_error **err)

@@ -23,5 +23,5 @@ void rf_record_publish_last(rf_runner *runner, const char *name);
 /* Saves the record of a guest that is defined here, and shares it. */
 int rf_record_publish(rf_runner *runner, const char *name, rf_error **err);
 
-/* Since when rf_record_publish has been failing for a guest that runs here; 0 if it has not. */
+/* Since when rf_record_publish has been failing for the guest on this node; 0 if it has not. */
 time_t rf_record_failing_since(const char *root, const char *name);

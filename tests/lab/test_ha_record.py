@@ -67,3 +67,10 @@ def test_the_monitor_and_the_stop_publish_changes(pair):
     host.path(f"{OWN}/key").write_text("stale")
     assert agent(host, "stop") == 0
     assert standby.path(f"{SHARED}/key").read_text() == "at shutdown"
+
+    # A publication that fails at the stop stays on record for the alert.
+    host.virsh("start", "box")
+    monitor(host)
+    host.path(f"{OWN}/key").write_text("lost at shutdown")
+    host.run("mount", "--bind", "--read-only", f"{STATE}/guests/box", f"{STATE}/guests/box")
+    assert agent(host, "stop") == 0 and host.path(FAILING).exists()

@@ -388,6 +388,9 @@ static void a_record_that_stays_unpublished_is_reported(void **state)
     rf_autojson json_t *late = rf_ha_problems(fixture.model, NULL, since + 300);
     assert_int_equal(json_array_size(json_object_get(early, "problems")), 0);
     assert_string_equal(rf_json_string(json_array_get(json_object_get(late, "problems"), 0), "key"), "ha/crm/firmware");
+    json_object_set_new((json_t *)rf_cluster_guest(fixture.model->cluster, "crm"), "node", json_string("n2"));
+    rf_autojson json_t *moved = rf_ha_problems(fixture.model, NULL, since + 300);
+    assert_int_equal(json_array_size(json_object_get(moved, "problems")), 0);
     fixture_close(&fixture);
 }
 
