@@ -134,6 +134,7 @@ class Cluster:
             shutil.rmtree(folder)
         folder.mkdir()
         reports = self._new_reports(node_id, folder / "events.jsonl")
+        reports.tolerates_alerts = True  # a member that is still being set up is reported as unreachable
         site = self._stack.enter_context(Server(free_port(), reports=reports))
         text = (text or self.profile(node_id)).set("report", {"url": site.url("/report")})
         profile.shrink(text, cores=host.nesting_cores())

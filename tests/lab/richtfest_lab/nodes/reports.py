@@ -23,8 +23,8 @@ def run_ends(event):
 
 
 def is_news(event):
-    """Whether it is an alert or its resolution: that has a run of its own, at any time."""
-    return str(event.get("step") or "").startswith(("md/", "watch/")) or event.get("title") == "Monitoring"
+    """Whether mdadm's monitor or the watch of the guests told it: that has a run of its own, at any time."""
+    return str(event.get("step") or "").startswith(("md/", "watch/"))
 
 
 def handover_of(event):
@@ -49,6 +49,7 @@ class Reports:
         self._news = threading.Condition()
         self._events = []
         self._forgiven = 0
+        self.tolerates_alerts = False  # whether a wait continues after an alert
 
     def add(self, events):
         """Called by the web server."""
@@ -99,6 +100,7 @@ class Reports:
 
     def _check(self, deadline, timeout, what, abort, allow_failed):
         failed = [event for event in self._events[self._forgiven:] if event.get("state") == "failed" and not is_news(event)]
+        failed = [event for event in failed if not (self.tolerates_alerts and event.get("title") == "Monitoring")]
         if failed and not allow_failed:
             raise LabError(f"waiting for {what}: reported as failed: {json.dumps(failed[0], indent=1)}")
         reason = abort() if abort else None
