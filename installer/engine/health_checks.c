@@ -13,6 +13,7 @@ enum {
     FULL_PERCENT = 90,
     REBOOT_SECONDS = 8 * 24 * 3600, /* a weekly window has passed by then */
     TRANSITION_SECONDS = 3600,      /* for creating, booting, moving or replicating a guest */
+    CONFIRM_SECONDS = 120,          /* until the next check, for services and guests that may be starting */
     STALE_SECONDS = 2 * 3600,       /* after a boot, the hourly login checks have no results yet */
 };
 
@@ -36,6 +37,7 @@ static bool is_false(const json_t *object, const char *key)
 
 CHECK(network_down)
 {
+    finding->delay = is_true(item, "cluster_services") ? CONFIRM_SECONDS : 0;
     if (is_false(item, "healthy"))
         finding->message = rf_format("network: %s", text_of(item, "problem"));
 }
@@ -194,11 +196,14 @@ static bool has_reason(const json_t *verdict, const char *const *reasons)
 CHECK(guest_unprotected)
 {
     static const char *const planned[] = {"pending", "enabling", "disabling", "moving", NULL};
+    static const char *const starting[] = {"not-running", "standby-not-ready", NULL};
     static const char *const off[] = {"not-running", "no-current-replica", NULL}, *const resync[] = {"resync", NULL};
     const json_t *verdict = json_object_get(item, "ha");
     if (!is_false(verdict, "protected") || strcmp(text_of(verdict, "reason"), "stopped") == 0)
         return;
-    finding->delay = has_reason(verdict, planned) ? TRANSITION_SECONDS : 0;
+    finding->delay = has_reason(verdict, planned)    ? TRANSITION_SECONDS
+                     : has_reason(verdict, starting) ? CONFIRM_SECONDS
+                                                     : 0;
     finding->message = rf_format("highly available guest %s %s: %s", text_of(item, "name"),
                                  has_reason(verdict, off) ? "is not running" : "cannot fail over",
                                  has_reason(verdict, resync) ? "a replica is resynchronizing" /* no percentage */

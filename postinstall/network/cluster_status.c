@@ -62,5 +62,6 @@ void rf_cluster_network_status(const rf_node_model *model, rf_runner *runner, js
     json_object_set_new(network, "mesh", peers_json(model, runner, json_object_get(network, "warnings")));
     json_t *problem = rf_json_string(network, "problem") ? NULL : problem_of(model, runner);
     if (problem)
-        json_object_update_new(network, json_pack("{s:b,s:o}", "healthy", false, "problem", problem));
+        json_object_update_new(
+            network, json_pack("{s:b,s:o,s:b}", "healthy", false, "problem", problem, "cluster_services", true));
 }

@@ -24,7 +24,7 @@ static const char troubled[] =
     "'space':{'system':{'size':1000,'free':50},'images':{'size':1000,'free':99}},"
     "'watch':{'guests':[{'name':'crm','healthy':false,'outage':'crm is unhealthy: off','hostname':'crm.example',"
     "'expires':1795228200,'certificate_warning':'expired',"
-    "'ha':{'protected':false,'reason':'not-running','detail':'Pacemaker has not started it','growth_error':'full'}},"
+    "'ha':{'protected':false,'reason':'no-current-replica','detail':'both are outdated','growth_error':'full'}},"
     "{'name':'cloud','healthy':false,'stale':true,'condition':{'updates_failed':true,'reboot_required':false,"
     "'filesystems':[{'mount':'/a\\u0022','size':4000000000000,'free':7},{'mount':'/a\\u0022','size':1,'free':1}],"
     "'application':{'name':'Nextcloud','version':'31.0.4','end_of_support':900000},"
@@ -190,6 +190,20 @@ static void a_transition_becomes_an_alert_only_if_it_lasts(void **unused)
     assert_keys(monitor(state, moving, 2 * HOUR + 1), "ha/crm ");
 }
 
+static void what_may_be_starting_alerts_at_the_second_check(void **unused)
+{
+    (void)unused;
+    static const char *const cases[][2] = {
+        {GUEST("'ha':{'protected':false,'reason':'not-running'}"), "ha/crm "},
+        {"{" ARRAYS ",'network':{'healthy':false,'cluster_services':true}}", "network "},
+    };
+    for (size_t i = 0; i < RF_COUNT(cases); i++) {
+        rf_autojson json_t *state = json_object();
+        assert_keys(monitor(state, cases[i][0], 0), "");
+        assert_keys(monitor(state, cases[i][0], 180), cases[i][1]);
+    }
+}
+
 static void a_resynchronization_is_one_message(void **unused)
 {
     (void)unused;
@@ -236,6 +250,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_check_reaches_status_alerts_metrics_and_the_page),
+        cmocka_unit_test(what_may_be_starting_alerts_at_the_second_check),
         cmocka_unit_test(only_some_problems_fail_the_status),
         cmocka_unit_test(figures_become_metrics),
         cmocka_unit_test(a_transition_becomes_an_alert_only_if_it_lasts),
