@@ -143,6 +143,15 @@ static void add_placement(xmlNode *constraints, const char *resource, const stru
             LIST(replica->nodes[0], replica->nodes[1]));
 }
 
+/* Promoting a replica takes several transitions, and each waits for every running action. If the front role started in
+ * the first one, the guests would wait for its firewall, VPN and proxy. The order applies only when both start. */
+static void add_start_before_front(xmlNode *constraints, const char *guest)
+{
+    rf_autofree char *id = rf_format("%s-before-front", guest);
+    rf_xml_add(constraints, "rsc_order", "id", id, "first", guest, "then", RF_CIB_FRONT, "kind", "Optional",
+               "symmetrical", "false", NULL);
+}
+
 xmlDoc *rf_cib_guest(const struct rf_replica *replica)
 {
     rf_autofree char *guest = rf_format(RF_CIB_GUEST, replica->volume), *disk = rf_format(RF_CIB_DISK, replica->volume);
@@ -158,6 +167,7 @@ xmlDoc *rf_cib_guest(const struct rf_replica *replica)
                "score", "INFINITY", NULL);
     rf_xml_add(constraints, "rsc_order", "id", after, "first", disk, "first-action", "promote", "then", guest,
                "then-action", "start", NULL);
+    add_start_before_front(constraints, guest);
     return document;
 }
 

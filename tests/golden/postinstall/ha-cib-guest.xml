@@ -54,5 +54,6 @@
     </rsc_location>
     <rsc_colocation id="guest-crm-1a2b3c4d-with-disk" rsc="guest-crm-1a2b3c4d" with-rsc="disk-crm-1a2b3c4d" with-rsc-role="Promoted" score="INFINITY"/>
     <rsc_order id="guest-crm-1a2b3c4d-after-disk" first="disk-crm-1a2b3c4d" first-action="promote" then="guest-crm-1a2b3c4d" then-action="start"/>
+    <rsc_order id="guest-crm-1a2b3c4d-before-front" first="guest-crm-1a2b3c4d" then="front" kind="Optional" symmetrical="false"/>
   </constraints>
 </configuration>

@@ -70,7 +70,7 @@ printf '[Service]\nExecStart=sh -c "exec journalctl -f -n all -o short-precise >
 cat >bench.service <<END
 [Unit]
 DefaultDependencies=no
-Wants=multi-user.target dbus.service log.service
+Wants=multi-user.target dbus.service systemd-logind.service log.service
 After=dbus.service
 [Service]
 ExecStart=/bin/sh -c "stty -echo; echo node-is-up; exec sh"
