@@ -3,6 +3,7 @@
 
 import contextlib
 import json
+import logging
 import os
 import pathlib
 import shutil
@@ -25,11 +26,13 @@ N1, N2, WITNESS, GUEST = "musterkunde-n1", "musterkunde-n2", "musterkunde-witnes
 ADDRESSES = {N1: "192.0.2.1", N2: "198.51.100.2", WITNESS: "203.0.113.3"}
 PAGE, BUNDLE = "/profile.yaml", "/var/lib/richtfest/cluster/bundle.json"
 LONG = 2400  # seconds for anything that includes a guest's boot on emulated processors
+LOG = logging.getLogger(__name__)  # pytest shows it with --log-cli-level=INFO
 
 
 def wait_until(condition, what, seconds=LONG, pause=5):
     """Returns the first true result. A node that does not answer counts as "not yet"."""
     deadline, last = time.monotonic() + seconds, "the condition was false"
+    LOG.info("waiting for %s", what)
     while time.monotonic() < deadline:
         try:
             if result := condition():
@@ -65,6 +68,7 @@ class Member(Node):
         self.site.reports.wait_run_end(2, LONG, self.trouble)
 
     def richtfest(self, arguments, **options):
+        LOG.info("%s: richtfest %s", self.id, arguments)
         return self.sudo(f"richtfest {arguments}", **{"timeout": LONG, **options})
 
     def apply(self, text):
