@@ -160,11 +160,11 @@ def test_what_is_new_in_the_profile_comes(directory):
 def test_who_leaves_the_profile_is_named_until_he_is_locked(directory, capsys):
     """The profile was fulfilled, and who had been taken out of it read the company's files from home."""
     anna, bernd = {"name": "anna", "groups": ["crm", "Alle Leute"]}, {"name": "bernd", "groups": ["crm"]}
-    notes = lambda: [line.split("guest: ")[1] for line in capsys.readouterr().out.splitlines() if line.startswith("note: ")]
+    notes = lambda: [line.rpartition(": ")[2] for line in capsys.readouterr().out.splitlines() if line.startswith("note: ")]
     directory.configure(users=[anna, bernd])
     assert notes() == []
     anna = {"name": "anna", "groups": ["crm"]}
-    of_anna, of_bernd = "sudo samba-tool group removemembers 'Alle Leute' anna", "sudo samba-tool user disable bernd"
+    of_anna, of_bernd = "sudo samba-tool group removemembers 'Alle Leute' anna", "sudo richtfest user disable bernd"
     for _ in range(2):  # also when something else is changed
         directory.configure(users=[anna])
         assert sorted(notes()) == [of_anna, of_bernd]

@@ -16,6 +16,7 @@ import time
 
 sys.path.insert(0, "/usr/lib/richtfest")
 import guest
+import outgoing_mail
 import updates
 
 RELEASES = "/usr/share/distro-info/debian.csv"
@@ -46,4 +47,4 @@ def of_recipe() -> dict:
 
 def report() -> dict:
     return {"application": debian(), **of_recipe(), "updates_problem": updates.problem(),
-            "reboot_required": bool(guest.get(updates.REBOOT_DUE))}
+            "reboot_required": bool(guest.get(updates.REBOOT_DUE)), "mail_problem": outgoing_mail.problem()}

@@ -96,4 +96,4 @@ def warning(db: Any) -> str | None:
     if not names:
         return None
     shown = ", ".join(names[:NAMES_SHOWN]) + (" and others" if names[NAMES_SHOWN:] else "")
-    return f"{shown} had been disabled or deleted and can log in again; run 'samba-tool user disable NAME' in the guest"
+    return f"{shown} had been disabled or deleted and can log in again; run 'richtfest user disable NAME'"

@@ -5,6 +5,8 @@
 //   dolibarr.php modules           once, at image build: the modules, and the group of those who work with the CRM
 //   dolibarr.php settings          {company?, language?, dial_url?, country_code?, base_dn?, password?, callerid?} on standard input; the
 //                                  first four are changed only where they are given: they stand in Dolibarr's own setup, too
+//   dolibarr.php mail              the settings of outgoing_mail.py on standard input; {} removes them
+//   dolibarr.php send              sends the message {from, to, subject, body} on standard input
 //   dolibarr.php users             the directory's users become Dolibarr's; who is gone or locked there is locked here, and unlocked when
 //                                  he is back. Whom the CRM's admin has locked stays locked.
 if (php_sapi_name() !== 'cli') {
@@ -107,6 +109,28 @@ function settings(): void
     }
 }
 
+function mail_settings(): void
+{
+    $mail = json_decode(stream_get_contents(STDIN), true);
+    $values = [
+        'SENDMODE' => 'smtps', 'SMTP_SERVER' => $mail['host'], 'SMTP_PORT' => $mail['port'],
+        'SMTPS_ID' => $mail['user'], 'SMTPS_PW' => $mail['password'], 'SMTPS_AUTH_TYPE' => 'LOGIN',
+        'EMAIL_TLS' => $mail['security'] === 'tls', 'EMAIL_STARTTLS' => $mail['security'] === 'starttls',
+        'EMAIL_FROM' => $mail['from'],
+    ];
+    foreach ($values as $name => $value) {
+        set_constant("MAIN_MAIL_$name", $mail ? (string) $value : null);
+    }
+}
+
+function send_message(): void
+{
+    require_once DOL_DOCUMENT_ROOT . '/core/class/CMailFile.class.php';
+    $test = json_decode(stream_get_contents(STDIN), true);
+    $message = new CMailFile($test['subject'], $test['to'], $test['from'], $test['body']);
+    $message->sendfile() || fail($message->error ?: 'the mail server did not accept the message');
+}
+
 /** The directory's people: login => attributes. */
 function people(): array
 {
@@ -193,5 +217,6 @@ function users(): void
     }
 }
 
-$work = ['modules' => 'modules', 'settings' => 'settings', 'users' => 'users'][$argv[1] ?? ''] ?? null;
-$work ? $work() : fail('expected one of: modules, settings, users');
+$work = ['modules' => 'modules', 'settings' => 'settings', 'users' => 'users', 'mail' => 'mail_settings',
+    'send' => 'send_message'][$argv[1] ?? ''] ?? null;
+$work ? $work() : fail('expected one of: modules, settings, users, mail, send');

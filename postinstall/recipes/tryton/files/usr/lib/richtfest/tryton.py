@@ -5,6 +5,7 @@ from urllib.parse import quote
 
 sys.path.insert(0, "/usr/lib/richtfest")
 import guest
+import outgoing_mail
 
 CONFIG = "/etc/tryton/trytond.conf"
 BASE = """# Written by Richtfest; changes are overwritten when the guest's settings change.
@@ -35,8 +36,16 @@ def telephone(g):
     return "[richtfest]\n" + "".join(f"{name} = {value}\n" for name, value in values.items() if value)
 
 
+def mail(g: dict) -> str:
+    if not (s := outgoing_mail.wanted(g)):
+        return ""
+    scheme = {"tls": "smtps", "starttls": "smtp+tls", "none": "smtp"}[s["security"]]
+    login = f"{quote(s['user'], safe='')}:{quote(s['password'], safe='')}@" if s["user"] else ""
+    return f"[email]\nuri = {scheme}://{login}{s['host']}:{s['port']}?timeout=60\nfrom = {s['from']}\n"
+
+
 def config_text(g):
-    d, base = g.get("directory"), BASE + telephone(g)
+    d, base = g.get("directory"), BASE + telephone(g) + mail(g)
     if not d:
         return base + "[session]\nauthentications = password\n"
     where, service = quote(d["base_dn"]), quote(d["service_dn"])

@@ -1,0 +1,154 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reads and creates the accounts of persons, as opposed to those of computers, services and probes."""
+import contextlib
+import secrets
+import sys
+import uuid
+from collections.abc import Iterator
+from typing import Any
+
+sys.path.insert(0, "/usr/lib/richtfest")
+import ad
+from account_hook import Refused
+
+PERSONS = "(&(objectCategory=person)(objectClass=user)(!(sAMAccountName=krbtgt))(!(sAMAccountName=Guest)))"
+COMPUTED = "msDS-User-Account-Control-Computed"
+ATTRIBUTES = ["sAMAccountName", "givenName", "sn", "mail", "memberOf", "userAccountControl", "objectGUID", COMPUTED]
+DISABLED, LOCKED = 0x2, 0x10
+NAME_LENGTH = 64  # of cn, givenName and sn
+ALPHABETS = ("abcdefghijkmnpqrstuvwx", "ABCDEFGHJKLMNPQRSTUVWX", "23456789")  # no look-alikes, and no y or z
+
+
+@contextlib.contextmanager
+def transaction(db: Any) -> Iterator[None]:
+    db.transaction_start()
+    try:
+        yield
+    except BaseException:
+        db.transaction_cancel()
+        raise
+    db.transaction_commit()
+
+
+def text(entry: Any, attribute: str) -> str:
+    return str(entry[attribute][0]) if attribute in entry else ""
+
+
+def persons(db: Any, term: str = "", attributes: list[str] = ATTRIBUTES) -> list[Any]:
+    internal = f",OU={ad.UNIT},{db.domain_dn()}".lower()
+    found = db.search(db.domain_dn(), expression=f"(&{term}{PERSONS})", attrs=attributes)
+    return [entry for entry in found if not str(entry.dn).lower().endswith(internal)]
+
+
+def named(name: str) -> str:
+    return f"(sAMAccountName={ad.quoted(name)})"
+
+
+def person(db: Any, name: str) -> Any:
+    if not (found := persons(db, named(name)) if name else []):
+        raise Refused(f"the domain has no user '{name}'; see 'richtfest user list'")
+    return found[0]
+
+
+def identity(entry: Any) -> dict:
+    name = text(entry, "sAMAccountName")
+    return {"name": name, "key": name.lower(), "id": str(uuid.UUID(bytes_le=bytes(entry["objectGUID"][0])))}
+
+
+def describe(entry: Any, groups: dict[str, str]) -> dict:
+    """`groups` has the names by DN."""
+    return {**identity(entry), "given": text(entry, "givenName"), "surname": text(entry, "sn"),
+            "mail": text(entry, "mail"), "disabled": bool(int(text(entry, "userAccountControl")) & DISABLED),
+            "groups": sorted(groups.get(str(dn), str(dn)) for dn in entry.get("memberOf", [])),
+            "locked": bool(int(text(entry, COMPUTED) or 0) & LOCKED)}
+
+
+def new_password(db: Any) -> str:
+    """Easy to dictate, and of the four character classes."""
+    blocks = max(4, int(db.get_minPwdLength()) // 5 + 1)
+    while True:
+        password = "-".join("".join(secrets.choice("".join(ALPHABETS)) for _ in range(4)) for _ in range(blocks))
+        if all(set(password) & set(alphabet) for alphabet in ALPHABETS):
+            return password
+
+
+def quoted_password(password: str) -> bytes:
+    return f'"{password}"'.encode("utf-16-le")
+
+
+def create(db: Any, user: dict, password: str) -> str:
+    """Returns the DN. It is made of the account name, because two persons may have the same name."""
+    name = user["name"]
+    dn = f"CN={ad.escaped(name)},CN=Users,{db.domain_dn()}"
+    values = {"givenName": user.get("given"), "sn": user.get("surname"), "mail": user.get("mail"),
+              "displayName": " ".join(filter(None, (user.get("given"), user.get("surname")))) or name}
+    db.add({"dn": dn, "objectClass": "user", "sAMAccountName": name, "userAccountControl": "512",
+            "userPrincipalName": f"{name}@{db.domain_dns_name()}", "unicodePwd": quoted_password(password),
+            **{key: value for key, value in values.items() if value}})
+    return dn
+
+
+def add_members(db: Any, group: str, members: list[str]) -> None:
+    """In one change, because Samba rewrites the whole list each time."""
+    import ldb
+    ad.group(db, group)
+    message = ldb.Message(ad.find(db, group, kind="group").dn)
+    message["member"] = ldb.MessageElement(members, ldb.FLAG_MOD_ADD, "member")
+    db.modify(message)
+
+
+def check(db: Any, user: dict, request: dict, names: set[str]) -> list[str]:
+    """Returns the user's groups that do not exist yet. `names` are those of all users in the request."""
+    name = user["name"]
+    if db.search(db.domain_dn(), expression=named(name), attrs=[]).count:
+        raise Refused(f"the domain already has an account or group '{name}'")
+    if request["revocations"].get(name.lower(), {}).get("disabled"):
+        raise Refused(f"'{name}' was disabled, and a new account would get that user's data; choose another name, or "
+                      f"run 'richtfest user enable {name}' first")
+    if any(len(user.get(key, "")) > NAME_LENGTH for key in ("given", "surname")):
+        raise Refused(f"the given name or surname of {name} has more than {NAME_LENGTH} characters")
+    missing = []
+    for group in user.get("groups", []):
+        found = db.search(db.domain_dn(), expression=named(group), attrs=["groupType"])
+        if "groupType" not in found[0] if found.count else group.lower() in names:
+            raise Refused(f"'{group}' is a user, not a group")
+        missing += [] if found.count else [group]
+    if missing and not request.get("import"):
+        raise Refused(f"the domain has no group '{missing[0]}'; add it to the controller's settings.groups")
+    return missing
+
+
+def plan(db: Any, request: dict) -> tuple[list[dict], dict]:
+    """The users to create, and the reply of a dry run."""
+    names = {user["name"].lower() for user in request["users"]}
+    present = {text(entry, "sAMAccountName").lower() for entry in persons(db, attributes=["sAMAccountName"])}
+    users, existing, refused, groups = [], [], [], {}
+    for index, user in enumerate(request["users"]):
+        if request.get("import") and user["name"].lower() in present:
+            existing.append(user["name"])
+            continue
+        try:
+            groups.update({group.lower(): group for group in check(db, user, request, names)})
+            users.append(user)
+        except Refused as why:
+            refused.append({"index": index, "message": str(why)})
+    return users, {"created": [{"name": user["name"]} for user in users], "existing": existing, "refused": refused,
+                   "groups": sorted(groups.values())}
+
+
+def create_all(db: Any, users: list[dict]) -> list[dict]:
+    import ldb
+    created = []
+    members: dict[str, tuple[str, dict[str, None]]] = {}
+    with transaction(db):
+        for user in users:
+            created.append({"name": user["name"], "password": new_password(db)})
+            try:
+                dn = create(db, user, created[-1]["password"])
+            except ldb.LdbError as why:
+                raise Refused(f"no user was created, because the domain refuses {user['name']}: {why.args[1]}") from why
+            for group in user.get("groups", []):
+                members.setdefault(group.lower(), (group, {}))[1][dn] = None
+        for group, dns in members.values():
+            add_members(db, group, list(dns))
+    return created
