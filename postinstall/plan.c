@@ -25,6 +25,7 @@
 #include "postinstall/network/proxy.h"
 #include "postinstall/network/uplink.h"
 #include "postinstall/network/vpn.h"
+#include "postinstall/office/profile_users.h"
 #include "postinstall/plan_guest.h"
 #include "postinstall/replication/follow.h"
 #include "postinstall/secrets/ca.h"
@@ -312,6 +313,7 @@ void rf_node_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *
         return;
     }
     add_node(model, facts, plan);
+    rf_profile_users_plan_add(model, plan);
     add_access(model, facts, plan);
     add_host(model, facts, plan);
     add_uplink(model, facts, plan);

@@ -9,6 +9,7 @@
 #include "postinstall/backup/conflict.h"
 #include "postinstall/cluster/steps.h"
 #include "postinstall/facts.h"
+#include "postinstall/guest/account_hook.h"
 #include "postinstall/guest/artefact.h"
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/data_disk.h"
@@ -27,6 +28,8 @@
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/libvirt/tuning.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/revocations.h"
+#include "postinstall/office/profile_users.h"
 #include "postinstall/restore.h"
 #include "postinstall/secrets/handover.h"
 #include "postinstall/secrets/secret.h"
@@ -220,6 +223,13 @@ static void add_untold(rf_plan *plan, const struct rf_node_guest *guest)
         add_step(plan, &rf_step_untold, guest, true, title);
 }
 
+static void add_accounts(rf_plan *plan, const struct rf_node_guest *guest)
+{
+    rf_autofree char *title = rf_format("Apply disabled accounts and ended sessions in %s", guest->asked->name);
+    if (rf_revocations_pending(guest) || rf_profile_users_changed(guest))
+        add_step(plan, &rf_step_accounts, guest, false, title);
+}
+
 /* From its start until nothing is left to be done. */
 static void add_running(rf_plan *plan, const struct rf_node_guest *guest, const json_t *facts,
                         const struct guest_view *view)
@@ -248,6 +258,7 @@ static void add_running(rf_plan *plan, const struct rf_node_guest *guest, const 
     add_step(plan, &rf_step_settle, guest, view->settled, settle);
     if (json_array_size(guest->recipe->configure) && view->settled)
         add_step(plan, &rf_step_guest_configure, guest, view->configured, configure);
+    add_accounts(plan, guest);
     add_untold(plan, guest);
 }
 

@@ -120,6 +120,13 @@ access:
     endpoint: n1.musterkunde.example
     peers:
       - name: laptop-anna
+        user: anna    # `richtfest user disable anna` also drops this device
+
+# The CRM and Nextcloud send mail through the customer's provider. `sudo richtfest mail login` stores the password.
+mail:
+  server: smtp://mail.musterkunde.example:587
+  user: office@musterkunde.example
+  from: office@musterkunde.example
 
 # To receive every event as an HTTP POST, uncomment these lines and enter your URL.
 # report:

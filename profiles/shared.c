@@ -9,8 +9,8 @@
 
 static const struct section {
     const char *parent, *key;
-} sections[] = {{"node", "admins"}, {"node", "timezone"}, {"network", "guests"},
-                {NULL, "cluster"},  {NULL, "access"},     {NULL, "guests"}};
+} sections[] = {{"node", "admins"}, {"node", "timezone"}, {"network", "guests"}, {NULL, "cluster"},
+                {NULL, "access"},   {NULL, "guests"},     {NULL, "mail"}};
 
 static const struct section heartbeat = {"monitoring", "heartbeat"};
 
@@ -18,6 +18,7 @@ static const struct section heartbeat = {"monitoring", "heartbeat"};
 static const struct {
     const char *path, *keys;
 } keys_0_1[] = {
+    {"", " node network cluster access guests "},
     {"node", " admins timezone "},
     {"node.admins", " name ssh_keys "},
     {"network.guests", " subnet "},

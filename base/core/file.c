@@ -37,6 +37,11 @@ int rf_read_file(const char *path, size_t max, char **ret_text, size_t *ret_size
     rf_autofd int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot open %s", path);
+    return rf_read_fd(fd, path, max, ret_text, ret_size, err);
+}
+
+int rf_read_fd(int fd, const char *path, size_t max, char **ret_text, size_t *ret_size, rf_error **err)
+{
     rf_autofree char *buffer = NULL;
     size_t used = 0, room = 0;
     int more;

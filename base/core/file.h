@@ -12,6 +12,9 @@
  * cut. `ret_size` may be NULL. Works for /sys and /proc too. */
 int rf_read_file(const char *path, size_t max, char **ret_text, size_t *ret_size, rf_error **err);
 
+/* The same from an open descriptor, which may be a socket; `path` names it in errors. */
+int rf_read_fd(int fd, const char *path, size_t max, char **ret_text, size_t *ret_size, rf_error **err);
+
 /* Who gets a file chunk by chunk. */
 struct rf_chunks {
     void (*take)(void *taker, const void *bytes, size_t size);

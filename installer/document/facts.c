@@ -4,7 +4,9 @@
 #include "base/core/memory.h"
 #include "installer/document/dns.h"
 #include "installer/system/host_keys.h"
+#include "postinstall/model/revocations.h"
 #include "postinstall/network/vpn.h"
+#include "postinstall/network/vpn_sites.h"
 #include "profiles/schema/level.h"
 #include "profiles/schema/sshkey.h"
 #include "raid/disk/match.h"
@@ -128,6 +130,17 @@ static json_t *backup_facts(const rf_profile *profile)
                      keep, "test_days", (int)profile->backup.test);
 }
 
+static json_t *office_facts(const rf_node_model *model)
+{
+    const struct rf_email *mail = &model->profile->mail;
+    rf_autofree char *sites = rf_vpn_sites(model->profile);
+    bool users = false;
+    for (size_t i = 0; i < model->guests_count; i++)
+        users |= rf_revocations_domain(&model->guests[i]) == &model->guests[i];
+    return json_pack("{s:b,s:s?,s:s?,s:s?}", "users", users, "mail_server", mail->server, "mail_from", mail->from,
+                     "sites", sites);
+}
+
 json_t *rf_document_facts(const rf_node_model *model, const rf_machine *machine, const char *customer)
 {
     const rf_profile *profile = model->profile;
@@ -138,9 +151,10 @@ json_t *rf_document_facts(const rf_node_model *model, const rf_machine *machine,
     json_t *guests = json_array();
     for (size_t i = 0; i < model->guests_count; i++)
         json_array_append_new(guests, guest_facts(&model->guests[i]));
-    return json_pack(
-        "{s:s,s:s,s:s,s:o,s:o,s:o,s:o,s:s,s:o,s:o}", "customer", customer ? customer : rf_profile_identity(profile),
-        "date", date, "version", RF_VERSION, "node", node_facts(model), "hardware", hardware_facts(profile, machine),
-        "guests", guests, "dns", rf_document_dns(model, machine->network), "tls",
-        profile->access.tls == RF_TLS_OWN ? "own" : "acme", "vpn", vpn_facts(model), "backup", backup_facts(profile));
+    return json_pack("{s:s,s:s,s:s,s:o,s:o,s:o,s:o,s:s,s:o,s:o,s:o}", "customer",
+                     customer ? customer : rf_profile_identity(profile), "date", date, "version", RF_VERSION, "node",
+                     node_facts(model), "hardware", hardware_facts(profile, machine), "guests", guests, "dns",
+                     rf_document_dns(model, machine->network), "tls",
+                     profile->access.tls == RF_TLS_OWN ? "own" : "acme", "vpn", vpn_facts(model), "backup",
+                     backup_facts(profile), "office", office_facts(model));
 }

@@ -197,6 +197,7 @@ char *rf_document_page(const json_t *facts, enum rf_language language)
     applications(&html, facts);
     dns(&html, facts);
     rf_document_clients(&html, facts);
+    rf_document_office(&html, facts);
     guests(&html, facts);
     hardware(&html, json_object_get(facts, "hardware"));
     administration(&html, json_object_get(facts, "node"));

@@ -175,6 +175,17 @@ static void check_subnet(const struct check *check, const char *key, const char 
                            subnet, asked ? asked : present);
 }
 
+static void check_sites(const struct check *check)
+{
+    for (size_t i = 0; i < check->profile->access.vpn.peers_count; i++) {
+        const struct rf_texts *networks = &check->profile->access.vpn.peers[i].networks;
+        for (size_t j = 0; j < networks->count; j++) {
+            rf_autofree char *key = rf_format("access.vpn.peers[%zu].networks[%zu]", i, j);
+            check_subnet(check, key, networks->items[j], true);
+        }
+    }
+}
+
 static void check_kvm(const struct check *check)
 {
     const rf_machine *machine = check->machine;
@@ -196,6 +207,7 @@ void rf_preflight(const rf_profile *profile, const rf_machine *machine, enum rf_
                                 stage == RF_PREFLIGHT_INSTALL ? errors : warnings};
     check_subnet(&check, "network.guests.subnet", profile->network.guests.subnet, profile->guests_count);
     check_subnet(&check, "access.vpn.subnet", profile->access.vpn.subnet, profile->access.vpn.peers_count);
+    check_sites(&check);
     if (machine->environment == RF_ENV_NODE) /* step `uplink` and `status` cover the rest */
         return;
     if (check_nics(&check) && is_managed(machine))

@@ -57,12 +57,24 @@ static void warn_unprotected_directory(const struct rf_node_guest *guest, size_t
             guest->asked->name, guest->directory->asked->name);
 }
 
+/* Nextcloud accepts an invitation that it cannot send; the CRMs show their users an error. */
+static void warn_without_mail(const rf_profile *profile, rf_problems *warnings)
+{
+    for (size_t i = 0; !profile->mail.server && i < profile->guests_count; i++) {
+        rf_autofree char *key = rf_format("guests[%zu].recipe", i);
+        if (strcmp(profile->guests[i].recipe, "nextcloud") == 0)
+            rf_profile_problem(profile, warnings, key, "%s sends no invitations or notifications; add `mail`",
+                               profile->guests[i].name);
+    }
+}
+
 void rf_check_warnings(const rf_node_model *model, rf_problems *warnings)
 {
     rf_deprecated_warn(model->profile, warnings);
     rf_check_example_key(model->profile, warnings);
     warn_plain_repository(model->profile, warnings);
     warn_named_members(model->profile, warnings);
+    warn_without_mail(model->profile, warnings);
     for (size_t i = 0; i < model->guests_count; i++)
         if (!model->guests[i].directory)
             warn_without_directory(&model->guests[i], i, warnings);

@@ -102,6 +102,8 @@ typedef struct rf_recipe {
     char *zone;            /* the setting whose value is the DNS zone that this guest serves; or NULL */
     json_t *configure; /* array of strings: run with the guest's description when its settings changed; may be empty */
     json_t *after_restore;  /* the same, run after a restore or rollback */
+    json_t *account;        /* the same: postinstall/guest/account_hook.h */
+    json_t *mail;           /* the same: sends a test message; such a recipe gets the profile's `mail` */
     bool own_probe_account; /* a member logs in with a probe account of its own; a domain controller creates those */
     struct rf_recipe_backup backup;
     unsigned health_seconds; /* how long a guest may take until one probe says ok, and then the next */

@@ -153,6 +153,8 @@ void rf_recipe_read_service(rf_recipe *recipe, const struct rf_reader *root)
     read_publish(recipe, root);
     recipe->configure = rf_reader_argv(root, "configure");
     recipe->after_restore = rf_reader_argv(root, "after_restore");
+    recipe->account = rf_reader_argv(root, "account");
+    recipe->mail = rf_reader_argv(root, "mail");
     read_backup(recipe, root);
 }
 
@@ -171,6 +173,8 @@ void rf_recipe_free_service(rf_recipe *recipe)
     free(recipe->zone);
     json_decref(recipe->configure);
     json_decref(recipe->after_restore);
+    json_decref(recipe->account);
+    json_decref(recipe->mail);
     json_decref(recipe->backup.paths);
     json_decref(recipe->backup.quiesce);
     json_decref(recipe->backup.thaw);

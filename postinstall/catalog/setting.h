@@ -78,6 +78,11 @@ void rf_setting_check(const struct rf_setting_check *check, const json_t *value)
 /* The first problem of a value as a whole message without its place, or NULL. The caller frees it. */
 char *rf_setting_wrong(const struct rf_recipe_setting *setting, const json_t *value);
 
+/* A set of names in an object. Like a domain, it ignores case. What is no string is never in it. Adding returns false
+ * if the name was there. */
+bool rf_name_set_add(json_t *set, const json_t *name);
+bool rf_name_set_has(const json_t *set, const json_t *name);
+
 /* For the types: tells one problem as `VALUE WRONG; write for example 'EXAMPLE'`. */
 void rf_setting_say(const struct rf_setting_check *check, const char *where, const json_t *value, const char *wrong,
                     const char *example);

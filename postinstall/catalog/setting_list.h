@@ -22,10 +22,5 @@ json_t *rf_setting_read_entries(const struct rf_setting_type *type, const json_t
 /* The JSON Schema of a list of `items`, which it takes over. */
 json_t *rf_setting_list_schema(json_t *items);
 
-/* A set of names in an object. Like a domain, it ignores case. What is no string is never in it. Adding returns false
- * if the name was there. */
-bool rf_name_set_add(json_t *set, const json_t *name);
-bool rf_name_set_has(const json_t *set, const json_t *name);
-
 /* Why the setting (may be NULL) reserves this name; NULL if it does not. Borrowed. */
 const char *rf_setting_reserved(const struct rf_recipe_setting *setting, const json_t *name);

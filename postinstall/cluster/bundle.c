@@ -9,6 +9,7 @@
 #include "postinstall/cluster/files.h"
 #include "postinstall/cluster/sections.h"
 #include "postinstall/cluster/ssh.h"
+#include "postinstall/model/mail.h"
 #include "profiles/shared.h"
 
 #include <string.h>
@@ -97,6 +98,7 @@ char *rf_bundle_digest(const json_t *bundle)
     json_object_del(shared, "joining");
     json_object_set_new(shared, "provisioned", provisioned_guests(bundle));
     json_object_set(shared, "vpn", rf_bundle_entry(bundle, "files", "vpn"));
+    json_object_set(shared, "mail", rf_bundle_entry(rf_bundle_entry(bundle, "files", "ca"), "entries", RF_MAIL_LOGIN));
     json_object_set(shared, "sections", json_object_get(bundle, "sections"));
     rf_autosecret char *text = json_dumps(shared, JSON_COMPACT | JSON_SORT_KEYS);
     char *digest = rf_alloc(RF_SHA256_HEX);

@@ -4,6 +4,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/guest/account_hook.h"
 #include "postinstall/guest/programs.h"
 #include "postinstall/health/booting.h"
 #include "postinstall/health/condition_record.h"
@@ -27,7 +28,10 @@ static int run_hook(struct rf_step_env *env, const struct rf_node_guest *guest, 
     rf_autofree char *input = json_dumps(request, JSON_COMPACT);
     if (ours && rf_programs_bring(env, guest, agent, seconds, err) < 0)
         return -1;
-    const int result = rf_guest_exec(env, agent, guest->recipe->after_restore, input, seconds, err);
+    int result = rf_account_sync(guest, agent, seconds, err);
+    if (json_array_size(guest->recipe->after_restore) &&
+        rf_guest_exec(env, agent, guest->recipe->after_restore, input, seconds, result < 0 ? NULL : err) < 0)
+        result = -1;
     if (result == 0 && (rf_ports_connect(guest, true, err) < 0 || rf_restored_clear(guest, err) < 0))
         return -1;
     if (result == 0) /* at once, because a second rollback may follow before the next check */

@@ -6,11 +6,13 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/guest/programs.h"
+#include "postinstall/health/condition_record.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/health/health.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/description.h"
+#include "postinstall/model/mail.h"
 #include "postinstall/secrets/ca.h"
 #include "postinstall/secrets/guest_tls.h"
 #include "postinstall/secrets/secret.h"
@@ -258,6 +260,8 @@ static int configure_verify(struct rf_step_env *env, const void *arg, rf_error *
     if (configure_probe(env, arg, err) != RF_PROBE_DONE)
         return rf_fail(err, RF_FAILED, "verification failed: %s was reconfigured, but the change is not recorded",
                        guest->asked->name);
+    if (rf_guest_sends_mail(guest)) /* a wrong password shows at once, not at the hourly check */
+        rf_condition_check(guest, agent, true, time(NULL));
     return rf_health_wait(env, guest, agent, err);
 }
 

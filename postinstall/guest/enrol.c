@@ -9,7 +9,6 @@
 #include "postinstall/guest/probe_account.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/libvirt/agent_libvirt.h"
-#include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/model/description.h"
 #include "postinstall/secrets/secret.h"
@@ -117,9 +116,7 @@ int rf_enrol_ask(struct rf_step_env *env, const struct rf_node_guest *guest, rf_
 static int enrol_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const struct rf_node_guest *guest = arg;
-    const bool local = rf_guest_is_local(guest->directory) || rf_domain_running(guest->directory, NULL) == 1;
-    rf_autolibvirt rf_libvirt *peer = local ? NULL : rf_libvirt_peer(guest->directory->host);
-    rf_autoagent rf_agent *agent = rf_agent_libvirt(local ? guest->node->libvirt : peer, guest->directory->asked->name);
+    rf_autoagent rf_agent *agent = rf_agent_anywhere(guest->directory);
     return rf_enrol_ask(env, guest, agent, rf_guest_patience(guest, SECONDS), err);
 }
 

@@ -2,6 +2,7 @@
 #include "postinstall/guest/health_step.h"
 
 #include "base/core/json.h"
+#include "postinstall/guest/account_hook.h"
 #include "postinstall/guest/after_restore.h"
 #include "postinstall/guest/configure.h"
 #include "postinstall/health/guest_exec.h"
@@ -9,6 +10,7 @@
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/model/restored.h"
+#include "postinstall/model/revocations.h"
 
 int rf_health_come_up(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, rf_error **err)
 {
@@ -16,6 +18,11 @@ int rf_health_come_up(struct rf_step_env *env, const struct rf_node_guest *guest
     if (rf_restored_pending(guest) &&
         (rf_health_wait_agent(env, guest, agent, err) < 0 || rf_after_restore(env, guest, agent, seconds, err) < 0))
         return -1;
+    if (rf_guest_settled(guest) && rf_revocations_pending(guest)) { /* it was off, and its sessions are coming back */
+        if (rf_health_wait_agent(env, guest, agent, err) < 0)
+            return -1;
+        rf_account_sync(guest, agent, 0, NULL); /* the step `accounts` retries it, after `configure` */
+    }
     if (!rf_configure_owed(guest))
         return rf_health_wait(env, guest, agent, err);
     return rf_health_wait_agent(env, guest, agent, err);

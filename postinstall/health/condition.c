@@ -5,7 +5,9 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/health/condition_record.h"
+#include "postinstall/model/mail.h"
 #include "postinstall/model/restored.h"
+#include "postinstall/model/revocations.h"
 #include "postinstall/probe/probe.h"
 
 /* A file system is below a limit if it is below both figures, so that a large one does not alert with 400 GB free. */
@@ -107,6 +109,24 @@ static void add_restore(json_t *condition, const struct rf_node_guest *guest, co
         add_problem(condition, guest, "restore-warning", false, rf_format("guest %s was restored: %s", name, warning));
 }
 
+static void add_accounts(json_t *condition, const struct rf_node_guest *guest)
+{
+    rf_autofree char *failure = rf_revocations_failure(guest);
+    if (failure)
+        add_problem(
+            condition, guest, "accounts", true,
+            rf_format("guest %s may still admit disabled users or ended sessions: %s", guest->asked->name, failure));
+}
+
+static void add_mail(json_t *condition, const struct rf_node_guest *guest, const json_t *report)
+{
+    const bool waits = rf_mail_awaits_login(guest);
+    rf_autofree char *problem = waits ? rf_strdup("run 'richtfest mail login'") : text_of(report, "mail_problem");
+    if (problem && rf_guest_sends_mail(guest))
+        add_problem(condition, guest, "mail", !waits,
+                    rf_format("guest %s cannot send mail: %s", guest->asked->name, problem));
+}
+
 json_t *rf_guest_condition(const struct rf_node_guest *guest, time_t now)
 {
     if (!rf_guest_is_local(guest) || !rf_guest_settled(guest))
@@ -118,5 +138,7 @@ json_t *rf_guest_condition(const struct rf_node_guest *guest, time_t now)
     add_updates(condition, guest, report);
     add_application(condition, guest, json_object_get(report, "application"), now);
     add_restore(condition, guest, report);
+    add_accounts(condition, guest);
+    add_mail(condition, guest, report);
     return record || json_array_size(json_object_get(condition, "problems")) ? RF_STEAL(condition) : NULL;
 }

@@ -2,6 +2,8 @@
 #include "postinstall/libvirt/agent_libvirt.h"
 
 #include "base/core/memory.h"
+#include "postinstall/libvirt/domain.h"
+#include "postinstall/libvirt/migration.h"
 
 #include <libvirt/libvirt-qemu.h>
 
@@ -9,6 +11,7 @@ struct libvirt_agent {
     rf_agent agent;
     rf_libvirt *libvirt;
     char *domain;
+    rf_libvirt *peer; /* owned */
 };
 
 static int libvirt_command(rf_agent *agent, const char *json, unsigned seconds, char **ret_answer, rf_error **err)
@@ -30,6 +33,7 @@ static int libvirt_command(rf_agent *agent, const char *json, unsigned seconds, 
 static void libvirt_release(rf_agent *agent)
 {
     struct libvirt_agent *self = (struct libvirt_agent *)agent;
+    rf_libvirt_free(self->peer);
     free(self->domain);
     free(self);
 }
@@ -42,4 +46,13 @@ rf_agent *rf_agent_libvirt(rf_libvirt *libvirt, const char *domain)
     self->libvirt = libvirt;
     self->domain = rf_strdup(domain);
     return &self->agent;
+}
+
+rf_agent *rf_agent_anywhere(const struct rf_node_guest *guest)
+{
+    const bool local = rf_guest_is_local(guest) || rf_domain_running(guest, NULL) == 1;
+    rf_libvirt *peer = local ? NULL : rf_libvirt_peer(guest->host);
+    rf_agent *agent = rf_agent_libvirt(peer ?: guest->node->libvirt, guest->asked->name);
+    ((struct libvirt_agent *)agent)->peer = peer;
+    return agent;
 }

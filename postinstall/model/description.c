@@ -6,6 +6,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "postinstall/model/mail.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -162,6 +163,21 @@ static void add_http_proxy(json_t *description, const struct rf_node_guest *gues
     json_object_set_new(description, RF_CREDENTIALS, json_pack("{s:s}", "richtfest_proxy", profile->network.proxy));
 }
 
+static void add_mail(json_t *description, const struct rf_node_guest *guest)
+{
+    const struct rf_email *mail = &guest->node->profile->mail;
+    if (!rf_guest_sends_mail(guest) || rf_mail_awaits_login(guest))
+        return;
+    const struct rf_smtp_address address = rf_smtp_address(mail->server);
+    const char *security = address.implicit_tls ? "tls" : mail->tls ? "starttls" : "none";
+    rf_autosecret char *password = rf_mail_password(guest->node);
+    rf_autojson json_t *secret = json_pack("{s:s}", "richtfest_mail", password);
+    json_object_set_new(description, "mail",
+                        json_pack("{s:s,s:i,s:s,s:s?,s:s*}", "host", address.host, "port", (int)address.port,
+                                  "security", security, "from", mail->from, "user", mail->user));
+    rf_description_add(description, NULL, NULL, secret);
+}
+
 json_t *rf_description(const struct rf_node_guest *guest)
 {
     const rf_node_model *node = guest->node;
@@ -184,6 +200,7 @@ json_t *rf_description(const struct rf_node_guest *guest)
     if (guest->published)
         json_object_set_new(json, "published", json_pack("[s]", guest->published));
     add_http_proxy(json, guest);
+    add_mail(json, guest);
     return json;
 }
 

@@ -2,7 +2,9 @@
 #include "postinstall/model/restored.h"
 
 #include "base/core/file.h"
+#include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/model/revocations.h"
 
 #include <string.h>
 
@@ -20,10 +22,18 @@ int rf_restored_clear(const struct rf_node_guest *guest, rf_error **err)
     return rf_remove_file(path, err);
 }
 
+/* Not only pending ones: the guest's NICs stay disconnected until the mark is removed. */
+static bool has_revocations(const struct rf_node_guest *guest)
+{
+    rf_autojson json_t *entries = rf_revocations_of(guest, NULL);
+    return !entries || json_object_size(entries);
+}
+
 bool rf_restored_pending(const struct rf_node_guest *guest)
 {
     rf_autofree char *path = rf_guest_state_path(guest, MARK);
-    return guest->recipe && json_array_size(guest->recipe->after_restore) && rf_exists(path);
+    return guest->recipe && rf_exists(path) &&
+           (json_array_size(guest->recipe->after_restore) || has_revocations(guest));
 }
 
 char *rf_restored_failure(const struct rf_node_guest *guest)

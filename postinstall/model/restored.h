@@ -10,7 +10,7 @@ int rf_restored_mark(const struct rf_node_guest *guest, const char *failure, rf_
 /* Removes the mark. Repeatable. */
 int rf_restored_clear(const struct rf_node_guest *guest, rf_error **err);
 
-/* Whether the guest is marked and its recipe has a hook. */
+/* Whether the guest is marked, and its recipe has that hook or its domain has revoked a user's access. */
 bool rf_restored_pending(const struct rf_node_guest *guest);
 
 /* Why the pending hook failed, or NULL. The caller frees it. */

@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "postinstall/network/mesh.h"
 #include "postinstall/network/second_link.h"
+#include "postinstall/network/vpn_sites.h"
 
 enum { TCP_IP_HEADERS = 40 };
 
@@ -79,13 +80,13 @@ void rf_cluster_rules_forward(char **text, const rf_node_model *model)
               "        iifname " MESH " drop\n"
               "        iifname " BRIDGE " oifname " MESH " ip saddr %s goto across\n",
               guests);
+    rf_autofree char *clients = rf_vpn_clients(model->profile);
     if (rf_node_vpn(model))
         rf_append(text,
                   "        iifname " BRIDGE " ip saddr %s ip daddr %s oifname " VPN " goto across\n"
                   "        iifname " VPN " ip saddr %s ip daddr %s goto across\n"
                   "        ip daddr %s drop\n",
-                  guests, model->profile->access.vpn.subnet, model->profile->access.vpn.subnet, guests,
-                  model->profile->access.vpn.subnet);
+                  guests, clients, clients, guests, clients);
     rf_append(text, "        oifname " MESH " drop\n");
 }
 

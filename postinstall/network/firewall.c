@@ -8,6 +8,7 @@
 #include "postinstall/network/isolation_lan.h"
 #include "postinstall/network/ruleset.h"
 #include "postinstall/network/sources.h"
+#include "postinstall/network/vpn_sites.h"
 
 /* Nothing comes from a guest's port itself: it has no address, and what its guest says comes in by the bridge. But a bridge hands frames for
  * 01:80:c2:00:00:0e (LLDP) to the port, past every hook of its own (br_handle_frame, net/bridge/br_input.c): one router advertisement
@@ -62,6 +63,9 @@ static char *node(const rf_node_model *model)
     bool published = model && rf_node_published(model);
     rf_autofree char *silent = model ? rf_lan_silent(model) : rf_strdup("");
     char *text = rf_format("%s%s", input, silent);
+    rf_autofree char *sites = model ? rf_vpn_sites(model->profile) : NULL;
+    if (sites) /* `from: [vpn]` means the peers, not a whole office */
+        rf_append(&text, "        iifname \"" RF_VPN_INTERFACE "\" ip saddr { %s } drop\n", sites);
     rf_cluster_rules_input(&text, model);
     rf_append(&text, "%s%s", world, published ? proxy : "");
     if (model && rf_node_vpn(model))

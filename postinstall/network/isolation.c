@@ -8,6 +8,7 @@
 #include "postinstall/network/isolation_lan.h"
 #include "postinstall/network/protected.h"
 #include "postinstall/network/ruleset.h"
+#include "postinstall/network/vpn_sites.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -53,12 +54,28 @@ static void append_port(char **text, const char *from, const struct rf_node_gues
     }
 }
 
+static void append_open(char **text, const char *from, const struct rf_node_guest *to, const char *who)
+{
+    static char tcp[] = "tcp", udp[] = "udp", title[] = "open port";
+    char *const protocols[] = {tcp, udp};
+    for (size_t i = 0; i < to->asked->open.count; i++) {
+        const char *entry = to->asked->open.items[i], *range = strchr(entry, '/');
+        for (size_t j = 0; j < RF_COUNT(protocols); j++) {
+            struct rf_recipe_port port = {.protocol = protocols[j], .title = title};
+            if ((!range || strncmp(entry, port.protocol, 3) == 0) &&
+                rf_port_range_parse(range ? range + 1 : "1-65535", &port.port, &port.last))
+                append_port(text, from, to, &port, who);
+        }
+    }
+}
+
 static void append_reached(char **text, const struct rf_node_guest *guest, const struct rf_node_guest *to)
 {
     rf_autofree char *from = rf_format("ip saddr %s ", guest->address),
                      *who = rf_format("%s reaches", guest->asked->name);
     for (size_t i = 0; i < to->recipe->ports_count; i++)
         append_port(text, from, to, &to->recipe->ports[i], who);
+    append_open(text, from, to, who);
 }
 
 /* "ip saddr { 10.20.0.11, 10.20.0.12 } "; NULL where it has no members. */
@@ -91,6 +108,7 @@ static void append_vpn(char **text, const char *from, const struct rf_node_guest
     for (size_t i = 0; i < to->recipe->ports_count; i++)
         if (to->recipe->ports[i].to & RF_TO_VPN)
             append_port(text, from, to, &to->recipe->ports[i], "VPN");
+    append_open(text, from, to, "VPN");
 }
 
 static void append_reaches(char **text, const struct rf_node_guest *guest)
@@ -152,9 +170,9 @@ static void append_mss_clamp(char **text)
 
 static void append_cluster_chains(char **text, const rf_node_model *model)
 {
-    rf_autofree char *vpn_rules = rf_strdup("");
+    rf_autofree char *vpn_rules = rf_strdup(""), *clients = rf_vpn_clients(model->profile);
     for (size_t i = 0; rf_node_vpn(model) && i < model->guests_count; i++) {
-        rf_autofree char *from = rf_format("ip saddr %s ", model->profile->access.vpn.subnet);
+        rf_autofree char *from = rf_format("ip saddr %s ", clients);
         append_vpn(&vpn_rules, from, &model->guests[i]);
     }
     rf_cluster_rules_guests(text, model, vpn_rules);

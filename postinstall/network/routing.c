@@ -2,6 +2,7 @@
 #include "postinstall/network/routing.h"
 
 #include "base/core/memory.h"
+#include "postinstall/network/vpn_sites.h"
 
 enum { POOL_BITS = 5 }; /* half of the subnet, shared by 16 nodes */
 
@@ -16,7 +17,8 @@ struct rf_subnet rf_routing_dhcp_pool(const rf_node_model *model)
 static void append_sources(char **text, const rf_node_model *model)
 {
     const struct rf_subnet pool = rf_routing_dhcp_pool(model);
-    rf_autofree char *first = rf_subnet_address(&pool, 0);
+    rf_autofree char *first = rf_subnet_address(&pool, 0), *sites = rf_vpn_sites(model->profile);
+    rf_autofree char *also = sites ? rf_format(" || net ~ [ %s ]", sites) : NULL; /* routed on the front node only */
     rf_append(text,
               "protocol device {}\n\n"
               "protocol kernel guests {\n"
@@ -24,7 +26,7 @@ static void append_sources(char **text, const rf_node_model *model)
               "    scan time 10;\n"
               "    ipv4 {\n"
               "        preference 200;\n"
-              "        import where net.len = 32 && net ~ %s;\n"
+              "        import where net.len = 32 && net ~ %s%s;\n"
               "        export where source = RTS_BGP;\n"
               "    };\n"
               "}\n\n"
@@ -36,7 +38,7 @@ static void append_sources(char **text, const rf_node_model *model)
               "    interface \"lo\", \"" RF_VPN_INTERFACE "\";\n"
               "    ipv4 { import where net = %s/32 || ifname = \"" RF_VPN_INTERFACE "\"; };\n"
               "}\n\n",
-              model->profile->network.guests.subnet, first, pool.prefix, model->cluster->front_address);
+              model->profile->network.guests.subnet, also ?: "", first, pool.prefix, model->cluster->front_address);
 }
 
 /* A session stays idle until its tunnel exists, so joins and removals do not change this file. The hold time is below

@@ -9,6 +9,7 @@
 #include "base/core/paths.h"
 #include "base/core/units.h"
 #include "postinstall/model/account.h"
+#include "postinstall/model/revocations.h"
 #include "postinstall/network/vpn_address.h"
 #include "postinstall/network/vpn_key.h"
 
@@ -39,12 +40,20 @@ static struct rf_subnet subnet_of(const rf_profile *profile)
     return rf_subnet_read(profile->access.vpn.subnet);
 }
 
+/* A line "KEY=NETWORK" for each network behind the peer. */
+static void append_networks(char **text, const char *key, const struct rf_peer *peer)
+{
+    for (size_t i = 0; i < peer->networks.count; i++)
+        rf_append(text, "%s=%s\n", key, peer->networks.items[i]);
+}
+
 void rf_vpn_digest(const rf_profile *profile, char ret_hex[RF_SHA256_HEX])
 {
     rf_autofree char *text = rf_format("%s %u\n", profile->access.vpn.subnet, profile->access.vpn.port);
     for (size_t i = 0; i < profile->access.vpn.peers_count; i++) {
         const struct rf_peer *peer = &profile->access.vpn.peers[i];
         rf_append(&text, "%s %s\n", peer->name, peer->public_key ? peer->public_key : "-");
+        append_networks(&text, "network", peer);
     }
     rf_sha256(text, strlen(text), ret_hex);
 }
@@ -98,6 +107,24 @@ static void append_server_key(char **text, const rf_node_model *model)
         rf_append(text, "# Public key: %s\n", public);
 }
 
+static bool is_revoked(const rf_node_model *model, const struct rf_peer *peer)
+{
+    char public[RF_VPN_KEY];
+    public_of(model, peer, public);
+    return rf_revocations_has_key(model, public);
+}
+
+static bool is_blocked(const rf_node_model *model, const struct rf_peer *peer)
+{
+    return (peer->user && rf_revocations_disabled(model, peer->user)) || is_revoked(model, peer);
+}
+
+/* A revoked key that this node has generated is replaced. */
+static bool needs_new_key(const rf_node_model *model, const struct rf_peer *peer)
+{
+    return !peer->public_key && !follower(model) && is_revoked(model, peer);
+}
+
 static char *netdev_text(const rf_node_model *model)
 {
     const rf_profile *profile = model->profile;
@@ -114,9 +141,12 @@ static char *netdev_text(const rf_node_model *model)
     rf_autovpnaddresses char **addresses = rf_vpn_addresses(model);
     for (size_t i = 0; i < profile->access.vpn.peers_count; i++) {
         char public[RF_VPN_KEY];
+        if (is_blocked(model, &profile->access.vpn.peers[i]))
+            continue;
         public_of(model, &profile->access.vpn.peers[i], public);
         rf_append(&text, "\n# %s\n[WireGuardPeer]\nPublicKey=%s\nAllowedIPs=%s/32\n", profile->access.vpn.peers[i].name,
                   public, addresses[i]);
+        append_networks(&text, "AllowedIPs", &profile->access.vpn.peers[i]);
     }
     return text;
 }
@@ -125,17 +155,20 @@ static char *network_text(const rf_node_model *model)
 {
     struct rf_subnet subnet = subnet_of(model->profile);
     rf_autofree char *address = rf_subnet_node(&subnet);
-    return rf_format("# Written by richtfest; changes are overwritten.\n"
-                     "[Match]\n"
-                     "Name=" RF_VPN_INTERFACE "\n"
-                     "\n"
-                     "[Link]\n"
-                     "RequiredForOnline=no\n%s"
-                     "\n"
-                     "[Network]\n"
-                     "Address=%s/%u\n",
-                     model->cluster ? "ActivationPolicy=always-down\n" : "", /* overridden by the front role */
-                     address, subnet.prefix);
+    char *text = rf_format("# Written by richtfest; changes are overwritten.\n"
+                           "[Match]\n"
+                           "Name=" RF_VPN_INTERFACE "\n"
+                           "\n"
+                           "[Link]\n"
+                           "RequiredForOnline=no\n%s"
+                           "\n"
+                           "[Network]\n"
+                           "Address=%s/%u\n",
+                           model->cluster ? "ActivationPolicy=always-down\n" : "", /* overridden by the front role */
+                           address, subnet.prefix);
+    for (size_t i = 0; i < model->profile->access.vpn.peers_count; i++)
+        append_networks(&text, "\n[Route]\nDestination", &model->profile->access.vpn.peers[i]);
+    return text;
 }
 
 static bool holds(const rf_node_model *model, const char *file, const char *wanted)
@@ -157,7 +190,7 @@ static bool keys_there(const rf_node_model *model)
     for (size_t i = 0; i < model->profile->access.vpn.peers_count; i++) {
         char public[RF_VPN_KEY];
         public_of(model, &model->profile->access.vpn.peers[i], public);
-        all = all && *public;
+        all = all && *public && !needs_new_key(model, &model->profile->access.vpn.peers[i]);
     }
     return all;
 }
@@ -228,6 +261,8 @@ static int make_keys(const rf_node_model *model, rf_error **err)
     for (size_t i = 0; i < model->profile->access.vpn.peers_count; i++) {
         const struct rf_peer *peer = &model->profile->access.vpn.peers[i];
         rf_autofree char *path = peer_key_path(model, peer);
+        if (needs_new_key(model, peer) && rf_remove_file(path, err) < 0)
+            return -1;
         if (!peer->public_key && ready_key(path, 0600, key, err) < 0)
             return -1;
     }
@@ -318,6 +353,77 @@ char *rf_vpn_peer_in_force(const char *root, const char *address)
     return NULL;
 }
 
+/* The keys are taken from the installed file, because a revoked one may have been replaced in the state. */
+static int drop_revoked(const rf_node_model *model, rf_runner *runner, const char *netdev, rf_error **err)
+{
+    for (int dropped = 0;;) {
+        rf_autofree char *key = rf_config_next(&netdev, "PublicKey");
+        if (!key)
+            return dropped;
+        if (!rf_revocations_has_key(model, key))
+            continue;
+        if (rf_run_argv(runner, RF_ARGV("wg", "set", RF_VPN_INTERFACE, "peer", key, "remove"), err) < 0)
+            return -1;
+        dropped++;
+    }
+}
+
+/* 1 if the peer was dropped or added. */
+static int follow_user(const rf_node_model *model, rf_runner *runner, const char *netdev, size_t index, rf_error **err)
+{
+    const struct rf_peer *peer = &model->profile->access.vpn.peers[index];
+    char public[RF_VPN_KEY] = "";
+    if (peer->user)
+        public_of(model, peer, public);
+    const bool installed = strstr(netdev, public);
+    if (!*public || installed != is_blocked(model, peer))
+        return 0;
+    rf_autovpnaddresses char **addresses = rf_vpn_addresses(model);
+    const char *const *add = RF_ARGV("wg", "set", RF_VPN_INTERFACE, "peer", public, "allowed-ips", addresses[index]);
+    const char *const *drop = RF_ARGV("wg", "set", RF_VPN_INTERFACE, "peer", public, "remove");
+    return rf_run_argv(runner, installed ? drop : add, err) < 0 ? -1 : 1;
+}
+
+/* After a revocation the step `vpn` must run, because the new file may have a key that the interface lacks. */
+int rf_vpn_follow_revocations(const rf_node_model *model, rf_runner *runner, rf_error **err)
+{
+    rf_autofree char *installed = installed_text(model->root, RF_VPN_NETDEV);
+    if (!rf_node_vpn(model) || !installed || !interface_there(model))
+        return 0;
+    int changes = drop_revoked(model, runner, installed, err);
+    if (changes < 0 || (changes && remove_file(model, APPLIED, err) < 0))
+        return -1;
+    for (size_t i = 0; i < model->profile->access.vpn.peers_count; i++) {
+        const int changed = follow_user(model, runner, installed, i, err);
+        if (changed < 0)
+            return -1;
+        changes += changed;
+    }
+    rf_autofree char *netdev = changes ? netdev_text(model) : NULL;
+    return changes ? write_text(model, RF_VPN_NETDEV, netdev, 0644, err) : 0;
+}
+
+const struct rf_peer *rf_vpn_peer_named(const rf_profile *profile, const char *name, rf_error **err)
+{
+    rf_autofree char *known = NULL;
+    for (size_t i = 0; i < profile->access.vpn.peers_count; i++) {
+        if (strcasecmp(profile->access.vpn.peers[i].name, name) == 0)
+            return &profile->access.vpn.peers[i];
+        rf_append(&known, "%s%s", known ? ", " : "", profile->access.vpn.peers[i].name);
+    }
+    rf_fail(err, RF_USAGE, "there is no peer '%s'; the profile has %s", name, known ? known : "none");
+    return NULL;
+}
+
+int rf_vpn_revoke(const rf_node_model *model, const struct rf_peer *peer, rf_error **err)
+{
+    char public[RF_VPN_KEY];
+    public_of(model, peer, public);
+    if (!*public)
+        return rf_fail(err, RF_FAILED, "this node has no key of peer %s, so it cannot revoke it", peer->name);
+    return rf_revocations_add_key(model, public, err);
+}
+
 char *rf_vpn_peers_kept(const char *root, const rf_profile *profile)
 {
     const rf_node_model model = {.profile = profile, .root = (char *)root};
@@ -328,7 +434,7 @@ char *rf_vpn_peers_kept(const char *root, const rf_profile *profile)
     for (size_t i = 0; i < profile->access.vpn.peers_count; i++) {
         char public[RF_VPN_KEY];
         public_of(&model, &profile->access.vpn.peers[i], public);
-        if (*public)
+        if (*public && !is_blocked(&model, &profile->access.vpn.peers[i]))
             rf_append(&text, "%s %s %s %u\n", public, addresses[i], node, profile->access.vpn.port);
     }
     return text;
@@ -367,7 +473,9 @@ static char *peer_text(const rf_node_model *model, size_t index, const char *pri
     else
         rf_append(&text, "# PrivateKey = the one that belongs to %s\n", profile->access.vpn.peers[index].public_key);
     rf_append(&text, "Address = %s/32\n", addresses[index]);
-    if (dns)
+    if (dns && profile->access.vpn.peers[index].networks.count) /* an office must resolve names without the tunnel */
+        rf_append(&text, "# Forward the DNS zone %s to %s.\n", dns->zone, dns->address);
+    else if (dns)
         rf_append(&text, "DNS = %s, %s\n", dns->address, dns->zone);
     rf_append(&text, "\n[Peer]\nPublicKey = %s\nEndpoint = %s:%u\nAllowedIPs = %s, %s/32\nPersistentKeepalive = %d\n",
               node_public, endpoint, profile->access.vpn.port, profile->network.guests.subnet, node, KEEPALIVE);
@@ -377,20 +485,20 @@ static char *peer_text(const rf_node_model *model, size_t index, const char *pri
 int rf_vpn_peer_text(const rf_node_model *model, const char *name, char **ret_text, rf_error **err)
 {
     const rf_profile *profile = model->profile;
-    rf_autofree char *node_key = path_of(model, NODE_KEY), *known = NULL;
+    rf_autofree char *node_key = path_of(model, NODE_KEY);
     char node_public[RF_VPN_KEY];
-    size_t i = 0;
-    for (; i < profile->access.vpn.peers_count && strcasecmp(profile->access.vpn.peers[i].name, name) != 0; i++)
-        rf_append(&known, "%s%s", known ? ", " : "", profile->access.vpn.peers[i].name);
-    if (i == profile->access.vpn.peers_count)
-        return rf_fail(err, RF_USAGE, "there is no peer '%s'; the profile has %s", name, known ? known : "none");
-    const struct rf_peer *peer = &profile->access.vpn.peers[i];
+    const struct rf_peer *peer = rf_vpn_peer_named(profile, name, err);
+    if (!peer)
+        return -1;
+    if (is_revoked(model, peer))
+        return rf_fail(err, RF_FAILED, "the key of %s is revoked; %s", name,
+                       peer->public_key ? "change its `public_key`" : "'richtfest apply --node' generates a new one");
     rf_autofree char *path = peer_key_path(model, peer);
     rf_autosecret char *node_private = rf_read_line(node_key), *key = peer->public_key ? NULL : rf_read_line(path);
     if (!node_private || (!key && !peer->public_key))
         return rf_fail(err, RF_FAILED, "the keys of %s are missing; run 'richtfest apply --node' to create them", name);
     if (rf_vpn_key_public(node_private, node_public, err) < 0)
         return rf_wrap(err, "%s", node_key);
-    *ret_text = peer_text(model, i, key, node_public);
+    *ret_text = peer_text(model, (size_t)(peer - profile->access.vpn.peers), key, node_public);
     return 0;
 }

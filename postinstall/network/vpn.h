@@ -38,3 +38,13 @@ char *rf_vpn_endpoint(const rf_node_model *model);
 /* A peer's configuration as wg-quick(8) and the apps read it; the caller frees it by rf_free_secret. Where the profile has the peer's
  * public key, its private one is not known here, and a line says so. RF_USAGE for a name that is no peer. */
 int rf_vpn_peer_text(const rf_node_model *model, const char *peer, char **ret_text, rf_error **err);
+
+/* Drops revoked keys and the peers of disabled users, and restores those of enabled users, without interrupting the
+ * others. Repeatable. */
+int rf_vpn_follow_revocations(const rf_node_model *model, rf_runner *runner, rf_error **err);
+
+/* The profile's peer of that name, in any case; or NULL. */
+const struct rf_peer *rf_vpn_peer_named(const rf_profile *profile, const char *name, rf_error **err);
+
+/* Records the peer's current key as revoked for good. The step `vpn` replaces a key that the node has generated. */
+int rf_vpn_revoke(const rf_node_model *model, const struct rf_peer *peer, rf_error **err);

@@ -214,6 +214,27 @@ static json_t *fresh(const struct rf_node_guest *guest, const struct rf_secret *
     return rest;
 }
 
+static void add_account(json_t *accounts, const rf_recipe *recipe, const char *mark, bool listed)
+{
+    rf_autofree char *name = mark && of_account(recipe, mark) ? rf_spell_lower(strchr(mark, '.') + 1) : NULL;
+    if (name)
+        json_object_set(accounts, name, json_boolean(listed));
+}
+
+json_t *rf_secret_accounts(const struct rf_node_guest *guest)
+{
+    rf_autojson json_t *generated = load(guest, GENERATED);
+    json_t *accounts = json_object();
+    size_t count;
+    struct rf_secret *secrets = rf_secret_list(guest, &count);
+    for (size_t i = 0; i < json_array_size(generated); i++)
+        add_account(accounts, guest->recipe, json_string_value(json_array_get(generated, i)), false);
+    for (size_t i = 0; i < count; i++)
+        add_account(accounts, guest->recipe, secrets[i].mark, true);
+    rf_secrets_free(secrets, count);
+    return accounts;
+}
+
 static enum rf_probe secret_probe(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     (void)env;

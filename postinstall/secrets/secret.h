@@ -41,6 +41,10 @@ json_t *rf_secret_kept(const struct rf_node_guest *guest);
 /* Adds or replaces a kept secret, or removes it if `value` is NULL. Repeatable. */
 int rf_secret_keep(const struct rf_node_guest *guest, const char *key, const char *value, rf_error **err);
 
+/* {NAME: BOOLEAN}, in lower case: true for the accounts of the guest's settings, false for those that have left them
+ * since the step `secret` last ran. The caller owns it. */
+json_t *rf_secret_accounts(const struct rf_node_guest *guest);
+
 /* Does it have any that are handed over? */
 bool rf_secret_for_people(const struct rf_node_guest *guest);
 

@@ -310,6 +310,15 @@ const struct rf_pattern rf_pattern_peer = {
     .spellings = "^" ANY_LABEL "$",
 };
 
+const struct rf_pattern rf_pattern_account = {
+    .name = "account name",
+    .regex = "^[a-z0-9][a-z0-9._-]{0,19}$",
+    .max = 20,
+    .wants = "at most 20 letters, digits, dots, hyphens and underscores, for example \"anna\"",
+    .respell = rf_spell_lower,
+    .spellings = "^[A-Za-z0-9][A-Za-z0-9._-]{0,19}$",
+};
+
 const struct rf_pattern rf_pattern_recipe = {
     .name = "recipe name",
     .regex = "^[a-z][a-z0-9-]*$",

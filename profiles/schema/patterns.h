@@ -46,6 +46,7 @@ extern const struct rf_pattern rf_pattern_disk;           /* exact: what a conse
 extern const struct rf_pattern rf_pattern_guest;
 extern const struct rf_pattern rf_pattern_guest_reference;
 extern const struct rf_pattern rf_pattern_peer;
+extern const struct rf_pattern rf_pattern_account;
 extern const struct rf_pattern rf_pattern_recipe;
 extern const struct rf_pattern rf_pattern_size; /* as base/core/units.h reads it; for the JSON Schema only */
 extern const struct rf_pattern rf_pattern_band; /* for the JSON Schema only */

@@ -34,6 +34,11 @@ enum rf_replace { RF_REPLACE_ASK, RF_REPLACE_AUTO };
 /* What opens the encrypted data at each boot. */
 enum rf_unlock { RF_UNLOCK_NONE /* it is not encrypted */, RF_UNLOCK_TPM2, RF_UNLOCK_TANG, RF_UNLOCK_PASSPHRASE };
 
+struct rf_texts {
+    char **items;
+    size_t count;
+};
+
 struct rf_admin {
     char *name;
     char **ssh_keys;
@@ -68,8 +73,9 @@ struct rf_guest {
     char *address;    /* in network.guests.subnet; NULL: the node gives it one, for good */
     char **reach;     /* names of guests whose ports this one may use */
     size_t reach_count;
-    char *bridge;  /* name of one of network.bridges, or NULL: it is in the node's own network only */
-    unsigned vlan; /* the tagged network of that bridge, 2 to 4094; 0: what is untagged there */
+    struct rf_texts open; /* further ports for VPN peers and `reach`, written like lan.open */
+    char *bridge;         /* name of one of network.bridges, or NULL: it is in the node's own network only */
+    unsigned vlan;        /* the tagged network of that bridge, 2 to 4094; 0: what is untagged there */
     struct {
         char *address; /* "dhcp", or "192.168.20.5/24" */
         char *gateway; /* or NULL */
@@ -92,11 +98,6 @@ struct rf_guest {
     } replicate;
     bool backup;
     unsigned line, column;
-};
-
-struct rf_texts {
-    char **items;
-    size_t count;
 };
 
 /* The node's connection to the provider's network. Members that are not set are NULL, 0 or empty. */
@@ -123,7 +124,9 @@ enum rf_tls { RF_TLS_ACME, RF_TLS_OWN };
 
 struct rf_peer {
     char *name;
-    char *public_key; /* base64; NULL: the node makes the peer's keys */
+    char *public_key;         /* base64; NULL: the node makes the peer's keys */
+    char *user;               /* the domain account that owns the device, in lower case; or NULL */
+    struct rf_texts networks; /* behind a router */
 };
 
 enum rf_fencing { RF_FENCING_WATCHDOG, RF_FENCING_SOFTDOG };
@@ -223,6 +226,7 @@ typedef struct rf_profile {
     } access;
     struct rf_updates updates;
     struct rf_monitoring monitoring;
+    struct rf_email mail; /* for the applications; without recipients */
     struct {
         char *url; /* or NULL */
     } report;

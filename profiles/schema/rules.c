@@ -299,6 +299,8 @@ const struct rf_rule rf_rules[] = {
      rf_rule_admin_access},
     {"window", "`updates.window` excludes `unlock: passphrase`.", rf_rule_window},
     {"alerts", "`monitoring.email.user` requires `tls`. Webhook names are unique and not `email`.", rf_rule_alerts},
+    {"mail", "`mail` needs `server` and `from`, and `user` requires `tls`. The scheme must fit the port.",
+     rf_rule_mail},
 };
 
 const size_t rf_rules_count = RF_COUNT(rf_rules);

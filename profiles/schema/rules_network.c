@@ -91,6 +91,47 @@ static void check_peers(const struct rf_rule_run *run)
     }
 }
 
+/* The key of what else uses addresses of the peer's network, or NULL. The caller frees it. */
+static char *clash_of(const rf_profile *profile, size_t peer, size_t index)
+{
+    const struct rf_peer *peers = profile->access.vpn.peers;
+    const char *network = peers[peer].networks.items[index];
+    const char *const own[][2] = {{"network.guests.subnet", profile->network.guests.subnet},
+                                  {"access.vpn.subnet", profile->access.vpn.subnet},
+                                  {"cluster.subnet", profile->cluster.id ? profile->cluster.subnet : NULL}};
+    for (size_t i = 0; i < RF_COUNT(own); i++)
+        if (rf_ip_overlap(network, own[i][1]))
+            return rf_strdup(own[i][0]);
+    for (size_t i = 0; i < profile->guests_count; i++)
+        if (rf_ip_overlap(network, profile->guests[i].lan.address))
+            return rf_format("guests[%zu].lan.address", i);
+    for (size_t i = 0; i < profile->cluster.nodes_count; i++)
+        if (rf_ip_overlap(network, profile->cluster.nodes[i].endpoint) ||
+            rf_ip_overlap(network, profile->cluster.nodes[i].second_address))
+            return rf_format("cluster.nodes[%zu]", i);
+    for (size_t i = 0; i <= peer; i++)
+        for (size_t j = 0; j < (i < peer ? peers[i].networks.count : index); j++)
+            if (rf_ip_overlap(network, peers[i].networks.items[j]))
+                return rf_format("access.vpn.peers[%zu].networks[%zu]", i, j);
+    return NULL;
+}
+
+static void check_site(const struct rf_rule_run *run, size_t index)
+{
+    const struct rf_peer *peer = &run->profile->access.vpn.peers[index];
+    rf_autofree char *user = rf_format("access.vpn.peers[%zu].user", index);
+    struct rf_prefix parsed;
+    if (peer->networks.count && peer->user)
+        rf_rule_report(run, user, "disabling this user would disconnect the whole site; remove `user` or `networks`");
+    for (size_t i = 0; i < peer->networks.count; i++) {
+        rf_autofree char *key = rf_format("access.vpn.peers[%zu].networks[%zu]", index, i);
+        rf_autofree char *clash =
+            rf_rule_subnet(run, key, peer->networks.items[i], &parsed) ? clash_of(run->profile, index, i) : NULL;
+        if (clash)
+            rf_rule_report(run, key, "\"%s\" overlaps %s; renumber one of them", peer->networks.items[i], clash);
+    }
+}
+
 void rf_rule_vpn(const struct rf_rule_run *run)
 {
     static const char key[] = "access.vpn.subnet";
@@ -99,6 +140,8 @@ void rf_rule_vpn(const struct rf_rule_run *run)
     if (!profile->access.vpn.peers_count && !profile->access.vpn.subnet)
         return;
     check_peers(run);
+    for (size_t i = 0; i < profile->access.vpn.peers_count; i++)
+        check_site(run, i);
     if (!rf_rule_subnet(run, key, profile->access.vpn.subnet, &vpn))
         return;
     uint64_t room = (uint64_t)~vpn.mask + 1;

@@ -12,6 +12,14 @@ static void check_vpn(const struct rf_rule_run *run, const char *path, const str
         rf_rule_report(run, path, "`vpn` is listed, but there is no VPN; add `access.vpn.peers`");
 }
 
+static bool all_peers_have_users(const rf_profile *profile)
+{
+    for (size_t i = 0; i < profile->access.vpn.peers_count; i++)
+        if (!profile->access.vpn.peers[i].user)
+            return false;
+    return profile->access.vpn.peers_count > 0;
+}
+
 /* Why SSH must stay reachable without the VPN, or NULL. */
 static const char *why_address_needed(const rf_profile *profile)
 {
@@ -19,6 +27,8 @@ static const char *why_address_needed(const rf_profile *profile)
         return "nobody could log in";
     if (profile->storage.encryption.unlock != RF_UNLOCK_NONE)
         return "the VPN is down while the encrypted disks are locked";
+    if (all_peers_have_users(profile))
+        return "every VPN peer has a `user`, and disabling them would lock the admins out";
     return profile->cluster.id ? "the VPN reaches only the cluster member with the front role" : NULL;
 }
 
@@ -79,4 +89,25 @@ void rf_rule_alerts(const struct rf_rule_run *run)
         if (taken)
             rf_rule_report(run, path, "the name \"%s\" is already in use; choose another", name);
     }
+}
+
+static void check_mail_server(const struct rf_rule_run *run, const struct rf_email *mail)
+{
+    const struct rf_smtp_address address = rf_smtp_address(mail->server);
+    if (address.implicit_tls ? address.port == 25 || address.port == 587 : address.port == 465)
+        rf_rule_report(run, "mail.server", "port %u uses %s", address.port,
+                       address.implicit_tls ? "STARTTLS; write `smtp://`" : "implicit TLS; write `smtps://`");
+    if (address.implicit_tls && !mail->tls)
+        rf_rule_report(run, "mail.tls", "`smtps://` always uses TLS; remove this key");
+    else if (mail->user && !mail->tls)
+        rf_rule_report(run, "mail.tls", "the password would be sent unencrypted; remove `tls` or `user`");
+}
+
+void rf_rule_mail(const struct rf_rule_run *run)
+{
+    const struct rf_email *mail = &run->profile->mail;
+    if (mail->server)
+        check_mail_server(run, mail);
+    if ((mail->server || mail->from || mail->user) && !(mail->server && mail->from))
+        rf_rule_report(run, "mail", "needs both `server` and `from`");
 }

@@ -544,6 +544,7 @@ static const struct rf_field profile_rows[] = {
 #include "profiles/schema/schema_backup.h"
 #include "profiles/schema/schema_cluster.h"
 #include "profiles/schema/schema_delivery.h"
+#include "profiles/schema/schema_mail.h"
 #include "profiles/schema/schema_proxmox.h"
 };
 

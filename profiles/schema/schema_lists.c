@@ -123,9 +123,19 @@ static const struct rf_field guest_rows[] = {
      .max = RF_GUESTS_MAX,
      .fallback_note = "none",
      .pattern = &rf_pattern_guest_reference,
-     .help = "Guests whose ports (as listed in their recipes) this guest may connect to. Otherwise guests are isolated "
+     .help = "Guests whose ports (their recipes' and `open`) this guest may connect to. Otherwise guests are isolated "
              "from each other, except that members reach their domain controller.",
      .example = "[crm]"},
+    {.name = "open",
+     .type = &rf_type_texts,
+     .offset = GUEST(open.items),
+     .count_offset = GUEST(open.count),
+     .max = 50,
+     .fallback_note = "only the recipe's ports",
+     .pattern = &rf_pattern_open,
+     .help = "Further ports for VPN peers and for guests that `reach` this one: `tcp/1433`, `udp/5060-5070`, or `all` "
+             "TCP and UDP ports. They stay closed to the internet.",
+     .example = "[tcp/1433]"},
     {.name = "bridge",
      .type = &rf_type_text,
      .offset = GUEST(bridge),
@@ -287,6 +297,24 @@ static const struct rf_field peer_rows[] = {
      .pattern = &rf_pattern_vpn_key,
      .help = "The peer's public key, if its key pair was generated elsewhere.",
      .example = "jq8zTqbTJvGGcTJbWfTjpVtEWSHSkmoQvZNEXAMPLEA="},
+    {.name = "user",
+     .type = &rf_type_text,
+     .offset = PEER(user),
+     .fallback_note = "the peer belongs to no user",
+     .pattern = &rf_pattern_account,
+     .help = "The domain user who owns the device. The peer is dropped while that user is disabled.",
+     .example = "anna"},
+    {.name = "networks",
+     .type = &rf_type_texts,
+     .offset = PEER(networks.items),
+     .count_offset = PEER(networks.count),
+     .max = 16,
+     .fallback_note = "the peer is a single device",
+     .pattern = &rf_pattern_subnet,
+     .help =
+         "The private networks behind an office router (site-to-site). Their hosts reach the guests like VPN peers, "
+         "but not the node.",
+     .example = "[192.168.178.0/24]"},
 };
 
 const struct rf_table rf_peer_table = {peer_rows, RF_COUNT(peer_rows), sizeof(struct rf_peer), 0, 0};

@@ -5,6 +5,7 @@
 #include "base/core/ip.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <string.h>
 
 enum { DAY_MINUTES = 24 * 60, EVERY_DAY = 0x7f };
@@ -60,4 +61,13 @@ bool rf_window_parse(const char *text, struct rf_window *ret)
                               .start = (unsigned)start,
                               .minutes = (unsigned)(end - start + DAY_MINUTES) % DAY_MINUTES};
     return true;
+}
+
+struct rf_smtp_address rf_smtp_address(const char *server)
+{
+    struct rf_smtp_address address = {.implicit_tls = strncmp(server, "smtps:", 6) == 0};
+    const char *host = strstr(server, "://") + 3, *port = strchr(strchr(host, ']') ?: host, ':');
+    snprintf(address.host, sizeof(address.host), "%.*s", (int)(port ? (size_t)(port - host) : strlen(host)), host);
+    address.port = port ? (unsigned)atoi(port + 1) : address.implicit_tls ? 465 : 25;
+    return address;
 }

@@ -41,6 +41,14 @@ struct rf_email {
     bool tls;
 };
 
+/* The parts of a valid `server`. Without a port, it is 25, or 465 for implicit TLS. */
+struct rf_smtp_address {
+    char host[272]; /* an IPv6 address keeps its brackets */
+    unsigned port;
+    bool implicit_tls;
+};
+struct rf_smtp_address rf_smtp_address(const char *server);
+
 struct rf_monitoring {
     struct rf_sources metrics_from; /* empty: no exporter */
     struct rf_email email;

@@ -58,8 +58,10 @@ def handover(node, profile, tmp_path):
 @pytest.mark.parametrize(
     ("language", "headings"),
     [
-        ("en", "Applications|DNS records to set|Set up your devices|Guests|Hardware|Administration|Backup|Recovery"),
-        ("de", "Anwendungen|Zu setzende DNS|Geräte einrichten|Gäste|Hardware|Administration|Datensicherung|Wiederher"),
+        ("en", "Applications|DNS records to set|Set up your devices|Daily tasks|Guests|"
+               "Hardware|Administration|Backup|Recovery"),
+        ("de", "Anwendungen|Zu setzende DNS|Geräte einrichten|Aufgaben im Alltag|Gäste|"
+               "Hardware|Administration|Datensicherung|Wiederher"),
     ],
 )
 def test_the_document_has_every_section(handover, profile, node, language, headings):

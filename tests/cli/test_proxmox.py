@@ -129,7 +129,7 @@ def test_every_key_without_effect_is_listed(site):
     site.set("storage.replace", "auto")
     site.set("backup.repository", "/srv/backup")
     expected = ["node.id", "node.admins[0].name", "network.uplink.dns[1]", "network.uplink.mtu", "network.guests",
-                "storage.replace", "guests", "access", "backup"]  # fmt: skip
+                "storage.replace", "guests", "access", "mail", "backup"]  # fmt: skip
     assert site.run().stdout.split("not carried over:")[1].split() == expected
     shutil.rmtree(site.output)
     assert site.answer()[0]["not_carried_over"] == expected

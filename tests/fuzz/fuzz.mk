@@ -5,7 +5,7 @@ FUZZ_CC       ?= clang
 FUZZ_FLAGS    := -O1 -gline-tables-only -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=all
 FUZZ_TARGETS  := $(or $(TARGET),$(patsubst tests/fuzz/fuzz_%.c,%,$(wildcard tests/fuzz/fuzz_*.c)))
 FUZZ_PROGRAMS := $(FUZZ_TARGETS:%=$(FUZZ_BUILD)/tests/fuzz/fuzz_%)
-FUZZ_SOURCES  := $(filter profiles/% postinstall/catalog/%,$(SOURCES)) \
+FUZZ_SOURCES  := $(filter profiles/% postinstall/catalog/% postinstall/office/rows% postinstall/office/user_file%,$(SOURCES)) \
   $(patsubst %,base/core/%.c,address base64 ip json memory units) \
   $(patsubst %,raid/disk/%.c,arrays consent fit foreign layout level match) raid/plan.c \
   raid/inventory/machine_json.c raid/inventory/superblock.c image/medium/region.c installer/run/cmdline.c \

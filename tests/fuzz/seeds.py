@@ -88,6 +88,13 @@ def cmdline():
     return [*samples, b'BOOT_IMAGE=/vmlinuz console=ttyS0 ip=dhcp --- richtfest.profile="https://h.example/a b"\n']
 
 
+def users():
+    table = 'sep=;\r\nBenutzername;Vorname;E-Mail;Gruppen;Aktiv\r\njo;X\'4ac3b6\';a@b.example;"Büro,""x""";ja\r\n'
+    ldif = (b"dn: cn=a,dc=b\nobjectClass: person\nuid: a\nsn:: SsO2\nmemberOf: CN=g\\2b,\n dc=b\n\n"
+            b"dn: cn=h\ncn: h\nmember: cn=a, dc=b\n")
+    return [*(table.encode(encoding) for encoding in ("utf-8-sig", "utf-16", "cp1252")), ldif]
+
+
 def profile_words():
     """The keys and values that the schema knows, as a libFuzzer dictionary."""
     schema = (TOP / "docs/reference/profile.schema.json").read_text()

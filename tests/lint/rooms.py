@@ -27,8 +27,8 @@ FOLDERS = {
     "profiles": "yaml schema .",
     "raid": "inventory disk array volume .",
     "image": "rootfs medium cache builder",
-    "postinstall": "probe catalog model secrets network host libvirt health guest cluster ha move backup replication harden monitor update .",
-    "installer": "run system boot status deploy engine document proxmox live remote cli cli/node cli/workstation cli/cluster",
+    "postinstall": "probe catalog model secrets network host libvirt health guest cluster ha move backup replication harden monitor update office .",
+    "installer": "run system boot status deploy engine document proxmox live remote cli cli/node cli/workstation cli/cluster cli/office",
 }
 # Files outside postinstall/libvirt/ that use libvirt directly. This list may only shrink.
 LIBVIRT_USERS = {

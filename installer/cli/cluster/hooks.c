@@ -4,8 +4,9 @@
 #include "postinstall/ha/steps.h"
 #include "postinstall/move/move.h"
 #include "postinstall/network/cluster_steps.h"
+#include "postinstall/office/enforce.h"
 #include "postinstall/replication/follow.h"
 
 rf_sync_hook *const rf_sync_hooks[] = {
-    rf_cluster_network_follow, rf_move_recover, rf_replication_follow, rf_ha_sync_hook, NULL,
+    rf_cluster_network_follow, rf_move_recover, rf_replication_follow, rf_ha_sync_hook, rf_enforce_share, NULL,
 };

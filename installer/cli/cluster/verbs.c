@@ -5,6 +5,7 @@
 #include "installer/cli/cluster/move_client.h"
 #include "installer/cli/cluster/move_verbs.h"
 #include "installer/engine/cluster_validate.h"
+#include "installer/engine/on_node.h"
 #include "installer/run/audit.h"
 #include "installer/status/cluster_status.h"
 #include "postinstall/cluster/backup_keys.h"
@@ -13,7 +14,19 @@
 #include "postinstall/ha/converge.h"
 #include "postinstall/ha/protection.h"
 #include "postinstall/ha/replicas.h"
+#include "postinstall/model/revocations.h"
+#include "postinstall/office/enforce.h"
+#include "postinstall/office/mail.h"
 #include "postinstall/update/turn.h"
+
+static int enforce_revocations(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    if (rf_on_node_open(&node, err) < 0 || rf_revocations_merge(node.model, request->args, err) < 0)
+        return -1;
+    *ret_result = rf_enforce_here(node.model, request->runner, true);
+    return 0;
+}
 
 const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = "version", .handle = rf_verb_version},
@@ -45,6 +58,8 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = "copy-receive", .stream = rf_verb_copy_receive},
     {.name = "copy-adopt", .handle = rf_verb_copy_adopt},
     {.name = "update-turn", .handle = rf_verb_update_turn},
+    {.name = RF_ENFORCE_VERB, .handle = enforce_revocations},
+    {.name = "mail-login", .handle = rf_verb_mail_login},
     /* end */
     {0},
 };

@@ -13,6 +13,7 @@
 #include "postinstall/health/outage.h"
 #include "postinstall/monitor/load.h"
 #include "postinstall/network/renewal.h"
+#include "postinstall/office/enforce.h"
 #include "postinstall/snapshot_expiry.h"
 #include "raid/disk/grub_mask.h"
 
@@ -91,6 +92,8 @@ static int watch(rf_error **err)
     rf_autojson json_t *load = rf_load_sample(node.model, NULL); /* a failure only leaves a gap in the graphs */
     if (load)
         rf_load_record(node.model, load, NULL);
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    json_decref(rf_enforce_here(node.model, runner, false));
     rf_condition_check_all(node.model);
     return alone ? maintain(node.model, err) : 0;
 }

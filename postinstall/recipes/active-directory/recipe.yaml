@@ -106,6 +106,9 @@ probe_account: own   # /usr/lib/richtfest/enrol-probe creates each member's prob
 # Changed settings reach a finished guest: this is run with its description on standard input.
 configure: [/usr/lib/richtfest/ad-provision, "-"]
 
+# Serves `richtfest user`.
+account: [/usr/lib/richtfest/ad-account]
+
 # Run after a restore or rollback, before the guest is reachable.
 after_restore: [/usr/lib/richtfest/ad-restored]
 

@@ -86,6 +86,8 @@ ports:
   - {protocol: tcp, port: 80, title: web interface}
 
 configure: [/usr/lib/richtfest/dolibarr-provision, "-"]
+account: [/usr/lib/richtfest/dolibarr-account]
+mail: [/usr/lib/richtfest/dolibarr-mail]
 
 backup:
   paths: [/var/backups/richtfest, /srv/dolibarr, /var/www/dolibarr/htdocs/conf, /etc/richtfest]

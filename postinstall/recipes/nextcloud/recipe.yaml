@@ -61,6 +61,9 @@ settings:
     type: country
     title: country (ISO 3166) of phone numbers without a country code
     default: DE
+  two_factor:
+    type: boolean
+    title: whether every user must log in with a second factor (TOTP); if unset, Nextcloud's own setting applies
 
 publish: {host: host, port: 80, title: Nextcloud, body: 16 GB, dav: /remote.php/dav}
 
@@ -77,6 +80,8 @@ ports:
   - {protocol: tcp, port: 80, title: "web interface, WebDAV, CalDAV"}
 
 configure: [/usr/lib/richtfest/nextcloud-provision, "-"]
+account: [/usr/lib/richtfest/nextcloud-account]
+mail: [/usr/lib/richtfest/nextcloud-mail]
 after_restore: [/usr/lib/richtfest/nextcloud-restored]
 
 backup:

@@ -78,6 +78,7 @@ ports:
   - {protocol: tcp, port: 3389, title: RDP, to: vpn}
 
 configure: [/usr/lib/richtfest/ts-provision, "-"]
+account: [/usr/lib/richtfest/ts-account]
 
 backup:
   paths: [/home, /etc/richtfest]

@@ -72,6 +72,8 @@ ports:
   - {protocol: tcp, port: 8000, title: web client and JSON-RPC}
 
 configure: [/usr/lib/richtfest/tryton-provision, "-"]
+account: [/usr/lib/richtfest/tryton-account]
+mail: [/usr/lib/richtfest/tryton-mail]
 
 backup:
   paths: [/var/backups/richtfest, /var/lib/tryton, /etc/richtfest]

@@ -10,7 +10,9 @@
 #include "postinstall/model/node.h"
 #include "tests/unit/unit.h"
 
+#ifndef RECIPES
 #define RECIPES "tests/recipes" /* of their own: the shipped ones may change without them */
+#endif
 #define SHIPPED "postinstall/recipes"
 #define GOLDEN "tests/golden/postinstall/"
 #define TEST_KEY "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAILM+rvN+ot98qgEN796jTiQfZfG1KaT0PtFDJ/XFSFti ops@example"

@@ -13,7 +13,7 @@
 
 #include <dirent.h>
 
-static struct rf_peer peers[] = {{(char *)"laptop-anna", NULL}};
+static struct rf_peer peers[] = {{.name = (char *)"laptop-anna"}};
 
 static void open_locked(struct fixture *fixture)
 {

@@ -12,7 +12,8 @@
 static const char alice_private[] = "dwdtCnMYpX08FsFyUbJmRd9ML4frwJkqsXf7pR25LCo=";
 static const char alice_public[] = "hSDwCYkwp1R0i33ctD73Wg2/Og0mOBr066SpjqqbTmo=";
 
-static struct rf_peer peers[] = {{(char *)"laptop-anna", NULL}, {(char *)"office", (char *)GIVEN}};
+static struct rf_peer peers[] = {{.name = (char *)"laptop-anna"},
+                                 {.name = (char *)"office", .public_key = (char *)GIVEN}};
 
 static void open_vpn(struct fixture *fixture, size_t count)
 {
@@ -160,7 +161,8 @@ static void a_peer_keeps_its_address(void **state)
 {
     (void)state;
     struct fixture fixture;
-    struct rf_peer a = {(char *)"a", NULL}, b = {(char *)"b", (char *)GIVEN}, c = {(char *)"c", NULL};
+    struct rf_peer a = {.name = (char *)"a"}, b = {.name = (char *)"b", .public_key = (char *)GIVEN},
+                   c = {.name = (char *)"c"};
     rf_autosecret char *text = NULL;
     open_vpn(&fixture, 0);
     fixture_write(&fixture, "/sys/class/net/rf-vpn/ifindex", "7\n", 0644);

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest user import. */
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "installer/cli/json_output.h"
+#include "installer/cli/office/user_command.h"
+#include "installer/run/audit.h"
+#include "postinstall/office/user_file.h"
+#include "postinstall/office/users.h"
+
+#include <string.h>
+
+static const struct rf_option known[] = {
+    RF_OPTION_FLAG(struct rf_user_options, dry_run, "dry-run", "show who would be created, and change nothing"),
+    RF_OPTION_FLAG(struct rf_user_options, skip_invalid, "skip-invalid", "report invalid rows, and use the others"),
+    RF_OPTION_FLAG(struct rf_user_options, print, "print", "print the users as settings for a profile; needs no node"),
+    RF_USER_OPTIONS,
+    {0}};
+
+static json_t *read_users(const char *path, rf_error **err)
+{
+    rf_autosecret char *bytes = NULL; /* an export may hold password hashes */
+    size_t size;
+    const int read = strcmp(path, "-") == 0
+                         ? rf_read_fd(STDIN_FILENO, "standard input", RF_USER_FILE_MAX, &bytes, &size, err)
+                         : rf_read_file(path, RF_USER_FILE_MAX, &bytes, &size, err);
+    json_t *file = read < 0 ? NULL : rf_user_file_read(bytes, size, err);
+    if (!file)
+        rf_wrap(err, "cannot import %s", path);
+    return file;
+}
+
+/* Each group once, in its first spelling. */
+static json_t *groups_of(const json_t *users)
+{
+    rf_autojson json_t *seen = json_object();
+    json_t *groups = json_array(), *group;
+    size_t index;
+    for (size_t i = 0; i < json_array_size(users); i++)
+        json_array_foreach(json_object_get(json_array_get(users, i), "groups"), index, group)
+        {
+            if (rf_name_set_add(seen, group))
+                json_array_append(groups, group);
+        }
+    return groups;
+}
+
+/* JSON is YAML, and needs no further quoting. */
+static void print_settings(const json_t *users)
+{
+    rf_autojson json_t *groups = groups_of(users);
+    rf_autofree char *names = json_dumps(groups, 0);
+    printf("groups: %s\nusers:\n", names);
+    for (size_t i = 0; i < json_array_size(users); i++) {
+        rf_autofree char *user = json_dumps(json_array_get(users, i), 0);
+        printf("  - %s\n", user);
+    }
+}
+
+/* Moves the users that the domain has refused to the file's problems. */
+static void take_refused(json_t *file, const json_t *reply)
+{
+    const json_t *refused = json_object_get(reply, "refused");
+    json_t *lines = json_object_get(file, "lines"), *problems = json_object_get(file, "problems");
+    const size_t end = json_array_size(problems);
+    for (size_t i = json_array_size(refused); i--;) {
+        const json_t *one = json_array_get(refused, i);
+        const size_t index = (size_t)rf_json_integer(one, "index", 0);
+        json_array_insert_new(
+            problems, end,
+            json_pack("{s:O?,s:O?}", "line", json_array_get(lines, index), "message", json_object_get(one, "message")));
+        json_array_remove(json_object_get(file, "users"), index);
+        json_array_remove(lines, index);
+    }
+}
+
+static bool is_refused(const json_t *file, const struct rf_user_options *options)
+{
+    return json_array_size(json_object_get(file, "problems")) && !options->skip_invalid;
+}
+
+/* The domain checks the users first, so that one run names all bad rows. Adds the outcome to `file`. */
+static int import(json_t *file, const struct rf_user_options *options, rf_error **err)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    rf_autojson json_t *trial = json_pack("{s:b,s:b}", "import", true, "dry_run", true);
+    rf_autojson json_t *real = json_pack("{s:b}", "import", true);
+    const struct rf_node_guest *controller = rf_user_open(options, &node, err);
+    const json_t *users = json_object_get(file, "users");
+    rf_autojson json_t *plan = controller ? rf_users_add(controller, users, trial, err) : NULL;
+    if (!plan)
+        return -1;
+    take_refused(file, plan);
+    if (options->dry_run || is_refused(file, options))
+        return options->dry_run ? json_object_update_existing(file, plan) : 0;
+    rf_autojson json_t *reply = rf_users_add(controller, users, real, err);
+    if (!reply)
+        return rf_wrap(err, "all of the users or none were created ('richtfest user list' shows which)");
+    const json_t *refused = json_array_get(json_object_get(reply, "refused"), 0);
+    if (refused)
+        return rf_fail(err, RF_BAD_PROFILE, "nothing was imported: %s", rf_json_string(refused, "message") ?: "");
+    json_object_update_existing(file, reply);
+    rf_user_enforce(node.model, file);
+    rf_audit("user", "imported %zu users", json_array_size(json_object_get(file, "created")));
+    return 0;
+}
+
+static void print_rows(const char *path, const json_t *rows, const char *kind)
+{
+    for (size_t i = 0; i < json_array_size(rows); i++)
+        rf_user_print(stderr, "%s:%lld: %s: %s", path, rf_json_integer(json_array_get(rows, i), "line", 0), kind,
+                      rf_json_string(json_array_get(rows, i), "message") ?: "");
+}
+
+static void print_outcome(const json_t *file, bool dry_run)
+{
+    const json_t *created = json_object_get(file, "created");
+    for (size_t i = 0; i < json_array_size(created); i++)
+        rf_user_print(stdout, "%s%s%s", rf_json_string(json_array_get(created, i), "name") ?: "", dry_run ? "" : ",",
+                      rf_json_string(json_array_get(created, i), "password") ?: "");
+    fprintf(stderr, "%s users: %zu, groups: %zu. Existing and unchanged users: %zu.\n",
+            dry_run ? "Would create" : "Created", json_array_size(created),
+            json_array_size(json_object_get(file, "groups")), json_array_size(json_object_get(file, "existing")));
+}
+
+static void print_text(const char *path, const json_t *file, const struct rf_user_options *options)
+{
+    print_rows(path, json_object_get(file, "skipped"), "skipped");
+    print_rows(path, json_object_get(file, "problems"), "invalid");
+    if (is_refused(file, options))
+        fputs("richtfest: error: nothing was imported; correct these rows, or add --skip-invalid\n", stderr);
+    else if (options->print)
+        print_settings(json_object_get(file, "users"));
+    else
+        print_outcome(file, options->dry_run);
+}
+
+static int run(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct rf_user_options options = {0};
+    rf_error *error = NULL;
+    char **words;
+    const int count = rf_read_options(self, argc, argv, &options, &words);
+    if (count != 1)
+        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected one file, or - for standard input");
+    rf_autojson json_t *file = read_users(words[0], &error);
+    if (!file)
+        return rf_say_error(error);
+    json_object_update_new(file, json_pack("{s:[],s:[],s:[]}", "created", "existing", "groups"));
+    if (!options.print && import(file, &options, &error) < 0)
+        return rf_say_error(error);
+    json_object_del(file, "lines");
+    if (options.json)
+        rf_print_json(json_incref(file));
+    else
+        print_text(words[0], file, &options);
+    return is_refused(file, &options) ? RF_BAD_PROFILE : RF_OK;
+}
+
+const struct rf_subcommand rf_cmd_user_import = {
+    .name = "user import",
+    .usage = "[--dry-run | --print] [--skip-invalid] [--directory GUEST] [--json] FILE",
+    .summary = "create users and their groups from a CSV or LDIF file",
+    .options = known,
+    .help = "Prints USER,PASSWORD for each new user; the passwords are not stored. Existing users are left unchanged,\n"
+            "and disabled or built-in accounts are skipped. All users are created, or none.\n"
+            "Exit status 1: the file has invalid rows, and nothing was imported.\n",
+    .run = run,
+};

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/cli/office/user_command.h"
+
+#include "base/core/memory.h"
+#include "base/core/printable.h"
+#include "postinstall/office/enforce.h"
+#include "postinstall/office/users.h"
+
+#include <signal.h>
+
+static void ignore(int number)
+{
+    (void)number;
+}
+
+void rf_user_survive_hangup(void)
+{
+    sigaction(SIGHUP, &(struct sigaction){.sa_handler = ignore, .sa_flags = SA_RESTART}, NULL);
+}
+
+const struct rf_node_guest *rf_user_open(const struct rf_user_options *options, struct rf_on_node *ret_node,
+                                         rf_error **err)
+{
+    rf_user_survive_hangup();
+    return rf_on_node_open(ret_node, err) < 0 ? NULL : rf_users_controller(ret_node->model, options->directory, err);
+}
+
+size_t rf_user_enforce(const rf_node_model *model, json_t *result)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    json_t *missed = rf_enforce_everywhere(model, runner), *reason;
+    const char *place;
+    json_object_foreach(missed, place, reason)
+    {
+        rf_user_print(stderr,
+                      "richtfest: warning: revoked access has not reached %s: %s; this is retried automatically", place,
+                      json_string_value(reason) ?: "");
+    }
+    json_object_set_new(result, "pending", missed);
+    return json_object_size(missed);
+}
+
+void rf_user_print(FILE *stream, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    rf_autosecret char *line = rf_format_list(format, arguments);
+    va_end(arguments);
+    fprintf(stream, "%s\n", rf_printable(line));
+    fflush(stream);
+}

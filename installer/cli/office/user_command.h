@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* What the `user` commands share. */
+#pragma once
+
+#include "installer/cli/subcommand.h"
+#include "installer/engine/on_node.h"
+
+struct rf_user_options {
+    const char *directory, *given, *surname, *mail, *groups;
+    bool json, dry_run, skip_invalid, print;
+};
+
+#define RF_USER_OPTIONS                                                                                                \
+    RF_OPTION_TEXT(struct rf_user_options, directory, "directory", "GUEST",                                            \
+                   "the domain controller, if there are several"),                                                     \
+        RF_OPTION_FLAG(struct rf_user_options, json, "json", "print the result as JSON")
+
+/* The admin's own connection may be one that the command ends. */
+void rf_user_survive_hangup(void);
+
+/* Does that, opens the node without its lock, and returns the domain controller. */
+const struct rf_node_guest *rf_user_open(const struct rf_user_options *options, struct rf_on_node *ret_node,
+                                         rf_error **err);
+
+/* Runs the hooks of all guests, and adds the places that still lack a revocation to `result` as "pending". Prints them
+ * on standard error, and returns how many there are. */
+size_t rf_user_enforce(const rf_node_model *model, json_t *result);
+
+/* Prints one line, which may quote a guest or a file, to `stream`. */
+void rf_user_print(FILE *stream, const char *format, ...) RF_PRINTF(2, 3);

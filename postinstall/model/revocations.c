@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/model/revocations.h"
+
+#include "base/core/digest.h"
+#include "base/core/file.h"
+#include "base/core/json.h"
+#include "base/core/lock.h"
+#include "base/core/memory.h"
+#include "base/core/paths.h"
+
+#include <string.h>
+#include <time.h>
+
+/* On the encrypted volume, if there is one. The suffix keeps the leader's copy from replacing it. */
+#define DIRECTORY RF_STATE_DIR "/ca"
+#define LIST DIRECTORY "/revocations.local"
+#define RECORD "revocations.json"
+#define VPN_KEYS "@vpn"
+#define AT_MAX ((json_int_t)1 << 53)
+
+enum { LIST_MAX = 16 << 20, RECORD_MAX = 4096 };
+
+static bool is_newer(const json_t *entry, const json_t *known)
+{
+    const json_int_t at = rf_json_integer(entry, "at", 0);
+    return at > rf_json_integer(known, "at", 0) && at < AT_MAX && json_is_boolean(json_object_get(entry, "disabled"));
+}
+
+json_t *rf_revocations_newer(const json_t *known, const json_t *offered)
+{
+    json_t *newer = json_object(), *entries, *entry;
+    const char *controller, *user;
+    json_object_foreach((json_t *)offered, controller, entries)
+    {
+        rf_autojson json_t *found = json_object();
+        json_object_foreach(entries, user, entry)
+        {
+            if (is_newer(entry, json_object_get(json_object_get(known, controller), user)))
+                json_object_set_new(found, user, json_deep_copy(entry));
+        }
+        if (json_object_size(found))
+            json_object_set(newer, controller, found);
+    }
+    return newer;
+}
+
+/* Returns whether `list` has changed. */
+static bool add_newer(json_t *list, const json_t *offered)
+{
+    rf_autojson json_t *newer = rf_revocations_newer(list, offered);
+    json_object_update_recursive(list, newer);
+    return json_object_size(newer) > 0;
+}
+
+static json_t *load_own(const rf_node_model *model, rf_error **err)
+{
+    rf_autofree char *path = rf_node_path(model, LIST);
+    rf_autojson json_t *list = rf_exists(path) ? rf_json_load(path, LIST_MAX, NULL) : json_object();
+    if (json_is_object(list))
+        return RF_STEAL(list);
+    rf_fail(err, RF_FAILED, "cannot read %s; delete it, and 'richtfest user list' fetches the controller's copy", path);
+    return NULL;
+}
+
+json_t *rf_revocations_load(const rf_node_model *model, rf_error **err)
+{
+    json_t *list = load_own(model, err);
+    if (list && model->cluster)
+        add_newer(list, rf_cluster_setting(model->cluster, RF_REVOCATIONS_SETTING));
+    return list;
+}
+
+int rf_revocations_merge(const rf_node_model *model, const json_t *offered, rf_error **err)
+{
+    rf_autofree char *run = rf_node_path(model, RF_RUN_DIR), *lock_path = rf_format("%s/revocations.lock", run);
+    rf_autofree char *path = rf_node_path(model, LIST);
+    rf_autolock struct rf_lock lock = {0};
+    if (rf_make_dirs(run, 0700, err) < 0 || rf_lock_take(lock_path, "richtfest user", NULL, NULL, &lock, NULL, err) < 0)
+        return -1;
+    rf_autojson json_t *list = load_own(model, err);
+    if (!list || !add_newer(list, offered))
+        return list ? 0 : -1;
+    rf_autofree char *text = rf_json_text(list), *directory = rf_node_path(model, DIRECTORY);
+    return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0600, err);
+}
+
+/* Milliseconds since 1970, but later than the previous entry even if a clock is wrong. */
+static json_int_t next_time(const json_t *previous)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    const json_int_t at = (json_int_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    const json_int_t before = rf_json_integer(previous, "at", 0);
+    return at > before ? at : before + 1;
+}
+
+/* An entry always has all its members, because merging keeps those that a newer entry lacks. */
+int rf_revocations_set(const struct rf_node_guest *controller, const char *user, const json_t *change, rf_error **err)
+{
+    rf_autojson json_t *entries = rf_revocations_of(controller, err);
+    if (!entries)
+        return -1;
+    json_t *entry = json_pack("{s:b,s:b,s:b,s:s}", "disabled", false, "removed", false, "by_profile", false, "id", "");
+    json_object_update(entry, json_object_get(entries, user));
+    json_object_update(entry, (json_t *)change);
+    json_object_set_new(entry, "at", json_integer(next_time(entry)));
+    rf_autojson json_t *offered = json_pack("{s:{s:o}}", controller->asked->name, user, entry);
+    if (!offered)
+        return rf_fail(err, RF_USAGE, "the user name is not UTF-8");
+    return rf_revocations_merge(controller->node, offered, err);
+}
+
+bool rf_revocations_disabled(const rf_node_model *model, const char *user)
+{
+    rf_autojson json_t *list = rf_revocations_load(model, NULL);
+    for (size_t i = 0; i < model->profile->guests_count; i++) {
+        const json_t *entry = json_object_get(json_object_get(list, model->profile->guests[i].name), user);
+        if (json_is_true(json_object_get(entry, "disabled")))
+            return true;
+    }
+    return !list;
+}
+
+int rf_revocations_add_key(const rf_node_model *model, const char *key, rf_error **err)
+{
+    rf_autojson json_t *offered =
+        json_pack("{s:{s:{s:I,s:b}}}", VPN_KEYS, key, "at", next_time(NULL), "disabled", true);
+    return rf_revocations_merge(model, offered, err);
+}
+
+bool rf_revocations_has_key(const rf_node_model *model, const char *key)
+{
+    rf_autojson json_t *list = rf_revocations_load(model, NULL);
+    return json_object_get(json_object_get(list, VPN_KEYS), key);
+}
+
+const struct rf_node_guest *rf_revocations_domain(const struct rf_node_guest *guest)
+{
+    if (!guest->recipe || !json_array_size(guest->recipe->account))
+        return NULL;
+    return guest->recipe->serves_directory ? guest : guest->directory;
+}
+
+json_t *rf_revocations_of(const struct rf_node_guest *guest, rf_error **err)
+{
+    const struct rf_node_guest *controller = rf_revocations_domain(guest);
+    if (!controller)
+        return json_object();
+    rf_autojson json_t *list = rf_revocations_load(guest->node, err);
+    return list ? json_incref(json_object_get(list, controller->asked->name)) ?: json_object() : NULL;
+}
+
+char *rf_revocations_stamp(const struct rf_node_guest *guest, const json_t *entries)
+{
+    rf_autofree char *text = json_dumps(entries, JSON_COMPACT | JSON_SORT_KEYS), *born = rf_guest_born(guest);
+    char *stamp = rf_alloc(RF_SHA256_HEX);
+    rf_append(&text, "%s", born ?: "");
+    rf_sha256(text, strlen(text), stamp);
+    return stamp;
+}
+
+static char *recorded(const struct rf_node_guest *guest, const char *key)
+{
+    rf_autofree char *path = rf_guest_state_path(guest, RECORD);
+    rf_autojson json_t *record = rf_json_load(path, RECORD_MAX, NULL);
+    return rf_strdup(rf_json_string(record, key));
+}
+
+/* The first failure is kept, because an alert with a changed text is sent again. */
+int rf_revocations_record(const struct rf_node_guest *guest, const char *stamp, const char *failure, rf_error **err)
+{
+    rf_autofree char *path = rf_guest_state_path(guest, RECORD), *known = recorded(guest, "failure");
+    rf_autojson json_t *record = json_pack("{s:s*,s:s*}", "applied", stamp, "failure", failure);
+    rf_autofree char *text = rf_json_text(record);
+    if (failure && (known || !rf_revocations_pending(guest)))
+        return 0;
+    return rf_write_file(path, text, strlen(text), 0600, err);
+}
+
+bool rf_revocations_pending(const struct rf_node_guest *guest)
+{
+    rf_autojson json_t *entries = rf_revocations_of(guest, NULL);
+    if (!json_object_size(entries))
+        return !entries;
+    rf_autofree char *stamp = rf_revocations_stamp(guest, entries), *applied = recorded(guest, "applied");
+    return !applied || strcmp(applied, stamp) != 0;
+}
+
+char *rf_revocations_failure(const struct rf_node_guest *guest)
+{
+    return rf_revocations_pending(guest) ? recorded(guest, "failure") : NULL;
+}

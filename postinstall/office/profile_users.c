@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/office/profile_users.h"
+
+#include "base/core/json.h"
+#include "base/core/memory.h"
+#include "postinstall/model/revocations.h"
+#include "postinstall/office/enforce.h"
+#include "postinstall/secrets/secret.h"
+
+static bool flag(const json_t *entry, const char *key)
+{
+    return json_is_true(json_object_get(entry, key));
+}
+
+/* {USER: the members of the next entry}. A user whom an admin has enabled after the removal stays enabled, and one whom
+ * an admin has disabled stays disabled after a return. */
+static json_t *changes_of(const struct rf_node_guest *controller)
+{
+    rf_autojson json_t *entries = rf_revocations_of(controller, NULL), *accounts = rf_secret_accounts(controller);
+    json_t *changes = json_object(), *listed;
+    const char *user;
+    json_object_foreach(accounts, user, listed)
+    {
+        const json_t *entry = json_object_get(entries, user);
+        const bool gone = json_is_false(listed), by_admin = flag(entry, "disabled") && !flag(entry, "by_profile");
+        if (gone != flag(entry, "removed"))
+            json_object_set_new(changes, user,
+                                json_pack("{s:b,s:b,s:b}", "removed", gone, "disabled", gone || by_admin, "by_profile",
+                                          gone && !by_admin));
+    }
+    return changes;
+}
+
+bool rf_profile_users_changed(const struct rf_node_guest *guest)
+{
+    const struct rf_node_guest *controller = rf_revocations_domain(guest);
+    rf_autojson json_t *changes = controller && rf_revocations_domain(controller) ? changes_of(controller) : NULL;
+    return json_object_size(changes) > 0;
+}
+
+static enum rf_probe users_probe(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    (void)env;
+    (void)err;
+    return rf_profile_users_changed(arg) ? RF_PROBE_TODO : RF_PROBE_DONE;
+}
+
+/* Each guest's step `accounts` catches up on what is missed here. */
+static int users_apply(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    const struct rf_node_guest *controller = arg;
+    rf_autojson json_t *changes = changes_of(controller);
+    const char *user;
+    json_t *change;
+    json_object_foreach(changes, user, change)
+    {
+        if (rf_revocations_set(controller, user, change, err) < 0)
+            return -1;
+    }
+    json_decref(rf_enforce_everywhere(controller->node, env->runner));
+    return 0;
+}
+
+static const struct rf_step_ops step_users = {"users", users_probe, users_apply, NULL};
+
+static char *title_of(const struct rf_node_guest *controller)
+{
+    rf_autojson json_t *changes = changes_of(controller);
+    char *title = NULL;
+    const char *user;
+    json_t *change;
+    json_object_foreach(changes, user, change)
+    {
+        rf_append(&title,
+                  flag(change, "removed")    ? "%sdisable %s (no longer in the profile)"
+                  : flag(change, "disabled") ? "%skeep %s disabled (by 'user disable')"
+                                             : "%senable %s (in the profile again)",
+                  title ? ", " : "", user);
+    }
+    return title;
+}
+
+void rf_profile_users_plan_add(const rf_node_model *model, rf_plan *plan)
+{
+    for (const struct rf_node_guest *guest = model->guests; guest < model->guests + model->guests_count; guest++) {
+        rf_autofree char *title = rf_revocations_domain(guest) == guest ? title_of(guest) : NULL;
+        rf_autofree char *id = rf_format("users/%s", guest->asked->name);
+        if (title)
+            rf_plan_add(plan, &step_users, guest, RF_PHASE_NODE, id, "Update the users of %s: %s", guest->asked->name,
+                        title);
+    }
+}

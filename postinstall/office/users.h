@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* A domain's user accounts, through the `account` hook of its controller, which may run on another node. A change takes
+ * effect in the other guests with rf_enforce_everywhere. */
+#pragma once
+
+#include "postinstall/model/node.h"
+
+/* The controller of that name, or with NULL the only one. */
+const struct rf_node_guest *rf_users_controller(const rf_node_model *model, const char *name, rf_error **err);
+
+/* {"users": [{name, given, surname, mail, groups, disabled, locked}], "groups": [NAME], "pending": [GUEST]}. The
+ * caller owns this and the following results. */
+json_t *rf_users_list(const struct rf_node_guest *controller, rf_error **err);
+
+/* Creates all of `users`, or none. `options` has the booleans "import" (skip existing users, create missing groups) and
+ * "dry_run". Returns {"created": [{name, password}], "existing": [NAME], "groups": [NAME], "refused": [{index,
+ * message}]}; if anything is refused, nothing was created. */
+json_t *rf_users_add(const struct rf_node_guest *controller, const json_t *users, const json_t *options,
+                     rf_error **err);
+
+/* Each returns {"name"}, and a reset also "password". Disabling works without the controller. */
+typedef json_t *rf_user_change(const struct rf_node_guest *controller, const char *name, rf_error **err);
+rf_user_change rf_user_disable, rf_user_enable, rf_user_reset, rf_user_unlock;
