@@ -316,3 +316,39 @@ def test_vpn_code_and_hand_over_document(visit):
         page.wait(lambda file=file: file.exists() and file.stat().st_size, name)
         assert file.read_text() == text
     assert ["handover", "--language", "de"] in page.script("return site.calls.map(call => call.words)")
+
+
+def test_users_are_added_disabled_and_imported(visit, tmp_path):
+    user = {"name": "anna", "given": MARKUP, "surname": "", "mail": "", "groups": ["crm-users"], "disabled": False,
+            "locked": True}
+    page = visit(samples.healthy() | {
+        "users": {"users": [user, user | {"name": "bernd", "disabled": True}], "groups": ["crm-users"], "pending": []},
+        "user": {"name": "emma", "password": "first-password", "pending": {"ts1": "the guest is off"}},
+        "import": {"created": [{"name": "jo", "password": "its-password"}], "existing": [], "groups": [],
+                   "problems": [{"line": 3, "message": MARKUP}], "skipped": []}}, "users")
+    page.expect("#users-dc1", MARKUP, "Locked out", "Disabled")
+    picture(page, "users")
+    page.open("Add user")
+    page.type("emma\tEmma")
+    page.click("crm-users")
+    page.click("Add")
+    page.expect("dialog", "first-password")
+    page.click("Close")
+    page.open("Disable", "anna")
+    page.click("Disable")
+    page.expect("dialog", "have not reached: ts1")
+    page.click("Close")
+    assert changes(page) == [
+        "user add --json --directory dc1 --given Emma --groups crm-users -- emma",
+        "user disable --json --directory dc1 -- anna"]
+    (tmp_path / "staff.csv").write_bytes(b"J\xf6")
+    page.open("Import")
+    page.element("input[type=file]").send_keys(str(tmp_path / "staff.csv"))
+    page.expect("dialog", MARKUP)
+    assert not page.button("Import")
+    for label in ("Import the valid rows only", "Import", "Download passwords"):
+        page.click(label)
+    assert page.script("return [...site.calls.findLast(call => call.changes).input]") == [0x4A, 0xF6]
+    assert changes(page)[-1] == "user import --json --directory dc1 --skip-invalid -- -"
+    page.wait((page.downloads / "passwords.csv").exists, "the download")
+    assert "jo,its-password" in (page.downloads / "passwords.csv").read_text()

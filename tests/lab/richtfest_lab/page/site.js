@@ -9,6 +9,7 @@ const NAMES = [
     [/^status .*--cluster/, "cluster"], [/^status .*--recorded/, "status"], [/^status/, "check"],
     [/^guest list/, "sizes"], [/^load .*--history/, "history"], [/^guest snapshot .*--list/, "snapshots"],
     [/^guest/, "snapshot"], [/^backup list/, "backups"], [/^backup/, "backup"], [/^update/, "apply"],
+    [/^user list/, "users"], [/^user import/, "import"],
 ];
 
 async function answer(call, take) {
@@ -36,7 +37,7 @@ async function answer(call, take) {
 
 cockpit.spawn = (argv, options) => {
     const call = { words: argv.slice(argv.indexOf("/usr/bin/richtfest") + 1), superuser: options.superuser,
-                   changes: options.err === "out" };
+                   changes: argv.includes("setsid") };
     let take;
     site.calls.push(call);
     return {

@@ -17,6 +17,7 @@ import * as overview from "./views/overview.js";
 const TABS = [
     { path: "", label: _("Overview"), load: async () => overview },
     { path: "guests", label: _("Guests"), load: () => import("./views/guests.js") },
+    { path: "users", label: _("Users"), load: () => import("./views/users.js") },
     { path: "storage", label: _("Storage"), load: () => import("./views/storage.js") },
     { path: "nodes", label: _("Nodes"), load: () => import("./views/nodes.js") },
     { path: "backups", label: _("Backups"), load: () => import("./views/backups.js") },

@@ -2,7 +2,7 @@
 // The parts of cockpit.js and of the commands' JSON output that the page uses.
 
 interface Process extends Promise<string> {
-    input(text: string): Process;
+    input(data: string | Uint8Array): Process;
     stream(take: (text: string) => void): Process;
 }
 interface ProcessError { problem: string | null; exit_status: number | null; message: string }
@@ -18,7 +18,7 @@ declare const cockpit: {
     gettext(text: string): string;
     jump(path: string): void;
     locale(translations: object): void;
-    spawn(argv: string[], options: { superuser?: "require"; err: "message" | "out" }): Process;
+    spawn(argv: string[], options: { superuser?: "require"; err: "message" | "out"; binary?: boolean }): Process;
 };
 
 type Child = Node | string | number | false | null | undefined | Child[];
@@ -93,3 +93,10 @@ interface Command { words: string[]; input?: string }
 interface Task { title: string; state: "running" | "done" | "failed"; started: number; steps: Map<string, RunEvent>;
                  notes: string[]; hint?: string }
 interface DialogView { title: string; body: Child; buttons?: Child; closeLabel?: string; wide?: boolean }
+
+interface User { name: string; given: string; surname: string; mail: string; groups: string[]; disabled: boolean;
+                 locked: boolean }
+interface Users { users: User[]; groups: string[]; pending: string[] }
+interface UserResult { name: string; password?: string; pending: Record<string, string> }
+interface ImportResult { created: { name: string; password?: string }[]; existing: string[]; groups: string[];
+                         problems: { line: number; message: string }[]; skipped: { line: number; message: string }[] }

@@ -6,16 +6,9 @@ import { h } from "../lib/dom.js";
 import { _, errorText } from "../lib/format.js";
 import { redraw } from "../lib/store.js";
 import { adminButton, alert, busy, loaded } from "../lib/widgets.js";
-import { field, openDialog, radios } from "./dialog.js";
+import { download, field, openDialog, radios } from "./dialog.js";
 
 const QUIET_ZONE = 4; // modules, as ISO/IEC 18004 requires
-
-/** @param {string} name @param {string} type @param {string} text */
-function download(name, type, text) {
-    const url = URL.createObjectURL(new Blob([text], { type }));
-    /** @type {HTMLElement} */ (h("a", { href: url, download: name })).click();
-    setTimeout(() => URL.revokeObjectURL(url), 60000);
-}
 
 /** @param {string[]} rows */
 function qrCode(rows) {

@@ -55,7 +55,8 @@ const bind = (target, property) => (/** @type {{target: HTMLInputElement}} */ ev
 /** @param {string} label @param {{value: string}} target @param {string} [help] */
 export const textInput = (label, target, help) =>
     h("label.rf-field", {}, h("strong", {}, label),
-      h("span.pf-v6-c-form-control", {}, h("input", { type: "text", oninput: bind(target, "value") })), subtle(help));
+      h("span.pf-v6-c-form-control", {},
+        h("input", { type: "text", value: target.value, oninput: bind(target, "value") })), subtle(help));
 
 /** @param {string} label @param {{value: string}} target @param {[string, string][]} choices value and text */
 export const radios = (label, target, choices) =>
@@ -67,3 +68,10 @@ export const radios = (label, target, choices) =>
 export const checkbox = (label, target) =>
     h("label.rf-check", {}, h("input", { type: "checkbox", checked: target.value, onchange: bind(target, "checked") }),
       label);
+
+/** @param {string} name @param {string} type @param {string} text */
+export function download(name, type, text) {
+    const url = URL.createObjectURL(new Blob([text], { type }));
+    /** @type {HTMLElement} */ (h("a", { href: url, download: name })).click();
+    setTimeout(() => URL.revokeObjectURL(url), 60000);
+}

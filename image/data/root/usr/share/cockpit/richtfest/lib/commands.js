@@ -7,7 +7,7 @@ const PROGRAM = "/usr/bin/richtfest";
 const DETACHED = ["env", "--ignore-signal=PIPE", "setsid", "--fork", "--wait"];
 
 /**
- * @param {Process} process @param {string} [input]
+ * @param {Process} process @param {string | Uint8Array} [input]
  * @returns {Promise<{ok: boolean, output: string, message: string, problem?: string | null}>}
  */
 function outcome(process, input = "") {
@@ -36,6 +36,23 @@ export function read(words, { input, limited } = {}) {
  */
 export async function query(words, options = {}) {
     const { output, message } = await read(words, options);
+    return parseDocument(words, output, message);
+}
+
+/**
+ * The same for a short command that changes something. `input` is a file as it is stored, in any encoding.
+ * @param {string[]} words @param {Uint8Array} input
+ * @returns {Promise<any>}
+ */
+export async function request(words, input = new Uint8Array()) {
+    const process = cockpit.spawn([...DETACHED, PROGRAM, ...words],
+                                  { superuser: "require", err: "message", binary: true });
+    const { output, message } = await outcome(process, input);
+    return parseDocument(words, await new Blob([output]).text(), message);
+}
+
+/** @param {string[]} words @param {string} output @param {string} message */
+function parseDocument(words, output, message) {
     try {
         return JSON.parse(output);
     } catch {

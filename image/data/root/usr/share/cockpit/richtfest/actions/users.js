@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: GPL-3.0-or-later
+// Adding, importing and changing users. A password is kept only while its dialog is open.
+
+import { request } from "../lib/commands.js";
+import { h } from "../lib/dom.js";
+import { _, errorText } from "../lib/format.js";
+import { redraw, store } from "../lib/store.js";
+import { adminButton, alert, busy, button, facts, table } from "../lib/widgets.js";
+import { checkbox, download, field, openDialog, textInput } from "./dialog.js";
+
+/**
+ * Runs `richtfest user` for a dialog. `run` returns the result, or null after an error, which `view` shows.
+ * @param {string} directory
+ */
+function userCommand(directory) {
+    const command = {
+        working: false,
+        failure: "",
+        view: () => command.working
+            ? busy(_("Working"))
+            : command.failure && alert("danger", _("The command failed"), command.failure),
+        /** @param {string} verb @param {string[]} words @param {Uint8Array} [input] */
+        async run(verb, words, input) {
+            Object.assign(command, { working: true, failure: "" });
+            redraw();
+            const result = await request(["user", verb, "--json", "--directory", directory, ...words], input)
+                .catch(error => { command.failure = errorText(error); });
+            command.working = false;
+            if (!words.includes("--dry-run"))
+                store.generation++;
+            redraw();
+            return result ?? null;
+        },
+    };
+    return command;
+}
+
+/** @param {string} title @param {UserResult} result */
+function showResult(title, { name, password, pending }) {
+    const missed = Object.entries(pending).map(([place, reason]) =>
+        alert("warning", _("The latest changes have not reached: $0", place), reason));
+    const login = password && [facts([[_("User"), name], [_("Password"), h("code", { id: "password" }, password)]]),
+                               h("p", {}, _("The password is shown only now."))];
+    if (login || missed.length)
+        openDialog(() => ({ title, body: [login, missed], closeLabel: _("Close") }));
+}
+
+/**
+ * The result has a dialog of its own, so that a password is not lost if this one is closed early.
+ * @param {string} directory @param {string} verb
+ * @param {{title: string, label: string, danger?: boolean, body: () => Child, words: () => string[]}} form
+ */
+function confirm(directory, verb, { title, label, danger, body, words }) {
+    const command = userCommand(directory);
+    const submit = async () => {
+        const result = await command.run(verb, words());
+        if (result) {
+            close();
+            showResult(title, result);
+        }
+    };
+    const close = openDialog(() => ({
+        title,
+        body: [body(), command.view()],
+        buttons: adminButton(label, submit,
+                             { kind: danger ? "danger" : "primary", disabled: command.working || !words().at(-1) }),
+    }));
+}
+
+/**
+ * @param {string} directory @param {string} name
+ * @param {"disable" | "enable" | "reset" | "unlock"} verb @param {string} label
+ */
+export function changeUser(directory, name, verb, label) {
+    const text = {
+        disable: _("The user's sessions, public links and VPN devices stop working. No data is deleted."),
+        enable: _("The user can log in again with the previous password."),
+        reset: _("The user gets a new password. All sessions end, and unsaved work is lost."),
+        unlock: _("The user can log in again with the previous password."),
+    }[verb];
+    confirm(directory, verb, { title: `${label}: ${name}`, label, danger: verb === "disable" || verb === "reset",
+                               body: () => h("p", {}, text), words: () => ["--", name] });
+}
+
+/** @param {string} directory @param {string[]} groups */
+export function addUser(directory, groups) {
+    const name = field(""), given = field(""), surname = field(""), mail = field("");
+    const chosen = groups.map(() => field(false));
+    const details = () => ({ given: given.value, surname: surname.value, mail: mail.value,
+                             groups: groups.filter((_group, index) => chosen[index].value).join(",") });
+    confirm(directory, "add", {
+        title: _("Add user"),
+        label: _("Add"),
+        body: () => [textInput(_("User"), name), textInput(_("Given name"), given), textInput(_("Surname"), surname),
+                     textInput(_("Email"), mail),
+                     h("fieldset.rf-field", {}, h("legend", {}, h("strong", {}, _("Groups"))),
+                       groups.map((group, index) => checkbox(group, chosen[index])))],
+        words: () => [...Object.entries(details()).flatMap(([key, value]) => value.trim() ? [`--${key}`, value] : []),
+                      "--", name.value.trim()],
+    });
+}
+
+/** @param {ImportResult} result */
+function importSummary({ created, existing, groups, problems, skipped }) {
+    const rows = [...problems, ...skipped].map(({ line, message }) => [String(line), message]);
+    return [facts([[_("New users"), String(created.length)], [_("New groups"), groups.join(", ")],
+                   [_("Existing users"), String(existing.length)]]),
+            rows.length > 0 && table([_("Line"), _("Not imported")], rows, "")];
+}
+
+/** @param {ImportResult} result */
+function showImport(result) {
+    const list = result.created.map(({ name, password }) => `${name},${password}\r\n`).join("");
+    const save = () => download("passwords.csv", "text/csv", `sep=,\r\nUser,Password\r\n${list}`);
+    openDialog(() => ({
+        title: _("Import"),
+        body: [importSummary(result), list && h("p", {}, _("The passwords can be downloaded only now."))],
+        buttons: list && button(_("Download passwords"), save, { kind: "primary" }),
+        closeLabel: _("Close"),
+    }));
+}
+
+/** @param {string} directory */
+export function importUsers(directory) {
+    const command = userCommand(directory), skip = field(false);
+    let bytes = new Uint8Array(), preview = /** @type {ImportResult | null} */ (null);
+    const choose = async (/** @type {{target: HTMLInputElement}} */ { target }) => {
+        preview = null;
+        bytes = new Uint8Array(await (target.files?.[0] ?? new Blob()).arrayBuffer());
+        preview = await command.run("import", ["--dry-run", "--", "-"], bytes);
+        redraw();
+    };
+    const submit = async () => {
+        const result = await command.run("import", [...skip.value ? ["--skip-invalid"] : [], "--", "-"], bytes);
+        if (result) {
+            close();
+            showImport(result);
+        }
+    };
+    const ready = () => preview?.created.length && (skip.value || !preview.problems.length) && !command.working;
+    const close = openDialog(() => ({
+        title: _("Import"),
+        body: [h("label.rf-field", {}, h("strong", {}, _("CSV or LDIF file")),
+                 h("input", { type: "file", onchange: choose, disabled: command.working })),
+               preview && importSummary(preview),
+               Boolean(preview?.problems.length) && checkbox(_("Import the valid rows only"), skip), command.view()],
+        buttons: adminButton(_("Import"), submit, { kind: "primary", disabled: !ready() }),
+    }));
+}
