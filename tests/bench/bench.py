@@ -31,6 +31,7 @@ import imports  # noqa: E402
 import join  # noqa: E402
 import levels  # noqa: E402
 import replication  # noqa: E402
+import users  # noqa: E402
 import web_page  # noqa: E402
 from richtfest_lab import host  # noqa: E402
 from richtfest_lab.errors import LabError  # noqa: E402
@@ -269,6 +270,10 @@ def rows_backup(table, _options, folder):
     backups.rows(table.add, f"{folder}/backup", PROGRAM, sizes=(1, 10))
 
 
+def rows_users(table, _options, folder):
+    users.rows(table.add, f"{folder}/users", PROGRAM)
+
+
 def rows_replication(table, _options, folder):
     replication.rows(table.add, f"{folder}/replication", PROGRAM, sizes=(1, 10))
 
@@ -283,7 +288,7 @@ def rows_page(table, _options, folder):
 
 ROWS = {"run": rows_run, "build": rows_build, "iso": rows_iso, "install": rows_install, "levels": rows_levels, "memory": rows_memory,
         "guests": rows_guests, "page": rows_page, "join": rows_join, "backup": rows_backup, "move": rows_move, "ha": rows_ha, "check": rows_check,
-        "import": rows_import, "replication": rows_replication}
+        "import": rows_import, "replication": rows_replication, "users": rows_users}
 
 
 def write_page(table):

@@ -73,6 +73,19 @@ class Site:
             connection.close()
 
 
+class PlainSite(Site):
+    """A guest's own HTTP port, without the node's proxy."""
+
+    def __init__(self, name, port):
+        super().__init__(name, port, None)
+
+    def connection(self):
+        return http.client.HTTPConnection("127.0.0.1", self.port, timeout=SECONDS)
+
+    def ask(self, method, path, body=None, headers=None):
+        return super().ask(method, path, body, {"Host": self.name, **(headers or {})})
+
+
 def plainly(name, port, path="/"):
     """The same without TLS, as a Page: where it sends a browser."""
     connection = http.client.HTTPConnection("127.0.0.1", port, timeout=SECONDS)

@@ -4,16 +4,25 @@
 import contextlib
 import email
 import email.policy
+import ssl
 from collections.abc import Iterator
 from typing import Any
 
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.nodes.container_node import in_network
 
+USER, PASSWORD = "office@test.example", "p@ss:w/rd%20 +'\"$x#"
+
 
 class Mailbox:
     def __init__(self) -> None:
         self.messages: list[Any] = []
+        self.password, self.logins = PASSWORD, 0
+
+    def authenticate(self, _server: object, _session: object, _envelope: object, _mechanism: str, login: Any) -> Any:
+        from aiosmtpd.smtp import AuthResult
+        self.logins += 1
+        return AuthResult(success=tuple(login) == (USER.encode(), self.password.encode()), handled=False)
 
     async def handle_DATA(self, _server: object, _session: object, envelope: Any) -> str:  # noqa: N802
         self.messages.append(email.message_from_bytes(envelope.content, policy=email.policy.default))
@@ -26,14 +35,22 @@ class Mailbox:
 
 
 @contextlib.contextmanager
-def mail_server(network: str, address: str) -> Iterator[Mailbox]:
+def mail_server(network: str, address: str, port: int = 25, identity: tuple[str, ...] = ()) -> Iterator[Mailbox]:
+    """With `identity` (certificate, key), it requires STARTTLS and the login of USER; on port 465, implicit TLS."""
     try:
         from aiosmtpd.controller import Controller
     except ImportError:
         raise LabMissing("aiosmtpd is not installed (apt install python3-aiosmtpd)") from None
     mailbox = Mailbox()
+    options: dict[str, Any] = {}
+    if identity:
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(*identity)
+        options = {"authenticator": mailbox.authenticate} | (
+            {"ssl_context": context, "auth_require_tls": False} if port == 465 else
+            {"tls_context": context, "require_starttls": True, "auth_required": True})
     with in_network(network):
-        server = Controller(mailbox, address, 25, ready_timeout=120, server_hostname="mail.test.example")
+        server = Controller(mailbox, address, port, ready_timeout=120, server_hostname="mail.test.example", **options)
         server.start()
     try:
         yield mailbox

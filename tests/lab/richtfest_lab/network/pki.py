@@ -27,6 +27,11 @@ class Authority:
         extensions = ["-addext", "keyUsage=critical,keyCertSign"]  # req -x509 makes it a CA by itself
         openssl("-subj", f"/O=Lab/CN={name}", *extensions, "-keyout", self._key, "-out", self.certificate)
 
+    def adopt(self, certificate, key):
+        """Signs with another CA from now on."""
+        self.certificate, self._key = certificate, key
+        return self
+
     def _files(self, name):
         base = os.path.join(self._folder, name.replace(" ", "-").lower())
         return f"{base}.pem", f"{base}.key"

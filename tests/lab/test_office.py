@@ -1,0 +1,309 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The recipes' account and mail hooks against the real applications, in containers.
+
+RF_ARTEFACTS=DIR supplies DIR/nextcloud and DIR/dolibarr, unpacked, to images that were built without them."""
+
+import itertools
+import os
+import subprocess
+
+import pytest
+
+from conftest import LOGS
+from richtfest_lab.benches.container import wait_for
+from richtfest_lab.clients import dolibarr, tryton, web
+from richtfest_lab.clients.dav import Dav
+from richtfest_lab.errors import LabError
+from richtfest_lab.guests.domain import DC, SHARED, Domain
+from richtfest_lab.network import mailbox
+from richtfest_lab.network.relay import relay
+
+CLOCK = itertools.count(1)
+INVITATION = """BEGIN:VCALENDAR
+VERSION:2.0
+PRODID:-//Richtfest//lab//EN
+BEGIN:VEVENT
+UID:meeting
+DTSTAMP:20260101T000000Z
+DTSTART:20360101T100000Z
+DTEND:20360101T110000Z
+SUMMARY:Planning
+ORGANIZER:mailto:host@test.example
+ATTENDEE;RSVP=TRUE:mailto:visitor@elsewhere.example
+END:VEVENT
+END:VCALENDAR
+"""
+
+
+@pytest.fixture(scope="module")
+def domain():
+    with Domain(os.path.join(LOGS, "office")) as made:
+        yield made.found()
+
+
+def application(domain, name, recipe, port=80):
+    guest = domain.add(name, recipe, host=f"{name}.test.example")
+    if recipe != "tryton" and not guest.path(f"/var/www/{recipe}").exists():
+        source = os.path.join(os.environ.get("RF_ARTEFACTS", "/nonexistent"), recipe)
+        if not os.path.isdir(source):
+            pytest.skip(f"the image lacks the artefact {recipe}, and RF_ARTEFACTS does not supply it")
+        guest.path("/usr/share/richtfest/artefacts").mkdir(parents=True, exist_ok=True)
+        subprocess.run(["cp", "-a", source, guest.path("/usr/share/richtfest/artefacts")], check=True)
+    guest.provision()
+    wait_for(lambda: guest.run("ss", "-Hltn", f"sport = :{port}").stdout, f"{recipe} to listen")
+    local = domain.enter_context(relay(domain.dc.network, guest.description["address"], port))
+    guest.site = web.PlainSite(f"{name}.test.example", local)
+    return guest
+
+
+@pytest.fixture(scope="module")
+def crm(domain):
+    return application(domain, "crm", "tryton", 8000)
+
+
+@pytest.fixture(scope="module")
+def erp(domain):
+    return application(domain, "erp", "dolibarr")
+
+
+@pytest.fixture(scope="module")
+def cloud(domain):
+    return application(domain, "cloud", "nextcloud")
+
+
+def revoke(name, disabled, *guests, at=None):
+    entry = {"at": at or next(CLOCK), "disabled": disabled}
+    return [guest.account("sync", revocations={name: entry}) for guest in guests][-1]
+
+
+def binds(dc, name, password):
+    dc.path("/run/password").write_text(password)
+    done = wait_for(lambda: (now := dc.run("ldapsearch", "-xD", f"{name}@ad.test.example", "-y", "/run/password", "-s",
+                                           "base", check=False)).returncode != 255 and now, "LDAP")
+    assert done.returncode in (0, 49), done.stdout
+    return done.returncode == 0
+
+
+def users(dc):
+    return {user["name"]: user for user in dc.account("list")["users"]}
+
+
+@pytest.mark.core
+def test_a_reset_ends_the_old_password_at_once_and_enables_nobody(domain):
+    dc, first = domain.dc, domain.hire("anna")
+    assert binds(dc, "anna", first)
+    assert (users(dc)["anna"]["given"], users(dc)["anna"]["groups"]) == ("Jürgen", ["office"])
+    second = dc.account("reset", name="ANNA")["password"]
+    assert binds(dc, "anna", second) and not binds(dc, "anna", first)
+    earlier = next(CLOCK)
+    assert revoke("anna", True, dc)["revocations"]["anna"]["disabled"]
+    third = dc.account("reset", name="anna")["password"]
+    revoke("anna", False, dc, at=earlier)
+    assert users(dc)["anna"]["disabled"] and not binds(dc, "anna", third)
+    revoke("anna", False, dc)
+    assert binds(dc, "anna", third)
+
+
+@pytest.mark.core
+def test_a_locked_user_is_unlocked(domain):
+    dc, password = domain.dc, domain.hire("bernd")
+    assert not any(binds(dc, "bernd", f"wrong-{number}") for number in range(10))
+    assert users(dc)["bernd"]["locked"] and not binds(dc, "bernd", password)
+    dc.account("unlock", name="bernd")
+    assert not users(dc)["bernd"]["locked"] and binds(dc, "bernd", password)
+
+
+@pytest.mark.core
+def test_only_persons_can_be_changed(domain):
+    for name in ("richtfest-probe", "krbtgt", "DC1$", "office", "*", "nobody"):
+        done = domain.dc.program("ad-account", given={"action": "reset", "name": name}, check=False)
+        assert done.returncode == 2 and "has no user" in done.stdout
+    revoke("richtfest-probe", True, domain.dc)
+    assert binds(domain.dc, "richtfest-probe", SHARED)
+
+
+@pytest.mark.core
+def test_an_import_creates_all_users_or_none(domain):
+    def add(*more):
+        return dc.account("add", users=[*good, *more], revocations={"gone": {"disabled": True}}, **{"import": True})
+
+    dc = domain.dc
+    good = [{"name": name, "given": "Eva", "surname": "O'Näme, Dr.", "groups": [group]}
+            for name, group in (("eva1", "Büro"), ("eva2", "BÜRO"))]
+    refused = add({"name": "office"}, {"name": "gone"}, {"name": "x", "groups": ["eva1"]})["refused"]
+    assert [one["index"] for one in refused] == [2, 3, 4]
+    with pytest.raises(LabError, match="no user was created"):  # passes the checks, and fails after the first two
+        add({"name": "x", "mail": "x" * 300 + "@test.example"})
+    assert "eva1" not in users(dc) and "Büro" not in dc.account("list")["groups"]
+    assert binds(dc, **add()["created"][1]) and users(dc)["eva2"]["groups"] == ["Büro"]
+    assert add() == {"created": [], "existing": ["eva1", "eva2"], "refused": [], "groups": []}
+
+
+@pytest.mark.long
+def test_tryton_ends_the_sessions_of_that_user_alone(domain, crm):
+    def works(session):
+        return session.call("model.res.user.get_preferences", True, {})
+
+    password = domain.hire("clara")
+    colleague = tryton.Tryton(crm.site).login("dieter", domain.hire("dieter"))
+    for disabled in (False, True):
+        session = tryton.Tryton(crm.site).login("clara", password)
+        with domain.disconnected(crm):
+            revoke("clara", disabled, crm)
+        with pytest.raises(tryton.Refused):
+            works(session)
+    with pytest.raises(LabError):  # although the controller still admits her
+        tryton.Tryton(crm.site).login("clara", password)
+    revoke("x') OR true; --", True, crm)
+    revoke("clara", False, crm)
+    assert works(tryton.Tryton(crm.site).login("clara", password)) and works(colleague)
+
+
+@pytest.mark.long
+def test_dolibarr_ends_sessions(domain, erp):
+    password = domain.hire("frank")
+    erp.account("sync", revocations={})
+    for disabled in (False, True):
+        session = dolibarr.Dolibarr(erp.site).login("frank", password)
+        revoke("frank", disabled, erp)
+        assert dolibarr.LOGOUT not in session.page(dolibarr.LOGIN).text
+    with pytest.raises(dolibarr.Refused):
+        dolibarr.Dolibarr(erp.site).login("frank", password)
+    revoke("frank", False, erp)
+    dolibarr.Dolibarr(erp.site).login("frank", password)
+
+
+@pytest.mark.long
+def test_the_terminal_server_ends_desktops_and_refuses_cached_logins(domain):
+    def logs_in(name):
+        return ts.run("xrdp-sesrun", "-t", "Xorg", "-F", "0", name, input=password, check=False).returncode == 0
+
+    ts, password = domain.add("ts1", "terminal-server"), domain.hire("gabi")
+    ts.provision()
+    assert logs_in("gabi")
+    ts.run("systemd-run", "--uid=gabi", "sh", "-c", "touch /home/gabi/kept; trap '' TERM HUP; sleep 999")
+    with domain.disconnected(ts):
+        assert logs_in("GABI@ad.test.example")
+        revoke("gabi", True, ts)
+        assert not ts.run("pgrep", "--runstates", "D,R,S", "--uid", "gabi", check=False).stdout
+        assert not logs_in("gabi") and not logs_in("GABI@ad.test.example")
+    revoke("gabi", False, ts)
+    assert logs_in("gabi") and ts.path("/home/gabi/kept").exists()
+
+
+def ocs(cloud, login, path, form=None):
+    headers = {**web.basic(*login), "OCS-APIRequest": "true", "Content-Type": "application/x-www-form-urlencoded"}
+    page = cloud.site.ask("POST" if form else "GET", f"/ocs/v2.php/{path}?format=json", form, headers)
+    assert page.status == 200, page.text
+    return page.json()["ocs"]["data"]
+
+
+def occ(cloud, *words):
+    return cloud.run("runuser", "-u", "www-data", "--", "php", "-d", "apc.enable_cli=1", "/var/www/nextcloud/occ",
+                     *words).stdout
+
+
+@pytest.mark.long
+def test_nextcloud_ends_app_passwords_and_hides_public_links(domain, cloud):
+    def link():
+        return cloud.site.ask("GET", f"/public.php/dav/files/{token}").body
+
+    occ(cloud, "config:system:set", "auth.bruteforce.protection.enabled", "--type=boolean", "--value=false")
+    login = "hanna", domain.hire("hanna")
+    Dav(cloud.site, *login).upload("offer.txt", b"an offer")
+    token = ocs(cloud, login, "apps/files_sharing/api/v1/shares", "path=/offer.txt&shareType=3")["token"]
+    for disabled in (False, True):
+        phone = Dav(cloud.site, "hanna", ocs(cloud, login, "core/getapppassword")["apppassword"])
+        assert phone.may() and link() == b"an offer"
+        with domain.disconnected(cloud):
+            revoke("hanna", disabled, cloud)
+        wait_for(lambda phone=phone: not phone.may(), "the end of Nextcloud's ten-second token cache", 30, 1)
+    assert link() != b"an offer" and not Dav(cloud.site, *login).may()
+    revoke("hanna", True, domain.dc)
+    occ(cloud, "ldap:check-user", "hanna")
+    assert link() != b"an offer"
+    revoke("hanna", False, domain.dc, cloud)
+    assert Dav(cloud.site, *login).download("offer.txt") == link() == b"an offer"
+
+
+@pytest.mark.long
+def test_nextcloud_demands_a_second_factor_of_users_but_not_of_probes(domain, cloud):
+    def configure(two_factor):
+        cloud.description["settings"]["two_factor"] = two_factor
+        cloud.provision()
+
+    cloud.description["security-credentials"]["share_probe"] = SHARED
+    login = "ida", domain.hire("ida")
+    phone = Dav(cloud.site, "ida", ocs(cloud, login, "core/getapppassword")["apppassword"])
+    configure(True)
+    assert not Dav(cloud.site, *login).may() and phone.may()
+    assert "twofactor_totp" in occ(cloud, "app:list", "--enabled")
+    for probe in ("login", "share"):
+        cloud.program("nextcloud-health", probe, given=SHARED)
+    configure(False)
+    assert Dav(cloud.site, *login).may()
+
+
+def use_mail(guest, port, host=DC):
+    guest.description["mail"] = {"host": host, "port": port, "security": "tls" if port == 465 else "starttls",
+                                 "from": mailbox.USER, "user": mailbox.USER}
+    guest.description["security-credentials"]["richtfest_mail"] = mailbox.PASSWORD
+
+
+def send_test(guest):
+    request = {"to": "ops@test.example", "mail": guest.description["mail"],
+               "secrets": guest.description["security-credentials"]}
+    return guest.program(f"{guest.prefix}-mail", given=request, check=False)
+
+
+@pytest.mark.core
+def test_the_mail_probe_verifies_the_server_and_spares_the_mailbox(domain):
+    def problem(host=DC):
+        settings = {"host": host, "port": 587, "security": "starttls", "user": mailbox.USER}
+        code = f"outgoing_mail.configure({{'mail': {settings}, 'secrets': {{'richtfest_mail': input()}}}})"
+        domain.dc.run("python3", "-c", f"import outgoing_mail; {code}", input=mailbox.PASSWORD,
+                      PYTHONPATH="/usr/lib/richtfest")
+        return domain.dc.condition()["mail_problem"]
+
+    assert "Connection refused" in problem()
+    with mailbox.mail_server(domain.dc.network, DC, 587, domain.authority.issue(DC)) as box:
+        assert "certificate" in problem("dc1") and not box.logins
+        assert problem() is None and box.logins and not box.messages
+        box.password = "changed"
+        assert "refuses the login" in problem()
+        attempts = box.logins
+        assert "refuses the login" in problem() and box.logins == attempts
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("name", ["crm", "erp", "cloud"])
+def test_the_application_sends_mail(domain, name, request):
+    guest = request.getfixturevalue(name)
+    for port in (465, 587):
+        with mailbox.mail_server(domain.dc.network, DC, port, domain.authority.issue(DC)) as box:
+            use_mail(guest, port)
+            assert "current settings" in send_test(guest).stdout
+            guest.provision()
+            done = send_test(guest)
+            assert done.returncode == 0, done.stdout
+            (message,) = box.messages
+            assert mailbox.USER in message["From"] and "ops@test.example" in message["To"] and box.logins == 2
+    assert send_test(guest).returncode != 0
+    del guest.description["mail"]
+    guest.provision()
+    assert guest.condition()["mail_problem"] is None
+    assert guest.run("grep", "-rsl", mailbox.USER, "/etc/richtfest", "/etc/tryton", "/var/www/nextcloud/config",
+                     check=False).stdout == ""
+
+
+@pytest.mark.long
+def test_a_nextcloud_invitation_arrives(domain, cloud):
+    login = "host", domain.hire("host")
+    use_mail(cloud, 587)
+    cloud.provision()
+    with mailbox.mail_server(domain.dc.network, DC, 587, domain.authority.issue(DC)) as box:
+        Dav(cloud.site, *login).make_calendar("work")
+        assert cloud.site.ask("PUT", "/remote.php/dav/calendars/host/work/meeting.ics", INVITATION,
+                              {**web.basic(*login), "Content-Type": "text/calendar"}).status == 201
+        (message,) = box.messages
+    assert "visitor@elsewhere.example" in message["To"] and "Planning" in message["Subject"]
