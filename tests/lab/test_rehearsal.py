@@ -14,13 +14,16 @@ import pytest
 from conftest import KEPT, LOGS
 from richtfest_lab.benches.container import ip, wait_for
 from richtfest_lab.clients import rdp, web
-from richtfest_lab.clients.tryton import Tryton
+from richtfest_lab.clients.tryton import Refused, Tryton
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.network.httpd import Server
-from richtfest_lab.network.mailbox import mail_server
+from richtfest_lab.network.mailbox import PASSWORD, mail_server
+from richtfest_lab.network.pki import Authority
 from richtfest_lab.network.relay import relay
-from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, STATE, in_network
+from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, POOL, STATE, in_network
 from richtfest_lab.nodes.customer import GUESTS, REPOSITORY, customer_node
+from richtfest_lab.nodes.second_site import SECOND_ADDRESS, second_site
+from richtfest_lab.page.browser import chromium
 
 pytestmark = pytest.mark.long
 PROVIDER = CLIENTS[0]
@@ -47,16 +50,19 @@ def booting(program):
 class Provider:
     mail: object
     web: Server
+    outbox: object
 
 
 @pytest.fixture(scope="module")
 def provider(booting):
-    """Receives the node's alerts and its heartbeat."""
+    """Receives the node's alerts and its heartbeat, and the applications' mail."""
+    authority = Authority(booting.folder, "mail").adopt(*(booting.path(f"{STATE}/ca/{n}.pem") for n in ("ca", "key")))
     with mail_server(booting.world, PROVIDER) as mail, contextlib.ExitStack() as stack:
         with in_network(booting.world):
             site = stack.enter_context(Server(8080, address=PROVIDER))
         site.pages["/alive"] = "ok"
-        yield Provider(mail, site)
+        outbox = stack.enter_context(mail_server(booting.world, PROVIDER, 587, authority.issue(PROVIDER)))
+        yield Provider(mail, site, outbox)
 
 
 @pytest.fixture(scope="module")
@@ -80,16 +86,20 @@ class Office:
         return [party["name"] for party in
                 session.call("model.party.party.search_read", [], 0, None, None, ["name"], session.context)]
 
+    def as_user(self, user, *argv):
+        return self.node.in_guest("ts1", "/usr/sbin/runuser", "-u", user, "--", *argv, check=False)
+
     def as_anna(self, *argv):
-        return self.node.in_guest("ts1", "/usr/sbin/runuser", "-u", "anna", "--", *argv, check=False)
+        return self.as_user("anna", *argv)
 
     @contextlib.contextmanager
-    def desktop(self, folder):
-        """Anna's, with `folder` as the laptop's drive. Yields that drive's path in her session."""
-        drive = f"/home/anna/thinclient_drives/{rdp.DRIVE_NAME}"
+    def desktop(self, folder, user="anna"):
+        """With `folder` as the laptop's drive. Yields that drive's path in the session."""
+        drive = f"/home/{user}/thinclient_drives/{rdp.DRIVE_NAME}"
         (folder / "connected").touch()
-        with rdp.Desktop(str(folder), self.rdp_port, "anna", self.passwords["anna"], drive=folder):
-            wait_for(lambda: self.as_anna("test", "-e", f"{drive}/connected").returncode == 0, "the desktop", pause=5)
+        with rdp.Desktop(str(folder), self.rdp_port, user, self.passwords[user], drive=folder):
+            wait_for(lambda: self.as_user(user, "test", "-e", f"{drive}/connected").returncode == 0, "the desktop",
+                     pause=5)
             yield drive
 
 
@@ -113,7 +123,48 @@ def letter(office, tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-def backed_up(node, party, letter):
+def employee(node, office, tmp_path_factory):
+    """Emma, whom the admin adds on the page. Returns her session in the CRM."""
+    node.run("chpasswd", input="jiku:correct horse\n")
+    node.allow_plain_cockpit()
+    with in_network(node.world), chromium(tmp_path_factory.mktemp("admin"), ADDRESS) as page:
+        page.log_in(f"http://{ADDRESS}:9090/", "jiku", "correct horse")
+        page.enter()
+        page.click("Users")
+        page.open("Add user")
+        page.type("emma\tEmma\tKöhler\temma@musterkunde.example")
+        for label in ("crm-users", "ts-users", "Add"):
+            page.click(label)
+        office.passwords["emma"] = page.element("#password").text
+        page.click("Close")
+        page.expect("#users-dc1", "Emma Köhler")
+        page.driver.save_screenshot(f"{LOGS}/rehearsal-users.png")
+    return office.crm("emma")
+
+
+@pytest.fixture(scope="module")
+def departed(node, office, backed_up, tmp_path_factory):
+    """Emma is disabled at her desktop, after the backups."""
+    with office.desktop(tmp_path_factory.mktemp("laptop"), "emma"):
+        began = time.monotonic()
+        node.succeed("user", "disable", "emma")
+        print(f"user disable took {time.monotonic() - began:.0f} s")
+        assert not node.in_guest("ts1", "pgrep", "--runstates", "D,R,S", "--uid", "emma", check=False).stdout
+
+
+def assert_refused(office, session):
+    with pytest.raises(Refused):
+        session.call("model.res.user.get_preferences", True, {})
+    with pytest.raises(Refused):
+        office.crm("emma")
+
+
+def disabled_in_domain(node, user):
+    return "514" in node.in_guest("dc1", "samba-tool", "user", "show", user, "--attributes=userAccountControl").stdout
+
+
+@pytest.fixture(scope="module")
+def backed_up(node, party, letter, employee):
     """By the timer, after the users' work."""
     def finished():
         jobs = node.status()["backup"]["jobs"]
@@ -190,6 +241,36 @@ def test_users_work(office, party, letter):
     assert office.as_anna("cat", LETTER).stdout == TEXT
 
 
+def test_a_new_employee_sends_mail_from_the_crm(node, provider, employee, party):
+    employee.call("model.ir.email.send", "buyer@elsewhere.example", "", "", "Our offer", "Dear buyer", [],
+                  ["party.party", party], [], [], employee.context)
+    message = wait_for(lambda: provider.outbox.messages, "the message").pop()
+    assert (message["To"], message["Subject"]) == ("buyer@elsewhere.example", "Our offer")
+
+
+def test_a_changed_mail_password_raises_an_alert(node, provider):
+    with alerted(node, provider, lambda _: node.finish("mail", "test", "ops@test.example")) as expect:
+        provider.outbox.password = "changed"
+        expect("guest/crm/mail")
+        provider.outbox.password = PASSWORD
+    assert provider.outbox.take() == ["Tryton on crm.ad.musterkunde.example can send mail."]
+
+
+def test_users_are_imported_from_a_spreadsheet(node, office):
+    node.path("/run/staff.csv").write_text("Benutzername;Vorname;Gruppen\r\njoerg;Jörg;crm-users,Büro\r\nanna;;\r\n"
+                                           "ts-users;;\r\n", "cp1252")
+    code, output = node.finish("user", "import", "/run/staff.csv")
+    assert code == 1 and "staff.csv:4: invalid" in output
+    result = node.json("user", "import", "--skip-invalid", "/run/staff.csv")
+    assert (result["existing"], result["groups"]) == (["anna"], ["Büro"])
+    office.passwords["joerg"] = result["created"][0]["password"]
+    session = office.crm("joerg")
+    office.passwords["joerg"] = node.json("user", "reset", "joerg")["password"]
+    with pytest.raises(Refused):
+        session.call("model.res.user.get_preferences", True, {})
+    office.crm("joerg")
+
+
 def test_the_timer_backs_everything_up(node, backed_up):
     jobs = {job["id"] for job in node.status()["backup"]["jobs"]}
     assert jobs >= {"backup-node", *(f"backup/{name}" for name in GUESTS)}
@@ -238,18 +319,25 @@ def test_a_deleted_file_is_restored(node, office, backed_up):
     assert office.as_anna("sh", "-c", 'printf %s "$1" >"$2"', "-", restored, LETTER).returncode == 0
 
 
-def test_the_restored_crm_has_the_deleted_record(node, office, party, backed_up):
+def test_a_disabled_employee_is_refused(node, office, employee, departed):
+    assert_refused(office, employee)
+    assert "Authentication failure" in node.in_guest("ts1", "su", "emma", "-c", "true", check=False).stdout
+    assert disabled_in_domain(node, "emma") and not node.json("user", "list")["pending"]
+
+
+def test_the_restored_crm_has_the_deleted_record_but_no_ended_session(node, office, party, employee, departed):
     office.crm("anna").delete("party.party", party)
     assert PARTY not in office.parties("bernd")
     node.succeed("guest", "shutdown", "crm")
     node.succeed("backup", "restore", "crm")
     node.succeed("apply", "--node")
     assert PARTY in office.parties("bernd")
+    assert_refused(office, employee)
     assert_healthy(node)
 
 
 def test_users_find_their_data_after_a_reboot(node, office, party, letter, tmp_path):
-    node.run("systemctl", "reboot", check=False)
+    print(node.run("richtfest", "reboot", check=False).stdout)
     assert node.follow_reboot(900)
     node.wait_applied()
     assert PARTY in office.parties("anna")
@@ -259,13 +347,42 @@ def test_users_find_their_data_after_a_reboot(node, office, party, letter, tmp_p
     assert_healthy(node)
 
 
-def test_a_rolled_back_controller_reuses_no_sid(node):
-    """The last chapter, because the next `apply` would reconfigure the controller and its members."""
+def test_a_rolled_back_controller_reuses_no_sid_and_enables_nobody(node):
+    """Late, because the next `apply` reconfigures the controller and its members."""
     def new_sid(name):
         node.in_guest("dc1", "samba-tool", "user", "add", name, "--random-password")
         return node.in_guest("dc1", "samba-tool", "user", "show", name, "--attributes=objectSid").stdout.split()[-1]
 
     node.succeed("guest", "snapshot", "dc1", "before")
     forgotten = new_sid("clara")
+    node.succeed("user", "disable", "anna")
     node.succeed("guest", "rollback", "dc1", "before")
     assert new_sid("dieter") != forgotten and forgotten.startswith("S-1-5-21-")
+    assert disabled_in_domain(node, "anna")
+    node.succeed("user", "enable", "anna")
+    assert not disabled_in_domain(node, "anna")
+
+
+def test_the_crm_continues_from_its_copy_at_a_second_site(node, office, program):
+    """The last chapter, because the first node is lost in it."""
+    def idle():
+        return "richtfest-" not in second.run("systemctl", "list-jobs").stdout
+
+    guests = ["dc1", "crm"]
+    with second_site(node, program, guests) as second:
+        wait_for(lambda: all(second.path(f"{POOL}/copies/{guest}/point.json").exists() for guest in guests),
+                 "the first copies", 1200, 5)
+        office.crm("bernd").create("party.party", name="Copied GmbH")
+        node.succeed("guest", "replicate", "crm")
+        node.save_journal()
+        node.power_off()
+        for guest in guests:
+            failover = second.spawn("richtfest", "guest", "failover", guest, "--source-is-off")
+            print(failover.communicate(timeout=1800)[0])
+            assert failover.returncode == 0
+        second.run("richtfest", "cluster", "sync", check=False)
+        wait_for(idle, "the second node's run", 1800, 5)
+        with relay(node.world, SECOND_ADDRESS, 443) as https:
+            office.site.port = https
+            assert "Copied GmbH" in office.parties("bernd")
+        assert "crm: sent" in second.run("richtfest", "mail", "test", "ops@test.example").stdout

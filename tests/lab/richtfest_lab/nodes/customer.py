@@ -19,7 +19,8 @@ from richtfest_lab.benches.container import TOP, node_root, wait_for
 from richtfest_lab.errors import LabError
 from richtfest_lab.guests import recipe_lab
 from richtfest_lab.inputs.profile import Profile
-from richtfest_lab.nodes.container_node import POOL, STATE, ContainerNode
+from richtfest_lab.network import mailbox
+from richtfest_lab.nodes.container_node import CLIENTS, POOL, STATE, ContainerNode
 
 GUESTS = {"dc1": "active-directory", "crm": "tryton", "ts1": "terminal-server"}
 APPLY_SECONDS = 3600
@@ -27,7 +28,8 @@ APPLY_SECONDS = 3600
 NO_DISKS = {"disk/1", "disk/2"}
 REPOSITORY = "/srv/backup"
 TIMER = f"[Unit]\nConditionPathExists={REPOSITORY}\n[Timer]\nOnCalendar=*:*:0/20\nAccuracySec=1s\n"
-RESUME = f"""[ -e /etc/bench/suspended ] || exit 0
+RESUME = f"""[ -e {STATE}/ca/mail.json ] || richtfest mail login </etc/bench/mail-password
+[ -e /etc/bench/suspended ] || exit 0
 for guest in {" ".join(GUESTS)}; do
     [ "$(virsh domstate $guest)" = running ] || virsh start $guest
     timeout 300 sh -c "until virsh domtime $guest; do sleep 1; done"
@@ -44,6 +46,7 @@ def sample_profile(public_key: str) -> Profile:
     for number in range(len(GUESTS)):
         profile.set(f"guests.{number}.cores", 1).set(f"guests.{number}.memory", "2 GB")
         profile.set(f"guests.{number}.disk", "10 GB")
+    profile.set("mail", {"server": f"smtp://{CLIENTS[0]}:587", "user": mailbox.USER, "from": mailbox.USER})
     return profile.set("access.tls", "own").set("updates", {"automatic": False})
 
 
@@ -54,6 +57,8 @@ class CustomerNode(ContainerNode):
         self.stored("/etc/systemd/system/richtfest-backup.timer.d/often.conf").write_text(TIMER)
         # Every `apply` tests the logins. Their hourly repetition would time out beside a backup on two emulating cores.
         self.at_boot("logins", "systemctl --quiet mask richtfest-logins.timer")
+        self.stored("/etc/bench/mail-password").write_text(mailbox.PASSWORD)
+        self.install(host.need("wireguard-go", "wireguard-go"), "/usr/bin/wireguard-go")
         self.stored("/etc/bench/resume").write_text(RESUME)
         self.stored("/etc/systemd/system/richtfest-apply.service.d/resume.conf").write_text(
             "[Service]\nExecStartPre=sh -e /etc/bench/resume\n")
@@ -70,6 +75,10 @@ class CustomerNode(ContainerNode):
         wait_for(lambda: self.unit(unit, "ExecMainExitTimestampMonotonic") != "0", unit, APPLY_SECONDS, 3)
         if self.unit(unit, "ExecMainStatus") != "0":
             raise LabError(f"{unit} failed:\n{self.journal('--boot', '--lines=60', '--unit', unit)}")
+
+    def save_journal(self) -> None:
+        if self.pid:
+            self.folder.parent.with_suffix(".log").write_text(self.run("journalctl", "--no-pager", check=False).stdout)
 
     def suspend_guests(self) -> None:
         self.run("systemctl", "stop", "richtfest-*.timer", "richtfest-watch.service")
@@ -158,4 +167,4 @@ def customer_node(kept: pathlib.Path, folder: pathlib.Path, program: str, more: 
         try:
             yield node
         finally:
-            folder.with_suffix(".log").write_text(node.run("journalctl", "--no-pager", check=False).stdout)
+            node.save_journal()
