@@ -130,6 +130,7 @@ class Container:
         self.at_boot("install", BOOT.format(enable=" ".join(units("node.enable")),
                                             mask=" ".join([*units("node.mask"), *NEED_HARDWARE])))
         self.options = [f"--bind={self.stored(path + '/file').parent}:{path}" for path in VOLUMES]
+        self.options += ["--system-call-filter=pidfd_getfd"]  # a stalled move closes QEMU's connections with it
         self.options += ["--bind=/dev/fuse"] * os.path.exists("/dev/fuse")
 
     def prepare(self, name, folder, lower):
