@@ -145,9 +145,10 @@ def test_link_cut_with_two_primaries_that_the_guests_side_loses(site):
 
 def test_a_fencer_that_started_without_the_configuration_is_restarted(site):
     active, standby = site.protected(site.n1)
+    standby.sh("systemctl stop richtfest-cluster-sync.timer richtfest-cluster-sync.service")  # it would repair it
     standby.start_fencer_without_cib()
     assert active.protection()["reason"] == "no-fencing"
-    standby.sh("richtfest cluster sync")
+    standby.sh("richtfest cluster sync; systemctl start richtfest-cluster-sync.timer")
     assert site.protected(active)[0] is active
 
 
