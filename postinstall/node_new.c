@@ -5,6 +5,7 @@
 #include "base/core/units.h"
 #include "postinstall/guest/artefact.h"
 #include "postinstall/libvirt/libvirt.h"
+#include "postinstall/model/directories.h"
 #include "postinstall/model/guest_address.h"
 #include "postinstall/model/guest_past.h"
 #include "postinstall/model/node.h"
@@ -99,7 +100,8 @@ static void add_guests(rf_node_model *model, const char *recipes_dir, rf_problem
     }
     for (size_t i = 0; i < model->guests_count; i++) {
         const char *directory = model->guests[i].asked->directory;
-        model->guests[i].directory = directory ? rf_node_guest_named(model, directory) : NULL;
+        model->guests[i].directory =
+            directory ? rf_node_guest_named(model, directory) ?: rf_directory_named(model, directory) : NULL;
         set_name(&model->guests[i], model);
         if (!model->guests[i].directory)
             rf_recipe_without_directory(model->guests[i].recipe);
@@ -173,6 +175,7 @@ rf_node_model *rf_node_model_new(const rf_profile *profile, const json_t *facts,
     if (profile->network.guests.subnet && rf_subnet_parse(profile->network.guests.subnet, &model->subnet, NULL) < 0)
         return NULL;
     model->cluster = rf_cluster_new(profile, facts, model->root, problems);
+    rf_directories_add(model);
     add_guests(model, recipes_dir, problems);
     place_guests(model, facts, problems);
     rf_guest_pasts_check(model, json_object_get(facts, "past"), problems);
@@ -199,6 +202,7 @@ void rf_node_model_free(rf_node_model *model)
         free(model->retired[i].name);
     free(model->retired);
     free(model->guests);
+    rf_directories_free(model);
     free(model->admins);
     json_decref(model->artefacts);
     free(model->bridges);

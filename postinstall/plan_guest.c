@@ -27,6 +27,7 @@
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/libvirt/tuning.h"
+#include "postinstall/model/directories.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/revocations.h"
 #include "postinstall/office/profile_users.h"
@@ -100,7 +101,8 @@ bool rf_guest_left_off(const struct rf_node_guest *guest, const json_t *facts)
 /* One that is left off has no such step; who can't do without it says so itself. */
 static void wait_for_directory(struct rf_step *step, const struct rf_node_guest *guest, const json_t *facts, bool any)
 {
-    if (!guest->directory || !rf_placement_planned(guest->directory) || rf_guest_left_off(guest->directory, facts))
+    if (!rf_own_controller(guest) || !rf_placement_planned(guest->directory) ||
+        rf_guest_left_off(guest->directory, facts))
         return;
     rf_autofree char *id = rf_format("health/%s", guest->directory->asked->name);
     rf_step_after(step, id, any);
@@ -153,7 +155,7 @@ static char *domain_title(const struct rf_node_guest *guest, const struct guest_
 static void add_restore(rf_plan *plan, const struct rf_node_guest *guest, const json_t *facts, struct guest_view *view)
 {
     const json_t *marked = json_object_get(facts, "restore");
-    const struct rf_node_guest *directory = guest->directory;
+    const struct rf_node_guest *directory = rf_own_controller(guest);
     if (!is_true(marked, guest->asked->name))
         return;
     rf_autofree char *title = rf_format("Restore %s from its newest backup%s", guest->asked->name,

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../docs/reference/profile.schema.json
 #
 # Sample customer: a rented server with 6 cores, 24 GB of memory and two mirrored disks. It runs a domain controller,
-# a CRM, a terminal server, and files and calendars, all with one login.
+# a CRM, a terminal server, Nextcloud, network drives and a password portal, all with one login.
 # Smaller profiles are in profiles/examples.
 #
 # Copy this file, enter the customer's values, and validate it before booting:
@@ -110,6 +110,23 @@ guests:
     settings:
       host: cloud.musterkunde.example
       group: cloud-users
+
+  # Network drives (Samba), on the terminal server's desktop and on Windows through the VPN.
+  - name: files
+    recipe: file-server
+    disk: 500 GB
+    directory: dc1
+    settings:
+      shares:
+        - {name: Office, write: [ts-users], read: [crm-users]}
+      home: true
+
+  # Users change their password here, and must do so after `richtfest user add` and `richtfest user reset`.
+  - name: password
+    recipe: password-portal
+    directory: dc1
+    settings:
+      host: password.musterkunde.example
 
 # External access. Public hostnames (`host` above) must resolve to this server. Their certificates come from Let's
 # Encrypt, or from the node's own CA while that is unreachable. RDP and file shares require the VPN:

@@ -10,7 +10,7 @@
 static const struct section {
     const char *parent, *key;
 } sections[] = {{"node", "admins"}, {"node", "timezone"}, {"network", "guests"}, {NULL, "cluster"},
-                {NULL, "access"},   {NULL, "guests"},     {NULL, "mail"}};
+                {NULL, "access"},   {NULL, "guests"},     {NULL, "mail"},        {NULL, "directories"}};
 
 static const struct section heartbeat = {"monitoring", "heartbeat"};
 

@@ -52,6 +52,8 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_user_unlock,
     &rf_cmd_mail_login,
     &rf_cmd_mail_test,
+    &rf_cmd_directory_login,
+    &rf_cmd_admin_revoke,
     &rf_cmd_guest_list,
     &rf_cmd_guest_console,
     &rf_cmd_guest_shutdown,

@@ -49,7 +49,8 @@ extern const struct rf_subcommand rf_cmd_guest_inspect, rf_cmd_guest_cdrom;
 
 extern const struct rf_subcommand rf_cmd_user_list, rf_cmd_user_add, rf_cmd_user_import, rf_cmd_user_disable,
     rf_cmd_user_enable, rf_cmd_user_reset, rf_cmd_user_unlock;
-extern const struct rf_subcommand rf_cmd_mail_login, rf_cmd_mail_test, rf_cmd_vpn_revoke;
+extern const struct rf_subcommand rf_cmd_mail_login, rf_cmd_mail_test, rf_cmd_vpn_revoke, rf_cmd_directory_login,
+    rf_cmd_admin_revoke;
 extern const struct rf_subcommand rf_cmd_new, rf_cmd_manual;
 extern const struct rf_subcommand rf_cmd_handover, rf_cmd_proxmox_answer;
 

@@ -4,6 +4,8 @@
 #include "base/core/memory.h"
 #include "installer/document/dns.h"
 #include "installer/system/host_keys.h"
+#include "postinstall/model/directories.h"
+#include "postinstall/model/drives.h"
 #include "postinstall/model/revocations.h"
 #include "postinstall/network/vpn.h"
 #include "postinstall/network/vpn_sites.h"
@@ -88,7 +90,7 @@ static json_t *guest_facts(const struct rf_node_guest *guest)
 {
     const rf_node_model *model = guest->node;
     /* VPN peers can resolve a guest's name only through its domain controller. */
-    const char *vpn_host = guest->directory ? guest->fqdn : guest->address;
+    const char *vpn_host = rf_own_controller(guest) ? guest->fqdn : guest->address;
     uint64_t disks = 0;
     for (size_t i = 0; i < rf_guest_disk_count(guest); i++)
         disks += rf_guest_disk_bytes(guest, i);
@@ -130,6 +132,24 @@ static json_t *backup_facts(const rf_profile *profile)
                      keep, "test_days", (int)profile->backup.test);
 }
 
+static json_t *domain_facts(const struct rf_node_guest *controller)
+{
+    return json_pack("{s:s,s:s?,s:s?,s:o}", "name", controller->zone, "server",
+                     controller->existing ? controller->fqdn : NULL, "portal", rf_domain_portal(controller), "drives",
+                     rf_domain_drives(controller));
+}
+
+static json_t *domains_facts(const rf_node_model *model)
+{
+    json_t *domains = json_array();
+    for (size_t i = 0; i < model->guests_count; i++)
+        if (model->guests[i].recipe->serves_directory)
+            json_array_append_new(domains, domain_facts(&model->guests[i]));
+    for (size_t i = 0; i < model->directories_count; i++)
+        json_array_append_new(domains, domain_facts(&model->directories[i]));
+    return domains;
+}
+
 static json_t *office_facts(const rf_node_model *model)
 {
     const struct rf_email *mail = &model->profile->mail;
@@ -137,8 +157,8 @@ static json_t *office_facts(const rf_node_model *model)
     bool users = false;
     for (size_t i = 0; i < model->guests_count; i++)
         users |= rf_revocations_domain(&model->guests[i]) == &model->guests[i];
-    return json_pack("{s:b,s:s?,s:s?,s:s?}", "users", users, "mail_server", mail->server, "mail_from", mail->from,
-                     "sites", sites);
+    return json_pack("{s:b,s:s?,s:s?,s:s?,s:o}", "users", users, "mail_server", mail->server, "mail_from", mail->from,
+                     "sites", sites, "domains", domains_facts(model));
 }
 
 json_t *rf_document_facts(const rf_node_model *model, const rf_machine *machine, const char *customer)

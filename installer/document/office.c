@@ -16,15 +16,54 @@ static void user_steps(struct rf_html *html)
                     "öffentliche Links. Die Daten bleiben erhalten.");
 }
 
+static void drive_steps(struct rf_html *html, const json_t *drives)
+{
+    size_t index;
+    json_t *drive;
+    json_array_foreach(drives, index, drive)
+    {
+        if (json_is_true(json_object_get(drive, "personal")))
+            rf_html_element(html, "li", drive, "Your private folder is in `\\\\{server}\\{share}`.",
+                            "Ihr persönlicher Ordner liegt in `\\\\{server}\\{share}`.");
+        else
+            rf_html_element(html, "li", drive, "Network drive: `\\\\{server}\\{share}`",
+                            "Netzlaufwerk: `\\\\{server}\\{share}`");
+    }
+    if (json_array_size(drives))
+        rf_html_element(html, "li", NULL,
+                        "On a remote desktop, your drives are in the folder `Drives`. Look for a deleted file in the "
+                        "drive's folder `Recycle Bin`.",
+                        "Auf dem Remotedesktop liegen Ihre Laufwerke im Ordner `Drives`. Suchen Sie eine gelöschte "
+                        "Datei im Ordner `Recycle Bin` des Laufwerks.");
+}
+
+static void domain_steps(struct rf_html *html, const json_t *domain)
+{
+    if (rf_json_string(domain, "server"))
+        rf_html_element(html, "li", domain,
+                        "The users of `{name}` are managed on `{server}`. When an employee leaves, also run `sudo "
+                        "richtfest user disable NAME` to end sessions and public links.",
+                        "Die Benutzer von `{name}` werden auf `{server}` verwaltet. Verlässt jemand die Firma, sperrt "
+                        "zusätzlich `sudo richtfest user disable NAME` Sitzungen und öffentliche Links.");
+    if (rf_json_string(domain, "portal"))
+        rf_html_element(
+            html, "li", domain,
+            "Change your password at `https://{portal}`. Do that first whenever an administrator gives you a new one.",
+            "Ändern Sie Ihr Passwort unter `https://{portal}`. Tun Sie das zuerst, wenn Sie von einem Administrator "
+            "ein neues erhalten.");
+    drive_steps(html, json_object_get(domain, "drives"));
+}
+
 void rf_document_office(struct rf_html *html, const json_t *facts)
 {
     const json_t *office = json_object_get(facts, "office");
     const bool users = json_is_true(json_object_get(office, "users")),
                vpn = json_is_object(json_object_get(facts, "vpn"));
-    if (!users && !vpn && !rf_json_string(office, "mail_server"))
-        return;
+    const json_t *domains = json_object_get(office, "domains");
     rf_html_element(html, "h2", NULL, "Daily tasks", "Aufgaben im Alltag");
     rf_html_raw(html, "<ul>\n");
+    for (size_t i = 0; i < json_array_size(domains); i++)
+        domain_steps(html, json_array_get(domains, i));
     if (users)
         user_steps(html);
     if (vpn)
@@ -41,5 +80,10 @@ void rf_document_office(struct rf_html *html, const json_t *facts)
                         "password changes, an administrator must run `sudo richtfest mail login`.",
                         "Die Anwendungen senden E-Mails als `{mail_from}` über `{mail_server}`. Ändert sich das "
                         "Passwort dieses Kontos, muss ein Administrator `sudo richtfest mail login` ausführen.");
+    rf_html_element(
+        html, "li", NULL,
+        "An administrator leaves: remove the name from the profile, then run `sudo richtfest admin revoke NAME`.",
+        "Ein Administrator scheidet aus: Entfernen Sie den Namen aus dem Profil und führen Sie dann `sudo richtfest "
+        "admin revoke NAME` aus.");
     rf_html_raw(html, "</ul>\n");
 }

@@ -50,7 +50,7 @@ static void warn_named_members(const rf_profile *profile, rf_problems *warnings)
 static void warn_unprotected_directory(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
 {
     rf_autofree char *key = rf_format("guests[%zu].ha", index);
-    if (guest->asked->ha && guest->directory != guest && !guest->directory->asked->ha)
+    if (guest->asked->ha && !guest->directory->existing && !guest->directory->asked->ha)
         rf_profile_problem(
             guest->node->profile, warnings, key,
             "nobody can log in to %s while the node of its domain controller is down; set `ha` on %s too",

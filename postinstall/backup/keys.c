@@ -61,7 +61,7 @@ int rf_backup_keys_need_leader(const rf_node_model *model, rf_error **err)
                    leader ? leader->id : "the leader");
 }
 
-static int generate_ssh_key(rf_runner *runner, const rf_node_model *model, const char *key, rf_error **err)
+int rf_backup_generate_ssh_key(rf_runner *runner, const rf_node_model *model, const char *key, rf_error **err)
 {
     rf_autofree char *public = rf_format("%s.pub", key);
     if (rf_remove_file(key, err) < 0 ||
@@ -78,9 +78,14 @@ static bool lacks(const char *keys, const char *file)
     return !rf_exists(path);
 }
 
+bool rf_backup_uses_sftp(const rf_node_model *model)
+{
+    return strncmp(model->profile->backup.repository, "sftp:", strlen("sftp:")) == 0;
+}
+
 static bool lacks_ssh_key(const rf_node_model *model, const char *keys)
 {
-    return strncmp(model->profile->backup.repository, "sftp:", strlen("sftp:")) == 0 && lacks(keys, "ssh_key.pub");
+    return rf_backup_uses_sftp(model) && lacks(keys, "ssh_key.pub");
 }
 
 static int generate(rf_runner *runner, const rf_node_model *model, const char *keys, rf_error **err)
@@ -90,7 +95,7 @@ static int generate(rf_runner *runner, const rf_node_model *model, const char *k
     if (rf_make_dirs(keys, 0700, err) < 0 ||
         (!rf_exists(path) && rf_write_file(path, password, strlen(password), 0600, err) < 0))
         return -1;
-    return lacks_ssh_key(model, keys) ? generate_ssh_key(runner, model, key, err) : 0;
+    return lacks_ssh_key(model, keys) ? rf_backup_generate_ssh_key(runner, model, key, err) : 0;
 }
 
 /* The leader keeps the first proposal, so members that start together end up with one password. */

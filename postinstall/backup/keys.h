@@ -18,6 +18,10 @@ char *rf_backup_keys_path(const rf_node_model *model, const char *file);
 /* Generates the password, and an SSH key for an SFTP repository, unless they exist. */
 int rf_backup_keys_ensure(rf_runner *runner, const rf_node_model *model, rf_error **err);
 
+/* Whether the repository needs an SSH key, and a new one at the path `key`. */
+bool rf_backup_uses_sftp(const rf_node_model *model);
+int rf_backup_generate_ssh_key(rf_runner *runner, const rf_node_model *model, const char *key, rf_error **err);
+
 /* Lines of NAME=VALUE as an object that the caller owns. RF_USAGE for an unknown name; no message quotes a value. */
 json_t *rf_backup_credentials_parse(const char *text, rf_error **err);
 

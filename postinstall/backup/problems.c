@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "postinstall/backup/conflict.h"
 #include "postinstall/backup/keys.h"
+#include "postinstall/backup/rotation.h"
 #include "postinstall/backup/schedule.h"
 #include "postinstall/backup/survey.h"
 #include "postinstall/model/lineage.h"
@@ -98,6 +99,10 @@ static void add_job(json_t *problems, const rf_node_model *model, struct rf_job 
         add(problems, WARNS, "backup-key", "",
             "the backup password has not been exported, so no backup survives the loss of this node; run 'richtfest "
             "state export' and keep the file elsewhere");
+    if (job.kind == RF_JOB_NODE && rf_backup_rotation_pending(model))
+        add(problems, WARNS, "backup-key", "/old",
+            "a former admin's backup password still works; run 'richtfest state export', then 'richtfest backup "
+            "login'");
 }
 
 json_t *rf_backup_problems(const rf_node_model *model, const json_t *findings, time_t now)

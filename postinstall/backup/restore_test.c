@@ -15,6 +15,7 @@
 #include "postinstall/libvirt/domain_xml.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/model/capacity.h"
+#include "postinstall/model/directories.h"
 #include "postinstall/secrets/ca.h"
 
 #include <string.h>
@@ -202,7 +203,7 @@ static int await_probe(const struct test *test, const struct copy *copy, const s
     }
 }
 
-/* Probes through the reverse proxy test the node, and the isolated network has no proxy. */
+/* Probes through the reverse proxy test the node, and the isolated network has no proxy and no existing domain. */
 static int prove(struct test *test, struct copy *copy, json_t *passed, rf_error **err)
 {
     const rf_recipe *recipe = copy->guest->recipe;
@@ -210,7 +211,7 @@ static int prove(struct test *test, struct copy *copy, json_t *passed, rf_error 
     if (boot(test, copy, err) < 0)
         return -1;
     for (size_t i = 0; i < recipe->probes_count; i++) {
-        if (recipe->probes[i].via_proxy)
+        if (recipe->probes[i].via_proxy || (recipe->probes[i].of_directory && !test->directory.guest))
             continue;
         if (await_probe(test, copy, &recipe->probes[i], err) < 0)
             return -1;
@@ -234,8 +235,8 @@ static int choose(const struct rf_backup *backup, struct copy *copy, const char 
 /* 1 if the copies fit beside the running guests. */
 static int check_memory(const struct rf_node_guest *guest, json_t *details, rf_error **err)
 {
-    const uint64_t needed =
-        guest->memory + RF_GUEST_OVERHEAD + (guest->directory ? guest->directory->memory + RF_GUEST_OVERHEAD : 0);
+    const uint64_t needed = guest->memory + RF_GUEST_OVERHEAD +
+                            (rf_own_controller(guest) ? guest->directory->memory + RF_GUEST_OVERHEAD : 0);
     uint64_t left;
     if (rf_domain_memory_left(guest->node, &left, err) < 0)
         return -1;
@@ -249,17 +250,18 @@ static int check_memory(const struct rf_node_guest *guest, json_t *details, rf_e
 int rf_restore_test(struct rf_backup *backup, const struct rf_node_guest *guest, const char *at, json_t *details,
                     rf_error **err)
 {
-    RF_CLEANUP(test_clear) struct test test = {backup, .directory.guest = guest->directory, .subject.guest = guest};
+    RF_CLEANUP(test_clear)
+    struct test test = {backup, .directory.guest = rf_own_controller(guest), .subject.guest = guest};
     rf_autojson json_t *passed = json_array();
     if (rf_backup_open(backup, RF_BACKUP_READ, err) < 0 || choose(backup, &test.subject, at, err) < 0 ||
-        (guest->directory && choose(backup, &test.directory, NULL, err) < 0))
+        (test.directory.guest && choose(backup, &test.directory, NULL, err) < 0))
         return -1;
     test.sandbox = rf_sandbox_open(backup, err);
     const int fits = test.sandbox ? check_memory(guest, details, err) : -1;
     if (fits <= 0)
         return fits;
     if (rf_test_network_create(backup, &test.network, err) < 0 ||
-        (guest->directory && prove(&test, &test.directory, NULL, err) < 0) ||
+        (test.directory.guest && prove(&test, &test.directory, NULL, err) < 0) ||
         prove(&test, &test.subject, passed, err) < 0)
         return -1;
     return json_object_update_new(

@@ -33,7 +33,7 @@ struct rf_recipe_secret {
 
 /* Who reaches a port from beyond the guest's own node. */
 enum rf_recipe_to {
-    RF_TO_MEMBERS = 1, /* the guests whose directory this guest is */
+    RF_TO_MEMBERS = 1, /* the members of this guest's domain */
     RF_TO_GUESTS = 2,  /* every guest of the node */
     RF_TO_VPN = 4,     /* the peers of access.vpn */
 };
@@ -99,6 +99,9 @@ typedef struct rf_recipe {
     struct rf_recipe_publish publish;
     enum rf_recipe_directory wants_directory;
     bool serves_directory; /* it holds the accounts, and enrols members (/usr/lib/richtfest/enrol) */
+    bool serves_drives;    /* a file server, with the settings `shares` and `home` */
+    bool serves_passwords; /* its public page lets users change their password */
+    bool drives;           /* it gets the list of its domain's network drives */
     char *zone;            /* the setting whose value is the DNS zone that this guest serves; or NULL */
     json_t *configure; /* array of strings: run with the guest's description when its settings changed; may be empty */
     json_t *after_restore;  /* the same, run after a restore or rollback */

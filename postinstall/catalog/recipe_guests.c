@@ -43,12 +43,13 @@ static void check_directory(const struct rf_guest_set *all, size_t index)
         return;
     }
     size_t named = guest->directory ? index_of(all->profile, guest->directory) : all->profile->guests_count;
-    if (named == all->profile->guests_count || !all->recipes[named])
+    const bool existing = rf_profile_directory(all->profile, guest->directory);
+    if (!existing && (named == all->profile->guests_count || !all->recipes[named]))
         return; /* none, or the profile's own rules have said that it is unknown */
     if (recipe->wants_directory == RF_DIRECTORY_NONE)
         rf_profile_problem_key(all->profile, all->problems, path,
                                "'%s' does not use a domain controller; remove this key", recipe->name);
-    else if (!all->recipes[named]->serves_directory)
+    else if (!existing && !all->recipes[named]->serves_directory)
         rf_profile_problem(all->profile, all->problems, path,
                            example ? "\"%s\" (%s) is not a domain controller; use for example `%s`"
                                    : "\"%s\" (%s) is not a domain controller, and this profile has none%s",
@@ -118,10 +119,16 @@ static const char **groups_of(const rf_recipe *recipe, const json_t *settings, s
     return NULL;
 }
 
-static void say_no_group(const struct rf_guest_set *all, size_t index, size_t directory, const char *group,
-                         const char *near)
+static void require_group(const struct rf_guest_set *all, size_t directory, const char *path, const char *group)
 {
-    rf_autofree char *path = rf_format("guests[%zu].settings." GROUP, index);
+    size_t count = 0;
+    rf_autofree const char **names = groups_of(all->recipes[directory], all->settings[directory], &count);
+    if (!group || !*group || !names)
+        return;
+    for (size_t i = 0; i < count; i++)
+        if (names[i] && strcasecmp(names[i], group) == 0)
+            return;
+    const char *near = rf_suggest(group, names, count);
     rf_autofree char *note = rf_lookalike_note(group);
     rf_autofree char *advice = near ? rf_format("did you mean \"%s\"?", near)
                                     : rf_format("also add it to guests[%zu].settings.groups", directory);
@@ -147,15 +154,33 @@ static void check_group(const struct rf_guest_set *all, size_t index)
     size_t directory = directory_of(all, index), count = 0;
     if (directory == index || directory == all->profile->guests_count)
         return;
-    const char *group = rf_json_string(all->settings[index], GROUP);
+    rf_autofree char *path = rf_format("guests[%zu].settings." GROUP, index);
     rf_autofree const char **names = groups_of(all->recipes[directory], all->settings[directory], &count);
     check_service_account(all, index, names, count);
-    if (!group || !*group || !names)
-        return;
-    for (size_t i = 0; i < count; i++)
-        if (names[i] && strcasecmp(names[i], group) == 0)
-            return;
-    say_no_group(all, index, directory, group, rf_suggest(group, names, count));
+    require_group(all, directory, path, rf_json_string(all->settings[index], GROUP));
+}
+
+static void check_share(const struct rf_guest_set *all, size_t index, size_t place, const json_t *share)
+{
+    static const char *const keys[] = {"write", "read"};
+    const size_t directory = directory_of(all, index);
+    rf_autofree char *at = rf_format("guests[%zu].settings.shares[%zu]", index, place),
+                     *disk = rf_format("%s.disk", at);
+    if (rf_json_integer(share, "disk", 1) > 1 + (json_int_t)all->profile->guests[index].data_disks_count)
+        rf_profile_problem(all->profile, all->problems, disk, "the guest has no such disk; add it to `data_disks`");
+    for (size_t i = 0; directory < all->profile->guests_count && i < RF_COUNT(keys); i++) {
+        const json_t *groups = json_object_get(share, keys[i]);
+        rf_autofree char *path = rf_format("%s.%s", at, keys[i]);
+        for (size_t j = 0; j < json_array_size(groups); j++)
+            require_group(all, directory, path, json_string_value(json_array_get(groups, j)));
+    }
+}
+
+static void check_shares(const struct rf_guest_set *all, size_t index)
+{
+    const json_t *shares = all->recipes[index]->serves_drives ? json_object_get(all->settings[index], "shares") : NULL;
+    for (size_t i = 0; i < json_array_size(shares); i++)
+        check_share(all, index, i, json_array_get(shares, i));
 }
 
 /* The value of a guest's setting that must be its own; NULL where it has none. Borrowed. */
@@ -189,6 +214,18 @@ static void check_own(const struct rf_guest_set *all, size_t index, const char *
         rf_profile_problem(all->profile, all->problems, path,
                            "%s is already used by guests[%zu]; each guest needs %s of its own", value, i, what);
         return;
+    }
+}
+
+static void check_new_realm(const struct rf_guest_set *all, size_t index)
+{
+    const char *setting = zone(all->recipes[index]), *realm = value_of(all, index, setting);
+    for (size_t i = 0; realm && i < all->profile->directories_count; i++) {
+        rf_autofree char *path = rf_format("guests[%zu].settings.%s", index, setting);
+        if (strcasecmp(realm, all->profile->directories[i].realm ?: "") == 0)
+            rf_profile_problem(all->profile, all->problems, path,
+                               "%s already exists (directories[%zu]), and a second domain controller is not supported",
+                               realm, i);
     }
 }
 
@@ -313,6 +350,8 @@ void rf_recipe_check_together(const struct rf_guest_set *all)
         check_directory(all, i);
         check_machine_name(all, i);
         check_group(all, i);
+        check_shares(all, i);
+        check_new_realm(all, i);
         check_users(all, i);
         check_peers_names(all, i);
         check_own(all, i, published, "a public hostname");

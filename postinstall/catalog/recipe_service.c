@@ -75,9 +75,10 @@ static void read_port(rf_recipe *recipe, const struct rf_reader *at)
         rf_reader_problem(at, NULL, "the key 'protocol' is missing");
     if (!range || !rf_port_range_parse(range, &port->port, &port->last))
         rf_reader_problem(at, "port", "expected a port from 1 to 65535, or an ascending range such as 50000-50127");
-    if ((port->to & RF_TO_MEMBERS) && !recipe->serves_directory)
-        rf_reader_problem(at, "to",
-                          "only a domain controller has members; set 'serves: directory', or use guests or vpn here");
+    if ((port->to & RF_TO_MEMBERS) && !recipe->serves_directory && recipe->wants_directory != RF_DIRECTORY_REQUIRED)
+        rf_reader_problem(
+            at, "to",
+            "only a domain has members; set 'serves: directory' or 'directory: required', or use guests or vpn here");
 }
 
 static void read_publish(rf_recipe *recipe, const struct rf_reader *root)
@@ -112,10 +113,15 @@ static void read_publish(rf_recipe *recipe, const struct rf_reader *root)
 static void read_directory(rf_recipe *recipe, const struct rf_reader *root)
 {
     static const char *const accounts[] = {"shared", "own"};
-    static const char *const wants[] = {"none", "optional", "required"}, *const serves[] = {"nothing", "directory"};
+    static const char *const wants[] = {"none", "optional", "required"};
+    static const char *const serves[] = {"nothing", "directory", "drives", "passwords"};
     recipe->wants_directory =
         (enum rf_recipe_directory)rf_reader_word(root, "directory", wants, RF_COUNT(wants), RF_DIRECTORY_NONE);
-    recipe->serves_directory = rf_reader_word(root, "serves", serves, RF_COUNT(serves), 0) == 1;
+    const size_t served = rf_reader_word(root, "serves", serves, RF_COUNT(serves), 0);
+    recipe->serves_directory = served == 1;
+    recipe->serves_drives = served == 2;
+    recipe->serves_passwords = served == 3;
+    recipe->drives = rf_reader_boolean(root, "drives", false);
     recipe->own_probe_account = rf_reader_word(root, "probe_account", accounts, RF_COUNT(accounts), 0) == 1;
     recipe->zone = rf_strdup(rf_reader_string(root, "zone", false));
     if (recipe->zone && !rf_recipe_setting_named(recipe, recipe->zone))

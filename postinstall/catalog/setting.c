@@ -379,6 +379,7 @@ static const struct rf_setting_type *const types[] = {&boolean,
                                                       &rf_setting_names,
                                                       &rf_setting_paths,
                                                       &rf_setting_accounts,
+                                                      &rf_setting_shares,
                                                       &rf_setting_compose,
                                                       &rf_setting_variables,
                                                       &rf_setting_url_path};

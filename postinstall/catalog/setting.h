@@ -108,5 +108,6 @@ bool rf_setting_is_name(const char *text);
 extern const struct rf_setting_type rf_setting_text, rf_setting_email;  /* setting.c */
 extern const struct rf_setting_type rf_setting_names, rf_setting_paths; /* setting_list.c */
 extern const struct rf_setting_type rf_setting_accounts;                /* setting_accounts.c */
+extern const struct rf_setting_type rf_setting_shares;                  /* setting_shares.c */
 extern const struct rf_setting_type rf_setting_compose, rf_setting_variables,
     rf_setting_url_path; /* setting_compose.c */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* What lists of names and lists of accounts share. Only setting_list.c and setting_accounts.c include this. */
+/* What the setting types that are lists have in common. */
 #pragma once
 
 #include "postinstall/catalog/setting.h"

@@ -9,7 +9,7 @@
 #include "postinstall/cluster/files.h"
 #include "postinstall/cluster/sections.h"
 #include "postinstall/cluster/ssh.h"
-#include "postinstall/model/mail.h"
+#include "postinstall/model/logins.h"
 #include "profiles/shared.h"
 
 #include <string.h>
@@ -91,6 +91,17 @@ static json_t *provisioned_guests(const json_t *bundle)
     return guests;
 }
 
+static void add_logins(json_t *shared, const json_t *bundle)
+{
+    const char *file;
+    json_t *entry;
+    json_object_foreach(json_object_get(rf_bundle_entry(bundle, "files", "ca"), "entries"), file, entry)
+    {
+        if (rf_is_login_file(file))
+            json_object_set(shared, file, entry);
+    }
+}
+
 char *rf_bundle_digest(const json_t *bundle)
 {
     rf_autojson json_t *shared = rf_cluster_bundle_public(bundle);
@@ -98,7 +109,7 @@ char *rf_bundle_digest(const json_t *bundle)
     json_object_del(shared, "joining");
     json_object_set_new(shared, "provisioned", provisioned_guests(bundle));
     json_object_set(shared, "vpn", rf_bundle_entry(bundle, "files", "vpn"));
-    json_object_set(shared, "mail", rf_bundle_entry(rf_bundle_entry(bundle, "files", "ca"), "entries", RF_MAIL_LOGIN));
+    add_logins(shared, bundle);
     json_object_set(shared, "sections", json_object_get(bundle, "sections"));
     rf_autosecret char *text = json_dumps(shared, JSON_COMPACT | JSON_SORT_KEYS);
     char *digest = rf_alloc(RF_SHA256_HEX);

@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "postinstall/cluster/publish.h"
 #include "postinstall/cluster/state.h"
+#include "postinstall/model/directories.h"
 #include "postinstall/model/placement.h"
 
 bool rf_cluster_ready(const rf_node_model *model)
@@ -115,6 +116,6 @@ static const struct rf_step_ops step_directory = {"directory", directory_probe, 
 
 void rf_remote_directory_plan_add(const struct rf_node_guest *guest, bool provisioned, rf_plan *plan)
 {
-    if (guest->directory && !rf_placement_planned(guest->directory))
+    if (rf_own_controller(guest) && !rf_placement_planned(guest->directory))
         add_guest_step(plan, &step_directory, guest, "Wait for the domain controller of")->done = provisioned;
 }

@@ -6,6 +6,7 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/guest/existing_domain.h"
 #include "postinstall/guest/probe_account.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/libvirt/agent_libvirt.h"
@@ -97,26 +98,39 @@ static int enrol_verify(struct rf_step_env *env, const void *arg, rf_error **err
     return is_recorded(arg) ? 0 : rf_fail(err, RF_FAILED, "verification failed: the enrolment is not recorded");
 }
 
-int rf_enrol_ask(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *directory, unsigned seconds,
-                 rf_error **err)
+static int ask_guest(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *directory,
+                     const json_t *request, unsigned seconds, rf_error **err)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RECORD), *state = rf_guest_state_path(guest, "");
-    rf_autojson json_t *pending = rf_secret_pending(guest), *request = request_of(guest, pending);
-    rf_autojson json_t *argv = json_pack("[s]", PROGRAM), *now = record_now(guest);
+    rf_autojson json_t *argv = json_pack("[s]", PROGRAM);
     rf_autosecret char *input = json_dumps(request, JSON_COMPACT);
-    rf_autofree char *text = rf_json_text(now);
-    if (rf_make_dirs(state, 0700, err) < 0)
-        return -1;
     if (rf_guest_exec(env, directory, argv, input, seconds, err) < 0 ||
         rf_probe_account_ensure(env, guest, directory, seconds, err) < 0)
         return rf_wrap(err, "domain controller %s", guest->directory->asked->name);
+    return 0;
+}
+
+int rf_enrol_ask(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *directory, unsigned seconds,
+                 rf_error **err)
+{
+    if (guest->directory->existing && guest->node->profile->backup.read_only)
+        return rf_fail(err, RF_FAILED, "with `backup.read_only`, the accounts in %s stay those of the original node",
+                       guest->directory->zone);
+    rf_autofree char *path = rf_guest_state_path(guest, RECORD), *state = rf_guest_state_path(guest, "");
+    rf_autojson json_t *pending = rf_secret_pending(guest), *request = request_of(guest, pending);
+    rf_autojson json_t *now = record_now(guest);
+    rf_autofree char *text = rf_json_text(now);
+    if (rf_make_dirs(state, 0700, err) < 0)
+        return -1;
+    if (guest->directory->existing ? rf_existing_enrol(env, guest, request, err) < 0
+                                   : ask_guest(env, guest, directory, request, seconds, err) < 0)
+        return -1;
     return rf_write_file(path, text, strlen(text), 0600, err);
 }
 
 static int enrol_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const struct rf_node_guest *guest = arg;
-    rf_autoagent rf_agent *agent = rf_agent_anywhere(guest->directory);
+    rf_autoagent rf_agent *agent = guest->directory->existing ? NULL : rf_agent_anywhere(guest->directory);
     return rf_enrol_ask(env, guest, agent, rf_guest_patience(guest, SECONDS), err);
 }
 

@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "postinstall/guest/configure.h"
 #include "postinstall/health/guest_exec.h"
+#include "postinstall/model/revocations.h"
 #include "postinstall/probe/probe.h"
 #include "postinstall/secrets/secret.h"
 
@@ -21,6 +22,13 @@ bool rf_probe_account_missing(const struct rf_node_guest *guest)
 {
     rf_autojson json_t *kept = rf_secret_kept(guest);
     return rf_probe_account_wanted(guest) && !rf_json_string(kept, RF_SECRET_PROBE);
+}
+
+char *rf_probe_account_password(const struct rf_node_guest *guest)
+{
+    rf_autojson json_t *kept = rf_secret_kept(guest), *pending = rf_secret_pending(guest);
+    const bool rotate = rf_rotation_time(guest->node) && rf_json_string(pending, RF_SECRET_SERVICE);
+    return (rotate ? NULL : rf_strdup(rf_json_string(kept, RF_SECRET_PROBE))) ?: rf_password(PASSWORD_LENGTH);
 }
 
 /* 1 if the domain controller has the program, or gets it from its own job in this run. */
@@ -44,8 +52,8 @@ int rf_probe_account_ensure(struct rf_step_env *env, const struct rf_node_guest 
                      guest->directory->asked->name);
     if (able <= 0)
         return able < 0 ? -1 : rf_secret_keep(guest, RF_SECRET_PROBE, NULL, err);
-    rf_autojson json_t *kept = rf_secret_kept(guest), *argv = json_pack("[s]", PROGRAM);
-    rf_autosecret char *password = rf_strdup(rf_json_string(kept, RF_SECRET_PROBE)) ?: rf_password(PASSWORD_LENGTH);
+    rf_autojson json_t *argv = json_pack("[s]", PROGRAM);
+    rf_autosecret char *password = rf_probe_account_password(guest);
     rf_autojson json_t *request = json_pack("{s:s,s:s,s:[s*]}", "member", guest->asked->name, "password", password,
                                             "groups", rf_json_string(guest->settings, "group"));
     rf_autosecret char *input = json_dumps(request, JSON_COMPACT);

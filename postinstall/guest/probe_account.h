@@ -19,3 +19,6 @@ bool rf_probe_account_missing(const struct rf_node_guest *guest);
  * programs is no error: the member then uses the shared account. Repeatable. */
 int rf_probe_account_ensure(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *directory,
                             unsigned seconds, rf_error **err);
+
+/* The password to set: the kept one, or a new one if there is none or it is being rotated. The caller frees it. */
+char *rf_probe_account_password(const struct rf_node_guest *guest);

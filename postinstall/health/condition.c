@@ -127,6 +127,13 @@ static void add_mail(json_t *condition, const struct rf_node_guest *guest, const
                     rf_format("guest %s cannot send mail: %s", guest->asked->name, problem));
 }
 
+static void add_warning(json_t *condition, const struct rf_node_guest *guest, const json_t *report)
+{
+    rf_autofree char *warning = text_of(report, "warning");
+    if (warning)
+        add_problem(condition, guest, "warning", false, rf_format("guest %s: %s", guest->asked->name, warning));
+}
+
 json_t *rf_guest_condition(const struct rf_node_guest *guest, time_t now)
 {
     if (!rf_guest_is_local(guest) || !rf_guest_settled(guest))
@@ -140,5 +147,6 @@ json_t *rf_guest_condition(const struct rf_node_guest *guest, time_t now)
     add_restore(condition, guest, report);
     add_accounts(condition, guest);
     add_mail(condition, guest, report);
+    add_warning(condition, guest, report);
     return record || json_array_size(json_object_get(condition, "problems")) ? RF_STEAL(condition) : NULL;
 }

@@ -90,7 +90,7 @@ static bool report_due(const json_t *record, time_t now)
     const json_int_t age = now - rf_json_integer(record, "asked", 0);
     return age < 0 || age >= REPORT_INTERVAL || rf_json_string(report, "updates_problem") ||
            rf_json_string(report, "restore_warning") || rf_json_string(report, "mail_problem") ||
-           json_is_true(json_object_get(report, "reboot_required"));
+           rf_json_string(report, "warning") || json_is_true(json_object_get(report, "reboot_required"));
 }
 
 static void ask_report(const struct rf_node_guest *guest, rf_agent *agent, json_t *record, time_t now)

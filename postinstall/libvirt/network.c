@@ -15,6 +15,11 @@ static void add_zones(xmlNode *dns, const rf_node_model *model)
         if (guest->zone)
             rf_xml_add(dns, "forwarder", "domain", guest->zone, "addr", guest->address, NULL);
     }
+    for (size_t i = 0; i < model->directories_count; i++)
+        rf_xml_add(dns, "forwarder", "domain", model->directories[i].zone, "addr", model->directories[i].address, NULL);
+    for (size_t i = 0; i < model->directories_count; i++)
+        rf_xml_add_text(rf_xml_add(dns, "host", "ip", model->directories[i].address, NULL), "hostname",
+                        model->directories[i].fqdn);
 }
 
 /* The full name comes first: it is what the address is turned back into, and Kerberos asks for a service of that very name (adcli, and

@@ -6,6 +6,8 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "postinstall/model/directories.h"
+#include "postinstall/model/drives.h"
 #include "postinstall/model/mail.h"
 
 #include <ctype.h>
@@ -14,7 +16,6 @@
 enum { FURTHER_CA_SIZE = 48 << 10 }; /* a medium has room for no more */
 
 #define GROUP "group" /* a member's setting of this name is the directory's group that may use it */
-#define UNIT "Richtfest"
 
 static char *upper(const char *text)
 {
@@ -34,25 +35,13 @@ char *rf_member_computer(const struct rf_node_guest *guest)
     return upper(guest->asked->name);
 }
 
-/* "DC=ad,DC=firma,DC=example" */
-static char *base_dn(const char *zone)
-{
-    char *text = NULL;
-    for (const char *label = zone; *label;) {
-        size_t length = strcspn(label, ".");
-        rf_append(&text, "%sDC=%.*s", text ? "," : "", (int)length, label);
-        label += length + (label[length] == '.');
-    }
-    return text;
-}
-
 static json_t *directory_json(const struct rf_node_guest *guest)
 {
     const struct rf_node_guest *directory = guest->directory;
-    rf_autofree char *realm = upper(directory->zone), *base = base_dn(directory->zone);
+    rf_autofree char *realm = upper(directory->zone), *base = rf_domain_base_dn(directory);
     rf_autofree char *uri = rf_format("ldaps://%s:636", directory->fqdn), *service = rf_member_service(guest);
-    rf_autofree char *computer = rf_member_computer(guest);
-    rf_autofree char *service_dn = rf_format("CN=%s,OU=" UNIT ",%s", service, base);
+    rf_autofree char *computer = rf_member_computer(guest), *unit = rf_domain_unit_dn(directory);
+    rf_autofree char *service_dn = rf_format("CN=%s,%s", service, unit);
     rf_autofree char *domain = upper(rf_json_string(directory->settings, "domain"));
     json_t *json = json_pack("{s:s,s:s,s:s,s:s,s:s,s:s*,s:s,s:s,s:s,s:s,s:s}", "name", directory->asked->name,
                              "address", directory->address, "fqdn", directory->fqdn, "realm", realm, "zone",
@@ -178,6 +167,13 @@ static void add_mail(json_t *description, const struct rf_node_guest *guest)
     rf_description_add(description, NULL, NULL, secret);
 }
 
+static void add_drives(json_t *description, const struct rf_node_guest *guest)
+{
+    rf_autojson json_t *drives = guest->recipe->drives ? rf_domain_drives(rf_controller_of(guest)) : NULL;
+    if (json_array_size(drives))
+        json_object_set(description, "drives", drives);
+}
+
 json_t *rf_description(const struct rf_node_guest *guest)
 {
     const rf_node_model *node = guest->node;
@@ -195,12 +191,17 @@ json_t *rf_description(const struct rf_node_guest *guest)
     if (guest->directory)
         json_object_set_new(json, "directory", directory_json(guest));
     rf_autojson json_t *authorities = further_authorities(node);
+    rf_autofree char *domain_ca =
+        guest->directory && guest->directory->existing ? rf_directory_ca(guest->directory->existing) : NULL;
+    if (domain_ca)
+        json_array_append_new(authorities, json_string(domain_ca));
     if (json_array_size(authorities))
         json_object_set(json, "further_ca", authorities);
     if (guest->published)
         json_object_set_new(json, "published", json_pack("[s]", guest->published));
     add_http_proxy(json, guest);
     add_mail(json, guest);
+    add_drives(json, guest);
     return json;
 }
 

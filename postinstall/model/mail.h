@@ -2,16 +2,13 @@
 /* The password for the profile's `mail`. It is part of the node's identity, and a cluster's leader shares it. */
 #pragma once
 
-#include "postinstall/model/node.h"
-
-#define RF_MAIL_LOGIN "ca/mail.json" /* below RF_STATE_DIR */
+#include "postinstall/model/logins.h"
 
 /* NULL unless one was stored for this host and user: no other server may get it. Free it with rf_free_secret. */
 char *rf_mail_password(const rf_node_model *model);
 
-/* What rf_mail_login_store takes; NULL if the password is not UTF-8. The caller owns it. */
-json_t *rf_mail_login(const rf_profile *profile, const char *password);
-int rf_mail_login_store(const char *root, const json_t *login, rf_error **err);
+/* The account of that login. The caller owns it. */
+json_t *rf_mail_account(const rf_profile *profile);
 
 /* Whether the profile has `mail`, and the guest's recipe uses it. */
 bool rf_guest_sends_mail(const struct rf_node_guest *guest);

@@ -49,7 +49,8 @@ struct rf_node_guest {
     char *published; /* the name under which the node's proxy shows it, in lower case; or NULL */
     const struct rf_bridge *bridge; /* where its second card is; or NULL */
     char lan_mac[18], lan_port[16];
-    const struct rf_node_guest *directory; /* the guest that holds its accounts; or NULL */
+    const struct rf_node_guest *directory; /* holds its accounts: a guest, or one of `directories`; or NULL */
+    const struct rf_directory *existing;   /* set in an entry of the model's `directories` */
     unsigned cores;
     uint64_t memory, disk; /* bytes, whole MiB */
     json_t *settings;      /* with defaults */
@@ -88,6 +89,8 @@ typedef struct rf_node_model {
     struct rf_subnet subnet;
     struct rf_node_guest *guests;
     size_t guests_count;
+    struct rf_node_guest *directories; /* postinstall/model/directories.h */
+    size_t directories_count;
     struct rf_node_retired *retired; /* as the facts have it */
     size_t retired_count;
     struct rf_node_admin *admins;

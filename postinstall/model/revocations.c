@@ -7,6 +7,7 @@
 #include "base/core/lock.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "postinstall/model/directories.h"
 
 #include <string.h>
 #include <time.h>
@@ -16,6 +17,7 @@
 #define LIST DIRECTORY "/revocations.local"
 #define RECORD "revocations.json"
 #define VPN_KEYS "@vpn"
+#define ADMINS "@admins"
 #define AT_MAX ((json_int_t)1 << 53)
 
 enum { LIST_MAX = 16 << 20, RECORD_MAX = 4096 };
@@ -110,14 +112,20 @@ int rf_revocations_set(const struct rf_node_guest *controller, const char *user,
     return rf_revocations_merge(controller->node, offered, err);
 }
 
+static bool is_disabled(const json_t *list, const char *controller, const char *user)
+{
+    return json_is_true(json_object_get(json_object_get(json_object_get(list, controller), user), "disabled"));
+}
+
 bool rf_revocations_disabled(const rf_node_model *model, const char *user)
 {
     rf_autojson json_t *list = rf_revocations_load(model, NULL);
-    for (size_t i = 0; i < model->profile->guests_count; i++) {
-        const json_t *entry = json_object_get(json_object_get(list, model->profile->guests[i].name), user);
-        if (json_is_true(json_object_get(entry, "disabled")))
+    for (size_t i = 0; i < model->profile->guests_count; i++)
+        if (is_disabled(list, model->profile->guests[i].name, user))
             return true;
-    }
+    for (size_t i = 0; i < model->profile->directories_count; i++)
+        if (is_disabled(list, model->profile->directories[i].name, user))
+            return true;
     return !list;
 }
 
@@ -134,11 +142,25 @@ bool rf_revocations_has_key(const rf_node_model *model, const char *key)
     return json_object_get(json_object_get(list, VPN_KEYS), key);
 }
 
+json_int_t rf_rotation_time(const rf_node_model *model)
+{
+    rf_autojson json_t *list = rf_revocations_load(model, NULL);
+    return rf_json_integer(json_object_get(json_object_get(list, ADMINS), "rotation"), "at", 0);
+}
+
+int rf_rotation_record(const rf_node_model *model, rf_error **err)
+{
+    rf_autojson json_t *previous = json_pack("{s:I}", "at", rf_rotation_time(model));
+    rf_autojson json_t *offered =
+        json_pack("{s:{s:{s:I,s:b}}}", ADMINS, "rotation", "at", next_time(previous), "disabled", true);
+    return rf_revocations_merge(model, offered, err);
+}
+
 const struct rf_node_guest *rf_revocations_domain(const struct rf_node_guest *guest)
 {
-    if (!guest->recipe || !json_array_size(guest->recipe->account))
+    if (!guest->existing && (!guest->recipe || !json_array_size(guest->recipe->account)))
         return NULL;
-    return guest->recipe->serves_directory ? guest : guest->directory;
+    return rf_controller_of(guest);
 }
 
 json_t *rf_revocations_of(const struct rf_node_guest *guest, rf_error **err)

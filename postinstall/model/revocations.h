@@ -32,6 +32,10 @@ bool rf_revocations_disabled(const rf_node_model *model, const char *user);
 int rf_revocations_add_key(const rf_node_model *model, const char *key, rf_error **err);
 bool rf_revocations_has_key(const rf_node_model *model, const char *key);
 
+/* It also holds when an admin last left, or 0. Every node replaces the generated passwords that are older. */
+json_int_t rf_rotation_time(const rf_node_model *model);
+int rf_rotation_record(const rf_node_model *model, rf_error **err);
+
 /* The domain controller whose entries the guest's `account` hook receives, which may be the guest itself; or NULL. */
 const struct rf_node_guest *rf_revocations_domain(const struct rf_node_guest *guest);
 

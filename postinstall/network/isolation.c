@@ -4,7 +4,9 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/model/directories.h"
 #include "postinstall/network/cluster_rules.h"
+#include "postinstall/network/directory_rules.h"
 #include "postinstall/network/isolation_lan.h"
 #include "postinstall/network/protected.h"
 #include "postinstall/network/ruleset.h"
@@ -81,18 +83,14 @@ static void append_reached(char **text, const struct rf_node_guest *guest, const
 /* "ip saddr { 10.20.0.11, 10.20.0.12 } "; NULL where it has no members. */
 static char *members_of(const struct rf_node_guest *directory)
 {
-    const rf_node_model *model = directory->node;
-    rf_autofree char *list = NULL;
-    for (size_t i = 0; i < model->guests_count; i++)
-        if (model->guests[i].directory == directory)
-            rf_append(&list, "%s%s", list ? ", " : "", model->guests[i].address);
+    rf_autofree char *list = directory ? rf_domain_member_addresses(directory) : NULL;
     return list ? rf_format("ip saddr { %s } ", list) : NULL;
 }
 
 static void append_between(char **text, const struct rf_node_guest *to)
 {
     const rf_node_model *model = to->node;
-    rf_autofree char *members = members_of(to);
+    rf_autofree char *members = members_of(rf_controller_of(to));
     rf_autofree char *all = rf_format("ip saddr %s ", model->profile->network.guests.subnet);
     for (size_t i = 0; i < to->recipe->ports_count; i++) {
         const struct rf_recipe_port *port = &to->recipe->ports[i];
@@ -202,6 +200,7 @@ static char *routed(const rf_node_model *model)
     char *text = NULL;
     rf_protected_set(&text, model->profile);
     append_owners(&text, model);
+    rf_directory_rules_forward(&text, model);
     rf_cluster_rules_forward(&text, model);
     rf_append(&text, "        iifname " BRIDGE " oifname " BRIDGE " goto between\n"
                      "        oifname " BRIDGE " goto inward\n"
@@ -229,6 +228,7 @@ static char *routed(const rf_node_model *model)
                      "    chain postrouting {\n"
                      "        type nat hook postrouting priority srcnat; policy accept;\n");
     rf_cluster_rules_nat(&text, model);
+    rf_directory_rules_nat(&text, model);
     rf_append(&text,
               "        ip saddr %s ip daddr != %s oifname != { " BRIDGE ", " VPN " } masquerade\n"
               "    }\n",

@@ -97,16 +97,6 @@ static bool follower(const rf_node_model *model)
     return model->cluster && model->cluster->leader && model->cluster->leader != model->cluster->self;
 }
 
-/* Makes a key received from the leader count as a change of the interface. */
-static void append_server_key(char **text, const rf_node_model *model)
-{
-    char public[RF_VPN_KEY];
-    rf_autofree char *path = path_of(model, NODE_KEY);
-    rf_autosecret char *key = model->cluster ? rf_read_line(path) : NULL;
-    if (key && rf_vpn_key_public(key, public, NULL) == 0)
-        rf_append(text, "# Public key: %s\n", public);
-}
-
 static bool is_revoked(const rf_node_model *model, const struct rf_peer *peer)
 {
     char public[RF_VPN_KEY];
@@ -123,6 +113,31 @@ static bool is_blocked(const rf_node_model *model, const struct rf_peer *peer)
 static bool needs_new_key(const rf_node_model *model, const struct rf_peer *peer)
 {
     return !peer->public_key && !follower(model) && is_revoked(model, peer);
+}
+
+/* "" if the node has no key yet. */
+static void server_public(const rf_node_model *model, char ret_public[RF_VPN_KEY])
+{
+    rf_autofree char *path = path_of(model, NODE_KEY);
+    rf_autosecret char *key = rf_read_line(path);
+    if (!key || rf_vpn_key_public(key, ret_public, NULL) < 0)
+        ret_public[0] = '\0';
+}
+
+static bool needs_new_server_key(const rf_node_model *model)
+{
+    char public[RF_VPN_KEY];
+    server_public(model, public);
+    return !follower(model) && rf_revocations_has_key(model, public);
+}
+
+/* Makes a key received from the leader count as a change of the interface. */
+static void append_server_key(char **text, const rf_node_model *model)
+{
+    char public[RF_VPN_KEY];
+    server_public(model, public);
+    if (model->cluster && *public)
+        rf_append(text, "# Public key: %s\n", public);
 }
 
 static char *netdev_text(const rf_node_model *model)
@@ -186,7 +201,7 @@ static bool interface_there(const rf_node_model *model)
 
 static bool keys_there(const rf_node_model *model)
 {
-    bool all = true;
+    bool all = !needs_new_server_key(model);
     for (size_t i = 0; i < model->profile->access.vpn.peers_count; i++) {
         char public[RF_VPN_KEY];
         public_of(model, &model->profile->access.vpn.peers[i], public);
@@ -252,6 +267,8 @@ static int make_keys(const rf_node_model *model, rf_error **err)
     struct rf_account account;
     char key[RF_VPN_KEY];
     rf_autofree char *state = path_of(model, RF_STATE_VPN), *node_key = path_of(model, NODE_KEY);
+    if (needs_new_server_key(model) && rf_remove_file(node_key, err) < 0)
+        return -1;
     if (rf_account_find(model, ACCOUNT, &account, err) < 0 || rf_make_dirs(state, 0750, err) < 0 ||
         rf_account_give(state, 0, account.gid, err) < 0 || ready_key(node_key, 0640, key, err) < 0 ||
         rf_account_give(node_key, 0, account.gid, err) < 0 || remove_old_keys(model, err) < 0)
@@ -318,7 +335,7 @@ static int vpn_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     char digest[RF_SHA256_HEX];
     if (!rf_node_vpn(model))
         return take_away(env, model, err);
-    if (make_keys(model, err) < 0 || remove_file(model, APPLIED, err) < 0)
+    if (remove_file(model, APPLIED, err) < 0 || make_keys(model, err) < 0)
         return -1;
     rf_autofree char *netdev = netdev_text(model), *network = network_text(model);
     rf_vpn_digest(model->profile, digest);
@@ -422,6 +439,19 @@ int rf_vpn_revoke(const rf_node_model *model, const struct rf_peer *peer, rf_err
     if (!*public)
         return rf_fail(err, RF_FAILED, "this node has no key of peer %s, so it cannot revoke it", peer->name);
     return rf_revocations_add_key(model, public, err);
+}
+
+int rf_vpn_revoke_generated(const rf_node_model *model, rf_error **err)
+{
+    char public[RF_VPN_KEY];
+    for (size_t i = 0; i < model->profile->access.vpn.peers_count; i++) {
+        const struct rf_peer *peer = &model->profile->access.vpn.peers[i];
+        public_of(model, peer, public);
+        if (!peer->public_key && *public && rf_revocations_add_key(model, public, err) < 0)
+            return -1;
+    }
+    server_public(model, public);
+    return *public ? rf_revocations_add_key(model, public, err) : 0;
 }
 
 char *rf_vpn_peers_kept(const char *root, const rf_profile *profile)

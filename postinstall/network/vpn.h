@@ -48,3 +48,6 @@ const struct rf_peer *rf_vpn_peer_named(const rf_profile *profile, const char *n
 
 /* Records the peer's current key as revoked for good. The step `vpn` replaces a key that the node has generated. */
 int rf_vpn_revoke(const rf_node_model *model, const struct rf_peer *peer, rf_error **err);
+
+/* Revokes every key whose private half the node stores, including its own. The step `vpn` replaces them. */
+int rf_vpn_revoke_generated(const rf_node_model *model, rf_error **err);

@@ -3,35 +3,21 @@
 
 #include "base/core/json.h"
 #include "base/core/memory.h"
-#include "postinstall/cluster/update.h"
 #include "postinstall/health/condition_record.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/model/description.h"
 #include "postinstall/model/mail.h"
+#include "postinstall/office/login.h"
 #include "postinstall/probe/probe.h"
 
 #include <string.h>
 
-enum { PASSWORD_MAX = 1024, LOGIN_SECONDS = 300, TEST_SECONDS = 90, NOT_FOUND = 127 };
-
-static int store_and_share(const rf_cluster *cluster, rf_runner *runner, const json_t *login, rf_error **err)
-{
-    if (cluster->leader != cluster->self)
-        return rf_fail(err, RF_FAILED, "this node is no longer the leader; try again");
-    return rf_mail_login_store(cluster->root, login, err) < 0 ? -1 : rf_cluster_share(cluster, runner, err);
-}
-
-int rf_verb_mail_login(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
-{
-    (void)ret_result;
-    return store_and_share(request->cluster, request->runner, request->args, err);
-}
+enum { PASSWORD_MAX = 1024, TEST_SECONDS = 90, NOT_FOUND = 127 };
 
 int rf_mail_set_password(const rf_node_model *model, rf_runner *runner, const char *password, rf_error **err)
 {
-    const rf_cluster *cluster = model->cluster;
-    rf_autojson json_t *login = rf_mail_login(model->profile, password);
+    rf_autojson json_t *account = rf_mail_account(model->profile);
     bool valid = *password && strlen(password) <= PASSWORD_MAX;
     for (const char *at = password; *at; at++)
         valid &= *at >= ' ' && *at <= '~';
@@ -40,12 +26,7 @@ int rf_mail_set_password(const rf_node_model *model, rf_runner *runner, const ch
                        "the password must have 1 to %d printable ASCII characters, because not every "
                        "application can log in with others",
                        PASSWORD_MAX);
-    if (!cluster || !cluster->leader)
-        return rf_mail_login_store(model->root, login, err);
-    if (cluster->leader == cluster->self)
-        return store_and_share(cluster, runner, login, err);
-    return rf_rpc(cluster, runner, cluster->leader, &(struct rf_rpc_call){"mail-login", login, LOGIN_SECONDS}, NULL,
-                  err);
+    return rf_login_set(model, runner, RF_MAIL_LOGIN, account, password, err);
 }
 
 /* The guest compares the settings with its own, so that a test of outdated ones does not pass for success. */

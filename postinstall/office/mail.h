@@ -2,14 +2,11 @@
 /* What `richtfest mail` does. */
 #pragma once
 
-#include "postinstall/cluster/rpc.h"
+#include "base/run/command.h"
 #include "postinstall/model/node.h"
 
 /* Stores the password, in a cluster through its leader. The guests get it from the next `apply`. */
 int rf_mail_set_password(const rf_node_model *model, rf_runner *runner, const char *password, rf_error **err);
-
-/* The verb "mail-login". */
-int rf_verb_mail_login(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
 
 /* Has the guest's application send a test message. The guest may run on another node. */
 int rf_mail_test(const struct rf_node_guest *guest, const char *recipient, rf_error **err);

@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "postinstall/guest/account_hook.h"
 #include "postinstall/libvirt/agent_libvirt.h"
+#include "postinstall/model/directories.h"
 #include "postinstall/model/revocations.h"
 
 #include <string.h>
@@ -16,7 +17,9 @@ const struct rf_node_guest *rf_users_controller(const rf_node_model *model, cons
     const struct rf_node_guest *found = NULL;
     rf_autofree char *all = NULL;
     size_t matches = 0;
-    for (const struct rf_node_guest *guest = model->guests; guest < model->guests + model->guests_count; guest++) {
+    for (size_t i = 0; i < model->guests_count + model->directories_count; i++) {
+        const struct rf_node_guest *guest =
+            i < model->guests_count ? &model->guests[i] : &model->directories[i - model->guests_count];
         if (rf_revocations_domain(guest) != guest)
             continue;
         rf_append(&all, "%s%s", all ? ", " : "", guest->asked->name);
@@ -38,7 +41,16 @@ const struct rf_node_guest *rf_users_controller(const rf_node_model *model, cons
 static json_t *call(const struct rf_node_guest *controller, json_t *request, unsigned seconds, rf_error **err)
 {
     rf_autojson json_t *owned = request;
+    if (controller->existing) {
+        rf_fail(err, RF_BAD_PROFILE,
+                "manage the users of %s with that domain's own tools; here, 'user disable' and 'user enable' control "
+                "only the guests and the VPN",
+                controller->zone);
+        return NULL;
+    }
     rf_autoagent rf_agent *agent = rf_agent_anywhere(controller);
+    if (rf_domain_portal(controller))
+        json_object_set(owned, "must_change", json_true());
     if (owned)
         return rf_account_call(controller, agent, owned, seconds, err);
     rf_fail(err, RF_USAGE, "the user name is not UTF-8");
@@ -90,6 +102,12 @@ static int set_disabled(const struct rf_node_guest *controller, const json_t *us
     return rf_revocations_set(controller, rf_json_string(user, "key"), change, err);
 }
 
+static void add_portal(json_t *result, const struct rf_node_guest *controller)
+{
+    if (rf_domain_portal(controller))
+        json_object_set_new(result, "portal", json_sprintf("https://%s/", rf_domain_portal(controller)));
+}
+
 /* The controller gets the names with entries, because a new account would inherit their data in the applications. */
 json_t *rf_users_add(const struct rf_node_guest *controller, const json_t *users, const json_t *options, rf_error **err)
 {
@@ -98,7 +116,9 @@ json_t *rf_users_add(const struct rf_node_guest *controller, const json_t *users
         return NULL;
     json_t *request = json_pack("{s:s,s:O,s:o}", "action", "add", "users", users, "revocations", entries);
     json_object_update(request, (json_t *)options);
-    return call(controller, request, CALL_SECONDS + (unsigned)json_array_size(users), err);
+    json_t *reply = call(controller, request, CALL_SECONDS + (unsigned)json_array_size(users), err);
+    add_portal(reply, controller);
+    return reply;
 }
 
 static json_t *act(const struct rf_node_guest *controller, const char *action, const char *name, unsigned seconds,
@@ -146,7 +166,7 @@ json_t *rf_user_enable(const struct rf_node_guest *controller, const char *name,
     rf_autojson json_t *entries = rf_revocations_of(controller, err);
     if (!entries)
         return NULL;
-    if (rf_error_code(why) == RF_USAGE)
+    if (rf_error_code(why) == RF_USAGE || controller->existing)
         user = assumed_user(name);
     if (json_is_true(json_object_get(json_object_get(entries, rf_json_string(user, "key")), "disabled")))
         return set_disabled(controller, user, false, err) < 0 ? NULL : result_of(user);
@@ -159,7 +179,10 @@ json_t *rf_user_reset(const struct rf_node_guest *controller, const char *name, 
     rf_autojson json_t *change = json_pack("{s:s*}", "id", rf_json_string(user, "id"));
     if (!user || rf_revocations_set(controller, rf_json_string(user, "key"), change, err) < 0)
         return NULL;
-    return result_of(user);
+    json_t *result = result_of(user);
+    if (json_is_true(json_object_get(user, "must_change")))
+        add_portal(result, controller);
+    return result;
 }
 
 json_t *rf_user_unlock(const struct rf_node_guest *controller, const char *name, rf_error **err)

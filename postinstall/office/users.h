@@ -14,7 +14,8 @@ json_t *rf_users_list(const struct rf_node_guest *controller, rf_error **err);
 
 /* Creates all of `users`, or none. `options` has the booleans "import" (skip existing users, create missing groups) and
  * "dry_run". Returns {"created": [{name, password}], "existing": [NAME], "groups": [NAME], "refused": [{index,
- * message}]}; if anything is refused, nothing was created. */
+ * message}]}; if anything is refused, nothing was created. Here and after a reset, "portal" is the URL at which the
+ * password must be changed before it works. */
 json_t *rf_users_add(const struct rf_node_guest *controller, const json_t *users, const json_t *options,
                      rf_error **err);
 

@@ -7,6 +7,7 @@
 
 #include <dirent.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #define SUFFIX ".age"
 
@@ -30,9 +31,19 @@ static void add_below(json_t *names, const char *root, const char *prefix, const
     }
 }
 
-static int by_name(const void *left, const void *right)
+static time_t delivered(const char *root, const char *name)
 {
-    return strcmp(json_string_value(*(json_t *const *)left), json_string_value(*(json_t *const *)right));
+    struct stat status;
+    rf_autofree char *path = rf_handed_over_path(root, name);
+    return stat(path, &status) == 0 ? status.st_mtime : 0;
+}
+
+/* A guest's later deliveries, GUEST.DIGEST, go by time, so that the valid password is the last. */
+static int by_name(const void *left, const void *right, void *root)
+{
+    const char *a = json_string_value(*(json_t *const *)left), *b = json_string_value(*(json_t *const *)right);
+    const time_t later = strncmp(a, b, strcspn(a, ".") + 1) == 0 ? delivered(root, a) - delivered(root, b) : 0;
+    return later ? (later > 0) - (later < 0) : strcmp(a, b);
 }
 
 json_t *rf_handed_over(const char *root, const char *wanted)
@@ -45,7 +56,7 @@ json_t *rf_handed_over(const char *root, const char *wanted)
     rf_autofree json_t **names = rf_alloc((count + 1) * sizeof(json_t *));
     for (size_t i = 0; i < count; i++)
         names[i] = json_array_get(found, i);
-    qsort(names, count, sizeof(json_t *), by_name);
+    qsort_r(names, count, sizeof(json_t *), by_name, (void *)root);
     for (size_t i = 0; i < count; i++)
         json_array_append(sorted, names[i]);
     return sorted;

@@ -6,6 +6,8 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "postinstall/model/directories.h"
+#include "postinstall/model/revocations.h"
 #include "postinstall/secrets/guest_tls.h"
 
 #include <errno.h>
@@ -14,6 +16,7 @@
 enum { SECRETS_MAX = 1 << 20, MACHINE_LENGTH = 32 };
 
 #define PENDING RF_SECRET_FILE
+#define ROTATED "#"
 #define KEPT "kept.json"
 #define GENERATED "generated.json" /* the keys of all that were generated since the guest's disk was made */
 
@@ -26,7 +29,8 @@ static struct rf_secret *add(struct rf_secret **list, size_t *count, char *key, 
 
 static void add_of_member(struct rf_secret **list, size_t *count, const struct rf_node_guest *guest, const char *key)
 {
-    rf_autofree char *born = rf_guest_born(guest->directory);
+    rf_autofree char *born =
+        guest->directory->existing ? rf_domain_unit_dn(guest->directory) : rf_guest_born(guest->directory);
     struct rf_secret *secret = add(list, count, rf_strdup(key), NULL, MACHINE_LENGTH, false);
     if (born)
         rf_append(&secret->mark, "@%s", born);
@@ -48,6 +52,17 @@ static void add_each(struct rf_secret **list, size_t *count, const struct rf_nod
     }
 }
 
+/* The mark includes the disk's generation, because a rollback or restore brings the old passwords back. Those of
+ * accounts and variables ("NAME.ENTRY") belong to users and to databases, which ignore a new one. */
+static void mark_rotated(const struct rf_node_guest *guest, struct rf_secret *list, size_t count)
+{
+    const json_int_t at = json_array_size(guest->recipe->configure) ? rf_rotation_time(guest->node) : 0;
+    rf_autofree char *born = at ? rf_guest_born(guest) : NULL;
+    for (size_t i = 0; at && i < count; i++)
+        if (!strchr(list[i].key, '.'))
+            rf_append(&list[i].mark, ROTATED "%" JSON_INTEGER_FORMAT "/%s", at, born ?: "");
+}
+
 struct rf_secret *rf_secret_list(const struct rf_node_guest *guest, size_t *ret_count)
 {
     struct rf_secret *list = NULL;
@@ -64,6 +79,7 @@ struct rf_secret *rf_secret_list(const struct rf_node_guest *guest, size_t *ret_
         add_of_member(&list, ret_count, guest, RF_SECRET_SERVICE);
         add_of_member(&list, ret_count, guest, RF_SECRET_JOIN);
     }
+    mark_rotated(guest, list, *ret_count);
     return list;
 }
 
@@ -252,11 +268,13 @@ static enum rf_probe secret_probe(struct rf_step_env *env, const void *arg, rf_e
     return done ? RF_PROBE_DONE : RF_PROBE_TODO;
 }
 
-static void generate(const struct rf_secret *secret, json_t *pending, json_t *kept, json_t *generated)
+static void generate(const struct rf_secret *secret, bool settled, json_t *pending, json_t *kept, json_t *generated)
 {
     json_t *place = secret->keep ? kept : pending;
     if (holds(generated, secret->mark))
         return;
+    if (settled && strstr(secret->mark, ROTATED))
+        json_object_del(place, secret->key);
     if (!json_object_get(place, secret->key)) { /* else: killed before it was noted as generated */
         rf_autosecret char *password = rf_password(secret->length);
         json_object_set_new(place, secret->key, json_string(password));
@@ -294,7 +312,7 @@ int rf_secret_mark_known(const struct rf_node_guest *guest, rf_error **err)
     struct rf_secret *secrets = rf_secret_list(guest, &count);
     rf_autojson json_t *generated = json_array();
     for (size_t i = 0; i < count; i++)
-        if (!secrets[i].keep && !of_member(secrets[i].key))
+        if (!secrets[i].keep && !of_member(secrets[i].key) && !strstr(secrets[i].mark, ROTATED))
             json_array_append_new(generated, json_string(secrets[i].mark));
     rf_secrets_free(secrets, count);
     return store(guest, GENERATED, generated, err);
@@ -332,7 +350,7 @@ static int secret_apply(struct rf_step_env *env, const void *arg, rf_error **err
     struct rf_secret *secrets = rf_secret_list(guest, &count);
     rf_autojson json_t *generated = fresh(guest, secrets, count, marks);
     for (size_t i = 0; i < count; i++)
-        generate(&secrets[i], pending, kept, generated);
+        generate(&secrets[i], rf_guest_settled(guest), pending, kept, generated);
     rf_secrets_free(secrets, count);
     if ((json_object_size(kept) && store(guest, KEPT, kept, err) < 0) ||
         (json_object_size(pending) && store(guest, PENDING, pending, err) < 0))

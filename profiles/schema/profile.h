@@ -129,6 +129,17 @@ struct rf_peer {
     struct rf_texts networks; /* behind a router */
 };
 
+/* An Active Directory that Richtfest did not create. */
+struct rf_directory {
+    char *name;
+    char *realm, *server; /* in lower case */
+    char *domain;         /* the NetBIOS name; NULL: the realm's first label */
+    char *address;
+    char *ca;   /* DER in Base64, on one line */
+    char *user; /* may create accounts in `ou` */
+    char *ou;   /* "Company/Richtfest" */
+};
+
 enum rf_fencing { RF_FENCING_WATCHDOG, RF_FENCING_SOFTDOG };
 
 enum rf_timing { RF_TIMING_STANDARD, RF_TIMING_LAN };
@@ -226,6 +237,8 @@ typedef struct rf_profile {
     } access;
     struct rf_updates updates;
     struct rf_monitoring monitoring;
+    struct rf_directory *directories;
+    size_t directories_count;
     struct rf_email mail; /* for the applications; without recipients */
     struct {
         char *url; /* or NULL */
@@ -323,3 +336,6 @@ const char *rf_profile_home(const rf_profile *profile, const struct rf_guest *gu
 
 /* How many disks the profile means: members that are not missing, and spares. */
 unsigned rf_profile_disks(const rf_profile *profile);
+
+/* The entry of `directories` with that name, which may be NULL; or NULL. */
+const struct rf_directory *rf_profile_directory(const rf_profile *profile, const char *name);

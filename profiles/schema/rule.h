@@ -49,3 +49,6 @@ void rf_rule_admin_access(const struct rf_rule_run *run);
 void rf_rule_window(const struct rf_rule_run *run);
 void rf_rule_alerts(const struct rf_rule_run *run);
 void rf_rule_mail(const struct rf_rule_run *run);
+
+/* directories.c */
+void rf_rule_directories(const struct rf_rule_run *run);

@@ -196,7 +196,8 @@ static void check_directory(const struct rf_rule_run *run)
     for (size_t i = 0; i < profile->guests_count; i++) {
         const struct rf_guest *guest = &profile->guests[i];
         rf_autofree char *path = rf_format("guests[%zu].directory", i);
-        if (guest->directory && !rf_rule_guest(profile, guest->directory))
+        if (guest->directory && !rf_rule_guest(profile, guest->directory) &&
+            !rf_profile_directory(profile, guest->directory))
             rf_rule_no_guest(run, guest, path, guest->directory);
     }
 }
@@ -260,7 +261,8 @@ const struct rf_rule rf_rules[] = {
     {"guest-names", "Guest names are unique.", check_guest_names},
     {"computer-names", "The name of a domain controller, or of a guest with a `directory`, has at most 15 characters.",
      check_computer_names},
-    {"directory", "`directory` names a guest of this profile.", check_directory},
+    {"directory", "`directory` names a guest of this profile, or an entry of `directories`.", check_directory},
+    {"directories", "An entry of `directories` has a name and a realm of its own.", rf_rule_directories},
     {"directory-cycle", "No guest is its own `directory`, directly or indirectly.", check_cycles},
     {"addresses",
      "`guests[].address` is unique, is in `network.guests.subnet`, and is not the node's address (the first).",

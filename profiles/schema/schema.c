@@ -467,6 +467,16 @@ static const struct rf_field profile_rows[] = {
      .help = "The virtual machines on this node.",
      .example = "{name: dc1, recipe: active-directory}"},
 
+    {.name = "directories",
+     .type = &rf_type_objects,
+     .offset = PROFILE(directories),
+     .count_offset = PROFILE(directories_count),
+     .max = 8,
+     .element = &rf_directory_table,
+     .fallback_note = "none",
+     .help = "Existing Active Directory domains that guests can join.",
+     .example = "{name: office, realm: CORP.EXAMPLE, server: dc01.corp.example, address: 192.168.10.5}"},
+
     {.name = "access", .type = &rf_type_group, .help = "External access to the guests' services."},
     {.name = "access.tls",
      .type = &rf_type_choice,

@@ -105,7 +105,8 @@ static const struct rf_field guest_rows[] = {
      .type = &rf_type_text,
      .offset = GUEST(directory),
      .pattern = &rf_pattern_guest_reference,
-     .help = "The guest that is this guest's domain controller. It must be running and healthy first.",
+     .help =
+         "The guest that is this guest's domain controller, which must be healthy first; or an entry of `directories`.",
      .example = "dc1"},
     {.name = "address",
      .type = &rf_type_text,

@@ -268,7 +268,8 @@ def test_plan_adds_up_what_the_guests_were_promised(tmp_path, machine, code):
     done = run("plan", profile, "--machine", MACHINES / f"{machine}.json")
     assert done.returncode == code
     assert "guests: the guests need" in done.stderr
-    assert "(dc1 1.86 GiB, crm 1.86 GiB, ts1 18.6 GiB, cloud 5.59 GiB, plus 128 MiB of overhead each" in done.stderr
+    assert "(dc1 1.86 GiB, crm 1.86 GiB, ts1 18.6 GiB, cloud 5.59 GiB, " in done.stderr
+    assert "password 512 MiB, plus 128 MiB of overhead each" in done.stderr
     assert "of which the node reserves 1.48 GiB (node.reserve.memory): " in done.stderr
     profile.write_text(profile.read_text().replace("memory: 20 GB", "memory: 6 GB"))
     assert run("plan", profile, "--machine", MACHINES / f"{machine}.json").returncode == 0
@@ -280,7 +281,7 @@ def test_plan_of_processors_and_what_is_kept_of_them(tmp_path):
     profile.write_text(text)
     done = run("plan", profile, "--machine", MACHINES / "musterkunde-blank.json")
     assert done.returncode == 2
-    assert "the guests have 8 virtual CPUs in total; this machine has 6, of which the node reserves 1 (node.reserve.cores)" in done.stderr
+    assert "the guests have 10 virtual CPUs in total; this machine has 6, of which the node reserves 1 (node.reserve.cores)" in done.stderr
 
 
 def test_plan_of_guests_in_the_customers_network(tmp_path):

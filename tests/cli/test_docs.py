@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What the pages say against what there is: links, options of commands, profiles, the recipes' settings."""
+import base64
 import copy
 import functools
 import re
+import ssl
 
 import pytest
 import yaml
@@ -63,6 +65,8 @@ def with_snippet(snippet):
 @pytest.mark.parametrize("page", [page for page in PAGES if page.name != WRITE_A_RECIPE], ids=lambda page: page.name)
 def test_profiles_are_valid(page):
     for snippet in re.findall(r"^ *```yaml\n(.*?)^ *```$", page.read_text(), re.M | re.S):
+        certificate = base64.b64encode(ssl.create_default_context().get_ca_certs(binary_form=True)[0]).decode()
+        snippet = re.sub(r"(CERTIFICATE-----\s+)…", rf"\g<1>{certificate}", snippet)
         whole = with_snippet(re.sub(r"(sha256: )\w+…", rf"\g<1>{'a' * 64}", snippet))
         done = run("check", "-", stdin=whole)
         assert done.returncode == 0, f"{snippet}\n{done.stderr}"

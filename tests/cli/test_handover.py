@@ -15,7 +15,7 @@ MARKUP = "<script>alert(1)</script> & \"Söhne\" `{date}` </title>"
 IPV4 = "ip addr add 203.0.113.10/24 dev up0 && ip route add default via 203.0.113.1"
 IPV6 = "ip addr add 2001:db8::10/64 dev up0 nodad && ip route add default via 2001:db8::1"
 NAT = "ip addr add 192.168.1.10/24 dev up0 && ip route add default via 192.168.1.1"
-NAMES = ["n1.musterkunde.example", "crm.musterkunde.example", "cloud.musterkunde.example"]
+NAMES = ["n1.musterkunde.example", "crm.musterkunde.example", "cloud.musterkunde.example", "password.musterkunde.example"]
 BACKUP = {"repository": "rest:https://backup.msp.example/musterkunde", "at": "03:15"}
 
 
@@ -105,9 +105,9 @@ def test_dns_records_name_the_public_addresses(handover, profile, uplink, record
 
 def test_a_cluster_member_without_the_front_role_does_not_claim_the_public_hostnames(handover, profile, tmp_path):
     profile["cluster"] = {"id": "musterkunde", "nodes": [{"id": "musterkunde-n1", "endpoint": "203.0.113.10"}]}
-    assert [row["value"] for row in handover("--json")["dns"]] == ["203.0.113.10", None, None]
+    assert [row["value"] for row in handover("--json")["dns"]] == ["203.0.113.10", None, None, None]
     (tmp_path / "run/richtfest-front").mkdir()
-    assert [row["value"] for row in handover("--json")["dns"]] == ["203.0.113.10"] * 3
+    assert [row["value"] for row in handover("--json")["dns"]] == ["203.0.113.10"] * 4
 
 
 def test_no_secret_of_the_profile_or_the_node_is_printed(handover, profile, node):
@@ -164,3 +164,8 @@ def test_refusals(node):
     (node.state / "profile.yaml").unlink()
     done = node("handover")
     assert (done.returncode, done.stdout) == (2, "")
+
+
+def test_drives_and_the_portal_are_described(handover):
+    page = str(handover())
+    assert r"\\files.ad.musterkunde.example\Office" in page and "https://password.musterkunde.example" in page

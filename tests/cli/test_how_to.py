@@ -24,7 +24,7 @@ def files_of(page):
 
 def test_the_page_makes_a_valid_recipe(tmp_path):
     files = files_of(PAGE)
-    assert len(files) == 4
+    assert len(files) == 6
     for path, text in files.items():
         target = tmp_path / path
         target.parent.mkdir(parents=True, exist_ok=True)

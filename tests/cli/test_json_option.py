@@ -14,7 +14,7 @@ DOES_NOT_REPORT = {
     "guest cdrom",
     "cluster ticket", "cluster join", "cluster sync", "cluster confirm", "cluster takeover", "cluster remove",
     "cluster drain", "cluster maintain", "cluster witness", "ha promote", "alerts test", "alerts login",
-    "mail login", "backup login", "backup confirm", "backup key", "backup restic",
+    "mail login", "directory login", "backup login", "backup confirm", "backup key", "backup restic",
     "root rollback", "root prune", "root good",
 }  # fmt: skip
 WRONG = PROFILE.read_text().replace("level: raid1", "level: raid7")

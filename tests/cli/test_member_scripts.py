@@ -312,7 +312,7 @@ def test_a_terminal_server_is_not_given_up_for_a_kdc_that_starts(monkeypatch, tm
     ts = load(RECIPES / "terminal-server/files/usr/lib/richtfest/ts-provision", "ts")
     told = []
     monkeypatch.setattr(ts, "KEYTAB", str(tmp_path / "keytab"))
-    monkeypatch.setattr(ts, "kerberos", lambda d: None)
+    monkeypatch.setattr(ts.membership, "configure_kerberos", lambda *_: None)
     monkeypatch.setattr(ts.time, "sleep", lambda seconds: None)
     monkeypatch.setattr(ts.guest, "ask", lambda *argv, **_: (told.append(argv[1]), (answers.pop(0), "", ""))[1])
     if keytab:

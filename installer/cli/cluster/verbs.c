@@ -16,7 +16,7 @@
 #include "postinstall/ha/replicas.h"
 #include "postinstall/model/revocations.h"
 #include "postinstall/office/enforce.h"
-#include "postinstall/office/mail.h"
+#include "postinstall/office/login.h"
 #include "postinstall/update/turn.h"
 
 static int enforce_revocations(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
@@ -59,7 +59,7 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = "copy-adopt", .handle = rf_verb_copy_adopt},
     {.name = "update-turn", .handle = rf_verb_update_turn},
     {.name = RF_ENFORCE_VERB, .handle = enforce_revocations},
-    {.name = "mail-login", .handle = rf_verb_mail_login},
+    {.name = RF_LOGIN_VERB, .handle = rf_verb_store_login},
     /* end */
     {0},
 };

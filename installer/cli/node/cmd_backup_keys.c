@@ -5,6 +5,7 @@
 #include "installer/cli/node/backup_command.h"
 #include "postinstall/backup/keys.h"
 #include "postinstall/backup/records.h"
+#include "postinstall/backup/rotation.h"
 #include "postinstall/backup/survey.h"
 #include "postinstall/secrets/handover.h"
 
@@ -50,14 +51,15 @@ static int log_in(rf_error **err)
         return -1;
     rf_autojson json_t *given = read_credentials(err);
     if (!given || (json_object_size(given) && rf_backup_keys_separate(model, err) < 0) ||
-        rf_backup_keys_ensure(command.env.runner, model, err) < 0)
+        rf_backup_keys_ensure(command.env.runner, model, err) < 0 || rf_backup_use_next_ssh_key(model, err) < 0)
         return -1;
     rf_autofree char *public = rf_backup_keys_path(model, "ssh_key.pub"), *ssh_key = rf_read_line(public);
     if (ssh_key)
         fprintf(stderr, "The SFTP account must accept this key:\n%s\n", ssh_key);
     if (json_object_size(given) && store_credentials(command.env.runner, model, given, err) < 0)
         return -1;
-    if (rf_backup_open(&command.backup, RF_BACKUP_CREATE, err) < 0)
+    if (rf_backup_open(&command.backup, RF_BACKUP_CREATE, err) < 0 ||
+        rf_backup_finish_rotation(&command.backup, err) < 0)
         return -1;
     rf_autojson json_t *findings = rf_survey_findings(model);
     if (json_is_true(json_object_get(findings, "on_node")))

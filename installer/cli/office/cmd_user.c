@@ -101,6 +101,7 @@ static json_t *add(const struct rf_node_guest *controller, const char *name, con
     if (reply && !created)
         rf_fail(err, RF_USAGE, "%s",
                 rf_json_string(json_array_get(json_object_get(reply, "refused"), 0), "message") ?: "not created");
+    json_object_set(created, "portal", json_object_get(reply, "portal"));
     return json_incref(created);
 }
 
@@ -119,9 +120,9 @@ static const struct verb {
 
 static int finish(const struct verb *verb, const rf_node_model *model, json_t *result, bool json)
 {
-    const char *name = rf_json_string(result, "name") ?: "", *password = rf_json_string(result, "password");
-    if (password && !json) /* before anything that may hang */
-        rf_user_print(stdout, "Password of %s (shown only now): %s", name, password);
+    const char *name = rf_json_string(result, "name") ?: "";
+    if (!json) /* before anything that may hang */
+        rf_user_print_password(result);
     const bool incomplete = rf_user_enforce(model, result) && verb->revokes;
     rf_audit("user", "%s user %s", verb->done, name);
     if (json)
@@ -148,6 +149,8 @@ static int change(const struct rf_subcommand *self, int argc, char **argv)
         return rf_say_error(error);
     rf_autojson json_t *result =
         verb->change ? verb->change(controller, words[0], &error) : add(controller, words[0], &options, &error);
+    if (result && controller->existing)
+        rf_user_print(stderr, "richtfest: note: the account in %s is unchanged; change it there too", controller->zone);
     return result ? finish(verb, node.model, result, options.json) : rf_say_error(error);
 }
 

@@ -100,6 +100,7 @@ static int import(json_t *file, const struct rf_user_options *options, rf_error 
     if (refused)
         return rf_fail(err, RF_BAD_PROFILE, "nothing was imported: %s", rf_json_string(refused, "message") ?: "");
     json_object_update_existing(file, reply);
+    json_object_set(file, "portal", json_object_get(reply, "portal"));
     rf_user_enforce(node.model, file);
     rf_audit("user", "imported %zu users", json_array_size(json_object_get(file, "created")));
     return 0;
@@ -121,6 +122,8 @@ static void print_outcome(const json_t *file, bool dry_run)
     fprintf(stderr, "%s users: %zu, groups: %zu. Existing and unchanged users: %zu.\n",
             dry_run ? "Would create" : "Created", json_array_size(created),
             json_array_size(json_object_get(file, "groups")), json_array_size(json_object_get(file, "existing")));
+    if (rf_json_string(file, "portal"))
+        rf_user_print(stderr, "New users must first change their password at %s", rf_json_string(file, "portal"));
 }
 
 static void print_text(const char *path, const json_t *file, const struct rf_user_options *options)

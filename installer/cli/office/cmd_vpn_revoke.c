@@ -39,14 +39,9 @@ static json_t *manual_steps(const struct rf_peer *peer, bool reset)
 
 static void print_result(const json_t *result)
 {
-    const json_t *steps = json_object_get(result, "manual");
     printf("The key of %s is revoked.\n", rf_json_string(result, "peer"));
-    if (rf_json_string(result, "password"))
-        rf_user_print(stdout, "Password of %s (shown only now): %s", rf_json_string(result, "name") ?: "",
-                      rf_json_string(result, "password"));
-    puts("\nLeft to do:");
-    for (size_t i = 0; i < json_array_size(steps); i++)
-        printf("  %zu. %s\n", i + 1, json_string_value(json_array_get(steps, i)));
+    rf_user_print_password(result);
+    rf_user_print_steps(result);
 }
 
 static int revoke_device(const char *name, const struct rf_user_options *options, rf_error **err)

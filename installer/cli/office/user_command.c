@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/cli/office/user_command.h"
 
+#include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/printable.h"
 #include "postinstall/office/enforce.h"
@@ -48,4 +49,21 @@ void rf_user_print(FILE *stream, const char *format, ...)
     va_end(arguments);
     fprintf(stream, "%s\n", rf_printable(line));
     fflush(stream);
+}
+
+void rf_user_print_password(const json_t *result)
+{
+    if (rf_json_string(result, "password"))
+        rf_user_print(stdout, "Password of %s (shown only now): %s", rf_json_string(result, "name") ?: "",
+                      rf_json_string(result, "password"));
+    if (rf_json_string(result, "portal"))
+        rf_user_print(stdout, "The user must first change it at %s", rf_json_string(result, "portal"));
+}
+
+void rf_user_print_steps(const json_t *result)
+{
+    const json_t *steps = json_object_get(result, "manual");
+    puts("\nLeft to do:");
+    for (size_t i = 0; i < json_array_size(steps); i++)
+        rf_user_print(stdout, "  %zu. %s", i + 1, json_string_value(json_array_get(steps, i)));
 }

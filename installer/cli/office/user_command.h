@@ -28,3 +28,9 @@ size_t rf_user_enforce(const rf_node_model *model, json_t *result);
 
 /* Prints one line, which may quote a guest or a file, to `stream`. */
 void rf_user_print(FILE *stream, const char *format, ...) RF_PRINTF(2, 3);
+
+/* Prints the result's "password", if it has one, and where it must be changed. */
+void rf_user_print_password(const json_t *result);
+
+/* Prints the result's "manual" as a numbered list. */
+void rf_user_print_steps(const json_t *result);

@@ -102,6 +102,7 @@ secrets:
 # It holds the accounts that other guests ask for: /usr/lib/richtfest/enrol in its image makes room for a member.
 serves: directory
 probe_account: own   # /usr/lib/richtfest/enrol-probe creates each member's probe accounts
+drives: true         # for the Windows logon script
 
 # Changed settings reach a finished guest: this is run with its description on standard input.
 configure: [/usr/lib/richtfest/ad-provision, "-"]

@@ -8,18 +8,25 @@ image:
     - adcli
     - adwaita-icon-theme
     - at-spi2-core
+    - cifs-utils
     - dbus-user-session
+    - evince
     - firefox-esr
     - firefox-esr-l10n-de
     - fonts-dejavu-core
     - fonts-liberation
     - fuse3
+    - keyutils
     - krb5-user
     - ldap-utils
     - libldap-common
     - libnotify-bin
     - libnss-sss
     - libpam-sss
+    - libreoffice-calc
+    - libreoffice-gtk3
+    - libreoffice-l10n-de
+    - libreoffice-writer
     - locales
     - mousepad
     - sssd-ad
@@ -45,6 +52,7 @@ minimums: {cores: 1, memory: 2 GB, disk: 10 GB}
 
 directory: optional
 probe_account: own
+drives: true
 
 settings:
   group:

@@ -169,8 +169,7 @@ static void mistakes_in_services(void **state)
     (void)state;
     assert_says("recipe: 1\nports: [{protocol: tcp, port: 1, title: t, to: all}]\n",
                 "recipe.yaml:2:48: error: ports[0].to: unknown value 'all'; use members, guests or vpn");
-    assert_says("recipe: 1\nports: [{protocol: tcp, port: 1, title: t, to: [members]}]\n",
-                "only a domain controller has members");
+    assert_says("recipe: 1\nports: [{protocol: tcp, port: 1, title: t, to: [members]}]\n", "only a domain has members");
     assert_says("recipe: 1\nports: [{protocol: icmp, port: 1, title: t}]\n", "unknown value 'icmp'; write tcp, udp");
     assert_says("recipe: 1\nports: [{port: 1, title: t}]\n", "ports[0]: the key 'protocol' is missing");
     assert_says("recipe: 1\npublish: {host: name}\n", "publish.host: there is no setting 'name' of type host");

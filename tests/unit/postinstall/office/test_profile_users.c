@@ -9,6 +9,7 @@
 #include "postinstall/model/mail.h"
 #include "postinstall/model/restored.h"
 #include "postinstall/model/revocations.h"
+#include "postinstall/office/mail.h"
 #include "postinstall/office/profile_users.h"
 #include "postinstall/rollback.h"
 #include "tests/unit/postinstall/agent.h"
@@ -163,9 +164,8 @@ static void the_mail_password_goes_only_to_its_server_and_to_guests_that_send(vo
 {
     struct office *office = *state;
     const rf_node_model *model = office->fixture.model;
-    rf_autojson json_t *login = rf_mail_login(model->profile, "the secret");
     assert_true(has_problem(office->crm, "mail login") && !gets(office->crm, "mail.test"));
-    assert_int_equal(rf_mail_login_store(model->root, login, NULL), 0);
+    assert_int_equal(rf_mail_set_password(model, NULL, "the secret", NULL), 0);
     assert_true(gets(office->crm, "the secret") && gets(office->crm, "465") && !gets(office->dc, "the secret"));
     *strstr(model->profile->mail.server, "mail") = 'f';
     assert_false(gets(office->crm, "the secret"));

@@ -53,7 +53,7 @@ static void shipped_profile(void **state)
     assert_int_equal(profile->storage.match.size.max, 0);
     assert_int_equal(profile->storage.count, 2);
     assert_int_equal(profile->storage.level, RF_LEVEL_RAID1);
-    assert_int_equal(profile->guests_count, 4);
+    assert_int_equal(profile->guests_count, 6);
     assert_string_equal(profile->guests[1].directory, "dc1");
     assert_int_equal(profile->guests[2].reach_count, 1);
     assert_int_equal(profile->access.tls, RF_TLS_ACME);

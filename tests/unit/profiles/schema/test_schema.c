@@ -76,7 +76,7 @@ static void check_example(const struct rf_table *table, const struct rf_field *r
     rf_node node = {.kind = RF_NODE_TEXT, .text = text + quoted, .plain = !quoted};
     row->type->parse(&place, &node);
     rf_autofree char *said = rf_problems_text(&problems);
-    if (problems.count)
+    if (problems.count && !strstr(row->example, "…")) /* a certificate is abbreviated */
         fail_msg("%s: its own example is refused: %s", row->name, said);
     if (row->type->release)
         row->type->release(row, object);

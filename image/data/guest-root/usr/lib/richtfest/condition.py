@@ -5,6 +5,7 @@ A recipe adds to it with report() in its recipe_application.py, which returns an
 
     application        {name, version, end_of_support: seconds since 1970, optional}; the default describes Debian
     restore_warning    what the administrator should check after a restore
+    warning            anything else that needs the administrator
     remember           anything; the node passes the latest value to the recipe's after_restore hook
 """
 import calendar

@@ -12,6 +12,7 @@ STATE = "/var/lib/richtfest/updates.json"  # {at, waiting: names, error, no_sour
 REBOOT_DUE = "/run/richtfest-reboot-due"  # a line for each program that runs in a version of before an update; a reboot settles it
 TIMER = "/usr/lib/systemd/system/richtfest-updates.timer"  # of the image: an older one has none
 ADDED = {"logrotate": "/usr/sbin/logrotate"}
+ADDED_BY_RECIPE = "/usr/lib/richtfest/added-packages.json"  # likewise: a file of each package, by its name
 DAYS = 4  # without an answer, after which that is said
 
 
@@ -54,7 +55,8 @@ def problem() -> str | None:
 
 def missing_packages() -> list[str]:
     """Packages that the image of an earlier release lacks."""
-    return [name for name, path in ADDED.items() if not os.path.exists(path)]
+    added = ADDED | json.loads(guest.get(ADDED_BY_RECIPE) or "{}")
+    return [name for name, path in added.items() if not os.path.exists(path)]
 
 
 def _some(names):

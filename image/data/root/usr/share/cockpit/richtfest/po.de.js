@@ -102,6 +102,7 @@ cockpit.locale({
         "The heartbeat is not delivered": "Der Heartbeat wird nicht zugestellt",
         "The latest changes have not reached: $0": "Die letzten Änderungen fehlen noch auf: $0",
         "The password is shown only now.": "Das Passwort wird nur jetzt angezeigt.",
+        "Users must first change their password at $0": "Benutzer müssen ihr Passwort zuerst unter $0 ändern",
         "The passwords can be downloaded only now.": "Die Passwörter lassen sich nur jetzt herunterladen.",
         "The profile has no domain controller.": "Das Profil enthält keinen Domänencontroller.",
         "The shared settings need attention": "Die gemeinsamen Einstellungen brauchen Aufmerksamkeit",

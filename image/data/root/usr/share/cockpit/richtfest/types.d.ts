@@ -97,6 +97,7 @@ interface DialogView { title: string; body: Child; buttons?: Child; closeLabel?:
 interface User { name: string; given: string; surname: string; mail: string; groups: string[]; disabled: boolean;
                  locked: boolean }
 interface Users { users: User[]; groups: string[]; pending: string[] }
-interface UserResult { name: string; password?: string; pending: Record<string, string> }
+interface UserResult { name: string; password?: string; portal?: string; pending: Record<string, string> }
 interface ImportResult { created: { name: string; password?: string }[]; existing: string[]; groups: string[];
+                         portal?: string;
                          problems: { line: number; message: string }[]; skipped: { line: number; message: string }[] }

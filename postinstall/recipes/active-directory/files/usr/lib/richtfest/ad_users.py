@@ -9,11 +9,13 @@ from typing import Any
 
 sys.path.insert(0, "/usr/lib/richtfest")
 import ad
+import ad_logon
 from account_hook import Refused
 
 PERSONS = "(&(objectCategory=person)(objectClass=user)(!(sAMAccountName=krbtgt))(!(sAMAccountName=Guest)))"
 COMPUTED = "msDS-User-Account-Control-Computed"
-ATTRIBUTES = ["sAMAccountName", "givenName", "sn", "mail", "memberOf", "userAccountControl", "objectGUID", COMPUTED]
+ATTRIBUTES = ["sAMAccountName", "givenName", "sn", "mail", "memberOf", "userAccountControl", "objectGUID", COMPUTED,
+              "isCriticalSystemObject"]
 DISABLED, LOCKED = 0x2, 0x10
 NAME_LENGTH = 64  # of cn, givenName and sn
 ALPHABETS = ("abcdefghijkmnpqrstuvwx", "ABCDEFGHJKLMNPQRSTUVWX", "23456789")  # no look-alikes, and no y or z
@@ -76,16 +78,23 @@ def quoted_password(password: str) -> bytes:
     return f'"{password}"'.encode("utf-16-le")
 
 
-def create(db: Any, user: dict, password: str) -> str:
+def create(db: Any, user: dict, password: str, must_change: bool) -> str:
     """Returns the DN. It is made of the account name, because two persons may have the same name."""
     name = user["name"]
     dn = f"CN={ad.escaped(name)},CN=Users,{db.domain_dn()}"
     values = {"givenName": user.get("given"), "sn": user.get("surname"), "mail": user.get("mail"),
+              "scriptPath": ad_logon.script_path(db.domain_dns_name()), "pwdLastSet": "0" * must_change,
               "displayName": " ".join(filter(None, (user.get("given"), user.get("surname")))) or name}
     db.add({"dn": dn, "objectClass": "user", "sAMAccountName": name, "userAccountControl": "512",
             "userPrincipalName": f"{name}@{db.domain_dns_name()}", "unicodePwd": quoted_password(password),
             **{key: value for key, value in values.items() if value}})
     return dn
+
+
+def assign_logon_script(db: Any) -> None:
+    with transaction(db):
+        for entry in persons(db, "(!(scriptPath=*))(!(isCriticalSystemObject=TRUE))", []):
+            ad.change(db, entry.dn, scriptPath=ad_logon.SCRIPT)
 
 
 def add_members(db: Any, group: str, members: list[str]) -> None:
@@ -136,7 +145,7 @@ def plan(db: Any, request: dict) -> tuple[list[dict], dict]:
                    "groups": sorted(groups.values())}
 
 
-def create_all(db: Any, users: list[dict]) -> list[dict]:
+def create_all(db: Any, users: list[dict], must_change: bool) -> list[dict]:
     import ldb
     created = []
     members: dict[str, tuple[str, dict[str, None]]] = {}
@@ -144,7 +153,7 @@ def create_all(db: Any, users: list[dict]) -> list[dict]:
         for user in users:
             created.append({"name": user["name"], "password": new_password(db)})
             try:
-                dn = create(db, user, created[-1]["password"])
+                dn = create(db, user, created[-1]["password"], must_change)
             except ldb.LdbError as why:
                 raise Refused(f"no user was created, because the domain refuses {user['name']}: {why.args[1]}") from why
             for group in user.get("groups", []):

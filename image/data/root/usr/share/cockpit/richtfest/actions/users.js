@@ -35,12 +35,15 @@ function userCommand(directory) {
     return command;
 }
 
+/** @param {string | undefined} portal */
+const portalNote = portal => portal && h("p", {}, _("Users must first change their password at $0", portal));
+
 /** @param {string} title @param {UserResult} result */
-function showResult(title, { name, password, pending }) {
+function showResult(title, { name, password, portal, pending }) {
     const missed = Object.entries(pending).map(([place, reason]) =>
         alert("warning", _("The latest changes have not reached: $0", place), reason));
     const login = password && [facts([[_("User"), name], [_("Password"), h("code", { id: "password" }, password)]]),
-                               h("p", {}, _("The password is shown only now."))];
+                               h("p", {}, _("The password is shown only now.")), portalNote(portal)];
     if (login || missed.length)
         openDialog(() => ({ title, body: [login, missed], closeLabel: _("Close") }));
 }
@@ -114,7 +117,8 @@ function showImport(result) {
     const save = () => download("passwords.csv", "text/csv", `sep=,\r\nUser,Password\r\n${list}`);
     openDialog(() => ({
         title: _("Import"),
-        body: [importSummary(result), list && h("p", {}, _("The passwords can be downloaded only now."))],
+        body: [importSummary(result), list && h("p", {}, _("The passwords can be downloaded only now.")),
+               list && portalNote(result.portal)],
         buttons: list && button(_("Download passwords"), save, { kind: "primary" }),
         closeLabel: _("Close"),
     }));

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/backup/rotation.h"
+
+#include "base/core/file.h"
+#include "base/core/json.h"
+#include "base/core/memory.h"
+#include "postinstall/backup/keys.h"
+#include "postinstall/backup/records.h"
+
+#include <string.h>
+
+#define RETIRED "retired.json" /* {ID: true} of restic's keys */
+
+enum { PASSWORD_LENGTH = 40, FILE_MAX = 65536 };
+
+static json_t *list_keys(const rf_restic *restic, rf_error **err)
+{
+    rf_autofree char *text = NULL;
+    if (rf_restic_run(restic, RF_ARGV("key", "list", "--json", "--no-lock"), &text, err) < 0)
+        return NULL;
+    rf_autojson json_t *keys = json_loads(text, 0, NULL);
+    if (json_array_size(keys))
+        return RF_STEAL(keys);
+    rf_fail(err, RF_FAILED, "cannot read restic's list of keys");
+    return NULL;
+}
+
+static int retire_current_key(const struct rf_backup *backup, rf_error **err)
+{
+    rf_autofree char *path = rf_backup_keys_path(backup->model, RETIRED);
+    rf_autojson json_t *keys = list_keys(backup->restic, err);
+    rf_autojson json_t *retired = rf_json_load(path, FILE_MAX, NULL) ?: json_object();
+    for (size_t i = 0; i < json_array_size(keys); i++)
+        if (json_is_true(json_object_get(json_array_get(keys, i), "current")))
+            json_object_set(retired, rf_json_string(json_array_get(keys, i), "id"), json_true());
+    rf_autofree char *text = rf_json_text(retired);
+    return keys ? rf_write_file(path, text, strlen(text), 0600, err) : -1;
+}
+
+static int add_password(const struct rf_backup *backup, rf_error **err)
+{
+    rf_autostage char *stage = rf_backup_stage(backup->model, "_login", err);
+    if (!stage)
+        return -1;
+    rf_autosecret char *password = rf_password(PASSWORD_LENGTH);
+    rf_autofree char *file = rf_format("%s/password", stage), *keys = rf_backup_keys_path(backup->model, "");
+    rf_autojson json_t *given = json_pack("{s:s}", "RESTIC_PASSWORD", password);
+    if (rf_write_file(file, password, strlen(password), 0600, err) < 0 ||
+        rf_restic_run(backup->restic, RF_ARGV("key", "add", "--new-password-file", file), NULL, err) < 0)
+        return -1;
+    return rf_backup_credentials_store(keys, given, err);
+}
+
+int rf_backup_rotate(struct rf_backup *backup, rf_error **err)
+{
+    const rf_node_model *model = backup->model;
+    rf_autofree char *next = rf_backup_keys_path(model, RF_BACKUP_NEXT_SSH_KEY);
+    if (rf_backup_writable(model, err) < 0 || rf_backup_open(backup, RF_BACKUP_READ, err) < 0 ||
+        retire_current_key(backup, err) < 0 || add_password(backup, err) < 0)
+        return -1;
+    return rf_backup_uses_sftp(model) ? rf_backup_generate_ssh_key(backup->env->runner, model, next, err) : 0;
+}
+
+bool rf_backup_rotation_pending(const rf_node_model *model)
+{
+    rf_autofree char *path = rf_backup_keys_path(model, RETIRED);
+    return rf_backup_keys_writable(model) && rf_exists(path);
+}
+
+static int install_next(const char *keys, const char *suffix, rf_error **err)
+{
+    rf_autofree char *from = rf_format("%s/" RF_BACKUP_NEXT_SSH_KEY "%s", keys, suffix);
+    rf_autofree char *to = rf_format("%s/ssh_key%s", keys, suffix);
+    rf_autosecret char *text = NULL;
+    return rf_read_file(from, FILE_MAX, &text, NULL, err) < 0 ? -1 : rf_write_file(to, text, strlen(text), 0600, err);
+}
+
+int rf_backup_use_next_ssh_key(const rf_node_model *model, rf_error **err)
+{
+    rf_autofree char *keys = rf_backup_keys_path(model, ""), *next = rf_backup_keys_path(model, RF_BACKUP_NEXT_SSH_KEY);
+    rf_autofree char *public = rf_format("%s.pub", next), *line = rf_read_line(public);
+    if (!line || !rf_backup_uses_sftp(model) || !rf_backup_rotation_pending(model))
+        return 0;
+    rf_autostage char *trial = rf_backup_stage(model, "_login", err);
+    if (!trial || rf_records_copy(keys, trial, err) < 0 || install_next(trial, "", err) < 0 ||
+        install_next(trial, ".pub", err) < 0)
+        return -1;
+    rf_autorestic rf_restic *restic = rf_restic_new(model->profile, trial, NULL, err);
+    rf_autojson json_t *snapshots = restic ? rf_restic_snapshots(restic, false, err) : NULL;
+    if (!snapshots)
+        return rf_wrap(err, "the SFTP account must accept the new key %s", line);
+    if (install_next(keys, "", err) < 0 || install_next(keys, ".pub", err) < 0 || rf_remove_file(public, err) < 0)
+        return -1;
+    return rf_remove_file(next, err);
+}
+
+static int remove_key(const struct rf_backup *backup, const json_t *key, rf_error **err)
+{
+    const char *id = rf_json_string(key, "id");
+    if (json_is_true(json_object_get(key, "current")))
+        return rf_fail(err, RF_FAILED, "the old password is still in use; repeat 'richtfest admin revoke'");
+    if (!rf_backup_key_exported(backup->model))
+        return rf_fail(
+            err, RF_FAILED,
+            "the old password stays valid until you have the new one; run 'richtfest state export', and log in again");
+    if (rf_restic_run(backup->restic, RF_ARGV("key", "remove", id), NULL, err) < 0)
+        return rf_wrap(err, "the old password is still valid; on an append-only server, delete keys/%s* there", id);
+    return 0;
+}
+
+int rf_backup_finish_rotation(const struct rf_backup *backup, rf_error **err)
+{
+    if (!rf_backup_rotation_pending(backup->model))
+        return 0;
+    rf_autofree char *path = rf_backup_keys_path(backup->model, RETIRED);
+    rf_autojson json_t *retired = rf_json_load(path, FILE_MAX, err);
+    rf_autojson json_t *keys = retired ? list_keys(backup->restic, err) : NULL;
+    for (size_t i = 0; i < json_array_size(keys); i++) {
+        const json_t *key = json_array_get(keys, i);
+        if (json_object_get(retired, rf_json_string(key, "id")) && remove_key(backup, key, err) < 0)
+            return -1;
+    }
+    return keys ? rf_remove_file(path, err) : -1;
+}

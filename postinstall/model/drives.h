@@ -1,0 +1,9 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* A domain's network drives. */
+#pragma once
+
+#include "postinstall/model/node.h"
+
+/* [{server, share, personal, letter}] of all its file servers; empty for NULL. A personal share has a folder for each
+ * user. `letter` is absent once none is free. The caller owns the list. */
+json_t *rf_domain_drives(const struct rf_node_guest *controller);

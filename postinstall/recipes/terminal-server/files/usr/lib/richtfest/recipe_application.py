@@ -1,0 +1,7 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""See docs/reference/recipe.md, "Application module"."""
+import drives
+
+
+def report() -> dict:
+    return {"warning": drives.problem()}
