@@ -66,7 +66,7 @@ test: deps
 	@tests/deps.sh tests/network/packages.txt
 	$(MAKE) $(PARALLEL) $(PROGRAM)
 	$(MAKE) $(filter -j%,$(PARALLEL)) test-iso unit-build
-	$(MAKE) iso GUESTS_ONLY=$(BUILD)/test-images RECIPE=active-directory
+	$(MAKE) iso GUESTS_ONLY=$(BUILD)/test-images RECIPE=active-directory,file-server,password-portal
 	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py
 
 test-iso:
@@ -79,7 +79,7 @@ failover: test-iso
 ## make rehearsal  the sample customer's node in a container: work, backups, faults, alerts, restores (CHAPTER=WORD)
 rehearsal: deps
 	@tests/deps.sh tests/lab/long-packages.txt
-	$(MAKE) iso ISO=$(BUILD)/rehearsal.iso RECIPE=active-directory,tryton,terminal-server
+	$(MAKE) iso ISO=$(BUILD)/rehearsal.iso RECIPE=active-directory,tryton,terminal-server,file-server,password-portal
 	$(PYTHON) -m pytest -v -rs -p no:cacheprovider --durations=0 $(if $(CHAPTER),-k '$(CHAPTER)') \
 	  tests/lab/test_rehearsal.py
 

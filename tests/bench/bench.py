@@ -23,6 +23,7 @@ import time
 TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests/lab"))
 
+import drives  # noqa: E402
 import failover  # noqa: E402
 import check  # noqa: E402
 import backups  # noqa: E402
@@ -270,6 +271,10 @@ def rows_backup(table, _options, folder):
     backups.rows(table.add, f"{folder}/backup", PROGRAM, sizes=(1, 10))
 
 
+def rows_drives(table, _options, folder):
+    drives.rows(table.add, f"{folder}/drives")
+
+
 def rows_users(table, _options, folder):
     users.rows(table.add, f"{folder}/users", PROGRAM)
 
@@ -288,7 +293,7 @@ def rows_page(table, _options, folder):
 
 ROWS = {"run": rows_run, "build": rows_build, "iso": rows_iso, "install": rows_install, "levels": rows_levels, "memory": rows_memory,
         "guests": rows_guests, "page": rows_page, "join": rows_join, "backup": rows_backup, "move": rows_move, "ha": rows_ha, "check": rows_check,
-        "import": rows_import, "replication": rows_replication, "users": rows_users}
+        "import": rows_import, "replication": rows_replication, "users": rows_users, "drives": rows_drives}
 
 
 def write_page(table):

@@ -329,6 +329,41 @@ def test_sftp_uses_the_key_that_login_prints(node):
     copy_disk(node)
     assert_restores(node)
 
+    steps = revoke_admin(node)
+    node.backup("key")
+    assert "must accept the new key" in node.backup("login", input="", check=False).stdout
+    save(node)
+    node.path("/root/backup_key").write_text(re.search(r"ssh-ed25519 .*\n", steps)[0])
+    node.backup("login", input="")
+    save(node)
+
+
+def revoke_admin(node):
+    node.path("/run/systemd/system/richtfest-apply.service.d").mkdir(exist_ok=True)
+    node.path("/run/systemd/system/richtfest-apply.service.d/off.conf").write_text("[Unit]\nConditionHost=another\n")
+    node.run("systemctl", "daemon-reload")
+    return node.run("richtfest", "admin", "revoke", "--yes", "former").stdout
+
+
+@pytest.mark.core
+def test_the_old_password_ends_once_the_new_one_is_exported(node):
+    def old_password_works():
+        return node.run("restic", "-r", "/srv/local", "-p", "/run/old", "snapshots", check=False).returncode == 0
+
+    node.configure("/srv/local")
+    node.backup("login", input="")
+    node.backup("key")
+    save(node)
+    copy_disk(node)
+    node.run("cp", f"{STATE}/ca/backup/password", "/run/old")
+    for _ in range(2):
+        revoke_admin(node)
+    assert "state export" in node.backup("login", input="", check=False).stdout and old_password_works()
+    node.backup("key")
+    node.backup("login", input="")
+    assert not old_password_works() and len(list(node.path("/srv/local/keys").iterdir())) == 1
+    assert_restores(node)
+
 
 @pytest.mark.long
 def test_s3_uses_the_stored_access_key(node):

@@ -33,7 +33,8 @@ HIDDEN = [88, 389, 445, 636, 3389, 8000]  # what guests offer each other and the
 PARTY = "Richtfest GmbH"
 LARGE = 24 << 20  # bytes; more than PHP takes without being told
 HEALTHY_SECONDS = 5400  # a whole company on two emulated cores, one guest after the other
-RECIPES = {"dc1": "active-directory", "crm": "tryton", "ts1": "terminal-server", "cloud": "nextcloud"}
+RECIPES = {"dc1": "active-directory", "crm": "tryton", "ts1": "terminal-server", "cloud": "nextcloud",
+           "files": "file-server", "password": "password-portal"}
 
 
 # --- what is asked for

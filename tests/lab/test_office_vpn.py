@@ -6,6 +6,7 @@ serves the generated .netdev file, because networkd needs the kernel's WireGuard
 
 import json
 import os
+import pathlib
 import re
 import shutil
 import socket
@@ -16,14 +17,17 @@ import pytest
 from conftest import LOGS
 from richtfest_lab.benches.container import ip, wait_for
 from richtfest_lab.errors import LabMissing
+from richtfest_lab.network.pki import Authority
 from richtfest_lab.nodes.container_node import STATE, in_network
 from richtfest_lab.nodes.container_site import Site
 
 pytestmark = pytest.mark.core
 ERP, PC, PORT, CLOSED = "10.20.0.20", "192.168.178.50", 1433, 1434
+MEMBER, CONTROLLER = "10.20.0.21", "192.168.178.5"
 PROFILE = f"""guests:
   - {{name: dc1, recipe: active-directory, memory: 1 GB, settings: {{realm: AD.TEST.EXAMPLE}}}}
   - {{name: erp, recipe: custom, memory: 512 MB, node: n2, address: {ERP}, open: [TCP/{PORT}]}}
+  - {{name: files, recipe: file-server, node: n2, address: {MEMBER}, directory: office}}
 access:
   vpn:
     endpoint: 192.0.2.1
@@ -64,18 +68,19 @@ def namespace(site, name, parent, port, *options):
     return name
 
 
-def add_guest(site, node):
+def add_guest(site, node, name, address):
     rules = node.run("nft", "list", "set", "bridge", "richtfest_guests", "addresses").stdout
-    port, mac = re.search(rf'"(\S+)" \. (\S+) \. {ERP}', rules).groups()
-    guest = namespace(site, "erp", node.network, port, "master", "virbr-guests")
+    port, mac = re.search(rf'"(\S+)" \. (\S+) \. {address}', rules).groups()
+    guest = namespace(site, name, node.network, port, "master", "virbr-guests")
     ip("-n", guest, "link", "set", "eth0", "address", mac)
-    ip("-n", guest, "address", "add", f"{ERP}/24", "dev", "eth0")
+    ip("-n", guest, "address", "add", f"{address}/24", "dev", "eth0")
     ip("-n", guest, "route", "add", "default", "via", "10.20.0.1")
     node.run("systemctl", "kill", "--signal", "STOP", "richtfest-routes.service")  # libvirt does not know this guest
-    ip("-n", node.network, "route", "add", ERP, "dev", "virbr-guests")
+    ip("-n", node.network, "route", "add", address, "dev", "virbr-guests")
     with in_network(guest):
         for number in (PORT, CLOSED):
             site.enter_context(socket.create_server(("", number)))
+    return guest
 
 
 @pytest.fixture(scope="module")
@@ -85,7 +90,10 @@ def site(program):
     try:
         with Site() as made:
             made.open(folder)
-            n1, n2 = made.add(1, program, made.profile(1) + PROFILE), made.add(2, program, made.profile(2))
+            office = {"name": "office", "realm": "corp.example", "server": "dc.corp.example", "address": CONTROLLER,
+                      "ca": pathlib.Path(Authority(folder, "office").certificate).read_text()}
+            n1 = made.add(1, program, f"{made.profile(1)}{PROFILE}directories: {json.dumps([office])}\n")
+            n2 = made.add(2, program, made.profile(2))
             for node in (n1, n2):
                 node.stored("/usr/local/bin/networkctl").write_text(NETWORKCTL)
                 node.stored("/usr/local/bin/networkctl").chmod(0o755)
@@ -95,7 +103,7 @@ def site(program):
             richtfest(n2, "cluster", "join", "-", input=n1.path("/root/ticket").read_text())
             apply(n2)
             apply(n1)
-            add_guest(made, n2)
+            made.erp, made.member = add_guest(made, n2, "erp", ERP), add_guest(made, n2, "files", MEMBER)
             made.devices = 0
             yield made
     except LabMissing as missing:
@@ -138,6 +146,17 @@ def test_an_office_reaches_open_ports_on_another_node_but_not_the_node(site):
     assert reaches(router, 22, address="10.21.0.1") and not reaches(router, 22, PC, "10.21.0.1")
 
 
+def test_members_and_nodes_reach_a_domain_controller_in_the_office(site):
+    router = connect(site, "router")
+    for address in (PC, CONTROLLER):
+        ip("-n", router, "address", "add", address, "dev", "lo")
+    with in_network(router), socket.create_server(("", 636)), socket.create_server(("", 3389)):
+        for source in (site.member, *(node.network for node in site.nodes.values())):
+            wait_for(lambda source=source: reaches(source, 636, address=CONTROLLER), f"LDAPS from {source}", 30)
+        assert not reaches(site.erp, 636, address=CONTROLLER)
+        assert not reaches(site.member, 3389, address=CONTROLLER) and not reaches(site.member, 636, address=PC)
+
+
 def test_a_stolen_device_stays_out_and_its_successor_gets_a_new_key(site):
     n1, n2 = site.nodes.values()
     stolen = connect(site, "phone")
@@ -153,7 +172,7 @@ def test_a_user_is_disabled_without_the_controller_and_a_missed_node_catches_up(
     n1, n2 = site.nodes.values()
     laptop, other = connect(site, "laptop"), connect(site, "phone")
     n1.run("systemctl", "stop", "richtfest-cluster-ssh.service")
-    assert "has not reached node n1" in richtfest(n2, "user", "disable", "ANNA", code=3)
+    assert "has not reached node n1" in richtfest(n2, "user", "disable", "--directory=dc1", "ANNA", code=3)
     assert peers(n2) == 2 and reaches(laptop)
     for node in (n1, n2, n1):
         richtfest(node, "cluster", "sync")
@@ -178,3 +197,21 @@ def test_members_share_the_mail_settings_and_password(site):
         assert "the mail secret" not in richtfest(node, "inventory") + node.journal()
     richtfest(n2, "state", "export", "/root/export")
     assert "the mail secret" in site.key.decrypt(n2.path("/root/export").read_text())
+
+
+def test_every_key_changes_when_an_admin_leaves(site):
+    def server_keys():
+        return {node.run("wg", "show", "rf-vpn", "public-key").stdout for node in (n1, n2)}
+
+    n1, n2 = site.nodes.values()
+    n1.run("systemctl", "start", "richtfest-cluster-ssh.service")
+    copied, before = connect(site, "phone"), server_keys()
+    assert "node.admins" in richtfest(n1, "admin", "revoke", "--yes", "admin", code=1)
+    assert "leader" in richtfest(n2, "admin", "revoke", "--yes", "former", code=2)
+    assert "add --yes" in richtfest(n1, "admin", "revoke", "former", code=64) and reaches(copied)
+    assert "mail login" in n1.run("richtfest", "admin", "revoke", "--yes", "former", check=False).stdout
+    assert not reaches(copied)
+    for node in (n1, n2):
+        apply(node)
+    assert connect(site, "phone") and not reaches(copied)
+    assert len(server_keys()) == 1 and server_keys() != before

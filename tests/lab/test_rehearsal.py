@@ -13,7 +13,7 @@ import pytest
 
 from conftest import KEPT, LOGS
 from richtfest_lab.benches.container import ip, wait_for
-from richtfest_lab.clients import rdp, web
+from richtfest_lab.clients import portal, rdp, web
 from richtfest_lab.clients.tryton import Refused, Tryton
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.network.httpd import Server
@@ -33,6 +33,7 @@ MONITORING = f"""monitoring:
 """
 BACKUP = f"backup: {{repository: {REPOSITORY}, test: never}}\n"
 PARTY, LETTER, TEXT = "Müller & Söhne GmbH", "/home/anna/offer.txt", "An offer, written on the laptop\n"
+PORTAL, DOCUMENT = "password.musterkunde.example", "/srv/shares/office/offer.odt"
 
 
 @pytest.fixture(scope="module")
@@ -81,6 +82,21 @@ class Office:
     def crm(self, user):
         return Tryton(self.site).login(user, self.passwords[user])
 
+    def choose_password(self, user, first, folder):
+        """In Chromium, because the first password works only at the portal."""
+        self.passwords[user] = f"Größer als {first[::-1]}"
+        with chromium(folder, names={PORTAL: self.site.port}) as page:
+            portal.log_in(page, f"https://{PORTAL}/", user, first)
+            portal.change_password(page, self.passwords[user])
+            page.element(".message-positive")
+            page.driver.save_screenshot(f"{LOGS}/rehearsal-portal.png")
+
+    def drives(self, user):
+        """Waits for the mounts that a login starts."""
+        folder = f"/home/{user}/Drives"
+        wait_for(lambda: self.as_user(user, "mountpoint", f"{folder}/Office").returncode == 0, "the drives", pause=5)
+        return folder
+
     def parties(self, user):
         session = self.crm(user)
         return [party["name"] for party in
@@ -97,7 +113,7 @@ class Office:
         """With `folder` as the laptop's drive. Yields that drive's path in the session."""
         drive = f"/home/{user}/thinclient_drives/{rdp.DRIVE_NAME}"
         (folder / "connected").touch()
-        with rdp.Desktop(str(folder), self.rdp_port, user, self.passwords[user], drive=folder):
+        with rdp.Desktop(str(folder), self.rdp_port, user, self.passwords[user], drive=folder) as self.screen:
             wait_for(lambda: self.as_user(user, "test", "-e", f"{drive}/connected").returncode == 0, "the desktop",
                      pause=5)
             yield drive
@@ -135,10 +151,14 @@ def employee(node, office, tmp_path_factory):
         page.type("emma\tEmma\tKöhler\temma@musterkunde.example")
         for label in ("crm-users", "ts-users", "Add"):
             page.click(label)
-        office.passwords["emma"] = page.element("#password").text
+        first = page.element("#password").text
+        page.expect("dialog", PORTAL)
         page.click("Close")
         page.expect("#users-dc1", "Emma Köhler")
         page.driver.save_screenshot(f"{LOGS}/rehearsal-users.png")
+    with pytest.raises(Refused):
+        Tryton(office.site).login("emma", first)
+    office.choose_password("emma", first, tmp_path_factory.mktemp("emma"))
     return office.crm("emma")
 
 
@@ -146,10 +166,12 @@ def employee(node, office, tmp_path_factory):
 def departed(node, office, backed_up, tmp_path_factory):
     """Emma is disabled at her desktop, after the backups."""
     with office.desktop(tmp_path_factory.mktemp("laptop"), "emma"):
+        office.drives("emma")
         began = time.monotonic()
         node.succeed("user", "disable", "emma")
         print(f"user disable took {time.monotonic() - began:.0f} s")
         assert not node.in_guest("ts1", "pgrep", "--runstates", "D,R,S", "--uid", "emma", check=False).stdout
+        assert "emma" not in node.in_guest("files", "smbstatus", "--processes").stdout
 
 
 def assert_refused(office, session):
@@ -241,6 +263,20 @@ def test_users_work(office, party, letter):
     assert office.as_anna("cat", LETTER).stdout == TEXT
 
 
+def test_a_new_employee_saves_a_document_to_a_drive(node, office, employee, tmp_path):
+    (tmp_path / "offer.txt").write_text(TEXT)
+    with office.desktop(tmp_path, "emma") as laptop:
+        drives = office.drives("emma")
+        assert office.as_user("emma", "cp", f"{laptop}/offer.txt", f"{drives}/Home").returncode == 0
+        print(office.as_user("emma", "lowriter", "--convert-to", "odt", "--outdir", f"{drives}/Office",
+                             f"{drives}/Home/offer.txt").stdout)
+        office.screen.screenshot(f"{LOGS}/rehearsal-desktop.png")
+        assert "denied" in office.as_anna("ls", node.in_guest("ts1", "readlink", drives).stdout.strip()).stdout
+    code = f"import zipfile; print(zipfile.ZipFile('{DOCUMENT}').read('content.xml'))"
+    assert TEXT.strip() in node.in_guest("files", "python3", "-c", code).stdout
+    assert node.in_guest("files", "cat", "/srv/home/emma/offer.txt").stdout == TEXT
+
+
 def test_a_new_employee_sends_mail_from_the_crm(node, provider, employee, party):
     employee.call("model.ir.email.send", "buyer@elsewhere.example", "", "", "Our offer", "Dear buyer", [],
                   ["party.party", party], [], [], employee.context)
@@ -256,16 +292,16 @@ def test_a_changed_mail_password_raises_an_alert(node, provider):
     assert provider.outbox.take() == ["Tryton on crm.ad.musterkunde.example can send mail."]
 
 
-def test_users_are_imported_from_a_spreadsheet(node, office):
+def test_users_are_imported_from_a_spreadsheet(node, office, tmp_path):
     node.path("/run/staff.csv").write_text("Benutzername;Vorname;Gruppen\r\njoerg;Jörg;crm-users,Büro\r\nanna;;\r\n"
                                            "ts-users;;\r\n", "cp1252")
     code, output = node.finish("user", "import", "/run/staff.csv")
     assert code == 1 and "staff.csv:4: invalid" in output
     result = node.json("user", "import", "--skip-invalid", "/run/staff.csv")
     assert (result["existing"], result["groups"]) == (["anna"], ["Büro"])
-    office.passwords["joerg"] = result["created"][0]["password"]
+    office.choose_password("joerg", result["created"][0]["password"], tmp_path)
     session = office.crm("joerg")
-    office.passwords["joerg"] = node.json("user", "reset", "joerg")["password"]
+    office.choose_password("joerg", node.json("user", "reset", "joerg")["password"], tmp_path)
     with pytest.raises(Refused):
         session.call("model.res.user.get_preferences", True, {})
     office.crm("joerg")
@@ -343,6 +379,7 @@ def test_users_find_their_data_after_a_reboot(node, office, party, letter, tmp_p
     assert PARTY in office.parties("anna")
     with office.desktop(tmp_path) as drive:
         assert office.as_anna("cp", LETTER, f"{drive}/found.txt").returncode == 0
+        office.drives("anna")
     assert (tmp_path / "found.txt").read_text() == TEXT
     assert_healthy(node)
 
@@ -361,6 +398,27 @@ def test_a_rolled_back_controller_reuses_no_sid_and_enables_nobody(node):
     assert disabled_in_domain(node, "anna")
     node.succeed("user", "enable", "anna")
     assert not disabled_in_domain(node, "anna")
+
+
+def test_a_former_admins_passwords_stop_working(node, office, backed_up):
+    def probe_password():
+        return json.loads(node.path(f"{STATE}/guests/crm/kept.json").read_text())["directory_probe"]
+
+    old = {"admin": node.passwords("crm")["admin"], "rfp-crm": probe_password()}
+    node.succeed("admin", "revoke", "--yes", "former")
+    node.wait_idle("richtfest-apply.service")
+    node.wait_applied()
+    node.check_now()
+    assert "backup-key/old" in node.problems()
+    node.run("richtfest", "state", "export")
+    node.run("richtfest", "backup", "login", input="")
+    for user, new in (("admin", node.passwords("crm")["admin"]), ("rfp-crm", probe_password())):
+        Tryton(office.site).login(user, new)
+        with pytest.raises(Refused):
+            Tryton(office.site).login(user, old[user])
+    assert node.passwords("dc1")["Administrator"] != office.passwords["Administrator"]
+    office.crm("bernd")
+    assert_healthy(node)
 
 
 def test_the_crm_continues_from_its_copy_at_a_second_site(node, office, program):

@@ -16,7 +16,7 @@ from richtfest_lab.network.pki import Authority
 
 DC, BASE, SHARED = "10.20.0.10", "DC=ad,DC=test,DC=example", "Aa1-shared-password"
 SECRETS = {"directory_service": "Aa1-service-password", "directory_join": "Aa1-join-password"}
-PREFIXES = {"active-directory": "ad", "terminal-server": "ts"}
+PREFIXES = {"active-directory": "ad", "terminal-server": "ts", "file-server": "files", "password-portal": "portal"}
 
 
 class Guest(GuestContainer):
@@ -45,6 +45,8 @@ class Guest(GuestContainer):
 
 
 class Domain(contextlib.ExitStack):
+    short_name, unit = "AD", f"OU=Richtfest,{BASE}"
+
     def __init__(self, folder):
         super().__init__()
         shutil.rmtree(folder, ignore_errors=True)
@@ -67,30 +69,36 @@ class Domain(contextlib.ExitStack):
         guest.start()
         return guest
 
-    def found(self):
+    def start_controller(self):
         settings = {"realm": "AD.TEST.EXAMPLE", "groups": ["office"]}
         self.dc = self._start("active-directory",
                               self.describe("dc1", DC, settings, {"probe": SHARED}, gateway="127.0.0.53"))
         ip("-n", self.dc.network, "link", "add", "lan", "up", "type", "bridge")
         ip("-n", self.dc.network, "address", "add", f"{DC}/24", "dev", "lan")
+
+    def found(self):
+        self.start_controller()
         self.dc.provision()
         return self
+
+    def enrol(self, guest, request):
+        self.dc.program("enrol", given=request)
 
     def add(self, name, recipe, **settings):
         """An enrolled member without a probe account of its own. Continue with its provision()."""
         self.members += 1
         address = f"10.20.0.{10 + self.members}"
         directory = {"name": "dc1", "address": DC, "fqdn": "dc1.ad.test.example", "realm": "AD.TEST.EXAMPLE",
-                     "zone": "ad.test.example", "domain": "AD", "base_dn": BASE,
+                     "zone": "ad.test.example", "domain": self.short_name, "base_dn": BASE,
                      "uri": "ldaps://dc1.ad.test.example:636", "service": f"svc-{name}",
-                     "service_dn": f"CN=svc-{name},OU=Richtfest,{BASE}", "computer": name.upper()}
+                     "service_dn": f"CN=svc-{name},{self.unit}", "computer": name.upper()}
         guest = self._start(recipe, self.describe(name, address, {"group": "office", **settings}, SECRETS,
                                                   directory=directory))
         ip("-n", self.dc.network, "link", "add", name, "up", "master", "lan", "type", "veth", "peer", "lan", "netns",
            guest.network)
         ip("-n", guest.network, "address", "add", f"{address}/24", "dev", "lan")
         ip("-n", guest.network, "link", "set", "lan", "up")
-        self.dc.program("enrol", given={
+        self.enrol(guest, {
             "member": name, "fqdn": guest.description["fqdn"], "address": address, "groups": ["office"],
             "service": {"name": f"svc-{name}", "password": SECRETS["directory_service"]},
             "computer": {"name": name.upper(), "password": SECRETS["directory_join"]}})

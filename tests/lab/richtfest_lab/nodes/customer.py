@@ -22,7 +22,8 @@ from richtfest_lab.inputs.profile import Profile
 from richtfest_lab.network import mailbox
 from richtfest_lab.nodes.container_node import CLIENTS, POOL, STATE, ContainerNode
 
-GUESTS = {"dc1": "active-directory", "crm": "tryton", "ts1": "terminal-server"}
+GUESTS = {"dc1": "active-directory", "crm": "tryton", "ts1": "terminal-server", "files": "file-server",
+          "password": "password-portal"}
 APPLY_SECONDS = 3600
 # A container has no disks, and always says so.
 NO_DISKS = {"disk/1", "disk/2"}
@@ -44,8 +45,8 @@ def sample_profile(public_key: str) -> Profile:
     profile = Profile.load(TOP / "profiles/musterkunde.yaml").set("node.admins.0.ssh_keys", [public_key])
     profile.remove("guests.3").remove("requires").remove("network.uplink").remove("access.vpn")
     for number in range(len(GUESTS)):
-        profile.set(f"guests.{number}.cores", 1).set(f"guests.{number}.memory", "2 GB")
-        profile.set(f"guests.{number}.disk", "10 GB")
+        profile.set(f"guests.{number}.cores", 1).set(f"guests.{number}.disk", "10 GB")
+    profile.set("guests.2.memory", "2 GB")
     profile.set("mail", {"server": f"smtp://{CLIENTS[0]}:587", "user": mailbox.USER, "from": mailbox.USER})
     return profile.set("access.tls", "own").set("updates", {"automatic": False})
 
@@ -112,9 +113,8 @@ class CustomerNode(ContainerNode):
         return next(guest for guest in self.status()["guests"]["guests"] if guest["name"] == name)
 
     def passwords(self, guest: str) -> dict[str, str]:
-        """By account, as an admin decrypts them."""
-        output = self.run("richtfest", "secrets", "show", guest).stdout
-        lines = self.key.decrypt(output[output.index("-----BEGIN"):]).splitlines()
+        """By account, as an admin decrypts them. A later delivery replaces an earlier one."""
+        lines = "".join(self.key.decrypt(entry["age"]) for entry in self.json("secrets", "show", guest)).splitlines()
         pairs = (line.partition(": ") for line in lines)
         return {title.split()[-1]: value for title, _, value in pairs if "password" in title}
 

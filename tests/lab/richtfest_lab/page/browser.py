@@ -23,8 +23,11 @@ return start >= 0 && document.execCommand("insertText", false, arguments[1]);"""
 
 
 @contextlib.contextmanager
-def chromium(folder, address="127.0.0.1", seconds=120):
-    """Yields a Page. The browser reaches only `address`, accepts its certificate, and has `folder` as its home."""
+def chromium(folder, address="127.0.0.1", seconds=120, names=None):
+    """Yields a Page. The browser reaches only `address`, accepts its certificate, and has `folder` as its home.
+
+    `names` maps hostnames to ports of that address."""
+    rules = "".join(f"MAP {name} {address}:{port}, " for name, port in (names or {}).items())
     webdriver = selenium()
     from selenium.webdriver.chrome.service import Service
     options = webdriver.ChromeOptions()
@@ -34,7 +37,7 @@ def chromium(folder, address="127.0.0.1", seconds=120):
     for word in ("--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run",
                  "--disable-background-networking", "--no-proxy-server", "--force-prefers-reduced-motion",
                  "--lang=en", "--window-size=1440,1100", f"--user-data-dir={folder}/chromium",
-                 f"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE {address}"):
+                 f"--host-resolver-rules={rules}MAP * ~NOTFOUND, EXCLUDE {address}"):
         options.add_argument(word)
     service = Service(host.need("chromedriver", "chromium-driver"), env=dict(os.environ, HOME=str(folder)))
     driver = webdriver.Chrome(service=service, options=options)
