@@ -11,7 +11,7 @@ from test_office import binds, revoke
 from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.clients import web
-from richtfest_lab.clients.portal import change_password, log_in
+from richtfest_lab.clients.portal import change_password, log_in, wait_changed
 from richtfest_lab.guests.domain import SHARED, Domain
 from richtfest_lab.network.relay import relay
 from richtfest_lab.page.browser import chromium
@@ -170,7 +170,7 @@ def test_the_portal_replaces_a_first_password(domain, tmp_path):
     with chromium(tmp_path, seconds=30, names={"password.test.example": site.port}) as page:
         log_in(page, "http://password.test.example/", "ida", first)
         change_password(page, new)
-        page.element(".message-positive")
+        wait_changed(page)
         page.driver.save_screenshot(f"{LOGS}/portal.png")
     assert binds(dc, "ida", new)
     assert not binds(dc, "ida", first) and post(user="ida", password=new).status == 302

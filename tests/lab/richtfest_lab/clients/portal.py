@@ -13,3 +13,8 @@ def change_password(page, new):
     page.wait(page.element("#newpassword").is_displayed, "the form")
     for field, text in (("new", new), ("confirm", new + "\n")):
         page.element(f"#{field}password").send_keys(text)
+
+
+def wait_changed(page):
+    """The page's scripts fill in all its texts."""
+    page.wait(lambda: "changed" in page.element(".message-positive").text, "the confirmation")

@@ -8,5 +8,6 @@ use Plack::Builder;
 builder {
     enable "ReverseProxy";
     enable "Static", path => qr{^/static/}, root => "/usr/share/lemonldap-ng/portal/htdocs";
+    enable "Static", path => qr{^/javascript/}, root => "/usr/share";
     Lemonldap::NG::Portal::Main->run({});
 };
