@@ -15,7 +15,7 @@ MARKUP = "<script>alert(1)</script> & \"Söhne\" `{date}` </title>"
 IPV4 = "ip addr add 203.0.113.10/24 dev up0 && ip route add default via 203.0.113.1"
 IPV6 = "ip addr add 2001:db8::10/64 dev up0 nodad && ip route add default via 2001:db8::1"
 NAT = "ip addr add 192.168.1.10/24 dev up0 && ip route add default via 192.168.1.1"
-NAMES = ["n1.musterkunde.example", "crm.musterkunde.example", "cloud.musterkunde.example", "password.musterkunde.example"]
+NAMES = [f"{name}.musterkunde.example" for name in ("n1", "crm", "cloud", "password")]
 BACKUP = {"repository": "rest:https://backup.msp.example/musterkunde", "at": "03:15"}
 
 

@@ -24,7 +24,7 @@ def files_of(page):
 
 def test_the_page_makes_a_valid_recipe(tmp_path):
     files = files_of(PAGE)
-    assert len(files) == 6
+    assert len(files) == 4
     for path, text in files.items():
         target = tmp_path / path
         target.parent.mkdir(parents=True, exist_ok=True)
@@ -43,7 +43,7 @@ def test_its_user_data_is_that_of_our_own():
 def test_the_german_quick_start_knows_the_sample_customers_guests():
     quick, profile = (TOP / "docs/schnellstart.md").read_text(), (TOP / "profiles/musterkunde.yaml").read_text()
     recipes = re.findall(r"^\s*#?\s*recipe: (\S+)$", profile, re.M)
-    assert len(recipes) == 4
+    assert len(recipes) == 6
     assert [recipe for recipe in recipes if f"`{recipe}`" not in quick] == []
 
 
