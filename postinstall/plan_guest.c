@@ -205,9 +205,11 @@ static void add_making(rf_plan *plan, const struct rf_node_guest *guest, const j
     const bool backed_up = guest->node->profile->backup.repository && guest->asked->backup;
     add_step(plan, backed_up ? &rf_step_disk_unless_backed_up : &rf_step_disk, guest, view->disk, disk);
     add_data_disks(plan, guest, facts);
-    add_step(plan, &rf_step_secret, guest, view->settled, secret);
-    if (!view->settled)
+    struct rf_step *secrets = add_step(plan, &rf_step_secret, guest, view->settled, secret);
+    if (!view->settled) {
+        wait_for_directory(secrets, guest, facts, true); /* a member's passwords belong to its generation ID */
         add_enrol(plan, guest, facts, false);
+    }
     add_step(plan, &rf_step_seed, guest, view->settled, seed);
     rf_autofree char *bridge = guest->bridge ? rf_format("bridge/%s", guest->bridge->name) : NULL;
     struct rf_step *defining = add_step(plan, &rf_step_domain, guest, view->defined && view->tuned, domain);
