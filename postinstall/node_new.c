@@ -82,6 +82,9 @@ static void fill_guest(struct rf_node_guest *guest, const rf_node_model *model, 
     guest->published = lower_setting(guest, guest->recipe->publish.host);
     guest->lane = (unsigned)index + 1;
     fill_lan(guest, model->profile);
+    rf_autofree char *mac = lower(asked->mac);
+    if (mac)
+        snprintf(asked->bridge ? guest->lan_mac : guest->mac, sizeof(guest->mac), "%s", mac);
 }
 
 static void add_guests(rf_node_model *model, const char *recipes_dir, rf_problems *problems)

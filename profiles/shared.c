@@ -2,6 +2,7 @@
 #include "profiles/shared.h"
 
 #include "base/core/memory.h"
+#include "profiles/values/spelling.h"
 #include "profiles/yaml/emit.h"
 #include "profiles/yaml/yaml.h"
 
@@ -137,6 +138,26 @@ static bool known_to_0_1(const char *path, const char *key)
     return true;
 }
 
+/* Whether a single value has a spelling that release 0.1 refuses. */
+static bool spelled_for_later(const rf_node *node, const char *path)
+{
+    static const char lists[] =
+        " node.admins.ssh_keys access.ssh.from access.cockpit.from guests.reach guests.lan.open guests.settings.groups "
+        "guests.settings.units guests.settings.passwords guests.settings.users.groups ";
+    static const char networks[] = " network.guests.subnet cluster.subnet access.vpn.subnet guests.lan.address "
+                                   "guests.lan.open access.ssh.from access.cockpit.from ";
+    rf_autofree char *word = rf_format(" %s ", path);
+    if (node->kind != RF_NODE_TEXT || rf_node_empty(node))
+        return false;
+    if (strstr(" access.vpn.peers guests.data_disks ", word) || (node->key && strstr(lists, word)))
+        return true;
+    if (!strstr(networks, word))
+        return strstr(" access.email guests.settings.users.mail ", word) && strchr(node->text, '<');
+    rf_autofree char *network = rf_spell_network(node->text), *canonical = rf_spell_port(network);
+    const bool exact = strstr(word, ".from ") && !strchr(canonical, ':');
+    return (exact ? strcmp : strcasecmp)(canonical, node->text) != 0 || strstr(canonical, "/0");
+}
+
 /* `path` is `shown` without the positions in lists. */
 static void list_unknown(const rf_node *node, const char *path, const char *shown, char **unknown)
 {
@@ -146,6 +167,8 @@ static void list_unknown(const rf_node *node, const char *path, const char *show
         rf_autofree char *name = key ? rf_format("%s%s%s", shown, dot, key) : rf_format("%s[%zu]", shown, i);
         if (key && !known_to_0_1(path, key))
             rf_append(unknown, "%s%s", *unknown ? ", " : "", name);
+        else if (spelled_for_later(&node->children[i], below))
+            rf_append(unknown, "%sthis spelling of %s", *unknown ? ", " : "", name);
         else
             list_unknown(&node->children[i], below, name, unknown);
     }

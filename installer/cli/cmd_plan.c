@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "installer/cli/json_output.h"
+#include "installer/cli/plan_summary.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/cluster_apply.h"
 #include "installer/engine/delivery.h"
@@ -111,6 +112,9 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     if (rf_site_disks(site)) /* as apply says it, and goes on */
         fprintf(stderr, "this node no longer matches its profile:\n%s\n", rf_site_disks(site));
     print(rf_site_plan(site), options.json);
+    rf_autofree char *summary = options.json ? NULL : rf_plan_summary(profile, machine->environment == RF_ENV_NODE);
+    if (summary)
+        printf("\n%s", summary);
     rf_autofree char *waiting = options.json ? NULL : rf_artefacts_waiting_text(profile, artefacts, machine->node);
     if (waiting && *waiting)
         printf("\nNot available yet:\n%s", waiting);

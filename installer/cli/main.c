@@ -15,7 +15,20 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_inventory,
     &rf_cmd_plan,
     &rf_cmd_apply,
+    &rf_cmd_docs,
+    &rf_cmd_manual,
     &rf_cmd_install,
+    &rf_cmd_image_build,
+    &rf_cmd_image_customize,
+    &rf_cmd_image_netboot,
+    &rf_cmd_image_inspect,
+    &rf_cmd_recipe_check,
+    &rf_cmd_recipe_list,
+    &rf_cmd_recipe_seed,
+    &rf_cmd_proxmox_answer,
+    &rf_cmd_artefact_list,
+    &rf_cmd_artefact_fetch,
+    &rf_cmd_artefact_verify,
     &rf_cmd_status,
     &rf_cmd_handover,
     &rf_cmd_load,
@@ -30,30 +43,23 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_alerts_test,
     &rf_cmd_unlock,
     &rf_cmd_verify_boot,
-    &rf_cmd_image_build,
-    &rf_cmd_image_customize,
-    &rf_cmd_image_netboot,
-    &rf_cmd_image_inspect,
     &rf_cmd_image_import,
-    &rf_cmd_recipe_check,
-    &rf_cmd_recipe_list,
-    &rf_cmd_recipe_seed,
-    &rf_cmd_proxmox_answer,
-    &rf_cmd_secrets_show,
-    &rf_cmd_vpn_show,
-    &rf_cmd_vpn_revoke,
-    &rf_cmd_totp_show,
-    &rf_cmd_user_list,
-    &rf_cmd_user_add,
-    &rf_cmd_user_import,
-    &rf_cmd_user_disable,
-    &rf_cmd_user_enable,
-    &rf_cmd_user_reset,
-    &rf_cmd_user_unlock,
-    &rf_cmd_mail_login,
-    &rf_cmd_mail_test,
-    &rf_cmd_directory_login,
-    &rf_cmd_admin_revoke,
+    &rf_cmd_root_list,
+    &rf_cmd_root_deploy,
+    &rf_cmd_root_rollback,
+    &rf_cmd_root_snapshot,
+    &rf_cmd_root_prune,
+    &rf_cmd_root_good,
+    &rf_cmd_root_carry,
+    &rf_cmd_md_event,
+    &rf_cmd_watch_guests,
+    &rf_cmd_watch_logins,
+    &rf_cmd_monitor,
+    &rf_cmd_login_limit,
+    &rf_cmd_uplink,
+    &rf_cmd_state_export,
+    &rf_cmd_takeover,
+    &rf_cmd_front_switch,
     &rf_cmd_guest_list,
     &rf_cmd_guest_console,
     &rf_cmd_guest_shutdown,
@@ -69,6 +75,22 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_guest_move,
     &rf_cmd_guest_replicate,
     &rf_cmd_guest_failover,
+    &rf_cmd_guest_routes,
+    &rf_cmd_secrets_show,
+    &rf_cmd_vpn_show,
+    &rf_cmd_vpn_revoke,
+    &rf_cmd_totp_show,
+    &rf_cmd_user_list,
+    &rf_cmd_user_add,
+    &rf_cmd_user_import,
+    &rf_cmd_user_disable,
+    &rf_cmd_user_enable,
+    &rf_cmd_user_reset,
+    &rf_cmd_user_unlock,
+    &rf_cmd_mail_login,
+    &rf_cmd_mail_test,
+    &rf_cmd_directory_login,
+    &rf_cmd_admin_revoke,
     &rf_cmd_backup_login,
     &rf_cmd_backup_run,
     &rf_cmd_backup_list,
@@ -98,28 +120,16 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_ha_unfence,
     &rf_cmd_ha_follow,
     &rf_cmd_ha_apply,
-    &rf_cmd_artefact_list,
-    &rf_cmd_artefact_fetch,
-    &rf_cmd_artefact_verify,
-    &rf_cmd_root_list,
-    &rf_cmd_root_deploy,
-    &rf_cmd_root_rollback,
-    &rf_cmd_root_snapshot,
-    &rf_cmd_root_prune,
-    &rf_cmd_root_good,
-    &rf_cmd_root_carry,
-    &rf_cmd_docs,
-    &rf_cmd_manual,
-    &rf_cmd_md_event,
-    &rf_cmd_watch_guests,
-    &rf_cmd_watch_logins,
-    &rf_cmd_monitor,
-    &rf_cmd_login_limit,
-    &rf_cmd_uplink,
-    &rf_cmd_state_export,
-    &rf_cmd_takeover,
-    &rf_cmd_guest_routes,
-    &rf_cmd_front_switch,
+};
+
+/* In the help, each stands before its first command. */
+static const struct {
+    const struct rf_subcommand *first;
+    const char *title;
+} headings[] = {
+    {&rf_cmd_new, "Profiles and plans"}, {&rf_cmd_install, "On a workstation"},      {&rf_cmd_status, "On a node"},
+    {&rf_cmd_guest_list, "Guests"},      {&rf_cmd_secrets_show, "Users and access"}, {&rf_cmd_backup_login, "Backups"},
+    {&rf_cmd_cluster_ticket, "Cluster"},
 };
 
 static const char exit_codes[] =
@@ -134,12 +144,15 @@ const struct rf_subcommand *rf_command_at(size_t index)
 char *rf_help_text(void)
 {
     char *text = rf_format("Richtfest %s: from bare disks to a working customer environment.\n\n"
-                           "usage: richtfest COMMAND …\n\n",
+                           "usage: richtfest COMMAND …\n",
                            RF_VERSION);
-    for (size_t i = 0; i < RF_COUNT(commands); i++)
+    for (size_t i = 0, heading = 0; i < RF_COUNT(commands); i++) {
+        if (heading < RF_COUNT(headings) && headings[heading].first == commands[i])
+            rf_append(&text, "\n%s:\n", headings[heading++].title);
         if (!commands[i]->hidden)
             rf_append(&text, "  %-16s %s\n", commands[i]->name, commands[i]->summary);
-    rf_append(&text, "  %-16s %s\n  %-16s %s\n\n%s", "help [COMMAND]", "show this list, or a command's options",
+    }
+    rf_append(&text, "\n  %-16s %s\n  %-16s %s\n\n%s", "help [COMMAND]", "show this list, or a command's options",
               "--version", "print the version and commit", exit_codes);
     return text;
 }

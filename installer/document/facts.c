@@ -125,8 +125,9 @@ static json_t *backup_facts(const rf_profile *profile)
     if (!profile->backup.repository)
         return json_null();
     json_t *keep = profile->backup.prune == RF_PRUNE_NODE
-                       ? json_pack("{s:i,s:i,s:i}", "daily", (int)profile->backup.keep.daily, "weekly",
-                                   (int)profile->backup.keep.weekly, "monthly", (int)profile->backup.keep.monthly)
+                       ? json_pack("{s:i,s:i,s:i,s:i}", "daily", (int)profile->backup.keep.daily, "weekly",
+                                   (int)profile->backup.keep.weekly, "monthly", (int)profile->backup.keep.monthly,
+                                   "yearly", (int)profile->backup.keep.yearly)
                        : json_null();
     return json_pack("{s:s,s:s,s:o,s:i}", "repository", profile->backup.repository, "at", profile->backup.at, "keep",
                      keep, "test_days", (int)profile->backup.test);

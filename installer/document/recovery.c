@@ -10,8 +10,10 @@ static void backup_schedule(struct rf_html *html, const json_t *backup)
     rf_html_element(html, "p", backup, "An encrypted backup is written to `{repository}` every day at {at}.",
                     "Täglich um {at} Uhr wird verschlüsselt nach `{repository}` gesichert.");
     if (json_is_object(keep))
-        rf_html_element(html, "p", keep, "Backups kept: {daily} daily, {weekly} weekly, {monthly} monthly.",
-                        "Aufbewahrte Sicherungen: {daily} tägliche, {weekly} wöchentliche, {monthly} monatliche.");
+        rf_html_element(html, "p", keep,
+                        "Backups kept: {daily} daily, {weekly} weekly, {monthly} monthly, {yearly} yearly.",
+                        "Aufbewahrte Sicherungen: {daily} tägliche, {weekly} wöchentliche, {monthly} monatliche, "
+                        "{yearly} jährliche.");
     else
         rf_html_element(html, "p", NULL, "The backup server decides how long backups are kept.",
                         "Die Aufbewahrungsdauer legt der Sicherungsserver fest.");

@@ -123,21 +123,6 @@ static void check_connection(const struct check *check)
                            "no DNS server is known, so updates, NTP and ACME will fail; set `dns`");
 }
 
-static const char *first_overlap(const char *subnet, const struct rf_texts *list)
-{
-    for (size_t i = 0; i < list->count; i++)
-        if (rf_ip_overlap(subnet, list->items[i]))
-            return list->items[i];
-    return NULL;
-}
-
-static const char *overlap_in_profile(const struct rf_uplink *uplink, const char *subnet)
-{
-    char *primary[] = {uplink->address, uplink->gateway};
-    const char *found = first_overlap(subnet, &(struct rf_texts){primary, RF_COUNT(primary)});
-    return found ? found : first_overlap(subnet, &uplink->extra_addresses);
-}
-
 /* `own`: looks at the node's own guest and VPN interfaces instead of all the others. */
 static const char *overlap_in_addresses(const json_t *network, const char *subnet, bool own)
 {
@@ -165,7 +150,7 @@ static const char *overlap_in_machine(const json_t *network, const char *subnet)
 static void check_subnet(const struct check *check, const char *key, const char *subnet, bool used)
 {
     const json_t *network = check->machine->network;
-    const char *asked = overlap_in_profile(check->uplink, subnet), *present = overlap_in_machine(network, subnet);
+    const char *asked = rf_uplink_overlap(check->uplink, subnet), *present = overlap_in_machine(network, subnet);
     const bool is_new = !present || !overlap_in_addresses(network, subnet, true);
     rf_problems *list = check->stage == RF_PREFLIGHT_NEW_PROFILE && is_new ? check->errors : check->fatal;
     if (used && (asked || present))

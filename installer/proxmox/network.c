@@ -3,7 +3,7 @@
 #include "base/core/memory.h"
 #include "installer/proxmox/answer.h"
 #include "postinstall/network/net_state.h"
-#include "profiles/schema/spelling.h"
+#include "profiles/values/spelling.h"
 
 #include <string.h>
 #include <strings.h>

@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "postinstall/catalog/recipe.h"
+#include "profiles/schema/uplink.h"
 #include "raid/disk/present.h"
 
 #include <ctype.h>
@@ -75,7 +76,7 @@ static void add(rf_problems *list, const struct rf_problem *one, const char *suf
 
 void rf_deprecated_refuse(const rf_profile *profile, rf_problems *problems)
 {
-    if (!profile->deprecated.count || strcmp(profile->file, RF_STATE_PROFILE) == 0 || profile->node.restore.url ||
+    if (!profile->deprecated.count || strcmp(profile->file, RF_STATE_PROFILE) == 0 ||
         variable_is(RF_EXISTING_NODE, "1") || is_upgrade(profile) || is_reinstallation(profile))
         return;
     rf_autojson json_t *counts = stored_counts(profile->node.id);
@@ -84,9 +85,31 @@ void rf_deprecated_refuse(const rf_profile *profile, rf_problems *problems)
         const json_int_t left = rf_json_integer(counts, key, 0);
         if (left > 0)
             json_object_set_new_nocheck(counts, key, json_integer(left - 1));
-        else
+        else if (!profile->node.restore.url || strcmp(profile->deprecated.items[i].key, "node.restore") == 0)
             add(problems, &profile->deprecated.items[i], "");
     }
+}
+
+static void check_subnet(rf_profile *profile, const char *key, const char *subnet, bool used)
+{
+    const char *overlap = used ? rf_uplink_overlap(&profile->network.uplink, subnet) : NULL;
+    if (overlap)
+        rf_profile_problem(profile, &profile->deprecated, key,
+                           "%s overlaps the provider's network (%s); choose another private subnet", subnet, overlap);
+}
+
+void rf_deprecated_overlaps(rf_profile *profile, rf_problems *problems)
+{
+    check_subnet(profile, "network.guests.subnet", profile->network.guests.subnet, profile->guests_count);
+    check_subnet(profile, "access.vpn.subnet", profile->access.vpn.subnet, profile->access.vpn.peers_count);
+    check_subnet(profile, "cluster.subnet", profile->cluster.subnet, profile->cluster.id);
+    for (size_t i = 0; i < profile->access.vpn.peers_count; i++) {
+        rf_autofree char *key = rf_format("access.vpn.peers[%zu].networks", i);
+        for (size_t j = 0; j < profile->access.vpn.peers[i].networks.count; j++)
+            check_subnet(profile, key, profile->access.vpn.peers[i].networks.items[j], true);
+    }
+    if (!rf_exists(RF_STATE_PROFILE))
+        rf_deprecated_refuse(profile, problems);
 }
 
 void rf_deprecated_warn(const rf_profile *profile, rf_problems *warnings)

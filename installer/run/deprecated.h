@@ -11,5 +11,9 @@
  * of them when it is reinstalled, restored or upgraded. In the live system this may read the disks. */
 void rf_deprecated_refuse(const rf_profile *profile, rf_problems *problems);
 
+/* For `check`, on an accepted profile: treats subnets that overlap the uplink as deprecated. `plan` and `apply` leave
+ * them to the preflight, which has another exit status. */
+void rf_deprecated_overlaps(rf_profile *profile, rf_problems *problems);
+
 /* Adds all of them to `warnings`, for a profile that was accepted. */
 void rf_deprecated_warn(const rf_profile *profile, rf_problems *warnings);

@@ -5,8 +5,12 @@
 #include "base/core/memory.h"
 #include "installer/run/deprecated.h"
 #include "installer/run/inputs.h"
+#include "postinstall/catalog/compose_review.h"
+#include "profiles/yaml/node.h"
 
 #include <string.h>
+
+enum { RDP_PORT = 3389 };
 
 static void warn_without_directory(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
 {
@@ -68,6 +72,67 @@ static void warn_without_mail(const rf_profile *profile, rf_problems *warnings)
     }
 }
 
+static bool has_founder(const rf_profile *profile)
+{
+    for (size_t i = 0; i < profile->cluster.nodes_count; i++)
+        if (strcmp(profile->cluster.nodes[i].id, profile->cluster.id) == 0)
+            return true;
+    return false;
+}
+
+static void warn_combinations(const rf_node_model *model, rf_problems *warnings)
+{
+    const rf_profile *profile = model->profile;
+    const struct rf_uplink *uplink = &profile->network.uplink;
+    const bool cluster = profile->cluster.id, vpn = rf_node_vpn(model);
+    const bool only_static6 = rf_ip_family(uplink->address6) && strcmp(uplink->address ?: "", "none") == 0;
+    const struct {
+        bool applies;
+        const char *key, *text;
+    } rows[] = {
+        {(rf_ip_family(uplink->address) || only_static6) && !uplink->dns.count, "network.uplink",
+         "a static address brings no DNS server, which updates, NTP and ACME need; set `dns`"},
+        {profile->backup.prune == RF_PRUNE_ELSEWHERE &&
+             rf_node_child(rf_node_child(profile->document, "backup"), "keep"),
+         "backup.keep", "is not applied with `prune: elsewhere`; set the retention on the backup server"},
+        {profile->updates.window && !profile->updates.automatic, "updates.window",
+         "with `automatic: false`, the node installs no updates to reboot for"},
+        {cluster && !has_founder(profile), "cluster.id",
+         "is no id in `nodes`, so no node founds this cluster; for a new one, use the first node's id"},
+        {cluster && (rf_node_published(model) || vpn) && !profile->cluster.front.switch_url, "cluster.front.switch_url",
+         "is not set, so outside HTTPS and VPN access does not fail over; update DNS yourself when the front role "
+         "moves"},
+        {cluster && vpn && !profile->access.vpn.endpoint, "access.vpn.endpoint",
+         "is not set, so VPN peers are tied to one node; set it to a name that follows the front role"},
+    };
+    for (size_t i = 0; i < RF_COUNT(rows); i++)
+        if (rows[i].applies)
+            rf_profile_problem(profile, warnings, rows[i].key, "%s", rows[i].text);
+}
+
+static void warn_guest(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
+{
+    const rf_profile *profile = guest->node->profile;
+    rf_autofree char *key = rf_format("guests[%zu]", index);
+    uint64_t bytes = 0;
+    for (size_t i = 0; guest->asked->ha && i < rf_guest_disk_count(guest); i++)
+        bytes += rf_guest_disk_bytes(guest, i);
+    if (profile->requires.storage && bytes > profile->requires.storage)
+        rf_profile_problem(profile, warnings, key,
+                           "`ha` allocates the whole disks of %s, which exceed `requires.storage`", guest->asked->name);
+    if (!rf_guest_foreign(guest) && rf_recipe_opens_to_vpn(guest->recipe, RDP_PORT) && !guest->bridge &&
+        !rf_node_vpn(guest->node))
+        rf_profile_problem(profile, warnings, key, "nobody can reach %s; add `access.vpn.peers`", guest->asked->name);
+}
+
+static void warn_compose(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
+{
+    rf_autofree char *key = rf_format("guests[%zu].settings.compose", index);
+    rf_autojson json_t *found = rf_compose_review(guest->settings, guest->address);
+    for (size_t i = 0; i < json_array_size(found); i++)
+        rf_profile_problem(guest->node->profile, warnings, key, "%s", json_string_value(json_array_get(found, i)));
+}
+
 void rf_check_warnings(const rf_node_model *model, rf_problems *warnings)
 {
     rf_deprecated_warn(model->profile, warnings);
@@ -75,6 +140,13 @@ void rf_check_warnings(const rf_node_model *model, rf_problems *warnings)
     warn_plain_repository(model->profile, warnings);
     warn_named_members(model->profile, warnings);
     warn_without_mail(model->profile, warnings);
+    warn_combinations(model, warnings);
+    for (size_t i = 0; i < model->guests_count; i++) {
+        const struct rf_recipe_setting *compose = rf_recipe_setting_named(model->guests[i].recipe, "compose");
+        warn_guest(&model->guests[i], i, warnings);
+        if (compose && compose->type == &rf_setting_compose)
+            warn_compose(&model->guests[i], i, warnings);
+    }
     for (size_t i = 0; i < model->guests_count; i++)
         if (!model->guests[i].directory)
             warn_without_directory(&model->guests[i], i, warnings);

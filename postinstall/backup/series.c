@@ -205,7 +205,8 @@ json_t *rf_series_expired(const rf_profile *profile, const json_t *managed)
 {
     struct rule rules[] = {{"%F", profile->backup.keep.daily, ""},
                            {"%G-%V", profile->backup.keep.weekly, ""},
-                           {"%Y-%m", profile->backup.keep.monthly, ""}};
+                           {"%Y-%m", profile->backup.keep.monthly, ""},
+                           {"%Y", profile->backup.keep.yearly, ""}};
     const size_t count = json_array_size(managed);
     rf_autofree json_t **sorted = rf_alloc((count + 1) * sizeof(*sorted));
     json_t *expired = json_array();

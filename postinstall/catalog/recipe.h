@@ -57,7 +57,7 @@ struct rf_recipe_fetch {
 
 /* The settings that choose the machine instead of the recipe; or NULL. */
 struct rf_recipe_machine {
-    char *firmware, *tpm, *drivers;
+    char *firmware, *tpm, *drivers, *clock, *hyperv;
 };
 
 /* How the node's reverse proxy shows the guest to the world. */
@@ -68,6 +68,7 @@ struct rf_recipe_publish {
     uint64_t body; /* bytes that one request may bring */
     char *warning; /* printed by `richtfest check` for a published guest; or NULL */
     char *dav;     /* the path of its CalDAV and CardDAV service; or NULL */
+    char *body_of; /* the setting that replaces `body`, in MiB; or NULL */
     char *port_of; /* the setting that replaces `port`; or NULL */
 };
 
@@ -87,8 +88,9 @@ typedef struct rf_recipe {
     struct rf_recipe_machine machine;
     /* Arrays of strings: the image's units to enable, its build command, and the required and optional artefacts. */
     json_t *image_enable, *image_build, *artefacts, *more_artefacts;
-    bool uefi, tpm; /* the machine that the image wants */
-    bool plain;     /* devices that every system has drivers for, instead of virtio */
+    bool uefi, tpm;           /* the machine that the image wants */
+    bool plain;               /* devices that every system has drivers for, instead of virtio */
+    bool local_clock, hyperv; /* as Windows expects them */
     struct rf_recipe_size defaults, minimums;
     struct rf_recipe_setting *settings;
     size_t settings_count;

@@ -2,6 +2,7 @@
 /* Of recipe.yaml: an image that the node fetches, and a machine that the guest's settings choose. */
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "base/core/units.h"
 #include "postinstall/catalog/recipe_read.h"
 
 #include <string.h>
@@ -42,7 +43,7 @@ void rf_recipe_read_fetch(rf_recipe *recipe, const struct rf_reader *root)
 {
     struct rf_reader fetch = rf_reader_map(root, "fetch"), machine = rf_reader_map(root, "machine");
     RF_READER_KNOWN(&fetch, "url", "sha256", "format", "installer", "manual");
-    RF_READER_KNOWN(&machine, "firmware", "tpm", "drivers");
+    RF_READER_KNOWN(&machine, "firmware", "tpm", "drivers", "clock", "hyperv");
     if (rf_reader_boolean(&fetch, "manual", false)) {
         RF_READER_KNOWN(&fetch, "manual");
         recipe->fetch.manual = true;
@@ -60,7 +61,10 @@ void rf_recipe_read_fetch(rf_recipe *recipe, const struct rf_reader *root)
         recipe->machine =
             (struct rf_recipe_machine){.firmware = read_setting(recipe, &machine, "firmware", "choice", false),
                                        .tpm = read_setting(recipe, &machine, "tpm", "boolean", false),
-                                       .drivers = read_setting(recipe, &machine, "drivers", "choice", false)};
+                                       .drivers = read_setting(recipe, &machine, "drivers", "choice", false),
+                                       .clock = read_setting(recipe, &machine, "clock", "choice", false),
+                                       .hyperv = read_setting(recipe, &machine, "hyperv", "boolean", false)};
+        check_choices(recipe, &machine, "clock", recipe->machine.clock, "utc", "local");
         check_choices(recipe, &machine, "firmware", recipe->machine.firmware, "bios", UEFI);
         check_choices(recipe, &machine, "drivers", recipe->machine.drivers, "virtio", PLAIN);
     }
@@ -74,6 +78,8 @@ void rf_recipe_free_fetch(rf_recipe *recipe)
     free(recipe->machine.firmware);
     free(recipe->machine.tpm);
     free(recipe->machine.drivers);
+    free(recipe->machine.clock);
+    free(recipe->machine.hyperv);
 }
 
 static bool is_word(const json_t *settings, const char *name, const char *word)
@@ -145,6 +151,10 @@ void rf_recipe_choose(rf_recipe *recipe, const json_t *settings)
     recipe->uefi = machine.uefi;
     recipe->tpm = machine.tpm;
     recipe->plain = machine.plain;
+    recipe->local_clock = is_word(settings, recipe->machine.clock, "local");
+    recipe->hyperv = json_is_true(json_object_get(settings, recipe->machine.hyperv));
+    recipe->publish.body =
+        (uint64_t)rf_json_integer(settings, recipe->publish.body_of, 0) * RF_MIB ?: recipe->publish.body;
     for (size_t i = 0; i < recipe->probes_count; i++) {
         struct rf_recipe_probe *probe = &recipe->probes[i];
         if (probe->port_of)

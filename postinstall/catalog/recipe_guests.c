@@ -303,6 +303,24 @@ static void check_cores(const struct rf_guest_set *all, size_t index)
                            all->profile->requires.cores);
 }
 
+/* Any other guest's network configuration matches the MAC address that it was provisioned with. */
+static void check_mac(const struct rf_guest_set *all, size_t index)
+{
+    const char *mac = all->profile->guests[index].mac, *wrong = NULL;
+    rf_autofree char *path = rf_format("guests[%zu].mac", index);
+    if (!mac)
+        return;
+    for (size_t i = 0; i < index; i++)
+        if (strcasecmp(mac, all->profile->guests[i].mac ?: "") == 0)
+            wrong = "another guest has this MAC address";
+    if ((strtol(mac, NULL, 16) & 1) || strncasecmp(mac, "fe", 2) == 0 || !mac[strspn(mac, "0:")])
+        wrong = "a guest cannot have a multicast or zero MAC address, or one that starts with fe";
+    if (!all->recipes[index]->fetch.manual)
+        wrong = "only a guest of the recipe `custom` can have its own MAC address";
+    if (wrong)
+        rf_profile_problem(all->profile, all->problems, path, "%s", wrong);
+}
+
 static void check_place(const struct rf_guest_set *all, const struct rf_subnet *subnet, size_t index)
 {
     const rf_profile *profile = all->profile;
@@ -347,6 +365,7 @@ void rf_recipe_check_together(const struct rf_guest_set *all)
         if (!all->recipes[i])
             continue;
         check_cores(all, i);
+        check_mac(all, i);
         check_directory(all, i);
         check_machine_name(all, i);
         check_group(all, i);

@@ -86,7 +86,7 @@ static void read_publish(rf_recipe *recipe, const struct rf_reader *root)
     struct rf_reader at = rf_reader_map(root, "publish");
     if (!at.node)
         return;
-    RF_READER_KNOWN(&at, "host", "port", "title", "body", "warning", "dav", "port_of");
+    RF_READER_KNOWN(&at, "host", "port", "title", "body", "warning", "dav", "port_of", "body_of");
     recipe->publish.host = rf_strdup(rf_reader_string(&at, "host", true));
     recipe->publish.port = (unsigned)rf_reader_integer(&at, "port", HTTP_PORT, PORT_MAX);
     recipe->publish.title = rf_strdup(rf_reader_string(&at, "title", false));
@@ -106,6 +106,9 @@ static void read_publish(rf_recipe *recipe, const struct rf_reader *root)
     if (recipe->publish.port_of && (!port || port->min < 1 || port->max > PORT_MAX))
         rf_reader_problem(&at, "port_of", "there is no setting '%s' of type integer within 1 to 65535",
                           recipe->publish.port_of);
+    recipe->publish.body_of = rf_strdup(rf_reader_string(&at, "body_of", false));
+    if (recipe->publish.body_of && !rf_recipe_setting_named(recipe, recipe->publish.body_of))
+        rf_reader_problem(&at, "body_of", "there is no setting '%s'", recipe->publish.body_of);
     if (recipe->publish.port == 0)
         rf_reader_problem(&at, "port", "expected a port from 1 to 65535");
 }
@@ -176,6 +179,7 @@ void rf_recipe_free_service(rf_recipe *recipe)
     free(recipe->publish.warning);
     free(recipe->publish.dav);
     free(recipe->publish.port_of);
+    free(recipe->publish.body_of);
     free(recipe->zone);
     json_decref(recipe->configure);
     json_decref(recipe->after_restore);

@@ -382,7 +382,9 @@ static const struct rf_setting_type *const types[] = {&boolean,
                                                       &rf_setting_shares,
                                                       &rf_setting_compose,
                                                       &rf_setting_variables,
-                                                      &rf_setting_url_path};
+                                                      &rf_setting_url_path,
+                                                      &rf_setting_values,
+                                                      &rf_setting_files};
 
 const struct rf_setting_type *rf_setting_type(const char *name)
 {

@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "profiles/schema/spelling.h"
+#include "profiles/values/spelling.h"
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -110,4 +110,5 @@ extern const struct rf_setting_type rf_setting_names, rf_setting_paths; /* setti
 extern const struct rf_setting_type rf_setting_accounts;                /* setting_accounts.c */
 extern const struct rf_setting_type rf_setting_shares;                  /* setting_shares.c */
 extern const struct rf_setting_type rf_setting_compose, rf_setting_variables,
-    rf_setting_url_path; /* setting_compose.c */
+    rf_setting_url_path;                                                 /* setting_compose.c */
+extern const struct rf_setting_type rf_setting_values, rf_setting_files; /* setting_files.c */

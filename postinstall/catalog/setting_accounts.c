@@ -3,7 +3,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/catalog/setting_list.h"
-#include "profiles/schema/system_names.h"
+#include "profiles/values/system_names.h"
 #include "profiles/yaml/suggest.h"
 
 #include <ctype.h>

@@ -116,6 +116,8 @@ void rf_setting_check_entries(const struct rf_setting_check *check, const char *
 
 json_t *rf_setting_read_entries(const struct rf_setting_type *type, const json_t *list)
 {
+    if (json_is_string(list) && !strchr(json_string_value(list), ',')) /* a comma may be meant as a separator */
+        return json_pack("[o]", rf_setting_read_text(type, list));
     if (!json_is_array(list))
         return json_is_null(list) ? NULL : json_deep_copy(list);
     json_t *entries = json_array();
@@ -126,7 +128,9 @@ json_t *rf_setting_read_entries(const struct rf_setting_type *type, const json_t
 
 json_t *rf_setting_list_schema(json_t *items)
 {
-    return rf_schema_or_empty(json_pack("{ss so si}", "type", "array", "items", items, "maxItems", ENTRIES_MAX));
+    json_t *list =
+        rf_schema_or_empty(json_pack("{ss so si}", "type", "array", "items", items, "maxItems", ENTRIES_MAX));
+    return json_object_get(items, "properties") ? list : rf_schema_or_single(list);
 }
 
 static void check_names(const struct rf_setting_check *check, const json_t *value)

@@ -74,8 +74,6 @@ static const struct rf_setting_type *type_of(const char *key)
 
 static json_t *read_member(const struct rf_setting_type *type, const json_t *value)
 {
-    if (type == &group && json_is_string(value))
-        return json_pack("[o]", rf_setting_read_text(type, value));
     if (type == &group)
         return rf_setting_read_entries(type, value) ?: json_array();
     if (type == &disk)
@@ -103,7 +101,7 @@ static json_t *shares_schema(const struct rf_recipe_setting *setting)
     for (size_t i = 0; i < RF_COUNT(keys); i++) {
         json_t *schema = rf_setting_text_schema(types[i]);
         if (types[i] == &group)
-            schema = json_pack("{s:[o,o]}", "anyOf", schema, rf_setting_list_schema(json_incref(schema)));
+            schema = rf_setting_list_schema(schema);
         json_object_set_new(properties, keys[i], schema);
     }
     return rf_setting_list_schema(json_pack("{s:s,s:o,s:[s],s:b}", "type", "object", "properties", properties,

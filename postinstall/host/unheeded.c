@@ -5,7 +5,6 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/network/bridge.h"
-#include "postinstall/network/cluster_steps.h"
 
 #include <inttypes.h>
 
@@ -65,7 +64,6 @@ char *rf_node_unheeded(const rf_node_model *model, const json_t *facts)
     char *text = NULL;
     add_bridge(model, facts, &text);
     add_carrier(model, facts, &text);
-    rf_cluster_network_notes(model, &text);
     for (size_t i = 0; i < model->guests_count; i++) {
         add_disk(&model->guests[i], i, facts, &text);
         add_accounts(&model->guests[i], i, &text);

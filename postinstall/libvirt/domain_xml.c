@@ -60,6 +60,17 @@ static void add_memory(xmlNode *root, const struct rf_node_guest *guest)
     xmlNewProp(memory, (const xmlChar *)"unit", (const xmlChar *)"KiB");
 }
 
+/* Only the enlightenments that need no particular CPU, so that the guest can still move. */
+static void add_hyperv(xmlNode *features, xmlNode *clock)
+{
+    static const char *const names[] = {"relaxed", "vapic", "vpindex", "runtime", "synic", "stimer"};
+    xmlNode *hyperv = rf_xml_add(features, "hyperv", "mode", "custom", NULL);
+    for (size_t i = 0; i < RF_COUNT(names); i++)
+        rf_xml_add(hyperv, names[i], "state", "on", NULL);
+    rf_xml_add(hyperv, "spinlocks", "state", "on", "retries", "8191", NULL);
+    rf_xml_add(clock, "timer", "name", "hypervclock", "present", "yes", NULL);
+}
+
 /* Of a guest with raw variables libvirt chooses the firmware's files itself. */
 static void add_platform(xmlNode *root, const struct rf_node_guest *guest)
 {
@@ -88,7 +99,9 @@ static void add_platform(xmlNode *root, const struct rf_node_guest *guest)
     rf_xml_add(features, "apic", NULL);
     if (secure)
         rf_xml_add(features, "smm", "state", "on", NULL);
-    rf_xml_add(root, "clock", "offset", "utc", NULL);
+    xmlNode *clock = rf_xml_add(root, "clock", "offset", guest->recipe->local_clock ? "localtime" : "utc", NULL);
+    if (guest->recipe->hyperv && guest->node->kvm)
+        add_hyperv(features, clock);
     rf_xml_add_text(root, "on_poweroff", "destroy");
     rf_xml_add_text(root, "on_reboot", "restart");
     rf_xml_add_text(root, "on_crash", "restart");

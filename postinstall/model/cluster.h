@@ -18,7 +18,6 @@
 #define RF_CLUSTER_FORMAT 1 /* of bundles, tickets and RPC messages */
 #define RF_CLUSTER_BUNDLE_MAX (64U << 20)
 #define RF_CLUSTER_SSH_PORT 7022
-#define RF_CLUSTER_MESH_PORT 51900 /* a node listens for the peer with index N on this UDP port + N */
 #define RF_CLUSTER_WITNESS_INDEX (RF_CLUSTER_NODES_MAX + 1)
 #define RF_CLUSTER_FRONT_INDEX 30 /* host part of the front role's routed address */
 

@@ -205,19 +205,3 @@ int rf_cluster_network_follow(const rf_node_model *model, struct rf_step_env *en
 {
     return model->cluster ? with_current_view(model, env, follow, err) : 0;
 }
-
-void rf_cluster_network_notes(const rf_node_model *model, char **text)
-{
-    if (!model->cluster)
-        return;
-    if ((rf_node_published(model) || rf_node_vpn(model)) && !model->profile->cluster.front.switch_url)
-        rf_append(text,
-                  "%scluster.front.switch_url is not set, so outside HTTPS and VPN access does not fail over; "
-                  "update DNS yourself when the front role moves",
-                  *text ? "\n" : "");
-    if (rf_node_vpn(model) && !model->profile->access.vpn.endpoint)
-        rf_append(text,
-                  "%saccess.vpn.endpoint is not set, so VPN peers are tied to one node; set it to a name or "
-                  "address that follows the front role",
-                  *text ? "\n" : "");
-}

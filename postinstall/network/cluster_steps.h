@@ -14,6 +14,3 @@ void rf_cluster_network_plan_add(const rf_node_model *model, const json_t *facts
 /* Follows a change of members or leader without the node lock, once the steps have run. A removed node gives up its
  * tunnels and the front role. */
 int rf_cluster_network_follow(const rf_node_model *model, struct rf_step_env *env, rf_error **err);
-
-/* Appends lines to *text (may be NULL) about outside access that would not follow the front role. Pure. */
-void rf_cluster_network_notes(const rf_node_model *model, char **text);

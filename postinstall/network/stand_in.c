@@ -9,7 +9,7 @@
 #include "postinstall/network/card.h"
 #include "postinstall/network/uplink_activate.h"
 #include "postinstall/network/uplink_config.h"
-#include "profiles/schema/spelling.h"
+#include "profiles/values/spelling.h"
 #include "profiles/yaml/yaml.h"
 
 #include <dirent.h>

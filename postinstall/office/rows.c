@@ -2,7 +2,7 @@
 #include "postinstall/office/rows.h"
 
 #include "base/core/memory.h"
-#include "profiles/schema/spelling.h"
+#include "profiles/values/spelling.h"
 #include "profiles/yaml/encoding.h"
 
 #include <ctype.h>

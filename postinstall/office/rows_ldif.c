@@ -3,7 +3,7 @@
 #include "base/core/base64.h"
 #include "base/core/memory.h"
 #include "postinstall/office/rows.h"
-#include "profiles/schema/spelling.h"
+#include "profiles/values/spelling.h"
 
 #include <string.h>
 

@@ -50,6 +50,9 @@ const struct rf_pattern rf_pattern_expiry = {
     .max = 25,
     .wants = "a date such as \"2030-01-31\", or a time with its zone such as \"2030-01-31T18:00:00Z\"",
     .check = check_expiry,
+    .respell = rf_spell_date,
+    .spellings = "^" DATE "(" TIME ZONE ")?|"
+                 "[0-9]{1,2}[.][0-9]{1,2}[.][0-9]{4}.*$",
 };
 
 const struct rf_pattern rf_pattern_cutoff = {
@@ -58,6 +61,9 @@ const struct rf_pattern rf_pattern_cutoff = {
     .max = 25,
     .wants = "a date such as \"2030-01-31\", or a time in UTC such as \"2030-01-31 18:00\"",
     .check = check_expiry,
+    .respell = rf_spell_date,
+    .spellings = "^" DATE "(" TIME ZONE "?)?|"
+                 "[0-9]{1,2}[.][0-9]{1,2}[.][0-9]{4}.*$",
 };
 
 const struct rf_pattern rf_pattern_serial = {

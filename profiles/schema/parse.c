@@ -95,12 +95,20 @@ static const struct rf_field *find_row(const struct rf_table *table, const struc
     return NULL;
 }
 
+/* Wrong indentation moves a key up or down, but not into another section. */
+static bool is_above_or_below(const struct rf_field *row, const struct rf_field *group)
+{
+    const size_t parent = (size_t)(rf_field_key(row) - row->name), own = group ? strlen(group->name) : 0;
+    return !group || strncmp(row->name, group->name, parent < own ? parent : own) == 0;
+}
+
 /* The row of that name elsewhere in the table, the outermost one: `hostname` belongs under `node`. */
-static const struct rf_field *find_elsewhere(const struct rf_table *table, const char *key)
+static const struct rf_field *find_elsewhere(const struct rf_table *table, const struct rf_field *group,
+                                             const char *key)
 {
     const struct rf_field *found = NULL;
     for (size_t i = 0; i < table->count; i++)
-        if (!strcmp(rf_field_key(&table->rows[i]), key))
+        if (!strcmp(rf_field_key(&table->rows[i]), key) && is_above_or_below(&table->rows[i], group))
             if (!found || strlen(table->rows[i].name) < strlen(found->name))
                 found = &table->rows[i];
     return found;
@@ -132,7 +140,7 @@ static const struct rf_field *report_unknown(struct rf_parse *parse, const struc
     rf_autofree char *shown = rf_shown(child->key);
     rf_autofree char *full = join(path, shown);
     const struct rf_unsupported *unsupported = rf_unsupported_key(full);
-    const struct rf_field *elsewhere = find_elsewhere(table, child->key);
+    const struct rf_field *elsewhere = find_elsewhere(table, group, child->key);
     const struct rf_field *meant = NULL;
     rf_autofree char *note = rf_lookalike_note(child->key);
     unsigned line = child->key_line, column = child->key_column;
@@ -181,7 +189,10 @@ static void report_missing(struct rf_parse *parse, const struct rf_field *row, c
 {
     bool keyed = map->key_line;
     unsigned line = keyed ? map->key_line : map->line, column = keyed ? map->key_column : map->column;
-    if (row->example)
+    if (row->example && row->type == &rf_type_objects)
+        rf_parse_problem(parse, line, column, path, "missing; write for example `%s: [%s]`", rf_field_key(row),
+                         row->example);
+    else if (row->example)
         rf_parse_problem(parse, line, column, path, "missing; write for example `%s: %s`", rf_field_key(row),
                          row->example);
     else

@@ -81,6 +81,7 @@ static bool takes_digits(const struct rf_pattern *pattern)
 json_t *rf_schema_pattern(const struct rf_pattern *pattern)
 {
     json_t *schema = rf_schema_text(pattern->spellings ? pattern->spellings : pattern->regex);
-    json_object_set_new(schema, "maxLength", json_integer((json_int_t)pattern->max + 1)); /* with a final newline */
+    if (!pattern->respell) /* another spelling may be longer; so is a text with a final newline */
+        json_object_set_new(schema, "maxLength", json_integer((json_int_t)pattern->max + 1));
     return takes_digits(pattern) ? json_pack("{s[o{ss}]}", "anyOf", schema, "type", "number") : schema;
 }

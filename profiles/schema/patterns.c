@@ -132,6 +132,8 @@ const struct rf_pattern rf_pattern_subnet = {
     .max = 18,
     .wants = "a network address and its prefix length, for example \"10.20.0.0/24\"",
     .mistake = mistake_prefix,
+    .respell = rf_spell_network,
+    .spellings = "^" OCTET "([.]" OCTET "){3}/(3[0-2]|[12]?[0-9])|" RF_SPELT_NETMASK "$",
 };
 
 const struct rf_pattern rf_pattern_address = {
@@ -147,8 +149,8 @@ const struct rf_pattern rf_pattern_lan_address = {
     .max = 18,
     .wants = "for example \"192.168.20.5/24\", or `dhcp`",
     .mistake = mistake_lan_prefix,
-    .respell = rf_spell_lower,
-    .spellings = "^[Dd][Hh][Cc][Pp]|" LAN_ADDRESS "$",
+    .respell = rf_spell_network,
+    .spellings = "^[Dd][Hh][Cc][Pp]|" LAN_ADDRESS "|" RF_SPELT_NETMASK "$",
 };
 
 const struct rf_pattern rf_pattern_bridge = {
@@ -166,8 +168,9 @@ const struct rf_pattern rf_pattern_open = {
     .max = 15,
     .wants = "for example \"tcp/443\", \"udp/5060-5070\" or \"all\"",
     .check = check_ports,
-    .respell = rf_spell_lower,
-    .spellings = "^[Aa][Ll][Ll]|([Tt][Cc]|[Uu][Dd])[Pp]" PORTS "$",
+    .respell = rf_spell_port,
+    .spellings = "^[Aa][Ll][Ll]|([Tt][Cc]|[Uu][Dd])[Pp]" PORTS "|"
+                 "[0-9-]+/([Tt][Cc]|[Uu][Dd])[Pp]$",
 };
 
 const struct rf_pattern rf_pattern_endpoint = {
@@ -186,7 +189,8 @@ const struct rf_pattern rf_pattern_email = {
     .max = 254, /* RFC 5321, 4.5.3.1.3 */
     .wants = "for example \"ops@msp.example\"",
     .respell = rf_spell_email,
-    .spellings = "^[A-Za-z0-9._%+-]{1,64}@" RF_SPELT_DOMAIN "$",
+    .spellings = "^[A-Za-z0-9._%+-]{1,64}@" RF_SPELT_DOMAIN "|"
+                 "[^<@]*<[^<>@]+@[^<>@]+>$",
 };
 
 const struct rf_pattern rf_pattern_vpn_key = {

@@ -2,7 +2,7 @@
 /* Kinds of text: each one row with a regular expression, a sentence for people, and a check for what no expression can say. */
 #pragma once
 
-#include "profiles/schema/spelling.h"
+#include "profiles/values/spelling.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -21,13 +21,35 @@ static char *repository_mistake(const char *text)
 {
     if (strncmp(text, "sftp:", strlen("sftp:")) == 0 || !strchr(text, '@'))
         return NULL;
+    if (text[strcspn(text, ":@/")] == '@')
+        return rf_strdup("an SFTP repository starts with `sftp:`; write \"sftp:USER@HOST:PATH\"");
     return rf_strdup("the repository contains credentials; remove them and store them with `richtfest backup login`");
+}
+
+static char *spell_repository(const char *text)
+{
+    return strncmp(text, "s3://", strlen("s3://")) == 0 ? rf_format("s3:%s", text + strlen("s3://")) : rf_strdup(text);
+}
+
+/* A path has no colon, so the last one precedes the port or, in the short form of SFTP, the path. */
+static char *wrong_port(const char *text)
+{
+    const char *colon = strrchr(text, ':');
+    const size_t digits = colon && colon != strchr(text, ':') ? strspn(colon + 1, "0123456789") : 0;
+    if (!digits || !strchr("/", colon[1 + digits]))
+        return NULL;
+    const long port = strtol(colon + 1, NULL, 10);
+    if (strncmp(text, "sftp:", strlen("sftp:")) == 0 && text[strlen("sftp:")] != '/')
+        return rf_format("%ld would be a directory; for a port, write \"sftp://USER@HOST:%ld/PATH\", and for the "
+                         "directory \"./%ld\"",
+                         port, port, port);
+    return port < 1 || port > 65535 ? rf_strdup("the port must be between 1 and 65535") : NULL;
 }
 
 static char *deprecated_repository(const char *text)
 {
     if (strncmp(text, "//", 2) != 0)
-        return NULL;
+        return wrong_port(text);
     return rf_strdup("a path that starts with \"//\" is a directory on the node, not a network share; mount the share "
                      "in /etc/fstab and write its mount point");
 }
@@ -41,11 +63,6 @@ const struct rf_pattern rf_pattern_repository = {
     .secret = true,
     .mistake = repository_mistake,
     .deprecated = deprecated_repository,
-};
-
-const struct rf_pattern rf_pattern_backup_time = {
-    .name = "time of day",
-    .regex = "^([01][0-9]|2[0-3]):[0-5][0-9]$",
-    .max = 5,
-    .wants = "hours and minutes, for example \"02:00\"",
+    .respell = spell_repository,
+    .spellings = "^(rest:|s3:|sftp:|/)[^ ]+$",
 };

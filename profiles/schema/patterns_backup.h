@@ -5,5 +5,4 @@
 #include "profiles/schema/schema.h"
 
 extern const struct rf_pattern rf_pattern_repository;
-extern const struct rf_pattern rf_pattern_backup_time; /* "HH:MM" */
 extern const struct rf_choice rf_prune_choices[], rf_test_choices[];

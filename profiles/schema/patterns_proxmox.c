@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "profiles/schema/patterns_proxmox.h"
 
-#include "profiles/schema/spelling.h"
+#include "profiles/values/spelling.h"
 
 const struct rf_pattern rf_pattern_country = {
     .name = "country code",

@@ -9,6 +9,7 @@
 
 #define TIME "([01][0-9]|2[0-3]):[0-5][0-9]"
 #define DAY "(Mon|Tue|Wed|Thu|Fri|Sat|Sun)"
+#define EVERYONE "(0[.]0[.]0[.]0|::)/0"
 #define HOST "([A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?|\\[[0-9A-Fa-f:]+\\])"
 
 enum { WINDOW_MINUTES_MIN = 30, SHORT_PREFIX4 = 16, SHORT_PREFIX6 = 32, MAPPED_PREFIX = 96 };
@@ -67,27 +68,34 @@ static char *check_server(const char *text)
 
 const struct rf_pattern rf_pattern_source = {
     .name = "source address",
-    .regex = "^(vpn|localhost|[0-9A-Fa-f:.]+(/[1-9][0-9]{0,2})?)$",
+    .regex = "^(vpn|localhost|[0-9A-Fa-f:.]+(/[1-9][0-9]{0,2})?|" EVERYONE ")$",
     .max = 49,
     .wants = "an IP address, a network such as \"198.51.100.0/24\", `vpn` or `localhost`",
     .check = check_source,
     .deprecated = deprecated_source,
+    .respell = rf_spell_network,
+    .spellings = "^(vpn|localhost|[0-9A-Fa-f:.]+(/[1-9][0-9]{0,2})?|" EVERYONE ")|" RF_SPELT_NETMASK
+                 "|VPN|Vpn|LOCALHOST|Localhost$",
 };
 
 const struct rf_pattern rf_pattern_join_source = {
     .name = "source address",
-    .regex = "^[0-9A-Fa-f:.]+(/[1-9][0-9]{0,2})?$",
+    .regex = "^([0-9A-Fa-f:.]+(/[1-9][0-9]{0,2})?|" EVERYONE ")$",
     .max = 49,
     .wants = "an IP address, or a network such as \"192.0.2.0/24\"",
     .check = check_source,
     .deprecated = deprecated_source,
+    .respell = rf_spell_network,
+    .spellings = "^([0-9A-Fa-f:.]+(/[1-9][0-9]{0,2})?|" EVERYONE ")|" RF_SPELT_NETMASK "$",
 };
 
-const struct rf_pattern rf_pattern_update_time = {
+const struct rf_pattern rf_pattern_time = {
     .name = "time of day",
     .regex = "^" TIME "$",
     .max = 5,
     .wants = "\"HH:MM\", for example \"04:30\"",
+    .respell = rf_spell_time,
+    .spellings = "^" RF_SPELT_TIME "$",
 };
 
 const struct rf_pattern rf_pattern_window = {
@@ -96,6 +104,8 @@ const struct rf_pattern rf_pattern_window = {
     .max = 39,
     .wants = "optional days and a time range, for example \"Sat,Sun 03:00-05:00\"",
     .check = check_window,
+    .respell = rf_spell_window,
+    .spellings = "^[^0-9]*" RF_SPELT_TIME " *(-|–|to|bis) *" RF_SPELT_TIME "$",
 };
 
 const struct rf_pattern rf_pattern_smtp_server = {
@@ -105,6 +115,8 @@ const struct rf_pattern rf_pattern_smtp_server = {
     .wants = "\"smtp://HOST:587\" or \"smtps://HOST:465\", without a user name or password",
     .secret = true,
     .check = check_server,
+    .respell = rf_spell_smtp,
+    .spellings = "^([Ss][Mm][Tt][Pp][Ss]?://)?" HOST "(:[0-9]+)?$",
 };
 
 const struct rf_pattern rf_pattern_smtp_user = {
@@ -120,6 +132,8 @@ static const struct rf_pattern webhook_name = {
     .max = 32,
     .wants = "lower-case letters, digits and hyphens, for example \"ops\"; the URL does not belong in the profile",
     .secret = true,
+    .respell = rf_spell_lower,
+    .spellings = "^[A-Za-z][A-Za-z0-9-]*$",
 };
 
 static const struct rf_choice formats[] = {{"slack", RF_WEBHOOK_SLACK},

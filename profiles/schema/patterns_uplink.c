@@ -66,8 +66,8 @@ const struct rf_pattern rf_pattern_uplink_address = {
     .wants = "`dhcp`, `none`, or an address with its prefix length, for example \"203.0.113.10/32\"",
     .mistake = mistake4,
     .check = check_static,
-    .respell = rf_spell_lower,
-    .spellings = "^[Dd][Hh][Cc][Pp]|" NONE "|[0-9.]+" PREFIX "$",
+    .respell = rf_spell_network,
+    .spellings = "^[Dd][Hh][Cc][Pp]|" NONE "|[0-9.]+" PREFIX "|" RF_SPELT_NETMASK "$",
 };
 
 const struct rf_pattern rf_pattern_uplink_address6 = {
@@ -95,6 +95,8 @@ const struct rf_pattern rf_pattern_extra_address = {
     .max = 49,
     .wants = "for example \"198.51.100.7\" or \"2001:db8:1::7/64\"",
     .check = check_ip,
+    .respell = rf_spell_network,
+    .spellings = "^" IP "(" PREFIX ")?|" RF_SPELT_NETMASK "$",
 };
 
 const struct rf_pattern rf_pattern_node_endpoint = {
@@ -133,4 +135,6 @@ const struct rf_pattern rf_pattern_no_proxy = {
     .regex = "^([.]?" HOST "|" IP "(" PREFIX ")?)$",
     .max = 253,
     .wants = "for example \"msp.example\" or \"10.0.0.0/8\"",
+    .respell = rf_spell_network,
+    .spellings = "^([.]?" HOST "|" IP "(" PREFIX ")?)|" RF_SPELT_NETMASK "$",
 };

@@ -15,7 +15,8 @@
 #define RF_PROFILE_MAX (1U << 20) /* bytes: a larger profile is rejected */
 #define RF_GUESTS_MAX 200
 #define RF_CLUSTER_NODES_MAX 16
-#define RF_PROFILE_FORMAT 1 /* the number behind `richtfest:` */
+#define RF_CLUSTER_MESH_PORT 51900 /* a node listens for the peer with index N on this UDP port + N */
+#define RF_PROFILE_FORMAT 1        /* the number behind `richtfest:` */
 
 /* The key in the shipped profiles. It spells what to do with it, and its curve point was chosen by that spelling: nobody has
  * the private half. */
@@ -75,6 +76,7 @@ struct rf_guest {
     size_t reach_count;
     struct rf_texts open; /* further ports for VPN peers and `reach`, written like lan.open */
     char *bridge;         /* name of one of network.bridges, or NULL: it is in the node's own network only */
+    char *mac;            /* of the bridged NIC if there is one; NULL: derived from the name */
     unsigned vlan;        /* the tagged network of that bridge, 2 to 4094; 0: what is untagged there */
     struct {
         char *address; /* "dhcp", or "192.168.20.5/24" */
@@ -247,7 +249,7 @@ typedef struct rf_profile {
         char *repository; /* NULL: no backups */
         char *at;         /* "02:00" */
         struct {
-            unsigned daily, weekly, monthly;
+            unsigned daily, weekly, monthly, yearly;
         } keep;
         enum rf_prune prune;
         enum rf_test_interval test;

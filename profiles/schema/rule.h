@@ -52,3 +52,9 @@ void rf_rule_mail(const struct rf_rule_run *run);
 
 /* directories.c */
 void rf_rule_directories(const struct rf_rule_run *run);
+
+/* Why a mail server's scheme contradicts its port, or NULL. The caller frees it. */
+char *rf_rule_smtp_scheme(const char *server);
+
+/* rules_deprecated.c */
+void rf_rule_deprecated(const struct rf_rule_run *run);

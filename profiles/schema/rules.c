@@ -3,7 +3,7 @@
 #include "base/core/memory.h"
 #include "profiles/schema/rule.h"
 #include "profiles/schema/sshkey.h"
-#include "profiles/schema/system_names.h"
+#include "profiles/values/system_names.h"
 #include "profiles/yaml/suggest.h"
 
 #include <stdarg.h>
@@ -303,6 +303,7 @@ const struct rf_rule rf_rules[] = {
     {"alerts", "`monitoring.email.user` requires `tls`. Webhook names are unique and not `email`.", rf_rule_alerts},
     {"mail", "`mail` needs `server` and `from`, and `user` requires `tls`. The scheme must fit the port.",
      rf_rule_mail},
+    {"deprecated", "A new node has no [deprecated values](spellings.md#deprecated-values).", rf_rule_deprecated},
 };
 
 const size_t rf_rules_count = RF_COUNT(rf_rules);

@@ -91,12 +91,21 @@ void rf_rule_alerts(const struct rf_rule_run *run)
     }
 }
 
+char *rf_rule_smtp_scheme(const char *server)
+{
+    const struct rf_smtp_address address = server ? rf_smtp_address(server) : (struct rf_smtp_address){0};
+    if (address.implicit_tls ? address.port != 25 && address.port != 587 : address.port != 465)
+        return NULL;
+    return rf_format("port %u uses %s", address.port,
+                     address.implicit_tls ? "STARTTLS; write `smtp://`" : "implicit TLS; write `smtps://`");
+}
+
 static void check_mail_server(const struct rf_rule_run *run, const struct rf_email *mail)
 {
     const struct rf_smtp_address address = rf_smtp_address(mail->server);
-    if (address.implicit_tls ? address.port == 25 || address.port == 587 : address.port == 465)
-        rf_rule_report(run, "mail.server", "port %u uses %s", address.port,
-                       address.implicit_tls ? "STARTTLS; write `smtp://`" : "implicit TLS; write `smtps://`");
+    rf_autofree char *scheme = rf_rule_smtp_scheme(mail->server);
+    if (scheme)
+        rf_rule_report(run, "mail.server", "%s", scheme);
     if (address.implicit_tls && !mail->tls)
         rf_rule_report(run, "mail.tls", "`smtps://` always uses TLS; remove this key");
     else if (mail->user && !mail->tls)

@@ -95,7 +95,7 @@ static const struct rf_field guest_rows[] = {
      .max = RF_GUEST_DISKS_MAX - 1,
      .fallback_note = "none",
      .help = "Further disks, numbered from 2. They are imported or created empty.",
-     .example = "[{size: 200 GB}]"},
+     .example = "{size: 200 GB}"},
     {.name = "settings",
      .type = &rf_type_free,
      .offset = GUEST(settings),
@@ -137,6 +137,14 @@ static const struct rf_field guest_rows[] = {
      .help = "Further ports for VPN peers and for guests that `reach` this one: `tcp/1433`, `udp/5060-5070`, or `all` "
              "TCP and UDP ports. They stay closed to the internet.",
      .example = "[tcp/1433]"},
+    {.name = "mac",
+     .type = &rf_type_text,
+     .offset = GUEST(mac),
+     .fallback_note = "derived from the guest's name",
+     .pattern = &rf_pattern_mac,
+     .help = "The MAC address that an imported guest keeps: that of its NIC at `bridge`, or else of its only NIC. "
+             "After a change, shut the guest down and start it.",
+     .example = "\"00:50:56:12:34:56\""},
     {.name = "bridge",
      .type = &rf_type_text,
      .offset = GUEST(bridge),

@@ -73,7 +73,7 @@
      .type = &rf_type_text,
      .offset = PROFILE(updates.at),
      .fallback = "04:30",
-     .pattern = &rf_pattern_update_time,
+     .pattern = &rf_pattern_time,
      .help = "When the nightly update starts, in the node's time zone.",
      .example = "\"04:30\""},
     {.name = "updates.window",

@@ -3,7 +3,7 @@
 #include "profiles/schema/sshkey.h"
 
 #include "base/core/memory.h"
-#include "profiles/schema/spelling.h"
+#include "profiles/values/spelling.h"
 #include "profiles/yaml/text.h"
 
 #include <openssl/evp.h>

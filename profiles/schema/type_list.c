@@ -43,8 +43,18 @@ static struct rf_place entry_place(const struct rf_place *place, size_t index)
     return entry;
 }
 
-static void parse_texts(const struct rf_place *place, const rf_node *node)
+/* A single value stands for a list of one. The result borrows from `node`. */
+static rf_node as_list(const rf_node *node)
 {
+    if (node->kind != RF_NODE_TEXT || rf_node_empty(node))
+        return *node;
+    return (rf_node){
+        .kind = RF_NODE_LIST, .line = node->line, .column = node->column, .children = (rf_node *)node, .count = 1};
+}
+
+static void parse_texts(const struct rf_place *place, const rf_node *given)
+{
+    const rf_node list = as_list(given), *node = &list;
     char ***texts = RF_TARGET(place->field, place->object);
     if (!rf_list(place, node))
         return;
@@ -74,7 +84,7 @@ static json_t *list_schema(const struct rf_field *field, json_t *items)
 static json_t *schema_texts(const struct rf_table *table, const struct rf_field *field)
 {
     (void)table;
-    return list_schema(field, rf_schema_pattern(field->pattern));
+    return rf_schema_or_single(list_schema(field, rf_schema_pattern(field->pattern)));
 }
 
 static char *describe_texts(const struct rf_field *field)
@@ -83,6 +93,24 @@ static char *describe_texts(const struct rf_field *field)
 }
 
 const struct rf_type rf_type_texts = {"texts", parse_texts, release_texts, schema_texts, describe_texts};
+
+/* The only required key, whose value may stand for the whole entry; or NULL. */
+static const struct rf_field *main_row(const struct rf_table *table)
+{
+    for (size_t i = 1; i < table->count; i++)
+        if (table->rows[i].required)
+            return NULL;
+    return table->rows[0].required ? table->rows : NULL;
+}
+
+static void parse_short_object(const struct rf_place *entry, const rf_node *node, void *object)
+{
+    rf_node value = *node;
+    const rf_node map = {
+        .kind = RF_NODE_MAP, .line = node->line, .column = node->column, .children = &value, .count = 1};
+    value.key = (char *)main_row(entry->field->element)->name;
+    rf_parse_map(entry->parse, entry->field->element, NULL, object, entry->path, &map);
+}
 
 static void parse_object(const struct rf_place *entry, const rf_node *node, void *object)
 {
@@ -93,13 +121,16 @@ static void parse_object(const struct rf_place *entry, const rf_node *node, void
     }
     if (node->kind == RF_NODE_MAP)
         rf_parse_map(entry->parse, table, NULL, object, entry->path, node);
+    else if (node->kind == RF_NODE_TEXT && main_row(table))
+        parse_short_object(entry, node, object);
     else
         rf_place_problem(entry, node, "must be a mapping; write for example `- %s`", entry->field->example);
 }
 
 /* Every entry becomes an element, a broken one too: so that indexes are those of the text, and the rules see the rest. */
-static void parse_objects(const struct rf_place *place, const rf_node *node)
+static void parse_objects(const struct rf_place *place, const rf_node *given)
 {
+    const rf_node list = as_list(given), *node = &list;
     void **objects = RF_TARGET(place->field, place->object);
     if (!rf_list(place, node))
         return;
@@ -122,7 +153,10 @@ static void release_objects(const struct rf_field *field, void *object)
 static json_t *schema_objects(const struct rf_table *table, const struct rf_field *field)
 {
     (void)table;
-    return list_schema(field, rf_schema_map(field->element, NULL));
+    json_t *entry = rf_schema_map(field->element, NULL);
+    if (!main_row(field->element))
+        return list_schema(field, entry);
+    return rf_schema_or_single(list_schema(field, rf_schema_or_single(entry)));
 }
 
 static char *describe_objects(const struct rf_field *field)

@@ -64,7 +64,7 @@ static const char *suggest_choice(const struct rf_field *field, const char *text
     rf_autofree const char **names = NULL;
     for (const struct rf_choice *choice = field->choices; choice->name; choice++)
         *(const char **)rf_array_add(&names, &count, sizeof(*names)) = choice->name;
-    return rf_suggest(text, names, count);
+    return strlen(text) > 2 ? rf_suggest(text, names, count) : NULL; /* `us` is no typo of `es` */
 }
 
 /* The choice that is written there, or NULL with a problem. */

@@ -83,3 +83,18 @@ char *rf_uplink_macs(const struct rf_uplink *uplink)
 {
     return uplink->match_mac ? rf_strdup(uplink->match_mac) : join(&uplink->bond.members);
 }
+
+static const char *first_overlap(const char *subnet, const struct rf_texts *list)
+{
+    for (size_t i = 0; i < list->count; i++)
+        if (rf_ip_overlap(subnet, list->items[i]))
+            return list->items[i];
+    return NULL;
+}
+
+const char *rf_uplink_overlap(const struct rf_uplink *uplink, const char *subnet)
+{
+    char *primary[] = {uplink->address, uplink->gateway};
+    const char *found = first_overlap(subnet, &(struct rf_texts){primary, RF_COUNT(primary)});
+    return found ? found : first_overlap(subnet, &uplink->extra_addresses);
+}

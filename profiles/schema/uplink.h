@@ -19,3 +19,6 @@ char *rf_uplink_describe(const struct rf_uplink *uplink);
 /* The MAC addresses that the settings name, separated by spaces; NULL if the NIC is selected automatically. The
  * caller frees it. */
 char *rf_uplink_macs(const struct rf_uplink *uplink);
+
+/* Its first static address or gateway that overlaps `subnet`, or NULL. */
+const char *rf_uplink_overlap(const struct rf_uplink *uplink, const char *subnet);

@@ -45,9 +45,35 @@ BAND = plus("  disks:\n    match:\n      size: §")
 MAC = plus("network:\n  uplink:\n    match:\n      mac: §")
 SSH_FROM = plus("access:\n  ssh:\n    from: [§]")
 MEMBER = directory("groups: [Vertrieb]") + "  - {name: ts1, recipe: debian, directory: §}\n"
+BACKUP = plus("backup:\n  repository: rest:https://backup.msp.example/a\n  §")
+REPOSITORY = plus("backup:\n  repository: §")
+WINDOW = plus("updates:\n  window: §")
+ALERTS = plus("monitoring:\n  email:\n    server: smtp://msp.example:587\n    from: a@msp.example\n"
+              "    to: [b@msp.example]")
+UPLINK = plus("network:\n  uplink:\n    address: 192.168.10.2/24\n    gateway: 192.168.10.1\n    dns: [192.168.10.1]")
+LAN = UPLINK + """    match: {mac: "52:54:00:12:34:56"}
+  bridges: [{name: lan, uplink: true}]
+guests: [{name: app, recipe: debian, bridge: lan, lan: {§}}]
+"""
 
 # name: (profile, the clean value, other spellings of it)
 SPELLINGS = {
+    "time": (BACKUP.replace("§", "at: §"), '"03:00"', ['"3:00"', '"03:00:00"', "3:00 Uhr", "3 am"]),
+    "evening": (plus("updates:\n  at: §"), '"22:30"', ["22.30 Uhr", "10:30 PM"]),
+    "weekend": (WINDOW, "Sat,Sun 03:00-05:00", ["Sa,So 3:00-5:00", "Sat, Sun 03:00-05:00",
+                                                "Saturday-Sunday 3am – 5am"]),
+    "weekdays": (WINDOW, "Mon,Tue,Wed,Thu,Fri 22:00-00:00", ["Mon-Fri 22:00-24:00"]),
+    "date": (plus("delivery:\n  expires: §"), '"2099-01-31"', ["31.01.2099"]),
+    "never": (BACKUP.replace("§", "test: §"), "never", ["off"]),
+    "S3": (REPOSITORY, "s3:s3.storage.example/a", ["s3://s3.storage.example/a"]),
+    "mail server": (ALERTS.replace("smtp://msp.example:587", "§"), "smtp://msp.example:587", ["msp.example:587"]),
+    "display name": (ALERTS.replace("a@msp.example", "§"), "a@msp.example", ["Alerts <a@msp.example>"]),
+    "one recipient": (ALERTS.replace("[b@msp.example]", "§"), "[b@msp.example]", ["b@msp.example"]),
+    "source": (SSH_FROM.replace("[§]", "§"), "[198.51.100.0/24]", ["198.51.100.0/24", "[198.51.100.0/255.255.255.0]"]),
+    "named source": (SSH_FROM + "  vpn: {peers: [{name: a}]}\n", "vpn", ["VPN"]),
+    "webhook name": (plus("monitoring:\n  webhooks: [{name: §, format: teams}]"), "ops", ["Ops"]),
+    "port": (plus("guests: [{name: a, recipe: debian, open: [§]}]"), "tcp/443", ["443/tcp", "TCP/443"]),
+    "data disk": (DISK.replace("disk: §", "data_disks: [§]"), "{size: 500 GB}", ["500 GB"]),
     "decimal size": (DISK, "1500 GB", ["1,5 TB", "1500 gb", f"1500{NBSP}GB", "1500  GB", "1.5000 TB", "1500.000 GB"]),
     "binary size": (DISK, "24 GiB", ["24G", "24g", "24Gi"]),
     "size range": (BAND, "1 TB .. 4 TB", ["1 tb..4,0 TB"]),
@@ -93,6 +119,7 @@ SPELLINGS = {
 
 # Valid as written. name: (profile, value, what the plan or the guest's settings then contain)
 VALID = {
+    "every IPv4 source": (SSH_FROM, "0.0.0.0/0", "SSH from 0.0.0.0/0"),
     "admin with a dot": (instead("jiku"), "anna.mueller", "anna.mueller"),
     "OUs": (directory("units: [§]"), "Verein e.V., Müller + Partner", '["Verein e.V.", "Müller + Partner"]'),
     "built-in group": (directory("users: [{name: anna, groups: [§]}]"), "Remote Desktop Users", "Remote Desktop Users"),
@@ -105,6 +132,17 @@ VALID = {
 
 # Accepted by 0.1.0. name: (profile, value, part of the message at the value's position)
 DEPRECATED = {
+    "repository port": (REPOSITORY, "rest:https://backup.msp.example:80000/a", "between 1 and 65535"),
+    "SFTP port": (REPOSITORY, "sftp:u1@box.example:23/backup", "sftp://USER@HOST:23/PATH"),
+    "STARTTLS on 465": (ALERTS.replace("smtp://msp.example:587", "§"), "smtp://msp.example:465", "smtps://"),
+    "network address": (UPLINK.replace("192.168.10.2/24", "§"), "192.168.10.0/24", "is the network address"),
+    "overlap": (UPLINK + "  guests: {subnet: §}\nguests: [{name: a, recipe: debian}]\n", "192.168.10.0/24", "overlaps"),
+    "the node's address": (LAN.replace("§", "address: §"), "192.168.10.2/24", "address of the node"),
+    "ext4 on RAID": (plus("proxmox: {country: de, mailto: a@msp.example, filesystem: §}"), "ext4", "single disk"),
+    "mesh port": (plus("cluster: {id: kunde-n1, nodes: [{id: kunde-n1, endpoint: 192.0.2.1}]}\n"
+                       "access: {vpn: {port: §}}"), "51902", "mesh uses the ports"),
+    "restore from a path": (CLEAN.replace("  admins:", "  restore: §\n  admins:") + "backup: {repository: /mnt/a}\n",
+                            f"{{url: 'https://msp.example/a', sha256: {SHA256}}}", "cannot reach the local"),
     "thousands dot": (DISK, "8.000 GB", 'write "8000 GB" or "8 GB"'),
     "thousands dot in requires": (plus("requires:\n  storage: §"), "1.234 GB", 'write "1234 GB" or "1.2340 GB"'),
     "thousands dot in a range": (BAND, '">= 1.000 GB"', "two readings"),
@@ -139,6 +177,9 @@ BOMB = "".join(f"\n      a{n}: &a{n} [{', '.join([f'*a{n - 1}' if n else 'x'] * 
 
 # name: (profile, value, part of the message in the value's line)
 INVALID = {
+    "a number as time": (BACKUP.replace("§", "at: §"), "120", "time"),
+    "pm at one end": (WINDOW, "Sun 3:00-5:00 pm", "window"),
+    "netmask with a gap": (SSH_FROM, "198.51.100.0/255.0.255.0", "address"),
     "thousands comma": (DISK, "8,000 GB", 'write "8000 GB" or "8 GB"'),
     "thousands separators": (DISK, "1.000.000 MB", "thousands separators"),
     "bits": (DISK, "80 Gb", 'for bytes write "80 GB"'),

@@ -56,6 +56,17 @@ def test_static_addresses():
     assert new("--ip", "2001:db8::2/64,fe80::1")["network"]["uplink"]["address6"] == "2001:db8::2/64"
 
 
+def test_dns_vpn_backups_and_alerts():
+    profile = new("--ip", "192.0.2.10/24,192.0.2.1", "--dns", "192.0.2.53, 192.0.2.54", "--vpn-peers", "laptop",
+                  "--backup", "sftp:u1@box.example:backup", "--alerts", "ops@msp.example",
+                  "--smtp", "alerts@msp.example@mail.msp.example:465")
+    assert profile["network"]["uplink"]["dns"] == ["192.0.2.53", "192.0.2.54"]
+    assert profile["access"]["vpn"]["peers"] == [{"name": "laptop"}]
+    assert profile["backup"]["repository"] == "sftp:u1@box.example:backup"
+    email = profile["monitoring"]["email"]
+    assert (email["user"], email["to"]) == ("alerts@msp.example", ["ops@msp.example"])
+
+
 def test_answers_stay_text(tmp_path):
     key = f'{KEY} it\'s #1: "ü"'
     (tmp_path / "keys").write_text(f"# team\r\n{key}\r\n")
@@ -92,7 +103,7 @@ def test_without_a_terminal_it_asks_nothing():
 
 
 def test_a_wrong_answer_is_asked_again(tmp_path):
-    done = interview(tmp_path, "n1\nn1.kunde.example\n\nEurope/Berlin\nanna\n\nraid5\n2\n\n\nvm=debian\n")
+    done = interview(tmp_path, "n1\nn1.kunde.example\n\nEurope/Berlin\nanna\n\nraid5\n2\n\n\nvm=debian\n\n\n\n")
     assert done.returncode == 0 and done.stderr.count("Hostname") == done.stderr.count("Number of disks [3]") == 2
     assert run("check", tmp_path / "kunde-n1.yaml").stdout.endswith("node kunde-n1 with 1 guest\n")
 

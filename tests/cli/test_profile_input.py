@@ -33,6 +33,13 @@ def plan(text, machine=MACHINE, **env):
     return done.stdout
 
 
+def summary(text, **env):
+    """The plan as text, which also shows the sections that have no step."""
+    done = run(text, "plan", "-", "--machine", MACHINE, **env)
+    assert done.returncode == 0, done.stderr
+    return done.stdout
+
+
 def seed(text, guest, folder, **env):
     """Writes the seed, and returns a function that reads one of its files."""
     done = run(text, "recipe", "seed", "-", guest, "--output", folder / "seed.iso", "--state", folder, **env)
@@ -42,7 +49,7 @@ def seed(text, guest, folder, **env):
 
 def meaning(text, folder, **env):
     """The plan, and for a profile with guest g1 its settings, most of which no plan shows."""
-    shown = plan(text, **env)
+    shown = plan(text, **env) + summary(text, **env)
     if "name: g1" not in text:
         return shown
     settings = json.loads(seed(text, "g1", folder, **env)("meta-data"))["richtfest"]["settings"]

@@ -16,6 +16,13 @@ CLUSTER = "cluster: {{id: kunde-n1, from: [192.0.2.0/24], nodes: [{{id: kunde-n1
     ("backup: {repository: 'rest:https://backup.example/a'}", None),
     (CLUSTER.format("n1.kunde.example"), "must include the address of kunde-n1"),
     (CLUSTER.format("192.0.2.1"), None),
+    (CLUSTER.format("192.0.2.1").replace("kunde-n1", "kunde", 1), "no node founds this cluster"),
+    (CLUSTER.format("192.0.2.1") + "\naccess: {vpn: {peers: [{name: a}]}}", "VPN access does not fail over"),
+    (CLUSTER.format("192.0.2.1") + "\naccess: {vpn: {peers: [{name: a}]}}", "tied to one node"),
+    ("network: {uplink: {address: 192.0.2.2/24, gateway: 192.0.2.1}}", "no DNS server"),
+    ("backup: {repository: 'rest:https://backup.example/a', prune: elsewhere, keep: {daily: 3}}", "is not applied"),
+    ("updates: {automatic: false, window: 'Sun 03:00-05:00'}", "no updates to reboot for"),
+    ("guests: [{name: ts1, recipe: terminal-server}]", "nobody can reach ts1"),
     ("access: {ssh: {from: [198.51.100.7/24, 10.0.0.0/8, 127.0.0.1]}, cockpit: {from: [127.0.0.1]}}", None),
 ])
 def test_check(section, warning):

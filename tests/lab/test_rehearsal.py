@@ -88,7 +88,7 @@ class Office:
         with chromium(folder, names={PORTAL: self.site.port}) as page:
             portal.log_in(page, f"https://{PORTAL}/", user, first)
             portal.change_password(page, self.passwords[user])
-            page.element(".message-positive")
+            portal.wait_changed(page)
             page.driver.save_screenshot(f"{LOGS}/rehearsal-portal.png")
 
     def drives(self, user):
@@ -270,6 +270,7 @@ def test_a_new_employee_saves_a_document_to_a_drive(node, office, employee, tmp_
         assert office.as_user("emma", "cp", f"{laptop}/offer.txt", f"{drives}/Home").returncode == 0
         print(office.as_user("emma", "lowriter", "--convert-to", "odt", "--outdir", f"{drives}/Office",
                              f"{drives}/Home/offer.txt").stdout)
+        wait_for(lambda: office.screen.colours() > 200, "the painted desktop", pause=5)
         office.screen.screenshot(f"{LOGS}/rehearsal-desktop.png")
         assert "denied" in office.as_anna("ls", node.in_guest("ts1", "readlink", drives).stdout.strip()).stdout
     code = f"import zipfile; print(zipfile.ZipFile('{DOCUMENT}').read('content.xml'))"
@@ -311,6 +312,16 @@ def test_the_timer_backs_everything_up(node, backed_up):
     jobs = {job["id"] for job in node.status()["backup"]["jobs"]}
     assert jobs >= {"backup-node", *(f"backup/{name}" for name in GUESTS)}
     assert_healthy(node)
+
+
+def test_the_checklist_for_going_live_shrinks(node, provider, backed_up):
+    def keys():
+        return {item["key"] for item in node.json("status", "--recorded")["go_live"]}
+
+    assert "alert-test" in keys()
+    node.succeed("alerts", "test")
+    assert provider.mail.take()
+    assert not keys() & {"alert-test", "backup", "first-backup", "export"}
 
 
 def test_deleted_snapshots_raise_an_alert(node, provider, backed_up):

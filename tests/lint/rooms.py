@@ -24,7 +24,7 @@ ROOMS = {
 # A file may include from its own folder and from those before it. "." is the top-level folder itself.
 FOLDERS = {
     "base": "core run tools http",
-    "profiles": "yaml schema .",
+    "profiles": "yaml values schema .",
     "raid": "inventory disk array volume .",
     "image": "rootfs medium cache builder",
     "postinstall": "probe catalog model secrets network host libvirt health guest cluster ha move backup replication harden monitor update office .",

@@ -10,6 +10,7 @@
 #include "installer/engine/on_node.h"
 #include "installer/run/node_lock.h"
 #include "installer/run/session.h"
+#include "installer/status/go_live.h"
 #include "postinstall/harden/access.h"
 #include "postinstall/monitor/alerts.h"
 #include "postinstall/monitor/channel.h"
@@ -238,6 +239,8 @@ static int send_tests(rf_error **err)
         print_result("heartbeat", heartbeat, &failed);
     if (rf_notify_save("", monitor.state, err) < 0)
         return -1;
+    if (!failed && rf_channel_name(monitor.profile, 0))
+        rf_go_live_done(RF_GO_LIVE_ALERT_TEST);
     return failed ? rf_fail(err, RF_FAILED, "the test message did not reach %s", failed) : 0;
 }
 

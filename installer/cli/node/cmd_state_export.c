@@ -6,6 +6,7 @@
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "installer/run/audit.h"
+#include "installer/status/go_live.h"
 #include "installer/system/identity.h"
 #include "postinstall/backup/keys.h"
 #include "postinstall/secrets/handover.h"
@@ -33,6 +34,7 @@ static int export(const char *file, rf_error **err)
     rf_audit("state-export", "exported the node's identity");
     if (!file && (fputs(armored, stdout) < 0 || fflush(stdout) != 0))
         return rf_fail(err, RF_FAILED, "cannot write all output to standard output");
+    rf_go_live_done(RF_GO_LIVE_EXPORT);
     if (node.profile->backup.repository) {
         fputs("richtfest: exported the node's identity and the keys of its backup repository, encrypted to the admins' "
               "SSH keys. Store the export off this node\n",

@@ -12,6 +12,7 @@
 #include "installer/engine/on_node.h"
 #include "installer/status/cluster_status.h"
 #include "installer/status/disks.h"
+#include "installer/status/go_live.h"
 #include "installer/status/last_run.h"
 #include "installer/status/md_news.h"
 #include "installer/status/network_status.h"
@@ -56,6 +57,8 @@ static void print_text(const json_t *status)
     printf("%s%s", *backup ? "\n" : "", backup);
     rf_autofree char *replication = rf_replication_status_text(json_object_get(status, "replication"));
     printf("%s%s", *replication ? "\n" : "", replication);
+    rf_autofree char *open = rf_go_live_text(json_object_get(status, "go_live"));
+    printf("%s%s", *open ? "\n" : "", open);
     rf_autofree char *run = rf_last_run_text(json_object_get(status, "last_run"));
     rf_autofree char *verdict = rf_health_text(status);
     printf("%s%s%s", *run ? "\n" : "", run, verdict);
@@ -67,6 +70,7 @@ static json_t *ask(const rf_profile *profile, bool recorded, rf_error **err)
     rf_autojson json_t *alerts = rf_notify_load("");
     if (status)
         rf_health_judge(status, alerts);
+    json_object_set_new(status, "go_live", rf_go_live_open(profile, status));
     return status;
 }
 

@@ -10,6 +10,7 @@
 #include "installer/cli/subcommand.h"
 #include "installer/engine/delivery.h"
 #include "installer/run/artefacts.h"
+#include "installer/run/deprecated.h"
 #include "installer/run/inputs.h"
 #include "installer/run/warnings.h"
 #include "postinstall/model/capacity.h"
@@ -93,8 +94,12 @@ static int judge(const char *path, const struct options *options, struct verdict
         rf_problem_from_error(&verdict->errors, error);
         return rf_say_error(error);
     }
-    if (verdict->errors.count)
+    if (verdict->profile)
+        rf_deprecated_overlaps(verdict->profile, &verdict->errors);
+    if (verdict->errors.count) {
+        rf_profile_free(RF_STEAL(verdict->profile));
         return rf_say_problems(&verdict->errors, RF_BAD_PROFILE);
+    }
     find_warnings(verdict->profile, &verdict->warnings);
     rf_autojson json_t *artefacts = rf_artefacts_here(options->medium);
     verdict->waiting = rf_artefacts_waiting_text(verdict->profile, artefacts, NULL);

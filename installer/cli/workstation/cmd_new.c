@@ -5,7 +5,9 @@
 #include "installer/cli/subcommand.h"
 #include "installer/cli/workstation/new_profile.h"
 #include "installer/run/inputs.h"
+#include "installer/run/warnings.h"
 #include "profiles/schema/level.h"
+#include "profiles/values/spelling.h"
 
 #include <pwd.h>
 #include <string.h>
@@ -26,7 +28,12 @@ static const struct rf_option known[] = {
     RF_OPTION_TEXT(answers, level, "level", "LEVEL", "use single, raid1, raid5, raid6 or raid10 (default: raid1)"),
     RF_OPTION_TEXT(answers, disks, "disks", "COUNT", "use this many disks (default: the usual number for the level)"),
     RF_OPTION_TEXT(answers, ip, "ip", "SPEC", "use dhcp (the default) or ADDRESS/PREFIX,GATEWAY"),
+    RF_OPTION_TEXT(answers, dns, "dns", "LIST", "use these DNS servers (default: none, or those of DHCP)"),
     RF_OPTION_TEXT(answers, guests, "guests", "LIST", "add guests, as [NAME=]RECIPE,… (default: none)"),
+    RF_OPTION_TEXT(answers, peers, "vpn-peers", "LIST", "name the VPN's devices (default: none)"),
+    RF_OPTION_TEXT(answers, backup, "backup", "REPOSITORY", "back up to this restic repository (default: none)"),
+    RF_OPTION_TEXT(answers, alerts, "alerts", "LIST", "send alerts to these email addresses (default: none)"),
+    RF_OPTION_TEXT(answers, smtp, "smtp", "SERVER", "send the alerts through [USER@]HOST:PORT"),
     {0}};
 
 /* The person who typed the command, also behind sudo. */
@@ -84,7 +91,7 @@ static char *suggest_disks(const answers *given)
 {
     for (enum rf_level level = RF_LEVEL_SINGLE; level <= RF_LEVEL_RAID10; level++) {
         const struct rf_level_limits *limits = rf_level_limits(level);
-        if (strcasecmp(limits->name, given->level) == 0)
+        if (rf_spell_is_choice(given->level, limits->name))
             return rf_format("%u", limits->disks_default ? limits->disks_default : limits->disks_min);
     }
     return NULL;
@@ -105,6 +112,24 @@ static int read_keys(const char *answer, char **ret_keys, rf_error **err)
     return 0;
 }
 
+/* Later defaults derive from it. */
+static int read_hostname(const char *answer, char **ret_name, rf_error **err)
+{
+    (void)err;
+    *ret_name = rf_spell_host(answer);
+    return 0;
+}
+
+static bool has_static_address(const answers *given)
+{
+    return strcasecmp(given->ip, "dhcp") != 0;
+}
+
+static bool has_alerts(const answers *given)
+{
+    return strcasecmp(given->alerts, "none") != 0;
+}
+
 static const struct question {
     const char *text;
     const char *usual; /* the default, unless `suggest` computes it */
@@ -112,8 +137,10 @@ static const struct question {
     const char *if_missing;
     char *(*choices)(void);
     int (*convert)(const char *answer, char **ret_value, rf_error **err);
+    bool (*applies)(const answers *given); /* NULL: always asked */
 } questions[] = {
-    {"Hostname of the server, with its domain", .if_missing = "a hostname such as n1.example.com is required"},
+    {"Hostname of the server, with its domain", .convert = read_hostname,
+     .if_missing = "a hostname such as n1.example.com is required"},
     {"Node id, which cannot change later", .suggest = suggest_id},
     {"Time zone", .suggest = suggest_timezone},
     {"Your account on the server", .suggest = suggest_admin},
@@ -122,7 +149,12 @@ static const struct question {
     {"RAID level (single, raid1, raid5, raid6, raid10)", .usual = "raid1"},
     {"Number of disks", .suggest = suggest_disks, .if_missing = "a number is required"},
     {"IP address (dhcp, or ADDRESS/PREFIX,GATEWAY)", .usual = "dhcp"},
+    {"DNS servers", .usual = "none", .applies = has_static_address},
     {"Guests, as RECIPE or NAME=RECIPE, separated by commas", .usual = "none", .choices = rf_new_recipes_text},
+    {"Names of the VPN's devices, which desktops and drives need", .usual = "none"},
+    {"Backup repository (sftp:USER@HOST:PATH, s3:HOST/BUCKET or rest:URL)", .usual = "none"},
+    {"Email addresses for alerts", .usual = "none"},
+    {"Mail server for the alerts ([USER@]HOST:PORT)", .applies = has_alerts, .if_missing = "alerts need a mail server"},
 };
 _Static_assert(RF_COUNT(questions) + 1 == RF_COUNT(known), "each question has an option");
 
@@ -205,6 +237,8 @@ static int collect(struct interview *self, answers *given, rf_error **err)
 {
     for (size_t i = 0; i < RF_COUNT(questions); i++) {
         const char *option = *member(given, i);
+        if (!option && questions[i].applies && !questions[i].applies(&self->accepted))
+            continue;
         rf_autofree char *usual =
             questions[i].suggest ? questions[i].suggest(&self->accepted) : rf_strdup(questions[i].usual);
         rf_autoerror rf_error *error = NULL;
@@ -227,9 +261,21 @@ static int check_absent(const char *path, rf_error **err)
     return 0;
 }
 
+static void print_warnings(const char *path, const char *text)
+{
+    rf_autoproblems rf_problems warnings = {0};
+    rf_autoprofile rf_profile *profile = rf_check_profile(path, text, strlen(text), &warnings);
+    rf_autonodemodel rf_node_model *model = profile ? rf_node_model_new(profile, NULL, NULL, &warnings) : NULL;
+    if (model)
+        rf_check_warnings(model, &warnings);
+    for (size_t i = 0; i < warnings.count; i++)
+        fprintf(stderr, "warning: %s: %s\n", warnings.items[i].key, warnings.items[i].text);
+}
+
 static int write_profile(const struct interview *self, const char *file, rf_error **err)
 {
     rf_autofree char *path = file ? rf_strdup(file) : rf_format("%s.yaml", self->accepted.id);
+    print_warnings(path, self->text);
     if (strcmp(path, "-") == 0) {
         fputs(self->text, stdout);
         return 0;

@@ -28,6 +28,26 @@ static void put(char **text, const char *before, const char *value)
     rf_append(text, "%s%s\n", before, is_plain(value) ? value : quoted);
 }
 
+static bool is_given(const char *answer)
+{
+    return answer && strcasecmp(answer, "none") != 0;
+}
+
+static void put_each(char **text, const char *before, const char *list)
+{
+    rf_autofree char *copy = rf_strdup(list);
+    for (char *rest = copy, *word; (word = strsep(&rest, ", "));)
+        if (*word)
+            put(text, before, word);
+}
+
+static void put_dns(char **text, const char *dns)
+{
+    rf_append(text, "%s", is_given(dns) ? "    dns:\n" : "    # dns: [203.0.113.53]\n");
+    if (is_given(dns))
+        put_each(text, "      - ", dns);
+}
+
 static void put_node(char **text, const struct rf_new_answers *answers)
 {
     rf_append(text,
@@ -45,9 +65,15 @@ static void put_node(char **text, const struct rf_new_answers *answers)
             put(text, "        - ", line);
 }
 
-static int put_network(char **text, const char *ip, rf_error **err)
+static int put_network(char **text, const char *ip, const char *dns, rf_error **err)
 {
-    if (!ip || strcasecmp(ip, "dhcp") == 0) {
+    const bool dhcp = !ip || strcasecmp(ip, "dhcp") == 0;
+    if (dhcp && is_given(dns)) {
+        rf_append(text, "\nnetwork:\n  uplink:\n");
+        put_dns(text, dns);
+        return 0;
+    }
+    if (dhcp) {
         rf_append(text, "\n# The uplink uses DHCP. For a static address:\n"
                         "# network:\n#   uplink:\n#     address: 203.0.113.10/24\n#     gateway: 203.0.113.1\n");
         return 0;
@@ -62,7 +88,7 @@ static int put_network(char **text, const char *ip, rf_error **err)
     rf_append(text, "\nnetwork:\n  uplink:\n%s", ipv6 ? "    address: none\n" : "");
     put(text, ipv6 ? "    address6: " : "    address: ", address);
     put(text, ipv6 ? "    gateway6: " : "    gateway: ", gateway + strspn(gateway, " "));
-    rf_append(text, "    # dns: [203.0.113.53]\n");
+    put_dns(text, dns);
     return 0;
 }
 
@@ -186,7 +212,7 @@ static void put_guest(char **text, const struct guest *guest, const char *contro
 
 static int put_guests(char **text, const struct rf_new_answers *answers, rf_error **err)
 {
-    rf_autofree char *list = answers->guests && strcmp(answers->guests, "none") ? rf_strdup(answers->guests) : NULL;
+    rf_autofree char *list = is_given(answers->guests) ? rf_spell_lower(answers->guests) : NULL;
     RF_CLEANUP(clear) struct guests guests = {0};
     if (parse_guests(list, &guests, err) < 0)
         return -1;
@@ -199,6 +225,39 @@ static int put_guests(char **text, const struct rf_new_answers *answers, rf_erro
     return 0;
 }
 
+static void put_alerts(char **text, const struct rf_new_answers *answers)
+{
+    if (!is_given(answers->alerts)) {
+        rf_append(text, "\n# Alerts:\n# monitoring:\n#   email: {server: \"mail.example.com:587\", from: "
+                        "node@example.com, to: ops@example.com}\n");
+        return;
+    }
+    const char *smtp = answers->smtp ?: "localhost:25", *at = strrchr(smtp, '@');
+    rf_autofree char *user = rf_format("%.*s", at ? (int)(at - smtp) : 0, smtp);
+    rf_autofree char *sender = strchr(user, '@') ? rf_strdup(user) : rf_format("richtfest@%s", answers->hostname);
+    rf_append(text,
+              "\n# Alerts. On the node, `richtfest alerts login email` stores the password.\nmonitoring:\n  email:\n");
+    put(text, "    server: ", at && !strchr(user, ':') ? at + 1 : smtp); /* with a password, it is refused */
+    if (at)
+        put(text, "    user: ", user);
+    put(text, "    from: ", sender);
+    rf_append(text, "    to:\n");
+    put_each(text, "      - ", answers->alerts);
+}
+
+static void put_services(char **text, const struct rf_new_answers *answers)
+{
+    const bool peers = is_given(answers->peers), backup = is_given(answers->backup);
+    rf_append(text,
+              "\n# RDP and file shares are reachable only through the VPN. List the devices that may connect:\n%s",
+              peers ? "access:\n  vpn:\n    peers:\n" : "# access:\n#   vpn:\n#     peers:\n");
+    put_each(text, peers ? "      - name: " : "#       - name: ", peers ? answers->peers : "laptop");
+    rf_append(text, "\n# Daily backups. On the node, `richtfest backup login` stores the credentials.\n");
+    put(text, backup ? "backup:\n  repository: " : "# backup:\n#   repository: ",
+        backup ? answers->backup : "sftp:user@backup.example.com:node");
+    put_alerts(text, answers);
+}
+
 int rf_new_profile_text(const struct rf_new_answers *answers, char **ret_text, rf_error **err)
 {
     rf_autofree char *text = rf_strdup("# A Richtfest profile. Run `richtfest check` on it after each change.\n"
@@ -206,14 +265,13 @@ int rf_new_profile_text(const struct rf_new_answers *answers, char **ret_text, r
     if (answers->disks && answers->disks[strspn(answers->disks, "0123456789")])
         return rf_fail(err, RF_USAGE, "expected a number");
     put_node(&text, answers);
-    if (put_network(&text, answers->ip, err) < 0)
+    if (put_network(&text, answers->ip, answers->dns, err) < 0)
         return -1;
     put_storage(&text, answers);
     if (put_guests(&text, answers, err) < 0)
         return -1;
-    rf_append(&text, "\n# RDP and file shares are reachable only through the VPN. List the devices that may connect:\n"
-                     "# access:\n#   vpn:\n#     peers:\n#       - name: laptop\n"
-                     "\n# To receive every event as an HTTP POST:\n"
+    put_services(&text, answers);
+    rf_append(&text, "\n# To receive every event as an HTTP POST:\n"
                      "# report:\n#   url: https://hooks.example.com/richtfest\n");
     *ret_text = RF_STEAL(text);
     return 0;

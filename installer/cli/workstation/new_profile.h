@@ -11,6 +11,10 @@ struct rf_new_answers {
     const char *level, *disks;
     const char *ip;     /* "dhcp" or ADDRESS/PREFIX,GATEWAY */
     const char *guests; /* "none", or [NAME=]RECIPE separated by commas or spaces */
+    /* Each may be "none". */
+    const char *dns, *alerts, *peers; /* separated like `guests` */
+    const char *backup;
+    const char *smtp; /* [USER@]HOST:PORT */
 };
 
 /* The profile's text, which the caller validates and frees. Answers are quoted as YAML requires. RF_USAGE if `disks`

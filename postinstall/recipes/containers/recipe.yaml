@@ -42,8 +42,19 @@ settings:
   passwords:
     type: variables
     title: variables of the compose file whose values are generated and delivered encrypted
+  variables:
+    type: values
+    title: values of the compose file's other variables
+  files:
+    type: files
+    title: text files beside the compose file, such as an `env_file` or a mounted configuration
+  upload_mib:
+    type: integer
+    min: 1
+    max: 1048576
+    title: largest upload through the public hostname in MiB; 1024 if unset
 
-publish: {host: host, port_of: port, title: containers}
+publish: {body_of: upload_mib, host: host, port_of: port, title: containers}
 
 secrets:
   variable:

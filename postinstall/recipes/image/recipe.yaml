@@ -4,7 +4,7 @@ title: cloud image
 
 # these name settings below
 fetch: {url: url, sha256: sha256, format: format}
-machine: {firmware: firmware, tpm: tpm, drivers: drivers}
+machine: {firmware: firmware, tpm: tpm, drivers: drivers, clock: clock, hyperv: hyperv}
 
 defaults: {cores: 1, memory: 2 GB, disk: 20 GB}
 minimums: {cores: 1, memory: 128 MB, disk: 64 MB}
@@ -37,6 +37,13 @@ settings:
     choices: [virtio, plain]
     title: device models; use plain for systems without virtio drivers, such as Windows
     default: virtio
+  clock:
+    type: choice
+    choices: [utc, local]
+    title: hardware clock, UTC if unset; Windows expects local time
+  hyperv:
+    type: boolean
+    title: add the Hyper-V enlightenments that speed up Windows
   health:
     type: choice
     choices: [tcp, agent, running]
@@ -51,8 +58,13 @@ settings:
   host:
     type: host
     title: public hostname under which the guest's port 80 is published
+  upload_mib:
+    type: integer
+    min: 1
+    max: 1048576
+    title: largest upload through the public hostname in MiB; 1024 if unset
 
-publish: {host: host, port: 80, title: web site}
+publish: {body_of: upload_mib, host: host, port: 80, title: web site}
 
 ports:
   - {protocol: tcp, port: 22, title: SSH, to: vpn}

@@ -96,9 +96,9 @@ static void only_its_id_selects_a_future_backup(void **state)
     assert_int_equal(json_array_size(managed), 1);
 }
 
-static void assert_kept(unsigned daily, unsigned weekly, unsigned monthly, const char *expected)
+static void assert_kept(unsigned daily, unsigned weekly, unsigned monthly, unsigned yearly, const char *expected)
 {
-    const rf_profile policy = {.backup.keep = {daily, weekly, monthly}};
+    const rf_profile policy = {.backup.keep = {daily, weekly, monthly, yearly}};
     rf_autojson json_t *snapshots = json_array();
     rf_autofree char *kept = NULL;
     for (int age = 0; age < 70; age++) {
@@ -118,10 +118,11 @@ static void assert_kept(unsigned daily, unsigned weekly, unsigned monthly, const
 static void retention_keeps_the_last_backup_of_each_period(void **state)
 {
     (void)state;
-    assert_kept(1, 0, 0, "0 manual");
-    assert_kept(3, 3, 0, "0 1 2 7 14 manual");
-    assert_kept(1, 0, 3, "0 1 29 manual");
-    assert_kept(1, 0, 12, "0 1 29 60 69 manual"); /* the oldest stays while periods are left */
+    assert_kept(1, 0, 0, 0, "0 manual");
+    assert_kept(3, 3, 0, 0, "0 1 2 7 14 manual");
+    assert_kept(1, 0, 3, 0, "0 1 29 manual");
+    assert_kept(1, 0, 12, 0, "0 1 29 60 69 manual"); /* the oldest stays while periods are left */
+    assert_kept(1, 0, 0, 2, "0 60 manual");
 }
 
 int main(void)

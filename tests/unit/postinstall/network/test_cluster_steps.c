@@ -74,25 +74,12 @@ static void a_revoked_member_gets_no_tunnel(void **state)
     fixture_close(&fixture);
 }
 
-static void the_plan_says_when_outside_access_does_not_fail_over(void **state)
-{
-    (void)state;
-    struct fixture fixture;
-    rf_autofree char *notes = NULL;
-    open_member(&fixture, 1);
-    rf_cluster_network_notes(fixture.model, &notes);
-    assert_non_null(strstr(notes, "cluster.front.switch_url is not set"));
-    assert_non_null(strstr(notes, "access.vpn.endpoint is not set"));
-    fixture_close(&fixture);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_node_has_its_own_tunnel_and_routing),
         cmocka_unit_test(each_node_has_its_own_firewall),
         cmocka_unit_test(a_revoked_member_gets_no_tunnel),
-        cmocka_unit_test(the_plan_says_when_outside_access_does_not_fail_over),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

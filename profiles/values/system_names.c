@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "profiles/schema/system_names.h"
+#include "profiles/values/system_names.h"
 
 #include <string.h>
 

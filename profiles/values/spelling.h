@@ -13,8 +13,16 @@ typedef char *rf_respell(const char *text);
 rf_respell rf_spell_trimmed; /* without white space at its ends */
 rf_respell rf_spell_lower, rf_spell_upper;
 rf_respell rf_spell_host;  /* lower case, IDNA (xn--) labels, no final dot */
-rf_respell rf_spell_email; /* its domain like a host name */
+rf_respell rf_spell_email; /* without a display name, and its domain like a host name */
 rf_respell rf_spell_mac;   /* 52-54-00-12-34-56, 5254.0012.3456 or 525400123456, with colons */
+
+/* spelling_values.c */
+rf_respell rf_spell_time;    /* "2:00", "2.00 Uhr", "02:00:00" or "2 am" as "02:00" */
+rf_respell rf_spell_window;  /* English or German days and their ranges, then two such times */
+rf_respell rf_spell_date;    /* "31.1.2030" as "2030-01-31" */
+rf_respell rf_spell_network; /* lower case, and a dotted netmask as its prefix length */
+rf_respell rf_spell_port;    /* "443/TCP" as "tcp/443" */
+rf_respell rf_spell_smtp;    /* HOST:PORT with the scheme that the port implies */
 
 /* Lower case with umlauts and accents spelt out ("Jürgen": "juergen"), as a suggestion. NULL if the text is ASCII
  * already or has other characters. The caller frees it. */
@@ -39,7 +47,12 @@ json_t *rf_schema_text(const char *regex);
 /* Lets `schema` accept a key without a value too, and returns it. */
 json_t *rf_schema_or_empty(json_t *schema);
 
+/* Lets the schema of a list or mapping accept a single text too, and returns it. */
+json_t *rf_schema_or_single(json_t *schema);
+
 /* Parts of such expressions (ECMA-262). */
 #define RF_SPELT_LETTER "([A-Za-z0-9]|[^\\x00-\\x7f])"
 #define RF_SPELT_LABEL RF_SPELT_LETTER "+(-+" RF_SPELT_LETTER "+)*"
 #define RF_SPELT_DOMAIN RF_SPELT_LABEL "([.]" RF_SPELT_LABEL ")+[.]?"
+#define RF_SPELT_NETMASK "[0-9.]+[/ ]+[0-9]+([.][0-9]+){3}"
+#define RF_SPELT_TIME "[0-9]{1,2}([:.][0-5][0-9](:00)?)? *([Uu][Hh][Rr]|[Hh]|[AaPp][Mm])?"

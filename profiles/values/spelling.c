@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "profiles/schema/spelling.h"
+#include "profiles/values/spelling.h"
 
 #include "base/core/json.h"
 #include "base/core/memory.h"
@@ -67,8 +67,12 @@ char *rf_spell_email(const char *text)
     const char *at = strrchr(text, '@');
     if (!at)
         return rf_strdup(text);
-    rf_autofree char *domain = rf_spell_host(at + 1);
-    return rf_format("%.*s@%s", (int)(at - text), text, domain);
+    const char *open = strchr(text, '<');
+    const bool named = open && open < strchr(text, '@') && strcmp(at + strcspn(at, ">"), ">") == 0;
+    const char *local = named ? open + 1 : text;
+    rf_autofree char *written = rf_format("%.*s", (int)strlen(at + 1) - named, at + 1);
+    rf_autofree char *domain = rf_spell_host(written);
+    return rf_format("%.*s@%s", (int)(at - local), local, domain);
 }
 
 char *rf_spell_mac(const char *text)
@@ -167,6 +171,9 @@ bool rf_spell_is_choice(const char *text, const char *name)
     const char *rest = word;
     if (level_number(name) && strcmp(word, level_number(name)) == 0)
         return true;
+    bool truth;
+    if (strcmp(name, "never") == 0 && rf_spell_boolean(word, &truth))
+        return !truth;
     for (const char *at = name; *at; at++) {
         if (strchr(SEPARATORS, *at))
             continue;
@@ -225,6 +232,10 @@ json_t *rf_schema_choices(const json_t *names)
         const char *name = json_string_value(json_array_get(names, i));
         long long number;
         append_choice(&regex, name);
+        if (strcmp(name, "never") == 0) {
+            rf_append(&regex, "|[Oo][Ff][Ff]|[Nn][Oo]");
+            json_array_append(values, json_false());
+        }
         if (rf_spell_integer(level_number(name) ? level_number(name) : name, &number))
             json_array_append_new(values, json_integer(number));
     }
@@ -232,8 +243,23 @@ json_t *rf_schema_choices(const json_t *names)
     return json_pack("{s[{so}o]}", "anyOf", "enum", values, rf_schema_text(regex));
 }
 
+static json_t *or_type(json_t *schema, const char *name)
+{
+    json_t *types = json_object_get(schema, "type");
+    if (json_is_array(types))
+        json_array_append_new(types, json_string(name));
+    else
+        json_object_set_new(schema, "type", json_pack("[Os]", types, name));
+    return schema;
+}
+
 json_t *rf_schema_or_empty(json_t *schema)
 {
-    json_object_set_new(schema, "type", json_pack("[Os]", json_object_get(schema, "type"), "null"));
-    return schema;
+    return or_type(schema, "null");
+}
+
+json_t *rf_schema_or_single(json_t *schema)
+{
+    json_object_set(schema, "pattern", json_object_get(json_object_get(schema, "items"), "pattern"));
+    return or_type(schema, "string");
 }

@@ -1,0 +1,286 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* Every node of the document is visited once, wherever it stands. That covers anchors without expanding them. */
+#include "postinstall/catalog/compose_review.h"
+
+#include "base/core/json.h"
+#include "base/core/memory.h"
+
+#include <ctype.h>
+#include <stdbool.h>
+#include <string.h>
+#include <yaml.h>
+
+#define NAME_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
+#define UNKNOWN "\x01" /* stands for a value that only the guest knows */
+/* As in compose_files.py of the recipe */
+#define FILE_TYPES                                                                                                     \
+    " cfg cnf conf crt db env ini js json key pem php properties py sh sql template toml txt xml yaml yml "
+
+enum { MESSAGES_MAX = 50, NESTING_MAX = 8, TEXT_MAX = 4096 };
+
+struct review {
+    yaml_document_t document;
+    const json_t *settings;
+    const char *address;
+    json_t *values, *messages; /* the second is a set */
+    bool *visited;
+    bool published, loopback;
+};
+
+static void report(struct review *review, const char *format, ...) RF_PRINTF(2, 3);
+static void report(struct review *review, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    rf_autofree char *text = rf_format_list(format, arguments);
+    va_end(arguments);
+    if (json_object_size(review->messages) < MESSAGES_MAX)
+        json_object_set(review->messages, text, json_true());
+}
+
+static const char *plain_path(const char *path)
+{
+    return strncmp(path, "./", 2) == 0 ? path + 2 : path;
+}
+
+static const char *supplied(const struct review *review, const char *path)
+{
+    const json_t *files = json_object_get(review->settings, "files");
+    for (size_t i = 0; i < json_array_size(files); i++)
+        if (strcmp(plain_path(rf_json_string(json_array_get(files, i), "path")), plain_path(path)) == 0)
+            return rf_json_string(json_array_get(files, i), "text");
+    return NULL;
+}
+
+static void collect_values(struct review *review)
+{
+    rf_autofree char *lines = rf_strdup(supplied(review, ".env"));
+    const json_t *passwords = json_object_get(review->settings, "passwords");
+    for (char *rest = lines, *line; (line = strsep(&rest, "\r\n"));) {
+        line += strncmp(line, "export ", strlen("export ")) == 0 ? strlen("export ") : strspn(line, " \t");
+        const size_t length = strspn(line, NAME_LETTERS);
+        const char *value = line + length + strspn(line + length, "=: ");
+        json_object_setn_new(review->values, line, length, json_string(strpbrk(value, "$\"'#") ? UNKNOWN : value));
+    }
+    json_object_update(review->values, json_object_get(review->settings, "variables"));
+    for (size_t i = 0; i < json_array_size(passwords); i++)
+        json_object_set_new(review->values, json_string_value(json_array_get(passwords, i)), json_string(UNKNOWN));
+}
+
+static size_t until_closing_brace(const char *text)
+{
+    size_t at = 0;
+    for (int open = 1; text[at] && (open += (text[at] == '{') - (text[at] == '}')) > 0;)
+        at++;
+    return at;
+}
+
+static char *expand(struct review *review, const char *text, unsigned depth);
+
+/* `expression` is NAME, followed by an optional operator such as ":-" and its text. */
+static char *substitute(struct review *review, const char *expression, unsigned depth)
+{
+    const size_t length = strspn(expression, NAME_LETTERS);
+    const char *value = json_string_value(json_object_getn(review->values, expression, length));
+    const bool strict = expression[length] == ':', set = value && (*value || !strict);
+    const char *operation = expression + length + strict;
+    if (*operation == (set ? '+' : '-'))
+        return depth < NESTING_MAX ? expand(review, operation + 1, depth + 1) : rf_strdup(UNKNOWN);
+    if (set || *operation == '+')
+        return rf_format("%.*s", TEXT_MAX, set ? value : "");
+    report(review, "%.*s has no value; add it to `variables` or `passwords`", (int)length, expression);
+    return rf_strdup(UNKNOWN);
+}
+
+/* The start of the interpolated text. */
+static char *expand(struct review *review, const char *text, unsigned depth)
+{
+    char *result = rf_strdup("");
+    while (*text) {
+        const bool braced = text[0] == '$' && text[1] == '{';
+        const char *name = text + 1 + braced;
+        const bool variable = *text == '$' && (isalpha((unsigned char)*name) || *name == '_');
+        const size_t length = !variable ? strcspn(text, "$") ?: 1
+                              : braced  ? until_closing_brace(name)
+                                        : strspn(name, NAME_LETTERS);
+        rf_autofree char *piece = rf_format("%.*s", (int)length, variable ? name : text);
+        rf_autofree char *value = variable ? substitute(review, piece, depth) : NULL;
+        if (strlen(result) < TEXT_MAX)
+            rf_append(&result, "%.*s", TEXT_MAX, value ?: piece);
+        text = variable ? name + length + (braced && name[length]) : text + length + (strncmp(text, "$$", 2) == 0);
+    }
+    return result;
+}
+
+static const char *scalar(const yaml_node_t *node)
+{
+    return node->type == YAML_SCALAR_NODE ? (const char *)node->data.scalar.value : "";
+}
+
+/* The interpolated value of a mapping's key, or "". */
+static char *member(struct review *review, const yaml_node_t *map, const char *key)
+{
+    if (map->type != YAML_MAPPING_NODE)
+        return rf_strdup("");
+    for (const yaml_node_pair_t *pair = map->data.mapping.pairs.start; pair < map->data.mapping.pairs.top; pair++)
+        if (strcmp(scalar(yaml_document_get_node(&review->document, pair->key)), key) == 0) {
+            const char *text = scalar(yaml_document_get_node(&review->document, pair->value));
+            return strnlen(text, TEXT_MAX) < TEXT_MAX ? expand(review, text, 0) : rf_strdup(UNKNOWN);
+        }
+    return rf_strdup("");
+}
+
+/* An entry in the short syntax, or `key` of one in the long syntax. */
+static char *entry_text(struct review *review, const yaml_node_t *node, const char *key)
+{
+    return node->type == YAML_SCALAR_NODE ? expand(review, scalar(node), 0) : member(review, node, key);
+}
+
+static void require_file(struct review *review, const char *path)
+{
+    if (*path && *path != '/' && !strstr(path, UNKNOWN) && !supplied(review, path))
+        report(review, "the file %.200s is missing; add it to `files`", plain_path(path));
+}
+
+static void review_file(struct review *review, const yaml_node_t *node)
+{
+    rf_autofree char *path = entry_text(review, node, "path"), *required = member(review, node, "required");
+    if (strcmp(required, "false") != 0)
+        require_file(review, path);
+}
+
+static void review_build(struct review *review, const yaml_node_t *node)
+{
+    rf_autofree char *context = entry_text(review, node, "context"), *file = member(review, node, "dockerfile");
+    rf_autofree char *inlined = member(review, node, "dockerfile_inline");
+    rf_autofree char *joined = rf_format("%s/%s", *context ? context : ".", *file ? plain_path(file) : "Dockerfile");
+    rf_autofree char *path = rf_replace(joined, "//", "/");
+    if (!*inlined && !strchr(context, ':'))
+        require_file(review, path);
+}
+
+static void review_volume(struct review *review, const yaml_node_t *node)
+{
+    rf_autofree char *path = entry_text(review, node, "source");
+    path[strcspn(path, ":")] = '\0';
+    rf_autofree char *type = *path == '.' ? rf_format(" %s ", strrchr(path, '.') + 1) : NULL;
+    if (type && (strstr(FILE_TYPES, type) || strcmp(strrchr(path, '/') ?: "", "/Caddyfile") == 0))
+        require_file(review, path);
+}
+
+/* The short syntax is [[ADDRESS:]PUBLISHED:]TARGET[/PROTOCOL]. */
+static void review_port(struct review *review, const yaml_node_t *node)
+{
+    rf_autofree char *host = member(review, node, "host_ip"), *given = entry_text(review, node, "published");
+    rf_autofree char *protocol = member(review, node, "protocol");
+    rf_autofree char *text =
+        node->type == YAML_SCALAR_NODE ? rf_strdup(given) : rf_format("%s:%s:/%s", host, given, protocol);
+    char *target = strrchr(text, ':'), *end;
+    if (strstr(text, UNKNOWN))
+        review->published = true;
+    if (!target || strstr(target, "/udp"))
+        return;
+    *target = '\0';
+    char *colon = strrchr(text, ':');
+    const long first = strtol(colon ? colon + 1 : text, &end, 10),
+               last = *end == '-' ? strtol(end + 1, NULL, 10) : first;
+    const json_int_t port = rf_json_integer(review->settings, "port", 0);
+    if (port < first || port > last)
+        return;
+    *(colon ?: text) = '\0';
+    review->published |= !*text || strcmp(text, "0.0.0.0") == 0 || strcmp(text, review->address) == 0;
+    review->loopback |= strcmp(text, "127.0.0.1") == 0;
+}
+
+static void review_network_mode(struct review *review, const yaml_node_t *node)
+{
+    review->published |= strcmp(scalar(node), "host") == 0;
+}
+
+/* The other file may publish the port. */
+static void review_include(struct review *review, const yaml_node_t *node)
+{
+    review->published = true;
+    review_file(review, node);
+}
+
+typedef void reviewer(struct review *review, const yaml_node_t *node);
+
+/* NULL for a node that an alias has led to before. */
+static const yaml_node_t *visit(struct review *review, int index)
+{
+    const bool known = review->visited[index];
+    review->visited[index] = true;
+    return known ? NULL : yaml_document_get_node(&review->document, index);
+}
+
+static void review_entries(struct review *review, const yaml_node_t *node, reviewer *check)
+{
+    if (node && node->type != YAML_SEQUENCE_NODE)
+        check(review, node);
+    if (!node || node->type != YAML_SEQUENCE_NODE)
+        return;
+    for (const yaml_node_item_t *item = node->data.sequence.items.start; item < node->data.sequence.items.top; item++) {
+        const yaml_node_t *entry = visit(review, *item);
+        if (entry)
+            check(review, entry);
+    }
+}
+
+static void review_node(struct review *review, const yaml_node_t *node)
+{
+    static const struct {
+        const char *key;
+        reviewer *check;
+    } keys[] = {{"env_file", review_file},
+                {"file", review_file},
+                {"include", review_include},
+                {"build", review_build},
+                {"volumes", review_volume},
+                {"ports", review_port},
+                {"network_mode", review_network_mode}};
+    free(expand(review, scalar(node), 0));
+    if (node->type != YAML_MAPPING_NODE)
+        return;
+    for (const yaml_node_pair_t *pair = node->data.mapping.pairs.start; pair < node->data.mapping.pairs.top; pair++)
+        for (size_t i = 0; i < RF_COUNT(keys); i++)
+            if (strcmp(scalar(yaml_document_get_node(&review->document, pair->key)), keys[i].key) == 0)
+                review_entries(review, visit(review, pair->value), keys[i].check);
+}
+
+static void review_document(struct review *review)
+{
+    const yaml_document_t *document = &review->document;
+    rf_autofree bool *visited = rf_alloc((size_t)(document->nodes.top - document->nodes.start) + 1);
+    review->visited = visited;
+    collect_values(review);
+    for (const yaml_node_t *node = document->nodes.start; node < document->nodes.top; node++)
+        review_node(review, node);
+    if (!review->published)
+        report(review, "port %lld is %s; correct `ports` or `port`", rf_json_integer(review->settings, "port", 0),
+               review->loopback ? "published only on 127.0.0.1, which the node cannot reach" : "not published");
+}
+
+json_t *rf_compose_review(const json_t *settings, const char *address)
+{
+    const char *text = rf_json_string(settings, "compose") ?: "", *message;
+    rf_autojson json_t *messages = json_object();
+    rf_autojson json_t *values =
+        json_pack("{s:s,s:s,s:s,s:s}", "HOME", "/root", "PATH", UNKNOWN, "PWD", ".", "COMPOSE_PROJECT_NAME", "app");
+    struct review review = {.settings = settings, .address = address, .values = values, .messages = messages};
+    json_t *list = json_array(), *ignored;
+    yaml_parser_t parser;
+    if (!yaml_parser_initialize(&parser))
+        abort(); /* out of memory, as in rf_alloc */
+    yaml_parser_set_input_string(&parser, (const unsigned char *)text, strlen(text));
+    if (yaml_parser_load(&parser, &review.document)) {
+        review_document(&review);
+        yaml_document_delete(&review.document);
+    }
+    yaml_parser_delete(&parser);
+    json_object_foreach(messages, message, ignored)
+    {
+        json_array_append_new(list, json_string(message));
+    }
+    return list;
+}

@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What `plan` and `status` list as left to do."""
+
+import json
+
+from profile_cases import BACKUP, plus
+from test_profile_input import summary
+
+
+def test_plan_shows_what_is_missing():
+    text = summary(plus("guests: [{name: erp, recipe: custom}]"))
+    for line in ("Guest erp: custom", "Backups: none", "Alerts: none", "Add `backup`", "Give erp its system"):
+        assert line in text
+    text = summary(BACKUP.replace("§", "at: 3:00\n  keep: {daily: 14, yearly: 10}"))
+    assert "at 03:00; keeps 14 daily" in text and "10 yearly" in text
+    assert "backup login" in text and "Add `backup`" not in text
+
+
+def test_an_export_leaves_the_checklist(node):
+    def keys():
+        return {item["key"] for item in json.loads(node("status", "--json").stdout)["go_live"]}
+
+    (node.state / "ssh/ssh_host_ed25519_key").write_text("key\n")
+    before = keys()
+    assert {"access", "backup", "alerts"} < before and "Before going live" in node("status").stdout
+    assert node("state", "export").returncode == 0
+    assert before - keys() == {"export"}
