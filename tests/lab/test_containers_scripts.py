@@ -142,3 +142,66 @@ def test_a_change_and_a_reboot_keep_the_volume_and_the_password(guest):
     guest.run(SCRIPTS + "start")
     assert (page(guest, "/"), page(guest, "/id")) == ("Hello\n", identity)
     assert page(guest, "/digest") == compose_sample.digest_page(PASSWORD)
+
+
+def with_services(text, **more):
+    """`*local` is an image that exists in the guest, but in no registry."""
+    settings = compose_sample.settings("Hello")
+    local = """x-mounts: [&usr "/usr:/usr:ro", &lib "/usr/lib:/lib:ro", &lib64 "/usr/lib64:/lib64:ro"]
+x-local: &local {image: "localhost:1/db:latest", init: true, volumes: [*usr, *lib, *lib64],
+                 command: [/usr/bin/sleep, "999"]}
+services:
+"""
+    return settings | more | {"compose": settings["compose"].replace("services:\n", local + text + "\n")}
+
+
+@pytest.fixture
+def apply(guest):
+    def run(text, status=0, **more):
+        done = configure(guest, with_services(text, **more))
+        assert done.returncode == status, done.stdout
+        return done.stdout
+
+    guest.run("podman", "tag", "app-web", "localhost:1/db:latest")
+    return run
+
+
+def test_latest_is_not_pulled_again_and_a_one_shot_service_is_healthy(guest, apply):
+    services = "  db: {<<: *local, pull_policy: always}\n  init: {<<: *local, command: [/usr/bin/true]}"
+    apply(services)
+    before = guest.run("podman", "inspect", "--format={{.Id}}", "app-db-1").stdout
+    apply(services)
+    assert guest.run("podman", "inspect", "--format={{.Id}}", "app-db-1").stdout == before
+    assert health(guest) == (0, "all services are up")
+
+
+def test_links_and_start_interval_work_with_podman(guest, apply):
+    apply('  db: {<<: *local, links: ["web:site"],\n'
+          '       healthcheck: {test: [CMD, /usr/bin/true], start_period: 5s, start_interval: 1s}}')
+    assert guest.run("podman", "exec", "app-db-1", "/usr/bin/python3", "-c", FETCH,
+                     "http://site:8000/").stdout == "Hello\n"
+
+
+def test_files_variables_and_the_docker_socket_reach_the_container(guest, apply):
+    service = """  db: {<<: *local, env_file: db.env, environment: {A: "${A}"},
+       volumes: [*usr, *lib, *lib64, "./etc/site.conf:/site.conf", "/var/run/docker.sock:/docker.sock"]}"""
+    env = {"path": "db.env", "text": "B=2\n"}
+    assert "missing file /srv/containers/etc/site.conf" in apply(service, 2, variables={"A": "1"}, files=[env])
+    assert not guest.path("/srv/containers/db.env").exists()
+    for text in ("first", "second"):
+        apply(service, variables={"A": "1"}, files=[env, {"path": "etc/site.conf", "text": text}])
+        script = "test -S /docker.sock && echo $A $B $(cat /site.conf)"
+        assert guest.run("podman", "exec", "app-db-1", "/usr/bin/sh", "-c", script).stdout == f"1 2 {text}\n"
+
+
+@pytest.mark.parametrize("command", ["/absent", "/usr/bin/false"])
+def test_a_change_that_does_not_start_leaves_the_working_set_also_after_a_reboot(guest, apply, command):
+    apply("  db: *local")
+    assert "the previous containers run again" in apply(f"  db: {{<<: *local, init: false, command: [{command}]}}", 2)
+    assert health(guest)[0] == 0
+    guest.run("podman", "stop", "--all")
+    guest.power_off()
+    guest.start()
+    guest.run(SCRIPTS + "start")
+    assert page(guest, "/") == "Hello\n" and health(guest)[0] == 0
+    assert "sleep 999" in guest.run("podman", "ps", "--no-trunc").stdout

@@ -15,6 +15,9 @@ FILE = DIRECTORY + "/compose.yaml"
 STATE = "/etc/richtfest/containers"
 PASSWORDS = STATE + "/passwords.json"
 SERVICES = STATE + "/services.json"
+WORKING = STATE + "/working.json"
+CHANGING = STATE + "/changing"  # the files may be those of settings that have not worked yet
+SOCKET, DOCKER_SOCKET = "/run/podman/podman.sock", "/run/docker.sock"
 PROXY = STATE + "/proxy.env"
 COMPOSE = ["docker-compose", "--ansi=never", "--project-name", PROJECT, "--project-directory", DIRECTORY]
 LABEL = "com.docker.compose."
@@ -27,17 +30,28 @@ class ComposeError(Exception):
     """A compose command failed. The message contains no generated password."""
 
 
+class Unusable(Exception):
+    """The settings cannot work, however often they are tried."""
+
+
+def working() -> Json:
+    """The last {compose, variables, files} that started. Earlier releases stored only the compose file."""
+    return json.loads(guest.get(WORKING) or "null") or {"compose": guest.get(FILE), "variables": {}, "files": {}}
+
+
 def passwords() -> dict[str, str]:
     return json.loads(guest.get(PASSWORDS) or "{}")
 
 
-def environment() -> dict[str, str]:
+def environment(project: Json | None = None) -> dict[str, str]:
     """Passwords reach compose through its environment, which only root can read."""
     return {
+        **(project or working())["variables"],
         **passwords(),
+        "PWD": DIRECTORY,
         "PATH": "/usr/sbin:/usr/bin",
         "HOME": "/root",
-        "DOCKER_HOST": "unix:///run/podman/podman.sock",
+        "DOCKER_HOST": "unix://" + SOCKET,
         "DOCKER_BUILDKIT": "0",  # Podman implements only the classic build API
     }
 
@@ -48,11 +62,12 @@ def redacted(text: str) -> str:
     return text
 
 
-def compose(text: str, *words: str) -> subprocess.CompletedProcess[str]:
-    """Run a command on the compose file `text`. Its output is captured, because it can quote passwords."""
+def compose(project: Json, *words: str) -> subprocess.CompletedProcess[str]:
+    """Run a command on the project's compose file. Its output is captured, because it can quote passwords."""
     done = subprocess.run(
         [*COMPOSE, "--file", "-", *words],
-        input=text, env=environment(), cwd=DIRECTORY, capture_output=True, encoding="utf-8", errors="replace",
+        input=project["compose"], env=environment(project), cwd=DIRECTORY, capture_output=True,
+        encoding="utf-8", errors="replace",
     )  # fmt: skip
     if done.returncode:
         lines = redacted(done.stderr.strip() or done.stdout.strip()).splitlines()
@@ -60,14 +75,21 @@ def compose(text: str, *words: str) -> subprocess.CompletedProcess[str]:
     return done
 
 
-def up() -> None:
-    """Create, recreate or start the containers that differ from the stored compose file."""
-    with open(FILE, encoding="utf-8") as file:
-        compose(file.read(), "up", "--detach", "--remove-orphans")
+def link_socket() -> None:
+    """For services that mount Docker's socket. Podman has made a directory of it in earlier releases."""
+    if os.path.isdir(DOCKER_SOCKET):
+        os.rmdir(DOCKER_SOCKET)
+    if not os.path.lexists(DOCKER_SOCKET):
+        os.symlink(SOCKET, DOCKER_SOCKET)
+
+
+def up(project: Json) -> None:
+    """Create, recreate or start the containers that differ. `pull_policy` must not upgrade an image at a boot."""
+    compose(project, "up", "--detach", "--remove-orphans", "--pull=missing")
 
 
 def expectations(config: Json) -> Json:
-    """For each service of a resolved compose file: its number of containers, and whether it runs only once."""
+    """For each service of a resolved compose file: its number of containers, and whether it may end."""
     services = config["services"]
     jobs = {
         name
@@ -75,6 +97,7 @@ def expectations(config: Json) -> Json:
         for name, dependency in service.get("depends_on", {}).items()
         if dependency.get("condition") == "service_completed_successfully"
     }
+    jobs |= {name for name, service in services.items() if service.get("restart") not in ("always", "unless-stopped")}
     return {
         name: {"replicas": service.get("scale", service.get("deploy", {}).get("replicas", 1)), "job": name in jobs}
         for name, service in services.items()
@@ -96,10 +119,9 @@ def container_problem(container: Json, job: bool) -> str | None:
     return None
 
 
-def problems(timeout: float) -> list[str]:
+def problems(timeout: float, expected: Json | None = None) -> list[str]:
     """One sentence for each service that is not in its expected state."""
-    with open(SERVICES, encoding="utf-8") as file:
-        expected = json.load(file)
+    expected = expected or json.loads(guest.get(SERVICES))
     listing = guest.run(
         "podman", "ps", "--all", "--format=json", f"--filter=label={LABEL}project={PROJECT}",
         f"--filter=label={LABEL}oneoff=False", stdout=subprocess.PIPE, timeout=timeout,
