@@ -4,7 +4,7 @@
 ifeq ($(origin CC),default)
 CC       := gcc
 endif
-PKGS     := blkid fdisk libcurl yaml-0.1 libvirt libvirt-qemu jansson uuid libxml-2.0 libcrypto libssl libisofs-1 libidn2 libcrypt
+PKGS     := blkid fdisk libcurl yaml-0.1 libvirt libvirt-qemu jansson uuid libxml-2.0 libcrypto libssl libisofs-1 libidn2 libcrypt zlib
 BUILD    ?= build
 export BUILD
 CFLAGS   ?= -O2 -g

@@ -3,15 +3,18 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/core/units.h"
 #include "postinstall/guest/appliance.h"
 #include "postinstall/guest/convert.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/guest/disk.h"
+#include "postinstall/guest/disk_parts.h"
 #include "postinstall/guest/exported_firmware.h"
 #include "postinstall/guest/image_header.h"
 #include "postinstall/guest_file.h"
 #include "postinstall/libvirt/cdrom.h"
 #include "postinstall/libvirt/pool.h"
+#include "postinstall/libvirt/uefi.h"
 #include "postinstall/model/guest_address.h"
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/placement.h"
@@ -96,24 +99,53 @@ static int check_fit(const struct rf_node_guest *guest, const struct rf_applianc
     return 0;
 }
 
+/* The unpacked size is not known in advance, so it gets all that the pool can spare. */
+static int unpack(rf_runner *runner, const struct rf_node_guest *guest, struct rf_disk_source *disk, const char *to,
+                  bool boot, rf_error **err)
+{
+    rf_autopoolshare struct rf_pool_share share = {0};
+    struct rf_step_env env = {0};
+    if (rf_pool_reserve(&env, guest->node, to, 64 * RF_TIB, &share, err) < 0 ||
+        rf_disk_parts_unpack(disk, to, share.bytes, err) < 0 || rf_disk_source_identify(disk, boot, err) < 0)
+        return -1;
+    return rf_disk_source_check(runner, disk, err);
+}
+
+static int unpack_all(rf_runner *runner, const struct rf_node_guest *guest, struct rf_appliance *appliance,
+                      struct staged *unpacked, rf_error **err)
+{
+    for (size_t i = 0; i < appliance->count; i++) {
+        struct rf_disk_source *disk = &appliance->disks[i];
+        rf_autofree char *image = rf_node_new_image_path(guest->node, guest->asked->name, i);
+        unpacked->paths[i] = rf_format("%s.unpacked", image);
+        if (rf_remove_file(unpacked->paths[i], err) < 0 ||
+            (disk->parts && !disk->path && unpack(runner, guest, disk, unpacked->paths[i], i == 0, err) < 0))
+            return rf_wrap(err, "cannot import %s", disk->name);
+    }
+    return 0;
+}
+
 /* Asks for the space of all disks before it writes the first. */
 static int convert_all(rf_runner *runner, const struct rf_node_guest *guest, const struct rf_appliance *appliance,
                        struct staged *staged, rf_error **err)
 {
     rf_autopoolshare struct rf_pool_share share = {0};
     struct rf_step_env env = {0};
-    uint64_t total = 0, bytes;
+    uint64_t total = 0;
     for (size_t i = 0; i < appliance->count; i++) {
+        uint64_t bytes = 0;
         staged->paths[i] = rf_node_new_image_path(guest->node, guest->asked->name, i);
         if (rf_remove_file(staged->paths[i], err) < 0 ||
-            rf_disk_source_measure(runner, &appliance->disks[i], &bytes, err) < 0)
+            (appliance->disks[i].path && rf_disk_source_measure(runner, &appliance->disks[i], &bytes, err) < 0))
             return rf_wrap(err, "cannot import %s", appliance->disks[i].name);
         total += bytes;
     }
     if (rf_pool_need(&env, guest->node, staged->paths[0], total, &share, err) < 0)
         return -1;
     for (size_t i = 0; i < appliance->count; i++)
-        if (rf_disk_source_convert(runner, &appliance->disks[i], staged->paths[i], err) < 0)
+        if (appliance->disks[i].path
+                ? rf_disk_source_convert(runner, &appliance->disks[i], staged->paths[i], err) < 0
+                : rf_disk_create_empty(runner, staged->paths[i], rf_guest_disk_bytes(guest, i), err) < 0)
             return rf_wrap(err, "cannot import %s", appliance->disks[i].name);
     return 0;
 }
@@ -144,17 +176,20 @@ int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const 
                     rf_error **err)
 {
     rf_autoappliance struct rf_appliance appliance = {0};
-    RF_CLEANUP(staged_clear) struct staged staged = {0};
+    RF_CLEANUP(staged_clear) struct staged unpacked = {0}, staged = {0};
     if (check_guest(guest, ret_kept != NULL, err) < 0 || rf_appliance_open(&appliance, files, err) < 0 ||
         rf_appliance_check(runner, &appliance, err) < 0 || check_fit(guest, &appliance, err) < 0)
         return -1;
     rf_autojson json_t *firmware = rf_exported_firmware_read(guest, files[0], err);
-    if (!firmware || convert_all(runner, guest, &appliance, &staged, err) < 0)
+    if (!firmware || unpack_all(runner, guest, &appliance, &unpacked, err) < 0 ||
+        convert_all(runner, guest, &appliance, &staged, err) < 0)
         return -1;
     rf_autofree char *former = existing_disk(guest);
     if (ret_kept && former && rf_guest_put_disk_away(guest, ret_kept, err) < 0)
         return -1;
     if (check_no_image(guest, err) < 0 || rf_exported_firmware_install(runner, guest, firmware, err) < 0)
+        return -1;
+    if (rf_guest_foreign(guest) && rf_uefi_make_for_import(runner, guest, err) < 0)
         return -1;
     return place_all(guest, &staged, appliance.count, files[0], err);
 }

@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/units.h"
+#include "base/run/argv.h"
 #include "postinstall/backup/manifest.h"
 #include "postinstall/backup/sandbox.h"
 #include "postinstall/libvirt/agent_libvirt.h"
@@ -20,6 +21,7 @@
 #include <string.h>
 
 #define HELPER "files.helper"
+#define LVM "/usr/sbin/lvm"
 #define SCRIPT "/usr/lib/richtfest/backup-files"
 
 enum { MEMORY_MIB = 512, BOOT_SECONDS = 1800, PING_SECONDS = 10, COPY_SECONDS = 24 * 3600, SCRIPT_MAX = 65536 };
@@ -90,6 +92,42 @@ static int boot(rf_sandbox *sandbox, const rf_node_model *model, rf_agent *agent
     return 0;
 }
 
+/* Guest images lack LVM, so the helper gets the node's program and its libraries, as a tar archive on a disk. */
+static int attach_lvm(const struct rf_backup *backup, rf_sandbox *sandbox, rf_error **err)
+{
+    rf_autotemporary char *archive = rf_node_path(backup->model, RF_RUN_DIR "/helper-tools.tar");
+    rf_autoxml xmlDoc *disk = rf_xml_new("disk");
+    rf_autoargv struct rf_argv argv = {0};
+    rf_autofree char *libraries = NULL;
+    if (rf_run_output(backup->env->runner, RF_ARGV("ldd", LVM), &libraries, err) < 0)
+        return -1;
+    rf_argv_list(&argv, RF_ARGV("tar", "--dereference", "--transform=s,.*/,,", "-cf", archive, LVM));
+    for (char *rest = libraries, *word; (word = strsep(&rest, " \t\n"));)
+        if (*word == '/')
+            rf_argv_add(&argv, word);
+    rf_argv_add(&argv, NULL);
+    if (rf_run_argv(backup->env->runner, argv.words, err) < 0 ||
+        rf_sandbox_image(sandbox, describe_disk(rf_xml_root(disk), "vdc", "tools"), RF_ARGV("--format=raw", archive),
+                         err) < 0)
+        return -1;
+    return rf_transient_attach(backup->model->libvirt, HELPER, disk, err);
+}
+
+/* All of them, because a volume group may span disks. The helper waits for the chosen one, so that is the last. */
+static int attach_disks(const struct rf_backup *backup, rf_sandbox *sandbox, const char *snapshot, size_t count,
+                        size_t chosen, rf_error **err)
+{
+    for (size_t i = 1; i <= count; i++) {
+        rf_autoxml xmlDoc *disk = rf_xml_new("disk");
+        rf_autofree char *target = rf_format("vd%c", (int)('c' + i));
+        xmlNode *element = describe_disk(rf_xml_root(disk), target, i == count ? "backup" : target);
+        if (rf_sandbox_disk(sandbox, element, snapshot, (chosen + i) % count, err) < 0 ||
+            rf_transient_attach(backup->model->libvirt, HELPER, disk, err) < 0)
+            return -1;
+    }
+    return 0;
+}
+
 static json_t *run_script(rf_sandbox *sandbox, rf_agent *agent, const json_t *argv, rf_error **err)
 {
     rf_autofree char *script = NULL;
@@ -131,7 +169,6 @@ json_t *rf_backup_files(struct rf_backup *backup, const char *snapshot, size_t i
     const rf_node_model *model = backup->model;
     rf_autojson json_t *argv = json_pack("[s,s,s,s]", "/usr/bin/python3", "-", output ? "copy" : "list", path);
     rf_autoagent rf_agent *agent = rf_agent_libvirt(model->libvirt, HELPER);
-    rf_autoxml xmlDoc *disk = rf_xml_new("disk");
     rf_autotemporary char *partial = output ? rf_format("%s.partial-%d", output, (int)getpid()) : NULL;
     if (!argv) {
         rf_fail(err, RF_USAGE, "the path is not UTF-8; restore its directory instead");
@@ -147,9 +184,8 @@ json_t *rf_backup_files(struct rf_backup *backup, const char *snapshot, size_t i
         return NULL;
     rf_step_note(backup->env, "starting a helper VM to read backup %.8s", snapshot);
     /* The backup is attached after the boot: its file systems have the same UUIDs as the helper's own. */
-    if (boot(sandbox, model, agent, partial, err) < 0 ||
-        rf_sandbox_disk(sandbox, describe_disk(rf_xml_root(disk), "vdc", "backup"), snapshot, index, err) < 0 ||
-        rf_transient_attach(model->libvirt, HELPER, disk, err) < 0)
+    if (boot(sandbox, model, agent, partial, err) < 0 || attach_lvm(backup, sandbox, err) < 0 ||
+        attach_disks(backup, sandbox, snapshot, manifest->disks_count, index, err) < 0)
         return NULL;
     rf_autojson json_t *answer = run_script(sandbox, agent, argv, err);
     rf_sandbox_free(RF_STEAL(sandbox));

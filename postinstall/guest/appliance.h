@@ -9,6 +9,7 @@
 
 struct rf_appliance {
     struct rf_ovf ovf; /* zeroes without an OVF */
+    char *manifest;    /* its text, or NULL */
     struct rf_disk_source disks[RF_GUEST_DISKS_MAX];
     size_t count;
 };
@@ -17,7 +18,7 @@ struct rf_appliance {
  * no tool. `appliance` starts as zeroes. */
 int rf_appliance_open(struct rf_appliance *appliance, const char *const *files, rf_error **err);
 
-/* rf_disk_source_check for each disk. */
+/* Verifies the manifest, and calls rf_disk_source_check for each disk with a path. The others have the OVF's size. */
 int rf_appliance_check(rf_runner *runner, struct rf_appliance *appliance, rf_error **err);
 
 /* The profile's line for its data disks: "data_disks: [{size: 100 GiB}]". The caller frees it. */

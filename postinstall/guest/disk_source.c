@@ -200,5 +200,6 @@ void rf_disk_source_clear(struct rf_disk_source *source)
 {
     free(source->name);
     free(source->path);
+    json_decref(source->parts);
     *source = (struct rf_disk_source){0};
 }

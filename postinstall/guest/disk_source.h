@@ -2,7 +2,7 @@
 /* A disk image to import: a whole file, or a member of an OVA. */
 #pragma once
 
-#include "base/core/error.h"
+#include "base/core/json.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -11,8 +11,10 @@
     "the image is a snapshot that depends on a parent; merge the VM's snapshots, or export it as an OVA"
 
 struct rf_disk_source {
-    char *name; /* for messages */
-    char *path; /* absolute, without links */
+    char *name;    /* for messages */
+    char *path;    /* absolute, without links; NULL for a blank disk, and for one that is not unpacked yet */
+    json_t *parts; /* of a disk in an OVF: [{name, path, offset, length}], its file or its chunks */
+    bool gzip;
     uint64_t offset, length;
     bool device;        /* a block device, such as a logical volume */
     const char *format; /* qemu-img's name for it; set by rf_disk_source_identify */

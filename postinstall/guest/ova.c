@@ -100,25 +100,29 @@ static int read_extension(struct reader *reader, char type, uint64_t size, rf_er
     return type == 'x' ? read_pax(reader, text, size, err) : 0;
 }
 
-bool rf_ova_plain_name(const char *name)
+bool rf_ova_relative_name(const char *name)
 {
+    rf_autofree char *framed = rf_format("/%s/", name);
     for (const char *c = name; *c; c++)
-        if ((unsigned char)*c < ' ' || strchr("/\\:\x7f", *c))
+        if ((unsigned char)*c < ' ' || *c == '\x7f')
             return false;
-    return *name && strcmp(name, ".") != 0 && strcmp(name, "..") != 0;
+    return !strstr(framed, "//") && !strstr(framed, "/./") && !strstr(framed, "/../") &&
+           strncmp(name, "file:", strlen("file:")) != 0;
 }
 
 static int add_member(struct reader *reader, const struct header *header, uint64_t size, json_t *members,
                       rf_error **err)
 {
     const bool prefixed = memcmp(header->magic, TMAGIC, TMAGLEN) == 0 && *header->prefix; /* GNU has times there */
-    rf_autofree char *path = reader->name ? RF_STEAL(reader->name) : rf_format("%.100s", header->name);
+    rf_autofree char *path =
+        reader->name ? RF_STEAL(reader->name)
+                     : rf_format("%.155s%s%.100s", prefixed ? header->prefix : "", prefixed ? "/" : "", header->name);
     const char *name = strncmp(path, "./", 2) == 0 ? path + 2 : path;
     free(RF_STEAL(reader->size));
-    if (header->type == DIRTYPE && !*name)
+    if (header->type == DIRTYPE)
         return 0;
-    if (prefixed || !rf_ova_plain_name(name))
-        return rf_fail(err, RF_FAILED, "the archive has a member with a path; an OVA may hold only plain file names");
+    if (!rf_ova_relative_name(name))
+        return rf_fail(err, RF_FAILED, "the archive has a member with a path that leads outside it");
     if (header->type != REGTYPE && header->type != AREGTYPE)
         return rf_fail(err, RF_FAILED, "the archive's member %s is a link or special file", name);
     if (json_object_get(members, name))

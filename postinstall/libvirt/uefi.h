@@ -17,3 +17,6 @@ void rf_uefi_add(xmlNode *os, const struct rf_node_guest *guest);
 
 /* Makes the variables as the firmware has them at first, where there are none yet. May be repeated; a kill leaves ".NAME.new" at most. */
 int rf_uefi_make(rf_runner *runner, const struct rf_node_guest *guest, rf_error **err);
+
+/* The same with boot entries for common loaders, because an export lacks those of the old hypervisor. */
+int rf_uefi_make_for_import(rf_runner *runner, const struct rf_node_guest *guest, rf_error **err);

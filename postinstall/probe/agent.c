@@ -26,7 +26,7 @@ json_t *rf_agent_call(rf_agent *agent, const char *name, json_t *arguments, unsi
     rf_autojson json_t *command = json_pack("{s:s}", "execute", name);
     if (arguments)
         json_object_set_new(command, "arguments", arguments);
-    rf_autosecret char *text = json_dumps(command, JSON_COMPACT);
+    rf_autosecret char *text = json_dumps(command, JSON_COMPACT | JSON_ENSURE_ASCII); /* libvirt refuses raw UTF-8 */
     rf_autofree char *answer = NULL;
     if (agent->ops->command(agent, text, seconds, &answer, err) < 0)
         return NULL;

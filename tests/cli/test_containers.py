@@ -94,10 +94,8 @@ def test_which_containers_are_healthy(changes, job, problem):
     assert containers.container_problem(container, job) == problem
 
 
-def test_the_upload_limit_and_the_mac_address_can_be_set(tmp_path):
-    text = profile(upload_mib=4096).replace("- name: app\n", "- name: app\n  mac: 00-50-56-00-00-0A\n")
-    done = run("recipe", "seed", "-", "app", "--output", tmp_path / "seed.iso", "--describe", tmp_path / "app.json",
-               "--state", tmp_path, "--proxy", stdin=text)  # fmt: skip
+def test_the_upload_limit_can_be_raised(tmp_path):
+    done = run("recipe", "seed", "-", "app", "--output", tmp_path / "seed.iso", "--state", tmp_path, "--proxy",
+               stdin=profile(upload_mib=4096))  # fmt: skip
     assert done.returncode == 0, done.stderr
     assert f"max_size {4 << 30}" in (tmp_path / "etc/richtfest/proxy/Caddyfile").read_text()
-    assert json.loads((tmp_path / "app.json").read_text())["mac"] == "00:50:56:00:00:0a"

@@ -136,7 +136,7 @@ BAD = {
     "duplicate": (ova(ovf("a"), [("a", MBR), ("a", MBR)]), "two members"),
     "entity": (ova(ovf("a").replace("<Envelope", ENTITY).replace(">192<", ">&x;<"), []), "DOCTYPE"),
     "parent": (ova(ovf("a").replace("<Disk ", '<Disk ovf:parentRef="p" '), []), "parent"),
-    "compressed": (ova(ovf("a").replace("<File ", '<File ovf:compression="gzip" '), []), "compressed"),
+    "compressed": (ova(ovf("a").replace("<File ", '<File ovf:compression="xz" '), []), "not compressed with gzip"),
     "two VMs": (ova(ovf("a").replace("</Envelope>", "<VirtualSystem/></Envelope>"), []), "exactly one VM"),
     "too many disks": (ova(ovf(*"a" * 17), [("a", MBR)]), "at most 16 disks"),
     "stops at the 17th disk": (ova(ovf(*"a" * 17, "../a"), [("a", MBR)]), "at most 16 disks"),

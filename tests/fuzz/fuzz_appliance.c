@@ -8,9 +8,9 @@ static void as_descriptor(const uint8_t *data, size_t size)
     struct rf_ovf ovf;
     rf_error *error = NULL;
     const bool accepted = fuzz_accepted(rf_ovf_parse((const char *)data, size, &ovf, &error), &error);
-    for (size_t i = 0; accepted && i < json_array_size(ovf.files); i++)
-        REQUIRE(!strchr(json_string_value(json_array_get(ovf.files, i)), '/'));
-    json_decref(ovf.files);
+    for (size_t i = 0; accepted && i < json_array_size(ovf.disks); i++)
+        REQUIRE(!strstr(rf_json_string(json_array_get(ovf.disks, i), "file") ?: "", "/../"));
+    rf_ovf_clear(&ovf);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

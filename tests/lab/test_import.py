@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Imported VMs, data disks and own ISOs in a container with the image's libvirt, QEMU and restic."""
 
+import gzip
 import json
 import os
 import pathlib
@@ -20,14 +21,14 @@ TOP = pathlib.Path(host.TOP)
 DISKS = [f"{POOL}/box.qcow2", f"{POOL}/box.disk2.qcow2"]
 PROFILE = """backup: {{repository: /srv/backup}}
 guests:
-  - {{name: box, recipe: custom, cores: 1, memory: 128 MiB, disk: 1 GiB, data_disks: [{disks}],
+  - {{name: box, recipe: custom, cores: 1, memory: 128 MiB, disk: 1 GiB, data_disks: [{disks}], {more}
      settings: {{health: running, drivers: {drivers}}}}}
 """
 BOTH = "system\ncustomer data\nbooted from disk\n"
 
 
-def configure(node, disks="{size: 9 MiB}", drivers="plain"):
-    node.configure(PROFILE.format(disks=disks, drivers=drivers))
+def configure(node, disks="{size: 9 MiB}", drivers="plain", more=""):
+    node.configure(PROFILE.format(disks=disks, drivers=drivers, more=more))
 
 
 def richtfest(node, *words):
@@ -126,6 +127,29 @@ def test_an_imported_two_disk_ova_boots_with_its_data(node):
     refused(node, "the import has 1 disk, but box has 2", "guest", "import", "box", exported[0], "--replace-its-disk")
     assert ".disk2.qcow2" in richtfest(node, "guest", "import", "box", *exported, "--replace-its-disk")
     assert apply_and_boot(node) == BOTH
+
+
+@pytest.mark.core
+def test_a_compressed_disk_in_chunks_and_a_blank_disk(node):
+    def archive(data):
+        text = ovf("a", "b").replace('ovf:fileRef="file1"', f'ovf:capacity="{9 * MIB}"')
+        text = text.replace("<File ", f'<File ovf:compression="gzip" ovf:size="{len(data)}" ovf:chunkSize="150000" ')
+        parts = [("a.000000000", data[:150000]), ("a.000000001", data[150000:])]
+        node.path("/root/parts.ova").write_bytes(ova(text, parts))
+        return "guest", "import", "box", "/root/parts.ova"
+
+    whole = gzip.compress(node.path("/root/boot.vmdk").read_bytes())
+    refused(node, "truncated", *archive(whole[:-4]))
+    refused(node, "damaged", *archive(whole[:-8] + bytes(8)))
+    richtfest(node, *archive(whole))
+    node.run("qemu-img", "compare", "/root/boot", DISKS[0])
+    node.run("qemu-io", "-c", "read -P 0 0 9M", DISKS[1])
+    assert sorted(os.listdir(node.path(POOL))) == ["base", "box.disk2.qcow2", "box.qcow2"]
+    configure(node, drivers="plain, clock: local, hyperv: true", more="mac: 00-50-56-00-00-0A,")
+    assert apply_and_boot(node) == "system\nbooted from disk\n"
+    assert "<clock offset='localtime'" in node.virsh("dumpxml", "box")
+    for listing in (node.virsh("domiflist", "box"), node.virsh("net-dumpxml", node.virsh("net-list", "--name"))):
+        assert "00:50:56:00:00:0a" in listing
 
 
 @pytest.mark.long

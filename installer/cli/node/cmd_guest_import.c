@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest guest inspect, import, cdrom. */
 #include "base/core/memory.h"
+#include "base/core/printable.h"
 #include "base/core/units.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
@@ -38,18 +39,36 @@ static void print_json(const struct rf_appliance *appliance)
     rf_autojson json_t *document = json_pack(
         "{s:o*,s:o*,s:s*,s:o}", "cores", ovf->cores ? json_integer(ovf->cores) : NULL, "memory",
         ovf->memory ? json_integer((json_int_t)ovf->memory) : NULL, "firmware", ovf->firmware, "disks", disks);
+    if (ovf->tpm)
+        json_object_set(document, "tpm", json_true());
+    if (json_array_size(ovf->nics))
+        json_object_set(document, "nics", ovf->nics);
     rf_autofree char *text = rf_json_text(document);
     fputs(text, stdout);
+}
+
+static void print_nics(const json_t *nics)
+{
+    for (size_t i = 0; i < json_array_size(nics); i++) {
+        const json_t *nic = json_array_get(nics, i);
+        rf_autofree char *text = rf_format("%s, MAC address %s", rf_json_string(nic, "network") ?: "no network",
+                                           rf_json_string(nic, "mac") ?: "not stated");
+        printf("  # NIC %zu: %s\n", i + 1, rf_printable(text));
+    }
+    if (json_array_size(nics))
+        printf("  # NICs are not imported. The guest gets one, and a second with `bridge`; `mac` keeps one address.\n");
 }
 
 static void print_entry(const struct rf_appliance *appliance)
 {
     const struct rf_ovf *ovf = &appliance->ovf;
     const uint64_t boot = appliance->disks[0].size < RF_GIB ? RF_GIB : appliance->disks[0].size; /* the least `disk` */
-    rf_autofree char *memory = rf_profile_size_text(ovf->memory), *disk = rf_profile_size_text(boot);
+    rf_autofree char *memory = rf_profile_size_text(ovf->memory < 128 * RF_MIB ? 128 * RF_MIB : ovf->memory),
+                     *disk = rf_profile_size_text(boot);
     rf_autofree char *data_disks = rf_appliance_data_disks(appliance);
     for (size_t i = 0; i < appliance->count; i++)
         printf("  # disk %zu: %s (%s)\n", i + 1, appliance->disks[i].name, appliance->disks[i].format);
+    print_nics(ovf->nics);
     printf("  - name: imported\n    recipe: custom\n");
     if (ovf->cores)
         printf("    cores: %u\n", ovf->cores);
@@ -58,8 +77,12 @@ static void print_entry(const struct rf_appliance *appliance)
     printf("    disk: %s\n", disk);
     if (appliance->count > 1)
         printf("    %s\n", data_disks);
-    printf("    settings:\n      firmware: %s\n",
-           ovf->firmware ? ovf->firmware : "bios  # not stated in the files; set uefi if the VM used it");
+    printf("    settings:\n      firmware: %s\n", ovf->firmware ? ovf->firmware
+                                                  : ovf->tpm
+                                                      ? "uefi"
+                                                      : "bios  # not stated in the files; set uefi if the VM used it");
+    printf("%s%s", ovf->tpm ? "      tpm: true\n" : "",
+           ovf->windows ? "      clock: local\n      hyperv: true\n      port: 3389\n" : "");
 }
 
 static int inspect(const struct rf_subcommand *self, int argc, char **argv)

@@ -1,0 +1,61 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A complete Debian is imported from an OVA with the entry that `guest inspect` prints. The tests run in order."""
+
+import os
+import pathlib
+import shutil
+
+import pytest
+
+from conftest import KEPT, LOGS
+from richtfest_lab import host
+from richtfest_lab.benches.container import wait_for
+from richtfest_lab.inputs import debian_vm
+from richtfest_lab.nodes.container_node import POOL, running_node
+
+pytestmark = pytest.mark.long
+
+VOLUMES = """
+disk=$(findmnt -no SOURCE /srv | tr -d 1)
+vgcreate vg ${disk}2; lvcreate -n lv -L 32M vg; mkfs.ext4 -q /dev/vg/lv; mkntfs -Q ${disk}3
+mkdir /mnt/lvm /mnt/ntfs; mount /dev/vg/lv /mnt/lvm; mount ${disk}3 /mnt/ntfs
+echo LVM >/mnt/lvm/logical; echo NTFS >/mnt/ntfs/Übersicht.txt
+umount /mnt/ntfs; ntfsfix ${disk}3  # marks it dirty, as a running Windows does
+"""
+DEAF = "<domain type='qemu'><name>{}</name><memory unit='MiB'>32</memory><os><type>hvm</type></os></domain>"
+
+
+@pytest.fixture(scope="module")
+def node(program):
+    yield from running_node(os.path.join(LOGS, "import-debian"), program)
+
+
+def test_it_boots_with_its_data_disk_and_network(node):
+    shutil.copy(debian_vm.exported(KEPT), node.path("/root/vm.ova"))
+    entry = node.run("richtfest", "guest", "inspect", "/root/vm.ova").stdout
+    node.apply(f"backup: {{repository: /srv/backup}}\nguests:\n{entry}")
+    node.run("richtfest", "guest", "import", "imported", "/root/vm.ova")
+    assert node.finish("apply", "--node")[0] == 0
+    assert node.json("status")["guests"]["guests"][0]["healthy"]
+    node.in_guest("imported", "test", "-d", "/sys/firmware/efi")
+    assert node.in_guest("imported", "cat", "/srv/orders.txt").stdout == "customer data\n"
+
+
+def test_files_are_restored_from_lvm_and_ntfs(node):
+    shutil.copy(next(pathlib.Path(host.CACHE).glob("guest-base-*/base-*.qcow2")), node.path(f"{POOL}/base"))
+    node.in_guest("imported", "sh", "-ec", VOLUMES)
+    node.run("richtfest", "backup", "login", input="")
+    assert node.finish("backup", "run", "imported")[0] == 0
+    for path, text in (("/logical", "LVM"), ("/Übersicht.TXT", "NTFS")):
+        assert node.finish("backup", "files", "imported", path, "--disk", "2", "--output", f"/root/{text}")[0] == 0
+        assert node.path(f"/root/{text}").read_text() == f"{text}\n"
+
+
+def test_guests_that_ignore_the_shutdown_delay_no_other(node):
+    for name in ("a", "z"):
+        node.virsh("create", "/dev/stdin", input=DEAF.format(name))
+    node.run("systemctl", "start", "libvirt-guests")
+    node.run("systemctl", "stop", "--no-block", "libvirt-guests")
+    wait_for(lambda: node.virsh("domstate", "imported") == "shut off", "the shutdown")
+    log = node.run("journalctl", "--unit=libvirt-guests", "--output=cat").stdout
+    assert all(f"Starting shutdown on guest: {name}" in log for name in ("a", "z", "imported")), log
