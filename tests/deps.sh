@@ -27,5 +27,17 @@ if [ "$(id -u)" -ne 0 ]; then
     exit 2
 fi
 apt-get -qq update
+# Ubuntu lacks some test tools, such as user-mode Linux. The tests that need them skip.
+if ! grep -qx ID=debian /etc/os-release; then
+    available=
+    for package in $missing; do
+        if LC_ALL=C apt-cache policy "$package" | grep -q 'Candidate: [0-9]'; then
+            available="$available $package"
+        else
+            echo "Skipping $package, which this distribution does not offer" >&2
+        fi
+    done
+    missing=$available
+fi
 # shellcheck disable=SC2086 # a list of words
 DEBIAN_FRONTEND=noninteractive apt-get -qq -y --no-install-recommends install $missing >/dev/null
