@@ -7,6 +7,7 @@ from collections.abc import Callable
 from richtfest_lab.guests.domain import Domain
 
 ROUNDS = 5
+TICKETS = "/run/tickets"
 PLAIN = "[plain]\npath = /srv/plain\nread only = no\n"
 WORK = {"write of 1 GiB": "put /var/tmp/large large", "read of 1 GiB": "get large /dev/null",
         "write of 2,000 small files": "lcd /var/tmp/small; prompt; mput *"}
@@ -16,7 +17,8 @@ def rows(add: Callable[..., None], folder: str) -> None:
     def seconds(share: str, commands: str) -> float:
         files.run("sync")
         began = time.monotonic()
-        domain.dc.run("smbclient", f"//files.ad.test.example/{share}", "-N", "--use-kerberos=required", "-c", commands)
+        domain.dc.run("smbclient", f"//files.ad.test.example/{share}", "-N", f"--use-krb5-ccache={TICKETS}", "-c",
+                      commands)
         return time.monotonic() - began
 
     with Domain(folder) as domain:
@@ -25,7 +27,7 @@ def rows(add: Callable[..., None], folder: str) -> None:
         files.path("/etc/samba/local.conf").write_text(PLAIN)
         files.run("mkdir", "-m", "777", "/srv/plain")
         files.provision()
-        domain.dc.run("kinit", "anna", input=domain.hire("anna"))
+        domain.dc.run("kinit", "-c", TICKETS, "anna", input=domain.hire("anna"))
         domain.dc.run("sh", "-ec", "cd /var/tmp; mkdir small; head -c 1G /dev/urandom >large; "
                       "head -c 32000K large | split -a 3 -b 16K - small/")
         ratios: dict[str, list[float]] = {name: [] for name in WORK}
