@@ -105,7 +105,8 @@ class Node(Machine):
         profile.parent.mkdir(exist_ok=True)
         text = (TOP / "profiles/musterkunde.yaml").read_text()
         assert "  tls: acme\n" in text
-        text = re.sub(r"  - name: cloud\n(    .*\n)+", "", text)  # HOST is the only name in this test's DNS
+        # HOST is the only name in this test's DNS.
+        text = re.sub(r"(?m)^  - name: (?!dc1\n|crm\n).*\n    recipe: .*\n(    .*\n)+", "", text)
         profile.write_text(text.replace("  tls: acme\n", f"  tls: acme\n  acme_directory: {DIRECTORY}\n  email: ops@msp.example\n"))
         run(PROGRAM, "recipe", "seed", profile, "crm", "--output", self.folder / "seed.iso", "--state", self.folder, "--proxy")
         lines = (self.folder / "etc/richtfest/proxy/Caddyfile").read_text().split()
