@@ -46,7 +46,7 @@ def test_files_are_restored_from_lvm_and_ntfs(node):
     node.in_guest("imported", "sh", "-ec", VOLUMES)
     node.run("richtfest", "backup", "login", input="")
     assert node.finish("backup", "run", "imported")[0] == 0
-    for path, text in (("/logical", "LVM"), ("/Übersicht.txt", "NTFS")):
+    for path, text in (("/logical", "LVM"), ("/übersicht.TXT", "NTFS")):
         assert node.finish("backup", "files", "imported", path, "--disk", "2", "--output", f"/root/{text}")[0] == 0
         assert node.path(f"/root/{text}").read_text() == f"{text}\n"
 
