@@ -12,9 +12,10 @@
 struct rf_guest_upgrade {
     const struct rf_node_guest *guest;
     rf_agent *agent;
-    const json_t *release; /* of the application: {"url", "sha256", "version" (optional)}; or NULL */
-    bool reboot;           /* if the upgrade requires it */
-    unsigned seconds;      /* for the reboot, and again for the probes */
+    /* Of the application: {"url", "sha256", "version" (optional)}; or {"debian": {"version", "codename"}}; or NULL. */
+    const json_t *release;
+    bool reboot;      /* if the upgrade requires it */
+    unsigned seconds; /* for the reboot, and again for the probes */
 };
 
 /*

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest guest upgrade. */
+#include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "installer/cli/subcommand.h"
@@ -21,22 +22,39 @@ enum { DEFAULT_SECONDS = 300, SECONDS_MAX = 86400 };
 
 struct options {
     const char *release, *sha256, *timeout;
-    bool packages_only, no_reboot, json;
+    bool packages_only, debian, no_reboot, json;
 };
 
 static const struct rf_option known[] = {
     RF_OPTION_TEXT(struct options, release, "release", "URL", "upgrade the application to the release archive at URL"),
     RF_OPTION_TEXT(struct options, sha256, "sha256", "SUM", "verify that archive with this checksum"),
     RF_OPTION_FLAG(struct options, packages_only, "packages-only", "leave the application as it is"),
+    RF_OPTION_FLAG(struct options, debian, "debian", "move the guest to the node's newer Debian release"),
     RF_OPTION_FLAG(struct options, no_reboot, "no-reboot", "do not reboot the guest, even after a kernel update"),
     RF_OPTION_TEXT(struct options, timeout, "timeout", "SECONDS",
                    "wait this long for the reboot, and again for the probes (default: 300)"),
     RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines on standard output"),
     {0}};
 
+/* The node comes first, because its recipes' programs are written for its release. */
+static json_t *debian_release(void)
+{
+    rf_autofree char *text = NULL;
+    char codename[32] = "";
+    int version = 0;
+    rf_read_file("/etc/os-release", 1 << 16, &text, NULL, NULL);
+    for (char *rest = text, *line; (line = strsep(&rest, "\n"));) {
+        sscanf(line, "VERSION_ID=\"%d", &version);
+        sscanf(line, "VERSION_CODENAME=%31[a-z]", codename);
+    }
+    return json_pack("{s:{s:i,s:s}}", "debian", "version", version, "codename", codename);
+}
+
 /* Without --release, the one that the node's ISO pins for the recipe. The guest skips it unless it is newer. */
 static json_t *choose_release(const struct options *options, const struct rf_node_guest *guest)
 {
+    if (options->debian)
+        return debian_release();
     if (options->release)
         return json_pack("{s:s,s:s}", "url", options->release, "sha256", options->sha256);
     rf_autojson json_t *pinned = options->packages_only ? NULL : rf_artefacts_known("");
@@ -80,6 +98,8 @@ static char *option_mistake(const struct options *options, unsigned *ret_seconds
     if (options->timeout && (*end || !seconds || seconds > SECONDS_MAX))
         return rf_format("--timeout needs a number of seconds from 1 to %d", SECONDS_MAX);
     *ret_seconds = (unsigned)seconds;
+    if (options->debian && (options->release || options->no_reboot))
+        return rf_strdup("--debian excludes --release and --no-reboot");
     if (!options->release != !options->sha256)
         return rf_strdup("--release and --sha256 require each other");
     if (!options->release)
@@ -119,7 +139,8 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 
 const struct rf_subcommand rf_cmd_guest_upgrade = {
     .name = "guest upgrade",
-    .usage = "GUEST [--release URL --sha256 SUM | --packages-only] [--no-reboot] [--timeout SECONDS] [--json]",
+    .usage =
+        "GUEST [--release URL --sha256 SUM | --packages-only | --debian] [--no-reboot] [--timeout SECONDS] [--json]",
     .summary = "upgrade a guest's packages and application, and roll back if that fails",
     .options = known,
     .help = "Downloads everything, stops the application, takes a snapshot, upgrades, reboots the guest if required\n"
