@@ -106,9 +106,10 @@ typedef struct rf_recipe {
     bool drives;           /* it gets the list of its domain's network drives */
     char *zone;            /* the setting whose value is the DNS zone that this guest serves; or NULL */
     json_t *configure; /* array of strings: run with the guest's description when its settings changed; may be empty */
-    json_t *after_restore;  /* the same, run after a restore or rollback */
-    json_t *account;        /* the same: postinstall/guest/account_hook.h */
-    json_t *mail;           /* the same: sends a test message; such a recipe gets the profile's `mail` */
+    json_t *after_restore; /* the same, run after a restore or rollback */
+    json_t *account;       /* the same: postinstall/guest/account_hook.h */
+    json_t *mail;          /* the same: sends a test message; such a recipe gets the profile's `mail` */
+    bool early_start;      /* its first boot waits for its enrolment, and so may begin beside its domain controller's */
     bool own_probe_account; /* a member logs in with a probe account of its own; a domain controller creates those */
     struct rf_recipe_backup backup;
     unsigned health_seconds; /* how long a guest may take until one probe says ok, and then the next */

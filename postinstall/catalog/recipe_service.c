@@ -125,6 +125,7 @@ static void read_directory(rf_recipe *recipe, const struct rf_reader *root)
     recipe->serves_drives = served == 2;
     recipe->serves_passwords = served == 3;
     recipe->drives = rf_reader_boolean(root, "drives", false);
+    recipe->early_start = rf_reader_boolean(root, "early_start", false);
     recipe->own_probe_account = rf_reader_word(root, "probe_account", accounts, RF_COUNT(accounts), 0) == 1;
     recipe->zone = rf_strdup(rf_reader_string(root, "zone", false));
     if (recipe->zone && !rf_recipe_setting_named(recipe, recipe->zone))

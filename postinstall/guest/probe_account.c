@@ -31,6 +31,21 @@ char *rf_probe_account_password(const struct rf_node_guest *guest)
     return (rotate ? NULL : rf_strdup(rf_json_string(kept, RF_SECRET_PROBE))) ?: rf_password(PASSWORD_LENGTH);
 }
 
+static enum rf_probe early_probe(struct rf_step_env *env, const void *guest, rf_error **err)
+{
+    return rf_probe_account_missing(guest) ? RF_PROBE_TODO : rf_step_secret.probe(env, guest, err);
+}
+
+static int early_apply(struct rf_step_env *env, const void *guest, rf_error **err)
+{
+    rf_autosecret char *password = rf_probe_account_password(guest);
+    if (rf_step_secret.apply(env, guest, err) < 0)
+        return -1;
+    return rf_probe_account_missing(guest) ? rf_secret_keep(guest, RF_SECRET_PROBE, password, err) : 0;
+}
+
+const struct rf_step_ops rf_step_secret_early = {"secret", early_probe, early_apply, NULL};
+
 /* 1 if the domain controller has the program, or gets it from its own job in this run. */
 static int has_program(const struct rf_node_guest *guest, rf_agent *directory, unsigned seconds, rf_error **err)
 {

@@ -22,3 +22,6 @@ int rf_probe_account_ensure(struct rf_step_env *env, const struct rf_node_guest 
 
 /* The password to set: the kept one, or a new one if there is none or it is being rotated. The caller frees it. */
 char *rf_probe_account_password(const struct rf_node_guest *guest);
+
+/* rf_step_secret for a member whose seed is written before its enrolment: it also chooses this account's password. */
+extern const struct rf_step_ops rf_step_secret_early;

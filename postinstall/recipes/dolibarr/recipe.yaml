@@ -32,6 +32,7 @@ defaults: {cores: 2, memory: 4 GB, disk: 100 GB}
 minimums: {cores: 1, memory: 1 GB, disk: 8 GB}
 
 directory: optional
+early_start: true
 probe_account: own
 
 settings:

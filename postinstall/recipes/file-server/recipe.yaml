@@ -13,6 +13,7 @@ defaults: {cores: 1, memory: 1 GB, disk: 200 GB}
 minimums: {cores: 1, memory: 512 MiB, disk: 8 GB}
 
 directory: required
+early_start: true
 probe_account: own
 serves: drives
 

@@ -38,6 +38,7 @@ defaults: {cores: 2, memory: 6 GB, disk: 200 GB}
 minimums: {cores: 1, memory: 2 GB, disk: 12 GB}
 
 directory: optional
+early_start: true
 probe_account: own
 
 settings:

@@ -24,6 +24,7 @@ defaults: {cores: 1, memory: 512 MiB, disk: 8 GB}
 minimums: {cores: 1, memory: 512 MiB, disk: 8 GB}
 
 directory: required
+early_start: true
 probe_account: own
 serves: passwords
 

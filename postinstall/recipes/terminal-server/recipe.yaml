@@ -51,6 +51,7 @@ defaults: {cores: 2, memory: 6 GB, disk: 80 GB}
 minimums: {cores: 1, memory: 2 GB, disk: 10 GB}
 
 directory: optional
+early_start: true
 probe_account: own
 drives: true
 

@@ -31,6 +31,7 @@ defaults: {cores: 2, memory: 2 GB, disk: 20 GB}
 minimums: {cores: 1, memory: 1 GB, disk: 8 GB}
 
 directory: optional
+early_start: true
 probe_account: own
 
 settings:

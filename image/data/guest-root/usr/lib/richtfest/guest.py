@@ -433,18 +433,28 @@ def port_open(host, port, seconds=5):
         return False
 
 
-def wait_for(what, works, seconds=120):
-    """Asks every half second; ends the script with 1 where it never becomes true."""
+def wait_for(what, works, seconds=120, pause=0.5):
+    """Asks every `pause` seconds; ends the script with 1 where it never becomes true."""
     until = time.monotonic() + seconds
     while not works():
         if time.monotonic() > until:
             later(f"timed out after {seconds} s waiting for {what}")
-        time.sleep(0.5)
+        time.sleep(pause)
+
+
+def awaits_enrolment(d: dict, password: str) -> bool:
+    """Other failures than a closed port and LDAP's invalidCredentials are left to the caller, which reports them."""
+    return not port_open(d["address"], 636) or ask(
+        "ldapwhoami", "-x", "-H", d["uri"], "-D", d["service_dn"], "-y", "/dev/stdin", input=password,
+        env=dict(os.environ, LDAPTLS_CACERT=CA_BUNDLE))[0] == 49
 
 
 def wait_for_directory(g):
-    """The directory is healthy before its members start, but it may be restarting."""
-    d = g["directory"]
+    """The domain controller may be restarting, or at a first boot with `early_start` not be provisioned yet."""
+    d, password = g["directory"], g["secrets"].get("directory_service")
+    if password and os.path.exists(SEED) and shutil.which("ldapwhoami"):
+        say(f"waiting for the enrolment in {d['fqdn']}")
+        wait_for(f"the enrolment in {d['fqdn']}", lambda: not awaits_enrolment(d, password), 600, 5)
     wait_for(f"domain controller {d['fqdn']}", lambda: port_open(d["fqdn"], 636))
 
 
