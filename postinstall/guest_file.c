@@ -24,6 +24,7 @@
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
+#include "postinstall/model/restoring.h"
 #include "postinstall/secrets/handed_over.h"
 
 #include <errno.h>
@@ -320,7 +321,7 @@ int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *n
     rf_autojson json_t *disks = domain ? rf_domain_disks(domain, err) : NULL;
     rf_autolock struct rf_lock lock = {0};
     RF_CLEANUP(export_clear) struct export export = {0};
-    if (!disks || check_replicated(model, domain, err) < 0 ||
+    if (!disks || rf_restoring_refuse(model, name, err) < 0 || check_replicated(model, domain, err) < 0 ||
         list_export(model, name, disks, directory, &export, err) < 0 ||
         (guest && export.count < rf_guest_disk_count(guest) && rf_guest_require_disks(guest, err) < 0) ||
         alone(model, name, waiting, &lock, err) < 0)
@@ -472,7 +473,7 @@ int rf_guest_resize(rf_runner *runner, const rf_node_model *model, const char *n
     rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
     rf_autofree char *disk = domain ? disk_of(domain) : NULL;
     virDomainBlockInfo now = {0};
-    if (!domain)
+    if (!domain || rf_restoring_refuse(model, name, err) < 0)
         return -1;
     if (!disk || virDomainGetBlockInfo(domain, disk, &now, 0) < 0)
         return rf_libvirt_fail(err, "cannot query the disk of %s", name);
@@ -498,7 +499,7 @@ int rf_guest_resize_data_disk(rf_runner *runner, const rf_node_model *model, con
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     const char *disk = index < disks.count ? disks.items[index].path : NULL;
     virDomainBlockInfo now = {0};
-    if (!domain)
+    if (!domain || rf_restoring_refuse(model, name, err) < 0)
         return -1;
     if (!disk || !rf_exists(disk))
         return rf_fail(err, RF_FAILED, "%s has no disk %zu; add it to `data_disks` in the profile", name, index + 1);

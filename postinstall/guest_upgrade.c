@@ -9,6 +9,7 @@
 #include "postinstall/health/health.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/restoring.h"
 #include "postinstall/rollback.h"
 
 #include <string.h>
@@ -44,7 +45,8 @@ static int check_guest(const struct rf_guest_upgrade *upgrade, bool *ret_stages,
     const struct rf_node_guest *guest = upgrade->guest;
     rf_autoagentresult struct rf_agent_result result = {0};
     rf_autojson json_t *argv = json_pack("[s,s]", PROGRAM, "check");
-    if (rf_placement_refuse(guest->node, guest->asked->name, RF_PLACEMENT_UNSURE, err) < 0)
+    if (rf_placement_refuse(guest->node, guest->asked->name, RF_PLACEMENT_UNSURE, err) < 0 ||
+        rf_restoring_refuse(guest->node, guest->asked->name, err) < 0)
         return -1;
     if (rf_guest_foreign(guest))
         return rf_fail(err, RF_FAILED, "it is not built on Richtfest's base image; use its own update tools");
@@ -55,6 +57,8 @@ static int check_guest(const struct rf_guest_upgrade *upgrade, bool *ret_stages,
     rf_autofree char *request = json_dumps(upgrade->release ?: json_null(), JSON_ENCODE_ANY);
     if (rf_agent_exec(upgrade->agent, argv, request, rf_guest_answer_seconds(guest, AGENT_SECONDS), &result, err) < 0)
         return rf_wrap(err, "its recipe scripts may be too old ('sudo richtfest apply --node' updates them)");
+    if (!result.status && json_object_get(upgrade->release, "debian") && !strstr(result.out, "debian:"))
+        return rf_fail(err, RF_FAILED, "its recipe scripts are too old; 'sudo richtfest apply --node' updates them");
     *ret_stages = strstr(result.out, "stages:") != NULL;
     return result.status ? rf_fail(err, RF_FAILED, "%.*s", (int)strcspn(result.err, "\n"), result.err) : 0;
 }

@@ -7,6 +7,7 @@
 #include "base/core/units.h"
 #include "base/http/fetch.h"
 #include "postinstall/backup/conflict.h"
+#include "postinstall/backup/live.h"
 #include "postinstall/cluster/steps.h"
 #include "postinstall/facts.h"
 #include "postinstall/guest/account_hook.h"
@@ -18,6 +19,7 @@
 #include "postinstall/guest/fetch.h"
 #include "postinstall/guest/grow.h"
 #include "postinstall/guest/health_step.h"
+#include "postinstall/guest/probe_account.h"
 #include "postinstall/guest/seed.h"
 #include "postinstall/guest/untold.h"
 #include "postinstall/ha/steps.h"
@@ -29,6 +31,7 @@
 #include "postinstall/libvirt/tuning.h"
 #include "postinstall/model/directories.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/restoring.h"
 #include "postinstall/model/revocations.h"
 #include "postinstall/office/profile_users.h"
 #include "postinstall/restore.h"
@@ -39,6 +42,7 @@
 
 struct guest_view { /* what the facts say of one guest */
     bool made, disk, settled, defined, running, healthy, configured;
+    bool early;  /* it boots while its domain controller is provisioned, and is enrolled meanwhile */
     bool tuned;  /* with its weight and limits */
     bool bridge; /* which it is at was made in a former run */
 };
@@ -108,6 +112,14 @@ static void wait_for_directory(struct rf_step *step, const struct rf_node_guest 
     rf_step_after(step, id, any);
 }
 
+static bool starts_early(const struct rf_node_guest *guest, const json_t *facts)
+{
+    const struct rf_node_guest *controller = rf_own_controller(guest);
+    return guest->recipe->early_start && controller && rf_guest_placement(controller) == RF_GUEST_HERE &&
+           !view_of(controller, facts).settled && !rf_guest_settled(controller) &&
+           !is_true(json_object_get(facts, "restore"), controller->asked->name);
+}
+
 static void add_enrol(rf_plan *plan, const struct rf_node_guest *guest, const json_t *facts, bool settled)
 {
     if (!guest->directory)
@@ -168,6 +180,19 @@ static void add_restore(rf_plan *plan, const struct rf_node_guest *guest, const 
     rf_step_after(step, first, true);
 }
 
+static bool restores_live(const struct rf_node_guest *guest, const json_t *facts)
+{
+    return rf_guest_restoring(guest) || (is_true(json_object_get(facts, "restore"), guest->asked->name) &&
+                                         guest->node->profile->backup.restore == RF_RESTORE_LIVE);
+}
+
+static void add_live_restore(rf_plan *plan, const struct rf_node_guest *guest)
+{
+    rf_autofree char *title = rf_format(
+        "Serve the backup of %s; larger disks, settings and HA wait for its live restore", guest->asked->name);
+    add_step(plan, &rf_step_live_restore, guest, false, title);
+}
+
 static void add_data_disks(rf_plan *plan, const struct rf_node_guest *guest, const json_t *facts)
 {
     const json_t *known = json_object_get(json_object_get(facts, "guests"), guest->asked->name);
@@ -205,8 +230,12 @@ static void add_making(rf_plan *plan, const struct rf_node_guest *guest, const j
     const bool backed_up = guest->node->profile->backup.repository && guest->asked->backup;
     add_step(plan, backed_up ? &rf_step_disk_unless_backed_up : &rf_step_disk, guest, view->disk, disk);
     add_data_disks(plan, guest, facts);
-    struct rf_step *secrets = add_step(plan, &rf_step_secret, guest, view->settled, secret);
-    if (!view->settled) {
+    struct rf_step *secrets =
+        add_step(plan, view->early ? &rf_step_secret_early : &rf_step_secret, guest, view->settled, secret);
+    if (view->early) {
+        rf_autofree char *started = rf_format("start/%s", guest->directory->asked->name);
+        rf_step_after(secrets, started, false);
+    } else if (!view->settled) {
         wait_for_directory(secrets, guest, facts, true); /* a member's passwords belong to its generation ID */
         add_enrol(plan, guest, facts, false);
     }
@@ -248,7 +277,10 @@ static void add_running(rf_plan *plan, const struct rf_node_guest *guest, const 
     rf_autofree char *unseed = rf_format("Disable cloud-init in %s and remove its copy of the seed", name);
     rf_autofree char *settle = rf_format("Remove the seed and passwords of %s and enable autostart", name);
     rf_autofree char *configure = rf_format("Reconfigure %s with the changes since provisioning", name);
-    if (rf_guest_placement(guest) != RF_GUEST_HA)
+    if (view->early) {
+        add_step(plan, &rf_step_start, guest, view->running, start);
+        add_enrol(plan, guest, facts, false);
+    } else if (rf_guest_placement(guest) != RF_GUEST_HA)
         wait_for_directory(add_step(plan, &rf_step_start, guest, view->running, start), guest, facts, view->settled);
     add_step(plan, &rf_step_health, guest, view->healthy, health);
     if (view->settled && ours)
@@ -260,7 +292,7 @@ static void add_running(rf_plan *plan, const struct rf_node_guest *guest, const 
     if (ours)
         add_step(plan, &rf_step_unseed, guest, view->settled, unseed);
     add_step(plan, &rf_step_settle, guest, view->settled, settle);
-    if (json_array_size(guest->recipe->configure) && view->settled)
+    if (json_array_size(guest->recipe->configure) && view->settled && !rf_configure_postponed(guest))
         add_step(plan, &rf_step_guest_configure, guest, view->configured, configure);
     add_accounts(plan, guest);
     add_untold(plan, guest);
@@ -280,20 +312,24 @@ void rf_guest_plan_add(const struct rf_node_guest *guest, const json_t *facts, r
     /* The disks of a replicated guest that is off may be in use on the other node, unless Pacemaker keeps it off. */
     if (replicated ? !view.running && !starts : !rf_placement_plan_add(guest, plan))
         return;
+    const bool live = restores_live(guest, facts);
     add_restore(plan, guest, facts, &view);
+    if (live)
+        add_live_restore(plan, guest);
     /* The facts know only guests that are defined, which a restored or imported one is not yet. */
     view.settled = view.settled || rf_guest_settled(guest);
     if (guest->recipe->fetch.manual && !view.settled) { /* it awaits its system; the plan shows what `ha` will cost */
         rf_ha_guest_plan_add(guest, plan);
         return;
     }
+    view.early = !view.settled && starts_early(guest, facts);
     rf_remote_directory_plan_add(guest, view.settled, plan);
     add_making(plan, guest, facts, &view);
     if (starts)
         rf_ha_guest_plan_add(guest, plan);
     if (!rf_guest_left_off(guest, facts))
         add_running(plan, guest, facts, &view);
-    if (!starts)
+    if (!starts && !live)
         rf_ha_guest_plan_add(guest, plan);
 }
 

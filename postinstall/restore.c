@@ -5,7 +5,7 @@
 #include "base/core/memory.h"
 #include "postinstall/backup/conflict.h"
 #include "postinstall/backup/download.h"
-#include "postinstall/backup/job.h"
+#include "postinstall/backup/partial.h"
 #include "postinstall/backup/records.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/guest/disk.h"
@@ -17,7 +17,7 @@
 static int place_disks(const struct rf_node_guest *guest, size_t count, rf_error **err)
 {
     while (count--) {
-        rf_autofree char *image = rf_job_partial_image(guest, count),
+        rf_autofree char *image = rf_partial_image(guest, count),
                          *disk = rf_node_image_path(guest->node, guest->asked->name, count);
         if (rf_disk_place(image, disk, err) < 0)
             return -1;
@@ -27,7 +27,7 @@ static int place_disks(const struct rf_node_guest *guest, size_t count, rf_error
 
 static void remove_images(const struct rf_node_guest **guest)
 {
-    rf_job_remove_partial_images(*guest, NULL);
+    rf_partial_remove_unrecorded(*guest, NULL);
 }
 
 /* A backup from before lineages has no record of its own. The guest's stays if it covers such backups. */
@@ -55,11 +55,11 @@ static int swap(const struct rf_node_guest *guest, const char *stage, size_t dis
         return kept ? rf_wrap(err, "%s has no disk now (the previous disk is kept as %s)", guest->asked->name, kept)
                     : -1;
     rf_pool_refresh(guest->node);
-    return rf_remove_file(mark, err);
+    return rf_partial_remove(guest, err) < 0 ? -1 : rf_remove_file(mark, err);
 }
 
-int rf_guest_restore(struct rf_backup *backup, const struct rf_node_guest *guest, const char *at, rf_restore_lock *lock,
-                     json_t *details, rf_error **err)
+int rf_guest_restore(struct rf_backup *backup, const struct rf_node_guest *guest, const char *at,
+                     enum rf_restore_mode mode, rf_restore_lock *lock, json_t *details, rf_error **err)
 {
     const char *name = guest->asked->name;
     if (rf_guest_may_replace_disk(guest, err) < 0 || rf_backup_open(backup, RF_BACKUP_READ, err) < 0)
@@ -68,7 +68,7 @@ int rf_guest_restore(struct rf_backup *backup, const struct rf_node_guest *guest
     rf_autostage char *stage = snapshot ? rf_backup_stage(guest->node, name, err) : NULL;
     RF_CLEANUP(remove_images) const struct rf_node_guest *owner = guest;
     rf_autolock struct rf_lock held = {0};
-    const int disks = stage ? rf_backup_download(backup, owner, snapshot, stage, err) : -1;
+    const int disks = stage ? rf_backup_download(backup, owner, snapshot, mode, stage, err) : -1;
     if (disks < 0 || (lock && lock(&held, err) < 0))
         return -1;
     json_object_set_new(details, "snapshot", json_string(snapshot));
@@ -100,7 +100,8 @@ static int restore_apply(struct rf_step_env *env, const void *arg, rf_error **er
     if (taken <= 0)
         return taken < 0 ? -1 : rf_fail(err, RF_FAILED, "another process is restoring %s", name);
     rf_autofree char *chosen = rf_read_line(mark); /* empty if an earlier release wrote it */
-    if (rf_guest_restore(&backup, guest, chosen && *chosen ? chosen : NULL, NULL, details, err) < 0)
+    if (rf_guest_restore(&backup, guest, chosen && *chosen ? chosen : NULL, guest->node->profile->backup.restore, NULL,
+                         details, err) < 0)
         return rf_wrap(
             err, "%s stays off until its backup is restored ('richtfest backup restore %s --at ID' uses an older one)",
             name, name);

@@ -9,10 +9,10 @@ typedef int rf_restore_lock(struct rf_lock *ret_lock, rf_error **err);
 
 /* Restores the backup `at` (see rf_series_choose) of a guest that is shut down or has no disk; the next apply defines
  * and starts it. Sets "snapshot" in `details`, and "kept" to the path of the former disk, which is moved aside only
- * once the new one is complete. The caller holds the guest's backup lock, and with a NULL `lock` the node's too.
+ * once the new one can start. The caller holds the guest's backup lock, and with a NULL `lock` the node's too.
  * Repeatable. */
-int rf_guest_restore(struct rf_backup *backup, const struct rf_node_guest *guest, const char *at, rf_restore_lock *lock,
-                     json_t *details, rf_error **err);
+int rf_guest_restore(struct rf_backup *backup, const struct rf_node_guest *guest, const char *at,
+                     enum rf_restore_mode mode, rf_restore_lock *lock, json_t *details, rf_error **err);
 
 /* Restores the backup that the installer has chosen for a guest (postinstall/backup/records.h). Argument:
  * rf_node_guest. */

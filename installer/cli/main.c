@@ -102,6 +102,8 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_backup_prune,
     &rf_cmd_backup_key,
     &rf_cmd_backup_restic,
+    &rf_cmd_backup_copy,
+    &rf_cmd_backup_pull,
     &rf_cmd_backup_due,
     &rf_cmd_backup_cleanup,
     &rf_cmd_cluster_ticket,

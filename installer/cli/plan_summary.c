@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "installer/status/go_live.h"
 #include "postinstall/model/mail.h"
+#include "profiles/schema/patterns_cluster.h"
 
 #include <string.h>
 
@@ -26,7 +27,12 @@ static void append_backup(char **text, const rf_profile *profile)
         rf_append(text, "%s\n", profile->backup.read_only ? ", read-only" : "");
         return;
     }
-    rf_append(text, " at %s; ", profile->backup.at);
+    rf_append(text, " at %s", profile->backup.at);
+    if (rf_interval_seconds(profile->backup.every) < 24 * 3600)
+        rf_append(text, " and every %s", profile->backup.every);
+    if (profile->backup.copy.repository)
+        rf_append(text, ", copied to %s", profile->backup.copy.repository);
+    rf_append(text, "; ");
     if (profile->backup.prune == RF_PRUNE_NODE)
         rf_append(text, "keeps %u daily, %u weekly, %u monthly, %u yearly", profile->backup.keep.daily,
                   profile->backup.keep.weekly, profile->backup.keep.monthly, profile->backup.keep.yearly);

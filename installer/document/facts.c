@@ -10,6 +10,7 @@
 #include "postinstall/network/vpn.h"
 #include "postinstall/network/vpn_sites.h"
 #include "profiles/schema/level.h"
+#include "profiles/schema/patterns_cluster.h"
 #include "profiles/schema/sshkey.h"
 #include "raid/disk/match.h"
 
@@ -129,8 +130,9 @@ static json_t *backup_facts(const rf_profile *profile)
                                    (int)profile->backup.keep.weekly, "monthly", (int)profile->backup.keep.monthly,
                                    "yearly", (int)profile->backup.keep.yearly)
                        : json_null();
-    return json_pack("{s:s,s:s,s:o,s:i}", "repository", profile->backup.repository, "at", profile->backup.at, "keep",
-                     keep, "test_days", (int)profile->backup.test);
+    return json_pack("{s:s,s:s,s:o,s:i,s:i,s:s*}", "repository", profile->backup.repository, "at", profile->backup.at,
+                     "keep", keep, "test_days", (int)profile->backup.test, "every_hours",
+                     (int)rf_interval_seconds(profile->backup.every) / 3600, "copy", profile->backup.copy.repository);
 }
 
 static json_t *domain_facts(const struct rf_node_guest *controller)

@@ -9,6 +9,12 @@ static void backup_schedule(struct rf_html *html, const json_t *backup)
     const json_t *keep = json_object_get(backup, "keep");
     rf_html_element(html, "p", backup, "An encrypted backup is written to `{repository}` every day at {at}.",
                     "Täglich um {at} Uhr wird verschlüsselt nach `{repository}` gesichert.");
+    if (rf_json_integer(backup, "every_hours", 24) < 24)
+        rf_html_element(html, "p", backup, "Hours between further backups: {every_hours}.",
+                        "Stunden zwischen weiteren Sicherungen: {every_hours}.");
+    if (json_object_get(backup, "copy"))
+        rf_html_element(html, "p", backup, "Every backup is copied to `{copy}`.",
+                        "Jede Sicherung wird nach `{copy}` kopiert.");
     if (json_is_object(keep))
         rf_html_element(html, "p", keep,
                         "Backups kept: {daily} daily, {weekly} weekly, {monthly} monthly, {yearly} yearly.",

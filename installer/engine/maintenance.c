@@ -217,6 +217,8 @@ static int check_idle(const rf_profile *profile, rf_error **err)
     const json_t *jobs = json_object_get(json_object_get(report, "backup"), "jobs");
     if (!rf_arrays_well(json_object_get(report, "arrays")))
         return rf_fail(err, RF_BAD_MACHINE, "an array is degraded or rebuilding");
+    if (json_object_get(json_object_get(report, "backup"), "restores"))
+        return rf_fail(err, RF_BAD_MACHINE, "a live restore is running");
     for (size_t i = 0; i < json_array_size(jobs); i++)
         if (json_is_true(json_object_get(json_array_get(jobs, i), "running")))
             return rf_fail(err, RF_BAD_MACHINE, "job %s is running", rf_json_string(json_array_get(jobs, i), "id"));

@@ -2,28 +2,25 @@
 #include "postinstall/backup/disk_view.h"
 
 #include "base/core/memory.h"
+#include "base/core/units.h"
 #include "postinstall/backup/fuse.h"
 
-#include <errno.h>
-#include <fcntl.h>
+#include <stdatomic.h>
 #include <string.h>
 
-enum { DISK = RF_FUSE_ROOT + 1 };
+enum { DISK = RF_FUSE_ROOT + 1, RETRY_MICROSECONDS = 300000 };
 
 struct rf_disk_view {
-    char *snapshot;
-    rf_manifest *manifest;
-    size_t disk;
+    struct rf_disk_source source;
     rf_fuse *fuse;
     _Atomic size_t unreadable; /* a segment's index plus one */
-    char bytes[RF_FUSE_READ];
 };
 
 static struct rf_fuse_file describe(void *data, uint64_t inode)
 {
     const rf_disk_view *view = data;
     return (struct rf_fuse_file){.directory = inode != DISK,
-                                 .size = inode == DISK ? view->manifest->disks[view->disk] : 0};
+                                 .size = inode == DISK ? view->source.stored->manifest->disks[view->source.disk] : 0};
 }
 
 static uint64_t look_up(void *data, uint64_t directory, const char *name)
@@ -41,69 +38,58 @@ static uint64_t next(void *data, uint64_t directory, uint64_t *cursor, char ret_
     return (*cursor)++ ? 0 : DISK;
 }
 
-static bool read_part(const rf_disk_view *view, size_t index, uint64_t offset, char *bytes, size_t size)
+static bool read_part(rf_disk_view *view, struct rf_segment_part part, char *bytes)
 {
-    if (!view->manifest->changed[index]) {
-        memset(bytes, 0, size);
-        return true;
+    const struct rf_disk_source *source = &view->source;
+    const double deadline = source->seconds ? rf_now() + source->seconds : 0;
+    for (; !source->lost || !source->lost[part.index]; usleep(RETRY_MICROSECONDS)) {
+        if (rf_reader_read(source->reader, source->stored, part, bytes, deadline) == RF_READ_OK)
+            return true;
+        view->unreadable = part.index + 1;
+        if (rf_now() > deadline)
+            break;
     }
-    rf_autofree char *name = rf_segment_path(index), *path = rf_format("%s/%s", view->snapshot, name);
-    rf_autofd int fd = open(path, O_RDONLY | O_CLOEXEC);
-    return fd >= 0 && TEMP_FAILURE_RETRY(pread(fd, bytes, size, (off_t)offset)) == (ssize_t)size;
+    return false;
 }
 
-static const void *read_disk(void *data, uint64_t inode, uint64_t offset, size_t size)
+static const void *read_disk(void *data, uint64_t inode, uint64_t offset, size_t size, char *buffer)
 {
     rf_disk_view *view = data;
     (void)inode;
-    offset += rf_manifest_first(view->manifest, view->disk) * RF_SEGMENT_BYTES;
+    offset += rf_manifest_first(view->source.stored->manifest, view->source.disk) * RF_SEGMENT_BYTES;
     for (size_t done = 0; done < size;) {
         const size_t index = (offset + done) / RF_SEGMENT_BYTES, within = (offset + done) % RF_SEGMENT_BYTES;
         const size_t part = size - done < RF_SEGMENT_BYTES - within ? size - done : RF_SEGMENT_BYTES - within;
-        if (!read_part(view, index, within, view->bytes + done, part)) {
-            view->unreadable = index + 1;
+        if (!read_part(view, (struct rf_segment_part){index, within, part}, buffer + done))
             return NULL;
-        }
         done += part;
     }
-    return view->bytes;
+    return buffer;
 }
 
-rf_disk_view *rf_disk_view_mount(const char *path, const char *snapshot, size_t disk, rf_error **err)
+rf_disk_view *rf_disk_view_mount(const char *path, struct rf_disk_source source, rf_error **err)
 {
-    static const struct rf_fuse_ops ops = {describe, look_up, next, read_disk};
-    rf_autofree char *manifest = rf_format("%s/" RF_MANIFEST_NAME, snapshot);
-    rf_disk_view *view = rf_alloc(sizeof(*view));
-    view->snapshot = rf_strdup(snapshot);
-    view->manifest = rf_manifest_load(manifest, err);
-    view->disk = disk;
-    if (view->manifest && disk >= view->manifest->disks_count)
-        rf_fail(err, RF_FAILED, "the backup has no disk %zu", disk + 1);
-    else if (view->manifest)
+    static const struct rf_fuse_ops ops = {describe, look_up, next, read_disk, .concurrent = true};
+    rf_autofree rf_disk_view *view = rf_alloc(sizeof(*view));
+    view->source = source;
+    if (source.disk >= source.stored->manifest->disks_count)
+        rf_fail(err, RF_FAILED, "the backup has no disk %zu", source.disk + 1);
+    else
         view->fuse = rf_fuse_mount(path, &ops, view, err);
-    if (view->fuse)
-        return view;
-    rf_disk_view_free(view);
-    return NULL;
+    return view->fuse ? RF_STEAL(view) : NULL;
 }
 
 void rf_disk_view_free(rf_disk_view *view)
 {
-    if (!view)
-        return;
-    rf_fuse_free(view->fuse);
-    rf_manifest_free(view->manifest);
-    free(view->snapshot);
+    if (view)
+        rf_fuse_free(view->fuse);
     free(view);
 }
 
-int rf_disk_view_check(const rf_disk_view *view, rf_error **err)
+bool rf_disk_view_failed(rf_disk_view *view, size_t *ret_index)
 {
-    if (!view->unreadable)
-        return 0;
-    rf_autofree char *name = rf_segment_path(view->unreadable - 1);
-    return rf_fail(err, RF_FAILED,
-                   "cannot read %s of the backup: the repository is damaged or unreachable; check it with 'richtfest "
-                   "backup check'",
-                   name);
+    const size_t unreadable = atomic_exchange(&view->unreadable, 0);
+    if (unreadable)
+        *ret_index = unreadable - 1;
+    return unreadable;
 }

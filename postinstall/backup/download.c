@@ -3,63 +3,48 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
-#include "postinstall/backup/job.h"
+#include "base/core/units.h"
+#include "postinstall/backup/live.h"
+#include "postinstall/backup/mount.h"
 #include "postinstall/backup/nbd.h"
-#include "postinstall/backup/tar.h"
+#include "postinstall/backup/partial.h"
+#include "postinstall/backup/reader.h"
+#include "postinstall/backup/records.h"
+#include "postinstall/guest/data_disk.h"
 #include "postinstall/model/pool_room.h"
+#include "postinstall/model/restoring.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-enum { CLUSTER = 64 << 10, FILE_MAX = 128 << 20, EXIT_MS = 2000 };
+#define OTHER_BACKUP "choose another backup with --at"
 
-/* restic dumps a snapshot in the order of its names: the manifest, the segments, the other files. */
+enum { CLUSTER = 64 << 10, RECORD_SECONDS = 5, HOLE_SEGMENTS = 256 };
+
 struct download {
     struct rf_backup *backup;
     const struct rf_node_guest *guest;
-    const char *stage;
-    struct rf_child restic, server;
-    struct rf_tar tar;
-    rf_manifest *manifest;
+    const char *snapshot, *stage;
+    struct rf_repository_mount mount;
+    struct rf_stored stored;
+    rf_reader *reader;
+    struct rf_child server;
     struct rf_pool_share share;
     rf_nbd *disk;
     char *segment;
+    size_t next;   /* the first segment that the images lack */
     uint64_t done; /* bytes */
 };
 
 static void download_clear(struct download *self)
 {
-    const bool killed = self->restic.pid && (!self->restic.ended || self->restic.status);
-    rf_child_close(&self->restic);
-    if (killed)
-        rf_restic_unlock(self->backup->restic);
+    rf_repository_unmount(&self->mount);
+    rf_reader_free(self->reader);
     rf_nbd_free(self->disk);
     rf_child_close(&self->server);
     rf_pool_release(&self->share);
-    rf_manifest_free(self->manifest);
+    rf_stored_clear(&self->stored);
     free(self->segment);
-}
-
-static int unpack_file(struct download *self, rf_error **err)
-{
-    if (self->tar.size > FILE_MAX)
-        return rf_fail(err, RF_FAILED, "%s in the backup is too large", self->tar.name);
-    rf_autofree char *path = rf_format("%s/%s", self->stage, self->tar.name), *directory = rf_strdup(path);
-    rf_autofree char *bytes = rf_alloc(self->tar.size + 1);
-    *strrchr(directory, '/') = '\0';
-    if (rf_tar_read(&self->tar, bytes, self->tar.size, err) < 0 || rf_make_dirs(directory, 0700, err) < 0)
-        return -1;
-    return rf_write_file(path, bytes, self->tar.size, 0600, err);
-}
-
-static int expect(struct download *self, const char *name, rf_error **err)
-{
-    const int found = rf_tar_next(&self->tar, err);
-    if (found < 0)
-        return -1;
-    if (!found || strcmp(self->tar.name, name) != 0)
-        return rf_fail(err, RF_FAILED, "the backup is incomplete: it lacks %s; choose another one with --at", name);
-    return 0;
 }
 
 int rf_backup_check_disks(const struct rf_node_guest *guest, const rf_manifest *manifest, rf_error **err)
@@ -90,34 +75,64 @@ static int check_fit(const struct rf_node_guest *guest, const rf_manifest *manif
     return rf_backup_check_disks(guest, manifest, err);
 }
 
-static int read_manifest(struct download *self, rf_error **err)
+/* The mount reports only an I/O error. restic names the cause once it has ended or is asked again. */
+static int unreadable(struct download *self, const char *what, rf_error **err)
 {
-    rf_autofree char *path = rf_format("%s/" RF_MANIFEST_NAME, self->stage);
-    if (expect(self, RF_MANIFEST_NAME, err) < 0 || unpack_file(self, err) < 0)
+    if (rf_child_wait(&self->mount.child, 0)) {
+        rf_restic_explain(self->backup->restic, &self->mount.child, err);
+        return rf_wrap(err, "cannot read %s", what);
+    }
+    rf_autojson json_t *snapshots = rf_restic_snapshots(self->backup->restic, false, err);
+    if (!snapshots)
+        return rf_wrap(err, "cannot read %s", what);
+    return rf_fail(err, RF_FAILED,
+                   "cannot read %s: the backup is damaged or incomplete; " OTHER_BACKUP
+                   ", and see docs/how-to/backup.md#repair-a-repository",
+                   what);
+}
+
+static int open_backup(struct download *self, rf_error **err)
+{
+    rf_autofree char *directory = rf_repository_path(self->stage, self->snapshot);
+    rf_autofree char *from = rf_format("%s/files", directory), *to = rf_format("%s/files", self->stage);
+    rf_autofree char *settled = rf_format("%s/state/settled.json", to);
+    if (rf_repository_mount(self->backup->restic, self->stage, &self->mount, err) < 0)
         return -1;
-    self->manifest = rf_manifest_load(path, err);
-    return self->manifest ? check_fit(self->guest, self->manifest, err) : -1;
+    if (rf_stored_open(RF_STEAL(directory), &self->stored, err) < 0)
+        return rf_wrap(err, "cannot open backup %.8s; " OTHER_BACKUP, self->snapshot);
+    if (check_fit(self->guest, self->stored.manifest, err) < 0)
+        return -1;
+    return rf_records_copy(from, to, NULL) < 0 || !rf_exists(settled) ? unreadable(self, "the guest's state", err) : 0;
 }
 
 static int reserve(struct download *self, rf_error **err)
 {
-    rf_autofree char *image = rf_job_partial_image(self->guest, 0);
-    if (rf_job_remove_partial_images(self->guest, err) < 0)
+    const rf_manifest *manifest = self->stored.manifest;
+    rf_autofree char *image = rf_partial_image(self->guest, 0);
+    self->done = rf_manifest_bytes_between(manifest, 0, self->next);
+    if (!self->next && rf_partial_remove(self->guest, err) < 0)
         return -1;
-    return rf_pool_need(self->backup->env, self->backup->model, image, rf_manifest_bytes(self->manifest, 0),
+    return rf_pool_need(self->backup->env, self->backup->model, image, rf_manifest_bytes(manifest, 0) - self->done,
                         &self->share, err);
 }
 
-static int create_image(struct download *self, size_t disk, const char *image, rf_error **err)
+static int open_image(struct download *self, const char *image, const char *cache, rf_error **err)
 {
-    rf_autofree char *size = rf_format("%" PRIu64, self->manifest->disks[disk]);
     rf_autofree char *socket = rf_format("%s/nbd", self->stage);
-    if (rf_run_argv(self->backup->env->runner, RF_ARGV("qemu-img", "create", "-q", "-f", "qcow2", image, size), err) <
-            0 ||
-        rf_nbd_serve(socket, RF_ARGV("--format=qcow2", "--cache=none", image), NULL, &self->server, err) < 0)
+    if (rf_nbd_serve(socket, RF_ARGV("--format=qcow2", cache, image), NULL, &self->server, err) < 0)
         return -1;
     self->disk = rf_nbd_connect(socket, "", NULL, err);
     return self->disk ? 0 : -1;
+}
+
+static int close_image(struct download *self, const char *image, rf_error **err)
+{
+    if (rf_nbd_flush(self->disk, err) < 0)
+        return -1;
+    rf_nbd_free(RF_STEAL(self->disk));
+    rf_child_wait(&self->server, -1);
+    rf_child_close(&self->server);
+    return rf_disk_flush(image, err);
 }
 
 static bool is_zero(const char *bytes, size_t size)
@@ -138,74 +153,119 @@ static int write_segment(struct download *self, uint64_t offset, size_t length, 
     return 0;
 }
 
-static int write_disk(struct download *self, size_t disk, rf_error **err)
+static int record(struct download *self, rf_error **err)
 {
-    const uint64_t total = rf_manifest_bytes(self->manifest, 0);
-    const size_t first = rf_manifest_first(self->manifest, disk), end = rf_manifest_first(self->manifest, disk + 1);
-    for (size_t i = first; i < end; i++) {
-        if (!self->manifest->changed[i])
-            continue;
-        rf_autofree char *name = rf_segment_path(i);
-        const size_t length = rf_manifest_length(self->manifest, i);
-        if (expect(self, name, err) < 0)
-            return -1;
-        if (self->tar.size != length)
-            return rf_fail(err, RF_FAILED, "%s in the backup has the wrong size; choose another backup with --at",
-                           name);
-        if (rf_tar_read(&self->tar, self->segment, length, err) < 0 ||
-            write_segment(self, (i - first) * RF_SEGMENT_BYTES, length, err) < 0)
-            return -1;
-        rf_step_progress(self->backup->env, self->done += length, total, "bytes");
-    }
-    return rf_nbd_flush(self->disk, err);
+    return rf_nbd_flush(self->disk, err) < 0 ? -1 : rf_partial_record(self->guest, self->snapshot, self->next, err);
 }
 
-static int write_disks(struct download *self, rf_error **err)
+static int write_disk(struct download *self, size_t disk, rf_error **err)
 {
-    for (size_t disk = 0; disk < self->manifest->disks_count; disk++) {
-        rf_autofree char *image = rf_job_partial_image(self->guest, disk);
-        if (create_image(self, disk, image, err) < 0 || write_disk(self, disk, err) < 0)
+    const rf_manifest *manifest = self->stored.manifest;
+    const uint64_t total = rf_manifest_bytes(manifest, 0);
+    const size_t first = rf_manifest_first(manifest, disk), end = rf_manifest_first(manifest, disk + 1);
+    for (double recorded = rf_now(); self->next < end; self->next++) {
+        const struct rf_segment_part part = {self->next, 0, rf_manifest_length(manifest, self->next)};
+        if (!manifest->changed[part.index])
+            continue;
+        if (rf_now() - recorded > RECORD_SECONDS) {
+            if (record(self, err) < 0)
+                return -1;
+            recorded = rf_now();
+        }
+        if (rf_reader_read(self->reader, &self->stored, part, self->segment, 0) != RF_READ_OK) {
+            rf_autofree char *range = rf_segment_range(manifest, part.index);
+            return unreadable(self, range, err);
+        }
+        if (write_segment(self, (part.index - first) * RF_SEGMENT_BYTES, part.size, err) < 0)
             return -1;
-        rf_nbd_free(RF_STEAL(self->disk));
-        rf_child_wait(&self->server, -1);
-        rf_child_close(&self->server);
-        if (rf_disk_flush(image, err) < 0)
+        rf_step_progress(self->backup->env, self->done += part.size, total, "bytes");
+    }
+    return record(self, err);
+}
+
+/* An interruption leaks the clusters that were written after the last flush. */
+static int prepare_image(struct download *self, size_t disk, rf_error **err)
+{
+    rf_runner *runner = self->backup->env->runner;
+    rf_autorunner rf_runner *patient = rf_runner_patient(runner);
+    rf_autofree char *image = rf_partial_image(self->guest, disk);
+    if (!self->next)
+        return rf_disk_create_empty(runner, image, self->stored.manifest->disks[disk], err);
+    if (rf_run_argv(patient, RF_ARGV("qemu-img", "check", "-q", "-f", "qcow2", "-r", "leaks", image), err) == 0)
+        return 0;
+    rf_partial_remove(self->guest, NULL);
+    return rf_wrap(err, "the interrupted restore cannot be resumed; the next one starts from the beginning");
+}
+
+static int write_complete(struct download *self, rf_error **err)
+{
+    const size_t disks = self->stored.manifest->disks_count;
+    self->next = rf_partial_next(self->guest, self->snapshot, disks);
+    if (reserve(self, err) < 0)
+        return -1;
+    rf_autofree char *done = rf_size_text(self->done);
+    if (self->next)
+        rf_step_note(self->backup->env, "resuming after %s", done);
+    for (size_t disk = 0; disk < disks; disk++)
+        if (prepare_image(self, disk, err) < 0)
+            return -1;
+    self->reader = rf_reader_new(RF_READER_BULK);
+    self->segment = rf_alloc(RF_SEGMENT_BYTES);
+    for (size_t disk = 0; disk < disks; disk++) {
+        rf_autofree char *image = rf_partial_image(self->guest, disk);
+        if (open_image(self, image, "--cache=none", err) < 0 || write_disk(self, disk, err) < 0 ||
+            close_image(self, image, err) < 0)
             return -1;
     }
     return 0;
 }
 
-static int unpack(struct download *self, rf_error **err)
+/* As zero clusters, which take no space, and which QEMU then need not pull. */
+static int mark_holes(struct download *self, size_t disk, rf_error **err)
 {
-    rf_autofree char *settled = rf_format("%s/files/state/settled.json", self->stage);
-    int found;
-    if (read_manifest(self, err) < 0 || reserve(self, err) < 0 || write_disks(self, err) < 0)
-        return -1;
-    while ((found = rf_tar_next(&self->tar, err)) > 0)
-        if (strncmp(self->tar.name, "files/", strlen("files/")) == 0 && unpack_file(self, err) < 0)
+    const rf_manifest *manifest = self->stored.manifest;
+    const int64_t *changed = manifest->changed + rf_manifest_first(manifest, disk);
+    const size_t whole = manifest->disks[disk] / RF_SEGMENT_BYTES;
+    for (size_t start = 0, count; start < whole; start += count ?: 1) {
+        for (count = 0; count < HOLE_SEGMENTS && start + count < whole && !changed[start + count];)
+            count++;
+        if (count && rf_nbd_zero(self->disk, count * RF_SEGMENT_BYTES, start * RF_SEGMENT_BYTES, err) < 0)
             return -1;
-    if (found == 0 && !rf_exists(settled))
-        return rf_fail(err, RF_FAILED,
-                       "the backup is incomplete: it lacks the guest's state; choose another one with --at");
-    return found;
+    }
+    return 0;
+}
+
+/* It has the profile's size already, because it cannot grow while it is pulled. */
+static int write_overlay(struct download *self, size_t disk, rf_error **err)
+{
+    rf_runner *runner = self->backup->env->runner;
+    rf_autofree char *image = rf_partial_image(self->guest, disk), *socket = rf_restoring_socket(self->snapshot, disk);
+    rf_autofree char *url = rf_format(RF_RESTORING_URL "%s", socket);
+    const uint64_t saved = self->stored.manifest->disks[disk], wanted = rf_guest_disk_bytes(self->guest, disk);
+    if (rf_disk_create_empty(runner, image, saved > wanted ? saved : wanted, err) < 0 ||
+        open_image(self, image, "--cache=unsafe", err) < 0 || mark_holes(self, disk, err) < 0 ||
+        close_image(self, image, err) < 0 ||
+        rf_run_argv(runner, RF_ARGV("qemu-img", "rebase", "-u", "-f", "qcow2", "-F", "raw", "-b", url, image), err) < 0)
+        return -1;
+    return rf_disk_flush(image, err);
+}
+
+static int write_live(struct download *self, rf_error **err)
+{
+    if (reserve(self, err) < 0)
+        return -1;
+    for (size_t disk = 0; disk < self->stored.manifest->disks_count; disk++)
+        if (write_overlay(self, disk, err) < 0)
+            return -1;
+    rf_autofree char *path = rf_live_manifest_path(self->guest->node, self->snapshot);
+    return rf_manifest_save(self->stored.manifest, path, err);
 }
 
 int rf_backup_download(struct rf_backup *backup, const struct rf_node_guest *guest, const char *snapshot,
-                       const char *stage, rf_error **err)
+                       enum rf_restore_mode mode, const char *stage, rf_error **err)
 {
-    RF_CLEANUP(download_clear)
-    struct download self = {backup, guest, stage, .segment = rf_alloc(RF_SEGMENT_BYTES)};
-    rf_autoerror rf_error *why = NULL;
-    if (rf_restic_start(backup->restic, RF_ARGV("dump", rf_restic_read_lock(backup->restic), snapshot, "/"), NULL, true,
-                        &self.restic, err) < 0)
+    RF_CLEANUP(download_clear) struct download self = {backup, guest, snapshot, .stage = stage};
+    if (open_backup(&self, err) < 0 || (mode == RF_RESTORE_LIVE ? write_live : write_complete)(&self, err) < 0)
         return -1;
-    self.tar.fd = self.restic.out;
-    if (unpack(&self, &why) < 0) {
-        /* If restic gave up, it knows the cause. */
-        if (rf_child_wait(&self.restic, EXIT_MS) && rf_restic_finish(backup->restic, &self.restic, err) < 0)
-            return -1;
-        rf_autofree char *text = rf_error_text(why);
-        return rf_fail(err, RF_FAILED, "%s", text);
-    }
-    return rf_restic_finish(backup->restic, &self.restic, err) < 0 ? -1 : (int)self.manifest->disks_count;
+    return (int)self.stored.manifest->disks_count;
 }

@@ -5,11 +5,11 @@
 #include "postinstall/backup/context.h"
 #include "postinstall/backup/manifest.h"
 
-/* Writes and flushes a qcow2 file for each disk (rf_job_partial_image), and unpacks the manifest and `files` into
- * `stage`. Returns the number of disks. Fails unless every segment of the manifest has arrived, and before any is
- * written if the backup does not fit the guest or the pool. */
+/* Writes and flushes a qcow2 file for each disk (rf_partial_image), and copies `files` into `stage`. Returns the number
+ * of disks. Fails before anything is written if the backup does not fit the guest or the pool. A complete download
+ * resumes an interrupted one. For a live restore, the images only refer to the backup (see live.h). */
 int rf_backup_download(struct rf_backup *backup, const struct rf_node_guest *guest, const char *snapshot,
-                       const char *stage, rf_error **err);
+                       enum rf_restore_mode mode, const char *stage, rf_error **err);
 
 /* Fails if the backup has more disks than the guest's profile. */
 int rf_backup_check_disks(const struct rf_node_guest *guest, const rf_manifest *manifest, rf_error **err);

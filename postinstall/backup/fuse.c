@@ -14,14 +14,15 @@
 #include <sys/stat.h>
 #include <sys/uio.h>
 
-enum { PROTOCOL_MINOR = 31, VALID_SECONDS = 3600, PAGE = 4096 };
+enum { PROTOCOL_MINOR = 31, VALID_SECONDS = 3600, PAGE = 4096, THREADS = 8 };
 
 struct rf_fuse {
     const struct rf_fuse_ops *ops;
     void *data;
     char *path;
     int device;
-    pthread_t thread;
+    pthread_t threads[THREADS];
+    size_t count;
 };
 
 struct request {
@@ -30,6 +31,7 @@ struct request {
         struct fuse_read_in read;
         char name[2 * FUSE_MIN_READ_BUFFER];
     };
+    char *buffer; /* not from the kernel */
 };
 
 static void reply(const rf_fuse *fuse, const struct request *request, int error, const void *body, size_t size)
@@ -92,7 +94,7 @@ static void read_file(const rf_fuse *fuse, const struct request *request)
     const uint64_t inode = request->header.nodeid, offset = request->read.offset;
     const uint64_t end = fuse->ops->stat(fuse->data, inode).size, rest = offset < end ? end - offset : 0;
     const size_t size = rest < request->read.size ? rest : request->read.size;
-    const void *bytes = size ? fuse->ops->read(fuse->data, inode, offset, size) : "";
+    const void *bytes = size ? fuse->ops->read(fuse->data, inode, offset, size, request->buffer) : "";
     reply(fuse, request, bytes ? 0 : EIO, bytes, bytes ? size : 0);
 }
 
@@ -131,9 +133,10 @@ static const struct {
 static void *serve(void *data)
 {
     const rf_fuse *fuse = data;
-    struct request request;
+    rf_autofree char *buffer = rf_alloc(RF_FUSE_READ);
+    struct request request = {.buffer = buffer};
     for (;;) {
-        if (read(fuse->device, &request, sizeof(request)) < 0) {
+        if (read(fuse->device, &request, offsetof(struct request, buffer)) < 0) {
             if (errno == EINTR || errno == ENOENT)
                 continue;
             return NULL; /* unmounted */
@@ -161,8 +164,9 @@ rf_fuse *rf_fuse_mount(const char *path, const struct rf_fuse_ops *ops, void *da
     rf_fuse *fuse = rf_alloc(sizeof(*fuse));
     *fuse = (rf_fuse){.ops = ops, .data = data, .path = rf_strdup(path), .device = device};
     device = -1;
-    if (pthread_create(&fuse->thread, NULL, serve, fuse) != 0)
-        abort(); /* out of memory, as in base/core/memory.h */
+    while (fuse->count < (ops->concurrent ? THREADS : 1))
+        if (pthread_create(&fuse->threads[fuse->count++], NULL, serve, fuse) != 0)
+            abort(); /* out of memory, as in base/core/memory.h */
     return fuse;
 }
 
@@ -171,7 +175,8 @@ void rf_fuse_free(rf_fuse *fuse)
     if (!fuse)
         return;
     umount2(fuse->path, MNT_FORCE | MNT_DETACH); /* aborts the connection, which ends the thread's read */
-    pthread_join(fuse->thread, NULL);
+    while (fuse->count--)
+        pthread_join(fuse->threads[fuse->count], NULL);
     close(fuse->device);
     free(fuse->path);
     free(fuse);

@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/backup/keys.h"
+#include "postinstall/backup/partial.h"
 #include "postinstall/backup/source.h"
 
 #include <fcntl.h>
@@ -68,20 +69,10 @@ static char *summarize_test(const json_t *success)
     return text;
 }
 
-char *rf_job_partial_image(const struct rf_node_guest *guest, size_t index)
+static char *summarize_copy(const json_t *success)
 {
-    rf_autofree char *work = rf_backup_work_directory(guest->node), *infix = rf_disk_infix(index);
-    return rf_format("%s/%s%s.partial", work, guest->asked->name, infix);
-}
-
-int rf_job_remove_partial_images(const struct rf_node_guest *guest, rf_error **err)
-{
-    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
-        rf_autofree char *path = rf_job_partial_image(guest, i);
-        if (rf_remove_file(path, err) < 0)
-            return -1;
-    }
-    return 0;
+    return rf_format("%s is current; backups copied: %lld", text_of(success, "repository"),
+                     rf_json_integer(success, "copied", 0));
 }
 
 static const struct {
@@ -92,10 +83,11 @@ static const struct {
 } kinds[RF_JOB_KINDS] = {
     [RF_JOB_BACKUP] = {"backup", "Backup", true, true, summarize_backup, rf_backup_source_recover},
     [RF_JOB_NODE] = {"backup-node", "Backup of the node's identity", false, false, summarize_snapshot, NULL},
+    [RF_JOB_COPY] = {"backup-copy", "Copy to the second repository", false, false, summarize_copy, NULL},
     [RF_JOB_PRUNE] = {"backup-prune", "Pruning of the repository", false, false, summarize_prune, NULL},
     [RF_JOB_CHECK] = {"backup-check", "Check of the repository", false, false, summarize_check, NULL},
     [RF_JOB_TEST] = {"backup-test", "Restore test", true, false, summarize_test, NULL},
-    [RF_JOB_RESTORE] = {"backup-restore", "Restore", true, true, summarize_snapshot, rf_job_remove_partial_images},
+    [RF_JOB_RESTORE] = {"backup-restore", "Restore", true, true, summarize_snapshot, rf_partial_remove_unrecorded},
 };
 
 const char *rf_job_kind_name(enum rf_job_kind kind)

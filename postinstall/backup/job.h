@@ -4,7 +4,16 @@
 
 #include "postinstall/backup/context.h"
 
-enum rf_job_kind { RF_JOB_BACKUP, RF_JOB_NODE, RF_JOB_PRUNE, RF_JOB_CHECK, RF_JOB_TEST, RF_JOB_RESTORE, RF_JOB_KINDS };
+enum rf_job_kind {
+    RF_JOB_BACKUP,
+    RF_JOB_NODE,
+    RF_JOB_PRUNE,
+    RF_JOB_COPY,
+    RF_JOB_CHECK,
+    RF_JOB_TEST,
+    RF_JOB_RESTORE,
+    RF_JOB_KINDS
+};
 
 struct rf_job {
     enum rf_job_kind kind;
@@ -52,9 +61,3 @@ time_t rf_job_unfrozen_since(const json_t *success);
 
 /* One line about a success, from its record. The caller frees it. */
 char *rf_job_summary(enum rf_job_kind kind, const json_t *success);
-
-/* The image that a restore writes before it becomes the guest's disk `index`. The caller frees it. */
-char *rf_job_partial_image(const struct rf_node_guest *guest, size_t index);
-
-/* Removes all of the guest's. */
-int rf_job_remove_partial_images(const struct rf_node_guest *guest, rf_error **err);

@@ -21,7 +21,10 @@ static const char *const names[] = {PASSWORD,
                                     "RESTIC_REST_PASSWORD",
                                     "AWS_ACCESS_KEY_ID",
                                     "AWS_SECRET_ACCESS_KEY",
-                                    "AWS_DEFAULT_REGION"};
+                                    "AWS_DEFAULT_REGION",
+                                    "COPY_REST_USERNAME",
+                                    "COPY_REST_PASSWORD",
+                                    "COPY_REST_REPOSITORY"};
 
 char *rf_backup_keys_path(const rf_node_model *model, const char *file)
 {
@@ -80,7 +83,8 @@ static bool lacks(const char *keys, const char *file)
 
 bool rf_backup_uses_sftp(const rf_node_model *model)
 {
-    return strncmp(model->profile->backup.repository, "sftp:", strlen("sftp:")) == 0;
+    return strncmp(model->profile->backup.repository, "sftp:", strlen("sftp:")) == 0 ||
+           strncmp(model->profile->backup.copy.repository ?: "", "sftp:", strlen("sftp:")) == 0;
 }
 
 static bool lacks_ssh_key(const rf_node_model *model, const char *keys)
@@ -161,6 +165,13 @@ json_t *rf_backup_credentials(const char *keys, rf_error **err)
     if (!credentials)
         rf_wrap(err, "%s is damaged", path);
     return credentials;
+}
+
+struct rf_rest_login rf_backup_rest_login(const json_t *credentials, const char *repository)
+{
+    const bool copy = strcmp(rf_json_string(credentials, "COPY_REST_REPOSITORY") ?: "", repository) == 0;
+    return (struct rf_rest_login){rf_json_string(credentials, copy ? "COPY_REST_USERNAME" : "RESTIC_REST_USERNAME"),
+                                  rf_json_string(credentials, copy ? "COPY_REST_PASSWORD" : "RESTIC_REST_PASSWORD")};
 }
 
 /* The former password may be the only key to another repository. */

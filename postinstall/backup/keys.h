@@ -28,6 +28,14 @@ json_t *rf_backup_credentials_parse(const char *text, rf_error **err);
 /* The stored credentials in the directory `keys`; an empty object if there are none. The caller owns it. */
 json_t *rf_backup_credentials(const char *keys, rf_error **err);
 
+struct rf_rest_login {
+    const char *user, *password; /* or NULL */
+};
+
+/* The credentials for a REST server, borrowed. Those of the copy are bound to its URL, so that they still apply when it
+ * becomes `backup.repository`. */
+struct rf_rest_login rf_backup_rest_login(const json_t *credentials, const char *repository);
+
 /* Adds `given` to the credentials in `keys`; an empty value removes one. RESTIC_PASSWORD replaces the password, and
  * the former one is kept in a file beside it. RESTIC_CACERT names a PEM file, which is copied. */
 int rf_backup_credentials_store(const char *keys, const json_t *given, rf_error **err);

@@ -8,6 +8,7 @@
 #include "postinstall/backup/save.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/backup/survey.h"
+#include "postinstall/model/restoring.h"
 
 #include <sys/stat.h>
 #include <time.h>
@@ -78,7 +79,7 @@ int rf_backup_prune(struct rf_backup *backup, bool scheduled, json_t *details, r
         return -1;
     add_expired(backup, NULL, expired);
     for (size_t i = 0; i < model->guests_count; i++)
-        if (rf_guest_is_local(&model->guests[i]))
+        if (rf_guest_is_local(&model->guests[i]) && !rf_guest_restoring(&model->guests[i]))
             add_expired(backup, &model->guests[i], expired);
     if (json_array_size(expired) && (rf_write_file(pending, "", 0, 0600, err) < 0 || forget(backup, expired, err) < 0))
         return -1;
@@ -103,10 +104,14 @@ static int refuse_loss(const rf_node_model *model, rf_error **err)
                    "cause, then run 'richtfest backup check --accept-loss'");
 }
 
+char *rf_backup_check_part(void)
+{
+    return rf_format("%d/%d", (int)(time(NULL) / WEEK % CHECK_PARTS) + 1, CHECK_PARTS);
+}
+
 int rf_backup_check(struct rf_backup *backup, bool all, bool accept_loss, json_t *details, rf_error **err)
 {
-    rf_autofree char *part =
-        all ? rf_strdup("100%") : rf_format("%d/%d", (int)(time(NULL) / WEEK % CHECK_PARTS) + 1, CHECK_PARTS);
+    rf_autofree char *part = all ? rf_strdup("100%") : rf_backup_check_part();
     json_object_set_new(details, "part", json_string(part));
     if (rf_backup_open(backup, RF_BACKUP_READ, err) < 0 ||
         (accept_loss && rf_survey_accept_loss(backup->model, err) < 0) ||

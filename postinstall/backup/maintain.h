@@ -12,3 +12,6 @@ int rf_backup_prune(struct rf_backup *backup, bool scheduled, json_t *details, r
 /* Checks the repository's structure and reads its data: all of it, or a part that rotates weekly. Fails if backups have
  * vanished, until it is called with `accept_loss`. */
 int rf_backup_check(struct rf_backup *backup, bool all, bool accept_loss, json_t *details, rf_error **err);
+
+/* This week's part, as restic's --read-data-subset takes it. The caller frees it. */
+char *rf_backup_check_part(void);

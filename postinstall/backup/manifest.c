@@ -148,6 +148,14 @@ size_t rf_manifest_length(const rf_manifest *manifest, size_t index)
     return rest < RF_SEGMENT_BYTES ? rest : RF_SEGMENT_BYTES;
 }
 
+uint64_t rf_manifest_bytes_between(const rf_manifest *manifest, size_t first, size_t end)
+{
+    uint64_t bytes = 0;
+    for (size_t i = first; i < end && i < manifest->count; i++)
+        bytes += manifest->changed[i] ? rf_manifest_length(manifest, i) : 0;
+    return bytes;
+}
+
 uint64_t rf_manifest_bytes(const rf_manifest *manifest, int64_t since)
 {
     uint64_t bytes = 0;

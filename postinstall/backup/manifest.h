@@ -51,6 +51,9 @@ size_t rf_manifest_length(const rf_manifest *manifest, size_t index);
 /* The bytes of all segments that have a file and changed at or after `since`. */
 uint64_t rf_manifest_bytes(const rf_manifest *manifest, int64_t since);
 
+/* The bytes of the segments from `first` to before `end` that have a file. */
+uint64_t rf_manifest_bytes_between(const rf_manifest *manifest, size_t first, size_t end);
+
 /* Sets `changed` from one flag per segment, and returns the time given to changed segments. That time is later than
  * any in `parent` even if the clock went back, because restic skips a file whose time is unchanged. Without a parent,
  * which must have the same size, every segment counts as dirty. */

@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "postinstall/backup/conflict.h"
 #include "postinstall/backup/keys.h"
+#include "postinstall/backup/live.h"
 #include "postinstall/backup/rotation.h"
 #include "postinstall/backup/schedule.h"
 #include "postinstall/backup/survey.h"
@@ -105,12 +106,27 @@ static void add_job(json_t *problems, const rf_node_model *model, struct rf_job 
             "login'");
 }
 
+static void add_restores(json_t *problems, const rf_node_model *model)
+{
+    rf_autojson json_t *restores = rf_live_status(model);
+    for (size_t i = 0; i < json_array_size(restores); i++) {
+        const json_t *restore = json_array_get(restores, i);
+        const char *name = rf_json_string(restore, "guest"), *problem = rf_json_string(restore, "problem");
+        rf_autofree char *id = rf_format("backup-restore/%s", name);
+        add(problems, WARNS, id, "/live", "%s is not backed up until its live restore has finished", name);
+        if (problem)
+            add(problems, FAILS, id, json_object_get(restore, "lost") ? "/lost" : "/stalled",
+                "the live restore of %s cannot finish: %s", name, problem);
+    }
+}
+
 json_t *rf_backup_problems(const rf_node_model *model, const json_t *findings, time_t now)
 {
     size_t count;
     rf_autofree struct rf_job *jobs = rf_backup_jobs(model, &count);
     json_t *problems = json_array();
     add_repository(problems, model->profile, findings);
+    add_restores(problems, model);
     for (size_t i = 0; i < count; i++)
         add_job(problems, model, jobs[i], findings, now);
     return problems;

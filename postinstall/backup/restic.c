@@ -30,7 +30,7 @@ struct list {
 struct rf_restic {
     char *repository;
     struct list argv, env;
-    bool read_only;
+    bool read_only, copy;
 };
 
 /* The commands that write nothing once they have --no-lock. */
@@ -89,7 +89,41 @@ static void add_proxy(struct list *env, const rf_profile *profile)
     add(env, rf_format("HTTPS_PROXY=%s", profile->network.proxy));
 }
 
-rf_restic *rf_restic_new(const rf_profile *profile, const char *keys, const char *cache, rf_error **err)
+/* restic has one pair of variables for both ends of a copy, so the source's login is part of its URL. restic masks the
+ * password in its messages. */
+static void add_source(struct list *env, const char *repository, const json_t *credentials, const char *password)
+{
+    const struct rf_rest_login login = rf_backup_rest_login(credentials, repository);
+    const char *host = strncmp(repository, "rest:", strlen("rest:")) == 0 ? strstr(repository, "//") + 2 : repository;
+    char *entry = rf_format("RESTIC_FROM_REPOSITORY=%.*s", (int)(host - repository), repository);
+    const char *const parts[] = {login.user ?: "", login.password ?: ""};
+    for (size_t i = 0; host != repository && i < RF_COUNT(parts); i++) {
+        for (const char *at = parts[i]; *at; at++)
+            rf_append(&entry, "%%%02X", (unsigned char)*at);
+        rf_append(&entry, "%c", ":@"[i]);
+    }
+    rf_append(&entry, "%s", host);
+    add(env, entry);
+    add(env, rf_format("RESTIC_FROM_PASSWORD_FILE=%s", password));
+}
+
+static void add_credentials(struct list *env, const char *repository, json_t *credentials)
+{
+    const struct rf_rest_login login = rf_backup_rest_login(credentials, repository);
+    const char *name;
+    json_t *value;
+    json_object_foreach(credentials, name, value)
+    {
+        if (!strstr(name, "_REST_"))
+            add(env, rf_format("%s=%s", name, json_string_value(value)));
+    }
+    if (login.user)
+        add(env, rf_format("RESTIC_REST_USERNAME=%s", login.user));
+    if (login.password)
+        add(env, rf_format("RESTIC_REST_PASSWORD=%s", login.password));
+}
+
+static rf_restic *prepare(const rf_profile *profile, bool copy, const char *keys, const char *cache, rf_error **err)
 {
     rf_autofree char *password = rf_format("%s/password", keys), *authority = rf_format("%s/" RF_BACKUP_CA, keys);
     if (!rf_exists(password)) {
@@ -101,15 +135,13 @@ rf_restic *rf_restic_new(const rf_profile *profile, const char *keys, const char
     rf_autojson json_t *credentials = rf_backup_credentials(keys, err);
     if (!credentials)
         return NULL;
-    const char *name;
-    json_t *value;
     rf_restic *restic = rf_alloc(sizeof(*restic));
-    restic->repository = rf_strdup(profile->backup.repository);
+    restic->repository = rf_strdup(copy ? profile->backup.copy.repository : profile->backup.repository);
+    restic->copy = copy;
     restic->read_only = profile->backup.read_only;
-    json_object_foreach(credentials, name, value)
-    {
-        add(&restic->env, rf_format("%s=%s", name, json_string_value(value)));
-    }
+    add_credentials(&restic->env, restic->repository, credentials);
+    if (copy)
+        add_source(&restic->env, profile->backup.repository, credentials, password);
     add(&restic->env, rf_format("RESTIC_REPOSITORY=%s", restic->repository));
     add(&restic->env, rf_format("RESTIC_PASSWORD_FILE=%s", password));
     add(&restic->env, rf_strdup("GOMEMLIMIT=768MiB"));
@@ -127,6 +159,16 @@ rf_restic *rf_restic_new(const rf_profile *profile, const char *keys, const char
                   "-o StrictHostKeyChecking=accept-new -o ConnectTimeout=30 -o ServerAliveInterval=60",
                   keys, keys));
     return restic;
+}
+
+rf_restic *rf_restic_new(const rf_profile *profile, const char *keys, const char *cache, rf_error **err)
+{
+    return prepare(profile, false, keys, cache, err);
+}
+
+rf_restic *rf_restic_new_copy(const rf_profile *profile, const char *keys, const char *cache, rf_error **err)
+{
+    return prepare(profile, true, keys, cache, err);
 }
 
 void rf_restic_free(rf_restic *restic)
@@ -195,16 +237,16 @@ static char *message_at(const char *log, const char *at)
     return rf_probe_last_line(flat);
 }
 
-static size_t retries(const struct rf_child *child)
+bool rf_restic_struggles(const struct rf_child *child)
 {
     rf_autofree char *log = rf_child_text(child->log);
     size_t count = 0;
     for (const char *at = log; (at = strstr(at, RETRYING)); at++)
         count++;
-    return count;
+    return count >= OPEN_RETRIES;
 }
 
-static int explain(const rf_restic *restic, const struct rf_child *child, rf_error **err)
+int rf_restic_explain(const rf_restic *restic, const struct rf_child *child, rf_error **err)
 {
     rf_autofree char *log = rf_child_text(child->log);
     const char *cause = NULL, *at = NULL;
@@ -220,7 +262,7 @@ static int explain(const rf_restic *restic, const struct rf_child *child, rf_err
     for (size_t i = 0; !cause && i < RF_COUNT(causes); i++)
         if ((at = strcasestr(log, causes[i].text)))
             cause = causes[i].cause;
-    if (!cause && retries(child) >= OPEN_RETRIES)
+    if (!cause && rf_restic_struggles(child))
         cause = "requests keep failing; check the repository's address and its server";
     rf_autofree char *message = message_at(log, at);
     if (cause)
@@ -240,7 +282,7 @@ bool rf_restic_full(const struct rf_child *child)
 int rf_restic_finish(const rf_restic *restic, struct rf_child *child, rf_error **err)
 {
     rf_child_wait(child, -1);
-    return child->status ? explain(restic, child, err) : 0;
+    return child->status ? rf_restic_explain(restic, child, err) : 0;
 }
 
 int rf_restic_run(const rf_restic *restic, const char *const *arguments, char **ret_out, rf_error **err)
@@ -263,7 +305,7 @@ static int run_briefly(const rf_restic *restic, const char *const *arguments, un
     while (!rf_child_wait(child, POLL_MS)) {
         if (rf_now() > deadline)
             return rf_fail(err, RF_FAILED, "%s: " UNREACHABLE, restic->repository);
-        if (retries(child) >= OPEN_RETRIES)
+        if (rf_restic_struggles(child))
             rf_child_kill(child);
     }
     return 0;
@@ -273,16 +315,6 @@ bool rf_restic_unlock(const rf_restic *restic)
 {
     rf_autochild struct rf_child child = {0};
     return run_briefly(restic, RF_ARGV("unlock"), LOCK_SECONDS, &child, NULL) == 0 && child.status == 0;
-}
-
-const char *rf_restic_read_lock(const rf_restic *restic)
-{
-    rf_autochild struct rf_child child = {0};
-    const bool ended =
-        !restic->read_only && run_briefly(restic, RF_ARGV("cat", "config"), LOCK_SECONDS, &child, NULL) == 0;
-    const bool lockable =
-        ended && (child.status == 0 || (child.status == RF_RESTIC_LOCKED && rf_restic_unlock(restic)));
-    return lockable ? RF_RESTIC_WAIT : "--no-lock";
 }
 
 static int list(const rf_restic *restic, struct rf_child *child, rf_error **err)
@@ -302,8 +334,9 @@ json_t *rf_restic_snapshots(const rf_restic *restic, bool create, rf_error **err
     rf_autochild struct rf_child child = {0};
     if (list(restic, &child, err) < 0)
         return NULL;
+    const char *const *init = RF_ARGV("init", restic->copy ? "--copy-chunker-params" : NULL);
     if (create && !restic->read_only && child.status == EXIT_NO_REPOSITORY)
-        return rf_restic_run(restic, RF_ARGV("init"), NULL, err) < 0 ? NULL : json_array();
+        return rf_restic_run(restic, init, NULL, err) < 0 ? NULL : json_array();
     if (rf_restic_finish(restic, &child, err) < 0)
         return NULL;
     rf_autofree char *text = rf_child_text(child.out);

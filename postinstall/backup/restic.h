@@ -15,6 +15,9 @@ typedef struct rf_restic rf_restic;
 /* The profile's repository, with the password and credentials in the directory `keys`. `cache` is a directory, or
  * NULL for none. Contacts nothing. With `backup.read_only`, every command that could write is refused. */
 rf_restic *rf_restic_new(const rf_profile *profile, const char *keys, const char *cache, rf_error **err);
+
+/* The same for `backup.copy`, with the first repository as the source of `restic copy`. */
+rf_restic *rf_restic_new_copy(const rf_profile *profile, const char *keys, const char *cache, rf_error **err);
 void rf_restic_free(rf_restic *restic);
 RF_GUARD(rf_restic, rf_restic_free);
 #define rf_autorestic RF_CLEANUP(rf_guard_rf_restic)
@@ -35,9 +38,9 @@ int rf_restic_run(const rf_restic *restic, const char *const *arguments, char **
 /* Replaces this process with restic; returns only on failure. */
 int rf_restic_exec(const rf_restic *restic, const char *const *arguments, rf_error **err);
 
-/* The option for a long read: RF_RESTIC_WAIT, whose lock keeps a prune away, or "--no-lock" if the repository refuses
- * locks, because a full or read-only one must still restore. */
-const char *rf_restic_read_lock(const rf_restic *restic);
+/* Whether its requests have failed several times, and an error with the cause that its messages name. */
+bool rf_restic_struggles(const struct rf_child *child);
+int rf_restic_explain(const rf_restic *restic, const struct rf_child *child, rf_error **err);
 
 /* Removes the locks of killed processes, and returns whether that worked. Gives up soon. */
 bool rf_restic_unlock(const rf_restic *restic);

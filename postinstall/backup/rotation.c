@@ -5,6 +5,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/backup/keys.h"
+#include "postinstall/backup/offsite.h"
 #include "postinstall/backup/records.h"
 
 #include <string.h>
@@ -25,10 +26,16 @@ static json_t *list_keys(const rf_restic *restic, rf_error **err)
     return NULL;
 }
 
-static int retire_current_key(const struct rf_backup *backup, rf_error **err)
+/* *ret_copy stays NULL without `backup.copy`. */
+static int open_copy(const rf_node_model *model, const char *keys, rf_restic **ret_copy, rf_error **err)
+{
+    return model->profile->backup.copy.repository && !(*ret_copy = rf_offsite_create(model, keys, err)) ? -1 : 0;
+}
+
+static int retire_current_key(const struct rf_backup *backup, const rf_restic *restic, rf_error **err)
 {
     rf_autofree char *path = rf_backup_keys_path(backup->model, RETIRED);
-    rf_autojson json_t *keys = list_keys(backup->restic, err);
+    rf_autojson json_t *keys = list_keys(restic, err);
     rf_autojson json_t *retired = rf_json_load(path, FILE_MAX, NULL) ?: json_object();
     for (size_t i = 0; i < json_array_size(keys); i++)
         if (json_is_true(json_object_get(json_array_get(keys, i), "current")))
@@ -37,7 +44,7 @@ static int retire_current_key(const struct rf_backup *backup, rf_error **err)
     return keys ? rf_write_file(path, text, strlen(text), 0600, err) : -1;
 }
 
-static int add_password(const struct rf_backup *backup, rf_error **err)
+static int add_password(const struct rf_backup *backup, const rf_restic *copy, rf_error **err)
 {
     rf_autostage char *stage = rf_backup_stage(backup->model, "_login", err);
     if (!stage)
@@ -45,8 +52,9 @@ static int add_password(const struct rf_backup *backup, rf_error **err)
     rf_autosecret char *password = rf_password(PASSWORD_LENGTH);
     rf_autofree char *file = rf_format("%s/password", stage), *keys = rf_backup_keys_path(backup->model, "");
     rf_autojson json_t *given = json_pack("{s:s}", "RESTIC_PASSWORD", password);
+    const char *const *add = RF_ARGV("key", "add", "--new-password-file", file);
     if (rf_write_file(file, password, strlen(password), 0600, err) < 0 ||
-        rf_restic_run(backup->restic, RF_ARGV("key", "add", "--new-password-file", file), NULL, err) < 0)
+        (copy && rf_restic_run(copy, add, NULL, err) < 0) || rf_restic_run(backup->restic, add, NULL, err) < 0)
         return -1;
     return rf_backup_credentials_store(keys, given, err);
 }
@@ -55,8 +63,11 @@ int rf_backup_rotate(struct rf_backup *backup, rf_error **err)
 {
     const rf_node_model *model = backup->model;
     rf_autofree char *next = rf_backup_keys_path(model, RF_BACKUP_NEXT_SSH_KEY);
+    rf_autofree char *keys = rf_backup_keys_path(model, "");
+    rf_autorestic rf_restic *copy = NULL;
     if (rf_backup_writable(model, err) < 0 || rf_backup_open(backup, RF_BACKUP_READ, err) < 0 ||
-        retire_current_key(backup, err) < 0 || add_password(backup, err) < 0)
+        open_copy(model, keys, &copy, err) < 0 || retire_current_key(backup, backup->restic, err) < 0 ||
+        (copy && retire_current_key(backup, copy, err) < 0) || add_password(backup, copy, err) < 0)
         return -1;
     return rf_backup_uses_sftp(model) ? rf_backup_generate_ssh_key(backup->env->runner, model, next, err) : 0;
 }
@@ -87,14 +98,15 @@ int rf_backup_use_next_ssh_key(const rf_node_model *model, rf_error **err)
         return -1;
     rf_autorestic rf_restic *restic = rf_restic_new(model->profile, trial, NULL, err);
     rf_autojson json_t *snapshots = restic ? rf_restic_snapshots(restic, false, err) : NULL;
-    if (!snapshots)
+    rf_autorestic rf_restic *copy = NULL;
+    if (!snapshots || open_copy(model, trial, &copy, err) < 0)
         return rf_wrap(err, "the SFTP account must accept the new key %s", line);
     if (install_next(keys, "", err) < 0 || install_next(keys, ".pub", err) < 0 || rf_remove_file(public, err) < 0)
         return -1;
     return rf_remove_file(next, err);
 }
 
-static int remove_key(const struct rf_backup *backup, const json_t *key, rf_error **err)
+static int remove_key(const struct rf_backup *backup, const rf_restic *restic, const json_t *key, rf_error **err)
 {
     const char *id = rf_json_string(key, "id");
     if (json_is_true(json_object_get(key, "current")))
@@ -103,22 +115,32 @@ static int remove_key(const struct rf_backup *backup, const json_t *key, rf_erro
         return rf_fail(
             err, RF_FAILED,
             "the old password stays valid until you have the new one; run 'richtfest state export', and log in again");
-    if (rf_restic_run(backup->restic, RF_ARGV("key", "remove", id), NULL, err) < 0)
+    if (rf_restic_run(restic, RF_ARGV("key", "remove", id), NULL, err) < 0)
         return rf_wrap(err, "the old password is still valid; on an append-only server, delete keys/%s* there", id);
     return 0;
+}
+
+static int remove_keys(const struct rf_backup *backup, const rf_restic *restic, const json_t *retired, rf_error **err)
+{
+    rf_autojson json_t *keys = list_keys(restic, err);
+    for (size_t i = 0; i < json_array_size(keys); i++) {
+        const json_t *key = json_array_get(keys, i);
+        if (json_object_get(retired, rf_json_string(key, "id")) && remove_key(backup, restic, key, err) < 0)
+            return -1;
+    }
+    return keys ? 0 : -1;
 }
 
 int rf_backup_finish_rotation(const struct rf_backup *backup, rf_error **err)
 {
     if (!rf_backup_rotation_pending(backup->model))
         return 0;
-    rf_autofree char *path = rf_backup_keys_path(backup->model, RETIRED);
+    rf_autofree char *path = rf_backup_keys_path(backup->model, RETIRED),
+                     *keys = rf_backup_keys_path(backup->model, "");
     rf_autojson json_t *retired = rf_json_load(path, FILE_MAX, err);
-    rf_autojson json_t *keys = retired ? list_keys(backup->restic, err) : NULL;
-    for (size_t i = 0; i < json_array_size(keys); i++) {
-        const json_t *key = json_array_get(keys, i);
-        if (json_object_get(retired, rf_json_string(key, "id")) && remove_key(backup, key, err) < 0)
-            return -1;
-    }
-    return keys ? rf_remove_file(path, err) : -1;
+    rf_autorestic rf_restic *copy = NULL;
+    if (!retired || remove_keys(backup, backup->restic, retired, err) < 0 ||
+        open_copy(backup->model, keys, &copy, err) < 0 || (copy && remove_keys(backup, copy, retired, err) < 0))
+        return -1;
+    return rf_remove_file(path, err);
 }

@@ -4,35 +4,29 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "postinstall/backup/disk_view.h"
+#include "postinstall/backup/mount.h"
 #include "postinstall/backup/nbd.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/transient.h"
 
 #define NAME "_sandbox" /* no guest's name */
 
+struct view {
+    struct rf_stored stored;
+    rf_disk_view *disk;
+};
+
 struct rf_sandbox {
     struct rf_backup *backup;
     struct rf_lock lock;
     char *stage;
-    struct rf_child mount, *servers;
-    rf_disk_view **views;
+    struct rf_repository_mount mount;
+    rf_reader *reader;
+    struct rf_child *servers;
+    struct view **views;
     char **domains;
     size_t servers_count, views_count, domains_count;
 };
-
-static int mount_repository(rf_sandbox *sandbox, rf_error **err)
-{
-    const rf_restic *restic = sandbox->backup->restic;
-    rf_autofree char *path = rf_format("%s/repository", sandbox->stage), *ready = rf_format("%s/ids", path);
-    if (rf_make_dirs(path, 0700, err) < 0 || rf_restic_start(restic,
-                                                             RF_ARGV("mount", rf_restic_read_lock(restic), "--tag",
-                                                                     RF_RESTIC_TAG, "--path-template", "ids/%I", path),
-                                                             NULL, false, &sandbox->mount, err) < 0)
-        return -1;
-    if (rf_child_await(&sandbox->mount, ready, NULL) == 0)
-        return 0;
-    return rf_restic_finish(restic, &sandbox->mount, err) < 0 ? -1 : rf_fail(err, RF_FAILED, "restic mount has ended");
-}
 
 rf_sandbox *rf_sandbox_open(struct rf_backup *backup, rf_error **err)
 {
@@ -41,26 +35,29 @@ rf_sandbox *rf_sandbox_open(struct rf_backup *backup, rf_error **err)
     if (rf_backup_lock(backup->model, NAME, true, &sandbox->lock, err) < 0 || rf_backup_socket_directory(NAME, err) < 0)
         return NULL;
     sandbox->stage = rf_backup_stage(backup->model, NAME, err);
-    return sandbox->stage && mount_repository(sandbox, err) == 0 ? RF_STEAL(sandbox) : NULL;
+    if (!sandbox->stage || rf_repository_mount(backup->restic, sandbox->stage, &sandbox->mount, err) < 0)
+        return NULL;
+    sandbox->reader = rf_reader_new(RF_READER_GUESTS);
+    return RF_STEAL(sandbox);
 }
 
 void rf_sandbox_free(rf_sandbox *sandbox)
 {
     if (!sandbox)
         return;
-    rf_child_kill(&sandbox->mount); /* first, so that nothing below waits for a hanging repository */
+    rf_repository_unmount(&sandbox->mount); /* first, so that nothing below waits for a hanging repository */
     for (size_t i = 0; i < sandbox->domains_count; i++) {
         rf_domain_kill(sandbox->backup->model->libvirt, sandbox->domains[i], NULL);
         free(sandbox->domains[i]);
     }
     for (size_t i = 0; i < sandbox->servers_count; i++)
         rf_child_close(&sandbox->servers[i]);
-    for (size_t i = 0; i < sandbox->views_count; i++)
-        rf_disk_view_free(sandbox->views[i]);
-    const bool mounted = sandbox->mount.pid;
-    rf_child_close(&sandbox->mount);
-    if (mounted)
-        rf_restic_unlock(sandbox->backup->restic);
+    for (size_t i = 0; i < sandbox->views_count; i++) {
+        rf_disk_view_free(sandbox->views[i]->disk);
+        rf_stored_clear(&sandbox->views[i]->stored);
+        free(sandbox->views[i]);
+    }
+    rf_reader_free(sandbox->reader);
     rf_backup_stage_remove(&sandbox->stage);
     rf_lock_release(&sandbox->lock);
     free(sandbox->domains);
@@ -71,7 +68,8 @@ void rf_sandbox_free(rf_sandbox *sandbox)
 
 char *rf_sandbox_path(const rf_sandbox *sandbox, const char *snapshot, const char *path)
 {
-    return rf_format("%s/repository/ids/%s/%s", sandbox->stage, snapshot, path);
+    rf_autofree char *directory = rf_repository_path(sandbox->stage, snapshot);
+    return rf_format("%s/%s", directory, path);
 }
 
 /* qemu-nbd accepts a single client, so no other VM can connect once this one has. */
@@ -93,11 +91,12 @@ int rf_sandbox_disk(rf_sandbox *sandbox, xmlNode *disk, const char *snapshot, si
 {
     rf_autofree char *directory = rf_format("%s/%zu", sandbox->stage, sandbox->views_count);
     rf_autofree char *image = rf_format("%s/" RF_DISK_VIEW_NAME, directory);
-    rf_autofree char *source = rf_sandbox_path(sandbox, snapshot, ".");
-    rf_disk_view *view = rf_disk_view_mount(directory, source, index, err);
-    if (!view)
+    struct view *view = rf_alloc(sizeof(*view));
+    *(struct view **)rf_array_add(&sandbox->views, &sandbox->views_count, sizeof(view)) = view;
+    const struct rf_disk_source source = {sandbox->reader, &view->stored, .disk = index};
+    if (rf_stored_open(rf_repository_path(sandbox->stage, snapshot), &view->stored, err) < 0 ||
+        !(view->disk = rf_disk_view_mount(directory, source, err)))
         return rf_wrap(err, "cannot open backup %.8s", snapshot);
-    *(rf_disk_view **)rf_array_add(&sandbox->views, &sandbox->views_count, sizeof(view)) = view;
     return rf_sandbox_image(sandbox, disk, RF_ARGV("--snapshot", "--format=raw", image), err);
 }
 
@@ -116,12 +115,23 @@ int rf_sandbox_create(rf_sandbox *sandbox, const char *name, const xmlDoc *domai
     return 0;
 }
 
+static int check_view(const struct view *view, rf_error **err)
+{
+    size_t index;
+    if (!rf_disk_view_failed(view->disk, &index))
+        return 0;
+    rf_autofree char *range = rf_segment_range(view->stored.manifest, index);
+    return rf_fail(err, RF_FAILED,
+                   "cannot read %s: the repository is damaged or unreachable; check it with 'richtfest backup check'",
+                   range);
+}
+
 int rf_sandbox_check(const rf_sandbox *sandbox, rf_error **err)
 {
     const rf_node_model *model = sandbox->backup->model;
     struct rf_domain_status status;
     for (size_t i = 0; i < sandbox->views_count; i++)
-        if (rf_disk_view_check(sandbox->views[i], err) < 0)
+        if (check_view(sandbox->views[i], err) < 0)
             return -1;
     for (size_t i = 0; i < sandbox->domains_count; i++) {
         if (rf_domain_status(model->libvirt, sandbox->domains[i], &status, err) < 0)

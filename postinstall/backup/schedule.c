@@ -4,13 +4,16 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/backup/keys.h"
+#include "postinstall/backup/live.h"
 #include "postinstall/backup/problems.h"
 #include "postinstall/backup/survey.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/model/replica.h"
+#include "postinstall/model/restoring.h"
+#include "profiles/schema/patterns_cluster.h"
 
-enum { HOUR = 3600, DAY = 24 * HOUR, CHECK_DAYS = 7 };
+enum { HOUR = 3600, DAY = 24 * HOUR, CHECK_DAYS = 7, GRACE_HOURS = 2 };
 
 bool rf_backup_covers(const struct rf_node_guest *guest)
 {
@@ -18,7 +21,7 @@ bool rf_backup_covers(const struct rf_node_guest *guest)
     struct rf_replica replica;
     if (rf_replica_find(guest->node->cluster, guest->asked->name, &replica) && replica.shut_down)
         return false; /* no node has its disks open */
-    return guest->asked->backup && rf_guest_settled(guest) &&
+    return guest->asked->backup && rf_guest_settled(guest) && !rf_guest_restoring(guest) &&
            (placement == RF_GUEST_HERE || (placement == RF_GUEST_HA && rf_guest_is_local(guest)));
 }
 
@@ -27,6 +30,8 @@ static bool is_scheduled(const rf_node_model *model, enum rf_job_kind kind)
     const rf_profile *profile = model->profile;
     if (!profile->backup.repository || profile->backup.read_only || kind == RF_JOB_RESTORE)
         return false;
+    if (kind == RF_JOB_COPY)
+        return profile->backup.copy.repository != NULL;
     if (kind == RF_JOB_PRUNE)
         return profile->backup.prune == RF_PRUNE_NODE;
     if (kind == RF_JOB_CHECK) /* in Richtfest 0.1, members do not tell which repository they use */
@@ -101,6 +106,18 @@ static time_t time_of(const json_t *record, const char *outcome, time_t now)
     return when > now + HOUR ? 0 : when;
 }
 
+static bool follows_interval(enum rf_job_kind kind)
+{
+    return rf_job_saves(kind) || kind == RF_JOB_COPY;
+}
+
+/* The intervals of each day start at `backup.at`. The day on which summer time ends gets no extra one. */
+static time_t interval_start(const rf_profile *profile, time_t now)
+{
+    const time_t today = period_start(profile, 1, now), every = rf_interval_seconds(profile->backup.every);
+    return every >= DAY ? today : now - (now - today) % every;
+}
+
 bool rf_job_due(const rf_profile *profile, enum rf_job_kind kind, const json_t *record, time_t now)
 {
     const unsigned days = kind == RF_JOB_TEST ? profile->backup.test : kind == RF_JOB_CHECK ? CHECK_DAYS : 1;
@@ -108,8 +125,9 @@ bool rf_job_due(const rf_profile *profile, enum rf_job_kind kind, const json_t *
     if (time_of(record, "skipped", now) >= today)
         return false;
     if (failed) /* backups are retried hourly, the expensive jobs daily */
-        return rf_job_saves(kind) ? now - failed >= HOUR : failed < today;
-    return time_of(record, "success", now) < period_start(profile, days, now);
+        return follows_interval(kind) ? now - failed >= HOUR : failed < today;
+    return time_of(record, "success", now) <
+           (follows_interval(kind) ? interval_start(profile, now) : period_start(profile, days, now));
 }
 
 time_t rf_job_waiting(const json_t *record, time_t now)
@@ -118,9 +136,15 @@ time_t rf_job_waiting(const json_t *record, time_t now)
     return now - (succeeded ? succeeded : rf_json_integer(record, "since", now));
 }
 
-bool rf_job_overdue(enum rf_job_kind kind, const json_t *record, time_t now)
+unsigned rf_backup_overdue_hours(const rf_profile *profile)
 {
-    return rf_job_saves(kind) && rf_job_waiting(record, now) > RF_BACKUP_OVERDUE_HOURS * HOUR;
+    const unsigned hours = rf_interval_seconds(profile->backup.every) / HOUR;
+    return hours + (hours / 2 > GRACE_HOURS ? hours / 2 : GRACE_HOURS);
+}
+
+bool rf_job_overdue(const rf_profile *profile, enum rf_job_kind kind, const json_t *record, time_t now)
+{
+    return follows_interval(kind) && rf_job_waiting(record, now) > rf_backup_overdue_hours(profile) * HOUR;
 }
 
 static json_t *job_status(const rf_node_model *model, struct rf_job job)
@@ -133,7 +157,7 @@ static json_t *job_status(const rf_node_model *model, struct rf_job job)
     return json_pack("{s:s,s:s,s:s*,s:s,s:b,s:b,s:O*,s:O*,s:O*}", "id", id, "kind", rf_job_kind_name(job.kind), "guest",
                      job.guest ? job.guest->asked->name : NULL, "title", title, "running",
                      json_object_get(record, "running") != NULL, "overdue",
-                     rf_job_overdue(job.kind, record, time(NULL)), "success", success, "failure",
+                     rf_job_overdue(model->profile, job.kind, record, time(NULL)), "success", success, "failure",
                      json_object_get(record, "failure"), "skipped", json_object_get(record, "skipped"));
 }
 
@@ -153,10 +177,11 @@ json_t *rf_backup_status(const rf_node_model *model)
         healthy = healthy && !json_object_get(job, "failure") && !json_is_true(json_object_get(job, "overdue"));
         json_array_append_new(list, job);
     }
-    return json_pack("{s:s,s:b,s:b,s:o,s:o,s:b,s:O*,s:O*}", "repository", model->profile->backup.repository, "healthy",
-                     healthy, "key_exported", rf_backup_key_exported(model), "jobs", list, "problems", problems,
-                     "read_only", model->profile->backup.read_only, "append_only",
-                     json_object_get(findings, "append_only"), "error", json_object_get(findings, "error"));
+    return json_pack("{s:s,s:b,s:b,s:o,s:o,s:b,s:O*,s:O*,s:o*}", "repository", model->profile->backup.repository,
+                     "healthy", healthy, "key_exported", rf_backup_key_exported(model), "jobs", list, "problems",
+                     problems, "read_only", model->profile->backup.read_only, "append_only",
+                     json_object_get(findings, "append_only"), "error", json_object_get(findings, "error"), "restores",
+                     rf_live_status(model));
 }
 
 static void append_outcome(char **text, const json_t *job, const char *key, const char *label)
@@ -180,6 +205,7 @@ char *rf_backup_status_text(const json_t *status)
                                             : "The repository is not append-only: this node can delete its backups.");
     if (rf_json_string(status, "error"))
         rf_append(&text, "  FAILED to open the repository: %s\n", rf_json_string(status, "error"));
+    rf_live_status_text(&text, json_object_get(status, "restores"));
     for (size_t i = 0; i < json_array_size(jobs); i++) {
         const json_t *job = json_array_get(jobs, i);
         rf_append(&text, "  %s%s%s%s\n", rf_json_string(job, "title"),

@@ -6,8 +6,6 @@
 
 #include <time.h>
 
-#define RF_BACKUP_OVERDUE_HOURS 36
-
 /* Whether the guest is provisioned, runs on this node and is not excluded from backups. */
 bool rf_backup_covers(const struct rf_node_guest *guest);
 
@@ -23,13 +21,16 @@ time_t rf_job_waiting(const json_t *record, time_t now);
 /* Whether a job with this record should run now. Uses the local time zone. */
 bool rf_job_due(const rf_profile *profile, enum rf_job_kind kind, const json_t *record, time_t now);
 
-/* Whether it is a backup without a success for RF_BACKUP_OVERDUE_HOURS. */
-bool rf_job_overdue(enum rf_job_kind kind, const json_t *record, time_t now);
+/* `backup.every` plus half of it, or plus two hours if that is more. */
+unsigned rf_backup_overdue_hours(const rf_profile *profile);
+
+/* Whether it is a backup or copy without a success for that long. */
+bool rf_job_overdue(const rf_profile *profile, enum rf_job_kind kind, const json_t *record, time_t now);
 
 /* The member "backup" of `status --json`, which the caller owns; NULL if the profile has no backups:
  * {"repository", "healthy", "key_exported", "jobs": [{"id", "kind", "guest", "title", "running", "overdue", …}]} with
  * "success", "failure" and "skipped" as in rf_survey_record, "problems" (see rf_backup_problems), "read_only", and
- * "append_only" and "error" as in rf_survey_findings. Contacts nothing. */
+ * "append_only" and "error" as in rf_survey_findings. "restores" is rf_live_status. Contacts nothing. */
 json_t *rf_backup_status(const rf_node_model *model);
 
 /* The same for people; "" for NULL. The caller frees it. */

@@ -84,9 +84,10 @@ static int fill(rf_segment_view *view, struct slot *slot, uint64_t inode)
     return 0;
 }
 
-static const void *read_segment(void *data, uint64_t inode, uint64_t offset, size_t size)
+static const void *read_segment(void *data, uint64_t inode, uint64_t offset, size_t size, char *buffer)
 {
     rf_segment_view *view = data;
+    (void)buffer;
     struct slot *slot = &view->slots[0];
     for (size_t i = 1; i < SLOTS && slot->inode != inode; i++)
         if (view->slots[i].inode == inode || view->slots[i].used < slot->used)
@@ -101,7 +102,7 @@ static const void *read_segment(void *data, uint64_t inode, uint64_t offset, siz
 rf_segment_view *rf_segment_view_mount(const char *path, const rf_manifest *manifest, rf_nbd *const *disks,
                                        const struct rf_child *reader, rf_error **err)
 {
-    static const struct rf_fuse_ops ops = {describe, look_up, next, read_segment};
+    static const struct rf_fuse_ops ops = {describe, look_up, next, read_segment, .concurrent = false};
     rf_autosegmentview rf_segment_view *view = rf_alloc(sizeof(*view));
     view->manifest = manifest;
     view->disks = disks;

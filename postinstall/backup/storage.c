@@ -73,10 +73,11 @@ static long delete_nothing(const rf_node_model *model, const char *base)
     long status = 0;
     if (!curl)
         return 0;
+    const struct rf_rest_login login = rf_backup_rest_login(credentials, model->profile->backup.repository);
     curl_easy_setopt(curl, CURLOPT_URL, url);
     curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, "DELETE");
-    curl_easy_setopt(curl, CURLOPT_USERNAME, rf_json_string(credentials, "RESTIC_REST_USERNAME"));
-    curl_easy_setopt(curl, CURLOPT_PASSWORD, rf_json_string(credentials, "RESTIC_REST_PASSWORD"));
+    curl_easy_setopt(curl, CURLOPT_USERNAME, login.user);
+    curl_easy_setopt(curl, CURLOPT_PASSWORD, login.password);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, discard);
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(curl, CURLOPT_TIMEOUT, (long)PROBE_SECONDS);

@@ -277,8 +277,10 @@ json_t *rf_survey_record(const rf_node_model *model, struct rf_job job)
     rf_autofree char *id = rf_job_id(job);
     rf_autojson json_t *findings = load(model, FINDINGS);
     json_t *record = rf_job_record(model, job), *success = json_object_get(record, "success");
-    if (success && (acquaintance(model) == CHANGED || json_equal(success, entry(findings, "void", id)) ||
-                    !of_current_disk(model, job.guest, success))) {
+    const char *copy = rf_json_string(success, "repository");
+    if (success &&
+        (acquaintance(model) == CHANGED || (copy && strcmp(copy, model->profile->backup.copy.repository ?: "") != 0) ||
+         json_equal(success, entry(findings, "void", id)) || !of_current_disk(model, job.guest, success))) {
         json_object_set(record, "since", json_object_get(success, "time"));
         json_object_del(record, "success");
     }

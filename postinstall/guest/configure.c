@@ -13,6 +13,7 @@
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/description.h"
 #include "postinstall/model/mail.h"
+#include "postinstall/model/restoring.h"
 #include "postinstall/secrets/ca.h"
 #include "postinstall/secrets/guest_tls.h"
 #include "postinstall/secrets/secret.h"
@@ -110,10 +111,21 @@ static bool is_told(const struct rf_node_guest *guest)
            (rf_configure_programs(guest, programs) || refused(guest)) && rf_guest_certificate_good(guest, certificate);
 }
 
+bool rf_configure_postponed(const struct rf_node_guest *guest)
+{
+    rf_autofree char *known = recorded(guest, CONFIGURED, "digest"),
+                     *programs = recorded(guest, CONFIGURED, "programs");
+    char digest[RF_SHA256_HEX];
+    if (!known || !rf_guest_restoring(guest))
+        return false;
+    rf_configure_digest(guest, digest);
+    return strcmp(known, digest) != 0 || !rf_configure_programs(guest, programs);
+}
+
 bool rf_configure_owed(const struct rf_node_guest *guest)
 {
     return json_array_size(guest->recipe->configure) && rf_guest_settled(guest) && !rf_secret_seeding(guest) &&
-           !is_told(guest);
+           !is_told(guest) && !rf_configure_postponed(guest);
 }
 
 static enum rf_probe configure_probe(struct rf_step_env *env, const void *arg, rf_error **err)

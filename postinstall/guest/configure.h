@@ -36,3 +36,7 @@ extern const struct rf_step_ops rf_step_guest_configure;
 /* The doing, with an agent of the caller's choice (tests). Where newer programs fail in the guest it gets the former ones back, is told by those, and *err says
  * so; RF_REFUSED_FILE is written. */
 int rf_configure_run(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, rf_error **err);
+
+/* Whether changed settings or programs wait for the end of a live restore, during which no snapshot can protect the
+ * guest. The reconfiguration that follows every restore does not wait, and neither do new passwords alone. */
+bool rf_configure_postponed(const struct rf_node_guest *guest);

@@ -9,6 +9,7 @@
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/restoring.h"
 
 #include <inttypes.h>
 
@@ -52,6 +53,8 @@ static enum rf_probe probe_one(struct rf_step_env *env, const struct rf_node_gue
     rf_autofree char *path = rf_guest_disk_at(guest, index), *text = NULL;
     if (!rf_exists(path))
         return RF_PROBE_TODO;
+    if (rf_guest_restoring(guest)) /* it cannot grow until then */
+        return RF_PROBE_DONE;
     if (rf_run_output(env->runner, RF_ARGV("qemu-img", "info", "--force-share", "--output=json", "-f", "qcow2", path),
                       &text, err) < 0)
         return RF_PROBE_ERROR;

@@ -18,6 +18,7 @@
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/pool_room.h"
+#include "postinstall/model/restoring.h"
 #include "postinstall/secrets/handed_over.h"
 
 #include <errno.h>
@@ -50,6 +51,8 @@ static enum rf_probe disk_probe(struct rf_step_env *env, const void *arg, rf_err
         return RF_PROBE_ERROR;
     if (!rf_exists(path))
         return RF_PROBE_TODO;
+    if (rf_guest_restoring(guest)) /* it cannot grow until then */
+        return RF_PROBE_DONE;
     rf_autojson json_t *info = image_info(env, path, err);
     if (!info)
         return RF_PROBE_ERROR;

@@ -3,26 +3,9 @@
 
 #include "base/core/memory.h"
 #include "postinstall/libvirt/backup_job.h"
+#include "postinstall/libvirt/qmp.h"
 
-#include <libvirt/libvirt-qemu.h>
 #include <string.h>
-
-/* libvirt has no call that lists or removes a bitmap without its checkpoint. Takes `arguments` over. */
-static json_t *monitor(virDomainPtr domain, const char *command, json_t *arguments, rf_error **err)
-{
-    rf_autojson json_t *request = json_pack("{s:s,s:o}", "execute", command, "arguments", arguments);
-    rf_autofree char *text = json_dumps(request, JSON_COMPACT), *reply = NULL;
-    if (virDomainQemuMonitorCommand(domain, text, &reply, 0) < 0) {
-        rf_libvirt_fail(err, "cannot reach the QEMU of %s", virDomainGetName(domain));
-        return NULL;
-    }
-    rf_autojson json_t *answer = json_loads(reply, 0, NULL);
-    const char *refusal = rf_json_string(json_object_get(answer, "error"), "desc");
-    json_t *result = json_incref(json_object_get(answer, "return"));
-    if (!result)
-        rf_fail(err, RF_FAILED, "%s: %s failed: %s", virDomainGetName(domain), command, refusal ? refusal : reply);
-    return result;
-}
 
 static void add(json_t *found, const json_t *bitmap, bool usable, const char *node)
 {
@@ -34,7 +17,7 @@ static void add(json_t *found, const json_t *bitmap, bool usable, const char *no
 /* Each disk of a guest has bitmaps of the same names. */
 static json_t *find_live(virDomainPtr domain, const char *disk, rf_error **err)
 {
-    rf_autojson json_t *nodes = monitor(domain, "query-named-block-nodes", json_pack("{s:b}", "flat", true), err);
+    rf_autojson json_t *nodes = rf_qmp(domain, "query-named-block-nodes", json_pack("{s:b}", "flat", true), err);
     json_t *found = nodes ? json_object() : NULL;
     for (size_t i = 0; i < json_array_size(nodes); i++) {
         const json_t *node = json_array_get(nodes, i), *bitmaps = json_object_get(node, "dirty-bitmaps");
@@ -92,7 +75,7 @@ static int remove_one(rf_runner *runner, virDomainPtr domain, const char *disk, 
     if (!node)
         return rf_run_argv(runner, RF_ARGV("qemu-img", "bitmap", "--remove", "-f", "qcow2", disk, name), err);
     rf_autojson json_t *done =
-        monitor(domain, "block-dirty-bitmap-remove", json_pack("{s:s,s:s}", "node", node, "name", name), err);
+        rf_qmp(domain, "block-dirty-bitmap-remove", json_pack("{s:s,s:s}", "node", node, "name", name), err);
     return done ? 0 : -1;
 }
 

@@ -19,6 +19,7 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/model/replica.h"
 #include "postinstall/model/restored.h"
+#include "postinstall/model/restoring.h"
 
 #include <libvirt/virterror.h>
 #include <string.h>
@@ -130,7 +131,7 @@ bool rf_domain_restart_needed(virDomainPtr domain)
 bool rf_domain_autostart(const struct rf_node_guest *guest)
 {
     /* A cluster node that boots does not know yet whether the guest is still placed on it. */
-    return !guest->node->cluster && !guest->directory && rf_guest_settled(guest);
+    return !guest->node->cluster && !guest->directory && rf_guest_settled(guest) && !rf_guest_restoring(guest);
 }
 
 static bool starts_as_wanted(virDomainPtr domain, const struct rf_node_guest *guest)
@@ -145,7 +146,8 @@ static bool drives_as_wanted(virDomainPtr domain, const struct rf_node_guest *gu
     rf_autofree char *seed = rf_guest_seed_path(guest), *artefacts = rf_guest_artefacts_path(guest);
     rf_autofree char *text = virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE);
     const bool settled = rf_guest_settled(guest), more = !settled && rf_exists(artefacts);
-    return text && (strstr(text, seed) != NULL) == !settled && (strstr(text, artefacts) != NULL) == more;
+    return text && (strstr(text, seed) != NULL) == !settled && (strstr(text, artefacts) != NULL) == more &&
+           (strstr(text, "error_policy='stop'") != NULL) == rf_guest_restoring(guest);
 }
 
 static enum rf_probe domain_probe(struct rf_step_env *env, const void *arg, rf_error **err)

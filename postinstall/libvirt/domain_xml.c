@@ -28,6 +28,7 @@
 #include "postinstall/libvirt/platform.h"
 #include "postinstall/libvirt/tuning.h"
 #include "postinstall/libvirt/uefi.h"
+#include "postinstall/model/restoring.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -122,7 +123,8 @@ static void add_disk(xmlNode *devices, const struct rf_node_guest *guest, size_t
     const struct rf_guest_disk *listed = &disks.items[index];
     const bool block = tuned && listed->device;
     xmlNode *disk = rf_xml_add(devices, "disk", "type", block ? "block" : "file", "device", "disk", NULL);
-    rf_xml_add(disk, "driver", "name", "qemu", "type", "qcow2", "cache", "none", "discard", "unmap", NULL);
+    rf_xml_add(disk, "driver", "name", "qemu", "type", "qcow2", "cache", "none", "discard", "unmap", "error_policy",
+               tuned && rf_guest_restoring(guest) ? "stop" : NULL, NULL);
     rf_xml_add(disk, "source", block ? "dev" : "file", block ? listed->device : listed->image, NULL);
     add_target(disk, guest, listed->target + 1);
     if (index)

@@ -13,6 +13,7 @@
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/replica.h"
+#include "postinstall/model/restoring.h"
 
 #include <errno.h>
 #include <libvirt/virterror.h>
@@ -63,6 +64,8 @@ int rf_snapshot_room(struct rf_step_env *env, const rf_node_model *model, virDom
     const char *name = virDomainGetName(domain);
     virDomainInfo info = {0};
     struct rf_replica replica;
+    if (rf_restoring_refuse(model, name, err) < 0)
+        return -1;
     if (rf_replica_in_use(model->cluster, name, &replica)) /* its volume has a reserve for this */
         return 0;
     const int active = rf_domain_active(domain, err);
@@ -287,8 +290,8 @@ int rf_snapshot_before(struct rf_step_env *env, const struct rf_node_guest *gues
 {
     rf_autoerror rf_error *why = NULL;
     rf_autopoolturn struct rf_pool_turn turn = {0};
-    rf_autopoolshare struct rf_pool_share share = {0}; /* given back before the turn */
-    if (!rf_guest_settled(guest))
+    rf_autopoolshare struct rf_pool_share share = {0};         /* given back before the turn */
+    if (!rf_guest_settled(guest) || rf_guest_restoring(guest)) /* the plan postpones the changes that can wait */
         return 0;
     virConnectPtr connection = rf_libvirt_connect(guest->node->libvirt, err);
     if (!connection)

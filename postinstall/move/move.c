@@ -10,6 +10,7 @@
 #include "postinstall/model/bridges.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/restoring.h"
 #include "postinstall/move/source.h"
 #include "postinstall/move/target.h"
 
@@ -97,6 +98,7 @@ static int draft(struct rf_move *move, rf_error **err)
     if (!guest)
         return rf_fail(err, RF_BAD_MACHINE, "%s is not in the profile; add it again, or delete it", move->name);
     if (rf_placement_refuse(move->model, move->name, RF_PLACEMENT(RF_GUEST_LOST), err) < 0 ||
+        rf_restoring_refuse(move->model, move->name, err) < 0 ||
         rf_cluster_require_bridge(move->cluster, guest->asked, move->request->target, err) < 0 ||
         refuse_stray_disks(move, rf_guest_disk_count(guest), err) < 0)
         return -1;

@@ -2,6 +2,7 @@
 #include "profiles/schema/patterns_backup.h"
 
 #include "base/core/memory.h"
+#include "profiles/schema/patterns_cluster.h"
 
 #include <string.h>
 
@@ -16,6 +17,24 @@ const struct rf_choice rf_test_choices[] = {{"daily", RF_TEST_DAILY},
                                             {"monthly", RF_TEST_MONTHLY},
                                             {"never", RF_TEST_NEVER},
                                             {NULL, 0}};
+
+const struct rf_choice rf_restore_choices[] = {{"complete", RF_RESTORE_COMPLETE}, {"live", RF_RESTORE_LIVE}, {NULL, 0}};
+
+static char *check_hours(const char *text)
+{
+    const unsigned seconds = rf_interval_seconds(text);
+    if (seconds % 3600 == 0 && seconds <= 24 * 3600)
+        return NULL;
+    return rf_format("\"%s\" is not a whole number of hours from 1 to 24", text);
+}
+
+const struct rf_pattern rf_pattern_hours = {
+    .name = "number of hours",
+    .regex = RF_INTERVAL_REGEX,
+    .max = 12,
+    .wants = "a number with `h`, from \"1h\" to \"24h\"",
+    .check = check_hours,
+};
 
 static char *repository_mistake(const char *text)
 {

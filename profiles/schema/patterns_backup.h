@@ -4,5 +4,5 @@
 
 #include "profiles/schema/schema.h"
 
-extern const struct rf_pattern rf_pattern_repository;
-extern const struct rf_choice rf_prune_choices[], rf_test_choices[];
+extern const struct rf_pattern rf_pattern_repository, rf_pattern_hours;
+extern const struct rf_choice rf_prune_choices[], rf_test_choices[], rf_restore_choices[];

@@ -33,7 +33,7 @@ static char *check_interval(const char *text)
 
 const struct rf_pattern rf_pattern_interval = {
     .name = "time interval",
-    .regex = "^[1-9][0-9]{0,3} ?(m|min|minutes?|h|hours?|d|days?)$",
+    .regex = RF_INTERVAL_REGEX,
     .max = 12,
     .wants = "a number with `min`, `h` or `d`, for example \"15min\"",
     .check = check_interval,

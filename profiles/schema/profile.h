@@ -146,6 +146,7 @@ enum rf_fencing { RF_FENCING_WATCHDOG, RF_FENCING_SOFTDOG };
 
 enum rf_timing { RF_TIMING_STANDARD, RF_TIMING_LAN };
 
+enum rf_restore_mode { RF_RESTORE_COMPLETE, RF_RESTORE_LIVE };
 enum rf_prune { RF_PRUNE_NODE, RF_PRUNE_ELSEWHERE };
 
 /* Days between two restore tests. */
@@ -248,6 +249,12 @@ typedef struct rf_profile {
     struct {
         char *repository; /* NULL: no backups */
         char *at;         /* "02:00" */
+        char *every;      /* see rf_interval_seconds */
+        enum rf_restore_mode restore;
+        struct {
+            char *repository; /* or NULL */
+            enum rf_prune prune;
+        } copy;
         struct {
             unsigned daily, weekly, monthly, yearly;
         } keep;

@@ -93,6 +93,13 @@ static void check_restore(const struct rf_rule_run *run)
         rf_rule_report(run, "node.restore.before", "selects backups, but there is no `backup` section; add it");
 }
 
+static void check_backup_copy(const struct rf_rule_run *run)
+{
+    const char *first = run->profile->backup.repository, *second = run->profile->backup.copy.repository;
+    if (first && second && strcmp(first, second) == 0)
+        rf_rule_report(run, "backup.copy.repository", "equals `backup.repository`; name a second repository");
+}
+
 /* RFC 1918, 3, and the shared addresses of RFC 6598. */
 static bool private_network(uint32_t address, unsigned prefix)
 {
@@ -242,6 +249,7 @@ const struct rf_rule rf_rules[] = {
      check_handover},
     {"restore", "`node.restore` has both `url` and `sha256`, or neither. `before` requires them and `backup`.",
      check_restore},
+    {"backup-copy", "`backup.copy.repository` differs from `backup.repository`.", check_backup_copy},
     {"level", "`single` takes exactly one disk, `raid1` 2 to 24, `raid5` and `raid10` 3 to 24, `raid6` 4 to 24.",
      rf_rule_level},
     {"spares", "`single` has no spares; `storage.missing` and `storage.disks.spares` are mutually exclusive.",

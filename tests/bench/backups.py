@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Backup and restore of a running guest beside plain restic on its image file, both to a local repository.
+"""Backup of a running guest beside plain restic on its image file, both to a local repository.
 
 The data is random, so that neither side gains from compression or deduplication.
 """
@@ -51,7 +51,7 @@ def compare(node: BackupNode, gigabytes: int, add: Callable[[str, str, str], Non
         peaks.append(peak)
         add(f"{name}, {gigabytes} GB / plain restic", f"{seconds:.1f} s / {floor:.1f} s = {seconds / floor:.2f}", goal)
 
-    node.run("rm", "-rf", "/srv/local", "/srv/plain", "/srv/restored", f"{STATE}/backup")
+    node.run("rm", "-rf", "/srv/local", "/srv/plain", f"{STATE}/backup")
     node.configure("/srv/local")
     node.backup("login", input="")
     node.run("restic", "init", **PLAIN)
@@ -62,14 +62,11 @@ def compare(node: BackupNode, gigabytes: int, add: Callable[[str, str, str], Non
     row("1 % of segments changed", ["run", "box"], ["backup", DISK], "0.1" if gigabytes >= 10 else "")
     read = node.record()["success"]["read"] / (len(changed) * SEGMENT)
     add(f"bytes read / changed segments, {gigabytes} GB", f"{read:.2f}", "1.2")
-    node.virsh("destroy", "box")
-    row("restore", ["restore", "box"], ["restore", "latest", "--target", "/srv/restored"], "1.3")
-    node.run("qemu-img", "compare", DISK, f"/srv/restored{DISK}")
-    add(f"largest process of backup and restore, {gigabytes} GB", f"{max(peaks) / 1e6:.0f} MB", "1000 MB")
+    add(f"largest process of the backup, {gigabytes} GB", f"{max(peaks) / 1e6:.0f} MB", "1000 MB")
 
 
 def rows(add: Callable[[str, str, str], None], folder: str, program: str, sizes: tuple[int, ...]) -> None:
-    """Needs six times the largest size as free space."""
+    """Needs four times the largest size as free space."""
     node = BackupNode(folder, program)
     try:
         node.start()

@@ -27,11 +27,13 @@ import drives  # noqa: E402
 import failover  # noqa: E402
 import check  # noqa: E402
 import backups  # noqa: E402
+import first_boot  # noqa: E402
 import guests  # noqa: E402
 import imports  # noqa: E402
 import join  # noqa: E402
 import levels  # noqa: E402
 import replication  # noqa: E402
+import restores  # noqa: E402
 import users  # noqa: E402
 import web_page  # noqa: E402
 from richtfest_lab import host  # noqa: E402
@@ -86,18 +88,22 @@ def changed_source(folder):
     return copy
 
 
-def rows_run(table, options, folder):
-    """What somebody sees who has just cloned the project."""
-    if not options.cold:
-        return
-    clone = f"{folder}/clone"
+def make_run(folder, commit):
+    clone = f"{folder}/clone-{commit}"
     subprocess.run(["git", "clone", "-q", TOP, clone], check=True)
+    subprocess.run(["git", "-C", clone, "checkout", "-q", commit], check=True)
     env = {key: value for key, value in os.environ.items() if key not in ("BUILD", "CACHE", "MAKEFLAGS", "MAKELEVEL")}
     try:
-        seconds = timed(["make", "run"], cwd=clone, env=env)
-        table.add("`make run` in a fresh clone, until its guest is healthy", f"{seconds / 60:.1f} min", "20 min")
+        return timed(["make", "run"], cwd=clone, env=env)
     finally:
         subprocess.run(["make", "stop"], cwd=clone, env=env, check=False, stdout=subprocess.DEVNULL)
+
+
+def rows_run(table, options, folder):
+    """What somebody sees who has just cloned the project."""
+    if options.cold:
+        after, before = make_run(folder, "HEAD"), make_run(folder, "cb1405d8")
+        table.add("`make run` in a fresh clone / cb1405d8", restores.ratio(after, before), "0.5")
 
 
 def rows_build(table, options, folder):
@@ -271,6 +277,14 @@ def rows_backup(table, _options, folder):
     backups.rows(table.add, f"{folder}/backup", PROGRAM, sizes=(1, 10))
 
 
+def rows_restore(table, _options, folder):
+    restores.rows(table.add, f"{folder}/restore", PROGRAM)
+
+
+def rows_first_boot(table, _options, folder):
+    first_boot.rows(table.add, f"{folder}/first-boot", PROGRAM)
+
+
 def rows_drives(table, _options, folder):
     drives.rows(table.add, f"{folder}/drives")
 
@@ -293,7 +307,8 @@ def rows_page(table, _options, folder):
 
 ROWS = {"run": rows_run, "build": rows_build, "iso": rows_iso, "install": rows_install, "levels": rows_levels, "memory": rows_memory,
         "guests": rows_guests, "page": rows_page, "join": rows_join, "backup": rows_backup, "move": rows_move, "ha": rows_ha, "check": rows_check,
-        "import": rows_import, "replication": rows_replication, "users": rows_users, "drives": rows_drives}
+        "import": rows_import, "replication": rows_replication, "users": rows_users, "drives": rows_drives,
+        "restore": rows_restore, "first-boot": rows_first_boot}
 
 
 def write_page(table):

@@ -4,6 +4,7 @@
 import dataclasses
 import pathlib
 import subprocess
+import urllib.parse
 
 import pytest
 
@@ -13,6 +14,7 @@ from richtfest_lab.inputs import profile
 from richtfest_lab.inputs.iso import Iso
 from richtfest_lab.network import rest_server
 from richtfest_lab.network.httpd import GUEST_SEES, Server
+from richtfest_lab.network.slow_link import SlowLink
 from richtfest_lab.nodes import drill, kept, small
 from richtfest_lab.nodes.reports import Reports
 from richtfest_lab.vm.disks import Disk
@@ -106,3 +108,47 @@ def test_the_iso_brings_the_customer_back(lab, built_iso, program, key, kinit, s
         node.sudo(f"richtfest backup test {drill.GUEST}", timeout=SECONDS)
         assert wait_for(lambda: new.reports.find(f"backup-test/{drill.GUEST}", "done"), "the test's report")
         assert node.status()["backup"]["healthy"]
+
+
+@pytest.fixture
+def link(repository):
+    with SlowLink(None, "127.0.0.1", 0, urllib.parse.urlsplit(repository.removeprefix("rest:")).port) as made:
+        yield made
+
+
+def test_a_live_rebuild_survives_a_power_cut(lab, built_iso, program, key, shipped_profile, link):
+    def profile_for(site):
+        text = profile.for_lab(shipped_profile, key, site.url("/report")).remove("guests")
+        profile.shrink(text, cores=host.nesting_cores(), memory=MEMORY)
+        return f"{text.text.rstrip()}\n{drill.GUESTS}"
+
+    repository = f"rest:http://{GUEST_SEES}:{link.server_address[1]}/customer"
+    backup = f"backup: {{repository: '{repository}', prune: elsewhere, test: never, restore: live}}\n"
+    with Server(free_port(), reports=Reports(lab.path("old.jsonl"))) as old:
+        old.pages[kept.PAGE] = profile_for(old)
+        iso = Iso(built_iso, lab.path("node.iso"), program, nesting=True).profile_url(old.url(kept.PAGE))
+        node = install(lab, "old", iso, old, key)
+        drill.put_mark(node)
+        node.sudo(f"tee {drill.PROFILE}", input=profile_for(old) + backup)
+        node.sudo("richtfest backup login", input=rest_server.CREDENTIALS)
+        exported = node.sudo("richtfest state export").stdout
+        node.sudo("richtfest backup run", timeout=SECONDS)
+        lab.drop(node.machine)
+
+    state_key, sealed, sha256 = sealed_again(lab, key, exported)
+    with Server(free_port(), reports=Reports(lab.path("new.jsonl"))) as new:
+        text = profile.Profile(profile_for(new) + backup)
+        text.set("node.restore", {"url": new.url("/state"), "sha256": sha256})
+        new.pages.update({kept.PAGE: text.text, "/state": sealed})
+        link.rate = 600_000  # so that the pull outlasts the boot
+        node = install(lab, "new", iso.profile_url(new.url(kept.PAGE), "--state-key", state_key), new, key)
+        drill.in_guest(node, "echo written during the restore >/var/lib/later && sync")
+        assert "backing file" in node.sudo(f"qemu-img info -U /var/lib/libvirt/images/{drill.GUEST}.qcow2").stdout
+        node.machine.power_cut()
+        link.rate = 0
+        node.machine.start()
+        wait_for(lambda: new.reports.find(f"backup-restore/{drill.GUEST}/live", "done"), "the pull", SECONDS, 5)
+        small.wait_healthy(node.wait_ssh(180))
+        drill.check_mark(node)
+        assert drill.in_guest(node, "cat /var/lib/later") == "written during the restore\n"
+        assert "restores" not in node.status()["backup"]

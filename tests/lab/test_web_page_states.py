@@ -279,6 +279,20 @@ def test_backup_progress_and_a_failed_restore(visit):
     assert changes(page) == ["guest shutdown --json -- crm", f"backup restore --json --at {'4f2a91c8' * 8} -- crm"]
 
 
+def test_a_live_restore_is_offered_and_shows_its_progress(visit):
+    sample = samples.healthy()
+    sample["status"]["backup"]["restores"] = [{"guest": "ts1", "done": 10**9, "total": 4 * 10**9, "seconds_left": 600}]
+    page = visit(sample, "backups")
+    page.expect("#restores", "1 GB of 4 GB")
+    picture(page, "live-restore")
+    page.open("Restore", row="4f2a91c8")
+    page.type("crm")
+    page.click("Start at once, and fetch the data in the background")
+    page.click("Restore")
+    page.finish()
+    assert changes(page)[1:] == [f"backup restore --json --at {'4f2a91c8' * 8} --live -- crm"]
+
+
 def test_a_profile_is_checked_planned_and_applied(visit):
     page = visit(samples.healthy(), "profile")
     page.edit("raid1", "raid7")

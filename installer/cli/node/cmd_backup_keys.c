@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "installer/cli/node/backup_command.h"
 #include "postinstall/backup/keys.h"
+#include "postinstall/backup/offsite.h"
 #include "postinstall/backup/records.h"
 #include "postinstall/backup/rotation.h"
 #include "postinstall/backup/survey.h"
@@ -25,6 +26,28 @@ static json_t *read_credentials(rf_error **err)
     return NULL;
 }
 
+static int try_copy(const rf_node_model *model, const char *keys, rf_error **err)
+{
+    if (!model->profile->backup.copy.repository || model->profile->backup.read_only)
+        return 0;
+    rf_autorestic rf_restic *copy = rf_offsite_create(model, keys, err);
+    return copy ? 0 : -1;
+}
+
+static bool concerns_copy(const json_t *given)
+{
+    return json_object_get(given, "COPY_REST_USERNAME") || json_object_get(given, "COPY_REST_PASSWORD");
+}
+
+static int bind_to_copy(const rf_profile *profile, json_t *given, rf_error **err)
+{
+    if (!concerns_copy(given) || json_object_get(given, "COPY_REST_REPOSITORY"))
+        return 0;
+    if (!profile->backup.copy.repository)
+        return rf_fail(err, RF_BAD_PROFILE, "the node's profile has no `backup.copy`; apply one that has it first");
+    return json_object_set_new(given, "COPY_REST_REPOSITORY", json_string(profile->backup.copy.repository));
+}
+
 /* Tries the new values on a copy of the keys, so that a typing error cannot stop the scheduled backups. */
 static int store_credentials(rf_runner *runner, const rf_node_model *model, const json_t *given, rf_error **err)
 {
@@ -34,7 +57,7 @@ static int store_credentials(rf_runner *runner, const rf_node_model *model, cons
         return -1;
     rf_autorestic rf_restic *restic = rf_restic_new(model->profile, keys, NULL, err);
     rf_autojson json_t *snapshots = restic ? rf_restic_snapshots(restic, true, err) : NULL;
-    if (!snapshots)
+    if (!snapshots || (concerns_copy(given) && try_copy(model, keys, err) < 0))
         return rf_wrap(err, "the input was not stored");
     return rf_backup_keys_writable(model) ? rf_backup_credentials_store(stored, given, err)
                                           : rf_backup_keys_submit(model->cluster, runner, keys, true, err);
@@ -50,7 +73,8 @@ static int log_in(rf_error **err)
         rf_survey_check_storage(model, err) < 0)
         return -1;
     rf_autojson json_t *given = read_credentials(err);
-    if (!given || (json_object_size(given) && rf_backup_keys_separate(model, err) < 0) ||
+    if (!given || bind_to_copy(model->profile, given, err) < 0 ||
+        (json_object_size(given) && rf_backup_keys_separate(model, err) < 0) ||
         rf_backup_keys_ensure(command.env.runner, model, err) < 0 || rf_backup_use_next_ssh_key(model, err) < 0)
         return -1;
     rf_autofree char *public = rf_backup_keys_path(model, "ssh_key.pub"), *ssh_key = rf_read_line(public);
@@ -58,7 +82,8 @@ static int log_in(rf_error **err)
         fprintf(stderr, "The SFTP account must accept this key:\n%s\n", ssh_key);
     if (json_object_size(given) && store_credentials(command.env.runner, model, given, err) < 0)
         return -1;
-    if (rf_backup_open(&command.backup, RF_BACKUP_CREATE, err) < 0 ||
+    rf_autofree char *keys = rf_backup_keys_path(model, "");
+    if (rf_backup_open(&command.backup, RF_BACKUP_CREATE, err) < 0 || try_copy(model, keys, err) < 0 ||
         rf_backup_finish_rotation(&command.backup, err) < 0)
         return -1;
     rf_autojson json_t *findings = rf_survey_findings(model);
@@ -125,6 +150,7 @@ const struct rf_subcommand rf_cmd_backup_login = {
     .summary = "store the backup server's credentials and create the repository",
     .help = "Reads NAME=VALUE lines from standard input, and stores them if they work. An empty value removes one.\n"
             "  REST server          RESTIC_REST_USERNAME, RESTIC_REST_PASSWORD\n"
+            "  Second REST server   COPY_REST_USERNAME, COPY_REST_PASSWORD, for `backup.copy`\n"
             "  S3                   AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_DEFAULT_REGION\n"
             "  SFTP                 none; the command prints the node's public key\n"
             "  Private CA           RESTIC_CACERT, the path of a PEM file that is copied\n"

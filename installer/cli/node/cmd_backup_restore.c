@@ -8,6 +8,7 @@
 #include "installer/run/node_lock.h"
 #include "postinstall/backup/conflict.h"
 #include "postinstall/backup/files.h"
+#include "postinstall/backup/live.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/guest_file.h"
@@ -15,11 +16,14 @@
 #include "postinstall/probe/probe.h"
 #include "postinstall/restore.h"
 
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
 #include <string.h>
 #include <time.h>
 
 struct options {
-    bool json;
+    bool json, live, accept_loss;
     const char *at, *output, *disk;
 };
 
@@ -108,15 +112,36 @@ static int lock_node(struct rf_lock *ret_lock, rf_error **err)
     return rf_node_lock(RF_RUN_DIR, "richtfest backup restore", ret_lock, NULL, err);
 }
 
-static int work_restore(struct rf_backup *backup, const struct rf_node_guest *guest, const void *at, json_t *details,
+static int work_restore(struct rf_backup *backup, const struct rf_node_guest *guest, const void *data, json_t *details,
                         rf_error **err)
 {
-    if (rf_guest_restore(backup, guest, at, lock_node, details, err) < 0)
+    const struct options *options = data;
+    const enum rf_restore_mode mode = options->live ? RF_RESTORE_LIVE : RF_RESTORE_COMPLETE;
+    if (rf_guest_restore(backup, guest, options->at, mode, lock_node, details, err) < 0)
         return -1;
     if (rf_json_string(details, "kept"))
         rf_step_note(backup->env, "the previous disk is kept as %s; remove it when you no longer need it",
                      rf_json_string(details, "kept"));
     return 0;
+}
+
+/* `apply` needs the node's mount namespace, which the restore has left. */
+static int start_restored(struct rf_backup_command *command, int mounts, bool json)
+{
+    rf_error *error = NULL;
+    rf_backup_command_end(command, "starting the guest; its data keeps arriving in the background");
+    rf_backup_command_close(command);
+    if (unshare(CLONE_FS) == 0 && setns(mounts, CLONE_NEWNS) == 0)
+        execv("/proc/self/exe", (char *const *)RF_ARGV("richtfest", "apply", "--node", json ? "--json" : NULL));
+    rf_fail_errno(&error, RF_FAILED, errno, "cannot run 'richtfest apply --node'");
+    return rf_say_error(error);
+}
+
+static int accept_loss(struct rf_backup_command *command, const struct rf_node_guest *guest, bool json)
+{
+    rf_backup_command_report(command, json);
+    rf_live_accept_loss(&command->env, guest, &command->failures);
+    return rf_backup_command_end(command, "these ranges now read as zeroes; check the guest's file systems and data");
 }
 
 static int restore(const struct rf_subcommand *self, int argc, char **argv)
@@ -130,13 +155,19 @@ static int restore(const struct rf_subcommand *self, int argc, char **argv)
         return RF_USAGE;
     if (count != 1)
         return rf_say_usage(self, "expected one guest");
+    if (options.accept_loss && (options.live || options.at))
+        return rf_say_usage(self, "--accept-loss concerns the running restore, and takes neither --live nor --at");
     if (rf_backup_command_open(&command, &error) < 0 || rf_backup_configured(command.node.model, &error) < 0)
         return rf_say_error(error);
     const struct rf_node_guest *guest = rf_backup_command_guest(&command, words[0], &error);
+    if (guest && options.accept_loss)
+        return accept_loss(&command, guest, options.json);
     if (!guest || rf_guest_may_replace_disk(guest, &error) < 0) /* a refusal is no reason for an alert */
         return rf_say_error(error);
     rf_backup_command_report(&command, options.json);
-    rf_backup_command_job(&command, (struct rf_job){RF_JOB_RESTORE, guest}, work_restore, options.at);
+    rf_autofd int mounts = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
+    if (rf_backup_command_job(&command, (struct rf_job){RF_JOB_RESTORE, guest}, work_restore, &options) && options.live)
+        return start_restored(&command, mounts, options.json);
     rf_autofree char *message = rf_format("restored %s; run 'richtfest apply --node' to start it%s", words[0],
                                           guest->recipe->serves_directory ? " and to re-enrol the domain members" : "");
     return rf_backup_command_end(&command, message);
@@ -227,6 +258,9 @@ static const struct rf_option list_options[] = {RF_OPTION_FLAG(struct options, j
                                                 {0}};
 static const struct rf_option restore_options[] = {
     AT_OPTION,
+    RF_OPTION_FLAG(struct options, live, "live", "start the guest at once, and fetch its data in the background"),
+    RF_OPTION_FLAG(struct options, accept_loss, "accept-loss",
+                   "finish a live restore without the data that it reports lost"),
     RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines"),
     {0}};
 static const struct rf_option files_options[] = {
@@ -247,12 +281,14 @@ const struct rf_subcommand rf_cmd_backup_list = {
 
 const struct rf_subcommand rf_cmd_backup_restore = {
     .name = "backup restore",
-    .usage = "GUEST [--at TIME|ID] [--json]",
+    .usage = "GUEST [--at TIME|ID] [--live | --accept-loss] [--json]",
     .summary = "replace a guest with its backup, keeping the old disk as a file",
     .options = restore_options,
     .help =
         "Shut the guest down first. TIME is local, as in \"2026-03-01\" or \"2026-03-01 14:30\"; the default is the\n"
-        "newest backup of the guest's current disk. The guest's snapshots stay with the old disk.\n",
+        "newest backup of the guest's current disk. The guest's snapshots stay with the old disk.\n"
+        "An interrupted restore resumes when repeated. --live applies the profile and returns once the guest is "
+        "healthy.\n",
     .run = restore,
 };
 

@@ -1,16 +1,20 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* richtfest backup run, test, check, prune, and the timer's due and cleanup. */
+/* richtfest backup run, test, check, prune, copy, and the timer's due and cleanup. */
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "installer/cli/node/backup_command.h"
 #include "installer/run/node_lock.h"
 #include "installer/system/identity.h"
+#include "postinstall/backup/live.h"
 #include "postinstall/backup/maintain.h"
+#include "postinstall/backup/offsite.h"
+#include "postinstall/backup/partial.h"
 #include "postinstall/backup/restore_test.h"
 #include "postinstall/backup/save.h"
 #include "postinstall/backup/schedule.h"
 #include "postinstall/backup/survey.h"
 #include "postinstall/cluster/recovery.h"
+#include "postinstall/model/restoring.h"
 
 #include <string.h>
 
@@ -41,6 +45,14 @@ static int work_node(struct rf_backup *backup, const struct rf_node_guest *guest
     return rf_backup_node(backup, identity, details, err);
 }
 
+static int work_copy(struct rf_backup *backup, const struct rf_node_guest *guest, const void *data, json_t *details,
+                     rf_error **err)
+{
+    (void)guest;
+    (void)data;
+    return rf_offsite_update(backup, details, err);
+}
+
 static int work_prune(struct rf_backup *backup, const struct rf_node_guest *guest, const void *data, json_t *details,
                       rf_error **err)
 {
@@ -62,11 +74,9 @@ static int work_test(struct rf_backup *backup, const struct rf_node_guest *guest
     return rf_restore_test(backup, guest, ((const struct options *)data)->at, details, err);
 }
 
-static rf_job_work *const works[RF_JOB_KINDS] = {[RF_JOB_BACKUP] = work_guest,
-                                                 [RF_JOB_NODE] = work_node,
-                                                 [RF_JOB_PRUNE] = work_prune,
-                                                 [RF_JOB_CHECK] = work_check,
-                                                 [RF_JOB_TEST] = work_test};
+static rf_job_work *const works[RF_JOB_KINDS] = {
+    [RF_JOB_BACKUP] = work_guest, [RF_JOB_NODE] = work_node,   [RF_JOB_COPY] = work_copy,
+    [RF_JOB_PRUNE] = work_prune,  [RF_JOB_CHECK] = work_check, [RF_JOB_TEST] = work_test};
 
 /* The scheduled jobs in the order in which they run. All start to wait now, however long the first one takes. */
 static struct rf_job *agenda(const rf_node_model *model, size_t *ret_count)
@@ -108,6 +118,27 @@ static int run_kind(struct rf_backup_command *command, enum rf_job_kind kind, ch
     return rf_backup_command_end(command, "finished");
 }
 
+/* A live restore holds a lock that these would wait for. */
+static bool waits_for_restore(const rf_node_model *model, enum rf_job_kind kind)
+{
+    return (kind == RF_JOB_PRUNE || kind == RF_JOB_CHECK) && rf_live_any(model);
+}
+
+static int permit(const rf_node_model *model, enum rf_job_kind kind, rf_error **err)
+{
+    if (kind != RF_JOB_CHECK && kind != RF_JOB_TEST && rf_backup_writable(model, err) < 0)
+        return -1;
+    if (kind == RF_JOB_PRUNE && model->profile->backup.prune != RF_PRUNE_NODE)
+        return rf_fail(err, RF_FAILED,
+                       "the profile has `backup.prune: elsewhere`; prune from the machine that may delete");
+    if (kind == RF_JOB_COPY && !model->profile->backup.copy.repository)
+        return rf_fail(err, RF_BAD_PROFILE, "the node's profile has no `backup.copy`; see docs/how-to/backup.md");
+    if (waits_for_restore(model, kind))
+        return rf_fail(err, RF_FAILED,
+                       "a live restore has locked the repository; 'richtfest status' shows its progress");
+    return 0;
+}
+
 static int run_by_hand(const struct rf_subcommand *self, int argc, char **argv, enum rf_job_kind kind)
 {
     struct options options = {0};
@@ -122,14 +153,11 @@ static int run_by_hand(const struct rf_subcommand *self, int argc, char **argv, 
     if (rf_backup_command_open(&command, &error) < 0 || rf_backup_configured(command.node.model, &error) < 0)
         return rf_say_error(error);
     for (int i = 0; i < count; i++)
-        if (!rf_backup_command_guest(&command, names[i], &error))
+        if (!rf_backup_command_guest(&command, names[i], &error) ||
+            (kind == RF_JOB_BACKUP && rf_restoring_refuse(command.node.model, names[i], &error) < 0))
             return rf_say_error(error);
-    if ((kind == RF_JOB_BACKUP || kind == RF_JOB_PRUNE) && rf_backup_writable(command.node.model, &error) < 0)
+    if (permit(command.node.model, kind, &error) < 0)
         return rf_say_error(error);
-    if (kind == RF_JOB_PRUNE && command.node.profile->backup.prune != RF_PRUNE_NODE) {
-        rf_fail(&error, RF_FAILED, "the profile has `backup.prune: elsewhere`; prune from the machine that may delete");
-        return rf_say_error(error);
-    }
     rf_backup_command_report(&command, options.json);
     return run_kind(&command, kind, names, count, &options);
 }
@@ -147,6 +175,11 @@ static int test(const struct rf_subcommand *self, int argc, char **argv)
 static int check(const struct rf_subcommand *self, int argc, char **argv)
 {
     return run_by_hand(self, argc, argv, RF_JOB_CHECK);
+}
+
+static int copy(const struct rf_subcommand *self, int argc, char **argv)
+{
+    return run_by_hand(self, argc, argv, RF_JOB_COPY);
 }
 
 static int prune(const struct rf_subcommand *self, int argc, char **argv)
@@ -198,6 +231,9 @@ static bool may_start(const rf_node_model *model, struct rf_job job)
     rf_autolock struct rf_lock lock = {0};
     if (job.kind != RF_JOB_BACKUP && job.kind != RF_JOB_NODE && !has_backup(model, job.guest))
         return false;
+    rf_autojson json_t *copying = rf_job_record(model, (struct rf_job){RF_JOB_COPY, NULL});
+    if (waits_for_restore(model, job.kind) || (job.kind == RF_JOB_PRUNE && json_object_get(copying, "running")))
+        return false;
     return rf_node_lock_try(RF_RUN_DIR, "richtfest backup due", &lock, NULL) > 0;
 }
 
@@ -214,13 +250,13 @@ static void report_overdue(struct timer *timer, struct rf_job job)
 {
     const rf_node_model *model = timer->command.node.model;
     rf_autojson json_t *record = rf_survey_record(model, job);
-    const bool overdue = rf_job_overdue(job.kind, record, time(NULL));
+    const bool overdue = rf_job_overdue(model->profile, job.kind, record, time(NULL));
     if (overdue == json_is_true(json_object_get(record, "overdue")))
         return;
     rf_autofree char *id = rf_job_id(job), *step = rf_format("%s/overdue", id), *title = rf_job_title(job);
     rf_autofree char *message =
-        overdue ? rf_format("overdue: none has succeeded for more than %d hours; see 'richtfest status'",
-                            RF_BACKUP_OVERDUE_HOURS)
+        overdue ? rf_format("overdue: none has succeeded for more than %u hours; see 'richtfest status'",
+                            rf_backup_overdue_hours(model->profile))
                 : rf_strdup("no longer overdue");
     rf_emit(reporting(timer)->env.events, &(struct rf_event){.step = step,
                                                              .title = title,
@@ -231,10 +267,26 @@ static void report_overdue(struct timer *timer, struct rf_job job)
     rf_job_note(model, job, "overdue", json_boolean(overdue));
 }
 
+static bool is_due(const rf_node_model *model, struct rf_job job)
+{
+    rf_autojson json_t *record = rf_survey_record(model, job);
+    return !json_object_get(record, "running") &&
+           (rf_job_due(model->profile, job.kind, record, time(NULL)) || placement_changed(model, job) ||
+            (job.kind == RF_JOB_COPY && rf_offsite_behind(model)));
+}
+
+static void start(struct timer *timer, struct rf_job job)
+{
+    static const struct options defaults = {.scheduled = true};
+    if (job.kind == RF_JOB_COPY) /* if it never starts, it becomes overdue */
+        rf_run_argv(timer->command.env.runner, RF_ARGV("systemctl", "start", "--no-block", RF_OFFSITE_UNIT), NULL);
+    else
+        rf_backup_command_job(reporting(timer), job, works[job.kind], &defaults);
+}
+
 static int due(const struct rf_subcommand *self, int argc, char **argv)
 {
     RF_CLEANUP(timer_close) struct timer timer = {0};
-    const struct options defaults = {.scheduled = true};
     rf_error *error = NULL;
     size_t count;
     if (!rf_read_options_only(self, argc, argv, NULL))
@@ -243,15 +295,13 @@ static int due(const struct rf_subcommand *self, int argc, char **argv)
         return rf_say_error(error);
     const rf_node_model *model = timer.command.node.model;
     recover_jobs(&timer, NULL);
+    rf_partial_expire(model);
     rf_autofree struct rf_job *jobs = agenda(model, &count);
     if (model->profile->backup.repository && rf_survey_due(model))
         rf_backup_open(&timer.command.backup, RF_BACKUP_READ, NULL); /* `status` reports the findings or the failure */
     for (size_t i = 0; i < count; i++) {
-        rf_autojson json_t *record = rf_survey_record(model, jobs[i]);
-        if (!json_object_get(record, "running") &&
-            (rf_job_due(model->profile, jobs[i].kind, record, time(NULL)) || placement_changed(model, jobs[i])) &&
-            may_start(model, jobs[i]))
-            rf_backup_command_job(reporting(&timer), jobs[i], works[jobs[i].kind], &defaults);
+        if (is_due(model, jobs[i]) && may_start(model, jobs[i]))
+            start(&timer, jobs[i]);
         report_overdue(&timer, jobs[i]);
     }
     return timer.reporting ? rf_backup_command_end(&timer.command, "the scheduled backup jobs have ended") : RF_OK;
@@ -325,6 +375,14 @@ const struct rf_subcommand rf_cmd_backup_prune = {
     .summary = "delete the backups that `backup.keep` no longer covers",
     .options = prune_options,
     .run = prune,
+};
+
+const struct rf_subcommand rf_cmd_backup_copy = {
+    .name = "backup copy",
+    .usage = "[--json]",
+    .summary = "copy new backups to the second repository now",
+    .options = prune_options,
+    .run = copy,
 };
 
 const struct rf_subcommand rf_cmd_backup_due = {

@@ -53,6 +53,7 @@ cockpit.locale({
         "Existing users": "Vorhandene Benutzer",
         "Fail over": "Failover ausführen",
         "Fail over $0": "Failover von $0",
+        "Fetched": "Geladen",
         "Given name": "Vorname",
         "Groups": "Gruppen",
         "High availability needs attention": "Die Hochverfügbarkeit braucht Aufmerksamkeit",
@@ -62,7 +63,10 @@ cockpit.locale({
         "Interval": "Intervall",
         "Last transfer": "Letzte Übertragung",
         "Line": "Zeile",
+        "Live restores": "Laufende Wiederherstellungen",
         "Locked out": "Gesperrt",
+        "New data is not backed up until the restore has finished.":
+            "Neue Daten werden erst nach dem Ende der Wiederherstellung gesichert.",
         "New groups": "Neue Gruppen",
         "New users": "Neue Benutzer",
         "No copy yet": "Noch keine Kopie",
@@ -91,8 +95,10 @@ cockpit.locale({
         "Replication of $0": "Replikation von $0",
         "Reset password": "Passwort zurücksetzen",
         "Search": "Suchen",
+        "Second repository": "Zweites Repository",
         "Shut the guest down for the move, which sends only the last changes":
             "Den Gast für den Umzug herunterfahren; dann werden nur die letzten Änderungen übertragen",
+        "Start at once, and fetch the data in the background": "Sofort starten und die Daten im Hintergrund laden",
         "Surname": "Nachname",
         "The backups need attention": "Handlungsbedarf bei den Sicherungen",
         "The guest starts on $0 from its copy. If $1 is only cut off, the guest runs twice.":
@@ -102,6 +108,7 @@ cockpit.locale({
         "The heartbeat is not delivered": "Der Heartbeat wird nicht zugestellt",
         "The latest changes have not reached: $0": "Die letzten Änderungen fehlen noch auf: $0",
         "The password is shown only now.": "Das Passwort wird nur jetzt angezeigt.",
+        "Time left": "Restzeit",
         "Users must first change their password at $0": "Benutzer müssen ihr Passwort zuerst unter $0 ändern",
         "The passwords can be downloaded only now.": "Die Passwörter lassen sich nur jetzt herunterladen.",
         "The profile has no domain controller.": "Das Profil enthält keinen Domänencontroller.",

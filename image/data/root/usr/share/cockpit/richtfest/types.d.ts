@@ -69,7 +69,7 @@ interface Status {
     updates: Updates;
     vpn: { peers: string[] };
     security: { ssh_from: string[] | null; cockpit_from: string[] | null; totp: boolean };
-    backup?: { repository: string; healthy: boolean; key_exported: boolean; jobs: Job[] };
+    backup?: { repository: string; healthy: boolean; key_exported: boolean; jobs: Job[]; restores?: LiveRestore[] };
     replication?: { guests: Replication[] };
     cluster?: { id: string; healthy: boolean; problem?: string };
 }
@@ -83,6 +83,7 @@ interface LoadPoint { time: number; node: Load; guests: Record<string, Load | un
 interface RunEvent { time: string; state: string; step?: string; title?: string; message?: string; done?: number;
                      total?: number; unit?: string }
 interface Snapshot { name: string; taken: number; description?: string | null }
+interface LiveRestore { guest: string; done?: number; total?: number; seconds_left?: number; problem?: string }
 interface Backup { id: string; time: number; size: number; guest?: string; other_disk?: boolean; future?: boolean }
 interface Step { id: string; title: string; destroys: string | null; done: boolean }
 interface ProfileError { line: number | null; key: string | null; message: string }

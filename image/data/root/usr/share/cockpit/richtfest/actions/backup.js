@@ -4,7 +4,7 @@
 import { _, dateTime } from "../lib/format.js";
 import { alert } from "../lib/widgets.js";
 import { APPLY_STORED, newDiskWarning } from "./apply.js";
-import { field, textInput } from "./dialog.js";
+import { checkbox, field, textInput } from "./dialog.js";
 import { confirmTask, runTask } from "./task.js";
 
 /** @param {string} [guest] default: all guests and the node's identity */
@@ -17,7 +17,7 @@ export const testRestore = guest =>
 
 /** @param {Guest} guest @param {Backup} backup */
 export function restore({ name, state }, backup) {
-    const typed = field("");
+    const typed = field(""), live = field(false);
     confirmTask({
         title: _("Restore $0", name),
         label: _("Restore"),
@@ -27,10 +27,13 @@ export function restore({ name, state }, backup) {
             alert("warning", _("$0 returns to its state of $1.", name, dateTime(backup.time))),
             _("The guest is shut down, restored, and started by applying the profile. Its current disk is kept."),
             textInput(_("Type $0 to confirm", name), typed),
+            checkbox(_("Start at once, and fetch the data in the background"), live),
             newDiskWarning(),
         ],
         commands: () => [...state === "not defined" ? [] : [{ words: ["guest", "shutdown", "--json", "--", name] }],
-                         { words: ["backup", "restore", "--json", "--at", backup.id, "--", name] }, APPLY_STORED],
+                         { words: ["backup", "restore", "--json", "--at", backup.id, ...live.value ? ["--live"] : [],
+                                   "--", name] },
+                         ...live.value ? [] : [APPLY_STORED]],
         hint: _("If the guest is off now, apply the profile to start it."),
     });
 }

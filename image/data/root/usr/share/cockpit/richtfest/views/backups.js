@@ -2,11 +2,11 @@
 // Backup jobs, restore tests and the stored backups.
 
 import { h } from "../lib/dom.js";
-import { _, dateTime, size } from "../lib/format.js";
+import { _, dateTime, duration, size } from "../lib/format.js";
 import { jobVerdict } from "../lib/health.js";
 import { storedBackups } from "../lib/lookup.js";
 import { store } from "../lib/store.js";
-import { adminButton, age, alert, card, empty, facts, loaded, needsAdmin, state, subtle, table }
+import { adminButton, age, alert, bar, card, empty, facts, loaded, needsAdmin, state, subtle, table }
     from "../lib/widgets.js";
 
 export const backupActions = () => import("../actions/backup.js");
@@ -57,15 +57,25 @@ export function backupTable(status, guest) {
         _("There are no backups yet.")));
 }
 
+/** @param {LiveRestore} restore @returns {Child[]} */
+const restoreRow = ({ guest, done = 0, total, seconds_left: left, problem }) => [
+    guest,
+    total ? [bar(100 * done / total, guest), subtle(_("$0 of $1", size(done), size(total)))] : "–",
+    problem ? state({ tone: "danger", text: problem }) : left === undefined ? "–" : duration(left),
+];
+
 /** @param {Status} status */
 export function view(status) {
     if (!status.backup)
         return card("jobs", _("Backups"), empty(_("Backups are not configured. Add a backup section to the profile.")));
-    const { jobs, repository, key_exported: exported } = status.backup;
+    const { jobs, repository, restores, key_exported: exported } = status.backup;
     const guests = jobs.flatMap(job => job.kind === "backup" && job.guest ? [job.guest] : []);
     return [
         !exported && alert("warning", _("The backup password exists only on this node"),
                            _("Run “richtfest state export” and keep the file elsewhere.")),
+        restores && card("restores", _("Live restores"), [
+            table([_("Guest"), _("Fetched"), _("Time left")], restores.map(restoreRow), ""),
+            subtle(_("New data is not backed up until the restore has finished."))]),
         card("jobs", _("Backups"), table([_("Guest"), _("Last backup"), _("Last restore test"), ""],
                                          guests.map(guest => guestRow(jobs, guest)), _("No guest is backed up.")),
              adminButton(_("Back up all"), async () => (await backupActions()).backUp(), { small: true })),
@@ -73,6 +83,7 @@ export function view(status) {
             [_("Address"), repository],
             [_("Node identity"), jobCell(findJob(jobs, "backup-node"))],
             [_("Integrity check"), jobCell(findJob(jobs, "backup-check"))],
+            [_("Second repository"), jobCell(findJob(jobs, "backup-copy"))],
             [_("Pruning"), jobCell(findJob(jobs, "backup-prune"))],
         ])),
         card("backups", _("Stored backups"), backupTable(status)),

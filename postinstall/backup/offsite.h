@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* The second repository, `backup.copy`. It has the first one's password, and can take its place. */
+#pragma once
+
+#include "postinstall/backup/context.h"
+
+#define RF_OFFSITE_UNIT "richtfest-backup-copy.service"
+
+/* Opens it with the keys in the directory `keys`, and creates it if it is missing. The caller frees the result. */
+rf_restic *rf_offsite_create(const rf_node_model *model, const char *keys, rf_error **err);
+
+/* Copies this node's new backups. Once a day it also applies `backup.keep`, and once a week it checks a part of the
+ * data. Sets "repository", "copied", "pruned" and "checked" in `details`. */
+int rf_offsite_update(struct rf_backup *backup, json_t *details, rf_error **err);
+
+/* Whether a backup has ended since the last copy began, and that copy did not fail. */
+bool rf_offsite_behind(const rf_node_model *model);

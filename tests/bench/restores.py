@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Live and complete restores from a REST server, of a Debian guest with random data on a second disk."""
+
+import contextlib
+import os
+import pathlib
+import shutil
+import time
+from collections.abc import Callable
+
+from richtfest_lab import host
+from richtfest_lab.benches.container import TOP
+from richtfest_lab.guests import recipe_lab
+from richtfest_lab.network import rest_server
+from richtfest_lab.nodes.container_node import POOL
+from richtfest_lab.nodes.container_site import RELEASE_PROGRAM
+from richtfest_lab.nodes.restore_node import REPOSITORY, RestoreNode
+
+PART = 250 << 20
+PROFILE = f"""backup: {{repository: '{REPOSITORY}', test: never}}
+guests:
+  - {{name: box, recipe: debian, cores: 1, memory: 512 MB, disk: 8 GB, data_disks: [{{size: 20 GB}}]}}
+"""
+Add = Callable[[str, str, str], None]
+
+
+def timed(node: RestoreNode, *command: str, flush: bool = True) -> float:
+    node.run("sh", "-c", f"rm -rf {POOL}/box.before-* /root/plain; sync")
+    started = time.monotonic()
+    process = node.spawn(*command)
+    output = process.communicate()[0]
+    assert process.returncode == 0, output
+    if flush:
+        os.sync()
+    return time.monotonic() - started
+
+
+def ratio(seconds: float, floor: float) -> str:
+    return f"{seconds:.1f} s / {floor:.1f} s = {seconds / floor:.2f}"
+
+
+def back_up(node: RestoreNode, parts: range) -> str:
+    for part in parts:
+        node.path("/root/random").write_bytes(os.urandom(PART))
+        node.run("qemu-io", "-c", f"write -s /root/random {part * PART} {PART}", f"{POOL}/box.disk2.qcow2")
+    timed(node, "richtfest", "backup", "run", "box")
+    return str(node.json("backup", "list", "box")[-1]["id"])
+
+
+def complete(node: RestoreNode, add: Add, snapshot: str, programs: dict[str, str]) -> None:
+    plain = timed(node, "richtfest", "backup", "restic", "--", "restore", snapshot, "--target", "/root/plain")
+    for label, program in programs.items():
+        seconds = []
+        for latency in (0, 0.05):
+            node.link.latency = latency
+            seconds.append(timed(node, program, "backup", "restore", "box", "--at", snapshot))
+        node.link.latency = 0
+        add(f"complete restore, {label} / plain restic", ratio(seconds[0], plain), "1.0")
+        add(f"complete restore, {label}, 50 ms latency / none", ratio(seconds[1], seconds[0]), "1.5")
+
+
+def peak_memory(node: RestoreNode) -> int:
+    """The sum of the peaks of the unit's processes, in bytes."""
+    script = ("for pid in $(cat /sys/fs/cgroup/system.slice/richtfest-restore.service/cgroup.procs); do "
+              "grep VmHWM /proc/$pid/status; done")
+    return sum(int(line.split()[1]) << 10 for line in node.run("sh", "-c", script, check=False).stdout.splitlines()
+               if line.startswith("VmHWM"))
+
+
+def live(node: RestoreNode, snapshot: str) -> tuple[float, float, int]:
+    """Seconds until the guest is healthy, further seconds until the pull has ended, and its memory."""
+    seconds = timed(node, "richtfest", "backup", "restore", "box", "--live", "--at", snapshot, flush=False)
+    healthy, memory = time.monotonic(), 0
+    while node.is_active("richtfest-restore"):
+        memory = max(memory, peak_memory(node))
+        time.sleep(1)
+    node.virsh("destroy", "box")
+    return seconds, time.monotonic() - healthy, memory
+
+
+def rows(add: Add, folder: str, program: str) -> None:
+    """Needs 35 GB of free space. Compares with release cb1405d8 if that is built."""
+    with contextlib.closing(RestoreNode(folder, program)) as node:
+        images = pathlib.Path(folder, "images")
+        recipe_lab.build_images(program, str(images), ["debian"], host.CACHE, str(TOP / "postinstall/recipes"))
+        shutil.copytree(images, node.stored(f"{POOL}/base"), dirs_exist_ok=True)
+        programs = {"1 GB": "richtfest"}
+        if os.path.exists(RELEASE_PROGRAM):
+            node.install(RELEASE_PROGRAM, "/usr/bin/richtfest-released")
+        node.start()
+        node.configure(PROFILE)
+        node.richtfest("backup", "login", input=rest_server.CREDENTIALS)
+        for _ in range(2):  # the first boot provisions it
+            boot = timed(node, "richtfest", "apply", "--node", flush=False)
+            node.richtfest("guest", "shutdown", "box")
+        small, large = back_up(node, range(4)), back_up(node, range(4, 40))
+        if os.path.exists(RELEASE_PROGRAM):
+            programs["1 GB, cb1405d8"] = "richtfest-released"
+        first, (second, rest, memory) = live(node, small)[0], live(node, large)
+        add("live restore to healthy, 10 GB / 1 GB", ratio(second, first), "1.5")
+        add("live restore to healthy, 10 GB / ordinary boot", ratio(second, boot), "2")
+        add("the rest of its pull", f"{rest:.0f} s", "")
+        add("memory of the live restore", f"{memory / 1e6:.0f} MB", "1000 MB")
+        complete(node, add, large, {"10 GB": "richtfest"})
+        complete(node, add, small, programs)
