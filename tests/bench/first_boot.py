@@ -22,7 +22,7 @@ RECIPES = ["active-directory", "tryton", "terminal-server"]
 PROFILE = """access: {tls: own}
 guests:
   - {name: dc1, recipe: active-directory, cores: 1, disk: 10 GB,
-     settings: {realm: AD.TEST.EXAMPLE, groups: [staff], users: [{name: anna, groups: [staff]}]}}
+     settings: {realm: AD.TEST.EXAMPLE, groups: [staff], users: [{name: berta, groups: [staff]}]}}
   - {name: crm, recipe: tryton, cores: 1, disk: 10 GB, directory: dc1, settings: {host: crm.test.example, group: staff}}
   - {name: ts1, recipe: terminal-server, cores: 1, memory: 2 GB, disk: 10 GB, directory: dc1, settings: {group: staff}}
 """
@@ -33,7 +33,8 @@ def timeline(node: ContainerNode) -> list[tuple[float, str]]:
     found = []
     for event in map(json.loads, node.path(f"{STATE}/events.jsonl").read_text().splitlines()):
         step, probe = event.get("step", ""), event.get("health", {})
-        if step.startswith(("start/", "enrol/", "health/")) and (event["state"] == "done" or probe.get("state") == "ok"):
+        passed = event.get("state") == "done" or probe.get("state") == "ok"
+        if passed and step.startswith(("start/", "enrol/", "health/")):
             found.append((datetime.datetime.fromisoformat(event["time"]), f"{step} {probe.get('probe', '')}"))
     return [((when - found[0][0]).total_seconds(), what) for when, what in found]
 
