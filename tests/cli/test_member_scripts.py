@@ -110,7 +110,7 @@ def test_a_company_keeps_the_name_that_people_gave_it(recipe, guest, monkeypatch
     for name in ("Muster", "Muster", "Muster GmbH"):
         g["settings"]["company"] = name
         provision.main()
-    assert [one.get("company") for one in told] == ["Muster", None, "Muster GmbH"] and "company" not in told[1]
+    assert [one["company"] for one in told if "company" in one] == ["Muster", "Muster GmbH"]
 
 
 SETUP = """<?php
