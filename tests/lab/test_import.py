@@ -13,6 +13,7 @@ import pytest
 from conftest import LOGS
 from richtfest_lab import host
 from richtfest_lab.benches.container import wait_for
+from richtfest_lab.guests.reader import write_reader_ova
 from richtfest_lab.inputs.appliance import ova, ovf
 from richtfest_lab.nodes.container_node import POOL, STATE, running_node
 
@@ -78,19 +79,7 @@ def empty(program):
 
 @pytest.fixture(scope="module")
 def prepared(empty, tmp_path_factory):
-    """/root holds the raw disks `boot` and `data`, and vm.ova with both as stream-optimized VMDKs."""
-    code = tmp_path_factory.mktemp("reader") / "reader"
-    source = TOP / "tests/lab/richtfest_lab/guests/reader.s"
-    subprocess.run([host.need("as", "binutils"), "--32", "-o", code, source], check=True)
-    subprocess.run(["objcopy", "-O", "binary", "-j", ".text", code], check=True)
-    contents = {"boot": code.read_bytes() + b"system\n\0", "data": bytes(512) + b"customer data\n\0"}
-    for name, start in contents.items():
-        empty.path(f"/root/{name}").write_bytes(start.ljust(9 * MIB - 200000, b"\0") + os.urandom(200000))
-        empty.run("qemu-img", "convert", "-f", "raw", "-O", "vmdk", "-o", "subformat=streamOptimized", f"/root/{name}",
-                  f"/root/{name}.vmdk")
-    members = [(f"{name}.vmdk", empty.path(f"/root/{name}.vmdk").read_bytes()) for name in contents]
-    empty.path("/root/vm.ova").write_bytes(ova(ovf("boot.vmdk", "data.vmdk"), members))
-    empty.path("/root/vm.ova").chmod(0o600)
+    write_reader_ova(empty, tmp_path_factory.mktemp("reader"))
     return empty
 
 

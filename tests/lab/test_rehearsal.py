@@ -16,6 +16,7 @@ from richtfest_lab.benches.container import ip, wait_for
 from richtfest_lab.clients import portal, rdp, web
 from richtfest_lab.clients.tryton import Refused, Tryton
 from richtfest_lab.errors import LabMissing
+from richtfest_lab.guests.reader import write_reader_ova
 from richtfest_lab.network.httpd import Server
 from richtfest_lab.network.mailbox import PASSWORD, mail_server
 from richtfest_lab.network.pki import Authority
@@ -33,6 +34,9 @@ MONITORING = f"""monitoring:
 """
 BACKUP = f"backup: {{repository: {REPOSITORY}, test: never}}\n"
 PARTY, LETTER, TEXT = "Müller & Söhne GmbH", "/home/anna/offer.txt", "An offer, written on the laptop\n"
+OLD_SERVER = """  - {name: old, recipe: custom, cores: 1, memory: 192 MiB, disk: 1 GiB, data_disks: [{size: 9 MiB}],
+     address: 10.20.0.40, backup: false, settings: {health: running, drivers: plain}}
+"""
 PORTAL, DOCUMENT = "password.musterkunde.example", "/srv/shares/office/offer.odt"
 
 
@@ -380,6 +384,34 @@ def test_the_restored_crm_has_the_deleted_record_but_no_ended_session(node, offi
     node.succeed("apply", "--node")
     assert PARTY in office.parties("bernd")
     assert_refused(office, employee)
+    assert_healthy(node)
+
+
+def test_the_crm_is_restored_live_and_keeps_new_records(node, office):
+    office.crm("anna").create("party.party", name="Saved GmbH")
+    node.run("richtfest", "backup", "login", input="")
+    node.succeed("backup", "run", "crm")
+    office.crm("anna").create("party.party", name="Too late GmbH")
+    node.succeed("guest", "shutdown", "crm")
+    node.succeed("backup", "restore", "crm", "--live")
+    office.crm("anna").create("party.party", name="New GmbH")
+    wait_for(lambda: "backup-restore/crm/live" not in node.problems(), "the rest of the data", 600, 5)
+    assert {"Saved GmbH", "Too late GmbH", "New GmbH"} - set(office.parties("bernd")) == {"Too late GmbH"}
+    assert_healthy(node)
+
+
+def test_an_old_server_is_imported_and_retired(node, tmp_path):
+    profile = node.path(f"{STATE}/profile.yaml")
+    before, console = profile.read_text(), node.path("/var/log/libvirt/qemu/old-console.log")
+    write_reader_ova(node, tmp_path)
+    profile.write_text(before.replace("\nguests:\n", f"\nguests:\n{OLD_SERVER}"))
+    node.succeed("guest", "import", "old", "/root/vm.ova")
+    node.succeed("apply", "--node")
+    wait_for(lambda: "customer data" in console.read_text(), "the imported guest")
+    node.virsh("destroy", "old")
+    profile.write_text(before)
+    node.succeed("guest", "delete", "old", "--with-its-disk")
+    node.succeed("apply", "--node")
     assert_healthy(node)
 
 
