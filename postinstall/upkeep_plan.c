@@ -86,9 +86,13 @@ static void add_cockpit_login(const rf_node_model *model, const char *state, rf_
 static void add_export_password(const rf_node_model *model, const char *digest, rf_plan *plan)
 {
     const char *rule = rf_export_password_rule(model->profile);
+    rf_autofree char *title =
+        rf_format("%s%s",
+                  model->profile->access.passwordless_export ? "Allow 'state export' without the sudo password"
+                                                             : "Require the sudo password for 'state export'",
+                  model->profile->access.fleet ? ", and accept signed fleet requests" : "");
     if (rule || digest)
-        add(plan, &rf_step_export_password, model, LANE_EXPORT, has_digest(digest, rule),
-            rule ? "Require the sudo password for 'state export'" : "Allow 'state export' without the sudo password");
+        add(plan, &rf_step_export_password, model, LANE_EXPORT, has_digest(digest, rule), title);
 }
 
 void rf_restrictions_plan_add(const rf_node_model *model, const json_t *facts, rf_plan *plan)

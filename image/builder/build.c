@@ -208,6 +208,9 @@ static int resolve(rf_build *build, const struct rf_image_options *options, rf_e
     build->guests_only = options->guests_only ? absolute(rf_strdup(options->guests_only)) : NULL;
     build->suite = rf_strdup(options->suite ? options->suite : suites[0]);
     build->kill_at = options->kill_at;
+    build->sign = options->sign;
+    if (options->sign && access(options->sign, R_OK) < 0)
+        return rf_fail_errno(err, RF_USAGE, errno, "--sign %s", options->sign);
     build->refresh = options->refresh;
     rf_autofree char *firmware = rf_build_data(build, "firmware.packages"); /* optional in a --data directory */
     build->firmware = !options->no_firmware && rf_exists(firmware);

@@ -46,6 +46,7 @@ struct rf_build_piece {
 struct rf_build {
     char *output, *cache, *suite, *keyring, *source, *recipes_dir, *data;
     char *guests_only; /* the directory that gets the guests' images, and no ISO is written; or NULL */
+    const char *sign;  /* borrowed */
     const char *kill_at;
     char *installed_sources; /* sources.list of the finished systems (image/rootfs/sources.h) */
     bool firmware;           /* the node gets firmware.packages */

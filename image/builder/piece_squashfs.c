@@ -7,6 +7,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "image/builder/build.h"
+#include "image/medium/manifest.h"
 #include "image/rootfs/chroot.h"
 #include "image/rootfs/clean.h"
 #include "image/rootfs/progress.h"
@@ -30,6 +31,9 @@ static int inputs(const rf_build *build, rf_build_piece *piece, rf_error **err)
     rf_key_add(&piece->cached.key, "installed sources", build->installed_sources);
     for (size_t i = 0; packing[i]; i++)
         rf_key_add(&piece->cached.key, "packing", packing[i]);
+    char date[21];
+    rf_manifest_date(build->date, date);
+    rf_key_add(&piece->cached.key, "date", date);
     rf_key_add(&piece->cached.key, "recipe", "1");
     rf_build_depends(piece, &rf_piece_node_root);
     rf_build_depends(piece, &rf_piece_initrd);
@@ -66,7 +70,10 @@ static int fill_root(struct rf_step_env *env, const rf_build *build, const char 
         return -1;
     if (rf_tree_overlay(ours, root, build->date, err) < 0 || rf_tree_overlay(program, root, build->date, err) < 0)
         return -1;
-    if (add_initrd(build, root, err) < 0 || rf_chroot_units(env->runner, root, enable, mask, err) < 0)
+    char date[21];
+    rf_manifest_date(build->date, date);
+    if (rf_tree_put(root, RF_BUILD_DATE_FILE, date, 0644, build->date, err) < 0 || add_initrd(build, root, err) < 0 ||
+        rf_chroot_units(env->runner, root, enable, mask, err) < 0)
         return -1;
     return rf_root_clean(root, remove, build->date, err);
 }

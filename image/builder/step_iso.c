@@ -10,6 +10,7 @@
 #include "image/medium/isofile.h"
 #include "image/medium/manifest.h"
 #include "image/medium/region.h"
+#include "image/medium/signers.h"
 #include "image/rootfs/chroot.h"
 #include "image/rootfs/progress.h"
 #include "image/rootfs/text.h"
@@ -60,6 +61,8 @@ static char *boot_digest(const rf_build *build)
     rf_key_add(&key, "recipe", "1");
     rf_key_add_file(&key, "grub.cfg", config, NULL);
     rf_key_add(&key, "manifest", rf_build_piece_of(build, &rf_piece_manifest, NULL)->cached.digest);
+    if (build->sign)
+        rf_key_add_file(&key, "signer", build->sign, NULL);
     rf_key_digest(&key, digest);
     rf_key_clear(&key);
     return rf_strdup(digest);
@@ -131,6 +134,16 @@ static int add_regions(const rf_build *build, const struct staging *staging, rf_
         add_bytes(staging, "/richtfest/build", key, strlen(key), err) < 0)
         return -1;
     return add_bytes(staging, RF_ENVBLK_FILE, envblk, sizeof(envblk), err);
+}
+
+/* The manifest has every payload's SHA-256, so `image customize` keeps the signature valid. */
+static int add_signature(const rf_build *build, const struct staging *staging, rf_error **err)
+{
+    if (!build->sign)
+        return 0;
+    rf_autofree char *manifest = manifest_text(build);
+    rf_autofree char *signature = rf_signers_sign(&rf_signed_iso, build->sign, manifest ?: "", err);
+    return signature ? add_bytes(staging, RF_MEDIUM_SIGNATURE_FILE, signature, strlen(signature), err) : -1;
 }
 
 static int add_config(const rf_build *build, const struct staging *staging, rf_error **err)
@@ -244,7 +257,8 @@ static int run_xorriso(struct rf_step_env *env, const rf_build *build, const str
 static int fill_and_write(struct rf_step_env *env, const rf_build *build, const struct staging *staging, rf_error **err)
 {
     if (make_directories(staging, err) < 0 || add_payloads(build, staging, err) < 0 ||
-        add_regions(build, staging, err) < 0 || add_config(build, staging, err) < 0)
+        add_regions(build, staging, err) < 0 || add_signature(build, staging, err) < 0 ||
+        add_config(build, staging, err) < 0)
         return -1;
     if (add_bios(env, build, staging, err) < 0 || make_esp(env, build, staging, err) < 0)
         return -1;

@@ -31,6 +31,7 @@ struct rf_image_options {
 
     const char *security_mirror; /* the security archive: beside `mirror`, else the machine's, else Debian's */
     bool no_security;            /* build without a security archive */
+    const char *sign;            /* the SSH key that signs the manifest; NULL: none */
     bool no_firmware;            /* build from main alone: no device firmware, no CPU microcode */
 };
 
@@ -99,3 +100,6 @@ int rf_image_inspect_json(const struct rf_inspect_options *options, json_t **ret
 
 /* The same for people. The caller frees it. */
 char *rf_image_inspect_text(const json_t *inspected);
+
+/* The bill of materials of a manifest, as an SPDX 2.3 document that the caller owns. Pure. */
+json_t *rf_image_spdx(const json_t *manifest);

@@ -13,11 +13,14 @@
 #include <stdint.h>
 
 #define RF_MEDIUM_MANIFEST_FILE "/richtfest/manifest.json" /* all paths count from the medium's top */
+#define RF_MEDIUM_SIGNATURE_FILE RF_MEDIUM_MANIFEST_FILE ".sig"
 #define RF_MEDIUM_ROOT_FILE "/live/root.squashfs"
 #define RF_MEDIUM_KERNEL_FILE "/live/vmlinuz"
 #define RF_MEDIUM_INITRD_FILE "/live/initrd.img"
 #define RF_MEDIUM_MENU_FILE "/boot/grub/grub.cfg"
 #define RF_MEDIUM_GUESTS_DIR "/guests" /* NAME.qcow2 each: what a recipe's `image` names */
+
+#define RF_BUILD_DATE_FILE "/usr/share/richtfest/build-date" /* in the root: the manifest's "date" */
 
 #define RF_MANIFEST_FORMAT 1
 #define RF_MANIFEST_MAX (1U << 20)

@@ -7,8 +7,10 @@
 #include "profiles/schema/sshkey.h"
 
 #include <errno.h>
+#include <spawn.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/wait.h>
 
 #define BLANKS " \t"
 
@@ -98,7 +100,13 @@ json_t *rf_signers_fingerprints(const char *signers)
     return list;
 }
 
+const struct rf_signed_kind rf_signed_profile = {"profile", RF_SIGNATURE_NAMESPACE, RF_SIGN_COMMAND, RF_BAD_PROFILE};
+const struct rf_signed_kind rf_signed_iso = {"ISO", "richtfest-iso", "richtfest image build --sign KEY",
+                                             RF_BAD_MACHINE};
+const struct rf_signed_kind rf_signed_request = {"request", "richtfest-fleet", "richtfest fleet", RF_BAD_MACHINE};
+
 struct verification {
+    const struct rf_signed_kind *kind;
     rf_runner *runner;
     char *directory;
     const char *text;
@@ -119,14 +127,14 @@ static int store(const struct verification *self, const char *name, const char *
     return rf_write_file(path, text, strlen(text), 0600, err);
 }
 
-static int prepare(struct verification *self, const char *signers, const char *signature, rf_error **err)
+static int prepare(struct verification *self, rf_error **err)
 {
     const char *tmp = getenv("TMPDIR");
     rf_autofree char *directory = rf_format("%s/richtfest-verify.XXXXXX", tmp && *tmp ? tmp : "/tmp");
     if (!mkdtemp(directory))
         return rf_fail_errno(err, RF_FAILED, errno, "cannot create %s", directory);
     self->directory = RF_STEAL(directory);
-    return store(self, "signers", signers, err) < 0 ? -1 : store(self, "signature", signature, err);
+    return 0;
 }
 
 static int keygen(const struct verification *self, const char *const *argv, struct rf_result *result, rf_error **err)
@@ -145,7 +153,7 @@ static char *first_line(const char *text)
 static int check_intact(const struct verification *self, char **ret_key, rf_error **err)
 {
     rf_autoresult struct rf_result result = {0};
-    if (keygen(self, RF_ARGV("ssh-keygen", "-Y", "check-novalidate", "-n", RF_SIGNATURE_NAMESPACE, "-s", "signature"),
+    if (keygen(self, RF_ARGV("ssh-keygen", "-Y", "check-novalidate", "-n", self->kind->space, "-s", "signature"),
                &result, err) < 0)
         return -1;
     const char *key = strstr(result.out, "SHA256:");
@@ -154,11 +162,13 @@ static int check_intact(const struct verification *self, char **ret_key, rf_erro
         return 0;
     }
     if (strstr(result.err, "incorrect signature"))
-        return rf_fail(err, RF_BAD_PROFILE,
-                       "the signature does not match: the profile was changed after it was signed; if the change is "
-                       "yours, sign it again");
+        return rf_fail(err, self->kind->code,
+                       "the signature does not match: the %s was changed after it was signed; if the change is "
+                       "yours, sign it again",
+                       self->kind->noun);
     rf_autofree char *why = first_line(result.err);
-    return rf_fail(err, RF_BAD_PROFILE, "the signature is invalid (%s); create it with `" RF_SIGN_COMMAND "`", why);
+    return rf_fail(err, self->kind->code, "the signature is invalid (%s); create it with `%s`", why,
+                   self->kind->command);
 }
 
 static int check_signer(const struct verification *self, const char *key, rf_error **err)
@@ -169,30 +179,66 @@ static int check_signer(const struct verification *self, const char *key, rf_err
         return -1;
     rf_autofree char *principal = first_line(found.out);
     if (found.status == 0 && keygen(self,
-                                    RF_ARGV("ssh-keygen", "-Y", "verify", "-n", RF_SIGNATURE_NAMESPACE, "-f", "signers",
+                                    RF_ARGV("ssh-keygen", "-Y", "verify", "-n", self->kind->space, "-f", "signers",
                                             "-I", principal, "-s", "signature"),
                                     &verified, err) < 0)
         return -1;
     if (found.status == 0 && verified.status == 0)
         return 0;
     rf_autofree char *why = first_line(found.status ? found.err : verified.err);
-    return rf_fail(err, RF_BAD_PROFILE,
-                   "the profile is signed by %s, which is not an allowed signer (%s); sign it with an allowed key", key,
-                   why);
+    return rf_fail(err, self->kind->code,
+                   "the %s is signed by %s, which is not an allowed signer (%s); sign it with an allowed key",
+                   self->kind->noun, key, why);
 }
 
-int rf_signers_verify(const char *signers, const char *text, size_t size, const char *signature, char **ret_key,
-                      rf_error **err)
+int rf_signers_verify_as(const struct rf_signed_kind *kind, const char *signers, const char *text, size_t size,
+                         const char *signature, char **ret_key, rf_error **err)
 {
     if (!signature)
-        return rf_fail(err, RF_BAD_PROFILE,
-                       "the profile has no signature, but one is required; create it with `" RF_SIGN_COMMAND "`");
-    RF_CLEANUP(clear) struct verification self = {.runner = rf_runner_real(), .text = text, .size = size};
+        return rf_fail(err, kind->code, "the %s has no signature, but one is required; create it with `%s`", kind->noun,
+                       kind->command);
+    RF_CLEANUP(clear) struct verification self = {kind, .runner = rf_runner_real(), .text = text, .size = size};
     rf_autofree char *key = NULL;
-    if (prepare(&self, signers, signature, err) < 0 || check_intact(&self, &key, err) < 0 ||
+    if (prepare(&self, err) < 0 || store(&self, "signers", signers, err) < 0 ||
+        store(&self, "signature", signature, err) < 0 || check_intact(&self, &key, err) < 0 ||
         check_signer(&self, key, err) < 0)
         return -1;
     if (ret_key)
         *ret_key = RF_STEAL(key);
     return 0;
+}
+
+int rf_signers_verify(const char *signers, const char *text, size_t size, const char *signature, char **ret_key,
+                      rf_error **err)
+{
+    return rf_signers_verify_as(&rf_signed_profile, signers, text, size, signature, ret_key, err);
+}
+
+char *rf_signers_of_keys(char *const *keys, size_t count)
+{
+    char *signers = rf_strdup("");
+    for (size_t i = 0; i < count; i++) {
+        rf_autofree char *key = key_without_comment(keys[i] ?: "");
+        rf_append(&signers, "* %s\n", key);
+    }
+    return signers;
+}
+
+/* Not through a runner, whose children cannot use the terminal. */
+char *rf_signers_sign(const struct rf_signed_kind *kind, const char *key, const char *text, rf_error **err)
+{
+    RF_CLEANUP(clear) struct verification self = {0};
+    if (prepare(&self, err) < 0 || store(&self, "text", text, err) < 0)
+        return NULL;
+    rf_autofree char *path = rf_format("%s/text", self.directory), *result = rf_format("%s" RF_SIGNATURE_SUFFIX, path);
+    const char *const *argv = RF_ARGV("ssh-keygen", "-q", "-Y", "sign", "-n", kind->space, "-f", key, path);
+    char *signature = NULL;
+    int status = -1;
+    pid_t pid;
+    if (posix_spawnp(&pid, argv[0], NULL, NULL, (char *const *)argv, environ) != 0 ||
+        TEMP_FAILURE_RETRY(waitpid(pid, &status, 0)) < 0 || status != 0)
+        rf_fail(err, RF_FAILED, "ssh-keygen cannot sign the %s with %s", kind->noun, key);
+    else
+        rf_read_file(result, RF_SIGNATURE_MAX, &signature, NULL, err);
+    return signature;
 }

@@ -21,3 +21,21 @@ json_t *rf_signers_fingerprints(const char *signers);
  * RF_BAD_PROFILE with the reason if not. The caller frees *ret_key, the signing key's fingerprint; ret_key may be NULL. */
 int rf_signers_verify(const char *signers, const char *text, size_t size, const char *signature, char **ret_key,
                       rf_error **err);
+
+/* Each kind has its own namespace, so that no signature is valid for another. */
+struct rf_signed_kind {
+    const char *noun, *space, *command; /* which creates such a signature */
+    enum rf_code code;                  /* of a refusal */
+};
+extern const struct rf_signed_kind rf_signed_profile, rf_signed_iso, rf_signed_request;
+
+/* rf_signers_verify for any kind. */
+int rf_signers_verify_as(const struct rf_signed_kind *kind, const char *signers, const char *text, size_t size,
+                         const char *signature, char **ret_key, rf_error **err);
+
+/* Allowed signers from a profile's public keys. The caller frees them. */
+char *rf_signers_of_keys(char *const *keys, size_t count);
+
+/* `key` is the file of a private key, or of a public one that the agent holds. May ask for a passphrase. The caller
+ * frees the signature. */
+char *rf_signers_sign(const struct rf_signed_kind *kind, const char *key, const char *text, rf_error **err);

@@ -20,18 +20,21 @@
 #include "postinstall/ha/stack.h"
 #include "postinstall/harden/lockout.h"
 #include "postinstall/network/uplink.h"
+#include "profiles/drift.h"
 #include "raid/disk/grub_mask.h"
 
 #include <string.h>
 
 struct options {
-    const char *medium, *profile;
+    const char *medium, *profile, *replaces;
     bool live, node, json, unattended;
 };
 
 static const struct rf_option known[] = {
     RF_OPTION_TEXT(struct options, medium, "medium", "DIR",
                    "install from the ISO mounted at DIR (default: " RF_MEDIUM_DIR ")"),
+    RF_OPTION_TEXT(struct options, replaces, "replaces", "SHA256",
+                   "refuse unless the node's stored profile still has this checksum"),
     RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines on standard output"),
     RF_OPTION_FLAG(struct options, live, "live", "find the profile, install and reboot (in the live system)"),
     RF_OPTION_FLAG(struct options, node, "node", "apply the node's stored profile and start its guests"),
@@ -135,6 +138,22 @@ static int report_profile(int code)
     return code;
 }
 
+/* "own_sha256" of `status --json` is for a member whose shared sections another member has just changed. */
+static int check_replaced(const char *expected, rf_error **err)
+{
+    rf_autoproblems rf_problems ignored = {0};
+    rf_autoprofile rf_profile *stored = NULL;
+    char whole[RF_SHA256_HEX], own[RF_SHA256_HEX];
+    if (rf_node_profile(&stored, &ignored, err) < 0)
+        return -1;
+    rf_sha256(stored->text, strlen(stored->text), whole);
+    rf_drift_own_digest(stored, own);
+    if (strcmp(expected, whole) == 0 || strcmp(expected, own) == 0)
+        return 0;
+    return rf_fail(err, RF_BAD_MACHINE,
+                   "the node's profile has changed since the plan; review it with 'richtfest fleet pull'");
+}
+
 /* Two runs at once would take each other's half-made guests for their own. What is wrong with the profile is said without waiting; one that was
  * changed while this waited counts as it is now, or the run before would be undone. */
 static int apply_alone(const struct options *options)
@@ -155,7 +174,8 @@ static int apply_alone(const struct options *options)
     if (waited && (code = rf_command_profile(options->profile, true, &changed)) != RF_OK)
         return options->unattended ? report_profile(code) : code;
     const rf_profile *counts = changed ? changed : profile;
-    if (rf_profile_check_node(counts, RF_STATE_PROFILE, &error) < 0 || rf_lockout_check(counts, &error) < 0)
+    if (rf_profile_check_node(counts, RF_STATE_PROFILE, &error) < 0 || rf_lockout_check(counts, &error) < 0 ||
+        (options->replaces && check_replaced(options->replaces, &error) < 0))
         return rf_say_error(error);
     return apply(options, counts, &lock);
 }

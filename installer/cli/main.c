@@ -3,6 +3,7 @@
 #include "base/core/file.h"
 #include "base/core/installed.h"
 #include "base/core/memory.h"
+#include "installer/cli/audited.h"
 #include "installer/cli/subcommand.h"
 #include "profiles/yaml/suggest.h"
 
@@ -12,6 +13,7 @@
 static const struct rf_subcommand *const commands[] = {
     &rf_cmd_new,
     &rf_cmd_check,
+    &rf_cmd_profile_flatten,
     &rf_cmd_inventory,
     &rf_cmd_plan,
     &rf_cmd_apply,
@@ -29,10 +31,24 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_artefact_list,
     &rf_cmd_artefact_fetch,
     &rf_cmd_artefact_verify,
+    &rf_cmd_fleet_status,
+    &rf_cmd_fleet_trust,
+    &rf_cmd_fleet_plan,
+    &rf_cmd_fleet_apply,
+    &rf_cmd_fleet_pull,
+    &rf_cmd_fleet_update,
+    &rf_cmd_fleet_backup,
+    &rf_cmd_fleet_deploy,
+    &rf_cmd_fleet_audit,
+    &rf_cmd_fleet_serve,
+    &rf_cmd_fleet_work,
     &rf_cmd_status,
     &rf_cmd_handover,
     &rf_cmd_load,
     &rf_cmd_events,
+    &rf_cmd_audit,
+    &rf_cmd_audit_login,
+    &rf_cmd_audit_send,
     &rf_cmd_profile_show,
     &rf_cmd_update,
     &rf_cmd_reboot,
@@ -129,8 +145,13 @@ static const struct {
     const struct rf_subcommand *first;
     const char *title;
 } headings[] = {
-    {&rf_cmd_new, "Profiles and plans"}, {&rf_cmd_install, "On a workstation"},      {&rf_cmd_status, "On a node"},
-    {&rf_cmd_guest_list, "Guests"},      {&rf_cmd_secrets_show, "Users and access"}, {&rf_cmd_backup_login, "Backups"},
+    {&rf_cmd_new, "Profiles and plans"},
+    {&rf_cmd_install, "On a workstation"},
+    {&rf_cmd_fleet_status, "Many nodes from a workstation"},
+    {&rf_cmd_status, "On a node"},
+    {&rf_cmd_guest_list, "Guests"},
+    {&rf_cmd_secrets_show, "Users and access"},
+    {&rf_cmd_backup_login, "Backups"},
     {&rf_cmd_cluster_ticket, "Cluster"},
 };
 
@@ -261,7 +282,7 @@ static int dispatch(int argc, char **argv)
     for (int i = words; i < argc && strcmp(argv[i], "--") != 0; i++)
         if (asks_help(argv[i]))
             return help(words, argv);
-    return command->run(command, argc - words + 1, argv + words - 1);
+    return rf_run_audited(command, argc - words + 1, argv + words - 1);
 }
 
 /* An installed program uses the recipes below its prefix, and one that was built in a checkout uses that checkout's. */

@@ -54,6 +54,10 @@ extern const struct rf_subcommand rf_cmd_mail_login, rf_cmd_mail_test, rf_cmd_vp
     rf_cmd_admin_revoke;
 extern const struct rf_subcommand rf_cmd_new, rf_cmd_manual;
 extern const struct rf_subcommand rf_cmd_handover, rf_cmd_proxmox_answer;
+extern const struct rf_subcommand rf_cmd_profile_flatten, rf_cmd_audit, rf_cmd_audit_login, rf_cmd_audit_send;
+extern const struct rf_subcommand rf_cmd_fleet_status, rf_cmd_fleet_trust, rf_cmd_fleet_plan, rf_cmd_fleet_apply,
+    rf_cmd_fleet_pull, rf_cmd_fleet_update, rf_cmd_fleet_backup, rf_cmd_fleet_deploy, rf_cmd_fleet_audit,
+    rf_cmd_fleet_serve, rf_cmd_fleet_work;
 
 /* A row of the command table, or NULL after the last one. Defined in installer/cli/main.c. */
 const struct rf_subcommand *rf_command_at(size_t index);

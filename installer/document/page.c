@@ -183,10 +183,15 @@ static void administration(struct rf_html *html, const json_t *node)
         "die Schlüssel der Administratoren.");
 }
 
+void rf_document_begin(struct rf_html *html)
+{
+    rf_append(&html->text, "<!DOCTYPE html>\n<html lang=\"%s\">\n%s", html->language == RF_GERMAN ? "de" : "en", head);
+}
+
 char *rf_document_page(const json_t *facts, enum rf_language language)
 {
     struct rf_html html = {.language = language};
-    rf_append(&html.text, "<!DOCTYPE html>\n<html lang=\"%s\">\n%s", language == RF_GERMAN ? "de" : "en", head);
+    rf_document_begin(&html);
     rf_html_element(&html, "title", facts, "Server hand-over: {customer}", "Serverübergabe: {customer}");
     rf_html_raw(&html, "</head>\n<body>\n");
     rf_html_element(&html, "h1", facts, "Server hand-over: {customer}", "Serverübergabe: {customer}");

@@ -11,3 +11,6 @@ char *rf_document_page(const json_t *facts, enum rf_language language);
 void rf_document_clients(struct rf_html *html, const json_t *facts);
 void rf_document_office(struct rf_html *html, const json_t *facts);
 void rf_document_recovery(struct rf_html *html, const json_t *facts);
+
+/* Starts any page with the common style, and leaves its <head> open. */
+void rf_document_begin(struct rf_html *html);

@@ -324,6 +324,7 @@ const struct rf_check rf_checks[] = {
     {"update/reboot", "updates", NULL, reboot_overdue, .event = true},
     {"update/", "updates", .list = "problems", .event = true},
     {"apply", "last_run", NULL, run_failed, .fails = true, .summary = "the last run"},
+    {"audit/", "audit", .list = "problems", .summary = "the audit log", .event = true},
     {"alerts/*", "alerts.channels", "name", channel_broken, .event = true},
     {"heartbeat", "alerts.heartbeat", NULL, heartbeat_failed, .event = true},
     {0},

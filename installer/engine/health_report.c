@@ -4,12 +4,14 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/private.h"
+#include "image/medium/medium.h"
 #include "installer/boot/root_change.h"
 #include "installer/deploy/join.h"
 #include "installer/engine/encryption.h"
 #include "installer/engine/health_guests.h"
 #include "installer/engine/on_node.h"
 #include "installer/run/addresses.h"
+#include "installer/run/audit_log.h"
 #include "installer/status/cluster_status.h"
 #include "installer/status/disks.h"
 #include "installer/status/fallen.h"
@@ -25,8 +27,11 @@
 #include "postinstall/network/uplink.h"
 #include "postinstall/replication/status.h"
 #include "postinstall/status.h"
+#include "profiles/drift.h"
+#include "profiles/schema/sshkey.h"
 #include "raid/disk/arrays.h"
 
+#include <string.h>
 #include <sys/statvfs.h>
 
 static double uptime(void)
@@ -40,8 +45,10 @@ static json_t *node_json(const rf_profile *profile)
     rf_autofree char *addresses = rf_addresses_text();
     rf_autojson json_t *facts = rf_uplink_facts("");
     rf_autofree char *uplink = rf_uplink_text(facts);
-    return json_pack("{s:s,s:s?,s:s,s:f,s:s,s:s*}", "id", profile->node.id, "hostname", profile->node.hostname,
-                     "version", RF_VERSION, "uptime", uptime(), "addresses", addresses, "uplink", uplink);
+    rf_autofree char *built = rf_read_line(RF_BUILD_DATE_FILE);
+    return json_pack("{s:s,s:s?,s:s,s:f,s:s,s:s*,s:s*}", "id", profile->node.id, "hostname", profile->node.hostname,
+                     "version", RF_VERSION, "uptime", uptime(), "addresses", addresses, "uplink", uplink, "built",
+                     built);
 }
 
 /* NULL if they cannot be read: the rest of the report does not depend on them. */
@@ -68,6 +75,21 @@ static json_t *vpn_json(const rf_profile *profile)
     for (size_t i = 0; i < profile->access.vpn.peers_count; i++)
         json_array_append_new(peers, json_string(profile->access.vpn.peers[i].name));
     return json_pack("{s:o}", "peers", peers);
+}
+
+static json_t *profile_json(const rf_profile *profile)
+{
+    char whole[RF_SHA256_HEX], own[RF_SHA256_HEX];
+    json_t *keys = json_object();
+    rf_sha256(profile->text, strlen(profile->text), whole);
+    rf_drift_own_digest(profile, own);
+    for (size_t i = 0; i < profile->node.admins_count; i++)
+        for (size_t k = 0; k < profile->node.admins[i].ssh_keys_count; k++) {
+            rf_autofree char *fingerprint = rf_ssh_key_fingerprint(profile->node.admins[i].ssh_keys[k]);
+            json_object_set_new(keys, fingerprint, json_string(profile->node.admins[i].name));
+        }
+    return json_pack("{s:s,s:s,s:o,s:o,s:b}", "sha256", whole, "own_sha256", own, "digests", rf_drift_digests(profile),
+                     "admin_keys", keys, "fleet", profile->access.fleet);
 }
 
 static json_t *volume_json(const char *path)
@@ -106,6 +128,7 @@ static void add_details(json_t *report, const rf_profile *profile, const rf_mach
     json_object_set_new(report, "storage", rf_join_look(profile, machine));
     json_object_set_new(report, "md_news", rf_md_news_json(RF_STATE_MD_NEWS));
     json_object_set_new(report, "stopped", json_pack("s?", stopped));
+    json_object_set_new(report, "profile", profile_json(profile));
     json_object_set_new(report, "vpn", vpn_json(profile));
     json_object_set_new(report, "roots", roots_json(runner) ?: json_null());
 }
@@ -149,6 +172,7 @@ json_t *rf_health_report(const rf_profile *profile, enum rf_report_depth depth, 
     add_storage(report, profile, machine, runner);
     rf_upkeep_status_add(report, profile, depth != RF_REPORT_PROBED);
     add_modelled(report, runner);
+    json_object_set_new(report, "audit", rf_audit_status(RF_STATE_DIR));
     add_if_any(report, "cluster", rf_membership_json(profile, runner));
     if (depth != RF_REPORT_WATCHED)
         add_details(report, profile, machine, runner);

@@ -234,7 +234,7 @@ int rf_leave_reboot(struct rf_leave *leave, rf_error **err)
     return -1;
 }
 
-static bool rebooting(void)
+bool rf_leave_rebooting(void)
 {
     struct stat mark;
     return stat(REBOOTING, &mark) == 0 && time(NULL) - mark.st_mtime < SHUTDOWN_SECONDS;
@@ -245,7 +245,7 @@ static int check_recovered(const rf_profile *profile, rf_runner *runner, const j
 {
     rf_autojson json_t *record = rf_update_record("");
     const unsigned running = rf_running_root();
-    if (rebooting())
+    if (rf_leave_rebooting())
         return rf_fail(err, RF_BAD_MACHINE, "the node is about to reboot");
     /* A failed update must stop at this node, but a deliberate rollback blocks nobody. Release 0.1 took the turn only
      * for updates, and recorded no command. */

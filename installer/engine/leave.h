@@ -46,3 +46,6 @@ void rf_leave_clear(struct rf_leave *leave);
 
 /* For that service: waits for a running procedure, then tries once to pass the turn on. */
 int rf_rejoin(const rf_profile *profile, rf_runner *runner, rf_error **err);
+
+/* Whether rf_leave_reboot has just been called, by any process. */
+bool rf_leave_rebooting(void);

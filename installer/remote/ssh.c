@@ -69,11 +69,9 @@ void rf_ssh_clear(struct rf_ssh *ssh)
     *ssh = (struct rf_ssh){0};
 }
 
-static int spawn(const struct rf_ssh *ssh, const char *script, const int streams[3], pid_t *ret_pid, rf_error **err)
+const char **rf_ssh_argv(const struct rf_ssh *ssh, const char *remote)
 {
-    rf_autofree char *quoted = rf_shell_quote(script);
-    rf_autofree char *remote = rf_format("%ssh -c %s", ssh->sudo ? "sudo -n " : "", quoted);
-    rf_autofree const char **argv = rf_alloc((ssh->options_count + RF_COUNT(fixed_options) + 4) * sizeof(*argv));
+    const char **argv = rf_alloc((ssh->options_count + RF_COUNT(fixed_options) + 4) * sizeof(*argv));
     size_t count = 0;
     argv[count++] = "ssh";
     for (size_t i = 0; i < ssh->options_count; i++)
@@ -82,6 +80,14 @@ static int spawn(const struct rf_ssh *ssh, const char *script, const int streams
         argv[count++] = fixed_options[i];
     argv[count++] = ssh->host;
     argv[count] = remote;
+    return argv;
+}
+
+static int spawn(const struct rf_ssh *ssh, const char *script, const int streams[3], pid_t *ret_pid, rf_error **err)
+{
+    rf_autofree char *quoted = rf_shell_quote(script);
+    rf_autofree char *remote = rf_format("%ssh -c %s", ssh->sudo ? "sudo -n " : "", quoted);
+    rf_autofree const char **argv = rf_ssh_argv(ssh, remote);
     posix_spawn_file_actions_t actions;
     posix_spawn_file_actions_init(&actions);
     for (int fd = 0; fd < 3; fd++)

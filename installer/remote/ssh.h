@@ -37,6 +37,9 @@ void rf_ssh_path_option(struct rf_ssh *ssh, const char *name, const char *path);
 /* Accepts only the keys listed for `alias` in `known_hosts`, and disables connection sharing. */
 void rf_ssh_pin(struct rf_ssh *ssh, const char *alias, const char *known_hosts);
 
+/* The command line that runs `remote`. The caller frees the array; its words are borrowed. */
+const char **rf_ssh_argv(const struct rf_ssh *ssh, const char *remote);
+
 /* Blocks until the command ends. A non-zero status is an error with the command's standard error as its text: with
  * Richtfest's exit code if Richtfest reported it, else RF_FAILED. SIGPIPE must be ignored. */
 int rf_ssh_run(struct rf_ssh *ssh, const struct rf_ssh_command *command, rf_error **err);

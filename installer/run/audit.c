@@ -4,12 +4,20 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "base/core/printable.h"
+#include "base/http/report_queue.h"
 #include "base/run/event.h"
+#include "installer/run/actor.h"
+#include "installer/run/audit_log.h"
 #include "postinstall/harden/lockout.h"
 
 #include <stdarg.h>
+#include <string.h>
 
 #define SPOOL RF_STATE_DIR "/report-audit.spool"
+#define LOG_SPOOL RF_STATE_DIR "/report-audit-log.spool"
+#define SENT RF_STATE_DIR "/audit.sent" /* how the first entry that is not in that spool begins */
+#define SEND_ROUNDS 3
 
 enum { FLUSH_SECONDS = 10 }; /* short, because a joining node waits for its answer meanwhile */
 
@@ -38,6 +46,59 @@ static void emit(const char *step, const char *message)
     rf_emit_message(events, RF_DONE, "the action was logged");
 }
 
+void rf_audit_record(const json_t *actor, const char *action, const char *message)
+{
+    rf_autofree char *text = rf_printable(rf_format("%.2000s", message));
+    rf_autojson json_t *entry = json_pack("{s:s,s:s}", "action", action, "message", text);
+    rf_autoerror rf_error *error = NULL;
+    json_object_update_new(entry, actor ? json_copy((json_t *)actor) : rf_actor());
+    rf_audit_append(RF_STATE_DIR, entry, &error);
+    rf_autofree char *why = rf_error_text(error);
+    if (why)
+        fprintf(stderr, "richtfest: warning: the audit log lacks this action: %s\n", why);
+}
+
+/* Each event has the line itself, so that the receiver can follow the chain. */
+static int send_lines(const rf_profile *profile, char *lines, rf_error **err)
+{
+    rf_autoevents rf_events *events = rf_events_new(profile->node.id);
+    rf_sink *sink = rf_sink_report(profile->report.url, LOG_SPOOL, FLUSH_SECONDS, err);
+    const bool any = *lines;
+    if (!sink)
+        return -1;
+    rf_events_add(events, sink);
+    for (char *line; (line = strsep(&lines, "\n")) && lines;) {
+        rf_autojson json_t *extra = json_pack("{s:s}", "audit", line);
+        rf_emit(events, &(struct rf_event){.step = "audit/log", .state = RF_DONE, .seconds = -1, .extra = extra});
+    }
+    if (any)
+        rf_emit_message(events, RF_DONE, "the audit log was sent");
+    return 0;
+}
+
+/* 1 if there were new entries. */
+static int send_new(const rf_profile *profile, rf_error **err)
+{
+    rf_autofree char *lines = rf_audit_read(RF_STATE_DIR, err), *sent = rf_read_line(SENT);
+    if (!lines)
+        return -1;
+    char *head = strrchr(lines, '{'), *from = (sent ? strstr(lines, sent) : NULL) ?: lines;
+    rf_autofree char *next = rf_format("%.*s", (int)strcspn(head, "}"), head);
+    *head = '\0';
+    if (from >= head)
+        return rf_report_spool_count(LOG_SPOOL, NULL) ? send_lines(profile, head, err) : 0;
+    return send_lines(profile, from, err) < 0 || rf_write_file(SENT, next, strlen(next), 0600, err) < 0 ? -1 : 1;
+}
+
+int rf_audit_send(rf_error **err)
+{
+    rf_autoprofile rf_profile *profile = stored_profile();
+    int sent = profile && profile->report.url;
+    for (int round = 0; sent > 0 && round < SEND_ROUNDS; round++) /* entries may come meanwhile */
+        sent = send_new(profile, err);
+    return sent < 0 ? -1 : 0;
+}
+
 void rf_audit(const char *action, const char *format, ...)
 {
     va_list args;
@@ -46,6 +107,7 @@ void rf_audit(const char *action, const char *format, ...)
     va_end(args);
     rf_autofree char *step = rf_format("audit/%s", action), *client = rf_ssh_client("/proc", getpid());
     const char *user = getenv("SUDO_USER");
+    rf_audit_record(NULL, action, message);
     rf_append(&message, " (user %s%s%s)", user ? user : "root", client ? ", from " : "", client ? client : "");
     emit(step, message);
 }

@@ -1,9 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* Records commands that hand out or revoke a node's secrets. */
+/* Records who did what. A failure to record is a warning on standard error, because repairs must work on a full disk. */
 #pragma once
 
-#include "base/core/error.h"
+#include "base/core/json.h"
 
-/* Sends a `done` event for the step "audit/ACTION" to the journal, the event log and report.url. The message names the
- * sudo user and the SSH client, if known. Prints nothing to standard output. */
+/* Adds an entry to the audit log. `actor` is as in actor.h; NULL means this process's. */
+void rf_audit_record(const json_t *actor, const char *action, const char *message);
+
+/* For commands that hand out or revoke secrets: also sends a `done` event for the step "audit/ACTION" to the journal,
+ * the event log and report.url. Prints nothing to standard output. */
 void rf_audit(const char *action, const char *format, ...) RF_PRINTF(2, 3);
+
+/* Sends the entries that report.url has not had yet, as events of the step "audit/log". */
+int rf_audit_send(rf_error **err);

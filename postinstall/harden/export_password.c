@@ -3,11 +3,18 @@
 
 #include "base/core/config_file.h"
 
+#define EXPORT                                                                                                         \
+    "# Written by Richtfest: access.passwordless_export is false.\n"                                                   \
+    "%sudo ALL=(root) PASSWD: /usr/bin/richtfest state export\n"
+#define FLEET                                                                                                          \
+    "# Written by Richtfest: access.fleet is true. The command acts only on requests that the admin has signed.\n"     \
+    "%sudo ALL=(root) NOPASSWD: /usr/bin/richtfest fleet serve\n"
+
 const char *rf_export_password_rule(const rf_profile *profile)
 {
-    return profile->access.passwordless_export ? NULL
-                                               : "# Written by Richtfest: access.passwordless_export is false.\n"
-                                                 "%sudo ALL=(root) PASSWD: /usr/bin/richtfest state export\n";
+    if (profile->access.passwordless_export)
+        return profile->access.fleet ? FLEET : NULL;
+    return profile->access.fleet ? EXPORT FLEET : EXPORT;
 }
 
 static enum rf_probe probe(struct rf_step_env *env, const void *arg, rf_error **err)

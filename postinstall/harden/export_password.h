@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* `access.passwordless_export: false`: a sudoers file that overrides the default rule for `state export`. */
+/* The sudo rules that depend on the profile: `access.passwordless_export: false` and `access.fleet: true`. */
 #pragma once
 
 #include "base/run/step.h"

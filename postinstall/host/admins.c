@@ -5,6 +5,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "postinstall/host/login_hook.h"
 #include "postinstall/secrets/handover.h"
 
 #include <dirent.h>
@@ -55,13 +56,17 @@ static enum rf_probe sshd_probe(struct rf_step_env *env, const void *arg, rf_err
     (void)env;
     (void)err;
     rf_autofree char *path = rf_node_path(arg, "%s", RF_SSHD_CONFIG), *wanted = rf_sshd_config();
-    return holds(path, wanted) ? RF_PROBE_DONE : RF_PROBE_TODO;
+    return holds(path, wanted) && rf_login_hook_installed(arg) ? RF_PROBE_DONE : RF_PROBE_TODO;
 }
 
 static int sshd_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     rf_autofree char *path = rf_node_path(arg, "%s", RF_SSHD_CONFIG), *text = rf_sshd_config();
     rf_autofree char *directory = rf_node_path(arg, "%s", "/etc/ssh/sshd_config.d");
+    if (rf_login_hook_install(arg, err) < 0)
+        return -1;
+    if (holds(path, text))
+        return 0;
     if (rf_make_dirs(directory, 0755, err) < 0 || rf_write_file(path, text, strlen(text), 0644, err) < 0)
         return -1;
     return rf_run_service(env->runner, RF_ARGV("systemctl", "try-reload-or-restart", "ssh.service"), err);

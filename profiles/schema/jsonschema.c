@@ -49,6 +49,9 @@ json_t *rf_profile_json_schema(void)
         json_pack("{ss ss ss}", "$schema", "https://json-schema.org/draft/2020-12/schema", "title", "Richtfest profile",
                   "description", "The desired state of a node. Rules between fields are checked by `richtfest check`.");
     rf_autojson json_t *map = rf_schema_map(&rf_profile_table, NULL);
+    json_object_set_new(json_object_get(map, "properties"), RF_INCLUDE_KEY,
+                        json_pack("{ss s[ss] s{ss}}", "description", "Files with settings that several profiles share.",
+                                  "type", "string", "array", "items", "type", "string"));
     json_object_update(schema, map);
     return schema;
 }

@@ -6,6 +6,7 @@
 #include "profiles/schema/schema.h"
 #include "profiles/schema/type.h"
 #include "profiles/schema/unsupported.h"
+#include "profiles/yaml/emit.h"
 #include "profiles/yaml/encoding.h"
 #include "profiles/yaml/lookalike.h"
 #include "profiles/yaml/suggest.h"
@@ -205,7 +206,7 @@ static void report_twice(struct rf_parse *parse, const char *path, const rf_node
     rf_autofree char *shown = rf_shown(child->key);
     rf_autofree char *full = join(path, shown);
     rf_parse_problem(parse, child->key_line, child->key_column, full, "duplicate key; first defined in line %u",
-                     first->key_line);
+                     first->key_line % RF_INCLUDE_LINES);
 }
 
 /* Commenting out the last entry of a list leaves such a key. */
@@ -301,8 +302,28 @@ static void report_left_out(const struct rf_parse *parse)
         rf_problem_at(parse->problems, parse->file, 0, 0, NULL, "%zu more problems are not listed", parse->left_out);
 }
 
+enum reading { READ_FILE, READ_TEXT, READ_LENIENTLY };
+
+static bool flatten(rf_profile *profile, bool is_file, rf_problems *problems)
+{
+    if (!is_file) {
+        rf_profile_problem_key(profile, problems, RF_INCLUDE_KEY,
+                               "is resolved only in a file on the workstation; use the output of `richtfest profile "
+                               "flatten FILE` here");
+        return false;
+    }
+    if (!rf_include_resolve(profile->document, profile->file, RF_PROFILE_MAX, &profile->included, problems))
+        return false;
+    rf_free_secret(profile->text);
+    profile->text = rf_yaml_emit(profile->document);
+    if (strlen(profile->text) > RF_PROFILE_MAX)
+        rf_problem_at(problems, profile->file, 0, 0, NULL, "exceeds %u MiB with its includes", RF_PROFILE_MAX >> 20);
+    return true;
+}
+
 /* What could be understood of the text, with its problems; NULL where it is no profile at all. */
-static rf_profile *read_text(const char *name, const char *bytes, size_t size, rf_problems *problems)
+static rf_profile *read_text(const char *name, const char *bytes, size_t size, enum reading reading,
+                             rf_problems *problems)
 {
     rf_autosecret char *text = size <= RF_PROFILE_MAX ? rf_utf8_from(bytes, size, &size) : NULL;
     if (size > RF_PROFILE_MAX) {
@@ -316,25 +337,36 @@ static rf_profile *read_text(const char *name, const char *bytes, size_t size, r
     struct rf_parse parse = {.file = name, .problems = problems, .deprecated = &profile->deprecated};
     profile->file = rf_strdup(name);
     profile->document = root;
-    if (check_format(&parse, root)) {
+    profile->text = RF_STEAL(text);
+    const size_t before = problems->count;
+    const bool includes = reading != READ_LENIENTLY && rf_node_child(root, RF_INCLUDE_KEY);
+    if (check_format(&parse, root) && (!includes || flatten(profile, reading == READ_FILE, problems))) {
         rf_parse_map(&parse, &rf_profile_table, NULL, profile, "", root);
         fill_count(profile, root);
         rf_rules_check(&parse, profile, root);
     }
     report_left_out(&parse);
-    profile->text = RF_STEAL(text);
+    rf_include_locate(&profile->included, problems, before);
+    rf_include_locate(&profile->included, &profile->deprecated, 0);
     return profile;
 }
 
 rf_profile *rf_profile_parse(const char *name, const char *text, size_t size, rf_problems *problems)
 {
     const size_t before = problems->count;
-    rf_autoprofile rf_profile *profile = read_text(name, text, size, problems);
+    rf_autoprofile rf_profile *profile = read_text(name, text, size, READ_TEXT, problems);
+    return problems->count == before ? RF_STEAL(profile) : NULL;
+}
+
+rf_profile *rf_profile_parse_file(const char *path, const char *text, size_t size, rf_problems *problems)
+{
+    const size_t before = problems->count;
+    rf_autoprofile rf_profile *profile = read_text(path, text, size, READ_FILE, problems);
     return problems->count == before ? RF_STEAL(profile) : NULL;
 }
 
 rf_profile *rf_profile_glean(const char *name, const char *text, size_t size, rf_problems *problems)
 {
-    rf_autoprofile rf_profile *profile = read_text(name, text, size, problems);
+    rf_autoprofile rf_profile *profile = read_text(name, text, size, READ_LENIENTLY, problems);
     return profile && profile->node.id ? RF_STEAL(profile) : NULL;
 }

@@ -2,9 +2,12 @@
 /* The profile as an object: from a file, freed, and asked where something stands. */
 #include "profiles/schema/profile.h"
 
+#include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/core/paths.h"
 #include "profiles/schema/schema.h"
 #include "profiles/schema/sshkey.h"
+#include "profiles/yaml/yaml.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -40,8 +43,22 @@ int rf_profile_load(const char *path, rf_profile **ret_profile, rf_problems *pro
     size_t size = 0;
     if (read_bounded(standard ? STDIN_FILENO : opened, name, text, &size, err))
         return -1;
-    *ret_profile = rf_profile_parse(name, text, size, problems);
+    const bool flat = standard || strcmp(path, RF_STATE_PROFILE) == 0;
+    *ret_profile = (flat ? rf_profile_parse : rf_profile_parse_file)(name, text, size, problems);
     return 0;
+}
+
+bool rf_profile_is_shared_file(const char *path)
+{
+    rf_autoproblems rf_problems ignored = {0};
+    rf_autosecret char *text = NULL;
+    size_t size;
+    if (rf_read_file(path, RF_PROFILE_MAX, &text, &size, NULL) < 0)
+        return false;
+    rf_autonode rf_node *root = rf_yaml_read(path, text, size, &ignored);
+    const rf_node *node = root ? rf_node_child(root, "node") : NULL;
+    return root && root->kind == RF_NODE_MAP && !rf_node_child(root, "richtfest") &&
+           !(node && rf_node_child(node, "id"));
 }
 
 void rf_profile_free(rf_profile *profile)
@@ -51,6 +68,7 @@ void rf_profile_free(rf_profile *profile)
     rf_table_release(&rf_profile_table, profile);
     rf_node_free(profile->document);
     rf_problems_clear(&profile->deprecated);
+    rf_included_clear(&profile->included);
     free(profile->file);
     rf_free_secret(profile->text); /* report.url may hold a token */
     free(profile);
@@ -66,6 +84,7 @@ static void add_problem(const rf_profile *profile, rf_problems *problems, locate
     if (profile->document)
         locate(profile->document, key, &line, &column);
     rf_problem_at(problems, profile->file, line, column, key, "%s", text);
+    rf_include_locate(&profile->included, problems, problems->count - 1);
 }
 
 void rf_profile_problem(const rf_profile *profile, rf_problems *problems, const char *key, const char *format, ...)

@@ -8,6 +8,7 @@
 #include "base/core/json.h"
 #include "base/core/problem.h"
 #include "profiles/schema/upkeep.h"
+#include "profiles/yaml/include.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -160,9 +161,10 @@ struct rf_cluster_node {
 };
 
 typedef struct rf_profile {
-    char *file;               /* where it came from, as messages name it */
-    char *text;               /* as it was given, byte for byte (UTF-16: as UTF-8): what the node keeps */
-    struct rf_node *document; /* the text as a tree, for rf_profile_problem */
+    char *file;                  /* where it came from, as messages name it */
+    char *text;                  /* as it was given, byte for byte (UTF-16: as UTF-8): what the node keeps */
+    struct rf_node *document;    /* the text as a tree, for rf_profile_problem */
+    struct rf_included included; /* with these, `text` is the flat profile */
     /* Values that 0.1.0 accepted and that keep their meaning, but that a new profile must not have
      * (installer/run/deprecated.h). */
     rf_problems deprecated;
@@ -236,7 +238,7 @@ typedef struct rf_profile {
         char *acme_directory; /* the URL that RF_TLS_ACME asks */
         struct rf_admin_port ssh, cockpit;
         bool cockpit_totp;
-        bool passwordless_export;
+        bool passwordless_export, fleet;
     } access;
     struct rf_updates updates;
     struct rf_monitoring monitoring;
@@ -298,6 +300,9 @@ typedef struct rf_profile {
  * Pure: no file is opened. */
 rf_profile *rf_profile_parse(const char *name, const char *text, size_t size, rf_problems *problems);
 
+/* The same for the text of the file `path`, whose `include` is resolved. */
+rf_profile *rf_profile_parse_file(const char *path, const char *text, size_t size, rf_problems *problems);
+
 /* What can be understood of a text that may have problems, for commands that must work nevertheless: an unknown key is left out, a wrong value
  * is as if it were missing, and any text may be NULL but node.id. NULL where not even that is known. Pure. */
 rf_profile *rf_profile_glean(const char *name, const char *text, size_t size, rf_problems *problems);
@@ -305,6 +310,9 @@ rf_profile *rf_profile_glean(const char *name, const char *text, size_t size, rf
 /* The same from a file ("-" is standard input). -1 and *err only where it can't be read; *ret_profile is NULL where it has
  * problems. */
 int rf_profile_load(const char *path, rf_profile **ret_profile, rf_problems *problems, rf_error **err);
+
+/* Whether the file is meant for `include`: a YAML mapping with neither `richtfest` nor `node.id`. */
+bool rf_profile_is_shared_file(const char *path);
 
 /* As if that guest had not been written; those behind it move up. For a profile that was gleaned. */
 void rf_profile_drop_guest(rf_profile *profile, size_t index);

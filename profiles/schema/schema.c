@@ -39,7 +39,7 @@ static const struct rf_field profile_rows[] = {
      .required = true,
      .min = RF_PROFILE_FORMAT,
      .max = RF_PROFILE_FORMAT,
-     .help = "The profile format version.",
+     .help = "The profile format version. Beside it, `include` may name files with shared settings.",
      .example = "1"},
 
     {.name = "node", .type = &rf_type_group, .required = true, .help = "The node's identity and administrators."},

@@ -70,7 +70,8 @@ static void parse_key(const struct rf_place *place, const rf_node *map, const rf
     rf_autofree char *path = rf_format("%s.%s", place->path, shown);
     if (rf_node_child(map, child->key) != child)
         rf_parse_problem(place->parse, child->key_line, child->key_column, path,
-                         "duplicate key; first defined in line %u", rf_node_child(map, child->key)->key_line);
+                         "duplicate key; first defined in line %u",
+                         rf_node_child(map, child->key)->key_line % RF_INCLUDE_LINES);
     else if (!strcmp(child->key, WIPE))
         parse_list(place, child);
     else

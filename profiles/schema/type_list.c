@@ -116,7 +116,7 @@ static void parse_object(const struct rf_place *entry, const rf_node *node, void
 {
     const struct rf_table *table = entry->field->element;
     if (table->line_offset) {
-        *(unsigned *)((char *)object + table->line_offset) = node->line;
+        *(unsigned *)((char *)object + table->line_offset) = node->line % RF_INCLUDE_LINES;
         *(unsigned *)((char *)object + table->column_offset) = node->column;
     }
     if (node->kind == RF_NODE_MAP)

@@ -22,8 +22,10 @@ struct rf_admin_port {
 
 struct rf_updates {
     bool automatic;
-    char *at;     /* "04:30" */
-    char *window; /* see rf_window_parse; NULL: the node never reboots automatically */
+    char *at;       /* "04:30" */
+    char *window;   /* see rf_window_parse; NULL: the node never reboots automatically */
+    char **signers; /* SSH keys, one of which must have signed an ISO; none: any ISO */
+    size_t signers_count;
 };
 
 enum rf_webhook_format { RF_WEBHOOK_SLACK, RF_WEBHOOK_DISCORD, RF_WEBHOOK_TEAMS, RF_WEBHOOK_TEXT };

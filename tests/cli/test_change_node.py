@@ -94,7 +94,7 @@ def test_another_nodes_profile_is_refused(node, tmp_path, command):
     done = node(command, other)
     assert done.returncode == 2, done.stdout + done.stderr
     assert f"is the profile of node another-n7, but this is node {OWN}; nothing was changed" in done.stderr
-    assert sorted(path.name for path in node.state.iterdir()) == ["profile.yaml"]
+    assert [path.name for path in node.state.iterdir() if path.stem != "audit"] == ["profile.yaml"]
     assert (node.state / "profile.yaml").read_text() == EXAMPLE
 
 

@@ -47,7 +47,7 @@ def test_each_command_explains_itself(command):
         assert done.stdout.startswith(f"usage: richtfest {command}")
 
 
-@pytest.mark.parametrize("words", [[], ["frobnicate"], ["image"], ["image", "frobnicate"], ["check"], ["check", "a", "b"],
+@pytest.mark.parametrize("words", [[], ["frobnicate"], ["image"], ["image", "frobnicate"], ["check"], ["plan", "a", "b"],
                                    ["plan"], ["plan", "a", "--nonsense"], ["apply"], ["apply", "--live", "--node"],
                                    ["apply", "--live", "--unattended"], ["apply", "--unattended", "profile.yaml"],
                                    ["inventory", "x"], ["status", "--yaml"], ["image", "customize", "x.iso"],

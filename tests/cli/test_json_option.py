@@ -15,7 +15,7 @@ DOES_NOT_REPORT = {
     "cluster ticket", "cluster join", "cluster sync", "cluster confirm", "cluster takeover", "cluster remove",
     "cluster drain", "cluster maintain", "cluster witness", "ha promote", "alerts test", "alerts login",
     "mail login", "directory login", "backup login", "backup confirm", "backup key", "backup restic",
-    "root rollback", "root prune", "root good",
+    "root rollback", "root prune", "root good", "fleet trust", "profile flatten",
 }  # fmt: skip
 WRONG = PROFILE.read_text().replace("level: raid1", "level: raid7")
 

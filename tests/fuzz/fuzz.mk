@@ -9,7 +9,7 @@ FUZZ_SOURCES  := $(filter profiles/% postinstall/catalog/% postinstall/office/ro
   $(patsubst %,base/core/%.c,address base64 ip json memory units) \
   $(patsubst %,raid/disk/%.c,arrays consent fit foreign layout level match) raid/plan.c \
   raid/inventory/machine_json.c raid/inventory/superblock.c image/medium/region.c installer/run/cmdline.c \
-  postinstall/cluster/keys.c postinstall/cluster/ticket.c \
+  postinstall/cluster/keys.c postinstall/cluster/ticket.c installer/fleet/request.c installer/run/audit_log.c \
   $(patsubst %,postinstall/guest/%.c,appliance disk_source image_header ova ovf)
 FUZZ_OBJECTS  := $(FUZZ_SOURCES:%.c=$(FUZZ_BUILD)/%.o)
 

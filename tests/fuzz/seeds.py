@@ -82,6 +82,13 @@ def ticket():
     return [content, b"RICHTFEST-TICKET-1.%s.%s\n" % (body, hashlib.sha256(body).hexdigest()[:8].encode())]
 
 
+def fleet():
+    request = json.dumps({"richtfest_fleet": 1, "node": "n1", "id": "0" * 36, "expires": 2000, "action": "apply",
+                          "payload": "a" * 64, "size": 9, "replaces": "b" * 64}).encode()
+    return [request, b"signature\n\n%s\n\n%s\n\npayload" % (hashlib.sha256(request).hexdigest().encode(), request),
+            b'{"previous":"0","number":1,"time":5,"action":"login","message":"m"}\n{"previous":"1","number":2}\n']
+
+
 def cmdline():
     source, = files("tests/unit/profiles/test_uplink_args.c")
     samples = re.findall(rb'"([^"\n]*(?:ip|vlan|bond|nameserver|ifname|BOOTIF|proxy)=[^"\n]*)"', source)

@@ -366,3 +366,9 @@ def test_users_are_added_disabled_and_imported(visit, tmp_path):
     assert changes(page)[-1] == "user import --json --directory dc1 --skip-invalid -- -"
     page.wait((page.downloads / "passwords.csv").exists, "the download")
     assert "jo,its-password" in (page.downloads / "passwords.csv").read_text()
+
+
+def test_the_audit_log_shows_who_acted_and_marks_a_gap(visit):
+    answers = samples.healthy()
+    answers["audit"][0].update(message=MARKUP, source="198.51.100.7", key="SHA256:" + "k" * 43, gap=True)
+    visit(answers, "access").expect("#view-access", "entries are missing", MARKUP, "198.51.100.7", "SHA256:kkk")

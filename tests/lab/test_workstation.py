@@ -66,6 +66,20 @@ def test_the_iso_is_verified_and_names_its_commit(richtfest):
     assert f"\ncommit      {commit}\n" in richtfest(f"image inspect {ISO}")
 
 
+def test_the_bill_of_materials_lists_every_package(richtfest):
+    manifest = json.loads(richtfest(f"image inspect --json {ISO}"))["manifest"]
+    bill = json.loads(richtfest(f"image inspect --spdx {ISO}"))
+    packages = {package["SPDXID"]: package for package in bill["packages"]}
+    assert bill["spdxVersion"] == "SPDX-2.3" and len(packages) == len(bill["packages"]) > 500
+    contained = {(packages[link["spdxElementId"]]["name"], *map(packages[link["relatedSpdxElement"]].get,
+                                                                ("name", "versionInfo")))
+                 for link in bill["relationships"] if link["relationshipType"] == "CONTAINS"}
+    assert contained >= {(image, name.split(":")[0], version)
+                         for image, listed in manifest["packages"].items() for name, version in listed.items()}
+    library = next(package for package in packages.values() if package["name"] == "libstdc++6")
+    assert library["externalRefs"][0]["referenceLocator"].startswith("pkg:deb/debian/libstdc%2B%2B6@")
+
+
 def test_a_signed_profile_is_embedded_and_exported_for_netboot(lab, richtfest):
     subprocess.run(["ssh-keygen", "-q", "-Y", "sign", "-n", "richtfest", "-f", "admin", "p.yaml"], cwd=lab.folder,
                    check=True)

@@ -6,6 +6,7 @@
 #include "base/core/private.h"
 #include "image/medium/medium.h"
 #include "installer/boot/medium_mount.h"
+#include "installer/boot/medium_trust.h"
 #include "installer/cli/root_command.h"
 #include "installer/cli/subcommand.h"
 #include "installer/deploy/deploy.h"
@@ -19,13 +20,14 @@
 
 struct options {
     const char *medium, *profile;
-    bool again, json;
+    bool again, allow_older, json;
 };
 
 static const struct rf_option known[] = {
     RF_OPTION_TEXT(struct options, profile, "profile", "FILE",
                    "repair the unbootable node of this profile from the ISO's shell"),
     RF_OPTION_FLAG(struct options, again, "again", "deploy even if a boot environment from this medium exists"),
+    RF_OPTION_FLAG(struct options, allow_older, "allow-older", "with `updates.signers`, accept a signed but older ISO"),
     RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines on standard output"),
     {0}};
 
@@ -150,6 +152,7 @@ static int deploy(const struct options *options, rf_error **err)
     if (rf_roots_on_trial(command.roots))
         return rf_root_fail_trial(command.roots, err);
     if (rf_medium_mount(command.runner, options->medium, &medium_dir, err) < 0 ||
+        rf_medium_admit(command.profile, medium_dir, options->allow_older, err) < 0 ||
         choose_number(options, medium_dir, command.roots, &number, &written, err) < 0)
         return -1;
     if (number)
@@ -177,7 +180,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 
 const struct rf_subcommand rf_cmd_root_deploy = {
     .name = "root deploy",
-    .usage = "MEDIUM [--profile FILE] [--again] [--json]",
+    .usage = "MEDIUM [--profile FILE] [--again] [--allow-older] [--json]",
     .summary = "upgrade the node by deploying an ISO as a new boot environment",
     .options = known,
     .help = "MEDIUM is a Richtfest ISO file, a drive (/dev/sr0) or a mounted ISO.\n"

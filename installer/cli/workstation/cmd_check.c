@@ -106,7 +106,7 @@ static int judge(const char *path, const struct options *options, struct verdict
     return RF_OK;
 }
 
-static void print_json(const struct verdict *verdict)
+static json_t *as_json(const struct verdict *verdict)
 {
     const rf_profile *profile = verdict->errors.count ? NULL : verdict->profile;
     json_t *guests = json_array(), *waiting = json_array();
@@ -116,10 +116,10 @@ static void print_json(const struct verdict *verdict)
     for (char *rest = lines, *line; (line = strsep(&rest, "\n"));)
         if (*line)
             json_array_append_new(waiting, rf_json_lossy(line + strspn(line, " ")));
-    rf_print_json(json_pack("{s:b,s:o,s:o,s:s?,s:o,s:s?,s:o}", "valid", profile != NULL, "errors",
-                            rf_problems_json(&verdict->errors), "warnings", rf_problems_json(&verdict->warnings),
-                            "node", profile ? profile->node.id : NULL, "guests", guests, "signer", verdict->signer,
-                            "waiting", waiting));
+    return json_pack("{s:b,s:o,s:o,s:s?,s:o,s:s?,s:o}", "valid", profile != NULL, "errors",
+                     rf_problems_json(&verdict->errors), "warnings", rf_problems_json(&verdict->warnings), "node",
+                     profile ? profile->node.id : NULL, "guests", guests, "signer", verdict->signer, "waiting",
+                     waiting);
 }
 
 static void print_text(const char *path, const struct verdict *verdict)
@@ -133,6 +133,16 @@ static void print_text(const char *path, const struct verdict *verdict)
     fputs(verdict->waiting, stdout);
 }
 
+static int check(const char *path, const struct options *options, json_t *results)
+{
+    RF_CLEANUP(clear) struct verdict verdict = {0};
+    const int code = judge(path, options, &verdict);
+    json_array_append_new(results, as_json(&verdict));
+    if (!options->json && code == RF_OK)
+        print_text(path, &verdict);
+    return code;
+}
+
 static int run(const struct rf_subcommand *self, int argc, char **argv)
 {
     struct options options = {.medium = RF_MEDIUM_DIR};
@@ -140,26 +150,36 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     int count = rf_read_options(self, argc, argv, &options, &words);
     if (count < 0)
         return RF_USAGE;
-    if (count != 1 || !*words[0])
-        return rf_say_usage(self, count < 2 ? "expected a profile" : "expected only one profile");
+    if (!count || !*words[0])
+        return rf_say_usage(self, "expected a profile");
+    if (options.signature && count > 1)
+        return rf_say_usage(self, "--signature is for one profile");
     if (options.signature && !options.signers)
         return rf_say_usage(self, "--signature requires --allowed-signers");
-    RF_CLEANUP(clear) struct verdict verdict = {0};
-    const int code = judge(words[0], &options, &verdict);
+    rf_autojson json_t *results = json_array();
+    int code = RF_OK;
+    for (int i = 0; i < count; i++) {
+        if (count > 1 && rf_profile_is_shared_file(words[i])) {
+            fprintf(stderr, "%s: skipped; a shared file is checked with the profiles that include it\n", words[i]);
+            continue;
+        }
+        code = check(words[i], &options, results) ?: code;
+        if (count > 1)
+            json_object_set_new(json_array_get(results, json_array_size(results) - 1), "file", rf_json_lossy(words[i]));
+    }
     if (options.json)
-        print_json(&verdict);
-    else if (code == RF_OK)
-        print_text(words[0], &verdict);
-    return code;
+        rf_print_json(json_incref(count > 1 ? results : json_array_get(results, 0)));
+    return json_array_size(results) ? code : RF_BAD_PROFILE;
 }
 
 const struct rf_subcommand rf_cmd_check = {
     .name = "check",
-    .usage = "PROFILE [--medium DIR] [--allowed-signers FILE [--signature FILE]] [--json]",
-    .summary = "validate a profile and report each problem with its position",
+    .usage = "PROFILE… [--medium DIR] [--allowed-signers FILE [--signature FILE]] [--json]",
+    .summary = "validate profiles and report each problem with its position",
     .options = known,
     .help =
         "PROFILE is a file, or - for standard input. With an ISO or on a node, missing artefacts are reported too.\n"
+        "With several profiles, --json prints an array, and shared files (without `richtfest: 1`) are skipped.\n"
         "Warnings are printed for the example key, for settings without effect, if the guests need more resources\n"
         "than `requires` specifies, or if a published application has known vulnerabilities.\n"
         "Exit status 0: the profile is valid.\n"

@@ -41,6 +41,7 @@ static const struct rf_option known[] = {
                    "use current packages even if the cache has suitable ones"),
     RF_OPTION_FLAG(struct options, image.no_refresh, "no-refresh",
                    "use the cached packages even if they are more than a day old"),
+    RF_OPTION_TEXT(struct options, image.sign, "sign", "KEY", "sign the ISO with this SSH key, for `updates.signers`"),
     RF_OPTION_FLAG(struct options, plan, "plan", "print the steps and build nothing"),
     RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines, or the plan as JSON"),
     {0}};

@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "installer/boot/medium_mount.h"
+#include "installer/boot/medium_trust.h"
 #include "installer/boot/root_change.h"
 #include "installer/cli/subcommand.h"
 #include "installer/deploy/image_import.h"
@@ -30,12 +31,16 @@ struct job {
 static int import_all(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const struct job *job = arg;
+    rf_autoproblems rf_problems ignored = {0};
+    rf_autoprofile rf_profile *profile = NULL;
+    if (rf_node_profile(&profile, &ignored, err) < 0)
+        return -1;
     for (char *const *medium = job->media; *medium; medium++) {
         rf_autofree char *mounted = NULL;
         if (rf_medium_mount(env->runner, *medium, &mounted, err) < 0)
             return -1;
         const struct rf_image_import import = {mounted, RF_BASE_IMAGES, job->unattended};
-        if (rf_image_import(env, &import, job->count, err) < 0)
+        if (rf_medium_admit(profile, mounted, false, err) < 0 || rf_image_import(env, &import, job->count, err) < 0)
             return rf_wrap(err, "%s", *medium);
     }
     return 0;
@@ -89,6 +94,7 @@ const struct rf_subcommand rf_cmd_image_import = {
     .options = known,
     .help =
         "MEDIUM is an ISO file, a drive or a mounted ISO; the default is the attached ISO. Existing images are kept.\n"
-        "Exit status 2: no ISO, or one of another release. Exit status 3: an image could not be copied.\n",
+        "Exit status 2: no ISO, one of another release, or one that `updates.signers` refuses.\n"
+        "Exit status 3: an image could not be copied.\n",
     .run = run,
 };

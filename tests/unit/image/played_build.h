@@ -95,8 +95,10 @@ static inline void in_root(const char *root, const char *const *argv)
         put(root, last(argv), "initrd", 6);
         put(root, behind(argv, "6.12.1-amd64"), "microcode initrd", 16);
     }
-    if (has(argv, "make"))
+    if (has(argv, "make")) {
         put(root, "richtfest/stage/usr/bin/richtfest", "program", 7);
+        put(root, "richtfest/stage/usr/share/richtfest/recipes/.gitkeep", "", 0);
+    }
 }
 
 static inline void leave_files(const char *const *argv)

@@ -23,8 +23,8 @@ def run_ends(event):
 
 
 def is_news(event):
-    """Whether mdadm's monitor or the watch of the guests told it: that has a run of its own, at any time."""
-    return str(event.get("step") or "").startswith(("md/", "watch/"))
+    """Whether mdadm's monitor, the guests' check or the audit log told it: that has a run of its own, at any time."""
+    return str(event.get("step") or "").startswith(("md/", "watch/", "audit/log"))
 
 
 def handover_of(event):

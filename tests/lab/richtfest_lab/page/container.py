@@ -82,6 +82,7 @@ class PageNode(ContainerNode):
         self.run("sh", "-ec", "cd /sys/block/md127/md; echo recover >sync_action; echo 42 / 100 >sync_completed; "
                  "echo 180000 >sync_speed")
         for name, words in {"status": "status --recorded", "sizes": "guest list", "load": "load",
+                            "audit": "audit",
                             "history": "load --history", "events": "events --limit 3", "profile": "profile show",
                             "snapshots": "guest snapshot --list box", "backups": "backup list",
                             "vpn": "vpn show --qr laptop"}.items():

@@ -104,6 +104,7 @@ def healthy():
         "events": [event(7 * HOUR, "done", "backup/crm", "Backup of crm", "412 MB added"),
                    event(5 * HOUR, "done", "update", "Install security updates", "updated libssl3t64, openssl"),
                    event(HOUR, "done", "snapshot/crm", "Guest crm", "crm: snapshot before-upgrade")],
+        "audit": [{"time": NOW - HOUR, "admin": "anna", "message": "richtfest guest snapshot crm"}],
         "profile": {"text": PROFILE},
         "snapshots": [{"name": "before-upgrade", "taken": NOW - HOUR}],
         "backups": [{"id": f"{0x4f2a91c7 + day:x}" * 8, "time": NOW - (7 + 24 * day) * HOUR, "size": 12 * 10**9,

@@ -69,7 +69,7 @@ static void only_what_changed_is_made_again(void **state)
         remade(&self, "");
     }
     setenv("SOURCE_DATE_EPOCH", "1795054375", 1);
-    remade(&self, "manifest");
+    remade(&self, "squashfs manifest");
 }
 
 static void the_iso_is_readable_and_names_its_commit(void **state)

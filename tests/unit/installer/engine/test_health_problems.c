@@ -36,6 +36,7 @@ static const char troubled[] =
     "'problems':[{'key':'backup/crm/missing','message':'the last backup of crm is missing','fails':true}]},"
     "'updates':{'automatic':true,'pending':['libc6'],'overdue':true,'reboot_required':['the kernel'],'reboot_since':1,"
     "'problems':[{'key':'update/turn','message':'this node is in maintenance','fails':false}]},"
+    "'audit':{'problems':[{'key':'audit/gap','message':'entries are missing','fails':true}]},"
     "'last_run':{'state':'failed','at':'noon'},'alerts':{'channels':{'ops':'503','email':null},'heartbeat':'404'}}";
 static const char locked[] = "{" ARRAYS ",'watch':{'error':'locked'},'encryption':{'open':false},"
                              "'space':{'images':{'unmounted':true}},"
@@ -119,7 +120,7 @@ static void only_some_problems_fail_the_status(void **state)
     (void)state;
     static const char *const rows[][2] = {
         {troubled, "NOT healthy: the network, the cluster membership, a disk, an array, guest crm, guest cloud, the "
-                   "backups, the last run;"},
+                   "backups, the last run, the audit log;"},
         {locked, "NOT healthy: the encryption, the images volume;"},
         {"{" ARRAYS ",'smart':[{'passed':false,'warning':'failed'}]}", "NOT healthy: a disk;"},
         {"{" ARRAYS ",'smart':[{'passed':true,'warning':'worn'}]}", "\nAll healthy.\n"},
@@ -223,7 +224,7 @@ static void report_url_gets_what_no_other_command_sends(void **state)
     assert_keys(events, "network cluster/n2 cluster/n3 cluster-profile quorum witness boot/stale-disk smart/S\\1 "
                         "space/system space/images guest/cloud/space guest/cloud/support ha/crm ha/crm/space "
                         "failover/crm backup/crm/missing replication/cloud update/held update/overdue update/reboot "
-                        "update/turn alerts/ops heartbeat ");
+                        "update/turn audit/gap alerts/ops heartbeat ");
 }
 
 static void assert_due(json_t *record, const char *problems, time_t now, bool delivered, const char *expected)

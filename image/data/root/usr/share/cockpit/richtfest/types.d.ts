@@ -84,6 +84,7 @@ interface RunEvent { time: string; state: string; step?: string; title?: string;
                      total?: number; unit?: string }
 interface Snapshot { name: string; taken: number; description?: string | null }
 interface LiveRestore { guest: string; done?: number; total?: number; seconds_left?: number; problem?: string }
+interface AuditEntry { time: number; admin: string; message: string; key?: string; source?: string; gap?: boolean }
 interface Backup { id: string; time: number; size: number; guest?: string; other_disk?: boolean; future?: boolean }
 interface Step { id: string; title: string; destroys: string | null; done: boolean }
 interface ProfileError { line: number | null; key: string | null; message: string }

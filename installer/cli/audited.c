@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/cli/audited.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/core/paths.h"
+#include "base/http/fetch.h"
+#include "installer/run/actor.h"
+#include "installer/run/audit.h"
+
+#include <fnmatch.h>
+#include <string.h>
+
+static const char *const readers[] = {"* list", "* inspect", "check",  "inventory",   "plan",         "status",
+                                      "load",   "events",    "audit",  "verify-boot", "profile show", "profile flatten",
+                                      "new",    "handover",  "manual", "recipe check"};
+
+static bool only_reads(const struct rf_subcommand *command, int argc, char **argv)
+{
+    for (size_t i = 0; i < RF_COUNT(readers); i++)
+        if (fnmatch(readers[i], command->name, 0) == 0)
+            return true;
+    for (int i = 1; strcmp(command->name, "guest snapshot") == 0 && i < argc && strcmp(argv[i], "--") != 0; i++)
+        if (strcmp(argv[i], "--list") == 0)
+            return true;
+    return false;
+}
+
+/* The node's own timers and units have the event log, and a fleet request has an entry of its own. */
+static bool by_node(void)
+{
+    rf_autofree char *unit = rf_actor_unit();
+    return fnmatch("richtfest-*.service", unit, 0) == 0 && !getenv("SUDO_USER");
+}
+
+/* Any part of a URL but its host may be a token, such as the path of a share link. */
+static char *command_line(const struct rf_subcommand *command, int argc, char **argv)
+{
+    char *line = rf_format("richtfest %s", command->name);
+    for (int i = 1; i < argc; i++) {
+        const char *scheme = strstr(argv[i], "://") ? strstr(argv[i], "http") ?: argv[i] : NULL;
+        rf_autofree char *url = scheme ? rf_url_receiver(scheme) : NULL;
+        rf_append(&line, " %.*s%s", scheme ? (int)(scheme - argv[i]) : 300, argv[i], url ?: "");
+    }
+    return line;
+}
+
+int rf_run_audited(const struct rf_subcommand *command, int argc, char **argv)
+{
+    if (command->hidden || only_reads(command, argc, argv) || geteuid() != 0 || !rf_exists(RF_STATE_PROFILE) ||
+        by_node())
+        return command->run(command, argc, argv);
+    rf_autofree char *line = command_line(command, argc, argv);
+    rf_autojson json_t *actor = rf_actor();
+    rf_audit_record(actor, "command", line);
+    const int code = command->run(command, argc, argv);
+    rf_append(&line, " failed with exit status %d", code);
+    if (code != RF_OK)
+        rf_audit_record(actor, "command-failed", line);
+    return code;
+}

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest fleet plan, apply, update, backup, deploy. */
+#include "base/core/memory.h"
+#include "base/core/printable.h"
+#include "image/medium/isofile.h"
+#include "image/medium/region.h"
+#include "installer/cli/fleet/fleet_command.h"
+#include "installer/fleet/rollout.h"
+
+#include <string.h>
+
+#define ROLLOUT_OPTIONS                                                                                                \
+    RF_FLEET_OPTIONS, RF_FLEET_FLAG(yes, "yes", "do not ask for confirmation"),                                        \
+        RF_FLEET_TEXT(wait, "wait", "SECONDS", "give a node this long to return and to recover (default: 900)")
+#define ROLLOUT_HELP                                                                                                   \
+    "Changes one node, then five at a time, and stops at the first that fails or gets worse. Repeat the command to\n"  \
+    "resume. Exit status 2: not confirmed. Exit status 3: a node has failed or was unreachable.\n"
+
+static int roll_out(struct rf_fleet_command *command, const char *action, const json_t *details)
+{
+    rf_error *error = NULL;
+    size_t count = 0;
+    for (size_t i = 0; i < command->fleet.count; i++) {
+        const struct rf_fleet_task *task = &command->batch.tasks[i];
+        count += task->state == RF_TASK_UNTOUCHED;
+        if (task->failure)
+            fprintf(stderr, "%s is left out: %s\n", task->node->id, task->failure);
+    }
+    rf_autofree char *question = rf_format("Run %s on %zu node%s?", action, count, count == 1 ? "" : "s");
+    if (count && !command->options.yes && !rf_fleet_confirm(question, "--yes"))
+        return RF_BAD_MACHINE;
+    fflush(stdout);
+    return rf_rollout(&command->batch, action, &error) < 0 ? rf_say_error(error)
+                                                           : rf_fleet_command_end(command, details);
+}
+
+/* The steps end at the empty line before the profile's summary. */
+static json_t *show_plan(const struct rf_fleet_task *task, FILE *out)
+{
+    json_t *drift = json_object_get(task->node->row, "drift");
+    rf_autofree char *steps = rf_printable_lines(rf_strdup(task->output ?: "It gets the profile from its cluster."));
+    char *summary = strstr(steps, "\n\nGuest ") ?: strstr(steps, "\n\nBackups: ");
+    if (summary)
+        *summary = '\0';
+    fprintf(out, "%s: %s", task->node->id, json_array_size(drift) ? "changes" : "repeats its unfinished run");
+    for (size_t i = 0; i < json_array_size(drift); i++)
+        fprintf(out, "%s %s", i ? "," : "", json_string_value(json_array_get(drift, i)));
+    rf_autofree char *indented = rf_replace(steps, "\n", "\n  "); /* so that it cannot pose as another node's plan */
+    fprintf(out, "\n  %s\n\n", indented);
+    return json_pack("{s:O,s:s}", "drift", drift, "plan", steps);
+}
+
+static int plan_and_apply(const struct rf_subcommand *self, int argc, char **argv)
+{
+    rf_autofleetcommand struct rf_fleet_command command = {0};
+    rf_autojson json_t *plans = json_object();
+    rf_error *error = NULL;
+    bool refused = false;
+    const int code = rf_fleet_command_open(&command, self, argc, argv, NULL);
+    if (code != RF_OK)
+        return code;
+    rf_fleet_command_ask(&command);
+    rf_rollout_profiles(&command.batch);
+    if (rf_fleet_batch_read(&command.batch, "plan", &error) < 0)
+        return rf_say_error(error);
+    for (size_t i = 0; i < command.fleet.count; i++) {
+        const struct rf_fleet_task *task = &command.batch.tasks[i];
+        refused |= task->node->problem || (task->profile && task->failure);
+        if (task->state == RF_TASK_UNTOUCHED || task->output)
+            json_object_set_new(plans, task->node->id, show_plan(task, command.options.json ? stderr : stdout));
+    }
+    return self == &rf_cmd_fleet_plan || refused ? rf_fleet_command_end(&command, plans)
+                                                 : roll_out(&command, "apply", plans);
+}
+
+/* A customized ISO may hold one customer's profile, token or state key. */
+static int check_iso(const char *iso, rf_error **err)
+{
+    struct rf_isofile file = {.path = RF_REGION_FILE};
+    rf_autoregion struct rf_region region = {0};
+    rf_autosecret char *bytes = NULL;
+    if (rf_isofile_find(iso, &file, 1, err) < 0 || rf_isofile_read(iso, &file, RF_REGION_SIZE, &bytes, err) < 0 ||
+        rf_region_parse(bytes, file.size, &region, err) < 0)
+        return rf_wrap(err, "%s is not a Richtfest ISO", iso);
+    if (rf_region_is_empty(&region))
+        return 0;
+    return rf_fail(err, RF_BAD_MACHINE,
+                   "%s is customized, and every node would get what it holds; run 'richtfest image "
+                   "customize --reset' on a copy",
+                   iso);
+}
+
+static int change(const struct rf_subcommand *self, int argc, char **argv)
+{
+    rf_autofleetcommand struct rf_fleet_command command = {0};
+    rf_error *error = NULL;
+    const int code = rf_fleet_command_open(&command, self, argc, argv, self == &rf_cmd_fleet_deploy ? "an ISO" : NULL);
+    if (code != RF_OK)
+        return code;
+    command.batch.iso = command.argument;
+    if (command.batch.iso && check_iso(command.batch.iso, &error) < 0)
+        return rf_say_error(error);
+    rf_autofree char *action = rf_format("%s%s", strchr(self->name, ' ') + 1, command.options.reboot ? "-reboot" : "");
+    rf_fleet_command_ask(&command);
+    return roll_out(&command, action, NULL);
+}
+
+static const struct rf_option plan_options[] = {RF_FLEET_OPTIONS, {0}};
+static const struct rf_option rollout_options[] = {ROLLOUT_OPTIONS, {0}};
+static const struct rf_option reboot_options[] = {
+    RF_FLEET_FLAG(reboot, "reboot", "reboot each node that requires it, and wait for its guests"),
+    ROLLOUT_OPTIONS,
+    {0}};
+
+const struct rf_subcommand rf_cmd_fleet_plan = {
+    .name = "fleet plan",
+    .usage = "DIR [--only GLOB] [OPTION…]",
+    .summary = "show what applying the profiles would change on each node",
+    .options = plan_options,
+    .run = plan_and_apply,
+};
+
+const struct rf_subcommand rf_cmd_fleet_apply = {
+    .name = "fleet apply",
+    .usage = "DIR [--only GLOB] [--yes] [OPTION…]",
+    .summary = "apply the profiles to the nodes that differ from them",
+    .options = rollout_options,
+    .help =
+        "Shows all plans first. If a profile is invalid or a node refuses its plan, no node is changed.\n" ROLLOUT_HELP,
+    .run = plan_and_apply,
+};
+
+const struct rf_subcommand rf_cmd_fleet_update = {
+    .name = "fleet update",
+    .usage = "DIR [--reboot] [--only GLOB] [--yes] [OPTION…]",
+    .summary = "install the nodes' security updates",
+    .options = reboot_options,
+    .help = ROLLOUT_HELP,
+    .run = change,
+};
+
+const struct rf_subcommand rf_cmd_fleet_backup = {
+    .name = "fleet backup",
+    .usage = "DIR [--only GLOB] [--yes] [OPTION…]",
+    .summary = "back up the nodes' guests now",
+    .options = rollout_options,
+    .help = ROLLOUT_HELP,
+    .run = change,
+};
+
+const struct rf_subcommand rf_cmd_fleet_deploy = {
+    .name = "fleet deploy",
+    .usage = "DIR ISO [--reboot] [--only GLOB] [--yes] [OPTION…]",
+    .summary = "upload an ISO to the nodes and deploy it as a new boot environment",
+    .options = reboot_options,
+    .help = ROLLOUT_HELP,
+    .run = change,
+};

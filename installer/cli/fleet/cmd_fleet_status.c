@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest fleet status. */
+#include "base/core/memory.h"
+#include "installer/cli/fleet/fleet_command.h"
+#include "installer/fleet/identity.h"
+#include "installer/fleet/month.h"
+#include "installer/fleet/status.h"
+#include "installer/fleet/view.h"
+
+#include <fnmatch.h>
+#include <string.h>
+
+static const struct rf_option known[] = {
+    RF_FLEET_OPTIONS,
+    RF_FLEET_FLAG(html, "html", "print one self-contained page; with --only, a report with details"),
+    RF_FLEET_TEXT(month, "month", "YYYY-MM", "add that month's backups, tests and incidents to --html or --json"),
+    RF_FLEET_TEXT(language, "language", "en|de", "write the page in English (default) or German"),
+    RF_FLEET_TEXT(key, "key", "FINGERPRINT", "list only the nodes that trust this admin key, or that cannot tell"),
+    {0}};
+
+static const char *option_mistake(const struct rf_fleet_options *options)
+{
+    if (options->html && options->json)
+        return "--html and --json are mutually exclusive";
+    if (options->month && fnmatch("[12][0-9][0-9][0-9]-@(0[1-9]|1[0-2])", options->month, FNM_EXTMATCH) != 0)
+        return "--month needs a month such as 2030-01";
+    if (options->month && !options->html && !options->json)
+        return "--month requires --html or --json";
+    if (options->language && strcmp(options->language, "en") != 0 && strcmp(options->language, "de") != 0)
+        return "--language needs en or de";
+    if (options->key && (strncmp(options->key, "SHA256:", strlen("SHA256:")) != 0 || strlen(options->key) != 50))
+        return "--key needs a whole fingerprint, as 'ssh-keygen -l -f KEY.pub' prints it";
+    return NULL;
+}
+
+/* Returns the number of nodes whose events could not be read. */
+static int add_month(struct rf_fleet_command *command, rf_error **err)
+{
+    int failed = 0;
+    rf_fleet_batch_open(&command->batch);
+    if (rf_fleet_batch_read(&command->batch, "events", err) < 0)
+        return -1;
+    for (size_t i = 0; i < command->fleet.count; i++) {
+        const struct rf_fleet_task *task = &command->batch.tasks[i];
+        rf_autojson json_t *events = task->failure ? NULL : json_loads(task->output, 0, NULL);
+        failed += !json_is_array(events);
+        json_object_set_new(task->node->row, "month",
+                            json_is_array(events) ? rf_fleet_month(events, command->options.month)
+                                                  : json_pack("{s:s}", "error", task->failure ?: "unreadable events"));
+    }
+    return failed;
+}
+
+static void keep_trusting(json_t *rows, const char *key)
+{
+    for (size_t i = json_array_size(rows); i-- > 0;) {
+        const json_t *row = json_array_get(rows, i);
+        if (json_is_array(json_object_get(row, "admins")) && !rf_fleet_row_has_key(row, key))
+            json_array_remove(rows, i);
+    }
+}
+
+static int run(const struct rf_subcommand *self, int argc, char **argv)
+{
+    rf_autofleetcommand struct rf_fleet_command command = {0};
+    const struct rf_fleet_options *options = &command.options;
+    rf_error *error = NULL;
+    const int code = rf_fleet_command_open(&command, self, argc, argv, NULL);
+    if (code != RF_OK || option_mistake(options))
+        return code ?: rf_say_usage(self, "%s", option_mistake(options));
+    rf_fleet_ask_all(&command.fleet);
+    const int incomplete = options->month ? add_month(&command, &error) : 0;
+    if (incomplete < 0)
+        return rf_say_error(error);
+    rf_autojson json_t *rows = rf_fleet_rows(&command.fleet);
+    if (options->key)
+        keep_trusting(rows, options->key);
+    const struct rf_fleet_page page = {strcmp(options->language ?: "", "de") == 0 ? RF_GERMAN : RF_ENGLISH,
+                                       options->only || options->month, options->month};
+    rf_autofree char *text =
+        options->html ? rf_fleet_html(rows, &page) : (options->json ? rf_json_text : rf_fleet_text)(rows);
+    fputs(text, stdout);
+    const json_t *worst = json_array_get(rows, 0);
+    return incomplete || rf_fleet_row_is(worst, "failed") || rf_fleet_row_is(worst, "unhealthy") ? RF_FAILED : RF_OK;
+}
+
+const struct rf_subcommand rf_cmd_fleet_status = {
+    .name = "fleet status",
+    .usage = "DIR [--only GLOB] [--key FINGERPRINT] [--json | --html] [OPTION…]",
+    .summary = "show the health, backups, updates and drift of all nodes, worst first",
+    .options = known,
+    .help = "DIR holds the nodes' profiles and known_hosts. A question mark stands for what a node does not report.\n"
+            "Exit status 3: a listed node is unhealthy or gave no credible answer.\n",
+    .run = run,
+};

@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest audit, and what PAM and systemd run for the audit log. */
+#include "base/core/memory.h"
+#include "base/core/paths.h"
+#include "installer/cli/json_output.h"
+#include "installer/cli/subcommand.h"
+#include "installer/engine/on_node.h"
+#include "installer/run/actor.h"
+#include "installer/run/audit.h"
+#include "installer/run/audit_log.h"
+#include "profiles/schema/sshkey.h"
+
+#include <fnmatch.h>
+#include <string.h>
+
+struct options {
+    const char *limit;
+    bool json, raw, acknowledge;
+};
+
+static const struct rf_option known[] = {
+    RF_OPTION_TEXT(struct options, limit, "limit", "N", "print the last N entries (default: 50)"),
+    RF_OPTION_FLAG(struct options, json, "json", "print the entries as a JSON array"),
+    RF_OPTION_FLAG(struct options, raw, "raw", "print the whole log as it is hashed"),
+    RF_OPTION_FLAG(struct options, acknowledge, "acknowledge", "clear the alert about a gap; this is logged too"),
+    {0}};
+
+static void print_entries(const char *lines, size_t limit, bool json)
+{
+    rf_autojson json_t *entries = rf_audit_entries(lines), *last = json_array();
+    const size_t count = json_array_size(entries);
+    for (size_t i = count > limit ? count - limit : 0; i < count; i++) {
+        rf_autofree char *text = rf_audit_entry_text(json_array_get(entries, i));
+        json_array_append(last, json_array_get(entries, i));
+        if (!json)
+            puts(text);
+    }
+    if (json)
+        rf_print_json(RF_STEAL(last));
+}
+
+static int show(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct options options = {.limit = "50"};
+    rf_error *error = NULL;
+    char *end;
+    if (!rf_read_options_only(self, argc, argv, &options))
+        return RF_USAGE;
+    const long limit = strtol(options.limit, &end, 10);
+    if (*end || limit < 1)
+        return rf_say_usage(self, "--limit needs a positive number");
+    if (rf_node_check(&error) < 0)
+        return rf_say_error(error);
+    if (options.acknowledge)
+        rf_audit_record(NULL, RF_AUDIT_ACKNOWLEDGED, "acknowledged the gaps so far");
+    rf_autofree char *lines = rf_audit_read(RF_STATE_DIR, &error);
+    if (!lines)
+        return rf_say_error(error);
+    if (options.raw)
+        return fputs(lines, stdout) < 0 ? RF_FAILED : RF_OK;
+    print_entries(lines, (size_t)limit, options.json);
+    const json_int_t gap = rf_audit_gap(lines);
+    if (gap)
+        rf_fail(&error, RF_FAILED, "entries before number %lld are missing or altered", gap);
+    return gap ? rf_say_error(error) : RF_OK;
+}
+
+/* sshd gives PAM a line for each method that succeeded: "publickey TYPE BASE64". */
+static char *login_key(void)
+{
+    const char *method = strstr(getenv("SSH_AUTH_INFO_0") ?: "", "publickey ");
+    rf_autofree char *line = method ? rf_format("%.*s", (int)strcspn(method, "\n"), method) : NULL;
+    return line ? rf_ssh_key_fingerprint(strchr(line, ' ') + 1) : NULL;
+}
+
+static int login(const struct rf_subcommand *self, int argc, char **argv)
+{
+    if (!rf_read_options_only(self, argc, argv, NULL))
+        return RF_USAGE;
+    rf_autofree char *unit = rf_actor_unit(), *key = login_key();
+    rf_autofree char *message = rf_format("logged in (%s)", getenv("PAM_SERVICE") ?: "unknown");
+    const char *host = getenv("PAM_RHOST");
+    if (host && fnmatch("::ffff:*.*", host, 0) == 0) /* Cockpit's form of an IPv4 address */
+        host += strlen("::ffff:");
+    rf_autojson json_t *actor =
+        json_pack("{s:o,s:s*,s:o}", "admin", rf_json_lossy(getenv("PAM_USER") ?: "unknown"), "key", key, "source",
+                  rf_json_lossy(host && *host ? host : getenv("PAM_TTY")));
+    if (rf_node_check(NULL) < 0)
+        return RF_BAD_MACHINE;
+    if (fnmatch("session-*.scope", unit, 0) == 0)
+        rf_actor_record(unit, actor, NULL);
+    rf_audit_record(actor, "login", message);
+    return RF_OK;
+}
+
+static int send_log(const struct rf_subcommand *self, int argc, char **argv)
+{
+    rf_error *error = NULL;
+    if (!rf_read_options_only(self, argc, argv, NULL))
+        return RF_USAGE;
+    return rf_node_check(&error) < 0 || rf_audit_send(&error) < 0 ? rf_say_error(error) : RF_OK;
+}
+
+const struct rf_subcommand rf_cmd_audit = {
+    .name = "audit",
+    .usage = "[--limit N] [--json | --raw] [--acknowledge]",
+    .summary = "list who logged in and who changed or exported what",
+    .options = known,
+    .help = "Exit status 3: entries are missing or altered.\n",
+    .run = show,
+};
+
+const struct rf_subcommand rf_cmd_audit_login = {
+    .name = "audit-login",
+    .usage = "",
+    .summary = "record a login (run by PAM)",
+    .hidden = true,
+    .run = login,
+};
+
+const struct rf_subcommand rf_cmd_audit_send = {
+    .name = "audit-send",
+    .usage = "",
+    .summary = "send new entries of the audit log to report.url (run by a service)",
+    .hidden = true,
+    .run = send_log,
+};

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/fleet/identity.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/run/command.h"
+#include "image/medium/signers.h"
+#include "profiles/schema/sshkey.h"
+
+#include <glob.h>
+#include <string.h>
+
+enum { KEY_MAX = 16384 };
+
+bool rf_fleet_row_has_key(const json_t *row, const char *fingerprint)
+{
+    const json_t *admins = json_object_get(row, "admins");
+    for (size_t i = 0; i < json_array_size(admins); i++)
+        if (strcmp(rf_json_string(json_array_get(admins, i), "key") ?: "", fingerprint) == 0)
+            return true;
+    return false;
+}
+
+/* Whether more nodes than *best know the key. */
+static bool is_better(const struct rf_fleet *fleet, const char *key, size_t *best)
+{
+    rf_autofree char *fingerprint = rf_ssh_key_fingerprint(key);
+    size_t nodes = 0;
+    for (size_t i = 0; fingerprint && i < fleet->count; i++)
+        nodes += rf_fleet_row_has_key(fleet->nodes[i].row, fingerprint);
+    if (nodes <= *best)
+        return false;
+    *best = nodes;
+    return true;
+}
+
+static char *from_agent(const struct rf_fleet *fleet, size_t *best)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autofree char *keys = NULL;
+    const char *chosen = NULL;
+    rf_run_output(runner, RF_ARGV("ssh-add", "-L"), &keys, NULL);
+    for (char *rest = keys, *line; (line = strsep(&rest, "\n"));)
+        chosen = is_better(fleet, line, best) ? line : chosen;
+    return rf_strdup(chosen);
+}
+
+static char *from_home(const struct rf_fleet *fleet, size_t *best)
+{
+    RF_CLEANUP(globfree) glob_t found = {0};
+    const char *chosen = NULL;
+    glob("~/.ssh/id_*.pub", GLOB_TILDE, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        rf_autofree char *key = NULL;
+        if (rf_read_file(found.gl_pathv[i], KEY_MAX, &key, NULL, NULL) < 0)
+            continue;
+        key[strcspn(key, "\r\n")] = '\0';
+        chosen = is_better(fleet, key, best) ? found.gl_pathv[i] : chosen;
+    }
+    return chosen ? rf_format("%.*s", (int)(strlen(chosen) - strlen(".pub")), chosen) : NULL;
+}
+
+char *rf_fleet_sign(const struct rf_fleet *fleet, const char *identity, const char *list, rf_error **err)
+{
+    size_t best = 0;
+    rf_autofree char *held = identity ? NULL : from_agent(fleet, &best);
+    rf_autofree char *file = rf_strdup(identity) ?: from_home(fleet, &best);
+    if (file)
+        return rf_signers_sign(&rf_signed_request, file, list, err);
+    if (!held) {
+        rf_fail(err, RF_USAGE, "neither the SSH agent nor ~/.ssh has an admin's key; name one with --identity");
+        return NULL;
+    }
+    rf_autotemporary char *public = rf_format("%s/.identity.%d.pub", fleet->directory, (int)getpid());
+    return rf_write_file(public, held, strlen(held), 0600, err) < 0
+               ? NULL
+               : rf_signers_sign(&rf_signed_request, public, list, err);
+}

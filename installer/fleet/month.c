@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/fleet/month.h"
+
+#include "base/core/memory.h"
+#include "base/core/printable.h"
+
+#include <fnmatch.h>
+#include <stdbool.h>
+#include <string.h>
+
+static const struct {
+    const char *key, *step, *state;
+} counters[] = {{"backups", "backup/*", "done"},
+                {"backups_failed", "backup/*", "failed"},
+                {"tests", "backup-test/*", "done"},
+                {"tests_failed", "backup-test/*", "failed"},
+                {"updates", "update", "done"}};
+
+static const char *text_of(const json_t *event, const char *key)
+{
+    return rf_json_string(event, key) ?: "";
+}
+
+static bool matches(const json_t *event, const char *month, const char *state)
+{
+    return strncmp(text_of(event, "time"), month, strlen(month)) == 0 && *text_of(event, "step") &&
+           strcmp(text_of(event, "state"), state) == 0;
+}
+
+static json_t *day_of(const json_t *event)
+{
+    rf_autofree char *day = rf_printable(rf_format("%.10s", text_of(event, "time")));
+    return json_string(day);
+}
+
+/* Repeated failures of one step on one day are one incident. */
+static json_t *incidents(const json_t *events, const char *month)
+{
+    rf_autojson json_t *seen = json_object();
+    json_t *list = json_array();
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        const json_t *event = json_array_get(events, i);
+        rf_autofree char *key = rf_printable(rf_format("%.10s %s", text_of(event, "time"), text_of(event, "step")));
+        if (!matches(event, month, "failed") || json_object_get(seen, key))
+            continue;
+        rf_autofree char *message = rf_format("%.80s: %.300s", rf_json_string(event, "title") ?: text_of(event, "step"),
+                                              text_of(event, "message"));
+        message[strcspn(message, "\n")] = '\0';
+        json_object_set(seen, key, json_true());
+        json_array_append_new(list, json_pack("{s:o,s:s}", "time", day_of(event), "message", rf_printable(message)));
+    }
+    return list;
+}
+
+json_t *rf_fleet_month(const json_t *events, const char *month)
+{
+    const json_t *first = json_array_get(events, 0);
+    json_t *report = json_pack("{s:o,s:o*}", "incidents", incidents(events, month), "since",
+                               !first || strcmp(text_of(first, "time"), month) > 0 ? day_of(first) : NULL);
+    for (size_t k = 0; k < RF_COUNT(counters); k++) {
+        json_int_t count = 0;
+        for (size_t i = 0; i < json_array_size(events); i++)
+            count += matches(json_array_get(events, i), month, counters[k].state) &&
+                     fnmatch(counters[k].step, text_of(json_array_get(events, i), "step"), FNM_PATHNAME) == 0;
+        json_object_set_new(report, counters[k].key, json_integer(count));
+    }
+    return report;
+}

@@ -1,0 +1,74 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The audit log's hash chain. tests/lab/test_fleet.py has real logins and the delivery."""
+
+import concurrent.futures
+import hashlib
+import json
+
+import pytest
+
+
+def act(node):
+    """A changing command that fails, which makes two entries."""
+    assert node("guest", "rollback", "--unknown").returncode
+
+
+def entries(node, status=0):
+    done = node("audit", "--json", "--limit=10000")
+    assert done.returncode == status, done.stderr
+    return json.loads(done.stdout)
+
+
+def test_changes_are_logged_without_tokens_and_reading_is_not(node):
+    node("profile", "show")
+    node("guest", "list")
+    assert entries(node) == []
+    node("guest", "import", "no\nbody", "https://user:secret@127.0.0.1:9/secret/a.ova?token=secret", "--unknown")
+    assert [entry["action"] for entry in entries(node)] == ["command", "command-failed"]
+    assert "secret" not in (node.state / "audit.jsonl").read_text()
+    assert len(node("audit").stdout.splitlines()) == 2
+
+
+def test_concurrent_commands_form_one_chain(node):
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        list(pool.map(act, [node] * 16))
+    assert [entry["number"] for entry in entries(node)] == list(range(1, 33))
+
+
+@pytest.mark.parametrize("damage", [
+    lambda lines: lines[1:], lambda lines: lines[:-1], lambda lines: [], lambda lines: lines[:1] + lines[2:],
+    lambda lines: [lines[1], lines[0], *lines[2:]], lambda lines: [*lines[:-1], lines[-1].replace("rollback", "list")],
+    lambda lines: [lines[0], "\0" * 99 + "\n", *lines[2:]]],
+    ids=["first", "last", "all", "middle", "swapped", "edited", "zeroed"])
+def test_a_gap_is_reported_until_it_is_acknowledged(node, damage):
+    act(node)
+    act(node)
+    log = node.state / "audit.jsonl"
+    log.write_text("".join(damage(log.read_text().splitlines(keepends=True))))
+    entries(node, 3)
+    act(node)
+    entries(node, 3)
+    assert node("audit", "--acknowledge").returncode == 0
+    assert any(entry.get("gap") for entry in entries(node))
+
+
+def test_a_crash_before_the_head_was_written_is_no_gap(node):
+    act(node)
+    head = (node.state / "audit.head").read_text()
+    act(node)
+    (node.state / "audit.head").write_text(head)
+    act(node)
+    assert len(entries(node)) == 6
+
+
+def test_the_chain_continues_after_a_rotation(node):
+    link, lines = {"previous": "ab", "number": 7000}, []
+    for _ in range(2100):
+        lines.append(json.dumps({**link, "action": "login", "message": "x" * 2000}, separators=(",", ":")))
+        link = {"previous": hashlib.sha256(lines[-1].encode()).hexdigest(), "number": link["number"] + 1}
+    (node.state / "audit.jsonl").write_text("\n".join(lines) + "\n")
+    (node.state / "audit.head").write_text(json.dumps(link, separators=(",", ":")))
+    act(node)
+    assert entries(node)[-1]["number"] == 9101 and (node.state / "audit.jsonl").read_text().count("\n") == 1
+    (node.state / "audit.jsonl.1").unlink()
+    entries(node, 3)

@@ -1,0 +1,311 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Signed requests, rollouts and the audit log, with three nodes in containers."""
+
+import contextlib
+import hashlib
+import json
+import os
+import shutil
+import signal
+import subprocess
+import time
+import uuid
+
+import pytest
+
+from conftest import LOGS
+from richtfest_lab.benches.container import wait_for
+from richtfest_lab.errors import LabMissing
+from richtfest_lab.inputs.keys import Key
+from richtfest_lab.network.httpd import Server
+from richtfest_lab.nodes.container_node import STATE, in_network
+from richtfest_lab.nodes.container_site import RELEASE_PROGRAM, SERVER, Site
+from richtfest_lab.nodes.reports import Reports
+from richtfest_lab.nodes.workstation import Workstation, fingerprint
+
+pytestmark = pytest.mark.core
+NODES = ("n1", "n2", "n3")
+OWN = "richtfest: 1\ninclude: base.yaml\nnode: {{id: n{0}, hostname: n{0}.test.example}}\n"
+CLUSTER = "cluster: {id: n5, nodes: [{id: n5, endpoint: 192.0.2.5}, {id: n6, endpoint: 192.0.2.6}]}\n"
+PROFILE, LOG = f"{STATE}/profile.yaml", f"{STATE}/audit.jsonl"
+UNIT = "/run/systemd/system/richtfest-fleet-.service.d/test.conf"
+YES = ("--yes", "--timeout=120")
+
+
+class Fleet(Site):
+    def form(self, program):
+        self.keys = {"anna": self.key, "bernd": Key(self.folder, "bernd")}
+        self.station = Workstation(self.folder / "home", program, "anna", self.key, self.world)
+        with in_network(self.world):
+            self.reports = self.enter_context(Server(8080, address=SERVER, reports=Reports())).reports
+        self.share()
+        for number in (1, 2, 3):
+            self.install(number, program)
+
+    def share(self, admins=("anna", "bernd"), zone="UTC"):
+        listed = json.dumps([{"name": name, "ssh_keys": [self.keys[name].public]} for name in admins])
+        (self.station.directory / "base.yaml").write_text(
+            f"node: {{admins: {listed}, timezone: {zone}}}\nstorage: {{disks: {{count: 2}}, level: raid1}}\n"
+            f"access: {{fleet: true}}\nreport: {{url: 'http://{SERVER}:8080/report'}}\n")
+
+    def file(self, number):
+        return self.station.directory / f"n{number}.yaml"
+
+    def install(self, number, program, more="", apply=True):
+        self.file(number).write_text(OWN.format(number) + more)
+        flat = subprocess.check_output([self.station.program, "profile", "flatten", self.file(number)], text=True)
+        node = self.add(number, program, flat)
+        node.start()
+        if apply:
+            node.run("richtfest", "apply", "--node")
+        self.station.route(f"n{number}.test.example", f"192.0.2.{number}")
+        self.station.trust(f"n{number}")
+        return node
+
+    def ssh(self, command, user="anna", number=1, text=""):
+        argv = self.station.ssh_argv(f"n{number}", f"{user}@n{number}.test.example", f"-i{self.keys[user].path}",
+                                     command)
+        return subprocess.run([*self.station.inside, *argv], input=text, capture_output=True, text=True, timeout=300)
+
+    def profiles(self):
+        return [self.nodes[number].path(PROFILE).read_text() for number in (1, 2, 3)]
+
+    def audit(self, number=1):
+        return [json.loads(line) for line in self.nodes[number].path(LOG).read_text().splitlines()]
+
+
+@pytest.fixture(scope="module")
+def formed(program):
+    folder = os.path.join(LOGS, "fleet")
+    shutil.rmtree(folder, ignore_errors=True)
+    try:
+        with Fleet() as made:
+            made.open(folder)
+            made.form(program)
+            yield made
+    except LabMissing as missing:
+        pytest.skip(str(missing))
+    shutil.rmtree(folder)
+
+
+@pytest.fixture
+def fleet(formed):
+    """Three nodes that match their profiles."""
+    for path in formed.station.directory.glob("n[4-9].yaml"):
+        path.unlink()
+    formed.share()
+    formed.station.run("apply", *YES)
+    return formed
+
+
+@contextlib.contextmanager
+def before_apply(node, script):
+    """The node runs `script` between accepting a request to apply and executing it."""
+    node.path("/run/hook").write_text(f'grep -q \'"apply"\' {STATE}/fleet/${{1#richtfest-fleet-}}.request || exit 0\n'
+                                      f"{script}\n")
+    node.run("install", "-Dm644", "/dev/stdin", UNIT, input="[Service]\nExecStartPre=/bin/sh /run/hook %N\n")
+    node.run("systemctl", "daemon-reload")
+    try:
+        yield
+    finally:
+        node.path("/run/hook").write_text("")
+
+
+def test_one_change_removes_an_admin_from_all_nodes(fleet):
+    station, former = fleet.station, fingerprint(fleet.keys["bernd"].public)
+    assert fleet.ssh("true", "bernd").returncode == 0
+    before = fleet.profiles()
+    fleet.share(["anna"])
+    rows = station.rows("status", "--key", former, status=None)
+    assert {node: row["drift"] for node, row in rows.items()} == dict.fromkeys(NODES, ["node.admins"])
+    plan = station.run("plan").stdout
+    assert "n3: changes node.admins" in plan and "Backups" not in plan
+    assert "--yes" in station.run("apply", status=2).stderr and fleet.profiles() == before
+
+    assert station.results("apply", *YES) == dict.fromkeys(NODES, "done")
+    assert all("Permission denied" in fleet.ssh("true", "bernd", number).stderr for number in (1, 2, 3))
+    assert station.rows("status", "--key", former) == {} and "include" not in fleet.profiles()[0]
+    assert station.results("apply", *YES) == dict.fromkeys(NODES, "unchanged")
+    entry = [entry for entry in fleet.audit() if entry["message"].startswith("fleet apply")][-1]
+    assert (entry["admin"], entry["key"], entry["source"]) == ("anna", fingerprint(fleet.key.public), SERVER)
+
+
+def test_a_bad_first_node_leaves_the_others_untouched(fleet):
+    before, degraded = fleet.profiles(), "/sys/block/md127/md/degraded"
+    fleet.share(zone="Europe/Berlin")
+    with before_apply(fleet.nodes[1], f"echo 1 >{degraded}"):
+        for _ in range(2):  # the second run must not take the damage for the node's normal state
+            rows = fleet.station.rows("apply", *YES, "--wait=1", status=3)
+            assert [row["result"] for row in rows.values()] == ["failed", "untouched", "untouched"]
+            assert "worse than before" in rows["n1"]["message"] and fleet.profiles()[1:] == before[1:]
+    fleet.nodes[1].path(degraded).write_text("0\n")
+    assert fleet.station.results("apply", *YES) == dict.fromkeys(NODES, "done")
+
+
+def test_a_killed_workstation_resumes(fleet):
+    station, first = fleet.station, fleet.nodes[1]
+    fleet.share(zone="Europe/Vienna")
+    with before_apply(first, "touch /run/held; while [ -e /run/held ]; do sleep 0.1; done"):
+        with subprocess.Popen(station.argv("apply", *YES), env=station.environment, start_new_session=True) as rollout:
+            wait_for(lambda: first.path("/run/held").exists() or rollout.poll() is not None, "the first request")
+            os.killpg(rollout.pid, signal.SIGKILL)
+        first.path("/run/held").unlink()
+    wait_for(lambda: "Vienna" in fleet.profiles()[0], "n1 to continue alone")
+    assert "Vienna" not in "".join(fleet.profiles()[1:])
+    assert station.results("apply", *YES) == dict.fromkeys(NODES, "done")
+    assert all("Vienna" in profile for profile in fleet.profiles())
+
+
+def test_a_change_on_the_node_is_not_overwritten_unseen(fleet):
+    fleet.share(zone="Europe/Zurich")
+    with before_apply(fleet.nodes[1], f"echo 'updates: {{automatic: false}}' >>{PROFILE}"):
+        assert "changed since the plan" in fleet.station.rows("apply", *YES, status=3)["n1"]["message"]
+    fleet.station.run("pull", "--only=n1")
+    pulled = (fleet.station.directory / "n1.pulled").read_text()
+    assert pulled == fleet.profiles()[0] and "automatic: false" in pulled and "Zurich" not in pulled
+
+
+def test_a_profile_that_locks_its_sender_out_is_refused(fleet):
+    before, shared = fleet.profiles(), fleet.station.directory / "base.yaml"
+    shared.write_text(shared.read_text().replace("fleet: true", "fleet: true, ssh: {from: [198.51.100.0/24]}"))
+    assert SERVER in fleet.station.run("apply", *YES, status=3).stdout
+    fleet.share(["bernd"])
+    assert "lock you out" in fleet.station.run("apply", *YES, status=3).stdout and fleet.profiles() == before
+
+
+def sha256(text):
+    return hashlib.sha256(text.encode()).hexdigest()
+
+
+def envelope(fleet, key=None, namespace="richtfest-fleet", **changes):
+    """A request to n1 that changes its time zone, written from docs/reference/fleet.md."""
+    stored = fleet.profiles()[0]
+    payload = stored.replace("UTC", "Asia/Tokyo")
+    request = json.dumps({"richtfest_fleet": 1, "node": "n1", "id": str(uuid.uuid4()), "action": "apply",
+                          "expires": int(time.time()) + 3600, "payload": sha256(payload), "size": len(payload),
+                          "replaces": sha256(stored), **changes})
+    listed = f"{sha256(request)}\n"
+    signature = subprocess.check_output(["ssh-keygen", "-q", "-Y", "sign", "-n", namespace, "-f",
+                                         (key or fleet.key).path], input=listed, text=True)
+    return f"{signature}\n{listed}\n{request}\n\n{payload}"
+
+
+def serve(fleet, text, number=1):
+    return fleet.ssh("sudo -n richtfest fleet serve", number=number, text=text)
+
+
+def test_expired_altered_and_misdirected_requests_change_nothing(fleet):
+    before, good = fleet.profiles(), envelope(fleet)
+    for text, number, reason in (
+            (envelope(fleet, expires=int(time.time()) - 1), 1, "has expired"),
+            (envelope(fleet, expires=int(time.time()) + 30 * 86400), 1, "valid for too long"),
+            (good, 2, "for another node"),
+            (good.replace('"n1"', '"n2"'), 2, "request was changed"),
+            (good.replace("-----\n\n", f"-----\n\n{'0' * 64}\n"), 1, "signature does not match"),
+            (good.replace("Tokyo", "Seoul"), 1, "payload is incomplete or was changed"),
+            (good[:-5], 1, "payload is incomplete"),
+            (envelope(fleet, fleet.keys["bernd"]), 1, "not an allowed signer"),
+            (envelope(fleet, namespace="richtfest"), 1, "signature is invalid"),
+            (envelope(fleet, action="state export"), 1, "does not know this request"),
+            (envelope(fleet, id="../" * 12), 1, "malformed"),
+            ("", 1, "not a fleet request")):
+        done = serve(fleet, text, number)
+        assert done.returncode == 2 and reason in done.stderr, (reason, done)
+        assert reason in fleet.audit(number)[-1]["message"] and fleet.profiles() == before
+
+
+def test_a_replayed_request_only_gets_the_recorded_answer(fleet):
+    before, request = fleet.profiles(), envelope(fleet)
+    answer = serve(fleet, request).stdout
+    assert answer.endswith("exit 0\n") and "Tokyo" in fleet.profiles()[0]
+    fleet.station.run("apply", *YES)
+    assert serve(fleet, request).stdout == answer and fleet.profiles() == before
+
+
+def test_requests_need_the_nodes_consent(fleet):
+    node, before = fleet.nodes[1], fleet.profiles()[0]
+    node.run("richtfest", "apply", "-", input=before.replace("fleet: true", "fleet: false"))
+    assert "password is required" in serve(fleet, envelope(fleet)).stderr
+    assert "access.fleet" in fleet.station.rows("pull", status=3)["n1"]["message"]
+    node.run("richtfest", "apply", "-", input=before)
+
+
+def test_a_key_in_the_agent_signs(fleet):
+    script = 'ssh-add -q "$0" && exec "$@"'
+    done = subprocess.run(["ssh-agent", "sh", "-c", script, fleet.key.path, *fleet.station.argv("pull")], text=True,
+                          env={**fleet.station.environment, "HOME": str(fleet.folder)}, capture_output=True)
+    assert "done: n1 n2 n3" in done.stdout, done.stderr
+
+
+def test_logins_and_exports_are_logged_and_reported(fleet):
+    def reported():
+        return {event["audit"] for event in fleet.reports.find("audit/log") if event["machine"] == "n1"}
+
+    known = len(fleet.audit())
+    assert fleet.ssh("SSH_CONNECTION='203.0.113.9 1 2 3' setsid -w sudo -n richtfest state export", "bernd").stdout
+    entries = fleet.audit()[known:]
+    assert [entry["message"] for entry in entries[:2]] == ["logged in (sshd)", "richtfest state export"]
+    assert {(entry["admin"], entry["key"], entry["source"]) for entry in entries} == {
+        ("bernd", fingerprint(fleet.keys["bernd"].public), SERVER)}
+    lines = fleet.nodes[1].path(LOG).read_text().splitlines()
+    assert [json.loads(line)["previous"] for line in lines] == ["0", *map(sha256, lines[:-1])]
+    wait_for(lambda: lines[known] in reported(), "the login's report", 60)
+    fleet.nodes[1].run("systemctl", "restart", "richtfest-audit.service")
+    assert reported() == set(lines)
+
+
+def test_a_login_to_cockpit_is_logged(fleet):
+    fleet.nodes[2].run("chpasswd", input="anna:her password\n")
+    subprocess.run([*fleet.station.inside, "curl", "-fsSk", "--noproxy", "*", "--user", "anna:her password",
+                    "https://192.0.2.2:9090/cockpit/login"], check=True)
+    entry = fleet.audit(2)[-1]
+    assert (entry["message"], entry["admin"], entry["source"]) == ("logged in (cockpit)", "anna", SERVER)
+
+
+def test_a_gap_and_a_rewritten_log_are_reported(fleet):
+    station, node = fleet.station, fleet.nodes[3]
+    assert "logged in" in station.run("audit").stdout
+    node.run("sed", "-i", "2d", LOG)
+    assert "before number 3" in station.rows("audit", status=3)["n3"]["message"]
+    assert "audit/gap" in [problem["key"] for problem in station.rows("status", status=3)["n3"]["problems"]]
+    assert "audit/gap" in node.run("richtfest", "alerts", "list", "--json", check=False).stdout
+    node.run("richtfest", "audit", "--acknowledge")
+    station.run("audit")
+    node.run("rm", LOG, f"{STATE}/audit.head")
+    assert "this workstation has seen" in station.rows("audit", status=3)["n3"]["message"]
+
+
+def test_a_node_of_the_last_release_appears(fleet):
+    if not os.path.exists(RELEASE_PROGRAM):
+        pytest.skip("tests/compat/build_release.sh cb1405d8 has not run")
+    fleet.install(4, RELEASE_PROGRAM, "access: null\n")
+    row = fleet.station.rows("status", "--key", fingerprint(fleet.key.public), status=3)["n4"]
+    assert (row["state"], row["release"], row["drift"], row["admins"]) == ("unhealthy", "0.1.0", None, None)
+    assert "disk" in row["problems"][0]["message"]  # a container has no disks
+    assert "upgrade it" in fleet.station.rows("plan", status=3)["n4"]["message"]
+
+
+@pytest.mark.parametrize("files", [(5, 6), (5,)], ids=["a file each", "one file"])
+def test_a_cluster_is_changed_through_its_leader(fleet, cluster, files):
+    for number in files:
+        fleet.file(number).write_text(OWN.format(number) + CLUSTER)
+    zone = f"Etc/GMT+{len(files)}"
+    fleet.share(zone=zone)
+    assert fleet.station.results("apply", *YES, "--only=n[56]", "--wait=120") == {"n5": "done", "n6": "done"}
+    assert all(zone in node.path(PROFILE).read_text() for node in cluster)
+    assert [row["drift"] for row in fleet.station.rows("status", "--only=n[56]", status=None).values()] == [[], []]
+
+
+@pytest.fixture(scope="module")
+def cluster(formed, program):
+    formed.share()
+    leader, member = formed.install(5, program, CLUSTER), formed.install(6, program, CLUSTER, apply=False)
+    leader.run("richtfest", "cluster", "ticket", "n6", "--output", "/root/ticket")
+    member.run("richtfest", "cluster", "join", "-", input=leader.path("/root/ticket").read_text())
+    for node in (member, leader):
+        node.run("richtfest", "apply", "--node")
+        node.run("richtfest", "cluster", "sync")
+        node.path("/etc/bench/automatic").touch()
+        node.run("systemctl", "start", "richtfest-cluster-sync.timer")
+    assert "ticket" in " ".join(entry["action"] for entry in formed.audit(5))
+    return leader, member
