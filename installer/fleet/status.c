@@ -117,17 +117,22 @@ static json_t *guests_of(const json_t *status)
     return guests;
 }
 
+/* Release 0.1 reports only libvirt's pool, whose size is 0 until it has a guest. */
+static const json_t *space_of(const json_t *status)
+{
+    const json_t *pool = rf_report_value(status, "guests.pool");
+    return rf_report_value(status, "space.images") ?: rf_json_integer(pool, "size", 0) ? pool : NULL;
+}
+
 static json_t *details_of(const struct rf_fleet_node *node, const json_t *status)
 {
-    const json_t *pool =
-        json_integer_value(rf_report_value(status, "guests.pool.size")) ? rf_report_value(status, "guests.pool") : NULL;
     json_t *details =
         json_pack("{s:o,s:o,s:o,s:o,s:o,s:b,s:o,s:o,s:o,s:o,s:o}", "release", name_at(status, "node.version"), "built",
                   name_at(status, "node.built"), "backup", oldest_success(status, "backup@(/*|-node)"), "restore_test",
                   oldest_success(status, "backup-test/*"), "updates_pending", number_at(status, "updates.pending"),
                   "reboot_required", json_array_size(rf_report_value(status, "updates.reboot_required")) > 0, "free",
-                  number_at(pool, "free"), "size", number_at(pool, "size"), "drift", drift_of(node, status), "admins",
-                  admins_of(status), "guests", guests_of(status));
+                  number_at(space_of(status), "free"), "size", number_at(space_of(status), "size"), "drift",
+                  drift_of(node, status), "admins", admins_of(status), "guests", guests_of(status));
     json_object_update_new(
         details, json_pack("{s:o,s:o,s:b,s:b,s:b}", "profile_sha256", name_at(status, "profile.sha256"), "own_sha256",
                            name_at(status, "profile.own_sha256"), "fleet",

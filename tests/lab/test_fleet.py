@@ -118,6 +118,7 @@ def test_one_change_removes_an_admin_from_all_nodes(fleet):
     fleet.share(["anna"])
     rows = station.rows("status", "--key", former, status=None)
     assert {node: row["drift"] for node, row in rows.items()} == dict.fromkeys(NODES, ["node.admins"])
+    assert 0 < rows["n1"]["free"] < rows["n1"]["size"]
     plan = station.run("plan").stdout
     assert "n3: changes node.admins" in plan and "Backups" not in plan
     assert "--yes" in station.run("apply", status=2).stderr and fleet.profiles() == before
@@ -275,6 +276,19 @@ def test_a_gap_and_a_rewritten_log_are_reported(fleet):
     assert "this workstation has seen" in station.rows("audit", status=3)["n3"]["message"]
 
 
+def test_the_report_counts_one_month(fleet):
+    log = fleet.nodes[2].path(f"{STATE}/events.jsonl")
+    events = [("01-31", "backup/crm", "done"), ("02-01", "backup/crm", "done"), ("02-02", "backup/crm", "failed"),
+              ("02-02", "backup/crm", "failed"), ("02-03", "backup-test/crm", "done"), ("02-28", "update", "done"),
+              ("03-01", "update", "failed")]
+    log.write_text("".join(json.dumps({"time": f"2020-{day}T02:00Z", "step": step, "state": state, "message": "full"})
+                           + "\n" for day, step, state in events) + log.read_text())
+    rows = fleet.station.rows("status", "--month=2020-02", status=3)
+    assert rows["n2"]["month"] == {"backups": 1, "backups_failed": 2, "tests": 1, "tests_failed": 0, "updates": 1,
+                                   "incidents": [{"time": "2020-02-02", "message": "backup/crm: full"}]}
+    assert rows["n1"]["month"]["since"] > "2020-03"
+
+
 def test_a_node_of_the_last_release_appears(fleet):
     if not os.path.exists(RELEASE_PROGRAM):
         pytest.skip("tests/compat/build_release.sh cb1405d8 has not run")
@@ -294,6 +308,7 @@ def test_a_cluster_is_changed_through_its_leader(fleet, cluster, files):
     assert fleet.station.results("apply", *YES, "--only=n[56]", "--wait=120") == {"n5": "done", "n6": "done"}
     assert all(zone in node.path(PROFILE).read_text() for node in cluster)
     assert [row["drift"] for row in fleet.station.rows("status", "--only=n[56]", status=None).values()] == [[], []]
+    assert {entry["admin"] for entry in fleet.audit(6) if entry["action"] == "login"} == {"anna"}  # not the members
 
 
 @pytest.fixture(scope="module")

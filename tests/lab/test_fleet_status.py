@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`fleet status` and `fleet trust` over real SSH, against nodes that hang, lie or are someone else."""
+"""The workstation over real SSH, against nodes that hang, lie or are someone else."""
 
 import pytest
 
@@ -98,3 +98,32 @@ def test_the_worst_node_comes_first_and_its_text_stays_text(fleet, tmp_path):
             text = page.driver.execute_script("return document.body.innerText")
             assert MARKUP in text and ("bakery" in text) == (not options)
             assert page.driver.execute_script("return document.querySelectorAll('script, [src], [href]').length") == 0
+
+
+def accepting(node, script):
+    """A node that answers each request with `script`."""
+    status = answer(node, profile={"sha256": "0" * 64, "fleet": True})
+    return f"case $SSH_ORIGINAL_COMMAND in *serve) cat >>/mnt/{node}.got; echo accepted; {script};; *) {status};; esac"
+
+
+def roll_out(fleet, *options, status=3):
+    return fleet.station.rows("update", "--yes", "--identity", fleet.station.key.path, *options, status=status)
+
+
+def test_a_rollout_stops_after_the_stage_that_fails(fleet, tmp_path):
+    for number in range(1, 9):
+        fleet.add(f"n{number}", accepting(f"n{number}", f"echo exit {3 if number == 2 else 0}"))
+    for node in ("n3", "n4"):
+        with (fleet.station.directory / f"{node}.yaml").open("a") as profile:
+            profile.write("cluster: {id: n3, nodes: [{id: n3, endpoint: 192.0.2.3}, {id: n4, endpoint: 192.0.2.4}]}\n")
+    results = {node: row["result"] for node, row in roll_out(fleet, "--only=n[1-6]").items()}
+    assert results == {"n1": "done", "n2": "failed", "n3": "done", "n4": "untouched", "n5": "done", "n6": "done"}
+    assert [row["result"] for row in roll_out(fleet).values()] == ["failed", *["untouched"] * 7]
+    assert '"n2"' not in (tmp_path / "n1.got").read_text() and not (tmp_path / "n4.got").exists()
+
+
+def test_a_rollout_waits_for_a_reboot_but_not_forever(fleet):
+    fleet.add("n1", accepting("n1", "mkdir /mnt/down && echo rebooting || echo exit 0"))
+    fleet.add("n2", accepting("n2", "echo rebooting"))
+    rows = roll_out(fleet, "--reboot", "--wait=1")
+    assert rows["n1"]["result"] == "done" and "has not returned" in rows["n2"]["message"]
