@@ -25,5 +25,6 @@
 #define RF_CONFIG_DIR "/etc/richtfest"                      /* generated; belongs to one root */
 #define RF_HTTP_PROXY_FILE RF_CONFIG_DIR "/proxy.env"       /* 0600: http_proxy= and no_proxy= */
 #define RF_RUN_DIR "/run/richtfest"                         /* 0700: of this boot only */
+#define RF_TRIAL_GOOD RF_RUN_DIR "/trial-good"              /* boot counting has ended */
 #define RF_MEDIUM_DIR "/run/initramfs/live"                 /* where the initrd mounts the medium */
 #define RF_MEDIUM_MANIFEST RF_MEDIUM_DIR "/richtfest/manifest.json"

@@ -8,6 +8,7 @@
 #include "installer/engine/maintenance.h"
 #include "installer/run/actor.h"
 #include "installer/run/audit.h"
+#include "installer/run/cmdline.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -100,15 +101,29 @@ static void relay(FILE *output, bool ended)
     }
 }
 
-/* After a reboot, the job has ended only once the node has started its guests. */
-static void print_result(const json_t *result)
+static bool booted_with(const char *argument)
+{
+    rf_autofree char *value = rf_cmdline(argument);
+    return value;
+}
+
+/* Whether a boot after `left` has started the guests and can no longer fall back. */
+static bool has_returned(const char *left)
 {
     rf_autofree char *boot = rf_boot_id();
+    return strcmp(left, boot) != 0 && (!booted_with("richtfest.trial") || rf_exists(RF_TRIAL_GOOD)) &&
+           unit_has("richtfest-apply.service", "Job", "\n");
+}
+
+static void print_result(const json_t *result)
+{
     const char *left = rf_json_string(result, "rebooted");
     if (!result)
         printf("| the command was interrupted on the node\nexit %d\n", RF_FAILED);
-    else if (left && (strcmp(left, boot) == 0 || !unit_has("richtfest-apply.service", "Job", "\n")))
+    else if (left && !has_returned(left))
         puts("rebooting");
+    else if (left && booted_with("richtfest.fallback"))
+        printf("| the new system did not boot, and the node fell back to the previous one\nexit %d\n", RF_FAILED);
     else
         printf("exit %lld\n", rf_json_integer(result, "exit", RF_FAILED));
 }

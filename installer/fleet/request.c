@@ -88,7 +88,7 @@ static char *paragraph(FILE *in, size_t max)
     int c;
     for (size_t size = 0; size <= max && (c = getc(in)) > 0; size++) {
         if (c == '\n' && size && text[size - 1] == '\n')
-            return RF_STEAL(text);
+            return rf_strdup(text);
         text[size] = (char)c;
     }
     return NULL;

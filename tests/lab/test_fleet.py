@@ -223,6 +223,24 @@ def test_a_replayed_request_only_gets_the_recorded_answer(fleet):
     assert serve(fleet, request).stdout == answer and fleet.profiles() == before
 
 
+def test_a_reboot_counts_only_when_the_new_system_is_confirmed(fleet):
+    """The reboot is simulated; test_fleet_machine.py has real ones."""
+    def answer(cmdline):
+        node.path("/run/cmdline").write_text(f"quiet {cmdline}\n")
+        return serve(fleet, request).stdout.splitlines()[-1]
+
+    node, name = fleet.nodes[1], str(uuid.uuid4())
+    request = envelope(fleet, id=name, action="plan", replaces="")
+    assert answer("") == "exit 0"
+    node.path(f"{STATE}/fleet/{name}.result").write_text('{"exit": 0, "rebooted": "an earlier boot"}')
+    node.run("mount", "--bind", "/run/cmdline", "/proc/cmdline")
+    answers = [answer("richtfest.trial=1"), answer("richtfest.fallback=1")]
+    node.path("/run/richtfest/trial-good").touch()
+    answers.append(answer("richtfest.trial=1"))
+    node.run("umount", "/proc/cmdline")
+    assert answers == ["rebooting", "exit 3", "exit 0"]
+
+
 def test_requests_need_the_nodes_consent(fleet):
     node, before = fleet.nodes[1], fleet.profiles()[0]
     node.run("richtfest", "apply", "-", input=before.replace("fleet: true", "fleet: false"))

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # upkeep-checks.sh CHECK...: run as root on a disposable node with a healthy guest of the recipe `debian`.
 # Checks: apparmor smart metrics update guest reboot rebooted. `reboot` restarts the node; run `rebooted` afterwards.
+# `pending` only offers an update that requires a reboot.
 set -Eeuo pipefail
 trap 'echo "FAILED in ${FUNCNAME[0]:-main}, line $LINENO: $BASH_COMMAND" >&2' ERR
 profile=/var/lib/richtfest/profile.yaml
@@ -127,6 +128,11 @@ check_update() {
     richtfest update
     [ "$(dpkg-query -Wf '${Version}' demo)" = 2 ]
     richtfest root list --json | holds "len(it['roots']) == $roots + 1"
+}
+
+check_pending() {
+    publish 1 ''
+    publish 2 'touch /run/reboot-required'
 }
 
 check_reboot() {

@@ -9,7 +9,6 @@
 #include "installer/run/session.h"
 
 #define SPOOL RF_STATE_DIR "/report-root.spool" /* the service's own run may be at work with the other one */
-#define GOOD RF_RUN_DIR "/trial-good"           /* richtfest-trial.service: no restart is needed */
 
 /* Where a person looks who was not there. A failed delivery waits in its spool for the next time. */
 static void report(const rf_profile *profile, const char *said, rf_error *given_up)
@@ -46,7 +45,7 @@ static int settle(rf_error **err)
         return rf_wrap(err, "boot environment %u is not healthy yet", command.roots->running);
     const enum rf_settled settled = rf_root_settle(&command.env, RF_ROOTS_TOP, command.roots, command.cmdline,
                                                    command.profile->node.id, command.system_uuid, &number, err);
-    if (settled == RF_SETTLED_ERROR || rf_write_file(GOOD, "", 0, 0600, err) < 0)
+    if (settled == RF_SETTLED_ERROR || rf_write_file(RF_TRIAL_GOOD, "", 0, 0600, err) < 0)
         return -1;
     rf_lock_release(&command.lock); /* the report may take a minute */
     if (settled == RF_SETTLED_NOTHING)
