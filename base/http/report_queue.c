@@ -111,7 +111,10 @@ static bool supersedes(const json_t *event, const char *pending)
 
 static void follow_run(struct rf_report_queue *queue, json_t *event)
 {
-    bool step = json_object_get(event, "step");
+    const char *step = rf_json_string(event, "step");
+    /* These stand alone. A run's `done` after each login would clear the last failed run at the receiver. */
+    if (step && strncmp(step, "audit/", strlen("audit/")) == 0)
+        return;
     bool last = !step && (has_state(event, "done") || has_state(event, "failed"));
     bool first = !step && has_state(event, "started");
     queue->ended = last || (queue->ended && !first);

@@ -43,7 +43,6 @@ static void emit(const char *step, const char *message)
         if (sinks[i])
             rf_events_add(events, sinks[i]);
     rf_emit(events, &(struct rf_event){.step = step, .state = RF_DONE, .message = message, .seconds = -1});
-    rf_emit_message(events, RF_DONE, "the action was logged");
 }
 
 void rf_audit_record(const json_t *actor, const char *action, const char *message)
@@ -63,7 +62,6 @@ static int send_lines(const rf_profile *profile, char *lines, rf_error **err)
 {
     rf_autoevents rf_events *events = rf_events_new(profile->node.id);
     rf_sink *sink = rf_sink_report(profile->report.url, LOG_SPOOL, FLUSH_SECONDS, err);
-    const bool any = *lines;
     if (!sink)
         return -1;
     rf_events_add(events, sink);
@@ -71,8 +69,6 @@ static int send_lines(const rf_profile *profile, char *lines, rf_error **err)
         rf_autojson json_t *extra = json_pack("{s:s}", "audit", line);
         rf_emit(events, &(struct rf_event){.step = "audit/log", .state = RF_DONE, .seconds = -1, .extra = extra});
     }
-    if (any)
-        rf_emit_message(events, RF_DONE, "the audit log was sent");
     return 0;
 }
 

@@ -271,6 +271,8 @@ def test_logins_and_exports_are_logged_and_reported(fleet):
     wait_for(lambda: lines[known] in reported(), "the login's report", 60)
     fleet.nodes[1].run("systemctl", "restart", "richtfest-audit.service")
     assert reported() == set(lines)
+    runs = {event["run"] for step in ("audit/log", "audit/state-export") for event in fleet.reports.find(step)}
+    assert not [event for event in fleet.reports.find("") if event["run"] in runs]  # it would clear a failed run
 
 
 def test_a_login_to_cockpit_is_logged(fleet):

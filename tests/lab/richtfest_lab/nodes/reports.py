@@ -24,7 +24,7 @@ def run_ends(event):
 
 def is_news(event):
     """Whether mdadm's monitor, the guests' check or the audit log told it: that has a run of its own, at any time."""
-    return str(event.get("step") or "").startswith(("md/", "watch/", "audit/log"))
+    return str(event.get("step") or "").startswith(("md/", "watch/", "audit/"))
 
 
 def handover_of(event):
