@@ -114,7 +114,7 @@ char *rf_fleet_text(const json_t *rows)
 static const char style[] = "<style>\n"
                             "@page { size: landscape }\n"
                             "body { max-width: 280mm }\n"
-                            ".nodes td:not(:last-child) { white-space: nowrap; padding-right: 1.2em }\n"
+                            "td:not(:last-child) { white-space: nowrap; padding-right: 1.2em }\n"
                             ".nodes td:nth-child(2) { font-weight: bold; color: #b1180b }\n"
                             ".nodes .warning td:nth-child(2) { color: #8a5a00 }\n"
                             ".nodes .healthy td:nth-child(2) { color: #1e6f2c }\n"
