@@ -148,7 +148,9 @@ def test_a_live_rebuild_survives_a_power_cut(lab, built_iso, program, key, shipp
         link.rate = 0
         node.machine.start()
         wait_for(lambda: new.reports.find(f"backup-restore/{drill.GUEST}/live", "done"), "the pull", SECONDS, 5)
-        small.wait_healthy(node.wait_ssh(180))
+        node.wait_ssh(180).sudo("systemctl stop richtfest-backup.timer")
+        small.wait_healthy(node)
+        node.sudo("systemctl start richtfest-backup.service", timeout=SECONDS)  # a due backup freezes the guest's agent
         drill.check_mark(node)
         assert drill.in_guest(node, "cat /var/lib/later") == "written during the restore\n"
         assert "restores" not in node.status()["backup"]
