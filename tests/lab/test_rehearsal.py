@@ -7,23 +7,28 @@ import contextlib
 import dataclasses
 import json
 import pathlib
+import shutil
 import time
 
 import pytest
 
 from conftest import KEPT, LOGS
-from richtfest_lab.benches.container import ip, wait_for
+from richtfest_lab import host
+from richtfest_lab.benches.container import TOP, ip, wait_for
 from richtfest_lab.clients import portal, rdp, web
 from richtfest_lab.clients.tryton import Refused, Tryton
 from richtfest_lab.errors import LabMissing
+from richtfest_lab.guests import compose_sample, recipe_lab
 from richtfest_lab.guests.reader import write_reader_ova
+from richtfest_lab.inputs.profile import Profile
 from richtfest_lab.network.httpd import Server
 from richtfest_lab.network.mailbox import PASSWORD, mail_server
 from richtfest_lab.network.pki import Authority
 from richtfest_lab.network.relay import relay
 from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, POOL, STATE, in_network
-from richtfest_lab.nodes.customer import GUESTS, REPOSITORY, customer_node
+from richtfest_lab.nodes.customer import GUESTS, NO_DISKS, REPOSITORY, customer_node
 from richtfest_lab.nodes.second_site import SECOND_ADDRESS, second_site
+from richtfest_lab.nodes.workstation import Workstation
 from richtfest_lab.page.browser import chromium
 
 pytestmark = pytest.mark.long
@@ -415,6 +420,23 @@ def test_an_old_server_is_imported_and_retired(node, tmp_path):
     assert_healthy(node)
 
 
+def test_a_compose_file_is_published_under_its_hostname(node, office, program, tmp_path):
+    profile = node.path(f"{STATE}/profile.yaml")
+    before = profile.read_text()
+    recipe_lab.build_images(program, tmp_path / "images", ["containers"], host.CACHE, TOP / "postinstall/recipes")
+    shutil.move(tmp_path / "images/containers.qcow2", node.path(f"{POOL}/base"))
+    guest = {"name": "app", "recipe": "containers", "cores": 1, "disk": "10 GB", "address": "10.20.0.41",
+             "backup": False, "settings": compose_sample.settings()}
+    profile.write_text(before.replace("\nguests:\n", f"\nguests:\n  - {json.dumps(guest)}\n"))
+    node.succeed("apply", "--node")
+    assert web.Site(compose_sample.HOST, office.site.port, office.site.authority).ask("GET", "/").text == "Grüße\n"
+    node.virsh("destroy", "app")
+    profile.write_text(before)
+    node.succeed("guest", "delete", "app", "--with-its-disk")
+    node.succeed("apply", "--node")
+    assert_healthy(node)
+
+
 def test_users_find_their_data_after_a_reboot(node, office, party, letter, tmp_path):
     print(node.run("richtfest", "reboot", check=False).stdout)
     assert node.follow_reboot(900)
@@ -425,6 +447,27 @@ def test_users_find_their_data_after_a_reboot(node, office, party, letter, tmp_p
         office.drives("anna")
     assert (tmp_path / "found.txt").read_text() == TEXT
     assert_healthy(node)
+
+
+def test_the_provider_manages_the_node_from_a_workstation(node, backed_up, program, tmp_path):
+    stored, name = Profile(node.path(f"{STATE}/profile.yaml").read_text()), node.status()["node"]["id"]
+    node.path("/run/fleet.yaml").write_text(stored.set("access.fleet", True).text)
+    node.succeed("apply", "/run/fleet.yaml")
+    station = Workstation(tmp_path / "home", program, "jiku", node.key, node.world)
+    (station.directory / "customer.yaml").write_text(f"{stored.text}\ninclude: shared.yaml\n")
+    (station.directory / "shared.yaml").write_text("updates: {at: '03:15'}\n")
+    station.route("*", ADDRESS)
+    station.trust(name)
+    assert station.rows("apply", "--yes", "--timeout=120")[name]["drift"] == ["updates.at"]
+    began = time.time()
+    station.run("backup", "--yes", "--timeout=120")
+    month = ("--timeout=120", "--month", time.strftime("%Y-%m", time.gmtime()))
+    row = station.rows("status", *month, status=3)[name]
+    pathlib.Path(LOGS, "rehearsal-report.html").write_text(station.run("status", "--html", *month, status=3).stdout)
+    assert {problem["key"] for problem in row["problems"] if problem["fails"]} == NO_DISKS and row["drift"] == []
+    assert row["backup"] >= int(began) and row["month"]["backups"] >= len(GUESTS)
+    assert {guest["name"] for guest in row["guests"] if guest["healthy"]} == set(GUESTS)
+    assert "fleet backup" in station.run("audit", "--timeout=120").stdout
 
 
 def test_a_rolled_back_controller_reuses_no_sid_and_enables_nobody(node):
