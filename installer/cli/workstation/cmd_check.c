@@ -163,7 +163,9 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
             fprintf(stderr, "%s: skipped; a shared file is checked with the profiles that include it\n", words[i]);
             continue;
         }
-        code = check(words[i], &options, results) ?: code;
+        const int own = check(words[i], &options, results);
+        if (own != RF_OK)
+            code = own;
         if (count > 1)
             json_object_set_new(json_array_get(results, json_array_size(results) - 1), "file", rf_json_lossy(words[i]));
     }
