@@ -50,6 +50,8 @@ def node(empty):
 def test_bad_input_changes_nothing(node):
     code, said = node.finish("guest", "upgrade", "box", "--release", "https://a.example/a.zip", "--sha256", "0" * 64)
     assert code == 2 and "no application" in said
+    code, said = node.finish("guest", "upgrade", "box", "--debian")
+    assert code == 2 and "Debian 13 already" in said
     assert node.finish("guest", "upgrade", "nobody")[0] == 64
     assert "-upgrade" not in node.virsh("snapshot-list", "--name", "box")
 
@@ -101,3 +103,21 @@ def test_a_full_disk_is_reported(node):
     code, said = node.finish("status")
     in_guest(node, "rm", "/srv/ballast")
     assert code != 0 and "/ is full" in said
+
+
+def test_the_guest_follows_the_node_to_the_next_debian_release(node):
+    """The archive of Debian 14 is made up; test_debian_release.py has real ones."""
+    def relabel(path):
+        return f"sed -i s/13/14/g\\;s/trixie/forky/g {path}"
+
+    _, boot, data = guest_state(node)
+    node.run("sh", "-c", relabel("/usr/lib/os-release"))
+    in_guest(node, *publish_command("demo", "14", relabel("/usr/lib/os-release")))
+    in_guest(node, "sh", "-ec", "cd /srv/security; for suite in trixie forky; do for kind in all amd64; do "
+             "install -Dm644 /dev/null dists/$suite/main/binary-$kind/Packages; done; done; "
+             "cp Packages dists/forky/main/binary-amd64/; "
+             "echo 'deb [trusted=yes] copy:/srv/security trixie main' >/etc/apt/sources.list")
+    assert node.finish("guest", "upgrade", "box", "--debian")[0] == 0
+    after = guest_state(node)
+    assert (after[0], after[2]) == ("14", data) and after[1] != boot
+    assert "forky" in in_guest(node, "cat", "/etc/apt/sources.list")
