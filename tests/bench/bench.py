@@ -28,6 +28,7 @@ import failover  # noqa: E402
 import check  # noqa: E402
 import backups  # noqa: E402
 import first_boot  # noqa: E402
+import fleet  # noqa: E402
 import guests  # noqa: E402
 import imports  # noqa: E402
 import join  # noqa: E402
@@ -285,6 +286,10 @@ def rows_first_boot(table, _options, folder):
     first_boot.rows(table.add, f"{folder}/first-boot", PROGRAM)
 
 
+def rows_fleet(table, _options, folder):
+    fleet.rows(table.add, f"{folder}/fleet", PROGRAM)
+
+
 def rows_drives(table, _options, folder):
     drives.rows(table.add, f"{folder}/drives")
 
@@ -308,7 +313,7 @@ def rows_page(table, _options, folder):
 ROWS = {"run": rows_run, "build": rows_build, "iso": rows_iso, "install": rows_install, "levels": rows_levels, "memory": rows_memory,
         "guests": rows_guests, "page": rows_page, "join": rows_join, "backup": rows_backup, "move": rows_move, "ha": rows_ha, "check": rows_check,
         "import": rows_import, "replication": rows_replication, "users": rows_users, "drives": rows_drives,
-        "restore": rows_restore, "first-boot": rows_first_boot}
+        "restore": rows_restore, "first-boot": rows_first_boot, "fleet": rows_fleet}
 
 
 def write_page(table):

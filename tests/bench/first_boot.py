@@ -39,6 +39,11 @@ def timeline(node: ContainerNode) -> list[tuple[float, str]]:
     return [((when - found[0][0]).total_seconds(), what) for when, what in found]
 
 
+def uptime() -> list[float]:
+    """The host's seconds since boot, and the idle seconds of all its cores."""
+    return [float(word) for word in pathlib.Path("/proc/uptime").read_text().split()]
+
+
 def provision(folder: str, tree: str, program: str, cache: str) -> float:
     images = pathlib.Path(folder, "images")
     images.parent.mkdir(parents=True)
@@ -50,12 +55,13 @@ def provision(folder: str, tree: str, program: str, cache: str) -> float:
         shutil.copytree(images, node.stored(f"{POOL}/base"), dirs_exist_ok=True)
         node.start()
         node.configure(PROFILE)
-        run = node.spawn("richtfest", "apply", "--node")
+        run, began = node.spawn("richtfest", "apply", "--node"), uptime()
         output = run.communicate()[0]
         assert run.returncode == 0, output
-        steps = timeline(node)
+        steps, ended = timeline(node), uptime()
     shutil.rmtree(folder)
     print(*(f"{seconds:6.0f} s  {what}" for seconds, what in steps), sep="\n", flush=True)
+    print(f"idle cores: {(ended[1] - began[1]) / (ended[0] - began[0]):.2f}", flush=True)
     return steps[-1][0]
 
 

@@ -18,6 +18,7 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 RECIPES = TOP / "postinstall/recipes"
 FLOOR_SECONDS = 1200
 IMAGES = os.environ.get("RF_GUEST_IMAGES")  # built elsewhere, with all that belongs in them
+CHOSEN = os.environ.get("RECIPE", "").replace(",", " ").split()
 EMPTY = {"meta-data": "instance-id: floor\nlocal-hostname: floor\n", "user-data": "#cloud-config\n{}\n", "network-config": "version: 2\n"}
 
 
@@ -67,7 +68,7 @@ def rows(table, folder, program):
     text = recipe_lab.whole_text(TOP / "profiles/musterkunde.yaml", Key(folder))
     images = pathlib.Path(IMAGES or folder / "images")
     with recipe_lab.RecipeLab(folder / "lab", program, RECIPES, images, text) as lab:
-        for recipe in sorted(os.listdir(RECIPES)):
+        for recipe in CHOSEN or sorted(os.listdir(RECIPES)):
             name = lab.named(recipe)
             waits = not IMAGES and recipe in recipe_lab.lacking_artefacts(program, recipe)
             if not name or waits:
