@@ -127,3 +127,9 @@ def test_a_rollout_waits_for_a_reboot_but_not_forever(fleet):
     fleet.add("n2", accepting("n2", "echo rebooting"))
     rows = roll_out(fleet, "--reboot", "--wait=1")
     assert rows["n1"]["result"] == "done" and "has not returned" in rows["n2"]["message"]
+
+
+def test_the_second_stage_has_five_nodes(fleet):
+    for number in range(1, 8):
+        fleet.add(f"n{number}", accepting(f"n{number}", f"echo exit {0 if number == 1 else 3}"))
+    assert [row["result"] for row in roll_out(fleet).values()] == ["done", *["failed"] * 5, "untouched"]
