@@ -32,7 +32,7 @@ def test_a_desktop_that_nobody_waits_for_is_ended(monkeypatch):
     def given_up(*_, **__):
         raise KeyboardInterrupt
 
-    monkeypatch.setattr(script.guest, "ask", given_up)
+    monkeypatch.setattr(script, "request_session", given_up)
     monkeypatch.setattr(script, "end", ended.append)
     with pytest.raises(KeyboardInterrupt):
         script.log_in("pw")
