@@ -11,6 +11,7 @@ from richtfest_lab.guests.domain import BASE, SHARED, Domain
 from richtfest_lab.nodes.container_node import publish_command
 
 OWN = "Aa1-own-password"
+COMPANY = "O'Neill & Söhne %s \\ --"
 
 
 @pytest.fixture(scope="module")
@@ -26,7 +27,8 @@ def dc(domain):
 
 @pytest.fixture(scope="module")
 def crm(domain):
-    guest = domain.add("crm", "tryton", host="crm.test.example", company="Test")
+    guest = domain.add("crm", "tryton", host="crm.test.example", company=COMPANY)
+    guest.description["security-credentials"]["admin"] = OWN
     guest.provision()
     return guest
 
@@ -106,6 +108,19 @@ def await_login(crm, password):
 
 
 @pytest.mark.long
+def test_the_crm_gets_its_company_and_admin_password_at_first_and_later(crm):
+    def company():
+        query = "SELECT name FROM party_party WHERE id IN (SELECT party FROM company_company)"
+        return crm.run("runuser", "-u", "tryton", "--", "psql", "-Atc", query).stdout.strip()
+
+    await_login(crm, SHARED)
+    assert company() == COMPANY and logs_in(crm, "admin", OWN)
+    crm.description["settings"]["company"], crm.description["security-credentials"]["admin"] = "Other", SHARED
+    crm.provision()
+    assert company() == "Other" and logs_in(crm, "admin", SHARED) and not logs_in(crm, "admin", OWN)
+
+
+@pytest.mark.long
 def test_a_member_admits_only_its_own_probe_account(dc, crm):
     assert await_login(crm, SHARED).startswith("richtfest-probe: ")
     for name in ("crm", "ts1"):
@@ -130,6 +145,20 @@ def test_the_terminal_server_admits_only_its_own_probe_account(domain, dc):
     for user, password in (("rfs-ts1", OWN), ("rfp-crm", OWN), ("richtfest-probe", SHARED)):
         assert ts.run("xrdp-sesrun", "-t", "Xorg", "-F", "0", user, input=password, check=False).returncode != 0
         assert f"Access denied for user {user}" in ts.journal()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("name, group", [("ts2", "staff"), ("ts3", "Sales (Inside)")])
+def test_the_desktop_group_is_the_domains_even_if_debian_has_one_of_that_name(domain, dc, name, group):
+    ts = domain.add(name, "terminal-server", group=group)
+    ts.description["security-credentials"]["directory_probe"] = OWN
+    dc.program("enrol-probe", given={"member": name, "password": OWN, "groups": [group]})
+    ts.provision()
+    assert ts.program("ts-health", "desktop", given=OWN).stdout.startswith(f"rfp-{name}: desktop started")
+    wrong = ts.program("ts-health", "stranger", given="Aa1-wrong-password", check=False)
+    assert wrong.returncode == 1 and "cannot test" in wrong.stdout
+    assert ts.program("ts-health", "stranger", given=OWN).stdout.startswith(f"rfs-{name} is refused: Login failed")
+    assert ts.journal().count("pam_authenticate failed") <= 1
 
 
 def stage(guest, *words):
