@@ -171,10 +171,12 @@ static bool time_is_up(const struct rf_node_guest *guest, const struct rf_recipe
     return probe->ops == &rf_probe_agent ? rf_silence_too_long(silence, guest, seconds, now) : now > begun + seconds;
 }
 
-static void pause_after(double asked)
+static void pause_after(const struct rf_node_guest *guest, const struct rf_recipe_probe *probe, double asked)
 {
+    /* cloud-init runs for the whole provisioning, which frequent polling slows down under emulation. */
+    const double least = probe->ops == &rf_probe_cloud_init ? rf_guest_answer_seconds(guest, 1) : 1;
     double seconds = (rf_now() - asked) * PAUSE_FACTOR;
-    seconds = seconds < 1 ? 1 : seconds > PAUSE_MAX ? PAUSE_MAX : seconds;
+    seconds = seconds < least ? least : seconds > PAUSE_MAX ? PAUSE_MAX : seconds;
     usleep((useconds_t)(seconds * 1e6));
 }
 
@@ -214,7 +216,7 @@ static int wait_for(struct rf_step_env *env, const struct rf_node_guest *guest, 
         listen(env, guest, probe, &silence);
         free(last);
         last = RF_STEAL(words);
-        pause_after(asked);
+        pause_after(guest, probe, asked);
     }
 }
 

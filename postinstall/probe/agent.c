@@ -11,6 +11,7 @@
 
 enum {
     COMMAND_SECONDS = 10,
+    FIRST_POLL_MS = 20, /* doubles: most commands end at once, and each poll costs the guest time */
     POLL_MS = 500,
     LATER_SECONDS = 5, /* the node gives up first, and says so */
 };
@@ -110,7 +111,7 @@ static int run(rf_agent *agent, const char *program, const json_t *argv, const c
     if (!started)
         return rf_wrap(err, "cannot start %s in the guest", program);
     json_int_t pid = rf_json_integer(started, "pid", 0);
-    for (;;) {
+    for (unsigned pause = FIRST_POLL_MS;; pause = 2 * pause < POLL_MS ? 2 * pause : POLL_MS) {
         int ended = exec_ended(agent, pid, ret_result, err);
         if (ended < 0)
             return rf_wrap(err, "cannot wait for %s in the guest", program);
@@ -118,7 +119,7 @@ static int run(rf_agent *agent, const char *program, const json_t *argv, const c
             return 0;
         if (rf_now() > deadline)
             return rf_fail(err, RF_FAILED, "%s did not finish within %u s in the guest", program, seconds);
-        usleep(POLL_MS * 1000);
+        usleep(pause * 1000);
     }
 }
 

@@ -36,7 +36,9 @@ def health_of(monkeypatch, password, name):
     asked = []
     monkeypatch.setattr(health, "parameters", lambda: {"realm": "AD.X"})
     monkeypatch.setattr(health, "keytab", lambda path, who, lp: asked.append(("key of", who)))
-    monkeypatch.setattr(health, "ticket", lambda who, cache, password, key=None: asked.append((who, password)))
+    monkeypatch.setattr(health.guest, "public", lambda: {"realm": "AD.X"})
+    monkeypatch.setattr(health, "ticket", lambda who, cache, password, key=None:
+                        asked.append((who, password)) if key or who == f"{name}@AD.X" else "client not found")
     monkeypatch.setattr(health.guest, "password_from_stdin", lambda: password)
     monkeypatch.setattr(health.ad, "open_directory", lambda: None)
     monkeypatch.setattr(health.ad, "administrator", lambda db: ("(objectSid=S-1-500)", name))
