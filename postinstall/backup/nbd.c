@@ -196,7 +196,9 @@ int rf_nbd_serve(const char *socket, const char *const *arguments, const char *t
     rf_argv_list(&argv, RF_ARGV("qemu-nbd", "--socket", socket, "--pid-file", ready));
     rf_argv_list(&argv, arguments);
     rf_argv_add(&argv, NULL);
-    const struct rf_child_command command = {.argv = argv.words, .env = (const char *const[]){directory, NULL}};
+    /* qemu-nbd allocates a buffer per request. By default glibc unmaps it, and page faults triple its CPU time. */
+    const char *keep = "GLIBC_TUNABLES=glibc.malloc.mmap_threshold=0x2000000:glibc.malloc.trim_threshold=0x4000000";
+    const struct rf_child_command command = {.argv = argv.words, .env = (const char *const[]){keep, directory, NULL}};
     if (rf_remove_file(ready, err) < 0 || rf_child_start(&command, ret_server, err) < 0)
         return -1;
     return rf_child_await(ret_server, ready, err) < 0 ? rf_wrap(err, "qemu-nbd failed") : 0;
