@@ -68,16 +68,16 @@ class Table:
         return "\n".join(lines + [f"| {name} | {value} | {goal} |" for name, value, goal in self.rows]) + "\n"
 
 
-def timed(command, **options):
+def timed(command, steps=False, **options):
     """Seconds of a command that must succeed."""
     started = time.monotonic()
-    subprocess.run(command, check=True, stdout=subprocess.DEVNULL, **options)
+    subprocess.run(command, check=True, stdout=None if steps else subprocess.DEVNULL, **options)
     return time.monotonic() - started
 
 
-def build(source, cache, output, *options):
+def build(source, cache, output, *options, steps=False):
     return timed([PROGRAM, "image", "build", "--source", source, "--recipes", f"{source}/postinstall/recipes", "--data",
-                  f"{source}/image/data", "--cache", cache, "--output", output, *options])
+                  f"{source}/image/data", "--cache", cache, "--output", output, *options], steps)
 
 
 def changed_source(folder):
@@ -89,13 +89,13 @@ def changed_source(folder):
     return copy
 
 
-def make_run(folder, commit):
+def make_run(folder, commit, steps):
     clone = f"{folder}/clone-{commit}"
     subprocess.run(["git", "clone", "-q", TOP, clone], check=True)
     subprocess.run(["git", "-C", clone, "checkout", "-q", commit], check=True)
     env = {key: value for key, value in os.environ.items() if key not in ("BUILD", "CACHE", "MAKEFLAGS", "MAKELEVEL")}
     try:
-        return timed(["make", "run"], cwd=clone, env=env)
+        return timed(["make", "run"], steps, cwd=clone, env=env)
     finally:
         subprocess.run(["make", "stop"], cwd=clone, env=env, check=False, stdout=subprocess.DEVNULL)
 
@@ -103,15 +103,15 @@ def make_run(folder, commit):
 def rows_run(table, options, folder):
     """What somebody sees who has just cloned the project."""
     if options.cold:
-        after, before = make_run(folder, "HEAD"), make_run(folder, "cb1405d8")
+        after, before = (make_run(folder, commit, options.steps) for commit in ("HEAD", "cb1405d8"))
         table.add("`make run` in a fresh clone / cb1405d8", restores.ratio(after, before), "0.5")
 
 
 def rows_build(table, options, folder):
     if options.cold:
-        seconds = build(TOP, f"{folder}/cold", f"{folder}/cold.iso")
+        seconds = build(TOP, f"{folder}/cold", f"{folder}/cold.iso", steps=options.steps)
         table.add("ISO build, cold (downloads included)", f"{seconds:.0f} s", "300 s")
-    seconds = build(changed_source(folder), CACHE, f"{folder}/warm.iso")
+    seconds = build(changed_source(folder), CACHE, f"{folder}/warm.iso", steps=options.steps)
     table.add("ISO build, only the program changed", f"{seconds:.1f} s", "40 s")
     table.add("ISO build, nothing changed", f"{build(TOP, CACHE, ISO):.1f} s")
 
@@ -327,7 +327,7 @@ def write_page(table):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--cold", action="store_true")
-    parser.add_argument("--steps", action="store_true", help="print the end and duration of each installation step")
+    parser.add_argument("--steps", action="store_true", help="print the steps of installations, builds and make run")
     parser.add_argument("--write", action="store_true")
     parser.add_argument("--rows", default=",".join(ROWS))
     options = parser.parse_args()
