@@ -59,9 +59,11 @@ void rf_build_fetch(rf_build *build, rf_runner *runner, rf_events *events)
         const struct rf_artefact *artefact = &build->artefacts.items[i];
         rf_autofree char *recipes = rf_build_wanted_by(build, artefact);
         const enum rf_artefact_state state = rf_artefact_look(&build->store, artefact);
-        if (!recipes || state == RF_ARTEFACT_READY)
+        if (state == RF_ARTEFACT_READY)
             continue;
-        if (runner)
+        if (!recipes) /* keeps the cache key of an image that was built without it, which is pruned otherwise */
+            build->waiting[i] = rf_strdup("no selected recipe needs it");
+        else if (runner)
             fetch(build, artefact, runner, events);
         else if (state == RF_ARTEFACT_UNPINNED)
             build->waiting[i] = rf_strdup("the manifest has no checksum for it");
@@ -71,10 +73,10 @@ void rf_build_fetch(rf_build *build, rf_runner *runner, rf_events *events)
 void rf_build_say_waiting(const rf_build *build, rf_events *events)
 {
     for (size_t i = 0; i < build->artefacts.count; i++) {
-        if (!build->waiting[i])
-            continue;
         const struct rf_artefact *artefact = &build->artefacts.items[i];
         rf_autofree char *recipes = rf_build_wanted_by(build, artefact);
+        if (!recipes || !build->waiting[i])
+            continue;
         rf_autofree char *advice = rf_artefact_advice(&build->store, artefact);
         rf_emit_message(events, RF_WAITING, "waiting for artefact %s %s (%s); the image of %s was built without it: %s",
                         artefact->name, artefact->version, advice, recipes, build->waiting[i]);

@@ -41,6 +41,23 @@ static void a_missing_artefact_spoils_nothing(void **state)
     remade(&self, "");
 }
 
+/* Pruning removes every cached piece whose key the build does not know. */
+static void building_another_recipe_keeps_an_image_that_lacks_its_artefact(void **state)
+{
+    FIXTURE(self);
+    want_artefact(&self, "unknown");
+    static const char other[] = "image:\n  file: crm.qcow2\n";
+    put(self.source, "postinstall/recipes/crm/recipe.yaml", other, sizeof(other) - 1);
+    struct rf_image_options options = options_of(&self);
+    assert_int_equal(build_all(&self, &options, NULL, NULL, NULL), 0);
+    options.recipe = "crm";
+    rf_autobuild rf_build *build = NULL;
+    assert_int_equal(new_build(&self, &options, &build, NULL), 0);
+    assert_int_equal(build->recipes_count, 2);
+    for (size_t i = 0; i < build->pieces_count; i++)
+        assert_true(!build->pieces[i].recipe || rf_piece_done(&build->pieces[i].cached));
+}
+
 static void an_unpinned_artefact_waits(void **state)
 {
     FIXTURE(self);
@@ -82,6 +99,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_missing_artefact_spoils_nothing),
+        cmocka_unit_test(building_another_recipe_keeps_an_image_that_lacks_its_artefact),
         cmocka_unit_test(an_unpinned_artefact_waits),
         cmocka_unit_test(an_unknown_artefact_is_said),
         cmocka_unit_test(the_cache_is_that_of_make_iso),
