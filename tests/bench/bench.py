@@ -250,8 +250,8 @@ def rows_quick(table, options, folder):
     rows_memory(table, options, folder, sizes=(512,))
 
 
-def rows_guests(table, _options, folder):
-    guests.rows(table, folder, PROGRAM)
+def rows_guests(table, options, folder):
+    guests.rows(table, folder, PROGRAM, options.steps)
 
 
 def rows_levels(table, _options, folder):
@@ -327,7 +327,7 @@ def write_page(table):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--cold", action="store_true")
-    parser.add_argument("--steps", action="store_true", help="print the steps of installations, builds and make run")
+    parser.add_argument("--steps", action="store_true", help="print the steps of installations, builds and guests")
     parser.add_argument("--write", action="store_true")
     parser.add_argument("--rows", default=",".join(ROWS))
     options = parser.parse_args()

@@ -54,20 +54,27 @@ def measure(lab, name, folder, images):
     """(seconds, those of the floor)"""
     lowest = floor(lab.guest(name).about, folder, images)
     try:
-        lab.up(name)
+        log = lab.up(name).run("/usr/bin/journalctl", "-q", "-o", "short-monotonic", "-u", "richtfest-*-provision*")
+        lab.say(f"{name}:\n{log.out}")
     finally:
         if not lab.guest(name).about.get("zone"):
             lab.down(name)
     return lab.seconds[name], lowest
 
 
-def rows(table, folder, program):
+def print_step(words: str) -> None:
+    print(time.strftime("%X"), words, flush=True)
+
+
+def rows(table, folder, program, steps=False):
     """A row for each recipe, and its ratio to the floor. One that does not come up spoils none of the others."""
     folder = pathlib.Path(folder) / "guests"
     folder.mkdir()
     text = recipe_lab.whole_text(TOP / "profiles/musterkunde.yaml", Key(folder))
     images = pathlib.Path(IMAGES or folder / "images")
     with recipe_lab.RecipeLab(folder / "lab", program, RECIPES, images, text) as lab:
+        if steps:
+            lab.say = print_step
         for recipe in CHOSEN or sorted(os.listdir(RECIPES)):
             name = lab.named(recipe)
             waits = not IMAGES and recipe in recipe_lab.lacking_artefacts(program, recipe)
