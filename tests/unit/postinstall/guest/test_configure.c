@@ -93,7 +93,7 @@ static void who_is_given_up_does_not_go_on(void **state)
     struct fixture fixture;
     struct rf_node_guest *guest = open_settled(&fixture);
     guest->recipe->health_seconds = 1;
-    struct fake_agent fake = FAKE(PID, RUNS, RUNS, RUNS, RUNS, RUNS, RUNS);
+    struct fake_agent fake = FAKE(PID, RUNS, RUNS, RUNS, RUNS, RUNS, RUNS, RUNS, RUNS);
     rf_error *error = NULL;
     assert_int_equal(rf_configure_run(&fixture.env, guest, &fake.agent, &error), -1);
     assert_error_has(error, "did not finish within 1 s in the guest (timed out)");

@@ -20,7 +20,7 @@ static void a_program_in_the_guest_is_waited_for(void **state)
 static void a_program_that_does_not_end_is_left(void **state)
 {
     (void)state;
-    struct fake_agent fake = FAKE(PID, RUNS, RUNS, RUNS, RUNS, RUNS, RUNS);
+    struct fake_agent fake = FAKE(PID, RUNS, RUNS, RUNS, RUNS, RUNS, RUNS, RUNS, RUNS);
     rf_autojson json_t *argv = json_pack("[s]", "/bin/x");
     struct rf_agent_result result = {0};
     rf_error *error = NULL;
@@ -35,7 +35,8 @@ static void a_program_that_does_not_end_is_left(void **state)
 static void who_only_looks_is_ended_in_the_guest_too(void **state)
 {
     (void)state;
-    struct fake_agent fake = FAKE(PID, RUNS, RUNS, RUNS, RUNS, RUNS, RUNS), windows = FAKE(PID, ENDED("0", ""));
+    struct fake_agent fake = FAKE(PID, RUNS, RUNS, RUNS, RUNS, RUNS, RUNS, RUNS, RUNS),
+                      windows = FAKE(PID, ENDED("0", ""));
     rf_autojson json_t *argv = json_pack("[s,s]", "/bin/x", "-y"), *there = json_pack("[s]", "C:\\x.exe");
     rf_autoagentresult struct rf_agent_result result = {0};
     rf_error *error = NULL;
