@@ -7,6 +7,7 @@
 #include "base/core/memory.h"
 #include "postinstall/cluster/steps.h"
 #include "postinstall/facts.h"
+#include "postinstall/guest/early_start.h"
 #include "postinstall/guest/health_step.h"
 #include "postinstall/ha/steps.h"
 #include "postinstall/health/health.h"
@@ -280,7 +281,7 @@ static void start_in_turn(rf_plan *plan)
     const char *before = NULL;
     for (size_t i = 0; i < plan->count; i++) {
         struct rf_step *step = &plan->steps[i];
-        if (step->ops == &rf_step_start && before)
+        if ((step->ops == &rf_step_start || step->ops == &rf_step_start_early) && before)
             rf_step_after(step, before, true);
         if (step->ops == &rf_step_health)
             before = step->id;

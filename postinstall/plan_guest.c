@@ -15,6 +15,7 @@
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/guest/disk.h"
+#include "postinstall/guest/early_start.h"
 #include "postinstall/guest/enrol.h"
 #include "postinstall/guest/fetch.h"
 #include "postinstall/guest/grow.h"
@@ -278,7 +279,7 @@ static void add_running(rf_plan *plan, const struct rf_node_guest *guest, const 
     rf_autofree char *settle = rf_format("Remove the seed and passwords of %s and enable autostart", name);
     rf_autofree char *configure = rf_format("Reconfigure %s with the changes since provisioning", name);
     if (view->early) {
-        add_step(plan, &rf_step_start, guest, view->running, start);
+        add_step(plan, &rf_step_start_early, guest, view->running, start);
         add_enrol(plan, guest, facts, false);
     } else if (rf_guest_placement(guest) != RF_GUEST_HA)
         wait_for_directory(add_step(plan, &rf_step_start, guest, view->running, start), guest, facts, view->settled);
