@@ -15,6 +15,9 @@ try {
             throw new \RuntimeException("cannot set the password of $uid");
         }
         $group->addUser($user);
+        // A first login would copy and index the sample files, which takes longer than the probe itself.
+        \OCP\Server::get(\OCP\Files\IRootFolder::class)->getUserFolder($uid);
+        $user->updateLastLoginTimestamp();
     }
 } catch (\Throwable $error) {
     fwrite(STDERR, $error->getMessage() . "\n");
