@@ -22,9 +22,9 @@ RECIPES = ["active-directory", "tryton", "terminal-server"]
 PROFILE = """access: {tls: own}
 guests:
   - {name: dc1, recipe: active-directory, cores: 1, disk: 10 GB,
-     settings: {realm: AD.TEST.EXAMPLE, groups: [staff], users: [{name: berta, groups: [staff]}]}}
-  - {name: crm, recipe: tryton, cores: 1, disk: 10 GB, directory: dc1, settings: {host: crm.test.example, group: staff}}
-  - {name: ts1, recipe: terminal-server, cores: 1, memory: 2 GB, disk: 10 GB, directory: dc1, settings: {group: staff}}
+     settings: {realm: AD.TEST.EXAMPLE, groups: [sales], users: [{name: berta, groups: [sales]}]}}
+  - {name: crm, recipe: tryton, cores: 1, disk: 10 GB, directory: dc1, settings: {host: crm.test.example, group: sales}}
+  - {name: ts1, recipe: terminal-server, cores: 1, memory: 2 GB, disk: 10 GB, directory: dc1, settings: {group: sales}}
 """
 
 
@@ -49,6 +49,7 @@ def provision(folder: str, tree: str, program: str, cache: str) -> float:
     images.parent.mkdir(parents=True)
     recipe_lab.build_images(program, str(images), RECIPES, cache, f"{tree}/postinstall/recipes")
     with contextlib.closing(ContainerNode(folder, program)) as node:
+        copy_tree(f"{tree}/image/data/root", node.folder / "upper")  # today's units call commands that a release lacks
         for source, name in (("postinstall/recipes", "recipes"), ("image/data/guest-root/usr/lib/richtfest", "guest")):
             shutil.rmtree(node.stored(f"/usr/share/richtfest/{name}"))
             copy_tree(f"{tree}/{source}", node.stored(f"/usr/share/richtfest/{name}"))
