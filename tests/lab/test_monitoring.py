@@ -17,7 +17,7 @@ import pytest
 from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.network.pki import Authority
-from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, STATE, in_network, running_node
+from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, HOST_SPACE, STATE, in_network, running_node
 
 controller = pytest.importorskip("aiosmtpd.controller", reason="needs python3-aiosmtpd")
 smtp = pytest.importorskip("aiosmtpd.smtp")
@@ -152,7 +152,8 @@ def test_status_alerts_and_metrics_have_the_same_problems(node):
     assert "PROBLEM: guest box is unhealthy: it is not provisioned yet" in later["ntfy"]
     exported = node.path(f"{METRICS}/richtfest.prom").read_text()
     metrics = re.findall(r'^richtfest_problem\{key="(.*)"\} 1$', exported, re.M)
-    assert [problem["key"] for problem in status["problems"]] == list(alerts) == metrics == [
+    assert [problem["key"] for problem in status["problems"]] == list(alerts) == metrics
+    assert [key for key in metrics if key not in HOST_SPACE] == [
         "network", "boot/stale-disk", "disk/1", "disk/2", "watch/box"]
     assert status["unhealthy"] == "the network, a disk, guest box"
 

@@ -19,6 +19,7 @@ from richtfest_lab.inputs.keys import Key
 STATE, POOL = "/var/lib/richtfest", "/var/lib/libvirt/images"
 ADDRESS, ADDRESS6 = "192.0.2.1", "2001:db8::1"
 CLIENTS = ("192.0.2.7", "192.0.2.8", "192.0.2.200", "2001:db8::7", "2001:db8::8")
+HOST_SPACE = {"space/system", "space/images"}  # in a container, these problems describe the host's disk
 CLONE_NEWNET = 0x40000000
 PROFILE = """richtfest: 1
 node:

@@ -20,7 +20,7 @@ from richtfest_lab.errors import LabError
 from richtfest_lab.guests import recipe_lab
 from richtfest_lab.inputs.profile import Profile
 from richtfest_lab.network import mailbox
-from richtfest_lab.nodes.container_node import CLIENTS, POOL, STATE, ContainerNode
+from richtfest_lab.nodes.container_node import CLIENTS, HOST_SPACE, POOL, STATE, ContainerNode
 
 GUESTS = {"dc1": "active-directory", "crm": "tryton", "ts1": "terminal-server", "files": "file-server",
           "password": "password-portal"}
@@ -107,7 +107,8 @@ class CustomerNode(ContainerNode):
         return json.loads(self.run("sh", "-c", "richtfest status --json --recorded 2>/dev/null", check=False).stdout)
 
     def problems(self) -> dict[str, str]:
-        return {entry["key"]: entry["message"] for entry in self.status()["problems"] if entry["key"] not in NO_DISKS}
+        return {entry["key"]: entry["message"] for entry in self.status()["problems"]
+                if entry["key"] not in NO_DISKS | HOST_SPACE}
 
     def guest(self, name: str) -> Any:
         return next(guest for guest in self.status()["guests"]["guests"] if guest["name"] == name)
