@@ -25,13 +25,13 @@ struct download {
     struct rf_backup *backup;
     const struct rf_node_guest *guest;
     const char *snapshot, *stage;
+    rf_restic *restic;
     struct rf_repository_mount mount;
     struct rf_stored stored;
     rf_reader *reader;
     struct rf_child server;
     struct rf_pool_share share;
     rf_nbd *disk;
-    char *segment;
     size_t next;   /* the first segment that the images lack */
     uint64_t done; /* bytes */
 };
@@ -39,12 +39,12 @@ struct download {
 static void download_clear(struct download *self)
 {
     rf_repository_unmount(&self->mount);
+    rf_restic_free(self->restic);
     rf_reader_free(self->reader);
     rf_nbd_free(self->disk);
     rf_child_close(&self->server);
     rf_pool_release(&self->share);
     rf_stored_clear(&self->stored);
-    free(self->segment);
 }
 
 int rf_backup_check_disks(const struct rf_node_guest *guest, const rf_manifest *manifest, rf_error **err)
@@ -96,7 +96,8 @@ static int open_backup(struct download *self, rf_error **err)
     rf_autofree char *directory = rf_repository_path(self->stage, self->snapshot);
     rf_autofree char *from = rf_format("%s/files", directory), *to = rf_format("%s/files", self->stage);
     rf_autofree char *settled = rf_format("%s/state/settled.json", to);
-    if (rf_repository_mount(self->backup->restic, self->stage, &self->mount, err) < 0)
+    self->restic = rf_restic_for_bulk(self->backup->restic);
+    if (rf_repository_mount(self->restic, self->stage, &self->mount, err) < 0)
         return -1;
     if (rf_stored_open(RF_STEAL(directory), &self->stored, err) < 0)
         return rf_wrap(err, "cannot open backup %.8s; " OTHER_BACKUP, self->snapshot);
@@ -141,13 +142,13 @@ static bool is_zero(const char *bytes, size_t size)
 }
 
 /* Clusters of zeroes stay unallocated. */
-static int write_segment(struct download *self, uint64_t offset, size_t length, rf_error **err)
+static int write_segment(rf_nbd *disk, const char *segment, uint64_t offset, size_t length, rf_error **err)
 {
     for (size_t start = 0, end = 0; start < length; start = end += CLUSTER) {
-        while (end < length && !is_zero(self->segment + end, length - end < CLUSTER ? length - end : CLUSTER))
+        while (end < length && !is_zero(segment + end, length - end < CLUSTER ? length - end : CLUSTER))
             end += CLUSTER;
         const size_t size = (end < length ? end : length) - start;
-        if (size && rf_nbd_write(self->disk, self->segment + start, size, offset + start, err) < 0)
+        if (size && rf_nbd_write_buffer(disk, start, size, offset + start, err) < 0)
             return -1;
     }
     return 0;
@@ -172,11 +173,14 @@ static int write_disk(struct download *self, size_t disk, rf_error **err)
                 return -1;
             recorded = rf_now();
         }
-        if (rf_reader_read(self->reader, &self->stored, part, self->segment, 0) != RF_READ_OK) {
+        char *segment = rf_nbd_buffer(self->disk, err);
+        if (!segment)
+            return -1;
+        if (rf_reader_read(self->reader, &self->stored, part, segment, 0) != RF_READ_OK) {
             rf_autofree char *range = rf_segment_range(manifest, part.index);
             return unreadable(self, range, err);
         }
-        if (write_segment(self, (part.index - first) * RF_SEGMENT_BYTES, part.size, err) < 0)
+        if (write_segment(self->disk, segment, (part.index - first) * RF_SEGMENT_BYTES, part.size, err) < 0)
             return -1;
         rf_step_progress(self->backup->env, self->done += part.size, total, "bytes");
     }
@@ -210,7 +214,6 @@ static int write_complete(struct download *self, rf_error **err)
         if (prepare_image(self, disk, err) < 0)
             return -1;
     self->reader = rf_reader_new(RF_READER_BULK);
-    self->segment = rf_alloc(RF_SEGMENT_BYTES);
     for (size_t disk = 0; disk < disks; disk++) {
         rf_autofree char *image = rf_partial_image(self->guest, disk);
         if (open_image(self, image, "--cache=none", err) < 0 || write_disk(self, disk, err) < 0 ||

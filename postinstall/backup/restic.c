@@ -199,6 +199,18 @@ static int permit(const rf_restic *restic, const char *command, rf_error **err)
     return restic->read_only ? rf_fail(err, RF_FAILED, RF_RESTIC_READ_ONLY) : 0;
 }
 
+rf_restic *rf_restic_for_bulk(const rf_restic *restic)
+{
+    rf_restic *bulk = rf_alloc(sizeof(*bulk));
+    *bulk = (rf_restic){rf_strdup(restic->repository), .read_only = restic->read_only, .copy = restic->copy};
+    for (char **word = restic->argv.items; *word; word++)
+        add(&bulk->argv, rf_strdup(*word));
+    for (char **entry = restic->env.items; *entry; entry++)
+        add(&bulk->env, rf_strdup(*entry));
+    add(&bulk->env, rf_strdup("GOGC=300")); /* a mount allocates each blob anew; GOMEMLIMIT still applies */
+    return bulk;
+}
+
 int rf_restic_start(const rf_restic *restic, const char *const *arguments, const char *cwd, bool stream,
                     struct rf_child *ret_child, rf_error **err)
 {

@@ -22,6 +22,9 @@ void rf_restic_free(rf_restic *restic);
 RF_GUARD(rf_restic, rf_restic_free);
 #define rf_autorestic RF_CLEANUP(rf_guard_rf_restic)
 
+/* A duplicate whose restic uses more memory to collect garbage less often. The caller frees it. */
+rf_restic *rf_restic_for_bulk(const rf_restic *restic);
+
 /* Starts restic with these arguments. `cwd` and `stream` are those of rf_child_command. */
 int rf_restic_start(const rf_restic *restic, const char *const *arguments, const char *cwd, bool stream,
                     struct rf_child *ret_child, rf_error **err);

@@ -59,9 +59,21 @@ def complete(node: RestoreNode, add: Add, snapshot: str, programs: dict[str, str
         add(f"complete restore, {label}, 50 ms latency / none", ratio(seconds[1], seconds[0]), "1.5")
 
 
-def peak_memory(node: RestoreNode) -> int:
+def complete_memory(node: RestoreNode, snapshot: str) -> int:
+    node.run("sh", "-c", f"rm -rf {POOL}/box.before-*")
+    with node.spawn("systemd-run", "--wait", "--unit=bench", "richtfest", "backup", "restore", "box", "--at",
+                    snapshot) as process:
+        memory = 0
+        while process.poll() is None:
+            memory = max(memory, peak_memory(node, "bench"))
+            time.sleep(0.5)
+    assert process.returncode == 0, node.journal("--unit=bench")
+    return memory
+
+
+def peak_memory(node: RestoreNode, unit: str = "richtfest-restore") -> int:
     """The sum of the peaks of the unit's processes, in bytes."""
-    script = ("for pid in $(cat /sys/fs/cgroup/system.slice/richtfest-restore.service/cgroup.procs); do "
+    script = (f"for pid in $(cat /sys/fs/cgroup/system.slice/{unit}.service/cgroup.procs); do "
               "grep VmHWM /proc/$pid/status; done")
     return sum(int(line.split()[1]) << 10 for line in node.run("sh", "-c", script, check=False).stdout.splitlines()
                if line.startswith("VmHWM"))
@@ -102,4 +114,5 @@ def rows(add: Add, folder: str, program: str) -> None:
         add("the rest of its pull", f"{rest:.0f} s", "")
         add("memory of the live restore", f"{memory / 1e6:.0f} MB", "1000 MB")
         complete(node, add, large, {"10 GB": "richtfest"})
+        add("memory of the complete restore", f"{complete_memory(node, large) / 1e6:.0f} MB", "1000 MB")
         complete(node, add, small, programs)
