@@ -19,6 +19,7 @@
 enum { SECONDS = 300, RECORD_MAX = 4096 };
 
 #define PROGRAM "/usr/lib/richtfest/enrol"
+#define PROBES_CONFIRMED "is enrolled with its own probe accounts"
 #define RECORD "enrolled.json"
 
 static void add_account(json_t *request, const char *kind, char *name, const char *password)
@@ -40,7 +41,7 @@ json_t *rf_enrol_request(const struct rf_node_guest *guest, const json_t *secret
     return request;
 }
 
-/* For a request that rf_probe_account_ensure follows. */
+/* For a caller that also creates the probe accounts. */
 static json_t *request_of(const struct rf_node_guest *guest, const json_t *secrets)
 {
     json_t *request = rf_enrol_request(guest, secrets);
@@ -98,15 +99,20 @@ static int enrol_verify(struct rf_step_env *env, const void *arg, rf_error **err
     return is_recorded(arg) ? 0 : rf_fail(err, RF_FAILED, "verification failed: the enrolment is not recorded");
 }
 
-static int ask_guest(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *directory,
-                     const json_t *request, unsigned seconds, rf_error **err)
+/* Opening Samba's database costs more than the changes, so one call also creates the probe accounts if it can. */
+static int enrol_with_probes(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *directory,
+                             json_t *request, unsigned seconds, rf_error **err)
 {
     rf_autojson json_t *argv = json_pack("[s]", PROGRAM);
+    rf_autosecret char *password = rf_probe_account_wanted(guest) ? rf_probe_account_password(guest) : NULL;
+    if (password)
+        json_object_set_new(request, "probe_password", json_string(password));
     rf_autosecret char *input = json_dumps(request, JSON_COMPACT);
-    if (rf_guest_exec(env, directory, argv, input, seconds, err) < 0 ||
-        rf_probe_account_ensure(env, guest, directory, seconds, err) < 0)
-        return rf_wrap(err, "domain controller %s", guest->directory->asked->name);
-    return 0;
+    rf_autofree char *reply = rf_guest_exec_reply(env, directory, argv, input, seconds, err);
+    if (!reply)
+        return -1;
+    return strstr(reply, PROBES_CONFIRMED) ? rf_secret_keep(guest, RF_SECRET_PROBE, password, err)
+                                           : rf_probe_account_ensure(env, guest, directory, seconds, err);
 }
 
 int rf_enrol_ask(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *directory, unsigned seconds,
@@ -121,9 +127,10 @@ int rf_enrol_ask(struct rf_step_env *env, const struct rf_node_guest *guest, rf_
     rf_autofree char *text = rf_json_text(now);
     if (rf_make_dirs(state, 0700, err) < 0)
         return -1;
-    if (guest->directory->existing ? rf_existing_enrol(env, guest, request, err) < 0
-                                   : ask_guest(env, guest, directory, request, seconds, err) < 0)
+    if (guest->directory->existing && rf_existing_enrol(env, guest, request, err) < 0)
         return -1;
+    if (!guest->directory->existing && enrol_with_probes(env, guest, directory, request, seconds, err) < 0)
+        return rf_wrap(err, "domain controller %s", guest->directory->asked->name);
     return rf_write_file(path, text, strlen(text), 0600, err);
 }
 

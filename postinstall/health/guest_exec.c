@@ -71,8 +71,8 @@ static unsigned seconds_until(double deadline)
     return left > LEAST_SECONDS ? (unsigned)left : LEAST_SECONDS;
 }
 
-int rf_guest_exec(struct rf_step_env *env, rf_agent *agent, const json_t *argv, const char *input, unsigned seconds,
-                  rf_error **err)
+char *rf_guest_exec_reply(struct rf_step_env *env, rf_agent *agent, const json_t *argv, const char *input,
+                          unsigned seconds, rf_error **err)
 {
     const char *program = json_string_value(json_array_get(argv, 0));
     rf_autofree char *last = NULL;
@@ -83,12 +83,21 @@ int rf_guest_exec(struct rf_step_env *env, rf_agent *agent, const json_t *argv, 
         if (!last || strcmp(last, words) != 0)
             tell(env, words);
         if (outcome == 0)
-            return 0;
-        if (outcome < 0 || rf_now() > deadline)
-            return rf_fail(err, RF_FAILED, "%s in the guest: %s (%s)", program, words,
-                           outcome < 0 ? "retrying will not help" : "timed out");
+            return RF_STEAL(words);
+        if (outcome < 0 || rf_now() > deadline) {
+            rf_fail(err, RF_FAILED, "%s in the guest: %s (%s)", program, words,
+                    outcome < 0 ? "retrying will not help" : "timed out");
+            return NULL;
+        }
         free(last);
         last = RF_STEAL(words);
         usleep(PAUSE_MS * 1000);
     }
+}
+
+int rf_guest_exec(struct rf_step_env *env, rf_agent *agent, const json_t *argv, const char *input, unsigned seconds,
+                  rf_error **err)
+{
+    rf_autofree char *reply = rf_guest_exec_reply(env, agent, argv, input, seconds, err);
+    return reply ? 0 : -1;
 }

@@ -11,6 +11,10 @@
 int rf_guest_exec(struct rf_step_env *env, rf_agent *agent, const json_t *argv, const char *input, unsigned seconds,
                   rf_error **err);
 
+/* As rf_guest_exec, but returns the program's last line with its exit status, or NULL. The caller frees it. */
+char *rf_guest_exec_reply(struct rf_step_env *env, rf_agent *agent, const json_t *argv, const char *input,
+                          unsigned seconds, rf_error **err);
+
 /* The same time, longer where the node has no KVM and its guests are emulated. */
 unsigned rf_guest_patience(const struct rf_node_guest *guest, unsigned seconds);
 

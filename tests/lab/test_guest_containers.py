@@ -92,6 +92,19 @@ def test_a_probe_account_is_only_in_its_members_group(dc):
     assert on_domain(dc, "print(*ad.find(db, 'rfp-web', ['memberOf'])['memberOf'])") == f"CN=sales,CN=Users,{BASE}"
 
 
+@pytest.mark.core
+def test_one_enrolment_creates_all_accounts_or_none(dc):
+    request = {"member": "wiki", "fqdn": "wiki.test.example", "address": "10.20.0.77", "groups": ["sales"],
+               "service": {"name": "svc-wiki", "password": OWN}, "own_probe": True, "probe_password": OWN}
+    new_rid(dc, "rfs-wiki")
+    assert dc.program("enrol", given=request, check=False).returncode == 2
+    assert on_domain(dc, "print(ad.find(db, 'svc-wiki'), ad.find(db, 'rfp-wiki'))") == "None None"
+    dc.run("samba-tool", "user", "delete", "rfs-wiki")
+    assert "wiki is enrolled with its own probe accounts" in dc.program("enrol", given=request).stdout
+    assert on_domain(dc, "print(*ad.find(db, 'rfp-wiki', ['memberOf'])['memberOf'])") == f"CN=sales,CN=Users,{BASE}"
+    dc.run("kinit", "-c", "MEMORY:test", "rfs-wiki", input=OWN + "\n")
+
+
 def logs_in(crm, user, password):
     code = ("import runpy, guest; guest.health = lambda _: None\n"
             "client = runpy.run_path('/usr/lib/richtfest/tryton-health')['Client']('http://127.0.0.1:8000')\n"

@@ -127,12 +127,30 @@ static void a_member_gets_its_own_probe_password_once_the_controller_can(void **
     fixture_close(&fixture);
 }
 
+/* "crm is enrolled with its own probe accounts" */
+#define CONFIRMED ", \"out-data\": \"Y3JtIGlzIGVucm9sbGVkIHdpdGggaXRzIG93biBwcm9iZSBhY2NvdW50cwo=\""
+
+static void a_confirmed_probe_account_needs_no_second_call(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    const struct rf_node_guest *guest = open_member(&fixture);
+    guest->recipe->own_probe_account = guest->directory->recipe->own_probe_account = true;
+    struct fake_agent fake = FAKE(PID, ENDED("0", CONFIRMED));
+    assert_int_equal(rf_enrol_ask(&fixture.env, guest, &fake.agent, 20, NULL), 0);
+    assert_null(strstr(fake.asked, "enrol-probe"));
+    assert_int_equal(rf_step_enrol.probe(&fixture.env, guest, NULL), RF_PROBE_DONE);
+    rf_agent_free(&fake.agent);
+    fixture_close(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_request_is_as_agreed),
         cmocka_unit_test(it_is_asked_until_it_is_done),
         cmocka_unit_test(never_ends_it),
+        cmocka_unit_test(a_confirmed_probe_account_needs_no_second_call),
         cmocka_unit_test(a_member_gets_its_own_probe_password_once_the_controller_can),
         cmocka_unit_test(what_changes_is_asked_again),
     };
