@@ -244,6 +244,22 @@ def test_nextcloud_demands_a_second_factor_of_users_but_not_of_probes(domain, cl
     assert Dav(cloud.site, *login).may()
 
 
+@pytest.mark.long
+def test_nextclouds_share_probe_outlives_its_app_password_but_not_its_secret(cloud):
+    owner, secrets = "richtfest-share-owner", ("a" * 32, "b" * 32)
+    for secret in secrets:
+        cloud.description["security-credentials"]["share_probe"] = secret
+        cloud.provision()
+    old, new = (Dav(cloud.site, owner, f"Aa1-{secret}-{owner}") for secret in secrets)
+    assert new.may() and not old.may()
+    assert occ(cloud, "user:auth-tokens:list", owner).count("Richtfest share probe") == 1
+    cloud.run("mariadb", "nextcloud", input="DELETE FROM oc_authtoken WHERE uid LIKE 'richtfest-share-%'")
+    cloud.run("systemctl", "restart", "php8.4-fpm.service")  # it caches tokens
+    cloud.program("nextcloud-health", "share", given=secrets[1])
+    cloud.program("nextcloud-health", "login", given=SHARED)
+    assert cloud.run("sh", "-ec", "find /srv/nextcloud/data/richtfest-*/files -type f").stdout == ""
+
+
 def use_mail(guest, port, host=DC):
     guest.description["mail"] = {"host": host, "port": port, "security": "tls" if port == 465 else "starttls",
                                  "from": mailbox.USER, "user": mailbox.USER}

@@ -57,9 +57,9 @@ def php_script(name: str, stdin: str = "") -> str:
     return out
 
 
-def probe_password(secret: str) -> str:
-    """The prefix satisfies any character-class rule of the password policy."""
-    return "Aa1-" + secret
+def probe_password(secret: str, user: str) -> str:
+    """The prefix satisfies any character-class rule of the password policy. An app password must be unique."""
+    return f"Aa1-{secret}-{user}"
 
 
 def occ_json(*words):
