@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The figures of docs/benchmarks.md: what building, customising and installing cost, beside the floor of the same run.
 
