@@ -3,6 +3,7 @@
 import types
 
 import pytest
+import yaml
 
 from guest_scripts import RECIPES, load
 
@@ -53,3 +54,9 @@ def test_the_next_desktop_is_no_dying_one(monkeypatch):
     monkeypatch.setattr(script, "processes", lambda *_: [7])  # one that does not end
     script.end("richtfest-probe")
     assert clock == [4 + script.ENDING]
+
+
+def test_new_and_existing_servers_get_xauth_which_keeps_users_out_of_other_desktops():
+    recipe = RECIPES / "terminal-server"
+    added = yaml.safe_load((recipe / "files/usr/lib/richtfest/added-packages.json").read_text())
+    assert {"xauth"} <= set(added) <= set(yaml.safe_load((recipe / "recipe.yaml").read_text())["image"]["packages"])

@@ -7,6 +7,7 @@ The images are today's, reverted to that release's files and without the package
 import json
 import os
 import pathlib
+import re
 import subprocess
 
 import pytest
@@ -24,6 +25,7 @@ pytestmark = pytest.mark.long
 class ReleasedDomain(Domain):
     def _start(self, recipe, description):
         guest = super()._start(recipe, description)
+        guest.run("systemctl", "start", "multi-user.target")  # no service may start while its files are replaced
         guest.trees = ("image/data/guest-root", f"postinstall/recipes/{recipe}/files")
         if (added := guest.path(f"{PROGRAMS}/added-packages.json")).exists():
             guest.run("apt-get", "--yes", "autopurge", *json.loads(added.read_text()))
@@ -68,15 +70,30 @@ def test_the_crm_sends_mail_and_ends_sessions(domain, crm, request):
     test_office.test_tryton_ends_the_sessions_of_that_user_alone(domain, crm)
 
 
-def test_the_nightly_update_adds_drives_and_libreoffice_to_the_desktop(domain):
+def test_the_nightly_update_adds_access_control_drives_and_libreoffice_to_the_desktop(domain):
+    def log_in(name):
+        said = ts.run("xrdp-sesrun", "-t", "Xorg", "-F", "0", name, input=domain.hire(name)).stdout
+        return re.search(r"display=(:\d+)", said)[1]
+
+    def reaches(name, display):
+        return ts.run("runuser", "-u", name, "--", "xrandr", "-d", display, check=False).returncode == 0
+
     ts = domain.ts
+    earlier = log_in("olga")
     ts.description["drives"] = [{"server": test_drives.SERVER, "share": "Home", "personal": True, "letter": "H"}]
-    assert "network drives need packages" in json.dumps(upgrade(ts).condition())
+    assert "each other's desktops" in upgrade(ts).condition()["warning"]
+    assert "network drives need packages" in ts.program("ts-provision", "-", given=ts.description).stdout
     ts.run("sh", "-c", "rm -f /etc/apt/sources.list.d/* /etc/resolv.conf")
     for root, name in (("/", "resolv.conf"), ("/", "hosts"), (node_root(), "apt/sources.list")):
         ts.path(f"/etc/{name}").write_text(pathlib.Path(root, "etc", name).read_text())
     # In the host's network, to reach the archive.
     subprocess.run(["nsenter", "--target", str(ts.pid), "--mount", "--pid", f"{PROGRAMS}/guest-updates"], check=True,
                    env=ENVIRONMENT)
-    assert "network drives" not in json.dumps(ts.condition())
+    ts.provision()  # restores its resolver
+    ts.run("systemctl", "restart", "sssd.service")
+    later = log_in("paul")
+    assert reaches("paul", earlier) and reaches("paul", later) and not reaches("olga", later)
+    assert f"the desktop on display {earlier} until" in ts.condition()["warning"]
+    ts.run("loginctl", "terminate-user", "olga", "paul")
+    wait_for(lambda: not ts.condition()["warning"], "the end of the warning", pause=1)
     assert "LibreOffice" in ts.run("lowriter", "--version").stdout

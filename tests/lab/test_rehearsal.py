@@ -281,6 +281,9 @@ def test_a_new_employee_saves_a_document_to_a_drive(node, office, employee, tmp_
                              f"{drives}/Home/offer.txt").stdout)
         wait_for(lambda: office.screen.colours() > 200, "the painted desktop", pause=5)
         office.screen.screenshot(f"{LOGS}/rehearsal-desktop.png")
+        screens = "for path in /tmp/.X11-unix/X*; do xrandr -d :${path##*X}; done"
+        assert "Screen 0" in office.as_user("emma", "sh", "-c", screens).stdout
+        assert "Screen 0" not in office.as_user("nobody", "sh", "-c", screens).stdout
         assert "denied" in office.as_anna("ls", node.in_guest("ts1", "readlink", drives).stdout.strip()).stdout
     code = f"import zipfile; print(zipfile.ZipFile('{DOCUMENT}').read('content.xml'))"
     assert TEXT.strip() in node.in_guest("files", "python3", "-c", code).stdout

@@ -32,6 +32,7 @@ image:
     - sssd-ad
     - sssd-tools
     - thunar
+    - xauth   # without it, every user can access every desktop
     - xdg-utils
     - xfce4-notifyd
     - xfce4-panel
