@@ -47,7 +47,8 @@ def test_its_iso_refuses_a_tampered_profile_and_installs_the_signed_one(lab, too
     succeed("dpkg-deb", "--extract", package, lab.path("root"))
     program = lab.path("root/usr/bin/richtfest")
     options = shlex.split(os.environ.get("RF_BUILD_OPTIONS", ""))
-    succeed(program, "image", "build", "--recipe", "debian", "--cache", host.CACHE, *options, cwd=lab.folder)
+    succeed(program, "image", "build", "--recipe", "debian", "--no-refresh", "--cache", host.CACHE, *options,
+            cwd=lab.folder)
 
     with Server(free_port(), reports=Reports(lab.path("events.jsonl"))) as site:
         text = small.profile_text(site, key, shipped_profile)

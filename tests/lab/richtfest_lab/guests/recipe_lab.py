@@ -90,7 +90,7 @@ def recipes_of(text, name):
 def build_images(program, folder, recipes, cache, source):
     """The images of these recipes, from a folder of recipes; a second when the cache has them."""
     command = [program, "image", "build", "--guests-only", folder, "--recipe", ",".join(sorted(recipes)), "--cache", cache]
-    command += ["--recipes", source]
+    command += ["--recipes", source, "--no-refresh"]  # a refresh deletes the cached root of running containers
     done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     if done.returncode:
         raise LabError(f"the images can't be built:\n{done.stdout}")
