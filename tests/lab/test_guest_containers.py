@@ -55,6 +55,17 @@ def copy_domain(dc, source, target):
 
 
 @pytest.mark.core
+def test_the_kerberos_probe_leaves_no_ticket_on_disk(dc):
+    on_domain(dc, f"db.setpassword('(sAMAccountName=Administrator)', '{OWN}')")
+    wait_for(lambda: dc.program("ad-health", "login", given=SHARED, check=False).returncode == 0, "the KDC", pause=1)
+    dc.run("touch", "/run/before")
+    assert "a ticket for Administrator@" in dc.program("ad-health", "kerberos", given=OWN).stdout
+    tickets = dc.run("find", "/", "/tmp", "/run", "-xdev", "-ignore_readdir_race", "-type", "f", "-newer",
+                     "/run/before", "-exec", "klist", "-s", "FILE:{}", ";", "-print")
+    assert tickets.stdout == ""
+
+
+@pytest.mark.core
 def test_a_restored_domain_reissues_no_rid_and_names_revived_accounts(dc):
     new_rid(dc, "anna")
     copy_domain(dc, "/var/lib/samba", "/var/lib/samba.saved")
