@@ -12,6 +12,7 @@ import pathlib
 import shutil
 from collections.abc import Callable
 
+import host_cpu
 from richtfest_lab import host
 from richtfest_lab.benches.container import TOP, copy_tree
 from richtfest_lab.guests import recipe_lab
@@ -39,11 +40,6 @@ def timeline(node: ContainerNode) -> list[tuple[float, str]]:
     return [((when - found[0][0]).total_seconds(), what) for when, what in found]
 
 
-def uptime() -> list[float]:
-    """The host's seconds since boot, and the idle seconds of all its cores."""
-    return [float(word) for word in pathlib.Path("/proc/uptime").read_text().split()]
-
-
 def provision(folder: str, tree: str, program: str, cache: str) -> float:
     images = pathlib.Path(folder, "images")
     images.parent.mkdir(parents=True)
@@ -56,13 +52,13 @@ def provision(folder: str, tree: str, program: str, cache: str) -> float:
         shutil.copytree(images, node.stored(f"{POOL}/base"), dirs_exist_ok=True)
         node.start()
         node.configure(PROFILE)
-        run, began = node.spawn("richtfest", "apply", "--node"), uptime()
-        output = run.communicate()[0]
+        with host_cpu.report(f"{program} apply --node"):
+            run = node.spawn("richtfest", "apply", "--node")
+            output = run.communicate()[0]
         assert run.returncode == 0, output
-        steps, ended = timeline(node), uptime()
+        steps = timeline(node)
     shutil.rmtree(folder)
     print(*(f"{seconds:6.0f} s  {what}" for seconds, what in steps), sep="\n", flush=True)
-    print(f"idle cores: {(ended[1] - began[1]) / (ended[0] - began[0]):.2f}", flush=True)
     return steps[-1][0]
 
 
@@ -71,6 +67,6 @@ def rows(add: Callable[[str, str, str], None], folder: str, program: str) -> Non
     if not os.path.exists(f"{RELEASE}/build/richtfest"):
         add(name, "not measured", "tests/compat/build_release.sh cb1405d8 has not run")
         return
-    after = provision(f"{folder}/after", str(TOP), program, host.CACHE)
     before = provision(f"{folder}/before", RELEASE, f"{RELEASE}/build/richtfest", f"{RELEASE}/build/cache")
+    after = provision(f"{folder}/after", str(TOP), program, host.CACHE)
     add(name, f"{after:.0f} s / {before:.0f} s = {after / before:.2f}", "0.6")

@@ -8,6 +8,7 @@ import shutil
 import time
 from collections.abc import Callable
 
+import host_cpu
 from richtfest_lab import host
 from richtfest_lab.benches.container import TOP
 from richtfest_lab.guests import recipe_lab
@@ -27,11 +28,12 @@ Add = Callable[[str, str, str], None]
 def timed(node: RestoreNode, *command: str, flush: bool = True) -> float:
     node.run("sh", "-c", f"rm -rf {POOL}/box.before-* /root/plain; sync")
     started = time.monotonic()
-    process = node.spawn(*command)
-    output = process.communicate()[0]
-    assert process.returncode == 0, output
-    if flush:
-        os.sync()
+    with host_cpu.report(" ".join(command[:4])):
+        process = node.spawn(*command)
+        output = process.communicate()[0]
+        assert process.returncode == 0, output
+        if flush:
+            os.sync()
     return time.monotonic() - started
 
 
