@@ -4,13 +4,13 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "postinstall/backup/conflict.h"
-#include "postinstall/backup/download.h"
 #include "postinstall/backup/partial.h"
 #include "postinstall/backup/records.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest_file.h"
 #include "postinstall/libvirt/pool.h"
+#include "postinstall/restore/download.h"
 #include "postinstall/rollback.h"
 
 /* The boot disk comes last, so that the guest never starts without its data disks. */

@@ -4,7 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
-#include "postinstall/backup/reader.h"
+#include "postinstall/backup/manifest.h"
 #include "postinstall/model/restoring.h"
 
 #include <string.h>

@@ -183,3 +183,11 @@ char *rf_segment_path(size_t index)
     return rf_format("disk/" RF_SEGMENT_DIRECTORY_FORMAT "/" RF_SEGMENT_FILE_FORMAT, index / RF_SEGMENTS_PER_DIRECTORY,
                      index);
 }
+
+char *rf_segment_range(const rf_manifest *manifest, size_t index)
+{
+    uint64_t offset;
+    const size_t disk = rf_manifest_locate(manifest, index, &offset);
+    return rf_format("bytes %" PRIu64 " to %" PRIu64 " of disk %zu", offset,
+                     offset + rf_manifest_length(manifest, index) - 1, disk + 1);
+}

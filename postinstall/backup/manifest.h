@@ -62,3 +62,6 @@ int64_t rf_manifest_advance(rf_manifest *manifest, const rf_manifest *parent, co
 
 /* "disk/00001/00000300"; the caller frees it. */
 char *rf_segment_path(size_t index);
+
+/* "bytes 4194304 to 8388607 of disk 1". The caller frees it. */
+char *rf_segment_range(const rf_manifest *manifest, size_t index);

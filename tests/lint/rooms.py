@@ -27,7 +27,8 @@ FOLDERS = {
     "profiles": "yaml values schema .",
     "raid": "inventory disk array volume .",
     "image": "rootfs medium cache builder",
-    "postinstall": "probe catalog model secrets network host libvirt health guest cluster ha move backup replication harden monitor update office .",
+    "postinstall": "probe catalog model secrets network host libvirt health guest cluster ha move backup restore "
+                   "replication harden monitor update office .",
     "installer": "run system boot status deploy engine document proxmox live remote fleet cli cli/node cli/workstation cli/cluster cli/office cli/fleet",
 }
 # Files outside postinstall/libvirt/ that use libvirt directly. This list may only shrink.

@@ -3,7 +3,7 @@
 #include "base/core/digest.h"
 #include "base/core/paths.h"
 #include "installer/cli/node/backup_command.h"
-#include "postinstall/backup/pull.h"
+#include "postinstall/restore/pull.h"
 
 #include <string.h>
 

@@ -7,7 +7,6 @@
 #include "installer/cli/node/backup_command.h"
 #include "installer/run/node_lock.h"
 #include "postinstall/backup/conflict.h"
-#include "postinstall/backup/files.h"
 #include "postinstall/backup/live.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/guest/data_disk.h"
@@ -15,6 +14,7 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/probe/probe.h"
 #include "postinstall/restore.h"
+#include "postinstall/restore/files.h"
 
 #include <errno.h>
 #include <fcntl.h>

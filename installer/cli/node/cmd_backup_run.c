@@ -9,12 +9,12 @@
 #include "postinstall/backup/maintain.h"
 #include "postinstall/backup/offsite.h"
 #include "postinstall/backup/partial.h"
-#include "postinstall/backup/restore_test.h"
 #include "postinstall/backup/save.h"
 #include "postinstall/backup/schedule.h"
 #include "postinstall/backup/survey.h"
 #include "postinstall/cluster/recovery.h"
 #include "postinstall/model/restoring.h"
+#include "postinstall/restore/restore_test.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 /* The segment files of a mounted snapshot, joined into one read-only raw disk. */
 #pragma once
 
-#include "postinstall/backup/reader.h"
+#include "postinstall/restore/reader.h"
 
 #define RF_DISK_VIEW_NAME "disk.raw"
 

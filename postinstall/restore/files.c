@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/backup/files.h"
+#include "postinstall/restore/files.h"
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
@@ -7,13 +7,13 @@
 #include "base/core/units.h"
 #include "base/run/argv.h"
 #include "postinstall/backup/manifest.h"
-#include "postinstall/backup/sandbox.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/transient.h"
 #include "postinstall/model/capacity.h"
 #include "postinstall/probe/probe.h"
+#include "postinstall/restore/sandbox.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/backup/test_network.h"
+#include "postinstall/restore/test_network.h"
 
 #include "base/core/memory.h"
 

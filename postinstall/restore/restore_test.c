@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/backup/restore_test.h"
+#include "postinstall/restore/restore_test.h"
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
-#include "postinstall/backup/download.h"
 #include "postinstall/backup/records.h"
-#include "postinstall/backup/sandbox.h"
 #include "postinstall/backup/series.h"
-#include "postinstall/backup/test_network.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/domain.h"
@@ -16,6 +13,9 @@
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/model/capacity.h"
 #include "postinstall/model/directories.h"
+#include "postinstall/restore/download.h"
+#include "postinstall/restore/sandbox.h"
+#include "postinstall/restore/test_network.h"
 #include "postinstall/secrets/ca.h"
 
 #include <string.h>

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/backup/sandbox.h"
+#include "postinstall/restore/sandbox.h"
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
-#include "postinstall/backup/disk_view.h"
-#include "postinstall/backup/mount.h"
 #include "postinstall/backup/nbd.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/transient.h"
+#include "postinstall/restore/disk_view.h"
+#include "postinstall/restore/mount.h"
 
 #define NAME "_sandbox" /* no guest's name */
 

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/backup/download.h"
+#include "postinstall/restore/download.h"
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/backup/live.h"
-#include "postinstall/backup/mount.h"
 #include "postinstall/backup/nbd.h"
 #include "postinstall/backup/partial.h"
-#include "postinstall/backup/reader.h"
 #include "postinstall/backup/records.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/model/restoring.h"
+#include "postinstall/restore/mount.h"
+#include "postinstall/restore/reader.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "postinstall/backup/context.h"
-#include "postinstall/backup/disk_view.h"
-#include "postinstall/backup/mount.h"
+#include "postinstall/restore/disk_view.h"
+#include "postinstall/restore/mount.h"
 
 /* Set `backup`, and `stage` with rf_backup_stage; the rest starts as zeroes. */
 struct rf_live_source {

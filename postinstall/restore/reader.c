@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/backup/reader.h"
+#include "postinstall/restore/reader.h"
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
@@ -59,14 +59,6 @@ void rf_stored_clear(struct rf_stored *stored)
 {
     free(RF_STEAL(stored->directory));
     rf_manifest_free(RF_STEAL(stored->manifest));
-}
-
-char *rf_segment_range(const rf_manifest *manifest, size_t index)
-{
-    uint64_t offset;
-    const size_t disk = rf_manifest_locate(manifest, index, &offset);
-    return rf_format("bytes %" PRIu64 " to %" PRIu64 " of disk %zu", offset,
-                     offset + rf_manifest_length(manifest, index) - 1, disk + 1);
 }
 
 static size_t least(size_t one, size_t other)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/backup/disk_view.h"
+#include "postinstall/restore/disk_view.h"
 
 #include "base/core/memory.h"
 #include "base/core/units.h"

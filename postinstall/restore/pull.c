@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/backup/pull.h"
+#include "postinstall/restore/pull.h"
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/printable.h"
 #include "base/core/units.h"
 #include "postinstall/backup/live.h"
-#include "postinstall/backup/live_export.h"
 #include "postinstall/health/health.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/pull_job.h"
 #include "postinstall/model/restoring.h"
+#include "postinstall/restore/live_export.h"
 
 #include <string.h>
 

@@ -14,9 +14,6 @@ struct rf_stored {
 int rf_stored_open(char *directory, struct rf_stored *ret_stored, rf_error **err);
 void rf_stored_clear(struct rf_stored *stored);
 
-/* "bytes 4194304 to 8388607 of disk 1". The caller frees it. */
-char *rf_segment_range(const rf_manifest *manifest, size_t index);
-
 enum rf_reader_use {
     RF_READER_BULK,  /* one sequential reader */
     RF_READER_GUESTS /* fetches less ahead on a slow link, where that would delay the guests' own reads */
