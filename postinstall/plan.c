@@ -6,7 +6,6 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/steps.h"
-#include "postinstall/facts.h"
 #include "postinstall/guest/early_start.h"
 #include "postinstall/guest/health_step.h"
 #include "postinstall/ha/steps.h"
@@ -26,12 +25,13 @@
 #include "postinstall/network/proxy.h"
 #include "postinstall/network/uplink.h"
 #include "postinstall/network/vpn.h"
+#include "postinstall/node/facts.h"
+#include "postinstall/node/upkeep_plan.h"
 #include "postinstall/office/profile_users.h"
 #include "postinstall/plan_guest.h"
 #include "postinstall/replication/follow.h"
 #include "postinstall/secrets/ca.h"
 #include "postinstall/secrets/handover.h"
-#include "postinstall/upkeep_plan.h"
 
 #include <string.h>
 

@@ -9,7 +9,6 @@
 #include "postinstall/backup/conflict.h"
 #include "postinstall/backup/live.h"
 #include "postinstall/cluster/steps.h"
-#include "postinstall/facts.h"
 #include "postinstall/guest/account_hook.h"
 #include "postinstall/guest/artefact.h"
 #include "postinstall/guest/configure.h"
@@ -34,8 +33,9 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/model/revocations.h"
+#include "postinstall/node/facts.h"
 #include "postinstall/office/profile_users.h"
-#include "postinstall/restore.h"
+#include "postinstall/operations/restore.h"
 #include "postinstall/secrets/handover.h"
 #include "postinstall/secrets/secret.h"
 

@@ -15,7 +15,7 @@
 #include "postinstall/cluster/state.h"
 #include "postinstall/move/baseline.h"
 #include "postinstall/move/move.h"
-#include "postinstall/recover.h"
+#include "postinstall/operations/recover.h"
 #include "profiles/shared.h"
 
 #include <string.h>

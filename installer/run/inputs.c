@@ -9,7 +9,7 @@
 #include "installer/run/deprecated.h"
 #include "installer/run/live_network.h"
 #include "postinstall/catalog/recipe.h"
-#include "postinstall/facts.h"
+#include "postinstall/node/facts.h"
 #include "postinstall/secrets/handover.h"
 #include "profiles/yaml/yaml.h"
 

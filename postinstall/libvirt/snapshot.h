@@ -30,7 +30,7 @@ json_t *rf_snapshot_list(virDomainPtr domain, rf_error **err);
 int rf_snapshot_choose(virDomainPtr domain, const char *name, char **ret_name, int64_t *ret_taken, rf_error **err);
 
 /* Back to it: disk, memory and definition as they were. What happened since is lost. `name` NULL: the newest one.
- * What else there is to be done: postinstall/rollback.h. */
+ * What else there is to be done: postinstall/operations/rollback.h. */
 int rf_snapshot_rollback(virDomainPtr domain, const char *name, char **ret_name, rf_error **err);
 
 /* The same, but a snapshot of a running guest is not resumed: returns 1 then, and else 0. */

@@ -109,7 +109,7 @@ typedef struct rf_machine {
     struct rf_nic *nics;
     size_t nics_count;
     json_t *network; /* addresses, default routes and DNS servers (installer/run/live_network.h), or NULL */
-    json_t *node;    /* facts of an installed node for postinstall's planner (postinstall/facts.h), or NULL */
+    json_t *node;    /* facts of an installed node for postinstall's planner (postinstall/node/facts.h), or NULL */
 } rf_machine;
 
 /* Reads this machine from /sys, /proc, /dev and by libblkid; opens disks read-only and writes nothing. `sysroot` is ""

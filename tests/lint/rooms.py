@@ -28,14 +28,14 @@ FOLDERS = {
     "raid": "inventory disk array volume .",
     "image": "rootfs medium cache builder",
     "postinstall": "probe catalog model secrets network host libvirt health guest cluster ha move backup restore "
-                   "replication harden monitor update office .",
+                   "replication harden monitor update office node operations .",
     "installer": "run system boot status deploy engine document proxmox live remote fleet cli cli/node cli/workstation cli/cluster cli/office cli/fleet",
 }
 # Files outside postinstall/libvirt/ that use libvirt directly. This list may only shrink.
 LIBVIRT_USERS = {
-    "installer/cli/node/cmd_guest.c", "postinstall/facts.c", "postinstall/guest/disk.c", "postinstall/guest/settle.c",
-    "postinstall/guest_file.c", "postinstall/guest_file.h", "postinstall/health/outage.c", "postinstall/plan_guest.c",
-    "postinstall/rollback.c", "postinstall/status.c",
+    "installer/cli/node/cmd_guest.c", "postinstall/node/facts.c", "postinstall/guest/disk.c", "postinstall/guest/settle.c",
+    "postinstall/operations/guest_file.c", "postinstall/operations/guest_file.h", "postinstall/health/outage.c", "postinstall/plan_guest.c",
+    "postinstall/operations/rollback.c", "postinstall/node/status.c",
 }
 FOLDER_FILES = 35
 FILE_LINES = 600

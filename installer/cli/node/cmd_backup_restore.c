@@ -10,10 +10,10 @@
 #include "postinstall/backup/live.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/guest/data_disk.h"
-#include "postinstall/guest_file.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/operations/guest_file.h"
+#include "postinstall/operations/restore.h"
 #include "postinstall/probe/probe.h"
-#include "postinstall/restore.h"
 #include "postinstall/restore/files.h"
 
 #include <errno.h>

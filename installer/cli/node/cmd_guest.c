@@ -7,11 +7,11 @@
 #include "installer/cli/node/guest_result.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
-#include "postinstall/guest_file.h"
 #include "postinstall/ha/follow.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/snapshot.h"
-#include "postinstall/rollback.h"
+#include "postinstall/operations/guest_file.h"
+#include "postinstall/operations/rollback.h"
 
 #include <errno.h>
 #include <string.h>

@@ -8,9 +8,9 @@
 #include "postinstall/cluster/refresh.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/guest/exported_firmware.h"
-#include "postinstall/guest_file.h"
 #include "postinstall/ha/release.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/operations/guest_file.h"
 
 /* NULL where there are others than two, which was said. */
 static char **two_words(const struct rf_subcommand *self, int argc, char **argv, void *options, const char *wanted)

@@ -6,7 +6,7 @@
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "postinstall/guest/appliance.h"
-#include "postinstall/guest_import.h"
+#include "postinstall/operations/guest_import.h"
 
 #include <string.h>
 

@@ -8,9 +8,9 @@
 #include "installer/run/session.h"
 #include "postinstall/backup/context.h"
 #include "postinstall/guest/artefact.h"
-#include "postinstall/guest_upgrade.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/libvirt/agent_libvirt.h"
+#include "postinstall/operations/guest_upgrade.h"
 #include "profiles/schema/patterns.h"
 
 #include <signal.h>

@@ -20,8 +20,8 @@
 #include "installer/status/upkeep_status.h"
 #include "postinstall/backup/schedule.h"
 #include "postinstall/monitor/notify.h"
+#include "postinstall/node/status.h"
 #include "postinstall/replication/status.h"
-#include "postinstall/status.h"
 #include "raid/disk/arrays.h"
 
 #include <errno.h>

@@ -14,7 +14,7 @@
 #include "postinstall/monitor/load.h"
 #include "postinstall/network/renewal.h"
 #include "postinstall/office/enforce.h"
-#include "postinstall/snapshot_expiry.h"
+#include "postinstall/operations/snapshot_expiry.h"
 #include "raid/disk/grub_mask.h"
 
 #define WHAT "richtfest watch-guests"

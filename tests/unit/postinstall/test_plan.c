@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/facts.h"
 #include "postinstall/guest/configure.h"
 #include "postinstall/libvirt/domain_xml.h"
+#include "postinstall/node/facts.h"
 #include "postinstall/plan.h"
 #include "postinstall/plan_guest.h"
 #include "postinstall/secrets/ca.h"

@@ -4,12 +4,12 @@
 #include "base/core/units.h"
 #include "installer/status/cluster_status.h"
 #include "postinstall/cluster/publish.h"
-#include "postinstall/guest_file.h"
 #include "postinstall/health/outage.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/capacity.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/operations/guest_file.h"
 #include "postinstall/plan.h"
 #include "tests/unit/postinstall/cluster/members.h"
 

@@ -8,8 +8,8 @@
 #include "postinstall/libvirt/ports.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/restored.h"
-#include "postinstall/rollback.h"
-#include "postinstall/snapshot_expiry.h"
+#include "postinstall/operations/rollback.h"
+#include "postinstall/operations/snapshot_expiry.h"
 #include "tests/unit/postinstall/agent.h"
 #include "tests/unit/postinstall/fixture.h"
 

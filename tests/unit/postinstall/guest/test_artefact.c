@@ -4,8 +4,8 @@
 #include "base/core/paths.h"
 #include "postinstall/guest/artefact.h"
 #include "postinstall/libvirt/domain_xml.h"
+#include "postinstall/node/status.h"
 #include "postinstall/plan_guest.h"
-#include "postinstall/status.h"
 #include "tests/unit/base/receiver.h"
 #include "tests/unit/postinstall/fixture.h"
 

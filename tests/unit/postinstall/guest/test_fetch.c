@@ -4,7 +4,7 @@
 #include "base/core/paths.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest/fetch.h"
-#include "postinstall/status.h"
+#include "postinstall/node/status.h"
 #include "tests/unit/base/receiver.h"
 #include "tests/unit/postinstall/fixture.h"
 

@@ -3,7 +3,7 @@
 #include "postinstall/health/booting.h"
 #include "postinstall/health/health.h"
 #include "postinstall/health/status_ask.h"
-#include "postinstall/status.h"
+#include "postinstall/node/status.h"
 #include "tests/unit/postinstall/agent.h"
 #include "tests/unit/postinstall/fixture.h"
 

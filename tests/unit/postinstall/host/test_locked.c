@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* A node whose secrets are behind a lock (base/core/private.h): none of them may be taken for one that was never made. */
 #include "base/core/paths.h"
-#include "postinstall/facts.h"
 #include "postinstall/host/locked.h"
 #include "postinstall/network/proxy.h"
 #include "postinstall/network/vpn.h"
+#include "postinstall/node/facts.h"
+#include "postinstall/node/status.h"
 #include "postinstall/plan.h"
 #include "postinstall/secrets/ca.h"
 #include "postinstall/secrets/secret.h"
-#include "postinstall/status.h"
 #include "tests/unit/postinstall/fixture.h"
 
 #include <dirent.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "base/core/paths.h"
-#include "postinstall/facts.h"
 #include "postinstall/libvirt/pool.h"
+#include "postinstall/node/facts.h"
 #include "postinstall/plan.h"
 #include "tests/unit/postinstall/fixture.h"
 

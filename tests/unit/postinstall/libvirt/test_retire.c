@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "base/core/units.h"
-#include "postinstall/facts.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/retire.h"
+#include "postinstall/node/facts.h"
 #include "tests/unit/postinstall/fixture.h"
 #include "tests/unit/postinstall/libvirt_faults.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "base/core/paths.h"
-#include "postinstall/facts.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/model/guest_address.h"
+#include "postinstall/node/facts.h"
 #include "tests/unit/postinstall/fixture.h"
 
 #define A "  - {name: a, recipe: plain}\n"

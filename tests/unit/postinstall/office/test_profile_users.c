@@ -11,7 +11,7 @@
 #include "postinstall/model/revocations.h"
 #include "postinstall/office/mail.h"
 #include "postinstall/office/profile_users.h"
-#include "postinstall/rollback.h"
+#include "postinstall/operations/rollback.h"
 #include "tests/unit/postinstall/agent.h"
 #include "tests/unit/postinstall/fixture.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* Replication's decisions: roles, schedule, which copies stay, the plan, alerts, and when a failover is allowed. */
 #include "base/core/config_file.h"
-#include "postinstall/failover.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/operations/failover.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/follow.h"
 #include "postinstall/replication/history.h"

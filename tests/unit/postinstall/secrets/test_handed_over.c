@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "base/core/paths.h"
+#include "postinstall/node/status.h"
 #include "postinstall/secrets/handed_over.h"
-#include "postinstall/status.h"
 #include "tests/unit/postinstall/fixture.h"
 
 static void put(const struct fixture *fixture)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* On libvirt's test driver, with a scripted guest agent. tests/lab/test_guest_upgrade.py has a real guest. */
-#include "postinstall/guest_upgrade.h"
 #include "postinstall/libvirt/snapshot.h"
+#include "postinstall/operations/guest_upgrade.h"
 #include "tests/unit/postinstall/agent.h"
 #include "tests/unit/postinstall/fixture.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* Recording what is there. */
-#include "postinstall/facts.h"
+#include "postinstall/node/facts.h"
 
 #include "base/core/digest.h"
 #include "base/core/file.h"
@@ -33,9 +33,9 @@
 #include "postinstall/network/proxy.h"
 #include "postinstall/network/uplink.h"
 #include "postinstall/network/vpn.h"
+#include "postinstall/node/upkeep_plan.h"
 #include "postinstall/secrets/ca.h"
 #include "postinstall/secrets/secret.h"
-#include "postinstall/upkeep_plan.h"
 
 #include <dirent.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* The node's state, asked now. */
-#include "postinstall/status.h"
+#include "postinstall/node/status.h"
 
 #include "base/core/file.h"
 #include "base/core/json.h"
@@ -8,7 +8,6 @@
 #include "base/core/paths.h"
 #include "base/core/private.h"
 #include "base/core/units.h"
-#include "postinstall/facts.h"
 #include "postinstall/guest/artefact.h"
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/fetch.h"
@@ -24,6 +23,7 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/network/proxy.h"
 #include "postinstall/network/renewal.h"
+#include "postinstall/node/facts.h"
 #include "postinstall/probe/probe.h"
 #include "postinstall/secrets/handed_over.h"
 

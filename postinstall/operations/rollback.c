@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/rollback.h"
+#include "postinstall/operations/rollback.h"
 
 #include "base/core/file.h"
 #include "base/core/ident.h"
@@ -8,8 +8,6 @@
 #include "postinstall/guest/after_restore.h"
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/untold.h"
-#include "postinstall/guest_file.h"
-#include "postinstall/guest_upgrade.h"
 #include "postinstall/ha/agent.h"
 #include "postinstall/health/condition_record.h"
 #include "postinstall/health/guest_exec.h"
@@ -23,6 +21,8 @@
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restored.h"
+#include "postinstall/operations/guest_file.h"
+#include "postinstall/operations/guest_upgrade.h"
 #include "postinstall/probe/probe.h"
 #include "postinstall/secrets/secret.h"
 

@@ -5,7 +5,7 @@
 #include "postinstall/guest/enrol.h"
 #include "postinstall/guest/untold.h"
 #include "postinstall/libvirt/snapshot.h"
-#include "postinstall/rollback.h"
+#include "postinstall/operations/rollback.h"
 #include "postinstall/secrets/ca.h"
 #include "postinstall/secrets/secret.h"
 #include "tests/unit/postinstall/agent.h"

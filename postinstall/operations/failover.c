@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/failover.h"
+#include "postinstall/operations/failover.h"
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
@@ -18,13 +18,13 @@
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/capacity.h"
 #include "postinstall/move/job.h"
+#include "postinstall/operations/rollback.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/image.h"
 #include "postinstall/replication/record.h"
 #include "postinstall/replication/role.h"
 #include "postinstall/replication/stages.h"
 #include "postinstall/replication/stale.h"
-#include "postinstall/rollback.h"
 
 #include <string.h>
 

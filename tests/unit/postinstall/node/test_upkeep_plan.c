@@ -4,8 +4,8 @@
 #include "postinstall/harden/cockpit_login.h"
 #include "postinstall/harden/totp.h"
 #include "postinstall/network/vpn.h"
+#include "postinstall/node/upkeep_plan.h"
 #include "postinstall/plan.h"
-#include "postinstall/upkeep_plan.h"
 #include "tests/unit/postinstall/fixture.h"
 
 static const char debian_pam[] = "#%PAM-1.0\nauth substack common-auth\naccount include common-account\n";

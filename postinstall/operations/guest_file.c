@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/guest_file.h"
+#include "postinstall/operations/guest_file.h"
 
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/units.h"
-#include "postinstall/facts.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest/grow.h"
 #include "postinstall/ha/release.h"
@@ -25,6 +24,7 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/model/restoring.h"
+#include "postinstall/node/facts.h"
 #include "postinstall/secrets/handed_over.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/upkeep_plan.h"
+#include "postinstall/node/upkeep_plan.h"
 
 #include "base/core/digest.h"
 #include "base/core/file.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/recover.h"
+#include "postinstall/operations/recover.h"
 
 #include "base/core/file.h"
 #include "base/core/memory.h"

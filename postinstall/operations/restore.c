@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/restore.h"
+#include "postinstall/operations/restore.h"
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
@@ -8,10 +8,10 @@
 #include "postinstall/backup/records.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/guest/disk.h"
-#include "postinstall/guest_file.h"
 #include "postinstall/libvirt/pool.h"
+#include "postinstall/operations/guest_file.h"
+#include "postinstall/operations/rollback.h"
 #include "postinstall/restore/download.h"
-#include "postinstall/rollback.h"
 
 /* The boot disk comes last, so that the guest never starts without its data disks. */
 static int place_disks(const struct rf_node_guest *guest, size_t count, rf_error **err)

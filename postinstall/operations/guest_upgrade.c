@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/guest_upgrade.h"
+#include "postinstall/operations/guest_upgrade.h"
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
@@ -10,7 +10,7 @@
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restoring.h"
-#include "postinstall/rollback.h"
+#include "postinstall/operations/rollback.h"
 
 #include <string.h>
 

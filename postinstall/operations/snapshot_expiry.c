@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/snapshot_expiry.h"
+#include "postinstall/operations/snapshot_expiry.h"
 
 #include "base/core/memory.h"
 #include "postinstall/backup/context.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/guest_import.h"
+#include "postinstall/operations/guest_import.h"
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
@@ -11,7 +11,6 @@
 #include "postinstall/guest/disk_parts.h"
 #include "postinstall/guest/exported_firmware.h"
 #include "postinstall/guest/image_header.h"
-#include "postinstall/guest_file.h"
 #include "postinstall/libvirt/cdrom.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/uefi.h"
@@ -20,6 +19,7 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/model/restored.h"
+#include "postinstall/operations/guest_file.h"
 #include "postinstall/secrets/secret.h"
 
 #include <errno.h>

@@ -4,7 +4,7 @@
 #include "postinstall/health/probe_cache.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/network.h"
-#include "postinstall/status.h"
+#include "postinstall/node/status.h"
 #include "tests/unit/postinstall/fixture.h"
 #include "tests/unit/postinstall/libvirt_faults.h"
 

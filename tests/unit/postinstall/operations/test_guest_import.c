@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* An image that takes the place of a guest's disk; the rest of rf_guest_import is in test_guest_file.c. */
-#include "postinstall/guest_file.h"
-#include "postinstall/guest_import.h"
+#include "postinstall/operations/guest_file.h"
+#include "postinstall/operations/guest_import.h"
 #include "tests/unit/postinstall/images.h"
 
 /* The service may have made the guest anew before the import: nothing of either is lost. */
