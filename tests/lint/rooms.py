@@ -29,7 +29,8 @@ FOLDERS = {
     "image": "rootfs medium cache builder",
     "postinstall": "probe catalog model secrets network host libvirt health guest cluster ha move backup restore "
                    "replication harden monitor update office node operations .",
-    "installer": "run system boot status deploy engine document proxmox live remote fleet cli cli/node cli/workstation cli/cluster cli/office cli/fleet",
+    "installer": "run system boot status deploy engine jobs rpc document proxmox live remote fleet "
+                 "cli cli/node cli/workstation cli/cluster cli/office cli/fleet",
 }
 # Files outside postinstall/libvirt/ that use libvirt directly. This list may only shrink.
 LIBVIRT_USERS = {

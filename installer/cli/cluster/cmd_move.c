@@ -2,10 +2,10 @@
 /* richtfest guest move and cluster drain. */
 #include "base/core/memory.h"
 #include "base/core/units.h"
-#include "installer/cli/cluster/move_client.h"
-#include "installer/cli/cluster/move_unit.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
+#include "installer/rpc/move_client.h"
+#include "installer/rpc/move_unit.h"
 #include "installer/run/session.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/move/drain.h"

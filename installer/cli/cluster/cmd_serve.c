@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest cluster serve: the forced command of the cluster's SSH service. */
-#include "installer/cli/cluster/verbs.h"
 #include "installer/cli/subcommand.h"
+#include "installer/rpc/verbs.h"
 
 struct options {
     const char *member, *ticket;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "installer/cli/cluster/move_unit.h"
+#include "installer/rpc/move_unit.h"
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/run/child.h"
-#include "installer/cli/cluster/move_events.h"
+#include "installer/rpc/move_events.h"
 #include "installer/run/session.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "installer/cli/cluster/copy_verbs.h"
+#include "installer/rpc/copy_verbs.h"
 
 #include "installer/engine/on_node.h"
 #include "installer/run/session.h"

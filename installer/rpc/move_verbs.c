@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "installer/cli/cluster/move_verbs.h"
+#include "installer/rpc/move_verbs.h"
 
 #include "base/core/json.h"
 #include "base/core/kvm.h"

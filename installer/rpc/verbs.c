@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "installer/cli/cluster/verbs.h"
+#include "installer/rpc/verbs.h"
 
-#include "installer/cli/cluster/copy_verbs.h"
-#include "installer/cli/cluster/move_client.h"
-#include "installer/cli/cluster/move_verbs.h"
 #include "installer/engine/cluster_validate.h"
 #include "installer/engine/on_node.h"
+#include "installer/rpc/copy_verbs.h"
+#include "installer/rpc/move_client.h"
+#include "installer/rpc/move_verbs.h"
 #include "installer/run/audit.h"
 #include "installer/status/cluster_status.h"
 #include "postinstall/cluster/backup_keys.h"

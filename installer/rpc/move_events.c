@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "installer/cli/cluster/move_events.h"
+#include "installer/rpc/move_events.h"
 
 #include "base/core/json.h"
 #include "base/core/memory.h"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "installer/cli/cluster/move_client.h"
+#include "installer/rpc/move_client.h"
 
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
-#include "installer/cli/cluster/move_events.h"
 #include "installer/engine/on_node.h"
+#include "installer/rpc/move_events.h"
 #include "installer/run/session.h"
 #include "postinstall/cluster/keys.h"
 #include "postinstall/cluster/update.h"
