@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Container nodes with XFS pools, a shared backup server and `box`, a replicated boot-sector guest with a data disk."""
+
+import os
+import random
+import subprocess
+
+from richtfest_lab.benches.container import Container
+from richtfest_lab.guests import counter
+from richtfest_lab.network import rest_server
+from richtfest_lab.nodes.container_node import POOL
+from richtfest_lab.nodes.container_site import REPOSITORY, Site
+
+MIB = 1 << 20
+SHARED = f"""backup: {{repository: '{REPOSITORY}', test: never, every: 1h}}
+guests:
+  - {{name: box, recipe: custom, cores: 1, memory: 128 MiB, disk: 1 GiB, data_disks: [{{size: 1 GiB}}],
+     settings: {{health: running, firmware: bios, drivers: virtio}}, replicate: {{to: n2, every: 1h}}}}
+"""
+
+
+def richtfest(node: Container, words: str, **options: object) -> str:
+    return node.run("richtfest", *words.split(), **options).stdout
+
+
+def state(node: Container) -> str | None:
+    """The guest's state in libvirt; None if the node does not define it."""
+    done = node.run("virsh", "--quiet", "domstate", "box", check=False)
+    return None if done.returncode else done.stdout.strip()
+
+
+def disk_path(disk: int) -> str:
+    return f"{POOL}/box{'.disk2' * disk}.qcow2"
+
+
+class PooledSite(Site):
+    def add(self, number: int, program: str, profile: str) -> Container:
+        node = super().add(number, program, profile)
+        node.stored("/etc/systemd/system/richtfest-replicate@.service.d/bench.conf").write_text(
+            "[Unit]\nConditionPathExists=/nonexistent\n")  # the test decides when a transfer happens
+        image, pool = self.folder / f"{node.name}.xfs", node.stored(f"{POOL}/file").parent
+        image.touch()
+        os.truncate(image, 8 << 30)
+        subprocess.run(["mkfs.xfs", "-qf", image], check=True)
+        subprocess.run(["mount", "-o", "loop", image, pool], check=True)
+        (pool / "base").mkdir()
+        close = node.close
+        node.close = lambda: (close(), subprocess.run(["umount", "--lazy", pool], check=True), image.unlink())
+        return node
+
+    def form(self, program: str) -> tuple[Container, Container]:
+        """A cluster of two. The guest runs on the first."""
+        n1, n2 = self.add(1, program, self.profile(1) + SHARED), self.add(2, program, self.profile(2))
+        n1.start()
+        n2.start()
+        richtfest(n1, "apply --node")
+        richtfest(n1, "cluster ticket n2 --output /root/ticket")
+        richtfest(n2, "cluster join -", input=n1.path("/root/ticket").read_text())
+        n1.path("/root/disk").write_bytes(counter.boot_sector(self.folder).ljust(MIB, b"\0")
+                                          + random.Random(1).randbytes(31 * MIB))
+        n1.run("qemu-img", "create", "-f", "qcow2", "/root/data", "1G")
+        richtfest(n1, "guest import box /root/disk /root/data")
+        for node in (n2, n1):
+            richtfest(node, "apply --node")
+            richtfest(node, "cluster sync")
+        richtfest(n1, "backup login", input=rest_server.CREDENTIALS)
+        return n1, n2
