@@ -20,7 +20,7 @@
 #include "installer/status/network_status.h"
 #include "installer/status/undelivered.h"
 #include "installer/status/upkeep_status.h"
-#include "postinstall/backup/schedule.h"
+#include "postinstall/backup/status.h"
 #include "postinstall/ha/problems.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/network/cluster_status.h"

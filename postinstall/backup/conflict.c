@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "postinstall/backup/job.h"
 #include "postinstall/backup/keys.h"
+#include "postinstall/backup/open.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/guest/disk.h"
 

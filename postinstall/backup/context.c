@@ -6,7 +6,6 @@
 #include "base/core/units.h"
 #include "postinstall/backup/keys.h"
 #include "postinstall/backup/series.h"
-#include "postinstall/backup/survey.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/pool_room.h"
 
@@ -18,8 +17,6 @@
 #include <sys/statvfs.h>
 
 #define QEMU_USER "libvirt-qemu"
-
-enum { FRESH_SECONDS = 60 };
 
 char *rf_backup_work_directory(const rf_node_model *model)
 {
@@ -57,28 +54,6 @@ int rf_backup_prepare(struct rf_backup *backup, rf_error **err)
 int rf_backup_writable(const rf_node_model *model, rf_error **err)
 {
     return model->profile->backup.read_only ? rf_fail(err, RF_FAILED, RF_RESTIC_READ_ONLY) : 0;
-}
-
-int rf_backup_open(struct rf_backup *backup, enum rf_backup_access access, rf_error **err)
-{
-    const rf_node_model *model = backup->model;
-    if (backup->snapshots && access <= backup->access && rf_now() - backup->listed < FRESH_SECONDS)
-        return 0;
-    json_decref(RF_STEAL(backup->snapshots));
-    if (rf_backup_configured(model, err) < 0 || (access == RF_BACKUP_WRITE && rf_backup_writable(model, err) < 0) ||
-        (access != RF_BACKUP_READ && rf_backup_keys_ensure(backup->env->runner, model, err) < 0) ||
-        rf_backup_prepare(backup, err) < 0)
-        return -1;
-    backup->snapshots = rf_survey_take(backup, access, err);
-    backup->access = access;
-    backup->listed = rf_now();
-    return backup->snapshots ? 0 : -1;
-}
-
-int rf_backup_reopen(struct rf_backup *backup, rf_error **err)
-{
-    json_decref(RF_STEAL(backup->snapshots));
-    return rf_backup_open(backup, RF_BACKUP_READ, err);
 }
 
 const json_t *rf_backup_choose(const struct rf_backup *backup, const char *name, const char *at, rf_error **err)

@@ -34,13 +34,6 @@ int rf_backup_writable(const rf_node_model *model, rf_error **err);
 /* Sets `restic` without contacting the repository. */
 int rf_backup_prepare(struct rf_backup *backup, rf_error **err);
 
-/* Opens the profile's repository and surveys its snapshots, unless that has just been done. Snapshots borrowed
- * earlier become invalid. */
-int rf_backup_open(struct rf_backup *backup, enum rf_backup_access access, rf_error **err);
-
-/* The same for reading, however recent the last survey is. */
-int rf_backup_reopen(struct rf_backup *backup, rf_error **err);
-
 /* rf_series_choose for guest `name`, which need not be in the profile. Prints the choice. */
 const json_t *rf_backup_choose(const struct rf_backup *backup, const char *name, const char *at, rf_error **err);
 

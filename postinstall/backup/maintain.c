@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "base/run/argv.h"
 #include "postinstall/backup/keys.h"
+#include "postinstall/backup/open.h"
 #include "postinstall/backup/save.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/backup/survey.h"

@@ -5,6 +5,7 @@
 #include "base/run/argv.h"
 #include "postinstall/backup/keys.h"
 #include "postinstall/backup/maintain.h"
+#include "postinstall/backup/open.h"
 #include "postinstall/backup/schedule.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/backup/storage.h"

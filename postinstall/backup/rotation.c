@@ -6,6 +6,7 @@
 #include "base/core/memory.h"
 #include "postinstall/backup/keys.h"
 #include "postinstall/backup/offsite.h"
+#include "postinstall/backup/open.h"
 #include "postinstall/backup/records.h"
 
 #include <string.h>

@@ -6,6 +6,7 @@
 #include "base/core/units.h"
 #include "postinstall/backup/conflict.h"
 #include "postinstall/backup/keys.h"
+#include "postinstall/backup/open.h"
 #include "postinstall/backup/records.h"
 #include "postinstall/backup/segment_view.h"
 #include "postinstall/backup/series.h"

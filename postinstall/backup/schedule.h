@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* Which backup jobs this node has, when they are due, and how they stand. */
+/* Which backup jobs this node has, and when they are due. */
 #pragma once
 
 #include "postinstall/backup/job.h"
@@ -26,12 +26,3 @@ unsigned rf_backup_overdue_hours(const rf_profile *profile);
 
 /* Whether it is a backup or copy without a success for that long. */
 bool rf_job_overdue(const rf_profile *profile, enum rf_job_kind kind, const json_t *record, time_t now);
-
-/* The member "backup" of `status --json`, which the caller owns; NULL if the profile has no backups:
- * {"repository", "healthy", "key_exported", "jobs": [{"id", "kind", "guest", "title", "running", "overdue", …}]} with
- * "success", "failure" and "skipped" as in rf_survey_record, "problems" (see rf_backup_problems), "read_only", and
- * "append_only" and "error" as in rf_survey_findings. "restores" is rf_live_status. Contacts nothing. */
-json_t *rf_backup_status(const rf_node_model *model);
-
-/* The same for people; "" for NULL. The caller frees it. */
-char *rf_backup_status_text(const json_t *status);

@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "postinstall/backup/conflict.h"
+#include "postinstall/backup/open.h"
 #include "postinstall/backup/partial.h"
 #include "postinstall/backup/records.h"
 #include "postinstall/backup/series.h"

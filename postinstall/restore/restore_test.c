@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/backup/open.h"
 #include "postinstall/backup/records.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/health/guest_exec.h"

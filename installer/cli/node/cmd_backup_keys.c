@@ -5,6 +5,7 @@
 #include "installer/cli/node/backup_command.h"
 #include "postinstall/backup/keys.h"
 #include "postinstall/backup/offsite.h"
+#include "postinstall/backup/open.h"
 #include "postinstall/backup/records.h"
 #include "postinstall/backup/rotation.h"
 #include "postinstall/backup/survey.h"

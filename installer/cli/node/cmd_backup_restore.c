@@ -8,6 +8,7 @@
 #include "installer/run/node_lock.h"
 #include "postinstall/backup/conflict.h"
 #include "postinstall/backup/live.h"
+#include "postinstall/backup/open.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/model/placement.h"

@@ -3,11 +3,11 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "installer/cli/node/backup_command.h"
-#include "installer/run/node_lock.h"
+#include "installer/jobs/backups.h"
 #include "installer/system/identity.h"
-#include "postinstall/backup/live.h"
 #include "postinstall/backup/maintain.h"
 #include "postinstall/backup/offsite.h"
+#include "postinstall/backup/open.h"
 #include "postinstall/backup/partial.h"
 #include "postinstall/backup/save.h"
 #include "postinstall/backup/schedule.h"
@@ -78,24 +78,11 @@ static rf_job_work *const works[RF_JOB_KINDS] = {
     [RF_JOB_BACKUP] = work_guest, [RF_JOB_NODE] = work_node,   [RF_JOB_COPY] = work_copy,
     [RF_JOB_PRUNE] = work_prune,  [RF_JOB_CHECK] = work_check, [RF_JOB_TEST] = work_test};
 
-/* The scheduled jobs in the order in which they run. All start to wait now, however long the first one takes. */
-static struct rf_job *agenda(const rf_node_model *model, size_t *ret_count)
-{
-    struct rf_job *jobs = rf_backup_jobs(model, ret_count);
-    for (size_t i = 0; i < *ret_count; i++) {
-        rf_autojson json_t *record = rf_job_record(model, jobs[i]);
-        if (!json_object_get(record, "since"))
-            rf_job_note(model, jobs[i], "since", json_integer(time(NULL)));
-    }
-    rf_backup_jobs_sort(jobs, *ret_count);
-    return jobs;
-}
-
 static void run_all(struct rf_backup_command *command, enum rf_job_kind kind, const struct options *options)
 {
     const rf_node_model *model = command->node.model;
     size_t count = 0;
-    rf_autofree struct rf_job *jobs = kind == RF_JOB_BACKUP ? agenda(model, &count) : NULL;
+    rf_autofree struct rf_job *jobs = kind == RF_JOB_BACKUP ? rf_backup_agenda(model, &count) : NULL;
     for (size_t i = 0; i < count; i++)
         if (rf_job_saves(jobs[i].kind))
             rf_backup_command_job(command, jobs[i], works[jobs[i].kind], options);
@@ -118,12 +105,6 @@ static int run_kind(struct rf_backup_command *command, enum rf_job_kind kind, ch
     return rf_backup_command_end(command, "finished");
 }
 
-/* A live restore holds a lock that these would wait for. */
-static bool waits_for_restore(const rf_node_model *model, enum rf_job_kind kind)
-{
-    return (kind == RF_JOB_PRUNE || kind == RF_JOB_CHECK) && rf_live_any(model);
-}
-
 static int permit(const rf_node_model *model, enum rf_job_kind kind, rf_error **err)
 {
     if (kind != RF_JOB_CHECK && kind != RF_JOB_TEST && rf_backup_writable(model, err) < 0)
@@ -133,7 +114,7 @@ static int permit(const rf_node_model *model, enum rf_job_kind kind, rf_error **
                        "the profile has `backup.prune: elsewhere`; prune from the machine that may delete");
     if (kind == RF_JOB_COPY && !model->profile->backup.copy.repository)
         return rf_fail(err, RF_BAD_PROFILE, "the node's profile has no `backup.copy`; see docs/how-to/backup.md");
-    if (waits_for_restore(model, kind))
+    if (rf_backup_waits_for_restore(model, kind))
         return rf_fail(err, RF_FAILED,
                        "a live restore has locked the repository; 'richtfest status' shows its progress");
     return 0;
@@ -219,39 +200,11 @@ static void recover_jobs(struct timer *timer, const char *only)
         }
 }
 
-static bool has_backup(const rf_node_model *model, const struct rf_node_guest *guest)
-{
-    rf_autojson json_t *record = rf_survey_record(model, (struct rf_job){guest ? RF_JOB_BACKUP : RF_JOB_NODE, guest});
-    return json_object_get(record, "success") != NULL;
-}
-
-/* While `apply` changes guests, their backups wait: a backup would make its snapshots fail. */
-static bool may_start(const rf_node_model *model, struct rf_job job)
-{
-    rf_autolock struct rf_lock lock = {0};
-    if (job.kind != RF_JOB_BACKUP && job.kind != RF_JOB_NODE && !has_backup(model, job.guest))
-        return false;
-    rf_autojson json_t *copying = rf_job_record(model, (struct rf_job){RF_JOB_COPY, NULL});
-    if (waits_for_restore(model, job.kind) || (job.kind == RF_JOB_PRUNE && json_object_get(copying, "running")))
-        return false;
-    return rf_node_lock_try(RF_RUN_DIR, "richtfest backup due", &lock, NULL) > 0;
-}
-
-/* The recovery of a cluster takes the guests' placement from the identity's backups. */
-static bool placement_changed(const rf_node_model *model, struct rf_job job)
-{
-    rf_autojson json_t *record = job.kind == RF_JOB_NODE ? rf_job_record(model, job) : NULL;
-    rf_autofree char *hosted = rf_recovery_hosted(model->cluster);
-    const char *saved = rf_json_string(json_object_get(record, "success"), "hosted");
-    return record && hosted && !json_object_get(record, "failure") && (!saved || strcmp(saved, hosted) != 0);
-}
-
 static void report_overdue(struct timer *timer, struct rf_job job)
 {
     const rf_node_model *model = timer->command.node.model;
-    rf_autojson json_t *record = rf_survey_record(model, job);
-    const bool overdue = rf_job_overdue(model->profile, job.kind, record, time(NULL));
-    if (overdue == json_is_true(json_object_get(record, "overdue")))
+    bool overdue;
+    if (!rf_backup_overdue_changed(model, job, time(NULL), &overdue))
         return;
     rf_autofree char *id = rf_job_id(job), *step = rf_format("%s/overdue", id), *title = rf_job_title(job);
     rf_autofree char *message =
@@ -265,14 +218,6 @@ static void report_overdue(struct timer *timer, struct rf_job job)
                                                              .seconds = -1,
                                                              .code = overdue ? RF_FAILED : RF_OK});
     rf_job_note(model, job, "overdue", json_boolean(overdue));
-}
-
-static bool is_due(const rf_node_model *model, struct rf_job job)
-{
-    rf_autojson json_t *record = rf_survey_record(model, job);
-    return !json_object_get(record, "running") &&
-           (rf_job_due(model->profile, job.kind, record, time(NULL)) || placement_changed(model, job) ||
-            (job.kind == RF_JOB_COPY && rf_offsite_behind(model)));
 }
 
 static void start(struct timer *timer, struct rf_job job)
@@ -296,11 +241,11 @@ static int due(const struct rf_subcommand *self, int argc, char **argv)
     const rf_node_model *model = timer.command.node.model;
     recover_jobs(&timer, NULL);
     rf_partial_expire(model);
-    rf_autofree struct rf_job *jobs = agenda(model, &count);
+    rf_autofree struct rf_job *jobs = rf_backup_agenda(model, &count);
     if (model->profile->backup.repository && rf_survey_due(model))
         rf_backup_open(&timer.command.backup, RF_BACKUP_READ, NULL); /* `status` reports the findings or the failure */
     for (size_t i = 0; i < count; i++) {
-        if (is_due(model, jobs[i]) && may_start(model, jobs[i]))
+        if (rf_backup_is_due(model, jobs[i]) && rf_backup_may_start(model, jobs[i]))
             start(&timer, jobs[i]);
         report_overdue(&timer, jobs[i]);
     }

@@ -18,7 +18,7 @@
 #include "installer/status/network_status.h"
 #include "installer/status/undelivered.h"
 #include "installer/status/upkeep_status.h"
-#include "postinstall/backup/schedule.h"
+#include "postinstall/backup/status.h"
 #include "postinstall/monitor/notify.h"
 #include "postinstall/node/status.h"
 #include "postinstall/replication/status.h"

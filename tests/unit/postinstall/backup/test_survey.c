@@ -2,6 +2,7 @@
 /* What `status` reports after a real repository or the job records have changed. */
 #include "postinstall/backup/conflict.h"
 #include "postinstall/backup/keys.h"
+#include "postinstall/backup/open.h"
 #include "postinstall/backup/problems.h"
 #include "postinstall/backup/schedule.h"
 #include "postinstall/backup/survey.h"
