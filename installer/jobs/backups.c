@@ -10,6 +10,8 @@
 #include "postinstall/backup/survey.h"
 #include "postinstall/cluster/recovery.h"
 
+#include <string.h>
+
 struct rf_job *rf_backup_agenda(const rf_node_model *model, size_t *ret_count)
 {
     struct rf_job *jobs = rf_backup_jobs(model, ret_count);
