@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/files.h"
+#include "postinstall/cluster/pacemaker_state.h"
 #include "postinstall/cluster/state.h"
 #include "postinstall/cluster/update.h"
 
@@ -48,7 +49,7 @@ static const char *unaccounted_for(const rf_cluster *cluster, rf_runner *runner,
         if (member == cluster->self || !counts(cluster, member, answers) || rf_rpc_result(answers, member->id) ||
             (without && strcmp(without, member->id) == 0))
             continue;
-        if (rf_rpc_key_refused(json_object_get(answers, member->id)) || !rf_leader_node_fenced(runner, member->id))
+        if (rf_rpc_key_refused(json_object_get(answers, member->id)) || !rf_stack_node_down(runner, member->id))
             return member->id;
     }
     return NULL;

@@ -16,10 +16,6 @@ typedef int rf_edit(const struct rf_change *change, rf_error **err);
 /* Fails unless this node and those in `answers` are a majority of the members, not counting `without` (or NULL). */
 int rf_cluster_majority(const rf_cluster *cluster, const json_t *answers, const char *without, rf_error **err);
 
-/* Whether this node has Corosync's quorum and knows `node` to be down. A change needs no majority if that holds for
- * every absent member. Defined in postinstall/fenced.c, because HA builds on this folder. */
-bool rf_leader_node_fenced(rf_runner *runner, const char *node);
-
 /* Runs `edit` on this node, which must be the leader, and distributes the result. The body of a verb. */
 int rf_leader_commit(const struct rf_rpc_request *request, rf_edit *edit, json_t **ret_version, rf_error **err);
 

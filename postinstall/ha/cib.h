@@ -5,16 +5,9 @@
  */
 #pragma once
 
+#include "postinstall/cluster/pacemaker_state.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/replica.h"
-
-#define RF_CIB_FRONT "front"
-#define RF_CIB_HOME "front-home"
-#define RF_CIB_GUEST "guest-%s" /* with the volume */
-#define RF_CIB_DRBD "drbd-%s"
-#define RF_CIB_DISK "disk-%s"   /* the promotable clone of RF_CIB_DRBD */
-#define RF_CIB_FENCE "fence-%s" /* the constraint that keeps a stale replica from being promoted */
-#define RF_CIB_PIN "pin-%s"     /* the same while a move ends */
 
 #define RF_HA_SHUTDOWN_SECONDS 120 /* until a guest that ignores the power button is powered off */
 

@@ -4,10 +4,10 @@
 
 #include "base/core/lock.h"
 #include "base/run/step.h"
+#include "postinstall/cluster/pacemaker_state.h"
 #include "postinstall/model/node.h"
 #include "postinstall/model/replica.h"
 
-#define RF_HA_RUN "/run/richtfest-ha"
 #define RF_HA_RETIRED "ha_retired" /* in the bundle's settings: the volumes that every node may delete */
 #define RF_HA_VOTES 3
 

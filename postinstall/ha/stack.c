@@ -18,12 +18,11 @@
 
 #define COROSYNC_UNIT "corosync.service"
 #define DROP_IN(unit) RF_UNIT_DIR unit ".d/richtfest.conf"
-#define STARTED RF_HA_RUN "/started"      /* holds the name of the timers */
 #define LOADED RF_HA_RUN "/corosync.conf" /* what the running Corosync has read */
 #define UNCLEAN RF_STATE_DIR "/ha-running"
 #define SYSTEMD_WATCHDOG "/run/systemd/system.conf.d/richtfest-without-watchdog.conf"
 #define CIB_DIR "/var/lib/pacemaker/cib"
-#define GATE RF_GENERATED "[Unit]\nConditionPathExists=" STARTED "\n"
+#define GATE RF_GENERATED "[Unit]\nConditionPathExists=" RF_STACK_STARTED "\n"
 
 enum {
     KEY_PARTS = 4,
@@ -88,15 +87,10 @@ struct rf_service rf_stack_files(const char *node, const char *watchdog, const s
     return service;
 }
 
-bool rf_stack_started(void)
-{
-    return rf_exists(STARTED);
-}
-
 const struct rf_timers *rf_stack_timers(void)
 {
     const struct rf_timers *lan = &rf_timers[RF_TIMING_LAN];
-    return rf_config_file_is("", STARTED, lan->name) ? lan : &rf_timers[RF_TIMING_STANDARD];
+    return rf_config_file_is("", RF_STACK_STARTED, lan->name) ? lan : &rf_timers[RF_TIMING_STANDARD];
 }
 
 static int write_key(const rf_cluster *cluster, rf_error **err)
@@ -144,7 +138,7 @@ static int configure(const struct rf_ha *ha, const struct rf_timers *timers, con
                        err) < 0 ||
         rf_run_service(runner, RF_ARGV("systemctl", "daemon-reload"), err) < 0 ||
         rf_config_file_set("", LOADED, corosync, 0600, err) < 0 ||
-        rf_config_file_set("", STARTED, timers->name, 0600, err) < 0)
+        rf_config_file_set("", RF_STACK_STARTED, timers->name, 0600, err) < 0)
         return -1;
     return rf_run_service(runner, RF_ARGV("systemctl", "start", COROSYNC_UNIT), err);
 }
@@ -223,13 +217,6 @@ static bool pacemaker_runs_elsewhere(rf_runner *runner)
     return rf_run_output(runner, RF_ARGV("corosync-cpgtool", "-n"), &groups, NULL) == 0 && strstr(groups, "crmd");
 }
 
-bool rf_stack_node_down(rf_runner *runner, const char *node)
-{
-    rf_autopacemaker struct rf_pacemaker pacemaker = {0};
-    return rf_stack_started() && rf_pacemaker_read(runner, &pacemaker, NULL) == 0 && rf_pacemaker_quorate(&pacemaker) &&
-           rf_pacemaker_fences(&pacemaker) && rf_pacemaker_down(&pacemaker, node);
-}
-
 static int stop_pacemaker(rf_runner *runner, rf_error **err)
 {
     const struct rf_command stop = {.argv = RF_ARGV("systemctl", "stop", RF_PACEMAKER_UNIT), .seconds = STOP_SECONDS};
@@ -247,7 +234,7 @@ int rf_stack_pause(rf_runner *runner, struct rf_lock *ret_lock, rf_error **err)
     if (stop_pacemaker(runner, err) < 0 ||
         rf_run_service(runner, RF_ARGV("systemctl", "stop", RF_QDEVICE_UNIT, COROSYNC_UNIT), err) < 0)
         return -1;
-    return rf_remove_file(STARTED, err);
+    return rf_remove_file(RF_STACK_STARTED, err);
 }
 
 bool rf_stack_paused(void)
@@ -268,7 +255,7 @@ int rf_stack_stop(rf_runner *runner, bool together, rf_error **err)
         rf_remove_file(SYSTEMD_WATCHDOG, err) < 0 ||
         rf_run_service(runner, RF_ARGV("systemctl", "daemon-reload"), err) < 0 ||
         rf_run_argv(runner, RF_ARGV("find", CIB_DIR, "-type", "f", "-delete"), err) < 0 ||
-        rf_remove_file(STARTED, err) < 0)
+        rf_remove_file(RF_STACK_STARTED, err) < 0)
         return -1;
     return rf_remove_file(RF_COROSYNC_KEY, err);
 }

@@ -20,18 +20,12 @@ bool rf_stack_wanted(const rf_profile *profile, const rf_cluster *cluster);
 /* SBD's settings and the units' drop-ins. Pure; the caller clears the result. */
 struct rf_service rf_stack_files(const char *node, const char *watchdog, const struct rf_timers *timers);
 
-/* Whether the stack has been started since this node booted, and not shut down again. */
-bool rf_stack_started(void);
-
 /* The timers that it was started with. */
 const struct rf_timers *rf_stack_timers(void);
 
 /* Configures and starts the stack, or has a running one follow a change of members, links or votes without a
  * restart. */
 int rf_stack_start(const struct rf_ha *ha, rf_error **err);
-
-/* Whether Pacemaker runs here, has quorum, and knows that `node` has been fenced or has left cleanly. */
-bool rf_stack_node_down(rf_runner *runner, const char *node);
 
 /* Stops the stack on this node cleanly and keeps its configuration. Pacemaker first shuts down or hands over whatever
  * still runs here. Until *ret_lock is released, neither `cluster sync` nor a package's scripts can start the stack; the
