@@ -8,6 +8,7 @@
 #include "installer/engine/engine.h"
 #include "installer/engine/on_node.h"
 #include "installer/run/inputs.h"
+#include "postinstall/cluster/activate.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/publish.h"
 #include "postinstall/cluster/refresh.h"

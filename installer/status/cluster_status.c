@@ -3,6 +3,7 @@
 
 #include "base/core/memory.h"
 #include "base/core/private.h"
+#include "postinstall/cluster/activate.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/leader.h"
 #include "postinstall/cluster/state.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* The numbered bundle of shared state on one node: ordering, patching and activation. */
+/* The numbered bundle of shared state on one node: ordering, patching and locking. */
 #pragma once
 
 #include "base/core/lock.h"
@@ -29,24 +29,5 @@ char *rf_bundle_digest(const json_t *bundle);
 /* Waits for the node-local lock `name`. */
 int rf_bundle_lock(const char *root, const char *name, struct rf_lock *ret_lock, rf_error **err);
 
-/* Activates `bundle` on node `self`: files, SSH keys, profile, and the bundle itself last. Returns 1 if it is the
- * stored bundle now, 0 if the stored one is newer. Starts the sync service if the plan is affected. */
-int rf_bundle_store(const char *root, rf_runner *runner, const char *self, const json_t *bundle, rf_error **err);
-
-/* Completes an activation that was interrupted, if there is one. */
-int rf_bundle_resume(const char *root, rf_error **err);
-
-/* Rewrites the SSH settings from the stored bundle. */
-int rf_bundle_restore_ssh(const char *root, rf_error **err);
-
-/* Resets the shared sections of the node's profile to the stored bundle. Returns 1 if they differed. */
-int rf_bundle_restore_profile(const char *root, rf_error **err);
-
-/* rf_sections_follow for the stored bundle, which an earlier release may have activated. */
-int rf_bundle_follow_sections(const char *root, rf_error **err);
-
 /* The first problem of the profile `next`, if `current` has none; else NULL. The caller frees it. Pure. */
 char *rf_bundle_objection(const char *current, const char *next);
-
-/* Why the stored `profile` lacks changes of the stored bundle, or NULL. The caller frees it. */
-char *rf_bundle_profile_refused(const char *root, const char *profile);

@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/private.h"
+#include "postinstall/cluster/activate.h"
 #include "postinstall/cluster/backup_keys.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/keys.h"

@@ -2,6 +2,7 @@
 #include "postinstall/cluster/leader.h"
 
 #include "base/core/memory.h"
+#include "postinstall/cluster/activate.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/files.h"
 #include "postinstall/cluster/pacemaker_state.h"

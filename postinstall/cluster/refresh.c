@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/cluster/activate.h"
 #include "postinstall/cluster/announce.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/join.h"

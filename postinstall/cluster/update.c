@@ -3,6 +3,7 @@
 
 #include "base/core/digest.h"
 #include "base/core/memory.h"
+#include "postinstall/cluster/activate.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/files.h"
 #include "postinstall/cluster/leader.h"
