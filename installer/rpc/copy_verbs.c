@@ -4,6 +4,7 @@
 #include "installer/engine/on_node.h"
 #include "installer/run/session.h"
 #include "postinstall/cluster/leader.h"
+#include "postinstall/cluster/sync.h"
 #include "postinstall/replication/move.h"
 #include "postinstall/replication/receive.h"
 #include "postinstall/replication/stale.h"

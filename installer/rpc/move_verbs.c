@@ -6,6 +6,7 @@
 #include "base/core/memory.h"
 #include "installer/engine/on_node.h"
 #include "postinstall/cluster/leader.h"
+#include "postinstall/cluster/sync.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/move/target.h"

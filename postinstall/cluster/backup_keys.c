@@ -6,6 +6,7 @@
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/leader.h"
 #include "postinstall/cluster/sections.h"
+#include "postinstall/cluster/sync.h"
 #include "postinstall/cluster/update.h"
 
 #include <string.h>

@@ -7,7 +7,7 @@
 #include "postinstall/cluster/files.h"
 #include "postinstall/cluster/pacemaker_state.h"
 #include "postinstall/cluster/state.h"
-#include "postinstall/cluster/update.h"
+#include "postinstall/cluster/sync.h"
 
 #include <string.h>
 
@@ -182,17 +182,4 @@ int rf_leader_seize(const rf_cluster *cluster, rf_runner *runner, const json_t *
     json_object_set_new(next, "leader", json_string(cluster->self->id));
     tidy(next, answers);
     return distribute(cluster, runner, &(struct rf_change){next, args, answers}, err);
-}
-
-int rf_cluster_pull(const rf_cluster *cluster, rf_runner *runner, const struct rf_cluster_member *member,
-                    const json_t *version, rf_error **err)
-{
-    rf_autojson json_t *stored = rf_cluster_bundle_read(cluster->root, err), *bundle = NULL;
-    if (!stored)
-        return -1;
-    if (rf_bundle_compare(version, stored) <= 0)
-        return 0;
-    if (rf_rpc(cluster, runner, member, &(struct rf_rpc_call){.verb = "fetch"}, &bundle, err) < 0)
-        return -1;
-    return rf_bundle_store(cluster->root, runner, cluster->self->id, bundle, err) < 0 ? -1 : 0;
 }

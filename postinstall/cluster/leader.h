@@ -26,7 +26,3 @@ int rf_leader_submit(const rf_cluster *cluster, rf_runner *runner, const char *v
 
 /* Starts a new epoch with this node as the leader and tells the members in `answers` that replied. */
 int rf_leader_seize(const rf_cluster *cluster, rf_runner *runner, const json_t *answers, rf_error **err);
-
-/* Fetches and activates the bundle of `member`, if its `version` is newer than the stored one. */
-int rf_cluster_pull(const rf_cluster *cluster, rf_runner *runner, const struct rf_cluster_member *member,
-                    const json_t *version, rf_error **err);

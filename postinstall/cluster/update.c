@@ -7,7 +7,6 @@
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/files.h"
 #include "postinstall/cluster/leader.h"
-#include "postinstall/cluster/state.h"
 
 #include <string.h>
 
@@ -26,48 +25,6 @@ int rf_cluster_update(const rf_cluster *cluster, rf_runner *runner, const struct
     rf_autojson json_t *args = json_pack("{s:O*,s:O*,s:b,s:s*}", "patch", update->patch, "expect", update->expect,
                                          "minority", update->minority, "without", update->without);
     return rf_leader_submit(cluster, runner, "update", edit_patch, args, err);
-}
-
-static const struct rf_cluster_member *find_newest(const rf_cluster *cluster, const json_t *answers)
-{
-    const struct rf_cluster_member *newest = NULL;
-    for (size_t i = 0; i < cluster->members_count; i++) {
-        const json_t *best = newest ? rf_rpc_result(answers, newest->id) : cluster->shared;
-        if (rf_bundle_compare(rf_rpc_result(answers, cluster->members[i].id), best) > 0)
-            newest = &cluster->members[i];
-    }
-    return newest;
-}
-
-/* Returns 1 if the members changed: the new ones have not been asked yet. */
-static int sync_once(const char *root, rf_runner *runner, json_t **ret_answers, rf_error **err)
-{
-    rf_autocluster rf_cluster *cluster = rf_cluster_load(root, err);
-    if (!cluster)
-        return -1;
-    *ret_answers = rf_rpc_all(cluster, runner, &(struct rf_rpc_call){.verb = "version"});
-    rf_cluster_answers_record(root, *ret_answers);
-    const struct rf_cluster_member *newest = find_newest(cluster, *ret_answers);
-    if (!newest)
-        return 0;
-    if (rf_cluster_pull(cluster, runner, newest, rf_rpc_result(*ret_answers, newest->id), err) < 0)
-        return -1;
-    rf_autojson json_t *bundle = rf_cluster_bundle_read(root, err);
-    return bundle ? !json_equal(json_object_get(bundle, "members"), json_object_get(cluster->shared, "members")) : -1;
-}
-
-int rf_cluster_sync(const rf_cluster *cluster, rf_runner *runner, json_t **ret_answers, rf_error **err)
-{
-    if (rf_bundle_resume(cluster->root, err) < 0)
-        return -1;
-    for (;;) {
-        rf_autojson json_t *answers = NULL;
-        const int outcome = sync_once(cluster->root, runner, &answers, err);
-        if (outcome == 0 && ret_answers)
-            *ret_answers = RF_STEAL(answers);
-        if (outcome <= 0)
-            return outcome;
-    }
 }
 
 int rf_cluster_lead(const rf_cluster *cluster, rf_runner *runner, rf_error **err)

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * Changing and synchronizing the shared state. These functions work on any member, need no node lock and leave the
+ * Changing the shared state. These functions work on any member, need no node lock and leave the
  * `cluster` snapshot unchanged: rf_cluster_load returns the new state.
  */
 #pragma once
 
-#include "postinstall/cluster/rpc.h"
+#include "postinstall/cluster/sync.h"
 
 struct rf_cluster_update {
     const json_t *patch;  /* JSON merge patch (RFC 7396) for the bundle; null deletes a key */
@@ -18,10 +18,6 @@ struct rf_cluster_update {
  * change MAY still have been stored: undo nothing until a later update with `expect` has succeeded. */
 int rf_cluster_update(const rf_cluster *cluster, rf_runner *runner, const struct rf_cluster_update *update,
                       rf_error **err);
-
-/* Fetches the newest bundle that a reachable member has. Unreachable members are not an error. *ret_answers
- * (optional, owned by the caller) is rf_rpc_all's object: a member answered if its entry has "result". */
-int rf_cluster_sync(const rf_cluster *cluster, rf_runner *runner, json_t **ret_answers, rf_error **err);
 
 /* Makes this node the leader; does nothing if it is. The caller guarantees that the former leader is off, fenced or
  * reachable. Needs no majority. */
