@@ -10,6 +10,7 @@
 #include "installer/status/cluster_status.h"
 #include "postinstall/cluster/backup_keys.h"
 #include "postinstall/cluster/membership.h"
+#include "postinstall/cluster/share.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/ha/converge.h"
 #include "postinstall/ha/protection.h"

@@ -6,6 +6,7 @@
 #include "base/core/lock.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/sections.h"
+#include "postinstall/cluster/share.h"
 
 #include <errno.h>
 #include <string.h>

@@ -2,11 +2,9 @@
 #include "postinstall/cluster/alert_secrets.h"
 
 #include "base/core/config_file.h"
-#include "base/core/ident.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/sections.h"
-#include "postinstall/cluster/update.h"
 
 #include <string.h>
 
@@ -57,20 +55,4 @@ json_t *rf_alert_secrets_offered(const char *root, const rf_profile *profile, co
     for (size_t i = 0; i < profile->monitoring.webhooks_count; i++)
         offer(root, profile->monitoring.webhooks[i].name, bundle, patch);
     return patch;
-}
-
-int rf_alert_secret_publish(const char *root, rf_runner *runner, const char *channel, const char *secret,
-                            rf_error **err)
-{
-    char login[RF_UUID_TEXT];
-    rf_autocluster rf_cluster *cluster = rf_cluster_load(root, NULL);
-    if (!cluster || !rf_sections_followed(root, "monitoring"))
-        return 0;
-    rf_uuid_random(login);
-    rf_autojson json_t *patch =
-        json_pack("{s:{s:{s:{s:s,s:s}}}}", "secrets", "alerts", channel, "secret", secret, "login", login);
-    if (!patch)
-        return rf_fail(err, RF_USAGE, "the secret is not UTF-8");
-    const struct rf_cluster_update update = {.patch = patch, .minority = true};
-    return rf_cluster_update(cluster, runner, &update, err) < 0 ? -1 : 1;
 }

@@ -16,7 +16,3 @@ int rf_alert_secrets_install(const char *root, const json_t *bundle, rf_error **
 
 /* The patch of secrets.alerts for those that this node has and the bundle lacks. The caller owns it. */
 json_t *rf_alert_secrets_offered(const char *root, const rf_profile *profile, const json_t *bundle);
-
-/* Replaces a secret on all members that follow. Returns 1, or 0 if this node is not one of them. Needs the leader. */
-int rf_alert_secret_publish(const char *root, rf_runner *runner, const char *channel, const char *secret,
-                            rf_error **err);

@@ -4,24 +4,20 @@
 #include "base/core/config_file.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/bundle.h"
-#include "postinstall/cluster/leader.h"
 #include "postinstall/cluster/sections.h"
-#include "postinstall/cluster/sync.h"
-#include "postinstall/cluster/update.h"
 
 #include <string.h>
 
 #define REPOSITORY RF_BACKUP_OWN_KEYS "/repository"
 
-enum { FILE_MAX = 65536, SUBMIT_SECONDS = 300 };
+enum { FILE_MAX = 65536 };
 
 bool rf_backup_keys_own(const char *root, const rf_profile *profile)
 {
     return profile->backup.repository && rf_config_file_is(root, REPOSITORY, profile->backup.repository);
 }
 
-/* File name to text. */
-static json_t *read_keys(const char *directory, rf_error **err)
+json_t *rf_backup_keys_read(const char *directory, rf_error **err)
 {
     rf_autojson json_t *keys = json_object();
     rf_autodir DIR *entries = opendir(directory);
@@ -62,7 +58,7 @@ int rf_backup_keys_make_own(const char *root, const rf_profile *profile, rf_erro
     rf_autofree char *shared = rf_format("%s" RF_BACKUP_KEYS, root), *own = rf_format("%s" RF_BACKUP_OWN_KEYS, root);
     if (rf_backup_keys_own(root, profile))
         return 0;
-    rf_autojson json_t *keys = read_keys(shared, err);
+    rf_autojson json_t *keys = rf_backup_keys_read(shared, err);
     if (!keys || write_keys(own, keys, false, err) < 0)
         return -1;
     return rf_config_file_set(root, REPOSITORY, profile->backup.repository, 0600, err);
@@ -104,34 +100,10 @@ static int protect_leader(const char *root, const json_t *args, rf_error **err)
     return keep_for_own_repository(root, bundle, err);
 }
 
-int rf_backup_keys_submit(const rf_cluster *cluster, rf_runner *runner, const char *directory, bool replace,
-                          rf_error **err)
+int rf_backup_keys_accept(const char *root, const json_t *args, rf_error **err)
 {
-    rf_autojson json_t *keys = read_keys(directory, err), *version = NULL;
-    if (!keys)
+    rf_autofree char *directory = rf_format("%s" RF_BACKUP_KEYS, root);
+    if (protect_leader(root, args, err) < 0)
         return -1;
-    rf_autojson json_t *args = json_pack("{s:O,s:b}", "keys", keys, "replace", replace);
-    const struct rf_rpc_call call = {"backup-keys", args, SUBMIT_SECONDS};
-    if (rf_rpc(cluster, runner, cluster->leader, &call, &version, err) < 0)
-        return rf_wrap(err, "cannot store the backup keys on the leader");
-    return rf_cluster_pull(cluster, runner, cluster->leader, version, err);
-}
-
-int rf_verb_backup_keys(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
-{
-    const rf_cluster *cluster = request->cluster;
-    rf_autofree char *directory = rf_format("%s" RF_BACKUP_KEYS, cluster->root);
-    rf_autofree char *lock_path = rf_format("%s" RF_BACKUP_KEYS_LOCK, cluster->root);
-    rf_autolock struct rf_lock lock = {0};
-    if (cluster->leader != cluster->self)
-        return rf_fail(err, RF_FAILED, "this node is no longer the leader; try again");
-    if (rf_lock_take(lock_path, "richtfest cluster", NULL, NULL, &lock, NULL, err) < 0 ||
-        protect_leader(cluster->root, request->args, err) < 0 ||
-        write_keys(directory, json_object_get(request->args, "keys"),
-                   json_is_true(json_object_get(request->args, "replace")), err) < 0 ||
-        rf_cluster_share(cluster, request->runner, err) < 0)
-        return -1;
-    rf_autojson json_t *bundle = rf_cluster_bundle_read(cluster->root, err);
-    *ret_result = rf_bundle_version(bundle);
-    return bundle ? 0 : -1;
+    return write_keys(directory, json_object_get(args, "keys"), json_is_true(json_object_get(args, "replace")), err);
 }

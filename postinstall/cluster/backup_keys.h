@@ -23,10 +23,8 @@ int rf_backup_keys_make_own(const char *root, const rf_profile *profile, rf_erro
 /* Does that before the bundle `next` replaces the password, if this node's repository is not the cluster's. */
 int rf_backup_keys_protect(const char *root, const json_t *previous, const json_t *next, rf_error **err);
 
-/* Has the leader store the keys in `directory` as the shared ones, and fetches the result. Without `replace`, it only
- * takes those that it lacks. */
-int rf_backup_keys_submit(const rf_cluster *cluster, rf_runner *runner, const char *directory, bool replace,
-                          rf_error **err);
+/* The keys in `directory`, as an object from file name to text. The caller owns it. */
+json_t *rf_backup_keys_read(const char *directory, rf_error **err);
 
-/* The verb "backup-keys". */
-int rf_verb_backup_keys(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
+/* On the leader, under RF_BACKUP_KEYS_LOCK: stores {"keys", "replace"} as the shared keys. */
+int rf_backup_keys_accept(const char *root, const json_t *args, rf_error **err);

@@ -9,6 +9,7 @@
 #include "postinstall/backup/records.h"
 #include "postinstall/backup/rotation.h"
 #include "postinstall/backup/survey.h"
+#include "postinstall/cluster/share.h"
 #include "postinstall/secrets/handover.h"
 
 #include <string.h>

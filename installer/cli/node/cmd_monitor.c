@@ -11,6 +11,7 @@
 #include "installer/run/node_lock.h"
 #include "installer/run/session.h"
 #include "installer/status/go_live.h"
+#include "postinstall/cluster/share.h"
 #include "postinstall/harden/access.h"
 #include "postinstall/monitor/alerts.h"
 #include "postinstall/monitor/channel.h"
