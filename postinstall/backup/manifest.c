@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #define FILE_MAX (256U << 20)
