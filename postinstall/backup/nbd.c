@@ -49,6 +49,8 @@ struct rf_nbd {
     char *dirty_context;
     struct buffer buffers[BUFFERS];
     size_t current;
+    rf_nbd_check *check;
+    const void *check_data;
 };
 
 static int load(rf_nbd *nbd, rf_error **err)
@@ -103,6 +105,17 @@ void rf_nbd_free(rf_nbd *nbd)
     free(nbd);
 }
 
+void rf_nbd_check_with(rf_nbd *nbd, rf_nbd_check *check, const void *data)
+{
+    nbd->check = check;
+    nbd->check_data = data;
+}
+
+static int check_answer(const rf_nbd *nbd, rf_error **err)
+{
+    return nbd->check ? nbd->check(nbd->check_data, err) : 0;
+}
+
 uint64_t rf_nbd_size(const rf_nbd *nbd)
 {
     return nbd->size;
@@ -110,7 +123,7 @@ uint64_t rf_nbd_size(const rf_nbd *nbd)
 
 int rf_nbd_read(rf_nbd *nbd, void *bytes, size_t size, uint64_t offset, rf_error **err)
 {
-    return nbd->pread(nbd->handle, bytes, size, offset, 0) < 0 ? fail(nbd, "read", err) : 0;
+    return nbd->pread(nbd->handle, bytes, size, offset, 0) < 0 ? fail(nbd, "read", err) : check_answer(nbd, err);
 }
 
 int rf_nbd_write(rf_nbd *nbd, const void *bytes, size_t size, uint64_t offset, rf_error **err)
@@ -218,7 +231,7 @@ int rf_nbd_extents(rf_nbd *nbd, enum rf_extent_kind kind, struct rf_extent range
         if (listing.reached <= offset)
             return rf_fail(err, RF_FAILED, "cannot map the disk: QEMU's answer is incomplete");
     }
-    return 0;
+    return check_answer(nbd, err);
 }
 
 void rf_extents_clear(struct rf_extents *extents)

@@ -14,6 +14,10 @@ void rf_nbd_free(rf_nbd *nbd);
 RF_GUARD(rf_nbd, rf_nbd_free);
 #define rf_autonbd RF_CLEANUP(rf_guard_rf_nbd)
 
+/* From now on, a read or a query of extents fails if `check` fails after it. For a disk that is not locked. */
+typedef int rf_nbd_check(const void *data, rf_error **err);
+void rf_nbd_check_with(rf_nbd *nbd, rf_nbd_check *check, const void *data);
+
 /* The disk's size in bytes. */
 uint64_t rf_nbd_size(const rf_nbd *nbd);
 

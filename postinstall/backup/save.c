@@ -212,16 +212,13 @@ static int transfer(struct run *run, const char *since, const char *bitmap, rf_e
     return upload_guest(run, &source, err);
 }
 
-static int check_guest(const struct rf_node_guest *guest, rf_error **err)
+static int check_guest(const struct rf_node_guest *guest, struct rf_lock *ret_off, rf_error **err)
 {
     const char *name = guest->asked->name;
     struct rf_domain_status status;
     if (rf_placement_refuse(guest->node, name, RF_PLACEMENT_UNSURE | RF_PLACEMENT(RF_GUEST_LOST), err) < 0 ||
-        rf_domain_status(guest->node->libvirt, name, &status, err) < 0)
+        rf_offline_keep(guest, ret_off, err) < 0 || rf_domain_status(guest->node->libvirt, name, &status, err) < 0)
         return -1;
-    /* Opening the DRBD device would keep Pacemaker from starting the guest on the other node. */
-    if (rf_guest_placement(guest) == RF_GUEST_HA && !status.active)
-        return rf_fail(err, RF_FAILED, "%s is highly available and does not run here; back it up where it runs", name);
     if (!status.defined || !rf_guest_settled(guest))
         return rf_fail(err, RF_FAILED, "%s is not set up yet; run 'richtfest apply --node' first", name);
     if (rf_backup_source_recover(guest, err) < 0)
@@ -296,7 +293,8 @@ int rf_backup_guest(struct rf_backup *backup, const struct rf_node_guest *guest,
     struct rf_lineage lineage;
     rf_runner *runner = backup->env->runner;
     rf_autofree char *path = parent_path(guest);
-    if (check_guest(guest, err) < 0 || rf_lineage_ensure(guest, &lineage, err) < 0 ||
+    rf_autolock struct rf_lock off = {0};
+    if (check_guest(guest, &off, err) < 0 || rf_lineage_ensure(guest, &lineage, err) < 0 ||
         rf_backup_open(backup, RF_BACKUP_WRITE, err) < 0 || rf_conflict_refuse(backup, guest, err) < 0)
         return -1;
     rf_autojson json_t *bitmaps = usable_bitmaps(runner, guest, err);

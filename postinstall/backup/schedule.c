@@ -5,7 +5,6 @@
 #include "base/core/units.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
-#include "postinstall/model/replica.h"
 #include "postinstall/model/restoring.h"
 #include "profiles/schema/patterns_cluster.h"
 
@@ -14,9 +13,6 @@ enum { HOUR = 3600, DAY = 24 * HOUR, CHECK_DAYS = 7, GRACE_HOURS = 2 };
 bool rf_backup_covers(const struct rf_node_guest *guest)
 {
     const enum rf_placement placement = rf_guest_placement(guest);
-    struct rf_replica replica;
-    if (rf_replica_find(guest->node->cluster, guest->asked->name, &replica) && replica.shut_down)
-        return false; /* no node has its disks open */
     return guest->asked->backup && rf_guest_settled(guest) && !rf_guest_restoring(guest) &&
            (placement == RF_GUEST_HERE || (placement == RF_GUEST_HA && rf_guest_is_local(guest)));
 }

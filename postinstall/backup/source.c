@@ -138,15 +138,15 @@ static int clone_disk(const struct rf_node_guest *guest, const char *disk)
     return fcntl(clone, F_DUPFD_CLOEXEC, 0);
 }
 
-static int serve_disk(struct rf_step_env *env, struct rf_backup_source *source, size_t index, const char *socket,
-                      rf_error **err)
+static int add_bitmap(struct rf_step_env *env, const struct rf_backup_source *source, size_t index, rf_error **err)
 {
-    const struct rf_node_guest *guest = source->guest;
-    rf_autofree char *disk = rf_guest_disk_at(guest, index);
-    if (rf_run_argv(env->runner, RF_ARGV("qemu-img", "bitmap", "--add", "-f", "qcow2", disk, source->bitmap), err) < 0)
-        return -1;
-    rf_autofd int clone = clone_disk(guest, disk);
-    rf_autofree char *image = clone < 0 ? rf_strdup(disk) : rf_format("/proc/%d/fd/%d", (int)getpid(), clone);
+    rf_autofree char *disk = rf_guest_disk_at(source->guest, index);
+    return rf_run_argv(env->runner, RF_ARGV("qemu-img", "bitmap", "--add", "-f", "qcow2", disk, source->bitmap), err);
+}
+
+static int serve(struct rf_backup_source *source, size_t index, const char *image, const char *base, rf_error **err)
+{
+    rf_autofree char *infix = rf_disk_infix(index), *socket = rf_format("%s%s", base, infix);
     rf_autofree char *bitmap = source->since ? rf_format("--bitmap=%s", source->since) : NULL;
     if (rf_nbd_serve(socket, RF_ARGV("--read-only", "--format=qcow2", "--cache=none", image, bitmap), NULL,
                      &source->servers[index], err) < 0)
@@ -156,15 +156,51 @@ static int serve_disk(struct rf_step_env *env, struct rf_backup_source *source, 
 }
 
 /* If the guest starts between two disks, QEMU's lock on the next one fails the backup. */
-static int open_stopped(struct rf_step_env *env, struct rf_backup_source *source, const char *socket, rf_error **err)
+static int open_images(struct rf_step_env *env, struct rf_backup_source *source, const char *socket, rf_error **err)
 {
-    source->consistency = "offline";
     for (size_t i = 0; i < rf_guest_disk_count(source->guest); i++) {
-        rf_autofree char *infix = rf_disk_infix(i), *own = rf_format("%s%s", socket, infix);
-        if (serve_disk(env, source, i, own, err) < 0)
+        if (add_bitmap(env, source, i, err) < 0)
+            return -1;
+        rf_autofree char *disk = rf_guest_disk_at(source->guest, i);
+        rf_autofd int clone = clone_disk(source->guest, disk);
+        rf_autofree char *image = clone < 0 ? rf_strdup(disk) : rf_format("/proc/%d/fd/%d", (int)getpid(), clone);
+        if (serve(source, i, image, socket, err) < 0)
             return -1;
     }
     return 0;
+}
+
+static int check_offline(const void *offline, rf_error **err)
+{
+    return rf_offline_check(offline, err);
+}
+
+/* The bitmaps are written through DRBD, so they come before the state that must not change. */
+static int open_replica(struct rf_step_env *env, struct rf_backup_source *source, const struct rf_replica *replica,
+                        const char *socket, rf_error **err)
+{
+    const size_t count = rf_guest_disk_count(source->guest);
+    for (size_t i = 0; i < count; i++)
+        if (add_bitmap(env, source, i, err) < 0)
+            return -1;
+    if (rf_offline_begin(replica, &source->offline, err) < 0)
+        return -1;
+    for (size_t i = 0; i < count; i++) {
+        rf_autofree char *device = rf_offline_device(&source->offline, i);
+        if (serve(source, i, device, socket, err) < 0)
+            return -1;
+        rf_nbd_check_with(source->nbd[i], check_offline, &source->offline);
+    }
+    return 0;
+}
+
+static int open_stopped(struct rf_step_env *env, struct rf_backup_source *source, const char *socket, rf_error **err)
+{
+    struct rf_replica replica;
+    source->consistency = "offline";
+    if (rf_replica_in_use(source->guest->node->cluster, source->guest->asked->name, &replica))
+        return open_replica(env, source, &replica, socket, err);
+    return open_images(env, source, socket, err);
 }
 
 /* QEMU opens its scratch files there. A node without backups has no such directory yet. */

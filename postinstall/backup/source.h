@@ -4,6 +4,7 @@
 
 #include "postinstall/backup/context.h"
 #include "postinstall/backup/nbd.h"
+#include "postinstall/ha/offline.h"
 
 /* Set `guest`, `bitmap`, `since` and `for_copy`; the rest starts as zeroes. */
 struct rf_backup_source {
@@ -14,6 +15,7 @@ struct rf_backup_source {
     rf_nbd *nbd[RF_GUEST_DISKS_MAX];
     const char *consistency; /* "frozen", "crash-consistent" or "offline" */
     bool live;
+    struct rf_offline offline; /* of a highly available guest that is off */
     struct rf_child servers[RF_GUEST_DISKS_MAX];
 };
 

@@ -16,15 +16,22 @@
 
 enum { PROC_MAX = 1 << 20, DRBDADM_SECONDS = 180, CONNECT_SECONDS = 90 };
 
+/* What follows "cs:" in the volume's section, or NULL. */
+static const char *find_volume(const char *text, unsigned minor)
+{
+    rf_autofree char *heading = rf_format("\n%2u: cs:", minor);
+    const char *line = text ? strstr(text, heading) : NULL;
+    return line ? line + strlen(heading) : NULL;
+}
+
 static struct rf_drbd_state parse_volume(const char *text, unsigned minor)
 {
     struct rf_drbd_state state = {.synced = -1, .volumes = 1};
-    rf_autofree char *heading = rf_format("\n%2u: cs:", minor);
-    const char *line = text ? strstr(text, heading) : NULL;
-    if (!line || sscanf(line + strlen(heading), "%23s ro:%15[^/]/%15s ds:%15[^/]/%15s", state.connection, state.role,
-                        state.peer_role, state.disk, state.peer_disk) != 5)
+    const char *line = find_volume(text, minor);
+    if (!line || sscanf(line, "%23s ro:%15[^/]/%15s ds:%15[^/]/%15s", state.connection, state.role, state.peer_role,
+                        state.disk, state.peer_disk) != 5)
         return (struct rf_drbd_state){.synced = -1};
-    const char *next = strstr(line + strlen(heading), " cs:"), *progress = strstr(line, "sync'ed:");
+    const char *next = strstr(line, " cs:"), *progress = strstr(line, "sync'ed:");
     if (progress && (!next || progress < next))
         state.synced = atoi(progress + strlen("sync'ed:"));
     return state;
@@ -84,6 +91,24 @@ struct rf_drbd_state rf_drbd_replica_state(const struct rf_replica *replica)
     if (state.volumes && state.volumes < replica->disks)
         snprintf(state.disk, sizeof(state.disk), "Diskless");
     return state;
+}
+
+uint64_t rf_drbd_parse_written(const char *text, const struct rf_replica *replica)
+{
+    uint64_t sum = 0;
+    for (size_t i = 0; i < replica->disks; i++) {
+        const char *volume = find_volume(text, rf_replica_minor(replica, i));
+        const char *counter = volume ? strstr(volume, " dw:") : NULL;
+        sum += counter ? strtoull(counter + strlen(" dw:"), NULL, 10) : 0;
+    }
+    return sum;
+}
+
+uint64_t rf_drbd_written(const struct rf_replica *replica)
+{
+    rf_autofree char *text = NULL;
+    rf_read_file(PROC_DRBD, PROC_MAX, &text, NULL, NULL);
+    return rf_drbd_parse_written(text, replica);
 }
 
 bool rf_drbd_connected(const struct rf_drbd_state *state)

@@ -28,6 +28,10 @@ struct rf_drbd_state rf_drbd_volume_state(const struct rf_replica *replica, size
 /* Of all, but a volume of the bundle that this node has not brought up counts as diskless. */
 struct rf_drbd_state rf_drbd_replica_state(const struct rf_replica *replica);
 
+/* The KiB that DRBD has written to this node's storage of all volumes, as `text` of /proc/drbd has it, and now. */
+uint64_t rf_drbd_parse_written(const char *text, const struct rf_replica *replica);
+uint64_t rf_drbd_written(const struct rf_replica *replica);
+
 /* Whether the link is up; both copies are current; this node is primary; the peer is known to be primary. */
 bool rf_drbd_connected(const struct rf_drbd_state *state);
 bool rf_drbd_in_sync(const struct rf_drbd_state *state);

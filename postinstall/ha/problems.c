@@ -42,21 +42,6 @@ static void add_failovers(json_t *problems, const rf_cluster *cluster, time_t no
     }
 }
 
-/* Such a guest has no backup job, so no job becomes overdue. */
-static void add_paused_backups(json_t *problems, const rf_node_model *model)
-{
-    struct rf_replica replica;
-    for (size_t cursor = 0; rf_replica_next(model->cluster, &cursor, &replica);) {
-        const struct rf_node_guest *guest = rf_node_guest_named(model, replica.guest);
-        rf_autofree char *key = rf_format("ha/%s/backup", replica.guest);
-        if (replica.shut_down && guest && guest->asked->backup && model->profile->backup.repository)
-            add(problems, key,
-                "guest %s is shut down, so its writes since the last backup are not backed up; start it, or set "
-                "`ha: false`",
-                replica.guest);
-    }
-}
-
 static void add_unpublished(json_t *problems, const rf_node_model *model, time_t now)
 {
     struct rf_replica replica;
@@ -122,7 +107,6 @@ json_t *rf_ha_problems(const rf_node_model *model, rf_runner *runner, time_t now
         return NULL;
     json_t *problems = json_array();
     add_failovers(problems, model->cluster, now);
-    add_paused_backups(problems, model);
     add_unpublished(problems, model, now);
     add_front(problems, model);
     if (!*model->root && rf_stack_started())

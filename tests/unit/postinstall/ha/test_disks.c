@@ -113,6 +113,19 @@ static void a_resource_is_as_good_as_its_worst_volume(void **state)
     assert_true(good.volumes == 2 && good.synced == -1 && rf_drbd_in_sync(&good) && rf_drbd_primary(&good));
 }
 
+static void the_writes_of_all_its_volumes_are_counted(void **state)
+{
+    (void)state;
+    static const char text[] = "version: 8.4.11\n"
+                               " 1: cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----\n"
+                               "    ns:5 nr:0 dw:4 dr:9 al:1\n"
+                               " 2: cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----\n"
+                               "    ns:5 nr:0 dw:100 dr:9 al:1\n"
+                               "257: cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----\n"
+                               "    ns:5 nr:0 dw:30 dr:9 al:1\n";
+    assert_int_equal(rf_drbd_parse_written(text, &(struct rf_replica){.minor = 1, .disks = 2}), 34);
+}
+
 static void the_domain_and_its_snapshots_follow_the_disks(void **state)
 {
     (void)state;
@@ -231,6 +244,7 @@ int main(void)
         cmocka_unit_test(one_volume_keeps_its_configuration_and_more_share_the_resource),
         cmocka_unit_test(resyncs_share_the_bandwidth),
         cmocka_unit_test(a_resource_is_as_good_as_its_worst_volume),
+        cmocka_unit_test(the_writes_of_all_its_volumes_are_counted),
         cmocka_unit_test(the_domain_and_its_snapshots_follow_the_disks),
         cmocka_unit_test(a_guest_that_is_kept_off_is_changed_before_it_starts),
         cmocka_unit_test(the_plan_shows_space_downtime_and_resync_time),

@@ -2,6 +2,7 @@
 /* High availability without a cluster: generated configuration, refusals, plans and the protection verdict. */
 #include "base/core/config_file.h"
 #include "base/core/units.h"
+#include "postinstall/backup/schedule.h"
 #include "postinstall/ha/corosync.h"
 #include "postinstall/ha/drbd.h"
 #include "postinstall/ha/problems.h"
@@ -347,32 +348,17 @@ static void a_guest_that_is_off_for_a_new_disk_is_not_stopped(void **state)
     fixture_close(&fixture);
 }
 
-static void a_guest_that_is_shut_down_is_reported_as_not_backed_up(void **state)
+static void a_guest_that_is_shut_down_keeps_its_backup_job(void **state)
 {
     (void)state;
-    static const struct {
-        const char *profile;
-        bool shut_down, reported;
-    } rows[] = {
-        {PROTECTED "backup: {repository: /srv/backup}\n", true, true},
-        {PROTECTED "backup: {repository: /srv/backup}\n", false, false},
-        {PROTECTED, true, false},
-    };
+    struct fixture fixture;
     rf_autojson json_t *facts = facts_with(REPLICA("active"), "");
-    for (size_t i = 0; i < RF_COUNT(rows); i++) {
-        struct fixture fixture;
-        fixture_open_with(&fixture, rows[i].profile, facts, rf_runner_dry());
-        const rf_cluster *cluster = fixture.model->cluster;
-        json_object_set_new(json_object_get(cluster->shared, "settings"), "ha", json_true());
-        json_object_set_new(json_object_get(rf_cluster_guest(cluster, "crm"), "ha"), "shut_down",
-                            json_boolean(rows[i].shut_down));
-        rf_autojson json_t *report = rf_ha_problems(fixture.model, NULL, 0);
-        const json_t *problems = json_object_get(report, "problems");
-        assert_int_equal(json_array_size(problems), rows[i].reported);
-        if (rows[i].reported)
-            assert_string_equal(rf_json_string(json_array_get(problems, 0), "key"), "ha/crm/backup");
-        fixture_close(&fixture);
-    }
+    fixture_open_with(&fixture, PROTECTED "backup: {repository: /srv/backup}\n", facts, rf_runner_dry());
+    fixture_write(&fixture, RF_STATE_GUESTS "/crm/settled.json", "{}", 0600);
+    json_object_set_new(json_object_get(rf_cluster_guest(fixture.model->cluster, "crm"), "ha"), "shut_down",
+                        json_true());
+    assert_true(rf_backup_covers(&fixture.model->guests[0]));
+    fixture_close(&fixture);
 }
 
 static void a_record_that_stays_unpublished_is_reported(void **state)
@@ -407,7 +393,7 @@ int main(void)
         cmocka_unit_test(a_volume_grows_before_its_reserve_is_used_up),
         cmocka_unit_test(anything_amiss_means_unprotected),
         cmocka_unit_test(a_guest_that_is_off_for_a_new_disk_is_not_stopped),
-        cmocka_unit_test(a_guest_that_is_shut_down_is_reported_as_not_backed_up),
+        cmocka_unit_test(a_guest_that_is_shut_down_keeps_its_backup_job),
         cmocka_unit_test(a_record_that_stays_unpublished_is_reported),
         cmocka_unit_test(the_active_node_needs_the_witness_too),
         cmocka_unit_test(guests_that_fail_over_together_need_their_memory_together),
