@@ -340,10 +340,8 @@ char *rf_node_left_off(const rf_node_model *model, const json_t *facts)
     for (size_t i = 0; i < model->guests_count; i++) {
         const char *name = model->guests[i].asked->name;
         if (rf_guest_left_off(&model->guests[i], facts))
-            rf_append(
-                &text,
-                "%s%s was shut down and stays off; start it with 'sudo virsh start %s' or 'richtfest apply --node'",
-                text ? "\n" : "", name, name);
+            rf_append(&text, "%s%s was shut down and stays off; start it with 'sudo richtfest guest start %s'",
+                      text ? "\n" : "", name, name);
     }
     return text;
 }

@@ -37,7 +37,8 @@ extern const struct rf_subcommand rf_cmd_backup_login, rf_cmd_backup_run, rf_cmd
     rf_cmd_backup_files, rf_cmd_backup_test, rf_cmd_backup_check, rf_cmd_backup_prune, rf_cmd_backup_key,
     rf_cmd_backup_confirm, rf_cmd_backup_restic, rf_cmd_backup_copy, rf_cmd_backup_pull, rf_cmd_backup_due,
     rf_cmd_backup_cleanup;
-extern const struct rf_subcommand rf_cmd_load, rf_cmd_events, rf_cmd_profile_show, rf_cmd_guest_shutdown;
+extern const struct rf_subcommand rf_cmd_load, rf_cmd_events, rf_cmd_profile_show;
+extern const struct rf_subcommand rf_cmd_guest_start, rf_cmd_guest_shutdown, rf_cmd_guest_reboot;
 extern const struct rf_subcommand rf_cmd_reboot, rf_cmd_rejoin, rf_cmd_cluster_maintain, rf_cmd_apt_guard,
     rf_cmd_root_carry;
 extern const struct rf_subcommand rf_cmd_guest_move, rf_cmd_cluster_drain, rf_cmd_guest_replicate,

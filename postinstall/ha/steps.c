@@ -14,6 +14,7 @@
 #include "postinstall/ha/stack.h"
 #include "postinstall/ha/watchdog.h"
 #include "postinstall/model/disks.h"
+#include "postinstall/model/restoring.h"
 
 #define APPLY_UNIT "richtfest-apply.service"
 
@@ -205,7 +206,7 @@ static int guest_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     case DUE_REACTIVATE:
         return reactivate(&ha, &replica, err);
     case DUE_START:
-        return rf_ha_activate(&ha, &replica, err) < 0 ? -1 : rf_ha_wait_started(ha.model->libvirt, name, err);
+        return rf_ha_switch_on(&ha, guest, &replica, err);
     default:
         return 0;
     }
@@ -321,7 +322,8 @@ static bool conversion_due(const struct rf_ha *ha)
         const struct rf_node_guest *guest = &ha->model->guests[i];
         const enum due what = due(ha->cluster, guest, true);
         rf_autofree char *why = NULL;
-        if (what != DUE_NOTHING && ours(ha, guest) && (what == DUE_DISABLE || ready(ha, guest, &why)))
+        if (what != DUE_NOTHING && ours(ha, guest) && !rf_guest_restoring(guest) &&
+            (what == DUE_DISABLE || ready(ha, guest, &why)))
             return true;
     }
     return false;

@@ -169,9 +169,9 @@ static enum rf_probe domain_probe(struct rf_step_env *env, const void *arg, rf_e
 static void tell_restart(struct rf_step_env *env, const struct rf_node_guest *guest)
 {
     rf_step_note(env,
-                 "%s is still running with its previous definition; restart it when convenient (sudo virsh shutdown "
-                 "%s; sudo virsh start %s)",
-                 guest->asked->name, guest->asked->name, guest->asked->name);
+                 "%s is still running with its previous definition; restart it when convenient (sudo richtfest "
+                 "guest reboot %s)",
+                 guest->asked->name, guest->asked->name);
 }
 
 static void tell_refused(struct rf_step_env *env, const struct rf_node_guest *guest, const char *now,
@@ -336,6 +336,12 @@ static int enough_memory(const struct rf_node_guest *guest, virConnectPtr connec
                    "cannot start %s: it needs %s of memory, but this node has only %s left (running guests may use "
                    "%s); reduce the guests' memory in the profile, or shut down another guest",
                    guest->asked->name, needs, has, others);
+}
+
+int rf_domain_require_memory(const struct rf_node_guest *guest, rf_error **err)
+{
+    virConnectPtr connection = rf_libvirt_connect(guest->node->libvirt, err);
+    return connection ? enough_memory(guest, connection, err) : -1;
 }
 
 /* A restored guest stays unreachable until its hook has run. */

@@ -13,6 +13,9 @@ int rf_domain_running(const struct rf_node_guest *guest, rf_error **err);
 /* The memory that further guests may take on this node, including their overhead. */
 int rf_domain_memory_left(const rf_node_model *model, uint64_t *ret_bytes, rf_error **err);
 
+/* Fails unless that is enough for the guest, which is off. */
+int rf_domain_require_memory(const struct rf_node_guest *guest, rf_error **err);
+
 /* Presses its reset button: what it had not yet written to its disk is lost. -1 and *err where libvirt refuses. */
 int rf_domain_reset(const struct rf_node_guest *guest, rf_error **err);
 

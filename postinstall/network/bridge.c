@@ -240,7 +240,8 @@ static int refuse_in_use(const rf_node_model *model, const char *device, rf_erro
         return 0;
     return rf_fail(err, RF_FAILED,
                    "bridge %s was not changed because running guests are attached to it: %s; shut them down (sudo "
-                   "virsh shutdown NAME), then run `richtfest apply --node` to change the bridge and start them",
+                   "richtfest guest shutdown NAME), then run `richtfest apply --node` to change the bridge and start "
+                   "them",
                    device, names);
 }
 

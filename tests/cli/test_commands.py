@@ -15,6 +15,7 @@ PROFILE = TOP / "profiles/musterkunde.yaml"
 COMMANDS = ["new", "check", "inventory", "plan", "apply", "status", "image build", "image customize", "image inspect", "recipe check",
             "image import",
             "recipe list", "recipe seed", "secrets show", "vpn show", "guest list", "guest console", "guest snapshot",
+            "guest start", "guest reboot",
             "guest rollback", "guest export", "guest inspect", "guest import", "guest cdrom", "guest resize", "guest delete",
             "guest move", "cluster ticket", "cluster join", "cluster sync", "cluster confirm", "cluster takeover",
             "cluster remove", "cluster drain", "cluster witness", "ha promote",

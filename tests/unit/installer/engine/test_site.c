@@ -197,8 +197,8 @@ static void who_was_shut_down_is_started_by_a_person_only(void **state)
     assert_null(step_of(&self, "start/dc1"));
     assert_null(step_of(&self, "health/dc1"));
     assert_null(step_of(&self, "start/ts1")->after); /* nothing to wait for */
-    assert_non_null(
-        strstr(rf_site_waiting(self.site), "dc1 was shut down and stays off; start it with 'sudo virsh start dc1'"));
+    assert_non_null(strstr(rf_site_waiting(self.site),
+                           "dc1 was shut down and stays off; start it with 'sudo richtfest guest start dc1'"));
     rf_site_free(self.site);
     plan(&self);
     assert_non_null(step_of(&self, "start/dc1"));

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/operations/power.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "postinstall/backup/live.h"
+#include "postinstall/guest/health_step.h"
+#include "postinstall/ha/power.h"
+#include "postinstall/libvirt/domain.h"
+#include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/pool.h"
+#include "postinstall/libvirt/replicated.h"
+#include "postinstall/model/placement.h"
+#include "postinstall/model/restored.h"
+#include "postinstall/model/revocations.h"
+
+enum { SHUTDOWN_SECONDS = 300 };
+
+static bool highly_available(const struct rf_node_guest *guest)
+{
+    return rf_guest_placement(guest) == RF_GUEST_HA;
+}
+
+static int run_step(struct rf_step_env *env, const struct rf_step_ops *ops, const struct rf_node_guest *guest,
+                    rf_error **err)
+{
+    const enum rf_probe state = ops->probe(env, guest, err);
+    return state == RF_PROBE_TODO ? ops->apply(env, guest, err) : state == RF_PROBE_DONE ? 0 : -1;
+}
+
+static int require_images(const struct rf_node_guest *guest, rf_error **err)
+{
+    for (size_t i = 0; i < rf_guest_disk_count(guest); i++) {
+        rf_autofree char *image = rf_guest_disk_at(guest, i);
+        if (!rf_exists(image))
+            return rf_fail(err, RF_FAILED, "cannot start %s: its disk %s is missing; %s", guest->asked->name, image,
+                           i ? "if it is new in the profile, run 'richtfest apply --node'"
+                             : "restore a backup or import an export");
+    }
+    return 0;
+}
+
+static int may_start(const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    if (rf_placement_refuse(guest->node, name, RF_PLACEMENT_UNSURE | RF_PLACEMENT(RF_GUEST_LOST), err) < 0 ||
+        rf_pool_there(guest->node, err) < 0)
+        return -1;
+    if (highly_available(guest))
+        return 0;
+    if (!rf_guest_settled(guest))
+        return rf_fail(err, RF_FAILED, "%s is not set up yet; run 'richtfest apply --node' first", name);
+    return require_images(guest, err);
+}
+
+/* A restore or import leaves the guest undefined. An existing definition is left to `apply`, which creates the bridges
+ * that a new one may need. */
+static int boot(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
+{
+    struct rf_domain_status status;
+    if (run_step(env, &rf_step_live_restore, guest, err) < 0 ||
+        rf_domain_status(guest->node->libvirt, guest->asked->name, &status, err) < 0 ||
+        (!status.defined && rf_step_domain.apply(env, guest, err) < 0))
+        return -1;
+    return run_step(env, &rf_step_start, guest, err);
+}
+
+/* The health step runs the after-restore hook and disables revoked accounts. */
+static int catch_up(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
+{
+    if (!rf_restored_pending(guest) && !rf_revocations_pending(guest))
+        return 0;
+    return rf_step_health.apply(env, guest, err) < 0 ? rf_wrap(err, "%s was started", guest->asked->name) : 0;
+}
+
+int rf_guest_start(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
+{
+    if (may_start(guest, err) < 0 || (highly_available(guest) ? rf_ha_start : boot)(env, guest, err) < 0)
+        return -1;
+    return catch_up(env, guest, err);
+}
+
+static int power_off(const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    const int off = rf_domain_shut_down(guest->node->libvirt, name, SHUTDOWN_SECONDS, err);
+    if (off == 0)
+        return rf_fail(err, RF_FAILED, "%s is still running after %d s; 'sudo virsh destroy %s' cuts its power", name,
+                       SHUTDOWN_SECONDS, name);
+    return off < 0 ? -1 : 0;
+}
+
+int rf_guest_shut_down(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    if (rf_placement_refuse(guest->node, name, RF_PLACEMENT_UNSURE, err) < 0)
+        return -1;
+    if (highly_available(guest))
+        return rf_ha_shut_down(guest->node, env->runner, name, SHUTDOWN_SECONDS, err);
+    return power_off(guest, err);
+}
+
+static int require_running(const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    const int running = rf_domain_running(guest, err);
+    if (running != 0)
+        return running;
+    if (!rf_guest_is_local(guest))
+        return rf_fail(err, RF_FAILED, "%s is on node %s; run the command there", name, guest->host);
+    return rf_fail(err, RF_FAILED, "%s is not running; start it with 'sudo richtfest guest start %s'", name, name);
+}
+
+int rf_guest_reboot(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    if (may_start(guest, err) < 0 || require_running(guest, err) < 0)
+        return -1;
+    if (highly_available(guest))
+        return rf_ha_reboot(env, guest, SHUTDOWN_SECONDS, err) < 0 ? -1 : catch_up(env, guest, err);
+    if (power_off(guest, err) < 0)
+        return -1;
+    return boot(env, guest, err) < 0 ? rf_wrap(err, "%s is now off", name) : catch_up(env, guest, err);
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* Starting, shutting down and rebooting one guest, highly available or not. The caller holds the node lock. */
+#pragma once
+
+#include "base/run/step.h"
+#include "postinstall/model/node.h"
+
+/* Starts a provisioned guest with the steps that `apply` uses, and never creates or seeds a disk. Returns once the
+ * guest runs, or, if an after-restore hook or an account change is pending, once it is healthy. Repeatable. */
+int rf_guest_start(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err);
+
+/* Waits up to five minutes until the guest is off, and never cuts its power. Repeatable. */
+int rf_guest_shut_down(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err);
+
+/* Both in turn, so that a changed definition takes effect. Refuses a guest that is off. */
+int rf_guest_reboot(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err);
