@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/jobs/watch_guests.h"
+
+#include "base/core/memory.h"
+#include "base/core/paths.h"
+#include "base/http/report_queue.h"
+#include "installer/engine/on_node.h"
+#include "installer/run/node_lock.h"
+#include "installer/run/session.h"
+#include "postinstall/guest/after_restore.h"
+#include "postinstall/health/condition_record.h"
+#include "postinstall/health/login_look.h"
+#include "postinstall/health/outage.h"
+#include "postinstall/monitor/load.h"
+#include "postinstall/network/renewal.h"
+#include "postinstall/office/enforce.h"
+#include "postinstall/operations/snapshot_expiry.h"
+
+#define WHAT "richtfest watch-guests"
+#define SPOOL RF_STATE_DIR "/report-watch.spool" /* a run may be at work with the other one */
+
+static void tell(rf_events *events, const json_t *one, const char *step_suffix)
+{
+    const bool over = json_is_true(json_object_get(one, "over"));
+    rf_autofree char *step = rf_format("watch/%s%s", rf_json_string(one, "guest"), step_suffix);
+    rf_autofree char *title = rf_format("Guest %s", rf_json_string(one, "guest"));
+    rf_emit(events, &(struct rf_event){.step = step,
+                                       .title = title,
+                                       .state = over ? RF_DONE : RF_STATE_FAILED,
+                                       .message = rf_json_string(one, "message"),
+                                       .seconds = -1,
+                                       .code = over ? RF_OK : RF_FAILED});
+}
+
+/* Also what could not be delivered the last time, and what mdadm's monitor could not: the line may have been what was down. */
+static void report(const rf_profile *profile, const json_t *news, const json_t *renewals)
+{
+    const bool changed = json_array_size(news) || json_array_size(renewals);
+    rf_report_spool_move(RF_STATE_SPOOL_MD, SPOOL, NULL);
+    if (!changed && !rf_report_spool_count(SPOOL, NULL))
+        return;
+    rf_autosession struct rf_session session;
+    rf_session_open(&session, RF_AUDIENCE_JSON, RF_STATE_EVENTS, profile->node.id);
+    rf_session_report(&session, profile->node.id, profile->report.url, SPOOL);
+    for (size_t i = 0; i < json_array_size(news); i++)
+        tell(session.events, json_array_get(news, i), "");
+    for (size_t i = 0; i < json_array_size(renewals); i++)
+        tell(session.events, json_array_get(renewals, i), "/certificate");
+    if (changed)
+        rf_session_end(&session, NULL, "changes in guest health were reported");
+}
+
+/* 1: nobody changes guests now, 0: somebody does. */
+static int quiet(rf_error **err)
+{
+    rf_autolock struct rf_lock lock = {0};
+    return rf_node_lock_try(RF_RUN_DIR, WHAT, &lock, err);
+}
+
+/* After the report, which must not wait for this. */
+static int maintain(const rf_node_model *model, rf_error **err)
+{
+    rf_autolock struct rf_lock lock = {0};
+    const int taken = rf_node_lock_try(RF_RUN_DIR, WHAT, &lock, err);
+    if (taken <= 0)
+        return taken;
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_after_restore_retry(model);
+    rf_snapshots_expire(model, runner, time(NULL));
+    return 0;
+}
+
+/* Nobody has to wait while guests are asked; what was seen while somebody else began to change them says nothing. Where somebody is at it already, a
+ * guest that has died is told of all the same. */
+int rf_watch_guests(rf_error **err)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    const int alone = quiet(err);
+    if (alone < 0 || rf_on_node_open_partly(&node, err) < 0)
+        return -1;
+    rf_autojson json_t *looks = alone ? rf_outage_look(node.model) : rf_outage_look_dead(node.model);
+    const int taken = alone ? rf_node_lock_try(RF_RUN_DIR, WHAT, &node.lock, err) : 0;
+    if (taken < alone)
+        return taken;
+    rf_autojson json_t *news = rf_outage_judge(node.model, looks, alone);
+    rf_lock_release(&node.lock);
+    rf_autojson json_t *renewals = rf_renewal_changes(node.model, time(NULL));
+    report(node.profile, news, renewals);
+    rf_renewal_reported(node.model, renewals);
+    rf_outage_told(node.model, news);
+    rf_autojson json_t *load = rf_load_sample(node.model, NULL); /* a failure only leaves a gap in the graphs */
+    if (load)
+        rf_load_record(node.model, load, NULL);
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    json_decref(rf_enforce_here(node.model, runner, false));
+    rf_condition_check_all(node.model);
+    return alone ? maintain(node.model, err) : 0;
+}
+
+/* In a process of its own: a login may hang for minutes, and a guest that dies meanwhile is told of and started again by the other one. */
+int rf_watch_logins(rf_error **err)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    const int free_now = quiet(err);
+    if (free_now <= 0)
+        return free_now;
+    if (rf_on_node_open_partly(&node, err) < 0)
+        return -1;
+    rf_login_look(node.model);
+    return 0;
+}
