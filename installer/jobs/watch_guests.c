@@ -32,7 +32,15 @@ static void tell(rf_events *events, const json_t *one, const char *step_suffix)
                                        .code = over ? RF_OK : RF_FAILED});
 }
 
-/* Also what could not be delivered the last time, and what mdadm's monitor could not: the line may have been what was down. */
+void rf_watch_emit(rf_events *events, const json_t *news, const json_t *renewals)
+{
+    for (size_t i = 0; i < json_array_size(news); i++)
+        tell(events, json_array_get(news, i), "");
+    for (size_t i = 0; i < json_array_size(renewals); i++)
+        tell(events, json_array_get(renewals, i), "/certificate");
+}
+
+/* Also delivers what an earlier run or mdadm's monitor had to spool. */
 static void report(const rf_profile *profile, const json_t *news, const json_t *renewals)
 {
     const bool changed = json_array_size(news) || json_array_size(renewals);
@@ -42,10 +50,7 @@ static void report(const rf_profile *profile, const json_t *news, const json_t *
     rf_autosession struct rf_session session;
     rf_session_open(&session, RF_AUDIENCE_JSON, RF_STATE_EVENTS, profile->node.id);
     rf_session_report(&session, profile->node.id, profile->report.url, SPOOL);
-    for (size_t i = 0; i < json_array_size(news); i++)
-        tell(session.events, json_array_get(news, i), "");
-    for (size_t i = 0; i < json_array_size(renewals); i++)
-        tell(session.events, json_array_get(renewals, i), "/certificate");
+    rf_watch_emit(session.events, news, renewals);
     if (changed)
         rf_session_end(&session, NULL, "changes in guest health were reported");
 }
@@ -70,20 +75,28 @@ static int maintain(const rf_node_model *model, rf_error **err)
     return 0;
 }
 
-/* Nobody has to wait while guests are asked; what was seen while somebody else began to change them says nothing. Where somebody is at it already, a
- * guest that has died is told of all the same. */
+/* The probes run without the lock, so that no command waits for them. */
+int rf_watch_judge(const rf_node_model *model, bool alone, json_t **ret_news, rf_error **err)
+{
+    rf_autolock struct rf_lock lock = {0};
+    rf_autofree char *run = rf_node_path(model, RF_RUN_DIR);
+    rf_autojson json_t *looks = alone ? rf_outage_look(model) : rf_outage_look_dead(model);
+    const int valid = alone ? rf_node_lock_try(run, WHAT, &lock, err) : 1;
+    if (valid > 0)
+        *ret_news = rf_outage_judge(model, looks, alone);
+    return valid;
+}
+
 int rf_watch_guests(rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
     const int alone = quiet(err);
     if (alone < 0 || rf_on_node_open_partly(&node, err) < 0)
         return -1;
-    rf_autojson json_t *looks = alone ? rf_outage_look(node.model) : rf_outage_look_dead(node.model);
-    const int taken = alone ? rf_node_lock_try(RF_RUN_DIR, WHAT, &node.lock, err) : 0;
-    if (taken < alone)
-        return taken;
-    rf_autojson json_t *news = rf_outage_judge(node.model, looks, alone);
-    rf_lock_release(&node.lock);
+    rf_autojson json_t *news = NULL;
+    const int judged = rf_watch_judge(node.model, alone, &news, err);
+    if (judged <= 0)
+        return judged;
     rf_autojson json_t *renewals = rf_renewal_changes(node.model, time(NULL));
     report(node.profile, news, renewals);
     rf_renewal_reported(node.model, renewals);
