@@ -44,29 +44,40 @@ int rf_monitor_open(struct rf_monitor *monitor, bool writes, rf_error **err)
     return 0;
 }
 
+json_t *rf_monitor_due(json_t *state, const json_t *report, const json_t *alerts, time_t now)
+{
+    json_t *record = json_object_get(state, "reported");
+    rf_autojson json_t *own = rf_health_events(report, alerts, record);
+    return rf_alerts_due(record, own, now, false);
+}
+
+void rf_monitor_emit(rf_events *events, json_t *state, const json_t *due, time_t now)
+{
+    for (size_t i = 0; i < json_array_size(due); i++) {
+        const json_t *alert = json_array_get(due, i);
+        const bool over = strcmp(rf_json_string(alert, "state"), "resolved") == 0;
+        rf_autofree char *message = rf_format("%s%s", over ? "resolved: " : "", rf_json_string(alert, "message"));
+        rf_emit(events, &(struct rf_event){.step = rf_json_string(alert, "key"),
+                                           .title = "Monitoring",
+                                           .state = over ? RF_DONE : RF_STATE_FAILED,
+                                           .message = message,
+                                           .seconds = -1,
+                                           .code = over ? RF_OK : RF_FAILED});
+    }
+    rf_alerts_sent(json_object_get(state, "reported"), due, now);
+}
+
 static void emit_events(const struct rf_monitor *monitor, const json_t *report, const json_t *alerts, time_t now)
 {
-    json_t *record = json_object_get(monitor->state, "reported");
-    rf_autojson json_t *own = rf_health_events(report, alerts, record), *due = rf_alerts_due(record, own, now, false);
+    rf_autojson json_t *due = rf_monitor_due(monitor->state, report, alerts, now);
     if (!json_array_size(due) && !rf_report_spool_count(SPOOL, NULL))
         return;
     rf_autosession struct rf_session session;
     rf_session_open(&session, RF_AUDIENCE_JSON, RF_STATE_EVENTS, monitor->profile->node.id);
     rf_session_report(&session, NULL, monitor->profile->report.url, SPOOL);
-    for (size_t i = 0; i < json_array_size(due); i++) {
-        const json_t *alert = json_array_get(due, i);
-        const bool over = strcmp(rf_json_string(alert, "state"), "resolved") == 0;
-        rf_autofree char *message = rf_format("%s%s", over ? "resolved: " : "", rf_json_string(alert, "message"));
-        rf_emit(session.events, &(struct rf_event){.step = rf_json_string(alert, "key"),
-                                                   .title = "Monitoring",
-                                                   .state = over ? RF_DONE : RF_STATE_FAILED,
-                                                   .message = message,
-                                                   .seconds = -1,
-                                                   .code = over ? RF_OK : RF_FAILED});
-    }
+    rf_monitor_emit(session.events, monitor->state, due, now);
     if (json_array_size(due))
         rf_session_end(&session, NULL, "changes in the node's health were reported");
-    rf_alerts_sent(record, due, now);
 }
 
 static int write_metrics(const json_t *report, const json_t *problems, rf_error **err)

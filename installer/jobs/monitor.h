@@ -23,3 +23,10 @@ void rf_monitor_close(struct rf_monitor *monitor);
 
 /* Checks the node once and delivers the results. */
 int rf_monitor_run(rf_error **err);
+
+/* The changes among the `alerts` of a judged `report` that report.url has not received, as rf_alerts_due returns them.
+ * There are no reminders. The caller owns the array. */
+json_t *rf_monitor_due(json_t *state, const json_t *report, const json_t *alerts, time_t now);
+
+/* Emits one event for each of `due`, and notes in `state` that it was sent. */
+void rf_monitor_emit(rf_events *events, json_t *state, const json_t *due, time_t now);
