@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest cluster sync, join, confirm and takeover: the commands that end by synchronizing this node. */
-#include "base/core/file.h"
 #include "base/core/memory.h"
-#include "base/core/private.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
-#include "installer/rpc/hooks.h"
+#include "installer/jobs/sync.h"
 #include "installer/run/node_lock.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/join.h"
@@ -13,129 +11,16 @@
 #include "postinstall/cluster/refresh.h"
 #include "postinstall/cluster/state.h"
 #include "postinstall/cluster/update.h"
-#include "postinstall/ha/converge.h"
 #include "postinstall/ha/front_home.h"
 #include "postinstall/ha/qdevice.h"
 #include "postinstall/network/cluster_steps.h"
-
-#include <string.h>
-
-#define APPLY_UNIT "richtfest-apply.service"
-
-/* Prints the error, if any, and keeps the first exit status. */
-static void report(int *code, rf_error **error)
-{
-    const int failure = *error ? rf_say_error(RF_STEAL(*error)) : RF_OK;
-    if (*code == RF_OK)
-        *code = failure;
-}
-
-static void warn_unreachable(const json_t *answers)
-{
-    const char *id;
-    json_t *answer;
-    json_object_foreach((json_t *)answers, id, answer)
-    {
-        if (rf_json_string(answer, "error"))
-            fprintf(stderr, "richtfest: warning: %s\n", rf_json_string(answer, "error"));
-    }
-}
-
-/* A profile that this release refuses, such as one that a newer release stored before a rollback, must not cost the
- * cluster this node's vote and replicas. These hooks take what matters from the bundle. */
-static void run_vital_hooks(struct rf_step_env *env, int *code)
-{
-    static rf_sync_hook *const hooks[] = {rf_cluster_network_follow, rf_ha_converge};
-    rf_autoonnode struct rf_on_node node = {0};
-    if (rf_private_there("", NULL) < 0 || rf_on_node_open_partly(&node, NULL) < 0 || !node.model->cluster)
-        return;
-    for (size_t i = 0; i < RF_COUNT(hooks); i++) {
-        rf_error *error = NULL;
-        hooks[i](node.model, env, &error);
-        report(code, &error);
-    }
-}
-
-static void run_hooks(rf_runner *runner, int *code)
-{
-    rf_error *error = NULL;
-    rf_events *events = rf_events_new(NULL);
-    rf_events_add(events, rf_sink_console(STDERR_FILENO));
-    struct rf_step_env env = {.runner = runner, .events = events};
-    for (rf_sync_hook *const *hook = rf_sync_hooks; *hook; hook++) {
-        rf_autoonnode struct rf_on_node node = {0}; /* the previous hook may have changed the bundle */
-        if (rf_on_node_open(&node, &error) == 0 && node.model->cluster)
-            (*hook)(node.model, &env, &error);
-        report(code, &error);
-        if (!node.model) {
-            run_vital_hooks(&env, code);
-            break;
-        }
-    }
-    rf_events_free(events);
-}
-
-/* Starting a unit that is running does nothing, so the change stays pending until that run has ended. */
-static int start_apply(rf_runner *runner, rf_error **err)
-{
-    rf_autofree char *state = NULL;
-    if (!rf_cluster_needs_apply(""))
-        return 0;
-    if (rf_run_output(runner, RF_ARGV("systemctl", "show", "-P", "SubState", APPLY_UNIT), &state, err) < 0)
-        return -1;
-    if (strncmp(state, "start", strlen("start")) == 0)
-        return 0;
-    if (rf_cluster_mark_applied("", err) < 0) /* a profile that `apply` refuses is tried once, not every minute */
-        return -1;
-    return rf_run_argv(runner, RF_ARGV("systemctl", "start", "--no-block", APPLY_UNIT), err);
-}
-
-static char *stored_digest(void)
-{
-    rf_autojson json_t *bundle = rf_cluster_bundle_read("", NULL);
-    return rf_bundle_digest(bundle);
-}
-
-/* Repeats if a bundle arrived meanwhile: its attempt to start this service had no effect. */
-static void follow(rf_runner *runner, int *code)
-{
-    rf_error *error = NULL;
-    for (bool changed = true; changed && *code == RF_OK;) {
-        rf_autofree char *before = stored_digest();
-        run_hooks(runner, code);
-        rf_autofree char *after = stored_digest();
-        changed = strcmp(before, after) != 0;
-    }
-    start_apply(runner, &error);
-    report(code, &error);
-}
-
-static int synchronize(rf_runner *runner)
-{
-    rf_autolock struct rf_lock lock = {0};
-    rf_autojson json_t *answers = NULL;
-    rf_error *error = NULL;
-    int code = RF_OK, hooks = RF_OK;
-    if (rf_node_check(&error) < 0 || rf_private_there("", &error) < 0 || rf_bundle_lock("", "sync", &lock, &error) < 0)
-        return rf_say_error(error);
-    if (rf_cluster_refresh("", runner, &answers, &error) == 0)
-        warn_unreachable(answers);
-    report(&code, &error);
-    rf_autocluster rf_cluster *cluster = rf_cluster_load("", code == RF_OK ? &error : NULL);
-    if (cluster && rf_cluster_confirmed(cluster) && rf_cluster_report_restored(cluster, runner, &error) == 0)
-        rf_cluster_share(cluster, runner, &error);
-    report(&code, &error);
-    if (rf_exists(RF_CLUSTER_BUNDLE))
-        follow(runner, &hooks);
-    return code == RF_OK ? hooks : code;
-}
 
 static int run_sync(const struct rf_subcommand *self, int argc, char **argv)
 {
     if (!rf_read_options_only(self, argc, argv, NULL))
         return RF_USAGE;
     rf_autorunner rf_runner *runner = rf_runner_real();
-    const int code = synchronize(runner);
+    const int code = rf_sync_node(runner, rf_say_error);
     rf_autocluster rf_cluster *cluster = code == RF_OK ? rf_cluster_load("", NULL) : NULL;
     if (cluster)
         printf("%s has bundle %lld of cluster %s; the leader is %s.\n", cluster->self->id,

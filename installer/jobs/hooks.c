@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "installer/rpc/hooks.h"
+#include "installer/jobs/hooks.h"
 
 #include "postinstall/ha/steps.h"
 #include "postinstall/move/move.h"
