@@ -1,26 +1,22 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest update. */
-#include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/http/report_queue.h"
 #include "installer/cli/node/reboot.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/maintenance.h"
 #include "installer/engine/on_node.h"
+#include "installer/jobs/update.h"
 #include "installer/run/node_lock.h"
 #include "installer/run/session.h"
 #include "installer/status/upkeep_status.h"
 #include "postinstall/monitor/alerts.h"
 #include "postinstall/update/record.h"
-#include "postinstall/update/schedule.h"
-#include "postinstall/update/stale.h"
 
 #include <signal.h>
 #include <string.h>
 
 #define WHAT "richtfest update"
-
-enum { SETTLE_SECONDS = 3600 }; /* a node that has just booted is left alone: it may be setting up its guests */
 
 struct options {
     bool reboot, force, unattended, json;
@@ -51,36 +47,10 @@ static void survive_signals(void)
     sigaction(SIGTERM, &action, NULL);
 }
 
-static double uptime(void)
+/* An update takes a while, so each decision reads the clock again. */
+static struct rf_update_timing timing(const struct options *options, const rf_profile *profile)
 {
-    rf_autofree char *text = rf_read_line("/proc/uptime");
-    return text ? strtod(text, NULL) : 0;
-}
-
-static bool reboot_required(json_t *record)
-{
-    rf_autojson json_t *reasons = rf_reboot_reasons("");
-    if (!json_array_size(reasons))
-        json_object_del(record, "reboot_since");
-    else if (!json_object_get(record, "reboot_since"))
-        json_object_set_new(record, "reboot_since", json_integer(time(NULL)));
-    return json_array_size(reasons) > 0;
-}
-
-/* At most once per window. */
-static bool may_reboot(const struct options *options, const rf_profile *profile)
-{
-    const time_t now = time(NULL), opened = rf_window_opened(&profile->updates, now);
-    return options->unattended ? opened && uptime() > (double)(now - opened) : options->reboot;
-}
-
-static bool update_due(const struct options *options, const struct rf_maintenance *run)
-{
-    if (!options->unattended)
-        return true;
-    return uptime() >= SETTLE_SECONDS && !rf_update_rolled_back("", rf_running_root()) &&
-           rf_update_due(&run->profile->updates, rf_json_integer(run->record, "succeeded", 0),
-                         rf_json_integer(run->record, "attempted", 0), time(NULL));
+    return rf_update_timing_now(&profile->updates, options->unattended, options->reboot);
 }
 
 static void emit(const struct rf_maintenance *run, enum rf_state state, const char *message)
@@ -121,9 +91,9 @@ static int update(struct rf_maintenance *run, rf_error **err)
 static int work(const struct options *options, struct rf_maintenance *run, rf_error **err)
 {
     survive_signals();
-    if (update_due(options, run) && update(run, err) < 0)
+    if (rf_update_wanted(timing(options, run->profile), run->record) && update(run, err) < 0)
         return -1;
-    if (!reboot_required(run->record) || !may_reboot(options, run->profile) || interrupted)
+    if (!rf_update_reboot_wanted(timing(options, run->profile), run->record) || interrupted)
         return 0;
     return rf_reboot_prepare(run, false, err) < 0 ? -1 : 1;
 }
@@ -180,19 +150,16 @@ static int maintain(const struct options *options, rf_error **err)
         return locked;
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autojson json_t *record = rf_update_record("");
+    const struct rf_update_timing start = timing(options, profile);
     rf_automaintenance struct rf_maintenance run = {
         .profile = profile,
         .env = {.runner = runner},
         .record = record,
         .leave = {.profile = profile, .env = &run.env, .command = WHAT, .node_lock = &lock, .force = options->force},
-        .may_leave = !options->unattended || rf_window_opened(&profile->updates, time(NULL))};
-    json_object_del(record, "postponed");
-    if (!profile->updates.automatic)
-        json_object_del(record, "since");
-    else if (!json_object_get(record, "since"))
-        json_object_set_new(record, "since", json_integer(time(NULL)));
-    const bool reboot = reboot_required(record) && may_reboot(options, profile);
-    if (!update_due(options, &run) && !reboot && !rf_report_spool_count(RF_UPDATE_SPOOL, NULL)) {
+        .may_leave = rf_update_may_leave(start)};
+    rf_update_begin(start, record);
+    const bool reboot = rf_update_reboot_wanted(start, record);
+    if (!rf_update_wanted(start, record) && !reboot && !rf_report_spool_count(RF_UPDATE_SPOOL, NULL)) {
         pass_turn(options, &run);
         return rf_update_record_save("", record, err);
     }
