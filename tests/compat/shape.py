@@ -4,6 +4,7 @@
 # The values of these keys are identifiers, or states that scripts branch on. Other values count only by type.
 ENUMERATED = {"id", "step", "phase", "state", "code", "level", "action", "unit", "recipe", "healthy", "how"}
 ANY = "*"  # stands for every value
+FINGERPRINT = "SHA256:"  # as a key, it differs in each run
 TYPES = {str: "<string>", bool: "<boolean>", int: "<number>", float: "<number>", list: "<array>", dict: "<object>"}
 
 
@@ -15,7 +16,7 @@ def fields(documents, root=""):
         seen = found.setdefault(path, set())
         if isinstance(value, dict):
             for name, member in value.items():
-                visit(member, f"{path}.{name}", name)
+                visit(member, f"{path}.{FINGERPRINT if name.startswith(FINGERPRINT) else name}", name)
         elif isinstance(value, list):
             for item in value:
                 visit(item, f"{path}[]", None)
