@@ -21,6 +21,7 @@
 #include "postinstall/guest/health_step.h"
 #include "postinstall/guest/probe_account.h"
 #include "postinstall/guest/seed.h"
+#include "postinstall/guest/settle.h"
 #include "postinstall/guest/untold.h"
 #include "postinstall/ha/steps.h"
 #include "postinstall/health/health.h"

@@ -12,6 +12,7 @@
 #include "raid/volume/encryption.h"
 #include "raid/volume/filesystem.h"
 #include "raid/volume/plan_grow.h"
+#include "raid/volume/steps.h"
 
 #include <string.h>
 #include <strings.h>

@@ -2,8 +2,8 @@
 /* The artefacts as a person deals with them (`richtfest artefact …`): the manifest, where they are, and who wants them. */
 #pragma once
 
+#include "image/builder/image.h"
 #include "image/cache/artefact_store.h"
-#include "image/medium/image.h"
 
 typedef struct rf_artefact_shelf rf_artefact_shelf;
 

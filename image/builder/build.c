@@ -6,6 +6,7 @@
 #include "base/core/installed.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "image/builder/image.h"
 #include "image/builder/iso_size.h"
 #include "image/builder/need.h"
 #include "image/medium/isofile.h"

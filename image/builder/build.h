@@ -4,6 +4,7 @@
 
 #include "base/core/json.h"
 #include "base/run/step.h"
+#include "image/builder/image.h"
 #include "image/cache/archive.h"
 #include "image/cache/artefact_store.h"
 #include "image/cache/cache.h"

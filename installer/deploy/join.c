@@ -3,10 +3,12 @@
 
 #include "base/core/memory.h"
 #include "installer/deploy/deploy.h"
+#include "raid/array/steps.h"
 #include "raid/disk/consent.h"
 #include "raid/disk/steps.h"
 #include "raid/plan.h"
 #include "raid/volume/filesystem.h"
+#include "raid/volume/steps.h"
 
 #include <string.h>
 

@@ -12,6 +12,7 @@
 #include "raid/volume/encryption.h"
 #include "raid/volume/key.h"
 #include "raid/volume/luks.h"
+#include "raid/volume/steps.h"
 
 #include <string.h>
 

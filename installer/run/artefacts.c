@@ -6,6 +6,7 @@
 #include "base/core/memory.h"
 #include "image/medium/medium.h"
 #include "postinstall/guest/artefact.h"
+#include "postinstall/node/artefact_notes.h"
 
 #include <string.h>
 

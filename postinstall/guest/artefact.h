@@ -24,10 +24,6 @@ char *rf_artefact_lacking(const struct rf_node_guest *guest);
  * Looks at names of files only. */
 json_t *rf_artefact_waiting(const struct rf_node_guest *guest);
 
-/* The same for all guests of a profile, each text with its guest's name in front. `artefacts` is the list of a node or of a medium; `facts`
- * (or NULL) are those of the node that is looked at, where that is another machine: its settled guests wait for nothing. */
-json_t *rf_artefact_notes(const rf_profile *profile, const json_t *artefacts, const json_t *facts);
-
 /*
  * Brings what the guest's image lacks, each compared with its checksum, and with its signature where the key lies in RF_KEYS_DIR; then
  * writes the guest's drive. What the guest can be without, and can't be had, is said and left out. Argument: rf_node_guest. A kill leaves

@@ -7,6 +7,7 @@
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/grow.h"
 #include "postinstall/guest/seed_read.h"
+#include "postinstall/guest/settle.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/domain_xml.h"
 #include "postinstall/libvirt/installer_drive.h"

@@ -5,6 +5,7 @@
  */
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/guest/settle.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/domain.h"

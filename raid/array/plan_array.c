@@ -3,6 +3,7 @@
 
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "raid/array/steps.h"
 #include "raid/disk/foreign.h"
 #include "raid/disk/level.h"
 #include "raid/disk/steps.h"

@@ -2,6 +2,7 @@
 /* Step: one md array over partitions of ours: created, assembled, given its members and spares, or grown. */
 #include "base/core/memory.h"
 #include "raid/array/array.h"
+#include "raid/array/steps.h"
 #include "raid/disk/foreign.h"
 #include "raid/disk/grub_mask.h"
 #include "raid/disk/lost.h"

@@ -10,25 +10,6 @@
 
 extern const struct rf_step_ops rf_step_clear;     /* arg: struct rf_consent (raid/disk/consent.h) */
 extern const struct rf_step_ops rf_step_partition; /* arg: struct rf_layout_disk */
-extern const struct rf_step_ops rf_step_array;     /* arg: struct rf_layout_array */
-extern const struct rf_step_ops
-    rf_step_join; /* the same on a running node: takes disks into an array that runs, never makes one */
-extern const struct rf_step_ops rf_step_encryption; /* arg: struct rf_layout_encryption */
-extern const struct rf_step_ops rf_step_try_keys;   /* the same; before the first write: can its keys be had? */
-extern const struct rf_step_ops rf_step_keys;       /* the same; on a node: its keys, as the profile wants them now */
-extern const struct rf_step_ops rf_step_volume;     /* arg: struct rf_layout_volume */
-extern const struct rf_step_ops rf_step_filesystem; /* arg: struct rf_layout_filesystem */
-
-/* Growing into enlarged disks, while they are in use. The array step waits for a later run if md is busy. */
-extern const struct rf_step_ops rf_step_grow_partition; /* arg: struct rf_layout_disk */
-extern const struct rf_step_ops rf_step_grow_array;     /* arg: struct rf_layout_array */
-
-/* What a larger array needs so that its room is used. Each looks what is there and does nothing where nothing is to be gained, also
- * while a reshape still goes on (the array has its new size only at its end). All work on file systems in use. */
-extern const struct rf_step_ops rf_step_grow_encryption; /* arg: struct rf_layout_encryption */
-extern const struct rf_step_ops rf_step_grow_group;      /* arg: struct rf_layout_volume */
-extern const struct rf_step_ops rf_step_grow_volume;     /* arg: struct rf_layout_volume */
-extern const struct rf_step_ops rf_step_grow_filesystem; /* arg: struct rf_layout_filesystem */
 
 /* Is it that disk, by size and identity (rf_disk_answers_to)? Steps that write check its contents too. Pure. */
 bool rf_layout_disk_is(const struct rf_layout_disk *wanted, const struct rf_disk *disk);
@@ -67,10 +48,3 @@ int rf_kernel_table_resize(int fd, const struct rf_layout_part *part, rf_error *
 
 /* Waits until udev has made these links (NULL-terminated), by udevadm(8). */
 int rf_wait_devices(struct rf_step_env *env, const char *const *devices, rf_error **err);
-
-/* Makes the array run under its own name with all members that are there, without ever creating one: assembles it, also
- * degraded; stops a run under another name (udev's, of an earlier boot) first; puts back members that fell out. */
-int rf_array_assemble(struct rf_step_env *env, const struct rf_layout_array *array, rf_error **err);
-
-/* Makes the volume's device appear. Creates nothing. */
-int rf_volume_activate(struct rf_step_env *env, const struct rf_layout_volume *volume, rf_error **err);

@@ -3,8 +3,10 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "raid/array/steps.h"
 #include "raid/inventory/inventory.h"
 #include "raid/volume/encryption.h"
+#include "raid/volume/steps.h"
 
 #include <errno.h>
 #include <string.h>

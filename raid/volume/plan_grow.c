@@ -8,6 +8,7 @@
 #include "raid/disk/steps.h"
 #include "raid/inventory/inventory.h"
 #include "raid/volume/enlarge.h"
+#include "raid/volume/steps.h"
 
 /* More than LUKS2, LVM and XFS lose to headers and rounding, and less than an array grows by. Not a percentage: a large
  * disk may be enlarged by little. */

@@ -7,6 +7,7 @@
 #include "raid/volume/encryption.h"
 #include "raid/volume/key.h"
 #include "raid/volume/luks.h"
+#include "raid/volume/steps.h"
 
 #include <string.h>
 

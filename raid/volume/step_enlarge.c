@@ -6,6 +6,7 @@
 #include "raid/disk/gpt.h"
 #include "raid/disk/level.h"
 #include "raid/inventory/inventory.h"
+#include "raid/volume/steps.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -4,6 +4,7 @@
 #include "raid/disk/lost.h"
 #include "raid/inventory/inventory.h"
 #include "raid/volume/filesystem.h"
+#include "raid/volume/steps.h"
 
 #include <string.h>
 

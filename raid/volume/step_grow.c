@@ -8,6 +8,7 @@
 #include "raid/disk/steps.h"
 #include "raid/volume/filesystem.h"
 #include "raid/volume/lvm.h"
+#include "raid/volume/steps.h"
 
 #include <inttypes.h>
 #include <string.h>

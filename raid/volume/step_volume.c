@@ -7,6 +7,7 @@
 #include "raid/disk/steps.h"
 #include "raid/inventory/inventory.h"
 #include "raid/volume/lvm.h"
+#include "raid/volume/steps.h"
 
 #include <inttypes.h>
 #include <string.h>

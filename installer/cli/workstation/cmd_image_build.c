@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest image build: the ISO. */
 #include "base/core/memory.h"
+#include "image/builder/image.h"
 #include "image/medium/image.h"
 #include "installer/cli/subcommand.h"
 #include "installer/run/session.h"

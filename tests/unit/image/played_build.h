@@ -4,6 +4,7 @@
 
 #include "base/core/file.h"
 #include "image/builder/build.h"
+#include "image/builder/image.h"
 #include "tests/unit/unit.h"
 
 #include <pthread.h>

@@ -6,6 +6,7 @@
 #include "raid/disk/bootable.h"
 #include "raid/disk/steps.h"
 #include "raid/plan.h"
+#include "raid/volume/steps.h"
 #include "tests/unit/raid/raid.h"
 
 #include <glob.h>

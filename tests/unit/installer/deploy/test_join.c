@@ -5,9 +5,11 @@
 #include "installer/deploy/deploy.h"
 #include "installer/deploy/join.h"
 #include "installer/engine/site.h"
+#include "raid/array/steps.h"
 #include "raid/disk/bootable.h"
 #include "raid/disk/steps.h"
 #include "raid/inventory/inventory.h"
+#include "raid/volume/steps.h"
 #include "tests/unit/unit.h"
 
 static const struct rf_site_options asked = {.medium = "/medium", .target = "/target"};

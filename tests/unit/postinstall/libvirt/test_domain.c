@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "base/core/paths.h"
 #include "base/core/units.h"
+#include "postinstall/guest/settle.h"
 #include "tests/unit/postinstall/domains.h"
 #include "tests/unit/postinstall/libvirt_faults.h"
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* What the array step runs, by what is on the members: images that hold nothing, or a superblock (md's format 1.2). */
+#include "raid/array/steps.h"
 #include "raid/disk/steps.h"
 #include "tests/unit/raid/md.h"
 #include "tests/unit/raid/raid.h"

@@ -2,6 +2,7 @@
 /* Growing the data partition on a loop device, interrupted after each write. */
 #include "raid/disk/bootable.h"
 #include "raid/disk/gpt.h"
+#include "raid/volume/steps.h"
 #include "tests/unit/raid/loop.h"
 
 #include <linux/loop.h>

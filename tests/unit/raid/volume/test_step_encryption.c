@@ -3,6 +3,7 @@
 #include "raid/disk/steps.h"
 #include "raid/volume/encryption.h"
 #include "raid/volume/key.h"
+#include "raid/volume/steps.h"
 #include "tests/unit/raid/luks.h"
 
 static int apply(struct house *house, rf_error **err)

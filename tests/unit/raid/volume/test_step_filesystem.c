@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* The real mkfs tools on sparse files: made, complete, interrupted, somebody else's. */
 #include "raid/disk/steps.h"
+#include "raid/volume/steps.h"
 #include "tests/unit/raid/raid.h"
 
 #include <fcntl.h>

@@ -2,6 +2,7 @@
 /* What the growing steps do, by what LVM and XFS answer. */
 #include "base/core/units.h"
 #include "raid/disk/steps.h"
+#include "raid/volume/steps.h"
 #include "tests/unit/unit.h"
 
 /* Answers each command by name, and keeps what ran. */

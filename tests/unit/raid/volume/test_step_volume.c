@@ -2,6 +2,7 @@
 /* What the volume step runs, by what LVM answers about the data array. */
 #include "base/core/units.h"
 #include "raid/disk/steps.h"
+#include "raid/volume/steps.h"
 #include "tests/unit/unit.h"
 
 /* Answers pvs and lvs, lets everything else succeed, and keeps the names of the commands. */
