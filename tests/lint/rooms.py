@@ -5,12 +5,15 @@
 Prints one line per violation and ends with 1 where there is any. Needs Universal Ctags for the lengths of functions; without
 it that rule is reported as skipped. Arguments name the files to check; the default is all files known to git.
 """
+import fnmatch
+import functools
 import json
 import pathlib
 import re
 import shutil
 import subprocess
 import sys
+from collections.abc import Iterator
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 ROOMS = {
@@ -38,17 +41,24 @@ LIBVIRT_USERS = {
     "postinstall/operations/guest_file.c", "postinstall/operations/guest_file.h", "postinstall/health/outage.c", "postinstall/plan_guest.c",
     "postinstall/operations/rollback.c", "postinstall/node/status.c",
 }
+# A function or object is defined in the folder of its header; otherwise a call could bypass the include order.
+# The exceptions, as patterns of names, and why each is one.
+DEFINED_ELSEWHERE = {
+    "rf_cmd_*": "installer/cli lists the commands that its subfolders implement",
+    "rf_move_increment": "a row in the table of move variants, which replication implements",
+    "rf_node_model_new": "the model's constructor checks the profile against the rules of the later folders",
+    "rf_node_model_free": "stays beside the constructor",
+    "rf_sink_report": "base/run/event.h lists every event sink, and this one needs HTTP",
+}
 FOLDER_FILES = 35
 FILE_LINES = 600
 FUNCTION_LINES = 100
 SPDX = "SPDX-License-Identifier: GPL-3.0-or-later"
 
-
 def tracked(*patterns):
     out = subprocess.run(["git", "-C", TOP, "ls-files", "-co", "--exclude-standard", "--", *patterns],
                          check=True, capture_output=True, text=True).stdout
     return [TOP / line for line in out.splitlines() if (TOP / line).is_file()]
-
 
 def layer(name):
     """The position of a file's folder within its top-level folder; None if FOLDERS does not list it."""
@@ -56,7 +66,6 @@ def layer(name):
     order = FOLDERS[room].split()
     folder = "/".join(folders) or "."
     return order.index(folder) if folder in order else None
-
 
 def include_rules(path, text):
     name = str(path.relative_to(TOP))
@@ -79,7 +88,6 @@ def include_rules(path, text):
         elif other == room and (layer(match.group(1)) or 0) > layer(name):
             yield number, f"{match.group(1)} is in a later folder (see FOLDERS in tests/lint/rooms.py)"
 
-
 def libvirt_rules(path, text):
     name = str(path.relative_to(TOP))
     if name.startswith(("tests/", "postinstall/libvirt/")):
@@ -91,13 +99,56 @@ def libvirt_rules(path, text):
     if not use and name in LIBVIRT_USERS:
         yield 1, "no longer uses libvirt: remove it from LIBVIRT_USERS in tests/lint/rooms.py"
 
+def statements(text: str) -> list[str]:
+    """The top-level statements of C source. Brackets are emptied, and the line breaks are kept."""
+    def blank(match: re.Match[str]) -> str:
+        return "\n" * match[0].count("\n")
+
+    comments_and_literals = r"""/\*.*?\*/|//[^\n]*|'(?:\\.|[^'\n])+'|"(?:\\.|[^"\n])*["]"""
+    code = re.sub(r"^#(?:\\\n|[^\n])*", blank, re.sub(comments_and_literals, blank, text, flags=re.S), flags=re.M)
+    top, depth = "", 0
+    for token in re.findall(r"[][(){}]|[^][(){}]+", code):
+        depth -= token in ")]}"
+        top += "\n" * token.count("\n") if depth else token
+        depth += token in "([{"
+    top = re.sub(r"\b(?:RF_[A-Z_]+|__attribute__|_Static_assert)\(\s*\)", blank, top)
+    return re.sub(r"(\)\s*\{\s*\})", r"\1;", top).split(";")
+
+def external_names(text: str) -> Iterator[tuple[int, str, bool]]:
+    """Yields the line and name of each function and object that is not static, and whether it is defined there."""
+    line = 1
+    for statement in statements(text):
+        words = set(re.findall(r"\w+", statement))
+        names = re.finditer(r"(?:[\w}][\s*]+|,[\s*]*)(\w+)\s*(?=[(\[=,]|$)", statement)
+        is_type = re.fullmatch(r"\s*(?:struct|union|enum)\s+\w+\s*", statement)
+        for match in () if is_type or words & {"static", "typedef"} else names:
+            defined = "{" in statement if "(" in statement else "extern" not in words
+            yield line + statement.count("\n", 0, match.start(1)), match[1], defined
+        line += statement.count("\n")
+
+@functools.cache
+def declaring_headers() -> dict[str, list[pathlib.Path]]:
+    headers: dict[str, list[pathlib.Path]] = {}
+    for path in sorted(path for room in ROOMS for path in (TOP / room).rglob("*.h")):
+        for _, name, _ in external_names(path.read_text(encoding="utf-8")):
+            headers.setdefault(name, []).append(path)
+    return headers
+
+def definition_rules(path: pathlib.Path, text: str) -> Iterator[tuple[int, str]]:
+    if path.suffix != ".c" or path.relative_to(TOP).parts[0] not in ROOMS:
+        return
+    for number, name, defined in external_names(text):
+        if not defined or any(fnmatch.fnmatchcase(name, pattern) for pattern in DEFINED_ELSEWHERE):
+            continue
+        for header in declaring_headers().get(name, []):
+            if header.parent != path.parent:
+                yield number, f"{name} is declared in {header.relative_to(TOP)}; define it in that folder"
 
 def size_rules(path):
     """Reported once per folder, at its first file."""
     sources = sorted(path.parent.glob("*.c"))
     if len(sources) > FOLDER_FILES and path == sources[0]:
         yield 1, f"this folder holds {len(sources)} .c files; split it by job"
-
 
 def text_rules(path, text):
     lines = text.splitlines()
@@ -112,7 +163,6 @@ def text_rules(path, text):
             yield number, "blanks at the end of the line"
         if "\t" in line and path.suffix in (".c", ".h", ".py"):
             yield number, "a tab"
-
 
 def contract_rules(path, text):
     """Every prototype of a header stands under a comment (its own, or that of the group it follows without a blank line)."""
@@ -131,7 +181,6 @@ def contract_rules(path, text):
                 yield number, "a prototype without a contract"
         depth += line.count("{") - line.count("}")
 
-
 def function_lengths(paths):
     if not shutil.which("ctags"):
         print("skipped: lengths of functions (no ctags)")
@@ -147,7 +196,6 @@ def function_lengths(paths):
         if length > FUNCTION_LINES:
             yield pathlib.Path(tag["path"]), tag["line"], f"{tag['name']} has {length} lines"
 
-
 def main():
     found = 0
     paths = [pathlib.Path(name).resolve() for name in sys.argv[1:]] or tracked("*.c", "*.h", "*.py", "*.sh", "Makefile")
@@ -156,7 +204,8 @@ def main():
         text = path.read_text(encoding="utf-8")
         rules = [text_rules(path, text)]
         if path in sources:
-            rules += [include_rules(path, text), contract_rules(path, text), libvirt_rules(path, text), size_rules(path)]
+            rules += [include_rules(path, text), contract_rules(path, text), libvirt_rules(path, text), size_rules(path),
+                      definition_rules(path, text)]
         for rule in rules:
             for number, what in rule:
                 print(f"{path.relative_to(TOP)}:{number}: {what}")
@@ -166,7 +215,6 @@ def main():
         found += 1
     print(f"rooms: {len(sources)} files, {found} violations")
     return 1 if found else 0
-
 
 if __name__ == "__main__":
     sys.exit(main())
