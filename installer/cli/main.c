@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* The program: finds the command in the table and runs it. */
+#include "base/core/error_prefix.h"
 #include "base/core/file.h"
 #include "base/core/installed.h"
 #include "base/core/memory.h"
@@ -224,7 +225,7 @@ static int unknown(int argc, char **argv)
         names[i] = commands[i]->name;
     rf_autofree char *typed = argc > 1 && is_group(argv[0]) ? rf_format("%s %s", argv[0], argv[1]) : rf_strdup(argv[0]);
     const char *near = rf_suggest(typed, names, RF_COUNT(names));
-    fprintf(stderr, "richtfest: error: unknown command `%s`", typed);
+    fprintf(stderr, RF_ERROR_PREFIX "unknown command `%s`", typed);
     fprintf(stderr, near ? "; did you mean `%s`?\n" : "; run `richtfest help` for a list\n", near);
     return RF_USAGE;
 }
@@ -324,6 +325,6 @@ int main(int argc, char **argv)
     int code = dispatch(argc - 1, argv + 1);
     if (fflush(stdout) == 0 && !ferror(stdout)) /* what went wrong before the last buffer is not flushed again */
         return code;
-    fputs("richtfest: error: cannot write all output to standard output\n", stderr);
+    fputs(RF_ERROR_PREFIX "cannot write all output to standard output\n", stderr);
     return code == RF_OK ? RF_FAILED : code; /* "state export >full-disk" must not look like a backup */
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* The program's words to the person who typed a command. */
+#include "base/core/error_prefix.h"
 #include "base/core/memory.h"
 #include "base/core/printable.h"
 #include "installer/cli/subcommand.h"
@@ -11,7 +12,7 @@ int rf_say_error(rf_error *err)
 {
     rf_autofree char *text = rf_error_text(err);
     int code = rf_error_code(err);
-    fprintf(stderr, "richtfest: error: %s\n", text ? rf_printable_lines(text) : "unknown");
+    fprintf(stderr, RF_ERROR_PREFIX "%s\n", text ? rf_printable_lines(text) : "unknown");
     rf_error_free(err);
     return code;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/fleet/call.h"
 
+#include "base/core/error_prefix.h"
 #include "base/core/memory.h"
 #include "base/core/printable.h"
 #include "base/core/units.h"
@@ -93,7 +94,6 @@ static int converse(struct exchange *self, rf_error **err)
 
 static char *complaint(const struct rf_child *child, const struct rf_fleet *fleet, const char *id)
 {
-    static const char own[] = "richtfest: error: ";
     rf_autofree char *log = rf_child_text(child->log);
     if (child->status == RF_SSH_LOST && strstr(log, "HOST IDENTIFICATION HAS CHANGED"))
         return rf_format("its host key has changed; if it was reinstalled, run 'richtfest fleet trust %s %s'",
@@ -102,8 +102,8 @@ static char *complaint(const struct rf_child *child, const struct rf_fleet *flee
         return rf_format("its host key is unknown; run 'richtfest fleet trust %s %s'", fleet->directory, id);
     for (size_t length = strlen(log); length && strchr("\r\n", log[length - 1]);)
         log[--length] = '\0';
-    const char *error = strstr(log, own), *last = strrchr(log, '\n');
-    return *log ? rf_format("%.400s", error  ? error + strlen(own)
+    const char *error = rf_error_in_output(log), *last = strrchr(log, '\n');
+    return *log ? rf_format("%.400s", error  ? error
                                       : last ? last + 1
                                              : log)
                 : rf_format("ssh ended with status %d", child->status);

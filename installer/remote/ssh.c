@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/remote/ssh.h"
 
+#include "base/core/error_prefix.h"
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/run/command.h"
@@ -131,15 +132,14 @@ static int read_captured(int fd, char **ret_text, rf_error **err)
 
 static int fail_with_stderr(const struct rf_ssh *ssh, int fd, rf_error **err)
 {
-    static const char prefix[] = "richtfest: error: ";
     rf_autofree char *text = NULL;
     if (read_captured(fd, &text, err) < 0)
         return -1;
     for (size_t length = strlen(text); length && strchr("\r\n", text[length - 1]);)
         text[--length] = '\0';
-    const char *own = strstr(text, prefix);
+    const char *own = rf_error_in_output(text);
     if (own && ssh->status <= RF_FAILED)
-        return rf_fail(err, (enum rf_code)ssh->status, "%s", own + strlen(prefix));
+        return rf_fail(err, (enum rf_code)ssh->status, "%s", own);
     if (*text)
         return rf_fail(err, RF_FAILED, "%s", text);
     if (ssh->status == RF_SSH_LOST)

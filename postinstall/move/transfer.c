@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/move/transfer.h"
 
+#include "base/core/error_prefix.h"
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
@@ -94,11 +95,10 @@ static FILE *open_stream(const struct rf_move *move, size_t index, struct rf_chi
 
 static int fail_remote(const struct rf_move *move, int messages, rf_error **err)
 {
-    static const char prefix[] = "richtfest: error: ";
     char text[MESSAGE_MAX] = "";
     if (pread(messages, text, sizeof(text) - 1, 0) <= 0)
         return rf_fail(err, RF_FAILED, "lost the connection to %s", rf_move_text(move, "to"));
-    const char *cause = strstr(text, prefix) ? strstr(text, prefix) + strlen(prefix) : text;
+    const char *cause = rf_error_in_output(text) ?: text;
     return rf_fail(err, RF_FAILED, "%s: %.*s", rf_move_text(move, "to"), (int)strcspn(cause, "\r\n"), cause);
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/replication/link.h"
 
+#include "base/core/error_prefix.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/cluster/rpc.h"
@@ -67,10 +68,9 @@ static int fail_refused(struct rf_link *link, const struct rf_frame *frame, rf_e
 
 static int fail_disconnected(struct rf_link *link, rf_error **err)
 {
-    static const char prefix[] = "richtfest: error: ";
     rf_child_wait(&link->ssh, EXIT_MS);
     rf_autofree char *log = rf_child_text(link->ssh.log);
-    const char *cause = strstr(log, prefix) ? strstr(log, prefix) + strlen(prefix) : log;
+    const char *cause = rf_error_in_output(log) ?: log;
     return rf_fail(err, RF_FAILED, "lost the connection to %s%s%.*s", rf_copy_standby(link->guest), *cause ? ": " : "",
                    (int)strcspn(cause, "\r\n"), cause);
 }

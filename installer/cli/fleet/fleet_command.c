@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/cli/fleet/fleet_command.h"
 
+#include "base/core/error_prefix.h"
 #include "base/core/memory.h"
 #include "installer/cli/json_output.h"
 #include "installer/fleet/rollout.h"
@@ -85,7 +86,7 @@ bool rf_fleet_confirm(const char *question, const char *option)
     char answer[16] = "";
     fflush(stdout);
     if (!isatty(STDIN_FILENO)) {
-        fprintf(stderr, "richtfest: error: nothing was changed; without a terminal, confirm with %s\n", option);
+        fprintf(stderr, RF_ERROR_PREFIX "nothing was changed; without a terminal, confirm with %s\n", option);
         return false;
     }
     fprintf(stderr, "%s [y/N] ", question);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest user import. */
+#include "base/core/error_prefix.h"
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "installer/cli/json_output.h"
@@ -131,7 +132,7 @@ static void print_text(const char *path, const json_t *file, const struct rf_use
     print_rows(path, json_object_get(file, "skipped"), "skipped");
     print_rows(path, json_object_get(file, "problems"), "invalid");
     if (is_refused(file, options))
-        fputs("richtfest: error: nothing was imported; correct these rows, or add --skip-invalid\n", stderr);
+        fputs(RF_ERROR_PREFIX "nothing was imported; correct these rows, or add --skip-invalid\n", stderr);
     else if (options->print)
         print_settings(json_object_get(file, "users"));
     else
