@@ -1,22 +1,18 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/move/transfer.h"
 
-#include "base/core/error_prefix.h"
 #include "base/core/file.h"
 #include "base/core/memory.h"
-#include "base/core/units.h"
-#include "base/run/child.h"
-#include "postinstall/cluster/rpc.h"
+#include "postinstall/cluster/disk_stream.h"
 #include "postinstall/model/pool_room.h"
 
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
 
-enum { CHUNK = 1 << 20, MESSAGE_MAX = 4096, THROTTLE_MS = 10, END_MS = 10 * 60 * 1000 };
+enum { CHUNK = 1 << 20, END_MS = 10 * 60 * 1000 };
 
 struct extent {
     uint64_t offset, length;
@@ -32,7 +28,7 @@ struct sender {
     struct rf_move *move;
     char *buffer;
     uint64_t sent, total; /* without holes */
-    double started;
+    struct rf_pacer pacer;
 };
 
 static int send_extent(const struct sender *sender, const struct image *image, off_t offset, size_t length,
@@ -45,15 +41,18 @@ static int send_extent(const struct sender *sender, const struct image *image, o
     return 0;
 }
 
-static void pace(struct sender *sender, size_t bytes)
+static int proceed(void *move, rf_error **err)
 {
-    const uint64_t bandwidth = sender->move->request->bandwidth;
+    return rf_move_proceed(move, err);
+}
+
+static int pace(struct sender *sender, size_t bytes, rf_error **err)
+{
     sender->sent += bytes;
     if (sender->total < sender->sent)
         sender->total = sender->sent;
     rf_step_progress(sender->move->env, sender->sent, sender->total, "bytes");
-    while (bandwidth && (double)sender->sent > (rf_now() - sender->started) * (double)bandwidth)
-        usleep(THROTTLE_MS * 1000);
+    return rf_pacer_wait(&sender->pacer, bytes, sender->move->request->bandwidth, err);
 }
 
 static int send_file(struct sender *sender, const struct image *image, off_t size, rf_error **err)
@@ -70,10 +69,9 @@ static int send_file(struct sender *sender, const struct image *image, off_t siz
             pread(image->disk, sender->buffer, end - offset < CHUNK ? (size_t)(end - offset) : CHUNK, offset);
         if (got <= 0)
             return rf_fail_errno(err, RF_FAILED, got < 0 ? errno : ENODATA, "cannot read %s", image->path);
-        if (rf_move_proceed(sender->move, err) < 0 || send_extent(sender, image, offset, (size_t)got, err) < 0)
+        if (send_extent(sender, image, offset, (size_t)got, err) < 0 || pace(sender, (size_t)got, err) < 0)
             return -1;
         offset += got;
-        pace(sender, (size_t)got);
     }
     return send_extent(sender, image, size, 0, err);
 }
@@ -81,9 +79,8 @@ static int send_file(struct sender *sender, const struct image *image, off_t siz
 static FILE *open_stream(const struct rf_move *move, size_t index, struct rf_child *ret_ssh, rf_error **err)
 {
     rf_autofree char *number = index ? rf_format("%zu", index) : NULL;
-    const char *const *argv = RF_ARGV("ssh", "-F", RF_CLUSTER_SSH_CONFIG, "-e", "none", "--", rf_move_text(move, "to"),
-                                      "move-receive", move->name, rf_move_text(move, "id"), number);
-    if (rf_child_start(&(struct rf_child_command){.argv = argv, .feed = true}, ret_ssh, err) < 0)
+    const char *const *words = RF_ARGV("move-receive", move->name, rf_move_text(move, "id"), number);
+    if (rf_disk_stream_open(rf_move_text(move, "to"), words, false, ret_ssh, err) < 0)
         return NULL;
     FILE *stream = fdopen(ret_ssh->in, "w");
     if (stream)
@@ -91,15 +88,6 @@ static FILE *open_stream(const struct rf_move *move, size_t index, struct rf_chi
     else
         rf_fail_errno(err, RF_FAILED, errno, "cannot write to ssh");
     return stream;
-}
-
-static int fail_remote(const struct rf_move *move, int messages, rf_error **err)
-{
-    char text[MESSAGE_MAX] = "";
-    if (pread(messages, text, sizeof(text) - 1, 0) <= 0)
-        return rf_fail(err, RF_FAILED, "lost the connection to %s", rf_move_text(move, "to"));
-    const char *cause = rf_error_in_output(text) ?: text;
-    return rf_fail(err, RF_FAILED, "%s: %.*s", rf_move_text(move, "to"), (int)strcspn(cause, "\r\n"), cause);
 }
 
 static int send_disk(struct sender *sender, size_t index, rf_error **err)
@@ -112,7 +100,6 @@ static int send_disk(struct sender *sender, size_t index, rf_error **err)
     rf_autofd int disk = open(path, O_RDONLY | O_CLOEXEC);
     if (disk < 0 || fstat(disk, &file) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot open %s", path);
-    signal(SIGPIPE, SIG_IGN);
     FILE *stream = open_stream(move, index, &ssh, err);
     if (!stream)
         return -1;
@@ -124,7 +111,7 @@ static int send_disk(struct sender *sender, size_t index, rf_error **err)
     if (rf_move_proceed(move, err) < 0)
         return -1;
     if (!local)
-        return error || !succeeded ? fail_remote(move, ssh.log, err) : 0;
+        return error || !succeeded ? rf_disk_stream_fail(rf_move_text(move, "to"), &ssh, err) : 0;
     if (err)
         *err = RF_STEAL(error);
     return -1;
@@ -134,7 +121,7 @@ int rf_transfer_send(struct rf_move *move, rf_error **err)
 {
     const size_t count = rf_move_disk_count(move->journal);
     rf_autofree char *buffer = rf_alloc(CHUNK);
-    struct sender sender = {.move = move, .buffer = buffer, .started = rf_now()};
+    struct sender sender = {.move = move, .buffer = buffer, .pacer = {.proceed = proceed, .data = move}};
     for (size_t i = 0; i < count; i++) {
         rf_autofree char *path = rf_move_disk(move, i);
         sender.total += rf_pool_taken_by(path);

@@ -1,23 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/replication/link.h"
 
-#include "base/core/error_prefix.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
-#include "postinstall/cluster/rpc.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/role.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
-#include <string.h>
-#include <sys/param.h>
 
 #define CHECK_SECONDS 0.25
-#define BURST_SECONDS 0.1 /* of unused bandwidth may be caught up */
-
-enum { PAUSE_MS = 10, EXIT_MS = 5000 };
 
 uint64_t rf_link_rate(const struct rf_node_guest *guest)
 {
@@ -43,11 +35,10 @@ static int check(void *data, rf_error **err)
 
 int rf_link_open(struct rf_link *link, rf_error **err)
 {
-    const char *const *argv = RF_ARGV("ssh", "-F", RF_CLUSTER_SSH_CONFIG, "-e", "none", "--",
-                                      rf_copy_standby(link->guest), "copy-receive", link->guest->asked->name);
-    signal(SIGPIPE, SIG_IGN);
-    if (rf_child_start(&(struct rf_child_command){.argv = argv, .feed = true, .stream = true}, &link->ssh, err) < 0)
+    const char *const *words = RF_ARGV("copy-receive", link->guest->asked->name);
+    if (rf_disk_stream_open(rf_copy_standby(link->guest), words, true, &link->ssh, err) < 0)
         return -1;
+    link->pacer = (struct rf_pacer){.proceed = check, .data = link};
     link->stream = (struct rf_stream){.in = link->ssh.out, .out = link->ssh.in, .waiting = check, .data = link};
     if (fcntl(link->ssh.in, F_SETFL, O_NONBLOCK) < 0 || fcntl(link->ssh.out, F_SETFL, O_NONBLOCK) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot configure the pipes to ssh");
@@ -66,38 +57,18 @@ static int fail_refused(struct rf_link *link, const struct rf_frame *frame, rf_e
                    rf_json_string(reply, "error") ?: "invalid reply");
 }
 
-static int fail_disconnected(struct rf_link *link, rf_error **err)
-{
-    rf_child_wait(&link->ssh, EXIT_MS);
-    rf_autofree char *log = rf_child_text(link->ssh.log);
-    const char *cause = rf_error_in_output(log) ?: log;
-    return rf_fail(err, RF_FAILED, "lost the connection to %s%s%.*s", rf_copy_standby(link->guest), *cause ? ": " : "",
-                   (int)strcspn(cause, "\r\n"), cause);
-}
-
 /* Takes `error` over. A broken pipe says less than what the standby or ssh has left behind. */
 static int explain(struct rf_link *link, rf_error *error, rf_error **err)
 {
     rf_autoerror rf_error *own = error;
     struct rf_frame frame;
     if (link->stream.broken)
-        return rf_stream_next(&link->stream, &frame, NULL) == 0 ? fail_refused(link, &frame, err)
-                                                                : fail_disconnected(link, err);
+        return rf_stream_next(&link->stream, &frame, NULL) == 0
+                   ? fail_refused(link, &frame, err)
+                   : rf_disk_stream_fail(rf_copy_standby(link->guest), &link->ssh, err);
     if (err)
         *err = RF_STEAL(own);
     return -1;
-}
-
-static int pace(struct rf_link *link, uint64_t bytes, rf_error **err)
-{
-    if (check(link, err) < 0)
-        return -1;
-    link->free_at =
-        MAX(link->free_at, rf_now() - BURST_SECONDS) + (link->rate ? (double)bytes / (double)link->rate : 0);
-    for (; rf_now() < link->free_at; usleep(PAUSE_MS * 1000))
-        if (check(link, err) < 0)
-            return -1;
-    return 0;
 }
 
 int rf_link_send(struct rf_link *link, struct rf_frame frame, const void *payload, rf_error **err)
@@ -106,7 +77,9 @@ int rf_link_send(struct rf_link *link, struct rf_frame frame, const void *payloa
     const uint64_t before = link->stream.sent;
     if (rf_stream_send(&link->stream, frame, payload, &error) < 0)
         return explain(link, error, err);
-    return pace(link, link->stream.sent - before, err);
+    if (check(link, err) < 0) /* also updates the rate */
+        return -1;
+    return rf_pacer_wait(&link->pacer, link->stream.sent - before, link->rate, err);
 }
 
 int rf_link_send_json(struct rf_link *link, enum rf_frame_type type, const json_t *message, rf_error **err)

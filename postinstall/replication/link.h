@@ -2,8 +2,8 @@
 /* The source's connection to the standby: the stream over the cluster's SSH service, within the rate limit. */
 #pragma once
 
-#include "base/run/child.h"
 #include "base/run/step.h"
+#include "postinstall/cluster/disk_stream.h"
 #include "postinstall/model/node.h"
 #include "postinstall/replication/stream.h"
 
@@ -16,7 +16,8 @@ struct rf_link {
     struct rf_child ssh;
     struct rf_stream stream;
     uint64_t rate;
-    double checked, free_at;
+    double checked;
+    struct rf_pacer pacer;
 };
 
 /* Starts the receiver on the guest's standby. */
