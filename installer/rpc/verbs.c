@@ -17,7 +17,6 @@
 #include "postinstall/ha/replicas.h"
 #include "postinstall/model/revocations.h"
 #include "postinstall/office/enforce.h"
-#include "postinstall/office/login.h"
 #include "postinstall/update/turn.h"
 
 static int enforce_revocations(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
@@ -36,7 +35,7 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = "update", .handle = rf_verb_update},
     {.name = "share", .handle = rf_verb_share},
     {.name = "validate", .handle = rf_verb_validate},
-    {.name = "backup-keys", .handle = rf_verb_backup_keys},
+    {.name = RF_BACKUP_KEYS_VERB, .handle = rf_verb_backup_keys},
     {.name = "status", .handle = rf_verb_status},
     {.name = "ticket", .handle = rf_verb_ticket},
     {.name = "admit", .handle = rf_verb_admit},

@@ -155,6 +155,14 @@ static int fail_asking(const rf_cluster *cluster, rf_error **err)
     return rf_wrap(err, "asking the leader (if it is off, run `richtfest cluster takeover --leader-is-off`)");
 }
 
+int rf_leader_ask(const rf_cluster *cluster, rf_runner *runner, const char *verb, const json_t *args, rf_error **err)
+{
+    rf_autojson json_t *version = NULL;
+    if (rf_rpc(cluster, runner, cluster->leader, &(struct rf_rpc_call){verb, args, COMMIT_SECONDS}, &version, err) < 0)
+        return fail_asking(cluster, err);
+    return rf_cluster_pull(cluster, runner, cluster->leader, version, err);
+}
+
 int rf_leader_submit(const rf_cluster *cluster, rf_runner *runner, const char *verb, rf_edit *edit, const json_t *args,
                      rf_error **err)
 {
@@ -165,9 +173,7 @@ int rf_leader_submit(const rf_cluster *cluster, rf_runner *runner, const char *v
         return -1;
     if (fresh->leader == fresh->self)
         return rf_leader_commit(&request, edit, &version, err);
-    if (rf_rpc(fresh, runner, fresh->leader, &(struct rf_rpc_call){verb, args, COMMIT_SECONDS}, &version, err) < 0)
-        return fail_asking(fresh, err);
-    return rf_cluster_pull(fresh, runner, fresh->leader, version, err);
+    return rf_leader_ask(fresh, runner, verb, args, err);
 }
 
 int rf_leader_seize(const rf_cluster *cluster, rf_runner *runner, const json_t *answers, rf_error **err)

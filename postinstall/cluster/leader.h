@@ -19,6 +19,9 @@ int rf_cluster_majority(const rf_cluster *cluster, const json_t *answers, const 
 /* Runs `edit` on this node, which must be the leader, and distributes the result. The body of a verb. */
 int rf_leader_commit(const struct rf_rpc_request *request, rf_edit *edit, json_t **ret_version, rf_error **err);
 
+/* Calls `verb` on the leader, and fetches the bundle whose version it returns, if any. */
+int rf_leader_ask(const rf_cluster *cluster, rf_runner *runner, const char *verb, const json_t *args, rf_error **err);
+
 /* From any member: commits here if this node leads, else calls `verb`, which commits the same edit on the leader.
  * On success this node has the result. */
 int rf_leader_submit(const rf_cluster *cluster, rf_runner *runner, const char *verb, rf_edit *edit, const json_t *args,
