@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* The end of a guest's first boot: no seed, no secrets, comes up with the node. */
+#include "postinstall/guest/settle.h"
+
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
@@ -7,7 +9,6 @@
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/grow.h"
 #include "postinstall/guest/seed_read.h"
-#include "postinstall/guest/settle.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/domain_xml.h"
 #include "postinstall/libvirt/installer_drive.h"
