@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`guest move` and `cluster drain` between two containers with the image's libvirt and QEMU."""
 
+import contextlib
 import json
 import os
 import re
@@ -39,6 +40,13 @@ AUTOMATIC = "richtfest-2026-01-01T00-00-00Z-define"
 NVRAM = "/var/lib/libvirt/qemu/nvram/box_VARS.fd"
 UEFI = ("<loader readonly='yes' type='pflash'>/usr/share/OVMF/OVMF_CODE_4M.fd</loader>"
         f"<nvram template='/usr/share/OVMF/OVMF_VARS_4M.fd'>{NVRAM}</nvram>")
+HOLDING_SSH = """#!/bin/sh
+case "$*" in *move-receive*)
+    touch /run/held
+    while [ -e /run/hold ]; do sleep 0.1; done
+esac
+exec /usr/bin/ssh "$@"
+"""
 MODES = pytest.mark.parametrize("flags", [[], ["--offline"]], ids=["live", "offline"])
 
 
@@ -117,6 +125,21 @@ def begin_slow_move(caller, target, *flags):
     return move
 
 
+@contextlib.contextmanager
+def held_offline_move(source, target):
+    """Yields the command once it has begun to copy a disk. The copy cannot proceed before the block ends."""
+    wrapper = "/usr/local/bin/ssh"
+    source.run("install", "/dev/stdin", wrapper, input=HOLDING_SSH)
+    source.path("/run/hold").touch()
+    try:
+        move = source.spawn("richtfest", "guest", "move", "box", target.name, "--offline")
+        wait_for(lambda: move.poll() is not None or source.path("/run/held").exists(), "the copy")
+        assert move.poll() is None, move.stdout.read()
+        yield move
+    finally:
+        source.run("rm", "-f", wrapper, "/run/hold", "/run/held")
+
+
 def send(move, number):
     """To the command, which is the child of nsenter."""
     with open(f"/proc/{move.pid}/task/{move.pid}/children", encoding="ascii") as children:
@@ -141,11 +164,11 @@ def test_a_running_guest_moves_there_and_back(pair):
 def test_a_copy_outlives_its_session_and_frees_the_node_lock(pair):
     source, target = pair.ends("box")
     target.virsh("define", "/dev/stdin", input=source.virsh("dumpxml", "--inactive", "box"))  # as after a deployment
-    move = begin_slow_move(source, target, "--offline")
-    source.run("flock", "--nonblock", "/run/richtfest/lock", "true")
-    send(move, signal.SIGHUP)
-    move.communicate()
-    again = source.richtfest("guest", "move", "box", target.name, check=False)
+    with held_offline_move(source, target) as move:
+        source.run("flock", "--nonblock", "/run/richtfest/lock", "true")
+        send(move, signal.SIGHUP)
+        move.communicate()
+        again = source.richtfest("guest", "move", "box", target.name, check=False)
     assert again.returncode == 2 and f"systemctl stop {UNIT}" in again.stdout, again.stdout
     wait_for(lambda: source.run("systemctl", "is-active", UNIT, check=False).returncode, "the end of the move", pause=1)
     pair.sync()
