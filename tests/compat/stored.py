@@ -1,24 +1,33 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Records what a release stores: backups, and a cluster's state with an unused ticket. Run it as root, after make iso.
+"""Records what a release stores, as releases/COMMIT/test-only-PART.tar.gz. Run it as root, after make iso.
 
-    tests/compat/stored.py COMMIT SOURCE_TREE/build/richtfest
+    tests/compat/stored.py COMMIT build/releases/COMMIT/build/richtfest PART...
 
-The archives in releases/COMMIT hold keys that were made for this recording and protect nothing.
-tests/lab/test_release_backups.py and tests/network/test_members_release.py open them with today's program.
+    backups     both backup formats, with firmware state             tests/lab/test_release_backups.py
+    cluster     a cluster's state and an unused ticket               tests/network/test_members_release.py
+    replica     a standby with a guest's replica                     tests/lab/test_release_state.py
+    restores    an interrupted restore, and the installer's mark     tests/lab/test_release_state.py
+    records     user records, a fleet request and the audit log      tests/lab/test_release_state.py
+
+The archives hold keys that were made for this recording and protect nothing.
 """
 
 import contextlib
 import glob
+import json
 import os
 import subprocess
 import sys
 import tempfile
+import time
 from pathlib import Path
+from typing import Any
 
 HERE = Path(__file__).resolve().parent
 STATE, POOL = "/var/lib/richtfest", "/var/lib/libvirt/images"
 BACKUPS, CLUSTER = "test-only-backups.tar.gz", "test-only-cluster.tar.gz"
+REPLICA, RESTORES, RECORDS = (f"test-only-{part}.tar.gz" for part in ("replica", "restores", "records"))
 MIB = 1 << 20
 # `box` is stored in format 1, and `erp` in format 2.
 GUESTS = """backup: {repository: /srv/backup}
@@ -31,6 +40,25 @@ guests:
 DISKS = ("box", "erp", "erp.disk2")
 FIRMWARE = "cd /var/lib/libvirt; sha256sum qemu/nvram/box* swtpm/*/*/*.permall"
 CLUSTER_GUESTS = ("{name: web, recipe: debian}", "{name: box, recipe: debian, node: n2}")
+BOX_DISKS = ("box", "box.disk2")
+BOX = """guests:
+  - {name: box, recipe: custom, cores: 1, memory: 128 MiB, disk: 1 GiB, data_disks: [{size: 1 GiB}],
+     settings: {health: running, firmware: bios}%s}
+"""
+FLEET = "access: {fleet: true}\n"
+OFFICE = """access:
+  fleet: true
+  vpn:
+    endpoint: n1.test.example
+    peers: [{name: lost, public_key: "xTIBA5rboUvnH4htodjb6e697QjLERt1NAB4mZqp8Dg="}]
+directories:
+  - {name: office, realm: corp.example, server: dc01.corp.example, address: 192.0.2.50, ou: Hosted, ca: %s}
+"""
+# Keeps a copy of each request that the workstation sends.
+COPYING_SSH = """#!/bin/sh
+case "$*" in *"fleet serve"*) tee "$(mktemp "$HOME/request.XXXXXX")" | /usr/bin/ssh "$@"; exit; esac
+exec /usr/bin/ssh "$@"
+"""
 
 
 def archives(name: str) -> list[Path]:
@@ -68,7 +96,7 @@ def record_backups(program: str, scratch: Path, archive: Path) -> None:
         archive.write_bytes(node.path("/root/archive").read_bytes())
 
 
-def record_cluster(scratch: Path, archive: Path) -> None:
+def record_cluster(_program: str, scratch: Path, archive: Path) -> None:
     """n1 and n2 are members, `web` is provisioned, and n3 has a ticket."""
     import members
 
@@ -94,16 +122,137 @@ def record_cluster(scratch: Path, archive: Path) -> None:
                    check=True)
 
 
-def main(release: str, program: str) -> None:
+def pack(archive: Path, folder: Path, *names: str) -> None:
+    subprocess.run(["tar", "--format=pax", "--sparse", "--exclude=*/backup/cache", "-czf", archive, "-C", folder,
+                    *names], check=True)
+
+
+def keep(node: Any, folder: Path, *paths: str) -> None:
+    """Copies files of a container to the same paths below `folder`."""
+    folder.mkdir()
+    subprocess.run(["cp", "-a", "--parents", *(path[1:] for path in paths), folder], cwd=node.folder / "upper",
+                   check=True)
+
+
+def import_box(node: Any) -> None:
+    for name in BOX_DISKS:
+        node.path(f"/root/{name}").write_bytes(disk_content(name, 1))
+    node.run("richtfest", "guest", "import", "box", *(f"/root/{name}" for name in BOX_DISKS))
+    node.run("richtfest", "apply", "--node")
+
+
+def advance_box(node: Any) -> None:
+    """Stops the guest and turns its disks into generation 2."""
+    node.virsh("destroy", "box")
+    for name in BOX_DISKS:
+        node.path("/root/start").write_bytes(disk_content(name, 2)[:1024])
+        node.run("qemu-io", "-c", "write -s /root/start 0 1024", f"{POOL}/{name}.qcow2")
+
+
+def record_replica(program: str, scratch: Path, archive: Path) -> None:
+    """The standby n2 after a first transfer and an increment, which brought generation 2."""
+    from richtfest_lab.nodes.container_site import Site
+
+    with Site() as site:
+        site.open(str(scratch))
+        n1 = site.add(1, program, site.profile(1) + BOX % ", replicate: {to: n2, every: 1h}")
+        n2 = site.add(2, program, site.profile(2))
+        for node in (n1, n2):
+            node.stored("/etc/systemd/system/richtfest-replicate@.service.d/bench.conf").write_text(
+                "[Unit]\nConditionPathExists=/nonexistent\n")
+            node.start()
+        n1.run("richtfest", "apply", "--node")
+        n1.run("richtfest", "cluster", "ticket", "n2", "--output", "/root/ticket")
+        n2.run("richtfest", "cluster", "join", "-", input=n1.path("/root/ticket").read_text())
+        n2.run("richtfest", "apply", "--node")
+        import_box(n1)
+        for node in (n1, n2):
+            node.run("richtfest", "cluster", "sync")
+        n1.run("richtfest", "guest", "replicate", "box")
+        advance_box(n1)
+        n1.run("richtfest", "guest", "replicate", "box")
+        n2.run("richtfest", "cluster", "sync")
+        keep(n2, scratch / "standby", STATE, f"{POOL}/copies")
+    pack(archive, scratch, "standby")
+
+
+def record_restores(program: str, scratch: Path, archive: Path) -> None:
+    """A repository with two generations, and two nodes that are to get the first: `interrupted` has restored its boot
+    disk but not its data disk, and `reinstalled` has not booted yet."""
+    from richtfest_lab.network import rest_server
+    from richtfest_lab.nodes.container_site import REPOSITORY
+    from richtfest_lab.nodes.release_site import StandaloneSite, interrupt_restore
+
+    shared = f"backup: {{repository: '{REPOSITORY}', test: never}}\n" + BOX % ""
+    with StandaloneSite() as site:
+        site.open(str(scratch))
+        node = site.add(1, program, site.profile(1) + shared)
+        node.start()
+        import_box(node)
+        node.run("richtfest", "backup", "login", input=rest_server.CREDENTIALS)
+        node.run("richtfest", "backup", "run")
+        node.run("richtfest", "state", "export", "/root/export")
+        export = node.path("/root/export").read_text()
+        time.sleep(61 - time.time() % 60)  # node.restore.before has whole minutes
+        site.before = time.strftime("%Y-%m-%d %H:%M", time.gmtime())
+        advance_box(node)
+        node.run("richtfest", "backup", "run")
+        first = json.loads(node.run("richtfest", "backup", "list", "box", "--json").stdout)[0]["id"]
+        interrupt_restore(site, node, "box", first)
+        keep(node, scratch / "interrupted", STATE, POOL)
+        site.lose_all()
+        keep(site.reinstall(1, program, shared, export), scratch / "reinstalled", STATE)
+    (scratch / "snapshot").write_text(first)
+    pack(archive, scratch, "restic/customer", "snapshot", "interrupted", "reinstalled")
+
+
+def record_records(program: str, scratch: Path, archive: Path) -> None:
+    """A workstation has changed the time zone of before.yaml with `request`. Then joerg and a device were revoked."""
+    from richtfest_lab.nodes.release_site import StandaloneSite
+    from richtfest_lab.nodes.workstation import Workstation
+
+    with StandaloneSite() as site:
+        site.open(str(scratch))
+        before = site.profile(1) + FLEET
+        after = before.replace("  id: n1\n", "  id: n1\n  timezone: Asia/Tokyo\n")
+        node = site.add(1, program, before)
+        node.start()
+        node.run("richtfest", "apply", "--node")
+        station = Workstation(scratch / "home", program, "admin", site.key, site.world)
+        (station.directory / "n1.yaml").write_text(after)
+        station.route("n1.test.example", "192.0.2.1")
+        station.trust("n1")
+        (station.home / "ssh").write_text(COPYING_SSH)
+        (station.home / "ssh").chmod(0o755)
+        station.environment["PATH"] = f"{station.home}:{os.environ['PATH']}"
+        station.run("apply", "--yes", "--timeout=120")
+        (request,) = (path for path in station.home.glob("request.*") if '"apply"' in path.read_text())
+        request.rename(scratch / "request")
+        (scratch / "before.yaml").write_text(before)
+
+        ca = subprocess.check_output(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", "/dev/null",
+                                      "-subj", "/CN=office", "-days", "36500"], text=True)
+        node.path(f"{STATE}/profile.yaml").write_text(after.replace(FLEET, OFFICE % json.dumps(ca)))
+        for words in (("user", "disable", "joerg"), ("vpn", "revoke", "lost")):
+            print(node.run("richtfest", *words, check=False).stdout)
+        (scratch / "audit.json").write_text(node.run("richtfest", "audit", "--json", "--limit=10000").stdout)
+        keep(node, scratch / "node", STATE)
+    pack(archive, scratch, "node", "request", "before.yaml", "audit.json")
+
+
+RECORDERS = {"backups": record_backups, "cluster": record_cluster, "replica": record_replica,
+             "restores": record_restores, "records": record_records}
+
+
+def main(release: str, program: str, parts: list[str]) -> None:
     os.environ["RF_PROGRAM"] = program
     sys.path += [str(HERE.parent / "lab"), str(HERE.parent / "network")]
-    with tempfile.TemporaryDirectory() as scratch:
-        record_cluster(Path(scratch), HERE / "releases" / release / CLUSTER)
-    with tempfile.TemporaryDirectory() as scratch:
-        record_backups(program, Path(scratch), HERE / "releases" / release / BACKUPS)
+    for part in parts:
+        with tempfile.TemporaryDirectory() as scratch:
+            RECORDERS[part](program, Path(scratch), HERE / "releases" / release / f"test-only-{part}.tar.gz")
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 3:
+    if len(sys.argv) < 4 or not set(sys.argv[3:]) <= RECORDERS.keys():
         sys.exit(__doc__)
-    main(sys.argv[1], os.path.abspath(sys.argv[2]))
+    main(sys.argv[1], os.path.abspath(sys.argv[2]), sys.argv[3:])

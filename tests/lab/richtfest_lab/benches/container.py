@@ -21,6 +21,7 @@ PATIENCE = 300
 ENVIRONMENT = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin", "HOME": "/root", "LC_ALL": "C.UTF-8"}
 QEMU_CONF = 'security_driver = "none"\ncgroup_controllers = []\nnamespaces = []\nremember_owner = 0\n'
 TOP, HERE = pathlib.Path(host.TOP), pathlib.Path(__file__).parent
+LAST_RELEASE = TOP / "build/releases/da8cf7a7"  # tests/compat/build_release.sh builds it
 VOLUMES = ("/var/lib/richtfest", "/var/lib/libvirt/images")
 RUNNING = ("starting", "running", "degraded")
 LOGIND = ("org.freedesktop.login1", "/org/freedesktop/login1", "org.freedesktop.login1.Manager")
@@ -34,9 +35,13 @@ STARTED_BY_THE_NODE = ("richtfest-apply.service", "richtfest-cluster-sync.servic
 MANUAL = "[Unit]\nConditionPathExists=/etc/bench/automatic\n"
 # What the ISO build and the installer would have done. The network namespace outlives a reboot, unlike a kernel.
 BOOT = """
-if [ ! -e /etc/bench/installed ]; then
+if [ ! -e /etc/bench/deployed ]; then
+    systemctl --quiet unmask {enable}
     systemctl --quiet enable {enable}
     systemctl --quiet mask {mask}
+    touch /etc/bench/deployed
+fi
+if [ ! -e /etc/bench/installed ]; then
     : >/etc/fstab
     rm -f /etc/machine-id; systemd-machine-id-setup 2>/dev/null
     touch /etc/bench/installed
@@ -86,8 +91,13 @@ def own_cgroup():
     return pathlib.Path(top, found[1])
 
 
-def units(name):
-    return re.findall(r"^[^#\s]+", (TOP / "image/data" / name).read_text(), re.M)
+def source_tree(program):
+    """The tree whose units, hooks and recipes belong to the program."""
+    return LAST_RELEASE if pathlib.Path(program).is_relative_to(LAST_RELEASE) else TOP
+
+
+def units(tree, name):
+    return re.findall(r"^[^#\s]+", (tree / "image/data" / name).read_text(), re.M)
 
 
 def installer_file(path):
@@ -106,17 +116,14 @@ def copy_tree(source, target):
 
 
 class Container:
-    """An existing folder is used as it is, with the program and static files of this tree."""
+    """An existing folder is used as it is, with the program and the static files of its tree."""
 
     init = ("/usr/lib/systemd/systemd", "--log-target=journal", "--show-status=no")
     options = ()  # of systemd-nspawn
 
     def __init__(self, name, folder, program):
         self.prepare(name, pathlib.Path(folder) / name, node_root())
-        copy_tree(TOP / "image/data/root", self.folder / "upper")
-        copy_tree(TOP / "postinstall/recipes", self.stored("/usr/share/richtfest/recipes"))
-        copy_tree(TOP / "image/data/guest-root/usr/lib/richtfest", self.stored("/usr/share/richtfest/guest"))
-        self.install(program, "/usr/bin/richtfest")
+        self._install_system(program)
         self.stored("/etc/libvirt/qemu.conf").write_text(QEMU_CONF)
         self.stored("/etc/libvirt/libvirtd.conf").write_text(f'host_uuid = "{uuid.uuid4()}"\n')
         self.stored("/etc/hostname").write_text(f"{name}\n")
@@ -127,11 +134,29 @@ class Container:
             self.stored(path).chmod(mode)
         for unit in STARTED_BY_THE_NODE:
             self.stored(f"/etc/systemd/system/{unit}.d/bench.conf").write_text(MANUAL)
-        self.at_boot("install", BOOT.format(enable=" ".join(units("node.enable")),
-                                            mask=" ".join([*units("node.mask"), *NEED_HARDWARE])))
         self.options = [f"--bind={self.stored(path + '/file').parent}:{path}" for path in VOLUMES]
         self.options += ["--system-call-filter=pidfd_getfd"]  # a stalled move closes QEMU's connections with it
         self.options += ["--bind=/dev/fuse"] * os.path.exists("/dev/fuse")
+
+    def _install_system(self, program):
+        tree = self.tree = source_tree(program)
+        copy_tree(tree / "image/data/root", self.folder / "upper")
+        copy_tree(tree / "postinstall/recipes", self.stored("/usr/share/richtfest/recipes"))
+        copy_tree(tree / "image/data/guest-root/usr/lib/richtfest", self.stored("/usr/share/richtfest/guest"))
+        self.install(program, "/usr/bin/richtfest")
+        self.at_boot("install", BOOT.format(enable=" ".join(units(tree, "node.enable")),
+                                            mask=" ".join([*units(tree, "node.mask"), *NEED_HARDWARE])))
+
+    def upgrade(self, program):
+        """Reboots with another program and its static files. Unlike `root deploy`, it keeps the rest of the system."""
+        self.shut_down()
+        static = self.tree / "image/data/root"
+        for path in static.rglob("*"):
+            if not path.is_dir():
+                self.stored(str(path.relative_to(static))).unlink(missing_ok=True)
+        self.stored("/etc/bench/deployed").unlink()
+        self._install_system(program)
+        self.start()
 
     def prepare(self, name, folder, lower):
         host.need("systemd-nspawn", "systemd-container")

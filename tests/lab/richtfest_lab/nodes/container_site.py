@@ -14,7 +14,7 @@ import subprocess
 import sys
 
 from richtfest_lab import host
-from richtfest_lab.benches.container import Container, copy_tree, ip, node_root, wait_for
+from richtfest_lab.benches.container import Container, copy_tree, ip, node_root, source_tree, wait_for
 from richtfest_lab.inputs.keys import Key
 from richtfest_lab.network import rest_server
 from richtfest_lab.nodes.container_node import ARRAYS, POOL, STATE
@@ -35,12 +35,13 @@ cluster: {{id: n1, nodes: [{{id: n1, endpoint: 192.0.2.1}}, {{id: n2, endpoint: 
 
 def build_restore_steps(program: str, folder: pathlib.Path) -> pathlib.Path:
     """Links restore_steps.c with the library that `program` was made from."""
-    flags = subprocess.run(["make", "-s", "--eval=flags: ; @echo $(CPPFLAGS) $(LIBS)", "flags"], cwd=host.TOP,
+    tree = source_tree(program)
+    flags = subprocess.run(["make", "-s", "--eval=flags: ; @echo $(CPPFLAGS) $(LIBS)", "flags"], cwd=tree,
                            check=True, stdout=subprocess.PIPE, text=True).stdout
-    source = pathlib.Path(__file__).with_name("restore_steps.c")
+    source = tree / "tests/lab/richtfest_lab/nodes/restore_steps.c"
     library = pathlib.Path(program).with_name("librichtfest.a")
     subprocess.run([host.need("gcc", "gcc"), "-o", folder / "restore_steps", source, library, *shlex.split(flags)],
-                   cwd=host.TOP, check=True)
+                   cwd=tree, check=True)
     return folder / "restore_steps"
 
 
