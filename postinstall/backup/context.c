@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/core/private.h"
 #include "base/core/units.h"
 #include "postinstall/backup/keys.h"
 #include "postinstall/backup/series.h"
@@ -33,7 +34,7 @@ static int make_passable(const char *directory, rf_error **err)
 int rf_backup_configured(const rf_node_model *model, rf_error **err)
 {
     if (model->profile->backup.repository)
-        return 0;
+        return rf_private_there(model->root, err);
     return rf_fail(err, RF_BAD_PROFILE, "the node's profile has no `backup` section; see docs/how-to/backup.md");
 }
 

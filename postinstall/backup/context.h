@@ -25,7 +25,7 @@ struct rf_backup {
     double listed;
 };
 
-/* RF_BAD_PROFILE if the profile has no `backup` section. */
+/* RF_BAD_PROFILE if the profile has no `backup` section. Also fails while an encrypted node is locked. */
 int rf_backup_configured(const rf_node_model *model, rf_error **err);
 
 /* Fails if the profile has `backup.read_only`. */
