@@ -24,21 +24,10 @@
     X(get_size)                                                                                                        \
     X(pread)                                                                                                           \
     X(pwrite)                                                                                                          \
-    X(aio_pwrite)                                                                                                      \
-    X(aio_get_direction)                                                                                               \
-    X(poll)                                                                                                            \
     X(zero)                                                                                                            \
     X(flush)                                                                                                           \
     X(shutdown)                                                                                                        \
     X(block_status)
-
-enum { BUFFERS = 4 };
-
-struct buffer {
-    char *bytes;
-    unsigned writes; /* that the server has not answered */
-    int error;       /* of the first that failed; never reset */
-};
 
 /* Loaded on demand: the same program runs on workstations and in rescue systems, which lack the library. */
 struct rf_nbd {
@@ -47,8 +36,6 @@ struct rf_nbd {
     struct nbd_handle *handle;
     uint64_t size;
     char *dirty_context;
-    struct buffer buffers[BUFFERS];
-    size_t current;
     rf_nbd_check *check;
     const void *check_data;
 };
@@ -99,8 +86,6 @@ void rf_nbd_free(rf_nbd *nbd)
         nbd->shutdown(nbd->handle, 0);
         nbd->close(nbd->handle);
     }
-    for (size_t i = 0; i < BUFFERS; i++)
-        free(nbd->buffers[i].bytes);
     free(nbd->dirty_context);
     free(nbd);
 }
@@ -136,52 +121,8 @@ int rf_nbd_zero(rf_nbd *nbd, uint64_t size, uint64_t offset, rf_error **err)
     return nbd->zero(nbd->handle, size, offset, 0) < 0 ? fail(nbd, "write", err) : 0;
 }
 
-static int await_writes(rf_nbd *nbd, const struct buffer *buffer, rf_error **err)
-{
-    while (buffer->writes)
-        if (nbd->poll(nbd->handle, -1) < 0)
-            return fail(nbd, "write", err);
-    return buffer->error ? rf_fail_errno(err, RF_FAILED, buffer->error, "cannot write the disk") : 0;
-}
-
-char *rf_nbd_buffer(rf_nbd *nbd, rf_error **err)
-{
-    nbd->current = (nbd->current + 1) % BUFFERS;
-    struct buffer *buffer = &nbd->buffers[nbd->current];
-    buffer->bytes = buffer->bytes ?: rf_alloc(RF_SEGMENT_BYTES);
-    return await_writes(nbd, buffer, err) < 0 ? NULL : buffer->bytes;
-}
-
-static int written(void *user, int *error)
-{
-    struct buffer *buffer = user;
-    buffer->writes--;
-    buffer->error = buffer->error ?: *error;
-    return 1; /* libnbd may forget the command */
-}
-
-int rf_nbd_write_buffer(rf_nbd *nbd, size_t start, size_t size, uint64_t offset, rf_error **err)
-{
-    struct buffer *buffer = &nbd->buffers[nbd->current];
-    const nbd_completion_callback completion = {.callback = written, .user_data = buffer};
-    buffer->writes++;
-    if (nbd->aio_pwrite(nbd->handle, buffer->bytes + start, size, offset, completion, 0) < 0) {
-        buffer->writes--;
-        return fail(nbd, "write", err);
-    }
-    /* libnbd has no thread that would send the rest. */
-    while (nbd->aio_get_direction(nbd->handle) & LIBNBD_AIO_DIRECTION_WRITE)
-        if (nbd->poll(nbd->handle, -1) < 0)
-            return fail(nbd, "write", err);
-    return 0;
-}
-
-/* The server's flush covers only the writes that it has answered. */
 int rf_nbd_flush(rf_nbd *nbd, rf_error **err)
 {
-    for (size_t i = 0; i < BUFFERS; i++)
-        if (await_writes(nbd, &nbd->buffers[i], err) < 0)
-            return -1;
     return nbd->flush(nbd->handle, 0) < 0 ? fail(nbd, "flush", err) : 0;
 }
 

@@ -27,13 +27,6 @@ int rf_nbd_write(rf_nbd *nbd, const void *bytes, size_t size, uint64_t offset, r
 int rf_nbd_zero(rf_nbd *nbd, uint64_t size, uint64_t offset, rf_error **err);
 int rf_nbd_flush(rf_nbd *nbd, rf_error **err);
 
-/* Waits for an unused buffer of RF_SEGMENT_BYTES, which `nbd` owns. */
-char *rf_nbd_buffer(rf_nbd *nbd, rf_error **err);
-
-/* Writes a part of the latest buffer without waiting for the answer. Such writes must not overlap. If one fails, a
- * later rf_nbd_buffer and every later rf_nbd_flush fail. */
-int rf_nbd_write_buffer(rf_nbd *nbd, size_t start, size_t size, uint64_t offset, rf_error **err);
-
 struct rf_extent {
     uint64_t offset, end;
 };

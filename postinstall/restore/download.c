@@ -11,6 +11,7 @@
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/model/restoring.h"
+#include "postinstall/restore/image_writer.h"
 #include "postinstall/restore/mount.h"
 #include "postinstall/restore/reader.h"
 
@@ -19,7 +20,7 @@
 
 #define OTHER_BACKUP "choose another backup with --at"
 
-enum { CLUSTER = 64 << 10, RECORD_SECONDS = 5, HOLE_SEGMENTS = 256 };
+enum { RECORD_SECONDS = 5, HOLE_SEGMENTS = 256 };
 
 struct download {
     struct rf_backup *backup;
@@ -117,88 +118,79 @@ static int reserve(struct download *self, rf_error **err)
                         &self->share, err);
 }
 
-static int open_image(struct download *self, const char *image, const char *cache, rf_error **err)
+/* Runs in the writer's thread. */
+static int record(const void *data, size_t next, rf_error **err)
 {
-    rf_autofree char *socket = rf_format("%s/nbd", self->stage);
-    if (rf_nbd_serve(socket, RF_ARGV("--format=qcow2", cache, image), NULL, &self->server, err) < 0)
+    const struct download *self = data;
+    return rf_partial_record(self->guest, self->snapshot, next, err);
+}
+
+static int copy_segment(struct download *self, rf_image_writer *writer, uint64_t offset, rf_error **err)
+{
+    const struct rf_segment_part part = {self->next, 0, rf_manifest_length(self->stored.manifest, self->next)};
+    char *segment = rf_image_writer_buffer(writer, err);
+    if (!segment)
         return -1;
-    self->disk = rf_nbd_connect(socket, "", NULL, err);
-    return self->disk ? 0 : -1;
-}
-
-static int close_image(struct download *self, const char *image, rf_error **err)
-{
-    if (rf_nbd_flush(self->disk, err) < 0)
-        return -1;
-    rf_nbd_free(RF_STEAL(self->disk));
-    rf_child_wait(&self->server, -1);
-    rf_child_close(&self->server);
-    return rf_disk_flush(image, err);
-}
-
-static bool is_zero(const char *bytes, size_t size)
-{
-    return !bytes[0] && memcmp(bytes, bytes + 1, size - 1) == 0;
-}
-
-/* Clusters of zeroes stay unallocated. */
-static int write_segment(rf_nbd *disk, const char *segment, uint64_t offset, size_t length, rf_error **err)
-{
-    for (size_t start = 0, end = 0; start < length; start = end += CLUSTER) {
-        while (end < length && !is_zero(segment + end, length - end < CLUSTER ? length - end : CLUSTER))
-            end += CLUSTER;
-        const size_t size = (end < length ? end : length) - start;
-        if (size && rf_nbd_write_buffer(disk, start, size, offset + start, err) < 0)
-            return -1;
+    if (rf_reader_read(self->reader, &self->stored, part, segment, 0) != RF_READ_OK) {
+        rf_autofree char *range = rf_segment_range(self->stored.manifest, part.index);
+        return unreadable(self, range, err);
     }
-    return 0;
+    self->done += part.size;
+    return rf_image_writer_write(writer, part.size, offset, err);
 }
 
-static int record(struct download *self, rf_error **err)
-{
-    return rf_nbd_flush(self->disk, err) < 0 ? -1 : rf_partial_record(self->guest, self->snapshot, self->next, err);
-}
-
-static int write_disk(struct download *self, size_t disk, rf_error **err)
+static int write_disk(struct download *self, size_t disk, const char *image, rf_error **err)
 {
     const rf_manifest *manifest = self->stored.manifest;
     const uint64_t total = rf_manifest_bytes(manifest, 0);
     const size_t first = rf_manifest_first(manifest, disk), end = rf_manifest_first(manifest, disk + 1);
+    rf_autoimagewriter rf_image_writer *writer =
+        rf_image_writer_open(image, rf_manifest_bytes_between(manifest, self->next, end), err);
+    if (!writer)
+        return -1;
     for (double recorded = rf_now(); self->next < end; self->next++) {
-        const struct rf_segment_part part = {self->next, 0, rf_manifest_length(manifest, self->next)};
-        if (!manifest->changed[part.index])
+        if (!manifest->changed[self->next])
             continue;
         if (rf_now() - recorded > RECORD_SECONDS) {
-            if (record(self, err) < 0)
+            if (rf_image_writer_checkpoint(writer, (struct rf_checkpoint){record, self, self->next}, err) < 0)
                 return -1;
             recorded = rf_now();
         }
-        char *segment = rf_nbd_buffer(self->disk, err);
-        if (!segment)
+        if (copy_segment(self, writer, (self->next - first) * RF_SEGMENT_BYTES, err) < 0)
             return -1;
-        if (rf_reader_read(self->reader, &self->stored, part, segment, 0) != RF_READ_OK) {
-            rf_autofree char *range = rf_segment_range(manifest, part.index);
-            return unreadable(self, range, err);
-        }
-        if (write_segment(self->disk, segment, (part.index - first) * RF_SEGMENT_BYTES, part.size, err) < 0)
-            return -1;
-        rf_step_progress(self->backup->env, self->done += part.size, total, "bytes");
+        rf_step_progress(self->backup->env, self->done, total, "bytes");
     }
-    return record(self, err);
+    return rf_image_writer_finish(writer, (struct rf_checkpoint){record, self, self->next}, err);
 }
 
-/* An interruption leaks the clusters that were written after the last flush. */
-static int prepare_image(struct download *self, size_t disk, rf_error **err)
+/* An interruption leaks clusters, and so does writing those again that it had committed but not recorded. */
+static int check_image(struct download *self, const char *image, rf_error **err)
 {
-    rf_runner *runner = self->backup->env->runner;
-    rf_autorunner rf_runner *patient = rf_runner_patient(runner);
-    rf_autofree char *image = rf_partial_image(self->guest, disk);
-    if (!self->next)
-        return rf_disk_create_empty(runner, image, self->stored.manifest->disks[disk], err);
+    rf_autorunner rf_runner *patient = rf_runner_patient(self->backup->env->runner);
     if (rf_run_argv(patient, RF_ARGV("qemu-img", "check", "-q", "-f", "qcow2", "-r", "leaks", image), err) == 0)
         return 0;
     rf_partial_remove(self->guest, NULL);
-    return rf_wrap(err, "the interrupted restore cannot be resumed; the next one starts from the beginning");
+    return -1;
+}
+
+static int prepare_image(struct download *self, size_t disk, rf_error **err)
+{
+    rf_autofree char *image = rf_partial_image(self->guest, disk);
+    if (!self->next)
+        return rf_disk_create_empty(self->backup->env->runner, image, self->stored.manifest->disks[disk], err);
+    if (check_image(self, image, err) < 0)
+        return rf_wrap(err, "the interrupted restore cannot be resumed; the next one starts from the beginning");
+    return 0;
+}
+
+static int fill_image(struct download *self, size_t disk, rf_error **err)
+{
+    rf_autofree char *image = rf_partial_image(self->guest, disk);
+    if (write_disk(self, disk, image, err) < 0)
+        return -1;
+    if (check_image(self, image, err) < 0)
+        return rf_wrap(err, "the restored image is inconsistent and was removed; check the pool's storage");
+    return rf_disk_flush(image, err);
 }
 
 static int write_complete(struct download *self, rf_error **err)
@@ -214,13 +206,29 @@ static int write_complete(struct download *self, rf_error **err)
         if (prepare_image(self, disk, err) < 0)
             return -1;
     self->reader = rf_reader_new(RF_READER_BULK);
-    for (size_t disk = 0; disk < disks; disk++) {
-        rf_autofree char *image = rf_partial_image(self->guest, disk);
-        if (open_image(self, image, "--cache=none", err) < 0 || write_disk(self, disk, err) < 0 ||
-            close_image(self, image, err) < 0)
+    for (size_t disk = 0; disk < disks; disk++)
+        if (fill_image(self, disk, err) < 0)
             return -1;
-    }
     return 0;
+}
+
+static int open_image(struct download *self, const char *image, rf_error **err)
+{
+    rf_autofree char *socket = rf_format("%s/nbd", self->stage);
+    if (rf_nbd_serve(socket, RF_ARGV("--format=qcow2", "--cache=unsafe", image), NULL, &self->server, err) < 0)
+        return -1;
+    self->disk = rf_nbd_connect(socket, "", NULL, err);
+    return self->disk ? 0 : -1;
+}
+
+static int close_image(struct download *self, const char *image, rf_error **err)
+{
+    if (rf_nbd_flush(self->disk, err) < 0)
+        return -1;
+    rf_nbd_free(RF_STEAL(self->disk));
+    rf_child_wait(&self->server, -1);
+    rf_child_close(&self->server);
+    return rf_disk_flush(image, err);
 }
 
 /* As zero clusters, which take no space, and which QEMU then need not pull. */
@@ -246,8 +254,7 @@ static int write_overlay(struct download *self, size_t disk, rf_error **err)
     rf_autofree char *url = rf_format(RF_RESTORING_URL "%s", socket);
     const uint64_t saved = self->stored.manifest->disks[disk], wanted = rf_guest_disk_bytes(self->guest, disk);
     if (rf_disk_create_empty(runner, image, saved > wanted ? saved : wanted, err) < 0 ||
-        open_image(self, image, "--cache=unsafe", err) < 0 || mark_holes(self, disk, err) < 0 ||
-        close_image(self, image, err) < 0 ||
+        open_image(self, image, err) < 0 || mark_holes(self, disk, err) < 0 || close_image(self, image, err) < 0 ||
         rf_run_argv(runner, RF_ARGV("qemu-img", "rebase", "-u", "-f", "qcow2", "-F", "raw", "-b", url, image), err) < 0)
         return -1;
     return rf_disk_flush(image, err);
