@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The figures of docs/benchmarks.md: what building, customising and installing cost, beside the floor of the same run.
 
-    tests/bench/bench.py [--cold] [--rows NAME,…] [--steps] [--write]
+    tests/bench/bench.py [--cold] [--rows NAME,…] [--gigabytes N…] [--steps] [--write]
 
 --cold starts from nothing besides: the ISO with an empty cache, and `make run` in a fresh clone (minutes, downloads; a server
 of `make run` that is up already is left alone and takes the ports, so stop it first). --write puts the table into docs/benchmarks.md. The
@@ -274,8 +274,12 @@ def rows_check(table, _options, _folder):
     check.rows(table.add, PROGRAM)
 
 
-def rows_backup(table, _options, folder):
-    backups.rows(table.add, f"{folder}/backup", PROGRAM, sizes=(1, 10))
+def rows_backup(table, options, folder):
+    backups.rows(table.add, f"{folder}/backup", PROGRAM, options.gigabytes)
+
+
+def rows_complete_restore(table, options, folder):
+    restores.rows_complete(table.add, f"{folder}/complete-restore", PROGRAM, options.gigabytes)
 
 
 def rows_restore(table, _options, folder):
@@ -330,11 +334,13 @@ def main():
     parser.add_argument("--steps", action="store_true", help="print the steps of installations, builds and guests")
     parser.add_argument("--write", action="store_true")
     parser.add_argument("--rows", default=",".join(ROWS))
+    parser.add_argument("--gigabytes", type=int, nargs="+", default=(1, 10),
+                        help="set the data sizes of the rows backup and complete-restore, in ascending order")
     options = parser.parse_args()
     table = Table()
     with tempfile.TemporaryDirectory(prefix="richtfest-bench-", dir=BUILD) as folder:
         for name in options.rows.split(","):
-            {**ROWS, "quick": rows_quick}[name](table, options, folder)
+            {**ROWS, "quick": rows_quick, "complete-restore": rows_complete_restore}[name](table, options, folder)
     if options.write:
         write_page(table)
 

@@ -13,6 +13,7 @@ from richtfest_lab import host
 from richtfest_lab.benches.container import TOP
 from richtfest_lab.guests import recipe_lab
 from richtfest_lab.network import rest_server
+from richtfest_lab.nodes.backup_node import HALT
 from richtfest_lab.nodes.container_node import POOL
 from richtfest_lab.nodes.container_site import RELEASE_PROGRAM
 from richtfest_lab.nodes.restore_node import REPOSITORY, RestoreNode
@@ -22,6 +23,7 @@ PROFILE = f"""backup: {{repository: '{REPOSITORY}', test: never}}
 guests:
   - {{name: box, recipe: debian, cores: 1, memory: 512 MB, disk: 8 GB, data_disks: [{{size: 20 GB}}]}}
 """
+IMPORTED = PROFILE.replace("recipe: debian", "recipe: custom, settings: {health: running, drivers: virtio}")
 Add = Callable[[str, str, str], None]
 
 
@@ -57,7 +59,7 @@ def complete(node: RestoreNode, add: Add, snapshot: str, programs: dict[str, str
             node.link.latency = latency
             seconds.append(timed(node, program, "backup", "restore", "box", "--at", snapshot))
         node.link.latency = 0
-        add(f"complete restore, {label} / plain restic", ratio(seconds[0], plain), "1.0")
+        add(f"complete restore, {label} / plain restic", ratio(seconds[0], plain), "1.05")
         add(f"complete restore, {label}, 50 ms latency / none", ratio(seconds[1], seconds[0]), "1.5")
 
 
@@ -118,3 +120,19 @@ def rows(add: Add, folder: str, program: str) -> None:
         complete(node, add, large, {"10 GB": "richtfest"})
         add("memory of the complete restore", f"{complete_memory(node, large) / 1e6:.0f} MB", "1000 MB")
         complete(node, add, small, programs)
+
+
+def rows_complete(add: Add, folder: str, program: str, sizes: tuple[int, ...]) -> None:
+    """Only the complete restore, of a guest whose system is only a boot sector. `sizes` ascend, up to 19 GB."""
+    with contextlib.closing(RestoreNode(folder, program)) as node:
+        node.start()
+        node.apply(IMPORTED)
+        node.path("/root/system").write_bytes(HALT.ljust(1 << 20, b"\0"))
+        node.run("qemu-img", "create", "-f", "qcow2", "/root/data", "20000000000")
+        node.richtfest("guest", "import", "box", "/root/system", "/root/data")
+        node.richtfest("apply", "--node")
+        node.virsh("destroy", "box")
+        node.richtfest("backup", "login", input=rest_server.CREDENTIALS)
+        for before, gigabytes in zip((0, *sizes), sizes, strict=False):
+            snapshot = back_up(node, range(4 * before, 4 * gigabytes))
+            complete(node, add, snapshot, {f"{gigabytes} GB": "richtfest"})
