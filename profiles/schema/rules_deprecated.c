@@ -4,6 +4,7 @@
 #include "base/core/ip.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "profiles/schema/patterns_backup.h"
 #include "profiles/schema/rule.h"
 #include "profiles/schema/timezone.h"
 
@@ -61,12 +62,22 @@ static void check_proxmox(const struct rf_rule_run *run)
         deprecate(run, "proxmox.filesystem", "Proxmox VE installs this file system on a single disk only; use zfs");
 }
 
+/* The same spelling has always been an error. */
+static void check_backup_copy(const struct rf_rule_run *run)
+{
+    const char *first = run->profile->backup.repository, *second = run->profile->backup.copy.repository;
+    if (first && second && strcmp(first, second) != 0 && rf_repository_same(first, second))
+        deprecate(run, "backup.copy.repository",
+                  "is `backup.repository` in another spelling; name a second repository");
+}
+
 void rf_rule_deprecated(const struct rf_rule_run *run)
 {
     const rf_profile *profile = run->profile;
     rf_autofree char *scheme = rf_rule_smtp_scheme(profile->monitoring.email.server);
     check_network(run);
     check_proxmox(run);
+    check_backup_copy(run);
     if (scheme)
         deprecate(run, "monitoring.email.server", "%s", scheme);
     if (profile->node.restore.url && profile->backup.repository && *profile->backup.repository == '/')

@@ -52,7 +52,8 @@
      .example = "elsewhere"},
     {.name = "backup.keep",
      .type = &rf_type_group,
-     .help = "Retention per guest, with `prune: node`. The backups of the last 24 hours are always kept."},
+     .help = "Retention per guest, in each repository with `prune: node`. The backups of the last 24 hours are always "
+             "kept."},
     {.name = "backup.keep.daily",
      .type = &rf_type_integer,
      .offset = PROFILE(backup.keep.daily),

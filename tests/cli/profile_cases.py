@@ -47,6 +47,7 @@ SSH_FROM = plus("access:\n  ssh:\n    from: [§]")
 MEMBER = directory("groups: [Vertrieb]") + "  - {name: ts1, recipe: debian, directory: §}\n"
 BACKUP = plus("backup:\n  repository: rest:https://backup.msp.example/a\n  §")
 REPOSITORY = plus("backup:\n  repository: §")
+COPY = plus("backup:\n  repository: FIRST\n  copy:\n    repository: §")
 WINDOW = plus("updates:\n  window: §")
 ALERTS = plus("monitoring:\n  email:\n    server: smtp://msp.example:587\n    from: a@msp.example\n"
               "    to: [b@msp.example]")
@@ -120,6 +121,13 @@ SPELLINGS = {
 # Valid as written. name: (profile, value, what the plan or the guest's settings then contain)
 VALID = {
     "every IPv4 source": (SSH_FROM, "0.0.0.0/0", "SSH from 0.0.0.0/0"),
+    "SFTP user with a domain": (REPOSITORY, "sftp:backup@kunde.example@nas.example:/a", "kunde.example@nas.example:/a"),
+    "SFTP path with a space": (REPOSITORY, "sftp:u1@nas.example:/Backup Server/a", "/Backup Server/a at"),
+    "local path with a space": (REPOSITORY, "/mnt/USB Disk/a", "/mnt/USB Disk/a at"),
+    "SFTP URL with IPv6": (REPOSITORY, "sftp://u1@[2001:db8::1]/a~", "[2001:db8::1]/a~"),
+    "S3 host without a domain": (REPOSITORY, "s3:https://minio/a", "s3:https://minio/a"),
+    "copy outside the home": (COPY.replace("FIRST", "sftp:u1@box.example:a"), "sftp:u1@box.example:/a", "copied to"),
+    "copy on another port": (COPY.replace("FIRST", "s3:s3.example/a"), "s3:s3.example:9000/a", "copied to"),
     "admin with a dot": (instead("jiku"), "anna.mueller", "anna.mueller"),
     "OUs": (directory("units: [§]"), "Verein e.V., Müller + Partner", '["Verein e.V.", "Müller + Partner"]'),
     "built-in group": (directory("users: [{name: anna, groups: [§]}]"), "Remote Desktop Users", "Remote Desktop Users"),
@@ -130,10 +138,18 @@ VALID = {
                                   "__PASS__@pbx"),
 }
 
-# Accepted by 0.1.0. name: (profile, value, part of the message at the value's position)
+# Accepted by a release. name: (profile, value, part of the message at the value's position)
 DEPRECATED = {
     "repository port": (REPOSITORY, "rest:https://backup.msp.example:80000/a", "between 1 and 65535"),
     "SFTP port": (REPOSITORY, "sftp:u1@box.example:23/backup", "sftp://USER@HOST:23/PATH"),
+    "SFTP tilde": (REPOSITORY, "sftp:u1@box.example:~/restic", "relative to the home directory"),
+    "SFTP tilde in a URL": (REPOSITORY, "sftp://u1@box.example:23/~/restic", "relative to the home directory"),
+    "SFTP with IPv6": (REPOSITORY, "sftp:u1@[2001:db8::1]:/srv/a", '"sftp://u1@[2001:db8::1]//srv/a"'),
+    "bucket as host": (REPOSITORY, "s3://kunde-backup/restic", '"s3:HOST/kunde-backup/restic"'),
+    "same REST copy": (COPY.replace("FIRST", "rest:https://b.example/a"), "rest:https://B.example:443/a/", "spelling"),
+    "same S3 copy": (COPY.replace("FIRST", "s3:s3.example/a/b"), "s3:https://s3.example/a//b", "spelling"),
+    "same SFTP copy": (COPY.replace("FIRST", "sftp:u1@b.example:a"), "sftp://u1@b.example:22/./a", "spelling"),
+    "same local copy": (COPY.replace("FIRST", "/mnt/a"), "/mnt/b/../a/", "spelling"),
     "STARTTLS on 465": (ALERTS.replace("smtp://msp.example:587", "§"), "smtp://msp.example:465", "smtps://"),
     "network address": (UPLINK.replace("192.168.10.2/24", "§"), "192.168.10.0/24", "is the network address"),
     "overlap": (UPLINK + "  guests: {subnet: §}\nguests: [{name: a, recipe: debian}]\n", "192.168.10.0/24", "overlaps"),
