@@ -20,6 +20,15 @@ static void append_guests(char **text, const rf_profile *profile)
     }
 }
 
+static void append_retention(char **text, const rf_profile *profile, enum rf_prune prune)
+{
+    if (prune == RF_PRUNE_NODE)
+        rf_append(text, "; keeps %u daily, %u weekly, %u monthly, %u yearly", profile->backup.keep.daily,
+                  profile->backup.keep.weekly, profile->backup.keep.monthly, profile->backup.keep.yearly);
+    else
+        rf_append(text, "; pruned elsewhere");
+}
+
 static void append_backup(char **text, const rf_profile *profile)
 {
     rf_append(text, "Backups: %s", profile->backup.repository ?: "none");
@@ -30,15 +39,13 @@ static void append_backup(char **text, const rf_profile *profile)
     rf_append(text, " at %s", profile->backup.at);
     if (rf_interval_seconds(profile->backup.every) < 24 * 3600)
         rf_append(text, " and every %s", profile->backup.every);
-    if (profile->backup.copy.repository)
-        rf_append(text, ", copied to %s", profile->backup.copy.repository);
-    rf_append(text, "; ");
-    if (profile->backup.prune == RF_PRUNE_NODE)
-        rf_append(text, "keeps %u daily, %u weekly, %u monthly, %u yearly", profile->backup.keep.daily,
-                  profile->backup.keep.weekly, profile->backup.keep.monthly, profile->backup.keep.yearly);
-    else
-        rf_append(text, "pruned elsewhere");
+    append_retention(text, profile, profile->backup.prune);
     rf_append(text, "; %s restore tests\n", profile->backup.test == RF_TEST_NEVER ? "no" : "with");
+    if (!profile->backup.copy.repository)
+        return;
+    rf_append(text, "Backups are copied to %s", profile->backup.copy.repository);
+    append_retention(text, profile, profile->backup.copy.prune);
+    rf_append(text, "\n");
 }
 
 static void append_words(char **text, char *const *words, size_t count, const char *otherwise)

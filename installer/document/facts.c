@@ -120,19 +120,25 @@ static json_t *vpn_facts(const rf_node_model *model)
     return json_pack("{s:s,s:i,s:o}", "endpoint", endpoint, "port", (int)profile->access.vpn.port, "peers", peers);
 }
 
+static json_t *retention_facts(const rf_profile *profile, enum rf_prune prune)
+{
+    if (prune != RF_PRUNE_NODE)
+        return json_null();
+    return json_pack("{s:i,s:i,s:i,s:i}", "daily", (int)profile->backup.keep.daily, "weekly",
+                     (int)profile->backup.keep.weekly, "monthly", (int)profile->backup.keep.monthly, "yearly",
+                     (int)profile->backup.keep.yearly);
+}
+
 /* The schema refuses a repository with credentials. */
 static json_t *backup_facts(const rf_profile *profile)
 {
     if (!profile->backup.repository)
         return json_null();
-    json_t *keep = profile->backup.prune == RF_PRUNE_NODE
-                       ? json_pack("{s:i,s:i,s:i,s:i}", "daily", (int)profile->backup.keep.daily, "weekly",
-                                   (int)profile->backup.keep.weekly, "monthly", (int)profile->backup.keep.monthly,
-                                   "yearly", (int)profile->backup.keep.yearly)
-                       : json_null();
-    return json_pack("{s:s,s:s,s:o,s:i,s:i,s:s*}", "repository", profile->backup.repository, "at", profile->backup.at,
-                     "keep", keep, "test_days", (int)profile->backup.test, "every_hours",
-                     (int)rf_interval_seconds(profile->backup.every) / 3600, "copy", profile->backup.copy.repository);
+    const char *copy = profile->backup.copy.repository;
+    return json_pack("{s:s,s:s,s:o,s:i,s:i,s:s*,s:o*}", "repository", profile->backup.repository, "at",
+                     profile->backup.at, "keep", retention_facts(profile, profile->backup.prune), "test_days",
+                     (int)profile->backup.test, "every_hours", (int)rf_interval_seconds(profile->backup.every) / 3600,
+                     "copy", copy, "copy_keep", copy ? retention_facts(profile, profile->backup.copy.prune) : NULL);
 }
 
 static json_t *domain_facts(const struct rf_node_guest *controller)

@@ -4,6 +4,23 @@
 
 #include <string.h>
 
+static void backup_copy(struct rf_html *html, const json_t *backup)
+{
+    const json_t *keep = json_object_get(backup, "copy_keep");
+    if (!json_object_get(backup, "copy"))
+        return;
+    rf_html_element(html, "p", backup, "Every backup is copied to `{copy}`.",
+                    "Jede Sicherung wird nach `{copy}` kopiert.");
+    if (json_is_object(keep))
+        rf_html_element(html, "p", keep,
+                        "Copies kept: {daily} daily, {weekly} weekly, {monthly} monthly, {yearly} yearly.",
+                        "Aufbewahrte Kopien: {daily} tägliche, {weekly} wöchentliche, {monthly} monatliche, "
+                        "{yearly} jährliche.");
+    else
+        rf_html_element(html, "p", NULL, "That server decides how long the copies are kept.",
+                        "Die Aufbewahrungsdauer der Kopien legt der dortige Server fest.");
+}
+
 static void backup_schedule(struct rf_html *html, const json_t *backup)
 {
     const json_t *keep = json_object_get(backup, "keep");
@@ -12,9 +29,6 @@ static void backup_schedule(struct rf_html *html, const json_t *backup)
     if (rf_json_integer(backup, "every_hours", 24) < 24)
         rf_html_element(html, "p", backup, "Hours between further backups: {every_hours}.",
                         "Stunden zwischen weiteren Sicherungen: {every_hours}.");
-    if (json_object_get(backup, "copy"))
-        rf_html_element(html, "p", backup, "Every backup is copied to `{copy}`.",
-                        "Jede Sicherung wird nach `{copy}` kopiert.");
     if (json_is_object(keep))
         rf_html_element(html, "p", keep,
                         "Backups kept: {daily} daily, {weekly} weekly, {monthly} monthly, {yearly} yearly.",
@@ -23,6 +37,7 @@ static void backup_schedule(struct rf_html *html, const json_t *backup)
     else
         rf_html_element(html, "p", NULL, "The backup server decides how long backups are kept.",
                         "Die Aufbewahrungsdauer legt der Sicherungsserver fest.");
+    backup_copy(html, backup);
     if (rf_json_integer(backup, "test_days", 0))
         rf_html_element(html, "p", backup, "Days between automatic restore tests: {test_days}.",
                         "Tage zwischen automatischen Wiederherstellungstests: {test_days}.");

@@ -6,6 +6,7 @@
 #include "installer/run/deprecated.h"
 #include "installer/run/inputs.h"
 #include "postinstall/catalog/compose_review.h"
+#include "profiles/schema/patterns_backup.h"
 #include "profiles/yaml/node.h"
 
 #include <string.h>
@@ -30,14 +31,28 @@ static void warn_without_directory(const struct rf_node_guest *guest, size_t ind
     }
 }
 
-static void warn_plain_repository(const rf_profile *profile, rf_problems *warnings)
+static void warn_plain_repository(const rf_profile *profile, const char *key, const char *repository,
+                                  rf_problems *warnings)
 {
     static const char plain[] = "rest:http://";
-    const char *repository = profile->backup.repository;
     if (repository && strncmp(repository, plain, strlen(plain)) == 0)
-        rf_profile_problem(profile, warnings, "backup.repository",
+        rf_profile_problem(profile, warnings, key,
                            "HTTP sends the backup server's credentials unencrypted; use `rest:https://` unless the "
                            "network is trusted");
+}
+
+/* One restic process opens both ends of a copy, and it has one pair of S3 keys. */
+static void warn_two_providers(const rf_profile *profile, rf_problems *warnings)
+{
+    if (!profile->backup.copy.repository)
+        return;
+    rf_autofree char *first = rf_repository_s3_provider(profile->backup.repository);
+    rf_autofree char *second = rf_repository_s3_provider(profile->backup.copy.repository);
+    if (first && second && strcmp(first, second) != 0)
+        rf_profile_problem(profile, warnings, "backup.copy.repository",
+                           "%s and %s get the same S3 keys; unless both accept them, use SFTP or REST for one of the "
+                           "repositories",
+                           first, second);
 }
 
 /* The firewall cannot match a host name. */
@@ -53,12 +68,18 @@ static void warn_named_members(const rf_profile *profile, rf_problems *warnings)
 
 static void warn_unprotected_directory(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
 {
-    rf_autofree char *key = rf_format("guests[%zu].ha", index);
-    if (guest->asked->ha && !guest->directory->existing && !guest->directory->asked->ha)
+    const rf_profile *profile = guest->node->profile;
+    const struct rf_guest *member = guest->asked, *controller = guest->directory->asked;
+    if (guest->directory->existing || controller->ha)
+        return;
+    const bool apart = member->node && controller->node && strcmp(member->node, controller->node) != 0;
+    const char *protection = member->ha ? "ha" : "replicate";
+    rf_autofree char *key = rf_format("guests[%zu].%s", index, protection);
+    if (member->ha || (member->replicate.to && !controller->replicate.to && !apart))
         rf_profile_problem(
-            guest->node->profile, warnings, key,
-            "nobody can log in to %s while the node of its domain controller is down; set `ha` on %s too",
-            guest->asked->name, guest->directory->asked->name);
+            profile, warnings, key,
+            "nobody can log in to %s while the node of its domain controller is down; set `%s` on %s too", member->name,
+            protection, controller->name);
 }
 
 /* Nextcloud accepts an invitation that it cannot send; the CRMs show their users an error. */
@@ -86,15 +107,16 @@ static void warn_combinations(const rf_node_model *model, rf_problems *warnings)
     const struct rf_uplink *uplink = &profile->network.uplink;
     const bool cluster = profile->cluster.id, vpn = rf_node_vpn(model);
     const bool only_static6 = rf_ip_family(uplink->address6) && strcmp(uplink->address ?: "", "none") == 0;
+    const bool prunes = profile->backup.prune == RF_PRUNE_NODE ||
+                        (profile->backup.copy.repository && profile->backup.copy.prune == RF_PRUNE_NODE);
     const struct {
         bool applies;
         const char *key, *text;
     } rows[] = {
         {(rf_ip_family(uplink->address) || only_static6) && !uplink->dns.count, "network.uplink",
          "a static address brings no DNS server, which updates, NTP and ACME need; set `dns`"},
-        {profile->backup.prune == RF_PRUNE_ELSEWHERE &&
-             rf_node_child(rf_node_child(profile->document, "backup"), "keep"),
-         "backup.keep", "is not applied with `prune: elsewhere`; set the retention on the backup server"},
+        {!prunes && rf_node_child(rf_node_child(profile->document, "backup"), "keep"), "backup.keep",
+         "is not applied with `prune: elsewhere`; set the retention on the backup server"},
         {profile->updates.window && !profile->updates.automatic, "updates.window",
          "with `automatic: false`, the node installs no updates to reboot for"},
         {cluster && !has_founder(profile), "cluster.id",
@@ -137,7 +159,9 @@ void rf_check_warnings(const rf_node_model *model, rf_problems *warnings)
 {
     rf_deprecated_warn(model->profile, warnings);
     rf_check_example_key(model->profile, warnings);
-    warn_plain_repository(model->profile, warnings);
+    warn_plain_repository(model->profile, "backup.repository", model->profile->backup.repository, warnings);
+    warn_plain_repository(model->profile, "backup.copy.repository", model->profile->backup.copy.repository, warnings);
+    warn_two_providers(model->profile, warnings);
     warn_named_members(model->profile, warnings);
     warn_without_mail(model->profile, warnings);
     warn_combinations(model, warnings);

@@ -16,6 +16,13 @@ def test_plan_shows_what_is_missing():
     assert "backup login" in text and "Add `backup`" not in text
 
 
+def test_plan_shows_the_retention_of_each_repository():
+    text = summary(BACKUP.replace("§", "prune: elsewhere\n  keep: {yearly: 10}\n  copy: {repository: /mnt/a}"))
+    assert "at 02:00; pruned elsewhere" in text and "/mnt/a; keeps 7 daily, 4 weekly, 12 monthly, 10 yearly" in text
+    text = summary(BACKUP.replace("§", "copy: {repository: /mnt/a, prune: elsewhere}"))
+    assert "at 02:00; keeps 7 daily" in text and "/mnt/a; pruned elsewhere" in text
+
+
 def test_an_export_leaves_the_checklist(node):
     def keys():
         return {item["key"] for item in json.loads(node("status", "--json").stdout)["go_live"]}

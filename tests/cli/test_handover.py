@@ -136,6 +136,15 @@ def test_users_text_stays_text_and_nothing_is_loaded(handover, profile):
     assert page.attributes == {"lang", "charset", "name", "content", "http-equiv", "class"}
 
 
+def test_each_repository_has_its_retention(handover, profile):
+    profile["backup"] = {**BACKUP, "prune": "elsewhere", "keep": {"yearly": 10}, "copy": {"repository": "/mnt/a"}}
+    text = Page(handover()).text
+    assert "The backup server decides" in text and "Copies kept: 7 daily, 4 weekly, 12 monthly, 10 yearly" in text
+    profile["backup"] = {**BACKUP, "copy": {"repository": "/mnt/a", "prune": "elsewhere"}}
+    text = Page(handover()).text
+    assert "Backups kept: 7 daily" in text and "That server decides" in text
+
+
 def test_only_steps_that_apply_are_printed(handover, profile):
     profile["guests"] = []
     profile["access"] = {}

@@ -9,6 +9,13 @@ from test_commands import run
 from test_netboot import PROFILE, make_iso
 
 CLUSTER = "cluster: {{id: kunde-n1, from: [192.0.2.0/24], nodes: [{{id: kunde-n1, endpoint: {}}}]}}"
+COPY = "backup: {{repository: 's3:eu.one.example/a', prune: elsewhere, keep: {{yearly: 10}}, copy: {{repository: {}}}}}"
+REPLICATED = """cluster:
+  id: kunde-n1
+  nodes: [{{id: kunde-n1, endpoint: 192.0.2.1}}, {{id: n2, endpoint: 192.0.2.2}}]
+guests:
+  - {{name: dc1, recipe: active-directory, settings: {{realm: AD.KUNDE.EXAMPLE}}, {}}}
+  - {{name: a, recipe: debian, node: kunde-n1, directory: dc1, replicate: {{to: n2}}}}"""
 
 
 @pytest.mark.parametrize("section,warning", [
@@ -21,6 +28,14 @@ CLUSTER = "cluster: {{id: kunde-n1, from: [192.0.2.0/24], nodes: [{{id: kunde-n1
     (CLUSTER.format("192.0.2.1") + "\naccess: {vpn: {peers: [{name: a}]}}", "tied to one node"),
     ("network: {uplink: {address: 192.0.2.2/24, gateway: 192.0.2.1}}", "no DNS server"),
     ("backup: {repository: 'rest:https://backup.example/a', prune: elsewhere, keep: {daily: 3}}", "is not applied"),
+    (COPY.format("'s3:us.one.example/a'"), None),
+    (COPY.format("'s3:us.one.example/a', prune: elsewhere"), "is not applied"),
+    (COPY.format("'s3:eu.two.example/a'"), "one.example and two.example get the same S3 keys"),
+    (COPY.format("'rest:http://backup.example/a'"), "credentials unencrypted"),
+    (REPLICATED.format("node: kunde-n1"), "set `replicate` on dc1 too"),
+    (REPLICATED.format("cores: 1"), "set `replicate` on dc1 too"),
+    (REPLICATED.format("node: n2"), None),
+    (REPLICATED.format("node: kunde-n1, replicate: {to: n2}"), None),
     ("updates: {automatic: false, window: 'Sun 03:00-05:00'}", "no updates to reboot for"),
     ("guests: [{name: ts1, recipe: terminal-server}]", "nobody can reach ts1"),
     ("access: {ssh: {from: [198.51.100.7/24, 10.0.0.0/8, 127.0.0.1]}, cockpit: {from: [127.0.0.1]}}", None),
