@@ -8,11 +8,13 @@
 #include "postinstall/cluster/sections.h"
 #include "postinstall/cluster/share.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <string.h>
 
 #define PASSWORD "RESTIC_PASSWORD"
 #define AUTHORITY "RESTIC_CACERT"
+#define BLANKS " \t"
 
 enum { PASSWORD_LENGTH = 40, FILE_MAX = 65536, MARK_DIGITS = 4 };
 
@@ -128,27 +130,66 @@ int rf_backup_keys_ensure(rf_runner *runner, const rf_node_model *model, rf_erro
     return rf_backup_keys_writable(model) ? generate(runner, model, keys, err) : propose(runner, model, err);
 }
 
-static int parse_line(json_t *credentials, const char *line, size_t length, unsigned number, rf_error **err)
+/* The shell word that starts with a quote at `text`, without expansions. NULL if `text` is anything else, such as a
+ * password that happens to start with one. */
+static char *unquote(const char *text)
+{
+    rf_autosecret char *word = rf_alloc(strlen(text) + 1);
+    char *out = word, quote = 0;
+    if (*text != '"' && *text != '\'')
+        return NULL;
+    for (; *text && (quote || !isblank((unsigned char)*text)); text++) {
+        if (quote ? *text == quote : *text == '"' || *text == '\'')
+            quote = quote ? 0 : *text;
+        else if (*text == '\\' && text[1] && (!quote || (quote == '"' && strchr("\"\\$`", text[1]))))
+            *out++ = *++text;
+        else
+            *out++ = *text;
+    }
+    text += strspn(text, BLANKS);
+    return quote || (*text && *text != '#') ? NULL : RF_STEAL(word);
+}
+
+static const char *value_of(const char *line, const char *name)
+{
+    return strncmp(line, name, strlen(name)) == 0 && line[strlen(name)] == '=' ? line + strlen(name) + 1 : NULL;
+}
+
+static int parse_line(json_t *credentials, const char *line, enum rf_quotes quotes, unsigned number, rf_error **err)
 {
     rf_autofree char *known = NULL;
-    for (size_t i = 0; i < RF_COUNT(names); i++) {
-        const size_t name = strlen(names[i]);
-        rf_append(&known, "%s%s", i ? ", " : "", names[i]);
-        if (length <= name || strncmp(line, names[i], name) != 0 || line[name] != '=')
+    for (size_t i = 0; i <= RF_COUNT(names); i++) {
+        const char *name = i < RF_COUNT(names) ? names[i] : RF_BACKUP_REPOSITORY_VARIABLE,
+                   *value = value_of(line, name);
+        rf_append(&known, "%s%s", i ? ", " : "", name);
+        if (!value)
             continue;
-        if (json_object_set_new(credentials, names[i], json_stringn(line + name + 1, length - name - 1)) < 0)
+        rf_autosecret char *bare = quotes == RF_QUOTES_REMOVE ? unquote(value) : NULL;
+        if (json_object_set_new(credentials, name, json_string(bare ?: value)) < 0)
             return rf_fail(err, RF_USAGE, "the value in line %u is not UTF-8", number);
         return 0;
     }
     return rf_fail(err, RF_USAGE, "line %u is not NAME=VALUE with one of these names: %s", number, known);
 }
 
-json_t *rf_backup_credentials_parse(const char *text, rf_error **err)
+/* Windows editors write a byte order mark. */
+static const char *skip_prefixes(const char *line)
+{
+    static const char mark[] = "\xEF\xBB\xBF", export[] = "export";
+    line += strncmp(line, mark, strlen(mark)) == 0 ? strlen(mark) : 0;
+    line += strspn(line, BLANKS);
+    if (strncmp(line, export, strlen(export)) == 0 && isblank((unsigned char)line[strlen(export)]))
+        line += strlen(export);
+    return line + strspn(line, BLANKS);
+}
+
+json_t *rf_backup_credentials_parse(const char *text, enum rf_quotes quotes, rf_error **err)
 {
     rf_autojson json_t *credentials = json_object();
     for (unsigned number = 1; *text; number++) {
-        const size_t length = strcspn(text, "\r\n");
-        if (length && *text != '#' && parse_line(credentials, text, length, number, err) < 0)
+        text = skip_prefixes(text);
+        rf_autosecret char *line = rf_format("%.*s", (int)strcspn(text, "\r\n"), text);
+        if (*line && *line != '#' && parse_line(credentials, line, quotes, number, err) < 0)
             return NULL;
         text = strchrnul(text, '\n');
         text += *text != '\0';
@@ -162,7 +203,7 @@ json_t *rf_backup_credentials(const char *keys, rf_error **err)
     rf_autosecret char *text = NULL;
     if (rf_exists(path) && rf_read_file(path, FILE_MAX, &text, NULL, err) < 0)
         return NULL;
-    json_t *credentials = rf_backup_credentials_parse(text ? text : "", err);
+    json_t *credentials = rf_backup_credentials_parse(text ? text : "", RF_QUOTES_KEEP, err);
     if (!credentials)
         rf_wrap(err, "%s is damaged", path);
     return credentials;

@@ -4,11 +4,12 @@
 #include "base/core/memory.h"
 #include "base/run/argv.h"
 #include "postinstall/backup/keys.h"
-#include "postinstall/backup/maintain.h"
+#include "postinstall/backup/offsite_data.h"
 #include "postinstall/backup/open.h"
 #include "postinstall/backup/schedule.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/backup/storage.h"
+#include "postinstall/backup/survey.h"
 #include "postinstall/model/restoring.h"
 
 #include <string.h>
@@ -19,6 +20,7 @@ struct offsite {
     struct rf_backup *backup;
     rf_restic *restic;
     json_t *snapshots;
+    json_t *findings;   /* see rf_survey_copy_findings */
     const json_t *last; /* the last success with this repository */
 };
 
@@ -26,6 +28,7 @@ static void offsite_clear(struct offsite *self)
 {
     rf_restic_free(self->restic);
     json_decref(self->snapshots);
+    json_decref(self->findings);
 }
 
 static rf_restic *prepare(const rf_node_model *model, const char *keys, const char *cache, rf_error **err)
@@ -44,46 +47,146 @@ rf_restic *rf_offsite_create(const rf_node_model *model, const char *keys, rf_er
     return snapshots ? RF_STEAL(restic) : NULL;
 }
 
+rf_restic *rf_offsite_open(const struct rf_backup *backup, rf_error **err)
+{
+    rf_autofree char *keys = rf_backup_keys_path(backup->model, ""), *work = rf_backup_work_directory(backup->model);
+    rf_autofree char *cache = rf_format("%s/cache", work);
+    return prepare(backup->model, keys, cache, err);
+}
+
+static json_t *read_config(const rf_restic *restic, rf_error **err)
+{
+    rf_autofree char *text = NULL;
+    if (rf_restic_run(restic, RF_ARGV("cat", "--quiet", "--no-lock", "config"), &text, err) < 0)
+        return NULL;
+    rf_autojson json_t *config = json_loads(text, 0, NULL);
+    if (rf_json_string(config, "id"))
+        return RF_STEAL(config);
+    rf_fail(err, RF_FAILED, "cannot read the id of a repository");
+    return NULL;
+}
+
+static bool same_snapshots(const json_t *one, const json_t *other)
+{
+    for (size_t i = 0; i < json_array_size(one); i++)
+        if (!rf_snapshot_find(other, rf_json_string(json_array_get(one, i), "id")))
+            return false;
+    return json_array_size(one) == json_array_size(other);
+}
+
+/* A copy that began as a duplicate of the first repository's files has its id too, but soon other snapshots. The first
+ * is listed before and after the copy, because a backup may end in between. */
+static int check_distinct(struct rf_backup *backup, const rf_restic *copy, const json_t *copied, rf_error **err)
+{
+    rf_autojson json_t *first = read_config(backup->restic, err), *second = first ? read_config(copy, err) : NULL;
+    if (!second)
+        return -1;
+    if (!json_equal(json_object_get(first, "id"), json_object_get(second, "id")))
+        return 0;
+    const bool same = same_snapshots(backup->snapshots, copied);
+    if (!same && rf_backup_reopen(backup, err) < 0)
+        return -1;
+    if (!same && !same_snapshots(backup->snapshots, copied))
+        return 0;
+    return rf_fail(err, RF_FAILED,
+                   "%s is the first repository under another address, so there is no copy; change "
+                   "`backup.copy.repository`, or if you have duplicated the files, run 'richtfest backup run' first",
+                   backup->model->profile->backup.copy.repository);
+}
+
+int rf_offsite_check_distinct(struct rf_backup *backup, const rf_restic *copy, rf_error **err)
+{
+    rf_autojson json_t *copied = rf_restic_snapshots(copy, false, err);
+    return copied ? check_distinct(backup, copy, copied, err) : -1;
+}
+
 /* A copy that has vanished must raise an alert instead of being replaced. */
 static int list(struct offsite *self, rf_error **err)
 {
     json_decref(self->snapshots);
-    self->snapshots = rf_restic_snapshots(self->restic, !self->last, err);
+    self->snapshots = rf_restic_snapshots(self->restic, !self->last && !json_object_size(self->findings), err);
     return self->snapshots ? 0 : -1;
 }
 
-typedef void selector(const struct offsite *self, const struct rf_series *series, json_t *selected);
+typedef json_t *selector(const struct offsite *self, const struct rf_series *series, const char *job);
 
-/* Older backups that the copy lacks have expired there, by whichever rules apply. */
-static void select_new(const struct offsite *self, const struct rf_series *series, json_t *selected)
+/* The id that a backup has in both repositories. */
+static const char *origin(const json_t *snapshot)
 {
-    rf_autojson json_t *own = rf_series_managed(series, self->backup->snapshots);
-    rf_autojson json_t *copied = rf_series_managed(series, self->snapshots);
-    const json_int_t newest = rf_json_integer(json_array_get(copied, json_array_size(copied) - 1), "time", 0);
-    for (size_t i = 0; i < json_array_size(own); i++) {
-        json_t *snapshot = json_array_get(own, i);
-        const char *id = rf_json_string(snapshot, "original") ?: rf_json_string(snapshot, "id");
-        if (rf_json_integer(snapshot, "time", 0) >= newest && !rf_snapshot_find(copied, id))
-            json_array_append(selected, snapshot);
-    }
+    return rf_json_string(snapshot, "original") ?: rf_json_string(snapshot, "id");
 }
 
-static void select_expired(const struct offsite *self, const struct rf_series *series, json_t *selected)
+static json_t *not_copied(const struct offsite *self, const json_t *snapshots)
 {
+    json_t *absent = json_array();
+    for (size_t i = 0; i < json_array_size(snapshots); i++)
+        if (!rf_snapshot_find(self->snapshots, origin(json_array_get(snapshots, i))))
+            json_array_append(absent, json_array_get(snapshots, i));
+    return absent;
+}
+
+/* Those of `snapshots` that the copy lacks although they cannot have expired there. */
+static json_t *wanted(const struct offsite *self, const struct rf_series *series, const json_t *snapshots)
+{
+    rf_autojson json_t *copied = rf_series_managed(series, self->snapshots), *absent = not_copied(self, snapshots);
+    return rf_survey_vanished_early(series->profile, series->profile->backup.copy.prune, copied, absent);
+}
+
+static json_t *select_absent(const struct offsite *self, const struct rf_series *series, const char *job)
+{
+    (void)job;
+    rf_autojson json_t *own = rf_series_managed(series, self->backup->snapshots);
+    return wanted(self, series, own);
+}
+
+static json_t *select_vanished(const struct offsite *self, const struct rf_series *series, const char *job)
+{
+    return wanted(self, series, json_object_get(json_object_get(self->findings, "seen"), job));
+}
+
+static json_t *select_expired(const struct offsite *self, const struct rf_series *series, const char *job)
+{
+    (void)job;
     rf_autojson json_t *copied = rf_series_managed(series, self->snapshots);
-    rf_autojson json_t *expired = rf_series_expired(series->profile, copied);
-    json_array_extend(selected, expired);
+    return rf_series_expired(series->profile, copied);
+}
+
+static json_t *select_seen(const struct offsite *self, const struct rf_series *series, const char *job)
+{
+    (void)job;
+    rf_autojson json_t *copied = rf_series_managed(series, self->snapshots);
+    json_t *seen = json_array();
+    for (size_t i = 0; i < json_array_size(copied); i++) {
+        const json_t *snapshot = json_array_get(copied, i);
+        json_array_append_new(
+            seen, json_pack("{s:s,s:I}", "id", origin(snapshot), "time", rf_json_integer(snapshot, "time", 0)));
+    }
+    return seen;
+}
+
+/* {JOB: the chosen snapshots} for the identity and the guests of this node. */
+static json_t *by_job(const struct offsite *self, selector *choose)
+{
+    const rf_node_model *model = self->backup->model;
+    json_t *selected = json_object();
+    for (size_t i = 0; i <= model->guests_count; i++) {
+        const struct rf_node_guest *guest = i ? &model->guests[i - 1] : NULL;
+        const struct rf_series series = rf_series_of(model, guest);
+        rf_autofree char *job = rf_job_id((struct rf_job){guest ? RF_JOB_BACKUP : RF_JOB_NODE, guest});
+        if (!guest || (rf_guest_is_local(guest) && !rf_guest_restoring(guest)))
+            json_object_set_new(selected, job, choose(self, &series, job));
+    }
+    return selected;
 }
 
 static json_t *collect(const struct offsite *self, selector *choose)
 {
-    const rf_node_model *model = self->backup->model;
-    json_t *selected = json_array();
-    for (size_t i = 0; i <= model->guests_count; i++) {
-        const struct rf_node_guest *guest = i ? &model->guests[i - 1] : NULL;
-        const struct rf_series series = rf_series_of(model, guest);
-        if (!guest || (rf_guest_is_local(guest) && !rf_guest_restoring(guest)))
-            choose(self, &series, selected);
+    rf_autojson json_t *jobs = by_job(self, choose);
+    json_t *selected = json_array(), *snapshots;
+    const char *job;
+    json_object_foreach(jobs, job, snapshots)
+    {
+        json_array_extend(selected, snapshots);
     }
     return selected;
 }
@@ -107,6 +210,46 @@ static int process(struct offsite *self, selector *choose, const char *const *co
     return json_array_size(left) ? rf_fail(err, RF_FAILED, "%s", failure) : (int)json_array_size(selected);
 }
 
+static int record_seen(struct offsite *self, rf_error **err)
+{
+    json_object_set_new(self->findings, "seen", by_job(self, select_seen));
+    return rf_survey_copy_save(self->backup->model, self->findings, err);
+}
+
+/* `vanished` is from before the backups were copied. Those that are still absent are lost. */
+static void note_losses(struct offsite *self, json_t *vanished)
+{
+    const char *job;
+    json_t *snapshots;
+    json_object_foreach(vanished, job, snapshots)
+    {
+        rf_autojson json_t *lost = not_copied(self, snapshots);
+        if (json_array_size(snapshots))
+            rf_step_note(self->backup->env, "%s: backups vanished from the off-site copy: %zu; copied again: %zu", job,
+                         json_array_size(snapshots), json_array_size(snapshots) - json_array_size(lost));
+        if (!json_array_size(lost))
+            continue;
+        if (!json_object_get(self->findings, "lost"))
+            json_object_set_new(self->findings, "lost", json_object());
+        json_object_set_new(json_object_get(self->findings, "lost"), job, json_true());
+    }
+}
+
+/* Returns the number of backups that it has copied. */
+static int copy_absent(struct offsite *self, bool accept_loss, rf_error **err)
+{
+    rf_autojson json_t *vanished = by_job(self, select_vanished);
+    /* --no-lock concerns the first repository, whose check must not wait for days. */
+    const int copied = process(self, select_absent, RF_ARGV("copy", "--quiet", "--no-lock", RF_RESTIC_WAIT),
+                               "restic has not copied every backup; the next run tries again", err);
+    if (copied < 0)
+        return -1;
+    note_losses(self, vanished);
+    if (accept_loss)
+        json_object_del(self->findings, "lost");
+    return record_seen(self, err) < 0 ? -1 : copied;
+}
+
 /* Whether the time `key` of the last success is that old. `details` gets the time that holds after this run. */
 static bool renew(const struct offsite *self, json_t *details, const char *key, time_t seconds)
 {
@@ -116,40 +259,54 @@ static bool renew(const struct offsite *self, json_t *details, const char *key, 
     return due;
 }
 
+static int prune(struct offsite *self, bool frees, rf_error **err)
+{
+    const int removed = process(
+        self, select_expired, RF_ARGV("forget", "--quiet", RF_RESTIC_WAIT, frees ? "--prune" : NULL),
+        "the server does not remove expired backups; if it is append-only, set `backup.copy.prune: elsewhere`", err);
+    if (removed <= 0 || record_seen(self, err) < 0)
+        return removed ? -1 : 0;
+    return frees ? rf_offsite_data_pruned(self->backup->model, self->restic, err) : 0;
+}
+
 static int maintain(struct offsite *self, json_t *details, rf_error **err)
 {
     const rf_node_model *model = self->backup->model;
     const bool maintains = rf_cluster_maintains_repository(model->cluster, model->profile);
-    rf_autofree char *part = rf_backup_check_part();
-    if (model->profile->backup.copy.prune == RF_PRUNE_NODE && renew(self, details, "pruned", DAY) &&
-        process(self, select_expired, RF_ARGV("forget", "--quiet", RF_RESTIC_WAIT, maintains ? "--prune" : NULL),
-                "the server does not remove expired backups; if it is append-only, set `backup.copy.prune: elsewhere`",
-                err) < 0)
+    const bool reads = (maintains && renew(self, details, "checked", WEEK)) || json_object_get(self->findings, "part");
+    if (reads && rf_offsite_data_read(model, self->restic, self->findings, err) < 0)
         return -1;
-    if (!maintains || !renew(self, details, "checked", WEEK))
-        return 0;
-    rf_restic_unlock(self->restic);
-    return rf_restic_run(self->restic, RF_ARGV("check", "--quiet", RF_RESTIC_WAIT, "--read-data-subset", part), NULL,
-                         err);
+    if (model->profile->backup.copy.prune == RF_PRUNE_NODE && renew(self, details, "pruned", DAY))
+        return prune(self, maintains, err);
+    return 0;
 }
 
-int rf_offsite_update(struct rf_backup *backup, json_t *details, rf_error **err)
+int rf_offsite_update(struct rf_backup *backup, bool accept_loss, json_t *details, rf_error **err)
 {
     const rf_node_model *model = backup->model;
     const char *repository = model->profile->backup.copy.repository;
-    rf_autofree char *keys = rf_backup_keys_path(model, ""), *work = rf_backup_work_directory(model);
-    rf_autofree char *cache = rf_format("%s/cache", work);
     rf_autojson json_t *record = rf_job_record(model, (struct rf_job){RF_JOB_COPY, NULL});
-    RF_CLEANUP(offsite_clear) struct offsite self = {backup, .last = json_object_get(record, "success")};
+    RF_CLEANUP(offsite_clear)
+    struct offsite self = {backup, .findings = rf_survey_copy_findings(model),
+                           .last = json_object_get(record, "success")};
     if (strcmp(rf_json_string(self.last, "repository") ?: "", repository) != 0)
         self.last = NULL;
-    if (rf_backup_reopen(backup, err) < 0 || !(self.restic = prepare(model, keys, cache, err)) || list(&self, err) < 0)
+    if (rf_backup_reopen(backup, err) < 0 || !(self.restic = rf_offsite_open(backup, err)) || list(&self, err) < 0 ||
+        check_distinct(backup, self.restic, self.snapshots, err) < 0)
         return -1;
-    /* --no-lock concerns the first repository, whose check must not wait for days. */
-    const int copied = process(&self, select_new, RF_ARGV("copy", "--quiet", "--no-lock", RF_RESTIC_WAIT),
-                               "restic has not copied every backup; the next run tries again", err);
+    const int copied = copy_absent(&self, accept_loss, err);
     json_object_update_new(details, json_pack("{s:s,s:i}", "repository", repository, "copied", copied));
-    return copied < 0 ? -1 : maintain(&self, details, err);
+    /* The packs that a failed run has uploaded are in no record, so their loss would go unnoticed. */
+    const bool suspect = json_object_get(record, "failure");
+    if (copied < 0 || rf_offsite_data_verify(backup, self.restic, self.findings, suspect, err) < 0)
+        return -1;
+    if (json_object_get(self.findings, "lost"))
+        return rf_fail(
+            err, RF_FAILED,
+            "backups have vanished from %s before they expired, and the first repository no longer has them; "
+            "find the cause, then run 'richtfest backup copy --accept-loss'",
+            repository);
+    return maintain(&self, details, err);
 }
 
 bool rf_offsite_behind(const rf_node_model *model)

@@ -29,6 +29,11 @@ static void add(json_t *problems, enum effect effect, const char *subject, const
         problems, json_pack("{s:s+,s:s,s:b}", "key", subject, suffix, "message", message, "fails", effect == FAILS));
 }
 
+static const char *subject_of(const char *job)
+{
+    return strchr(job, '/') ? strchr(job, '/') + 1 : "the node's identity";
+}
+
 static void add_repository(json_t *problems, const rf_profile *profile, const json_t *findings)
 {
     const json_t *future = json_object_get(findings, "future");
@@ -50,7 +55,7 @@ static void add_repository(json_t *problems, const rf_profile *profile, const js
         add(problems, FAILS, job, "/missing",
             "backups of %s have vanished from the repository before they expired; find the cause, then run 'sudo "
             "richtfest backup check --accept-loss'",
-            strchr(job, '/') ? strchr(job, '/') + 1 : "the node's identity");
+            subject_of(job));
     }
     if (json_is_true(json_object_get(findings, "on_node")))
         add(problems, WARNS, REPOSITORY, "/local",
@@ -58,6 +63,28 @@ static void add_repository(json_t *problems, const rf_profile *profile, const js
     if (profile->backup.read_only)
         add(problems, WARNS, REPOSITORY, "/read-only",
             "this node makes no backups; remove `backup.read_only` unless this is a rehearsal");
+}
+
+static void add_copy(json_t *problems, const rf_node_model *model, const char *id)
+{
+    rf_autojson json_t *findings = rf_survey_copy_findings(model);
+    rf_autofree char *names = NULL;
+    const char *job;
+    json_t *value;
+    json_object_foreach(json_object_get(findings, "lost"), job, value)
+    {
+        rf_append(&names, "%s%s", names ? ", " : "", subject_of(job));
+    }
+    if (names)
+        add(problems, FAILS, id, "/missing",
+            "backups of %s have vanished from the off-site copy before they expired, and the first repository no "
+            "longer "
+            "has them; find the cause, then run 'sudo richtfest backup copy --accept-loss'",
+            names);
+    if (json_object_get(findings, "damaged"))
+        add(problems, FAILS, id, "/damaged",
+            "backups in the off-site copy cannot be restored, because data is missing or damaged; see "
+            "docs/how-to/backup.md#repair-the-copy");
 }
 
 static void add_backup(json_t *problems, const struct rf_node_guest *guest, const char *id, const json_t *record,
@@ -91,6 +118,8 @@ static void add_job(json_t *problems, const rf_node_model *model, struct rf_job 
     rf_autofree char *id = rf_job_id(job);
     if (job.kind == RF_JOB_BACKUP)
         add_backup(problems, job.guest, id, record, findings, now);
+    if (job.kind == RF_JOB_COPY)
+        add_copy(problems, model, id);
     if (job.kind == RF_JOB_TEST &&
         rf_job_waiting(record, now) > (time_t)model->profile->backup.test * MISSED_TESTS * DAY + DAY / 2)
         add(problems, WARNS, id, "/overdue",

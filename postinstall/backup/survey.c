@@ -12,6 +12,7 @@
 
 #define OPENED RF_BACKUP_STATE "/repository" /* the one that the job records concern */
 #define FINDINGS RF_BACKUP_STATE "/survey.json"
+#define COPY_FINDINGS RF_BACKUP_STATE "/survey-copy.json"
 #define FAILURE RF_BACKUP_STATE "/survey-failure.json"
 
 /* The timer runs every five minutes. */
@@ -26,12 +27,17 @@ static enum acquaintance acquaintance(const rf_node_model *model)
 }
 
 /* Empty if the file is about another repository. */
-static json_t *load(const rf_node_model *model, const char *file)
+static json_t *load_about(const rf_node_model *model, const char *file, const char *repository)
 {
     rf_autofree char *path = rf_node_path(model, "%s", file);
     rf_autojson json_t *found = rf_json_load(path, FINDINGS_MAX, NULL);
-    const char *repository = rf_json_string(found, "repository");
-    return repository && strcmp(repository, model->profile->backup.repository) == 0 ? RF_STEAL(found) : json_object();
+    const char *about = rf_json_string(found, "repository");
+    return about && repository && strcmp(about, repository) == 0 ? RF_STEAL(found) : json_object();
+}
+
+static json_t *load(const rf_node_model *model, const char *file)
+{
+    return load_about(model, file, model->profile->backup.repository);
 }
 
 static int store(const rf_node_model *model, const char *file, const char *text, rf_error **err)
@@ -138,19 +144,20 @@ static json_t *vanished(const struct survey *survey, const char *job)
 }
 
 /* The retention of another machine is unknown, but every one keeps the newest backup. */
-static bool vanished_early(const rf_profile *profile, const json_t *managed, json_t *missing)
+json_t *rf_survey_vanished_early(const rf_profile *profile, enum rf_prune prune, const json_t *managed, json_t *missing)
 {
     const json_int_t newest = rf_json_integer(json_array_get(managed, json_array_size(managed) - 1), "time", 0);
     rf_autojson json_t *all = json_copy((json_t *)managed);
     json_array_extend(all, missing);
     rf_autojson json_t *expired = rf_series_expired(profile, all);
+    json_t *early = json_array();
     for (size_t i = 0; i < json_array_size(missing); i++) {
-        const json_t *snapshot = json_array_get(missing, i);
-        if (profile->backup.prune == RF_PRUNE_NODE ? !rf_snapshot_find(expired, rf_json_string(snapshot, "id"))
-                                                   : rf_json_integer(snapshot, "time", 0) >= newest)
-            return true;
+        json_t *snapshot = json_array_get(missing, i);
+        if (prune == RF_PRUNE_NODE ? !rf_snapshot_find(expired, rf_json_string(snapshot, "id"))
+                                   : rf_json_integer(snapshot, "time", 0) >= newest)
+            json_array_append(early, snapshot);
     }
-    return false;
+    return early;
 }
 
 static void compare_series(struct survey *survey, const struct rf_node_guest *guest, const char *job)
@@ -164,7 +171,9 @@ static void compare_series(struct survey *survey, const struct rf_node_guest *gu
         json_array_append_new(seen, brief(rf_json_string(snapshot, "id"), snapshot));
     }
     set_entry(survey->after, "seen", job, seen);
-    if (vanished_early(series.profile, managed, missing))
+    rf_autojson json_t *early =
+        rf_survey_vanished_early(series.profile, series.profile->backup.prune, managed, missing);
+    if (json_array_size(early))
         set_entry(survey->after, "lost", job, json_true());
     if (*series.lineage.id && rf_series_conflicts(&series, survey->snapshots))
         set_entry(survey->after, "conflicts", series.name, json_string(series.lineage.id));
@@ -272,15 +281,33 @@ static bool of_current_disk(const rf_node_model *model, const struct rf_node_gue
     return id ? strcmp(id, lineage.id) == 0 : lineage.inherits;
 }
 
+json_t *rf_survey_copy_findings(const rf_node_model *model)
+{
+    return load_about(model, COPY_FINDINGS, model->profile->backup.copy.repository);
+}
+
+int rf_survey_copy_save(const rf_node_model *model, json_t *findings, rf_error **err)
+{
+    json_object_set_new(findings, "repository", json_string(model->profile->backup.copy.repository));
+    rf_autofree char *text = rf_json_text(findings);
+    return store(model, COPY_FINDINGS, text, err);
+}
+
+static bool copy_holds(const rf_node_model *model, const char *repository)
+{
+    rf_autojson json_t *findings = rf_survey_copy_findings(model);
+    return strcmp(repository, model->profile->backup.copy.repository ?: "") == 0 &&
+           !json_object_get(findings, "damaged") && !json_object_size(json_object_get(findings, "lost"));
+}
+
 json_t *rf_survey_record(const rf_node_model *model, struct rf_job job)
 {
     rf_autofree char *id = rf_job_id(job);
     rf_autojson json_t *findings = load(model, FINDINGS);
     json_t *record = rf_job_record(model, job), *success = json_object_get(record, "success");
     const char *copy = rf_json_string(success, "repository");
-    if (success &&
-        (acquaintance(model) == CHANGED || (copy && strcmp(copy, model->profile->backup.copy.repository ?: "") != 0) ||
-         json_equal(success, entry(findings, "void", id)) || !of_current_disk(model, job.guest, success))) {
+    if (success && (acquaintance(model) == CHANGED || (copy && !copy_holds(model, copy)) ||
+                    json_equal(success, entry(findings, "void", id)) || !of_current_disk(model, job.guest, success))) {
         json_object_set(record, "since", json_object_get(success, "time"));
         json_object_del(record, "success");
     }

@@ -21,5 +21,15 @@ json_t *rf_survey_findings(const rf_node_model *model);
 /* rf_job_record without a success that concerns a vanished snapshot, another repository or another lineage. */
 json_t *rf_survey_record(const rf_node_model *model, struct rf_job job);
 
-/* Clears "lost". */
+/* Those of the `missing` snapshots of a series that cannot have expired, given the `managed` ones that are left and
+ * who prunes the repository. The caller owns the array. */
+json_t *rf_survey_vanished_early(const rf_profile *profile, enum rf_prune prune, const json_t *managed,
+                                 json_t *missing);
+
+/* The findings about `backup.copy`, all optional: {"seen": {JOB: [{"id", "time"}]}, "lost": {JOB: true}, "damaged",
+ * "repair_tried", "part"}. The caller owns them; never NULL. Only the copy job saves them, under its lock. */
+json_t *rf_survey_copy_findings(const rf_node_model *model);
+int rf_survey_copy_save(const rf_node_model *model, json_t *findings, rf_error **err);
+
+/* Clears "lost" of the first repository. */
 int rf_survey_accept_loss(const rf_node_model *model, rf_error **err);

@@ -11,19 +11,20 @@
 #include "postinstall/backup/survey.h"
 #include "postinstall/cluster/share.h"
 #include "postinstall/secrets/handover.h"
+#include "profiles/schema/patterns_backup.h"
 
 #include <string.h>
 
 enum { INPUT_MAX = 65536 };
 
-static json_t *read_credentials(rf_error **err)
+static char *read_input(rf_error **err)
 {
     rf_autosecret char *text = rf_alloc(INPUT_MAX + 1);
     if (isatty(STDIN_FILENO))
         fputs("Enter NAME=VALUE lines, if any, and end with Ctrl-D.\n", stderr);
     const size_t size = fread(text, 1, INPUT_MAX, stdin);
     if (size < INPUT_MAX && strlen(text) == size)
-        return rf_backup_credentials_parse(text, err);
+        return RF_STEAL(text);
     rf_fail(err, RF_USAGE, "standard input is not a short list of NAME=VALUE lines");
     return NULL;
 }
@@ -50,6 +51,21 @@ static int bind_to_copy(const rf_profile *profile, json_t *given, rf_error **err
     return json_object_set_new(given, "COPY_REST_REPOSITORY", json_string(profile->backup.copy.repository));
 }
 
+/* restic's usual environment file names the repository too. */
+static int drop_repository(const rf_profile *profile, json_t *given, rf_error **err)
+{
+    const char *named = rf_json_string(given, RF_BACKUP_REPOSITORY_VARIABLE);
+    rf_autofree char *wrong = NULL, *repository = named ? rf_pattern_read(&rf_pattern_repository, named, &wrong) : NULL;
+    if (named && !(repository && rf_repository_same(repository, profile->backup.repository)))
+        return rf_fail(err, RF_USAGE,
+                       RF_BACKUP_REPOSITORY_VARIABLE
+                       " is not the profile's `backup.repository`, %s; remove the line, or "
+                       "change the profile",
+                       profile->backup.repository);
+    json_object_del(given, RF_BACKUP_REPOSITORY_VARIABLE);
+    return 0;
+}
+
 /* Tries the new values on a copy of the keys, so that a typing error cannot stop the scheduled backups. */
 static int store_credentials(rf_runner *runner, const rf_node_model *model, const json_t *given, rf_error **err)
 {
@@ -65,6 +81,34 @@ static int store_credentials(rf_runner *runner, const rf_node_model *model, cons
                                           : rf_backup_keys_submit(model->cluster, runner, keys, true, err);
 }
 
+/* Earlier versions kept the quotes, so they are part of the password of a repository created from this input. */
+static int store_input(rf_runner *runner, const rf_node_model *model, const json_t *given, const char *input,
+                       rf_error **err)
+{
+    rf_autoerror rf_error *error = NULL;
+    if (store_credentials(runner, model, given, &error) == 0)
+        return 0;
+    rf_autojson json_t *literal = rf_backup_credentials_parse(input, RF_QUOTES_KEEP, NULL);
+    json_object_del(literal, RF_BACKUP_REPOSITORY_VARIABLE);
+    if (literal && bind_to_copy(model->profile, literal, NULL) == 0 && !json_equal(literal, given) &&
+        store_credentials(runner, model, literal, NULL) == 0) {
+        fputs("Warning: the values work only with their quotation marks, and were stored with them.\n", stderr);
+        return 0;
+    }
+    *err = RF_STEAL(error);
+    return -1;
+}
+
+static int check_copy(struct rf_backup *backup, rf_error **err)
+{
+    const rf_profile *profile = backup->model->profile;
+    if (!profile->backup.copy.repository || profile->backup.read_only)
+        return 0;
+    rf_autofree char *keys = rf_backup_keys_path(backup->model, "");
+    rf_autorestic rf_restic *copy = rf_restic_new_copy(profile, keys, NULL, err);
+    return copy ? rf_offsite_check_distinct(backup, copy, err) : -1;
+}
+
 static int log_in(rf_error **err)
 {
     rf_autobackupcommand struct rf_backup_command command = {0};
@@ -74,19 +118,20 @@ static int log_in(rf_error **err)
     if (rf_backup_configured(model, err) < 0 || rf_backup_keys_need_leader(model, err) < 0 ||
         rf_survey_check_storage(model, err) < 0)
         return -1;
-    rf_autojson json_t *given = read_credentials(err);
-    if (!given || bind_to_copy(model->profile, given, err) < 0 ||
+    rf_autosecret char *input = read_input(err);
+    rf_autojson json_t *given = input ? rf_backup_credentials_parse(input, RF_QUOTES_REMOVE, err) : NULL;
+    if (!given || drop_repository(model->profile, given, err) < 0 || bind_to_copy(model->profile, given, err) < 0 ||
         (json_object_size(given) && rf_backup_keys_separate(model, err) < 0) ||
         rf_backup_keys_ensure(command.env.runner, model, err) < 0 || rf_backup_use_next_ssh_key(model, err) < 0)
         return -1;
     rf_autofree char *public = rf_backup_keys_path(model, "ssh_key.pub"), *ssh_key = rf_read_line(public);
     if (ssh_key)
         fprintf(stderr, "The SFTP account must accept this key:\n%s\n", ssh_key);
-    if (json_object_size(given) && store_credentials(command.env.runner, model, given, err) < 0)
+    if (json_object_size(given) && store_input(command.env.runner, model, given, input, err) < 0)
         return -1;
     rf_autofree char *keys = rf_backup_keys_path(model, "");
     if (rf_backup_open(&command.backup, RF_BACKUP_CREATE, err) < 0 || try_copy(model, keys, err) < 0 ||
-        rf_backup_finish_rotation(&command.backup, err) < 0)
+        rf_backup_finish_rotation(&command.backup, err) < 0 || check_copy(&command.backup, err) < 0)
         return -1;
     rf_autojson json_t *findings = rf_survey_findings(model);
     if (json_is_true(json_object_get(findings, "on_node")))
@@ -131,26 +176,47 @@ static int key(const struct rf_subcommand *self, int argc, char **argv)
     return print_key(&error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
-static int restic(const struct rf_subcommand *self, int argc, char **argv)
+struct restic_options {
+    bool copy;
+};
+
+static int run_restic(bool on_copy, const char *const *words, rf_error **err)
 {
     rf_autobackupcommand struct rf_backup_command command = {0};
+    if (rf_backup_command_open(&command, err) < 0 || rf_backup_prepare(&command.backup, err) < 0)
+        return -1;
+    if (!on_copy)
+        return rf_restic_exec(command.backup.restic, words, err);
+    if (!command.node.model->profile->backup.copy.repository)
+        return rf_fail(err, RF_BAD_PROFILE, "the node's profile has no `backup.copy`; see docs/how-to/backup.md");
+    rf_autorestic rf_restic *copy = rf_offsite_open(&command.backup, err);
+    return copy ? rf_restic_exec(copy, words, err) : -1;
+}
+
+static int restic(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct restic_options options = {0};
     rf_error *error = NULL;
     char **words;
-    const int count = rf_read_options(self, argc, argv, NULL, &words);
+    const int count = rf_read_options(self, argc, argv, &options, &words);
     if (count < 0)
         return RF_USAGE;
     if (!count)
         return rf_say_usage(self, "expected a restic command");
-    if (rf_backup_command_open(&command, &error) == 0 && rf_backup_prepare(&command.backup, &error) == 0)
-        rf_restic_exec(command.backup.restic, (const char *const *)words, &error);
+    run_restic(options.copy, (const char *const *)words, &error);
     return rf_say_error(error);
 }
+
+static const struct rf_option restic_options[] = {
+    RF_OPTION_FLAG(struct restic_options, copy, "copy", "use the second repository, `backup.copy`"),
+    {0}};
 
 const struct rf_subcommand rf_cmd_backup_login = {
     .name = "backup login",
     .usage = "",
     .summary = "store the backup server's credentials and create the repository",
     .help = "Reads NAME=VALUE lines from standard input, and stores them if they work. An empty value removes one.\n"
+            "Lines may start with `export`, and values may be quoted. Variables are not expanded.\n"
             "  REST server          RESTIC_REST_USERNAME, RESTIC_REST_PASSWORD\n"
             "  Second REST server   COPY_REST_USERNAME, COPY_REST_PASSWORD, for `backup.copy`\n"
             "  S3                   AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_DEFAULT_REGION\n"
@@ -170,8 +236,9 @@ const struct rf_subcommand rf_cmd_backup_key = {
 
 const struct rf_subcommand rf_cmd_backup_restic = {
     .name = "backup restic",
-    .usage = "-- ARGUMENT…",
+    .usage = "[--copy] -- ARGUMENT…",
     .summary = "run restic on the node's repository",
+    .options = restic_options,
     .help = "The exit status is that of restic.\n",
     .run = restic,
 };

@@ -49,8 +49,7 @@ static int work_copy(struct rf_backup *backup, const struct rf_node_guest *guest
                      rf_error **err)
 {
     (void)guest;
-    (void)data;
-    return rf_offsite_update(backup, details, err);
+    return rf_offsite_update(backup, ((const struct options *)data)->accept_loss, details, err);
 }
 
 static int work_prune(struct rf_backup *backup, const struct rf_node_guest *guest, const void *data, json_t *details,
@@ -286,6 +285,10 @@ static const struct rf_option check_options[] = {
     RF_OPTION_FLAG(struct options, accept_loss, "accept-loss", "clear the alert about backups that have vanished"),
     JSON_OPTION,
     {0}};
+static const struct rf_option copy_options[] = {
+    RF_OPTION_FLAG(struct options, accept_loss, "accept-loss", "clear the alert about backups that the copy has lost"),
+    JSON_OPTION,
+    {0}};
 static const struct rf_option prune_options[] = {JSON_OPTION, {0}};
 
 const struct rf_subcommand rf_cmd_backup_run = {
@@ -324,9 +327,9 @@ const struct rf_subcommand rf_cmd_backup_prune = {
 
 const struct rf_subcommand rf_cmd_backup_copy = {
     .name = "backup copy",
-    .usage = "[--json]",
-    .summary = "copy new backups to the second repository now",
-    .options = prune_options,
+    .usage = "[--accept-loss] [--json]",
+    .summary = "copy new backups to the second repository now, and repair it",
+    .options = copy_options,
     .run = copy,
 };
 

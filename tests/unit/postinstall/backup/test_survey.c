@@ -192,7 +192,7 @@ static int store_authority(struct fixture *fixture, const char *content, rf_erro
 {
     rf_autofree char *keys = rf_node_path(fixture->model, RF_BACKUP_KEYS);
     rf_autofree char *line = rf_format("RESTIC_CACERT=%s/given.pem\n", fixture->root);
-    rf_autojson json_t *given = rf_backup_credentials_parse(line, NULL);
+    rf_autojson json_t *given = rf_backup_credentials_parse(line, RF_QUOTES_REMOVE, NULL);
     fixture_write(fixture, "/given.pem", content, 0600);
     return rf_backup_credentials_store(keys, given, err);
 }

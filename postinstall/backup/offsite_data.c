@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/backup/offsite_data.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/run/argv.h"
+#include "postinstall/backup/keys.h"
+#include "postinstall/backup/maintain.h"
+#include "postinstall/backup/series.h"
+#include "postinstall/backup/survey.h"
+
+#include <string.h>
+
+#define FILES RF_BACKUP_STATE "/copy-files.json" /* {the beginning of a pack's or index's name: 1} */
+#define REMEDY "see docs/how-to/backup.md#repair-the-copy"
+
+enum { NAME_DIGITS = 12, FILES_MAX = 256 << 20 };
+enum verdict { FAILED = -1, SOUND, DAMAGED };
+
+static json_t *list_files(const rf_restic *copy, rf_error **err)
+{
+    static const char *const kinds[] = {"index", "packs"};
+    rf_autojson json_t *files = json_object();
+    for (size_t i = 0; i < RF_COUNT(kinds); i++) {
+        rf_autofree char *text = NULL;
+        if (rf_restic_run(copy, RF_ARGV("list", "--quiet", "--no-lock", kinds[i]), &text, err) < 0)
+            return NULL;
+        for (char *rest = text, *name; (name = strsep(&rest, "\n"));)
+            if (strlen(name) > NAME_DIGITS) {
+                name[NAME_DIGITS] = '\0';
+                json_object_set_new(files, name, json_integer(1));
+            }
+    }
+    return RF_STEAL(files);
+}
+
+static int record_files(const rf_node_model *model, const json_t *files, rf_error **err)
+{
+    rf_autofree char *path = rf_node_path(model, FILES), *text = rf_json_text(files);
+    return rf_write_file(path, text, strlen(text), 0600, err);
+}
+
+/* True also without a record. */
+static bool any_vanished(const rf_node_model *model, const json_t *files)
+{
+    rf_autofree char *path = rf_node_path(model, FILES);
+    rf_autojson json_t *before = rf_json_load(path, FILES_MAX, NULL);
+    const char *name;
+    json_t *value;
+    json_object_foreach(before, name, value)
+    {
+        if (!json_object_get(files, name))
+            return true;
+    }
+    return !json_is_object(before);
+}
+
+int rf_offsite_data_pruned(const rf_node_model *model, const rf_restic *copy, rf_error **err)
+{
+    rf_autojson json_t *files = list_files(copy, err);
+    return files ? record_files(model, files, err) : -1;
+}
+
+static enum verdict check(const rf_restic *copy, const char *const *arguments, rf_error **err)
+{
+    rf_autochild struct rf_child child = {0};
+    if (rf_restic_start(copy, arguments, NULL, false, &child, err) < 0)
+        return FAILED;
+    rf_child_wait(&child, -1);
+    rf_autofree char *log = rf_child_text(child.log);
+    if (child.status && strstr(log, "repository contains errors"))
+        return DAMAGED;
+    return rf_restic_finish(copy, &child, err) < 0 ? FAILED : SOUND;
+}
+
+/* The lock would wait for other members' copies. Only a prune that runs meanwhile can fake damage without it. */
+static enum verdict check_structure(const rf_restic *copy, rf_error **err)
+{
+    const enum verdict unlocked = check(copy, RF_ARGV("check", "--quiet", "--with-cache", "--no-lock"), err);
+    if (unlocked != DAMAGED)
+        return unlocked;
+    rf_restic_unlock(copy);
+    return check(copy, RF_ARGV("check", "--quiet", "--with-cache", RF_RESTIC_WAIT), err);
+}
+
+static int run_on(const rf_restic *copy, const char *const *command, const json_t *snapshots, rf_error **err)
+{
+    rf_autoargv struct rf_argv argv = {0};
+    rf_argv_list(&argv, command);
+    for (size_t i = 0; i < json_array_size(snapshots); i++)
+        rf_argv_add(&argv, rf_json_string(json_array_get(snapshots, i), "id"));
+    rf_argv_add(&argv, NULL);
+    return json_array_size(snapshots) ? rf_restic_run(copy, argv.words, NULL, err) : 0;
+}
+
+/* restic skips a snapshot that the target has, unless a filter hides it there; the filter does not apply to the ids of
+ * the source. This writes every snapshot a second time, but removes nothing before its data is back. */
+static int copy_again(const struct rf_backup *backup, const rf_restic *copy, rf_error **err)
+{
+    rf_autojson json_t *copied = rf_restic_snapshots(copy, false, err), *common = json_array();
+    if (!copied)
+        return -1;
+    for (size_t i = 0; i < json_array_size(backup->snapshots); i++) {
+        json_t *snapshot = json_array_get(backup->snapshots, i);
+        if (rf_snapshot_find(copied, rf_json_string(snapshot, "original") ?: rf_json_string(snapshot, "id")))
+            json_array_append(common, snapshot);
+    }
+    return run_on(copy, RF_ARGV("copy", "--quiet", "--no-lock", RF_RESTIC_WAIT, "--tag=richtfest-none"), common, err);
+}
+
+/* The lowest id stays, so that members that repair at the same time agree. */
+static bool is_duplicate(const json_t *snapshots, json_t *snapshot)
+{
+    rf_autojson json_t *twin = json_copy(snapshot);
+    for (size_t i = 0; json_object_get(snapshot, "original") && i < json_array_size(snapshots); i++) {
+        const json_t *other = json_array_get(snapshots, i);
+        json_object_set(twin, "id", json_object_get(other, "id"));
+        if (json_equal(twin, other) && strcmp(rf_json_string(other, "id"), rf_json_string(snapshot, "id")) < 0)
+            return true;
+    }
+    return false;
+}
+
+static int forget_duplicates(const rf_restic *copy, rf_error **err)
+{
+    rf_autojson json_t *snapshots = rf_restic_snapshots(copy, false, err), *duplicates = json_array();
+    for (size_t i = 0; i < json_array_size(snapshots); i++)
+        if (is_duplicate(snapshots, json_array_get(snapshots, i)))
+            json_array_append(duplicates, json_array_get(snapshots, i));
+    return snapshots ? run_on(copy, RF_ARGV("forget", "--quiet", RF_RESTIC_WAIT), duplicates, err) : -1;
+}
+
+/* An append-only server refuses to replace the index. The rest of the repair works once its admin has done that. */
+static enum verdict repair(const struct rf_backup *backup, const rf_restic *copy, rf_error **err)
+{
+    const bool must_delete = backup->model->profile->backup.copy.prune == RF_PRUNE_NODE;
+    rf_step_note(backup->env, "the off-site copy lacks data; copying it again from the first repository");
+    const bool deletes =
+        rf_restic_run(copy, RF_ARGV("repair", "index", "--quiet", RF_RESTIC_WAIT), NULL, must_delete ? err : NULL) == 0;
+    if ((must_delete && !deletes) || copy_again(backup, copy, err) < 0 || (deletes && forget_duplicates(copy, err) < 0))
+        return FAILED;
+    return check_structure(copy, err);
+}
+
+/* A repair that has not helped is repeated only after files have gone, because each one adds snapshots. */
+int rf_offsite_data_verify(const struct rf_backup *backup, const rf_restic *copy, json_t *findings, bool suspect,
+                           rf_error **err)
+{
+    const rf_node_model *model = backup->model;
+    rf_autojson json_t *files = list_files(copy, err);
+    if (!files)
+        return -1;
+    const bool vanished = any_vanished(model, files);
+    enum verdict verdict =
+        vanished || suspect || json_object_get(findings, "damaged") ? check_structure(copy, err) : SOUND;
+    if (verdict == DAMAGED && (vanished || !json_object_get(findings, "repair_tried"))) {
+        json_object_set_new(findings, "damaged", json_true());
+        json_object_del(findings, "repair_tried");
+        if (rf_survey_copy_save(model, findings, err) < 0 || (verdict = repair(backup, copy, err)) == FAILED)
+            return rf_wrap(err, "cannot repair the off-site copy");
+        json_object_set_new(findings, "repair_tried", json_true());
+        json_decref(files);
+        files = list_files(copy, err);
+    }
+    if (verdict == FAILED || !files)
+        return -1;
+    if (verdict == SOUND)
+        json_object_del(findings, "repair_tried");
+    if (verdict == SOUND && !json_object_get(findings, "part"))
+        json_object_del(findings, "damaged");
+    if (rf_survey_copy_save(model, findings, err) < 0 || record_files(model, files, err) < 0)
+        return -1;
+    if (verdict == SOUND)
+        return 0;
+    return rf_fail(err, RF_FAILED, "%s lacks data that this node cannot replace; " REMEDY,
+                   model->profile->backup.copy.repository);
+}
+
+int rf_offsite_data_read(const rf_node_model *model, const rf_restic *copy, json_t *findings, rf_error **err)
+{
+    const char *failed = rf_json_string(findings, "part");
+    rf_autofree char *part = failed ? rf_strdup(failed) : rf_backup_check_part();
+    rf_restic_unlock(copy);
+    const enum verdict verdict =
+        check(copy, RF_ARGV("check", "--quiet", RF_RESTIC_WAIT, "--read-data-subset", part), err);
+    if (verdict == FAILED)
+        return -1;
+    json_object_del(findings, "part");
+    json_object_del(findings, "damaged");
+    if (verdict == DAMAGED)
+        json_object_update_new(findings, json_pack("{s:s,s:b}", "part", part, "damaged", true));
+    if (rf_survey_copy_save(model, findings, err) < 0)
+        return -1;
+    if (verdict == SOUND)
+        return 0;
+    return rf_fail(err, RF_FAILED, "%s has damaged packs in data subset %s; " REMEDY,
+                   model->profile->backup.copy.repository, part);
+}
