@@ -11,6 +11,7 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 
 struct rf_libvirt {
@@ -130,12 +131,27 @@ int rf_domain_active(virDomainPtr domain, rf_error **err)
     return active;
 }
 
-int rf_libvirt_fail(rf_error **err, const char *format, ...)
+static _Thread_local struct {
+    int code;
+    char message[4096];
+} saved;
+
+void rf_libvirt_save_error(void)
+{
+    saved.code = virGetLastErrorCode();
+    snprintf(saved.message, sizeof(saved.message), "%s", saved.code ? virGetLastErrorMessage() : "no reason given");
+}
+
+int rf_libvirt_failure_code(void)
+{
+    return saved.code;
+}
+
+int rf_libvirt_fail_saved(rf_error **err, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
     rf_autofree char *text = rf_format_list(format, args);
     va_end(args);
-    const char *why = virGetLastErrorMessage();
-    return rf_fail(err, RF_FAILED, "%s: %s", text, why ? why : "no reason given");
+    return rf_fail(err, RF_FAILED, "%s: %s", text, saved.message);
 }

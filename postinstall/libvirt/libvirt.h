@@ -62,5 +62,11 @@ static inline void rf_guard_starting(pthread_mutex_t **lock)
 }
 #define rf_autostarting RF_CLEANUP(rf_guard_starting)
 
-/* A failure with libvirt's last error of this thread behind the message. Returns -1. */
-int rf_libvirt_fail(rf_error **err, const char *format, ...) RF_PRINTF(2, 3);
+/* A failure with libvirt's last error of this thread behind the message. Returns -1. The error is saved before the
+ * arguments are evaluated, because every libvirt call clears it, even virDomainGetName. */
+#define rf_libvirt_fail(err, ...) (rf_libvirt_save_error(), rf_libvirt_fail_saved(err, __VA_ARGS__))
+void rf_libvirt_save_error(void);
+int rf_libvirt_fail_saved(rf_error **err, const char *format, ...) RF_PRINTF(2, 3);
+
+/* libvirt's code for this thread's last such failure. */
+int rf_libvirt_failure_code(void);
