@@ -46,11 +46,15 @@ int rf_domain_clone_disks(virDomainPtr domain, rf_agent *agent, const json_t *di
     RF_CLEANUP(resume) struct pause pause = {.domain = domain, .agent = agent};
     for (size_t i = 0; i < json_array_size(disks); i++)
         ret_clones[i] = -1;
-    pause.frozen = rf_agent_ping(agent, PING_SECONDS, NULL) == 0; /* a freeze that times out may still take effect */
+    int state = VIR_DOMAIN_NOSTATE;
+    const bool paused =
+        virDomainGetState(domain, &state, NULL, 0) == 0 && state == VIR_DOMAIN_PAUSED; /* and stays so */
+    pause.frozen =
+        !paused && rf_agent_ping(agent, PING_SECONDS, NULL) == 0; /* a freeze that times out may still take effect */
     if (pause.frozen)
         json_decref(rf_agent_call(agent, "guest-fsfreeze-freeze", NULL, FREEZE_SECONDS, NULL));
-    pause.suspended = virDomainSuspend(domain) == 0;
-    if (!pause.suspended)
+    pause.suspended = !paused && virDomainSuspend(domain) == 0;
+    if (!paused && !pause.suspended)
         return rf_libvirt_fail(err, "cannot pause %s", virDomainGetName(domain));
     for (size_t i = 0; i < json_array_size(disks); i++)
         if (clone_file(rf_json_string(json_array_get(disks, i), "path"), directory, &ret_clones[i], err) < 0)
