@@ -30,6 +30,7 @@
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/libvirt/tuning.h"
+#include "postinstall/model/claim.h"
 #include "postinstall/model/directories.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restoring.h"
@@ -86,6 +87,17 @@ static struct guest_view view_of(const struct rf_node_guest *guest, const json_t
     };
 }
 
+static void add_guard(struct rf_step *step)
+{
+    static const struct rf_step_ops *const changing[] = {
+        &rf_step_disk, &rf_step_disk_unless_backed_up, &rf_step_data_disks, &rf_step_domain, &rf_step_guest_configure};
+    if (step->ops == &rf_step_start || step->ops == &rf_step_start_early)
+        step->guard = rf_claim_for_start;
+    for (size_t i = 0; i < RF_COUNT(changing); i++)
+        if (step->ops == changing[i])
+            step->guard = rf_claim_for_change;
+}
+
 static struct rf_step *add_step(rf_plan *plan, const struct rf_step_ops *ops, const struct rf_node_guest *guest,
                                 bool done, const char *title)
 {
@@ -94,6 +106,7 @@ static struct rf_step *add_step(rf_plan *plan, const struct rf_step_ops *ops, co
     step->lane = guest->lane;
     step->independent = true;
     step->done = done;
+    add_guard(step);
     return step;
 }
 

@@ -90,6 +90,12 @@ int rf_lock_try(const char *path, const char *what, struct rf_lock *ret_lock, rf
     return 1;
 }
 
+char *rf_lock_holder(const char *path)
+{
+    rf_autofd int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    return fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) < 0 ? holder_of(fd) : NULL;
+}
+
 void rf_lock_release(struct rf_lock *lock)
 {
     if (lock->held) {

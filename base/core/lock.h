@@ -27,6 +27,9 @@ int rf_lock_take(const char *path, const char *what, rf_lock_waiting *waiting, v
 /* The same for who can do without: 1 where it was free and is taken, 0 where another holds it. Never blocks. */
 int rf_lock_try(const char *path, const char *what, struct rf_lock *ret_lock, rf_error **err);
 
+/* Who holds the lock, which the caller frees; NULL if nobody does. A concurrent rf_lock_try may find it busy. */
+char *rf_lock_holder(const char *path);
+
 /* Lets it go; may be repeated. The file stays: one that is removed would give two processes two locks. */
 void rf_lock_release(struct rf_lock *lock);
 #define rf_autolock RF_CLEANUP(rf_lock_release)

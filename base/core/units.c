@@ -171,3 +171,12 @@ double rf_now(void)
     clock_gettime(CLOCK_MONOTONIC, &now);
     return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
 }
+
+char *rf_time_in_name(time_t when)
+{
+    char text[32] = "";
+    struct tm utc;
+    if (gmtime_r(&when, &utc))
+        strftime(text, sizeof(text), "%Y-%m-%dT%H-%M-%SZ", &utc);
+    return rf_strdup(text);
+}

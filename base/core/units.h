@@ -43,3 +43,6 @@ char *rf_date_text(time_t date);
 
 /* CLOCK_MONOTONIC in seconds. */
 double rf_now(void);
+
+/* "2026-11-21T15-20-05Z": sorts by time, and has no colon. The caller frees it. */
+char *rf_time_in_name(time_t when);

@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include "base/core/lock.h"
 #include "base/run/command.h"
 #include "base/run/event.h"
 
@@ -49,6 +50,8 @@ struct rf_step {
     bool after_any;   /* it need only have ended, well or not */
     bool independent; /* with a lane: its failure ends its own lane and nothing else */
     bool done;        /* the planner's view, from the machine description: not printed, still probed */
+    /* Optional: takes a lock that is held while the step is applied and verified. Its failure is the step's. */
+    int (*guard)(struct rf_step_env *env, const void *arg, struct rf_lock *ret_lock, rf_error **err);
 };
 
 typedef struct rf_plan {

@@ -63,9 +63,10 @@ static int verify(struct rf_step_env *env, rf_error **err)
 static int change(const struct walk *walk, struct rf_step_env *env, rf_error **err)
 {
     const struct rf_step *step = env->step;
+    rf_autolock struct rf_lock lock = {0};
     emit_step(env, RF_STARTED, 0, NULL);
     kill_point(walk, step, "probed");
-    if (step->ops->apply(env, step->arg, err) < 0)
+    if ((step->guard && step->guard(env, step->arg, &lock, err) < 0) || step->ops->apply(env, step->arg, err) < 0)
         return -1;
     kill_point(walk, step, "applied");
     if (verify(env, err) < 0)

@@ -206,5 +206,6 @@ const struct rf_subcommand rf_cmd_apply = {
             "New disks (replacements, spares, or disks to grow onto) are added too; with --unattended, only if the\n"
             "profile sets 'storage.replace: auto'.\n"
             "The command waits for any other run, and for 'richtfest guest' commands that make changes.\n",
+    .outlives_session = true,
     .run = run,
 };

@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/installed.h"
 #include "base/core/memory.h"
+#include "base/run/hangup.h"
 #include "installer/cli/audited.h"
 #include "installer/cli/subcommand.h"
 #include "profiles/yaml/suggest.h"
@@ -69,6 +70,7 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_root_good,
     &rf_cmd_root_carry,
     &rf_cmd_md_event,
+    &rf_cmd_may_start,
     &rf_cmd_watch_guests,
     &rf_cmd_watch_logins,
     &rf_cmd_monitor,
@@ -91,6 +93,7 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_guest_cdrom,
     &rf_cmd_guest_resize,
     &rf_cmd_guest_delete,
+    &rf_cmd_guest_abandon,
     &rf_cmd_guest_move,
     &rf_cmd_guest_replicate,
     &rf_cmd_guest_failover,
@@ -285,6 +288,8 @@ static int dispatch(int argc, char **argv)
     for (int i = words; i < argc && strcmp(argv[i], "--") != 0; i++)
         if (asks_help(argv[i]))
             return help(words, argv);
+    if (command->outlives_session)
+        rf_survive_hangup();
     return rf_run_audited(command, argc - words + 1, argv + words - 1);
 }
 

@@ -16,6 +16,7 @@ struct rf_subcommand {
     const struct rf_option *options; /* its table; or NULL */
     const char *help;                /* what is to be said beyond the options: exit codes, whole lines; or NULL */
     bool hidden;                     /* for the project's own files: not listed */
+    bool outlives_session;           /* it may take long, and goes on if its SSH session is dropped */
     /* `argv[0]` is the command's name. Returns the exit code. */
     int (*run)(const struct rf_subcommand *self, int argc, char **argv);
 };
@@ -47,7 +48,7 @@ extern const struct rf_subcommand rf_cmd_guest_routes, rf_cmd_front_switch, rf_c
 extern const struct rf_subcommand rf_cmd_ha_promote, rf_cmd_ha_agent, rf_cmd_ha_fence, rf_cmd_ha_unfence,
     rf_cmd_ha_follow, rf_cmd_ha_apply;
 
-extern const struct rf_subcommand rf_cmd_guest_inspect, rf_cmd_guest_cdrom;
+extern const struct rf_subcommand rf_cmd_guest_inspect, rf_cmd_guest_cdrom, rf_cmd_guest_abandon, rf_cmd_may_start;
 
 extern const struct rf_subcommand rf_cmd_user_list, rf_cmd_user_add, rf_cmd_user_import, rf_cmd_user_disable,
     rf_cmd_user_enable, rf_cmd_user_reset, rf_cmd_user_unlock;

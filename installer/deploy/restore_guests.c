@@ -24,6 +24,21 @@ static const json_t *choose(const rf_profile *profile, const json_t *snapshots, 
     return rf_series_newest(&series, snapshots, before ? rf_cutoff_time(before) - 1 : 0);
 }
 
+/* What the node is to restore. If the choice needs an administrator, the node's own restore refuses and asks for it. */
+static char *choice_of(struct rf_step_env *env, const rf_profile *profile, const json_t *snapshots,
+                       const json_t *snapshot)
+{
+    const struct rf_series series = {.profile = profile, .key = "guest", .name = rf_json_string(snapshot, "guest")};
+    const char *before = profile->node.restore.before;
+    rf_autofree char *cutoff = rf_series_cutoff_text(before ? rf_cutoff_time(before) : 0);
+    rf_autoerror rf_error *doubt = NULL;
+    if (rf_series_refuse_older(&series, snapshots, cutoff, snapshot, &doubt) == 0)
+        return rf_strdup(rf_json_string(snapshot, "id"));
+    rf_autofree char *why = rf_error_text(doubt);
+    rf_step_note(env, "%s will stay off: %s", series.name, why);
+    return RF_STEAL(cutoff);
+}
+
 /* NULL and *err if it cannot be read; NULL alone if there is none. */
 static json_t *read_identity(const rf_restic *restic, const json_t *snapshot, rf_error **err)
 {
@@ -106,7 +121,7 @@ static int place_guest(struct rf_step_env *env, const rf_deploy *deploy, const s
     rf_step_note(env, "%s will run on %s", guest->name, host);
     json_t *restore = NULL;
     if (guest->backup && here)
-        restore = json_pack("{s:s}", "snapshot", rf_json_string(snapshot, "id"));
+        restore = json_pack("{s:s}", "snapshot", rf_json_string(snapshot, "choice"));
     else if (guest->backup)
         restore = json_pack("{s:I}", "before", (json_int_t)(before ? rf_cutoff_time(before) : 0));
     rf_recover_place(profile, *deploy->identity, guest->name, host, address, restore);
@@ -125,14 +140,17 @@ static int find_guests(struct rf_step_env *env, const rf_deploy *deploy, const r
                          rf_json_string(json_array_get(snapshots, i), "id"), today);
     for (size_t i = 0; i < profile->guests_count; i++) {
         const struct rf_guest *guest = &profile->guests[i];
-        const json_t *snapshot = guest->backup ? choose(profile, snapshots, "guest", guest->name) : NULL;
+        rf_autojson json_t *snapshot =
+            guest->backup ? json_deep_copy(choose(profile, snapshots, "guest", guest->name)) : NULL;
+        rf_autofree char *choice = snapshot ? choice_of(env, profile, snapshots, snapshot) : NULL;
+        json_object_set_new(snapshot, "choice", json_string(choice));
         if (profile->cluster.id) {
             if (place_guest(env, deploy, guest, snapshot, &placement, err) < 0)
                 return -1;
         } else if (guest->backup) {
             if (require_backup(env, profile, guest->name, snapshot, err) < 0)
                 return -1;
-            json_object_set(guests, guest->name, (json_t *)snapshot);
+            json_object_set(guests, guest->name, snapshot);
         }
     }
     return 0;
@@ -206,8 +224,8 @@ int rf_restore_guests_mark(const rf_deploy *deploy, const char *state, rf_error 
     for (size_t i = 0; i < deploy->profile->guests_count; i++) {
         const struct rf_guest *guest = &deploy->profile->guests[i];
         const json_t *snapshot = json_object_get(json_object_get(*deploy->identity, GUESTS), guest->name);
-        if (snapshot &&
-            rf_restore_mark(state, guest, rf_json_string(snapshot, "address"), rf_json_string(snapshot, "id"), err) < 0)
+        if (snapshot && rf_restore_mark(state, guest, rf_json_string(snapshot, "address"),
+                                        rf_json_string(snapshot, "choice"), err) < 0)
             return -1;
     }
     if (rf_recover_write(*deploy->identity, state, err) < 0)

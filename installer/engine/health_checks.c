@@ -317,6 +317,7 @@ const struct rf_check rf_checks[] = {
     {"backup/", "backup", .list = "problems", .summary = "the backups", .event = true, .needs_records = true},
     {"replication/", "replication", .list = "problems", .summary = "the replication", .event = true,
      .needs_records = true},
+    {"operation/", "operations", .list = "problems", .summary = "an unfinished operation", .event = true},
     {"update", "updates", NULL, update_failed, .fails = false},
     {"update/held", "updates", NULL, update_held, .event = true},
     {"update/paused", "updates", NULL, update_paused, .event = true},

@@ -26,6 +26,7 @@
 #include "postinstall/network/cluster_status.h"
 #include "postinstall/network/uplink.h"
 #include "postinstall/node/status.h"
+#include "postinstall/operations/activity.h"
 #include "postinstall/replication/status.h"
 #include "profiles/drift.h"
 #include "profiles/schema/sshkey.h"
@@ -153,6 +154,7 @@ static void add_modelled(json_t *report, rf_runner *runner)
         return;
     rf_cluster_network_status(node.model, runner, json_object_get(report, "network"));
     add_if_any(report, "ha", rf_ha_problems(node.model, runner, time(NULL)));
+    add_if_any(report, "operations", rf_activity_status(node.model, time(NULL)));
     add_if_any(report, "backup", rf_backup_status(node.model));
     add_if_any(report, "replication", known ? rf_replication_status(node.model, time(NULL)) : NULL);
 }

@@ -9,6 +9,7 @@
 #include "installer/run/deprecated.h"
 #include "installer/run/inputs.h"
 #include "installer/run/node_lock.h"
+#include "postinstall/model/claim.h"
 #include "postinstall/model/guest_address.h"
 
 int rf_as_root(rf_error **err)
@@ -116,10 +117,37 @@ int rf_on_node_open_alone(struct rf_on_node *ret_node, const char *what, rf_erro
     return rf_on_node_open(ret_node, err);
 }
 
+static int open_claimed(struct rf_on_node *node, const char *name, enum rf_operation operation, bool alone,
+                        rf_error **err)
+{
+    rf_autofree char *what = rf_format("richtfest %s", rf_operations[operation].command);
+    for (;; rf_on_node_close(node)) {
+        if ((alone ? rf_on_node_open_alone(node, what, err) : rf_on_node_open(node, err)) < 0)
+            return -1;
+        const int taken = rf_guest_claim_try(node->model, name, operation, &node->claim, err);
+        if (taken)
+            return taken < 0 ? -1 : 0;
+        rf_lock_release(&node->lock);
+        if (rf_claim_await(node->model, name, operation, 0, NULL, err) < 0)
+            return -1;
+    }
+}
+
+int rf_on_node_claim(struct rf_on_node *ret_node, const char *name, enum rf_operation operation, rf_error **err)
+{
+    return open_claimed(ret_node, name, operation, true, err);
+}
+
+int rf_on_node_claim_reading(struct rf_on_node *ret_node, const char *name, enum rf_operation operation, rf_error **err)
+{
+    return open_claimed(ret_node, name, operation, false, err);
+}
+
 void rf_on_node_close(struct rf_on_node *node)
 {
     rf_node_model_free(node->model);
     rf_profile_free(node->profile);
+    rf_lock_release(&node->claim);
     rf_lock_release(&node->lock);
     *node = (struct rf_on_node){0};
 }

@@ -4,11 +4,13 @@
 
 #include "base/core/lock.h"
 #include "postinstall/model/node.h"
+#include "postinstall/model/operation.h"
 
 struct rf_on_node {
     rf_profile *profile;
     rf_node_model *model; /* connects to libvirt when it is first asked */
     struct rf_lock lock;  /* of a command that changes something */
+    struct rf_lock claim; /* of an operation on a guest */
 };
 
 /* RF_FAILED for anybody else, who would be told of files that can't be read, or that nothing is there. */
@@ -36,6 +38,14 @@ int rf_on_node_open_partly(struct rf_on_node *ret_node, rf_error **err);
 /* The same for a command that changes guests, `what` ("richtfest guest delete"): waits first until it is the only one (installer/run/node_lock.h),
  * then reads. Closing lets the next one on. */
 int rf_on_node_open_alone(struct rf_on_node *ret_node, const char *what, rf_error **err);
+
+/* The same for an operation on the guest `name`, with its claim (postinstall/model/claim.h). While that is awaited, the
+ * node lock is free. */
+int rf_on_node_claim(struct rf_on_node *ret_node, const char *name, enum rf_operation operation, rf_error **err);
+
+/* The same without the node lock, for an operation that only reads the guest. */
+int rf_on_node_claim_reading(struct rf_on_node *ret_node, const char *name, enum rf_operation operation,
+                             rf_error **err);
 
 /* Frees it and lets go of the lock; may be repeated. */
 void rf_on_node_close(struct rf_on_node *node);

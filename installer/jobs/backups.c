@@ -9,6 +9,8 @@
 #include "postinstall/backup/schedule.h"
 #include "postinstall/backup/survey.h"
 #include "postinstall/cluster/recovery.h"
+#include "postinstall/model/claim.h"
+#include "postinstall/model/placement.h"
 
 #include <string.h>
 
@@ -35,10 +37,21 @@ static bool has_backup(const rf_node_model *model, const struct rf_node_guest *g
     return json_object_get(record, "success") != NULL;
 }
 
+/* Waiting would delay the other guests' backups. Only a transfer is awaited, because the next one may follow at once. */
+static bool is_claimed(const struct rf_node_guest *guest)
+{
+    const char *name = guest->asked->name;
+    rf_autoobstacle struct rf_obstacle obstacle = rf_claim_obstacle(guest->node, name, RF_OP_BACKUP);
+    return (obstacle.reason && obstacle.operation != RF_OP_REPLICATE) ||
+           rf_placement_refuse_now(guest->node, name, rf_operations[RF_OP_BACKUP].refused, NULL) < 0;
+}
+
 bool rf_backup_may_start(const rf_node_model *model, struct rf_job job)
 {
     rf_autolock struct rf_lock lock = {0};
     if (job.kind != RF_JOB_BACKUP && job.kind != RF_JOB_NODE && !has_backup(model, job.guest))
+        return false;
+    if (job.kind == RF_JOB_BACKUP && is_claimed(job.guest))
         return false;
     rf_autojson json_t *copying = rf_job_record(model, (struct rf_job){RF_JOB_COPY, NULL});
     if (rf_backup_waits_for_restore(model, job.kind) ||

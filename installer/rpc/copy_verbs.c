@@ -5,8 +5,12 @@
 #include "installer/run/session.h"
 #include "postinstall/cluster/leader.h"
 #include "postinstall/cluster/sync.h"
+#include "postinstall/libvirt/pool.h"
+#include "postinstall/replication/copy.h"
+#include "postinstall/replication/history.h"
 #include "postinstall/replication/move.h"
 #include "postinstall/replication/receive.h"
+#include "postinstall/replication/role.h"
 #include "postinstall/replication/stale.h"
 
 #include <signal.h>
@@ -49,4 +53,39 @@ int rf_verb_copy_adopt(const struct rf_rpc_request *request, json_t **ret_result
     rf_automove struct rf_move move = {
         .model = node.model, .env = &env, .side = RF_MOVE_TARGET, .name = rf_json_string(request->args, "guest")};
     return rf_move_open(&move, true, err) < 0 ? -1 : rf_target_adopt_copy(&move, request->args, ret_result, err);
+}
+
+static const struct rf_node_guest *open_guest(const struct rf_rpc_request *request, struct rf_on_node *ret_node,
+                                              rf_error **err)
+{
+    const char *name = rf_json_string(request->args, "guest");
+    if (rf_on_node_open_partly(ret_node, err) < 0)
+        return NULL;
+    const struct rf_node_guest *guest = name ? rf_node_guest_named(ret_node->model, name) : NULL;
+    if (!guest)
+        rf_fail(err, RF_BAD_MACHINE,
+                "the profile has no usable guest of that name; run 'richtfest apply --node' there");
+    return guest;
+}
+
+int rf_verb_copy_point(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    const struct rf_node_guest *guest = open_guest(request, &node, err);
+    if (!guest || rf_pool_there(node.model, err) < 0)
+        return -1;
+    *ret_result = json_pack("{s:o*}", "point", rf_copy_point(node.model, guest->asked->name, NULL));
+    return 0;
+}
+
+int rf_verb_copy_lost(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
+{
+    (void)ret_result;
+    rf_autoonnode struct rf_on_node node = {0};
+    const struct rf_node_guest *guest = open_guest(request, &node, err);
+    if (!guest)
+        return -1;
+    const bool from_standby =
+        rf_copy_role(guest) == RF_COPY_SOURCE && rf_ha_same(rf_copy_standby(guest), request->caller->id);
+    return from_standby ? rf_history_note_loss(guest, err) : 0;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* The verbs that a replicated guest's host calls on its standby. */
+/* The verbs that a replicated guest's host and its standby call on each other. */
 #pragma once
 
 #include "postinstall/cluster/rpc.h"
@@ -8,3 +8,7 @@
 int rf_verb_copy_offer(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
 int rf_verb_copy_receive(const struct rf_rpc_request *request, rf_error **err);
 int rf_verb_copy_adopt(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
+
+/* The verbs of postinstall/replication/inquiry.h. */
+int rf_verb_copy_point(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
+int rf_verb_copy_lost(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);

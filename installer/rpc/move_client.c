@@ -50,7 +50,7 @@ static int attempt(struct rf_step_env *env, const struct rf_move_request *reques
 {
     rf_autoonnode struct rf_on_node node = {0};
     rf_autofree char *kill_at = rf_session_kill_at();
-    if (rf_on_node_open_alone(&node, "richtfest guest move", err) < 0)
+    if (rf_on_node_claim(&node, request->guest, RF_OP_MOVE, err) < 0)
         return -1;
     const struct rf_move_options options = {cancelled, kill_at, &node.lock, ret_try_offline};
     handle_signals(on_signal);

@@ -17,6 +17,7 @@
 #include "postinstall/ha/replicas.h"
 #include "postinstall/model/revocations.h"
 #include "postinstall/office/enforce.h"
+#include "postinstall/replication/inquiry.h"
 #include "postinstall/update/turn.h"
 
 static int enforce_revocations(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
@@ -57,6 +58,8 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = "copy-offer", .handle = rf_verb_copy_offer},
     {.name = "copy-receive", .stream = rf_verb_copy_receive},
     {.name = "copy-adopt", .handle = rf_verb_copy_adopt},
+    {.name = RF_COPY_POINT_VERB, .handle = rf_verb_copy_point},
+    {.name = RF_COPY_LOST_VERB, .handle = rf_verb_copy_lost},
     {.name = "update-turn", .handle = rf_verb_update_turn},
     {.name = RF_ENFORCE_VERB, .handle = enforce_revocations},
     {.name = RF_LOGIN_VERB, .handle = rf_verb_store_login},

@@ -8,6 +8,7 @@
 #include "postinstall/backup/keys.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/libvirt/pool.h"
+#include "postinstall/model/newest.h"
 #include "postinstall/model/pool_room.h"
 
 #include <errno.h>
@@ -76,6 +77,10 @@ const json_t *rf_backup_choose(const struct rf_backup *backup, const char *name,
         if (rf_series_names(&series, other) && rf_snapshot_future(other))
             rf_step_note(backup->env, "skipping backup %.8s, which is dated in the future",
                          rf_json_string(other, "id"));
+        else if (rf_series_names(&series, other) && rf_version_of(other).time > rf_version_of(chosen).time &&
+                 rf_series_abandoned(&series, backup->snapshots, other))
+            rf_step_note(backup->env, "skipping backup %.8s, which %s wrote after %s had been taken from it",
+                         rf_json_string(other, "id"), rf_json_string(other, "by") ?: "its former host", name);
     }
     return chosen;
 }
@@ -125,7 +130,7 @@ static void print_holder(void *data, const char *holder)
 int rf_backup_lock(const rf_node_model *model, const char *name, bool wait, struct rf_lock *ret_lock, rf_error **err)
 {
     rf_autofree char *run = rf_node_path(model, RF_RUN_DIR), *path = rf_format("%s/backup.%s.lock", run, name);
-    rf_autofree char *what = rf_format("a backup job on %s", name);
+    rf_autofree char *what = rf_format("the backup job %s", name + (*name == '_'));
     if (rf_make_dirs(run, 0700, err) < 0)
         return -1;
     if (!wait)

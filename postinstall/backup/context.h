@@ -5,9 +5,8 @@
 #include "base/core/lock.h"
 #include "base/run/step.h"
 #include "postinstall/backup/restic.h"
+#include "postinstall/libvirt/backup_job.h"
 #include "postinstall/model/node.h"
-
-#define RF_BACKUP_SOCKETS "/run/richtfest-backup" /* QEMU's user cannot enter RF_RUN_DIR */
 
 enum rf_backup_access {
     RF_BACKUP_READ,
@@ -53,7 +52,7 @@ int rf_backup_socket_directory(const char *name, rf_error **err);
 /* Gives a file to QEMU's user. */
 int rf_backup_give_to_qemu(const char *path, rf_error **err);
 
-/* Takes the lock `name`; a guest's name excludes its backups and restores. With `wait`, prints who holds it and
+/* Takes the lock of a job, or of something else that jobs share. With `wait`, prints who holds it and
  * blocks. Returns 1 if it was taken, 0 if it is busy. */
 int rf_backup_lock(const rf_node_model *model, const char *name, bool wait, struct rf_lock *ret_lock, rf_error **err);
 

@@ -5,8 +5,8 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/backup/keys.h"
-#include "postinstall/backup/partial.h"
 #include "postinstall/backup/source.h"
+#include "postinstall/model/claim.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -75,19 +75,28 @@ static char *summarize_copy(const json_t *success)
                      rf_json_integer(success, "copied", 0));
 }
 
+/* If another operation has the guest by now, that one has ended the export, or uses one of its own. */
+static int recover_backup(const struct rf_node_guest *guest, rf_error **err)
+{
+    rf_autolock struct rf_lock claim = {0};
+    if (rf_guest_claim_try(guest->node, guest->asked->name, RF_OP_BACKUP, &claim, NULL) > 0)
+        return rf_backup_source_recover(guest, err);
+    return rf_backup_source_thaw(guest, err);
+}
+
 static const struct {
     const char *name, *title;
-    bool per_guest, locks_guest;
+    bool per_guest;
     char *(*summarize)(const json_t *success);
     int (*recover)(const struct rf_node_guest *guest, rf_error **err);
 } kinds[RF_JOB_KINDS] = {
-    [RF_JOB_BACKUP] = {"backup", "Backup", true, true, summarize_backup, rf_backup_source_recover},
-    [RF_JOB_NODE] = {"backup-node", "Backup of the node's identity", false, false, summarize_snapshot, NULL},
-    [RF_JOB_COPY] = {"backup-copy", "Copy to the second repository", false, false, summarize_copy, NULL},
-    [RF_JOB_PRUNE] = {"backup-prune", "Pruning of the repository", false, false, summarize_prune, NULL},
-    [RF_JOB_CHECK] = {"backup-check", "Check of the repository", false, false, summarize_check, NULL},
-    [RF_JOB_TEST] = {"backup-test", "Restore test", true, false, summarize_test, NULL},
-    [RF_JOB_RESTORE] = {"backup-restore", "Restore", true, true, summarize_snapshot, rf_partial_remove_unrecorded},
+    [RF_JOB_BACKUP] = {"backup", "Backup", true, summarize_backup, recover_backup},
+    [RF_JOB_NODE] = {"backup-node", "Backup of the node's identity", false, summarize_snapshot, NULL},
+    [RF_JOB_COPY] = {"backup-copy", "Copy to the second repository", false, summarize_copy, NULL},
+    [RF_JOB_PRUNE] = {"backup-prune", "Pruning of the repository", false, summarize_prune, NULL},
+    [RF_JOB_CHECK] = {"backup-check", "Check of the repository", false, summarize_check, NULL},
+    [RF_JOB_TEST] = {"backup-test", "Restore test", true, summarize_test, NULL},
+    [RF_JOB_RESTORE] = {"backup-restore", "Restore", true, summarize_snapshot, NULL},
 };
 
 const char *rf_job_kind_name(enum rf_job_kind kind)
@@ -123,7 +132,7 @@ char *rf_job_title(struct rf_job job)
 static int lock(const rf_node_model *model, struct rf_job job, bool wait, struct rf_lock *ret_lock, rf_error **err)
 {
     rf_autofree char *own = join(kinds[job.kind].name, ".", job), *name = rf_format("_%s", own);
-    return rf_backup_lock(model, kinds[job.kind].locks_guest ? job.guest->asked->name : name, wait, ret_lock, err);
+    return rf_backup_lock(model, name, wait, ret_lock, err);
 }
 
 static char *record_path(const rf_node_model *model, struct rf_job job)

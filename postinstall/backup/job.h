@@ -40,7 +40,8 @@ static inline bool rf_job_saves(enum rf_job_kind kind)
 char *rf_job_id(struct rf_job job);
 char *rf_job_title(struct rf_job job);
 
-/* Waits for the job's lock and runs `work`. If this process is killed meanwhile, `richtfest backup cleanup` runs. */
+/* Waits for the job's lock and runs `work`. If this process is killed meanwhile, `richtfest backup cleanup` runs. For a
+ * backup or restore, the caller holds the guest's claim. */
 int rf_job_run(struct rf_backup *backup, struct rf_job job, rf_job_work *work, const void *data, rf_error **err);
 
 /* Whether the job was killed. With `wait`, first waits until it no longer runs. */

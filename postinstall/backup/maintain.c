@@ -9,6 +9,7 @@
 #include "postinstall/backup/save.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/backup/survey.h"
+#include "postinstall/model/operation_record.h"
 #include "postinstall/model/restoring.h"
 
 #include <sys/stat.h>
@@ -71,6 +72,13 @@ static const char *unfinished_guest(const struct rf_backup *backup)
     return NULL;
 }
 
+/* An unfinished restore needs a backup that may be due to expire. */
+static bool awaits_backup(const struct rf_node_guest *guest)
+{
+    rf_autojson json_t *record = rf_operation_load(guest->node->root, guest->asked->name);
+    return rf_operation_of(record) == RF_OP_RESTORE || rf_guest_restoring(guest);
+}
+
 int rf_backup_prune(struct rf_backup *backup, bool scheduled, json_t *details, rf_error **err)
 {
     const rf_node_model *model = backup->model;
@@ -80,7 +88,7 @@ int rf_backup_prune(struct rf_backup *backup, bool scheduled, json_t *details, r
         return -1;
     add_expired(backup, NULL, expired);
     for (size_t i = 0; i < model->guests_count; i++)
-        if (rf_guest_is_local(&model->guests[i]) && !rf_guest_restoring(&model->guests[i]))
+        if (rf_guest_is_local(&model->guests[i]) && !awaits_backup(&model->guests[i]))
             add_expired(backup, &model->guests[i], expired);
     if (json_array_size(expired) && (rf_write_file(pending, "", 0, 0600, err) < 0 || forget(backup, expired, err) < 0))
         return -1;

@@ -3,12 +3,14 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/model/claim.h"
+#include "postinstall/model/operation_record.h"
 
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
 
-#define RECORD ".resume"
+#define LEGACY_RECORD ".resume"
 
 enum { KEPT_SECONDS = 3 * 24 * 3600 };
 
@@ -18,11 +20,6 @@ static char *path_of(const rf_node_model *model, const char *name, size_t index,
     return rf_format("%s/%s%s%s", work, name, infix, suffix);
 }
 
-static char *record_of(const struct rf_node_guest *guest)
-{
-    return path_of(guest->node, guest->asked->name, 0, RECORD);
-}
-
 char *rf_partial_image(const struct rf_node_guest *guest, size_t index)
 {
     return path_of(guest->node, guest->asked->name, index, ".partial");
@@ -30,24 +27,36 @@ char *rf_partial_image(const struct rf_node_guest *guest, size_t index)
 
 int rf_partial_record(const struct rf_node_guest *guest, const char *snapshot, size_t next, rf_error **err)
 {
-    rf_autofree char *path = record_of(guest), *text = rf_format("%s %zu\n", snapshot, next);
-    return rf_write_file(path, text, strlen(text), 0600, err);
+    const char *name = guest->asked->name;
+    rf_autofree char *legacy = path_of(guest->node, name, 0, LEGACY_RECORD);
+    rf_autojson json_t *record = rf_operation_load(guest->node->root, name) ?: rf_operation_new(RF_OP_RESTORE, NULL);
+    json_object_update_new(record, json_pack("{s:s,s:I}", "snapshot", snapshot, "next", (json_int_t)next));
+    return rf_operation_save(guest->node, name, record, err) < 0 ? -1 : rf_remove_file(legacy, err);
+}
+
+json_t *rf_partial_legacy(const struct rf_node_guest *guest)
+{
+    rf_autofree char *path = path_of(guest->node, guest->asked->name, 0, LEGACY_RECORD), *line = rf_read_line(path);
+    const char *blank = line ? strchr(line, ' ') : NULL;
+    return blank ? json_pack("{s:s%,s:I}", "snapshot", line, (size_t)(blank - line), "next", strtoll(blank, NULL, 10))
+                 : NULL;
 }
 
 size_t rf_partial_next(const struct rf_node_guest *guest, const char *snapshot, size_t disks)
 {
-    rf_autofree char *path = record_of(guest), *line = rf_read_line(path);
+    rf_autojson json_t *record = rf_operation_load(guest->node->root, guest->asked->name);
     while (disks--) {
         rf_autofree char *image = rf_partial_image(guest, disks);
         if (!rf_exists(image))
             return 0;
     }
-    return line && strncmp(line, snapshot, strlen(snapshot)) == 0 ? strtoull(line + strlen(snapshot), NULL, 10) : 0;
+    return strcmp(rf_json_string(record, "snapshot") ?: "", snapshot) == 0 ? (size_t)rf_json_integer(record, "next", 0)
+                                                                           : 0;
 }
 
 static int remove_all(const rf_node_model *model, const char *name, rf_error **err)
 {
-    rf_autofree char *record = path_of(model, name, 0, RECORD);
+    rf_autofree char *record = path_of(model, name, 0, LEGACY_RECORD);
     for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
         rf_autofree char *path = path_of(model, name, i, ".partial");
         if (rf_remove_file(path, err) < 0)
@@ -58,13 +67,16 @@ static int remove_all(const rf_node_model *model, const char *name, rf_error **e
 
 int rf_partial_remove(const struct rf_node_guest *guest, rf_error **err)
 {
-    return remove_all(guest->node, guest->asked->name, err);
+    const char *name = guest->asked->name;
+    rf_autojson json_t *record = rf_operation_load(guest->node->root, name);
+    if (json_object_del(record, "next") == 0 && rf_operation_save(guest->node, name, record, err) < 0)
+        return -1;
+    return remove_all(guest->node, name, err);
 }
 
-int rf_partial_remove_unrecorded(const struct rf_node_guest *guest, rf_error **err)
+int rf_partial_abandon(const rf_node_model *model, const char *name, rf_error **err)
 {
-    rf_autofree char *record = record_of(guest);
-    return rf_exists(record) ? 0 : rf_partial_remove(guest, err);
+    return remove_all(model, name, err) < 0 ? -1 : rf_operation_save(model, name, NULL, err);
 }
 
 void rf_partial_expire(const rf_node_model *model)
@@ -74,10 +86,11 @@ void rf_partial_expire(const rf_node_model *model)
     struct stat status;
     for (const struct dirent *entry; entries && (entry = readdir(entries));) {
         rf_autofree char *name = rf_format("%.*s", (int)strcspn(entry->d_name, "."), entry->d_name);
+        rf_autojson json_t *record = rf_operation_load(model->root, name);
         rf_autolock struct rf_lock held = {0};
-        if (strcmp(entry->d_name + strlen(name), RECORD) == 0 &&
+        if (strcmp(entry->d_name + strlen(name), LEGACY_RECORD) == 0 &&
             fstatat(dirfd(entries), entry->d_name, &status, 0) == 0 && time(NULL) - status.st_mtime > KEPT_SECONDS &&
-            rf_backup_lock(model, name, false, &held, NULL) > 0)
+            rf_guest_claim_try(model, name, RF_OP_ABANDON, &held, NULL) > 0 && !record)
             remove_all(model, name, NULL);
     }
 }

@@ -8,6 +8,7 @@
 #include "postinstall/libvirt/off.h"
 #include "postinstall/libvirt/uefi.h"
 #include "postinstall/model/guest_address.h"
+#include "postinstall/model/operation_record.h"
 #include "postinstall/secrets/handed_over.h"
 
 #include <errno.h>
@@ -128,7 +129,7 @@ int rf_records_install_firmware(const rf_node_model *model, const char *name, co
 
 static int clear_state(const char *state, rf_error **err)
 {
-    static const char *const kept[] = {".", "..", SETTLED, RF_ADDRESS_FILE, RF_RESTORE_MARK, NULL};
+    static const char *const kept[] = {".", "..", SETTLED, RF_ADDRESS_FILE, NULL};
     rf_autodir DIR *entries = opendir(state);
     for (const struct dirent *entry; entries && (entry = readdir(entries));) {
         rf_autofree char *path = rf_format("%s/%s", state, entry->d_name);
@@ -165,7 +166,9 @@ int rf_restore_mark(const char *state, const struct rf_guest *guest, const char 
     if (rf_make_dirs(directory, 0700, err) < 0 || write_mark(directory, SETTLED, text, err) < 0 ||
         (address && write_mark(directory, RF_ADDRESS_FILE, address, err) < 0))
         return -1;
-    return write_mark(directory, RF_RESTORE_MARK, snapshot, err);
+    rf_autojson json_t *record =
+        rf_operation_new(RF_OP_RESTORE, json_pack("{s:b,s:s}", "scheduled", true, "snapshot", snapshot));
+    return rf_operation_store(state, guest->name, record, err);
 }
 
 json_t *rf_restore_marked(const char *root)
@@ -174,8 +177,8 @@ json_t *rf_restore_marked(const char *root)
     rf_autofree char *guests = rf_format("%s" RF_STATE_GUESTS, root);
     rf_autodir DIR *entries = opendir(guests);
     for (const struct dirent *entry; entries && (entry = readdir(entries));) {
-        rf_autofree char *mark = rf_format("%s/%s/" RF_RESTORE_MARK, guests, entry->d_name);
-        if (entry->d_name[0] != '.' && rf_exists(mark))
+        rf_autojson json_t *record = entry->d_name[0] == '.' ? NULL : rf_operation_load(root, entry->d_name);
+        if (rf_operation_scheduled(record))
             json_object_set_new(marked, entry->d_name, json_true());
     }
     return marked;

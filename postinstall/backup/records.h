@@ -5,8 +5,6 @@
 #include "postinstall/libvirt/firmware.h"
 #include "postinstall/model/node.h"
 
-#define RF_RESTORE_MARK "restore" /* in a guest's state: the id of the backup that its disk is to come from */
-
 /* Copies regular files and directories, readable by root alone. A missing `from` is fine. */
 int rf_records_copy(const char *from, const char *to, rf_error **err);
 
@@ -26,9 +24,9 @@ struct rf_firmware rf_records_firmware(const rf_node_model *model, const char *n
                                        const char *files);
 
 /* For the installer: marks a guest below `state` (RF_STATE_DIR) as provisioned, so that it is never seeded, and as
- * waiting for the backup with the id `snapshot`. `address` may be NULL. */
+ * waiting for the backup `snapshot` (as in rf_series_choose; "": the newest). `address` may be NULL. */
 int rf_restore_mark(const char *state, const struct rf_guest *guest, const char *address, const char *snapshot,
                     rf_error **err);
 
-/* The guests below `root` with that mark, as an object of name → true that the caller owns. */
+/* The guests below `root` that wait so, as an object of name → true that the caller owns. */
 json_t *rf_restore_marked(const char *root);

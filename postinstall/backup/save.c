@@ -16,6 +16,7 @@
 #include "postinstall/libvirt/backup_job.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/model/claim.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/network/proxy.h"
 
@@ -114,12 +115,14 @@ struct run {
     rf_manifest *parent, *manifest;
     uint64_t changed; /* bytes */
     struct rf_lineage lineage;
+    struct rf_lock no_start; /* qemu-img locks the disks of a guest that is off, which would make its start fail */
 };
 
 static void run_clear(struct run *run)
 {
     rf_manifest_free(run->parent);
     rf_manifest_free(run->manifest);
+    rf_lock_release(&run->no_start);
 }
 
 static int describe_disk(struct run *run, const struct rf_backup_source *source, rf_error **err)
@@ -174,14 +177,18 @@ static int upload_marked(struct run *run, struct upload *upload, rf_error **err)
 static int upload_guest(struct run *run, const struct rf_backup_source *source, rf_error **err)
 {
     const char *name = run->guest->asked->name;
+    const rf_profile *profile = run->guest->node->profile;
     rf_autofree char *label = run->lineage.inherits ? rf_strdup(name) : rf_format("%s@%s", name, run->lineage.id);
     rf_autostage char *stage = rf_backup_stage(run->backup->model, label, err);
     if (!stage)
         return -1;
     rf_autofree char *files = rf_format("%s/files", stage), *disk = rf_format("%s/disk", stage);
     rf_autofree char *manifest = rf_format("%s/" RF_MANIFEST_NAME, stage);
-    rf_autofree char *tags = rf_format(RF_RESTIC_TAG ",guest=%s,address=%s,lineage=%s,by=%s", name, run->guest->address,
-                                       run->lineage.id, run->guest->node->profile->node.id);
+    rf_autofree char *tags =
+        rf_format(RF_RESTIC_TAG ",guest=%s,address=%s,lineage=%s,by=%s,epoch=%lld", name, run->guest->address,
+                  run->lineage.id, profile->node.id, (long long)run->lineage.fork.epoch);
+    if (profile->cluster.id)
+        rf_append(&tags, ",cluster=%s", profile->cluster.id);
     struct upload upload = {.stage = stage,
                             .host = name,
                             .tags = tags,
@@ -207,6 +214,7 @@ static int transfer(struct run *run, const char *since, const char *bitmap, rf_e
     rf_autobackupsource struct rf_backup_source source = {.guest = run->guest, .since = since, .bitmap = bitmap};
     if (rf_backup_source_open(run->backup->env, &source, err) < 0 || describe_disk(run, &source, err) < 0)
         return -1;
+    rf_lock_release(&run->no_start);
     if (run->full)
         rf_step_note(run->backup->env, "reading the whole disk: %s", run->full);
     return upload_guest(run, &source, err);
@@ -265,6 +273,7 @@ static void describe_history(struct run *run)
     rf_autojson json_t *record = rf_survey_record(run->guest->node, (struct rf_job){RF_JOB_BACKUP, run->guest});
     const time_t unfrozen = rf_job_unfrozen_since(json_object_get(record, "success"));
     json_object_set_new(run->details, "lineage", json_string(run->lineage.id));
+    json_object_set_new(run->details, "epoch", json_integer(run->lineage.fork.epoch));
     if (unfrozen)
         json_object_set_new(run->details, "unfrozen_since", json_integer(unfrozen));
 }
@@ -283,7 +292,8 @@ static int commit(struct run *run, const char *bitmap, rf_error **err)
     if (rf_manifest_save(run->manifest, path, err) < 0 || rf_conflict_forget(guest, err) < 0)
         return -1;
     /* If the guest is just starting or stopping, the next backup removes it. */
-    keep_bitmap(run->backup->env->runner, guest, bitmap, NULL);
+    if (rf_guest_claim_try(guest->node, guest->asked->name, RF_OP_START, &run->no_start, NULL) > 0)
+        keep_bitmap(run->backup->env->runner, guest, bitmap, NULL);
     return 0;
 }
 
@@ -297,11 +307,13 @@ int rf_backup_guest(struct rf_backup *backup, const struct rf_node_guest *guest,
     if (check_guest(guest, &off, err) < 0 || rf_lineage_ensure(guest, &lineage, err) < 0 ||
         rf_backup_open(backup, RF_BACKUP_WRITE, err) < 0 || rf_conflict_refuse(backup, guest, err) < 0)
         return -1;
+    RF_CLEANUP(run_clear)
+    struct run run = {backup, guest, details, .parent = rf_manifest_load(path, NULL), .lineage = lineage};
+    if (!off.held && rf_guest_claim(guest->node, guest->asked->name, RF_OP_START, &run.no_start, err) < 0)
+        return -1;
     rf_autojson json_t *bitmaps = usable_bitmaps(runner, guest, err);
     if (!bitmaps)
         return -1;
-    RF_CLEANUP(run_clear)
-    struct run run = {backup, guest, details, .parent = rf_manifest_load(path, NULL), .lineage = lineage};
     const char *problem = parent_problem(backup, run.parent, bitmaps);
     const char *since = problem ? NULL : rf_json_string(run.parent->about, "bitmap");
     char uuid[RF_UUID_TEXT];

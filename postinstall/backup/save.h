@@ -5,7 +5,7 @@
 #include "postinstall/backup/context.h"
 
 /* Reads only the segments that changed since the last backup, unless `full` is set or that is not possible. The
- * caller holds the guest's backup lock. */
+ * caller holds the guest's claim. */
 int rf_backup_guest(struct rf_backup *backup, const struct rf_node_guest *guest, bool full, json_t *details,
                     rf_error **err);
 

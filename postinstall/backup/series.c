@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/backup/series.h"
 
-#include "base/core/file.h"
 #include "base/core/memory.h"
-#include "postinstall/backup/records.h"
+#include "base/core/units.h"
+#include "postinstall/model/newest.h"
+#include "postinstall/model/operation_record.h"
 
 #include <string.h>
+#include <sys/param.h>
 
-enum { HOUR = 3600, DAY = 24 * HOUR, ID_MIN = 4 };
+enum { HOUR = 3600, DAY = 24 * HOUR, ID_MIN = 4, FORK_KEPT_SECONDS = 30 * DAY };
 
 static bool has(const json_t *snapshot, const char *key, const char *value)
 {
@@ -24,9 +26,10 @@ struct rf_series rf_series_of(const rf_node_model *model, const struct rf_node_g
 {
     if (!guest)
         return (struct rf_series){model->profile, "node", model->profile->node.id, {.inherits = true}};
-    rf_autofree char *awaited = rf_guest_state_path(guest, RF_RESTORE_MARK); /* provisioned, but without a disk */
+    rf_autojson json_t *record = rf_operation_load(model->root, guest->asked->name);
     struct rf_series series = {model->profile, "guest", guest->asked->name, {.inherits = false}};
-    if (!rf_exists(awaited))
+    if (!rf_operation_scheduled(record)) /* provisioned, but without a disk */
+
         series.lineage = rf_lineage_of(guest);
     return series;
 }
@@ -43,10 +46,46 @@ bool rf_series_owns(const struct rf_series *series, const json_t *snapshot)
                                                 : series->lineage.inherits);
 }
 
+/* A former member is no longer in the profile, but its backups carry the cluster's id. */
 bool rf_series_foreign(const struct rf_series *series, const json_t *snapshot)
 {
+    const rf_profile *profile = series->profile;
     const char *writer = rf_json_string(snapshot, "by");
-    return writer && strcmp(writer, series->profile->node.id) != 0 && !rf_profile_cluster_node(series->profile, writer);
+    return writer && strcmp(writer, profile->node.id) != 0 && !rf_profile_cluster_node(profile, writer) &&
+           !has(snapshot, "cluster", profile->cluster.id);
+}
+
+static bool same_lineage(const struct rf_series *series, const json_t *one, const json_t *other)
+{
+    return (rf_series_owns(series, one) && rf_series_owns(series, other)) ||
+           (rf_series_names(series, one) && has(one, "lineage", rf_json_string(other, "lineage")));
+}
+
+/* The history of the disk that is here is never the abandoned one. */
+bool rf_series_abandoned(const struct rf_series *series, const json_t *snapshots, const json_t *snapshot)
+{
+    const struct rf_version version = rf_version_of(snapshot);
+    const bool owned = rf_series_owns(series, snapshot);
+    if (owned && version.epoch == series->lineage.fork.epoch)
+        return false;
+    bool abandoned = owned && rf_version_abandoned(version, series->lineage.fork.epoch);
+    for (size_t i = 0; !abandoned && i < json_array_size(snapshots); i++) {
+        const json_t *other = json_array_get(snapshots, i);
+        abandoned = rf_version_abandoned(version, rf_version_of(other).epoch) &&
+                    same_lineage(series, other, snapshot) && !rf_series_foreign(series, other);
+    }
+    return abandoned;
+}
+
+time_t rf_series_latest_epoch(const struct rf_series *series, const json_t *snapshots, const json_t *snapshot)
+{
+    time_t latest = series->lineage.fork.epoch;
+    for (size_t i = 0; i < json_array_size(snapshots); i++) {
+        const json_t *other = json_array_get(snapshots, i);
+        if (rf_version_of(other).epoch > latest && same_lineage(series, other, snapshot))
+            latest = rf_version_of(other).epoch;
+    }
+    return latest;
 }
 
 bool rf_snapshot_future(const json_t *snapshot)
@@ -93,7 +132,8 @@ static const json_t *newest(const struct rf_series *series, const json_t *snapsh
     for (size_t i = json_array_size(snapshots); i-- > 0;) {
         const json_t *snapshot = json_array_get(snapshots, i);
         if (matches(series, snapshot) && (foreign || !rf_series_foreign(series, snapshot)) &&
-            !rf_snapshot_future(snapshot) && (!limit || time_of(snapshot) <= limit))
+            !rf_snapshot_future(snapshot) && (!limit || time_of(snapshot) <= limit) &&
+            !rf_series_abandoned(series, snapshots, snapshot))
             return snapshot;
     }
     return NULL;
@@ -137,9 +177,24 @@ static const json_t *with_id(const struct rf_series *series, const json_t *snaps
     return NULL;
 }
 
+static bool is_id(const char *at)
+{
+    return at && strlen(at) >= ID_MIN && !at[strspn(at, "0123456789abcdef")];
+}
+
+char *rf_series_cutoff_text(time_t before)
+{
+    char text[sizeof("2030-01-31 18:00:00")] = "";
+    const time_t last = before - 1;
+    struct tm utc;
+    if (last > 0 && gmtime_r(&last, &utc))
+        strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S", &utc);
+    return rf_format("%s%s", text, *text ? " UTC" : "");
+}
+
 const json_t *rf_series_choose(const struct rf_series *series, const json_t *snapshots, const char *at, rf_error **err)
 {
-    const bool by_id = at && strlen(at) >= ID_MIN && !at[strspn(at, "0123456789abcdef")];
+    const bool by_id = is_id(at);
     const time_t limit = at && !by_id ? parse_limit(at) : 0;
     if (limit < 0) {
         rf_fail(err, RF_USAGE, "'%s' is neither a backup's id nor a time such as '2026-03-01' or '2026-03-01 14:30'",
@@ -163,12 +218,34 @@ const json_t *rf_series_choose(const struct rf_series *series, const json_t *sna
     return NULL;
 }
 
+int rf_series_refuse_older(const struct rf_series *series, const json_t *snapshots, const char *at,
+                           const json_t *chosen, rf_error **err)
+{
+    const time_t limit = at && *at && !is_id(at) ? parse_limit(at) : 0;
+    for (size_t i = json_array_size(snapshots); !is_id(at) && i-- > 0;) {
+        const json_t *other = json_array_get(snapshots, i);
+        if (time_of(other) <= time_of(chosen) || (limit && time_of(other) > limit) || rf_snapshot_future(other) ||
+            !rf_series_foreign(series, other) || !same_lineage(series, other, chosen))
+            continue;
+        rf_autofree char *ours = rf_date_text(time_of(chosen)), *theirs = rf_date_text(time_of(other));
+        return rf_fail(
+            err, RF_FAILED,
+            "backup %.8s of %s is from %s, but %s, which is not a member, wrote the newer backup %.8s of the "
+            "same disk on %s; choose one with 'richtfest backup restore %s --at ID'",
+            rf_json_string(chosen, "id"), series->name, ours, rf_json_string(other, "by"), rf_json_string(other, "id"),
+            theirs, series->name);
+    }
+    return 0;
+}
+
+/* A host that was cut off by a failover must not expire the backups of its successor. */
 json_t *rf_series_managed(const struct rf_series *series, const json_t *snapshots)
 {
     json_t *managed = json_array();
     for (size_t i = 0; i < json_array_size(snapshots); i++) {
         json_t *snapshot = json_array_get(snapshots, i);
-        if (rf_series_owns(series, snapshot) && !rf_series_foreign(series, snapshot) && !rf_snapshot_future(snapshot))
+        if (rf_series_owns(series, snapshot) && !rf_series_foreign(series, snapshot) && !rf_snapshot_future(snapshot) &&
+            rf_version_of(snapshot).epoch <= series->lineage.fork.epoch)
             json_array_append(managed, snapshot);
     }
     return managed;
@@ -199,6 +276,52 @@ static bool keeps(struct rule *rule, time_t when, bool oldest)
     return true;
 }
 
+/* One side of a fork, among the backups of a lineage. */
+struct history {
+    time_t epoch;
+    time_t end; /* the next epoch; 0 for the present history */
+    bool seen;
+};
+
+struct histories {
+    struct history *items;
+    size_t count;
+};
+
+static void histories_clear(struct histories *all)
+{
+    free(all->items);
+}
+
+static time_t epoch_of(const json_t *snapshot)
+{
+    return rf_json_integer(snapshot, "epoch", 0);
+}
+
+static struct history *history_of(struct histories *all, const json_t *managed, const json_t *snapshot)
+{
+    const time_t epoch = epoch_of(snapshot);
+    for (size_t i = 0; i < all->count; i++)
+        if (all->items[i].epoch == epoch)
+            return &all->items[i];
+    struct history *history = rf_array_add(&all->items, &all->count, sizeof(*history));
+    *history = (struct history){.epoch = epoch};
+    for (size_t i = 0; i < json_array_size(managed); i++) {
+        const time_t other = epoch_of(json_array_get(managed, i));
+        if (other > epoch && (!history->end || other < history->end))
+            history->end = other;
+    }
+    return history;
+}
+
+/* The last backup before a failover may be the only trace of writes that the copy lacked. Call it newest first. */
+static bool ends_history(struct history *history, const json_t *snapshot, time_t latest)
+{
+    const bool last = !history->seen;
+    history->seen = true;
+    return last && (!history->end || latest - MAX(history->end, time_of(snapshot)) < FORK_KEPT_SECONDS);
+}
+
 /* The rules of `restic forget`, which cannot group a lineage with its untagged past and counts future snapshots as
  * periods. A backup taken by hand before a change must outlive the next one of the same day. */
 json_t *rf_series_expired(const rf_profile *profile, const json_t *managed)
@@ -209,13 +332,16 @@ json_t *rf_series_expired(const rf_profile *profile, const json_t *managed)
                            {"%Y", profile->backup.keep.yearly, ""}};
     const size_t count = json_array_size(managed);
     rf_autofree json_t **sorted = rf_alloc((count + 1) * sizeof(*sorted));
+    RF_CLEANUP(histories_clear) struct histories histories = {0};
     json_t *expired = json_array();
     for (size_t i = 0; i < count; i++)
         sorted[i] = json_array_get(managed, i);
     qsort(sorted, count, sizeof(*sorted), newest_first);
     for (size_t i = 0; i < count; i++) {
-        bool kept = time_of(sorted[i]) > time_of(sorted[0]) - DAY;
-        for (size_t r = 0; r < RF_COUNT(rules); r++)
+        struct history *history = history_of(&histories, managed, sorted[i]);
+        bool kept =
+            ends_history(history, sorted[i], time_of(sorted[0])) || time_of(sorted[i]) > time_of(sorted[0]) - DAY;
+        for (size_t r = 0; !rf_version_abandoned(rf_version_of(sorted[i]), history->end) && r < RF_COUNT(rules); r++)
             kept |= keeps(&rules[r], time_of(sorted[i]), i == count - 1);
         if (!kept)
             json_array_append(expired, sorted[i]);

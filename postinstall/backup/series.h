@@ -20,8 +20,14 @@ struct rf_series rf_series_of(const rf_node_model *model, const struct rf_node_g
 bool rf_series_names(const struct rf_series *series, const json_t *snapshot);
 bool rf_series_owns(const struct rf_series *series, const json_t *snapshot);
 
-/* Whether a node outside this node's cluster wrote it. */
+/* Whether a node wrote it that has never been a member of this node's cluster. */
 bool rf_series_foreign(const struct rf_series *series, const json_t *snapshot);
+
+/* Whether a former host wrote it after the guest had been taken from it (see postinstall/model/newest.h). */
+bool rf_series_abandoned(const struct rf_series *series, const json_t *snapshots, const json_t *snapshot);
+
+/* The latest epoch that the disk, or any backup of the snapshot's lineage, has. */
+time_t rf_series_latest_epoch(const struct rf_series *series, const json_t *snapshots, const json_t *snapshot);
 
 /* Whether its date is more than an hour ahead of the clock. */
 bool rf_snapshot_future(const json_t *snapshot);
@@ -34,15 +40,23 @@ bool rf_series_conflicts(const struct rf_series *series, const json_t *snapshots
 
 /* The snapshot to restore, borrowed. `at` may be NULL, the beginning of an id, or a local time "YYYY-MM-DD[ HH:MM[:SS]]"
  * by whose end it was taken; " UTC" may follow.
- * Only an id selects a future snapshot. The lineage's own come before others of the name,
+ * Only an id selects a future or abandoned snapshot. The lineage's own come before others of the name,
  * and this cluster's before foreign ones. */
 const json_t *rf_series_choose(const struct rf_series *series, const json_t *snapshots, const char *at, rf_error **err);
 
 /* The same for the newest one taken by `limit`, or NULL. A limit of 0 means none. */
 const json_t *rf_series_newest(const struct rf_series *series, const json_t *snapshots, time_t limit);
 
-/* The snapshots to which this node applies `backup.keep`: owned, not foreign and not future. The caller owns the
- * array. */
+/* Fails, naming both, if `at` is no id and a foreign node has written a newer backup of the lineage than `chosen`. */
+int rf_series_refuse_older(const struct rf_series *series, const json_t *snapshots, const char *at,
+                           const json_t *chosen, rf_error **err);
+
+/* The `at` for backups that were taken before this time; "" for 0. It is in UTC, because the node's time zone may still
+ * change. The caller frees it. */
+char *rf_series_cutoff_text(time_t before);
+
+/* The snapshots to which this node applies `backup.keep`: owned, not foreign, not future and of no later epoch than
+ * the disk. The caller owns the array. */
 json_t *rf_series_managed(const struct rf_series *series, const json_t *snapshots);
 
 /* Those of `managed`, in any order, that `backup.keep` no longer covers. The caller owns the array. */

@@ -80,6 +80,11 @@ static int end_export(const struct rf_node_guest *guest, rf_error **err)
     return 0;
 }
 
+int rf_backup_source_thaw(const struct rf_node_guest *guest, rf_error **err)
+{
+    return thaw(guest, err);
+}
+
 int rf_backup_source_recover(const struct rf_node_guest *guest, rf_error **err)
 {
     const int thawed = thaw(guest, err);
@@ -215,7 +220,7 @@ static int make_work_directory(const rf_node_model *model, rf_error **err)
 int rf_backup_source_open(struct rf_step_env *env, struct rf_backup_source *source, rf_error **err)
 {
     const struct rf_node_guest *guest = source->guest;
-    rf_autofree char *socket = socket_path(guest, source->for_copy ? RF_BACKUP_COPY_SOCKET : "nbd.sock");
+    rf_autofree char *socket = socket_path(guest, "nbd.sock");
     struct rf_domain_status status;
     if (rf_domain_status(guest->node->libvirt, guest->asked->name, &status, err) < 0 ||
         make_work_directory(guest->node, err) < 0 || rf_backup_socket_directory(guest->asked->name, err) < 0)

@@ -11,7 +11,7 @@ struct rf_backup_source {
     const struct rf_node_guest *guest;
     const char *bitmap; /* is created, and records the changes after that moment */
     const char *since;  /* a usable bitmap whose changes `nbd` reports, or NULL */
-    bool for_copy;      /* for replication: never freezes the guest, and yields to rf_backup_job_preempt */
+    bool for_copy;      /* for replication: never freezes the guest */
     rf_nbd *nbd[RF_GUEST_DISKS_MAX];
     const char *consistency; /* "frozen", "crash-consistent" or "offline" */
     bool live;
@@ -26,5 +26,8 @@ int rf_backup_source_open(struct rf_step_env *env, struct rf_backup_source *sour
 void rf_backup_source_close(struct rf_backup_source *source);
 #define rf_autobackupsource RF_CLEANUP(rf_backup_source_close)
 
-/* Thaws the guest and ends the export of a process that was killed. The caller holds the guest's backup lock. */
+/* Thaws the guest and ends the export of a process that was killed. The caller holds a claim that excludes exports. */
 int rf_backup_source_recover(const struct rf_node_guest *guest, rf_error **err);
+
+/* Only thaws it, which needs no claim. */
+int rf_backup_source_thaw(const struct rf_node_guest *guest, rf_error **err);

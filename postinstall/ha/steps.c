@@ -13,6 +13,7 @@
 #include "postinstall/ha/protection.h"
 #include "postinstall/ha/stack.h"
 #include "postinstall/ha/watchdog.h"
+#include "postinstall/model/claim.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/restoring.h"
 
@@ -274,6 +275,7 @@ static void add_guest_step(rf_plan *plan, const struct rf_step_ops *ops, const s
     struct rf_step *step = rf_plan_add(plan, ops, guest, RF_PHASE_NODE, id, "%s", title);
     step->lane = guest->lane;
     step->independent = true;
+    step->guard = rf_claim_for_change;
 }
 
 void rf_ha_guest_plan_add(const struct rf_node_guest *guest, rf_plan *plan)

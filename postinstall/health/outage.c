@@ -10,6 +10,7 @@
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/off.h"
+#include "postinstall/model/claim.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/probe/probe.h"
 
@@ -149,9 +150,11 @@ static char *start_again(const struct rf_node_guest *guest, bool alone)
     rf_autoerror rf_error *error = NULL;
     if (rf_guest_placement(guest) == RF_GUEST_HA)
         return rf_strdup("; Pacemaker restarts it");
-    if (!alone)
+    rf_autolock struct rf_lock claim = {0};
+    const int taken = alone ? rf_guest_claim_try(guest->node, guest->asked->name, RF_OP_START, &claim, &error) : 0;
+    if (!taken)
         return rf_strdup("; it will be restarted when the current run on this node has finished");
-    if (rf_step_start.apply(&env, guest, &error) == 0)
+    if (taken > 0 && rf_step_start.apply(&env, guest, &error) == 0)
         return rf_strdup("; it was restarted");
     rf_autofree char *why = rf_error_text(error);
     return rf_format("; the restart failed: %s", why);

@@ -104,10 +104,10 @@ int rf_backup_job_end(rf_libvirt *libvirt, const char *name, const char *socket,
     return 0;
 }
 
-void rf_backup_job_preempt(virDomainPtr domain)
+void rf_backup_job_end_orphan(virDomainPtr domain)
 {
     rf_autofree char *job = virDomainIsActive(domain) == 1 ? virDomainBackupGetXMLDesc(domain, 0) : NULL;
-    if (job && strstr(job, "/" RF_BACKUP_COPY_SOCKET))
+    if (job && strstr(job, RF_BACKUP_SOCKETS "/"))
         virDomainAbortJob(domain);
 }
 
@@ -129,11 +129,4 @@ int rf_copy_bitmaps_keep(rf_runner *runner, rf_libvirt *libvirt, const char *nam
 {
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
     return domain ? rf_bitmaps_remove(runner, domain, disk, RF_BITMAP_COPY, keep, err) : -1;
-}
-
-void rf_backup_job_preempt_named(rf_libvirt *libvirt, const char *name)
-{
-    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, NULL);
-    if (domain)
-        rf_backup_job_preempt(domain);
 }

@@ -6,7 +6,7 @@
 #include "profiles/schema/profile.h"
 
 #define RF_BACKUP_EXPORT_BITMAP "changed"
-#define RF_BACKUP_COPY_SOCKET "copy.sock" /* the file name that marks an export as replication's */
+#define RF_BACKUP_SOCKETS "/run/richtfest-backup" /* QEMU's user cannot enter RF_RUN_DIR */
 
 struct rf_backup_export {
     struct rf_backup_disk {
@@ -25,10 +25,9 @@ int rf_backup_job_begin(rf_libvirt *libvirt, const char *name, const struct rf_b
 /* Ends the export whose socket's path contains `socket`, also that of a killed process. Succeeds if there is none. */
 int rf_backup_job_end(rf_libvirt *libvirt, const char *name, const char *socket, rf_error **err);
 
-/* Ends an export for replication if there is one, because it would block a snapshot, rollback, resize or migration.
- * That transfer fails and is repeated later. */
-void rf_backup_job_preempt(virDomainPtr domain);
-void rf_backup_job_preempt_named(rf_libvirt *libvirt, const char *name);
+/* Ends the export that a killed backup or transfer has left, because it would block a snapshot, rollback, resize or
+ * migration. The caller holds the claim of such an operation, so no export is in use. */
+void rf_backup_job_end_orphan(virDomainPtr domain);
 
 /* rf_bitmaps_list, and rf_bitmaps_remove for the backups' or replication's bitmaps, for a domain by name. */
 json_t *rf_backup_bitmaps(rf_runner *runner, rf_libvirt *libvirt, const char *name, const char *disk, rf_error **err);

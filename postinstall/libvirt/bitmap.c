@@ -102,6 +102,6 @@ int rf_bitmaps_remove(rf_runner *runner, virDomainPtr domain, const char *disk, 
 void rf_bitmaps_drop(virDomainPtr domain, const char *disk)
 {
     rf_autorunner rf_runner *runner = rf_runner_real();
-    rf_backup_job_preempt(domain);
+    rf_backup_job_end_orphan(domain);
     rf_bitmaps_remove(runner, domain, disk, RF_BITMAP_BACKUP | RF_BITMAP_COPY, NULL, NULL);
 }

@@ -9,6 +9,7 @@
 #include "postinstall/libvirt/genid.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/off.h"
+#include "postinstall/libvirt/permit.h"
 #include "postinstall/libvirt/ports.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/libvirt/tuning.h"
@@ -362,7 +363,7 @@ static int create(const struct rf_node_guest *guest, virConnectPtr connection, v
     if (enough_memory(guest, connection, err) < 0)
         return -1;
     const bool restored = rf_restored_pending(guest);
-    *ret_created = restored ? virDomainCreateWithFlags(domain, VIR_DOMAIN_START_PAUSED) : virDomainCreate(domain);
+    *ret_created = rf_domain_create(domain, restored ? VIR_DOMAIN_START_PAUSED : 0);
     return restored && *ret_created == 0 ? resume(guest, domain, ret_created, err) : 0;
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/libvirt/permit.h"
 #include "postinstall/libvirt/xml.h"
 
 #include <libvirt/virterror.h>
@@ -101,9 +102,14 @@ int rf_domain_kill(rf_libvirt *libvirt, const char *name, rf_error **err)
     return control(libvirt, name, virDomainDestroy, false, "power off", err);
 }
 
+static int create(virDomainPtr domain)
+{
+    return rf_domain_create(domain, 0);
+}
+
 int rf_domain_boot(rf_libvirt *libvirt, const char *name, rf_error **err)
 {
-    return control(libvirt, name, virDomainCreate, true, "start", err);
+    return control(libvirt, name, create, true, "start", err);
 }
 
 int rf_domain_mark_off(rf_libvirt *libvirt, const char *name, rf_error **err)
@@ -111,7 +117,7 @@ int rf_domain_mark_off(rf_libvirt *libvirt, const char *name, rf_error **err)
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
     if (!domain)
         return -1;
-    if (virDomainCreateWithFlags(domain, VIR_DOMAIN_START_PAUSED | VIR_DOMAIN_START_AUTODESTROY) < 0)
+    if (rf_domain_create(domain, VIR_DOMAIN_START_PAUSED | VIR_DOMAIN_START_AUTODESTROY) < 0)
         return rf_libvirt_fail(err, "cannot start guest %s", name);
     return rf_domain_kill(libvirt, name, err);
 }

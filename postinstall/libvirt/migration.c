@@ -268,7 +268,7 @@ int rf_migration_run(struct rf_step_env *env, const struct rf_migration *migrati
     struct job job = {migration, domain, domain ? rf_libvirt_connect(migration->target, err) : NULL, NULL};
     if (!job.target)
         return -1;
-    rf_backup_job_preempt(domain);
+    rf_backup_job_end_orphan(domain);
     const int failure = pthread_create(&thread, NULL, migrate, &job);
     if (failure)
         return rf_fail_errno(err, RF_FAILED, failure, "cannot start the migration thread");

@@ -10,6 +10,7 @@
 #include "postinstall/libvirt/backup_job.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/permit.h"
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/replica.h"
@@ -19,8 +20,11 @@
 #include <libvirt/virterror.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #define UNDO "rollback"
+
+enum { NAME_POLL_MICROSECONDS = 100000 };
 
 static void free_snapshot(virDomainSnapshotPtr *snapshot)
 {
@@ -30,14 +34,9 @@ static void free_snapshot(virDomainSnapshotPtr *snapshot)
 
 #define autosnapshot RF_CLEANUP(free_snapshot)
 
-/* "2026-11-21T15-20-05Z": sorts by time; without colons, which shells and tools take amiss. */
 static char *now_text(void)
 {
-    char text[32];
-    time_t seconds = time(NULL);
-    struct tm utc;
-    strftime(text, sizeof(text), "%Y-%m-%dT%H-%M-%SZ", gmtime_r(&seconds, &utc));
-    return rf_strdup(text);
+    return rf_time_in_name(time(NULL));
 }
 
 int rf_snapshot_take(virDomainPtr domain, const char *name, const char *description, char **ret_name, rf_error **err)
@@ -48,7 +47,7 @@ int rf_snapshot_take(virDomainPtr domain, const char *name, const char *descript
     if (description)
         rf_xml_add_text(rf_xml_root(document), "description", description);
     rf_autofree char *xml = rf_xml_text(document);
-    rf_backup_job_preempt(domain);
+    rf_backup_job_end_orphan(domain);
     autosnapshot virDomainSnapshotPtr snapshot =
         virDomainSnapshotCreateXML(domain, xml, VIR_DOMAIN_SNAPSHOT_CREATE_ATOMIC);
     if (!snapshot)
@@ -64,8 +63,7 @@ int rf_snapshot_room(struct rf_step_env *env, const rf_node_model *model, virDom
     const char *name = virDomainGetName(domain);
     virDomainInfo info = {0};
     struct rf_replica replica;
-    if (rf_restoring_refuse(model, name, err) < 0)
-        return -1;
+
     if (rf_replica_in_use(model->cluster, name, &replica)) /* its volume has a reserve for this */
         return 0;
     const int active = rf_domain_active(domain, err);
@@ -180,6 +178,7 @@ int rf_snapshot_choose(virDomainPtr domain, const char *name, char **ret_name, i
 
 static int revert(virDomainPtr domain, virDomainSnapshotPtr snapshot, unsigned flags, rf_error **err)
 {
+    rf_autolock struct rf_lock permit = rf_start_permit(domain);
     if (virDomainRevertToSnapshot(snapshot, VIR_DOMAIN_SNAPSHOT_REVERT_FORCE | flags) < 0)
         return rf_libvirt_fail(err, "cannot roll %s back to %s", virDomainGetName(domain),
                                virDomainSnapshotGetName(snapshot));
@@ -215,40 +214,50 @@ int rf_snapshot_delete(virDomainPtr domain, const char *name, rf_error **err)
     autosnapshot virDomainSnapshotPtr snapshot = NULL;
     if (find(domain, name, &snapshot, err) < 0)
         return -1;
-    rf_backup_job_preempt(domain);
+    rf_backup_job_end_orphan(domain);
     if (virDomainSnapshotDelete(snapshot, 0) < 0)
         return rf_libvirt_fail(err, "cannot remove snapshot %s of %s", name, virDomainGetName(domain));
     return 0;
 }
 
 /* The oldest of our own beyond those that are kept. */
-static int prune(virDomainPtr domain, bool undo, rf_error **err)
+static int prune(struct rf_step_env *env, virDomainPtr domain, rf_error **err)
 {
     rf_autojson json_t *list = rf_snapshot_list(domain, err);
     size_t own = 0;
     for (size_t i = json_array_size(list); i-- > 0;) {
         const char *name = rf_json_string(json_array_get(list, i), "name");
-        if (!is_automatic(name) || rf_snapshot_is_before(name, UNDO) != undo)
+        if (!is_automatic(name) || rf_snapshot_is_before(name, UNDO) || ++own <= RF_SNAPSHOTS_KEPT)
             continue;
-        if (++own > RF_SNAPSHOTS_KEPT && rf_snapshot_delete(domain, name, err) < 0)
+        if (rf_snapshot_delete(domain, name, err) < 0)
             return -1;
+        rf_step_note(env, "deleted the older snapshot %s", name);
     }
     return list ? 0 : -1;
 }
 
-int rf_snapshot_prune_undo(virDomainPtr domain, rf_error **err)
+/* Names have whole seconds, and two rollbacks may fall into one. */
+static char *free_undo_name(virDomainPtr domain)
 {
-    return prune(domain, true, err);
+    for (;; usleep(NAME_POLL_MICROSECONDS)) {
+        rf_autofree char *time = now_text(), *name = rf_format(RF_SNAPSHOT_PREFIX "%s-" UNDO, time);
+        autosnapshot virDomainSnapshotPtr taken = virDomainSnapshotLookupByName(domain, name, 0);
+        if (!taken)
+            return RF_STEAL(name);
+    }
 }
 
 int rf_snapshot_undo(const rf_node_model *model, virDomainPtr domain, char **ret_name, rf_error **err)
 {
     rf_autopoolshare struct rf_pool_share share = {0};
     struct rf_step_env env = {0};
-    rf_autofree char *time = now_text(), *name = rf_format(RF_SNAPSHOT_PREFIX "%s-" UNDO, time);
-    if (rf_snapshot_room(&env, model, domain, &share, err) < 0)
-        return -1;
-    return rf_snapshot_take(domain, name, "the state before a rollback", ret_name, err);
+    rf_autofree char *name = free_undo_name(domain);
+    const bool with_memory = rf_snapshot_room(&env, model, domain, &share, NULL) == 0;
+    if (!with_memory && virDomainDestroy(domain) < 0)
+        return rf_libvirt_fail(err, "cannot power off %s", virDomainGetName(domain));
+    if (rf_snapshot_take(domain, name, "the state before a rollback", ret_name, err) == 0)
+        return 0;
+    return with_memory ? -1 : rf_wrap(err, "the guest was powered off, because the pool has no space for its memory");
 }
 
 static char *oldest_expired(virDomainPtr domain, int64_t now)
@@ -270,19 +279,19 @@ bool rf_snapshot_any_expired(const struct rf_node_guest *guest, int64_t now)
     return name != NULL;
 }
 
-int rf_snapshot_remove_expired(const struct rf_node_guest *guest, int64_t now, rf_error **err)
+int rf_snapshot_remove_expired(const struct rf_node_guest *guest, int64_t now, char **ret_name, rf_error **err)
 {
     rf_autodomain virDomainPtr domain = rf_domain_require(guest->node->libvirt, guest->asked->name, err);
     if (!domain)
         return -1;
-    rf_autofree char *name = oldest_expired(domain, now);
-    return name ? rf_snapshot_delete(domain, name, err) : 0;
+    *ret_name = oldest_expired(domain, now);
+    return *ret_name ? rf_snapshot_delete(domain, *ret_name, err) : 0;
 }
 
 /* libvirt says so where this machine can't have one. */
 static bool unsupported(void)
 {
-    int code = virGetLastErrorCode();
+    const int code = rf_libvirt_failure_code();
     return code == VIR_ERR_OPERATION_UNSUPPORTED || code == VIR_ERR_CONFIG_UNSUPPORTED || code == VIR_ERR_NO_SUPPORT;
 }
 
@@ -306,7 +315,7 @@ int rf_snapshot_before(struct rf_step_env *env, const struct rf_node_guest *gues
         return rf_wrap(err, "nothing was changed because the snapshot failed");
     if (rf_snapshot_take(domain, name, "taken before the engine changed the guest", &taken, &why) == 0) {
         rf_step_note(env, "snapshot taken: %s", taken);
-        return prune(domain, false, err);
+        return prune(env, domain, err);
     }
     rf_autofree char *text = rf_error_text(why);
     if (unsupported()) {

@@ -36,12 +36,10 @@ int rf_snapshot_rollback(virDomainPtr domain, const char *name, char **ret_name,
 /* The same, but a snapshot of a running guest is not resumed: returns 1 then, and else 0. */
 int rf_snapshot_rollback_paused(virDomainPtr domain, const char *name, rf_error **err);
 
-/* Saves the present state before a rollback. The caller frees *ret_name. These snapshots are counted apart from the
- * other automatic ones, so they displace none of those. */
+/* Saves the present state before a rollback. If the pool has no space for the guest's memory, the guest is powered
+ * off first, as the rollback would do. The caller frees *ret_name. Any of these snapshots may be the only one with
+ * recent work, so none is removed before it expires. */
 int rf_snapshot_undo(const rf_node_model *model, virDomainPtr domain, char **ret_name, rf_error **err);
-
-/* Removes the snapshots of rf_snapshot_undo beyond the newest RF_SNAPSHOTS_KEPT. */
-int rf_snapshot_prune_undo(virDomainPtr domain, rf_error **err);
 
 /* Whether the snapshot was taken automatically before a change of this kind. Pure. */
 bool rf_snapshot_is_before(const char *name, const char *what);
@@ -49,8 +47,8 @@ bool rf_snapshot_is_before(const char *name, const char *what);
 /* Whether the guest has an automatic snapshot that is older than RF_SNAPSHOT_DAYS. */
 bool rf_snapshot_any_expired(const struct rf_node_guest *guest, int64_t now);
 
-/* Removes the oldest of those, if there is one. */
-int rf_snapshot_remove_expired(const struct rf_node_guest *guest, int64_t now, rf_error **err);
+/* Removes the oldest of those, if there is one. The caller frees its name. */
+int rf_snapshot_remove_expired(const struct rf_node_guest *guest, int64_t now, char **ret_name, rf_error **err);
 
 /* Removes one; RF_FAILED where there is none of that name. */
 int rf_snapshot_delete(virDomainPtr domain, const char *name, rf_error **err);

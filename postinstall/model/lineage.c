@@ -19,6 +19,16 @@ static bool set_id(struct rf_lineage *lineage, const char *id)
     return true;
 }
 
+json_t *rf_fork_json(struct rf_fork fork)
+{
+    return json_pack("{s:I,s:I}", "epoch", (json_int_t)fork.epoch, "from", (json_int_t)fork.from);
+}
+
+struct rf_fork rf_fork_of(const json_t *object)
+{
+    return (struct rf_fork){rf_json_integer(object, "epoch", 0), rf_json_integer(object, "from", 0)};
+}
+
 static bool load(const char *path, const char *name, struct rf_lineage *lineage)
 {
     rf_autojson json_t *record = rf_json_load(path, RECORD_MAX, NULL);
@@ -26,6 +36,7 @@ static bool load(const char *path, const char *name, struct rf_lineage *lineage)
     if (!guest || strcmp(guest, name) != 0 || !set_id(lineage, rf_json_string(record, "id")))
         return false;
     lineage->inherits = json_is_true(json_object_get(record, "inherits"));
+    lineage->fork = rf_fork_of(record);
     return true;
 }
 
@@ -33,6 +44,8 @@ int rf_lineage_save(const struct rf_lineage *lineage, const char *name, const ch
 {
     rf_autojson json_t *record =
         json_pack("{s:s,s:s,s:b}", "guest", name, "id", lineage->id, "inherits", lineage->inherits);
+    if (lineage->fork.epoch)
+        json_object_update_new(record, rf_fork_json(lineage->fork));
     rf_autofree char *text = rf_json_text(record);
     return rf_write_file(path, text, strlen(text), 0600, err);
 }
@@ -66,6 +79,18 @@ int rf_lineage_begin(const struct rf_node_guest *guest, const char *source, rf_e
     struct rf_lineage lineage = {.inherits = false};
     if (!exported || !load(exported, guest->asked->name, &lineage))
         rf_uuid_random(lineage.id);
+    return rf_lineage_save(&lineage, guest->asked->name, path, err);
+}
+
+int rf_lineage_advance(const struct rf_node_guest *guest, struct rf_fork fork, rf_error **err)
+{
+    rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE);
+    struct rf_lineage lineage = rf_lineage_of(guest);
+    if (fork.epoch <= lineage.fork.epoch)
+        return 0;
+    if (rf_lineage_ensure(guest, &lineage, err) < 0)
+        return -1;
+    lineage.fork = fork;
     return rf_lineage_save(&lineage, guest->asked->name, path, err);
 }
 

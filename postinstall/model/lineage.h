@@ -6,14 +6,28 @@
 #pragma once
 
 #include "base/core/ident.h"
+#include "base/core/json.h"
 #include "postinstall/model/node.h"
 
+#include <time.h>
+
 #define RF_LINEAGE_FILE "lineage.json" /* in a guest's state, and so in the cluster's bundle and in its backups */
+
+/* Where the disk's present history begins; see postinstall/model/newest.h. All zero: the lineage has never forked. */
+struct rf_fork {
+    time_t epoch;
+    time_t from; /* the time of the data that it began with */
+};
 
 struct rf_lineage {
     char id[RF_UUID_TEXT]; /* "": none yet */
     bool inherits;         /* the guest predates lineages, so the untagged backups of its name are its own */
+    struct rf_fork fork;
 };
+
+/* A fork as the members "epoch" and "from" of an object, which the caller owns; and back. */
+json_t *rf_fork_json(struct rf_fork fork);
+struct rf_fork rf_fork_of(const json_t *object);
 
 /* The guest's lineage. A guest that is not provisioned and has none inherits nothing. Writes nothing. */
 struct rf_lineage rf_lineage_of(const struct rf_node_guest *guest);
@@ -24,6 +38,9 @@ int rf_lineage_ensure(const struct rf_node_guest *guest, struct rf_lineage *ret_
 /* Records the lineage of a new disk: that of the export `source` if it has one for this guest, else a new one.
  * `source` may be NULL. */
 int rf_lineage_begin(const struct rf_node_guest *guest, const char *source, rf_error **err);
+
+/* Records `fork` unless the guest's record has a later one. An older disk brings an older record with it. */
+int rf_lineage_advance(const struct rf_node_guest *guest, struct rf_fork fork, rf_error **err);
 
 /* Writes the lineage of guest `name` beside `disk`, its exported boot disk. */
 int rf_lineage_export(const rf_node_model *model, const char *name, const char *disk, rf_error **err);

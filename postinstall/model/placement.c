@@ -95,6 +95,20 @@ int rf_placement_refuse(const rf_node_model *model, const char *name, unsigned r
     return rf_fail(err, RF_FAILED, "%s", why);
 }
 
+int rf_placement_refuse_now(const rf_node_model *model, const char *name, unsigned refused, rf_error **err)
+{
+    if (!model->cluster || model->cluster->state != RF_CLUSTER_MEMBER)
+        return rf_placement_refuse(model, name, refused, err);
+    rf_autocluster rf_cluster *cluster = rf_cluster_load(model->root, err);
+    if (!cluster)
+        return -1;
+    const char *host = rf_cluster_placement(cluster, name) ?: host_of(model, name);
+    if (!(refused & RF_PLACEMENT(classify(cluster, name, host))))
+        return 0;
+    rf_autofree char *why = reason(cluster, name, host);
+    return rf_fail(err, RF_FAILED, "%s", why);
+}
+
 int rf_guest_require_here(const struct rf_node_guest *guest, rf_error **err)
 {
     if (!guest->node->cluster)

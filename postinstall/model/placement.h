@@ -29,6 +29,9 @@ char *rf_placement_reason(const rf_node_model *model, const char *name);
 #define RF_PLACEMENT_UNSURE (RF_PLACEMENT_AWAY | RF_PLACEMENT(RF_GUEST_UNCONFIRMED))
 int rf_placement_refuse(const rf_node_model *model, const char *name, unsigned refused, rf_error **err);
 
+/* The same by the stored bundle, read now. */
+int rf_placement_refuse_now(const rf_node_model *model, const char *name, unsigned refused, rf_error **err);
+
 /* Fails unless the stored bundle, read now, records the guest as RF_GUEST_HERE. Call it immediately before creating
  * or starting a guest: a plan may be hours old. */
 int rf_guest_require_here(const struct rf_node_guest *guest, rf_error **err);

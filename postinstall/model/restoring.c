@@ -61,12 +61,3 @@ bool rf_guest_restoring(const struct rf_node_guest *guest)
     rf_autofree char *snapshot = rf_restoring_snapshot(guest->node, guest->asked->name);
     return snapshot != NULL;
 }
-
-int rf_restoring_refuse(const rf_node_model *model, const char *name, rf_error **err)
-{
-    rf_autofree char *snapshot = rf_restoring_snapshot(model, name);
-    if (!snapshot)
-        return 0;
-    return rf_fail(err, RF_FAILED, "the live restore of %s has not finished; 'richtfest status' shows its progress",
-                   name);
-}

@@ -20,6 +20,3 @@ char *rf_restoring_disk(const rf_node_model *model, const char *name, size_t ind
 /* The same for any of the guest's disks. */
 char *rf_restoring_snapshot(const rf_node_model *model, const char *name);
 bool rf_guest_restoring(const struct rf_node_guest *guest);
-
-/* Fails during a live restore of the guest. */
-int rf_restoring_refuse(const rf_node_model *model, const char *name, rf_error **err);

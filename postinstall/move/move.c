@@ -10,7 +10,7 @@
 #include "postinstall/model/bridges.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/placement.h"
-#include "postinstall/model/restoring.h"
+#include "postinstall/move/failure.h"
 #include "postinstall/move/source.h"
 #include "postinstall/move/target.h"
 
@@ -39,6 +39,8 @@ static int recover_side(const rf_node_model *model, struct rf_step_env *env, con
         return opened;
     if (side == RF_MOVE_TARGET ? move.journal && rf_target_recover(&move, err) < 0 : recover_source(&move, err) < 0)
         return rf_wrap(err, "cannot resolve the interrupted move of %s", name);
+    if (side == RF_MOVE_SOURCE && move.journal && rf_move_placed(&move, move.cluster->self->id))
+        rf_move_failure_record(model, name, rf_move_text(&move, "to"), "it was interrupted");
     if (side == RF_MOVE_SOURCE && move.journal)
         rf_step_note(env, "resolved the interrupted move of %s: it is on %s", name,
                      rf_move_placed(&move, move.cluster->self->id) ? move.cluster->self->id
@@ -98,7 +100,7 @@ static int draft(struct rf_move *move, rf_error **err)
     if (!guest)
         return rf_fail(err, RF_BAD_MACHINE, "%s is not in the profile; add it again, or delete it", move->name);
     if (rf_placement_refuse(move->model, move->name, RF_PLACEMENT(RF_GUEST_LOST), err) < 0 ||
-        rf_restoring_refuse(move->model, move->name, err) < 0 ||
+
         rf_cluster_require_bridge(move->cluster, guest->asked, move->request->target, err) < 0 ||
         refuse_stray_disks(move, rf_guest_disk_count(guest), err) < 0)
         return -1;
@@ -200,6 +202,7 @@ static int resolve(struct rf_move *move, const rf_error *failure, rf_error **err
 {
     rf_autoerror rf_error *error = NULL;
     rf_autofree char *cause = rf_error_text(failure);
+    const bool cancelled = move->cancelled && move->cancelled();
     move->cancelled = NULL;
     if (rf_move_reload(move, &error) < 0 || rf_source_recover(move, &error) < 0) {
         rf_autofree char *why = rf_error_text(error);
@@ -208,6 +211,8 @@ static int resolve(struct rf_move *move, const rf_error *failure, rf_error **err
     }
     if (rf_move_placed(move, move->request->target))
         return 0;
+    if (!cancelled)
+        rf_move_failure_record(move->model, move->name, move->request->target, cause);
     return rf_fail(err, rf_error_code(failure), "%s; %s stays on %s", cause, move->name,
                    rf_cluster_placement(move->cluster, move->name));
 }
@@ -223,6 +228,7 @@ static int admit_and_run(struct rf_move *move, const char *kill_at, rf_error **e
     move->try_offline = false;
     if (run_stages(move, kill_at, &error) < 0 && resolve(move, error, err) < 0)
         return -1;
+    rf_move_failure_forget(move->model, move->name, NULL);
     if (*rf_move_text(move, "not_started"))
         return rf_fail(err, RF_FAILED, "%s is on %s now, but is not running: %s", move->name, target,
                        rf_move_text(move, "not_started"));

@@ -5,7 +5,10 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/backup/conflict.h"
+#include "postinstall/backup/open.h"
+#include "postinstall/backup/partial.h"
 #include "postinstall/backup/records.h"
+#include "postinstall/backup/series.h"
 #include "postinstall/cluster/leader.h"
 #include "postinstall/cluster/refresh.h"
 #include "postinstall/cluster/state.h"
@@ -17,6 +20,7 @@
 #include "postinstall/libvirt/platform.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/capacity.h"
+#include "postinstall/model/newest.h"
 #include "postinstall/move/job.h"
 #include "postinstall/operations/rollback.h"
 #include "postinstall/replication/copy.h"
@@ -27,6 +31,7 @@
 #include "postinstall/replication/stale.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 enum {
     DOMAIN_MAX = 1 << 20,
@@ -49,6 +54,26 @@ char *rf_point_age_text(const json_t *point)
     const time_t taken = rf_json_integer(point, "time", 0), now = time(NULL);
     rf_autofree char *date = rf_date_text(taken), *age = rf_seconds_text(now > taken ? (double)(now - taken) : 0);
     return rf_format("%s (%s old)", date, age);
+}
+
+char *rf_failover_newer_backup(const struct rf_node_guest *guest, const json_t *point)
+{
+    const char *name = guest->asked->name;
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autobackup struct rf_backup backup = {.env = &(struct rf_step_env){.runner = runner}, .model = guest->node};
+    if (!guest->node->profile->backup.repository || !guest->asked->backup)
+        return NULL;
+    if (rf_backup_open(&backup, RF_BACKUP_READ, NULL) < 0)
+        return rf_format("the repository cannot be opened, and may have a newer backup of %s", name);
+    const struct rf_series series = rf_series_of(guest->node, guest);
+    const json_t *newest = rf_series_newest(&series, backup.snapshots, 0);
+    if (!newest || !rf_series_owns(&series, newest) || !rf_version_newer(rf_version_of(newest), rf_version_of(point)))
+        return NULL;
+    rf_autofree char *date = rf_date_text(rf_version_of(newest).time);
+    return rf_format(
+        "backup %.8s of %s is newer than the copy, and is kept for 30 days; after the failover, 'richtfest "
+        "backup restore %s --at %.8s' returns to it",
+        rf_json_string(newest, "id"), date, name, rf_json_string(newest, "id"));
 }
 
 /* The guest's host, or its former one after an interrupted failover, if that is another member and does not answer. */
@@ -139,13 +164,13 @@ int rf_failover_check(const struct rf_node_guest *guest, const json_t *point, co
         return rf_fail(err, RF_BAD_MACHINE,
                        "this node lacks the bridge %s of %s; add it to `network.bridges` and apply the profile",
                        guest->asked->bridge, guest->asked->name);
-    if (off && !options->source_is_off)
-        return rf_fail(
-            err, RF_BAD_MACHINE,
-            "the copy of %s is from %s, and later writes would be lost; make sure that %s is powered off, then "
-            "add --source-is-off",
-            guest->asked->name, age, off->id);
-    return 0;
+    if (!off || options->source_is_off)
+        return 0;
+    rf_autofree char *newer = rf_failover_newer_backup(guest, point);
+    return rf_fail(err, RF_BAD_MACHINE,
+                   "the copy of %s is from %s, and later writes would be lost; %s%smake sure that %s is powered off, "
+                   "then add --source-is-off",
+                   guest->asked->name, age, newer ?: "", newer ? "; " : "", off->id);
 }
 
 static int check_memory(const struct rf_node_guest *guest, rf_error **err)
@@ -220,14 +245,17 @@ static int place(void *job, struct rf_step_env *env, rf_error **err)
     return rf_cluster_confirm(cluster->root, err);
 }
 
-/* The record has the guest's lineage, so its backups continue. */
+/* The record has the guest's lineage, so its backups continue, in a new epoch. */
 static int define(void *job, struct rf_step_env *env, rf_error **err)
 {
     const struct failover *failover = job;
     const struct rf_node_guest *guest = failover->guest;
     rf_autofree char *record = rf_copy_record(failover->model, failover->name, RF_COPY_CURRENT);
+    const struct rf_version copy = rf_version_of(failover->point);
+    const struct rf_fork fork = rf_fork_after(MAX(rf_lineage_of(guest).fork.epoch, copy.epoch), copy.time, time(NULL));
     if (rf_stale_put_aside(failover->model, env, failover->name, err) < 0 || rf_conflict_forget(guest, err) < 0 ||
-        rf_records_install(guest, record, err) < 0 || rf_guest_forget_changes(guest, err) < 0)
+        rf_partial_abandon(failover->model, failover->name, err) < 0 || rf_records_install(guest, record, err) < 0 ||
+        rf_lineage_advance(guest, fork, err) < 0 || rf_guest_forget_changes(guest, err) < 0)
         return -1;
     rf_genid_set(rf_xml_root(failover->domain), guest);
     rf_autofree char *xml = rf_xml_text(failover->domain);

@@ -17,10 +17,13 @@ int rf_failover_check(const struct rf_node_guest *guest, const json_t *point, co
                       rf_error **err);
 
 /* Places the guest here, makes the copy its disks and starts it like a restored guest. Needs no answer from the former
- * host, even if that is the leader. The caller holds the node lock and the guest's backup lock. Returns the point,
+ * host, even if that is the leader. The caller holds the node lock and the guest's claim. Returns the point,
  * which the caller owns. Repeatable until the guest has its disks; from then on `apply` does the rest. */
 json_t *rf_failover(const struct rf_node_guest *guest, struct rf_step_env *env,
                     const struct rf_failover_options *options, rf_error **err);
 
 /* "2026-11-21 14:02 UTC (7 min 05 s old)". The caller frees it. */
 char *rf_point_age_text(const json_t *point);
+
+/* A sentence about a backup that is, or may be, newer than `point`; otherwise NULL. The caller frees it. */
+char *rf_failover_newer_backup(const struct rf_node_guest *guest, const json_t *point);

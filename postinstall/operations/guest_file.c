@@ -6,6 +6,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/units.h"
+#include "postinstall/backup/partial.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest/grow.h"
 #include "postinstall/ha/release.h"
@@ -20,10 +21,10 @@
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/libvirt/xml.h"
+#include "postinstall/model/claim.h"
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
-#include "postinstall/model/restoring.h"
 #include "postinstall/node/facts.h"
 #include "postinstall/secrets/handed_over.h"
 
@@ -258,18 +259,6 @@ static int check_target(const rf_node_model *model, const char *name, const stru
     return 0;
 }
 
-/* Two exports of one guest would write the same file, and one would wake the guest while the other clones its disk. */
-static int alone(const rf_node_model *model, const char *name, rf_lock_waiting *waiting, struct rf_lock *ret_lock,
-                 rf_error **err)
-{
-    rf_autofree char *directory = rf_node_path(model, "%s", RF_RUN_DIR),
-                     *path = rf_format("%s/export-%s.lock", directory, name),
-                     *what = rf_format("richtfest guest export %s", name);
-    if (rf_make_dirs(directory, 0700, err) < 0)
-        return -1;
-    return rf_lock_take(path, what, waiting, NULL, ret_lock, NULL, err);
-}
-
 char *rf_guest_export_path(const char *directory, const char *name, size_t index)
 {
     rf_autofree char *infix = rf_disk_infix(index);
@@ -314,21 +303,23 @@ static int check_replicated(const rf_node_model *model, virDomainPtr domain, rf_
 }
 
 int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *name, const char *directory,
-                    rf_lock_waiting *waiting, rf_error **err)
+                    rf_error **err)
 {
     const struct rf_node_guest *guest = rf_node_guest_named(model, name);
     rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
     rf_autojson json_t *disks = domain ? rf_domain_disks(domain, err) : NULL;
-    rf_autolock struct rf_lock lock = {0};
+    rf_autolock struct rf_lock no_start = {0};
     RF_CLEANUP(export_clear) struct export export = {0};
-    if (!disks || rf_restoring_refuse(model, name, err) < 0 || check_replicated(model, domain, err) < 0 ||
+    if (!disks || check_replicated(model, domain, err) < 0 ||
         list_export(model, name, disks, directory, &export, err) < 0 ||
         (guest && export.count < rf_guest_disk_count(guest) && rf_guest_require_disks(guest, err) < 0) ||
-        alone(model, name, waiting, &lock, err) < 0)
+        rf_guest_claim(model, name, RF_OP_START, &no_start, err) < 0)
         return -1;
     const int active = rf_domain_active(domain, err);
     if (active < 0 || (active && clone_running(model, domain, disks, &export, err) < 0))
         return -1;
+    if (active) /* the disks of a guest that is off are read in place */
+        rf_lock_release(&no_start);
     return write_out(runner, model, domain, &export, directory, err);
 }
 
@@ -387,16 +378,29 @@ static void bring_back(const struct rf_node_guest *guest, const char *when, size
     }
 }
 
+/* Names have whole seconds, and two replacements may fall into one. */
+static char *unused_time(const struct rf_node_guest *guest)
+{
+    for (time_t when = time(NULL);; when++) {
+        rf_autofree char *text = rf_time_in_name(when);
+        bool used = false;
+        for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
+            rf_autofree char *kept = kept_path(guest, text, i);
+            used |= rf_exists(kept);
+        }
+        if (!used)
+            return RF_STEAL(text);
+    }
+}
+
 /* Renames its disks, because the new ones may be the wrong ones. No guest's name has a dot, so the names are no other
  * guest's. The boot disk goes first, so that a kill leaves no guest that starts with some of its disks. */
 static int put_away(const struct rf_node_guest *guest, virDomainPtr domain, char **ret_kept, rf_error **err)
 {
-    char when[32];
-    struct tm utc;
-    const time_t now = time(NULL);
+    rf_autofree char *when = unused_time(guest);
     rf_autofree char *all = NULL;
     size_t done = 0;
-    strftime(when, sizeof(when), "%Y-%m-%dT%H-%M-%SZ", gmtime_r(&now, &utc));
+
     for (; done < RF_GUEST_DISKS_MAX; done++) {
         rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, done),
                          *kept = kept_path(guest, when, done);
@@ -473,7 +477,7 @@ int rf_guest_resize(rf_runner *runner, const rf_node_model *model, const char *n
     rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
     rf_autofree char *disk = domain ? disk_of(domain) : NULL;
     virDomainBlockInfo now = {0};
-    if (!domain || rf_restoring_refuse(model, name, err) < 0)
+    if (!domain)
         return -1;
     if (!disk || virDomainGetBlockInfo(domain, disk, &now, 0) < 0)
         return rf_libvirt_fail(err, "cannot query the disk of %s", name);
@@ -499,7 +503,7 @@ int rf_guest_resize_data_disk(rf_runner *runner, const rf_node_model *model, con
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     const char *disk = index < disks.count ? disks.items[index].path : NULL;
     virDomainBlockInfo now = {0};
-    if (!domain || rf_restoring_refuse(model, name, err) < 0)
+    if (!domain)
         return -1;
     if (!disk || !rf_exists(disk))
         return rf_fail(err, RF_FAILED, "%s has no disk %zu; add it to `data_disks` in the profile", name, index + 1);
@@ -542,7 +546,7 @@ static int remove_files(const rf_node_model *model, const char *name, const char
 {
     rf_autofree char *state = rf_node_path(model, "%s/%s", RF_STATE_GUESTS, name);
     if ((disk && rf_remove_file(disk, err) < 0) || remove_data_disks(model, name, err) < 0 ||
-        rf_condition_remove(model, name, err) < 0)
+        rf_condition_remove(model, name, err) < 0 || rf_partial_abandon(model, name, err) < 0)
         return -1;
     return remove_drives(model, name, err) < 0 || rf_remove_tree(state, err) < 0
                ? -1

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* What people do with a guest as a whole: take it out, bring it in, enlarge its disk, delete it. For commands, not for the plan. */
+/* What people do with a guest as a whole: take it out, bring it in, enlarge its disk, delete it. For commands, not for the plan.
+ * The caller of a function that reads or changes the disks holds the claim of that operation. */
 #pragma once
 
-#include "base/core/lock.h"
 #include "base/run/step.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/model/node.h"
@@ -21,11 +21,11 @@ json_t *rf_guest_list(const rf_node_model *model, rf_error **err);
  * DIRECTORY/NAME.xml. A running guest's file systems are held still and it stands still itself while its disk is
  * cloned, which takes a second where the file system can clone; where it can't, the guest has to be shut down first. A
  * directory that holds guests' disks or images is refused. What is there under these names is replaced when the new is
- * complete. One at a time exports a guest: whoever else does is waited for, and `waiting` is told (base/core/lock.h). A
+ * complete. A
  * kill leaves DIRECTORY/.NAME.qcow2.new, which the next export replaces. A highly available guest must be shut down,
  * and the caller must then hold the node's lock. */
 int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *name, const char *directory,
-                    rf_lock_waiting *waiting, rf_error **err);
+                    rf_error **err);
 
 /* The file that an export writes for a disk; the caller frees it. */
 char *rf_guest_export_path(const char *directory, const char *name, size_t index);

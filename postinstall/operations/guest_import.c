@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/backup/partial.h"
 #include "postinstall/guest/appliance.h"
 #include "postinstall/guest/convert.h"
 #include "postinstall/guest/data_disk.h"
@@ -16,14 +17,17 @@
 #include "postinstall/libvirt/uefi.h"
 #include "postinstall/model/guest_address.h"
 #include "postinstall/model/lineage.h"
+#include "postinstall/model/operation_record.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/model/restored.h"
 #include "postinstall/operations/guest_file.h"
+#include "postinstall/operations/supersede.h"
 #include "postinstall/secrets/secret.h"
 
 #include <errno.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 /* Converted images that are not the guest's disks yet. */
@@ -159,9 +163,10 @@ static int check_no_image(const struct rf_node_guest *guest, rf_error **err)
 /* The mark comes first, so that no run seeds an imported disk. The boot disk comes last, so that none starts the guest
  * without its data disks. */
 static int place_all(const struct rf_node_guest *guest, const struct staged *staged, size_t count, const char *source,
-                     rf_error **err)
+                     struct rf_fork fork, rf_error **err)
 {
-    if (check_no_image(guest, err) < 0 || mark_provisioned(guest, source, err) < 0)
+    if (check_no_image(guest, err) < 0 || mark_provisioned(guest, source, err) < 0 ||
+        rf_lineage_advance(guest, fork, err) < 0)
         return -1;
     while (count--) {
         rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, count);
@@ -169,7 +174,27 @@ static int place_all(const struct rf_node_guest *guest, const struct staged *sta
             return -1;
     }
     rf_pool_refresh(guest->node);
-    return 0;
+    return rf_partial_abandon(guest->node, guest->asked->name, err);
+}
+
+/* An export may be from before a failover, and must not bring that epoch back. */
+static struct rf_fork fork_for(const struct rf_node_guest *guest, const char *source, const json_t *former)
+{
+    rf_autofree char *exported = rf_path_beside(source, RF_LINEAGE_FILE);
+    const struct rf_fork own = rf_lineage_of(guest).fork, begun = rf_fork_of(former);
+    if (rf_guest_diskless(guest) && rf_exists(exported))
+        return rf_fork_after(MAX(own.epoch, begun.epoch), 0, time(NULL));
+    return own.epoch < begun.epoch ? begun : own;
+}
+
+static int make_way(rf_runner *runner, const struct rf_node_guest *guest, const json_t *firmware, char **ret_kept,
+                    rf_error **err)
+{
+    rf_autofree char *former = existing_disk(guest);
+    if ((ret_kept && former && rf_guest_put_disk_away(guest, ret_kept, err) < 0) || check_no_image(guest, err) < 0 ||
+        rf_exported_firmware_install(runner, guest, firmware, err) < 0)
+        return -1;
+    return rf_guest_foreign(guest) ? rf_uefi_make_for_import(runner, guest, err) : 0;
 }
 
 int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const char *const *files, char **ret_kept,
@@ -184,14 +209,15 @@ int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const 
     if (!firmware || unpack_all(runner, guest, &appliance, &unpacked, err) < 0 ||
         convert_all(runner, guest, &appliance, &staged, err) < 0)
         return -1;
-    rf_autofree char *former = existing_disk(guest);
-    if (ret_kept && former && rf_guest_put_disk_away(guest, ret_kept, err) < 0)
+    rf_autojson json_t *former = rf_operation_load(guest->node->root, guest->asked->name);
+    const struct rf_fork fork = fork_for(guest, files[0], former);
+    if (rf_operation_begin(guest->node, guest->asked->name, RF_OP_IMPORT, rf_fork_json(fork), err) < 0)
         return -1;
-    if (check_no_image(guest, err) < 0 || rf_exported_firmware_install(runner, guest, firmware, err) < 0)
-        return -1;
-    if (rf_guest_foreign(guest) && rf_uefi_make_for_import(runner, guest, err) < 0)
-        return -1;
-    return place_all(guest, &staged, appliance.count, files[0], err);
+    if (make_way(runner, guest, firmware, ret_kept, err) == 0)
+        return place_all(guest, &staged, appliance.count, files[0], fork, err);
+    if (!ret_kept || !*ret_kept)
+        rf_operation_save(guest->node, guest->asked->name, former, NULL);
+    return -1;
 }
 
 static int check_drive(const struct rf_node_guest *guest, rf_error **err)
@@ -224,7 +250,7 @@ static int create_boot_disk(rf_runner *runner, const struct rf_node_guest *guest
     RF_CLEANUP(staged_clear) struct staged staged = {{rf_node_new_image_path(guest->node, guest->asked->name, 0)}};
     if (rf_disk_create_empty(runner, staged.paths[0], guest->disk, err) < 0)
         return -1;
-    return place_all(guest, &staged, 1, NULL, err);
+    return place_all(guest, &staged, 1, NULL, (struct rf_fork){0}, err);
 }
 
 int rf_guest_insert_iso(rf_runner *runner, const struct rf_node_guest *guest, const char *iso, rf_error **err)

@@ -8,7 +8,7 @@
 /* Makes `files` (as for rf_appliance_open) the guest's disks; they are only read. The next apply defines and starts the
  * guest as one that is already provisioned. A guest that has a disk is refused if `ret_kept` is NULL. Otherwise it must
  * be shut down, and is undefined once the new disks are complete; *ret_kept is then as for rf_guest_put_disk_away.
- * A refused or failed conversion changes nothing. After a kill, repeat the import. */
+ * A refused or failed conversion changes nothing. A kill while the disks are swapped leaves an operation record. */
 int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const char *const *files, char **ret_kept,
                     rf_error **err);
 

@@ -8,8 +8,8 @@
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/health/health.h"
 #include "postinstall/libvirt/snapshot.h"
+#include "postinstall/model/operation_record.h"
 #include "postinstall/model/placement.h"
-#include "postinstall/model/restoring.h"
 #include "postinstall/operations/rollback.h"
 
 #include <string.h>
@@ -45,8 +45,7 @@ static int check_guest(const struct rf_guest_upgrade *upgrade, bool *ret_stages,
     const struct rf_node_guest *guest = upgrade->guest;
     rf_autoagentresult struct rf_agent_result result = {0};
     rf_autojson json_t *argv = json_pack("[s,s]", PROGRAM, "check");
-    if (rf_placement_refuse(guest->node, guest->asked->name, RF_PLACEMENT_UNSURE, err) < 0 ||
-        rf_restoring_refuse(guest->node, guest->asked->name, err) < 0)
+    if (rf_placement_refuse(guest->node, guest->asked->name, RF_PLACEMENT_UNSURE, err) < 0)
         return -1;
     if (rf_guest_foreign(guest))
         return rf_fail(err, RF_FAILED, "it is not built on Richtfest's base image; use its own update tools");
@@ -121,8 +120,13 @@ static int roll_back(struct rf_step_env *env, const struct rf_guest_upgrade *upg
 {
     const char *name = upgrade->guest->asked->name;
     rf_autofree char *why = rf_error_text(cause), *chosen = NULL, *advice = NULL;
+    /* Users may have written since the snapshot. If that cannot be saved, the guest must still not stay broken. */
+    rf_autofree char *undo = rf_guest_save_present(upgrade->guest->node, name, NULL);
+    if (undo)
+        rf_step_note(env, "the state after the failed upgrade is kept as snapshot %s", undo);
     rf_step_note(env, "rolling back to %s", snapshot);
-    if (rf_guest_rollback(upgrade->guest->node, name, snapshot, AGENT_SECONDS, &chosen, &advice, err) < 0)
+    if (rf_guest_rollback(upgrade->guest->node, name, snapshot, AGENT_SECONDS, &chosen, &advice, err) < 0 ||
+        rf_operation_save(upgrade->guest->node, name, NULL, err) < 0)
         return rf_wrap(err, "the upgrade of %s failed (%s), and so did the rollback to %s", name, why, snapshot);
     for (char *rest = advice, *line; (line = strsep(&rest, "\n")) && *line;)
         rf_step_note(env, "%s", line);
@@ -144,9 +148,15 @@ int rf_guest_upgrade(struct rf_step_env *env, const struct rf_guest_upgrade *upg
                        upgrade->guest->asked->name, why);
     }
     rf_autofree char *snapshot = take_snapshot(env, upgrade->guest, err);
-    if (!snapshot && stages)
-        run_command(env, upgrade, "resume", NULL);
-    if (!snapshot)
+    const rf_node_model *model = upgrade->guest->node;
+    const char *name = upgrade->guest->asked->name;
+    if (!snapshot ||
+        rf_operation_begin(model, name, RF_OP_UPGRADE, json_pack("{s:s}", "snapshot", snapshot), err) < 0) {
+        if (stages)
+            run_command(env, upgrade, "resume", NULL);
         return -1;
-    return run_in_guest(env, upgrade, snapshot, &error) < 0 ? roll_back(env, upgrade, snapshot, error, err) : 0;
+    }
+    if (run_in_guest(env, upgrade, snapshot, &error) < 0)
+        return roll_back(env, upgrade, snapshot, error, err);
+    return rf_operation_save(model, name, NULL, err);
 }

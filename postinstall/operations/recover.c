@@ -4,22 +4,17 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "postinstall/backup/records.h"
+#include "postinstall/backup/series.h"
 #include "postinstall/cluster/refresh.h"
 #include "postinstall/model/placement.h"
 
 #include <time.h>
 
-/* As `backup restore --at` takes it. The node's time zone may still change before the restore. */
+/* As `backup restore --at` takes it. */
 static char *choice_of(const json_t *order)
 {
-    char text[sizeof("2030-01-31 18:00:00")] = "";
-    const time_t last = (time_t)rf_json_integer(order, "before", 0) - 1;
-    struct tm utc;
-    if (rf_json_string(order, "snapshot"))
-        return rf_strdup(rf_json_string(order, "snapshot"));
-    if (last > 0 && gmtime_r(&last, &utc))
-        strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S", &utc);
-    return rf_format("%s%s", text, *text ? " UTC" : "");
+    const char *snapshot = rf_json_string(order, "snapshot");
+    return snapshot ? rf_strdup(snapshot) : rf_series_cutoff_text(rf_json_integer(order, "before", 0));
 }
 
 int rf_recover_guests(const rf_node_model *model, struct rf_step_env *env, rf_error **err)

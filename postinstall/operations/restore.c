@@ -10,9 +10,16 @@
 #include "postinstall/backup/series.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/libvirt/pool.h"
+#include "postinstall/model/claim.h"
+#include "postinstall/model/operation_record.h"
+#include "postinstall/model/placement.h"
 #include "postinstall/operations/guest_file.h"
 #include "postinstall/operations/rollback.h"
+#include "postinstall/operations/supersede.h"
 #include "postinstall/restore/download.h"
+
+#include <string.h>
+#include <sys/param.h>
 
 /* The boot disk comes last, so that the guest never starts without its data disks. */
 static int place_disks(const struct rf_node_guest *guest, size_t count, rf_error **err)
@@ -26,11 +33,6 @@ static int place_disks(const struct rf_node_guest *guest, size_t count, rf_error
     return 0;
 }
 
-static void remove_images(const struct rf_node_guest **guest)
-{
-    rf_partial_remove_unrecorded(*guest, NULL);
-}
-
 /* A backup from before lineages has no record of its own. The guest's stays if it covers such backups. */
 static int keep_lineage(const struct rf_node_guest *guest, const char *files, rf_error **err)
 {
@@ -42,67 +44,165 @@ static int keep_lineage(const struct rf_node_guest *guest, const char *files, rf
 }
 
 /* A kill between two of these leaves a provisioned guest without a disk, which is never seeded. */
-static int swap(const struct rf_node_guest *guest, const char *stage, size_t disks, json_t *details, rf_error **err)
+static int swap(const struct rf_node_guest *guest, const json_t *record, const char *stage, size_t disks,
+                json_t *details, rf_error **err)
 {
     rf_autofree char *files = rf_format("%s/files", stage), *kept = NULL;
-    rf_autofree char *mark = rf_guest_state_path(guest, RF_RESTORE_MARK);
     if (keep_lineage(guest, files, err) < 0 || rf_conflict_forget(guest, err) < 0 ||
         rf_guest_put_disk_away(guest, &kept, err) < 0)
         return -1;
     if (kept)
         json_object_set_new(details, "kept", json_string(kept));
-    if (rf_records_install(guest, files, err) < 0 || rf_guest_forget_changes(guest, err) < 0 ||
-        place_disks(guest, disks, err) < 0)
+    if (rf_records_install(guest, files, err) < 0 || rf_lineage_advance(guest, rf_fork_of(record), err) < 0 ||
+        rf_guest_forget_changes(guest, err) < 0 || place_disks(guest, disks, err) < 0)
         return kept ? rf_wrap(err, "%s has no disk now (the previous disk is kept as %s)", guest->asked->name, kept)
                     : -1;
     rf_pool_refresh(guest->node);
-    return rf_partial_remove(guest, err) < 0 ? -1 : rf_remove_file(mark, err);
+    return rf_partial_abandon(guest->node, guest->asked->name, err);
 }
 
-int rf_guest_restore(struct rf_backup *backup, const struct rf_node_guest *guest, const char *at,
-                     enum rf_restore_mode mode, rf_restore_lock *lock, json_t *details, rf_error **err)
+/* Release 0.2.0 let the guest run and be backed up meanwhile, so a later backup may hold damage or work. */
+static int check_legacy(const struct rf_backup *backup, const struct rf_node_guest *guest, const json_t *chosen,
+                        rf_error **err)
 {
-    const char *name = guest->asked->name;
-    if (rf_guest_may_replace_disk(guest, err) < 0 || rf_backup_open(backup, RF_BACKUP_READ, err) < 0)
-        return -1;
-    const char *snapshot = rf_json_string(rf_backup_choose(backup, name, at, err), "id");
-    rf_autostage char *stage = snapshot ? rf_backup_stage(guest->node, name, err) : NULL;
-    RF_CLEANUP(remove_images) const struct rf_node_guest *owner = guest;
+    rf_autojson json_t *legacy = rf_partial_legacy(guest);
+    const char *begun = rf_json_string(legacy, "snapshot"), *newest = rf_json_string(chosen, "id");
+    if (!begun || strcmp(begun, newest) == 0 || !rf_snapshot_find(backup->snapshots, begun))
+        return 0;
+    return rf_fail(err, RF_BAD_MACHINE,
+                   "a restore of backup %.8s was interrupted, but the newest backup of %s is %.8s; "
+                   "choose one with --at ID",
+                   begun, guest->asked->name, newest);
+}
+
+/* Without `at`, an unfinished restore goes on with its backup. */
+static const json_t *choose(const struct rf_backup *backup, const struct rf_node_guest *guest, const char *at,
+                            const json_t *former, rf_error **err)
+{
+    const struct rf_series series = rf_series_of(backup->model, guest);
+    const char *begun = rf_operation_of(former) == RF_OP_RESTORE ? rf_json_string(former, "snapshot") : NULL;
+    const char *wanted = at ?: begun && *begun ? begun : NULL;
+    const json_t *chosen = rf_backup_choose(backup, guest->asked->name, wanted, err);
+    if (!chosen || rf_series_refuse_older(&series, backup->snapshots, wanted, chosen, err) < 0 ||
+        (!wanted && check_legacy(backup, guest, chosen, err) < 0))
+        return NULL;
+    return chosen;
+}
+
+/* The host of a lost guest may live on and write backups. A node that is being rebuilt may be a mere rehearsal. */
+static struct rf_fork fork_for(const struct rf_backup *backup, const struct rf_node_guest *guest, const json_t *chosen,
+                               const json_t *former)
+{
+    const struct rf_series series = rf_series_of(backup->model, guest);
+    const time_t latest = MAX(rf_series_latest_epoch(&series, backup->snapshots, chosen), rf_fork_of(former).epoch);
+    if (rf_guest_diskless(guest) && !rf_operation_scheduled(former))
+        return rf_fork_after(latest, rf_version_of(chosen).time, time(NULL));
+    return (struct rf_fork){latest, series.lineage.fork.from};
+}
+
+static bool resumes(const json_t *record, const char *snapshot)
+{
+    return strcmp(rf_json_string(record, "snapshot") ?: "", snapshot) == 0;
+}
+
+/* The record of this restore, once nothing speaks against it. The caller owns it. */
+static json_t *draft(struct rf_backup *backup, const struct rf_node_guest *guest,
+                     const struct rf_restore_request *request, json_t *former, rf_error **err)
+{
+    const json_t *chosen = choose(backup, guest, request->at, former, err);
+    const char *snapshot = rf_json_string(chosen, "id");
+    if (!chosen)
+        return NULL;
+    if (rf_operation_of(former) == RF_OP_RESTORE && resumes(former, snapshot) && json_object_get(former, "epoch"))
+        return json_incref(former);
+    rf_autofree char *what = rf_format("backup %.8s", snapshot);
+    const struct rf_supersession supersession = {what, rf_json_string(chosen, "lineage"), rf_version_of(chosen),
+                                                 request->discard_newer};
+    if (rf_guest_may_supersede(backup->env, guest, &supersession, err) < 0)
+        return NULL;
+    rf_autojson json_t *legacy = rf_partial_legacy(guest);
+    json_t *record =
+        rf_operation_new(RF_OP_RESTORE, json_pack("{s:s,s:O*,s:O*}", "snapshot", snapshot, "scheduled",
+                                                  json_object_get(former, "scheduled"), "next",
+                                                  resumes(legacy, snapshot) ? json_object_get(legacy, "next") : NULL));
+    json_object_update_new(record, rf_fork_json(fork_for(backup, guest, chosen, former)));
+    return record;
+}
+
+static int download_and_swap(struct rf_backup *backup, const struct rf_node_guest *guest,
+                             const struct rf_restore_request *request, const json_t *record, json_t *details,
+                             rf_error **err)
+{
+    const char *name = guest->asked->name, *snapshot = rf_json_string(record, "snapshot");
+    rf_autostage char *stage = rf_backup_stage(guest->node, name, err);
     rf_autolock struct rf_lock held = {0};
-    const int disks = stage ? rf_backup_download(backup, owner, snapshot, mode, stage, err) : -1;
-    if (disks < 0 || (lock && lock(&held, err) < 0))
+    const int disks = stage ? rf_backup_download(backup, guest, snapshot, request->mode, stage, err) : -1;
+    if (disks < 0 || (request->lock && request->lock(&held, err) < 0))
         return -1;
+    if (rf_placement_refuse_now(guest->node, name, RF_PLACEMENT_AWAY, err) < 0) { /* it has failed over meanwhile */
+        rf_partial_abandon(guest->node, name, NULL);
+        return -1;
+    }
     json_object_set_new(details, "snapshot", json_string(snapshot));
     for (size_t i = (size_t)disks; i < rf_guest_disk_count(guest); i++)
         rf_step_note(backup->env, "disk %zu is newer than this backup, so the next apply creates it empty", i + 1);
-    return swap(guest, stage, (size_t)disks, details, err);
+    return swap(guest, record, stage, (size_t)disks, details, err);
+}
+
+/* A restore that was refused before it wrote anything leaves the guest as it found it. */
+static void conclude_failure(const struct rf_node_guest *guest, json_t *former, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    rf_autofree char *image = rf_partial_image(guest, 0), *advice = NULL, *cause = err ? rf_error_text(*err) : NULL;
+    rf_autojson json_t *record = rf_operation_load(guest->node->root, name);
+    if (record && !rf_exists(image)) {
+        json_object_del(former, "next");
+        rf_operation_save(guest->node, name, former, NULL);
+    } else if (record && cause && !rf_operation_scheduled(record)) {
+        rf_autoerror rf_error *first = RF_STEAL(*err);
+        rf_fail(err, rf_error_code(first), "%s; %s", cause, advice = rf_operation_advice(name, record));
+    }
+}
+
+int rf_guest_restore(struct rf_backup *backup, const struct rf_node_guest *guest,
+                     const struct rf_restore_request *request, json_t *details, rf_error **err)
+{
+    rf_autojson json_t *former = rf_operation_load(guest->node->root, guest->asked->name);
+    if (rf_guest_may_replace_disk(guest, err) < 0 || rf_backup_open(backup, RF_BACKUP_READ, err) < 0)
+        return -1;
+    rf_autojson json_t *record = draft(backup, guest, request, former, err);
+    if (!record || rf_operation_save(guest->node, guest->asked->name, record, err) < 0)
+        return -1;
+    if (download_and_swap(backup, guest, request, record, details, err) == 0)
+        return 0;
+    conclude_failure(guest, former, err);
+    return -1;
 }
 
 static enum rf_probe restore_probe(struct rf_step_env *env, const void *arg, rf_error **err)
 {
-    rf_autofree char *mark = rf_guest_state_path(arg, RF_RESTORE_MARK);
+    const struct rf_node_guest *guest = arg;
+    rf_autojson json_t *record = rf_operation_load(guest->node->root, guest->asked->name);
     (void)env;
     (void)err;
-    return rf_exists(mark) ? RF_PROBE_TODO : RF_PROBE_DONE;
+    return rf_operation_scheduled(record) ? RF_PROBE_TODO : RF_PROBE_DONE;
 }
 
 static int restore_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const struct rf_node_guest *guest = arg;
     const char *name = guest->asked->name;
-    rf_autofree char *disk = rf_guest_disk_path(guest), *mark = rf_guest_state_path(guest, RF_RESTORE_MARK);
+    rf_autofree char *disk = rf_guest_disk_path(guest);
     rf_autobackup struct rf_backup backup = {.env = env, .model = guest->node};
     rf_autojson json_t *details = json_object();
     rf_autolock struct rf_lock held = {0};
-    if (rf_exists(disk))
-        return rf_remove_file(mark, err);
-    /* Waiting would deadlock: a manual restore needs the node's lock, which this run holds. */
-    const int taken = rf_backup_lock(guest->node, name, false, &held, err);
+    const struct rf_restore_request request = {.mode = guest->node->profile->backup.restore};
+    const int taken = rf_guest_claim_try(guest->node, name, RF_OP_RESTORE, &held, err);
     if (taken <= 0)
-        return taken < 0 ? -1 : rf_fail(err, RF_FAILED, "another process is restoring %s", name);
-    rf_autofree char *chosen = rf_read_line(mark); /* empty if an earlier release wrote it */
-    if (rf_guest_restore(&backup, guest, chosen && *chosen ? chosen : NULL, guest->node->profile->backup.restore, NULL,
-                         details, err) < 0)
+        return taken < 0 ? -1 : rf_fail(err, RF_FAILED, "another process is using %s", name);
+    if (rf_exists(disk))
+        return rf_partial_abandon(guest->node, name, err);
+    if (rf_guest_restore(&backup, guest, &request, details, err) < 0)
         return rf_wrap(
             err, "%s stays off until its backup is restored ('richtfest backup restore %s --at ID' uses an older one)",
             name, name);

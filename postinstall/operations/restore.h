@@ -7,12 +7,18 @@
 /* Waits for the node's lock, under which the disks are swapped. */
 typedef int rf_restore_lock(struct rf_lock *ret_lock, rf_error **err);
 
-/* Restores the backup `at` (see rf_series_choose) of a guest that is shut down or has no disk; the next apply defines
- * and starts it. Sets "snapshot" in `details`, and "kept" to the path of the former disk, which is moved aside only
- * once the new one can start. The caller holds the guest's backup lock, and with a NULL `lock` the node's too.
- * Repeatable. */
-int rf_guest_restore(struct rf_backup *backup, const struct rf_node_guest *guest, const char *at,
-                     enum rf_restore_mode mode, rf_restore_lock *lock, json_t *details, rf_error **err);
+struct rf_restore_request {
+    const char *at; /* see rf_series_choose; NULL: that of an unfinished restore, or else the newest */
+    enum rf_restore_mode mode;
+    bool discard_newer;    /* see postinstall/operations/supersede.h */
+    rf_restore_lock *lock; /* NULL if the caller holds the node lock */
+};
+
+/* Restores a guest that is shut down or has no disk; the next apply defines and starts it. Sets "snapshot" in
+ * `details`, and "kept" to the path of the former disk, which is moved aside only once the new one can start. The
+ * caller holds the guest's claim. After a failure or kill during the download, the operation record stays. */
+int rf_guest_restore(struct rf_backup *backup, const struct rf_node_guest *guest,
+                     const struct rf_restore_request *request, json_t *details, rf_error **err);
 
 /* Restores the backup that the installer has chosen for a guest (postinstall/backup/records.h). Argument:
  * rf_node_guest. */

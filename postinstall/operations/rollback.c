@@ -19,10 +19,12 @@
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/ports.h"
 #include "postinstall/libvirt/snapshot.h"
+#include "postinstall/model/operation_record.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restored.h"
 #include "postinstall/operations/guest_file.h"
 #include "postinstall/operations/guest_upgrade.h"
+#include "postinstall/operations/supersede.h"
 #include "postinstall/probe/probe.h"
 #include "postinstall/secrets/secret.h"
 
@@ -202,8 +204,9 @@ static void bring_up_to_date(const struct rf_node_guest *guest, virDomainPtr dom
         resume_application(guest, agent, snapshot);
 }
 
-int rf_guest_rollback(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,
-                      char **ret_snapshot, char **ret_words, rf_error **err)
+/* libvirt reverts disk after disk, and does not undo that. `record`, if given, is stored until all are reverted. */
+static int roll_back(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,
+                     const json_t *record, char **ret_snapshot, char **ret_words, rf_error **err)
 {
     const struct rf_guest by_name = {.name = (char *)name}; /* of one that the profile no longer has: its places */
     const struct rf_node_guest kept = {.node = model, .asked = &by_name}, *named = rf_node_guest_named(model, name);
@@ -224,7 +227,8 @@ int rf_guest_rollback(const rf_node_model *model, const char *name, const char *
     if (!disks)
         return -1;
     drop_bitmaps(domain, disks);
-    if (revert(guest, domain, chosen, err) < 0)
+    if ((record && rf_operation_save(model, name, record, err) < 0) || revert(guest, domain, chosen, err) < 0 ||
+        (record && rf_operation_save(model, name, NULL, err) < 0))
         return -1;
     tell_newer_disks(domain, json_array_size(disks), &words);
     bring_up_to_date(guest, domain, chosen, patience, &words);
@@ -235,6 +239,12 @@ int rf_guest_rollback(const rf_node_model *model, const char *name, const char *
     return 0;
 }
 
+int rf_guest_rollback(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,
+                      char **ret_snapshot, char **ret_words, rf_error **err)
+{
+    return roll_back(model, name, snapshot, patience, NULL, ret_snapshot, ret_words, err);
+}
+
 static char *age_text(int64_t seconds)
 {
     const bool days = seconds >= 2 * 86400, hours = seconds >= 2 * 3600;
@@ -242,25 +252,44 @@ static char *age_text(int64_t seconds)
     return rf_format("%lld %s%s", count, days ? "day" : hours ? "hour" : "minute", count == 1 ? "" : "s");
 }
 
-int rf_guest_rollback_undoable(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,
+char *rf_guest_save_present(const rf_node_model *model, const char *name, rf_error **err)
+{
+    char *undo = NULL;
+    rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
+    return domain && rf_snapshot_undo(model, domain, &undo, err) == 0 ? undo : NULL;
+}
+
+/* Without a name, an unfinished rollback or upgrade says which snapshot is meant. */
+static int choose(const rf_node_model *model, virDomainPtr domain, const char *name, const char *snapshot,
+                  char **ret_chosen, int64_t *ret_taken, rf_error **err)
+{
+    rf_autojson json_t *former = rf_operation_load(model->root, name);
+    return rf_snapshot_choose(domain, snapshot ?: rf_json_string(former, "snapshot"), ret_chosen, ret_taken, err);
+}
+
+int rf_guest_rollback_undoable(const rf_node_model *model, const char *name, const struct rf_rollback_request *request,
                                char **ret_snapshot, char **ret_words, rf_error **err)
 {
     int64_t taken = 0;
-    rf_autoerror rf_error *why = NULL, *not_pruned = NULL;
-    rf_autofree char *chosen = NULL, *undo = NULL, *advice = NULL;
+    rf_autoerror rf_error *why = NULL;
+    rf_autofree char *chosen = NULL, *advice = NULL;
     rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
     if (!domain || rf_placement_refuse(model, name, RF_PLACEMENT_UNSURE, err) < 0 ||
-        rf_snapshot_choose(domain, snapshot, &chosen, &taken, err) < 0)
+        choose(model, domain, name, request->snapshot, &chosen, &taken, err) < 0)
         return -1;
-    rf_snapshot_undo(model, domain, &undo, &why); /* a full pool must not prevent the rollback */
-    if (rf_guest_rollback(model, name, chosen, patience, ret_snapshot, &advice, err) < 0)
-        return -1;
+    rf_autofree char *undo = rf_guest_save_present(model, name, &why);
     rf_autofree char *age = age_text(time(NULL) - taken), *reason = undo ? NULL : rf_error_text(why);
+    if (!undo && !request->discard_newer)
+        return rf_fail(err, RF_FAILED,
+                       "%s was not rolled back, because its present state cannot be saved (%s); to give up "
+                       "everything since the snapshot, add --" RF_DISCARD_NEWER,
+                       name, reason);
+    rf_autojson json_t *record = rf_operation_new(RF_OP_ROLLBACK, json_pack("{s:s}", "snapshot", chosen));
+    if (roll_back(model, name, chosen, request->patience, record, ret_snapshot, &advice, err) < 0)
+        return undo ? rf_wrap(err, "the rollback failed, and the state before it is in snapshot %s", undo) : -1;
     *ret_words =
         undo ? rf_format("the snapshot is %s old; to undo the rollback, run 'richtfest guest rollback %s %s'\n%s", age,
                          name, undo, advice)
              : rf_format("the snapshot is %s old; the rollback cannot be undone (%s)\n%s", age, reason, advice);
-    if (rf_snapshot_prune_undo(domain, &not_pruned) < 0)
-        tell_failure(not_pruned, ret_words);
     return 0;
 }

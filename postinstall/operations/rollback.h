@@ -14,8 +14,18 @@
 int rf_guest_rollback(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,
                       char **ret_snapshot, char **ret_words, rf_error **err);
 
-/* The same after a snapshot of the present state, if one can be taken. *ret_words also gives the snapshot's age. */
-int rf_guest_rollback_undoable(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,
+/* Takes the snapshot that undoes a rollback (see rf_snapshot_undo). The caller frees its name. */
+char *rf_guest_save_present(const rf_node_model *model, const char *name, rf_error **err);
+
+struct rf_rollback_request {
+    const char *snapshot;
+    unsigned patience;
+    bool discard_newer; /* go on if the present state cannot be saved */
+};
+
+/* The same after a snapshot of the present state, under the guest's claim. *ret_words also gives the snapshot's age. A
+ * failure or kill while the disks are reverted leaves an operation record. */
+int rf_guest_rollback_undoable(const rf_node_model *model, const char *name, const struct rf_rollback_request *request,
                                char **ret_snapshot, char **ret_words, rf_error **err);
 
 /* Forgets the changes that the guest has received, gives it a new generation ID and marks it for its `after_restore`

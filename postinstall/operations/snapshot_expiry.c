@@ -2,10 +2,10 @@
 #include "postinstall/operations/snapshot_expiry.h"
 
 #include "base/core/memory.h"
-#include "postinstall/backup/context.h"
 #include "postinstall/ha/follow.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/snapshot.h"
+#include "postinstall/model/claim.h"
 #include "postinstall/model/placement.h"
 
 #include <stdio.h>
@@ -13,16 +13,20 @@
 static int expire(const struct rf_node_guest *guest, rf_runner *runner, time_t now, rf_error **err)
 {
     const char *name = guest->asked->name;
-    if (!rf_guest_is_local(guest) || rf_placement_refuse(guest->node, name, RF_PLACEMENT_UNSURE, NULL) < 0)
+    if (!rf_guest_is_local(guest) || rf_guest_placement(guest) == RF_GUEST_UNCONFIRMED)
         return 0;
     if (!rf_snapshot_any_expired(guest, now) ||
         (rf_guest_placement(guest) == RF_GUEST_HA && rf_domain_running(guest, NULL) != 1))
         return 0; /* a replicated disk is open only while its guest runs */
-    rf_autolock struct rf_lock backup = {0};
-    const int idle = rf_backup_lock(guest->node, name, false, &backup, err);
-    if (idle <= 0)
-        return idle;
-    return rf_snapshot_remove_expired(guest, now, err) < 0 ? -1 : rf_ha_publish(guest->node, runner, name, err);
+    rf_autolock struct rf_lock claim = {0};
+    rf_autofree char *removed = NULL;
+    if (rf_guest_claim_try(guest->node, name, RF_OP_SNAPSHOT, &claim, NULL) <= 0)
+        return 0;
+    if (rf_snapshot_remove_expired(guest, now, &removed, err) < 0)
+        return -1;
+    if (removed)
+        fprintf(stderr, "<5>deleted the snapshot %s of %s after %d days\n", removed, name, RF_SNAPSHOT_DAYS);
+    return rf_ha_publish(guest->node, runner, name, err);
 }
 
 void rf_snapshots_expire(const rf_node_model *model, rf_runner *runner, time_t now)

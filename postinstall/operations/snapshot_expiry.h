@@ -7,6 +7,6 @@
 
 #include <time.h>
 
-/* Removes at most one snapshot per guest, because the guest is paused meanwhile. Skips guests that are being moved or
- * backed up, and logs failures. The caller holds the node's lock. */
+/* Removes at most one snapshot per guest, because the guest is paused meanwhile. Skips guests whose claim is not
+ * free, and logs what it removes. The caller holds the node's lock. */
 void rf_snapshots_expire(const rf_node_model *model, rf_runner *runner, time_t now);

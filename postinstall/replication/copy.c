@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/model/newest.h"
 #include "postinstall/replication/image.h"
 #include "postinstall/replication/role.h"
 #include "postinstall/replication/stream.h"
@@ -128,6 +129,24 @@ int rf_copy_switch(const rf_node_model *model, const json_t *point, rf_error **e
     if (renameat2(AT_FDCWD, next, AT_FDCWD, current, rf_exists(current) ? RENAME_EXCHANGE : RENAME_NOREPLACE) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", next, current);
     return rf_directory_flush(all, err) < 0 ? -1 : rf_remove_tree(next, err);
+}
+
+int rf_copy_retire(const rf_node_model *model, struct rf_step_env *env, const char *name, struct rf_fork fork,
+                   rf_error **err)
+{
+    rf_autojson json_t *point = rf_copy_point(model, name, NULL);
+    const struct rf_version version = rf_version_of(point);
+    rf_autofree char *when = rf_time_in_name(version.time), *pool = rf_node_path(model, RF_POOL_DIR);
+    if (!point || !rf_version_left_behind(version, fork))
+        return 0;
+    for (size_t i = 0; i < rf_point_disks(point); i++) {
+        rf_autofree char *disk = rf_copy_disk(model, name, RF_COPY_CURRENT, i), *infix = rf_disk_infix(i);
+        rf_autofree char *kept = rf_node_path(model, RF_COPY_KEPT "%s%s.qcow2", name, when, infix);
+        if (!rf_same_file(disk, kept) && rf_image_link(disk, kept, err) < 0)
+            return -1;
+        rf_step_note(env, "the copy of %s has writes that the guest lacks, and is kept as %s", name, kept);
+    }
+    return rf_directory_flush(pool, err) < 0 ? -1 : 1;
 }
 
 int rf_copy_remove(const rf_node_model *model, const char *name, enum rf_copy_slot slot, rf_error **err)

@@ -7,10 +7,13 @@
 
 #include "base/core/json.h"
 #include "base/core/lock.h"
+#include "base/run/step.h"
+#include "postinstall/model/lineage.h"
 #include "postinstall/model/node.h"
 
 #define RF_COPIES_DIR RF_POOL_DIR "/copies"
 #define RF_COPY_RUN_DIR RF_RUN_DIR "/replication"
+#define RF_COPY_KEPT RF_POOL_DIR "/%s.before-copy-" /* then the copy's time */
 
 enum rf_copy_slot { RF_COPY_CURRENT, RF_COPY_NEXT };
 
@@ -34,6 +37,11 @@ int rf_copy_begin(const rf_node_model *model, const char *name, size_t disks, rf
 
 /* Flushes the next point, makes it the current one and deletes the former. The caller holds both locks. */
 int rf_copy_switch(const rf_node_model *model, const json_t *point, rf_error **err);
+
+/* Call it before the current copy is replaced or deleted. If the copy has writes that the guest's history since `fork`
+ * lacks, gives its disks names in the pool (RF_COPY_KEPT) and returns 1. The caller holds RF_COPY_POINT. Repeatable. */
+int rf_copy_retire(const rf_node_model *model, struct rf_step_env *env, const char *name, struct rf_fork fork,
+                   rf_error **err);
 
 /* Deletes a slot. Repeatable. */
 int rf_copy_remove(const rf_node_model *model, const char *name, enum rf_copy_slot slot, rf_error **err);

@@ -3,14 +3,15 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
-#include "postinstall/backup/context.h"
 #include "postinstall/cluster/publish.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/libvirt/pool.h"
+#include "postinstall/model/claim.h"
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/history.h"
+#include "postinstall/replication/inquiry.h"
 #include "postinstall/replication/role.h"
 #include "postinstall/replication/send.h"
 #include "postinstall/replication/stale.h"
@@ -33,6 +34,7 @@ static int schedule(const rf_node_model *model, struct rf_step_env *env, const c
         return 0;
     if (rf_history_ensure(guest, err) < 0)
         return -1;
+    rf_copy_report_missing(guest, env->runner);
     if (!rf_replication_due(guest) || rf_copy_transferring(model, name))
         return 0;
     return rf_run_argv(env->runner, RF_ARGV("systemctl", "start", "--no-block", unit), err);
@@ -50,6 +52,10 @@ bool rf_copy_wanted(const rf_node_model *model, const char *name, const json_t *
     const struct rf_node_guest *guest = rf_node_guest_named(model, name);
     const json_t *entry = rf_cluster_guest(model->cluster, name);
     if (json_object_get(entry, "lost") || json_object_get(entry, "move"))
+        return true;
+    /* Only the host releases its standby. If it is down, the copy is the newest data, whatever the profile says now. */
+    const char *self = model->cluster->self->id;
+    if (point && rf_ha_same(rf_json_string(entry, "standby"), self) && !rf_ha_same(rf_json_string(entry, "node"), self))
         return true;
     if (!guest || !guest->asked->replicate.to)
         return false;
@@ -80,9 +86,13 @@ static int remove_copy(const rf_node_model *model, struct rf_step_env *env, cons
         taken = rf_copy_lock(model, name, RF_COPY_POINT, false, &reading, err);
     if (taken <= 0 || !is_current(model, name))
         return taken < 0 ? -1 : 0;
-    if (rf_copy_remove(model, name, RF_COPY_NEXT, err) < 0 || rf_copy_remove(model, name, RF_COPY_CURRENT, err) < 0)
+    const struct rf_guest asked = {.name = (char *)name}; /* it may have left the profile */
+    const struct rf_lineage lineage = rf_lineage_of(&(struct rf_node_guest){.node = model, .asked = &asked});
+    const int kept = rf_copy_retire(model, env, name, lineage.fork, err);
+    if (kept < 0 || rf_copy_remove(model, name, RF_COPY_NEXT, err) < 0 ||
+        rf_copy_remove(model, name, RF_COPY_CURRENT, err) < 0)
         return -1;
-    if (point)
+    if (point && !kept)
         rf_step_note(env, "deleted the copy of %s, which is no longer needed here", name);
     return 0;
 }
@@ -109,10 +119,11 @@ static int stop_sending(const rf_node_model *model, struct rf_step_env *env, con
     if (!rf_copy_recorded_standby(cluster, name) || replicates(model, name) ||
         !rf_ha_same(rf_cluster_placement(cluster, name), cluster->self->id))
         return 0;
-    const int taken = rf_backup_lock(model, name, false, &lock, err);
-    if (taken <= 0)
-        return taken;
-    if (rf_placement_of(model, name) == RF_GUEST_HERE && rf_send_forget(model, env->runner, name, err) < 0)
+    const bool here = rf_placement_of(model, name) == RF_GUEST_HERE;
+    if (rf_placement_of(model, name) == RF_GUEST_LOST ||
+        (here && rf_guest_claim_try(model, name, RF_OP_REPLICATE, &lock, NULL) <= 0))
+        return 0;
+    if (here && rf_send_forget(model, env->runner, name, err) < 0)
         return -1;
     return rf_cluster_update(cluster, env->runner, &(struct rf_cluster_update){.patch = patch, .expect = expect}, err);
 }

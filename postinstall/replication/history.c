@@ -78,8 +78,19 @@ void rf_history_end(const struct rf_node_guest *guest, const json_t *success, co
         json_object_set(history, "success", (json_t *)success);
         json_object_del(history, "failure");
         json_object_del(history, "failures");
+        json_object_del(history, "lost");
     }
     save(guest, history, NULL); /* otherwise the transfer counts as interrupted, and is repeated */
+}
+
+int rf_history_note_loss(const struct rf_node_guest *guest, rf_error **err)
+{
+    rf_autojson json_t *history = rf_history_load(guest);
+    if (!json_object_get(history, "success") || json_object_get(history, "lost"))
+        return 0;
+    json_object_set_new(history, "lost", json_true());
+    json_object_del(history, "attempt");
+    return save(guest, history, err);
 }
 
 bool rf_history_due(const json_t *history, unsigned interval, time_t now)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * What this node remembers about a guest's transfers, for the schedule, `status` and alerts:
- *   {"role", "peer", "since", "attempt", "failures", "failure": {"time", "message"}, "success": {"time", ...}}
+ *   {"role", "peer", "since", "attempt", "lost", "failures", "failure": {"time", "message"}, "success": {"time", ...}}
  * A transfer counts as failed from its start until it has succeeded, so a killed one counts too.
  */
 #pragma once
@@ -20,6 +20,9 @@ int rf_history_ensure(const struct rf_node_guest *guest, rf_error **err);
 /* Records the start of a transfer, and its end: the `error`, or else `success`. */
 int rf_history_begin(const struct rf_node_guest *guest, rf_error **err);
 void rf_history_end(const struct rf_node_guest *guest, const json_t *success, const rf_error *error);
+
+/* Records that the standby no longer has the copy that it acknowledged, which makes a transfer due. */
+int rf_history_note_loss(const struct rf_node_guest *guest, rf_error **err);
 
 /* Whether a source with this history should start a transfer. Pure. */
 bool rf_history_due(const json_t *history, unsigned interval, time_t now);

@@ -2,9 +2,7 @@
 #include "postinstall/replication/move.h"
 
 #include "base/core/memory.h"
-#include "postinstall/backup/context.h"
 #include "postinstall/cluster/update.h"
-#include "postinstall/libvirt/backup_job.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/move/source.h"
 #include "postinstall/replication/copy.h"
@@ -42,13 +40,10 @@ int rf_target_adopt_copy(struct rf_move *move, const json_t *args, json_t **ret_
 
 static json_t *send_point(const struct rf_move *move, rf_error **err)
 {
-    rf_autolock struct rf_lock lock = {0};
     const bool limited = move->request->bandwidth != move->model->profile->cluster.bandwidth; /* by --bandwidth */
     const struct rf_send_options options = {
         .moving = true, .bandwidth = limited ? move->request->bandwidth : 0, .cancelled = move->cancelled};
-    rf_backup_job_preempt_named(move->model->libvirt, move->name);
-    if (rf_backup_lock(move->model, move->name, true, &lock, err) < 0)
-        return NULL;
+
     return rf_send(rf_node_guest_named(move->model, move->name), move->env, &options, err);
 }
 

@@ -111,6 +111,8 @@ static int read_begin(struct receiver *receiver, rf_error **err)
         json_pack("{s:i,s:s,s:O,s:O,s:s,s:I,s:O}", "format", RF_COPY_FORMAT, "guest", receiver->name, "id",
                   json_object_get(begin, "id"), "lineage", json_object_get(begin, "lineage"), "source",
                   receiver->guest->host, "time", (json_int_t)time(NULL), "disks", json_object_get(begin, "disks"));
+    if (json_is_integer(json_object_get(begin, "epoch")))
+        json_object_set(receiver->point, "epoch", json_object_get(begin, "epoch"));
     return 0;
 }
 
@@ -322,7 +324,6 @@ static int switch_point(void *job, struct rf_step_env *env, rf_error **err)
 {
     const struct receiver *receiver = job;
     rf_autolock struct rf_lock lock = {0};
-    (void)env;
     if (rf_copy_lock(receiver->model, receiver->name, RF_COPY_POINT, true, &lock, err) < 0)
         return -1;
     rf_autocluster rf_cluster *cluster = rf_cluster_load(receiver->model->root, err);
@@ -330,6 +331,9 @@ static int switch_point(void *job, struct rf_step_env *env, rf_error **err)
         return -1;
     if (!rf_ha_same(rf_cluster_placement(cluster, receiver->name), receiver->guest->host))
         return rf_fail(err, RF_FAILED, "%s has left %s during the transfer", receiver->name, receiver->guest->host);
+    if (!replaces(receiver->begin) &&
+        rf_copy_retire(receiver->model, env, receiver->name, rf_fork_of(receiver->begin), err) < 0)
+        return -1;
     return rf_copy_switch(receiver->model, receiver->point, err);
 }
 

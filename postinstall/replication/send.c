@@ -11,6 +11,7 @@
 #include "postinstall/libvirt/backup_job.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/model/claim.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/placement.h"
@@ -24,7 +25,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-enum { OFFER_SECONDS = 600, YIELD_SECONDS = 3 * 3600, LOCKS_MAX = 1 << 20 };
+enum { OFFER_SECONDS = 600, YIELD_SECONDS = 3 * 3600 };
 
 struct sender {
     const struct rf_node_guest *guest;
@@ -168,43 +169,40 @@ static int export(void *job, struct rf_step_env *env, rf_error **err)
     rf_uuid_random(id);
     sender->point = json_pack("{s:i,s:s,s:s,s:s,s:[]}", "format", RF_COPY_FORMAT, "guest", sender->name, "id", id,
                               "lineage", sender->lineage.id, "disks");
+    json_object_update_new(sender->point, rf_fork_json(sender->lineage.fork));
     sender->bitmap = rf_point_bitmap(sender->point);
-    if (choose_base(sender, env->runner, err) < 0)
+    /* qemu-img locks the disks of a guest that is off, which would make its start fail. A move excludes that anyway. */
+    rf_autolock struct rf_lock no_start = {0};
+    if ((!sender->options->moving &&
+         rf_guest_claim(sender->guest->node, sender->name, RF_OP_START, &no_start, err) < 0) ||
+        choose_base(sender, env->runner, err) < 0)
         return -1;
     sender->source = (struct rf_backup_source){
         .guest = sender->guest, .bitmap = sender->bitmap, .since = sender->since, .for_copy = true};
     sender->time = time(NULL);
     if (rf_backup_source_open(env, &sender->source, err) < 0 || !(sender->record = rf_record_pack(sender->guest, err)))
         return -1;
-    if (sender->options->until_exported)
-        rf_lock_release(sender->options->until_exported);
+
     return list_changes(sender, err);
 }
 
-/* /proc/locks marks a blocked request with "->", and names the file as MAJOR:MINOR:INODE. */
-static bool backup_waits(const struct sender *sender)
+/* A first copy can take days, which must not cost the node its backups. The next comparison continues it. */
+static int make_way(const struct sender *sender, rf_error **err)
 {
-    struct stat lock;
-    rf_autofree char *path = rf_node_path(sender->guest->node, RF_RUN_DIR "/backup.%s.lock", sender->name),
-                     *locks = NULL;
-    if (stat(path, &lock) < 0 || rf_read_file("/proc/locks", LOCKS_MAX, &locks, NULL, NULL) < 0)
-        return false;
-    rf_autofree char *inode = rf_format(":%llu ", (unsigned long long)lock.st_ino);
-    for (char *rest = locks, *line; (line = strsep(&rest, "\n"));)
-        if (strstr(line, "-> FLOCK") && strstr(line, inode))
-            return true;
-    return false;
+    const rf_node_model *model = sender->guest->node;
+    rf_autofree char *waiter = rf_claim_waiter(model, sender->name, RF_OP_REPLICATE, RF_VERDICT_PREEMPT);
+    if (!waiter && sender->reason && rf_now() - sender->started > YIELD_SECONDS)
+        waiter = rf_claim_waiter(model, sender->name, RF_OP_REPLICATE, RF_VERDICT_WAIT);
+    return waiter ? rf_fail(err, RF_FAILED, "the transfer has made way for %s, and is repeated later", waiter) : 0;
 }
 
-/* A first copy can take days, which must not cost the node its backups. The next comparison continues it. */
 static int proceed(void *data, rf_error **err)
 {
     const struct sender *sender = data;
     if (sender->options->cancelled && sender->options->cancelled())
         return rf_fail(err, RF_FAILED, "cancelled");
-    if (sender->reason && !sender->options->moving && rf_now() - sender->started > YIELD_SECONDS &&
-        backup_waits(sender))
-        return rf_fail(err, RF_FAILED, "the transfer has made way for a backup, and continues after it");
+    if (!sender->options->moving && make_way(sender, err) < 0)
+        return -1;
     return sender->source.live ? rf_backup_check_pool(sender->guest->node, err) : 0;
 }
 

@@ -6,26 +6,25 @@
 #pragma once
 
 #include "base/core/json.h"
-#include "base/core/lock.h"
 #include "base/run/step.h"
 #include "postinstall/model/node.h"
 
 struct rf_send_options {
-    bool compare;                   /* compare hashes even if a bitmap is usable */
-    bool replace;                   /* start from nothing, and overwrite a copy of another lineage */
-    bool moving;                    /* this is the last increment of a move */
-    uint64_t bandwidth;             /* bytes per second; 0: the profile's */
-    bool (*cancelled)(void);        /* or NULL */
-    struct rf_lock *until_exported; /* released once the disks are open; or NULL */
-    const char *kill_at;            /* see struct rf_apply_options */
+    bool compare;            /* compare hashes even if a bitmap is usable */
+    bool replace;            /* start from nothing, and overwrite a copy of another lineage */
+    bool moving;             /* this is the last increment of a move */
+    uint64_t bandwidth;      /* bytes per second; 0: the profile's */
+    bool (*cancelled)(void); /* or NULL */
+
+    const char *kill_at; /* see struct rf_apply_options */
 };
 
-/* Sends a new point of the guest, whose backup lock the caller holds. Returns {"time", "seconds", "bytes", "changed",
+/* Sends a new point of the guest, whose claim the caller holds. Returns {"time", "seconds", "bytes", "changed",
  * "method", "reason", "point"}, which the caller owns. A failure or kill at any moment loses no change. */
 json_t *rf_send(const struct rf_node_guest *guest, struct rf_step_env *env, const struct rf_send_options *options,
                 rf_error **err);
 
-/* Ends the export of a killed transfer and removes replication's bitmaps, under the same lock. */
+/* Ends the export of a killed transfer and removes replication's bitmaps, under the same claim. */
 int rf_send_forget(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err);
 
 /* The name of a point's bitmap. The caller frees it. */

@@ -3,11 +3,14 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/core/units.h"
+#include "postinstall/backup/partial.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/xml.h"
+#include "postinstall/model/claim.h"
 #include "postinstall/move/job.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/image.h"
@@ -19,15 +22,27 @@
 
 #define ASIDE RF_POOL_DIR "/%s.before-failover-" /* among the names that `guest import` and a restore keep */
 
-json_t *rf_stale_disks(const rf_node_model *model, const char *name)
+static json_t *matching(const char *prefix)
 {
     json_t *paths = json_array();
-    rf_autofree char *pattern = rf_node_path(model, ASIDE "*.qcow2", name);
+    rf_autofree char *pattern = rf_format("%s*.qcow2", prefix);
     RF_CLEANUP(globfree) glob_t found = {0};
     glob(pattern, 0, NULL, &found);
     for (size_t i = 0; i < found.gl_pathc; i++)
         json_array_append_new(paths, json_string(found.gl_pathv[i]));
     return paths;
+}
+
+json_t *rf_stale_disks(const rf_node_model *model, const char *name)
+{
+    rf_autofree char *prefix = rf_node_path(model, ASIDE, name);
+    return matching(prefix);
+}
+
+json_t *rf_stale_copies(const rf_node_model *model, const char *name)
+{
+    rf_autofree char *prefix = rf_node_path(model, RF_COPY_KEPT, name);
+    return matching(prefix);
 }
 
 static bool uses_disk(const json_t *definition, const char *path)
@@ -61,10 +76,7 @@ static int remove_domain(const rf_node_model *model, const char *name, rf_error 
 
 static char *aside_prefix(const rf_node_model *model, const char *name)
 {
-    char when[32];
-    struct tm utc;
-    const time_t now = time(NULL);
-    strftime(when, sizeof(when), "%Y-%m-%dT%H-%M-%SZ", gmtime_r(&now, &utc));
+    rf_autofree char *when = rf_time_in_name(time(NULL));
     return rf_node_path(model, ASIDE "%s", name, when);
 }
 
@@ -132,5 +144,8 @@ int rf_stale_retire(const rf_node_model *model, struct rf_step_env *env, const c
         return rf_wrap(err, "%s is on %s now, but cannot be removed here", name,
                        rf_cluster_placement(move.cluster, name));
     seed_next_point(model, name);
+    rf_autojson json_t *unfinished = rf_claim_interrupted(model, name); /* it concerns disks that are stale now */
+    if (unfinished && rf_partial_abandon(model, name, err) < 0)
+        return -1;
     return rename_disks(model, env, name, prefix, err);
 }

@@ -15,3 +15,6 @@ int rf_stale_put_aside(const rf_node_model *model, struct rf_step_env *env, cons
 
 /* The paths of the disks that were kept that way, as an array that the caller owns. */
 json_t *rf_stale_disks(const rf_node_model *model, const char *name);
+
+/* The same for the copies that rf_copy_retire has kept. */
+json_t *rf_stale_copies(const rf_node_model *model, const char *name);

@@ -40,7 +40,8 @@ static json_t *guest_status(const struct rf_node_guest *guest, const json_t *poi
     const char *name = guest->asked->name;
     const bool source = rf_copy_role(guest) == RF_COPY_SOURCE, running = rf_copy_transferring(guest->node, name);
     rf_autojson json_t *history = rf_history_load(guest), *success = json_copy(json_object_get(history, "success"));
-    const json_int_t taken = rf_json_integer(source ? success : point, "time", 0);
+    const bool lost = source ? is_true(history, "lost") : success && !point;
+    const json_int_t taken = lost ? 0 : rf_json_integer(source ? success : point, "time", 0);
     const json_int_t waited = now - (taken ?: rf_json_integer(history, "since", now));
     const json_int_t failures = rf_json_integer(history, "failures", 0) - running;
     json_object_del(success, "point");
@@ -50,6 +51,8 @@ static json_t *guest_status(const struct rf_node_guest *guest, const json_t *poi
         "overdue",
         waited > rf_copy_max_age(guest) || waited<-CLOCK_SLACK_SECONDS, "failures", failures> 0 ? failures : 0,
         "success", success, "failure", failures > 0 ? json_object_get(history, "failure") : NULL);
+    if (lost)
+        json_object_set_new(status, "lost", json_true());
     if (taken)
         json_object_update_new(status, json_pack("{s:I,s:I}", "time", taken, "age", waited > 0 ? waited : 0));
     return status;
@@ -59,7 +62,11 @@ static void judge(const json_t *status, json_t *problems)
 {
     const char *name = rf_json_string(status, "name"), *standby = rf_json_string(status, "standby");
     rf_autofree char *date = rf_date_text(rf_json_integer(status, "time", 0));
-    if (is_true(status, "overdue") && json_object_get(status, "time"))
+    if (is_true(status, "lost"))
+        add_problem(problems, FAILS, name, "/lost",
+                    "the copy of %s on %s has vanished, so it cannot fail over until the next transfer has ended", name,
+                    standby);
+    else if (is_true(status, "overdue") && json_object_get(status, "time"))
         add_problem(problems, FAILS, name, "/age",
                     "the copy of %s on %s is from %s; a failover would lose all later writes", name, standby, date);
     else if (is_true(status, "overdue"))
@@ -70,16 +77,27 @@ static void judge(const json_t *status, json_t *problems)
                     rf_json_string(status, "source"), standby);
 }
 
+/* Takes the array over. NULL if it is empty. */
+static char *joined(json_t *paths)
+{
+    rf_autojson json_t *owned = paths;
+    char *text = NULL;
+    for (size_t i = 0; i < json_array_size(owned); i++)
+        rf_append(&text, "%s%s", i ? ", " : "", json_string_value(json_array_get(owned, i)));
+    return text;
+}
+
 static void add_kept_disks(const rf_node_model *model, const char *name, json_t *problems)
 {
-    rf_autojson json_t *kept = rf_stale_disks(model, name);
-    rf_autofree char *paths = NULL;
-    for (size_t i = 0; i < json_array_size(kept); i++)
-        rf_append(&paths, "%s%s", i ? ", " : "", json_string_value(json_array_get(kept, i)));
-    if (paths)
+    rf_autofree char *disks = joined(rf_stale_disks(model, name)), *copies = joined(rf_stale_copies(model, name));
+    if (disks)
         add_problem(problems, WARNS, name, "/stale",
                     "the failover of %s left writes behind that its copy lacked; recover what you need, then delete %s",
-                    name, paths);
+                    name, disks);
+    if (copies)
+        add_problem(problems, WARNS, name, "/kept",
+                    "%s was replaced with older data than its copy had; recover what you need, then delete %s", name,
+                    copies);
 }
 
 static void add_guest(const struct rf_node_guest *guest, time_t now, json_t *guests, json_t *problems)

@@ -2,6 +2,7 @@
 /* richtfest cluster maintain, and the apt hook that points to it. */
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/run/hangup.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/leave.h"
 #include "installer/engine/on_node.h"
@@ -38,12 +39,13 @@ static void ignore(int number)
  * stopped until the command has ended. */
 static int run_in_terminal(char **argv, rf_error **err)
 {
-    static const int signals[] = {SIGHUP, SIGINT, SIGQUIT, SIGPIPE};
+    static const int signals[] = {SIGINT, SIGQUIT};
     const struct sigaction action = {.sa_handler = ignore, .sa_flags = SA_RESTART};
     pid_t pid;
     int status;
     for (size_t i = 0; i < RF_COUNT(signals); i++)
         sigaction(signals[i], &action, NULL);
+    rf_survive_hangup();
     umask(022);
     const int failure = posix_spawnp(&pid, argv[0], NULL, NULL, argv, environ);
     if (failure || waitpid(pid, &status, 0) < 0)

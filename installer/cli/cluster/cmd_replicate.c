@@ -9,11 +9,9 @@
 #include "installer/run/audit.h"
 #include "installer/run/node_lock.h"
 #include "installer/run/session.h"
-#include "postinstall/backup/context.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/update.h"
-#include "postinstall/libvirt/lifecycle.h"
-#include "postinstall/model/placement.h"
+#include "postinstall/model/claim.h"
 #include "postinstall/model/restored.h"
 #include "postinstall/operations/failover.h"
 #include "postinstall/replication/copy.h"
@@ -67,24 +65,6 @@ static const struct rf_node_guest *find_guest(const rf_node_model *model, const 
     return guest;
 }
 
-/* qemu-img locks the disks of a guest that is off, which would make `apply` fail to start it. Returns 0 if busy. */
-static int lock_for_transfer(const struct rf_node_guest *guest, bool wait, struct rf_lock *backup, struct rf_lock *node,
-                             rf_error **err)
-{
-    static const char what[] = "richtfest guest replicate";
-    struct rf_domain_status status;
-    const int taken = rf_backup_lock(guest->node, guest->asked->name, wait, backup, err);
-    if (taken <= 0)
-        return taken;
-    if (rf_domain_status(guest->node->libvirt, guest->asked->name, &status, err) < 0)
-        return -1;
-    if (status.active)
-        return 1;
-    if (!wait)
-        return rf_node_lock_try(RF_RUN_DIR, what, node, err);
-    return rf_node_lock(RF_RUN_DIR, what, node, NULL, err) < 0 ? -1 : 1;
-}
-
 /* The guest was created again on the node that has the copy of its earlier disk. */
 static int remove_own_copy(const struct rf_node_guest *guest, rf_error **err)
 {
@@ -110,7 +90,7 @@ static void report_transfer(const struct rf_node_guest *guest, const json_t *sen
 static int replicate(const char *name, const struct options *options, struct rf_step_env *env, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
-    rf_autolock struct rf_lock backup = {0}, alone = {0};
+
     rf_autofree char *kill_at = rf_session_kill_at();
     const struct rf_node_guest *guest = rf_on_node_open(&node, err) < 0 ? NULL : find_guest(node.model, name, err);
     if (!guest)
@@ -119,13 +99,12 @@ static int replicate(const char *name, const struct options *options, struct rf_
         return rf_fail(err, RF_BAD_MACHINE, "%s is not replicated; give it `replicate` in the profile", name);
     if (options->scheduled && !rf_replication_due(guest))
         return 0;
-    if (rf_placement_refuse(node.model, name, ~RF_PLACEMENT(RF_GUEST_HERE), err) < 0)
+    if (options->scheduled && rf_guest_claim_try(node.model, name, RF_OP_REPLICATE, &node.claim, NULL) <= 0)
+        return 0; /* the next synchronization tries again */
+    if (!options->scheduled && rf_guest_claim(node.model, name, RF_OP_REPLICATE, &node.claim, err) < 0)
         return -1;
-    const int locked = lock_for_transfer(guest, !options->scheduled, &backup, &alone, err);
-    if (locked <= 0)
-        return locked;
     const struct rf_send_options sending = {
-        .compare = options->compare, .replace = options->replace, .until_exported = &alone, .kill_at = kill_at};
+        .compare = options->compare, .replace = options->replace, .kill_at = kill_at};
     rf_autojson json_t *sent = rf_send(guest, env, &sending, err);
     if (!sent || (options->replace && remove_own_copy(guest, err) < 0))
         return -1;
@@ -145,6 +124,7 @@ const struct rf_subcommand rf_cmd_guest_replicate = {
     .options = replicate_known,
     .help = "Run it on the guest's host, which also does this automatically at the interval in the profile.\n"
             "An interrupted transfer leaves the previous copy whole.\n",
+    .outlives_session = true,
     .run = run_replicate,
 };
 
@@ -162,7 +142,7 @@ static void report_failover(const struct rf_node_guest *guest, const json_t *poi
 static int failover(const char *name, const struct options *options, struct rf_step_env *env, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
-    rf_autolock struct rf_lock alone = {0}, backup = {0};
+    rf_autolock struct rf_lock alone = {0};
     rf_autojson json_t *answers = NULL;
     rf_autofree char *kill_at = rf_session_kill_at(), *no_kvm = rf_kvm_problem("");
     rf_autocluster rf_cluster *cluster = rf_node_check(err) < 0 ? NULL : rf_cluster_load("", err);
@@ -171,18 +151,20 @@ static int failover(const char *name, const struct options *options, struct rf_s
         return -1;
     node.model->kvm = !no_kvm;
     const struct rf_node_guest *guest = find_guest(node.model, name, err);
-    const int idle = guest ? rf_backup_lock(node.model, name, false, &backup, err) : -1;
-    if (idle <= 0)
-        return idle < 0
-                   ? -1
-                   : rf_fail(err, RF_BAD_MACHINE, "a backup, restore or transfer of %s is running on this node", name);
+    if (!guest || rf_guest_claim(node.model, name, RF_OP_FAILOVER, &node.claim, err) < 0)
+        return -1;
     const struct rf_failover_options asked = {.source_is_off = options->off, .answers = answers, .kill_at = kill_at};
     rf_autojson json_t *point = rf_failover(guest, env, &asked, err);
     if (!point)
         return -1;
+    rf_lock_release(&node.claim);
+    rf_lock_release(&alone);
     report_failover(guest, point, options->json);
     rf_run_argv(env->runner, RF_ARGV("systemctl", "start", "--no-block", RF_CLUSTER_SYNC_UNIT),
-                NULL); /* or the timer */
+                NULL);                                                /* or the timer */
+    rf_autofree char *newer = rf_failover_newer_backup(guest, point); /* only now, as the repository may be down too */
+    if (newer)
+        fprintf(stderr, "richtfest: warning: %s\n", newer);
     return 0;
 }
 
@@ -200,5 +182,6 @@ const struct rf_subcommand rf_cmd_guest_failover = {
             "shows the copy's age. If the former host was the leader, this node becomes the leader. When the former\n"
             "host returns, it keeps its disks aside and becomes the standby.\n"
             "Exit status 2: refused, and nothing changed. Exit status 3: it failed; run it again.\n",
+    .outlives_session = true,
     .run = run_failover,
 };

@@ -4,6 +4,7 @@
 #include "base/core/kvm.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "postinstall/model/claim.h"
 
 #define SPOOL RF_STATE_DIR "/report-backup.spool"
 
@@ -44,7 +45,10 @@ const struct rf_node_guest *rf_backup_command_guest(const struct rf_backup_comma
 bool rf_backup_command_job(struct rf_backup_command *command, struct rf_job job, rf_job_work *work, const void *data)
 {
     rf_autoerror rf_error *error = NULL;
-    if (rf_job_run(&command->backup, job, work, data, &error) == 0)
+    rf_autolock struct rf_lock claim = {0};
+    if ((job.kind != RF_JOB_BACKUP ||
+         rf_guest_claim(command->node.model, job.guest->asked->name, RF_OP_BACKUP, &claim, &error) == 0) &&
+        rf_job_run(&command->backup, job, work, data, &error) == 0)
         return true;
     rf_autoerror rf_error *earlier = RF_STEAL(command->failures);
     rf_autofree char *before = rf_error_text(earlier), *text = rf_error_text(error);

@@ -11,9 +11,11 @@
 #include "postinstall/backup/open.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/guest/data_disk.h"
+#include "postinstall/model/claim.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/operations/guest_file.h"
 #include "postinstall/operations/restore.h"
+#include "postinstall/operations/supersede.h"
 #include "postinstall/probe/probe.h"
 #include "postinstall/restore/files.h"
 
@@ -24,7 +26,7 @@
 #include <time.h>
 
 struct options {
-    bool json, live, accept_loss;
+    bool json, live, accept_loss, discard_newer;
     const char *at, *output, *disk;
 };
 
@@ -68,17 +70,22 @@ static void print_snapshots(const json_t *snapshots)
             rf_append(&owner, " (another disk)");
         if (json_is_true(json_object_get(snapshot, "future")))
             rf_append(&owner, " (dated in the future)");
+        if (json_is_true(json_object_get(snapshot, "abandoned")))
+            rf_append(&owner, " (by its former host, after a failover)");
         print_row(id, snapshot, owner);
     }
 }
 
-static void annotate(const rf_node_model *model, json_t *snapshot)
+static void annotate(const struct rf_backup *backup, json_t *snapshot)
 {
+    const rf_node_model *model = backup->model;
     const char *name = rf_json_string(snapshot, "guest");
     const struct rf_node_guest *guest = name ? rf_node_guest_named(model, name) : NULL;
     const struct rf_series series = rf_series_of(model, guest);
     if (*series.lineage.id && !rf_series_owns(&series, snapshot))
         json_object_set_new(snapshot, "other_disk", json_true());
+    if (guest && rf_series_abandoned(&series, backup->snapshots, snapshot))
+        json_object_set_new(snapshot, "abandoned", json_true());
     if (rf_snapshot_future(snapshot))
         json_object_set_new(snapshot, "future", json_true());
 }
@@ -100,7 +107,7 @@ static int list(const struct rf_subcommand *self, int argc, char **argv)
     for (size_t i = 0; i < json_array_size(command.backup.snapshots); i++) {
         json_t *snapshot = json_array_get(command.backup.snapshots, i);
         const char *guest = rf_json_string(snapshot, "guest");
-        annotate(command.node.model, snapshot);
+        annotate(&command.backup, snapshot);
         if (!count || (guest && strcmp(guest, words[0]) == 0))
             json_array_append(shown, snapshot);
     }
@@ -118,7 +125,8 @@ static int work_restore(struct rf_backup *backup, const struct rf_node_guest *gu
 {
     const struct options *options = data;
     const enum rf_restore_mode mode = options->live ? RF_RESTORE_LIVE : RF_RESTORE_COMPLETE;
-    if (rf_guest_restore(backup, guest, options->at, mode, lock_node, details, err) < 0)
+    const struct rf_restore_request request = {options->at, mode, options->discard_newer, lock_node};
+    if (rf_guest_restore(backup, guest, &request, details, err) < 0)
         return -1;
     if (rf_json_string(details, "kept"))
         rf_step_note(backup->env, "the previous disk is kept as %s; remove it when you no longer need it",
@@ -145,6 +153,24 @@ static int accept_loss(struct rf_backup_command *command, const struct rf_node_g
     return rf_backup_command_end(command, "these ranges now read as zeroes; check the guest's file systems and data");
 }
 
+/* The node is read again after a wait, during which anything may have happened to the guest. */
+static const struct rf_node_guest *open_guest(struct rf_backup_command *command, const char *name, bool claim,
+                                              rf_error **err)
+{
+    for (;; rf_backup_command_close(command)) {
+        if (rf_backup_command_open(command, err) < 0 || rf_backup_configured(command->node.model, err) < 0)
+            return NULL;
+        const rf_node_model *model = command->node.model;
+        const struct rf_node_guest *guest = rf_backup_command_guest(command, name, err);
+        const int taken =
+            guest && claim ? rf_guest_claim_try(model, name, RF_OP_RESTORE, &command->node.claim, err) : 1;
+        if (taken)
+            return taken > 0 ? guest : NULL;
+        if (rf_claim_await(model, name, RF_OP_RESTORE, 0, NULL, err) < 0)
+            return NULL;
+    }
+}
+
 static int restore(const struct rf_subcommand *self, int argc, char **argv)
 {
     struct options options = {0};
@@ -158,9 +184,7 @@ static int restore(const struct rf_subcommand *self, int argc, char **argv)
         return rf_say_usage(self, "expected one guest");
     if (options.accept_loss && (options.live || options.at))
         return rf_say_usage(self, "--accept-loss concerns the running restore, and takes neither --live nor --at");
-    if (rf_backup_command_open(&command, &error) < 0 || rf_backup_configured(command.node.model, &error) < 0)
-        return rf_say_error(error);
-    const struct rf_node_guest *guest = rf_backup_command_guest(&command, words[0], &error);
+    const struct rf_node_guest *guest = open_guest(&command, words[0], !options.accept_loss, &error);
     if (guest && options.accept_loss)
         return accept_loss(&command, guest, options.json);
     if (!guest || rf_guest_may_replace_disk(guest, &error) < 0) /* a refusal is no reason for an alert */
@@ -260,6 +284,8 @@ static const struct rf_option list_options[] = {RF_OPTION_FLAG(struct options, j
 static const struct rf_option restore_options[] = {
     AT_OPTION,
     RF_OPTION_FLAG(struct options, live, "live", "start the guest at once, and fetch its data in the background"),
+    RF_OPTION_FLAG(struct options, discard_newer, RF_DISCARD_NEWER,
+                   "go on although a copy or an unfinished live restore has newer data"),
     RF_OPTION_FLAG(struct options, accept_loss, "accept-loss",
                    "finish a live restore without the data that it reports lost"),
     RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines"),
@@ -282,14 +308,15 @@ const struct rf_subcommand rf_cmd_backup_list = {
 
 const struct rf_subcommand rf_cmd_backup_restore = {
     .name = "backup restore",
-    .usage = "GUEST [--at TIME|ID] [--live | --accept-loss] [--json]",
+    .usage = "GUEST [--at TIME|ID] [--live | --accept-loss] [--discard-newer] [--json]",
     .summary = "replace a guest with its backup, keeping the old disk as a file",
     .options = restore_options,
     .help =
         "Shut the guest down first. TIME is local, as in \"2026-03-01\" or \"2026-03-01 14:30\"; the default is the\n"
         "newest backup of the guest's current disk. The guest's snapshots stay with the old disk.\n"
-        "An interrupted restore resumes when repeated. --live applies the profile and returns once the guest is "
-        "healthy.\n",
+        "An interrupted restore keeps the guest off until you repeat it, or run 'richtfest guest abandon'.\n"
+        "--live applies the profile and returns once the guest is healthy.\n",
+    .outlives_session = true,
     .run = restore,
 };
 
@@ -308,5 +335,6 @@ const struct rf_subcommand rf_cmd_backup_files = {
     .summary = "list or copy files from a guest's backup",
     .options = files_options,
     .help = "Without --output, lists PATH. A temporary VM with 512 MiB of memory and no network reads the backup.\n",
+    .outlives_session = true,
     .run = files,
 };

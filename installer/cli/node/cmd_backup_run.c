@@ -13,7 +13,7 @@
 #include "postinstall/backup/schedule.h"
 #include "postinstall/backup/survey.h"
 #include "postinstall/cluster/recovery.h"
-#include "postinstall/model/restoring.h"
+#include "postinstall/model/claim.h"
 #include "postinstall/restore/restore_test.h"
 
 #include <string.h>
@@ -133,8 +133,7 @@ static int run_by_hand(const struct rf_subcommand *self, int argc, char **argv, 
     if (rf_backup_command_open(&command, &error) < 0 || rf_backup_configured(command.node.model, &error) < 0)
         return rf_say_error(error);
     for (int i = 0; i < count; i++)
-        if (!rf_backup_command_guest(&command, names[i], &error) ||
-            (kind == RF_JOB_BACKUP && rf_restoring_refuse(command.node.model, names[i], &error) < 0))
+        if (!rf_backup_command_guest(&command, names[i], &error))
             return rf_say_error(error);
     if (permit(command.node.model, kind, &error) < 0)
         return rf_say_error(error);
@@ -297,6 +296,7 @@ const struct rf_subcommand rf_cmd_backup_run = {
     .summary = "back up guests now",
     .options = run_options,
     .help = "Without GUEST, backs up the node's identity and all its guests except those with `backup: false`.\n",
+    .outlives_session = true,
     .run = run,
 };
 
@@ -306,6 +306,7 @@ const struct rf_subcommand rf_cmd_backup_test = {
     .summary = "boot backups on an isolated network and run their probes",
     .options = test_options,
     .help = "The guests keep running. A test is skipped if the node lacks the memory for a second copy.\n",
+    .outlives_session = true,
     .run = test,
 };
 
@@ -314,6 +315,7 @@ const struct rf_subcommand rf_cmd_backup_check = {
     .usage = "[--full] [--accept-loss] [--json]",
     .summary = "verify the backup repository",
     .options = check_options,
+    .outlives_session = true,
     .run = check,
 };
 
@@ -322,6 +324,7 @@ const struct rf_subcommand rf_cmd_backup_prune = {
     .usage = "[--json]",
     .summary = "delete the backups that `backup.keep` no longer covers",
     .options = prune_options,
+    .outlives_session = true,
     .run = prune,
 };
 
@@ -330,6 +333,7 @@ const struct rf_subcommand rf_cmd_backup_copy = {
     .usage = "[--accept-loss] [--json]",
     .summary = "copy new backups to the second repository now, and repair it",
     .options = copy_options,
+    .outlives_session = true,
     .run = copy,
 };
 

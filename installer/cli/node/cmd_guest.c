@@ -12,6 +12,7 @@
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/operations/guest_file.h"
 #include "postinstall/operations/rollback.h"
+#include "postinstall/operations/supersede.h"
 
 #include <errno.h>
 #include <string.h>
@@ -145,7 +146,7 @@ static int snapshot_guest(const struct snapshot_options *options, rf_error **err
     rf_autoonnode struct rf_on_node node = {0};
     rf_autofree char *name = NULL;
     const int opened =
-        options->list ? rf_on_node_open(&node, err) : rf_on_node_open_alone(&node, "richtfest guest snapshot", err);
+        options->list ? rf_on_node_open(&node, err) : rf_on_node_claim(&node, options->guest, RF_OP_SNAPSHOT, err);
     if (opened < 0)
         return -1;
     rf_autodomain virDomainPtr domain = rf_guest_domain(node.model, options->guest, err);
@@ -216,32 +217,40 @@ const struct rf_subcommand rf_cmd_guest_snapshot = {
     .help = "A running guest is paused while its memory is saved. Cockpit shows the same snapshots.\n"
             "Snapshots whose names start with " RF_SNAPSHOT_PREFIX
             " are taken automatically before a change; the last three are kept for 30 days.\n",
+    .outlives_session = true,
     .run = snapshot,
 };
 
-static int bring_back(const char *guest, const char *name, bool json, rf_error **err)
+struct rollback_options {
+    bool json, discard_newer;
+};
+
+static int bring_back(const char *guest, const char *name, const struct rollback_options *options, rf_error **err)
 {
+    const struct rf_rollback_request request = {name, AGENT_SECONDS, options->discard_newer};
     rf_autoonnode struct rf_on_node node = {0};
     rf_autofree char *back = NULL, *words = NULL;
-    if (rf_on_node_open_alone(&node, "richtfest guest rollback", err) < 0)
+    if (rf_on_node_claim(&node, guest, RF_OP_ROLLBACK, err) < 0)
         return -1;
-    if (rf_guest_rollback_undoable(node.model, guest, name, AGENT_SECONDS, &back, &words, err) < 0)
+    if (rf_guest_rollback_undoable(node.model, guest, &request, &back, &words, err) < 0)
         return -1;
     rf_autofree char *message = rf_format("%s was rolled back to snapshot %s\n%s", guest, back, words);
     if (message[strlen(message) - 1] == '\n')
         message[strlen(message) - 1] = '\0';
-    rf_guest_result(node.profile, "rollback", guest, message, json);
+    rf_guest_result(node.profile, "rollback", guest, message, options->json);
     rf_autorunner rf_runner *runner = rf_runner_real();
     return rf_ha_publish(node.model, runner, guest, err);
 }
 
 static const struct rf_option rollback_known[] = {
-    RF_OPTION_FLAG(struct list_options, json, "json", "print the result as a JSON event"),
+    RF_OPTION_FLAG(struct rollback_options, discard_newer, RF_DISCARD_NEWER,
+                   "go on if the present state cannot be saved"),
+    RF_OPTION_FLAG(struct rollback_options, json, "json", "print the result as a JSON event"),
     {0}};
 
 static int rollback(const struct rf_subcommand *self, int argc, char **argv)
 {
-    struct list_options options = {0};
+    struct rollback_options options = {0};
     rf_error *error = NULL;
     char **words;
     const int count = rf_read_options(self, argc, argv, &options, &words);
@@ -249,17 +258,18 @@ static int rollback(const struct rf_subcommand *self, int argc, char **argv)
         return RF_USAGE;
     if (count < 1 || count > 2)
         return rf_say_usage(self, "expected one guest");
-    return bring_back(words[0], count == 2 ? words[1] : NULL, options.json, &error) < 0 ? rf_say_error(error) : RF_OK;
+    return bring_back(words[0], count == 2 ? words[1] : NULL, &options, &error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_guest_rollback = {
     .name = "guest rollback",
-    .usage = "GUEST [SNAPSHOT] [--json]",
+    .usage = "GUEST [SNAPSHOT] [--discard-newer] [--json]",
     .summary = "roll a guest back to a snapshot (default: the newest)",
     .options = rollback_known,
     .help = "Undoes all changes in the guest since the snapshot. The present state is first saved as a snapshot "
-            "named\n" RF_SNAPSHOT_PREFIX
-            "TIME-rollback, which is never the default. A running guest's clock is set from the node.\n"
+            "named\n" RF_SNAPSHOT_PREFIX "TIME-rollback, which is kept for 30 days and is never the default.\n"
+            "A running guest's clock is set from the node.\n"
             "'richtfest apply --node' then reconfigures the guest and, if it is a domain member, enrols it again.\n",
+    .outlives_session = true,
     .run = rollback,
 };

@@ -22,12 +22,6 @@ static char **two_words(const struct rf_subcommand *self, int argc, char **argv,
     return count == 2 ? words : NULL;
 }
 
-static void say_waiting(void *data, const char *holder)
-{
-    (void)data;
-    fprintf(stderr, "richtfest: waiting for %s; press Ctrl-C to cancel\n", holder);
-}
-
 /* Replicas are read in place, so the node's lock must keep the guest from being started and the node from rebooting. */
 static int open_for_export(struct rf_on_node *node, const char *guest, rf_error **err)
 {
@@ -35,16 +29,15 @@ static int open_for_export(struct rf_on_node *node, const char *guest, rf_error 
     if (rf_on_node_open(&unlocked, err) < 0)
         return -1;
     if (rf_placement_of(unlocked.model, guest) == RF_GUEST_HA)
-        return rf_on_node_open_alone(node, "richtfest guest export", err);
-    return rf_on_node_open(node, err);
+        return rf_on_node_claim(node, guest, RF_OP_EXPORT, err);
+    return rf_on_node_claim_reading(node, guest, RF_OP_EXPORT, err);
 }
 
 static int export_guest(const char *guest, const char *directory, bool with_tpm, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
     rf_autorunner rf_runner *runner = rf_runner_real();
-    if (open_for_export(&node, guest, err) < 0 ||
-        rf_guest_export(runner, node.model, guest, directory, say_waiting, err) < 0)
+    if (open_for_export(&node, guest, err) < 0 || rf_guest_export(runner, node.model, guest, directory, err) < 0)
         return -1;
     rf_autofree char *boot_disk = rf_guest_export_path(directory, guest, 0);
     const int tpm_omitted = rf_exported_firmware_write(runner, node.model, guest, boot_disk, with_tpm, err);
@@ -88,6 +81,7 @@ const struct rf_subcommand rf_cmd_guest_export = {
     .options = export_known,
     .help = "A running guest is paused for about a second. Shut a highly available guest down first. The export\n"
             "includes the UEFI variables, and omits snapshots and the passwords stored on the node.\n",
+    .outlives_session = true,
     .run = export,
 };
 
@@ -97,7 +91,7 @@ static int resize_guest(const char *guest, const char *size, rf_error **err)
     rf_autofree char *words = NULL;
     rf_autoonnode struct rf_on_node node = {0};
     rf_autorunner rf_runner *runner = rf_runner_real();
-    if (rf_parse_size(size, &bytes, err) < 0 || rf_on_node_open_alone(&node, "richtfest guest resize", err) < 0 ||
+    if (rf_parse_size(size, &bytes, err) < 0 || rf_on_node_claim(&node, guest, RF_OP_RESIZE, err) < 0 ||
         rf_guest_resize(runner, node.model, guest, bytes, &words, err) < 0)
         return -1;
     if (words)
@@ -111,7 +105,7 @@ static int resize_data_disk(const char *guest, size_t index, const char *size, r
     uint64_t bytes = 0;
     rf_autoonnode struct rf_on_node node = {0};
     rf_autorunner rf_runner *runner = rf_runner_real();
-    if (rf_parse_size(size, &bytes, err) < 0 || rf_on_node_open_alone(&node, "richtfest guest resize", err) < 0 ||
+    if (rf_parse_size(size, &bytes, err) < 0 || rf_on_node_claim(&node, guest, RF_OP_RESIZE, err) < 0 ||
         rf_guest_resize_data_disk(runner, node.model, guest, index, bytes, err) < 0)
         return -1;
     printf("to use the new space, grow the partition and the file system inside the guest\n"
@@ -151,6 +145,7 @@ const struct rf_subcommand rf_cmd_guest_resize = {
     .help = "SIZE requires a unit, as in \"80 GB\". A running guest is asked to use the new space at once; the command "
             "reports\n"
             "if it does not. Set memory and cores in the profile.\n",
+    .outlives_session = true,
     .run = resize,
 };
 
@@ -171,7 +166,7 @@ static int delete_everywhere(const rf_node_model *model, const char *guest, rf_e
 static int release_replicas(const char *guest, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
-    if (rf_on_node_open_alone(&node, "richtfest guest delete", err) < 0)
+    if (rf_on_node_claim(&node, guest, RF_OP_DELETE, err) < 0)
         return -1;
     return rf_ha_release(node.model, guest, NULL, err);
 }
@@ -179,7 +174,7 @@ static int release_replicas(const char *guest, rf_error **err)
 static int delete_guest(const char *guest, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
-    if (release_replicas(guest, err) < 0 || rf_on_node_open_alone(&node, "richtfest guest delete", err) < 0 ||
+    if (release_replicas(guest, err) < 0 || rf_on_node_claim(&node, guest, RF_OP_DELETE, err) < 0 ||
         delete_everywhere(node.model, guest, err) < 0)
         return -1;
     printf("deleted %s and its disk%s\n", guest,
@@ -221,5 +216,6 @@ const struct rf_subcommand rf_cmd_guest_delete = {
     .summary = "permanently delete a guest with its disks, snapshots and passwords",
     .options = delete_known,
     .help = "The guest must be shut down. Removing a guest from the profile does not delete it.\n",
+    .outlives_session = true,
     .run = delete,
 };

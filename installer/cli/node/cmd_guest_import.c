@@ -6,12 +6,15 @@
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "postinstall/guest/appliance.h"
+#include "postinstall/model/placement.h"
 #include "postinstall/operations/guest_import.h"
+#include "postinstall/operations/supersede.h"
 
 #include <string.h>
+#include <unistd.h>
 
 struct options {
-    bool json, replace, eject;
+    bool json, replace, discard_newer, eject;
 };
 
 /* A NULL-terminated copy of the list; the caller frees it. */
@@ -114,17 +117,29 @@ static void tell_hardware(const struct rf_node_guest *guest, const char *const *
         printf("the VM had more memory than the profile gives it; to match, set `memory: %s`\n", memory);
 }
 
-static int import_guest(const char *name, const char *const *files, bool replace, rf_error **err)
+/* A guest that was deleted may start anew under its name. Its copy then stays as that of another disk. */
+static int check_newer(rf_runner *runner, const struct rf_node_guest *guest, const struct options *options,
+                       rf_error **err)
+{
+    rf_autoevents rf_events *events = rf_events_new(NULL);
+    const struct rf_supersession supersession = {"the import", NULL, {0, RF_EPOCH_UNKNOWN}, options->discard_newer};
+    rf_events_add(events, rf_sink_console(STDERR_FILENO));
+    if (rf_guest_diskless(guest) ? rf_guest_placement(guest) != RF_GUEST_LOST : !options->replace)
+        return 0;
+    return rf_guest_may_supersede(&(struct rf_step_env){.runner = runner, .events = events}, guest, &supersession, err);
+}
+
+static int import_guest(const char *name, const char *const *files, const struct options *options, rf_error **err)
 {
     rf_autofree char *kept = NULL;
     rf_autoonnode struct rf_on_node node = {0};
     rf_autorunner rf_runner *runner = rf_runner_real();
-    if (rf_on_node_open_alone(&node, "richtfest guest import", err) < 0)
+    if (rf_on_node_claim(&node, name, RF_OP_IMPORT, err) < 0)
         return -1;
     const struct rf_node_guest *guest = find_guest(node.model, name, err);
-    if (!guest)
+    if (!guest || check_newer(runner, guest, options, err) < 0)
         return -1;
-    if (rf_guest_import(runner, guest, files, replace ? &kept : NULL, err) < 0)
+    if (rf_guest_import(runner, guest, files, options->replace ? &kept : NULL, err) < 0)
         return kept ? rf_wrap(err, "%s has no disk now (the previous disk is kept as %s)", name, kept) : -1;
     if (kept)
         printf("the previous disk is kept as %s; remove it when you no longer need it\n", kept);
@@ -149,7 +164,7 @@ static int import(const struct rf_subcommand *self, int argc, char **argv)
     if (count < 2)
         return count < 0 ? RF_USAGE : rf_say_usage(self, "expected a guest and an image");
     rf_autofree const char **files = file_list(words + 1, count - 1);
-    return import_guest(words[0], files, options.replace, &error) < 0 ? rf_say_error(error) : RF_OK;
+    return import_guest(words[0], files, &options, &error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
 /* 1 if the guest has no system yet and `locked` is false. Changing an ISO takes no lock, because a run that waits for
@@ -158,7 +173,7 @@ static int change_medium(const char *name, const char *iso, bool locked, rf_erro
 {
     rf_autoonnode struct rf_on_node node = {0};
     rf_autorunner rf_runner *runner = rf_runner_real();
-    if ((locked ? rf_on_node_open_alone(&node, "richtfest guest cdrom", err) : rf_on_node_open(&node, err)) < 0)
+    if ((locked ? rf_on_node_claim(&node, name, RF_OP_IMPORT, err) : rf_on_node_open(&node, err)) < 0)
         return -1;
     const struct rf_node_guest *guest = find_guest(node.model, name, err);
     if (!guest)
@@ -195,6 +210,8 @@ static const struct rf_option inspect_options[] = {
 static const struct rf_option import_options[] = {
     RF_OPTION_FLAG(struct options, replace, "replace-its-disk",
                    "replace the guest's existing disks, keeping the old ones as files"),
+    RF_OPTION_FLAG(struct options, discard_newer, RF_DISCARD_NEWER,
+                   "go on although a copy or an unfinished live restore may have newer data"),
     {0}};
 static const struct rf_option cdrom_options[] = {
     RF_OPTION_FLAG(struct options, eject, "eject", "eject the ISO and delete the node's copy of it"),
@@ -211,12 +228,13 @@ const struct rf_subcommand rf_cmd_guest_inspect = {
 
 const struct rf_subcommand rf_cmd_guest_import = {
     .name = "guest import",
-    .usage = "GUEST FILE... [--replace-its-disk]",
+    .usage = "GUEST FILE... [--replace-its-disk] [--discard-newer]",
     .summary = "import an OVA or disk images for a guest in the profile",
     .options = import_options,
     .help = "FILE is one OVA or OVF, or one VMDK, VHDX, VHD, VDI, qcow2 or raw image per disk, boot disk first.\n"
             "Use the recipe 'custom' for a VM from another hypervisor, and the original recipe for an export. Shut\n"
             "the guest down before replacing its disks; its snapshots, UEFI variables and TPM state are removed.\n",
+    .outlives_session = true,
     .run = import,
 };
 
@@ -227,5 +245,6 @@ const struct rf_subcommand rf_cmd_guest_cdrom = {
     .options = cdrom_options,
     .help = "For guests of the recipe 'custom', also while they run. The ISO is copied. A guest without a system gets\n"
             "an empty disk, and boots from the ISO until a system is installed.\n",
+    .outlives_session = true,
     .run = cdrom,
 };

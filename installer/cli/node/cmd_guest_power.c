@@ -18,14 +18,15 @@ static const struct rf_option known[] = {
 
 struct action {
     const char *verb, *outcome;
+    enum rf_operation operation;
     int (*work)(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err);
 };
 
 static int perform(const struct action *action, const char *name, bool json, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
-    rf_autofree char *command = rf_format("richtfest guest %s", action->verb), *without_kvm = rf_kvm_problem("");
-    if (rf_on_node_open_alone(&node, command, err) < 0)
+    rf_autofree char *without_kvm = rf_kvm_problem("");
+    if (rf_on_node_claim(&node, name, action->operation, err) < 0)
         return -1;
     node.model->kvm = !without_kvm;
     node.model->emulated = rf_cpu_emulated();
@@ -61,17 +62,17 @@ static int run(const struct rf_subcommand *self, int argc, char **argv, struct a
 
 static int run_start(const struct rf_subcommand *self, int argc, char **argv)
 {
-    return run(self, argc, argv, (struct action){"start", "is running", rf_guest_start});
+    return run(self, argc, argv, (struct action){"start", "is running", RF_OP_START, rf_guest_start});
 }
 
 static int run_shutdown(const struct rf_subcommand *self, int argc, char **argv)
 {
-    return run(self, argc, argv, (struct action){"shutdown", "is shut down", rf_guest_shut_down});
+    return run(self, argc, argv, (struct action){"shutdown", "is shut down", RF_OP_SHUTDOWN, rf_guest_shut_down});
 }
 
 static int run_reboot(const struct rf_subcommand *self, int argc, char **argv)
 {
-    return run(self, argc, argv, (struct action){"reboot", "is running again", rf_guest_reboot});
+    return run(self, argc, argv, (struct action){"reboot", "is running again", RF_OP_START, rf_guest_reboot});
 }
 
 const struct rf_subcommand rf_cmd_guest_start = {
@@ -81,6 +82,7 @@ const struct rf_subcommand rf_cmd_guest_start = {
     .options = known,
     .help = "Returns once the guest runs. After a restore or rollback, also runs the recipe's after-restore hook.\n"
             "Creates no disk and applies no profile change; 'richtfest apply --node' does that.\n",
+    .outlives_session = true,
     .run = run_start,
 };
 
@@ -92,6 +94,7 @@ const struct rf_subcommand rf_cmd_guest_shutdown = {
     .help = "Waits up to five minutes and never cuts the power. 'richtfest guest start' or 'richtfest apply --node'\n"
             "starts the guest again. A highly available guest stays off until then, even if its node fails or "
             "reboots.\n",
+    .outlives_session = true,
     .run = run_shutdown,
 };
 
@@ -102,5 +105,6 @@ const struct rf_subcommand rf_cmd_guest_reboot = {
     .options = known,
     .help = "Waits up to five minutes for the shutdown and never cuts the power. Unlike a reboot from inside, this\n"
             "makes changed memory, cores, disks and NICs take effect.\n",
+    .outlives_session = true,
     .run = run_reboot,
 };

@@ -6,14 +6,12 @@
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "installer/run/session.h"
-#include "postinstall/backup/context.h"
 #include "postinstall/guest/artefact.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/operations/guest_upgrade.h"
 #include "profiles/schema/patterns.h"
 
-#include <signal.h>
 #include <string.h>
 
 #define SPOOL RF_STATE_DIR "/report-update.spool"
@@ -83,7 +81,7 @@ static int upgrade_guest(const struct options *options, const struct rf_node_gue
                                              .reboot = !options->no_reboot,
                                              .seconds = seconds ?: rf_guest_answer_seconds(guest, DEFAULT_SECONDS)};
     struct rf_step_env env = {.runner = session.runner, .events = session.events, .started = rf_now()};
-    signal(SIGHUP, SIG_IGN); /* a lost connection must not prevent the rollback */
+
     rf_emit_message(session.events, RF_STARTED, "Upgrading guest %s", guest->asked->name);
     rf_guest_upgrade(&env, &upgrade, &error);
     rf_autofree char *done = rf_format("%s is upgraded and healthy", guest->asked->name);
@@ -122,18 +120,11 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     rf_autofree char *mistake = count == 1 ? option_mistake(&options, &seconds) : rf_strdup("expected one guest");
     if (mistake)
         return rf_say_usage(self, "%s", mistake);
-    if (rf_on_node_open_alone(&node, "richtfest guest upgrade", &error) < 0)
+    if (rf_on_node_claim(&node, words[0], RF_OP_UPGRADE, &error) < 0)
         return rf_say_error(error);
     const struct rf_node_guest *guest = rf_node_guest_named(node.model, words[0]);
     if (!guest)
         return rf_say_usage(self, "the profile has no guest %s; see 'richtfest guest list'", words[0]);
-    /* Waiting would deadlock with a restore, which needs the node's lock. */
-    rf_autolock struct rf_lock backup = {0};
-    const int idle = rf_backup_lock(node.model, words[0], false, &backup, &error);
-    if (idle == 0)
-        rf_fail(&error, RF_BAD_MACHINE, "a backup or restore of %s is running; try again afterwards", words[0]);
-    if (idle <= 0)
-        return rf_say_error(error);
     return upgrade_guest(&options, guest, seconds);
 }
 
@@ -146,8 +137,9 @@ const struct rf_subcommand rf_cmd_guest_upgrade = {
     .help = "Downloads everything, stops the application, takes a snapshot, upgrades, reboots the guest if required\n"
             "and runs its probes. Without --release, Nextcloud and Dolibarr are upgraded to the release of the\n"
             "node's ISO, if that is newer.\n"
-            "A rollback also discards what users have written since the snapshot.\n"
+            "What users have written since that snapshot is kept only in a second one, taken before the rollback.\n"
             "Exit status 2: the upgrade was refused, and nothing changed.\n"
             "Exit status 3: it failed; the message says whether the guest is unchanged or was rolled back.\n",
+    .outlives_session = true,
     .run = run,
 };

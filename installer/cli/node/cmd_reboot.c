@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest reboot, and rejoin, which ends a cluster member's maintenance. */
 #include "base/core/memory.h"
+#include "base/run/hangup.h"
 #include "installer/cli/node/reboot.h"
 #include "installer/cli/root_command.h"
 #include "installer/cli/subcommand.h"
@@ -9,7 +10,6 @@
 #include "postinstall/update/record.h"
 #include "postinstall/update/turn.h"
 
-#include <signal.h>
 #include <string.h>
 
 #define WHAT "richtfest reboot"
@@ -83,11 +83,6 @@ static int prepare_and_report(const struct options *options, struct rf_maintenan
     return (int)rf_error_code(error);
 }
 
-static void ignore(int number)
-{
-    (void)number;
-}
-
 static int reboot_node(const struct options *options, rf_error **err)
 {
     rf_autoproblems rf_problems ignored = {0}; /* a boot environment that rejects the profile must be left, too */
@@ -95,10 +90,7 @@ static int reboot_node(const struct options *options, rf_error **err)
     rf_autolock struct rf_lock lock = {0};
     if (rf_node_profile(&profile, &ignored, err) < 0 || rf_node_lock(RF_RUN_DIR, WHAT, &lock, NULL, err) < 0)
         return -1;
-    /* A session through the VPN ends when the front role moves. Unlike SIG_IGN, a handler is not inherited. */
-    const struct sigaction action = {.sa_handler = ignore, .sa_flags = SA_RESTART};
-    sigaction(SIGHUP, &action, NULL);
-    sigaction(SIGPIPE, &action, NULL);
+    rf_survive_hangup(); /* a session through the VPN ends when the front role moves */
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autojson json_t *record = rf_update_record("");
     rf_automaintenance struct rf_maintenance run = {

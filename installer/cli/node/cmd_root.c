@@ -231,5 +231,6 @@ const struct rf_subcommand rf_cmd_root_prune = {
     .summary = "remove unneeded boot environments, or those given by number",
     .help = "Always keeps the running boot environment, the one that boots next, its fallback, and the last other good "
             "one.\n",
+    .outlives_session = true,
     .run = prune,
 };

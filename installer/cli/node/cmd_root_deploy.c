@@ -190,5 +190,6 @@ const struct rf_subcommand rf_cmd_root_deploy = {
             "installed packages are not carried over.\n"
             "If no boot environment starts: boot the ISO, choose its shell, download the profile (curl), and run\n"
             "'richtfest root deploy " RF_MEDIUM_DIR " --profile FILE --again'.\n",
+    .outlives_session = true,
     .run = run,
 };

@@ -21,6 +21,7 @@
 #include "postinstall/backup/status.h"
 #include "postinstall/monitor/notify.h"
 #include "postinstall/node/status.h"
+#include "postinstall/operations/activity.h"
 #include "postinstall/replication/status.h"
 #include "raid/disk/arrays.h"
 
@@ -57,6 +58,8 @@ static void print_text(const json_t *status)
     printf("%s%s", *backup ? "\n" : "", backup);
     rf_autofree char *replication = rf_replication_status_text(json_object_get(status, "replication"));
     printf("%s%s", *replication ? "\n" : "", replication);
+    rf_autofree char *activity = rf_activity_text(json_object_get(status, "operations"));
+    printf("%s%s", *activity ? "\n" : "", activity);
     rf_autofree char *open = rf_go_live_text(json_object_get(status, "go_live"));
     printf("%s%s", *open ? "\n" : "", open);
     rf_autofree char *run = rf_last_run_text(json_object_get(status, "last_run"));

@@ -2,6 +2,7 @@
 /* richtfest admin revoke: replaces the secrets that a former admin could have exported. */
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/run/hangup.h"
 #include "installer/cli/json_output.h"
 #include "installer/cli/node/backup_command.h"
 #include "installer/cli/office/user_command.h"
@@ -96,7 +97,7 @@ static json_t *manual_steps(const rf_node_model *model)
 static int rotate(const char *name, const struct options *options, rf_error **err)
 {
     rf_autobackupcommand struct rf_backup_command command = {0};
-    rf_user_survive_hangup();
+    rf_survive_hangup();
     if (rf_backup_command_open(&command, err) < 0 || admit(command.node.model, name, options->yes, err) < 0)
         return -1;
     const rf_node_model *model = command.node.model;

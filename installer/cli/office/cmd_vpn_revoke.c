@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest vpn revoke: a device was lost or stolen. */
 #include "base/core/memory.h"
+#include "base/run/hangup.h"
 #include "installer/cli/json_output.h"
 #include "installer/cli/office/user_command.h"
 #include "installer/run/audit.h"
@@ -47,7 +48,7 @@ static void print_result(const json_t *result)
 static int revoke_device(const char *name, const struct rf_user_options *options, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
-    rf_user_survive_hangup();
+    rf_survive_hangup();
     const struct rf_peer *peer = rf_on_node_open(&node, err) < 0 ? NULL : rf_vpn_peer_named(node.profile, name, err);
     if (!peer || rf_vpn_revoke(node.model, peer, err) < 0)
         return -1;

@@ -4,25 +4,14 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/printable.h"
+#include "base/run/hangup.h"
 #include "postinstall/office/enforce.h"
 #include "postinstall/office/users.h"
-
-#include <signal.h>
-
-static void ignore(int number)
-{
-    (void)number;
-}
-
-void rf_user_survive_hangup(void)
-{
-    sigaction(SIGHUP, &(struct sigaction){.sa_handler = ignore, .sa_flags = SA_RESTART}, NULL);
-}
 
 const struct rf_node_guest *rf_user_open(const struct rf_user_options *options, struct rf_on_node *ret_node,
                                          rf_error **err)
 {
-    rf_user_survive_hangup();
+    rf_survive_hangup();
     return rf_on_node_open(ret_node, err) < 0 ? NULL : rf_users_controller(ret_node->model, options->directory, err);
 }
 

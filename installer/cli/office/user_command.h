@@ -15,9 +15,6 @@ struct rf_user_options {
                    "the domain controller, if there are several"),                                                     \
         RF_OPTION_FLAG(struct rf_user_options, json, "json", "print the result as JSON")
 
-/* The admin's own connection may be one that the command ends. */
-void rf_user_survive_hangup(void);
-
 /* Does that, opens the node without its lock, and returns the domain controller. */
 const struct rf_node_guest *rf_user_open(const struct rf_user_options *options, struct rf_on_node *ret_node,
                                          rf_error **err);

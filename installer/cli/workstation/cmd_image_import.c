@@ -96,5 +96,6 @@ const struct rf_subcommand rf_cmd_image_import = {
         "MEDIUM is an ISO file, a drive or a mounted ISO; the default is the attached ISO. Existing images are kept.\n"
         "Exit status 2: no ISO, one of another release, or one that `updates.signers` refuses.\n"
         "Exit status 3: an image could not be copied.\n",
+    .outlives_session = true,
     .run = run,
 };

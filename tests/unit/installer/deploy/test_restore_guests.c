@@ -3,6 +3,7 @@
 #include "installer/deploy/restore_guests.h"
 #include "postinstall/backup/records.h"
 #include "postinstall/backup/restic.h"
+#include "postinstall/model/operation_record.h"
 #include "tests/unit/installer/deploy.h"
 
 #define IDENTITY(files)                                                                                                \
@@ -26,9 +27,10 @@ static void assert_marked(struct deployed *self, const json_t *snapshot)
 {
     rf_autofree char *stored = rf_deploy_state(self->deploy, "");
     assert_int_equal(rf_restore_guests_mark(self->deploy, stored, NULL), 0);
-    rf_autofree char *mark = rf_format("%s/guests/%s/" RF_RESTORE_MARK, stored, self->profile->guests[0].name);
-    rf_autofree char *id = rf_read_line(mark);
-    assert_string_equal(id, rf_json_string(snapshot, "id"));
+    rf_autofree char *path = rf_format("%s/operations/%s.json", stored, self->profile->guests[0].name);
+    rf_autojson json_t *record = rf_json_load(path, 4096, NULL);
+    assert_true(rf_operation_scheduled(record));
+    assert_string_equal(rf_json_string(record, "snapshot"), rf_json_string(snapshot, "id"));
 }
 
 static void verify(struct deployed *self, const char *identity, const char *refusal)

@@ -7,10 +7,10 @@
 enum { HOUR = 3600, DAY = 24 * HOUR };
 
 static struct rf_cluster_node members[] = {{.id = "n1"}, {.id = "n2"}};
-static const rf_profile profile = {.node.id = "n1", .cluster = {.nodes = members, .nodes_count = 2}};
-static const struct rf_series legacy = {&profile, "guest", "crm", {"real", true}};
-static const struct rf_series recreated = {&profile, "guest", "crm", {"empty", false}};
-static const struct rf_series diskless = {&profile, "guest", "crm", {"", false}};
+static const rf_profile profile = {.node.id = "n1", .cluster = {.id = "c", .nodes = members, .nodes_count = 2}};
+static const struct rf_series legacy = {&profile, "guest", "crm", {.id = "real", .inherits = true}};
+static const struct rf_series recreated = {&profile, "guest", "crm", {.id = "empty"}};
+static const struct rf_series diskless = {&profile, "guest", "crm", {.id = ""}};
 
 static const time_t sunday = 1772326800; /* 2026-03-01 02:00 in the zone that main sets */
 static const time_t future = (time_t)1 << 40;
@@ -125,9 +125,79 @@ static void retention_keeps_the_last_backup_of_each_period(void **state)
     assert_kept(1, 0, 0, 2, "0 60 manual");
 }
 
+static void tag(json_t *snapshots, const char *key, json_t *value)
+{
+    json_object_set_new(json_array_get(snapshots, json_array_size(snapshots) - 1), key, value);
+}
+
+static void add_in(json_t *snapshots, const char *id, time_t when, time_t epoch)
+{
+    add(snapshots, id, when, "real", "n2");
+    tag(snapshots, "epoch", json_integer(epoch));
+}
+
+static void a_former_member_is_not_foreign(void **state)
+{
+    rf_autojson json_t *snapshots = json_array();
+    rf_autoerror rf_error *error = NULL;
+    (void)state;
+    add(snapshots, "aaaa", sunday, "real", "n1");
+    add(snapshots, "bbbb", sunday + DAY, "real", "gone");
+    const json_t *older = rf_series_choose(&legacy, snapshots, NULL, NULL);
+    assert_int_equal(rf_series_refuse_older(&legacy, snapshots, NULL, older, &error), -1);
+    rf_autofree char *text = rf_error_text(error);
+    assert_true(strstr(text, "aaaa") && strstr(text, "bbbb"));
+    assert_int_equal(rf_series_refuse_older(&diskless, snapshots, NULL, older, NULL), -1);
+    assert_int_equal(rf_series_refuse_older(&legacy, snapshots, "aaaa", older, NULL), 0);
+    assert_int_equal(rf_series_refuse_older(&legacy, snapshots, "2026-03-01", older, NULL), 0);
+    tag(snapshots, "cluster", json_string("c"));
+    assert_string_equal(chosen(&legacy, snapshots, NULL), "bbbb");
+    assert_string_equal(chosen(&diskless, snapshots, NULL), "bbbb");
+    rf_autojson json_t *managed = rf_series_managed(&legacy, snapshots);
+    assert_int_equal(json_array_size(managed), 2);
+}
+
+static void what_a_former_host_writes_after_a_failover_is_not_the_newest(void **state)
+{
+    struct rf_series successor = legacy;
+    rf_autojson json_t *snapshots = json_array();
+    (void)state;
+    successor.lineage.fork.epoch = sunday + HOUR;
+    add_in(snapshots, "before", sunday, 0);
+    add_in(snapshots, "cut off", sunday + 2 * HOUR, 0);
+    assert_string_equal(chosen(&successor, snapshots, NULL), "before");
+    add_in(snapshots, "after", sunday + 3 * HOUR, sunday + HOUR);
+    add_in(snapshots, "still cut off", sunday + 4 * HOUR, 0);
+    assert_string_equal(chosen(&successor, snapshots, NULL), "after");
+    assert_string_equal(chosen(&diskless, snapshots, NULL), "after");
+    rf_autojson json_t *of_former_host = rf_series_managed(&legacy, snapshots);
+    assert_null(rf_snapshot_find(of_former_host, "after"));
+    add(snapshots, "by 0.2.0", sunday + 5 * HOUR, "real", "n2");
+    assert_string_equal(chosen(&successor, snapshots, NULL), "by 0.2.0");
+}
+
+static void the_last_backup_before_a_failover_stays_for_thirty_days(void **state)
+{
+    const rf_profile daily = {.backup.keep.daily = 1};
+    rf_autojson json_t *snapshots = json_array();
+    (void)state;
+    add_in(snapshots, "earlier", sunday - HOUR, 0);
+    add_in(snapshots, "last", sunday, 0);
+    add_in(snapshots, "new", sunday + 29 * DAY, sunday + HOUR);
+    rf_autojson json_t *first = rf_series_expired(&daily, snapshots);
+    assert_true(rf_snapshot_find(first, "earlier") && !rf_snapshot_find(first, "last"));
+    add_in(snapshots, "newer", sunday + 31 * DAY, sunday + HOUR);
+    rf_autojson json_t *later = rf_series_expired(&daily, snapshots);
+    assert_non_null(rf_snapshot_find(later, "last"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_former_member_is_not_foreign),
+        cmocka_unit_test(what_a_former_host_writes_after_a_failover_is_not_the_newest),
+        cmocka_unit_test(the_last_backup_before_a_failover_stays_for_thirty_days),
+
         cmocka_unit_test(at_selects_by_local_time_or_id),
         cmocka_unit_test(the_own_lineage_comes_before_newer_backups_of_the_name),
         cmocka_unit_test(a_node_with_another_id_restores_the_newest),

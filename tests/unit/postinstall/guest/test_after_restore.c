@@ -100,7 +100,10 @@ static char *roll_back(struct box *box, const char *snapshot, const char *expect
 {
     rf_autofree char *chosen = NULL;
     char *words = NULL;
-    assert_int_equal(rf_guest_rollback_undoable(box->fixture.model, "box", snapshot, 0, &chosen, &words, NULL), 0);
+    assert_int_equal(rf_guest_rollback_undoable(box->fixture.model, "box",
+                                                &(struct rf_rollback_request){.snapshot = snapshot}, &chosen, &words,
+                                                NULL),
+                     0);
     assert_string_equal(chosen, expected);
     return words;
 }

@@ -17,7 +17,6 @@
 #include <fcntl.h>
 #include <libvirt/libvirt-qemu.h>
 #include <linux/fs.h>
-#include <stdatomic.h>
 #include <sys/ioctl.h>
 #include <sys/sendfile.h>
 
@@ -74,12 +73,6 @@ char *virDomainQemuAgentCommand(virDomainPtr domain, const char *command, int se
     for (size_t i = 0; answers[i]; i++)
         answers[i] = answers[i + 1];
     return answer;
-}
-
-static void nobody(void *data, const char *holder)
-{
-    (void)data;
-    fail_msg("waited for %s", holder);
 }
 
 static void guests_are_listed_with_those_that_are_kept(void **state)
@@ -266,10 +259,10 @@ static void a_disk_is_not_exported_onto_itself(void **state)
     assert_int_equal(linkat(AT_FDCWD, disk, AT_FDCWD, hard, 0), 0);
     const char *const refused[] = {pool, link, base};
     for (size_t i = 0; i < RF_COUNT(refused); i++) {
-        assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", refused[i], nobody, &error), -1);
+        assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", refused[i], &error), -1);
         assert_error_has(error, "contains the guests' disks and base images");
     }
-    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", other, nobody, &error), -1);
+    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", other, &error), -1);
     assert_error_has(error, "/o/dc1.qcow2 is the disk of dc1 itself");
     rf_autofree char *kept = fixture_read(&fixture, POOL "/dc1.qcow2"), *xml = fixture_read(&fixture, POOL "/dc1.xml");
     assert_string_equal(kept, "x");
@@ -295,7 +288,7 @@ static void out_and_in_again(void **state)
     rf_autofree char *out = rf_format("%s/out", fixture.root), *file = rf_format("%s/dc1.qcow2", out);
     assert_int_equal(rf_make_dirs(out, 0700, NULL), 0);
     *flushes() = (struct flushes){.path = "/out/.dc1.qcow2.new"};
-    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", out, nobody, &error), 0);
+    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", out, &error), 0);
     assert_int_equal(flushes()->count, 1); /* a power cut leaves the former export or this one */
     rf_autofree char *xml = fixture_read(&fixture, "/out/dc1.xml");
     assert_non_null(strstr(xml, "<name>dc1</name>"));
@@ -385,7 +378,7 @@ static void a_running_guest_leaves_no_clone_behind(void **state)
     rf_autofree char *out = rf_format("%s/out", fixture.root);
     assert_int_equal(rf_make_dirs(out, 0700, NULL), 0);
     assert_int_equal(virDomainCreate(domain), 0);
-    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", out, nobody, &error), 0);
+    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", out, &error), 0);
     rf_autofree char *file = fixture_read(&fixture, "/out/dc1.qcow2"), *pool = lying_in(&fixture, POOL);
     assert_non_null(file);
     assert_string_equal(pool, "dc1.qcow2 ");
@@ -395,33 +388,6 @@ static void a_running_guest_leaves_no_clone_behind(void **state)
     virDomainDestroy(domain);
     virDomainUndefine(domain);
     fixture_close(&fixture);
-}
-
-struct second {
-    struct fixture *fixture;
-    char *out;
-    atomic_bool waits;
-    int result;
-};
-
-static struct second *second_export(void)
-{
-    static struct second state;
-    return &state;
-}
-
-static void note_wait(void *data, const char *holder)
-{
-    (void)data;
-    second_export()->waits = strncmp(holder, "the first", strlen("the first")) == 0;
-}
-
-static void *export_second(void *arg)
-{
-    struct second *second = arg;
-    second->result =
-        rf_guest_export(second->fixture->runner, second->fixture->model, "dc1", second->out, note_wait, NULL);
-    return NULL;
 }
 
 static void a_running_guest_is_exported_with_every_disk(void **state)
@@ -445,39 +411,9 @@ static void a_running_guest_is_exported_with_every_disk(void **state)
     fixture_write(&fixture, POOL "/added.raw", "the second disk", 0600);
     assert_int_equal(rf_make_dirs(out, 0700, NULL), 0);
     assert_int_equal(virDomainCreate(domain), 0);
-    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", out, nobody, NULL), 0);
+    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", out, NULL), 0);
     assert_int_equal(rf_run_argv(fixture.runner, RF_ARGV("qemu-img", "compare", added, second), NULL), 0);
     virDomainDestroy(domain);
-    virDomainUndefine(domain);
-    fixture_close(&fixture);
-}
-
-/* They would write one file, and the first would wake the guest while the second clones its disk. */
-static void a_guest_is_exported_once_at_a_time(void **state)
-{
-    (void)state;
-    struct fixture fixture;
-    struct second *second = second_export();
-    fixture_open(&fixture, NULL, rf_runner_dry());
-    rf_autodomain virDomainPtr domain = define(&fixture, "dc1");
-    fixture_write(&fixture, POOL "/dc1.qcow2", "x", 0600);
-    fixture_write(&fixture, "/out/.dc1.qcow2.new", "x", 0600); /* for the runner that does nothing */
-    fixture_write(&fixture, RF_RUN_DIR "/export-dc1.lock", "", 0600);
-    rf_autofree char *out = rf_format("%s/out", fixture.root);
-    rf_autofree char *path = rf_format("%s" RF_RUN_DIR "/export-dc1.lock", fixture.root);
-    struct rf_lock lock = {0};
-    assert_int_equal(rf_lock_take(path, "the first", nobody, NULL, &lock, NULL, NULL), 0);
-    *second = (struct second){.fixture = &fixture, .out = out, .result = -1};
-    pthread_t thread;
-    assert_int_equal(pthread_create(&thread, NULL, export_second, second), 0);
-    for (unsigned i = 0; i < 500 && !second->waits; i++)
-        usleep(10000);
-    rf_autofree char *meanwhile = fixture_read(&fixture, "/out/dc1.qcow2");
-    rf_lock_release(&lock);
-    pthread_join(thread, NULL);
-    assert_true(second->waits);
-    assert_null(meanwhile);
-    assert_int_equal(second->result, 0);
     virDomainUndefine(domain);
     fixture_close(&fixture);
 }
@@ -498,9 +434,9 @@ static void what_has_no_room_is_not_begun(void **state)
     rf_autofree char *image = make_image(&fixture, "/image.qcow2", "qcow2"), *out = rf_format("%s/o", fixture.root);
     assert_int_equal(rf_make_dirs(out, 0700, NULL), 0);
     *full_pool() = true;
-    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", out, nobody, &error), -1);
+    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", out, &error), -1);
     assert_error_has(error, "free beyond the reserve for running guests"); /* it is the pool's file system */
-    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", "/dev/shm", nobody, &error), -1);
+    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", "/dev/shm", &error), -1);
     assert_error_has(error, "but /dev/shm has only 0 B free; choose a directory with more free space");
     assert_int_equal(unlink(disk), 0);
     assert_int_equal(rf_guest_import(fixture.runner, &fixture.model->guests[0], RF_ARGV(image), NULL, &error), -1);
@@ -584,7 +520,7 @@ int main(void)
         cmocka_unit_test(a_running_guest_takes_the_space_at_once),
         cmocka_unit_test(a_running_guest_leaves_no_clone_behind),
         cmocka_unit_test(a_running_guest_is_exported_with_every_disk),
-        cmocka_unit_test(a_guest_is_exported_once_at_a_time),
+
         cmocka_unit_test(what_has_no_room_is_not_begun),
         cmocka_unit_test(half_images_are_refused),
         cmocka_unit_test(a_disk_that_appeared_is_kept),

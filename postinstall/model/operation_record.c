@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/model/operation_record.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+
+#include <string.h>
+#include <time.h>
+
+enum { FORMAT = 1, RECORD_MAX = 65536 };
+
+static char *record_path(const char *root, const char *name)
+{
+    return rf_format("%s" RF_OPERATIONS_DIR "/%s.json", root, name);
+}
+
+static char *mark_path(const char *root, const char *name)
+{
+    return rf_format("%s" RF_STATE_GUESTS "/%s/" RF_RESTORE_MARK, root, name);
+}
+
+static json_t *load_mark(const char *root, const char *name)
+{
+    rf_autofree char *path = mark_path(root, name), *chosen = rf_read_line(path);
+    if (!rf_exists(path))
+        return NULL;
+    return rf_operation_new(RF_OP_RESTORE, json_pack("{s:b,s:s*}", "scheduled", true, "snapshot", chosen));
+}
+
+json_t *rf_operation_load(const char *root, const char *name)
+{
+    rf_autofree char *path = record_path(root, name);
+    rf_autojson json_t *record = rf_json_load(path, RECORD_MAX, NULL);
+    if (rf_json_integer(record, "format", 0) == FORMAT)
+        return RF_STEAL(record);
+    return rf_exists(path) ? json_object() : load_mark(root, name);
+}
+
+enum rf_operation rf_operation_of(const json_t *record)
+{
+    const enum rf_operation operation = rf_operation_named(rf_json_string(record, "operation"));
+    return operation < RF_OPERATIONS && rf_operations[operation].interrupted ? operation : RF_OPERATIONS;
+}
+
+bool rf_operation_scheduled(const json_t *record)
+{
+    return json_is_true(json_object_get(record, "scheduled"));
+}
+
+json_t *rf_operation_new(enum rf_operation operation, json_t *details)
+{
+    json_t *record = json_pack("{s:i,s:s,s:I}", "format", FORMAT, "operation", rf_operations[operation].name, "since",
+                               (json_int_t)time(NULL));
+    json_object_update_new(record, details);
+    return record;
+}
+
+int rf_operation_store(const char *state, const char *name, const json_t *record, rf_error **err)
+{
+    rf_autofree char *directory = rf_format("%s%s", state, &RF_OPERATIONS_DIR[strlen(RF_STATE_DIR)]);
+    rf_autofree char *path = rf_format("%s/%s.json", directory, name), *text = rf_json_text(record);
+    return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0600, err);
+}
+
+int rf_operation_save(const rf_node_model *model, const char *name, const json_t *record, rf_error **err)
+{
+    rf_autofree char *state = rf_node_path(model, RF_STATE_DIR);
+    rf_autofree char *path = record_path(model->root, name), *mark = mark_path(model->root, name);
+    if ((record && rf_operation_store(state, name, record, err) < 0) ||
+        (rf_exists(mark) && rf_remove_file(mark, err) < 0))
+        return -1;
+    return record ? 0 : rf_remove_file(path, err);
+}
+
+int rf_operation_begin(const rf_node_model *model, const char *name, enum rf_operation operation, json_t *details,
+                       rf_error **err)
+{
+    rf_autojson json_t *record = rf_operation_new(operation, details);
+    return rf_operation_save(model, name, record, err);
+}
+
+char *rf_operation_advice(const char *name, const json_t *record)
+{
+    const enum rf_operation operation = rf_operation_of(record);
+    if (operation == RF_OPERATIONS)
+        return rf_format(
+            "the record of an operation on %s is damaged or from a newer release; check the guest's disks, "
+            "then run 'richtfest guest abandon %s'",
+            name, name);
+    if (rf_operation_scheduled(record))
+        return rf_format("%s waits for its restore from a backup; 'richtfest apply --node' runs it", name);
+    if (operation == RF_OP_UPGRADE)
+        return rf_format(
+            "the upgrade of %s has not finished; repeat 'richtfest guest upgrade %s', undo it with 'richtfest "
+            "guest rollback %s %s', or accept the guest as it is with 'richtfest guest abandon %s'",
+            name, name, name, rf_json_string(record, "snapshot") ?: "", name);
+    return rf_format("the %s of %s has not finished; repeat 'richtfest %s %s%s', or give it up with 'richtfest guest "
+                     "abandon %s'",
+                     rf_operations[operation].name, name, rf_operations[operation].command, name,
+                     operation == RF_OP_IMPORT ? " FILE... --replace-its-disk" : "", name);
+}

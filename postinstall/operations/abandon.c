@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/operations/abandon.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "postinstall/backup/partial.h"
+#include "postinstall/model/operation_record.h"
+#include "postinstall/model/placement.h"
+#include "postinstall/model/restoring.h"
+#include "postinstall/move/failure.h"
+#include "postinstall/operations/guest_file.h"
+
+#include <string.h>
+
+static void describe_disks(const rf_node_model *model, const char *name, char **text)
+{
+    rf_autofree char *disk = rf_node_image_path(model, name, 0), *kept = rf_guest_kept_disks(model, name);
+    if (rf_exists(disk) || rf_placement_of(model, name) == RF_GUEST_HA)
+        rf_append(text, "'richtfest guest start %s' starts the guest with the disks that it has now\n", name);
+    else
+        rf_append(text, "%s has no disk on this node; restore a backup, or use 'richtfest guest import'%s%s\n", name,
+                  kept ? " with its former disks:\n" : "", kept ?: "");
+}
+
+static char *describe(const rf_node_model *model, const char *name, const json_t *record)
+{
+    const enum rf_operation operation = rf_operation_of(record);
+    char *text = rf_format("gave up the %s of %s\n",
+                           operation < RF_OPERATIONS ? rf_operations[operation].name : "operation", name);
+    if (operation == RF_OP_ROLLBACK)
+        rf_append(
+            &text,
+            "only some of its disks may have been rolled back; a rollback to any snapshot makes them consistent\n");
+    else if (operation == RF_OP_UPGRADE)
+        rf_append(&text, "its probes have not judged the upgrade; check the guest with 'richtfest status'\n");
+    else
+        describe_disks(model, name, &text);
+    return text;
+}
+
+char *rf_guest_abandon(const rf_node_model *model, const char *name, rf_error **err)
+{
+    const bool possible = *name && !strpbrk(name, "./");
+    rf_autojson json_t *record = possible ? rf_operation_load(model->root, name) : NULL;
+    if (!record && !rf_node_guest_named(model, name)) {
+        rf_fail(err, RF_FAILED, "the node's profile has no guest '%s'; 'richtfest guest list' lists the guests", name);
+        return NULL;
+    }
+    rf_autofree char *failure = rf_move_failure(model, name, time(NULL)), *live = rf_restoring_snapshot(model, name);
+    if (rf_partial_abandon(model, name, err) < 0 || rf_move_failure_forget(model, name, err) < 0)
+        return NULL;
+    if (record)
+        return describe(model, name, record);
+    if (failure)
+        return rf_format("gave up the move of %s\n", name);
+    return rf_format("%s has no interrupted operation%s\n", name, live ? "; its live restore goes on" : "");
+}

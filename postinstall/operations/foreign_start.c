@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/operations/foreign_start.h"
+
+#include "postinstall/model/claim.h"
+#include "postinstall/model/placement.h"
+#include "postinstall/move/job.h"
+
+#include <string.h>
+
+/* The source's libvirt starts the QEMU that receives the guest. */
+static bool arrives_live(const rf_node_model *model, const char *name)
+{
+    const json_t *intent = json_object_get(rf_cluster_guest(model->cluster, name), "move");
+    const char *target = rf_json_string(intent, "to");
+    struct rf_move move = {0};
+    return target && strcmp(target, model->cluster->self->id) == 0 && rf_move_identify(&move, intent, NULL) == 0 &&
+           move.ops->live;
+}
+
+int rf_foreign_start_check(const rf_node_model *model, const char *name, rf_error **err)
+{
+    if (arrives_live(model, name))
+        return 0;
+    if (rf_placement_refuse(model, name, RF_PLACEMENT_UNSURE | RF_PLACEMENT(RF_GUEST_LOST), err) < 0)
+        return -1;
+    rf_autoobstacle struct rf_obstacle obstacle = rf_claim_obstacle(model, name, RF_OP_START);
+    return obstacle.reason ? rf_fail(err, RF_FAILED, "%s", obstacle.reason) : 0;
+}

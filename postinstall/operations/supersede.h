@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* The check before a restore or import gives a guest other disks: does newer data exist that would be given up? */
+#pragma once
+
+#include "base/run/step.h"
+#include "postinstall/model/newest.h"
+
+#define RF_DISCARD_NEWER "discard-newer" /* the flag that goes on anyway */
+
+struct rf_supersession {
+    const char *what;          /* the new disks, as in "backup 1a2b3c4d" */
+    const char *lineage;       /* theirs; NULL if it is unknown */
+    struct rf_version version; /* theirs; a time of 0 if it is unknown */
+    bool discard_newer;
+};
+
+/* Refuses (RF_BAD_MACHINE) if the guest's disks cannot be kept in a readable form, or if it has no disks but a newer
+ * copy. With `discard_newer` it prints what is given up instead. Changes nothing. */
+int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *guest,
+                           const struct rf_supersession *supersession, rf_error **err);
+
+/* Whether the guest has neither a boot disk nor replicas on this node. */
+bool rf_guest_diskless(const struct rf_node_guest *guest);
