@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A PooledSite whose members change: it starts with three, and replaces each one that is lost with a new one."""
+
+import contextlib
+import json
+import re
+import shutil
+
+from richtfest_lab.benches.container import ip
+from richtfest_lab.nodes.container_node import STATE
+from richtfest_lab.nodes.pooled_site import PooledSite, richtfest
+
+
+class ChangingSite(PooledSite):
+    def found(self, program):
+        self.program, self.listed, self.last = program, [1, 2], 2
+        self.form(program)
+        self.join()
+
+    @property
+    def members(self):
+        return list(self.nodes.values())
+
+    def named(self, name):
+        return self.nodes.get(int(name[1:]))
+
+    def bundle(self):
+        return json.loads(self.members[0].path(f"{STATE}/cluster/bundle.json").read_text())
+
+    def with_members(self, text):
+        entries = ", ".join(f"{{id: n{number}, endpoint: 192.0.2.{number}}}" for number in self.listed)
+        return re.sub(r"nodes: \[.*?\]", f"nodes: [{entries}]", text)
+
+    def profile(self, number, restore=""):
+        return self.with_members(super().profile(number, restore))
+
+    def publish(self, node, **options):
+        """Applies the list of members, as the manual says. A standby that has left is replaced by the newest member."""
+        text = self.with_members(node.path(f"{STATE}/profile.yaml").read_text())
+        if int(re.search(r"to: n(\d+)", text)[1]) not in self.listed:
+            text = re.sub(r"to: n\d+", f"to: n{self.listed[-1]}", text)
+        node.path("/root/new.yaml").write_text(text)
+        return richtfest(node, "apply /root/new.yaml", **options)
+
+    def join(self):
+        self.last += 1
+        self.listed.append(self.last)
+        first = self.members[0]
+        self.publish(first)
+        node = self.add(self.last, self.program, self.profile(self.last))
+        node.start()
+        richtfest(first, f"cluster ticket {node.name} --output /root/ticket")
+        richtfest(node, "cluster join -", input=first.path("/root/ticket").read_text())
+        richtfest(node, "apply --node")
+        self.sync()
+
+    def sync(self):
+        for node in self.members:
+            richtfest(node, "cluster sync")
+
+    def lose(self, node):
+        """The server is gone for good. The cluster does not know yet."""
+        del self.nodes[int(node.name[1:])]
+        self.listed.remove(int(node.name[1:]))
+        ip("-n", self.world, "link", "delete", node.name)
+        node.close()
+        shutil.rmtree(node.folder)
+
+    @contextlib.contextmanager
+    def cut_off(self, node):
+        """From the other members, but not from the backup server."""
+        routes = [(one, other) for one in self.members for other in self.members if (one is node) != (other is node)]
+        for one, other in routes:
+            ip("-n", one.network, "route", "add", "unreachable", f"192.0.2.{other.name[1:]}/32")
+        try:
+            yield
+        finally:
+            for one, other in routes:
+                ip("-n", one.network, "route", "del", "unreachable", f"192.0.2.{other.name[1:]}/32")

@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Seeded sequences of the model's steps, and the search for the shortest one that fails.
+
+A step is "NAME:SEED". Its choices depend only on that seed, so they stay the same when other steps are left out.
+"""
+
+import random
+import time
+
+from richtfest_lab.errors import LabError
+from richtfest_lab.operations.commands import COMMANDS
+
+WEIGHTS = {"write": 44, "replicate": 10, "backup": 10, "snapshot": 8, "rollback": 8, "restore": 5, "live_restore": 2,
+           "export": 4, "load": 3, "resize": 4, "move": 6, "start": 10, "virsh_start": 8, "shutdown": 4, "stop": 6,
+           "crash": 4, "abandon": 1, "timers": 3, "overlap": 20, "kill": 12, "failover": 3, "lose_host": 0.7}
+FAILURES = (AssertionError, LabError)
+
+
+def take(model, step):
+    """Returns whether the step has applied."""
+    name, seed = step.split(":")
+    generator = random.Random(int(seed))
+    if (model.command(name, generator) if name in COMMANDS else getattr(model, name)(generator)) is False:
+        return False
+    model.check()
+    return True
+
+
+def replay(model, steps):
+    model.reset()
+    for step in steps:
+        take(model, step)
+
+
+def shortest(steps, fails, seconds):
+    """Leaves out ever smaller runs of steps for as long as the rest `fails`. The last step always stays."""
+    deadline, size = time.monotonic() + seconds, len(steps) // 2
+    while size:
+        start = 0
+        while start < len(steps) - 1 and time.monotonic() < deadline:
+            rest = steps[:start] + steps[min(start + size, len(steps) - 1):]
+            steps, start = (rest, start) if fails(rest) else (steps, start + size)
+        size //= 2
+    return steps
+
+
+def fails_again(model, steps):
+    """A cluster that the failure has left beyond a reset confirms nothing."""
+    try:
+        model.reset()
+    except FAILURES:
+        return False
+    try:
+        for step in steps:
+            take(model, step)
+    except FAILURES:
+        return True
+    return False
+
+
+def walk(model, seed, count, shrink_seconds):
+    """Takes `count` steps that apply."""
+    generator, steps = random.Random(seed), []
+    model.reset()
+    while len(steps) < count:
+        steps.append(f"{generator.choices(list(WEIGHTS), list(WEIGHTS.values()))[0]}:{generator.randrange(10**6)}")
+        began = time.monotonic()
+        try:
+            if take(model, steps[-1]):
+                print(f"{steps[-1]} ({time.monotonic() - began:.1f} s)", flush=True)
+            else:
+                steps.pop()
+        except FAILURES as failure:
+            print(f"{steps[-1]} failed: {failure}", flush=True)
+            found = shortest(steps, lambda rest: fails_again(model, rest), shrink_seconds)
+            raise AssertionError(f"seed {seed} fails after {len(steps)} steps; the shortest sequence found is "
+                                 f"RF_MODEL_STEPS='{' '.join(found)}'") from failure

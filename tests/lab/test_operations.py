@@ -1,0 +1,261 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""No operation on a guest loses its newest data: known cases, then the model test, on three container nodes."""
+
+import contextlib
+import fcntl
+import json
+import os
+import random
+import shutil
+import time
+
+import pytest
+
+from conftest import LOGS
+from richtfest_lab.benches.container import wait_for
+from richtfest_lab.errors import LabMissing
+from richtfest_lab.nodes.container_node import POOL
+from richtfest_lab.nodes.pooled_site import richtfest, state
+from richtfest_lab.operations import walk
+from richtfest_lab.operations.commands import COMMANDS, Command
+from richtfest_lab.operations.data import BLOCKS
+from richtfest_lab.operations.model import Background, Model
+from richtfest_lab.operations.site import ChangingSite
+
+SEEDS = [int(seed) for seed in os.environ.get("RF_MODEL_SEEDS", "").split()] or range(1, 21)
+SHRINK_SECONDS = int(os.environ.get("RF_MODEL_SHRINK", 300))
+
+
+@pytest.fixture(scope="module")
+def cluster(program):
+    folder = os.path.join(LOGS, f"operations-{os.getpid()}")
+    os.makedirs(folder)
+    try:
+        with ChangingSite() as site:
+            site.open(folder)
+            site.found(program)
+            yield Model(site)
+    except LabMissing as missing:
+        pytest.skip(str(missing))
+    finally:
+        shutil.rmtree(folder, ignore_errors=True)
+
+
+@pytest.fixture
+def model(cluster):
+    cluster.reset()
+    yield cluster
+    cluster.check()
+
+
+def version(model, number):
+    model.put(dict.fromkeys(BLOCKS, number))
+    return model.disks
+
+
+def do(model, *names):
+    for name in names:
+        assert walk.take(model, f"{name}:1")
+
+
+def refused(node, line):
+    done = node.run(*line.split(), check=False)
+    assert done.returncode, done.stdout
+    return done.stdout
+
+
+def problems(node):
+    return {one["key"] for one in json.loads(richtfest(node, "status --recorded --json", check=False))["problems"]}
+
+
+@contextlib.contextmanager
+def node_locked(node):
+    """A restore cannot get past its download meanwhile."""
+    with node.path("/run/richtfest/lock").open() as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+
+
+def held(model, operation, line, sign):
+    """Starts the command and stops it once the file `sign` exists. Returns it with its pid."""
+    job = Background(model.host, Command(operation, line))
+    wait_for(sign.exists, str(sign), pause=0.002)
+    return job, job.signal("STOP", 0)
+
+
+@pytest.mark.core
+def test_an_interrupted_restore_excludes_timers_and_starts_and_resumes_its_backup(model):
+    good = version(model, 1)
+    do(model, "backup")
+    version(model, 2)
+    with node_locked(model.host):
+        job, pid = held(model, "restore", "richtfest backup restore box", model.host.path(f"{POOL}/backup/box.partial"))
+    for line in (f"richtfest guest move box {model.others[0].name}", "richtfest backup run box", "virsh start box"):
+        assert "box is in use by richtfest backup restore" in refused(model.host, line)
+    model.host.run("kill", "-KILL", pid)
+    job.finish()
+    model.timers(None)
+    for line in ("richtfest backup run box", "richtfest guest start box", "richtfest apply --node", "virsh start box"):
+        assert "the restore of box has not finished" in refused(model.host, line)
+    assert "operation/box" in problems(model.host) and list(model.backups.values()) == [good]
+    richtfest(model.host, "backup restore box")
+    model.replaced(good)
+    assert "operation/box" not in problems(model.host)
+
+
+@pytest.mark.core
+def test_every_rollback_can_be_undone(model):
+    version(model, 1)
+    do(model, "snapshot")
+    present, (name,) = version(model, 2), model.snapshots
+    outputs = [richtfest(model.host, f"guest rollback box {name}") for _ in range(5)]
+    model.host.run("richtfest", *outputs[0].split("'")[1].split()[1:])
+    assert model.disks == present
+
+
+@pytest.mark.core
+def test_a_guest_cannot_start_during_its_move_and_a_failed_move_is_a_problem(model):
+    model.host.run("qemu-io", "-c", "write -P 9 400M 200M", f"{POOL}/box.qcow2")
+    job, pid = held(model, "move", f"richtfest guest move box {model.standby.name} --bandwidth 1MiB",
+                    model.standby.path(f"{POOL}/copies/box.next/disk1.qcow2"))
+    assert "box is being moved" in refused(model.host, "virsh start box")
+    model.standby.run("pkill", "-KILL", "-x", "qemu-nbd", check=False)
+    model.standby.run("pkill", "-KILL", "-f", "cluster serve")
+    model.host.run("kill", "-CONT", pid)
+    assert job.finish() == 3 and "operation/box/move" in problems(model.host)
+    richtfest(model.host, "guest abandon box")
+    assert "operation/box/move" not in problems(model.host)
+    model.host.run("qemu-io", "-d", "unmap", "-c", "discard 400M 200M", f"{POOL}/box.qcow2")
+
+
+@pytest.mark.core
+def test_a_rollback_waits_for_an_export(model):
+    do(model, "write", "snapshot", "write")
+    assert model.overlap(random.Random(1), ("export", "rollback")) is not False
+
+
+@pytest.mark.core
+def test_a_lost_host_gives_its_newest_backup_and_its_newer_copy_is_kept(model):
+    version(model, 1)
+    do(model, "backup")
+    richtfest(model.host, f"guest move box {model.standby.name}")
+    model.sync()
+    backed_up = version(model, 2)
+    do(model, "backup")
+    time.sleep(1)  # backups and copies are dated in whole seconds
+    version(model, 3)
+    do(model, "replicate")
+    model.lose_host(random.Random(2))
+    assert model.disks == backed_up and model.left_behind
+
+
+@pytest.mark.core
+def test_a_short_walk(cluster):
+    walk.walk(cluster, 0, 25, SHRINK_SECONDS)
+
+
+@pytest.mark.core
+def test_a_failing_sequence_is_shortened():
+    steps = list("abcdefghijk")
+    assert walk.shortest(steps, lambda rest: {"c", "h", "k"} <= set(rest), 60) == ["c", "h", "k"]
+
+
+@pytest.mark.long
+def test_a_former_host_neither_starts_the_guest_nor_supplies_the_default_backup(model):
+    former, standby = model.host, model.standby
+    before = version(model, 1)
+    time.sleep(1)
+    do(model, "backup")
+    (last,) = model.backups
+    with model.site.cut_off(former):
+        assert f"backup {last}" in refused(standby, "richtfest guest failover box")
+        assert f"backup {last}" in richtfest(standby, "guest failover box --source-is-off")
+        time.sleep(1)
+        stale = version(model, 2)
+        richtfest(former, "backup run box")
+        former.power_off()
+        former.start()
+        assert "has not failed over" in refused(former, "virsh start box")
+    model.sync()
+    model.sync()
+    model.take_kept(former, "failover-", stale)
+    model.disks, model.copy = model.copy, None
+    model.stop(None)
+    assert "skipping backup" in richtfest(model.host, "backup restore box")
+    model.replaced(before)
+
+
+@pytest.mark.long
+def test_an_unfinished_live_restore_is_replaced_only_with_the_flag(model):
+    do(model, "write", "backup")
+    model.host.run("systemctl", "mask", "--runtime", "richtfest-restore.service")
+    try:
+        refused(model.host, "richtfest backup restore box --live")  # its disks are in place, but nothing serves them
+        assert "--discard-newer" in refused(model.host, "richtfest backup restore box")
+    finally:
+        model.host.run("systemctl", "unmask", "--runtime", "richtfest-restore.service")
+    assert "cannot be read without backup" in richtfest(model.host, "backup restore box --discard-newer")
+
+
+@pytest.mark.long
+def test_both_nodes_report_a_copy_that_has_vanished(model):
+    shutil.rmtree(model.standby.path(f"{POOL}/copies/box"))
+    richtfest(model.standby, "cluster sync")
+    assert "replication/box/lost" in problems(model.host) & problems(model.standby)
+    richtfest(model.host, "guest replicate box --if-due")
+    assert "replication/box/lost" not in problems(model.host) | problems(model.standby)
+
+
+@pytest.mark.long
+def test_a_snapshot_preempts_a_transfer(model):
+    do(model, "start")
+    model.host.virsh("qemu-monitor-command", "--hmp", "box",
+                     'qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend "write -P 9 400M 100M"')
+    job, pid = held(model, "replicate", "richtfest guest replicate box --compare",
+                    model.standby.path(f"{POOL}/copies/box.next/disk1.qcow2"))
+    snapshot = Background(model.host, COMMANDS["snapshot"](model, random.Random(1)))
+    wait_for(lambda: "waiting for richtfest guest replicate" in snapshot.output(), "the snapshot")
+    time.sleep(1)  # the transfer looks for others once a second
+    model.host.run("kill", "-CONT", pid)
+    assert job.finish() and "has made way for richtfest guest snapshot" in job.output()
+    assert snapshot.finish() == 0
+    model.host.virsh("qemu-monitor-command", "--hmp", "box",
+                     'qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend "discard 400M 100M"')
+
+
+@pytest.mark.long
+def test_an_export_leaves_a_paused_guest_paused(model):
+    do(model, "start")
+    model.host.virsh("suspend", "box")
+    do(model, "export")
+    assert state(model.host) == "paused"
+
+
+@pytest.mark.long
+def test_a_restore_outlives_its_ssh_session(model):
+    good = version(model, 1)
+    do(model, "backup", "write")
+    node = model.host
+    shutil.copy(model.site.key.path, node.path("/root/key"))
+    node.path("/etc/sudoers.d/test").write_text("admin ALL=(ALL) NOPASSWD: ALL\n")
+    with node_locked(node):
+        job = Background(node, Command("restore", "ssh -tt -i /root/key -o StrictHostKeyChecking=no admin@127.0.0.1 "
+                                                  "'sudo richtfest backup restore box'"))
+        wait_for(node.path(f"{POOL}/backup/box.partial").exists, "the download")
+        node.run("pkill", "-KILL", "-f", "^ssh -tt")
+        wait_for(lambda: node.run("pgrep", "-f", "^sshd-session: admin", check=False).returncode, "the session's end")
+    wait_for(lambda: not job.holder(), "the restore")
+    job.finish()
+    model.replaced(good)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("seed", SEEDS)
+def test_a_long_walk(cluster, seed):
+    walk.walk(cluster, seed, 100, SHRINK_SECONDS)
+
+
+@pytest.mark.long
+@pytest.mark.skipif("RF_MODEL_STEPS" not in os.environ, reason="RF_MODEL_STEPS names no sequence to replay")
+def test_a_given_sequence(cluster):
+    walk.replay(cluster, os.environ["RF_MODEL_STEPS"].split())
