@@ -357,6 +357,7 @@ cockpit.locale({
         "Turn on administrative access at the top of the window to see this.":
             "Schalten Sie oben im Fenster den administrativen Zugang ein, um dies zu sehen.",
         "Type $0 to confirm": "Zur Bestätigung $0 eingeben",
+        "Unfinished operation on $0": "Unvollendeter Vorgang an $0",
         "Unhealthy": "Gestört",
         "Unknown": "Unbekannt",
         "Unlock": "Entsperren",
