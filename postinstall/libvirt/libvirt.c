@@ -139,7 +139,7 @@ static _Thread_local struct {
 void rf_libvirt_save_error(void)
 {
     saved.code = virGetLastErrorCode();
-    snprintf(saved.message, sizeof(saved.message), "%s", saved.code ? virGetLastErrorMessage() : "no reason given");
+    snprintf(saved.message, sizeof(saved.message), "%s", virGetLastErrorMessage() ?: "no reason given");
 }
 
 int rf_libvirt_failure_code(void)

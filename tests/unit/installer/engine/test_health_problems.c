@@ -32,6 +32,7 @@ static const char troubled[] =
     "{'key':'guest/cloud/support','message':'Nextcloud 31 is unsupported','fails':false}]}}]},"
     "'ha':{'problems':[{'key':'failover/crm','message':'guest crm failed over from n2','fails':false}]},"
     "'replication':{'problems':[{'key':'replication/cloud','message':'the copy of cloud is too old','fails':false}]},"
+    "'operations':{'problems':[{'key':'operation/crm/move','message':'the move of crm failed','fails':false}]},"
     "'backup':{'jobs':[{'id':'backup/crm','overdue':true,'failure':{'message':'full'},'success':{'time':5}}],"
     "'problems':[{'key':'backup/crm/missing','message':'the last backup of crm is missing','fails':true}]},"
     "'updates':{'automatic':true,'pending':['libc6'],'overdue':true,'reboot_required':['the kernel'],'reboot_since':1,"
@@ -221,10 +222,11 @@ static void report_url_gets_what_no_other_command_sends(void **state)
     (void)state;
     rf_autojson json_t *report = judged(troubled, NULL), *alerts = rf_health_alerts(report, NULL, 0);
     rf_autojson json_t *events = rf_health_events(report, alerts, NULL);
-    assert_keys(events, "network cluster/n2 cluster/n3 cluster-profile quorum witness boot/stale-disk smart/S\\1 "
-                        "space/system space/images guest/cloud/space guest/cloud/support ha/crm ha/crm/space "
-                        "failover/crm backup/crm/missing replication/cloud update/held update/overdue update/reboot "
-                        "update/turn audit/gap alerts/ops heartbeat ");
+    assert_keys(events,
+                "network cluster/n2 cluster/n3 cluster-profile quorum witness boot/stale-disk smart/S\\1 "
+                "space/system space/images guest/cloud/space guest/cloud/support ha/crm ha/crm/space "
+                "failover/crm backup/crm/missing replication/cloud operation/crm/move update/held update/overdue "
+                "update/reboot update/turn audit/gap alerts/ops heartbeat ");
 }
 
 static void assert_due(json_t *record, const char *problems, time_t now, bool delivered, const char *expected)

@@ -10,9 +10,11 @@
 #include "postinstall/model/restored.h"
 #include "postinstall/operations/rollback.h"
 #include "postinstall/operations/snapshot_expiry.h"
+#include "tests/unit/error_match.h"
 #include "tests/unit/postinstall/agent.h"
 #include "tests/unit/postinstall/fixture.h"
 
+#include <dlfcn.h>
 #include <libvirt/libvirt-qemu.h>
 #include <net/if.h>
 #include <sched.h>
@@ -176,6 +178,33 @@ static void a_rollback_can_be_undone_and_renews_the_generation_id(void **state)
     free(roll_back(box, undo, undo));
 }
 
+static bool snapshots_fail;
+
+virDomainSnapshotPtr virDomainSnapshotCreateXML(virDomainPtr domain, const char *xml, unsigned flags)
+{
+    virDomainSnapshotPtr (*real)(virDomainPtr, const char *, unsigned);
+    *(void **)&real = dlsym(RTLD_NEXT, "virDomainSnapshotCreateXML");
+    return real(domain, snapshots_fail ? "<broken/>" : xml, flags);
+}
+
+static void a_rollback_that_cannot_be_undone_needs_the_flag(void **state)
+{
+    struct box *box = *state;
+    struct rf_rollback_request request = {.snapshot = "a"};
+    rf_autofree char *chosen = NULL, *words = NULL;
+    rf_error *error = NULL;
+    assert_int_equal(rf_snapshot_take(box->domain, "a", NULL, NULL, NULL), 0);
+    snapshots_fail = true;
+    const int refused = rf_guest_rollback_undoable(box->fixture.model, "box", &request, &chosen, &words, &error);
+    const bool changed = rf_restored_pending(box->guest);
+    request.discard_newer = true;
+    const int forced = rf_guest_rollback_undoable(box->fixture.model, "box", &request, &chosen, &words, NULL);
+    snapshots_fail = false;
+    assert_true(refused < 0 && !changed && forced == 0);
+    assert_error_has(error, "add --discard-newer");
+    assert_non_null(strstr(words, "the rollback cannot be undone"));
+}
+
 static void only_automatic_snapshots_expire(void **state)
 {
     struct box *box = *state;
@@ -197,6 +226,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_stopped_guest_starts_disconnected, setup, teardown),
         cmocka_unit_test_setup_teardown(a_failed_hook_is_a_problem_until_a_retry_succeeds, setup, teardown),
         cmocka_unit_test_setup_teardown(a_rollback_can_be_undone_and_renews_the_generation_id, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_rollback_that_cannot_be_undone_needs_the_flag, setup, teardown),
         cmocka_unit_test_setup_teardown(only_automatic_snapshots_expire, setup, teardown),
     };
     return cmocka_run_group_tests_name("postinstall/after_restore", tests, NULL, NULL);

@@ -189,9 +189,42 @@ static void guests_stand_still_one_after_the_other(void **state)
     fixture_close(&fixture);
 }
 
+static void a_failure_names_its_cause(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    rf_error *error = NULL;
+    fixture_open(&fixture, NULL, rf_runner_dry());
+    rf_autodomain virDomainPtr domain = define(&fixture, "x");
+    assert_int_equal(rf_snapshot_take(domain, "a", NULL, NULL, NULL), 0);
+    assert_int_equal(rf_snapshot_take(domain, "a", NULL, NULL, &error), -1);
+    assert_error_has(error, "already exists");
+    remove_all(domain);
+    fixture_close(&fixture);
+}
+
+static void a_full_pool_costs_the_undo_snapshot_only_the_memory(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    rf_autofree char *undo = NULL;
+    fixture_open(&fixture, NULL, rf_runner_dry());
+    fixture_write(&fixture, RF_POOL_DIR "/x.qcow2", "x", 0600);
+    rf_autodomain virDomainPtr domain = define(&fixture, "x");
+    assert_int_equal(virDomainCreate(domain), 0);
+    *full_pool() = true;
+    const int saved = rf_snapshot_undo(fixture.model, domain, &undo, NULL);
+    *full_pool() = false;
+    assert_true(saved == 0 && virDomainIsActive(domain) == 0 && virDomainSnapshotNum(domain, 0) == 1);
+    remove_all(domain);
+    fixture_close(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_full_pool_costs_the_undo_snapshot_only_the_memory),
+        cmocka_unit_test(a_failure_names_its_cause),
         cmocka_unit_test(taken_listed_and_brought_back),
         cmocka_unit_test(names_are_made_from_the_time),
         cmocka_unit_test(the_engine_keeps_its_last_ones_and_everybody_elses),

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* On libvirt's test driver, with a scripted guest agent. tests/lab/test_guest_upgrade.py has a real guest. */
 #include "postinstall/libvirt/snapshot.h"
+#include "postinstall/model/operation_record.h"
 #include "postinstall/operations/guest_upgrade.h"
 #include "tests/unit/postinstall/agent.h"
 #include "tests/unit/postinstall/fixture.h"
@@ -27,8 +28,9 @@ static void assert_upgrade(struct fake_agent fake, enum rf_code code, const char
     assert_null(*fake.answers);
     rf_autojson json_t *list = rf_snapshot_list(domain, NULL);
     assert_int_equal(json_array_size(list), snapshots);
-    if (snapshots)
-        rf_snapshot_delete(domain, rf_json_string(json_array_get(list, 0), "name"), NULL);
+    assert_null(rf_operation_load(fixture.root, "box"));
+    for (size_t i = 0; i < json_array_size(list); i++)
+        rf_snapshot_delete(domain, rf_json_string(json_array_get(list, i), "name"), NULL);
     virDomainUndefine(domain);
     virDomainFree(domain);
     rf_agent_free(&fake.agent);
@@ -44,9 +46,9 @@ static void a_good_upgrade_keeps_its_snapshot(void **state)
 static void a_failed_installation_or_probe_is_rolled_back(void **state)
 {
     (void)state;
-    assert_upgrade(FAKE(READY, EXITS("2"), PONG), RF_FAILED, "-upgrade and is healthy", 1);
-    assert_upgrade(FAKE(READY, EXITS("0"), EXITS("0"), "", PONG), RF_FAILED, "is healthy: probe \"guest agent\"", 1);
-    assert_upgrade(FAKE(READY, EXITS("2"), ""), RF_FAILED, "but is unhealthy", 1);
+    assert_upgrade(FAKE(READY, EXITS("2"), PONG), RF_FAILED, "-upgrade and is healthy", 2);
+    assert_upgrade(FAKE(READY, EXITS("0"), EXITS("0"), "", PONG), RF_FAILED, "is healthy: probe \"guest agent\"", 2);
+    assert_upgrade(FAKE(READY, EXITS("2"), ""), RF_FAILED, "but is unhealthy", 2);
 }
 
 static void an_unhealthy_guest_is_left_alone(void **state)

@@ -80,7 +80,8 @@ static void a_copy_stays_while_it_may_be_the_only_one(void **state)
         {WEB, NULL, true},
         {WEB, "{'node': 'n2'}", true}, /* it has no disk here */
         {PLAIN, "{'node': 'n1', 'lost': true}", true},
-        {PLAIN, "{'node': 'n1', 'standby': 'n2'}", false},
+        {PLAIN, "{'node': 'n1', 'standby': 'n2'}", true}, /* until its host, which may be down, releases it */
+        {PLAIN, "{'node': 'n1'}", false},
         {"", "{'node': 'n1'}", false},
         {"{name: web, recipe: plain, replicate: {to: n3}}", "{'node': 'n1'}", false},
     };
