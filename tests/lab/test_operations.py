@@ -145,7 +145,7 @@ def test_a_lost_host_gives_its_newest_backup_and_its_newer_copy_is_kept(model):
     time.sleep(1)  # backups and copies are dated in whole seconds
     version(model, 3)
     do(model, "replicate")
-    model.lose_host(random.Random(2))
+    model.lose_host(random.Random(2), discard=True)
     assert model.disks == backed_up and model.left_behind
 
 

@@ -240,7 +240,7 @@ class Model(Data):
         self.disks, self.copy, self.standby, self.snapshots = self.copy, None, None, {}
         return True
 
-    def lose_host(self, random):
+    def lose_host(self, random, discard=False):
         """The host is removed for good as the manual says, the guest returns, and a new member joins."""
         if not self.backups:
             return False
@@ -250,7 +250,7 @@ class Model(Data):
         richtfest(survivor, f"cluster remove {lost.name} --abandon-guests")
         self.site.publish(survivor, check=False)  # fails for the lost guest
         self.sync()
-        self.recover(random)
+        self.recover(discard or random.random() < 0.5)
         self.snapshots = {}
         self.site.join()
         self.command("replicate", random)
@@ -260,13 +260,13 @@ class Model(Data):
             node.run("sh", "-c", f"rm -f {POOL}/box.before-copy-*")
         return True
 
-    def recover(self, random):
+    def recover(self, discard):
         newest, self.left_behind = list(self.backups.values())[-1], None
         done = self.host.run("richtfest", "backup", "restore", "box", check=False)
         assert not done.returncode or (self.copy and "--discard-newer" in done.stdout), done.stdout
         assert done.returncode or not self.copy or not self.copy_is_newest or self.copy == newest, \
             "the backup was restored although the copy is newer"
-        if done.returncode and random.random() < 0.5:
+        if done.returncode and not discard:
             richtfest(self.standby, "guest failover box")
             newest = self.copy
         elif done.returncode:
