@@ -95,7 +95,7 @@ class Data:
         paths = list(node.path(POOL).glob(f"box.before-{prefix}*"))
         for disk in (0, 1):
             names = [f"{POOL}/{path.name}" for path in paths if path.name.endswith(".disk2.qcow2") == bool(disk)]
-            assert any(holds(node, name, disk, content) for name in names), f"disk {disk + 1} is not kept on {node.name}"
+            assert any(holds(node, name, disk, content) for name in names), f"{node.name} kept no disk {disk + 1}"
         for path in paths:
             os.unlink(path)
 
