@@ -36,6 +36,16 @@ def check_guest(node):
     assert [(guest["name"], guest["healthy"]) for guest in status["guests"]["guests"]] == [(drill.GUEST, True)]
 
 
+def check_start_hook(node):
+    """Containers have no AppArmor, which could keep libvirt from running the hook's program."""
+    record = "/var/lib/richtfest/operations/probe.json"
+    domain = ("<domain type='qemu'><name>probe</name><memory>16384</memory><os><type>hvm</type></os>"
+              "<metadata><r:guest xmlns:r='urn:richtfest:guest:1'/></metadata></domain>")
+    node.sudo(f"install -D /dev/null {record}")
+    done = node.sudo("sh -c 'cat >/run/probe.xml; virsh create /run/probe.xml'", input=domain, check=False)
+    assert "richtfest guest abandon probe" in done.stderr
+
+
 def test_from_blank_disks_to_a_healthy_guest(lab, built_iso, program, site, key, shipped_profile):
     text = profile.for_lab(shipped_profile, key, site.url("/report")).remove("guests")
     profile.shrink(text, cores=host.nesting_cores(), memory=drill.MEMORY)
@@ -45,3 +55,4 @@ def test_from_blank_disks_to_a_healthy_guest(lab, built_iso, program, site, key,
     node = small.up_to_the_node(lab, lab.start(spec), site, key)
     check_node(node, site)
     check_guest(node)
+    check_start_hook(node)
