@@ -151,7 +151,7 @@ char *rf_definition_snapshots(const json_t *definition, bool automatic)
         rf_autoxml xmlDoc *document = xml ? rf_xml_parse("snapshot", xml, NULL) : NULL;
         rf_autofree char *name =
             document ? (char *)xmlNodeGetContent(rf_xml_child(rf_xml_root(document), "name")) : NULL;
-        if (name && (automatic || strncmp(name, RF_SNAPSHOT_PREFIX, strlen(RF_SNAPSHOT_PREFIX)) != 0))
+        if (name && (automatic || !rf_snapshot_is_expendable(name)))
             rf_append(&names, "%s%s", names ? ", " : "", name);
     }
     return names;

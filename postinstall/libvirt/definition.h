@@ -30,8 +30,8 @@ bool rf_definition_has_uuid(rf_libvirt *libvirt, const char *name, const char *u
 /* Where the definition's domain has its UEFI variables and TPM on this node. `definition` may be NULL. */
 struct rf_firmware rf_definition_firmware(const char *root, const json_t *definition);
 
-/* The snapshots' names, separated by commas, or NULL; those that Richtfest took only if `automatic`. The caller frees
- * the text. */
+/* The snapshots' names, separated by commas, or NULL; the expendable ones only if `automatic`. The caller frees the
+ * text. */
 char *rf_definition_snapshots(const json_t *definition, bool automatic);
 
 /* Stores the record of a guest, which may be running, in `directory`. Leaves unchanged files untouched. */

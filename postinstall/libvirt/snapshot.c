@@ -133,6 +133,11 @@ bool rf_snapshot_is_before(const char *name, const char *what)
            strcmp(name + strlen(name) - strlen(suffix), suffix) == 0;
 }
 
+bool rf_snapshot_is_expendable(const char *name)
+{
+    return is_automatic(name) && !rf_snapshot_is_before(name, UNDO);
+}
+
 /* Repeating a rollback must return to the same snapshot, not undo the first. */
 static const char *default_of(const json_t *list)
 {
@@ -227,7 +232,7 @@ static int prune(struct rf_step_env *env, virDomainPtr domain, rf_error **err)
     size_t own = 0;
     for (size_t i = json_array_size(list); i-- > 0;) {
         const char *name = rf_json_string(json_array_get(list, i), "name");
-        if (!is_automatic(name) || rf_snapshot_is_before(name, UNDO) || ++own <= RF_SNAPSHOTS_KEPT)
+        if (!rf_snapshot_is_expendable(name) || ++own <= RF_SNAPSHOTS_KEPT)
             continue;
         if (rf_snapshot_delete(domain, name, err) < 0)
             return -1;

@@ -44,6 +44,9 @@ int rf_snapshot_undo(const rf_node_model *model, virDomainPtr domain, char **ret
 /* Whether the snapshot was taken automatically before a change of this kind. Pure. */
 bool rf_snapshot_is_before(const char *name, const char *what);
 
+/* Whether it may be discarded without asking: it is automatic, and does not undo a rollback. Pure. */
+bool rf_snapshot_is_expendable(const char *name);
+
 /* Whether the guest has an automatic snapshot that is older than RF_SNAPSHOT_DAYS. */
 bool rf_snapshot_any_expired(const struct rf_node_guest *guest, int64_t now);
 

@@ -22,7 +22,7 @@ struct rf_move_subject {
     bool data_disks, tpm;
     bool old_target;       /* it runs a release that moves only a boot disk and UEFI variables */
     bool standby;          /* the target has a recent copy from replication */
-    const char *snapshots; /* the names of those that an administrator took, or NULL */
+    const char *snapshots; /* the names of the administrator's and of those that undo a rollback, or NULL */
 };
 
 /* Refuses (RF_BAD_MACHINE) a guest that is not placed or is moving already, and a target that cannot take guests. */

@@ -110,6 +110,10 @@ def test_every_rollback_can_be_undone(model):
     present, (name,) = version(model, 2), model.snapshots
     outputs = [richtfest(model.host, f"guest rollback box {name}") for _ in range(5)]
     model.host.run("richtfest", *outputs[0].split("'")[1].split()[1:])
+    richtfest(model.host, f"guest snapshot --delete box {name}")
+    model.snapshots = {}
+    do(model, "start")
+    assert "--drop-snapshots" in refused(model.host, f"richtfest guest move box {model.standby.name}")
     assert model.disks == present
 
 
