@@ -208,14 +208,12 @@ def test_a_killed_restore_leaves_the_disk(node):
     holder = node.spawn("flock", "/run/richtfest/lock", "sh", "-c", "echo held; cat")  # keeps it from swapping disks
     holder.stdout.readline()
     command = node.spawn("richtfest", "backup", "restore", "box")
-    record = node.path(f"{POOL}/backup/box.resume")
-    wait_for(record.exists, "the new image")
+    wait_for(node.path(f"{POOL}/backup/box.partial").exists, "the new image")
     send(command, signal.SIGKILL)
     command.communicate()
     holder.communicate()
     wait_for(lambda: "failure" in node.record("backup-restore.box"), "the cleanup")
-    os.utime(record, (0, 0))
-    node.backup("due", check=False)
+    node.run("richtfest", "guest", "abandon", "box")
     assert_clean(node)
     node.run("qemu-img", "compare", DISK, "/tmp/expected")
 

@@ -164,7 +164,7 @@ def test_the_guest_pauses_while_the_repository_is_unreachable(node):
     node.link.rate = MIB
     node.virsh("undefine", "--snapshots-metadata", "box")
     node.run("rm", DISK, DATA)
-    node.path(f"{STATE}/guests/box/restore").write_text(node.snapshot)  # as the installer leaves it
+    node.path(f"{STATE}/guests/box/restore").write_text(node.snapshot)  # as release 0.2.0's installer leaves it
     node.run("richtfest", "apply", "--node", RICHTFEST_KILL_AT="live-restore/box:before", check=False)
     node.stop_server()
     node.richtfest("apply", "--node")
@@ -217,13 +217,13 @@ def test_a_lost_segment_is_named_and_only_an_admin_gives_it_up(node):
 
 
 def test_a_complete_restore_resumes(node):
-    record = node.path(f"{POOL}/backup/box.resume")
+    record = node.path(f"{STATE}/operations/box.json")
     node.link.rate = 16 * MIB
     command = node.spawn("richtfest", "backup", "restore", "box", "--at", node.snapshot)
-    wait_for(record.exists, "the first record")
+    wait_for(lambda: record.exists() and "next" in json.loads(record.read_text()), "the first checkpoint")
     send(command, signal.SIGKILL)
     command.communicate()
-    kept = min(int(record.read_text().split()[1]) * 4 * MIB, SIZE)
+    kept = min(json.loads(record.read_text())["next"] * 4 * MIB, SIZE)
     node.link.rate = node.link.sent = 0
     assert "resuming after" in node.richtfest("backup", "restore", "box", "--at", node.snapshot)
     assert node.link.sent < SIZE - kept / 2
