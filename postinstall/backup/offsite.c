@@ -281,7 +281,7 @@ static int maintain(struct offsite *self, json_t *details, rf_error **err)
     return 0;
 }
 
-int rf_offsite_update(struct rf_backup *backup, bool accept_loss, json_t *details, rf_error **err)
+int rf_offsite_update(struct rf_backup *backup, bool accept_loss, bool check, json_t *details, rf_error **err)
 {
     const rf_node_model *model = backup->model;
     const char *repository = model->profile->backup.copy.repository;
@@ -297,7 +297,7 @@ int rf_offsite_update(struct rf_backup *backup, bool accept_loss, json_t *detail
     const int copied = copy_absent(&self, accept_loss, err);
     json_object_update_new(details, json_pack("{s:s,s:i}", "repository", repository, "copied", copied));
     /* The packs that a failed run has uploaded are in no record, so their loss would go unnoticed. */
-    const bool suspect = json_object_get(record, "failure");
+    const bool suspect = check || json_object_get(record, "failure");
     if (copied < 0 || rf_offsite_data_verify(backup, self.restic, self.findings, suspect, err) < 0)
         return -1;
     if (json_object_get(self.findings, "lost"))

@@ -17,8 +17,9 @@ int rf_offsite_check_distinct(struct rf_backup *backup, const rf_restic *copy, r
 
 /* Copies this node's new backups, and the backups and data that the copy has lost. Fails while it lacks any that the
  * first repository cannot supply; `accept_loss` gives such backups up. Once a day it also applies `backup.keep`, and
- * once a week it reads a part of the data. Sets "repository", "copied", "pruned" and "checked" in `details`. */
-int rf_offsite_update(struct rf_backup *backup, bool accept_loss, json_t *details, rf_error **err);
+ * once a week it reads a part of the data. Sets "repository", "copied", "pruned" and "checked" in `details`. With
+ * `check`, it checks the structure even if no file has vanished. */
+int rf_offsite_update(struct rf_backup *backup, bool accept_loss, bool check, json_t *details, rf_error **err);
 
 /* Whether a backup has ended since the last copy began, and that copy did not fail. */
 bool rf_offsite_behind(const rf_node_model *model);

@@ -120,6 +120,14 @@ def test_a_corrupt_pack_is_reported_until_it_is_replaced(node):
     assert_restores(node, saved, 5)
 
 
+def test_a_copy_by_hand_finds_a_truncated_pack(node):
+    saved = copy_backups(node, 6)
+    pack = max(packs(node), key=lambda pack: pack.stat().st_size)
+    pack.write_bytes(pack.read_bytes()[:1000])
+    assert "lacks data" in node.backup("copy").stdout
+    assert_restores(node, saved, 6)
+
+
 def test_an_append_only_copy_is_repaired_once_its_index_is(node):
     node.serve()
     saved = copy_backups(node, 4, prune="elsewhere")

@@ -4,6 +4,7 @@
 #include "base/core/paths.h"
 #include "installer/cli/node/backup_command.h"
 #include "installer/jobs/backups.h"
+#include "installer/run/actor.h"
 #include "installer/system/identity.h"
 #include "postinstall/backup/maintain.h"
 #include "postinstall/backup/offsite.h"
@@ -49,7 +50,9 @@ static int work_copy(struct rf_backup *backup, const struct rf_node_guest *guest
                      rf_error **err)
 {
     (void)guest;
-    return rf_offsite_update(backup, ((const struct options *)data)->accept_loss, details, err);
+    rf_autofree char *unit = rf_actor_unit();
+    const bool by_hand = strcmp(unit, RF_OFFSITE_UNIT) != 0;
+    return rf_offsite_update(backup, ((const struct options *)data)->accept_loss, by_hand, details, err);
 }
 
 static int work_prune(struct rf_backup *backup, const struct rf_node_guest *guest, const void *data, json_t *details,
