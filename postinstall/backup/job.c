@@ -193,6 +193,9 @@ static void recover(struct rf_backup *backup, struct rf_job job)
         return;
     if (kinds[job.kind].recover)
         kinds[job.kind].recover(job.guest, &error);
+    /* Other members cannot tell for half an hour that its lock in the repository is stale. */
+    if (!backup->model->profile->backup.read_only && rf_backup_prepare(backup, NULL) == 0)
+        rf_restic_unlock(backup->restic);
     rf_autofree char *left = rf_error_text(error);
     rf_autofree char *message =
         rf_format("interrupted by a signal or a restart of the node%s%s", left ? "; " : "", left ? left : "");

@@ -15,14 +15,27 @@
 #include <sys/stat.h>
 #include <time.h>
 
-enum { CHECK_PARTS = 12, WEEK = 7 * 24 * 3600 };
+#define LOCK_WAIT "--retry-lock=1m"
 
-/* These commands need the repository to themselves, which the lock of a killed backup would prevent. */
+enum { LOCK_ATTEMPTS = 120, CHECK_PARTS = 12, WEEK = 7 * 24 * 3600 };
+
+/* These commands need the repository to themselves. restic would wait for the lock of a dead node for ever, because
+ * only `unlock` removes it, once it is half an hour old. */
 static int run_exclusive(struct rf_backup *backup, const char *const *arguments, rf_error **err)
 {
-    if (!backup->model->profile->backup.read_only && rf_restic_run(backup->restic, RF_ARGV("unlock"), NULL, err) < 0)
-        return -1;
-    return rf_restic_run(backup->restic, arguments, NULL, err);
+    for (unsigned attempt = 1;; attempt++) {
+        rf_autochild struct rf_child child = {0};
+        if ((!backup->model->profile->backup.read_only &&
+             rf_restic_run(backup->restic, RF_ARGV("unlock"), NULL, err) < 0) ||
+            rf_restic_start(backup->restic, arguments, NULL, false, &child, err) < 0)
+            return -1;
+        rf_child_wait(&child, -1);
+        if (child.status != RF_RESTIC_LOCKED || attempt == LOCK_ATTEMPTS)
+            return rf_restic_finish(backup->restic, &child, err);
+        if (attempt == 1)
+            rf_step_note(backup->env,
+                         "waiting up to two hours for the repository, which another backup job has locked");
+    }
 }
 
 static void add_expired(const struct rf_backup *backup, const struct rf_node_guest *guest, json_t *all)
@@ -37,7 +50,7 @@ static void add_expired(const struct rf_backup *backup, const struct rf_node_gue
 static int forget(struct rf_backup *backup, const json_t *expired, rf_error **err)
 {
     rf_autoargv struct rf_argv argv = {0};
-    rf_argv_list(&argv, RF_ARGV("forget", "--quiet", RF_RESTIC_WAIT));
+    rf_argv_list(&argv, RF_ARGV("forget", "--quiet", LOCK_WAIT));
     for (size_t i = 0; i < json_array_size(expired); i++)
         rf_argv_add(&argv, rf_json_string(json_array_get(expired, i), "id"));
     rf_argv_add(&argv, NULL);
@@ -99,8 +112,7 @@ int rf_backup_prune(struct rf_backup *backup, bool scheduled, json_t *details, r
     const char *unfinished = unfinished_guest(backup);
     if (unfinished)
         return json_object_set_new(details, "waiting_for", json_string(unfinished));
-    return run_exclusive(backup, RF_ARGV("prune", "--quiet", RF_RESTIC_WAIT), err) < 0 ? -1
-                                                                                       : rf_remove_file(pending, err);
+    return run_exclusive(backup, RF_ARGV("prune", "--quiet", LOCK_WAIT), err) < 0 ? -1 : rf_remove_file(pending, err);
 }
 
 static int refuse_loss(const rf_node_model *model, rf_error **err)
@@ -124,7 +136,7 @@ int rf_backup_check(struct rf_backup *backup, bool all, bool accept_loss, json_t
     json_object_set_new(details, "part", json_string(part));
     if (rf_backup_open(backup, RF_BACKUP_READ, err) < 0 ||
         (accept_loss && rf_survey_accept_loss(backup->model, err) < 0) ||
-        run_exclusive(backup, RF_ARGV("check", "--quiet", RF_RESTIC_WAIT, "--read-data-subset", part), err) < 0)
+        run_exclusive(backup, RF_ARGV("check", "--quiet", LOCK_WAIT, "--read-data-subset", part), err) < 0)
         return -1;
     return refuse_loss(backup->model, err);
 }
