@@ -11,6 +11,7 @@
 #include "postinstall/health/condition_record.h"
 #include "postinstall/health/login_look.h"
 #include "postinstall/health/outage.h"
+#include "postinstall/libvirt/export_pause.h"
 #include "postinstall/monitor/load.h"
 #include "postinstall/network/renewal.h"
 #include "postinstall/office/enforce.h"
@@ -93,6 +94,7 @@ int rf_watch_guests(rf_error **err)
     const int alone = quiet(err);
     if (alone < 0 || rf_on_node_open_partly(&node, err) < 0)
         return -1;
+    rf_export_recover(node.model);
     rf_autojson json_t *news = NULL;
     const int judged = rf_watch_judge(node.model, alone, &news, err);
     if (judged <= 0)

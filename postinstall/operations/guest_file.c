@@ -12,10 +12,10 @@
 #include "postinstall/ha/release.h"
 #include "postinstall/health/condition_record.h"
 #include "postinstall/libvirt/agent_libvirt.h"
-#include "postinstall/libvirt/clone.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/domain_xml.h"
+#include "postinstall/libvirt/export_pause.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/pool.h"
@@ -171,13 +171,12 @@ static void export_clear(struct export *export)
     free(export->disks);
 }
 
-static int clone_running(const rf_node_model *model, virDomainPtr domain, const json_t *disks, struct export *export,
+static int clone_running(const rf_node_model *model, const char *name, const json_t *disks, struct export *export,
                          rf_error **err)
 {
-    rf_autofree char *pool = rf_node_path(model, "%s", RF_POOL_DIR);
     rf_autofree int *clones = rf_alloc(export->count * sizeof(*clones));
-    rf_autoagent rf_agent *agent = rf_agent_libvirt(model->libvirt, virDomainGetName(domain));
-    const int result = rf_domain_clone_disks(domain, agent, disks, pool, clones, err);
+    memset(clones, -1, export->count * sizeof(*clones));
+    const int result = rf_export_clone(model, name, disks, clones, err);
     for (size_t i = 0; i < export->count; i++) {
         export->disks[i].clone = clones[i];
         free(export->disks[i].from);
@@ -316,7 +315,7 @@ int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *n
         rf_guest_claim(model, name, RF_OP_START, &no_start, err) < 0)
         return -1;
     const int active = rf_domain_active(domain, err);
-    if (active < 0 || (active && clone_running(model, domain, disks, &export, err) < 0))
+    if (active < 0 || (active && clone_running(model, name, disks, &export, err) < 0))
         return -1;
     if (active) /* the disks of a guest that is off are read in place */
         rf_lock_release(&no_start);
