@@ -279,8 +279,8 @@ static bool keeps(struct rule *rule, time_t when, bool oldest)
 /* One side of a fork, among the backups of a lineage. */
 struct history {
     time_t epoch;
-    time_t end; /* the next epoch; 0 for the present history */
-    bool seen;
+    time_t end;   /* the next epoch; 0 for the present history */
+    bool seen[2]; /* a backup from before its end, and an abandoned one */
 };
 
 struct histories {
@@ -314,11 +314,13 @@ static struct history *history_of(struct histories *all, const json_t *managed, 
     return history;
 }
 
-/* The last backup before a failover may be the only trace of writes that the copy lacked. Call it newest first. */
+/* The last backup before a failover may be the only trace of writes that the copy lacked, and so may the last
+ * one after it. Call it newest first. */
 static bool ends_history(struct history *history, const json_t *snapshot, time_t latest)
 {
-    const bool last = !history->seen;
-    history->seen = true;
+    bool *seen = &history->seen[rf_version_abandoned(rf_version_of(snapshot), history->end)];
+    const bool last = !*seen;
+    *seen = true;
     return last && (!history->end || latest - MAX(history->end, time_of(snapshot)) < FORK_KEPT_SECONDS);
 }
 

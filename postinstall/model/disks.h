@@ -33,6 +33,9 @@ struct rf_guest_disks rf_replica_disks(const char *root, const struct rf_replica
 void rf_guest_disks_clear(struct rf_guest_disks *disks);
 #define rf_autodisks RF_CLEANUP(rf_guest_disks_clear)
 
+/* Fails unless the image file of each of those disks exists. */
+int rf_node_require_images(const rf_node_model *model, const char *name, rf_error **err);
+
 /* rf_node_image_path for a caller without a model. The caller frees it. */
 char *rf_image_path(const char *root, const char *name, size_t index);
 

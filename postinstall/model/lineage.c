@@ -72,12 +72,20 @@ int rf_lineage_ensure(const struct rf_node_guest *guest, struct rf_lineage *ret_
     return rf_lineage_save(ret_lineage, guest->asked->name, path, err);
 }
 
+struct rf_lineage rf_lineage_of_export(const struct rf_node_guest *guest, const char *source)
+{
+    rf_autofree char *path = source ? rf_path_beside(source, RF_LINEAGE_FILE) : NULL;
+    struct rf_lineage lineage = {.inherits = false};
+    if (path)
+        load(path, guest->asked->name, &lineage);
+    return lineage;
+}
+
 int rf_lineage_begin(const struct rf_node_guest *guest, const char *source, rf_error **err)
 {
-    rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE),
-                     *exported = source ? rf_path_beside(source, RF_LINEAGE_FILE) : NULL;
-    struct rf_lineage lineage = {.inherits = false};
-    if (!exported || !load(exported, guest->asked->name, &lineage))
+    rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE);
+    struct rf_lineage lineage = rf_lineage_of_export(guest, source);
+    if (!*lineage.id)
         rf_uuid_random(lineage.id);
     return rf_lineage_save(&lineage, guest->asked->name, path, err);
 }

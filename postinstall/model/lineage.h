@@ -35,6 +35,9 @@ struct rf_lineage rf_lineage_of(const struct rf_node_guest *guest);
 /* The same, after recording one for a guest that has none. */
 int rf_lineage_ensure(const struct rf_node_guest *guest, struct rf_lineage *ret_lineage, rf_error **err);
 
+/* The lineage that is recorded for this guest beside the exported disk `source`; without an id if there is none. */
+struct rf_lineage rf_lineage_of_export(const struct rf_node_guest *guest, const char *source);
+
 /* Records the lineage of a new disk: that of the export `source` if it has one for this guest, else a new one.
  * `source` may be NULL. */
 int rf_lineage_begin(const struct rf_node_guest *guest, const char *source, rf_error **err);

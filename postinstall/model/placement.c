@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/model/placement.h"
 
+#include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/model/disks.h"
 
 #include <string.h>
 
@@ -45,6 +47,12 @@ const char *rf_placement_name(enum rf_placement placement)
     return names[placement];
 }
 
+static bool has_disk(const rf_cluster *cluster, const char *name)
+{
+    rf_autofree char *disk = rf_image_path(cluster->root, name, 0);
+    return rf_exists(disk);
+}
+
 static char *reason(const rf_cluster *cluster, const char *name, const char *host)
 {
     switch (classify(cluster, name, host)) {
@@ -69,6 +77,10 @@ static char *reason(const rf_cluster *cluster, const char *name, const char *hos
                          "other nodes are off, run `richtfest cluster confirm`",
                          name);
     case RF_GUEST_LOST:
+        if (has_disk(cluster, name))
+            return rf_format(
+                "%s has its disks again, but the cluster has not recorded that yet; run `richtfest cluster sync`",
+                name);
         if (json_object_get(rf_cluster_guest(cluster, name), "standby"))
             return rf_format("%s has no disk on this node; run `richtfest guest failover %s` on the node that has its "
                              "copy, or restore its backup with `richtfest backup restore %s`",

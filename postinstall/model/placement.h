@@ -20,10 +20,10 @@ enum rf_placement rf_placement_of(const rf_node_model *model, const char *name);
 /* "here", "elsewhere", "moving", "ha", "unconfirmed" or "lost". */
 const char *rf_placement_name(enum rf_placement placement);
 
-/* Why this node does not run the guest, and the remedy. NULL for RF_GUEST_HERE; the caller frees it. Pure. */
+/* Why this node does not run the guest, and the remedy. NULL for RF_GUEST_HERE; the caller frees it. */
 char *rf_placement_reason(const rf_node_model *model, const char *name);
 
-/* Fails with that reason if the guest's placement is in `refused`, a set of RF_PLACEMENT bits. Pure. */
+/* Fails with that reason if the guest's placement is in `refused`, a set of RF_PLACEMENT bits. */
 #define RF_PLACEMENT(placement) (1U << (placement))
 #define RF_PLACEMENT_AWAY (RF_PLACEMENT(RF_GUEST_ELSEWHERE) | RF_PLACEMENT(RF_GUEST_MOVING))
 #define RF_PLACEMENT_UNSURE (RF_PLACEMENT_AWAY | RF_PLACEMENT(RF_GUEST_UNCONFIRMED))

@@ -105,6 +105,8 @@ static int draft(struct rf_move *move, rf_error **err)
         refuse_stray_disks(move, rf_guest_disk_count(guest), err) < 0)
         return -1;
     const bool settled = rf_guest_settled(guest);
+    if (settled && rf_guest_placement(guest) != RF_GUEST_HA && rf_node_require_images(move->model, move->name, err) < 0)
+        return -1;
     rf_autojson json_t *definition = settled ? rf_definition_read(move->model->libvirt, move->name, err) : NULL;
     if ((settled && !definition) || rf_domain_status(move->model->libvirt, move->name, &status, err) < 0)
         return -1;

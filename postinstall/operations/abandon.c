@@ -8,6 +8,7 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/move/failure.h"
+#include "postinstall/move/job.h"
 #include "postinstall/operations/guest_file.h"
 
 #include <string.h>
@@ -31,9 +32,11 @@ static char *describe(const rf_node_model *model, const char *name, const json_t
         rf_append(
             &text,
             "only some of its disks may have been rolled back; a rollback to any snapshot makes them consistent\n");
-    else if (operation == RF_OP_UPGRADE)
+    if (operation == RF_OP_ROLLBACK && rf_json_string(record, "undo"))
+        rf_append(&text, "the state before it is in snapshot %s\n", rf_json_string(record, "undo"));
+    if (operation == RF_OP_UPGRADE)
         rf_append(&text, "its probes have not judged the upgrade; check the guest with 'richtfest status'\n");
-    else
+    else if (operation != RF_OP_ROLLBACK)
         describe_disks(model, name, &text);
     return text;
 }
@@ -44,6 +47,12 @@ char *rf_guest_abandon(const rf_node_model *model, const char *name, rf_error **
     rf_autojson json_t *record = possible ? rf_operation_load(model->root, name) : NULL;
     if (!record && !rf_node_guest_named(model, name)) {
         rf_fail(err, RF_FAILED, "the node's profile has no guest '%s'; 'richtfest guest list' lists the guests", name);
+        return NULL;
+    }
+    if (possible && rf_move_has_journal(&(struct rf_move){.model = model, .name = name}, RF_MOVE_SOURCE)) {
+        rf_fail(err, RF_FAILED,
+                "the interrupted move of %s cannot be abandoned; 'richtfest cluster sync' completes or undoes it",
+                name);
         return NULL;
     }
     rf_autofree char *failure = rf_move_failure(model, name, time(NULL)), *live = rf_restoring_snapshot(model, name);

@@ -17,10 +17,12 @@
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/genid.h"
+#include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/platform.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/capacity.h"
 #include "postinstall/model/newest.h"
+#include "postinstall/model/placement.h"
 #include "postinstall/move/job.h"
 #include "postinstall/operations/rollback.h"
 #include "postinstall/replication/copy.h"
@@ -106,8 +108,9 @@ static int check_placement(const struct rf_node_guest *guest, const json_t *answ
                        name, name);
     if (host && rf_rpc_result(answers, host) && !json_object_get(entry, "lost"))
         return rf_fail(err, RF_BAD_MACHINE,
-                       "%s, the host of %s, is running; 'richtfest guest move %s %s --offline' loses no writes", host,
-                       name, name, self);
+                       "%s, the host of %s, is running; 'richtfest guest move %s %s --offline' loses no writes; if the "
+                       "disks there are lost, first run 'richtfest guest delete %s --with-its-disk' on %s",
+                       host, name, name, self, name, host);
     return 0;
 }
 
@@ -304,6 +307,22 @@ static void failover_clear(struct failover *failover)
     xmlFreeDoc(failover->domain);
 }
 
+/* Interrupted after the copy has become the disks. A restore or import would have left the guest undefined. */
+static bool lacks_only_start(const struct rf_node_guest *guest)
+{
+    rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, 0);
+    struct rf_domain_status status;
+    return rf_guest_placement(guest) == RF_GUEST_LOST && rf_exists(disk) && rf_lineage_of(guest).fork.from &&
+           rf_domain_status(guest->node->libvirt, guest->asked->name, &status, NULL) == 0 && status.defined;
+}
+
+static json_t *finish(const struct rf_node_guest *guest, struct rf_step_env *env, rf_error **err)
+{
+    struct failover failover = {guest, guest->node, .name = guest->asked->name};
+    return start(&failover, env, err) < 0 ? NULL
+                                          : json_pack("{s:I}", "time", (json_int_t)rf_lineage_of(guest).fork.from);
+}
+
 json_t *rf_failover(const struct rf_node_guest *guest, struct rf_step_env *env,
                     const struct rf_failover_options *options, rf_error **err)
 {
@@ -318,6 +337,8 @@ json_t *rf_failover(const struct rf_node_guest *guest, struct rf_step_env *env,
         rf_fail(err, RF_BAD_MACHINE, "%s has arrived here by a move, so its disks are newer than the copy", name);
         return NULL;
     }
+    if (lacks_only_start(guest))
+        return finish(guest, env, err);
     rf_autojson json_t *point = rf_copy_point(model, name, err);
     RF_CLEANUP(failover_clear) struct failover failover = {guest, model, name, options, point, .move = &move};
     if (!point || rf_failover_check(guest, point, options, err) < 0 || check_memory(guest, err) < 0 ||

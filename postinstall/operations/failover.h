@@ -18,7 +18,7 @@ int rf_failover_check(const struct rf_node_guest *guest, const json_t *point, co
 
 /* Places the guest here, makes the copy its disks and starts it like a restored guest. Needs no answer from the former
  * host, even if that is the leader. The caller holds the node lock and the guest's claim. Returns the point,
- * which the caller owns. Repeatable until the guest has its disks; from then on `apply` does the rest. */
+ * which the caller owns. Repeatable until the cluster has recorded its disks; then `apply` does the rest. */
 json_t *rf_failover(const struct rf_node_guest *guest, struct rf_step_env *env,
                     const struct rf_failover_options *options, rf_error **err);
 

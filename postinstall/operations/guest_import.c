@@ -178,12 +178,13 @@ static int place_all(const struct rf_node_guest *guest, const struct staged *sta
 }
 
 /* An export may be from before a failover, and must not bring that epoch back. */
-static struct rf_fork fork_for(const struct rf_node_guest *guest, const char *source, const json_t *former)
+static struct rf_fork fork_for(rf_runner *runner, const struct rf_node_guest *guest, const char *source,
+                               const json_t *former)
 {
-    rf_autofree char *exported = rf_path_beside(source, RF_LINEAGE_FILE);
+    const struct rf_lineage exported = rf_lineage_of_export(guest, source);
     const struct rf_fork own = rf_lineage_of(guest).fork, begun = rf_fork_of(former);
-    if (rf_guest_diskless(guest) && rf_exists(exported))
-        return rf_fork_after(MAX(own.epoch, begun.epoch), 0, time(NULL));
+    if (*exported.id && !rf_guest_has_disks_of(runner, guest, exported.id))
+        return rf_fork_after(MAX(MAX(own.epoch, begun.epoch), exported.fork.epoch), 0, time(NULL));
     return own.epoch < begun.epoch ? begun : own;
 }
 
@@ -210,7 +211,7 @@ int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const 
         convert_all(runner, guest, &appliance, &staged, err) < 0)
         return -1;
     rf_autojson json_t *former = rf_operation_load(guest->node->root, guest->asked->name);
-    const struct rf_fork fork = fork_for(guest, files[0], former);
+    const struct rf_fork fork = fork_for(runner, guest, files[0], former);
     if (rf_operation_begin(guest->node, guest->asked->name, RF_OP_IMPORT, rf_fork_json(fork), err) < 0)
         return -1;
     if (make_way(runner, guest, firmware, ret_kept, err) == 0)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/operations/power.h"
 
-#include "base/core/file.h"
 #include "base/core/memory.h"
 #include "postinstall/backup/live.h"
 #include "postinstall/guest/health_step.h"
@@ -10,6 +9,7 @@
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/replicated.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restored.h"
 #include "postinstall/model/revocations.h"
@@ -28,18 +28,6 @@ static int run_step(struct rf_step_env *env, const struct rf_step_ops *ops, cons
     return state == RF_PROBE_TODO ? ops->apply(env, guest, err) : state == RF_PROBE_DONE ? 0 : -1;
 }
 
-static int require_images(const struct rf_node_guest *guest, rf_error **err)
-{
-    for (size_t i = 0; i < rf_guest_disk_count(guest); i++) {
-        rf_autofree char *image = rf_guest_disk_at(guest, i);
-        if (!rf_exists(image))
-            return rf_fail(err, RF_FAILED, "cannot start %s: its disk %s is missing; %s", guest->asked->name, image,
-                           i ? "if it is new in the profile, run 'richtfest apply --node'"
-                             : "restore a backup or import an export");
-    }
-    return 0;
-}
-
 static int may_start(const struct rf_node_guest *guest, rf_error **err)
 {
     const char *name = guest->asked->name;
@@ -50,7 +38,7 @@ static int may_start(const struct rf_node_guest *guest, rf_error **err)
         return 0;
     if (!rf_guest_settled(guest))
         return rf_fail(err, RF_FAILED, "%s is not set up yet; run 'richtfest apply --node' first", name);
-    return require_images(guest, err);
+    return rf_node_require_images(guest->node, name, err) < 0 ? rf_wrap(err, "cannot start %s", name) : 0;
 }
 
 /* A restore or import leaves the guest undefined. An existing definition is left to `apply`, which creates the bridges

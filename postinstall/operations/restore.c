@@ -89,13 +89,14 @@ static const json_t *choose(const struct rf_backup *backup, const struct rf_node
     return chosen;
 }
 
-/* The host of a lost guest may live on and write backups. A node that is being rebuilt may be a mere rehearsal. */
+/* The host of a lost guest may live on and write backups, and its copy may be newer. A node that is being rebuilt may be a mere rehearsal. */
 static struct rf_fork fork_for(const struct rf_backup *backup, const struct rf_node_guest *guest, const json_t *chosen,
                                const json_t *former)
 {
     const struct rf_series series = rf_series_of(backup->model, guest);
     const time_t latest = MAX(rf_series_latest_epoch(&series, backup->snapshots, chosen), rf_fork_of(former).epoch);
-    if (rf_guest_diskless(guest) && !rf_operation_scheduled(former))
+    if (!rf_operation_scheduled(former) &&
+        !rf_guest_has_disks_of(backup->env->runner, guest, rf_json_string(chosen, "lineage")))
         return rf_fork_after(latest, rf_version_of(chosen).time, time(NULL));
     return (struct rf_fork){latest, series.lineage.fork.from};
 }
@@ -118,7 +119,7 @@ static json_t *draft(struct rf_backup *backup, const struct rf_node_guest *guest
     rf_autofree char *what = rf_format("backup %.8s", snapshot);
     const struct rf_supersession supersession = {what, rf_json_string(chosen, "lineage"), rf_version_of(chosen),
                                                  request->discard_newer};
-    if (rf_guest_may_supersede(backup->env, guest, &supersession, err) < 0)
+    if (!rf_operation_scheduled(former) && rf_guest_may_supersede(backup->env, guest, &supersession, err) < 0)
         return NULL;
     rf_autojson json_t *legacy = rf_partial_legacy(guest);
     json_t *record =

@@ -79,8 +79,8 @@ static void tell_clock(const char *name, rf_agent *agent, unsigned patience, cha
     rf_autofree char *text = rf_error_text(why);
     rf_append(words,
               "the guest's clock still shows the time of the snapshot, so logins and certificate checks fail (%s); set "
-              "the clock in the guest, or restart the guest ('sudo virsh shutdown %s', then 'sudo virsh start %s')\n",
-              text, name, name);
+              "the clock in the guest, or run 'sudo richtfest guest reboot %s'\n",
+              text, name);
 }
 
 static bool has_accounts(const struct rf_node_guest *guest)
@@ -259,32 +259,29 @@ char *rf_guest_save_present(const rf_node_model *model, const char *name, rf_err
     return domain && rf_snapshot_undo(model, domain, &undo, err) == 0 ? undo : NULL;
 }
 
-/* Without a name, an unfinished rollback or upgrade says which snapshot is meant. */
-static int choose(const rf_node_model *model, virDomainPtr domain, const char *name, const char *snapshot,
-                  char **ret_chosen, int64_t *ret_taken, rf_error **err)
-{
-    rf_autojson json_t *former = rf_operation_load(model->root, name);
-    return rf_snapshot_choose(domain, snapshot ?: rf_json_string(former, "snapshot"), ret_chosen, ret_taken, err);
-}
-
 int rf_guest_rollback_undoable(const rf_node_model *model, const char *name, const struct rf_rollback_request *request,
                                char **ret_snapshot, char **ret_words, rf_error **err)
 {
     int64_t taken = 0;
     rf_autoerror rf_error *why = NULL;
     rf_autofree char *chosen = NULL, *advice = NULL;
+    rf_autojson json_t *former = rf_operation_load(model->root, name);
+    const char *meant = request->snapshot ?: rf_json_string(former, "snapshot");
     rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
     if (!domain || rf_placement_refuse(model, name, RF_PLACEMENT_UNSURE, err) < 0 ||
-        choose(model, domain, name, request->snapshot, &chosen, &taken, err) < 0)
+        rf_snapshot_choose(domain, meant, &chosen, &taken, err) < 0)
         return -1;
-    rf_autofree char *undo = rf_guest_save_present(model, name, &why);
-    rf_autofree char *age = age_text(time(NULL) - taken), *reason = undo ? NULL : rf_error_text(why);
-    if (!undo && !request->discard_newer)
+    rf_autofree char *saved = rf_guest_save_present(model, name, &why);
+    const char *undo =
+        rf_json_string(former, "undo") ?: saved; /* an interrupted rollback has changed the disks already */
+    rf_autofree char *age = age_text(time(NULL) - taken), *reason = rf_error_text(why);
+    if (!saved && !request->discard_newer)
         return rf_fail(err, RF_FAILED,
                        "%s was not rolled back, because its present state cannot be saved (%s); to give up "
                        "everything since the snapshot, add --" RF_DISCARD_NEWER,
                        name, reason);
-    rf_autojson json_t *record = rf_operation_new(RF_OP_ROLLBACK, json_pack("{s:s}", "snapshot", chosen));
+    rf_autojson json_t *record =
+        rf_operation_new(RF_OP_ROLLBACK, json_pack("{s:s,s:s*}", "snapshot", chosen, "undo", undo));
     if (roll_back(model, name, chosen, request->patience, record, ret_snapshot, &advice, err) < 0)
         return undo ? rf_wrap(err, "the rollback failed, and the state before it is in snapshot %s", undo) : -1;
     *ret_words =

@@ -18,7 +18,7 @@ int rf_guest_rollback(const rf_node_model *model, const char *name, const char *
 char *rf_guest_save_present(const rf_node_model *model, const char *name, rf_error **err);
 
 struct rf_rollback_request {
-    const char *snapshot;
+    const char *snapshot; /* NULL: that of an unfinished rollback or upgrade, or else the newest */
     unsigned patience;
     bool discard_newer; /* go on if the present state cannot be saved */
 };

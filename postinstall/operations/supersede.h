@@ -9,15 +9,16 @@
 
 struct rf_supersession {
     const char *what;          /* the new disks, as in "backup 1a2b3c4d" */
-    const char *lineage;       /* theirs; NULL if it is unknown */
+    const char *lineage;       /* theirs; NULL if they have none yet */
     struct rf_version version; /* theirs; a time of 0 if it is unknown */
     bool discard_newer;
 };
 
-/* Refuses (RF_BAD_MACHINE) if the guest's disks cannot be kept in a readable form, or if it has no disks but a newer
- * copy. With `discard_newer` it prints what is given up instead. Changes nothing. */
+/* Refuses (RF_BAD_MACHINE) if the guest's disks cannot be kept in a readable form, or if a newer copy has what
+ * they lack. With `discard_newer` it prints what is given up instead. Changes nothing. */
 int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *guest,
                            const struct rf_supersession *supersession, rf_error **err);
 
-/* Whether the guest has neither a boot disk nor replicas on this node. */
-bool rf_guest_diskless(const struct rf_node_guest *guest);
+/* Whether all of the guest's disks are on this node and, unless `lineage` is NULL, of that lineage. Only then do they
+ * have everything that a copy or backup of it has. Those of a replicated guest must also open. */
+bool rf_guest_has_disks_of(rf_runner *runner, const struct rf_node_guest *guest, const char *lineage);

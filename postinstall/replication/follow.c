@@ -7,6 +7,7 @@
 #include "postinstall/cluster/update.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/claim.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/replication/copy.h"
@@ -43,8 +44,8 @@ static int schedule(const rf_node_model *model, struct rf_step_env *env, const c
 /* On the guest's own host, the copy is obsolete once the disk that it stands for has arrived. */
 static bool superseded(const struct rf_node_guest *guest, const json_t *point)
 {
-    rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, 0);
-    return rf_exists(disk) && (!point || rf_ha_same(rf_json_string(point, "lineage"), rf_lineage_of(guest).id));
+    return rf_node_require_images(guest->node, guest->asked->name, NULL) == 0 &&
+           (!point || rf_ha_same(rf_json_string(point, "lineage"), rf_lineage_of(guest).id));
 }
 
 bool rf_copy_wanted(const rf_node_model *model, const char *name, const json_t *point)
@@ -56,6 +57,9 @@ bool rf_copy_wanted(const rf_node_model *model, const char *name, const json_t *
     /* Only the host releases its standby. If it is down, the copy is the newest data, whatever the profile says now. */
     const char *self = model->cluster->self->id;
     if (point && rf_ha_same(rf_json_string(entry, "standby"), self) && !rf_ha_same(rf_json_string(entry, "node"), self))
+        return true;
+    if (point && rf_ha_same(rf_json_string(entry, "node"), self) && !json_object_get(entry, "ha") &&
+        rf_node_require_images(model, name, NULL) < 0)
         return true;
     if (!guest || !guest->asked->replicate.to)
         return false;
@@ -120,8 +124,9 @@ static int stop_sending(const rf_node_model *model, struct rf_step_env *env, con
         !rf_ha_same(rf_cluster_placement(cluster, name), cluster->self->id))
         return 0;
     const bool here = rf_placement_of(model, name) == RF_GUEST_HERE;
-    if (rf_placement_of(model, name) == RF_GUEST_LOST ||
-        (here && rf_guest_claim_try(model, name, RF_OP_REPLICATE, &lock, NULL) <= 0))
+    if (rf_placement_of(model, name) != RF_GUEST_HA && rf_node_require_images(model, name, NULL) < 0)
+        return 0; /* the copy has what this node lacks */
+    if (here && rf_guest_claim_try(model, name, RF_OP_REPLICATE, &lock, NULL) <= 0)
         return 0;
     if (here && rf_send_forget(model, env->runner, name, err) < 0)
         return -1;

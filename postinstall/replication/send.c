@@ -89,7 +89,7 @@ static int check_guest(const struct sender *sender, rf_error **err)
         return -1;
     if (!rf_guest_settled(guest))
         return rf_fail(err, RF_FAILED, "%s is not provisioned yet; run 'richtfest apply --node' first", sender->name);
-    if (rf_backup_source_recover(guest, err) < 0)
+    if (rf_node_require_images(guest->node, sender->name, err) < 0 || rf_backup_source_recover(guest, err) < 0)
         return -1;
     if (rf_data_disks_listed(guest, err) < 0 || rf_guest_require_disks(guest, err) < 0)
         return rf_wrap(err, "the copy would leave out a disk");

@@ -6,6 +6,7 @@ import fcntl
 import json
 import os
 import random
+import re
 import shutil
 import time
 
@@ -14,11 +15,11 @@ import pytest
 from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
-from richtfest_lab.nodes.container_node import POOL
+from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import richtfest, state
 from richtfest_lab.operations import walk
 from richtfest_lab.operations.commands import COMMANDS, Command
-from richtfest_lab.operations.data import BLOCKS
+from richtfest_lab.operations.data import BLOCKS, COPY, DISKS, which
 from richtfest_lab.operations.model import Background, Model
 from richtfest_lab.operations.site import ChangingSite
 
@@ -199,6 +200,67 @@ def test_an_unfinished_live_restore_is_replaced_only_with_the_flag(model):
     finally:
         model.host.run("systemctl", "unmask", "--runtime", "richtfest-restore.service")
     assert "cannot be read without backup" in richtfest(model.host, "backup restore box --discard-newer")
+
+
+@pytest.mark.long
+def test_a_host_that_has_lost_a_disk_gives_up_neither_its_copy_nor_its_standby(model):
+    backed_up = version(model, 1)
+    do(model, "backup")
+    time.sleep(1)
+    newest = version(model, 2)
+    do(model, "replicate")
+    model.host.path(DISKS[1]).unlink()
+    profile = model.host.path(f"{STATE}/profile.yaml").read_text()
+    model.host.path("/root/with.yaml").write_text(profile)
+    model.host.path("/root/without.yaml").write_text(re.sub(r", replicate: \{.*?\}", "", profile))
+    assert "is missing" in refused(model.host, f"richtfest guest move box {model.standby.name}")
+    for name in ("without", "with"):
+        refused(model.host, f"richtfest apply /root/{name}.yaml")
+        model.sync()
+        model.sync()
+        which(model.standby, COPY, newest)
+    assert "guest delete box --with-its-disk' here" in refused(model.host, "richtfest backup restore box")
+    richtfest(model.host, "backup restore box --discard-newer")
+    model.disks = backed_up
+    model.define()
+    do(model, "replicate")
+    assert "replication/box/kept" in problems(model.standby)
+    model.take_kept(model.standby, "copy-", newest)
+
+
+@pytest.mark.long
+def test_a_failover_that_was_killed_after_its_disks_can_be_repeated(model):
+    former, standby = model.host, model.standby
+    with model.site.cut_off(former):
+        richtfest(standby, "guest failover box --source-is-off", check=False, RICHTFEST_KILL_AT="failover/disks:after")
+        assert "box runs on" in richtfest(standby, "guest failover box --source-is-off")
+    model.sync()
+    model.sync()
+
+
+@pytest.mark.long
+def test_a_repeated_rollback_names_the_state_before_the_first(model):
+    do(model, "snapshot", "write")
+    (name,) = model.snapshots
+    undo = re.search(r"rollback box (\S+)'", richtfest(model.host, f"guest rollback box {name}"))[1]
+    record = {"format": 1, "operation": "rollback", "snapshot": name, "undo": undo}  # as if killed before its end
+    model.host.path(f"{STATE}/operations").mkdir(exist_ok=True)
+    model.host.path(f"{STATE}/operations/box.json").write_text(json.dumps(record))
+    assert f"rollback box {undo}'" in richtfest(model.host, "guest rollback box")
+    richtfest(model.host, f"guest rollback box {undo}")
+
+
+@pytest.mark.long
+def test_a_guest_that_a_killed_export_has_paused_is_resumed(model):
+    do(model, "start")
+    model.host.path("/srv/export").mkdir(exist_ok=True)
+    job, pid = held(model, "export", "richtfest guest export box /srv/export",
+                    model.host.path("/run/richtfest/guest/box.paused"))
+    model.host.virsh("suspend", "box")  # as the export is about to
+    model.host.run("kill", "-KILL", pid)
+    job.finish()
+    richtfest(model.host, "watch-guests")
+    assert state(model.host) == "running"
 
 
 @pytest.mark.long

@@ -74,6 +74,10 @@ def refused(node, text, *words, code=2):
     assert done.returncode == code and text in done.stdout, done.stdout
 
 
+def lineage_of(node):
+    return json.loads(state_file(node, "lineage.json"))["id"]
+
+
 def state_file(node, name):
     path = node.path(f"{STATE}/guests/box/{name}")
     return path.read_text() if path.exists() else None
@@ -150,7 +154,7 @@ def test_a_guest_fails_over_to_its_last_whole_point_and_moves_back(pair):
     before = source.writes("box")[-1][1]
     sent = replicate(source)
     assert sent["method"] == "increment" and 2 * MIB < sent["bytes"] < 1.2 * sent["changed"] < 3 * MIB
-    after, whole, lineage = source.writes("box")[-1][1], point(standby), state_file(source, "lineage.json")
+    after, whole, lineage = source.writes("box")[-1][1], point(standby), lineage_of(source)
     write(source, "write -P 0x22 1G 2M")
     killed = source.richtfest("guest", "replicate", "box", check=False, RICHTFEST_KILL_AT="replicate/commit:before")
     assert killed.returncode == -signal.SIGKILL and point(standby) == whole
@@ -165,7 +169,7 @@ def test_a_guest_fails_over_to_its_last_whole_point_and_moves_back(pair):
     assert boots == 2 and before < writes <= after + 2
     standby.run("qemu-io", "-r", "-U", "-c", f"read {PATTERN}", "-c", "read -P 0x11 1G 2M", DISK)
     standby.run("qemu-io", "-r", "-U", "-c", f"read {DATA_PATTERN}", DATA_DISK)
-    assert standby.bundle()["leader"] == standby.name and state_file(standby, "lineage.json") == lineage
+    assert standby.bundle()["leader"] == standby.name and lineage_of(standby) == lineage
     assert state_file(standby, "after-restore") == "" and "<genid>" in standby.virsh("dumpxml", "box")
 
     pair.link("uplink", "down")
@@ -416,14 +420,14 @@ def test_a_deleted_guest_returns_from_its_copy(pair):
     source, standby = pair.ends("box")
     mark_ours(source)
     replicate(source)
-    lineage = state_file(source, "lineage.json")
+    lineage = lineage_of(source)
     source.virsh("destroy", "box")
     source.richtfest("guest", "delete", "box", "--with-its-disk")
     pair.sync()
     standby.richtfest("guest", "failover", "box")
     assert wait_for(lambda: standby.writes("box"), "the first write")[0][0] == 2
     pair.sync()
-    assert state_file(source, "lineage.json") == lineage
+    assert lineage_of(source) == lineage
 
 
 @pytest.mark.long
@@ -471,6 +475,7 @@ def test_removing_the_key_removes_the_copy_and_the_bitmap(pair):
     standby.path(PROFILE).write_text(original)
     with edited(pair, REPLICATE, ", backup: true"):
         pair.sync()
+        standby.richtfest("cluster", "sync")  # once the host has released it
         assert os.listdir(standby.path(f"{POOL}/copies")) == [] and bitmaps(source) == []
         assert "standby" not in source.bundle()["guests"]["box"] and "replication" not in status(standby)
     assert f"Replicate box to {standby.name} every 1h" in source.richtfest("plan", PROFILE).stdout

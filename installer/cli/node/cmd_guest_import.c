@@ -6,7 +6,6 @@
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "postinstall/guest/appliance.h"
-#include "postinstall/model/placement.h"
 #include "postinstall/operations/guest_import.h"
 #include "postinstall/operations/supersede.h"
 
@@ -117,15 +116,15 @@ static void tell_hardware(const struct rf_node_guest *guest, const char *const *
         printf("the VM had more memory than the profile gives it; to match, set `memory: %s`\n", memory);
 }
 
-/* A guest that was deleted may start anew under its name. Its copy then stays as that of another disk. */
-static int check_newer(rf_runner *runner, const struct rf_node_guest *guest, const struct options *options,
+/* An export has no date, so any copy may be newer. */
+static int check_newer(rf_runner *runner, const struct rf_node_guest *guest, const char *source, bool discard_newer,
                        rf_error **err)
 {
     rf_autoevents rf_events *events = rf_events_new(NULL);
-    const struct rf_supersession supersession = {"the import", NULL, {0, RF_EPOCH_UNKNOWN}, options->discard_newer};
+    const struct rf_lineage exported = rf_lineage_of_export(guest, source);
+    const struct rf_supersession supersession = {
+        "the import", *exported.id ? exported.id : NULL, {0, RF_EPOCH_UNKNOWN}, discard_newer};
     rf_events_add(events, rf_sink_console(STDERR_FILENO));
-    if (rf_guest_diskless(guest) ? rf_guest_placement(guest) != RF_GUEST_LOST : !options->replace)
-        return 0;
     return rf_guest_may_supersede(&(struct rf_step_env){.runner = runner, .events = events}, guest, &supersession, err);
 }
 
@@ -137,7 +136,7 @@ static int import_guest(const char *name, const char *const *files, const struct
     if (rf_on_node_claim(&node, name, RF_OP_IMPORT, err) < 0)
         return -1;
     const struct rf_node_guest *guest = find_guest(node.model, name, err);
-    if (!guest || check_newer(runner, guest, options, err) < 0)
+    if (!guest || check_newer(runner, guest, files[0], options->discard_newer, err) < 0)
         return -1;
     if (rf_guest_import(runner, guest, files, options->replace ? &kept : NULL, err) < 0)
         return kept ? rf_wrap(err, "%s has no disk now (the previous disk is kept as %s)", name, kept) : -1;

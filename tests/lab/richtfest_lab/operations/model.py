@@ -184,7 +184,8 @@ class Model(Data):
         wait_for(lambda: self.host.run("pgrep", "-f", pattern, check=False).returncode, "the end of the command")
         self.host.virsh("setvcpus", "box", "1", "--config", check=False)  # waits for the domain's job
         if state(self.host) == "paused" and "move" not in self.site.bundle()["guests"]["box"]:
-            self.host.virsh("resume", "box", check=False)
+            richtfest(self.host, "watch-guests")
+            assert state(self.host) == "running", "the killed command has left the guest paused"
 
     def kill(self, random, name=None):
         """Kills a command in the middle, runs the timers, then repeats or abandons it."""
@@ -227,7 +228,7 @@ class Model(Data):
         former, standby = self.host, self.standby
         with self.site.cut_off(former):
             if random.random() < 0.3:
-                point = f"failover/{random.choice(['place', 'define'])}:{random.choice(['before', 'after'])}"
+                point = f"failover/{random.choice(['place', 'define', 'disks'])}:{random.choice(['before', 'after'])}"
                 richtfest(standby, "guest failover box --source-is-off", check=False, RICHTFEST_KILL_AT=point)
             richtfest(standby, "guest failover box --source-is-off")
             if self.backups and random.random() < 0.5:

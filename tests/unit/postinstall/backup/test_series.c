@@ -183,9 +183,10 @@ static void the_last_backup_before_a_failover_stays_for_thirty_days(void **state
     (void)state;
     add_in(snapshots, "earlier", sunday - HOUR, 0);
     add_in(snapshots, "last", sunday, 0);
+    add_in(snapshots, "cut off", sunday + 2 * HOUR, 0);
     add_in(snapshots, "new", sunday + 29 * DAY, sunday + HOUR);
     rf_autojson json_t *first = rf_series_expired(&daily, snapshots);
-    assert_true(rf_snapshot_find(first, "earlier") && !rf_snapshot_find(first, "last"));
+    assert_true(rf_snapshot_find(first, "earlier") && json_array_size(first) == 1);
     add_in(snapshots, "newer", sunday + 31 * DAY, sunday + HOUR);
     rf_autojson json_t *later = rf_series_expired(&daily, snapshots);
     assert_non_null(rf_snapshot_find(later, "last"));

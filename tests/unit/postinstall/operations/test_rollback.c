@@ -113,7 +113,7 @@ static void a_clock_that_can_not_be_set_is_said(void **state)
     guests_clock()->failures = -1;
     rf_autofree char *words = bring_back(&fixture, "dc1", 30);
     assert_non_null(strstr(words, "the guest's clock still shows the time of the snapshot"));
-    assert_non_null(strstr(words, "'sudo virsh shutdown dc1', then 'sudo virsh start dc1'"));
+    assert_non_null(strstr(words, "'sudo richtfest guest reboot dc1'"));
     guests_clock()->failures = 1000;
     rf_autofree char *silent = bring_back(&fixture, "dc1", 0);
     assert_non_null(strstr(silent, "the guest's clock still shows"));
