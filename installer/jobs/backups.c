@@ -37,7 +37,8 @@ static bool has_backup(const rf_node_model *model, const struct rf_node_guest *g
     return json_object_get(record, "success") != NULL;
 }
 
-/* Waiting would delay the other guests' backups. Only a transfer is awaited, because the next one may follow at once. */
+/* Waiting would delay the other guests' backups. Only a transfer is awaited, because the next one may follow at
+ * once. */
 static bool is_claimed(const struct rf_node_guest *guest)
 {
     const char *name = guest->asked->name;

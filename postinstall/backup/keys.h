@@ -26,8 +26,8 @@ int rf_backup_generate_ssh_key(rf_runner *runner, const rf_node_model *model, co
 
 enum rf_quotes { RF_QUOTES_KEEP, RF_QUOTES_REMOVE };
 
-/* Lines of [export] NAME=VALUE as an object that the caller owns. RF_QUOTES_REMOVE reads a quoted value as a shell does,
- * but expands nothing. RF_USAGE for an unknown name; no message quotes a value. */
+/* Lines of [export] NAME=VALUE as an object that the caller owns. RF_QUOTES_REMOVE reads a quoted value as a shell
+ * does, but expands nothing. RF_USAGE for an unknown name; no message quotes a value. */
 json_t *rf_backup_credentials_parse(const char *text, enum rf_quotes quotes, rf_error **err);
 
 /* The stored credentials in the directory `keys`; an empty object if there are none. The caller owns it. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* The images that a restore writes before they become a guest's disks. Its operation record says how far it has come. */
+/* The images that a restore writes before they become a guest's disks. Its operation record says how far it has
+ * come. */
 #pragma once
 
 #include "postinstall/backup/context.h"

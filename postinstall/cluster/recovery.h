@@ -6,7 +6,8 @@
  *   the others    {"mesh_key", "ticket_key"}, beside their ticket
  *
  * In the first bundle, the other members have no keys, as if they were being replaced, and each guest with a backup is
- * lost and has "restore": {"snapshot": ID} or {"before": TIME}. Its host then restores it (postinstall/operations/recover.h).
+ * lost and has "restore": {"snapshot": ID} or {"before": TIME}. Its host then restores it
+ * (postinstall/operations/recover.h).
  */
 #pragma once
 

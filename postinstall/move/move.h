@@ -14,8 +14,8 @@ struct rf_move_options {
     bool *try_offline;         /* optional; set if a live move was refused, or undone because it did not converge */
 };
 
-/* Runs on the source, whose node lock and claim the caller holds. RF_BAD_MACHINE is a refusal: nothing was changed. After any
- * other failure the move has been undone, or rf_move_recover resolves it later; the error says which. */
+/* Runs on the source, whose node lock and claim the caller holds. RF_BAD_MACHINE is a refusal: nothing was changed.
+ * After any other failure the move has been undone, or rf_move_recover resolves it later; the error says which. */
 int rf_move_guest(const rf_node_model *model, struct rf_step_env *env, const struct rf_move_request *request,
                   const struct rf_move_options *options, rf_error **err);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* What people do with a guest as a whole: take it out, bring it in, enlarge its disk, delete it. For commands, not for the plan.
- * The caller of a function that reads or changes the disks holds the claim of that operation. */
+/* What people do with a guest as a whole: take it out, bring it in, enlarge its disk, delete it. For commands, not for
+ * the plan. The caller of a function that reads or changes the disks holds the claim of that operation. */
 #pragma once
 
 #include "base/run/step.h"

@@ -19,7 +19,8 @@ struct rf_guest_upgrade {
 };
 
 /*
- * The caller holds the node lock and the guest's claim. RF_BAD_MACHINE: the guest cannot be upgraded, and nothing was changed. RF_FAILED: the
- * error says whether the guest was rolled back. After a kill the guest finishes the upgrade, unchecked, and an operation record stays.
+ * The caller holds the node lock and the guest's claim. RF_BAD_MACHINE: the guest cannot be upgraded, and nothing was
+ * changed. RF_FAILED: the error says whether the guest was rolled back. After a kill the guest finishes the upgrade,
+ * unchecked, and an operation record stays.
  */
 int rf_guest_upgrade(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, rf_error **err);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* Starting, shutting down and rebooting one guest, highly available or not. The caller holds the node lock and the claim. */
+/* Starting, shutting down and rebooting one guest, highly available or not. The caller holds the node lock and the
+ * claim. */
 #pragma once
 
 #include "base/run/step.h"

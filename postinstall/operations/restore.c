@@ -89,7 +89,8 @@ static const json_t *choose(const struct rf_backup *backup, const struct rf_node
     return chosen;
 }
 
-/* The host of a lost guest may live on and write backups, and its copy may be newer. A node that is being rebuilt may be a mere rehearsal. */
+/* The host of a lost guest may live on and write backups, and its copy may be newer. A node that is being rebuilt may
+ * be a mere rehearsal. */
 static struct rf_fork fork_for(const struct rf_backup *backup, const struct rf_node_guest *guest, const json_t *chosen,
                                const json_t *former)
 {

@@ -21,8 +21,8 @@ RF_GUARD(rf_image_writer, rf_image_writer_free);
 /* Waits for an unused buffer of RF_SEGMENT_BYTES, which the writer owns. Reports the failure of an earlier write. */
 char *rf_image_writer_buffer(rf_image_writer *writer, rf_error **err);
 
-/* Starts to write the first `size` bytes of the latest buffer to the segment at `offset` of the disk. Clusters of zeroes
- * are skipped and stay unallocated. */
+/* Starts to write the first `size` bytes of the latest buffer to the segment at `offset` of the disk. Clusters of
+ * zeroes are skipped and stay unallocated. */
 int rf_image_writer_write(rf_image_writer *writer, size_t size, uint64_t offset, rf_error **err);
 
 /* `reached` is called with the other members once the checkpoint is durable. */
