@@ -216,6 +216,16 @@ static bool holds_replica(const json_t *guest, const char *node)
     return false;
 }
 
+/* The standby's copy may be all that is left of a guest whose disks are lost, or whose host does not answer. */
+static bool holds_last_copy(const struct rf_change *change, const json_t *guest, const char *node)
+{
+    const char *host = rf_json_string(guest, "node");
+    if (!host || !same(rf_json_string(guest, "standby"), node))
+        return false;
+    return is_set(guest, "lost") ||
+           (!same(host, rf_json_string(change->bundle, "leader")) && !rf_rpc_result(change->answers, host));
+}
+
 static int check_guests(const struct rf_change *change, const char *node, rf_error **err)
 {
     rf_autofree char *hosted = NULL;
@@ -231,6 +241,12 @@ static int check_guests(const struct rf_change *change, const char *node, rf_err
             return rf_fail(err, RF_BAD_MACHINE,
                            "%s holds a replica of %s; apply `ha: false` for that guest first, or replace the node",
                            node, name);
+        if (holds_last_copy(change, guest, node) && !rf_json_string(change->args, "heir"))
+            return rf_fail(
+                err, RF_BAD_MACHINE,
+                "%s may have the only copy of %s; run `richtfest guest failover %s` there and move the guest "
+                "away, or add --abandon-guests to give the copy up",
+                node, name, name);
         if (same(rf_json_string(guest, "node"), node))
             rf_append(&hosted, "%s%s", hosted ? ", " : "", name);
     }

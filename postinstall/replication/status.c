@@ -5,6 +5,7 @@
 #include "base/core/units.h"
 #include "postinstall/model/bridges.h"
 #include "postinstall/model/lineage.h"
+#include "postinstall/model/placement.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/history.h"
 #include "postinstall/replication/role.h"
@@ -105,7 +106,8 @@ static void add_guest(const struct rf_node_guest *guest, time_t now, json_t *gue
     const char *name = guest->asked->name;
     const enum rf_copy_role role = rf_copy_role(guest);
     add_kept_disks(guest->node, name, problems);
-    if (role == RF_COPY_NONE)
+    /* The heir of a lost guest has sent nothing, so only the standby knows the copy. */
+    if (role == RF_COPY_NONE || (role == RF_COPY_SOURCE && rf_guest_placement(guest) == RF_GUEST_LOST))
         return;
     rf_autojson json_t *point = rf_copy_point(guest->node, name, NULL);
     json_t *status = guest_status(guest, point, now);

@@ -45,9 +45,15 @@ static void print_lost(const char *host)
     json_t *guest;
     json_object_foreach(cluster ? json_object_get(cluster->shared, "guests") : NULL, name, guest)
     {
-        if (json_object_get(guest, "lost") && strcmp(rf_json_string(guest, "node"), host) == 0)
-            fprintf(stderr, "The disk of %s is lost: on %s, import an export of that guest or delete it.\n", name,
-                    host);
+        if (!json_object_get(guest, "lost") || strcmp(rf_json_string(guest, "node"), host) != 0)
+            continue;
+        const char *standby = rf_json_string(guest, "standby");
+        fprintf(stderr,
+                "The disk of %s is lost: on %s, restore a backup or import an export of that guest, or delete it.\n",
+                name, host);
+        if (rf_cluster_member(cluster, standby))
+            fprintf(stderr, "Its copy on %s may be newer: `richtfest guest failover %s` there starts it.\n", standby,
+                    name);
     }
 }
 

@@ -219,6 +219,19 @@ static void replacing_a_node_loses_only_its_unreplicated_disks(void **state)
     assert_null(json_object_get(rf_bundle_entry(bundle, "guests", "c"), "lost"));
 }
 
+static void the_standby_of_a_lost_guest_is_removed_only_with_the_flag(void **state)
+{
+    (void)state;
+    rf_autojson json_t *bundle = members_bundle("{'a': {'node': 'n1', 'standby': 'n2', 'lost': true}}");
+    rf_autojson json_t *args = quoted("{'node': 'n2'}");
+    const struct rf_change change = {.bundle = bundle, .args = args};
+    rf_error *error = NULL;
+    assert_int_equal(rf_edit_remove(&change, &error), -1);
+    assert_error_has(error, "n2 may have the only copy of a");
+    json_object_set_new(args, "heir", json_string("n1"));
+    assert_int_equal(rf_edit_remove(&change, NULL), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -233,6 +246,7 @@ int main(void)
         cmocka_unit_test(lifetimes_have_a_unit_and_a_limit),
         cmocka_unit_test(a_cluster_admits_sixteen_nodes),
         cmocka_unit_test(replacing_a_node_loses_only_its_unreplicated_disks),
+        cmocka_unit_test(the_standby_of_a_lost_guest_is_removed_only_with_the_flag),
     };
     return cmocka_run_group_tests(tests, unit_scratch_open, unit_scratch_close);
 }
