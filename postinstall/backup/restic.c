@@ -28,7 +28,7 @@ struct list {
 };
 
 struct rf_restic {
-    char *repository;
+    char *repository, *cache;
     struct list argv, env;
     bool read_only, copy;
 };
@@ -137,6 +137,7 @@ static rf_restic *prepare(const rf_profile *profile, bool copy, const char *keys
         return NULL;
     rf_restic *restic = rf_alloc(sizeof(*restic));
     restic->repository = rf_strdup(copy ? profile->backup.copy.repository : profile->backup.repository);
+    restic->cache = cache ? rf_strdup(cache) : NULL;
     restic->copy = copy;
     restic->read_only = profile->backup.read_only;
     add_credentials(&restic->env, restic->repository, credentials);
@@ -178,6 +179,7 @@ void rf_restic_free(rf_restic *restic)
     list_clear(&restic->argv);
     list_clear(&restic->env);
     free(restic->repository);
+    free(restic->cache);
     free(restic);
 }
 
@@ -277,6 +279,9 @@ int rf_restic_explain(const rf_restic *restic, const struct rf_child *child, rf_
     if (!cause && rf_restic_struggles(child))
         cause = "requests keep failing; check the repository's address and its server";
     rf_autofree char *message = message_at(log, at);
+    if (cause && strcmp(cause, FULL) == 0 && restic->cache && strstr(message, restic->cache))
+        return rf_fail(err, RF_FAILED, "the file system of %s on this node is full; free space there (restic: %s)",
+                       restic->cache, message);
     if (cause)
         return rf_fail(err, RF_FAILED, "%s: %s (restic: %s)", restic->repository, cause, message);
     return rf_fail(err, RF_FAILED, "%s: restic ended with status %d: %s", restic->repository, child->status, message);

@@ -19,12 +19,13 @@
 #include <errno.h>
 #include <libvirt/virterror.h>
 #include <string.h>
+#include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
 
 #define UNDO "rollback"
 
-enum { NAME_POLL_MICROSECONDS = 100000 };
+enum { UNDO_MEBIBYTES = 16, NAME_POLL_MICROSECONDS = 100000 };
 
 static void free_snapshot(virDomainSnapshotPtr *snapshot)
 {
@@ -252,17 +253,31 @@ static char *free_undo_name(virDomainPtr domain)
     }
 }
 
+/* The reserve counts: a snapshot without memory only writes tables. */
+static bool pool_is_exhausted(const rf_node_model *model)
+{
+    struct statvfs status;
+    rf_autofree char *pool = rf_node_path(model, RF_POOL_DIR);
+    return statvfs(pool, &status) == 0 && (uint64_t)status.f_bavail * status.f_frsize < UNDO_MEBIBYTES * RF_MIB;
+}
+
 int rf_snapshot_undo(const rf_node_model *model, virDomainPtr domain, char **ret_name, rf_error **err)
 {
     rf_autopoolshare struct rf_pool_share share = {0};
     struct rf_step_env env = {0};
     rf_autofree char *name = free_undo_name(domain);
     const bool with_memory = rf_snapshot_room(&env, model, domain, &share, NULL) == 0;
+    struct rf_replica replica;
+    if (!rf_replica_in_use(model->cluster, virDomainGetName(domain), &replica) && pool_is_exhausted(model))
+        return rf_fail(err, RF_FAILED, "the pool " RF_POOL_DIR " is full; free some space there");
     if (!with_memory && virDomainDestroy(domain) < 0)
         return rf_libvirt_fail(err, "cannot power off %s", virDomainGetName(domain));
     if (rf_snapshot_take(domain, name, "the state before a rollback", ret_name, err) == 0)
         return 0;
-    return with_memory ? -1 : rf_wrap(err, "the guest was powered off, because the pool has no space for its memory");
+    if (with_memory)
+        return -1;
+    return rf_wrap(err, "the guest was %s, because the pool has no space for its memory",
+                   rf_domain_create(domain, 0) == 0 ? "restarted" : "powered off");
 }
 
 static char *oldest_expired(virDomainPtr domain, int64_t now)

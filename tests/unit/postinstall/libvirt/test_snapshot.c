@@ -203,18 +203,22 @@ static void a_failure_names_its_cause(void **state)
     fixture_close(&fixture);
 }
 
-static void a_full_pool_costs_the_undo_snapshot_only_the_memory(void **state)
+static void the_undo_snapshot_drops_the_memory_unless_that_cannot_help(void **state)
 {
     (void)state;
     struct fixture fixture;
     rf_autofree char *undo = NULL;
     fixture_open(&fixture, NULL, rf_runner_dry());
     fixture_write(&fixture, RF_POOL_DIR "/x.qcow2", "x", 0600);
-    rf_autodomain virDomainPtr domain = define(&fixture, "x");
+    rf_autodomain virDomainPtr domain = virDomainDefineXML(
+        rf_libvirt_connect(fixture.model->libvirt, NULL),
+        "<domain type='test'><name>x</name><memory unit='PiB'>1</memory><os><type>hvm</type></os></domain>");
     assert_int_equal(virDomainCreate(domain), 0);
     *full_pool() = true;
-    const int saved = rf_snapshot_undo(fixture.model, domain, &undo, NULL);
+    const int refused = rf_snapshot_undo(fixture.model, domain, &undo, NULL);
     *full_pool() = false;
+    assert_true(refused < 0 && virDomainIsActive(domain) == 1 && virDomainSnapshotNum(domain, 0) == 0);
+    const int saved = rf_snapshot_undo(fixture.model, domain, &undo, NULL);
     assert_true(saved == 0 && virDomainIsActive(domain) == 0 && virDomainSnapshotNum(domain, 0) == 1);
     remove_all(domain);
     fixture_close(&fixture);
@@ -223,7 +227,7 @@ static void a_full_pool_costs_the_undo_snapshot_only_the_memory(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_full_pool_costs_the_undo_snapshot_only_the_memory),
+        cmocka_unit_test(the_undo_snapshot_drops_the_memory_unless_that_cannot_help),
         cmocka_unit_test(a_failure_names_its_cause),
         cmocka_unit_test(taken_listed_and_brought_back),
         cmocka_unit_test(names_are_made_from_the_time),
