@@ -70,12 +70,17 @@ static void keep_stricter(struct rf_obstacle *obstacle, struct rf_obstacle candi
 static void add_running(struct rf_obstacle *obstacle, const rf_node_model *model, const char *name,
                         enum rf_operation second)
 {
+    rf_autofree char *reader = NULL; /* it holds the start's claim too while the guest must stay off */
     for (enum rf_operation first = 0; first < RF_OPERATIONS; first++) {
         rf_autofree char *holder = rf_claim_holder(model, name, first);
+        if (holder && !reader && first <= RF_OP_REPLICATE)
+            reader = rf_strdup(holder);
         if (holder)
-            keep_stricter(obstacle, (struct rf_obstacle){
-                                        rf_verdict_in(rf_operations[first].running, second), first,
-                                        rf_format("%s is in use by %s; try again when that has ended", name, holder)});
+
+            keep_stricter(obstacle,
+                          (struct rf_obstacle){rf_verdict_in(rf_operations[first].running, second), first,
+                                               rf_format("%s is in use by %s; try again when that has ended", name,
+                                                         first == RF_OP_START && reader ? reader : holder)});
     }
 }
 

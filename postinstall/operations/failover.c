@@ -25,6 +25,7 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/move/job.h"
 #include "postinstall/operations/rollback.h"
+#include "postinstall/operations/supersede.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/image.h"
 #include "postinstall/replication/record.h"
@@ -58,7 +59,7 @@ char *rf_point_age_text(const json_t *point)
     return rf_format("%s (%s old)", date, age);
 }
 
-char *rf_failover_newer_backup(const struct rf_node_guest *guest, const json_t *point)
+char *rf_failover_newer_backup(const struct rf_node_guest *guest, const json_t *point, bool if_unsure)
 {
     const char *name = guest->asked->name;
     rf_autorunner rf_runner *runner = rf_runner_real();
@@ -66,7 +67,7 @@ char *rf_failover_newer_backup(const struct rf_node_guest *guest, const json_t *
     if (!guest->node->profile->backup.repository || !guest->asked->backup)
         return NULL;
     if (rf_backup_open(&backup, RF_BACKUP_READ, NULL) < 0)
-        return rf_format("the repository cannot be opened, and may have a newer backup of %s", name);
+        return if_unsure ? rf_format("the repository cannot be opened, and may have a newer backup of %s", name) : NULL;
     const struct rf_series series = rf_series_of(guest->node, guest);
     const json_t *newest = rf_series_newest(&series, backup.snapshots, 0);
     if (!newest || !rf_series_owns(&series, newest) || !rf_version_newer(rf_version_of(newest), rf_version_of(point)))
@@ -88,8 +89,10 @@ static const struct rf_cluster_member *silent_host(const struct rf_node_guest *g
     return host && host != cluster->self && !rf_rpc_result(answers, host->id) ? host : NULL;
 }
 
-static int check_placement(const struct rf_node_guest *guest, const json_t *answers, rf_error **err)
+static int check_placement(const struct rf_node_guest *guest, const struct rf_failover_options *options, rf_error **err)
 {
+    const json_t *answers = options->answers;
+    const bool target_may_run = options->move_target == RF_PEER_UNKNOWN || options->move_target == RF_PEER_ARRIVED;
     const rf_cluster *cluster = guest->node->cluster;
     const char *name = guest->asked->name, *self = cluster->self->id, *host = rf_cluster_placement(cluster, name);
     const json_t *entry = rf_cluster_guest(cluster, name);
@@ -97,19 +100,21 @@ static int check_placement(const struct rf_node_guest *guest, const json_t *answ
     rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, 0);
     if (json_object_get(entry, "ha"))
         return rf_fail(err, RF_BAD_MACHINE, "%s is highly available; Pacemaker fails it over", name);
-    if (target && !rf_ha_same(target, self))
+    if (target && !rf_ha_same(target, self) && target_may_run)
         return rf_fail(err, RF_BAD_MACHINE,
                        "%s was being moved to %s and may be running there; run 'richtfest cluster sync' there", name,
                        target);
     if (rf_ha_same(host, self) && rf_exists(disk))
         return rf_fail(err, RF_BAD_MACHINE,
-                       "%s is on this node already; to replace it with the copy, first run 'richtfest guest delete %s "
+                       "%s is on this node already; to replace it with the copy, first save what you need of its "
+                       "disks, then run 'richtfest guest delete %s "
                        "--with-its-disk'",
                        name, name);
     if (host && rf_rpc_result(answers, host) && !json_object_get(entry, "lost"))
         return rf_fail(err, RF_BAD_MACHINE,
                        "%s, the host of %s, is running; 'richtfest guest move %s %s --offline' loses no writes; if the "
-                       "disks there are lost, first run 'richtfest guest delete %s --with-its-disk' on %s",
+                       "disks there are damaged, save what you need of them, then run 'richtfest guest delete %s "
+                       "--with-its-disk' on %s",
                        host, name, name, self, name, host);
     return 0;
 }
@@ -161,15 +166,22 @@ int rf_failover_check(const struct rf_node_guest *guest, const json_t *point, co
 {
     const struct rf_cluster_member *off = silent_host(guest, options->answers);
     rf_autofree char *age = rf_point_age_text(point);
-    if (check_placement(guest, options->answers, err) < 0 || check_members(guest, options->answers, err) < 0)
+    if (check_placement(guest, options, err) < 0 || check_members(guest, options->answers, err) < 0)
         return -1;
     if (guest->asked->bridge && !guest->bridge) /* its own profile counts: this node may not have recorded it yet */
         return rf_fail(err, RF_BAD_MACHINE,
                        "this node lacks the bridge %s of %s; add it to `network.bridges` and apply the profile",
                        guest->asked->bridge, guest->asked->name);
-    if (!off || options->source_is_off)
+    if (options->source_is_off || (!off && options->discard_newer))
         return 0;
-    rf_autofree char *newer = rf_failover_newer_backup(guest, point);
+    rf_autofree char *newer = rf_failover_newer_backup(guest, point, off != NULL);
+    if (!off && !newer)
+        return 0;
+    if (!off)
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "the copy of %s is from %s; %s; to fail over all the same, add --" RF_DISCARD_NEWER,
+                       guest->asked->name, age, newer);
+
     return rf_fail(err, RF_BAD_MACHINE,
                    "the copy of %s is from %s, and later writes would be lost; %s%smake sure that %s is powered off, "
                    "then add --source-is-off",
@@ -221,6 +233,34 @@ static int read_domain(struct failover *failover, rf_error **err)
     return 0;
 }
 
+/* Calls the target of a move that the silent host has left unfinished. Does nothing unless that is a third node. */
+static int call_move_target(const struct rf_node_guest *guest, const struct rf_move *own, const char *verb,
+                            json_t *args, json_t **ret_result, rf_error **err)
+{
+    rf_autojson json_t *owned = args;
+    json_t *intent = json_object_get(rf_cluster_guest(guest->node->cluster, own->name), "move");
+    const struct rf_move move = {own->model, own->env, .name = own->name, .cluster = own->cluster, .journal = intent};
+    if (!intent || rf_ha_same(rf_json_string(intent, "to"), own->cluster->self->id))
+        return 0;
+    return rf_move_call(&move, verb, RF_STEAL(owned), 0, ret_result, err);
+}
+
+static enum rf_move_peer ask_move_target(const struct rf_node_guest *guest, const struct rf_move *own,
+                                         const json_t *answers)
+{
+    rf_autojson json_t *result = NULL;
+    if (silent_host(guest, answers))
+        call_move_target(guest, own, "move-state", NULL, &result, NULL);
+    return (enum rf_move_peer)rf_json_integer(result, "state", RF_PEER_UNKNOWN);
+}
+
+/* A complete copy is newer than ours, so the target keeps its disks. It refuses if the guest has arrived meanwhile. */
+static int end_move(const struct failover *failover, rf_error **err)
+{
+    json_t *args = json_pack("{s:b}", "keep", failover->options->move_target == RF_PEER_PAUSED);
+    return call_move_target(failover->guest, failover->move, "move-discard", args, NULL, err);
+}
+
 /* As `lost`, the guest is neither created nor started by anything else until it has its disks. */
 static int place(void *job, struct rf_step_env *env, rf_error **err)
 {
@@ -229,6 +269,8 @@ static int place(void *job, struct rf_step_env *env, rf_error **err)
     const struct rf_cluster_member *off = silent_host(failover->guest, failover->options->answers);
     const char *host = rf_cluster_placement(cluster, failover->name);
     const char *former = rf_ha_same(host, cluster->self->id) ? NULL : host;
+    if (end_move(failover, err) < 0)
+        return -1;
     if (off && off == cluster->leader &&
         rf_cluster_lead_after(cluster, env->runner, failover->options->answers, err) < 0)
         return -1;
@@ -340,8 +382,10 @@ json_t *rf_failover(const struct rf_node_guest *guest, struct rf_step_env *env,
     if (lacks_only_start(guest))
         return finish(guest, env, err);
     rf_autojson json_t *point = rf_copy_point(model, name, err);
-    RF_CLEANUP(failover_clear) struct failover failover = {guest, model, name, options, point, .move = &move};
-    if (!point || rf_failover_check(guest, point, options, err) < 0 || check_memory(guest, err) < 0 ||
+    struct rf_failover_options known = *options;
+    known.move_target = ask_move_target(guest, &move, options->answers);
+    RF_CLEANUP(failover_clear) struct failover failover = {guest, model, name, &known, point, .move = &move};
+    if (!point || rf_failover_check(guest, point, &known, err) < 0 || check_memory(guest, err) < 0 ||
         read_domain(&failover, err) < 0 || rf_stages_run(stages, &failover, name, env, options->kill_at, err) < 0)
         return NULL;
     return RF_STEAL(point);

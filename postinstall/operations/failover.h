@@ -5,11 +5,14 @@
 #include "base/core/json.h"
 #include "base/run/step.h"
 #include "postinstall/model/node.h"
+#include "postinstall/move/decide.h"
 
 struct rf_failover_options {
-    bool source_is_off;    /* the administrator's word */
-    const json_t *answers; /* of rf_cluster_sync, which has run before the model was made */
-    const char *kill_at;   /* see struct rf_apply_options */
+    bool source_is_off;            /* the administrator's word */
+    bool discard_newer;            /* go on although a backup is newer than the copy */
+    enum rf_move_peer move_target; /* what the target of an interrupted move has, if that is a third node */
+    const json_t *answers;         /* of rf_cluster_sync, which has run before the model was made */
+    const char *kill_at;           /* see struct rf_apply_options */
 };
 
 /* Refuses (RF_BAD_MACHINE) a failover to `point` that the cluster's state does not allow. Changes nothing. */
@@ -25,5 +28,6 @@ json_t *rf_failover(const struct rf_node_guest *guest, struct rf_step_env *env,
 /* "2026-11-21 14:02 UTC (7 min 05 s old)". The caller frees it. */
 char *rf_point_age_text(const json_t *point);
 
-/* A sentence about a backup that is, or may be, newer than `point`; otherwise NULL. The caller frees it. */
-char *rf_failover_newer_backup(const struct rf_node_guest *guest, const json_t *point);
+/* A sentence about a backup that is newer than `point`, or, with `if_unsure`, may be; otherwise NULL. The caller frees
+ * it. */
+char *rf_failover_newer_backup(const struct rf_node_guest *guest, const json_t *point, bool if_unsure);

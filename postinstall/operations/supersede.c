@@ -39,7 +39,8 @@ static char *return_to_copy(const struct rf_node_guest *guest, const char *stand
     const char *name = guest->asked->name;
     if (rf_guest_placement(guest) == RF_GUEST_LOST || !rf_cluster_guest(guest->node->cluster, name))
         return rf_format("'richtfest guest failover %s' on %s", name, standby);
-    return rf_format("'richtfest guest delete %s --with-its-disk' here, and then 'richtfest guest failover %s' on %s",
+    return rf_format("'richtfest guest delete %s --with-its-disk' here (first copy its remaining disks elsewhere: they "
+                     "may have newer writes), and then 'richtfest guest failover %s' on %s",
                      name, name, standby);
 }
 
@@ -51,7 +52,8 @@ static char *newer_copy(rf_runner *runner, const struct rf_node_guest *guest,
     const struct rf_lineage own = rf_lineage_of(guest);
     rf_autojson json_t *point = NULL;
     rf_autoerror rf_error *silence = NULL;
-    if ((!*own.id && !supersession->lineage) || rf_guest_has_disks_of(runner, guest, supersession->lineage))
+    const bool lost = rf_guest_placement(guest) == RF_GUEST_LOST; /* its record may be gone with its host */
+    if ((!*own.id && !supersession->lineage && !lost) || rf_guest_has_disks_of(runner, guest, supersession->lineage))
         return NULL;
     const bool expected =
         rf_copy_recorded_standby(guest->node->cluster, name) && !rf_guest_has_disks_of(runner, guest, NULL);
@@ -60,7 +62,8 @@ static char *newer_copy(rf_runner *runner, const struct rf_node_guest *guest,
         return rf_format("%s; that copy may be newer than %s", why, supersession->what);
     }
     const char *lineage = rf_json_string(point, "lineage"), *node = rf_json_string(point, "node");
-    if (!lineage || (strcmp(lineage, own.id) != 0 && strcmp(lineage, supersession->lineage ?: "") != 0) ||
+    if (!lineage || (!lost && strcmp(lineage, own.id) != 0 && strcmp(lineage, supersession->lineage ?: "") != 0) ||
+
         rf_guest_has_disks_of(runner, guest, lineage) || !rf_version_newer(rf_version_of(point), supersession->version))
         return NULL;
     rf_autofree char *date = rf_date_text(rf_version_of(point).time), *commands = return_to_copy(guest, node);

@@ -14,13 +14,14 @@
 #include "postinstall/model/claim.h"
 #include "postinstall/model/restored.h"
 #include "postinstall/operations/failover.h"
+#include "postinstall/operations/supersede.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/follow.h"
 #include "postinstall/replication/role.h"
 #include "postinstall/replication/send.h"
 
 struct options {
-    bool compare, replace, scheduled, off, json;
+    bool compare, replace, scheduled, off, discard_newer, json;
 };
 
 #define JSON_OPTION RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines")
@@ -34,6 +35,8 @@ static const struct rf_option replicate_known[] = {
 
 static const struct rf_option failover_known[] = {
     RF_OPTION_FLAG(struct options, off, "source-is-off", "confirm that the guest's unreachable host is powered off"),
+    RF_OPTION_FLAG(struct options, discard_newer, RF_DISCARD_NEWER,
+                   "fail a lost guest over although a backup is newer"),
     JSON_OPTION,
     {0}};
 
@@ -153,7 +156,8 @@ static int failover(const char *name, const struct options *options, struct rf_s
     const struct rf_node_guest *guest = find_guest(node.model, name, err);
     if (!guest || rf_guest_claim(node.model, name, RF_OP_FAILOVER, &node.claim, err) < 0)
         return -1;
-    const struct rf_failover_options asked = {.source_is_off = options->off, .answers = answers, .kill_at = kill_at};
+    const struct rf_failover_options asked = {
+        .source_is_off = options->off, .discard_newer = options->discard_newer, .answers = answers, .kill_at = kill_at};
     rf_autojson json_t *point = rf_failover(guest, env, &asked, err);
     if (!point)
         return -1;
@@ -161,8 +165,9 @@ static int failover(const char *name, const struct options *options, struct rf_s
     rf_lock_release(&alone);
     report_failover(guest, point, options->json);
     rf_run_argv(env->runner, RF_ARGV("systemctl", "start", "--no-block", RF_CLUSTER_SYNC_UNIT),
-                NULL);                                                /* or the timer */
-    rf_autofree char *newer = rf_failover_newer_backup(guest, point); /* only now, as the repository may be down too */
+                NULL); /* or the timer */
+    /* Only now, as the repository may be down too. */
+    rf_autofree char *newer = rf_failover_newer_backup(guest, point, true);
     if (newer)
         fprintf(stderr, "richtfest: warning: %s\n", newer);
     return 0;
@@ -175,7 +180,7 @@ static int run_failover(const struct rf_subcommand *self, int argc, char **argv)
 
 const struct rf_subcommand rf_cmd_guest_failover = {
     .name = "guest failover",
-    .usage = "GUEST [--source-is-off] [--json]",
+    .usage = "GUEST [--source-is-off] [--discard-newer] [--json]",
     .summary = "start a replicated guest from its copy on this node",
     .options = failover_known,
     .help = "Run it on the standby. The writes since the last transfer are lost; without --source-is-off the command\n"

@@ -241,7 +241,7 @@ class Model(Data):
         self.disks, self.copy, self.standby, self.snapshots = self.copy, None, None, {}
         return True
 
-    def lose_host(self, random, discard=False):
+    def lose_host(self, random, discard=False, while_lost=lambda: None):
         """The host is removed for good as the manual says, the guest returns, and a new member joins."""
         if not self.backups:
             return False
@@ -251,6 +251,7 @@ class Model(Data):
         richtfest(survivor, f"cluster remove {lost.name} --abandon-guests")
         self.site.publish(survivor, check=False)  # fails for the lost guest
         self.sync()
+        while_lost()
         self.recover(discard or random.random() < 0.5)
         self.snapshots = {}
         self.site.join()
