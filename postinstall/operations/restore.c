@@ -139,6 +139,8 @@ static int download_and_swap(struct rf_backup *backup, const struct rf_node_gues
     rf_autostage char *stage = rf_backup_stage(guest->node, name, err);
     rf_autolock struct rf_lock held = {0};
     const int disks = stage ? rf_backup_download(backup, guest, snapshot, request->mode, stage, err) : -1;
+    if (stage && disks < 0 && !rf_partial_next(guest, snapshot, 1)) /* there is nothing to resume */
+        rf_partial_remove(guest, NULL);
     if (disks < 0 || (request->lock && request->lock(&held, err) < 0))
         return -1;
     if (rf_placement_refuse_now(guest->node, name, RF_PLACEMENT_AWAY, err) < 0) { /* it has failed over meanwhile */
@@ -151,7 +153,7 @@ static int download_and_swap(struct rf_backup *backup, const struct rf_node_gues
     return swap(guest, record, stage, (size_t)disks, details, err);
 }
 
-/* A restore that was refused before it wrote anything leaves the guest as it found it. */
+/* A restore that has no progress to keep leaves the guest as it found it. */
 static void conclude_failure(const struct rf_node_guest *guest, json_t *former, rf_error **err)
 {
     const char *name = guest->asked->name;
