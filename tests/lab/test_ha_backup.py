@@ -143,6 +143,7 @@ def test_a_demotion_fails_the_backup_and_resets_no_node(site):
 @pytest.mark.parametrize("mode", ["complete", "live"])
 def test_a_restored_guest_is_protected_again_and_its_former_disk_is_kept(site, mode):
     active, standby = ends(site)
+    active.sh(f"richtfest guest start {GUEST}; richtfest backup run {GUEST}")
     volume, (boots, writes) = active.volume(), saved(active)[1]
     command = f"backup restore {GUEST}" + " --live" * (mode == "live")
     assert "shut it down first" in refusal(active, command)
