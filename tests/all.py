@@ -136,6 +136,8 @@ def network_jobs():
 
 
 SMOKE = "tests/lab/test_smoke.py"
+# These take long, so they run beside the other lab tests.
+GUEST_OPERATIONS = [f"tests/lab/test_{name}.py" for name in ("operations", "release_state", "replication", "restore")]
 BOOT_CHOICE = "tests/cli/test_boot_choice.py"  # GRUB's emulator needs too much CPU time for `make check`
 CHECK = [("unit", unit), pytest_job("cli", "tests/cli", f"--ignore={BOOT_CHOICE}"),
          pytest_job("compat", "tests/compat")]
@@ -143,7 +145,9 @@ CHECK = [("unit", unit), pytest_job("cli", "tests/cli", f"--ignore={BOOT_CHOICE}
 # core busy. The network tests mostly wait for packets that must not arrive.
 QUEUES = [
     (1, [pytest_job("smoke", SMOKE)]),
-    (2, [*CHECK, pytest_job("lab", "-m", "core", f"--ignore={SMOKE}", "tests/lab")]),
+    (2, [*CHECK,
+         pytest_job("lab", "-m", "core", *(f"--ignore={path}" for path in (SMOKE, *GUEST_OPERATIONS)), "tests/lab"),
+         pytest_job("lab-operations", "-m", "core", *GUEST_OPERATIONS)]),
     (2, [*network_jobs(), pytest_job("boot", BOOT_CHOICE)]),
     (1, [pytest_job("failover", "tests/lab/test_failover.py")]),
 ]
