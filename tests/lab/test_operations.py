@@ -124,8 +124,8 @@ def test_a_guest_cannot_start_during_its_move_and_a_failed_move_is_a_problem(mod
     job, pid = held(model, "move", f"richtfest guest move box {model.standby.name} --bandwidth 1MiB",
                     model.standby.path(f"{POOL}/copies/box.next/disk1.qcow2"))
     assert "box is being moved" in refused(model.host, "virsh start box")
+    model.standby.run("pkill", "-KILL", "-f", "cluster serve")  # first: without its qemu-nbd it ends by itself
     model.standby.run("pkill", "-KILL", "-x", "qemu-nbd", check=False)
-    model.standby.run("pkill", "-KILL", "-f", "cluster serve")
     model.host.run("kill", "-CONT", pid)
     assert job.finish() == 3 and "operation/box/move" in problems(model.host)
     richtfest(model.host, "guest abandon box")
