@@ -16,6 +16,7 @@ for words in $(grep -hv '^#' "$@"); do
     for package in $(echo "$words" | tr '|' ' '); do
         state=$(dpkg-query -W -f='${db:Status-Status}' "$package" 2>/dev/null || true)
         [ "$state" = installed ] && found=installed && break
+        [ "$package" != "$words" ] || break # nothing to choose, and apt-cache can take a second
         [ -n "$found" ] || ! apt-cache show "$package" >/dev/null 2>&1 || found=$package
     done
     [ "$found" = installed ] || missing="$missing ${found:-${words%%|*}}"
