@@ -11,9 +11,10 @@
 #include <errno.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 enum { EXIT_NO_REPOSITORY = 10, EXIT_PASSWORD = 12, EXIT_NOT_STARTED = 127 };
-enum { OPEN_RETRIES = 3, POLL_MS = 200, LIST_SECONDS = 900, LOCK_SECONDS = 60 };
+enum { OPEN_RETRIES = 3, POLL_MS = 200, LIST_SECONDS = 900, LOCK_SECONDS = 60, SPARE_THREADS = 3 };
 
 #define RETRYING "retrying after"
 #define DAMAGED "the repository is damaged; use another backup, and see docs/how-to/backup.md#repair-a-repository"
@@ -210,6 +211,8 @@ rf_restic *rf_restic_for_bulk(const rf_restic *restic)
     for (char **entry = restic->env.items; *entry; entry++)
         add(&bulk->env, rf_strdup(*entry));
     add(&bulk->env, rf_strdup("GOGC=300")); /* a mount allocates each blob anew; GOMEMLIMIT still applies */
+    /* A thread that waits for FUSE keeps its place in Go's scheduler for a while, which would leave a core idle. */
+    add(&bulk->env, rf_format("GOMAXPROCS=%ld", sysconf(_SC_NPROCESSORS_ONLN) + SPARE_THREADS));
     return bulk;
 }
 

@@ -17,10 +17,12 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define OTHER_BACKUP "choose another backup with --at"
 
-enum { RECORD_SECONDS = 5, HOLE_SEGMENTS = 256 };
+/* A checkpoint flushes the pool's disks, which stalls the writes, so the interval doubles up to a limit. */
+enum { FIRST_CHECKPOINT_SECONDS = 5, CHECKPOINT_SECONDS_MAX = 60, HOLE_SEGMENTS = 256 };
 
 struct download {
     struct rf_backup *backup;
@@ -148,13 +150,14 @@ static int write_disk(struct download *self, size_t disk, const char *image, rf_
         rf_image_writer_open(image, rf_manifest_bytes_between(manifest, self->next, end), err);
     if (!writer)
         return -1;
-    for (double recorded = rf_now(); self->next < end; self->next++) {
+    for (double recorded = rf_now(), interval = FIRST_CHECKPOINT_SECONDS; self->next < end; self->next++) {
         if (!manifest->changed[self->next])
             continue;
-        if (rf_now() - recorded > RECORD_SECONDS) {
+        if (rf_now() - recorded > interval) {
             if (rf_image_writer_checkpoint(writer, (struct rf_checkpoint){record, self, self->next}, err) < 0)
                 return -1;
             recorded = rf_now();
+            interval = MIN(2 * interval, CHECKPOINT_SECONDS_MAX);
         }
         if (copy_segment(self, writer, (self->next - first) * RF_SEGMENT_BYTES, err) < 0)
             return -1;

@@ -232,11 +232,13 @@ static enum rf_read read_chunk(rf_reader *reader, const struct rf_stored *stored
         fetch_ahead(reader, stored, slot);
     while (slot->state < READY && await(reader, deadline))
         continue;
+    if (slot->state == READY) { /* it is pinned, so the workers need not wait for the copy */
+        pthread_mutex_unlock(&reader->mutex);
+        memcpy(bytes, slot->bytes + part.offset % CHUNK, part.size);
+        pthread_mutex_lock(&reader->mutex);
+    }
     slot->waiters--;
-    if (slot->state != READY)
-        return slot->state == FAILED ? RF_READ_FAILED : RF_READ_LATE;
-    memcpy(bytes, slot->bytes + part.offset % CHUNK, part.size);
-    return RF_READ_OK;
+    return slot->state == READY ? RF_READ_OK : slot->state == FAILED ? RF_READ_FAILED : RF_READ_LATE;
 }
 
 enum rf_read rf_reader_read(rf_reader *reader, const struct rf_stored *stored, struct rf_segment_part part, char *bytes,
