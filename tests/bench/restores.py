@@ -5,6 +5,7 @@ import contextlib
 import os
 import pathlib
 import shutil
+import statistics
 import time
 from collections.abc import Callable
 
@@ -16,9 +17,9 @@ from richtfest_lab.network import rest_server
 from richtfest_lab.nodes.backup_node import HALT
 from richtfest_lab.nodes.container_node import POOL
 from richtfest_lab.nodes.container_site import RELEASE_PROGRAM
-from richtfest_lab.nodes.restore_node import REPOSITORY, RestoreNode
+from richtfest_lab.nodes.restore_node import FIRST, REPOSITORY, RestoreNode
 
-PART = 250 << 20
+PART, ROUNDS = 250 << 20, 3
 PROFILE = f"""backup: {{repository: '{REPOSITORY}', test: never}}
 guests:
   - {{name: box, recipe: debian, cores: 1, memory: 512 MB, disk: 8 GB, data_disks: [{{size: 20 GB}}]}}
@@ -27,8 +28,16 @@ IMPORTED = PROFILE.replace("recipe: debian", "recipe: custom, settings: {health:
 Add = Callable[[str, str, str], None]
 
 
+def evict_repository(node: RestoreNode) -> None:
+    """From the page cache, which would favour whichever side runs first after the backup."""
+    for pack in node.folder.glob(f"{FIRST}/*/data/*/*"):
+        with pack.open("rb") as file:
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
 def timed(node: RestoreNode, *command: str, flush: bool = True) -> float:
     node.run("sh", "-c", f"rm -rf {POOL}/box.before-* /root/plain; sync")
+    evict_repository(node)
     started = time.monotonic()
     with host_cpu.report(" ".join(command[:4])):
         process = node.spawn(*command)
@@ -52,15 +61,17 @@ def back_up(node: RestoreNode, parts: range) -> str:
 
 
 def complete(node: RestoreNode, add: Add, snapshot: str, programs: dict[str, str]) -> None:
-    plain = timed(node, "richtfest", "backup", "restic", "--", "restore", snapshot, "--target", "/root/plain")
+    """The sides take turns, because the host's speed varies."""
+    plain = ("richtfest", "backup", "restic", "--", "restore", snapshot, "--target", "/root/plain")
     for label, program in programs.items():
-        seconds = []
-        for latency in (0, 0.05):
-            node.link.latency = latency
-            seconds.append(timed(node, program, "backup", "restore", "box", "--at", snapshot))
+        ours = (program, "backup", "restore", "box", "--at", snapshot)
+        rounds = [(timed(node, *ours), timed(node, *plain)) for _ in range(ROUNDS)]
+        print("rounds:", ", ".join(ratio(*pair) for pair in rounds))
+        seconds, floor = map(statistics.median, zip(*rounds, strict=True))
+        add(f"complete restore, {label} / plain restic", ratio(seconds, floor), "1.05")
+        node.link.latency = 0.05
+        add(f"complete restore, {label}, 50 ms latency / none", ratio(timed(node, *ours), seconds), "1.5")
         node.link.latency = 0
-        add(f"complete restore, {label} / plain restic", ratio(seconds[0], plain), "1.05")
-        add(f"complete restore, {label}, 50 ms latency / none", ratio(seconds[1], seconds[0]), "1.5")
 
 
 def complete_memory(node: RestoreNode, snapshot: str) -> int:
