@@ -191,11 +191,53 @@ static json_t *collect(const struct offsite *self, selector *choose)
     return selected;
 }
 
-/* Runs the command on the chosen snapshots and returns their number. restic exits with 0 even if it skips one. */
-static int process(struct offsite *self, selector *choose, const char *const *command, const char *failure,
-                   rf_error **err)
+/* Whether the backup is of a disk that no guest has any more, and this node's to copy. */
+static bool of_former_disk(const rf_node_model *model, const json_t *snapshot)
 {
-    rf_autojson json_t *selected = collect(self, choose);
+    const char *name = rf_json_string(snapshot, "guest"), *lineage = rf_json_string(snapshot, "lineage");
+    const char *writer = rf_json_string(snapshot, "by");
+    if (!name || !lineage || !writer)
+        return false;
+    const struct rf_node_guest *guest = rf_node_guest_named(model, name);
+    if (guest && strcmp(rf_lineage_of(guest).id, lineage) == 0)
+        return false;
+    return strcmp(writer, model->profile->node.id) == 0 ||
+           (!rf_profile_cluster_node(model->profile, writer) &&
+            rf_cluster_maintains_repository(model->cluster, model->profile));
+}
+
+/* Including those of deleted and replaced guests, of which nothing else is left. */
+static json_t *all_absent(const struct offsite *self)
+{
+    const rf_node_model *model = self->backup->model;
+    rf_autojson json_t *lineages = json_object();
+    json_t *absent = collect(self, select_absent), *snapshot;
+    size_t i;
+    json_array_foreach(self->backup->snapshots, i, snapshot)
+    {
+        const char *lineage = rf_json_string(snapshot, "lineage");
+        if (!of_former_disk(model, snapshot) || json_object_get(lineages, lineage))
+            continue;
+        struct rf_series series = {model->profile, "guest", rf_json_string(snapshot, "guest"),
+                                   rf_lineage_named(lineage)};
+        series.lineage.fork.epoch = rf_series_latest_epoch(&series, self->backup->snapshots, snapshot);
+        rf_autojson json_t *more = select_absent(self, &series, NULL);
+        json_array_extend(absent, more);
+        json_object_set_new(lineages, lineage, json_true());
+    }
+    return absent;
+}
+
+static json_t *all_expired(const struct offsite *self)
+{
+    return collect(self, select_expired);
+}
+
+/* Runs the command on the chosen snapshots and returns their number. restic exits with 0 even if it skips one. */
+static int process(struct offsite *self, json_t *(*choose)(const struct offsite *self), const char *const *command,
+                   const char *failure, rf_error **err)
+{
+    rf_autojson json_t *selected = choose(self);
     rf_autoargv struct rf_argv argv = {0};
     if (!json_array_size(selected))
         return 0;
@@ -206,7 +248,7 @@ static int process(struct offsite *self, selector *choose, const char *const *co
     rf_restic_unlock(self->restic);
     if (rf_restic_run(self->restic, argv.words, NULL, err) < 0 || list(self, err) < 0)
         return -1;
-    rf_autojson json_t *left = collect(self, choose);
+    rf_autojson json_t *left = choose(self);
     return json_array_size(left) ? rf_fail(err, RF_FAILED, "%s", failure) : (int)json_array_size(selected);
 }
 
@@ -240,7 +282,7 @@ static int copy_absent(struct offsite *self, bool accept_loss, rf_error **err)
 {
     rf_autojson json_t *vanished = by_job(self, select_vanished);
     /* --no-lock concerns the first repository, whose check must not wait for days. */
-    const int copied = process(self, select_absent, RF_ARGV("copy", "--quiet", "--no-lock", RF_RESTIC_WAIT),
+    const int copied = process(self, all_absent, RF_ARGV("copy", "--quiet", "--no-lock", RF_RESTIC_WAIT),
                                "restic has not copied every backup; the next run tries again", err);
     if (copied < 0)
         return -1;
@@ -262,7 +304,7 @@ static bool renew(const struct offsite *self, json_t *details, const char *key, 
 static int prune(struct offsite *self, bool frees, rf_error **err)
 {
     const int removed = process(
-        self, select_expired, RF_ARGV("forget", "--quiet", RF_RESTIC_WAIT, frees ? "--prune" : NULL),
+        self, all_expired, RF_ARGV("forget", "--quiet", RF_RESTIC_WAIT, frees ? "--prune" : NULL),
         "the server does not remove expired backups; if it is append-only, set `backup.copy.prune: elsewhere`", err);
     if (removed <= 0 || record_seen(self, err) < 0)
         return removed ? -1 : 0;

@@ -19,6 +19,13 @@ static bool set_id(struct rf_lineage *lineage, const char *id)
     return true;
 }
 
+struct rf_lineage rf_lineage_named(const char *id)
+{
+    struct rf_lineage lineage = {.inherits = false};
+    set_id(&lineage, id);
+    return lineage;
+}
+
 json_t *rf_fork_json(struct rf_fork fork)
 {
     return json_pack("{s:I,s:I}", "epoch", (json_int_t)fork.epoch, "from", (json_int_t)fork.from);

@@ -25,6 +25,9 @@ struct rf_lineage {
     struct rf_fork fork;
 };
 
+/* The lineage that a backup or a copy names, without a fork. It has no id if `id` is NULL or invalid. */
+struct rf_lineage rf_lineage_named(const char *id);
+
 /* A fork as the members "epoch" and "from" of an object, which the caller owns; and back. */
 json_t *rf_fork_json(struct rf_fork fork);
 struct rf_fork rf_fork_of(const json_t *object);

@@ -84,6 +84,13 @@ def test_vanished_backups_are_copied_again_or_reported(node):
     assert_restores(node, saved[1:], 3)
 
 
+def test_the_backups_of_a_deleted_guest_are_still_copied(node):
+    saved = [*copy_backups(node, 1), node.save()]
+    node.run("rm", "-r", f"{STATE}/guests/box", f"{COPY}/snapshots/{copied(node)[0][1]}")
+    node.backup("copy")
+    assert [original for original, _ in copied(node)] == saved
+
+
 def test_lost_packs_are_replaced_or_reported(node):
     saved = copy_backups(node, 1, 2)
     for pack in packs(node):
