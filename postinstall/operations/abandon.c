@@ -10,6 +10,7 @@
 #include "postinstall/move/failure.h"
 #include "postinstall/move/job.h"
 #include "postinstall/operations/guest_file.h"
+#include "postinstall/operations/guest_import.h"
 
 #include <string.h>
 
@@ -56,7 +57,8 @@ char *rf_guest_abandon(const rf_node_model *model, const char *name, rf_error **
         return NULL;
     }
     rf_autofree char *failure = rf_move_failure(model, name, time(NULL)), *live = rf_restoring_snapshot(model, name);
-    if (rf_partial_abandon(model, name, err) < 0 || rf_move_failure_forget(model, name, err) < 0)
+    if (rf_guest_import_clean(model, name, err) < 0 || rf_partial_abandon(model, name, err) < 0 ||
+        rf_move_failure_forget(model, name, err) < 0)
         return NULL;
     if (record)
         return describe(model, name, record);

@@ -41,6 +41,22 @@ static void staged_clear(struct staged *staged)
         rf_guard_temporary(&staged->paths[i]);
 }
 
+static char *unpacked_path(const rf_node_model *model, const char *name, size_t index)
+{
+    rf_autofree char *image = rf_node_new_image_path(model, name, index);
+    return rf_format("%s.unpacked", image);
+}
+
+int rf_guest_import_clean(const rf_node_model *model, const char *name, rf_error **err)
+{
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
+        rf_autofree char *image = rf_node_new_image_path(model, name, i), *unpacked = unpacked_path(model, name, i);
+        if (rf_remove_file(image, err) < 0 || rf_remove_file(unpacked, err) < 0)
+            return -1;
+    }
+    return 0;
+}
+
 /* The guest's passwords are not generated again. Only those that probes need are, and the guest is reconfigured. */
 static int mark_provisioned(const struct rf_node_guest *guest, const char *source, rf_error **err)
 {
@@ -120,8 +136,7 @@ static int unpack_all(rf_runner *runner, const struct rf_node_guest *guest, stru
 {
     for (size_t i = 0; i < appliance->count; i++) {
         struct rf_disk_source *disk = &appliance->disks[i];
-        rf_autofree char *image = rf_node_new_image_path(guest->node, guest->asked->name, i);
-        unpacked->paths[i] = rf_format("%s.unpacked", image);
+        unpacked->paths[i] = unpacked_path(guest->node, guest->asked->name, i);
         if (rf_remove_file(unpacked->paths[i], err) < 0 ||
             (disk->parts && !disk->path && unpack(runner, guest, disk, unpacked->paths[i], i == 0, err) < 0))
             return rf_wrap(err, "cannot import %s", disk->name);

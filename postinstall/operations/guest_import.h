@@ -18,3 +18,6 @@ int rf_guest_insert_iso(rf_runner *runner, const struct rf_node_guest *guest, co
 
 /* Ejects the ISO and removes the copy. Succeeds if there is none. */
 int rf_guest_eject_iso(const struct rf_node_guest *guest, rf_error **err);
+
+/* Removes the temporary images of an import that was killed. */
+int rf_guest_import_clean(const rf_node_model *model, const char *name, rf_error **err);
