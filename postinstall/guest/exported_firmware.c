@@ -5,6 +5,8 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/libvirt/definition.h"
+#include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/uefi.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -21,12 +23,27 @@ static int convert(rf_runner *runner, const char *from_format, const char *from,
     return rf_copy_file(fresh, to, 0600, NULL, NULL, err);
 }
 
+/* A restore or import leaves the guest undefined, with its firmware state in place. */
+static json_t *capture(const rf_node_model *model, const char *name, struct rf_firmware *ret_place, rf_error **err)
+{
+    const struct rf_node_guest *guest = rf_node_guest_named(model, name);
+    struct rf_domain_status status;
+    if (rf_domain_status(model->libvirt, name, &status, err) < 0)
+        return NULL;
+    if (guest && !status.defined) {
+        *ret_place = rf_firmware_named(model->root, name, guest->uuid, rf_uefi_raw(guest) ? "fd" : "qcow2");
+        return rf_firmware_read(ret_place, err);
+    }
+    rf_autojson json_t *definition = rf_definition_read(model->libvirt, name, err);
+    *ret_place = rf_firmware_of_xml(model->root, rf_json_string(definition, "domain"));
+    return definition ? rf_firmware_capture(model->libvirt, name, ret_place, err) : NULL;
+}
+
 int rf_exported_firmware_write(rf_runner *runner, const rf_node_model *model, const char *name, const char *disk,
                                bool with_tpm, rf_error **err)
 {
-    rf_autojson json_t *definition = rf_definition_read(model->libvirt, name, err);
-    rf_autofirmware struct rf_firmware own = rf_firmware_of_xml(model->root, rf_json_string(definition, "domain"));
-    rf_autojson json_t *state = definition ? rf_firmware_capture(model->libvirt, name, &own, err) : NULL;
+    rf_autofirmware struct rf_firmware own = {0};
+    rf_autojson json_t *state = capture(model, name, &own, err);
     rf_autofree char *directory = rf_path_beside(disk, "firmware"), *tpm = rf_format("%s/tpm", directory);
     rf_autofree char *raw = rf_format("%s/nvram.raw", directory);
     rf_autotemporary char *native = rf_format("%s/nvram", directory);

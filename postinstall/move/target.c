@@ -15,6 +15,7 @@
 #include "postinstall/libvirt/platform.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/capacity.h"
+#include "postinstall/model/operation_record.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/network/isolation_lan.h"
 
@@ -76,6 +77,11 @@ static int check_vacant(const struct rf_move *move, const json_t *args, rf_error
         return -1;
     if (rf_move_has_journal(move, RF_MOVE_SOURCE) || rf_move_has_journal(move, RF_MOVE_TARGET))
         return rf_fail(err, RF_BAD_MACHINE, "an earlier move of %s is unfinished; run 'richtfest cluster sync' there",
+                       move->name);
+    rf_autojson json_t *unfinished = rf_operation_load(move->model->root, move->name);
+    if (unfinished)
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "an earlier operation on %s is unfinished; run 'richtfest guest abandon %s' there", move->name,
                        move->name);
     if (status.active || (status.defined && !move->ops->shared && !is_leftover(move)))
         return rf_fail(err, RF_BAD_MACHINE, "another virtual machine is named %s; rename or remove it", move->name);

@@ -9,6 +9,7 @@
 #include "postinstall/backup/partial.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest/grow.h"
+#include "postinstall/guest/kept.h"
 #include "postinstall/ha/release.h"
 #include "postinstall/health/condition_record.h"
 #include "postinstall/libvirt/agent_libvirt.h"
@@ -407,6 +408,8 @@ static int put_away(const struct rf_node_guest *guest, virDomainPtr domain, char
             continue;
         if (rf_disk_place(disk, kept, err) < 0)
             break;
+        if (!done)
+            rf_kept_describe(guest->node, guest->asked->name, kept);
         rf_append(&all, "%s%s", all ? ", " : "", kept);
     }
     if (done < RF_GUEST_DISKS_MAX || (domain && undefine(domain, err) < 0)) { /* its snapshots went with the disks */

@@ -6,6 +6,7 @@
 #include "base/core/units.h"
 #include "postinstall/backup/partial.h"
 #include "postinstall/guest/disk.h"
+#include "postinstall/guest/kept.h"
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/pool.h"
@@ -57,21 +58,33 @@ static bool uses_disk(const json_t *definition, const char *path)
     return false;
 }
 
+static void describe_kept(const rf_node_model *model, const char *name, const char *prefix)
+{
+    rf_autofree char *disk = rf_node_image_path(model, name, 0), *kept = rf_format("%s.qcow2", prefix);
+    if (rf_exists(disk))
+        rf_kept_describe(model, name, kept);
+}
+
 /* There is no orderly shutdown: it would go on answering on the address that the current guest has. */
-static int remove_domain(const rf_node_model *model, const char *name, rf_error **err)
+static int remove_domain(const rf_node_model *model, const char *name, const char *prefix, rf_error **err)
 {
     struct rf_domain_status status;
     if (rf_domain_status(model->libvirt, name, &status, err) < 0)
         return -1;
-    if (!status.defined && !status.active)
+    if (!status.defined && !status.active) {
+        describe_kept(model, name, prefix);
         return 0;
+    }
     rf_autojson json_t *definition = rf_definition_read(model->libvirt, name, err);
     rf_autofree char *own = rf_node_image_path(model, name, 0);
     if (!definition)
         return -1;
     if (!uses_disk(definition, own))
         return rf_fail(err, RF_BAD_MACHINE, "another virtual machine is named %s; rename or remove it", name);
-    return rf_domain_kill(model->libvirt, name, err) < 0 ? -1 : rf_definition_forget(model->libvirt, name, err);
+    if (rf_domain_kill(model->libvirt, name, err) < 0)
+        return -1;
+    describe_kept(model, name, prefix);
+    return rf_definition_forget(model->libvirt, name, err);
 }
 
 static char *aside_prefix(const rf_node_model *model, const char *name)
@@ -80,7 +93,6 @@ static char *aside_prefix(const rf_node_model *model, const char *name)
     return rf_node_path(model, ASIDE "%s", name, when);
 }
 
-/* The boot disk goes last, because it is what makes the next run repeat this. */
 static int rename_disks(const rf_node_model *model, struct rf_step_env *env, const char *name, const char *prefix,
                         rf_error **err)
 {
@@ -103,7 +115,7 @@ static int rename_disks(const rf_node_model *model, struct rf_step_env *env, con
 int rf_stale_put_aside(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
 {
     rf_autofree char *prefix = aside_prefix(model, name);
-    return remove_domain(model, name, err) < 0 ? -1 : rename_disks(model, env, name, prefix, err);
+    return remove_domain(model, name, prefix, err) < 0 ? -1 : rename_disks(model, env, name, prefix, err);
 }
 
 /* Most blocks are still equal, so the first comparison sends little. Without the clones it sends everything. */
@@ -131,21 +143,32 @@ static bool is_stale(const struct rf_move *move)
     return json_object_get(entry, "standby") || rf_ha_same(former, cluster->self->id);
 }
 
+static bool has_any_image(const rf_node_model *model, const char *name)
+{
+    bool found = false;
+    for (size_t i = 0; !found && i < RF_GUEST_DISKS_MAX; i++) {
+        rf_autofree char *disk = rf_node_image_path(model, name, i);
+        found = rf_exists(disk);
+    }
+    return found;
+}
+
 int rf_stale_retire(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
 {
-    rf_autofree char *disk = rf_node_image_path(model, name, 0), *prefix = aside_prefix(model, name);
+    rf_autofree char *prefix = aside_prefix(model, name);
+    rf_autojson json_t *unfinished = rf_claim_interrupted(model, name);
     rf_automove struct rf_move move = {.model = model, .env = env, .name = name};
-    if (!rf_exists(disk) || rf_ha_same(rf_cluster_placement(model->cluster, name), model->cluster->self->id))
+    if ((!unfinished && !has_any_image(model, name)) ||
+        rf_ha_same(rf_cluster_placement(model->cluster, name), model->cluster->self->id))
         return 0;
     const int opened = rf_move_open(&move, false, err); /* a move also leaves a disk on a node that is not the host */
     if (opened <= 0 || !is_stale(&move))
         return opened < 0 ? -1 : 0;
-    if (remove_domain(model, name, err) < 0)
+    if (remove_domain(model, name, prefix, err) < 0)
         return rf_wrap(err, "%s is on %s now, but cannot be removed here", name,
                        rf_cluster_placement(move.cluster, name));
     seed_next_point(model, name);
-    rf_autojson json_t *unfinished = rf_claim_interrupted(model, name); /* it concerns disks that are stale now */
-    if (unfinished && rf_partial_abandon(model, name, err) < 0)
+    if (unfinished && rf_partial_abandon(model, name, err) < 0) /* it concerns disks that are stale now */
         return -1;
     return rename_disks(model, env, name, prefix, err);
 }

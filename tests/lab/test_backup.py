@@ -122,7 +122,7 @@ def test_incremental_backups_of_a_running_guest_restore_exactly(node):
     assert "shut it down first" in node.backup("restore", "box", check=False).stdout
 
     assert_restores(node)
-    (kept,) = node.path(POOL).glob("box.before-*")
+    (kept,) = node.path(POOL).glob("box.before-*.qcow2")
     node.run("qemu-img", "compare", f"{POOL}/{kept.name}", "/tmp/expected")
     node.run("mv", "/tmp/first", "/tmp/expected")
     assert_restores(node, "--at", first["snapshot"][:8])

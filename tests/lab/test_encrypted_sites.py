@@ -116,5 +116,5 @@ def test_a_locked_host_does_not_start_a_guest_that_has_failed_over(site):
     richtfest(n1, "cluster sync")
     assert "is on node n2" in refusal(n1, "guest start box")
     assert state(n1) is None and writes(n1) == last
-    assert len(list(n1.path(POOL).glob("box.before-failover-*"))) == 2
+    assert len(list(n1.path(POOL).glob("box.before-failover-*.qcow2"))) == 2
     richtfest(n2, "guest replicate box")

@@ -88,7 +88,7 @@ def node(prepared):
     """The guest is in the profile and has no system."""
     configure(prepared)
     prepared.virsh("destroy", "box", check=False)
-    prepared.run("sh", "-c", f"rm -f {POOL}/box.before-*; richtfest guest delete box --with-its-disk", check=False)
+    prepared.run("sh", "-c", f"rm -rf {POOL}/box.before-*; richtfest guest delete box --with-its-disk", check=False)
     assert files(prepared) == []
     return prepared
 
@@ -249,7 +249,7 @@ def test_a_restore_brings_back_uefi_variables_and_the_tpm(node):
 
 
 @pytest.mark.core
-def test_an_export_carries_uefi_variables_and_on_request_the_tpm(node):
+def test_exports_and_kept_disks_carry_uefi_variables_and_the_tpm(node):
     variables, exported = "/var/lib/libvirt/qemu/nvram/box_VARS.qcow2", node.path("/srv/box.firmware")
     again = ("guest", "import", "box", "/srv/box.qcow2", "--replace-its-disk")
 
@@ -270,6 +270,12 @@ def test_an_export_carries_uefi_variables_and_on_request_the_tpm(node):
     assert tpm() == saved != []
     richtfest(node, "apply", "--node")
     node.virsh("destroy", "box")
+    saved = tpm()
+    kept = re.search(r"kept as (\S+);", richtfest(node, "guest", "import", "box", "/root/boot", again[-1]))[1]
+    assert tpm() == []
+    richtfest(node, "guest", "import", "box", kept, again[-1])
+    node.run("qemu-io", "-r", "-f", "qcow2", "-c", "read -P 0x5a 500k 1k", variables)
+    assert tpm() == saved
     os.truncate(exported / "nvram.raw", 1000)
     refused(node, "does not hold this firmware's UEFI variables", *again)
 

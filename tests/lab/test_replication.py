@@ -135,7 +135,7 @@ def begin_slow_transfer(source, standby, *command):
 
 def assert_stale_is_aside(old, new):
     assert old.state("box") is None and new.state("box") == "running"
-    assert [name.startswith("box.before-failover-") for name in old.files("box")] == [True, True]
+    assert [name.startswith("box.before-failover-") for name in old.files("box")] == [True] * 3  # disks and lineage
     for node in (old, new):
         entry = node.bundle()["guests"]["box"]
         assert (entry["node"], entry["standby"], entry.get("lost")) == (new.name, old.name, None)

@@ -65,7 +65,7 @@ def node(saved):
     saved.link.rate = saved.link.sent = 0
     saved.configure(profile())
     saved.virsh("destroy", "box", check=False)
-    saved.run("sh", "-c", f"rm -f {POOL}/box.before-* /var/log/libvirt/qemu/box-console.log")
+    saved.run("sh", "-c", f"rm -rf {POOL}/box.before-* /var/log/libvirt/qemu/box-console.log")
     yield saved
     print(saved.progress(), saved.journal("--lines=20", "--unit=richtfest-restore"))
 

@@ -36,7 +36,7 @@ class RepositoryNode(BackupNode):
         return str(self.record()["success"]["snapshot"])
 
     def restore(self, *flags: str) -> str:
-        self.run("sh", "-c", f"rm -f {DISK.removesuffix('qcow2')}before-*")
+        self.run("sh", "-c", f"rm -rf {DISK.removesuffix('qcow2')}before-*")
         said = self.backup("restore", "box", *flags).stdout
         self.define()
         return said

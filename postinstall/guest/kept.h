@@ -1,0 +1,9 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* Disks that an operation puts aside get the files of an export, so that `guest import` brings the same guest back. */
+#pragma once
+
+#include "postinstall/model/node.h"
+
+/* Writes the lineage, UEFI variables and TPM state of guest `name` beside `disk`, the new name of its boot disk. Call
+ * it before the domain is undefined. A failure is only a warning, because a damaged guest must remain replaceable. */
+void rf_kept_describe(const rf_node_model *model, const char *name, const char *disk);
