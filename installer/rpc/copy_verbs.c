@@ -6,6 +6,7 @@
 #include "postinstall/cluster/leader.h"
 #include "postinstall/cluster/sync.h"
 #include "postinstall/libvirt/pool.h"
+#include "postinstall/operations/supersede.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/history.h"
 #include "postinstall/replication/move.h"
@@ -88,4 +89,27 @@ int rf_verb_copy_lost(const struct rf_rpc_request *request, json_t **ret_result,
     const bool from_standby =
         rf_copy_role(guest) == RF_COPY_SOURCE && rf_ha_same(rf_copy_standby(guest), request->caller->id);
     return from_standby ? rf_history_note_loss(guest, err) : 0;
+}
+
+int rf_verb_copy_source(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    const struct rf_node_guest *guest = open_guest(request, &node, err);
+    if (!guest)
+        return -1;
+    const struct rf_lineage lineage = rf_lineage_of(guest);
+    *ret_result =
+        json_pack("{s:s*}", "lineage", rf_guest_has_disks_of(request->runner, guest, NULL) ? lineage.id : NULL);
+    return 0;
+}
+
+int rf_verb_copy_drop(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
+{
+    (void)ret_result;
+    rf_autoonnode struct rf_on_node node = {0};
+    const struct rf_node_guest *guest = open_guest(request, &node, err);
+    if (!guest)
+        return -1;
+    const bool obsolete = rf_copy_role(guest) == RF_COPY_NONE && rf_ha_same(guest->host, request->caller->id);
+    return obsolete ? rf_copy_drop(node.model, guest->asked->name, err) : 0;
 }

@@ -60,6 +60,8 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = "copy-adopt", .handle = rf_verb_copy_adopt},
     {.name = RF_COPY_POINT_VERB, .handle = rf_verb_copy_point},
     {.name = RF_COPY_LOST_VERB, .handle = rf_verb_copy_lost},
+    {.name = RF_COPY_SOURCE_VERB, .handle = rf_verb_copy_source},
+    {.name = RF_COPY_DROP_VERB, .handle = rf_verb_copy_drop},
     {.name = "update-turn", .handle = rf_verb_update_turn},
     {.name = RF_ENFORCE_VERB, .handle = enforce_revocations},
     {.name = RF_LOGIN_VERB, .handle = rf_verb_store_login},

@@ -28,6 +28,8 @@
 #include "postinstall/operations/supersede.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/image.h"
+#include "postinstall/replication/inquiry.h"
+#include "postinstall/replication/intact.h"
 #include "postinstall/replication/record.h"
 #include "postinstall/replication/role.h"
 #include "postinstall/replication/stages.h"
@@ -59,6 +61,18 @@ char *rf_point_age_text(const json_t *point)
     return rf_format("%s (%s old)", date, age);
 }
 
+/* A guest that was deleted or created again no longer has the lineage of its copy. */
+static struct rf_series series_of_copy(const struct rf_node_guest *guest, const json_t *point)
+{
+    struct rf_series series = rf_series_of(guest->node, guest);
+    const char *lineage = rf_json_string(point, "lineage");
+    if (lineage && !rf_ha_same(lineage, series.lineage.id)) {
+        series.lineage = rf_lineage_named(lineage);
+        series.lineage.fork = rf_fork_of(point);
+    }
+    return series;
+}
+
 char *rf_failover_newer_backup(const struct rf_node_guest *guest, const json_t *point, bool if_unsure)
 {
     const char *name = guest->asked->name;
@@ -68,15 +82,16 @@ char *rf_failover_newer_backup(const struct rf_node_guest *guest, const json_t *
         return NULL;
     if (rf_backup_open(&backup, RF_BACKUP_READ, NULL) < 0)
         return if_unsure ? rf_format("the repository cannot be opened, and may have a newer backup of %s", name) : NULL;
-    const struct rf_series series = rf_series_of(guest->node, guest);
+    const struct rf_series series = series_of_copy(guest, point);
     const json_t *newest = rf_series_newest(&series, backup.snapshots, 0);
     if (!newest || !rf_series_owns(&series, newest) || !rf_version_newer(rf_version_of(newest), rf_version_of(point)))
         return NULL;
     rf_autofree char *date = rf_date_text(rf_version_of(newest).time);
-    return rf_format(
-        "backup %.8s of %s is newer than the copy, and is kept for 30 days; after the failover, 'richtfest "
-        "backup restore %s --at %.8s' returns to it",
-        rf_json_string(newest, "id"), date, name, rf_json_string(newest, "id"));
+    return rf_format("backup %.8s of %s is newer than the copy, and is kept %s; after the failover, 'richtfest "
+                     "backup restore %s --at %.8s' returns to it",
+                     rf_json_string(newest, "id"), date,
+                     series.profile->backup.prune == RF_PRUNE_NODE ? "for 30 days" : "until it is pruned elsewhere",
+                     name, rf_json_string(newest, "id"));
 }
 
 /* The guest's host, or its former one after an interrupted failover, if that is another member and does not answer. */
@@ -186,6 +201,35 @@ int rf_failover_check(const struct rf_node_guest *guest, const json_t *point, co
                    "the copy of %s is from %s, and later writes would be lost; %s%smake sure that %s is powered off, "
                    "then add --source-is-off",
                    guest->asked->name, age, newer ?: "", newer ? "; " : "", off->id);
+}
+
+/* A former standby has its copy until it learns that the next one has a newer one. */
+static int check_other_copies(const struct failover *failover, rf_runner *runner, rf_error **err)
+{
+    const char *lineage = rf_json_string(failover->point, "lineage"), *node;
+    json_t *other;
+    if (failover->options->discard_newer)
+        return 0;
+    rf_autojson json_t *copies = rf_copies_locate(failover->guest, runner, failover->options->answers);
+    json_object_foreach(copies, node, other)
+    {
+        if (rf_ha_same(rf_json_string(other, "lineage"), lineage) &&
+            rf_version_newer(rf_version_of(other), rf_version_of(failover->point)))
+            return rf_fail(err, RF_BAD_MACHINE,
+                           "%s has a newer copy of %s; run the command there, or add --" RF_DISCARD_NEWER, node,
+                           failover->name);
+    }
+    return 0;
+}
+
+static int check_copy(const struct failover *failover, rf_runner *runner, rf_error **err)
+{
+    rf_autoerror rf_error *why = NULL;
+    if (rf_copy_require_intact(failover->model, runner, failover->point, &why) == 0)
+        return check_other_copies(failover, runner, err);
+    rf_autofree char *text = rf_error_text(why);
+    return rf_fail(err, RF_BAD_MACHINE, "%s; save the file and try 'qemu-img check -r all' on it, or restore a backup",
+                   text);
 }
 
 static int check_memory(const struct rf_node_guest *guest, rf_error **err)
@@ -385,8 +429,9 @@ json_t *rf_failover(const struct rf_node_guest *guest, struct rf_step_env *env,
     struct rf_failover_options known = *options;
     known.move_target = ask_move_target(guest, &move, options->answers);
     RF_CLEANUP(failover_clear) struct failover failover = {guest, model, name, &known, point, .move = &move};
-    if (!point || rf_failover_check(guest, point, &known, err) < 0 || check_memory(guest, err) < 0 ||
-        read_domain(&failover, err) < 0 || rf_stages_run(stages, &failover, name, env, options->kill_at, err) < 0)
+    if (!point || rf_failover_check(guest, point, &known, err) < 0 || check_copy(&failover, env->runner, err) < 0 ||
+        check_memory(guest, err) < 0 || read_domain(&failover, err) < 0 ||
+        rf_stages_run(stages, &failover, name, env, options->kill_at, err) < 0)
         return NULL;
     return RF_STEAL(point);
 }

@@ -9,7 +9,7 @@
 
 struct rf_failover_options {
     bool source_is_off;            /* the administrator's word */
-    bool discard_newer;            /* go on although a backup is newer than the copy */
+    bool discard_newer;            /* go on although a backup or another copy is newer */
     enum rf_move_peer move_target; /* what the target of an interrupted move has, if that is a third node */
     const json_t *answers;         /* of rf_cluster_sync, which has run before the model was made */
     const char *kill_at;           /* see struct rf_apply_options */

@@ -44,7 +44,7 @@ static int keep_lineage(const struct rf_node_guest *guest, const char *files, rf
 }
 
 /* A kill between two of these leaves a provisioned guest without a disk, which is never seeded. */
-static int swap(const struct rf_node_guest *guest, const json_t *record, const char *stage, size_t disks,
+static int swap(const struct rf_node_guest *guest, struct rf_fork fork, const char *stage, size_t disks,
                 json_t *details, rf_error **err)
 {
     rf_autofree char *files = rf_format("%s/files", stage), *kept = NULL;
@@ -53,7 +53,7 @@ static int swap(const struct rf_node_guest *guest, const json_t *record, const c
         return -1;
     if (kept)
         json_object_set_new(details, "kept", json_string(kept));
-    if (rf_records_install(guest, files, err) < 0 || rf_lineage_advance(guest, rf_fork_of(record), err) < 0 ||
+    if (rf_records_install(guest, files, err) < 0 || rf_lineage_advance(guest, fork, err) < 0 ||
         rf_guest_forget_changes(guest, err) < 0 || place_disks(guest, disks, err) < 0)
         return kept ? rf_wrap(err, "%s has no disk now (the previous disk is kept as %s)", guest->asked->name, kept)
                     : -1;
@@ -100,6 +100,18 @@ static struct rf_fork fork_for(const struct rf_backup *backup, const struct rf_n
         !rf_guest_has_disks_of(backup->env->runner, guest, rf_json_string(chosen, "lineage")))
         return rf_fork_after(latest, rf_version_of(chosen).time, time(NULL));
     return (struct rf_fork){latest, series.lineage.fork.from};
+}
+
+/* The former disks may have been deleted since the restore began, to free space. A new epoch then keeps their copy. */
+static struct rf_fork final_fork(const struct rf_backup *backup, const struct rf_node_guest *guest,
+                                 const json_t *record)
+{
+    const json_t *chosen = rf_snapshot_find(backup->snapshots, rf_json_string(record, "snapshot"));
+    const struct rf_fork begun = rf_fork_of(record);
+    if (begun.epoch > rf_lineage_of(guest).fork.epoch && begun.from == rf_version_of(chosen).time)
+        return begun;
+    const struct rf_fork now = fork_for(backup, guest, chosen, record);
+    return now.epoch > begun.epoch ? now : begun;
 }
 
 static bool resumes(const json_t *record, const char *snapshot)
@@ -150,7 +162,7 @@ static int download_and_swap(struct rf_backup *backup, const struct rf_node_gues
     json_object_set_new(details, "snapshot", json_string(snapshot));
     for (size_t i = (size_t)disks; i < rf_guest_disk_count(guest); i++)
         rf_step_note(backup->env, "disk %zu is newer than this backup, so the next apply creates it empty", i + 1);
-    return swap(guest, record, stage, (size_t)disks, details, err);
+    return swap(guest, final_fork(backup, guest, record), stage, (size_t)disks, details, err);
 }
 
 /* A restore that has no progress to keep leaves the guest as it found it. */

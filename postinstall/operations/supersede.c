@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/operations/supersede.h"
 
-#include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/replication/inquiry.h"
+#include "postinstall/replication/intact.h"
 #include "postinstall/replication/role.h"
 
 #include <string.h>
@@ -15,13 +16,12 @@ bool rf_guest_has_disks_of(rf_runner *runner, const struct rf_node_guest *guest,
 {
     if (lineage && strcmp(lineage, rf_lineage_of(guest).id) != 0)
         return false;
-    for (size_t i = 0; rf_guest_placement(guest) != RF_GUEST_HA && i < rf_guest_disk_count(guest); i++) {
-        rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, i);
-        if (!rf_exists(disk) || (guest->asked->replicate.to &&
-                                 rf_run_argv(runner, RF_ARGV("qemu-img", "info", "-U", "-f", "qcow2", disk), NULL) < 0))
-            return false;
-    }
-    return true;
+    if (rf_guest_placement(guest) == RF_GUEST_HA)
+        return true;
+    const char *name = guest->asked->name;
+    if (guest->asked->replicate.to || rf_copy_recorded_standby(guest->node->cluster, name))
+        return rf_images_require_intact(guest->node, runner, name, NULL) == 0;
+    return rf_node_require_images(guest->node, name, NULL) == 0;
 }
 
 static char *unfinished_live_restore(const struct rf_node_guest *guest)
@@ -44,30 +44,41 @@ static char *return_to_copy(const struct rf_node_guest *guest, const char *stand
                      name, name, standby);
 }
 
-/* The guest's own copy counts, and so does one that the new disks' transfers would overwrite. */
+/* The guest's own copy counts unless its disks are `intact`, and so does one that the new disks' transfers would
+ * overwrite. The record of a lost guest may be gone with its host. */
+static bool counts(const struct rf_node_guest *guest, const char *lineage, const char *incoming, bool intact)
+{
+    if (rf_ha_same(lineage, rf_lineage_of(guest).id))
+        return !intact;
+    return lineage && (rf_guest_placement(guest) == RF_GUEST_LOST || rf_ha_same(lineage, incoming));
+}
+
 static char *newer_copy(rf_runner *runner, const struct rf_node_guest *guest,
                         const struct rf_supersession *supersession)
 {
-    const char *name = guest->asked->name;
-    const struct rf_lineage own = rf_lineage_of(guest);
-    rf_autojson json_t *point = NULL;
-    rf_autoerror rf_error *silence = NULL;
-    const bool lost = rf_guest_placement(guest) == RF_GUEST_LOST; /* its record may be gone with its host */
-    if ((!*own.id && !supersession->lineage && !lost) || rf_guest_has_disks_of(runner, guest, supersession->lineage))
+    const char *name = guest->asked->name, *standby = rf_copy_recorded_standby(guest->node->cluster, name);
+    const char *incoming = supersession->lineage, *node, *holder = NULL;
+    const bool intact = rf_guest_has_disks_of(runner, guest, NULL);
+    if (intact && (!incoming || rf_ha_same(incoming, rf_lineage_of(guest).id)))
         return NULL;
-    const bool expected =
-        rf_copy_recorded_standby(guest->node->cluster, name) && !rf_guest_has_disks_of(runner, guest, NULL);
-    if (rf_copy_locate(guest, runner, &point, &silence) < 0 && expected) {
-        rf_autofree char *why = rf_error_text(silence);
-        return rf_format("%s; that copy may be newer than %s", why, supersession->what);
+    rf_autojson json_t *copies = rf_copies_locate(guest, runner, NULL);
+    if (!intact && standby && json_is_null(json_object_get(copies, standby)))
+        return rf_format("cannot ask %s for its copy of %s; that copy may be newer than %s", standby, name,
+                         supersession->what);
+    struct rf_version newest = supersession->version;
+    json_t *point;
+    json_object_foreach(copies, node, point)
+    {
+        if (!counts(guest, rf_json_string(point, "lineage"), incoming, intact) ||
+            !rf_version_newer(rf_version_of(point), newest))
+            continue;
+        newest = rf_version_of(point);
+        holder = node;
     }
-    const char *lineage = rf_json_string(point, "lineage"), *node = rf_json_string(point, "node");
-    if (!lineage || (!lost && strcmp(lineage, own.id) != 0 && strcmp(lineage, supersession->lineage ?: "") != 0) ||
-
-        rf_guest_has_disks_of(runner, guest, lineage) || !rf_version_newer(rf_version_of(point), supersession->version))
+    if (!holder)
         return NULL;
-    rf_autofree char *date = rf_date_text(rf_version_of(point).time), *commands = return_to_copy(guest, node);
-    return rf_format("%s has a copy of %s from %s, which %s newer than %s; to start the guest from it, run %s", node,
+    rf_autofree char *date = rf_date_text(newest.time), *commands = return_to_copy(guest, holder);
+    return rf_format("%s has a copy of %s from %s, which %s newer than %s; to start the guest from it, run %s", holder,
                      name, date, supersession->version.time ? "is" : "may be", supersession->what, commands);
 }
 

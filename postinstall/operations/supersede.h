@@ -20,5 +20,5 @@ int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *
                            const struct rf_supersession *supersession, rf_error **err);
 
 /* Whether all of the guest's disks are on this node and, unless `lineage` is NULL, of that lineage. Only then do they
- * have everything that a copy or backup of it has. Those of a replicated guest must also open. */
+ * have everything that a copy or backup of it has. Those of a replicated guest must also be intact. */
 bool rf_guest_has_disks_of(rf_runner *runner, const struct rf_node_guest *guest, const char *lineage);

@@ -146,13 +146,23 @@ int rf_copy_retire(const rf_node_model *model, struct rf_step_env *env, const ch
             return -1;
         rf_step_note(env, "the copy of %s has writes that the guest lacks, and is kept as %s", name, kept);
     }
-    return rf_directory_flush(pool, err) < 0 ? -1 : 1;
+    rf_autofree char *record = rf_node_path(model, RF_COPY_KEPT "%s." RF_LINEAGE_FILE, name, when);
+    const struct rf_lineage lineage = rf_lineage_named(rf_json_string(point, "lineage"));
+    return rf_lineage_save(&lineage, name, record, err) < 0 || rf_directory_flush(pool, err) < 0 ? -1 : 1;
 }
 
 int rf_copy_remove(const rf_node_model *model, const char *name, enum rf_copy_slot slot, rf_error **err)
 {
     rf_autofree char *directory = rf_copy_directory(model, name, slot), *point = path_in(model, name, slot, POINT_FILE);
     return rf_remove_file(point, err) < 0 ? -1 : rf_remove_tree(directory, err); /* the rest is no copy any more */
+}
+
+int rf_copy_drop(const rf_node_model *model, const char *name, rf_error **err)
+{
+    rf_autolock struct rf_lock lock = {0};
+    if (rf_copy_lock(model, name, RF_COPY_POINT, true, &lock, err) < 0)
+        return -1;
+    return rf_copy_remove(model, name, RF_COPY_CURRENT, err);
 }
 
 json_t *rf_copy_names_in(const rf_node_model *model, const char *directory)

@@ -46,6 +46,9 @@ int rf_copy_retire(const rf_node_model *model, struct rf_step_env *env, const ch
 /* Deletes a slot. Repeatable. */
 int rf_copy_remove(const rf_node_model *model, const char *name, enum rf_copy_slot slot, rf_error **err);
 
+/* Removes the current copy under its point lock. */
+int rf_copy_drop(const rf_node_model *model, const char *name, rf_error **err);
+
 /* The guests that have an entry NAME or NAME.* in `directory`, as the keys of an object that the caller owns. */
 json_t *rf_copy_names_in(const rf_node_model *model, const char *directory);
 

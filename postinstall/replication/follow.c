@@ -13,6 +13,7 @@
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/history.h"
 #include "postinstall/replication/inquiry.h"
+#include "postinstall/replication/intact.h"
 #include "postinstall/replication/role.h"
 #include "postinstall/replication/send.h"
 #include "postinstall/replication/stale.h"
@@ -79,11 +80,23 @@ static bool is_current(const rf_node_model *model, const char *name)
                       json_object_get(model->cluster->shared, "profile_digest"));
 }
 
+/* A copy that is no longer wanted stays until its writes are known to exist elsewhere: on this node's disks, or on the
+ * next standby. If there is none, the host has checked its disks before it released the last one. */
+static bool is_replaced(const rf_node_model *model, rf_runner *runner, const char *name, const json_t *point)
+{
+    const rf_cluster *cluster = model->cluster;
+    const struct rf_node_guest *guest = rf_node_guest_named(model, name);
+    const char *standby = rf_copy_recorded_standby(cluster, name) ?: guest ? rf_copy_standby(guest) : NULL;
+    if (rf_ha_same(rf_cluster_placement(cluster, name), cluster->self->id))
+        return rf_placement_of(model, name) == RF_GUEST_HA || rf_images_require_intact(model, runner, name, NULL) == 0;
+    return !standby || rf_copy_replaced_on(cluster, runner, standby, point);
+}
+
 static int remove_copy(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
 {
     rf_autolock struct rf_lock transfer = {0}, reading = {0};
     rf_autojson json_t *point = rf_copy_point(model, name, NULL);
-    if (rf_copy_wanted(model, name, point))
+    if (rf_copy_wanted(model, name, point) || (point && !is_replaced(model, env->runner, name, point)))
         return 0;
     int taken = rf_copy_lock(model, name, RF_COPY_TRANSFER, false, &transfer, err);
     if (taken > 0)
@@ -124,7 +137,7 @@ static int stop_sending(const rf_node_model *model, struct rf_step_env *env, con
         !rf_ha_same(rf_cluster_placement(cluster, name), cluster->self->id))
         return 0;
     const bool here = rf_placement_of(model, name) == RF_GUEST_HERE;
-    if (rf_placement_of(model, name) != RF_GUEST_HA && rf_node_require_images(model, name, NULL) < 0)
+    if (rf_placement_of(model, name) != RF_GUEST_HA && rf_images_require_intact(model, env->runner, name, NULL) < 0)
         return 0; /* the copy has what this node lacks */
     if (here && rf_guest_claim_try(model, name, RF_OP_REPLICATE, &lock, NULL) <= 0)
         return 0;

@@ -3,46 +3,105 @@
 
 #include "postinstall/cluster/rpc.h"
 #include "postinstall/libvirt/pool.h"
+#include "postinstall/model/newest.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/role.h"
 
-enum { CALL_SECONDS = 30 };
+enum { CALL_SECONDS = 30, SOURCE_SECONDS = 3600 };
 
-static int call(const struct rf_node_guest *guest, rf_runner *runner, const struct rf_cluster_member *member,
-                const char *verb, json_t **ret_result, rf_error **err)
+/* NULL if `node` is no member or fails. */
+static json_t *ask(const rf_cluster *cluster, rf_runner *runner, const char *node, const char *verb, const char *name)
 {
-    rf_autojson json_t *args = json_pack("{s:s}", "guest", guest->asked->name);
-    return rf_rpc(guest->node->cluster, runner, member, &(struct rf_rpc_call){verb, args, CALL_SECONDS}, ret_result,
-                  err);
+    const struct rf_cluster_member *member = rf_cluster_member(cluster, node);
+    rf_autojson json_t *args = json_pack("{s:s}", "guest", name);
+    const struct rf_rpc_call call = {verb, args, rf_ha_same(verb, RF_COPY_SOURCE_VERB) ? SOURCE_SECONDS : CALL_SECONDS};
+    json_t *result = NULL;
+    return member && rf_rpc(cluster, runner, member, &call, &result, NULL) == 0 ? result : NULL;
 }
 
-int rf_copy_locate(const struct rf_node_guest *guest, rf_runner *runner, json_t **ret_point, rf_error **err)
+static json_t *ask_others(const struct rf_node_guest *guest, rf_runner *runner, const char *verb, const json_t *earlier)
 {
     const rf_cluster *cluster = guest->node->cluster;
-    const char *name = guest->asked->name;
-    const char *standby = rf_copy_recorded_standby(cluster, name) ?: rf_copy_standby(guest);
-    const struct rf_cluster_member *holder = rf_cluster_member(cluster, standby);
-    rf_autojson json_t *point = cluster ? rf_copy_point(guest->node, name, NULL) : NULL, *answer = NULL;
-    const char *node = point ? cluster->self->id : standby;
-    if (!point && holder && holder != cluster->self) {
-        if (call(guest, runner, holder, RF_COPY_POINT_VERB, &answer, err) < 0)
-            return rf_wrap(err, "cannot ask %s for its copy of %s", standby, name);
-        point = json_incref(json_object_get(answer, "point"));
+    rf_autojson json_t *args = json_pack("{s:s}", "guest", guest->asked->name);
+    const struct rf_rpc_call call = {verb, args, CALL_SECONDS};
+    return earlier ? rf_rpc_reachable(cluster, runner, earlier, &call) : rf_rpc_all(cluster, runner, &call);
+}
+
+static bool may_have_copies(const struct rf_node_guest *guest)
+{
+    return rf_copy_standby(guest) || rf_copy_recorded_standby(guest->node->cluster, guest->asked->name);
+}
+
+json_t *rf_copies_locate(const struct rf_node_guest *guest, rf_runner *runner, const json_t *answers)
+{
+    const rf_cluster *cluster = guest->node->cluster;
+    json_t *copies = json_object(), *answer;
+    const char *node;
+    if (!cluster || cluster->state != RF_CLUSTER_MEMBER)
+        return copies;
+    rf_autojson json_t *all = may_have_copies(guest) ? ask_others(guest, runner, RF_COPY_POINT_VERB, answers) : NULL;
+    json_object_set_new(copies, cluster->self->id, rf_copy_point(guest->node, guest->asked->name, NULL));
+    json_object_foreach(all, node, answer)
+    {
+        const json_t *result = rf_rpc_result(all, node);
+        json_object_set(copies, node, result ? json_object_get(result, "point") : json_null());
     }
-    json_object_set_new(point, "node", json_string(node));
-    *ret_point = RF_STEAL(point);
+    return copies;
+}
+
+static bool same_lineage(const json_t *one, const json_t *other)
+{
+    return rf_ha_same(rf_json_string(one, "lineage"), rf_json_string(other, "lineage"));
+}
+
+bool rf_copy_replaced_on(const rf_cluster *cluster, rf_runner *runner, const char *node, const json_t *point)
+{
+    rf_autojson json_t *answer = ask(cluster, runner, node, RF_COPY_POINT_VERB, rf_json_string(point, "guest"));
+    const json_t *other = json_object_get(answer, "point");
+    return same_lineage(point, other) && !rf_version_newer(rf_version_of(point), rf_version_of(other));
+}
+
+/* A host of release 0.2.0 cannot be asked. The leader refuses the removal of a standby whose host is down. */
+static bool may_be_last_copy(const struct rf_node_guest *guest, rf_runner *runner, const char *node)
+{
+    const rf_cluster *cluster = guest->node->cluster;
+    const char *name = guest->asked->name, *standby = rf_copy_recorded_standby(cluster, name);
+    const bool is_standby = rf_ha_same(standby, node);
+    rf_autojson json_t *answer = ask(cluster, runner, node, RF_COPY_POINT_VERB, name);
+    const json_t *point = json_object_get(answer, "point");
+    if (point ? !is_standby && rf_copy_replaced_on(cluster, runner, standby, point) : answer || !is_standby)
+        return false;
+    rf_autojson json_t *source = ask(cluster, runner, guest->host, RF_COPY_SOURCE_VERB, name);
+    if (!source)
+        return !is_standby;
+    return point ? !same_lineage(point, source) : !json_object_get(source, "lineage");
+}
+
+int rf_copies_check_removal(const rf_node_model *model, rf_runner *runner, const char *node, rf_error **err)
+{
+    for (const struct rf_node_guest *guest = model->guests; guest < model->guests + model->guests_count; guest++)
+        if (may_have_copies(guest) && may_be_last_copy(guest, runner, node))
+            return rf_fail(err, RF_BAD_MACHINE,
+                           "%s may have the only copy of %s, whose disks on %s are unavailable; run `richtfest guest "
+                           "failover %s` on %s and move the guest away, or add --abandon-guests to give the copy up",
+                           node, guest->asked->name, guest->host, guest->asked->name, node);
     return 0;
+}
+
+int rf_copies_drop_others(const struct rf_node_guest *guest, rf_runner *runner, rf_error **err)
+{
+    json_decref(ask_others(guest, runner, RF_COPY_DROP_VERB, NULL));
+    return rf_copy_drop(guest->node, guest->asked->name, err);
 }
 
 void rf_copy_report_missing(const struct rf_node_guest *guest, rf_runner *runner)
 {
     const rf_node_model *model = guest->node;
     const char *name = guest->asked->name;
-    const struct rf_cluster_member *host = rf_cluster_member(model->cluster, guest->host);
-    if (!host || rf_copy_role(guest) != RF_COPY_STANDBY || rf_copy_transferring(model, name) ||
+    if (rf_copy_role(guest) != RF_COPY_STANDBY || rf_copy_transferring(model, name) ||
         !rf_ha_same(rf_copy_recorded_standby(model->cluster, name), model->cluster->self->id))
         return;
     rf_autojson json_t *point = rf_copy_point(model, name, NULL);
     if (!point && rf_pool_there(model, NULL) == 0)
-        call(guest, runner, host, RF_COPY_LOST_VERB, NULL, NULL);
+        json_decref(ask(model->cluster, runner, guest->host, RF_COPY_LOST_VERB, name));
 }

@@ -1,17 +1,29 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* What a guest's host and its standby tell each other about the copy, outside of transfers. */
+/* What the members tell each other about a guest's copies, outside of transfers. A former standby may still have one. */
 #pragma once
 
 #include "base/core/json.h"
 #include "base/run/command.h"
 #include "postinstall/model/node.h"
 
-#define RF_COPY_POINT_VERB "copy-point" /* {"guest"} → {"point"}, if the member has a copy */
-#define RF_COPY_LOST_VERB "copy-lost"   /* {"guest"}, from the standby */
+/* Each takes {"guest"}. */
+#define RF_COPY_POINT_VERB "copy-point"   /* → {"point"}, if the member has a copy */
+#define RF_COPY_SOURCE_VERB "copy-source" /* → {"lineage"}, if the member has the guest's disks intact */
+#define RF_COPY_LOST_VERB "copy-lost"     /* from the standby */
+#define RF_COPY_DROP_VERB "copy-drop"     /* from the host: a member other than the standby deletes its copy */
 
-/* The point of the guest's copy on this node or else on its standby, with "node" added, for the caller to own.
- * *ret_point stays NULL if there is none. Fails if the standby does not answer. */
-int rf_copy_locate(const struct rf_node_guest *guest, rf_runner *runner, json_t **ret_point, rf_error **err);
+/* The guest's copies on all members, as {NODE: point, or null if the member does not answer}. The caller owns it.
+ * If `answers` (of rf_rpc_all) is given, the members that were silent then are not asked. */
+json_t *rf_copies_locate(const struct rf_node_guest *guest, rf_runner *runner, const json_t *answers);
+
+/* Whether `node` answers and has a copy with all the writes of `point`. */
+bool rf_copy_replaced_on(const rf_cluster *cluster, rf_runner *runner, const char *node, const json_t *point);
+
+/* Refuses (RF_BAD_MACHINE) if `node` has a copy whose disks are missing or damaged on their host. */
+int rf_copies_check_removal(const rf_node_model *model, rf_runner *runner, const char *node, rf_error **err);
+
+/* On the host: deletes the copies of all members that answer, except the standby's. */
+int rf_copies_drop_others(const struct rf_node_guest *guest, rf_runner *runner, rf_error **err);
 
 /* On a standby that has no copy and is not receiving one: tells the host. The next call repeats a failed attempt. */
 void rf_copy_report_missing(const struct rf_node_guest *guest, rf_runner *runner);

@@ -10,6 +10,7 @@
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/history.h"
 #include "postinstall/replication/image.h"
+#include "postinstall/replication/intact.h"
 #include "postinstall/replication/record.h"
 #include "postinstall/replication/role.h"
 #include "postinstall/replication/stages.h"
@@ -81,12 +82,21 @@ static int usable_point(const struct rf_node_guest *guest, const json_t *request
     return 0;
 }
 
+/* A damaged copy is no base for an increment. It stays until a comparison has replaced it. */
+static json_t *offer_of(const rf_node_model *model, json_t *point)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    if (point && rf_copy_require_intact(model, runner, point, NULL) < 0)
+        return json_pack("{s:b}", "damaged", true);
+    return json_pack("{s:O*}", "point", point);
+}
+
 json_t *rf_receive_offer(const struct rf_node_guest *guest, const json_t *request, rf_error **err)
 {
     rf_autoerror rf_error *error = NULL;
-    json_t *point = NULL;
+    rf_autojson json_t *point = NULL;
     if (usable_point(guest, request, rf_json_string(request, "lineage"), &point, &error) == 0)
-        return json_pack("{s:o*}", "point", point);
+        return offer_of(guest->node, point);
     rf_history_begin(guest, NULL);
     rf_history_end(guest, NULL, error);
     if (err)
@@ -135,17 +145,20 @@ static int clone_disk(const struct receiver *receiver, struct rf_step_env *env, 
     return rf_image_copy(env->runner, from, to, err);
 }
 
-/* A comparison can start from anything: best from an interrupted transfer, else from the current point. */
+/* A comparison can start from any intact image: best from an interrupted transfer, else from the current point. */
 static int prepare_disk(struct receiver *receiver, struct rf_step_env *env, const json_t *current, size_t index,
                         rf_error **err)
 {
     struct stat status;
     const uint64_t size = rf_point_size(receiver->point, index);
     rf_autofree char *disk = rf_copy_disk(receiver->model, receiver->name, RF_COPY_NEXT, index);
-    if (stat(disk, &status) < 0 || status.st_nlink != 1) { /* a second name would be some other disk's */
+    rf_autofree char *base = rf_copy_disk(receiver->model, receiver->name, RF_COPY_CURRENT, index);
+    if (stat(disk, &status) < 0 || status.st_nlink != 1 || /* a second name would be some other disk's */
+        rf_image_require_intact(env->runner, disk, NULL) < 0) {
         if (rf_remove_file(disk, err) < 0)
             return -1;
-        if (index >= rf_point_disks(current))
+        if (index >= rf_point_disks(current) ||
+            (!receiver->incremental && rf_image_require_intact(env->runner, base, NULL) < 0))
             return rf_image_create(env->runner, disk, size, err);
         if (clone_disk(receiver, env, index, err) < 0)
             return -1;

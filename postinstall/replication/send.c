@@ -18,6 +18,7 @@
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/delta.h"
 #include "postinstall/replication/history.h"
+#include "postinstall/replication/intact.h"
 #include "postinstall/replication/record.h"
 #include "postinstall/replication/role.h"
 #include "postinstall/replication/stages.h"
@@ -125,6 +126,9 @@ static int ask(void *job, struct rf_step_env *env, rf_error **err)
         0)
         return -1;
     sender->base = json_incref(json_object_get(offer, "point"));
+    if (!sender->base)
+        sender->reason = json_object_get(offer, "damaged") ? "the copy is damaged; check the standby's storage"
+                                                           : "this is the first copy";
     return sender->base ? rf_point_check(sender->base, sender->name, err) : 0;
 }
 
@@ -136,12 +140,13 @@ static int choose_base(struct sender *sender, rf_runner *runner, rf_error **err)
         return -1;
     if (usable)
         sender->since = RF_STEAL(bitmap);
-    if (!sender->base)
-        sender->reason = "this is the first copy";
-    else if (!usable)
+    if (sender->base && !usable)
         sender->reason = "the record of changes was lost in a crash, move, resize, rollback or restore";
-    else if (sender->options->compare)
+    else if (sender->base && sender->options->compare)
         sender->reason = "--compare was given";
+    /* What a truncated image lacks reads as zeroes, which would replace the copy's data. */
+    if (sender->reason && rf_images_require_intact(sender->guest->node, runner, sender->name, err) < 0)
+        return rf_wrap(err, "the copy is left as it is");
     return keep_bitmap(sender->guest->node, runner, sender->name, sender->since, err);
 }
 

@@ -106,10 +106,16 @@ static void add_guest(const struct rf_node_guest *guest, time_t now, json_t *gue
     const char *name = guest->asked->name;
     const enum rf_copy_role role = rf_copy_role(guest);
     add_kept_disks(guest->node, name, problems);
+    rf_autojson json_t *point = rf_copy_point(guest->node, name, NULL);
+    const struct rf_lineage lineage = rf_lineage_of(guest);
+    if (point && *lineage.id && !rf_ha_same(rf_json_string(point, "lineage"), lineage.id))
+        add_problem(problems, FAILS, name, "/lineage",
+                    "%s was created again, and this node keeps the copy of its earlier disk; see "
+                    "docs/how-to/replication.md to return to that copy or to overwrite it",
+                    name);
     /* The heir of a lost guest has sent nothing, so only the standby knows the copy. */
     if (role == RF_COPY_NONE || (role == RF_COPY_SOURCE && rf_guest_placement(guest) == RF_GUEST_LOST))
         return;
-    rf_autojson json_t *point = rf_copy_point(guest->node, name, NULL);
     json_t *status = guest_status(guest, point, now);
     json_array_append_new(guests, status);
     judge(status, problems);
@@ -118,12 +124,6 @@ static void add_guest(const struct rf_node_guest *guest, time_t now, json_t *gue
         add_problem(problems, WARNS, name, "/bridge",
                     "%s cannot fail over: %s lacks its bridge %s; add it to `network.bridges` there", name,
                     rf_copy_standby(guest), guest->asked->bridge);
-    const struct rf_lineage lineage = rf_lineage_of(guest);
-    if (point && *lineage.id && !rf_ha_same(rf_json_string(point, "lineage"), lineage.id))
-        add_problem(problems, FAILS, name, "/lineage",
-                    "%s was created again, and this node keeps the copy of its earlier disk; see "
-                    "docs/how-to/replication.md to return to that copy or to overwrite it",
-                    name);
 }
 
 json_t *rf_replication_status(const rf_node_model *model, time_t now)

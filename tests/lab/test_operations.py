@@ -154,6 +154,99 @@ def test_a_lost_host_gives_its_newest_backup_and_its_newer_copy_is_kept(model):
     assert model.disks == backed_up and model.left_behind
 
 
+def backup_and_newer_copy(model):
+    backed_up = version(model, 1)
+    do(model, "backup")
+    time.sleep(1)  # backups and copies are dated in whole seconds
+    newest = version(model, 2)
+    do(model, "replicate")
+    return backed_up, newest
+
+
+def assert_copy_is_kept(model, restored, newest):
+    model.disks = restored
+    model.define()
+    do(model, "replicate")
+    assert "replication/box/kept" in problems(model.standby)
+    model.take_kept(model.standby, "copy-", newest)
+
+
+def damage_tables(image):
+    """Points the second L2 table past the end of the file. The image still opens, and reads as zeroes there."""
+    with image.open("r+b") as file:
+        l1_table = int.from_bytes(file.read(48)[40:], "big")
+        os.pwrite(file.fileno(), (1 << 63 | 1 << 36).to_bytes(8, "big"), l1_table + 8)
+
+
+def kill_restore(model, line="richtfest backup restore box"):
+    with node_locked(model.host):
+        job, pid = held(model, "restore", line, model.host.path(f"{POOL}/backup/box.partial"))
+    model.host.run("kill", "-KILL", pid)
+    job.finish()
+
+
+def change_standby(model):
+    """Returns the former standby and the next one."""
+    (successor,) = set(model.others) - {model.standby}
+    profile = model.host.path(f"{STATE}/profile.yaml").read_text()
+    model.host.path("/root/new.yaml").write_text(re.sub(r"to: n\d+", f"to: {successor.name}", profile))
+    richtfest(model.host, "apply /root/new.yaml")
+    model.sync()
+    return model.standby, successor
+
+
+def fail_over(model, node, flags=""):
+    richtfest(node, f"guest failover box {flags}")
+    model.sync()
+    model.sync()
+    model.disks = model.copies[node]
+
+
+@pytest.mark.core
+def test_a_corrupt_disk_costs_neither_the_copy_nor_its_node(model):
+    backed_up, newest = backup_and_newer_copy(model)
+    damage_tables(model.host.path(DISKS[1]))
+    assert "--discard-newer" in refused(model.host, "richtfest backup restore box")
+    assert "is damaged" in refused(model.host, "richtfest guest replicate box --compare")
+    assert "only copy of box" in refused(model.host, f"richtfest cluster remove {model.standby.name}")
+    richtfest(model.host, "backup restore box --discard-newer")
+    assert_copy_is_kept(model, backed_up, newest)
+
+
+@pytest.mark.core
+def test_a_damaged_copy_is_replaced_and_never_becomes_the_guest(model):
+    version(model, 1)
+    do(model, "replicate")
+    damage_tables(model.standby.path(COPY[1]))
+    with model.site.cut_off(model.host):
+        assert "is damaged" in refused(model.standby, "richtfest guest failover box --source-is-off")
+    richtfest(model.host, f"guest move box {model.standby.name} --offline")
+    model.sync()
+
+
+@pytest.mark.core
+def test_a_former_standby_keeps_its_copy_until_the_next_has_one(model):
+    former, successor = change_standby(model)
+    richtfest(model.host, "guest replicate box", check=False, RICHTFEST_KILL_AT="replicate/ask:after")
+    model.sync()
+    which(former, COPY, model.disks)
+    time.sleep(1)
+    do(model, "write", "replicate")
+    with model.site.cut_off(model.host):
+        assert f"{successor.name} has a newer copy" in refused(former, "richtfest guest failover box --source-is-off")
+    model.sync()
+    assert not former.path(COPY[0]).exists()
+
+
+@pytest.mark.core
+def test_importing_the_kept_disks_undoes_a_restore(model):
+    backup_and_newer_copy(model)
+    richtfest(model.host, "backup restore box")
+    kept = sorted((f"{POOL}/{path.name}" for path in model.host.path(POOL).glob("box.before-*.qcow2")), key=len)
+    assert "warning" not in richtfest(model.host, f"guest import box {' '.join(kept)} --replace-its-disk")
+    do(model, "start", "backup", "replicate")
+
+
 @pytest.mark.core
 def test_a_short_walk(cluster):
     walk.walk(cluster, 0, 25, SHRINK_SECONDS)
@@ -163,6 +256,70 @@ def test_a_short_walk(cluster):
 def test_a_failing_sequence_is_shortened():
     steps = list("abcdefghijk")
     assert walk.shortest(steps, lambda rest: {"c", "h", "k"} <= set(rest), 60) == ["c", "h", "k"]
+
+
+@pytest.mark.long
+def test_a_resumed_restore_keeps_the_copy_of_disks_that_were_deleted_meanwhile(model):
+    backed_up, newest = backup_and_newer_copy(model)
+    kill_restore(model)
+    model.host.run("rm", *DISKS)
+    richtfest(model.host, "backup restore box")
+    assert_copy_is_kept(model, backed_up, newest)
+
+
+@pytest.mark.long
+def test_a_failover_ends_the_interrupted_restore_of_a_host_without_disks(model):
+    backup_and_newer_copy(model)
+    former = model.host
+    former.run("rm", *DISKS)
+    kill_restore(model, "richtfest backup restore box --discard-newer")
+    with model.site.cut_off(former):
+        richtfest(model.standby, "guest failover box --source-is-off")
+    model.sync()
+    model.sync()
+    assert "operation/box" not in problems(former) and not state(former)
+
+
+@pytest.mark.long
+def test_a_deleted_guest_is_not_failed_over_past_a_newer_backup(model):
+    time.sleep(1)
+    do(model, "write", "backup")
+    richtfest(model.host, "guest delete box --with-its-disk")
+    assert "--discard-newer" in refused(model.standby, "richtfest guest failover box")
+    fail_over(model, model.standby, "--discard-newer")
+
+
+@pytest.mark.long
+def test_the_copy_of_a_deleted_guest_outlasts_a_change_of_standby(model):
+    backup_and_newer_copy(model)
+    former, _ = change_standby(model)
+    model.stop(None)
+    richtfest(model.host, "guest delete box --with-its-disk")
+    for node in model.site.members:
+        richtfest(node, "apply --node", check=False)
+    model.sync()
+    assert f"{former.name} has a copy" in refused(model.host, "richtfest backup restore box")
+    richtfest(model.host, "guest delete box --with-its-disk")
+    fail_over(model, former)
+
+
+@pytest.mark.long
+def test_replace_copy_also_deletes_that_of_a_former_standby(model):
+    former, _ = change_standby(model)
+    richtfest(model.host, "guest replicate box --replace-copy")
+    assert not former.path(COPY[0]).exists()
+
+
+@pytest.mark.long
+def test_abandon_removes_the_images_of_a_killed_import(model):
+    do(model, "export")
+    staged = model.host.path(f"{POOL}/.box.qcow2.new")
+    job, pid = held(model, "import", COMMANDS["load"](model, None).line, staged)
+    model.host.run("kill", "-KILL", pid)
+    job.finish()
+    model.settle()
+    richtfest(model.host, "guest abandon box")
+    assert not staged.exists()
 
 
 @pytest.mark.long
@@ -204,11 +361,7 @@ def test_an_unfinished_live_restore_is_replaced_only_with_the_flag(model):
 
 @pytest.mark.long
 def test_a_host_that_has_lost_a_disk_gives_up_neither_its_copy_nor_its_standby(model):
-    backed_up = version(model, 1)
-    do(model, "backup")
-    time.sleep(1)
-    newest = version(model, 2)
-    do(model, "replicate")
+    backed_up, newest = backup_and_newer_copy(model)
     model.host.path(DISKS[1]).unlink()
     profile = model.host.path(f"{STATE}/profile.yaml").read_text()
     model.host.path("/root/with.yaml").write_text(profile)
@@ -221,11 +374,7 @@ def test_a_host_that_has_lost_a_disk_gives_up_neither_its_copy_nor_its_standby(m
         which(model.standby, COPY, newest)
     assert "guest delete box --with-its-disk' here" in refused(model.host, "richtfest backup restore box")
     richtfest(model.host, "backup restore box --discard-newer")
-    model.disks = backed_up
-    model.define()
-    do(model, "replicate")
-    assert "replication/box/kept" in problems(model.standby)
-    model.take_kept(model.standby, "copy-", newest)
+    assert_copy_is_kept(model, backed_up, newest)
 
 
 @pytest.mark.long

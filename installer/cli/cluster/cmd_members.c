@@ -10,6 +10,7 @@
 #include "postinstall/cluster/ticket.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/ha/converge.h"
+#include "postinstall/replication/inquiry.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -123,6 +124,15 @@ static const struct rf_option remove_known[] = {
     RF_OPTION_FLAG(struct rf_removal, force, "force", FORCE_HELP),
     {0}};
 
+/* A member whose own profile is broken can still remove another. */
+static int check_copies(rf_runner *runner, const struct rf_removal *removal, rf_error **err)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    if (removal->abandon || rf_on_node_open_partly(&node, NULL) < 0)
+        return 0;
+    return rf_copies_check_removal(node.model, runner, removal->node, err);
+}
+
 static int run_remove(const struct rf_subcommand *self, int argc, char **argv)
 {
     struct rf_removal removal = {0};
@@ -132,7 +142,8 @@ static int run_remove(const struct rf_subcommand *self, int argc, char **argv)
         return RF_USAGE;
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autocluster rf_cluster *cluster = open_cluster(runner, &error);
-    if (!cluster || rf_ha_before_remove(cluster, runner, removal.node, &error) < 0 ||
+    if (!cluster || check_copies(runner, &removal, &error) < 0 ||
+        rf_ha_before_remove(cluster, runner, removal.node, &error) < 0 ||
         rf_cluster_remove(cluster, runner, &removal, &error) < 0)
         return rf_say_error(error);
     rf_audit("cluster-remove", "removed %s", removal.node);

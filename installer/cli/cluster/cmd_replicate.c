@@ -17,6 +17,7 @@
 #include "postinstall/operations/supersede.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/follow.h"
+#include "postinstall/replication/inquiry.h"
 #include "postinstall/replication/role.h"
 #include "postinstall/replication/send.h"
 
@@ -36,7 +37,7 @@ static const struct rf_option replicate_known[] = {
 static const struct rf_option failover_known[] = {
     RF_OPTION_FLAG(struct options, off, "source-is-off", "confirm that the guest's unreachable host is powered off"),
     RF_OPTION_FLAG(struct options, discard_newer, RF_DISCARD_NEWER,
-                   "fail a lost guest over although a backup is newer"),
+                   "fail over although a backup or another node's copy is newer"),
     JSON_OPTION,
     {0}};
 
@@ -66,15 +67,6 @@ static const struct rf_node_guest *find_guest(const rf_node_model *model, const 
     if (!guest)
         rf_fail(err, RF_BAD_MACHINE, "the profile has no guest '%s'; 'richtfest guest list' lists the guests", name);
     return guest;
-}
-
-/* The guest was created again on the node that has the copy of its earlier disk. */
-static int remove_own_copy(const struct rf_node_guest *guest, rf_error **err)
-{
-    rf_autolock struct rf_lock lock = {0};
-    if (rf_copy_lock(guest->node, guest->asked->name, RF_COPY_POINT, true, &lock, err) < 0)
-        return -1;
-    return rf_copy_remove(guest->node, guest->asked->name, RF_COPY_CURRENT, err);
 }
 
 static void report_transfer(const struct rf_node_guest *guest, const json_t *sent, const struct options *options,
@@ -109,7 +101,7 @@ static int replicate(const char *name, const struct options *options, struct rf_
     const struct rf_send_options sending = {
         .compare = options->compare, .replace = options->replace, .kill_at = kill_at};
     rf_autojson json_t *sent = rf_send(guest, env, &sending, err);
-    if (!sent || (options->replace && remove_own_copy(guest, err) < 0))
+    if (!sent || (options->replace && rf_copies_drop_others(guest, env->runner, err) < 0))
         return -1;
     report_transfer(guest, sent, options, env);
     return 0;

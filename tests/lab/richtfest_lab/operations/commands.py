@@ -54,6 +54,7 @@ def replicate(data, random):
     def done(output):
         data.standby = data.site.named(re.search(r"the copy of box on (\w+)", output)[1])
         data.copy, data.copy_is_newest = which(data.standby, COPY, data.disks), True
+        data.copies[data.standby] = data.copy
 
     def unsure():
         for node in data.others:

@@ -36,6 +36,7 @@ class Data:
         self.disks, self.snapshots, self.exported = {}, {}, None
         self.backups, self.seen = {}, set()  # those of the guest's history, oldest first; and the ids of all
         self.copy = self.standby = None
+        self.copies = {}  # by node: a former standby keeps its copy until the next has one
         self.copy_is_newest = False  # among the copy and the backups
         self.locate()
 
@@ -86,8 +87,10 @@ class Data:
         if not node or node is self.host or not node.path(f"{POOL}/copies/box/point.json").exists():
             self.copy = self.standby = None
             return
-        found = which(node, COPY, self.copy, *candidates)
-        self.copy_is_newest |= found != self.copy
+        found = which(node, COPY, self.copy, self.copies.get(node), *candidates)
+        if found != self.copy:
+            self.copy_is_newest = found in candidates
+        self.copies[node] = found
         self.copy, self.standby = found, node
 
     def take_kept(self, node, prefix, content):

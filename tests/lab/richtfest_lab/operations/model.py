@@ -12,7 +12,7 @@ from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import richtfest, state
 from richtfest_lab.operations.commands import COMMANDS
-from richtfest_lab.operations.data import BLOCKS, Data
+from richtfest_lab.operations.data import BLOCKS, COPY, Data
 
 LONG = ("backup", "export", "replicate", "snapshot", "rollback", "resize", "restore", "load", "move")
 SILENCE = 15  # seconds, after which a command counts as waiting
@@ -75,12 +75,14 @@ class Model(Data):
         self.stop(None)
         for name in self.snapshot_names():
             richtfest(self.host, f"guest snapshot --delete box {name}")
-        for node in self.site.members:
-            node.run("sh", "-c", f"rm -f {POOL}/box.before-*")
         self.put(dict.fromkeys(BLOCKS, 0))
         self.find_backups()
         self.snapshots, self.backups, self.exported = {}, {}, None
         self.command("replicate", None)
+        if any(node.path(COPY[0]).exists() for node in self.others if node is not self.standby):
+            self.sync()
+        for node in self.site.members:
+            node.run("sh", "-c", f"rm -f {POOL}/box.before-*")
 
     def define(self):
         """A restore or import leaves the guest undefined."""
@@ -256,6 +258,7 @@ class Model(Data):
         self.snapshots = {}
         self.site.join()
         self.command("replicate", random)
+        self.sync()
         if self.left_behind:
             self.take_kept(self.left_behind[0], "copy-", self.left_behind[1])
         for node in self.site.members:
@@ -265,7 +268,11 @@ class Model(Data):
     def recover(self, discard):
         newest, self.left_behind = list(self.backups.values())[-1], None
         done = self.host.run("richtfest", "backup", "restore", "box", check=False)
-        assert not done.returncode or (self.copy and "--discard-newer" in done.stdout), done.stdout
+        if done.returncode:
+            named = re.search(r"(\w+) has a copy of box.*--discard-newer", done.stdout)
+            assert named, done.stdout
+            self.standby = self.site.named(named[1])
+            self.copy = self.copies[self.standby]
         assert done.returncode or not self.copy or not self.copy_is_newest or self.copy == newest, \
             "the backup was restored although the copy is newer"
         if done.returncode and not discard:
