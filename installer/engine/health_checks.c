@@ -318,6 +318,7 @@ const struct rf_check rf_checks[] = {
     {"replication/", "replication", .list = "problems", .summary = "the replication", .event = true,
      .needs_records = true},
     {"operation/", "operations", .list = "problems", .summary = "an unfinished operation", .event = true},
+    {"damage/", "operations", .list = "damaged", .summary = "a disk image", .event = true},
     {"update", "updates", NULL, update_failed, .fails = false},
     {"update/held", "updates", NULL, update_held, .event = true},
     {"update/paused", "updates", NULL, update_paused, .event = true},

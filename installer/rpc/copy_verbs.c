@@ -9,6 +9,7 @@
 #include "postinstall/operations/supersede.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/history.h"
+#include "postinstall/replication/inquiry.h"
 #include "postinstall/replication/move.h"
 #include "postinstall/replication/receive.h"
 #include "postinstall/replication/role.h"
@@ -75,7 +76,7 @@ int rf_verb_copy_point(const struct rf_rpc_request *request, json_t **ret_result
     const struct rf_node_guest *guest = open_guest(request, &node, err);
     if (!guest || rf_pool_there(node.model, err) < 0)
         return -1;
-    *ret_result = json_pack("{s:o*}", "point", rf_copy_point(node.model, guest->asked->name, NULL));
+    *ret_result = json_pack("{s:o*}", "point", rf_copy_examine(guest, request->runner));
     return 0;
 }
 

@@ -12,6 +12,7 @@
 #include "postinstall/backup/series.h"
 #include "postinstall/backup/source.h"
 #include "postinstall/backup/survey.h"
+#include "postinstall/guest/damage.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/libvirt/backup_job.h"
 #include "postinstall/libvirt/disks.h"
@@ -310,6 +311,8 @@ int rf_backup_guest(struct rf_backup *backup, const struct rf_node_guest *guest,
     RF_CLEANUP(run_clear)
     struct run run = {backup, guest, details, .parent = rf_manifest_load(path, NULL), .lineage = lineage};
     if (!off.held && rf_guest_claim(guest->node, guest->asked->name, RF_OP_START, &run.no_start, err) < 0)
+        return -1;
+    if (rf_damage_check(guest->node, runner, guest->asked->name, err) < 0)
         return -1;
     rf_autojson json_t *bitmaps = usable_bitmaps(runner, guest, err);
     if (!bitmaps)

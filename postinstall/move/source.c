@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/guest/damage.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/migration.h"
@@ -68,7 +69,7 @@ int rf_source_prepare(struct rf_move *move, rf_error **err)
 {
     rf_autojson json_t *args = needs(move, err), *definition = json_copy(json_object_get(move->journal, "definition"));
     rf_autojson json_t *firmware = args ? read_firmware(move, err) : NULL;
-    if (!firmware)
+    if (!firmware || rf_damage_check(move->model, move->env->runner, move->name, err) < 0)
         return -1;
     json_object_update(args, firmware);
     if (!rf_move_keeps_snapshots(move))

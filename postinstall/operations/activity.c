@@ -2,6 +2,7 @@
 #include "postinstall/operations/activity.h"
 
 #include "base/core/memory.h"
+#include "postinstall/guest/damage.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/move/failure.h"
@@ -60,6 +61,16 @@ static void add_move(json_t *status, const rf_node_model *model, const char *nam
         add_problem(status, name, "/move", message, false);
 }
 
+static void add_damage(json_t *status, const rf_node_model *model, const char *name)
+{
+    rf_autofree char *damage = rf_damage_marked(model, name);
+    if (!damage)
+        return;
+    json_object_update_missing_new(status, json_pack("{s:[]}", "damaged"));
+    json_array_append_new(json_object_get(status, "damaged"),
+                          json_pack("{s:s+,s:s,s:b}", "key", "damage/", name, "message", damage, "fails", true));
+}
+
 json_t *rf_activity_status(const rf_node_model *model, time_t now)
 {
     rf_autojson json_t *status = json_pack("{s:[],s:[]}", "guests", "problems");
@@ -73,9 +84,10 @@ json_t *rf_activity_status(const rf_node_model *model, time_t now)
         add_running(status, model, name);
         add_interrupted(status, model, name);
         add_move(status, model, name, now);
+        add_damage(status, model, name);
     }
-    const bool any =
-        json_array_size(json_object_get(status, "guests")) || json_array_size(json_object_get(status, "problems"));
+    const bool any = json_array_size(json_object_get(status, "guests")) ||
+                     json_array_size(json_object_get(status, "problems")) || json_object_get(status, "damaged");
     return any ? RF_STEAL(status) : NULL;
 }
 

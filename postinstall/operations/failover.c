@@ -29,7 +29,6 @@
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/image.h"
 #include "postinstall/replication/inquiry.h"
-#include "postinstall/replication/intact.h"
 #include "postinstall/replication/record.h"
 #include "postinstall/replication/role.h"
 #include "postinstall/replication/stages.h"
@@ -213,7 +212,7 @@ static int check_other_copies(const struct failover *failover, rf_runner *runner
     rf_autojson json_t *copies = rf_copies_locate(failover->guest, runner, failover->options->answers);
     json_object_foreach(copies, node, other)
     {
-        if (rf_ha_same(rf_json_string(other, "lineage"), lineage) &&
+        if (rf_ha_same(rf_json_string(other, "lineage"), lineage) && !json_object_get(other, "damaged") &&
             rf_version_newer(rf_version_of(other), rf_version_of(failover->point)))
             return rf_fail(err, RF_BAD_MACHINE,
                            "%s has a newer copy of %s; run the command there, or add --" RF_DISCARD_NEWER, node,

@@ -7,6 +7,7 @@
 #include "base/core/paths.h"
 #include "base/core/units.h"
 #include "postinstall/backup/partial.h"
+#include "postinstall/guest/damage.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest/grow.h"
 #include "postinstall/guest/kept.h"
@@ -313,7 +314,7 @@ int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *n
     if (!disks || check_replicated(model, domain, err) < 0 ||
         list_export(model, name, disks, directory, &export, err) < 0 ||
         (guest && export.count < rf_guest_disk_count(guest) && rf_guest_require_disks(guest, err) < 0) ||
-        rf_guest_claim(model, name, RF_OP_START, &no_start, err) < 0)
+        rf_guest_claim(model, name, RF_OP_START, &no_start, err) < 0 || rf_damage_check(model, runner, name, err) < 0)
         return -1;
     const int active = rf_domain_active(domain, err);
     if (active < 0 || (active && clone_running(model, name, disks, &export, err) < 0))

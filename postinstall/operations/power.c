@@ -3,6 +3,7 @@
 
 #include "base/core/memory.h"
 #include "postinstall/backup/live.h"
+#include "postinstall/guest/damage.h"
 #include "postinstall/guest/health_step.h"
 #include "postinstall/ha/power.h"
 #include "postinstall/libvirt/domain.h"
@@ -46,6 +47,9 @@ static int may_start(const struct rf_node_guest *guest, rf_error **err)
 static int boot(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
 {
     struct rf_domain_status status;
+    rf_autofree char *damage = rf_damage_marked(guest->node, guest->asked->name);
+    if (damage && rf_damage_check(guest->node, env->runner, guest->asked->name, NULL) < 0) /* it may be repaired */
+        rf_step_note(env, "%s", damage);
     if (run_step(env, &rf_step_live_restore, guest, err) < 0 ||
         rf_domain_status(guest->node->libvirt, guest->asked->name, &status, err) < 0 ||
         (!status.defined && rf_step_domain.apply(env, guest, err) < 0))

@@ -3,11 +3,11 @@
 
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/guest/damage.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/replication/inquiry.h"
-#include "postinstall/replication/intact.h"
 #include "postinstall/replication/role.h"
 
 #include <string.h>
@@ -53,17 +53,31 @@ static bool counts(const struct rf_node_guest *guest, const char *lineage, const
     return lineage && (rf_guest_placement(guest) == RF_GUEST_LOST || rf_ha_same(lineage, incoming));
 }
 
+/* Deleting a guest erases the record of its standby, so any member may have a copy of the `incoming` lineage. */
+static const char *silent_standby(const struct rf_node_guest *guest, json_t *copies, const char *incoming)
+{
+    const char *standby = rf_copy_recorded_standby(guest->node->cluster, guest->asked->name), *node;
+    const bool unknown = !standby && incoming && rf_guest_placement(guest) != RF_GUEST_LOST;
+    json_t *point;
+    json_object_foreach(copies, node, point)
+    {
+        if (json_is_null(point) && (unknown || rf_ha_same(node, standby)))
+            return node;
+    }
+    return NULL;
+}
+
 static char *newer_copy(rf_runner *runner, const struct rf_node_guest *guest,
                         const struct rf_supersession *supersession)
 {
-    const char *name = guest->asked->name, *standby = rf_copy_recorded_standby(guest->node->cluster, name);
-    const char *incoming = supersession->lineage, *node, *holder = NULL;
+    const char *name = guest->asked->name, *incoming = supersession->lineage, *node, *holder = NULL;
     const bool intact = rf_guest_has_disks_of(runner, guest, NULL);
     if (intact && (!incoming || rf_ha_same(incoming, rf_lineage_of(guest).id)))
         return NULL;
     rf_autojson json_t *copies = rf_copies_locate(guest, runner, NULL);
-    if (!intact && standby && json_is_null(json_object_get(copies, standby)))
-        return rf_format("cannot ask %s for its copy of %s; that copy may be newer than %s", standby, name,
+    const char *silent = intact ? NULL : silent_standby(guest, copies, incoming);
+    if (silent)
+        return rf_format("cannot ask %s for its copy of %s; that copy may be newer than %s", silent, name,
                          supersession->what);
     struct rf_version newest = supersession->version;
     json_t *point;
@@ -78,6 +92,10 @@ static char *newer_copy(rf_runner *runner, const struct rf_node_guest *guest,
     if (!holder)
         return NULL;
     rf_autofree char *date = rf_date_text(newest.time), *commands = return_to_copy(guest, holder);
+    if (json_object_get(json_object_get(copies, holder), "damaged"))
+        return rf_format(
+            "%s has a copy of %s from %s, which is damaged and cannot fail over, but may have writes that %s lacks",
+            holder, name, date, supersession->what);
     return rf_format("%s has a copy of %s from %s, which %s newer than %s; to start the guest from it, run %s", holder,
                      name, date, supersession->version.time ? "is" : "may be", supersession->what, commands);
 }

@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/guest/damage.h"
 #include "postinstall/model/newest.h"
 #include "postinstall/replication/image.h"
 #include "postinstall/replication/role.h"
@@ -92,6 +93,16 @@ json_t *rf_copy_point(const rf_node_model *model, const char *name, rf_error **e
         }
     }
     return RF_STEAL(point);
+}
+
+int rf_copy_require_intact(const rf_node_model *model, rf_runner *runner, const json_t *point, rf_error **err)
+{
+    for (size_t i = 0; i < rf_point_disks(point); i++) {
+        rf_autofree char *path = rf_copy_disk(model, rf_json_string(point, "guest"), RF_COPY_CURRENT, i);
+        if (rf_image_require_intact(runner, path, err) < 0)
+            return rf_wrap(err, "the copy %s is damaged", path);
+    }
+    return 0;
 }
 
 int rf_copy_begin(const rf_node_model *model, const char *name, size_t disks, rf_error **err)

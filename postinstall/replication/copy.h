@@ -46,6 +46,9 @@ int rf_copy_retire(const rf_node_model *model, struct rf_step_env *env, const ch
 /* Deletes a slot. Repeatable. */
 int rf_copy_remove(const rf_node_model *model, const char *name, enum rf_copy_slot slot, rf_error **err);
 
+/* Fails if an image of this node's copy, which has this point, is damaged. */
+int rf_copy_require_intact(const rf_node_model *model, rf_runner *runner, const json_t *point, rf_error **err);
+
 /* Removes the current copy under its point lock. */
 int rf_copy_drop(const rf_node_model *model, const char *name, rf_error **err);
 

@@ -7,7 +7,7 @@
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/role.h"
 
-enum { CALL_SECONDS = 30, SOURCE_SECONDS = 3600 };
+enum { CALL_SECONDS = 120, SOURCE_SECONDS = 3600 };
 
 /* NULL if `node` is no member or fails. */
 static json_t *ask(const rf_cluster *cluster, rf_runner *runner, const char *node, const char *verb, const char *name)
@@ -32,6 +32,14 @@ static bool may_have_copies(const struct rf_node_guest *guest)
     return rf_copy_standby(guest) || rf_copy_recorded_standby(guest->node->cluster, guest->asked->name);
 }
 
+json_t *rf_copy_examine(const struct rf_node_guest *guest, rf_runner *runner)
+{
+    json_t *point = rf_copy_point(guest->node, guest->asked->name, NULL);
+    if (point && rf_copy_require_intact(guest->node, runner, point, NULL) < 0)
+        json_object_set_new(point, "damaged", json_true());
+    return point;
+}
+
 json_t *rf_copies_locate(const struct rf_node_guest *guest, rf_runner *runner, const json_t *answers)
 {
     const rf_cluster *cluster = guest->node->cluster;
@@ -40,7 +48,7 @@ json_t *rf_copies_locate(const struct rf_node_guest *guest, rf_runner *runner, c
     if (!cluster || cluster->state != RF_CLUSTER_MEMBER)
         return copies;
     rf_autojson json_t *all = may_have_copies(guest) ? ask_others(guest, runner, RF_COPY_POINT_VERB, answers) : NULL;
-    json_object_set_new(copies, cluster->self->id, rf_copy_point(guest->node, guest->asked->name, NULL));
+    json_object_set_new(copies, cluster->self->id, rf_copy_examine(guest, runner));
     json_object_foreach(all, node, answer)
     {
         const json_t *result = rf_rpc_result(all, node);
@@ -58,7 +66,8 @@ bool rf_copy_replaced_on(const rf_cluster *cluster, rf_runner *runner, const cha
 {
     rf_autojson json_t *answer = ask(cluster, runner, node, RF_COPY_POINT_VERB, rf_json_string(point, "guest"));
     const json_t *other = json_object_get(answer, "point");
-    return same_lineage(point, other) && !rf_version_newer(rf_version_of(point), rf_version_of(other));
+    return same_lineage(point, other) && !json_object_get(other, "damaged") &&
+           !rf_version_newer(rf_version_of(point), rf_version_of(other));
 }
 
 /* A host of release 0.2.0 cannot be asked. The leader refuses the removal of a standby whose host is down. */

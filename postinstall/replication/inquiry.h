@@ -7,10 +7,13 @@
 #include "postinstall/model/node.h"
 
 /* Each takes {"guest"}. */
-#define RF_COPY_POINT_VERB "copy-point"   /* → {"point"}, if the member has a copy */
+#define RF_COPY_POINT_VERB "copy-point"   /* → {"point"} of rf_copy_examine */
 #define RF_COPY_SOURCE_VERB "copy-source" /* → {"lineage"}, if the member has the guest's disks intact */
 #define RF_COPY_LOST_VERB "copy-lost"     /* from the standby */
 #define RF_COPY_DROP_VERB "copy-drop"     /* from the host: a member other than the standby deletes its copy */
+
+/* The point of this node's copy, with "damaged" if it is; NULL if there is none. The caller owns it. */
+json_t *rf_copy_examine(const struct rf_node_guest *guest, rf_runner *runner);
 
 /* The guest's copies on all members, as {NODE: point, or null if the member does not answer}. The caller owns it.
  * If `answers` (of rf_rpc_all) is given, the members that were silent then are not asked. */

@@ -7,6 +7,7 @@
 #include "postinstall/backup/source.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/update.h"
+#include "postinstall/guest/damage.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/libvirt/backup_job.h"
 #include "postinstall/libvirt/disks.h"
@@ -18,7 +19,6 @@
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/delta.h"
 #include "postinstall/replication/history.h"
-#include "postinstall/replication/intact.h"
 #include "postinstall/replication/record.h"
 #include "postinstall/replication/role.h"
 #include "postinstall/replication/stages.h"
@@ -144,9 +144,6 @@ static int choose_base(struct sender *sender, rf_runner *runner, rf_error **err)
         sender->reason = "the record of changes was lost in a crash, move, resize, rollback or restore";
     else if (sender->base && sender->options->compare)
         sender->reason = "--compare was given";
-    /* What a truncated image lacks reads as zeroes, which would replace the copy's data. */
-    if (sender->reason && rf_images_require_intact(sender->guest->node, runner, sender->name, err) < 0)
-        return rf_wrap(err, "the copy is left as it is");
     return keep_bitmap(sender->guest->node, runner, sender->name, sender->since, err);
 }
 
@@ -180,6 +177,7 @@ static int export(void *job, struct rf_step_env *env, rf_error **err)
     rf_autolock struct rf_lock no_start = {0};
     if ((!sender->options->moving &&
          rf_guest_claim(sender->guest->node, sender->name, RF_OP_START, &no_start, err) < 0) ||
+        rf_damage_check(sender->guest->node, env->runner, sender->name, err) < 0 ||
         choose_base(sender, env->runner, err) < 0)
         return -1;
     sender->source = (struct rf_backup_source){

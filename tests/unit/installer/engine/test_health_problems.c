@@ -32,7 +32,8 @@ static const char troubled[] =
     "{'key':'guest/cloud/support','message':'Nextcloud 31 is unsupported','fails':false}]}}]},"
     "'ha':{'problems':[{'key':'failover/crm','message':'guest crm failed over from n2','fails':false}]},"
     "'replication':{'problems':[{'key':'replication/cloud','message':'the copy of cloud is too old','fails':false}]},"
-    "'operations':{'problems':[{'key':'operation/crm/move','message':'the move of crm failed','fails':false}]},"
+    "'operations':{'problems':[{'key':'operation/crm/move','message':'the move of crm failed','fails':false}],"
+    "'damaged':[{'key':'damage/crm','message':'the disk of crm is damaged','fails':true}]},"
     "'backup':{'jobs':[{'id':'backup/crm','overdue':true,'failure':{'message':'full'},'success':{'time':5}}],"
     "'problems':[{'key':'backup/crm/missing','message':'the last backup of crm is missing','fails':true}]},"
     "'updates':{'automatic':true,'pending':['libc6'],'overdue':true,'reboot_required':['the kernel'],'reboot_since':1,"
@@ -121,7 +122,7 @@ static void only_some_problems_fail_the_status(void **state)
     (void)state;
     static const char *const rows[][2] = {
         {troubled, "NOT healthy: the network, the cluster membership, a disk, an array, guest crm, guest cloud, the "
-                   "backups, the last run, the audit log;"},
+                   "backups, a disk image, the last run, the audit log;"},
         {locked, "NOT healthy: the encryption, the images volume;"},
         {"{" ARRAYS ",'smart':[{'passed':false,'warning':'failed'}]}", "NOT healthy: a disk;"},
         {"{" ARRAYS ",'smart':[{'passed':true,'warning':'worn'}]}", "\nAll healthy.\n"},
@@ -222,11 +223,12 @@ static void report_url_gets_what_no_other_command_sends(void **state)
     (void)state;
     rf_autojson json_t *report = judged(troubled, NULL), *alerts = rf_health_alerts(report, NULL, 0);
     rf_autojson json_t *events = rf_health_events(report, alerts, NULL);
-    assert_keys(events,
-                "network cluster/n2 cluster/n3 cluster-profile quorum witness boot/stale-disk smart/S\\1 "
-                "space/system space/images guest/cloud/space guest/cloud/support ha/crm ha/crm/space "
-                "failover/crm backup/crm/missing replication/cloud operation/crm/move update/held update/overdue "
-                "update/reboot update/turn audit/gap alerts/ops heartbeat ");
+    assert_keys(
+        events,
+        "network cluster/n2 cluster/n3 cluster-profile quorum witness boot/stale-disk smart/S\\1 "
+        "space/system space/images guest/cloud/space guest/cloud/support ha/crm ha/crm/space "
+        "failover/crm backup/crm/missing replication/cloud operation/crm/move damage/crm update/held update/overdue "
+        "update/reboot update/turn audit/gap alerts/ops heartbeat ");
 }
 
 static void assert_due(json_t *record, const char *problems, time_t now, bool delivered, const char *expected)

@@ -40,6 +40,7 @@ function heading({ check = "", key, subject = "" }) {
         "*/overdue": ["backups", _("Job $0: $1", subject, _("Overdue"))],
         "backup/": ["backups", _("The backups need attention")],
         "operation/": [`guests/${key.split("/")[1]}`, _("Unfinished operation on $0", key.split("/")[1] ?? "")],
+        "damage/": [`guests/${key.split("/")[1]}`, _("Guest $0: $1", key.split("/")[1] ?? "", _("Needs attention"))],
         "replication/": [`guests/${key.split("/")[1]}`, _("Replication of $0", key.split("/")[1] ?? "")],
         "update": ["updates", _("Updates: $0", _("Failed"))],
         "update/held": ["updates", _("Updates pending")],

@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/replication/intact.h"
+#include "postinstall/guest/damage.h"
 
+#include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/model/disks.h"
-#include "postinstall/replication/copy.h"
+
+#include <sys/xattr.h>
+
+#define MARK "user.richtfest.damaged"
+#define REMEDY "docs/reference/operations.md#damaged-disks"
 
 enum { CHECK_SECONDS = 3600, ONLY_LEAKS = 3 /* exit status of `qemu-img check`, normal after a crash */ };
 
@@ -35,12 +40,34 @@ int rf_image_require_intact(rf_runner *runner, const char *path, rf_error **err)
     return check_header(runner, path, err) < 0 ? -1 : check_tables(runner, path, err);
 }
 
-int rf_copy_require_intact(const rf_node_model *model, rf_runner *runner, const json_t *point, rf_error **err)
+char *rf_damage_marked(const rf_node_model *model, const char *name)
 {
-    for (size_t i = 0; i < rf_point_disks(point); i++) {
-        rf_autofree char *path = rf_copy_disk(model, rf_json_string(point, "guest"), RF_COPY_CURRENT, i);
-        if (rf_image_require_intact(runner, path, err) < 0)
-            return rf_wrap(err, "the copy %s is damaged", path);
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
+    for (size_t i = 0; i < disks.count; i++)
+        if (getxattr(disks.items[i].image, MARK, NULL, 0) >= 0)
+            return rf_format("the disk %s is damaged, so %s is not backed up or copied; see " REMEDY,
+                             disks.items[i].image, name);
+    return NULL;
+}
+
+static int refuse_marked(const rf_node_model *model, const char *name, rf_error **err)
+{
+    rf_autofree char *damage = rf_damage_marked(model, name);
+    return damage ? rf_fail(err, RF_FAILED, "%s", damage) : 0;
+}
+
+int rf_damage_check(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)
+{
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
+    if (rf_domain_process(name))
+        return refuse_marked(model, name, err);
+    for (size_t i = 0; i < disks.count; i++) {
+        const char *path = disks.items[i].image;
+        if (!disks.items[i].device && rf_exists(path) && rf_image_require_intact(runner, path, err) < 0) {
+            setxattr(path, MARK, "", 0, 0); /* the failure stands without it */
+            return rf_wrap(err, "the disk %s is damaged (see " REMEDY ")", path);
+        }
+        removexattr(path, MARK);
     }
     return 0;
 }
@@ -48,7 +75,7 @@ int rf_copy_require_intact(const rf_node_model *model, rf_runner *runner, const 
 int rf_images_require_intact(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)
 {
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
-    if (rf_node_require_images(model, name, err) < 0)
+    if (rf_node_require_images(model, name, err) < 0 || refuse_marked(model, name, err) < 0)
         return -1;
     for (size_t i = 0; i < disks.count; i++) {
         const char *path = disks.items[i].image;
