@@ -42,6 +42,15 @@ static char *describe(const rf_node_model *model, const char *name, const json_t
     return text;
 }
 
+/* The restore was meant to replace disks that another operation had left half changed. */
+static char *return_to(const rf_node_model *model, const char *name, const json_t *earlier, rf_error **err)
+{
+    rf_autofree char *advice = rf_operation_advice(name, earlier);
+    return rf_operation_save(model, name, earlier, err) < 0
+               ? NULL
+               : rf_format("gave up the restore of %s\n%s\n", name, advice);
+}
+
 char *rf_guest_abandon(const rf_node_model *model, const char *name, rf_error **err)
 {
     const bool possible = *name && !strpbrk(name, "./");
@@ -60,6 +69,10 @@ char *rf_guest_abandon(const rf_node_model *model, const char *name, rf_error **
     if (rf_guest_import_clean(model, name, err) < 0 || rf_partial_abandon(model, name, err) < 0 ||
         rf_move_failure_forget(model, name, err) < 0)
         return NULL;
+    rf_autofree char *disk = rf_node_image_path(model, name, 0);
+    const json_t *earlier = json_object_get(record, "earlier");
+    if (earlier && (rf_exists(disk) || rf_placement_of(model, name) == RF_GUEST_HA))
+        return return_to(model, name, earlier, err);
     if (record)
         return describe(model, name, record);
     if (failure)

@@ -101,6 +101,18 @@ static int check_guest(const struct rf_node_guest *guest, bool replace, rf_error
     return disk ? rf_guest_may_replace_disk(guest, err) : 0;
 }
 
+/* A shell's pattern puts "crm.disk2.qcow2" before "crm.qcow2". */
+static int check_order(const char *const *files, rf_error **err)
+{
+    for (size_t boot = 1; files[boot]; boot++) {
+        rf_autofree char *data = rf_path_beside(files[boot], "disk");
+        if (strncmp(files[0], data, strlen(data)) == 0 && strstr(files[0] + strlen(data), ".qcow2") &&
+            atoi(files[0] + strlen(data)) > 1)
+            return rf_fail(err, RF_FAILED, "%s is a data disk; name the boot disk %s first", files[0], files[boot]);
+    }
+    return 0;
+}
+
 static int check_fit(const struct rf_node_guest *guest, const struct rf_appliance *appliance, rf_error **err)
 {
     const char *name = guest->asked->name, *firmware = guest->recipe->uefi ? "uefi" : "bios";
@@ -218,8 +230,9 @@ int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const 
 {
     rf_autoappliance struct rf_appliance appliance = {0};
     RF_CLEANUP(staged_clear) struct staged unpacked = {0}, staged = {0};
-    if (check_guest(guest, ret_kept != NULL, err) < 0 || rf_appliance_open(&appliance, files, err) < 0 ||
-        rf_appliance_check(runner, &appliance, err) < 0 || check_fit(guest, &appliance, err) < 0)
+    if (check_guest(guest, ret_kept != NULL, err) < 0 || check_order(files, err) < 0 ||
+        rf_appliance_open(&appliance, files, err) < 0 || rf_appliance_check(runner, &appliance, err) < 0 ||
+        check_fit(guest, &appliance, err) < 0)
         return -1;
     rf_autojson json_t *firmware = rf_exported_firmware_read(guest, files[0], err);
     if (!firmware || unpack_all(runner, guest, &appliance, &unpacked, err) < 0 ||

@@ -11,11 +11,13 @@
 #include "postinstall/guest/disk.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/claim.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/operations/guest_file.h"
 #include "postinstall/operations/rollback.h"
 #include "postinstall/operations/supersede.h"
+#include "postinstall/replication/history.h"
 #include "postinstall/restore/download.h"
 
 #include <string.h>
@@ -89,6 +91,19 @@ static const json_t *choose(const struct rf_backup *backup, const struct rf_node
     return chosen;
 }
 
+/* A copy from after this time has writes that the backup may lack. The backup may be of disks that were damaged already,
+ * or descend from an earlier restore that the standby has not heard of. */
+static time_t covered_until(const struct rf_node_guest *guest, const json_t *chosen)
+{
+    const struct rf_fork last = rf_lineage_of(guest).fork;
+    rf_autojson json_t *history = rf_history_load(guest);
+    const json_t *sent = json_object_get(json_object_get(history, "success"), "point");
+    if (rf_node_require_images(guest->node, guest->asked->name, NULL) == 0)
+        return 0;
+    const time_t taken = rf_version_of(chosen).time;
+    return sent && rf_fork_of(sent).epoch < last.epoch ? MIN(taken, last.from) : taken;
+}
+
 /* The host of a lost guest may live on and write backups, and its copy may be newer. A node that is being rebuilt may
  * be a mere rehearsal. */
 static struct rf_fork fork_for(const struct rf_backup *backup, const struct rf_node_guest *guest, const json_t *chosen,
@@ -98,7 +113,7 @@ static struct rf_fork fork_for(const struct rf_backup *backup, const struct rf_n
     const time_t latest = MAX(rf_series_latest_epoch(&series, backup->snapshots, chosen), rf_fork_of(former).epoch);
     if (!rf_operation_scheduled(former) &&
         !rf_guest_has_disks_of(backup->env->runner, guest, rf_json_string(chosen, "lineage")))
-        return rf_fork_after(latest, rf_version_of(chosen).time, time(NULL));
+        return rf_fork_after(latest, covered_until(guest, chosen), time(NULL));
     return (struct rf_fork){latest, series.lineage.fork.from};
 }
 
@@ -108,7 +123,7 @@ static struct rf_fork final_fork(const struct rf_backup *backup, const struct rf
 {
     const json_t *chosen = rf_snapshot_find(backup->snapshots, rf_json_string(record, "snapshot"));
     const struct rf_fork begun = rf_fork_of(record);
-    if (begun.epoch > rf_lineage_of(guest).fork.epoch && begun.from == rf_version_of(chosen).time)
+    if (begun.epoch > rf_lineage_of(guest).fork.epoch && begun.from <= rf_version_of(chosen).time)
         return begun;
     const struct rf_fork now = fork_for(backup, guest, chosen, record);
     return now.epoch > begun.epoch ? now : begun;
@@ -139,6 +154,10 @@ static json_t *draft(struct rf_backup *backup, const struct rf_node_guest *guest
         rf_operation_new(RF_OP_RESTORE, json_pack("{s:s,s:O*,s:O*}", "snapshot", snapshot, "scheduled",
                                                   json_object_get(former, "scheduled"), "next",
                                                   resumes(legacy, snapshot) ? json_object_get(legacy, "next") : NULL));
+    const enum rf_operation earlier = rf_operation_of(former);
+    json_object_set(record, "earlier",
+                    earlier == RF_OP_ROLLBACK || earlier == RF_OP_UPGRADE ? former
+                                                                          : json_object_get(former, "earlier"));
     json_object_update_new(record, rf_fork_json(fork_for(backup, guest, chosen, former)));
     return record;
 }

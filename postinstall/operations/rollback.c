@@ -204,6 +204,12 @@ static void bring_up_to_date(const struct rf_node_guest *guest, virDomainPtr dom
         resume_application(guest, agent, snapshot);
 }
 
+/* libvirt would resume that memory on the reverted disks, and no snapshot includes it. */
+static bool is_suspended(virDomainPtr domain)
+{
+    return virDomainHasManagedSaveImage(domain, 0) == 1;
+}
+
 /* libvirt reverts disk after disk, and does not undo that. `record`, if given, is stored until all are reverted. */
 static int roll_back(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,
                      const json_t *record, char **ret_snapshot, char **ret_words, rf_error **err)
@@ -227,6 +233,8 @@ static int roll_back(const rf_node_model *model, const char *name, const char *s
     if (!disks)
         return -1;
     drop_bitmaps(domain, disks);
+    if (is_suspended(domain) && virDomainManagedSaveRemove(domain, 0) < 0)
+        return rf_libvirt_fail(err, "cannot discard the saved memory of %s", name);
     if ((record && rf_operation_save(model, name, record, err) < 0) || revert(guest, domain, chosen, err) < 0 ||
         (record && rf_operation_save(model, name, NULL, err) < 0))
         return -1;
@@ -271,6 +279,12 @@ int rf_guest_rollback_undoable(const rf_node_model *model, const char *name, con
     if (!domain || rf_placement_refuse(model, name, RF_PLACEMENT_UNSURE, err) < 0 ||
         rf_snapshot_choose(domain, meant, &chosen, &taken, err) < 0)
         return -1;
+    if (is_suspended(domain) && !request->discard_newer)
+        return rf_fail(
+            err, RF_FAILED,
+            "%s is suspended to disk; resume it first with 'richtfest guest start %s', or add --" RF_DISCARD_NEWER
+            " to give up its saved memory",
+            name, name);
     rf_autofree char *saved = rf_guest_save_present(model, name, &why);
     const char *undo =
         rf_json_string(former, "undo") ?: saved; /* an interrupted rollback has changed the disks already */

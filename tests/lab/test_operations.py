@@ -25,6 +25,7 @@ from richtfest_lab.operations.site import ChangingSite
 
 SEEDS = [int(seed) for seed in os.environ.get("RF_MODEL_SEEDS", "").split()] or range(1, 21)
 SHRINK_SECONDS = int(os.environ.get("RF_MODEL_SHRINK", 300))
+REPLACE = "--replace-its-disk"
 
 
 @pytest.fixture(scope="module")
@@ -207,7 +208,13 @@ def test_a_corrupt_disk_costs_neither_the_copy_nor_its_node(model):
     backed_up, newest = backup_and_newer_copy(model)
     damage_tables(model.host.path(DISKS[1]))
     assert "--discard-newer" in refused(model.host, "richtfest backup restore box")
-    assert "is damaged" in refused(model.host, "richtfest guest replicate box --compare")
+    for _ in ("off", "running"):
+        for words in ("backup run box", "guest export box /srv", "guest replicate box",
+                      f"guest move box {model.standby.name}"):
+            assert "is damaged" in refused(model.host, f"richtfest {words}")
+        richtfest(model.host, "guest start box")
+    assert "damage/box" in problems(model.host)
+    model.stop(None)
     assert "only copy of box" in refused(model.host, f"richtfest cluster remove {model.standby.name}")
     richtfest(model.host, "backup restore box --discard-newer")
     assert_copy_is_kept(model, backed_up, newest)
@@ -243,7 +250,8 @@ def test_importing_the_kept_disks_undoes_a_restore(model):
     backup_and_newer_copy(model)
     richtfest(model.host, "backup restore box")
     kept = sorted((f"{POOL}/{path.name}" for path in model.host.path(POOL).glob("box.before-*.qcow2")), key=len)
-    assert "warning" not in richtfest(model.host, f"guest import box {' '.join(kept)} --replace-its-disk")
+    assert "name the boot disk" in refused(model.host, f"richtfest guest import box {kept[1]} {kept[0]} {REPLACE}")
+    assert "warning" not in richtfest(model.host, f"guest import box {' '.join(kept)} {REPLACE}")
     do(model, "start", "backup", "replicate")
 
 
@@ -256,6 +264,39 @@ def test_a_short_walk(cluster):
 def test_a_failing_sequence_is_shortened():
     steps = list("abcdefghijk")
     assert walk.shortest(steps, lambda rest: {"c", "h", "k"} <= set(rest), 60) == ["c", "h", "k"]
+
+
+@pytest.mark.long
+def test_a_repaired_disk_is_backed_up_again(model):
+    image = model.host.path(DISKS[1])
+    intact = image.read_bytes()
+    damage_tables(image)
+    refused(model.host, "richtfest backup run box")
+    image.write_bytes(intact)
+    richtfest(model.host, "guest start box")
+    assert "damage/box" not in problems(model.host)
+    do(model, "backup")
+
+
+@pytest.mark.long
+def test_a_copy_is_kept_through_two_restores(model):
+    backed_up, newest = backup_and_newer_copy(model)
+    for _ in range(2):
+        model.host.run("rm", *DISKS)
+        richtfest(model.host, "backup restore box --discard-newer")
+        model.disks = backed_up
+        do(model, "start", "backup", "stop")
+    assert_copy_is_kept(model, backed_up, newest)
+
+
+@pytest.mark.long
+def test_saved_memory_is_not_resumed_after_a_rollback(model):
+    do(model, "snapshot", "start")
+    model.host.virsh("managedsave", "box")
+    assert "--discard-newer" in refused(model.host, "richtfest guest rollback box")
+    richtfest(model.host, "guest rollback box --discard-newer")
+    richtfest(model.host, "guest start box")
+    assert model.host.virsh("domstate", "--reason", "box") == "running (booted)"
 
 
 @pytest.mark.long
@@ -281,10 +322,12 @@ def test_a_failover_ends_the_interrupted_restore_of_a_host_without_disks(model):
 
 
 @pytest.mark.long
-def test_a_deleted_guest_is_not_failed_over_past_a_newer_backup(model):
+def test_a_deleted_guest_returns_past_neither_a_silent_standby_nor_a_newer_backup(model):
     time.sleep(1)
     do(model, "write", "backup")
     richtfest(model.host, "guest delete box --with-its-disk")
+    with model.site.cut_off(model.standby):
+        assert f"cannot ask {model.standby.name}" in refused(model.host, "richtfest backup restore box")
     assert "--discard-newer" in refused(model.standby, "richtfest guest failover box")
     fail_over(model, model.standby, "--discard-newer")
 
@@ -415,12 +458,14 @@ def test_a_lost_guest_is_not_failed_over_past_a_newer_backup(model):
 
 @pytest.mark.long
 def test_a_repeated_rollback_names_the_state_before_the_first(model):
-    do(model, "snapshot", "write")
+    do(model, "backup", "snapshot", "write")
     (name,) = model.snapshots
     undo = re.search(r"rollback box (\S+)'", richtfest(model.host, f"guest rollback box {name}"))[1]
     record = {"format": 1, "operation": "rollback", "snapshot": name, "undo": undo}  # as if killed before its end
     model.host.path(f"{STATE}/operations").mkdir(exist_ok=True)
     model.host.path(f"{STATE}/operations/box.json").write_text(json.dumps(record))
+    kill_restore(model)
+    assert "the rollback of box has not finished" in richtfest(model.host, "guest abandon box")
     assert f"rollback box {undo}'" in richtfest(model.host, "guest rollback box")
     richtfest(model.host, f"guest rollback box {undo}")
 
