@@ -7,6 +7,7 @@ import contextlib
 import dataclasses
 import json
 import pathlib
+import re
 import shutil
 import time
 
@@ -384,15 +385,38 @@ def test_a_disabled_employee_is_refused(node, office, employee, departed):
     assert disabled_in_domain(node, "emma") and not node.json("user", "list")["pending"]
 
 
-def test_the_restored_crm_has_the_deleted_record_but_no_ended_session(node, office, party, employee, departed):
+def test_a_mistaken_rollback_of_the_crm_is_undone(node, office):
+    node.succeed("guest", "snapshot", "crm", "morning")
+    office.crm("anna").create("party.party", name="Afternoon GmbH")
+    undo = re.search(r"to undo the rollback, run 'richtfest (.*?)'", node.succeed("guest", "rollback", "crm"))[1]
+    assert "Afternoon GmbH" not in office.parties("bernd")
+    node.succeed(*undo.split())
+    assert "Afternoon GmbH" in office.parties("bernd")
+
+
+def kill_restore(node, guest):
+    """In the middle of its download."""
+    restore = node.spawn("richtfest", "backup", "restore", guest)
+    wait_for(node.path(f"{POOL}/backup/{guest}.partial").exists, "the download")
+    node.run("pkill", "-KILL", "-f", "^richtfest backup restore")
+    restore.communicate()
+
+
+def test_an_interrupted_restore_of_the_crm_resumes_and_revives_no_session(node, provider, office, party, employee,
+                                                                          departed):
     office.crm("anna").delete("party.party", party)
     assert PARTY not in office.parties("bernd")
     node.succeed("guest", "shutdown", "crm")
-    node.succeed("backup", "restore", "crm")
-    node.succeed("apply", "--node")
+    with alerted(node, provider, lambda _: None) as expect:
+        kill_restore(node, "crm")
+        expect("operation/crm")
+        assert "the restore of crm has not finished" in node.virsh("start", "crm", check=False)
+        node.succeed("backup", "restore", "crm")
+        node.succeed("guest", "start", "crm")
+        assert node.virsh("domstate", "crm") == "running"
+        node.succeed("apply", "--node")
     assert PARTY in office.parties("bernd")
     assert_refused(office, employee)
-    assert_healthy(node)
 
 
 def test_the_crm_is_restored_live_and_keeps_new_records(node, office):
