@@ -117,6 +117,7 @@ struct run {
     uint64_t changed; /* bytes */
     struct rf_lineage lineage;
     struct rf_lock no_start; /* qemu-img locks the disks of a guest that is off, which would make its start fail */
+    bool in_place;           /* an HA guest that is off has no clone, so it stays off to the end */
 };
 
 static void run_clear(struct run *run)
@@ -215,18 +216,19 @@ static int transfer(struct run *run, const char *since, const char *bitmap, rf_e
     rf_autobackupsource struct rf_backup_source source = {.guest = run->guest, .since = since, .bitmap = bitmap};
     if (rf_backup_source_open(run->backup->env, &source, err) < 0 || describe_disk(run, &source, err) < 0)
         return -1;
-    rf_lock_release(&run->no_start);
+    if (!run->in_place)
+        rf_lock_release(&run->no_start);
     if (run->full)
         rf_step_note(run->backup->env, "reading the whole disk: %s", run->full);
     return upload_guest(run, &source, err);
 }
 
-static int check_guest(const struct rf_node_guest *guest, struct rf_lock *ret_off, rf_error **err)
+static int check_guest(const struct rf_node_guest *guest, rf_error **err)
 {
     const char *name = guest->asked->name;
     struct rf_domain_status status;
     if (rf_placement_refuse(guest->node, name, RF_PLACEMENT_UNSURE | RF_PLACEMENT(RF_GUEST_LOST), err) < 0 ||
-        rf_offline_keep(guest, ret_off, err) < 0 || rf_domain_status(guest->node->libvirt, name, &status, err) < 0)
+        rf_offline_applies(guest, err) < 0 || rf_domain_status(guest->node->libvirt, name, &status, err) < 0)
         return -1;
     if (!status.defined || !rf_guest_settled(guest))
         return rf_fail(err, RF_FAILED, "%s is not set up yet; run 'richtfest apply --node' first", name);
@@ -235,6 +237,16 @@ static int check_guest(const struct rf_node_guest *guest, struct rf_lock *ret_of
     if (rf_data_disks_listed(guest, err) < 0 || rf_guest_require_disks(guest, err) < 0)
         return rf_wrap(err, "the backup would leave out a disk");
     return 0;
+}
+
+/* The guest may have been started or shut down since check_guest. */
+static int hold_start(struct run *run, rf_error **err)
+{
+    if (rf_guest_claim(run->guest->node, run->guest->asked->name, RF_OP_START, &run->no_start, err) < 0)
+        return -1;
+    const int offline = rf_offline_applies(run->guest, err);
+    run->in_place = offline > 0;
+    return offline < 0 ? -1 : 0;
 }
 
 /* The bitmaps that have recorded every write on all of the guest's disks. */
@@ -293,7 +305,7 @@ static int commit(struct run *run, const char *bitmap, rf_error **err)
     if (rf_manifest_save(run->manifest, path, err) < 0 || rf_conflict_forget(guest, err) < 0)
         return -1;
     /* If the guest is just starting or stopping, the next backup removes it. */
-    if (rf_guest_claim_try(guest->node, guest->asked->name, RF_OP_START, &run->no_start, NULL) > 0)
+    if (run->in_place || rf_guest_claim_try(guest->node, guest->asked->name, RF_OP_START, &run->no_start, NULL) > 0)
         keep_bitmap(run->backup->env->runner, guest, bitmap, NULL);
     return 0;
 }
@@ -304,15 +316,12 @@ int rf_backup_guest(struct rf_backup *backup, const struct rf_node_guest *guest,
     struct rf_lineage lineage;
     rf_runner *runner = backup->env->runner;
     rf_autofree char *path = parent_path(guest);
-    rf_autolock struct rf_lock off = {0};
-    if (check_guest(guest, &off, err) < 0 || rf_lineage_ensure(guest, &lineage, err) < 0 ||
+    if (check_guest(guest, err) < 0 || rf_lineage_ensure(guest, &lineage, err) < 0 ||
         rf_backup_open(backup, RF_BACKUP_WRITE, err) < 0 || rf_conflict_refuse(backup, guest, err) < 0)
         return -1;
     RF_CLEANUP(run_clear)
     struct run run = {backup, guest, details, .parent = rf_manifest_load(path, NULL), .lineage = lineage};
-    if (!off.held && rf_guest_claim(guest->node, guest->asked->name, RF_OP_START, &run.no_start, err) < 0)
-        return -1;
-    if (rf_damage_check(guest->node, runner, guest->asked->name, err) < 0)
+    if (hold_start(&run, err) < 0 || rf_damage_check(guest->node, runner, guest->asked->name, err) < 0)
         return -1;
     rf_autojson json_t *bitmaps = usable_bitmaps(runner, guest, err);
     if (!bitmaps)

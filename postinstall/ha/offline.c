@@ -6,10 +6,6 @@
 #include "postinstall/ha/volume.h"
 #include "postinstall/libvirt/replicated.h"
 
-#define LOCK "offline"
-
-enum { WAIT_SECONDS = 300 };
-
 static int require_current(const struct rf_replica *replica, rf_error **err)
 {
     const struct rf_drbd_state state = rf_drbd_replica_state(replica);
@@ -19,43 +15,20 @@ static int require_current(const struct rf_replica *replica, rf_error **err)
                    replica->guest);
 }
 
-/* The bundle is read under the lock, because a start changes it under the same lock. */
-int rf_offline_keep(const struct rf_node_guest *guest, struct rf_lock *ret_lock, rf_error **err)
+int rf_offline_applies(const struct rf_node_guest *guest, rf_error **err)
 {
     const char *name = guest->asked->name;
     rf_autoha struct rf_ha ha = {guest->node, NULL, NULL};
     struct rf_replica replica;
-    if (!rf_replica_in_use(guest->node->cluster, name, &replica))
+    if (!rf_replica_in_use(guest->node->cluster, name, &replica) || rf_domain_process(name))
         return 0;
-    if (rf_ha_lock(LOCK, name, ret_lock, err) < 0)
-        return -1;
-    if (rf_domain_process(name)) {
-        rf_lock_release(ret_lock);
-        return 0;
-    }
     if (rf_ha_find(&ha, name, &replica, err) < 0)
         return -1;
     if (!replica.stopped)
         return rf_fail(err, RF_FAILED, "%s is highly available and does not run here; back it up where it runs", name);
     if (!rf_ha_same(replica.host, ha.cluster->self->id))
         return rf_fail(err, RF_FAILED, "%s is on node %s; run the command there", name, replica.host);
-    return require_current(&replica, err);
-}
-
-int rf_offline_end(struct rf_step_env *env, const char *name, struct rf_lock *ret_lock, rf_error **err)
-{
-    const double deadline = rf_now() + WAIT_SECONDS;
-    int taken = rf_ha_try_lock(LOCK, name, ret_lock, err);
-    if (taken == 0)
-        rf_step_note(env, "waiting for the backup that reads the disks of %s", name);
-    while (taken == 0 && rf_ha_pause(deadline))
-        taken = rf_ha_try_lock(LOCK, name, ret_lock, err);
-    if (taken == 0)
-        return rf_fail(err, RF_FAILED,
-                       "%s stays off because a backup is reading its disks; try again when it has ended, or cancel it "
-                       "(a scheduled one with 'sudo systemctl stop richtfest-backup')",
-                       name);
-    return taken < 0 ? -1 : 0;
+    return require_current(&replica, err) < 0 ? -1 : 1;
 }
 
 int rf_offline_begin(const struct rf_replica *replica, struct rf_offline *ret_offline, rf_error **err)

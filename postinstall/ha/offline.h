@@ -7,12 +7,9 @@
 
 #include "postinstall/ha/context.h"
 
-/* Keeps `guest start` and `apply` from starting the guest until the lock is released. Succeeds without the lock if the
- * guest runs on this node or has no replicas. Fails unless it otherwise was shut down, with this node as its host. */
-int rf_offline_keep(const struct rf_node_guest *guest, struct rf_lock *ret_lock, rf_error **err);
-
-/* For whoever starts the guest: waits up to five minutes for that lock, and takes it. */
-int rf_offline_end(struct rf_step_env *env, const char *name, struct rf_lock *ret_lock, rf_error **err);
+/* 1 if the guest is read in this way, during which the caller holds the claim of its start; 0 if it runs on this node
+ * or has no replicas. Otherwise it fails: the guest was not shut down, or this node is not its host. */
+int rf_offline_applies(const struct rf_node_guest *guest, rf_error **err);
 
 /* The state of the local replica when reading began. The strings are borrowed from the cluster view. */
 struct rf_offline {

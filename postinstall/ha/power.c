@@ -6,7 +6,6 @@
 #include "postinstall/cluster/update.h"
 #include "postinstall/ha/agent.h"
 #include "postinstall/ha/converge.h"
-#include "postinstall/ha/offline.h"
 #include "postinstall/ha/pacemaker.h"
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/domain.h"
@@ -105,9 +104,7 @@ static int await_boot(const struct rf_node_guest *guest, rf_error **err)
 int rf_ha_switch_on(struct rf_ha *ha, const struct rf_node_guest *guest, const struct rf_replica *replica,
                     rf_error **err)
 {
-    rf_autolock struct rf_lock lock = {0};
-    if (rf_offline_end(ha->env, replica->guest, &lock, err) < 0 ||
-        (!rf_domain_process(replica->guest) && rf_domain_require_memory(guest, err) < 0) ||
+    if ((!rf_domain_process(replica->guest) && rf_domain_require_memory(guest, err) < 0) ||
         rf_ha_activate(ha, replica, err) < 0)
         return -1;
     return await_boot(guest, err);

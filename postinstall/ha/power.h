@@ -12,13 +12,13 @@ int rf_ha_stop(struct rf_ha *ha, const char *name, json_t *change, unsigned seco
 /* `guest shutdown`: the guest stays off until an administrator starts it. */
 int rf_ha_shut_down(const rf_node_model *model, rf_runner *runner, const char *name, unsigned seconds, rf_error **err);
 
-/* `guest start`. Waits for a backup that reads the guest's disks, and then until the guest runs. */
+/* `guest start`. Waits until the guest runs. */
 int rf_ha_start(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err);
 
 /* `guest reboot` of a guest that runs on this node. If it is interrupted, Pacemaker starts the guest. */
 int rf_ha_reboot(struct rf_step_env *env, const struct rf_node_guest *guest, unsigned seconds, rf_error **err);
 
-/* The two functions below in turn, for a guest that Pacemaker keeps off, once no backup reads its disks. */
+/* The two functions below in turn, for a guest that Pacemaker keeps off. The caller holds its claim. */
 int rf_ha_switch_on(struct rf_ha *ha, const struct rf_node_guest *guest, const struct rf_replica *replica,
                     rf_error **err);
 

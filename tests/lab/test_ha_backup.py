@@ -116,7 +116,7 @@ def test_a_start_waits_for_the_backup(site):
     last = active.counted()[-1]
     with stalled_backup(active):
         spawn(active, "starting", f"guest start {GUEST}")
-        until("the start waits", lambda: "waiting for the backup" in active.sh("cat /run/starting.log 2>&- || :"))
+        until("the start waits", lambda: "waiting for richtfest backup" in active.sh("cat /run/starting.log 2>&- || :"))
         assert active.bundle()["guests"][GUEST]["ha"]["shut_down"]
     assert finish(active, "saving")[0] == 0 and finish(active, "starting")[0] == 0
     active.wait_writing()
