@@ -14,30 +14,51 @@
 
 enum { CHECK_SECONDS = 3600, ONLY_LEAKS = 3 /* exit status of `qemu-img check`, normal after a crash */ };
 
-static int check_header(rf_runner *runner, const char *path, rf_error **err)
+/* Each but INTACT comes with an error. A check that was killed or could not run has found nothing. */
+enum finding { UNKNOWN = -1, INTACT, DAMAGED };
+
+static enum finding damaged(rf_error **err, const char *why)
 {
-    rf_autofree char *text = NULL;
-    if (rf_run_output(runner, RF_ARGV("qemu-img", "info", "-U", "--output=json", "-f", "qcow2", path), &text, err) < 0)
-        return -1;
-    rf_autojson json_t *info = json_loads(text, 0, NULL);
-    const json_t *details = json_object_get(json_object_get(info, "format-specific"), "data");
-    return json_is_true(json_object_get(details, "corrupt")) ? rf_fail(err, RF_FAILED, "QEMU has marked it corrupt")
-                                                             : 0;
+    rf_fail(err, RF_FAILED, "%s", why);
+    return DAMAGED;
 }
 
-static int check_tables(rf_runner *runner, const char *path, rf_error **err)
+static int run_qemu_img(rf_runner *runner, const char *const *argv, struct rf_result *ret_result, rf_error **err)
 {
-    const struct rf_command command = {.argv = RF_ARGV("qemu-img", "check", "-q", "-U", "-f", "qcow2", path),
-                                       .seconds = CHECK_SECONDS};
-    rf_autoresult struct rf_result result = {0};
-    if (rf_run_status(runner, &command, &result, err) < 0)
+    if (rf_run_status(runner, &(struct rf_command){.argv = argv, .seconds = CHECK_SECONDS}, ret_result, err) < 0)
         return -1;
-    return result.status && result.status != ONLY_LEAKS ? rf_fail(err, RF_FAILED, "'qemu-img check' finds errors") : 0;
+    return ret_result->status > ONLY_LEAKS
+               ? rf_fail(err, RF_FAILED, "'qemu-img %s' ended with status %d", argv[1], ret_result->status)
+               : 0;
+}
+
+static enum finding check_header(rf_runner *runner, const char *path, rf_error **err)
+{
+    rf_autoresult struct rf_result result = {0};
+    if (run_qemu_img(runner, RF_ARGV("qemu-img", "info", "-U", "--output=json", "-f", "qcow2", path), &result, err) < 0)
+        return UNKNOWN;
+    if (result.status)
+        return damaged(err, "'qemu-img info' cannot open it");
+    rf_autojson json_t *info = json_loads(result.out, 0, NULL);
+    const json_t *details = json_object_get(json_object_get(info, "format-specific"), "data");
+    return json_is_true(json_object_get(details, "corrupt")) ? damaged(err, "QEMU has marked it corrupt") : INTACT;
+}
+
+/* The tables of an image `in_use` change while they are read. */
+static enum finding examine(rf_runner *runner, const char *path, bool in_use, rf_error **err)
+{
+    rf_autoresult struct rf_result result = {0};
+    const enum finding header = check_header(runner, path, err);
+    if (header != INTACT || in_use)
+        return header;
+    if (run_qemu_img(runner, RF_ARGV("qemu-img", "check", "-q", "-U", "-f", "qcow2", path), &result, err) < 0)
+        return UNKNOWN;
+    return result.status && result.status != ONLY_LEAKS ? damaged(err, "'qemu-img check' finds errors") : INTACT;
 }
 
 int rf_image_require_intact(rf_runner *runner, const char *path, rf_error **err)
 {
-    return check_header(runner, path, err) < 0 ? -1 : check_tables(runner, path, err);
+    return examine(runner, path, false, err) == INTACT ? 0 : -1;
 }
 
 char *rf_damage_marked(const rf_node_model *model, const char *name)
@@ -59,11 +80,16 @@ static int refuse_marked(const rf_node_model *model, const char *name, rf_error 
 int rf_damage_check(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)
 {
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
-    if (rf_domain_process(name))
-        return refuse_marked(model, name, err);
+    const bool running = rf_domain_process(name);
+    if (running && refuse_marked(model, name, err) < 0)
+        return -1;
     for (size_t i = 0; i < disks.count; i++) {
         const char *path = disks.items[i].image;
-        if (!disks.items[i].device && rf_exists(path) && rf_image_require_intact(runner, path, err) < 0) {
+        const enum finding found =
+            disks.items[i].device || !rf_exists(path) ? INTACT : examine(runner, path, running, err);
+        if (found == UNKNOWN)
+            return rf_wrap(err, "cannot check the disk %s", path);
+        if (found == DAMAGED) {
             setxattr(path, MARK, "", 0, 0); /* the failure stands without it */
             return rf_wrap(err, "the disk %s is damaged (see " REMEDY ")", path);
         }
@@ -79,7 +105,7 @@ int rf_images_require_intact(const rf_node_model *model, rf_runner *runner, cons
         return -1;
     for (size_t i = 0; i < disks.count; i++) {
         const char *path = disks.items[i].image;
-        if ((rf_domain_process(name) ? check_header : rf_image_require_intact)(runner, path, err) < 0)
+        if (examine(runner, path, rf_domain_process(name), err) != INTACT)
             return rf_wrap(err, "the disk %s of %s is damaged", path, name);
     }
     return 0;

@@ -279,6 +279,29 @@ def test_a_repaired_disk_is_backed_up_again(model):
 
 
 @pytest.mark.long
+def test_a_killed_check_does_not_mark_the_disk_as_damaged(model):
+    wrapper = model.host.path("/usr/local/bin/qemu-img")
+    wrapper.write_text('#!/bin/sh\n[ "$1" != check ] || kill -KILL $$\nexec /usr/bin/qemu-img "$@"\n')
+    wrapper.chmod(0o755)
+    try:
+        output = refused(model.host, "richtfest backup run box")
+    finally:
+        wrapper.unlink()
+    assert "cannot check the disk" in output and "damage/box" not in problems(model.host)
+
+
+@pytest.mark.long
+def test_a_running_guest_whose_image_is_flagged_corrupt_is_not_exported(model):
+    do(model, "start")
+    with model.host.path(DISKS[1]).open("r+b") as image:
+        os.pwrite(image.fileno(), b"\2", 79)  # the corrupt bit of incompatible_features
+        try:
+            assert "is damaged" in refused(model.host, "richtfest guest export box /srv")
+        finally:
+            os.pwrite(image.fileno(), b"\0", 79)
+
+
+@pytest.mark.long
 def test_a_copy_is_kept_through_two_restores(model):
     backed_up, newest = backup_and_newer_copy(model)
     for _ in range(2):
