@@ -77,3 +77,9 @@ void rf_free_secret(char *secret)
         explicit_bzero(secret, strlen(secret));
     free(secret);
 }
+
+bool rf_all_zero(const void *bytes, size_t size)
+{
+    const char *first = bytes;
+    return !size || (!*first && memcmp(first, first + 1, size - 1) == 0);
+}

@@ -9,6 +9,7 @@
 #include "base/core/guard.h"
 
 #include <stdarg.h>
+#include <stdbool.h>
 #include <stddef.h>
 
 /* Zeroed memory; the caller frees it. */
@@ -24,6 +25,9 @@ char *rf_format_list(const char *format, va_list args) RF_PRINTF(1, 0); /* for f
 void rf_append(char **text, const char *format, ...) RF_PRINTF(2, 3);   /* grows *text (NULL is empty) */
 /* A copy of `text` with `to` wherever `from` (not empty) stands; the caller frees it. */
 char *rf_replace(const char *text, const char *from, const char *to);
+
+/* Whether all `size` bytes are zero. */
+bool rf_all_zero(const void *bytes, size_t size);
 
 /* Overwrites before freeing (explicit_bzero(3)): for passwords and keys. NULL is fine. */
 void rf_free_secret(char *secret);

@@ -30,6 +30,14 @@ struct request {
     union {
         struct fuse_read_in read;
         char name[2 * FUSE_MIN_READ_BUFFER];
+        struct {
+            struct fuse_mknod_in in;
+            char name[FUSE_MIN_READ_BUFFER];
+        } create;
+        struct {
+            struct fuse_write_in in;
+            char bytes[RF_FUSE_READ];
+        } write;
     };
     char *buffer; /* not from the kernel */
 };
@@ -62,18 +70,41 @@ static void initialize(const rf_fuse *fuse, const struct request *request)
     const struct fuse_init_out out = {.major = FUSE_KERNEL_VERSION,
                                       .minor = PROTOCOL_MINOR,
                                       .flags = FUSE_MAX_PAGES,
-                                      .max_write = PAGE,
+                                      .max_write = RF_FUSE_READ,
                                       .max_pages = RF_FUSE_READ / PAGE};
+    reply(fuse, request, 0, &out, sizeof(out));
+}
+
+/* Inode 0 is a negative entry. */
+static void reply_entry(const rf_fuse *fuse, const struct request *request, uint64_t inode)
+{
+    struct fuse_entry_out out = {.nodeid = inode, .entry_valid = VALID_SECONDS, .attr_valid = VALID_SECONDS};
+    if (inode)
+        out.attr = attributes(fuse, inode);
     reply(fuse, request, 0, &out, sizeof(out));
 }
 
 static void look_up(const rf_fuse *fuse, const struct request *request)
 {
-    struct fuse_entry_out out = {.entry_valid = VALID_SECONDS, .attr_valid = VALID_SECONDS};
-    out.nodeid = fuse->ops->lookup(fuse->data, request->header.nodeid, request->name);
-    if (out.nodeid) /* 0 is a negative entry */
-        out.attr = attributes(fuse, out.nodeid);
-    reply(fuse, request, 0, &out, sizeof(out));
+    reply_entry(fuse, request, fuse->ops->lookup(fuse->data, request->header.nodeid, request->name));
+}
+
+static void create_file(const rf_fuse *fuse, const struct request *request)
+{
+    const uint64_t inode = fuse->ops->create(fuse->data, request->header.nodeid, request->create.name);
+    if (inode)
+        reply_entry(fuse, request, inode);
+    else
+        reply(fuse, request, EINVAL, NULL, 0);
+}
+
+static void write_file(const rf_fuse *fuse, const struct request *request)
+{
+    const struct fuse_write_in *in = &request->write.in;
+    const struct fuse_write_out out = {.size = in->size};
+    const bool written =
+        fuse->ops->write(fuse->data, request->header.nodeid, in->offset, in->size, request->write.bytes);
+    reply(fuse, request, written ? 0 : EIO, &out, written ? sizeof(out) : 0);
 }
 
 static void get_attributes(const rf_fuse *fuse, const struct request *request)
@@ -120,34 +151,51 @@ static void acknowledge(const rf_fuse *fuse, const struct request *request)
     reply(fuse, request, 0, NULL, 0);
 }
 
+enum access { ANY, READING, WRITING };
+
 /* A NULL handler: the kernel expects no reply. */
 static const struct {
     uint32_t opcode;
+    enum access access;
     void (*handle)(const rf_fuse *fuse, const struct request *request);
 } handlers[] = {
-    {FUSE_INIT, initialize},        {FUSE_LOOKUP, look_up}, {FUSE_GETATTR, get_attributes}, {FUSE_OPEN, open_file},
-    {FUSE_OPENDIR, open_file},      {FUSE_READ, read_file}, {FUSE_READDIR, read_directory}, {FUSE_RELEASE, acknowledge},
-    {FUSE_RELEASEDIR, acknowledge}, {FUSE_FORGET, NULL},    {FUSE_BATCH_FORGET, NULL},      {FUSE_INTERRUPT, NULL},
+    {FUSE_INIT, ANY, initialize},
+    {FUSE_LOOKUP, ANY, look_up},
+    {FUSE_GETATTR, ANY, get_attributes},
+    {FUSE_OPEN, ANY, open_file},
+    {FUSE_OPENDIR, ANY, open_file},
+    {FUSE_READ, READING, read_file},
+    {FUSE_READDIR, READING, read_directory},
+    {FUSE_MKNOD, WRITING, create_file},
+    {FUSE_WRITE, WRITING, write_file},
+    {FUSE_SETATTR, WRITING, get_attributes},
+    {FUSE_RELEASE, ANY, acknowledge},
+    {FUSE_RELEASEDIR, ANY, acknowledge},
+    {FUSE_FORGET, ANY, NULL},
+    {FUSE_BATCH_FORGET, ANY, NULL},
+    {FUSE_INTERRUPT, ANY, NULL},
 };
 
 static void *serve(void *data)
 {
     const rf_fuse *fuse = data;
+    const enum access excluded = fuse->ops->write ? READING : WRITING;
     rf_autofree char *buffer = rf_alloc(RF_FUSE_READ);
-    struct request request = {.buffer = buffer};
+    rf_autofree struct request *request = rf_alloc(sizeof(*request));
+    request->buffer = buffer;
     for (;;) {
-        if (read(fuse->device, &request, offsetof(struct request, buffer)) < 0) {
+        if (read(fuse->device, request, offsetof(struct request, buffer)) < 0) {
             if (errno == EINTR || errno == ENOENT)
                 continue;
             return NULL; /* unmounted */
         }
         size_t i = 0;
-        while (i < RF_COUNT(handlers) && handlers[i].opcode != request.header.opcode)
+        while (i < RF_COUNT(handlers) && handlers[i].opcode != request->header.opcode)
             i++;
-        if (i == RF_COUNT(handlers))
-            reply(fuse, &request, ENOSYS, NULL, 0);
+        if (i == RF_COUNT(handlers) || handlers[i].access == excluded)
+            reply(fuse, request, ENOSYS, NULL, 0);
         else if (handlers[i].handle)
-            handlers[i].handle(fuse, &request);
+            handlers[i].handle(fuse, request);
     }
 }
 
@@ -157,7 +205,8 @@ rf_fuse *rf_fuse_mount(const char *path, const struct rf_fuse_ops *ops, void *da
         return NULL;
     rf_autofd int device = open("/dev/fuse", O_RDWR | O_CLOEXEC);
     rf_autofree char *options = rf_format("fd=%d,rootmode=%o,user_id=0,group_id=0", device, S_IFDIR);
-    if (device < 0 || mount("richtfest", path, "fuse", MS_RDONLY | MS_NOSUID | MS_NODEV, options) < 0) {
+    const unsigned long flags = MS_NOSUID | MS_NODEV | (ops->write ? 0 : MS_RDONLY);
+    if (device < 0 || mount("richtfest", path, "fuse", flags, options) < 0) {
         rf_fail_errno(err, RF_FAILED, errno, "cannot mount a FUSE file system on %s", path);
         return NULL;
     }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * A read-only file system, served by threads over the kernel's FUSE protocol (fuse(4)). libfuse is not used because
+ * A file system, served by threads over the kernel's FUSE protocol (fuse(4)). libfuse is not used because
  * its soname differs between Debian 12 and 13, and a program built on one must run on the other.
  */
 #pragma once
@@ -13,7 +13,7 @@
 
 #define RF_FUSE_ROOT 1          /* inode number */
 #define RF_FUSE_NAME 16         /* bytes of a name, with its NUL */
-#define RF_FUSE_READ (1U << 20) /* the largest read */
+#define RF_FUSE_READ (1U << 20) /* the largest read or write */
 
 struct rf_fuse_file {
     bool directory;
@@ -21,7 +21,7 @@ struct rf_fuse_file {
     int64_t changed;
 };
 
-/* Called by the serving threads only. */
+/* Called by the serving threads only. It has either `next` and `read`, or `create` and `write`. */
 struct rf_fuse_ops {
     struct rf_fuse_file (*stat)(void *data, uint64_t inode);
     /* The inode of a directory's entry; 0 if there is none. */
@@ -31,6 +31,10 @@ struct rf_fuse_ops {
     /* `size` bytes, all within the file and valid until the next call; NULL for an I/O error. They may be put in
      * `buffer`, which belongs to the calling thread. */
     const void *(*read)(void *data, uint64_t inode, uint64_t offset, size_t size, char *buffer);
+    /* The inode of a new file; 0 if it may not have that name. Its mode, owner and times are ignored. */
+    uint64_t (*create)(void *data, uint64_t directory, const char *name);
+    /* False for an I/O error. */
+    bool (*write)(void *data, uint64_t inode, uint64_t offset, size_t size, const char *bytes);
     bool concurrent; /* several threads serve */
 };
 

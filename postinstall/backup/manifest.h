@@ -26,6 +26,10 @@ typedef struct rf_manifest {
     int64_t *changed;
 } rf_manifest;
 
+struct rf_segment_part {
+    size_t index, offset, size;
+};
+
 /* The manifest of an empty disk. */
 rf_manifest *rf_manifest_new(uint64_t size);
 rf_manifest *rf_manifest_new_disks(const uint64_t *sizes, size_t count);

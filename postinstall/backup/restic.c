@@ -60,6 +60,7 @@ static const struct {
     {"ciphertext verification failed", DAMAGED},
     {"repository contains errors", DAMAGED},
     {"not found in repository", DAMAGED},
+    {"Unknown blob", DAMAGED},
     {"<data/", DAMAGED},
 };
 
@@ -210,7 +211,6 @@ rf_restic *rf_restic_for_bulk(const rf_restic *restic)
         add(&bulk->argv, rf_strdup(*word));
     for (char **entry = restic->env.items; *entry; entry++)
         add(&bulk->env, rf_strdup(*entry));
-    add(&bulk->env, rf_strdup("GOGC=300")); /* a mount allocates each blob anew; GOMEMLIMIT still applies */
     /* A thread that waits for FUSE keeps its place in Go's scheduler for a while, which would leave a core idle. */
     add(&bulk->env, rf_format("GOMAXPROCS=%ld", sysconf(_SC_NPROCESSORS_ONLN) + SPARE_THREADS));
     return bulk;

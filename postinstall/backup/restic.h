@@ -22,7 +22,7 @@ void rf_restic_free(rf_restic *restic);
 RF_GUARD(rf_restic, rf_restic_free);
 #define rf_autorestic RF_CLEANUP(rf_guard_rf_restic)
 
-/* A duplicate whose restic uses more memory to collect garbage less often. The caller frees it. */
+/* A duplicate whose restic has more threads, for writing to a FUSE file system. The caller frees it. */
 rf_restic *rf_restic_for_bulk(const rf_restic *restic);
 
 /* Starts restic with these arguments. `cwd` and `stream` are those of rf_child_command. */

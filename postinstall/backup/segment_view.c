@@ -2,13 +2,8 @@
 #include "postinstall/backup/segment_view.h"
 
 #include "base/core/memory.h"
-#include "postinstall/backup/fuse.h"
 
 #include <string.h>
-
-/* restic compares inode numbers with those of the parent snapshot, so they derive from the position alone. */
-#define FIRST_DIRECTORY 2
-#define FIRST_SEGMENT (UINT64_C(1) << 32)
 
 /* restic reads two files at a time in small pieces. Reading whole segments spares a hard disk the seeks. */
 enum { SLOTS = 4 };
@@ -29,13 +24,17 @@ struct rf_segment_view {
     struct slot slots[SLOTS];
 };
 
+struct rf_fuse_file rf_segment_file(const rf_manifest *manifest, uint64_t inode)
+{
+    if (inode < RF_SEGMENT_INODE)
+        return (struct rf_fuse_file){.directory = true};
+    const size_t index = inode - RF_SEGMENT_INODE;
+    return (struct rf_fuse_file){.size = rf_manifest_length(manifest, index), .changed = manifest->changed[index]};
+}
+
 static struct rf_fuse_file describe(void *data, uint64_t inode)
 {
-    const rf_manifest *manifest = ((rf_segment_view *)data)->manifest;
-    if (inode < FIRST_SEGMENT)
-        return (struct rf_fuse_file){.directory = true};
-    const size_t index = inode - FIRST_SEGMENT;
-    return (struct rf_fuse_file){.size = rf_manifest_length(manifest, index), .changed = manifest->changed[index]};
+    return rf_segment_file(((rf_segment_view *)data)->manifest, inode);
 }
 
 /* The cursor is a segment's index. */
@@ -43,7 +42,7 @@ static uint64_t next(void *data, uint64_t directory, uint64_t *cursor, char ret_
 {
     const rf_manifest *manifest = ((rf_segment_view *)data)->manifest;
     const bool root = directory == RF_FUSE_ROOT;
-    const size_t first = root ? 0 : (directory - FIRST_DIRECTORY) * RF_SEGMENTS_PER_DIRECTORY;
+    const size_t first = root ? 0 : (directory - RF_SEGMENT_DIRECTORY_INODE) * RF_SEGMENTS_PER_DIRECTORY;
     const size_t end = root ? manifest->count : first + RF_SEGMENTS_PER_DIRECTORY;
     for (size_t index = *cursor < first ? first : *cursor; index < end && index < manifest->count; index++) {
         if (!manifest->changed[index])
@@ -53,7 +52,7 @@ static uint64_t next(void *data, uint64_t directory, uint64_t *cursor, char ret_
             root ? rf_format(RF_SEGMENT_DIRECTORY_FORMAT, parent) : rf_format(RF_SEGMENT_FILE_FORMAT, index);
         snprintf(ret_name, RF_FUSE_NAME, "%s", name);
         *cursor = root ? (parent + 1) * RF_SEGMENTS_PER_DIRECTORY : index + 1;
-        return root ? FIRST_DIRECTORY + parent : FIRST_SEGMENT + index;
+        return root ? RF_SEGMENT_DIRECTORY_INODE + parent : RF_SEGMENT_INODE + index;
     }
     return 0;
 }
@@ -69,7 +68,7 @@ static uint64_t look_up(void *data, uint64_t directory, const char *name)
 static int fill(rf_segment_view *view, struct slot *slot, uint64_t inode)
 {
     rf_autoerror rf_error *error = NULL;
-    const size_t index = inode - FIRST_SEGMENT, length = rf_manifest_length(view->manifest, index);
+    const size_t index = inode - RF_SEGMENT_INODE, length = rf_manifest_length(view->manifest, index);
     uint64_t offset;
     rf_nbd *disk = view->disks[rf_manifest_locate(view->manifest, index, &offset)];
     slot->inode = 0;

@@ -2,8 +2,17 @@
 /* A disk as a tree of segment files, for restic to back up. */
 #pragma once
 
+#include "postinstall/backup/fuse.h"
 #include "postinstall/backup/manifest.h"
 #include "postinstall/backup/nbd.h"
+
+/* Of the first directory and segment. restic compares inode numbers with those of the parent snapshot, so they derive
+ * from the position alone. */
+#define RF_SEGMENT_DIRECTORY_INODE 2
+#define RF_SEGMENT_INODE (UINT64_C(1) << 32)
+
+/* The attributes of such an inode. */
+struct rf_fuse_file rf_segment_file(const rf_manifest *manifest, uint64_t inode);
 
 typedef struct rf_segment_view rf_segment_view;
 

@@ -99,12 +99,6 @@ json_t *rf_stream_json(struct rf_stream *stream, const struct rf_frame *frame, r
     return NULL;
 }
 
-bool rf_all_zero(const void *bytes, size_t size)
-{
-    const char *first = bytes;
-    return !size || (!*first && memcmp(first, first + 1, size - 1) == 0);
-}
-
 size_t rf_hashes_size(uint64_t length)
 {
     return howmany(length, RF_BLOCK_BYTES) * RF_HASH_BYTES;

@@ -54,9 +54,6 @@ int rf_stream_next(struct rf_stream *stream, struct rf_frame *ret_frame, rf_erro
 int rf_stream_payload(struct rf_stream *stream, const struct rf_frame *frame, void *ret_bytes, rf_error **err);
 json_t *rf_stream_json(struct rf_stream *stream, const struct rf_frame *frame, rf_error **err);
 
-/* Whether all `size` bytes are zero. */
-bool rf_all_zero(const void *bytes, size_t size);
-
 /* The size of the HASHES payload for a range of `length` bytes. */
 size_t rf_hashes_size(uint64_t length);
 

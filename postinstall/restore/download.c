@@ -11,39 +11,40 @@
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/model/restoring.h"
-#include "postinstall/restore/image_writer.h"
 #include "postinstall/restore/mount.h"
 #include "postinstall/restore/reader.h"
+#include "postinstall/restore/segment_sink.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
-#include <sys/param.h>
 
 #define OTHER_BACKUP "choose another backup with --at"
+#define SEGMENT_FILES "--include=/[0-9][0-9][0-9][0-9][0-9]/[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9]"
+#define FAILED_FILE "ignoring error for /"
 
-/* A checkpoint flushes the pool's disks, which stalls the writes, so the interval doubles up to a limit. */
-enum { FIRST_CHECKPOINT_SECONDS = 5, CHECKPOINT_SECONDS_MAX = 60, HOLE_SEGMENTS = 256 };
+enum { WATCH_MS = 250, HOLE_SEGMENTS = 256 };
 
 struct download {
     struct rf_backup *backup;
     const struct rf_node_guest *guest;
     const char *snapshot, *stage;
-    rf_restic *restic;
     struct rf_repository_mount mount;
     struct rf_stored stored;
-    rf_reader *reader;
-    struct rf_child server;
+    char *images[RF_GUEST_DISKS_MAX];
+    struct rf_child server, restic;
     struct rf_pool_share share;
     rf_nbd *disk;
-    size_t next;   /* the first segment that the images lack */
-    uint64_t done; /* bytes */
+    size_t next;   /* the first segment that the images lack at the start */
+    uint64_t done; /* the bytes before it */
 };
 
 static void download_clear(struct download *self)
 {
     rf_repository_unmount(&self->mount);
-    rf_restic_free(self->restic);
-    rf_reader_free(self->reader);
+    rf_child_close(&self->restic);
+    for (size_t disk = 0; disk < RF_GUEST_DISKS_MAX; disk++)
+        free(self->images[disk]);
     rf_nbd_free(self->disk);
     rf_child_close(&self->server);
     rf_pool_release(&self->share);
@@ -99,8 +100,7 @@ static int open_backup(struct download *self, rf_error **err)
     rf_autofree char *directory = rf_repository_path(self->stage, self->snapshot);
     rf_autofree char *from = rf_format("%s/files", directory), *to = rf_format("%s/files", self->stage);
     rf_autofree char *settled = rf_format("%s/state/settled.json", to);
-    self->restic = rf_restic_for_bulk(self->backup->restic);
-    if (rf_repository_mount(self->restic, self->stage, &self->mount, err) < 0)
+    if (rf_repository_mount(self->backup->restic, self->stage, &self->mount, err) < 0)
         return -1;
     if (rf_stored_open(RF_STEAL(directory), &self->stored, err) < 0)
         return rf_wrap(err, "cannot open backup %.8s; " OTHER_BACKUP, self->snapshot);
@@ -127,43 +127,51 @@ static int record(const void *data, size_t next, rf_error **err)
     return rf_partial_record(self->guest, self->snapshot, next, err);
 }
 
-static int copy_segment(struct download *self, rf_image_writer *writer, uint64_t offset, rf_error **err)
+/* The first segment that restic has reported as unreadable; the manifest's `count` if there is none. */
+static size_t failed_segment(const struct download *self)
 {
-    const struct rf_segment_part part = {self->next, 0, rf_manifest_length(self->stored.manifest, self->next)};
-    char *segment = rf_image_writer_buffer(writer, err);
-    if (!segment)
-        return -1;
-    if (rf_reader_read(self->reader, &self->stored, part, segment, 0) != RF_READ_OK) {
-        rf_autofree char *range = rf_segment_range(self->stored.manifest, part.index);
-        return unreadable(self, range, err);
-    }
-    self->done += part.size;
-    return rf_image_writer_write(writer, part.size, offset, err);
+    rf_autofree char *log = rf_child_text(self->restic.log);
+    const char *line = strstr(log, FAILED_FILE);
+    size_t index;
+    const bool named = line && sscanf(line, FAILED_FILE "%*u/%zu", &index) == 1;
+    return named && index < self->stored.manifest->count ? index : self->stored.manifest->count;
 }
 
-static int write_disk(struct download *self, size_t disk, const char *image, rf_error **err)
+/* Unlike the mount, which holds the lock, `restic restore` fetches whole packs and copies their data only once. */
+static int run_restic(struct download *self, rf_image_set *images, rf_error **err)
 {
     const rf_manifest *manifest = self->stored.manifest;
-    const uint64_t total = rf_manifest_bytes(manifest, 0);
-    const size_t first = rf_manifest_first(manifest, disk), end = rf_manifest_first(manifest, disk + 1);
-    rf_autoimagewriter rf_image_writer *writer =
-        rf_image_writer_open(image, rf_manifest_bytes_between(manifest, self->next, end), err);
-    if (!writer)
+    rf_autofree char *path = rf_format("%s/segments", self->stage), *source = rf_format("%s:/disk", self->snapshot);
+    rf_autofree char *scratch = rf_backup_work_directory(self->backup->model);
+    rf_autorestic rf_restic *restic = rf_restic_for_bulk(self->backup->restic);
+    rf_autosegmentsink rf_segment_sink *sink =
+        rf_segment_sink_mount(path, (struct rf_sink_target){manifest, images, scratch, &self->restic}, err);
+    const char *const *arguments =
+        RF_ARGV("restore", "--no-lock", "--quiet", "--overwrite=never", SEGMENT_FILES, "--target", path, source);
+    if (!sink || rf_restic_start(restic, arguments, NULL, false, &self->restic, err) < 0)
         return -1;
-    for (double recorded = rf_now(), interval = FIRST_CHECKPOINT_SECONDS; self->next < end; self->next++) {
-        if (!manifest->changed[self->next])
-            continue;
-        if (rf_now() - recorded > interval) {
-            if (rf_image_writer_checkpoint(writer, (struct rf_checkpoint){record, self, self->next}, err) < 0)
-                return -1;
-            recorded = rf_now();
-            interval = MIN(2 * interval, CHECKPOINT_SECONDS_MAX);
-        }
-        if (copy_segment(self, writer, (self->next - first) * RF_SEGMENT_BYTES, err) < 0)
-            return -1;
-        rf_step_progress(self->backup->env, self->done, total, "bytes");
+    for (const uint64_t total = rf_manifest_bytes(manifest, 0); !rf_child_wait(&self->restic, WATCH_MS);) {
+        if (failed_segment(self) < manifest->count)
+            rf_child_kill(&self->restic);
+        rf_step_progress(self->backup->env, rf_image_set_bytes(images), total, "bytes");
     }
-    return rf_image_writer_finish(writer, (struct rf_checkpoint){record, self, self->next}, err);
+    return rf_segment_sink_check(sink, err);
+}
+
+static int write_segments(struct download *self, rf_error **err)
+{
+    const rf_manifest *manifest = self->stored.manifest;
+    rf_autoimageset rf_image_set *images =
+        rf_image_set_new(manifest, self->images, (struct rf_checkpoint){record, self, self->next});
+    if (rf_image_set_next(images) == manifest->count)
+        return 0;
+    if (run_restic(self, images, err) < 0)
+        return -1;
+    const size_t lost = self->restic.status ? failed_segment(self) : rf_image_set_next(images);
+    if (lost == manifest->count)
+        return self->restic.status ? rf_restic_explain(self->backup->restic, &self->restic, err) : 0;
+    rf_autofree char *range = rf_segment_range(manifest, lost);
+    return unreadable(self, range, err);
 }
 
 /* An interruption leaks clusters, and so does writing those again that it had committed but not recorded. */
@@ -178,7 +186,7 @@ static int check_image(struct download *self, const char *image, rf_error **err)
 
 static int prepare_image(struct download *self, size_t disk, rf_error **err)
 {
-    rf_autofree char *image = rf_partial_image(self->guest, disk);
+    const char *image = self->images[disk] = rf_partial_image(self->guest, disk);
     if (!self->next)
         return rf_disk_create_empty(self->backup->env->runner, image, self->stored.manifest->disks[disk], err);
     if (check_image(self, image, err) < 0)
@@ -186,11 +194,8 @@ static int prepare_image(struct download *self, size_t disk, rf_error **err)
     return 0;
 }
 
-static int fill_image(struct download *self, size_t disk, rf_error **err)
+static int finish_image(struct download *self, const char *image, rf_error **err)
 {
-    rf_autofree char *image = rf_partial_image(self->guest, disk);
-    if (write_disk(self, disk, image, err) < 0)
-        return -1;
     if (check_image(self, image, err) < 0)
         return rf_wrap(err, "the restored image is inconsistent and was removed; check the pool's storage");
     return rf_disk_flush(image, err);
@@ -208,9 +213,10 @@ static int write_complete(struct download *self, rf_error **err)
     for (size_t disk = 0; disk < disks; disk++)
         if (prepare_image(self, disk, err) < 0)
             return -1;
-    self->reader = rf_reader_new(RF_READER_BULK);
+    if (write_segments(self, err) < 0)
+        return -1;
     for (size_t disk = 0; disk < disks; disk++)
-        if (fill_image(self, disk, err) < 0)
+        if (finish_image(self, self->images[disk], err) < 0)
             return -1;
     return 0;
 }

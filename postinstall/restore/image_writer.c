@@ -13,7 +13,7 @@
 #include <sys/mman.h>
 #include <sys/syscall.h>
 
-enum { BUFFERS = 16, HUGE_PAGE = 2 << 20 };
+enum { BUFFERS = 8, HUGE_PAGE = 2 << 20 };
 
 struct extents {
     struct rf_qcow2_extent *items;
@@ -34,7 +34,7 @@ struct rf_image_writer {
     int fd;
     rf_qcow2 *image;
     aio_context_t context;
-    char *buffers;
+    char *buffers[BUFFERS];
     struct iocb writes[BUFFERS]; /* aio_nbytes is 0 while the buffer is unused */
     size_t current;
     struct extents written; /* since the last checkpoint */
@@ -46,15 +46,21 @@ static int fail(const rf_image_writer *writer, int number, rf_error **err)
     return rf_fail_errno(err, RF_FAILED, number, "cannot write %s", writer->path);
 }
 
+char *rf_segment_buffer_new(void)
+{
+    char *buffer = aligned_alloc(HUGE_PAGE, RF_SEGMENT_BYTES);
+    if (!buffer)
+        abort();                                      /* out of memory, as in base/core/memory.h */
+    madvise(buffer, RF_SEGMENT_BYTES, MADV_HUGEPAGE); /* only saves time */
+    return buffer;
+}
+
 static int prepare(rf_image_writer *writer, uint64_t bytes, rf_error **err)
 {
     writer->fd = open(writer->path, O_RDWR | O_CLOEXEC);
-    if (writer->fd < 0 || syscall(SYS_io_setup, BUFFERS, &writer->context) < 0 ||
-        !(writer->buffers = aligned_alloc(HUGE_PAGE, BUFFERS * RF_SEGMENT_BYTES)))
+    if (writer->fd < 0 || syscall(SYS_io_setup, BUFFERS, &writer->context) < 0)
         return fail(writer, errno, err);
-    /* Both only save time, and not every file system and kernel offers them. */
-    fcntl(writer->fd, F_SETFL, O_DIRECT);
-    madvise(writer->buffers, BUFFERS * RF_SEGMENT_BYTES, MADV_HUGEPAGE);
+    fcntl(writer->fd, F_SETFL, O_DIRECT); /* only saves time, and not every file system offers it */
     writer->image = rf_qcow2_open(writer->fd, bytes, err);
     return writer->image ? 0 : rf_wrap(err, "cannot write %s", writer->path);
 }
@@ -99,7 +105,8 @@ void rf_image_writer_free(rf_image_writer *writer)
     if (writer->fd >= 0)
         close(writer->fd);
     free(writer->written.items);
-    free(writer->buffers);
+    for (size_t i = 0; i < BUFFERS; i++)
+        free(writer->buffers[i]);
     free(writer->path);
     free(writer);
 }
@@ -118,33 +125,16 @@ static int await_write(rf_image_writer *writer, size_t index, rf_error **err)
     return 0;
 }
 
-static char *current_buffer(const rf_image_writer *writer)
-{
-    return writer->buffers + writer->current * RF_SEGMENT_BYTES;
-}
-
-char *rf_image_writer_buffer(rf_image_writer *writer, rf_error **err)
-{
-    writer->current = (writer->current + 1) % BUFFERS;
-    return await_write(writer, writer->current, err) < 0 ? NULL : current_buffer(writer);
-}
-
-static bool is_zero(const char *bytes, size_t size)
-{
-    return !bytes[0] && memcmp(bytes, bytes + 1, size - 1) == 0;
-}
-
 /* Moves the clusters with data to the buffer's start and adds extents for them, with offsets in the buffer as their
  * file offsets. Returns their size. */
-static size_t pack(rf_image_writer *writer, size_t size, uint64_t offset)
+static size_t pack(rf_image_writer *writer, char *buffer, size_t size, uint64_t offset)
 {
     const size_t cluster = rf_qcow2_cluster_size(writer->image);
-    char *buffer = current_buffer(writer);
     struct rf_qcow2_extent *run = NULL;
     size_t packed = 0;
     memset(buffer + size, 0, (cluster - size % cluster) % cluster);
     for (size_t at = 0; at < size; at += cluster) {
-        if (is_zero(buffer + at, cluster)) {
+        if (rf_all_zero(buffer + at, cluster)) {
             run = NULL;
             continue;
         }
@@ -160,11 +150,17 @@ static size_t pack(rf_image_writer *writer, size_t size, uint64_t offset)
     return packed;
 }
 
-int rf_image_writer_write(rf_image_writer *writer, size_t size, uint64_t offset, rf_error **err)
+int rf_image_writer_write(rf_image_writer *writer, char **buffer, size_t size, uint64_t offset, rf_error **err)
 {
-    const size_t first = writer->written.count, packed = pack(writer, size, offset);
+    char *bytes = *buffer;
+    const size_t first = writer->written.count, packed = pack(writer, bytes, size, offset);
     if (!packed)
         return 0;
+    writer->current = (writer->current + 1) % BUFFERS;
+    if (await_write(writer, writer->current, err) < 0)
+        return -1;
+    *buffer = writer->buffers[writer->current];
+    writer->buffers[writer->current] = bytes;
     const uint64_t start = rf_qcow2_allocate(writer->image, packed);
     for (size_t i = first; i < writer->written.count; i++)
         writer->written.items[i].file_offset += start;
@@ -172,7 +168,7 @@ int rf_image_writer_write(rf_image_writer *writer, size_t size, uint64_t offset,
     *request = (struct iocb){.aio_data = writer->current,
                              .aio_lio_opcode = IOCB_CMD_PWRITE,
                              .aio_fildes = (uint32_t)writer->fd,
-                             .aio_buf = (uintptr_t)current_buffer(writer),
+                             .aio_buf = (uintptr_t)bytes,
                              .aio_nbytes = packed,
                              .aio_offset = (int64_t)start};
     return syscall(SYS_io_submit, writer->context, 1L, &request) == 1 ? 0 : fail(writer, errno, err);

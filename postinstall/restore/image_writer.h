@@ -18,12 +18,12 @@ void rf_image_writer_free(rf_image_writer *writer);
 RF_GUARD(rf_image_writer, rf_image_writer_free);
 #define rf_autoimagewriter RF_CLEANUP(rf_guard_rf_image_writer)
 
-/* Waits for an unused buffer of RF_SEGMENT_BYTES, which the writer owns. Reports the failure of an earlier write. */
-char *rf_image_writer_buffer(rf_image_writer *writer, rf_error **err);
+/* A buffer of RF_SEGMENT_BYTES that suits direct I/O. The caller frees it. */
+char *rf_segment_buffer_new(void);
 
-/* Starts to write the first `size` bytes of the latest buffer to the segment at `offset` of the disk. Clusters of
- * zeroes are skipped and stay unallocated. */
-int rf_image_writer_write(rf_image_writer *writer, size_t size, uint64_t offset, rf_error **err);
+/* Starts to write the first `size` bytes of such a buffer to the segment at `offset` of the disk, and exchanges it for
+ * an unused one or NULL. Clusters of zeroes stay unallocated. Reports the failure of an earlier write. */
+int rf_image_writer_write(rf_image_writer *writer, char **buffer, size_t size, uint64_t offset, rf_error **err);
 
 /* `reached` is called with the other members once the checkpoint is durable. */
 struct rf_checkpoint {

@@ -96,7 +96,7 @@ static int serve_disk(struct rf_live_source *source, struct rf_live_export *expo
 
 int rf_live_export_serve(struct rf_live_source *source, struct rf_live_export *export, rf_error **err)
 {
-    source->reader = source->reader ?: rf_reader_new(RF_READER_GUESTS);
+    source->reader = source->reader ?: rf_reader_new();
     if (!export->stored.manifest && load_manifest(source, export, err) < 0)
         return -1;
     for (size_t disk = 0; disk < export->stored.manifest->disks_count; disk++)

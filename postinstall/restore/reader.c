@@ -18,8 +18,7 @@ enum {
     AHEAD = 48,
     WORKERS = 36,
     WINDOW = 32, /* workers that may fetch ahead; the others are kept for reads that somebody waits for */
-    BULK_SLOTS = 64,
-    GUEST_SLOTS = 160,
+    SLOTS = 160,
     SLOW_SECONDS = 1,
 };
 
@@ -37,11 +36,10 @@ struct slot {
 };
 
 struct rf_reader {
-    enum rf_reader_use use;
     pthread_mutex_t mutex;
     pthread_cond_t work, done;
     pthread_t workers[WORKERS];
-    struct slot slots[GUEST_SLOTS], *end;
+    struct slot slots[SLOTS];
     uint64_t clock;
     unsigned loading, window;
     bool closing;
@@ -81,7 +79,7 @@ static bool fetch(struct slot *slot)
 static struct slot *most_urgent(rf_reader *reader)
 {
     struct slot *oldest = NULL;
-    for (struct slot *slot = reader->slots; slot < reader->end; slot++) {
+    for (struct slot *slot = reader->slots; slot < reader->slots + SLOTS; slot++) {
         if (slot->state == QUEUED && slot->waiters)
             return slot;
         if (slot->state == QUEUED && (!oldest || slot->used < oldest->used))
@@ -101,7 +99,7 @@ static void load(rf_reader *reader, struct slot *slot)
     reader->loading--;
     reader->fetched += whole ? CHUNK : 0;
     slot->state = whole ? READY : FAILED;
-    if (reader->use == RF_READER_GUESTS && rf_now() - began > SLOW_SECONDS)
+    if (rf_now() - began > SLOW_SECONDS)
         reader->window -= reader->window > 2;
     else
         reader->window += reader->window < WINDOW;
@@ -123,12 +121,11 @@ static void *work(void *data)
     return NULL;
 }
 
-rf_reader *rf_reader_new(enum rf_reader_use use)
+rf_reader *rf_reader_new(void)
 {
     rf_reader *reader = rf_alloc(sizeof(*reader));
-    *reader = (rf_reader){use, PTHREAD_MUTEX_INITIALIZER, PTHREAD_COND_INITIALIZER, PTHREAD_COND_INITIALIZER,
+    *reader = (rf_reader){PTHREAD_MUTEX_INITIALIZER, PTHREAD_COND_INITIALIZER, PTHREAD_COND_INITIALIZER,
                           .window = PER_SEGMENT};
-    reader->end = reader->slots + (use == RF_READER_BULK ? BULK_SLOTS : GUEST_SLOTS);
     for (size_t i = 0; i < WORKERS; i++)
         if (pthread_create(&reader->workers[i], NULL, work, reader) != 0)
             abort(); /* out of memory, as in base/core/memory.h */
@@ -145,7 +142,7 @@ void rf_reader_free(rf_reader *reader)
     pthread_mutex_unlock(&reader->mutex);
     for (size_t i = 0; i < WORKERS; i++)
         pthread_join(reader->workers[i], NULL);
-    for (struct slot *slot = reader->slots; slot < reader->end; slot++) {
+    for (struct slot *slot = reader->slots; slot < reader->slots + SLOTS; slot++) {
         free(slot->directory);
         free(slot->bytes);
     }
@@ -154,7 +151,7 @@ void rf_reader_free(rf_reader *reader)
 
 static struct slot *find(rf_reader *reader, const struct rf_stored *stored, uint64_t chunk)
 {
-    for (struct slot *slot = reader->slots; slot < reader->end; slot++)
+    for (struct slot *slot = reader->slots; slot < reader->slots + SLOTS; slot++)
         if (slot->state != EMPTY && slot->chunk == chunk && strcmp(slot->directory, stored->directory) == 0)
             return slot;
     return NULL;
@@ -163,7 +160,7 @@ static struct slot *find(rf_reader *reader, const struct rf_stored *stored, uint
 static struct slot *least_recent(rf_reader *reader)
 {
     struct slot *oldest = NULL;
-    for (struct slot *slot = reader->slots; slot < reader->end; slot++)
+    for (struct slot *slot = reader->slots; slot < reader->slots + SLOTS; slot++)
         if (slot->state != LOADING && !slot->waiters && (!oldest || slot->used < oldest->used))
             oldest = slot;
     return oldest;
@@ -201,7 +198,7 @@ static void fetch_ahead(rf_reader *reader, const struct rf_stored *stored, struc
     if (previous && previous->visited)
         slot->run = previous->run + 1;
     slot->visited = true;
-    size_t left = reader->use == RF_READER_BULK ? AHEAD : least(slot->run, AHEAD);
+    size_t left = least(slot->run, AHEAD);
     for (uint64_t chunk = slot->chunk + 1; left && chunk < stored->manifest->count * PER_SEGMENT; chunk++)
         if (has_data(stored->manifest, chunk)) {
             request(reader, stored, chunk, slot->run + 1);

@@ -37,7 +37,7 @@ rf_sandbox *rf_sandbox_open(struct rf_backup *backup, rf_error **err)
     sandbox->stage = rf_backup_stage(backup->model, NAME, err);
     if (!sandbox->stage || rf_repository_mount(backup->restic, sandbox->stage, &sandbox->mount, err) < 0)
         return NULL;
-    sandbox->reader = rf_reader_new(RF_READER_GUESTS);
+    sandbox->reader = rf_reader_new();
     return RF_STEAL(sandbox);
 }
 

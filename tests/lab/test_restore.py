@@ -231,6 +231,19 @@ def test_a_complete_restore_resumes(node):
     assert os.listdir(node.path(f"{POOL}/backup")) == ["cache"]
 
 
+def test_segments_that_share_their_blobs_are_restored_whole(node):
+    """restic delivers each blob to all its segments before the next, so more are incomplete than fit in memory."""
+    node.path("/root/part").write_bytes(random.Random(2).randbytes(3 * MIB).ljust(4 * MIB, b"\0"))
+    node.run("qemu-io", "-c", "write -s /root/part 0 256M", DATA)
+    node.run("cp", DATA, "/root/shared")
+    node.richtfest("backup", "run", "box")
+    node.richtfest("backup", "restore", "box")
+    node.run("qemu-img", "compare", DATA, "/root/shared")
+    assert node.path(DATA).stat().st_size < 210 * MIB
+    node.richtfest("backup", "restore", "box", "--at", node.snapshot)
+    node.richtfest("guest", "start", "box")
+
+
 def copy_by_timer(node):
     node.richtfest("backup", "due")
     wait_for(lambda: "backup-copy" not in node.run("systemctl", "list-jobs").stdout, "the copy")

@@ -60,9 +60,7 @@ static int put(rf_image_writer *writer, size_t index, size_t step, bool expected
 {
     const size_t size = index == DISK / SEGMENT ? TAIL : SEGMENT;
     rf_autofd int raw = open("expected", O_WRONLY);
-    char *buffer = rf_image_writer_buffer(writer, err);
-    if (!buffer)
-        return -1;
+    rf_autofree char *buffer = rf_segment_buffer_new();
     memset(buffer, 0, size);
     for (size_t cluster = 0; step && cluster * CLUSTER < size; cluster += step) {
         const size_t last = ((cluster + 1) * CLUSTER < size ? (cluster + 1) * CLUSTER : size) - 1;
@@ -70,7 +68,7 @@ static int put(rf_image_writer *writer, size_t index, size_t step, bool expected
         if (expected)
             assert_int_equal(pwrite(raw, buffer + last, 1, (off_t)(index * SEGMENT + last)), 1);
     }
-    return rf_image_writer_write(writer, size, index * SEGMENT, err);
+    return rf_image_writer_write(writer, &buffer, size, index * SEGMENT, err);
 }
 
 static void assert_image(int status)
@@ -144,9 +142,9 @@ static void refcount_blocks_and_their_table_grow(void **state)
     create("cluster_size=4k");
     rf_autoimagewriter rf_image_writer *writer = open_image(UINT64_C(9) << 30);
     for (size_t i = 0; i < 5; i++) {
-        char *buffer = rf_image_writer_buffer(writer, NULL);
+        rf_autofree char *buffer = rf_segment_buffer_new();
         memset(buffer, 7, SEGMENT);
-        assert_int_equal(rf_image_writer_write(writer, SEGMENT, i * SEGMENT, NULL), 0);
+        assert_int_equal(rf_image_writer_write(writer, &buffer, SEGMENT, i * SEGMENT, NULL), 0);
     }
     assert_int_equal(rf_image_writer_finish(writer, at(5), NULL), 0);
     assert_int_equal(run(RF_ARGV("qemu-io", "-f", "raw", "-c", "write -P 7 0 20M", "expected")), 0);
