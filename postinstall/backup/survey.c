@@ -174,8 +174,11 @@ static void compare_series(struct survey *survey, const struct rf_node_guest *gu
     set_entry(survey->after, "seen", job, seen);
     rf_autojson json_t *early =
         rf_survey_vanished_early(series.profile, series.profile->backup.prune, managed, missing);
-    if (json_array_size(early))
-        set_entry(survey->after, "lost", job, json_true());
+    json_array_foreach(early, i, snapshot)
+    {
+        if (rf_json_integer(snapshot, "time", 0) >= rf_json_integer(entry(survey->after, "lost", job), "time", 0))
+            set_entry(survey->after, "lost", job, json_incref(snapshot));
+    }
     if (*series.lineage.id && rf_series_conflicts(&series, survey->snapshots))
         set_entry(survey->after, "conflicts", series.name, json_string(series.lineage.id));
     json_array_foreach(survey->snapshots, i, snapshot)

@@ -19,6 +19,7 @@
 #include "postinstall/operations/supersede.h"
 #include "postinstall/replication/history.h"
 #include "postinstall/restore/download.h"
+#include "postinstall/restore/missed.h"
 
 #include <string.h>
 #include <sys/param.h>
@@ -86,7 +87,7 @@ static const json_t *choose(const struct rf_backup *backup, const struct rf_node
     const char *wanted = at ?: begun && *begun ? begun : NULL;
     const json_t *chosen = rf_backup_choose(backup, guest->asked->name, wanted, err);
     if (!chosen || rf_series_refuse_older(&series, backup->snapshots, wanted, chosen, err) < 0 ||
-        (!wanted && check_legacy(backup, guest, chosen, err) < 0))
+        (!wanted && (check_legacy(backup, guest, chosen, err) < 0 || rf_missed_refuse(backup, guest, chosen, err) < 0)))
         return NULL;
     return chosen;
 }

@@ -6,6 +6,7 @@ import os
 import pathlib
 import re
 import signal
+import time
 
 import pytest
 
@@ -49,6 +50,17 @@ def add_data(node, mebibytes):
 
 def files(node, folder):
     return {path: path.stat().st_mtime_ns for path in node.path(folder).rglob("*")}
+
+
+@pytest.mark.core
+def test_a_restore_does_not_pass_a_newer_backup_that_has_vanished(node):
+    older = node.save()
+    time.sleep(1)  # backups are dated in whole seconds
+    newer = node.save()
+    node.run("sh", "-c", f"rm {LOCAL}/snapshots/{newer}*")
+    for _ in range(2):
+        node.refused(f"the newer backup {newer[:8]} of box", "restore", "box")
+    node.restore("--at", older)
 
 
 @pytest.mark.core
