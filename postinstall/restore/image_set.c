@@ -7,7 +7,7 @@
 #include <sys/param.h>
 
 /* A checkpoint flushes the pool's disks, which stalls the writes, so the interval doubles up to a limit. */
-enum { FIRST_CHECKPOINT_SECONDS = 5, CHECKPOINT_SECONDS_MAX = 60 };
+enum { FIRST_CHECKPOINT_SECONDS = 5, CHECKPOINT_SECONDS_MAX = 60, CHECKPOINT_SEGMENTS_MIN = 8 };
 
 struct rf_image_set {
     const rf_manifest *manifest;
@@ -67,7 +67,7 @@ uint64_t rf_image_set_bytes(const rf_image_set *set)
 
 static int checkpoint_if_due(rf_image_set *set, rf_image_writer *writer, rf_error **err)
 {
-    if (set->next == set->progress.position || rf_now() - set->recorded < set->interval)
+    if (set->next < set->progress.position + CHECKPOINT_SEGMENTS_MIN || rf_now() - set->recorded < set->interval)
         return 0;
     set->progress.position = set->next;
     set->recorded = rf_now();
