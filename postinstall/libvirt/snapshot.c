@@ -12,6 +12,7 @@
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/permit.h"
 #include "postinstall/libvirt/retire.h"
+#include "postinstall/libvirt/snapshot_disks.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/replica.h"
 #include "postinstall/model/restoring.h"
@@ -176,6 +177,12 @@ int rf_snapshot_choose(virDomainPtr domain, const char *name, char **ret_name, i
     autosnapshot virDomainSnapshotPtr snapshot = NULL;
     if (find(domain, name, &snapshot, err) < 0)
         return -1;
+    rf_autofree char *lacking = rf_snapshot_lacking_disk(snapshot);
+    if (lacking)
+        return rf_fail(err, RF_FAILED,
+                       "cannot roll %s back to %s, because its disk %s was removed or replaced since; choose another "
+                       "snapshot, or restore a backup",
+                       virDomainGetName(domain), virDomainSnapshotGetName(snapshot), lacking);
     rf_autojson json_t *one = describe(snapshot);
     *ret_name = rf_strdup(rf_json_string(one, "name"));
     *ret_taken = rf_json_integer(one, "taken", 0);
@@ -221,6 +228,9 @@ int rf_snapshot_delete(virDomainPtr domain, const char *name, rf_error **err)
     if (find(domain, name, &snapshot, err) < 0)
         return -1;
     rf_backup_job_end_orphan(domain);
+    rf_autofree char *lacking = rf_snapshot_lacking_disk(snapshot);
+    if (lacking)
+        return rf_snapshot_delete_remains(domain, snapshot, err);
     if (virDomainSnapshotDelete(snapshot, 0) < 0)
         return rf_libvirt_fail(err, "cannot remove snapshot %s of %s", name, virDomainGetName(domain));
     return 0;

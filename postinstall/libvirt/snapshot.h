@@ -26,7 +26,7 @@ int rf_snapshot_room(struct rf_step_env *env, const rf_node_model *model, virDom
 json_t *rf_snapshot_list(virDomainPtr domain, rf_error **err);
 
 /* Which one is meant: `name`, or (NULL) the newest one that rf_snapshot_undo did not take. Its name goes to *ret_name, the caller frees it, and when it was taken (seconds since 1970) to
- * *ret_taken. RF_FAILED where there is none. */
+ * *ret_taken. RF_FAILED where there is none, or one of its disks is gone. */
 int rf_snapshot_choose(virDomainPtr domain, const char *name, char **ret_name, int64_t *ret_taken, rf_error **err);
 
 /* Back to it: disk, memory and definition as they were. What happened since is lost. `name` NULL: the newest one.

@@ -233,6 +233,8 @@ def test_a_complete_restore_resumes(node):
 
 def test_segments_that_share_their_blobs_are_restored_whole(node):
     """restic delivers each blob to all its segments before the next, so more are incomplete than fit in memory."""
+    node.richtfest("guest", "start", "box")  # an earlier restore may have left it undefined
+    node.virsh("destroy", "box")
     node.path("/root/part").write_bytes(random.Random(2).randbytes(3 * MIB).ljust(4 * MIB, b"\0"))
     node.run("qemu-io", "-c", "write -s /root/part 0 256M", DATA)
     node.run("cp", DATA, "/root/shared")
@@ -241,7 +243,22 @@ def test_segments_that_share_their_blobs_are_restored_whole(node):
     node.run("qemu-img", "compare", DATA, "/root/shared")
     assert node.path(DATA).stat().st_size < 210 * MIB
     node.richtfest("backup", "restore", "box", "--at", node.snapshot)
+    node.richtfest("apply", "--node")
+
+
+@pytest.mark.parametrize("state", ["off", "running"])
+def test_a_snapshot_that_has_lost_a_disk_is_refused_and_can_be_deleted(node, state):
     node.richtfest("guest", "start", "box")
+    node.virsh("destroy", "box")
+    node.richtfest("guest", "snapshot", "box", "both disks")
+    node.run("qemu-img", "convert", "-O", "qcow2", DATA, "/root/plain")
+    node.run("cp", "/root/plain", DATA)
+    if state == "running":
+        node.richtfest("guest", "start", "box")
+    assert f"{DATA} was removed or replaced" in node.richtfest("guest", "rollback", "box", "both disks", check=False)
+    assert state in node.virsh("domstate", "box") and "operation/box" not in node.problems()
+    node.richtfest("guest", "snapshot", "--delete", "box", "both disks")
+    assert "both" not in node.virsh("snapshot-list", "box") + node.run("qemu-img", "snapshot", "-U", "-l", DISK).stdout
 
 
 def copy_by_timer(node):
@@ -268,6 +285,10 @@ def test_the_second_repository_has_its_own_alert_and_replaces_the_first(node):
     assert "backup-copy" not in node.problems()
 
     node.virsh("destroy", "box")
+    newest = node.json("backup", "list", "box")[-1]["id"]
+    (node.folder / f"{FIRST}/customer/snapshots/{newest}").unlink()
+    assert "only in the off-site copy" in node.richtfest("backup", "restore", "box", check=False)
+    node.richtfest("backup", "check", "--accept-loss")
     node.run("rm", "/var/log/libvirt/qemu/box-console.log")
     with damaged(node, 20):
         restore_live(node)
