@@ -1,11 +1,17 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/guest/kept.h"
 
+#include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/core/units.h"
 #include "postinstall/guest/exported_firmware.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/lineage.h"
 
+#include <errno.h>
 #include <stdio.h>
+#include <string.h>
+#include <time.h>
 
 void rf_kept_describe(const rf_node_model *model, const char *name, const char *disk)
 {
@@ -17,4 +23,46 @@ void rf_kept_describe(const rf_node_model *model, const char *name, const char *
     rf_autofree char *text = rf_error_text(why);
     fprintf(stderr, "richtfest: warning: %s is kept without its lineage, UEFI variables or TPM state: %s\n", disk,
             text);
+}
+
+static int rename_part(const char *directory, const char *name, const char *stem, const char *suffix, rf_error **err)
+{
+    rf_autofree char *from = rf_format("%s/%s%s", directory, name, suffix), *to = rf_format("%s%s", stem, suffix);
+    if (rename(from, to) < 0 && errno != ENOENT)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", from, to);
+    return 0;
+}
+
+/* Names have whole seconds, and two exports may fall into one. */
+static char *unused_stem(const char *directory, const char *name)
+{
+    for (time_t when = time(NULL);; when++) {
+        rf_autofree char *text = rf_time_in_name(when), *stem = rf_format("%s/%s.before-%s", directory, name, text);
+        rf_autofree char *disk = rf_format("%s.qcow2", stem);
+        if (!rf_exists(disk))
+            return RF_STEAL(stem);
+    }
+}
+
+/* The lineage goes last, so that a repeated export still finds the rest. */
+int rf_kept_export(const rf_node_model *model, const char *name, const char *directory, rf_error **err)
+{
+    static const char *const others[] = {".xml", ".firmware", "." RF_LINEAGE_FILE};
+    const struct rf_guest asked = {.name = (char *)name}; /* it may have left the profile */
+    const struct rf_node_guest guest = {.node = model, .asked = &asked};
+    rf_autofree char *boot_disk = rf_format("%s/%s.qcow2", directory, name), *stem = unused_stem(directory, name);
+    const struct rf_lineage exported = rf_lineage_of_export(&guest, boot_disk);
+    if (!*exported.id || strcmp(exported.id, rf_lineage_of(&guest).id) == 0)
+        return 0;
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
+        rf_autofree char *infix = rf_disk_infix(i), *suffix = rf_format("%s.qcow2", infix);
+        if (rename_part(directory, name, stem, suffix, err) < 0)
+            return -1;
+    }
+    for (size_t i = 0; i < RF_COUNT(others); i++)
+        if (rename_part(directory, name, stem, others[i], err) < 0)
+            return -1;
+    fprintf(stderr, "richtfest: warning: the last export was of an earlier disk of %s, and is kept as %s.*\n", name,
+            stem);
+    return 0;
 }

@@ -234,6 +234,8 @@ static int write_out(rf_runner *runner, const rf_node_model *model, virDomainPtr
             convert(runner, disk->format, disk->from, disk->new, err) < 0 || rf_disk_flush(disk->new, err) < 0)
             return -1;
     }
+    if (rf_kept_export(model, name, directory, err) < 0)
+        return -1;
     for (const struct exported *disk = export->disks; disk < export->disks + export->count; disk++)
         if (rename(disk->new, disk->target) < 0)
             return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", disk->new, disk->target);

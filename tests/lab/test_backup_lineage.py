@@ -119,6 +119,18 @@ def test_rollback_export_and_restore_keep_the_lineage(node):
     assert len(listed) == 4 and len({entry["lineage"] for entry in listed}) == 1
 
 
+@pytest.mark.core
+def test_an_export_replaces_only_that_of_the_same_disk(node):
+    node.run("sh", "-c", "rm -rf /srv/nightly; mkdir /srv/nightly")
+    for _ in range(2):
+        assert "warning" not in node.run("richtfest", "guest", "export", "box", "/srv/nightly").stdout
+    recreate(node, 2)
+    assert "is kept as" in node.run("richtfest", "guest", "export", "box", "/srv/nightly").stdout
+    (kept,) = node.path("/srv/nightly").glob("box.before-*.qcow2")
+    node.run("qemu-io", "-c", "read -P 1 8M 64k", f"/srv/nightly/{kept.name}")
+    assert kept.with_suffix(".lineage.json").read_text() != node.path("/srv/nightly/box.lineage.json").read_text()
+
+
 @pytest.mark.long
 def test_untagged_backups_belong_only_to_the_guest_that_predates_lineages(node):
     node.save()
