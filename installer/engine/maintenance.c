@@ -215,6 +215,7 @@ static int check_idle(const rf_profile *profile, rf_error **err)
 {
     rf_autojson json_t *report = rf_health_report(profile, RF_REPORT_WATCHED, NULL);
     const json_t *jobs = json_object_get(json_object_get(report, "backup"), "jobs");
+    const json_t *operations = json_object_get(json_object_get(report, "operations"), "guests");
     if (!rf_arrays_well(json_object_get(report, "arrays")))
         return rf_fail(err, RF_BAD_MACHINE, "an array is degraded or rebuilding");
     if (json_object_get(json_object_get(report, "backup"), "restores"))
@@ -222,6 +223,10 @@ static int check_idle(const rf_profile *profile, rf_error **err)
     for (size_t i = 0; i < json_array_size(jobs); i++)
         if (json_is_true(json_object_get(json_array_get(jobs, i), "running")))
             return rf_fail(err, RF_BAD_MACHINE, "job %s is running", rf_json_string(json_array_get(jobs, i), "id"));
+    for (size_t i = 0; i < json_array_size(operations); i++) /* the others hold the node lock, are jobs, or resume */
+        if (strcmp(rf_json_string(json_array_get(operations, i), "operation") ?: "", "export") == 0)
+            return rf_fail(err, RF_BAD_MACHINE, "guest %s is being exported",
+                           rf_json_string(json_array_get(operations, i), "name"));
     return 0;
 }
 
