@@ -386,12 +386,17 @@ def test_a_disabled_employee_is_refused(node, office, employee, departed):
 
 
 def test_a_mistaken_rollback_of_the_crm_is_undone(node, office):
+    def reloaded():
+        """A rollback resets the connections that the proxy keeps open, and it repeats only a GET on a new one."""
+        office.site.ask("GET", "/")
+        return office.parties("bernd")
+
     node.succeed("guest", "snapshot", "crm", "morning")
     office.crm("anna").create("party.party", name="Afternoon GmbH")
     undo = re.search(r"to undo the rollback, run 'richtfest (.*?)'", node.succeed("guest", "rollback", "crm"))[1]
-    assert "Afternoon GmbH" not in office.parties("bernd")
+    assert "Afternoon GmbH" not in reloaded()
     node.succeed(*undo.split())
-    assert "Afternoon GmbH" in office.parties("bernd")
+    assert "Afternoon GmbH" in reloaded()
 
 
 def kill_restore(node, guest):
