@@ -131,7 +131,10 @@ int rf_cluster_report_found(const rf_cluster *cluster, rf_runner *runner, const 
 
 int rf_cluster_forget_guest(const rf_cluster *cluster, rf_runner *runner, const char *name, rf_error **err)
 {
+    const char *former = rf_json_string(rf_cluster_guest(cluster, name), "stale");
     rf_autojson json_t *patch = json_pack("{s:{s:n}}", "guests", name);
+    if (former) /* it may still be running the guest */
+        json_object_set_new(patch, "settings", json_pack("{s:{s:s}}", RF_CLUSTER_STALE, name, former));
     if (rf_cluster_guest(cluster, name) && update_guest(cluster, runner, name, patch, err) < 0)
         return rf_wrap(err, "%s is deleted here, but the cluster still lists it; repeat the command", name);
     return 0;

@@ -4,6 +4,8 @@
 
 #include "postinstall/cluster/rpc.h"
 
+#define RF_CLUSTER_STALE "stale" /* setting: the former hosts of deleted guests that have yet to learn of a failover */
+
 /* Starts the cluster's SSH service with the stored bundle's settings and opens its port; stops it on a removed node. */
 int rf_cluster_listen(const char *root, rf_runner *runner, rf_error **err);
 

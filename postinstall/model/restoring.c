@@ -36,9 +36,8 @@ static bool read_header(const char *path, union header *header)
     return pread(fd, header, BLOCK, 0) == BLOCK && memcmp(header->magic, "QFI\xfb", sizeof(header->magic)) == 0;
 }
 
-char *rf_restoring_disk(const rf_node_model *model, const char *name, size_t index)
+char *rf_restoring_image(const char *path)
 {
-    rf_autofree char *path = rf_node_image_path(model, name, index);
     union header header = {0};
     const uint64_t offset = read_header(path, &header) ? be64toh(header.backing_offset) : 0;
     if (!offset || offset > BLOCK - strlen(PREFIX) - ID_DIGITS ||
@@ -46,6 +45,12 @@ char *rf_restoring_disk(const rf_node_model *model, const char *name, size_t ind
         return NULL;
     rf_autofree char *id = rf_format("%.*s", ID_DIGITS, header.bytes + offset + strlen(PREFIX));
     return strspn(id, "0123456789abcdef") == ID_DIGITS ? RF_STEAL(id) : NULL;
+}
+
+char *rf_restoring_disk(const rf_node_model *model, const char *name, size_t index)
+{
+    rf_autofree char *path = rf_node_image_path(model, name, index);
+    return rf_restoring_image(path);
 }
 
 char *rf_restoring_snapshot(const rf_node_model *model, const char *name)

@@ -14,7 +14,8 @@
 /* The socket that serves disk `index` of a backup. The caller frees it. */
 char *rf_restoring_socket(const char *snapshot, size_t index);
 
-/* The id of the backup that disk `index` depends on, which the caller frees; NULL if it is complete or missing. */
+/* The id of the backup that an image depends on, which the caller frees; NULL if it is complete or missing. */
+char *rf_restoring_image(const char *path);
 char *rf_restoring_disk(const rf_node_model *model, const char *name, size_t index);
 
 /* The same for any of the guest's disks. */

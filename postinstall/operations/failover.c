@@ -72,6 +72,23 @@ static struct rf_series series_of_copy(const struct rf_node_guest *guest, const 
     return series;
 }
 
+/* The guest was created again or imported after the copy's last transfer, and has been backed up since. */
+static char *backup_of_later_disk(const struct rf_series *series, const json_t *snapshots, const json_t *point)
+{
+    for (size_t i = json_array_size(snapshots); i-- > 0;) {
+        const json_t *other = json_array_get(snapshots, i);
+        if (!rf_series_names(series, other) || !rf_json_string(other, "lineage") || rf_series_owns(series, other) ||
+            rf_series_foreign(series, other) || rf_snapshot_future(other) ||
+            rf_version_of(other).time <= rf_version_of(point).time)
+            continue;
+        rf_autofree char *date = rf_date_text(rf_version_of(other).time);
+        return rf_format("the copy is of an earlier disk of %s, and backup %.8s of %s is newer; 'richtfest backup "
+                         "restore %s --at %.8s' returns to that backup",
+                         series->name, rf_json_string(other, "id"), date, series->name, rf_json_string(other, "id"));
+    }
+    return NULL;
+}
+
 char *rf_failover_newer_backup(const struct rf_node_guest *guest, const json_t *point, bool if_unsure)
 {
     const char *name = guest->asked->name;
@@ -83,8 +100,10 @@ char *rf_failover_newer_backup(const struct rf_node_guest *guest, const json_t *
         return if_unsure ? rf_format("the repository cannot be opened, and may have a newer backup of %s", name) : NULL;
     const struct rf_series series = series_of_copy(guest, point);
     const json_t *newest = rf_series_newest(&series, backup.snapshots, 0);
-    if (!newest || !rf_series_owns(&series, newest) || !rf_version_newer(rf_version_of(newest), rf_version_of(point)))
-        return NULL;
+    char *later_disk = backup_of_later_disk(&series, backup.snapshots, point);
+    if (later_disk || !newest || !rf_series_owns(&series, newest) ||
+        !rf_version_newer(rf_version_of(newest), rf_version_of(point)))
+        return later_disk;
     rf_autofree char *date = rf_date_text(rf_version_of(newest).time);
     return rf_format("backup %.8s of %s is newer than the copy, and is kept %s; after the failover, 'richtfest "
                      "backup restore %s --at %.8s' returns to it",

@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/guest/damage.h"
+#include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restoring.h"
@@ -31,6 +32,16 @@ static char *unfinished_live_restore(const struct rf_node_guest *guest)
                ? rf_format("the live restore of %s has not finished, so what the guest has written since it began has "
                            "no backup, and its disks cannot be read without backup %.8s",
                            guest->asked->name, snapshot)
+               : NULL;
+}
+
+static char *saved_memory(const struct rf_node_guest *guest)
+{
+    rf_autodomain virDomainPtr domain = rf_domain_require(guest->node->libvirt, guest->asked->name, NULL);
+    return domain && virDomainHasManagedSaveImage(domain, 0) == 1
+               ? rf_format(
+                     "%s is suspended to disk, and its saved memory is not kept; resume it and shut it down first",
+                     guest->asked->name)
                : NULL;
 }
 
@@ -103,7 +114,8 @@ static char *newer_copy(rf_runner *runner, const struct rf_node_guest *guest,
 int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *guest,
                            const struct rf_supersession *supersession, rf_error **err)
 {
-    rf_autofree char *loss = unfinished_live_restore(guest) ?: newer_copy(env->runner, guest, supersession);
+    rf_autofree char *loss =
+        unfinished_live_restore(guest) ?: newer_copy(env->runner, guest, supersession) ?: saved_memory(guest);
     if (loss && !supersession->discard_newer)
         return rf_fail(err, RF_BAD_MACHINE, "%s; to go on without those writes, add --" RF_DISCARD_NEWER, loss);
     if (loss)

@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/publish.h"
+#include "postinstall/cluster/refresh.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/libvirt/pool.h"
@@ -146,18 +147,39 @@ static int stop_sending(const rf_node_model *model, struct rf_step_env *env, con
     return rf_cluster_update(cluster, env->runner, &(struct rf_cluster_update){.patch = patch, .expect = expect}, err);
 }
 
+static bool has_retired(const rf_node_model *model, const char *name, const char *former)
+{
+    rf_autofree char *disk = rf_node_image_path(model, name, 0);
+    return !rf_cluster_member(model->cluster, former) ||
+           (rf_ha_same(former, model->cluster->self->id) && !rf_exists(disk) && !rf_pool_unmounted(model->root));
+}
+
+/* Removes SECTION.OBJECT.KEY from the bundle, if that still names `former`. */
+static int clear_former(const rf_cluster *cluster, rf_runner *runner, const char *const path[3], const char *former,
+                        rf_error **err)
+{
+    rf_autojson json_t *patch = json_pack("{s:{s:{s:n}}}", path[0], path[1], path[2]);
+    rf_autojson json_t *expect = json_pack("{s:{s:{s:s}}}", path[0], path[1], path[2], former);
+    const struct rf_cluster_update update = {.patch = patch, .expect = expect, .minority = true};
+    return rf_cluster_update(cluster, runner, &update, err);
+}
+
 static int acknowledge_failover(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
 {
-    const rf_cluster *cluster = model->cluster;
-    const char *former = rf_json_string(rf_cluster_guest(cluster, name), "stale");
-    rf_autofree char *disk = rf_node_image_path(model, name, 0);
-    const bool retired = rf_ha_same(former, cluster->self->id) && !rf_exists(disk) && !rf_pool_unmounted(model->root);
-    if (!former || (rf_cluster_member(cluster, former) && !retired))
+    const char *former = rf_json_string(rf_cluster_guest(model->cluster, name), "stale");
+    if (!former || !has_retired(model, name, former))
         return 0;
-    rf_autojson json_t *patch = json_pack("{s:{s:{s:n}}}", "guests", name, "stale");
-    rf_autojson json_t *expect = json_pack("{s:{s:{s:s}}}", "guests", name, "stale", former);
-    const struct rf_cluster_update update = {.patch = patch, .expect = expect, .minority = true};
-    return rf_cluster_update(cluster, env->runner, &update, err);
+    return clear_former(model->cluster, env->runner, RF_ARGV("guests", name, "stale"), former, err);
+}
+
+/* A guest that is placed on its former host again runs nowhere else. */
+static int acknowledge_deletion(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
+{
+    const char *former = rf_json_string(rf_stale_deleted(model->cluster), name);
+    if (!former ||
+        !(has_retired(model, name, former) || rf_ha_same(rf_cluster_placement(model->cluster, name), former)))
+        return 0;
+    return clear_former(model->cluster, env->runner, RF_ARGV("settings", RF_CLUSTER_STALE, name), former, err);
 }
 
 /* One guest's failure does not hold up the others. Keeps the first error. */
@@ -186,12 +208,14 @@ int rf_replication_follow(const rf_node_model *model, struct rf_step_env *env, r
     rf_autoerror rf_error *error = NULL;
     const json_t *guests = json_object_get(model->cluster->shared, "guests");
     for_each(model, env, guests, rf_stale_retire, &error);
+    for_each(model, env, rf_stale_deleted(model->cluster), rf_stale_retire, &error);
     if (profile_settled(model)) {
         rf_autojson json_t *copies = rf_copy_names_in(model, RF_COPIES_DIR), *histories = rf_history_names(model);
         for_each(model, env, copies, remove_copy, &error);
         for_each(model, env, histories, remove_history, &error);
         for_each(model, env, guests, stop_sending, &error);
         for_each(model, env, guests, acknowledge_failover, &error);
+        for_each(model, env, rf_stale_deleted(model->cluster), acknowledge_deletion, &error);
     }
     for_each(model, env, guests, schedule, &error);
     if (!error)

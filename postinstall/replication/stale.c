@@ -4,7 +4,9 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/backup/live.h"
 #include "postinstall/backup/partial.h"
+#include "postinstall/cluster/refresh.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest/kept.h"
 #include "postinstall/libvirt/definition.h"
@@ -12,6 +14,7 @@
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/claim.h"
+#include "postinstall/model/restoring.h"
 #include "postinstall/move/job.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/image.h"
@@ -131,16 +134,22 @@ static void seed_next_point(const rf_node_model *model, const char *name)
     }
 }
 
+const json_t *rf_stale_deleted(const rf_cluster *cluster)
+{
+    return json_object_get(json_object_get(cluster->shared, "settings"), RF_CLUSTER_STALE);
+}
+
 static bool is_stale(const struct rf_move *move)
 {
     const rf_cluster *cluster = move->cluster;
     const json_t *entry = rf_cluster_guest(cluster, move->name);
-    const char *host = rf_json_string(entry, "node"), *former = rf_json_string(entry, "stale");
-    if (!host || rf_ha_same(host, cluster->self->id) || json_object_get(entry, "ha") ||
-        rf_ha_same(rf_json_string(json_object_get(entry, "move"), "to"), cluster->self->id) ||
+    const char *host = rf_json_string(entry, "node"), *self = cluster->self->id;
+    if (rf_ha_same(host, self) || json_object_get(entry, "ha") ||
+        rf_ha_same(rf_json_string(json_object_get(entry, "move"), "to"), self) ||
         rf_move_has_journal(move, RF_MOVE_TARGET) || rf_move_has_journal(move, RF_MOVE_SOURCE))
         return false;
-    return json_object_get(entry, "standby") || rf_ha_same(former, cluster->self->id);
+    return rf_ha_same(rf_json_string(rf_stale_deleted(cluster), move->name), self) ||
+           (host && (json_object_get(entry, "standby") || rf_ha_same(rf_json_string(entry, "stale"), self)));
 }
 
 static bool has_any_image(const rf_node_model *model, const char *name)
@@ -165,9 +174,13 @@ int rf_stale_retire(const rf_node_model *model, struct rf_step_env *env, const c
     if (opened <= 0 || !is_stale(&move))
         return opened < 0 ? -1 : 0;
     if (remove_domain(model, name, prefix, err) < 0)
-        return rf_wrap(err, "%s is on %s now, but cannot be removed here", name,
-                       rf_cluster_placement(move.cluster, name));
-    seed_next_point(model, name);
+        return rf_wrap(err, "%s has failed over, but cannot be removed here", name);
+    rf_autofree char *backup = rf_restoring_snapshot(model, name);
+    rf_autofree char *manifest = backup ? rf_live_manifest_path(model, backup) : NULL;
+    if (manifest)
+        rf_remove_file(manifest, NULL);
+    else /* the disks of a live restore are incomplete */
+        seed_next_point(model, name);
     if (unfinished && rf_partial_abandon(model, name, err) < 0) /* it concerns disks that are stale now */
         return -1;
     return rename_disks(model, env, name, prefix, err);

@@ -6,6 +6,7 @@
 #include "postinstall/model/bridges.h"
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/restoring.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/history.h"
 #include "postinstall/replication/role.h"
@@ -88,13 +89,29 @@ static char *joined(json_t *paths)
     return text;
 }
 
+/* "" unless a live restore was still filling one of the images. */
+static char *dependency(const json_t *paths)
+{
+    for (size_t i = 0; i < json_array_size(paths); i++) {
+        rf_autofree char *backup = rf_restoring_image(json_string_value(json_array_get(paths, i)));
+        if (backup)
+            return rf_format(" (before backup %.8s expires, because a live restore had not finished; see "
+                             "docs/how-to/restore.md#complete-the-disks-of-an-unfinished-live-restore)",
+                             backup);
+    }
+    return rf_strdup("");
+}
+
 static void add_kept_disks(const rf_node_model *model, const char *name, json_t *problems)
 {
-    rf_autofree char *disks = joined(rf_stale_disks(model, name)), *copies = joined(rf_stale_copies(model, name));
+    rf_autojson json_t *stale = rf_stale_disks(model, name);
+    rf_autofree char *disks = joined(json_incref(stale)), *copies = joined(rf_stale_copies(model, name));
+    rf_autofree char *condition = dependency(stale);
     if (disks)
-        add_problem(problems, WARNS, name, "/stale",
-                    "the failover of %s left writes behind that its copy lacked; recover what you need, then delete %s",
-                    name, disks);
+        add_problem(
+            problems, WARNS, name, "/stale",
+            "the failover of %s left writes behind that its copy lacked; recover what you need%s, then delete %s", name,
+            condition, disks);
     if (copies)
         add_problem(problems, WARNS, name, "/kept",
                     "%s was replaced with older data than its copy had; recover what you need, then delete %s", name,

@@ -171,6 +171,17 @@ static int release_replicas(const char *guest, rf_error **err)
     return rf_ha_release(node.model, guest, NULL, err);
 }
 
+/* The deletion ends a placement that a move or failover has made. */
+static void print_next_host(const char *name)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    const struct rf_node_guest *guest =
+        rf_on_node_open(&node, NULL) == 0 ? rf_node_guest_named(node.model, name) : NULL;
+    if (guest && !rf_guest_is_local(guest))
+        printf("%s now belongs on node %s; restore or import it there, or set its `node` in the profile first\n", name,
+               guest->host);
+}
+
 static int delete_guest(const char *guest, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
@@ -180,6 +191,7 @@ static int delete_guest(const char *guest, rf_error **err)
     printf("deleted %s and its disk%s\n", guest,
            rf_node_guest_named(node.model, guest) ? "; it is still in the profile, so the next apply recreates it"
                                                   : "");
+    print_next_host(guest);
     rf_autofree char *kept = rf_guest_kept_disks(node.model, guest);
     if (kept)
         printf("the disks kept by 'guest import' still exist; remove them manually:\n%s\n", kept);

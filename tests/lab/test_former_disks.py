@@ -1,0 +1,84 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Disks that a guest no longer uses, on the model's cluster: those of a former host, and those of an earlier lineage."""
+
+import time
+
+import pytest
+
+from conftest import LOGS
+from richtfest_lab.nodes.container_node import POOL
+from richtfest_lab.nodes.pooled_site import richtfest, state
+from richtfest_lab.operations.cases import do, problems, refused, running, version
+from richtfest_lab.operations.data import DISKS, which
+
+pytestmark = pytest.mark.long
+
+
+@pytest.fixture(scope="module")
+def cluster(program):
+    yield from running(LOGS, program)
+
+
+@pytest.fixture
+def model(cluster):
+    cluster.reset()
+    yield cluster
+    cluster.check()
+
+
+def test_a_former_host_retires_a_guest_that_was_deleted_after_the_failover(model):
+    do(model, "backup", "start")
+    former, standby, saved = model.host, model.standby, model.disks
+    with model.site.cut_off(former):
+        richtfest(standby, "guest failover box --source-is-off")
+        stale = version(model, 2)
+        standby.virsh("destroy", "box")
+        assert f"box now belongs on node {former.name}" in richtfest(standby, "guest delete box --with-its-disk")
+    model.site.sync()
+    assert not state(former) and "replication/box/stale" in problems(former)
+    model.take_kept(former, "failover-", stale)
+    model.site.sync()
+    assert not model.site.bundle()["settings"]["stale"]
+    richtfest(former, "backup restore box")
+    richtfest(former, "apply --node")
+    model.sync()
+    model.disks = saved
+
+
+def test_the_kept_disks_of_a_live_restore_name_their_backup_and_can_be_completed(model):
+    saved = version(model, 3)
+    do(model, "backup")
+    former, (backup,) = model.host, model.backups
+    former.run("systemctl", "mask", "--runtime", "richtfest-restore.service")
+    refused(former, "richtfest backup restore box --live")  # its disks are in place, but nothing serves them
+    former.run("systemctl", "unmask", "--runtime", "richtfest-restore.service")
+    with model.site.cut_off(former):
+        richtfest(model.standby, "guest failover box --source-is-off")
+    model.sync()
+    assert f"before backup {backup} expires" in richtfest(former, "status --recorded", check=False)
+    kept, complete = (sorted((f"{POOL}/{path.name}" for path in former.path(POOL).glob(f"box.before-{start}*.qcow2")),
+                             key=len) for start in ("failover", "2"))
+    for disk, base in zip(kept, complete, strict=True):
+        former.run("qemu-img", "rebase", "-u", "-F", "qcow2", "-b", base, disk)
+    which(former, kept, saved)
+    assert not list(former.path(f"{POOL}/backup").glob("*.live"))
+    model.sync()
+    model.disks = model.copy
+
+
+def test_the_copy_of_an_earlier_disk_does_not_pass_the_backup_of_a_later_one(model):
+    """The last test, because it leaves two nodes."""
+    time.sleep(1)  # backups and copies are dated in whole seconds
+    model.host.run("cp", *DISKS, "/srv")
+    richtfest(model.host, "guest import box /srv/box.qcow2 /srv/box.disk2.qcow2 --replace-its-disk")
+    richtfest(model.host, "apply --node")
+    richtfest(model.host, "backup confirm box")
+    do(model, "write", "backup")
+    model.sync()
+    lost, survivor = model.host, model.standby
+    model.site.lose(lost)
+    richtfest(survivor, "cluster takeover --leader-is-off")
+    richtfest(survivor, f"cluster remove {lost.name} --abandon-guests")
+    model.sync()
+    assert "the copy is of an earlier disk" in refused(model.standby, "richtfest guest failover box")
+    richtfest(model.host, "backup restore box")
