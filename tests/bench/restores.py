@@ -147,3 +147,5 @@ def rows_complete(add: Add, folder: str, program: str, sizes: tuple[int, ...]) -
         for before, gigabytes in zip((0, *sizes), sizes, strict=False):
             snapshot = back_up(node, range(4 * before, 4 * gigabytes))
             complete(node, add, snapshot, {f"{gigabytes} GB": "richtfest"})
+            add(f"memory of the complete restore, {gigabytes} GB", f"{complete_memory(node, snapshot) / 1e6:.0f} MB",
+                "1000 MB")
