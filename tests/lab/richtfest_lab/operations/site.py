@@ -29,7 +29,10 @@ class ChangingSite(PooledSite):
 
     def with_members(self, text):
         entries = ", ".join(f"{{id: n{number}, endpoint: 192.0.2.{number}}}" for number in self.listed)
-        return re.sub(r"nodes: \[.*?\]", f"nodes: [{entries}]", text)
+        # A member stores the shared sections in block style.
+        text, count = re.subn(r"^cluster:.*\n( .*\n)*", f"cluster: {{id: n1, nodes: [{entries}]}}\n", text, flags=re.M)
+        assert count == 1, text
+        return text
 
     def profile(self, number, restore=""):
         return self.with_members(super().profile(number, restore))
@@ -40,7 +43,9 @@ class ChangingSite(PooledSite):
         if int(re.search(r"to: n(\d+)", text)[1]) not in self.listed:
             text = re.sub(r"to: n\d+", f"to: n{self.listed[-1]}", text)
         node.path("/root/new.yaml").write_text(text)
-        return richtfest(node, "apply /root/new.yaml", **options)
+        output = richtfest(node, "apply /root/new.yaml", **options)
+        assert "published the shared sections" in output, output
+        return output
 
     def join(self):
         self.last += 1
