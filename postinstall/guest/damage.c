@@ -4,6 +4,8 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/libvirt/bitmap.h"
+#include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/model/disks.h"
 
@@ -77,6 +79,29 @@ static int refuse_marked(const rf_node_model *model, const char *name, rf_error 
     return damage ? rf_fail(err, RF_FAILED, "%s", damage) : 0;
 }
 
+/* Unlike the mark, this file outlasts the replacement of an image with its repaired copy. */
+static char *finding_path(const rf_node_model *model, const char *name)
+{
+    return rf_node_path(model, RF_STATE_GUESTS "/%s/was-damaged", name);
+}
+
+/* Neither the damage nor its repair is in the bitmaps, so increments would keep the blocks from before both. */
+static int forget_changes(const rf_node_model *model, rf_runner *runner, const char *name,
+                          const struct rf_guest_disks *disks, rf_error **err)
+{
+    rf_autofree char *finding = finding_path(model, name);
+    if (!rf_exists(finding))
+        return 0;
+    rf_autodomain virDomainPtr domain = rf_domain_require(model->libvirt, name, err);
+    if (!domain)
+        return -1;
+    for (size_t i = 0; i < disks->count; i++)
+        if (!disks->items[i].device && rf_exists(disks->items[i].image) &&
+            rf_bitmaps_remove(runner, domain, disks->items[i].image, RF_BITMAP_BACKUP | RF_BITMAP_COPY, NULL, err) < 0)
+            return -1;
+    return rf_remove_file(finding, err);
+}
+
 int rf_damage_check(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)
 {
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
@@ -90,12 +115,14 @@ int rf_damage_check(const rf_node_model *model, rf_runner *runner, const char *n
         if (found == UNKNOWN)
             return rf_wrap(err, "cannot check the disk %s", path);
         if (found == DAMAGED) {
-            setxattr(path, MARK, "", 0, 0); /* the failure stands without it */
+            rf_autofree char *finding = finding_path(model, name);
+            rf_write_file(finding, "", 0, 0600, NULL);
+            setxattr(path, MARK, "", 0, 0); /* the failure stands without them */
             return rf_wrap(err, "the disk %s is damaged (see " REMEDY ")", path);
         }
         removexattr(path, MARK);
     }
-    return 0;
+    return forget_changes(model, runner, name, &disks, err);
 }
 
 int rf_images_require_intact(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)

@@ -19,6 +19,7 @@ from richtfest_lab.operations.cases import (
     assert_copy_is_kept,
     backup_and_newer_copy,
     change_standby,
+    damage_repairably,
     damage_tables,
     do,
     fail_over,
@@ -185,15 +186,18 @@ def test_a_failing_sequence_is_shortened():
 
 
 @pytest.mark.long
-def test_a_repaired_disk_is_backed_up_again(model):
-    image = model.host.path(DISKS[1])
-    intact = image.read_bytes()
-    damage_tables(image)
+def test_a_repaired_disk_is_backed_up_and_copied_without_what_it_has_lost(model):
+    version(model, 7)
+    do(model, "backup", "replicate")
+    damage_repairably(model.host.path(DISKS[1]))
     refused(model.host, "richtfest backup run box")
-    image.write_bytes(intact)
+    model.host.run("qemu-img", "check", "-r", "all", DISKS[1])
+    model.disks = {block: pattern * (block[0] == 0) for block, pattern in model.disks.items()}
     richtfest(model.host, "guest start box")
     assert "damage/box" not in problems(model.host)
-    do(model, "backup")
+    do(model, "replicate", "backup", "stop")
+    richtfest(model.host, "backup restore box")
+    model.replaced(model.disks)
 
 
 @pytest.mark.long

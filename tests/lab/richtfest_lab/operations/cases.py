@@ -7,6 +7,7 @@ import json
 import os
 import re
 import shutil
+import struct
 import time
 
 import pytest
@@ -93,6 +94,14 @@ def damage_tables(image):
     with image.open("r+b") as file:
         l1_table = int.from_bytes(file.read(48)[40:], "big")
         os.pwrite(file.fileno(), (1 << 63 | 1 << 36).to_bytes(8, "big"), l1_table + 8)
+
+
+def damage_repairably(image):
+    """Drops the second L2 table, and the refcount of the header."""
+    with image.open("r+b") as file:
+        l1_table, refcount_table = struct.unpack(">40xQQ", file.read(56))
+        os.pwrite(file.fileno(), bytes(8), l1_table + 8)
+        os.pwrite(file.fileno(), bytes(2), int.from_bytes(os.pread(file.fileno(), 8, refcount_table), "big"))
 
 
 def kill_restore(model, line="richtfest backup restore box"):
