@@ -129,6 +129,7 @@ int rf_domain_grow_disk(rf_runner *runner, rf_libvirt *libvirt, const char *name
 {
     rf_autodomain virDomainPtr domain = NULL;
     rf_autojson json_t *opened = json_array();
+    bytes += -bytes % 512; /* QEMU takes only whole sectors */
     rf_autofree char *size = rf_format("%" PRIu64, bytes);
     if (find(libvirt, name, &domain, err) < 0)
         return -1;

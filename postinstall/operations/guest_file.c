@@ -486,7 +486,7 @@ int rf_guest_resize(rf_runner *runner, const rf_node_model *model, const char *n
         return -1;
     if (!disk || virDomainGetBlockInfo(domain, disk, &now, 0) < 0)
         return rf_libvirt_fail(err, "cannot query the disk of %s", name);
-    if (bytes < now.capacity) {
+    if (bytes + 512 <= now.capacity) { /* it is rounded up to whole sectors */
         rf_autofree char *has = rf_size_text_versus(now.capacity, bytes);
         return rf_fail(err, RF_FAILED, "the disk of %s is %s; a disk cannot be shrunk", name, has);
     }
@@ -514,7 +514,7 @@ int rf_guest_resize_data_disk(rf_runner *runner, const rf_node_model *model, con
         return rf_fail(err, RF_FAILED, "%s has no disk %zu; add it to `data_disks` in the profile", name, index + 1);
     if (virDomainGetBlockInfo(domain, disk, &now, 0) < 0)
         return rf_libvirt_fail(err, "cannot query disk %zu of %s", index + 1, name);
-    if (bytes < now.capacity) {
+    if (bytes + 512 <= now.capacity) { /* it is rounded up to whole sectors */
         rf_autofree char *has = rf_size_text_versus(now.capacity, bytes);
         return rf_fail(err, RF_FAILED, "disk %zu of %s is %s; a disk cannot be shrunk", index + 1, name, has);
     }

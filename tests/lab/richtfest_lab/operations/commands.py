@@ -13,7 +13,7 @@ from collections.abc import Callable
 
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.guests import counter
-from richtfest_lab.nodes.pooled_site import MIB, disk_path
+from richtfest_lab.nodes.pooled_site import disk_path
 from richtfest_lab.operations.data import COPY, DISKS, which
 
 EXPORT = ["/srv/export/box.qcow2", "/srv/export/box.disk2.qcow2"]
@@ -91,7 +91,7 @@ def rollback(data, random):
 def resize(data, random):
     disk = random.randrange(2)
     size = json.loads(data.host.run("qemu-img", "info", "-U", "--output=json", disk_path(disk)).stdout)["virtual-size"]
-    return Command("resize", f"richtfest guest resize box {size // MIB + 6}MiB --disk {disk + 1}")
+    return Command("resize", f"richtfest guest resize box {size // 10**6 + 7}MB --disk {disk + 1}")
 
 
 def start(data, random):
