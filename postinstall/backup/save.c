@@ -310,6 +310,16 @@ static int commit(struct run *run, const char *bitmap, rf_error **err)
     return 0;
 }
 
+/* restic does not upload again what its index lists, even if the pack is lost. */
+static void warn_of_damage(struct rf_backup *backup)
+{
+    rf_autojson json_t *check = rf_job_record(backup->model, (struct rf_job){RF_JOB_CHECK, NULL});
+    if (strstr(rf_json_string(json_object_get(check, "failure"), "message") ?: "", "is damaged"))
+        rf_step_note(backup->env,
+                     "warning: the last check found the repository damaged, so this backup may lack data "
+                     "until 'richtfest backup check' passes; see docs/how-to/backup.md#repair-a-repository");
+}
+
 int rf_backup_guest(struct rf_backup *backup, const struct rf_node_guest *guest, bool full, json_t *details,
                     rf_error **err)
 {
@@ -334,6 +344,7 @@ int rf_backup_guest(struct rf_backup *backup, const struct rf_node_guest *guest,
     run.full = full ? "--full was given" : problem;
     if (keep_bitmap(runner, guest, since, err) < 0 || transfer(&run, since, bitmap, err) < 0)
         return -1;
+    warn_of_damage(backup);
     return commit(&run, bitmap, err);
 }
 

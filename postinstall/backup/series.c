@@ -182,6 +182,11 @@ static bool is_id(const char *at)
     return at && strlen(at) >= ID_MIN && !at[strspn(at, "0123456789abcdef")];
 }
 
+time_t rf_series_limit(const char *at)
+{
+    return is_id(at) ? -1 : at && *at ? parse_limit(at) : 0;
+}
+
 char *rf_series_cutoff_text(time_t before)
 {
     char text[sizeof("2030-01-31 18:00:00")] = "";
@@ -221,7 +226,7 @@ const json_t *rf_series_choose(const struct rf_series *series, const json_t *sna
 int rf_series_refuse_older(const struct rf_series *series, const json_t *snapshots, const char *at,
                            const json_t *chosen, rf_error **err)
 {
-    const time_t limit = at && *at && !is_id(at) ? parse_limit(at) : 0;
+    const time_t limit = rf_series_limit(at);
     for (size_t i = json_array_size(snapshots); !is_id(at) && i-- > 0;) {
         const json_t *other = json_array_get(snapshots, i);
         if (time_of(other) <= time_of(chosen) || (limit && time_of(other) > limit) || rf_snapshot_future(other) ||

@@ -44,7 +44,10 @@ bool rf_series_conflicts(const struct rf_series *series, const json_t *snapshots
  * and this cluster's before foreign ones. */
 const json_t *rf_series_choose(const struct rf_series *series, const json_t *snapshots, const char *at, rf_error **err);
 
-/* The same for the newest one taken by `limit`, or NULL. A limit of 0 means none. */
+/* The limit that such an `at` sets: 0 for none, -1 for an id. */
+time_t rf_series_limit(const char *at);
+
+/* Selects the newest one taken by `limit`, or NULL. A limit of 0 means none. */
 const json_t *rf_series_newest(const struct rf_series *series, const json_t *snapshots, time_t limit);
 
 /* Fails, naming both, if `at` is no id and a foreign node has written a newer backup of the lineage than `chosen`. */

@@ -87,7 +87,8 @@ static const json_t *choose(const struct rf_backup *backup, const struct rf_node
     const char *wanted = at ?: begun && *begun ? begun : NULL;
     const json_t *chosen = rf_backup_choose(backup, guest->asked->name, wanted, err);
     if (!chosen || rf_series_refuse_older(&series, backup->snapshots, wanted, chosen, err) < 0 ||
-        (!wanted && (check_legacy(backup, guest, chosen, err) < 0 || rf_missed_refuse(backup, guest, chosen, err) < 0)))
+        rf_missed_refuse(backup, guest, wanted, chosen, err) < 0 ||
+        (!wanted && check_legacy(backup, guest, chosen, err) < 0))
         return NULL;
     return chosen;
 }
@@ -196,7 +197,10 @@ static void conclude_failure(const struct rf_node_guest *guest, json_t *former, 
         rf_operation_save(guest->node, name, former, NULL);
     } else if (record && cause && !rf_operation_scheduled(record)) {
         rf_autoerror rf_error *first = RF_STEAL(*err);
-        rf_fail(err, rf_error_code(first), "%s; %s", cause, advice = rf_operation_advice(name, record));
+        advice = strstr(cause, RF_OTHER_BACKUP)
+                     ? rf_format("to use or back up %s as it is, run 'richtfest guest abandon %s'", name, name)
+                     : rf_operation_advice(name, record);
+        rf_fail(err, rf_error_code(first), "%s; %s", cause, advice);
     }
 }
 

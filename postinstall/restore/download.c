@@ -15,11 +15,12 @@
 #include "postinstall/restore/reader.h"
 #include "postinstall/restore/segment_sink.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#define OTHER_BACKUP "choose another backup with --at"
 #define SEGMENT_FILES "--include=/[0-9][0-9][0-9][0-9][0-9]/[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9]"
 #define FAILED_FILE "ignoring error for /"
 
@@ -90,9 +91,17 @@ static int unreadable(struct download *self, const char *what, rf_error **err)
     if (!snapshots)
         return rf_wrap(err, "cannot read %s", what);
     return rf_fail(err, RF_FAILED,
-                   "cannot read %s: the backup is damaged or incomplete; " OTHER_BACKUP
+                   "cannot read %s: the backup is damaged or incomplete; " RF_OTHER_BACKUP
                    ", and see docs/how-to/backup.md#repair-a-repository",
                    what);
+}
+
+static bool has_lost(const char *directory, const char *name)
+{
+    rf_autofree char *path = rf_format("%s/%s", directory, name);
+    rf_autofd int fd = open(path, O_RDONLY | O_CLOEXEC);
+    char byte;
+    return (fd < 0 || read(fd, &byte, 1) < 0) && errno == EIO;
 }
 
 static int open_backup(struct download *self, rf_error **err)
@@ -102,8 +111,10 @@ static int open_backup(struct download *self, rf_error **err)
     rf_autofree char *settled = rf_format("%s/state/settled.json", to);
     if (rf_repository_mount(self->backup->restic, self->stage, &self->mount, err) < 0)
         return -1;
+    if (has_lost(directory, RF_MANIFEST_NAME))
+        return unreadable(self, RF_MANIFEST_NAME, err);
     if (rf_stored_open(RF_STEAL(directory), &self->stored, err) < 0)
-        return rf_wrap(err, "cannot open backup %.8s; " OTHER_BACKUP, self->snapshot);
+        return rf_wrap(err, "cannot open backup %.8s; " RF_OTHER_BACKUP, self->snapshot);
     if (check_fit(self->guest, self->stored.manifest, err) < 0)
         return -1;
     return rf_records_copy(from, to, NULL) < 0 || !rf_exists(settled) ? unreadable(self, "the guest's state", err) : 0;

@@ -256,7 +256,8 @@ def test_tls_faults_are_explained(node):
 
 
 @pytest.mark.long
-def test_a_damaged_pack_fails_check_and_restore_and_can_be_repaired(node):
+@pytest.mark.parametrize("fault", ["corrupt", "missing"])
+def test_a_damaged_pack_fails_check_and_restore_and_can_be_repaired(node, fault):
     node.configure("/srv/local")
     save(node)
     node.virsh("destroy", "box")
@@ -265,12 +266,21 @@ def test_a_damaged_pack_fails_check_and_restore_and_can_be_repaired(node):
     with pack.open("r+b") as file:
         file.seek(pack.stat().st_size // 2)
         file.write(bytes(64))
+    if fault == "missing":
+        pack.unlink()
     assert_fails(node, "backup-check", "damaged", "check", "--full")
     assert_fails(node, "backup-restore/box", "damaged", "restore", "box")
     node.run("qemu-img", "compare", DISK, "/tmp/expected")
-    node.run("sh", "-c", f"cd /tmp && richtfest backup restic -- repair packs {pack.name}")
+    assert "repeat" not in node.record("backup-restore.box")["failure"]["message"]
+    node.run("richtfest", "guest", "abandon", "box")
+    assert "this backup may lack data" in node.backup("run", "box").stdout
+    repair = "index" if fault == "missing" else f"packs {pack.name}"
+    node.run("sh", "-c", f"cd /tmp && richtfest backup restic -- repair {repair}")
     save(node, "--full")
-    node.backup("check", "--full")
+    listed = node.backup("restic", "--", "repair", "snapshots", "--dry-run").stdout.split("\nsnapshot ")
+    if damaged := [entry[:8] for entry in listed if "would have saved" in entry]:
+        node.backup("restic", "--", "forget", *damaged)
+    node.backup("check", "--full", "--accept-loss")
     assert_restores(node)
 
 

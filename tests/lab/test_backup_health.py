@@ -58,8 +58,8 @@ def test_a_restore_does_not_pass_a_newer_backup_that_has_vanished(node):
     time.sleep(1)  # backups are dated in whole seconds
     newer = node.save()
     node.run("sh", "-c", f"rm {LOCAL}/snapshots/{newer}*")
-    for _ in range(2):
-        node.refused(f"the newer backup {newer[:8]} of box", "restore", "box")
+    for flags in ((), ("--at", "2100-01-01")):
+        node.refused(f"the newer backup {newer[:8]} of box", "restore", "box", *flags)
     node.restore("--at", older)
 
 

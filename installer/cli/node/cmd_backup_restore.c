@@ -18,6 +18,7 @@
 #include "postinstall/operations/supersede.h"
 #include "postinstall/probe/probe.h"
 #include "postinstall/restore/files.h"
+#include "postinstall/restore/missed.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -241,6 +242,17 @@ static void print_files(const json_t *answer, const char *output)
     }
 }
 
+/* Reading a file changes nothing, so an older backup is not refused. */
+static void note_missed(const struct rf_backup *backup, const char *name, const char *at, const json_t *chosen)
+{
+    const struct rf_node_guest *guest = rf_node_guest_named(backup->model, name);
+    rf_autoerror rf_error *missed = NULL;
+    if (!guest || rf_missed_refuse(backup, guest, at, chosen, &missed) == 0)
+        return;
+    rf_autofree char *text = rf_error_text(missed);
+    rf_step_note(backup->env, "warning: %s", text);
+}
+
 static int read_files(const char *guest, size_t disk, const char *path, const struct options *options, rf_error **err)
 {
     rf_autobackupcommand struct rf_backup_command command = {0};
@@ -252,6 +264,8 @@ static int read_files(const char *guest, size_t disk, const char *path, const st
     if (rf_backup_command_open(&command, err) < 0 || rf_backup_open(&command.backup, RF_BACKUP_READ, err) < 0)
         return -1;
     const json_t *snapshot = rf_backup_choose(&command.backup, guest, options->at, err);
+    if (snapshot)
+        note_missed(&command.backup, guest, options->at, snapshot);
     rf_autojson json_t *answer =
         snapshot ? rf_backup_files(&command.backup, rf_json_string(snapshot, "id"), disk, path, output, err) : NULL;
     if (!answer)
