@@ -5,7 +5,6 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/libvirt/bitmap.h"
-#include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/model/disks.h"
 
@@ -92,12 +91,9 @@ static int forget_changes(const rf_node_model *model, rf_runner *runner, const c
     rf_autofree char *finding = finding_path(model, name);
     if (!rf_exists(finding))
         return 0;
-    rf_autodomain virDomainPtr domain = rf_domain_require(model->libvirt, name, err);
-    if (!domain)
-        return -1;
     for (size_t i = 0; i < disks->count; i++)
         if (!disks->items[i].device && rf_exists(disks->items[i].image) &&
-            rf_bitmaps_remove(runner, domain, disks->items[i].image, RF_BITMAP_BACKUP | RF_BITMAP_COPY, NULL, err) < 0)
+            rf_bitmaps_remove_all(runner, model->libvirt, name, disks->items[i].image, err) < 0)
             return -1;
     return rf_remove_file(finding, err);
 }

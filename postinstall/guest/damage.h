@@ -13,8 +13,8 @@
 /* Fails if the image does not open, is flagged corrupt or has inconsistent tables. Nobody may be writing to it. */
 int rf_image_require_intact(rf_runner *runner, const char *path, rf_error **err);
 
-/* Fails if a disk of guest `name` is missing or damaged. Changes nothing. Without the guest's claim, another operation's
- * writes can make it fail in error. */
+/* Fails if a disk of guest `name` is missing or damaged. Changes nothing. Without the guest's claim, another
+ * operation's writes can make it fail in error. */
 int rf_images_require_intact(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err);
 
 /* Fails if one of the guest's existing images is damaged, and renews the marks if the guest is off. The caller keeps

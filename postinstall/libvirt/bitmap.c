@@ -3,6 +3,7 @@
 
 #include "base/core/memory.h"
 #include "postinstall/libvirt/backup_job.h"
+#include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/qmp.h"
 
 #include <string.h>
@@ -97,6 +98,12 @@ int rf_bitmaps_remove(rf_runner *runner, virDomainPtr domain, const char *disk, 
             return -1;
     }
     return found ? 0 : -1;
+}
+
+int rf_bitmaps_remove_all(rf_runner *runner, rf_libvirt *libvirt, const char *name, const char *disk, rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
+    return domain ? rf_bitmaps_remove(runner, domain, disk, RF_BITMAP_BACKUP | RF_BITMAP_COPY, NULL, err) : -1;
 }
 
 void rf_bitmaps_drop(virDomainPtr domain, const char *disk)

@@ -24,6 +24,9 @@ json_t *rf_bitmaps_list(rf_runner *runner, virDomainPtr domain, const char *disk
 int rf_bitmaps_remove(rf_runner *runner, virDomainPtr domain, const char *disk, unsigned uses, const char *keep,
                       rf_error **err);
 
-/* Removes all of ours if possible, so the next backup and replication read the whole disk. QEMU neither reverts a disk
- * that has a bitmap to a snapshot, nor resizes one whose bitmap a crash has spoilt. */
+/* Removes all of ours from a disk of the guest `name`, so the next backup and replication read the whole disk. */
+int rf_bitmaps_remove_all(rf_runner *runner, rf_libvirt *libvirt, const char *name, const char *disk, rf_error **err);
+
+/* The same, if possible. QEMU neither reverts a disk that has a bitmap to a snapshot, nor resizes one whose bitmap a
+ * crash has spoilt. */
 void rf_bitmaps_drop(virDomainPtr domain, const char *disk);

@@ -19,6 +19,9 @@ struct rf_domain_status {
 /* libvirt on the member `node`, over the cluster's SSH service. Connects on first use; the caller frees it. */
 rf_libvirt *rf_libvirt_peer(const char *node);
 
+/* Whether it is suspended to disk (`virsh managedsave`). */
+bool rf_domain_suspended(rf_libvirt *libvirt, const char *name);
+
 /* The caller frees the domain. NULL and *err if it does not exist. */
 virDomainPtr rf_domain_require(rf_libvirt *libvirt, const char *name, rf_error **err);
 

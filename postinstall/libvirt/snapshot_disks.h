@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* A snapshot of a guest whose disk was removed or replaced since. libvirt would revert it in part, and never deletes it. */
+/* A snapshot whose disk was removed or replaced since. libvirt would revert it in part, and never deletes it. */
 #pragma once
 
 #include "postinstall/libvirt/libvirt.h"

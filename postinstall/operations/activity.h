@@ -8,7 +8,8 @@
 #include <time.h>
 
 /* {"guests": [{"name", "operation", "state", "message"}], "problems"} as in docs/reference/operations.md, and the
- * problems of disk images as "damaged"; NULL if there is nothing to show. Reads only local files. The caller owns it. */
+ * problems of disk images as "damaged"; NULL if there is nothing to show. Reads only local files. The caller
+ * owns it. */
 json_t *rf_activity_status(const rf_node_model *model, time_t now);
 
 /* That as lines for people; "" for NULL. The caller frees it. */

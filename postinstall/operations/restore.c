@@ -93,8 +93,8 @@ static const json_t *choose(const struct rf_backup *backup, const struct rf_node
     return chosen;
 }
 
-/* A copy from after this time has writes that the backup may lack. The backup may be of disks that were damaged already,
- * or descend from an earlier restore that the standby has not heard of. */
+/* A copy from after this time has writes that the backup may lack. The backup may be of disks that were damaged
+ * already, or descend from an earlier restore that the standby has not heard of. */
 static time_t covered_until(const struct rf_node_guest *guest, const json_t *chosen)
 {
     const struct rf_fork last = rf_lineage_of(guest).fork;

@@ -17,6 +17,7 @@
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/genid.h"
 #include "postinstall/libvirt/libvirt.h"
+#include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/ports.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/operation_record.h"
@@ -204,12 +205,6 @@ static void bring_up_to_date(const struct rf_node_guest *guest, virDomainPtr dom
         resume_application(guest, agent, snapshot);
 }
 
-/* libvirt would resume that memory on the reverted disks, and no snapshot includes it. */
-static bool is_suspended(virDomainPtr domain)
-{
-    return virDomainHasManagedSaveImage(domain, 0) == 1;
-}
-
 /* libvirt reverts disk after disk, and does not undo that. `record`, if given, is stored until all are reverted. */
 static int roll_back(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,
                      const json_t *record, char **ret_snapshot, char **ret_words, rf_error **err)
@@ -233,7 +228,8 @@ static int roll_back(const rf_node_model *model, const char *name, const char *s
     if (!disks)
         return -1;
     drop_bitmaps(domain, disks);
-    if (is_suspended(domain) && virDomainManagedSaveRemove(domain, 0) < 0)
+    /* libvirt would resume that memory on the reverted disks, and no snapshot includes it. */
+    if (rf_domain_suspended(model->libvirt, name) && virDomainManagedSaveRemove(domain, 0) < 0)
         return rf_libvirt_fail(err, "cannot discard the saved memory of %s", name);
     if ((record && rf_operation_save(model, name, record, err) < 0) || revert(guest, domain, chosen, err) < 0 ||
         (record && rf_operation_save(model, name, NULL, err) < 0))
@@ -279,7 +275,7 @@ int rf_guest_rollback_undoable(const rf_node_model *model, const char *name, con
     if (!domain || rf_placement_refuse(model, name, RF_PLACEMENT_UNSURE, err) < 0 ||
         rf_snapshot_choose(domain, meant, &chosen, &taken, err) < 0)
         return -1;
-    if (is_suspended(domain) && !request->discard_newer)
+    if (rf_domain_suspended(model->libvirt, name) && !request->discard_newer)
         return rf_fail(
             err, RF_FAILED,
             "%s is suspended to disk; resume it first with 'richtfest guest start %s', or add --" RF_DISCARD_NEWER

@@ -37,8 +37,7 @@ static char *unfinished_live_restore(const struct rf_node_guest *guest)
 
 static char *saved_memory(const struct rf_node_guest *guest)
 {
-    rf_autodomain virDomainPtr domain = rf_domain_require(guest->node->libvirt, guest->asked->name, NULL);
-    return domain && virDomainHasManagedSaveImage(domain, 0) == 1
+    return rf_domain_suspended(guest->node->libvirt, guest->asked->name)
                ? rf_format(
                      "%s is suspended to disk, and its saved memory is not kept; resume it and shut it down first",
                      guest->asked->name)

@@ -278,7 +278,7 @@ def test_a_damaged_pack_fails_check_and_restore_and_can_be_repaired(node, fault)
     node.run("sh", "-c", f"cd /tmp && richtfest backup restic -- repair {repair}")
     save(node, "--full")
     listed = node.backup("restic", "--", "repair", "snapshots", "--dry-run").stdout.split("\nsnapshot ")
-    if damaged := [entry[:8] for entry in listed if "would have saved" in entry]:
+    if damaged := [entry[:8] for entry in listed if "would save new" in entry]:
         node.backup("restic", "--", "forget", *damaged)
     node.backup("check", "--full", "--accept-loss")
     assert_restores(node)

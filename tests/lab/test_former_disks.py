@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Disks that a guest no longer uses, on the model's cluster: those of a former host, and those of an earlier lineage."""
+"""Disks that a guest no longer uses, on the model's cluster: those of a former host or of an earlier lineage."""
 
 import time
 
