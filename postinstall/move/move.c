@@ -85,10 +85,13 @@ static int refuse_stray_disks(const struct rf_move *move, size_t count, rf_error
     return 0;
 }
 
+/* After a move to a third node, the recorded standby is a former one: transfers go to the profile's. */
 static bool has_standby_copy(const struct rf_move *move, const struct rf_node_guest *guest)
 {
     const char *standby = rf_json_string(rf_cluster_guest(move->cluster, move->name), "standby");
-    return guest->asked->replicate.to && standby && strcmp(standby, move->request->target) == 0;
+    const char *wanted = guest->asked->replicate.to;
+    return wanted && standby && strcmp(standby, move->request->target) == 0 &&
+           (strcmp(wanted, standby) == 0 || strcmp(wanted, guest->host) == 0);
 }
 
 /* Chooses the variant and drafts the journal. */
