@@ -38,6 +38,7 @@ class Data:
         self.copy = self.standby = None
         self.copies = {}  # by node: a former standby keeps its copy until the next has one
         self.copy_is_newest = False  # among the copy and the backups
+        self.more_kept = False  # a second command has put disks aside too, which are yet to be checked
         self.locate()
 
     def locate(self):
@@ -99,7 +100,7 @@ class Data:
         for disk in (0, 1):
             names = [f"{POOL}/{path.name}" for path in paths if path.name.endswith(".disk2.qcow2") == bool(disk)]
             assert any(holds(node, name, disk, content) for name in names), f"{node.name} kept no disk {disk + 1}"
-        for path in paths:
+        for path in paths * (not self.more_kept):
             os.unlink(path)
 
     def replaced(self, content):

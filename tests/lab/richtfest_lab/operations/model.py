@@ -166,6 +166,7 @@ class Model(Data):
         assert not overtook or verdict == "run", f"the second command must {verdict}, but ran meanwhile\n{story}"
         assert not codes[0] or verdict == "preempt" or second.operation in ("start", "shutdown"), story
         for code, job in zip(codes, (one, other), strict=True):
+            self.more_kept = job is one and second.needs_off and not codes[1]
             if not code:
                 job.command.done(job.output())
             elif job is one:
