@@ -92,6 +92,14 @@ int rf_verb_copy_lost(const struct rf_rpc_request *request, json_t **ret_result,
     return from_standby ? rf_history_note_loss(guest, err) : 0;
 }
 
+int rf_verb_copy_kept(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
+{
+    (void)request;
+    (void)err;
+    *ret_result = json_pack("{s:o}", "paths", rf_stale_all());
+    return 0;
+}
+
 int rf_verb_copy_source(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};

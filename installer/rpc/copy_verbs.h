@@ -11,6 +11,7 @@ int rf_verb_copy_adopt(const struct rf_rpc_request *request, json_t **ret_result
 
 /* The verbs of postinstall/replication/inquiry.h. */
 int rf_verb_copy_point(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
+int rf_verb_copy_kept(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
 int rf_verb_copy_lost(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
 int rf_verb_copy_source(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);
 int rf_verb_copy_drop(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);

@@ -59,6 +59,7 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = "copy-receive", .stream = rf_verb_copy_receive},
     {.name = "copy-adopt", .handle = rf_verb_copy_adopt},
     {.name = RF_COPY_POINT_VERB, .handle = rf_verb_copy_point},
+    {.name = RF_COPY_KEPT_VERB, .handle = rf_verb_copy_kept},
     {.name = RF_COPY_LOST_VERB, .handle = rf_verb_copy_lost},
     {.name = RF_COPY_SOURCE_VERB, .handle = rf_verb_copy_source},
     {.name = RF_COPY_DROP_VERB, .handle = rf_verb_copy_drop},

@@ -114,3 +114,9 @@ void rf_copy_report_missing(const struct rf_node_guest *guest, rf_runner *runner
     if (!point && rf_pool_there(model, NULL) == 0)
         json_decref(ask(model->cluster, runner, guest->host, RF_COPY_LOST_VERB, name));
 }
+
+json_t *rf_copies_kept_on(const rf_cluster *cluster, rf_runner *runner, const char *node)
+{
+    rf_autojson json_t *answer = ask(cluster, runner, node, RF_COPY_KEPT_VERB, "");
+    return json_incref(json_object_get(answer, "paths"));
+}

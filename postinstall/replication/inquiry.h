@@ -9,6 +9,7 @@
 /* Each takes {"guest"}. */
 #define RF_COPY_POINT_VERB "copy-point"   /* → {"point"} of rf_copy_examine */
 #define RF_COPY_SOURCE_VERB "copy-source" /* → {"lineage"}, if the member has the guest's disks intact */
+#define RF_COPY_KEPT_VERB "copy-kept"     /* for all guests → {"paths"} of the disks that were put aside */
 #define RF_COPY_LOST_VERB "copy-lost"     /* from the standby */
 #define RF_COPY_DROP_VERB "copy-drop"     /* from the host: a member other than the standby deletes its copy */
 
@@ -30,3 +31,6 @@ int rf_copies_drop_others(const struct rf_node_guest *guest, rf_runner *runner, 
 
 /* On a standby that has no copy and is not receiving one: tells the host. The next call repeats a failed attempt. */
 void rf_copy_report_missing(const struct rf_node_guest *guest, rf_runner *runner);
+
+/* The paths of the disks that `node` keeps aside, as an array that the caller owns; NULL if it does not answer. */
+json_t *rf_copies_kept_on(const rf_cluster *cluster, rf_runner *runner, const char *node);

@@ -49,6 +49,11 @@ json_t *rf_stale_copies(const rf_node_model *model, const char *name)
     return matching(prefix);
 }
 
+json_t *rf_stale_all(void)
+{
+    return matching(RF_POOL_DIR "/*.before-");
+}
+
 static bool uses_disk(const json_t *definition, const char *path)
 {
     rf_autoxml xmlDoc *document = rf_xml_parse("domain", rf_json_string(definition, "domain"), NULL);

@@ -21,3 +21,6 @@ json_t *rf_stale_disks(const rf_node_model *model, const char *name);
 
 /* The same for the copies that rf_copy_retire has kept. */
 json_t *rf_stale_copies(const rf_node_model *model, const char *name);
+
+/* The same for all disks in this node's pool that any operation has kept. */
+json_t *rf_stale_all(void);

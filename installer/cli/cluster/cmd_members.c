@@ -2,6 +2,7 @@
 /* richtfest cluster ticket and remove. */
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/core/printable.h"
 #include "base/core/units.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
@@ -133,6 +134,18 @@ static int check_copies(rf_runner *runner, const struct rf_removal *removal, rf_
     return rf_copies_check_removal(node.model, runner, removal->node, err);
 }
 
+static void print_kept(const char *node, const json_t *paths)
+{
+    if (json_array_size(paths))
+        fprintf(stderr,
+                "richtfest: warning: these disks on %s may hold writes that exist nowhere else; save them first:\n",
+                node);
+    for (size_t i = 0; i < json_array_size(paths); i++) {
+        rf_autofree char *path = rf_strdup(json_string_value(json_array_get(paths, i)) ?: "");
+        fprintf(stderr, "  %s\n", rf_printable(path));
+    }
+}
+
 static int run_remove(const struct rf_subcommand *self, int argc, char **argv)
 {
     struct rf_removal removal = {0};
@@ -142,6 +155,7 @@ static int run_remove(const struct rf_subcommand *self, int argc, char **argv)
         return RF_USAGE;
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autocluster rf_cluster *cluster = open_cluster(runner, &error);
+    rf_autojson json_t *kept = cluster && !removal.abandon ? rf_copies_kept_on(cluster, runner, removal.node) : NULL;
     if (!cluster || check_copies(runner, &removal, &error) < 0 ||
         rf_ha_before_remove(cluster, runner, removal.node, &error) < 0 ||
         rf_cluster_remove(cluster, runner, &removal, &error) < 0)
@@ -152,6 +166,7 @@ static int run_remove(const struct rf_subcommand *self, int argc, char **argv)
            "The CA key, the VPN keys and the backup repository's password and credentials are unchanged. If the node\n"
            "is not trusted, replace the credentials on the backup server and run `richtfest backup login`.\n",
            removal.node);
+    print_kept(removal.node, kept);
     print_lost(cluster->self->id);
     return RF_OK;
 }
