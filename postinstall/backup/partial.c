@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/backup/keys.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/operation_record.h"
 
@@ -74,9 +75,17 @@ int rf_partial_remove(const struct rf_node_guest *guest, rf_error **err)
     return remove_all(guest->node, name, err);
 }
 
+char *rf_partial_failure_path(const rf_node_model *model, const char *name)
+{
+    return rf_node_path(model, RF_BACKUP_STATE "/%s.restore-failed", name);
+}
+
 int rf_partial_abandon(const rf_node_model *model, const char *name, rf_error **err)
 {
-    return remove_all(model, name, err) < 0 ? -1 : rf_operation_save(model, name, NULL, err);
+    rf_autofree char *failure = rf_partial_failure_path(model, name);
+    if (remove_all(model, name, err) < 0 || rf_remove_file(failure, err) < 0)
+        return -1;
+    return rf_operation_save(model, name, NULL, err);
 }
 
 void rf_partial_expire(const rf_node_model *model)

@@ -17,7 +17,10 @@ size_t rf_partial_next(const struct rf_node_guest *guest, const char *snapshot, 
 /* Removes the images, so that the restore starts from the beginning. */
 int rf_partial_remove(const struct rf_node_guest *guest, rf_error **err);
 
-/* Removes the images and the record of whichever operation on the guest is unfinished. Repeatable. */
+/* The file whose time is that of a restore that failed without progress. The caller frees it. */
+char *rf_partial_failure_path(const rf_node_model *model, const char *name);
+
+/* Removes that, the images and the record of whichever operation on the guest is unfinished. Repeatable. */
 int rf_partial_abandon(const rf_node_model *model, const char *name, rf_error **err);
 
 /* {"snapshot", "next"} of a restore that release 0.2.0 has left, which the caller owns; or NULL. That release let the

@@ -9,6 +9,7 @@
 #include "postinstall/probe/probe.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -235,6 +236,7 @@ int rf_restic_exec(const rf_restic *restic, const char *const *arguments, rf_err
         return -1;
     for (char **entry = restic->env.items; *entry; entry++)
         putenv(rf_strdup(*entry));
+    signal(SIGHUP, SIG_IGN); /* a repair must outlive its SSH session */
     execvp(argv.items[0], argv.items);
     return rf_fail_errno(err, RF_FAILED, errno, "cannot start restic");
 }

@@ -88,7 +88,8 @@ static const json_t *choose(const struct rf_backup *backup, const struct rf_node
     const json_t *chosen = rf_backup_choose(backup, guest->asked->name, wanted, err);
     if (!chosen || rf_series_refuse_older(&series, backup->snapshots, wanted, chosen, err) < 0 ||
         rf_missed_refuse(backup, guest, wanted, chosen, err) < 0 ||
-        (!wanted && check_legacy(backup, guest, chosen, err) < 0))
+        (!wanted &&
+         (check_legacy(backup, guest, chosen, err) < 0 || rf_missed_refuse_later(backup, guest, chosen, err) < 0)))
         return NULL;
     return chosen;
 }
@@ -187,7 +188,7 @@ static int download_and_swap(struct rf_backup *backup, const struct rf_node_gues
 }
 
 /* A restore that has no progress to keep leaves the guest as it found it. */
-static void conclude_failure(const struct rf_node_guest *guest, json_t *former, rf_error **err)
+static void conclude_failure(const struct rf_node_guest *guest, const char *at, json_t *former, rf_error **err)
 {
     const char *name = guest->asked->name;
     rf_autofree char *image = rf_partial_image(guest, 0), *advice = NULL, *cause = err ? rf_error_text(*err) : NULL;
@@ -195,6 +196,8 @@ static void conclude_failure(const struct rf_node_guest *guest, json_t *former, 
     if (record && !rf_exists(image)) {
         json_object_del(former, "next");
         rf_operation_save(guest->node, name, former, NULL);
+        if (!at && !former && !strstr(cause ?: "", RF_OTHER_BACKUP))
+            rf_missed_note_failure(guest);
     } else if (record && cause && !rf_operation_scheduled(record)) {
         rf_autoerror rf_error *first = RF_STEAL(*err);
         advice = strstr(cause, RF_OTHER_BACKUP)
@@ -208,14 +211,19 @@ int rf_guest_restore(struct rf_backup *backup, const struct rf_node_guest *guest
                      const struct rf_restore_request *request, json_t *details, rf_error **err)
 {
     rf_autojson json_t *former = rf_operation_load(guest->node->root, guest->asked->name);
-    if (rf_guest_may_replace_disk(guest, err) < 0 || rf_backup_open(backup, RF_BACKUP_READ, err) < 0)
+    if (rf_guest_may_replace_disk(guest, err) < 0)
         return -1;
+    if (rf_backup_open(backup, RF_BACKUP_READ, err) < 0) {
+        if (!request->at && !former)
+            rf_missed_note_failure(guest);
+        return -1;
+    }
     rf_autojson json_t *record = draft(backup, guest, request, former, err);
     if (!record || rf_operation_save(guest->node, guest->asked->name, record, err) < 0)
         return -1;
     if (download_and_swap(backup, guest, request, record, details, err) == 0)
         return 0;
-    conclude_failure(guest, former, err);
+    conclude_failure(guest, request->at, former, err);
     return -1;
 }
 

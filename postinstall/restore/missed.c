@@ -1,12 +1,18 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/restore/missed.h"
 
+#include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/backup/offsite.h"
+#include "postinstall/backup/partial.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/backup/survey.h"
 #include "postinstall/model/newest.h"
+
+#include <sys/stat.h>
+
+enum { FAILURE_SECONDS = 3 * 24 * 3600 };
 
 static int refuse_newer(const char *name, const json_t *chosen, const json_t *other, const char *whereabouts,
                         rf_error **err)
@@ -34,6 +40,18 @@ static int check_copy(const struct rf_backup *backup, const struct rf_node_guest
                         "is only in the off-site copy (see docs/how-to/backup.md#keep-an-off-site-copy)", err);
 }
 
+/* After a change of `backup.repository`, only the job's record knows the last backup. */
+static void note_last_backup(const struct rf_backup *backup, const struct rf_node_guest *guest, const json_t *chosen)
+{
+    rf_autojson json_t *record = rf_job_record(backup->model, (struct rf_job){RF_JOB_BACKUP, guest});
+    const json_t *last = json_object_get(record, "success");
+    const char *id = rf_json_string(last, "snapshot");
+    rf_autofree char *date = rf_date_text(rf_version_of(last).time);
+    if (id && !rf_snapshot_find(backup->snapshots, id) && rf_version_newer(rf_version_of(last), rf_version_of(chosen)))
+        rf_step_note(backup->env, "warning: this repository lacks the newer backup %.8s, which this node wrote on %s",
+                     id, date);
+}
+
 int rf_missed_refuse(const struct rf_backup *backup, const struct rf_node_guest *guest, const char *at,
                      const json_t *chosen, rf_error **err)
 {
@@ -44,7 +62,38 @@ int rf_missed_refuse(const struct rf_backup *backup, const struct rf_node_guest 
     if (limit >= 0 && backup->model->profile->backup.copy.repository &&
         check_copy(backup, guest, limit, chosen, err) < 0)
         return -1;
+    if (!limit && !vanished)
+        note_last_backup(backup, guest, chosen);
     if (limit && rf_version_of(vanished).time > limit)
         return 0;
     return refuse_newer(guest->asked->name, chosen, vanished, "has vanished from the repository", err);
+}
+
+static time_t failed_at(const struct rf_node_guest *guest)
+{
+    rf_autofree char *path = rf_partial_failure_path(guest->node, guest->asked->name);
+    struct stat status;
+    return stat(path, &status) == 0 && time(NULL) - status.st_mtime < FAILURE_SECONDS ? status.st_mtime : 0;
+}
+
+void rf_missed_note_failure(const struct rf_node_guest *guest)
+{
+    rf_autofree char *path = rf_partial_failure_path(guest->node, guest->asked->name);
+    if (!failed_at(guest))
+        rf_write_file(path, "", 0, 0600, NULL);
+}
+
+int rf_missed_refuse_later(const struct rf_backup *backup, const struct rf_node_guest *guest, const json_t *chosen,
+                           rf_error **err)
+{
+    const time_t failed = failed_at(guest);
+    const struct rf_series series = rf_series_of(backup->model, guest);
+    const json_t *meant = failed ? rf_series_newest(&series, backup->snapshots, failed) : NULL;
+    if (!meant || rf_version_of(chosen).time <= failed)
+        return 0;
+    rf_autofree char *date = rf_date_text(failed);
+    return rf_fail(err, RF_BAD_MACHINE,
+                   "a restore of %s failed on %s, when its newest backup was %.8s; backup %.8s was taken since, so "
+                   "choose one with --at ID",
+                   series.name, date, rf_json_string(meant, "id"), rf_json_string(chosen, "id"));
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* The repository's newest backup need not be the guest's newest: it may have lost later ones. */
+/* The repository's newest backup need not be the one that a restore means. */
 #pragma once
 
 #include "postinstall/backup/context.h"
@@ -8,3 +8,10 @@
  * copy, or has vanished without anybody accepting that loss. An unreachable copy causes only a note. */
 int rf_missed_refuse(const struct rf_backup *backup, const struct rf_node_guest *guest, const char *at,
                      const json_t *chosen, rf_error **err);
+
+/* Remembers for three days that a restore without --at has failed and left no operation record, so backups go on. */
+void rf_missed_note_failure(const struct rf_node_guest *guest);
+
+/* Fails, naming both, if `chosen` was taken after such a failure: it may hold what the restore was meant to undo. */
+int rf_missed_refuse_later(const struct rf_backup *backup, const struct rf_node_guest *guest, const json_t *chosen,
+                           rf_error **err);
