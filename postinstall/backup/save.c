@@ -333,6 +333,7 @@ int rf_backup_guest(struct rf_backup *backup, const struct rf_node_guest *guest,
     struct run run = {backup, guest, details, .parent = rf_manifest_load(path, NULL), .lineage = lineage};
     if (hold_start(&run, err) < 0 || rf_damage_check(guest->node, runner, guest->asked->name, err) < 0)
         return -1;
+    run.lineage = rf_lineage_of(guest); /* that check may have begun an epoch */
     rf_autojson json_t *bitmaps = usable_bitmaps(runner, guest, err);
     if (!bitmaps)
         return -1;

@@ -6,7 +6,9 @@
 #include "base/core/memory.h"
 #include "postinstall/libvirt/bitmap.h"
 #include "postinstall/libvirt/replicated.h"
+#include "postinstall/model/disk_loss.h"
 #include "postinstall/model/disks.h"
+#include "postinstall/model/newest.h"
 
 #include <sys/xattr.h>
 
@@ -78,24 +80,20 @@ static int refuse_marked(const rf_node_model *model, const char *name, rf_error 
     return damage ? rf_fail(err, RF_FAILED, "%s", damage) : 0;
 }
 
-/* Unlike the mark, this file outlasts the replacement of an image with its repaired copy. */
-static char *finding_path(const rf_node_model *model, const char *name)
+/* Neither the damage nor its repair is in the bitmaps, so increments would keep the blocks from before both. The new
+ * epoch makes the standby keep its copy, which may have what the disks have lost. */
+static int start_over(const rf_node_model *model, rf_runner *runner, const char *name,
+                      const struct rf_guest_disks *disks, rf_error **err)
 {
-    return rf_node_path(model, RF_STATE_GUESTS "/%s/was-damaged", name);
-}
-
-/* Neither the damage nor its repair is in the bitmaps, so increments would keep the blocks from before both. */
-static int forget_changes(const rf_node_model *model, rf_runner *runner, const char *name,
-                          const struct rf_guest_disks *disks, rf_error **err)
-{
-    rf_autofree char *finding = finding_path(model, name);
-    if (!rf_exists(finding))
+    const struct rf_node_guest *guest = rf_node_guest_named(model, name);
+    if (!guest || !rf_disk_loss_noted(model, name) || rf_node_require_images(model, name, NULL) < 0)
         return 0;
     for (size_t i = 0; i < disks->count; i++)
-        if (!disks->items[i].device && rf_exists(disks->items[i].image) &&
-            rf_bitmaps_remove_all(runner, model->libvirt, name, disks->items[i].image, err) < 0)
+        if (rf_bitmaps_remove_all(runner, model->libvirt, name, disks->items[i].image, err) < 0)
             return -1;
-    return rf_remove_file(finding, err);
+    if (rf_lineage_advance(guest, rf_fork_after(rf_lineage_of(guest).fork.epoch, 0, time(NULL)), err) < 0)
+        return -1;
+    return rf_disk_loss_forget(model, name, err);
 }
 
 int rf_damage_check(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)
@@ -111,14 +109,13 @@ int rf_damage_check(const rf_node_model *model, rf_runner *runner, const char *n
         if (found == UNKNOWN)
             return rf_wrap(err, "cannot check the disk %s", path);
         if (found == DAMAGED) {
-            rf_autofree char *finding = finding_path(model, name);
-            rf_write_file(finding, "", 0, 0600, NULL);
+            rf_disk_loss_note(model, name); /* unlike the mark, it outlasts the image's replacement */
             setxattr(path, MARK, "", 0, 0); /* the failure stands without them */
             return rf_wrap(err, "the disk %s is damaged (see " REMEDY ")", path);
         }
         removexattr(path, MARK);
     }
-    return forget_changes(model, runner, name, &disks, err);
+    return start_over(model, runner, name, &disks, err);
 }
 
 int rf_images_require_intact(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)

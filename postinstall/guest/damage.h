@@ -19,7 +19,7 @@ int rf_images_require_intact(const rf_node_model *model, rf_runner *runner, cons
 
 /* Fails if one of the guest's existing images is damaged, and renews the marks if the guest is off. The caller keeps
  * it from starting. Call it before any write, which can hide a truncation. After a repair, it makes the next backup and
- * transfer read all data. */
+ * transfer read all data, and begins a new epoch of the guest's lineage. */
 int rf_damage_check(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err);
 
 /* A sentence with the remedy if one of the guest's images is marked; otherwise NULL. The caller frees it. */

@@ -6,6 +6,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "postinstall/libvirt/libvirt.h"
+#include "postinstall/model/disk_loss.h"
 #include "postinstall/model/placement.h"
 
 #include <mntent.h>
@@ -145,6 +146,6 @@ int rf_disk_may(const struct rf_node_guest *guest, rf_error **err)
     return rf_fail(err, RF_FAILED,
                    "the disk of %s is missing (%s) and is not recreated automatically because the guest was in use; "
                    "restore the file, import an export ('richtfest guest import %s FILE') or start over with an empty "
-                   "disk ('richtfest guest delete %s --with-its-disk'), then run 'richtfest apply --node'",
-                   name, path, name, name);
+                   "disk ('richtfest guest delete %s --with-its-disk'), then run 'richtfest apply --node'%s",
+                   name, path, name, name, rf_disk_loss_advice(guest));
 }

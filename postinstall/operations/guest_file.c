@@ -24,6 +24,7 @@
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/claim.h"
+#include "postinstall/model/disk_loss.h"
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
@@ -447,6 +448,7 @@ int rf_guest_put_disk_away(const struct rf_node_guest *guest, char **ret_kept, r
         return -1;
     if (replicas)
         rf_append(ret_kept, "%s%s", *ret_kept ? ", " : "", replicas);
+    rf_disk_loss_forget(guest->node, guest->asked->name, NULL);
     return 0;
 }
 

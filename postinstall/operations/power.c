@@ -89,6 +89,9 @@ int rf_guest_shut_down(struct rf_step_env *env, const struct rf_node_guest *gues
         return -1;
     if (highly_available(guest))
         return rf_ha_shut_down(guest->node, env->runner, name, SHUTDOWN_SECONDS, err);
+    if (rf_domain_suspended(guest->node->libvirt, name))
+        return rf_fail(err, RF_FAILED, "%s is suspended to disk; resume it first with 'sudo richtfest guest start %s'",
+                       name, name);
     return power_off(guest, err);
 }
 

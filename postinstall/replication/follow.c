@@ -9,6 +9,7 @@
 #include "postinstall/guest/damage.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/claim.h"
+#include "postinstall/model/disk_loss.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/placement.h"
@@ -29,6 +30,28 @@ bool rf_replication_due(const struct rf_node_guest *guest)
     return rf_history_due(history, rf_copy_interval(guest), time(NULL));
 }
 
+/* A disk that is new in the profile is not in the last point. */
+static bool has_lost_disk(const struct rf_node_guest *guest)
+{
+    rf_autojson json_t *history = rf_history_load(guest);
+    const size_t sent = rf_point_disks(json_object_get(json_object_get(history, "success"), "point"));
+    bool lost = false;
+    for (size_t i = 0; i < sent && i < rf_guest_disk_count(guest); i++) {
+        rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, i);
+        lost |= !rf_exists(disk);
+    }
+    return lost;
+}
+
+/* A restore or import lacks disks for a moment, so they are looked for again under the claim. */
+static void note_lost_disk(const struct rf_node_guest *guest)
+{
+    rf_autolock struct rf_lock claim = {0};
+    if (rf_copy_role(guest) == RF_COPY_SOURCE && rf_pool_there(guest->node, NULL) == 0 && has_lost_disk(guest) &&
+        rf_guest_claim_try(guest->node, guest->asked->name, RF_OP_REPLICATE, &claim, NULL) > 0 && has_lost_disk(guest))
+        rf_disk_loss_note(guest->node, guest->asked->name);
+}
+
 static int schedule(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
 {
     const struct rf_node_guest *guest = rf_node_guest_named(model, name);
@@ -38,6 +61,7 @@ static int schedule(const rf_node_model *model, struct rf_step_env *env, const c
     if (rf_history_ensure(guest, err) < 0)
         return -1;
     rf_copy_report_missing(guest, env->runner);
+    note_lost_disk(guest);
     if (!rf_replication_due(guest) || rf_copy_transferring(model, name))
         return 0;
     return rf_run_argv(env->runner, RF_ARGV("systemctl", "start", "--no-block", unit), err);

@@ -171,7 +171,6 @@ static int export(void *job, struct rf_step_env *env, rf_error **err)
     rf_uuid_random(id);
     sender->point = json_pack("{s:i,s:s,s:s,s:s,s:[]}", "format", RF_COPY_FORMAT, "guest", sender->name, "id", id,
                               "lineage", sender->lineage.id, "disks");
-    json_object_update_new(sender->point, rf_fork_json(sender->lineage.fork));
     sender->bitmap = rf_point_bitmap(sender->point);
     /* qemu-img locks the disks of a guest that is off, which would make its start fail. A move excludes that anyway. */
     rf_autolock struct rf_lock no_start = {0};
@@ -180,6 +179,8 @@ static int export(void *job, struct rf_step_env *env, rf_error **err)
         rf_damage_check(sender->guest->node, env->runner, sender->name, err) < 0 ||
         choose_base(sender, env->runner, err) < 0)
         return -1;
+    sender->lineage = rf_lineage_of(sender->guest); /* that check may have begun an epoch */
+    json_object_update_new(sender->point, rf_fork_json(sender->lineage.fork));
     sender->source = (struct rf_backup_source){
         .guest = sender->guest, .bitmap = sender->bitmap, .since = sender->since, .for_copy = true};
     sender->time = time(NULL);

@@ -114,8 +114,9 @@ static void add_kept_disks(const rf_node_model *model, const char *name, json_t 
             condition, disks);
     if (copies)
         add_problem(problems, WARNS, name, "/kept",
-                    "%s was replaced with older data than its copy had; recover what you need, then delete %s", name,
-                    copies);
+                    "the disks of %s were replaced or repaired, and may lack writes that its copy had; recover what "
+                    "you need, then delete %s",
+                    name, copies);
 }
 
 static void add_guest(const struct rf_node_guest *guest, time_t now, json_t *guests, json_t *problems)

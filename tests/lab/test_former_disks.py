@@ -26,6 +26,45 @@ def model(cluster):
     cluster.check()
 
 
+def test_a_guest_moves_to_the_node_that_was_its_standby_two_moves_ago(model):
+    first, standby = model.host, model.standby
+    (third,) = set(model.others) - {standby}
+    for target in (standby, third, first):
+        richtfest(model.host, f"guest move box {target.name} --offline")
+        model.sync()
+        do(model, "write")
+
+
+def test_an_older_file_in_place_of_a_missing_disk_does_not_cost_the_copy(model):
+    older = model.disks
+    model.host.run("cp", DISKS[0], "/srv/older")
+    newest = version(model, 5)
+    do(model, "replicate")
+    model.host.path(DISKS[0]).unlink()
+    assert "its copy on the standby" in refused(model.host, "richtfest apply --node")
+    model.sync()
+    model.host.run("cp", "/srv/older", DISKS[0])
+    model.disks = {block: (newest if block[0] else older)[block] for block in newest}
+    do(model, "replicate")
+    assert "replication/box/kept" in problems(model.standby)
+    model.take_kept(model.standby, "copy-", newest)
+
+
+def test_a_restore_that_failed_at_once_is_not_repeated_with_a_later_backup(model):
+    do(model, "backup")
+    (meant,) = model.backups
+    model.host.run("sh", "-c", f"fallocate -l $(($(df --output=avail {POOL} | tail -1) - 20000))KiB {POOL}/filler")
+    assert "free up space" in refused(model.host, "richtfest backup restore box")
+    model.host.run("rm", f"{POOL}/filler")
+    time.sleep(1)  # backups are dated in whole seconds
+    do(model, "write", "backup")
+    assert f"its newest backup was {meant}" in refused(model.host, "richtfest backup restore box")
+    richtfest(model.host, f"backup restore box --at {meant}")
+    model.replaced(model.backups[meant])
+    richtfest(model.host, "backup restore box")
+    model.replaced(list(model.backups.values())[-1])
+
+
 def test_a_former_host_retires_a_guest_that_was_deleted_after_the_failover(model):
     do(model, "backup", "start")
     former, standby, saved = model.host, model.standby, model.disks
@@ -67,7 +106,7 @@ def test_the_kept_disks_of_a_live_restore_name_their_backup_and_can_be_completed
 
 
 def test_the_copy_of_an_earlier_disk_does_not_pass_the_backup_of_a_later_one(model):
-    """The last test, because it leaves two nodes."""
+    """The last test, because it leaves one node."""
     time.sleep(1)  # backups and copies are dated in whole seconds
     model.host.run("cp", *DISKS, "/srv")
     richtfest(model.host, "guest import box /srv/box.qcow2 /srv/box.disk2.qcow2 --replace-its-disk")
@@ -82,3 +121,6 @@ def test_the_copy_of_an_earlier_disk_does_not_pass_the_backup_of_a_later_one(mod
     model.sync()
     assert "the copy is of an earlier disk" in refused(model.standby, "richtfest guest failover box")
     richtfest(model.host, "backup restore box")
+    (other,) = model.others
+    other.path(f"{POOL}/box.before-2030.qcow2").touch()
+    assert f"{POOL}/box.before-2030.qcow2" in richtfest(model.host, f"cluster remove {other.name}")

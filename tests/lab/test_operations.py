@@ -187,7 +187,7 @@ def test_a_failing_sequence_is_shortened():
 
 @pytest.mark.long
 def test_a_repaired_disk_is_backed_up_and_copied_without_what_it_has_lost(model):
-    version(model, 7)
+    intact = version(model, 7)
     do(model, "backup", "replicate")
     damage_repairably(model.host.path(DISKS[1]))
     refused(model.host, "richtfest backup run box")
@@ -196,6 +196,7 @@ def test_a_repaired_disk_is_backed_up_and_copied_without_what_it_has_lost(model)
     richtfest(model.host, "guest start box")
     assert "damage/box" not in problems(model.host)
     do(model, "replicate", "backup", "stop")
+    model.take_kept(model.standby, "copy-", intact)
     richtfest(model.host, "backup restore box")
     model.replaced(model.disks)
 
@@ -238,7 +239,7 @@ def test_a_copy_is_kept_through_two_restores(model):
 def test_saved_memory_is_not_resumed_after_a_rollback(model):
     do(model, "backup", "snapshot", "start")
     model.host.virsh("managedsave", "box")
-    for words in ("guest rollback box", "backup restore box"):
+    for words in ("guest rollback box", "backup restore box", "guest shutdown box"):
         assert "is suspended to disk" in refused(model.host, f"richtfest {words}")
     richtfest(model.host, "guest rollback box --discard-newer")
     richtfest(model.host, "guest start box")

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * The record that a disk of a guest was found damaged or missing. Whatever file has its name later may lack writes that
+ * the guest's copy has; postinstall/guest/damage.h acts on that.
+ */
+#pragma once
+
+#include "postinstall/model/node.h"
+
+/* Writes the record if possible. */
+void rf_disk_loss_note(const rf_node_model *model, const char *name);
+bool rf_disk_loss_noted(const rf_node_model *model, const char *name);
+int rf_disk_loss_forget(const rf_node_model *model, const char *name, rf_error **err);
+
+/* The end of a message about such a disk: "" unless the guest is replicated. */
+const char *rf_disk_loss_advice(const struct rf_node_guest *guest);
