@@ -5,6 +5,7 @@
 #include "base/core/units.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/overlay.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restoring.h"
@@ -113,6 +114,8 @@ static char *newer_copy(rf_runner *runner, const struct rf_node_guest *guest,
 int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *guest,
                            const struct rf_supersession *supersession, rf_error **err)
 {
+    if (rf_overlay_refuse(guest, err) < 0) /* only the images would be kept */
+        return -1;
     rf_autofree char *loss =
         unfinished_live_restore(guest) ?: newer_copy(env->runner, guest, supersession) ?: saved_memory(guest);
     if (loss && !supersession->discard_newer)

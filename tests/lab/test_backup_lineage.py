@@ -131,6 +131,23 @@ def test_an_export_replaces_only_that_of_the_same_disk(node):
     assert kept.with_suffix(".lineage.json").read_text() != node.path("/srv/nightly/box.lineage.json").read_text()
 
 
+@pytest.mark.core
+def test_an_image_below_an_external_snapshot_is_neither_saved_nor_replaced(node):
+    node.save()
+    node.virsh("snapshot-create-as", "box", "outside", "--disk-only")
+    node.run("qemu-io", "-c", "write -P 2 8M 64k", f"{POOL}/box.outside")
+    for words in (("run", "box"), ("restore", "box")):
+        node.refused("has the external snapshot 'outside'", *words)
+    node.virsh("snapshot-delete", "box", "outside")
+    node.save()
+    node.restore()
+    node.assert_holds(2)
+    node.virsh("snapshot-create-as", "box", "bare", "--disk-only", "--no-metadata")
+    node.refused(f"writes to {POOL}/box.bare", "run", "box")
+    node.virsh("undefine", "box")
+    node.define()
+
+
 @pytest.mark.long
 def test_untagged_backups_belong_only_to_the_guest_that_predates_lineages(node):
     node.save()

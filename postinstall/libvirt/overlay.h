@@ -1,0 +1,9 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* After an external snapshot, as Cockpit takes by default, a guest writes to overlays and no longer to its images. */
+#pragma once
+
+#include "postinstall/model/node.h"
+
+/* Fails, with the remedy, if the guest has such a snapshot or boots from another file than its image. A guest that is
+ * not defined has neither. */
+int rf_overlay_refuse(const struct rf_node_guest *guest, rf_error **err);
