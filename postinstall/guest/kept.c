@@ -52,7 +52,8 @@ int rf_kept_export(const rf_node_model *model, const char *name, const char *dir
     const struct rf_node_guest guest = {.node = model, .asked = &asked};
     rf_autofree char *boot_disk = rf_format("%s/%s.qcow2", directory, name), *stem = unused_stem(directory, name);
     const struct rf_lineage exported = rf_lineage_of_export(&guest, boot_disk);
-    if (!*exported.id || strcmp(exported.id, rf_lineage_of(&guest).id) == 0)
+    const struct rf_lineage own = rf_lineage_of(&guest);
+    if (!*exported.id || (strcmp(exported.id, own.id) == 0 && exported.fork.epoch >= own.fork.epoch))
         return 0;
     for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
         rf_autofree char *infix = rf_disk_infix(i), *suffix = rf_format("%s.qcow2", infix);

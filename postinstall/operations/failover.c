@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/backup/conflict.h"
+#include "postinstall/backup/offsite.h"
 #include "postinstall/backup/open.h"
 #include "postinstall/backup/partial.h"
 #include "postinstall/backup/records.h"
@@ -89,6 +90,22 @@ static char *backup_of_later_disk(const struct rf_series *series, const json_t *
     return NULL;
 }
 
+/* The first repository may have lost it, or be unreachable with the host's site. */
+static char *backup_off_site(const struct rf_backup *backup, const struct rf_series *series, const json_t *point)
+{
+    const bool exists = backup->restic && backup->model->profile->backup.copy.repository;
+    rf_autorestic rf_restic *copy = exists ? rf_offsite_open(backup, NULL) : NULL;
+    rf_autojson json_t *copied = copy ? rf_restic_snapshots(copy, false, NULL) : NULL;
+    const json_t *newest = rf_series_newest(series, copied, 0), *first = rf_series_newest(series, backup->snapshots, 0);
+    if (!newest || !rf_version_newer(rf_version_of(newest), rf_version_of(point)) ||
+        (first && !rf_version_newer(rf_version_of(newest), rf_version_of(first))))
+        return NULL;
+    rf_autofree char *date = rf_date_text(rf_version_of(newest).time);
+    return rf_format("backup %.8s of %s is newer than the copy, and can be restored only from the off-site copy (see "
+                     "docs/how-to/backup.md#keep-an-off-site-copy)",
+                     rf_json_string(newest, "id"), date);
+}
+
 char *rf_failover_newer_backup(const struct rf_node_guest *guest, const json_t *point, bool if_unsure)
 {
     const char *name = guest->asked->name;
@@ -96,9 +113,13 @@ char *rf_failover_newer_backup(const struct rf_node_guest *guest, const json_t *
     rf_autobackup struct rf_backup backup = {.env = &(struct rf_step_env){.runner = runner}, .model = guest->node};
     if (!guest->node->profile->backup.repository || !guest->asked->backup)
         return NULL;
-    if (rf_backup_open(&backup, RF_BACKUP_READ, NULL) < 0)
-        return if_unsure ? rf_format("the repository cannot be opened, and may have a newer backup of %s", name) : NULL;
     const struct rf_series series = series_of_copy(guest, point);
+    const bool opened = rf_backup_open(&backup, RF_BACKUP_READ, NULL) == 0;
+    char *off_site = backup_off_site(&backup, &series, point);
+    if (off_site)
+        return off_site;
+    if (!opened)
+        return if_unsure ? rf_format("the repository cannot be opened, and may have a newer backup of %s", name) : NULL;
     const json_t *newest = rf_series_newest(&series, backup.snapshots, 0);
     char *later_disk = backup_of_later_disk(&series, backup.snapshots, point);
     if (later_disk || !newest || !rf_series_owns(&series, newest) ||

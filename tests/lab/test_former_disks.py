@@ -1,12 +1,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Disks that a guest no longer uses, on the model's cluster: those of a former host or of an earlier lineage."""
 
+import re
+import shutil
 import time
 
 import pytest
 
 from conftest import LOGS
-from richtfest_lab.nodes.container_node import POOL
+from richtfest_lab.network import rest_server
+from richtfest_lab.nodes.container_node import POOL, STATE
+from richtfest_lab.nodes.container_site import REPOSITORY
 from richtfest_lab.nodes.pooled_site import richtfest, state
 from richtfest_lab.operations.cases import do, problems, refused, running, version
 from richtfest_lab.operations.data import DISKS, which
@@ -103,6 +107,34 @@ def test_the_kept_disks_of_a_live_restore_name_their_backup_and_can_be_completed
     assert not list(former.path(f"{POOL}/backup").glob("*.live"))
     model.sync()
     model.disks = model.copy
+
+
+def test_a_failover_and_an_export_respect_data_that_exists_only_elsewhere(model):
+    former = model.host
+    profile = former.path(f"{STATE}/profile.yaml").read_text()
+    backup = f"backup: {{repository: '{REPOSITORY}', test: never, copy: {{repository: '{REPOSITORY}2'}}}}\n"
+    former.path("/root/new.yaml").write_text(re.sub(r"^backup:.*\n( .*\n)*", backup, profile, flags=re.M))
+    richtfest(former, "apply /root/new.yaml")
+    richtfest(former, "backup login", input=rest_server.CREDENTIALS)
+    model.stop(None)
+    time.sleep(1)  # backups and copies are dated in whole seconds
+    newest = version(model, 6)
+    do(model, "backup", "export")
+    richtfest(former, "backup copy")
+    model.sync()
+    (lost,) = (model.site.folder / "restic/customer/snapshots").glob(f"{list(model.backups)[-1]}*")
+    lost.unlink()
+    with model.site.cut_off(former):
+        assert "only from the off-site copy" in refused(model.standby, "richtfest guest failover box")
+        richtfest(model.standby, "guest failover box --source-is-off")
+    model.sync()
+    model.sync()
+    model.disks = model.copy
+    shutil.copytree(former.path("/srv/export"), model.host.path("/srv/nightly"))
+    assert "is kept as" in richtfest(model.host, "guest export box /srv/nightly")
+    kept = sorted((f"/srv/nightly/{path.name}" for path in model.host.path("/srv/nightly").glob("box.before-*.qcow2")),
+                  key=len)
+    which(model.host, kept, newest)
 
 
 def test_the_copy_of_an_earlier_disk_does_not_pass_the_backup_of_a_later_one(model):
