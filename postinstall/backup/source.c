@@ -202,7 +202,8 @@ static int open_replica(struct rf_step_env *env, struct rf_backup_source *source
 static int open_stopped(struct rf_step_env *env, struct rf_backup_source *source, const char *socket, rf_error **err)
 {
     struct rf_replica replica;
-    source->consistency = "offline";
+    const bool suspended = rf_domain_suspended(source->guest->node->libvirt, source->guest->asked->name);
+    source->consistency = suspended ? "crash-consistent" : "offline";
     if (rf_replica_in_use(source->guest->node->cluster, source->guest->asked->name, &replica))
         return open_replica(env, source, &replica, socket, err);
     return open_images(env, source, socket, err);

@@ -107,7 +107,7 @@ int rf_guest_require_disks(const struct rf_node_guest *guest, rf_error **err)
     const char *name = guest->asked->name;
     rf_autodomain virDomainPtr domain = rf_domain_require(guest->node->libvirt, name, err);
     rf_autojson json_t *attached = json_array();
-    if (!domain || rf_overlay_refuse(guest, err) < 0 || add_disks(attached, domain, 0, err) < 0)
+    if (!domain || rf_overlay_refuse(guest->node, name, err) < 0 || add_disks(attached, domain, 0, err) < 0)
         return -1;
     for (size_t i = 1; i < rf_guest_disk_count(guest); i++) {
         rf_autofree char *path = rf_guest_disk_at(guest, i);

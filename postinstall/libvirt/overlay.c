@@ -23,16 +23,15 @@ static int refuse_snapshot(virDomainPtr domain, const char *name, rf_error **err
         name, snapshot);
 }
 
-int rf_overlay_refuse(const struct rf_node_guest *guest, rf_error **err)
+int rf_overlay_refuse(const rf_node_model *model, const char *name, rf_error **err)
 {
-    const char *name = guest->asked->name;
-    rf_autodomain virDomainPtr domain = rf_domain_require(guest->node->libvirt, name, NULL);
+    rf_autodomain virDomainPtr domain = rf_domain_require(model->libvirt, name, NULL);
     if (!domain || !rf_domain_ours(domain))
         return 0;
     rf_autojson json_t *disks = rf_domain_disks(domain, err);
     if (!disks || refuse_snapshot(domain, name, err) < 0)
         return -1;
-    rf_autofree char *image = rf_node_image_path(guest->node, name, 0);
+    rf_autofree char *image = rf_node_image_path(model, name, 0);
     const char *used = rf_json_string(json_array_get(disks, 0), "path");
     if (used && strncmp(used, "/dev/", strlen("/dev/")) != 0 && rf_exists(used) && rf_exists(image) &&
         !rf_same_file(used, image))

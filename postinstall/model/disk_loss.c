@@ -6,7 +6,7 @@
 
 static char *record_path(const rf_node_model *model, const char *name)
 {
-    return rf_node_path(model, RF_STATE_GUESTS "/%s/was-damaged", name);
+    return rf_node_path(model, RF_STATE_GUESTS "/%s/%s", name, "was-damaged");
 }
 
 void rf_disk_loss_note(const rf_node_model *model, const char *name)

@@ -18,6 +18,7 @@
 #include "postinstall/libvirt/genid.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/ports.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/operation_record.h"
@@ -273,6 +274,7 @@ int rf_guest_rollback_undoable(const rf_node_model *model, const char *name, con
     const char *meant = request->snapshot ?: rf_json_string(former, "snapshot");
     rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
     if (!domain || rf_placement_refuse(model, name, RF_PLACEMENT_UNSURE, err) < 0 ||
+        rf_overlay_refuse(model, name, err) < 0 || /* the undo snapshot would be in the overlay */
         rf_snapshot_choose(domain, meant, &chosen, &taken, err) < 0)
         return -1;
     if (rf_domain_suspended(model->libvirt, name) && !request->discard_newer)

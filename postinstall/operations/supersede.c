@@ -6,6 +6,7 @@
 #include "postinstall/guest/damage.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/overlay.h"
+#include "postinstall/model/disk_loss.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restoring.h"
@@ -23,7 +24,7 @@ bool rf_guest_has_disks_of(rf_runner *runner, const struct rf_node_guest *guest,
     const char *name = guest->asked->name;
     if (guest->asked->replicate.to || rf_copy_recorded_standby(guest->node->cluster, name))
         return rf_images_require_intact(guest->node, runner, name, NULL) == 0;
-    return rf_node_require_images(guest->node, name, NULL) == 0;
+    return rf_node_require_images(guest->node, name, NULL) == 0 && !rf_disk_loss_noted(guest->node, name);
 }
 
 static char *unfinished_live_restore(const struct rf_node_guest *guest)
@@ -114,7 +115,7 @@ static char *newer_copy(rf_runner *runner, const struct rf_node_guest *guest,
 int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *guest,
                            const struct rf_supersession *supersession, rf_error **err)
 {
-    if (rf_overlay_refuse(guest, err) < 0) /* only the images would be kept */
+    if (rf_overlay_refuse(guest->node, guest->asked->name, err) < 0) /* only the images would be kept */
         return -1;
     rf_autofree char *loss =
         unfinished_live_restore(guest) ?: newer_copy(env->runner, guest, supersession) ?: saved_memory(guest);

@@ -11,6 +11,7 @@
 #include "postinstall/guest/kept.h"
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/claim.h"
@@ -87,6 +88,13 @@ static int remove_domain(const rf_node_model *model, const char *name, const cha
     rf_autofree char *own = rf_node_image_path(model, name, 0);
     if (!definition)
         return -1;
+    if (rf_overlay_refuse(model, name, NULL) < 0) /* renaming its images would leave the overlays without a base */
+        return rf_domain_kill(model->libvirt, name, err) < 0
+                   ? -1
+                   : rf_fail(err, RF_BAD_MACHINE,
+                             "%s is off, but has an external snapshot; merge its overlays into its images with "
+                             "'qemu-img commit', then run 'virsh undefine --snapshots-metadata --keep-nvram %s'",
+                             name, name);
     if (!uses_disk(definition, own))
         return rf_fail(err, RF_BAD_MACHINE, "another virtual machine is named %s; rename or remove it", name);
     if (rf_domain_kill(model->libvirt, name, err) < 0)

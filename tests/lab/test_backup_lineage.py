@@ -11,6 +11,7 @@ from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.backup_node import DISK, POOL, STATE, send
 from richtfest_lab.nodes.repository_node import LOCAL, SHORT, running
+from richtfest_lab.operations.cases import damage_repairably
 
 LINEAGE = f"{STATE}/guests/box/lineage.json"
 CONFLICT = "backups of another disk named box"
@@ -138,6 +139,8 @@ def test_an_image_below_an_external_snapshot_is_neither_saved_nor_replaced(node)
     node.run("qemu-io", "-c", "write -P 2 8M 64k", f"{POOL}/box.outside")
     for words in (("run", "box"), ("restore", "box")):
         node.refused("has the external snapshot 'outside'", *words)
+    for words in ("rollback box", "delete box --with-its-disk"):
+        assert "external snapshot" in node.run("richtfest", "guest", *words.split(), check=False).stdout
     node.virsh("snapshot-delete", "box", "outside")
     node.save()
     node.restore()
@@ -146,6 +149,17 @@ def test_an_image_below_an_external_snapshot_is_neither_saved_nor_replaced(node)
     node.refused(f"writes to {POOL}/box.bare", "run", "box")
     node.virsh("undefine", "box")
     node.define()
+
+
+@pytest.mark.long
+def test_an_export_outlasts_the_restore_of_a_damaged_disk(node):
+    node.save()
+    node.run("sh", "-c", "rm -rf /srv/nightly; mkdir /srv/nightly")
+    node.run("richtfest", "guest", "export", "box", "/srv/nightly")
+    damage_repairably(node.path(DISK))
+    node.refused("is damaged", "run", "box")
+    node.restore()
+    assert "is kept as" in node.run("richtfest", "guest", "export", "box", "/srv/nightly").stdout
 
 
 @pytest.mark.long

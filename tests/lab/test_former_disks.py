@@ -69,6 +69,24 @@ def test_a_restore_that_failed_at_once_is_not_repeated_with_a_later_backup(model
     model.replaced(list(model.backups.values())[-1])
 
 
+def test_a_former_host_powers_off_a_guest_with_an_external_snapshot(model):
+    do(model, "start")
+    former = model.host
+    former.virsh("snapshot-create-as", "box", "outside", "--disk-only")
+    stale = version(model, 8)
+    with model.site.cut_off(former):
+        richtfest(model.standby, "guest failover box --source-is-off")
+    assert "qemu-img commit" in refused(former, "richtfest cluster sync") and state(former) == "shut off"
+    for overlay in former.path(POOL).glob("box*.outside"):
+        former.run("qemu-img", "commit", f"{POOL}/{overlay.name}")
+        overlay.unlink()
+    former.virsh("undefine", "--snapshots-metadata", "--keep-nvram", "box")
+    model.sync()
+    model.sync()
+    model.take_kept(former, "failover-", stale)
+    model.disks = model.copy
+
+
 def test_a_former_host_retires_a_guest_that_was_deleted_after_the_failover(model):
     do(model, "backup", "start")
     former, standby, saved = model.host, model.standby, model.disks

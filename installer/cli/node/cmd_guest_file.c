@@ -9,6 +9,7 @@
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/guest/exported_firmware.h"
 #include "postinstall/ha/release.h"
+#include "postinstall/libvirt/overlay.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/operations/guest_file.h"
 
@@ -166,7 +167,7 @@ static int delete_everywhere(const rf_node_model *model, const char *guest, rf_e
 static int release_replicas(const char *guest, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
-    if (rf_on_node_claim(&node, guest, RF_OP_DELETE, err) < 0)
+    if (rf_on_node_claim(&node, guest, RF_OP_DELETE, err) < 0 || rf_overlay_refuse(node.model, guest, err) < 0)
         return -1;
     return rf_ha_release(node.model, guest, NULL, err);
 }
