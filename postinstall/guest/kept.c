@@ -47,7 +47,7 @@ static char *unused_stem(const char *directory, const char *name)
 /* The lineage goes last, so that a repeated export still finds the rest. */
 int rf_kept_export(const rf_node_model *model, const char *name, const char *directory, rf_error **err)
 {
-    static const char *const others[] = {".xml", ".firmware", "." RF_LINEAGE_FILE};
+    static const char *const others[] = {".xml", ".firmware", ("." RF_LINEAGE_FILE)};
     const struct rf_guest asked = {.name = (char *)name}; /* it may have left the profile */
     const struct rf_node_guest guest = {.node = model, .asked = &asked};
     rf_autofree char *boot_disk = rf_format("%s/%s.qcow2", directory, name), *stem = unused_stem(directory, name);

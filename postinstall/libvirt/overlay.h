@@ -4,6 +4,6 @@
 
 #include "postinstall/model/node.h"
 
-/* Fails, with the remedy, if guest `name` has such a snapshot or boots from another file than its image. A guest that is
- * not defined has neither. */
+/* Fails, with the remedy, if guest `name` has such a snapshot or boots from another file than its image. A guest
+ * that is not defined has neither. */
 int rf_overlay_refuse(const rf_node_model *model, const char *name, rf_error **err);
