@@ -69,6 +69,8 @@ bool rf_series_abandoned(const struct rf_series *series, const json_t *snapshots
     if (owned && version.epoch == series->lineage.fork.epoch)
         return false;
     bool abandoned = owned && rf_version_abandoned(version, series->lineage.fork.epoch);
+    for (size_t i = 0; owned && i < RF_EPOCHS_KEPT; i++)
+        abandoned |= rf_version_abandoned(version, series->lineage.earlier[i]);
     for (size_t i = 0; !abandoned && i < json_array_size(snapshots); i++) {
         const json_t *other = json_array_get(snapshots, i);
         abandoned = rf_version_abandoned(version, rf_version_of(other).epoch) &&

@@ -44,6 +44,8 @@ static bool load(const char *path, const char *name, struct rf_lineage *lineage)
         return false;
     lineage->inherits = json_is_true(json_object_get(record, "inherits"));
     lineage->fork = rf_fork_of(record);
+    for (size_t i = 0; i < RF_EPOCHS_KEPT; i++)
+        lineage->earlier[i] = json_integer_value(json_array_get(json_object_get(record, "earlier"), i));
     return true;
 }
 
@@ -53,6 +55,10 @@ int rf_lineage_save(const struct rf_lineage *lineage, const char *name, const ch
         json_pack("{s:s,s:s,s:b}", "guest", name, "id", lineage->id, "inherits", lineage->inherits);
     if (lineage->fork.epoch)
         json_object_update_new(record, rf_fork_json(lineage->fork));
+    if (lineage->earlier[0])
+        json_object_set_new(record, "earlier", json_array());
+    for (size_t i = 0; i < RF_EPOCHS_KEPT && lineage->earlier[i]; i++)
+        json_array_append_new(json_object_get(record, "earlier"), json_integer(lineage->earlier[i]));
     rf_autofree char *text = rf_json_text(record);
     return rf_write_file(path, text, strlen(text), 0600, err);
 }
@@ -91,10 +97,20 @@ struct rf_lineage rf_lineage_of_export(const struct rf_node_guest *guest, const 
 int rf_lineage_begin(const struct rf_node_guest *guest, const char *source, rf_error **err)
 {
     rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE);
+    const struct rf_lineage former = rf_lineage_of(guest);
     struct rf_lineage lineage = rf_lineage_of_export(guest, source);
     if (!*lineage.id)
         rf_uuid_random(lineage.id);
-    return rf_lineage_save(&lineage, guest->asked->name, path, err);
+    return rf_lineage_save(&lineage, guest->asked->name, path, err) < 0 ? -1 : rf_lineage_continue(guest, &former, err);
+}
+
+int rf_lineage_continue(const struct rf_node_guest *guest, const struct rf_lineage *former, rf_error **err)
+{
+    rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE);
+    const struct rf_lineage now = rf_lineage_of(guest);
+    if (strcmp(now.id, former->id) != 0 || now.fork.epoch >= former->fork.epoch)
+        return 0;
+    return rf_lineage_save(former, guest->asked->name, path, err);
 }
 
 int rf_lineage_advance(const struct rf_node_guest *guest, struct rf_fork fork, rf_error **err)
@@ -105,6 +121,8 @@ int rf_lineage_advance(const struct rf_node_guest *guest, struct rf_fork fork, r
         return 0;
     if (rf_lineage_ensure(guest, &lineage, err) < 0)
         return -1;
+    memmove(lineage.earlier + 1, lineage.earlier, sizeof(lineage.earlier) - sizeof(*lineage.earlier));
+    lineage.earlier[0] = lineage.fork.epoch;
     lineage.fork = fork;
     return rf_lineage_save(&lineage, guest->asked->name, path, err);
 }

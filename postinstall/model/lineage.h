@@ -13,6 +13,8 @@
 
 #define RF_LINEAGE_FILE "lineage.json" /* in a guest's state, and so in the cluster's bundle and in its backups */
 
+enum { RF_EPOCHS_KEPT = 16 };
+
 /* Where the disk's present history begins; see postinstall/model/newest.h. All zero: the lineage has never forked. */
 struct rf_fork {
     time_t epoch;
@@ -23,6 +25,7 @@ struct rf_lineage {
     char id[RF_UUID_TEXT]; /* "": none yet */
     bool inherits;         /* the guest predates lineages, so the untagged backups of its name are its own */
     struct rf_fork fork;
+    time_t earlier[RF_EPOCHS_KEPT]; /* the epochs before it, latest first, of which a backup may not know; then 0 */
 };
 
 /* The lineage that a backup or a copy names, without a fork. It has no id if `id` is NULL or invalid. */
@@ -45,7 +48,10 @@ struct rf_lineage rf_lineage_of_export(const struct rf_node_guest *guest, const 
  * `source` may be NULL. */
 int rf_lineage_begin(const struct rf_node_guest *guest, const char *source, rf_error **err);
 
-/* Records `fork` unless the guest's record has a later one. An older disk brings an older record with it. */
+/* Records `former` again if an older disk of the same lineage has brought an older record with it. */
+int rf_lineage_continue(const struct rf_node_guest *guest, const struct rf_lineage *former, rf_error **err);
+
+/* Records `fork` unless the guest's record has a later one. */
 int rf_lineage_advance(const struct rf_node_guest *guest, struct rf_fork fork, rf_error **err);
 
 /* Writes the lineage of guest `name` beside `disk`, its exported boot disk. */

@@ -51,13 +51,15 @@ static int swap(const struct rf_node_guest *guest, struct rf_fork fork, const ch
                 json_t *details, rf_error **err)
 {
     rf_autofree char *files = rf_format("%s/files", stage), *kept = NULL;
+    const struct rf_lineage former = rf_lineage_of(guest);
     if (keep_lineage(guest, files, err) < 0 || rf_conflict_forget(guest, err) < 0 ||
         rf_guest_put_disk_away(guest, &kept, err) < 0)
         return -1;
     if (kept)
         json_object_set_new(details, "kept", json_string(kept));
-    if (rf_records_install(guest, files, err) < 0 || rf_lineage_advance(guest, fork, err) < 0 ||
-        rf_guest_forget_changes(guest, err) < 0 || place_disks(guest, disks, err) < 0)
+    if (rf_records_install(guest, files, err) < 0 || rf_lineage_continue(guest, &former, err) < 0 ||
+        rf_lineage_advance(guest, fork, err) < 0 || rf_guest_forget_changes(guest, err) < 0 ||
+        place_disks(guest, disks, err) < 0)
         return kept ? rf_wrap(err, "%s has no disk now (the previous disk is kept as %s)", guest->asked->name, kept)
                     : -1;
     rf_pool_refresh(guest->node);

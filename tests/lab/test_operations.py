@@ -483,6 +483,12 @@ def test_a_restore_outlives_its_ssh_session(model):
 
 
 @pytest.mark.long
+def test_a_second_failover_does_not_revive_the_backup_of_the_first_former_host(cluster):
+    """Only in the first of these failovers does the former host write a backup."""
+    walk.replay(cluster, "backup:1 failover:7 replicate:1 failover:2 restore:1 restore:1".split())
+
+
+@pytest.mark.long
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_long_walk(cluster, seed):
     walk.walk(cluster, seed, 100, SHRINK_SECONDS)
