@@ -67,20 +67,26 @@ static void keep_stricter(struct rf_obstacle *obstacle, struct rf_obstacle candi
         *obstacle = candidate;
 }
 
+/* A reader holds the start's claim too while the guest must stay off, and is named instead. */
+static char *user_of(const rf_node_model *model, const char *name, enum rf_operation operation)
+{
+    rf_autofree char *holder = rf_claim_holder(model, name, operation);
+    char *reader = NULL;
+    for (enum rf_operation first = 0; holder && operation == RF_OP_START && !reader && first <= RF_OP_REPLICATE;
+         first++)
+        reader = rf_claim_holder(model, name, first);
+    return reader ?: RF_STEAL(holder);
+}
+
 static void add_running(struct rf_obstacle *obstacle, const rf_node_model *model, const char *name,
                         enum rf_operation second)
 {
-    rf_autofree char *reader = NULL; /* it holds the start's claim too while the guest must stay off */
     for (enum rf_operation first = 0; first < RF_OPERATIONS; first++) {
-        rf_autofree char *holder = rf_claim_holder(model, name, first);
-        if (holder && !reader && first <= RF_OP_REPLICATE)
-            reader = rf_strdup(holder);
+        rf_autofree char *holder = user_of(model, name, first);
         if (holder)
-
-            keep_stricter(obstacle,
-                          (struct rf_obstacle){rf_verdict_in(rf_operations[first].running, second), first,
-                                               rf_format("%s is in use by %s; try again when that has ended", name,
-                                                         first == RF_OP_START && reader ? reader : holder)});
+            keep_stricter(obstacle, (struct rf_obstacle){
+                                        rf_verdict_in(rf_operations[first].running, second), first,
+                                        rf_format("%s is in use by %s; try again when that has ended", name, holder)});
     }
 }
 
@@ -161,7 +167,7 @@ int rf_guest_claim_try(const rf_node_model *model, const char *name, enum rf_ope
 static void announce_wait(const rf_node_model *model, const char *name, enum rf_operation first,
                           struct rf_step_env *env)
 {
-    rf_autofree char *holder = rf_claim_holder(model, name, first);
+    rf_autofree char *holder = user_of(model, name, first);
     if (holder && env)
         rf_step_note(env, "waiting for %s, which uses %s", holder, name);
     else if (holder)
