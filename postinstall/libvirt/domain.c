@@ -9,6 +9,7 @@
 #include "postinstall/libvirt/genid.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/off.h"
+#include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/permit.h"
 #include "postinstall/libvirt/ports.h"
 #include "postinstall/libvirt/snapshot.h"
@@ -151,20 +152,23 @@ static bool drives_as_wanted(virDomainPtr domain, const struct rf_node_guest *gu
            (strstr(text, "error_policy='stop'") != NULL) == rf_guest_restoring(guest);
 }
 
-static enum rf_probe domain_probe(struct rf_step_env *env, const void *arg, rf_error **err)
+static bool defined_as_wanted(virDomainPtr domain, const struct rf_node_guest *guest)
 {
-    (void)env;
-    const struct rf_node_guest *guest = arg;
-    rf_autodomain virDomainPtr domain = NULL;
-    if (find(guest, &domain, err) < 0)
-        return RF_PROBE_ERROR;
     rf_autofree char *digest = domain ? rf_domain_digest_of(domain) : NULL;
     char wanted[RF_SHA256_HEX];
     rf_domain_digest(guest, wanted);
-    bool done = digest && strcmp(digest, wanted) == 0 && drives_as_wanted(domain, guest) &&
-                starts_as_wanted(domain, guest) && tuned(domain, guest) && rf_guest_address_kept(guest) &&
-                rf_guest_zone_kept(guest) && rf_genid_current(domain, guest);
-    return done ? RF_PROBE_DONE : RF_PROBE_TODO;
+    return digest && strcmp(digest, wanted) == 0 && drives_as_wanted(domain, guest) &&
+           starts_as_wanted(domain, guest) && tuned(domain, guest) && rf_guest_address_kept(guest) &&
+           rf_guest_zone_kept(guest) && rf_genid_current(domain, guest);
+}
+
+static enum rf_probe domain_probe(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    (void)env;
+    rf_autodomain virDomainPtr domain = NULL;
+    if (find(arg, &domain, err) < 0)
+        return RF_PROBE_ERROR;
+    return defined_as_wanted(domain, arg) && rf_overlay_prevented(domain) ? RF_PROBE_DONE : RF_PROBE_TODO;
 }
 
 static void tell_restart(struct rf_step_env *env, const struct rf_node_guest *guest)
@@ -236,13 +240,11 @@ static bool replicated_here(const struct rf_node_guest *guest)
            strcmp(replica.host, cluster->self->id) == 0;
 }
 
-static int domain_apply(struct rf_step_env *env, const void *arg, rf_error **err)
+static int define(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
 {
-    const struct rf_node_guest *guest = arg;
-    if (!replicated_here(guest) && rf_guest_require_here(guest, err) < 0)
-        return -1;
     virConnectPtr connection = rf_libvirt_connect(guest->node->libvirt, err);
-    if (!connection)
+    /* The new definition names the images, which lack what the guest wrote to overlays. */
+    if (!connection || rf_overlay_refuse(guest->node, guest->asked->name, err) < 0)
         return -1;
     if (!guest->node->kvm)
         tell_emulated(env, guest->node);
@@ -264,6 +266,18 @@ static int domain_apply(struct rf_step_env *env, const void *arg, rf_error **err
     if (rf_domain_restart_needed(domain))
         tell_restart(env, guest);
     return tune_running(env, domain, guest, err);
+}
+
+static int domain_apply(struct rf_step_env *env, const void *arg, rf_error **err)
+{
+    const struct rf_node_guest *guest = arg;
+    rf_autodomain virDomainPtr domain = NULL;
+    if ((!replicated_here(guest) && rf_guest_require_here(guest, err) < 0) || find(guest, &domain, err) < 0)
+        return -1;
+    /* An upgrade alone must not remove devices that were added by hand. */
+    if (defined_as_wanted(domain, guest) && !rf_overlay_prevented(domain))
+        return rf_overlay_prevent(domain, err);
+    return define(env, guest, err);
 }
 
 const struct rf_step_ops rf_step_domain = {"domain", domain_probe, domain_apply, NULL};

@@ -25,6 +25,7 @@
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/genid.h"
 #include "postinstall/libvirt/installer_drive.h"
+#include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/platform.h"
 #include "postinstall/libvirt/tuning.h"
 #include "postinstall/libvirt/uefi.h"
@@ -290,6 +291,8 @@ static xmlDoc *build(const struct rf_node_guest *guest, bool with_seed, const ch
         rf_tuning_add(root, guest);
     add_platform(root, guest);
     add_devices(root, guest, with_seed, digest != NULL);
+    if (digest)
+        rf_overlay_prevent_in(root);
     return document;
 }
 

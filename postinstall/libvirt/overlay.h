@@ -1,8 +1,17 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* After an external snapshot, as Cockpit takes by default, a guest writes to overlays and no longer to its images. */
+/* After an external snapshot, a guest writes to overlays and no longer to its images. */
 #pragma once
 
+#include "postinstall/libvirt/libvirt.h"
+#include "postinstall/libvirt/xml.h"
 #include "postinstall/model/node.h"
+
+/* Marks the first disk of a domain's XML so that Cockpit takes internal snapshots. Returns whether that changed it. */
+bool rf_overlay_prevent_in(xmlNode *domain);
+
+/* Whether the stored definition has that mark, and adding it. Everything else in the definition stays as it is. */
+bool rf_overlay_prevented(virDomainPtr domain);
+int rf_overlay_prevent(virDomainPtr domain, rf_error **err);
 
 /* Fails, with the remedy, if guest `name` has such a snapshot or boots from another file than its image. A guest
  * that is not defined has neither. */

@@ -61,6 +61,25 @@ def check_snapshot_and_rollback(node, page):
     page.wait(lambda: page.button("Restore"), "the new backup")
 
 
+def check_snapshot_on_the_machines_page(node, page):
+    """An external one, which is Cockpit's default, would stop the backups."""
+    node.virsh("destroy box; undefine --snapshots-metadata box")
+    node.virsh("net-create", "/dev/stdin", input="<network><name>guests</name></network>")
+    node.run("richtfest", "guest", "start", "box")
+    page.driver.get(f"{URL}machines#/vm?name=box&connection=system")
+    page.enter("machines")
+    if page.wait(lambda: page.button("Ignore") or page.button("Create snapshot"), "the guest").text == "Ignore":
+        page.click("Ignore")  # the notice about missing hardware virtualization
+    page.click("Create snapshot")
+    page.element("#snapshot-create-dialog-name").send_keys("-cockpit")
+    page.click("Create")
+    page.wait(lambda: "-cockpit" in page.text("#vm-box-snapshots"), "the snapshot")
+    assert "-cockpit" in node.virsh("snapshot-list", "--name", "--internal", "box")
+    node.run("richtfest", "backup", "run", "box")
+    page.driver.get(f"{URL}richtfest")
+    page.enter()
+
+
 def check_apply_survives_the_session(node, page):
     page.click("Profile")
     page.edit("raid1", "raid7")
@@ -98,4 +117,5 @@ def test_landing_page_access_and_actions(node_and_page, tmp_path):
     page.expect("#guests", "box image Healthy")
     page.driver.save_screenshot(picture_path(tmp_path, "in-cockpit.png"))
     check_snapshot_and_rollback(node, page)
+    check_snapshot_on_the_machines_page(node, page)
     check_apply_survives_the_session(node, page)

@@ -21,7 +21,7 @@
   <on_reboot>restart</on_reboot>
   <on_crash>restart</on_crash>
   <devices>
-    <disk type="file" device="disk">
+    <disk type="file" device="disk" snapshot="internal">
       <driver name="qemu" type="qcow2" cache="none" discard="unmap"/>
       <source file="/var/lib/libvirt/images/dc2.qcow2"/>
       <target dev="vda" bus="virtio"/>

@@ -252,6 +252,27 @@ static void a_state_that_libvirt_cannot_tell_is_not_taken_for_off(void **state)
     fixture_close(&fixture);
 }
 
+static void an_older_definition_gets_internal_snapshots_and_keeps_added_devices(void **state)
+{
+    (void)state;
+    static const char mark[] = " snapshot='internal'";
+    DEFINED(fixture, running_guest);
+    const struct rf_node_guest *guest = &fixture.model->guests[0];
+    rf_autofree char *now = xml_of(&fixture);
+    const char *at = strstr(now, mark), *end = strstr(now, "</devices>");
+    assert_non_null(at);
+    rf_autofree char *older = rf_format("%.*s%.*s<sound model='ich9'/>%s", (int)(at - now), now,
+                                        (int)(end - at - strlen(mark)), at + strlen(mark), end);
+    rf_autodomain virDomainPtr domain = virDomainDefineXML(rf_libvirt_connect(fixture.model->libvirt, NULL), older);
+    assert_non_null(domain);
+    assert_int_equal(rf_step_domain.probe(&fixture.env, guest, NULL), RF_PROBE_TODO);
+    assert_int_equal(rf_step_domain.apply(&fixture.env, guest, NULL), 0);
+    assert_int_equal(rf_step_domain.probe(&fixture.env, guest, NULL), RF_PROBE_DONE);
+    rf_autofree char *after = xml_of(&fixture);
+    assert_non_null(strstr(after, mark));
+    assert_non_null(strstr(after, "ich9"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -260,6 +281,7 @@ int main(void)
         cmocka_unit_test(a_system_of_others_keeps_its_seed_until_it_has_read_it),
         cmocka_unit_test(a_windows_is_defined),
         cmocka_unit_test(a_changed_profile_is_defined_again),
+        cmocka_unit_test(an_older_definition_gets_internal_snapshots_and_keeps_added_devices),
         cmocka_unit_test(too_little_memory_is_said_before_the_start),
         cmocka_unit_test(guests_are_started_one_by_one),
         cmocka_unit_test(one_that_is_shutting_down_is_started_when_it_is_off),
