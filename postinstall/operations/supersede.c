@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/operations/supersede.h"
 
+#include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/guest/damage.h"
@@ -51,9 +52,17 @@ static char *return_to_copy(const struct rf_node_guest *guest, const char *stand
     const char *name = guest->asked->name;
     if (rf_guest_placement(guest) == RF_GUEST_LOST || !rf_cluster_guest(guest->node->cluster, name))
         return rf_format("'richtfest guest failover %s' on %s", name, standby);
-    return rf_format("'richtfest guest delete %s --with-its-disk' here (first copy its remaining disks elsewhere: they "
-                     "may have newer writes), and then 'richtfest guest failover %s' on %s",
-                     name, name, standby);
+    bool any = false;
+    for (size_t i = 0; i < rf_guest_disk_count(guest); i++) {
+        rf_autofree char *image = rf_node_image_path(guest->node, name, i);
+        any = any || rf_exists(image);
+    }
+    return rf_format("'richtfest guest delete %s --with-its-disk' here (%s), and then 'richtfest guest failover %s' "
+                     "on %s",
+                     name,
+                     any ? "first copy its remaining disks elsewhere: they may have newer writes"
+                         : "it has no disks here, but is still placed on this node",
+                     name, standby);
 }
 
 /* The guest's own copy counts unless its disks are `intact`, and so does one that the new disks' transfers would

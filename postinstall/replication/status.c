@@ -165,7 +165,7 @@ static void append_guest(char **text, const json_t *guest)
     if (json_object_get(guest, "time"))
         rf_append(text, "copy of %s (%s old)", date, age);
     else
-        rf_append(text, "no copy yet");
+        rf_append(text, rf_ha_same(rf_json_string(guest, "role"), "source") ? "no copy confirmed yet" : "no copy yet");
     rf_append(text, "%s%s\n", is_true(guest, "overdue") ? ", OVERDUE" : "",
               is_true(guest, "running") ? ", transfer running" : "");
     if (failure)

@@ -60,7 +60,35 @@ def test_a_restore_does_not_pass_a_newer_backup_that_has_vanished(node):
     node.run("sh", "-c", f"rm {LOCAL}/snapshots/{newer}*")
     for flags in ((), ("--at", "2100-01-01")):
         node.refused(f"the newer backup {newer[:8]} of box", "restore", "box", *flags)
+    assert f"warning: the newer backup {newer[:8]}" in node.backup("files", "box", "/", check=False).stdout
     node.restore("--at", older)
+
+
+@pytest.mark.long
+def test_a_restore_names_a_newer_backup_in_the_former_repository(node):
+    node.save()
+    node.run("cp", "-a", LOCAL, "/srv/other")
+    time.sleep(1)
+    newer = node.save()
+    node.configure("/srv/other", SHORT)
+    assert f"this repository lacks the newer backup {newer[:8]}" in node.restore()
+
+
+@pytest.mark.long
+def test_the_backup_of_a_guest_that_is_suspended_to_disk_is_crash_consistent(node):
+    node.virsh("start box; managedsave box")
+    node.save()
+    node.virsh("managedsave-remove", "box")
+    assert node.record()["success"]["consistency"] == "crash-consistent"
+
+
+@pytest.mark.long
+def test_restic_by_hand_outlives_a_hangup(node):
+    command = node.spawn("richtfest", "backup", "restic", "--", "backup", "--stdin")
+    pid = wait_for(lambda: node.run("pgrep", "-x", "restic", check=False).stdout.strip(), "restic")
+    node.run("kill", "-HUP", pid)
+    output = command.communicate("text\n")[0]
+    assert command.returncode == 0 and "saved" in output, output
 
 
 @pytest.mark.core

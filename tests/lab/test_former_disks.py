@@ -12,7 +12,16 @@ from richtfest_lab.network import rest_server
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.container_site import REPOSITORY
 from richtfest_lab.nodes.pooled_site import richtfest, state
-from richtfest_lab.operations.cases import do, problems, refused, running, version
+from richtfest_lab.operations.cases import (
+    backup_and_newer_copy,
+    do,
+    fail_over,
+    held,
+    problems,
+    refused,
+    running,
+    version,
+)
 from richtfest_lab.operations.data import DISKS, which
 
 pytestmark = pytest.mark.long
@@ -69,10 +78,30 @@ def test_a_restore_that_failed_at_once_is_not_repeated_with_a_later_backup(model
     model.replaced(list(model.backups.values())[-1])
 
 
+def take_external_snapshot(node, *flags):
+    node.virsh("snapshot-create-as", "box", "outside", "--disk-only", "--diskspec", "vda,snapshot=external", *flags)
+
+
+def test_a_guest_with_overlays_is_neither_moved_nor_redefined_until_they_are_merged(model):
+    do(model, "start")
+    node = model.host
+    assert "error" in node.virsh("snapshot-create-as", "box", "outside", "--disk-only", check=False)
+    take_external_snapshot(node, "--no-metadata")
+    version(model, 8)
+    assert "instead of its image" in refused(node, f"richtfest guest move box {model.standby.name} --offline")
+    node.virsh("metadata", "box", "urn:richtfest:guest:1", "--config", "--key", "richtfest", "--set",
+               "<guest digest='0'/>")  # as after a change of the profile
+    assert "instead of its image" in refused(node, "richtfest apply --node")
+    for disk in re.findall(r"(\w+) +\S+\.outside", node.virsh("domblklist", "box")):
+        node.virsh("blockcommit", "box", disk, "--active", "--pivot")
+    node.run("sh", "-c", f"rm {POOL}/box*.outside")
+    do(model, "stop", "start", "backup", "replicate", "write", "restore")
+
+
 def test_a_former_host_powers_off_a_guest_with_an_external_snapshot(model):
     do(model, "start")
     former = model.host
-    former.virsh("snapshot-create-as", "box", "outside", "--disk-only")
+    take_external_snapshot(former)
     stale = version(model, 8)
     with model.site.cut_off(former):
         richtfest(model.standby, "guest failover box --source-is-off")
@@ -174,3 +203,21 @@ def test_the_copy_of_an_earlier_disk_does_not_pass_the_backup_of_a_later_one(mod
     (other,) = model.others
     other.path(f"{POOL}/box.before-2030.qcow2").touch()
     assert f"{POOL}/box.before-2030.qcow2" in richtfest(model.host, f"cluster remove {other.name}")
+
+
+def test_a_deleted_guest_that_apply_has_placed_again_returns_as_the_restore_advises(model):
+    backup_and_newer_copy(model)
+    richtfest(model.host, "guest delete box --with-its-disk")
+    richtfest(model.host, "apply --node")
+    assert "it has no disks here" in refused(model.host, "richtfest backup restore box")
+    richtfest(model.host, "guest delete box --with-its-disk")
+    fail_over(model, model.standby)
+
+
+def test_a_reboot_does_not_end_an_export(model):
+    model.host.path("/srv/export").mkdir(exist_ok=True)
+    job, pid = held(model, "export", "richtfest guest export box /srv/export",
+                    model.host.path("/run/richtfest/guest/box.export.lock"))
+    assert "box is being exported" in refused(model.host, "richtfest reboot")
+    model.host.run("kill", "-CONT", pid)
+    assert job.finish() == 0

@@ -118,9 +118,9 @@ const struct rf_subcommand rf_cmd_reboot = {
     .summary = "reboot the node when that is safe, after moving its HA guests away",
     .options = known,
     .help =
-        "Refuses while an array is degraded, a backup runs or an update is unfinished. A cluster member also waits\n"
-        "its turn, and needs all HA guests protected and the others to keep quorum. Its HA guests move live, or\n"
-        "restart if the other node's CPU differs. All other guests restart with the node.\n"
+        "Refuses while an array is degraded, a backup or export runs, or an update is unfinished. A cluster member\n"
+        "also waits its turn, and needs all HA guests protected and the others to keep quorum. Its HA guests move\n"
+        "live, or restart if the other node's CPU differs. All other guests restart with the node.\n"
         "Exit status 2: the reboot has to wait; --force overrides this. Exit status 3: a guest could not move.\n",
     .run = run_reboot,
 };
