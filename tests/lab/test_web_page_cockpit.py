@@ -71,10 +71,10 @@ def check_snapshot_on_the_machines_page(node, page):
     if page.wait(lambda: page.button("Ignore") or page.button("Create snapshot"), "the guest").text == "Ignore":
         page.click("Ignore")  # the notice about missing hardware virtualization
     page.click("Create snapshot")
-    page.element("#snapshot-create-dialog-name").send_keys("-cockpit")
+    page.element("#snapshot-create-dialog-name").send_keys("\ue009a\ue000noon")  # Ctrl+A: libvirt refuses a colon
     page.click("Create")
-    page.wait(lambda: "-cockpit" in page.text("#vm-box-snapshots"), "the snapshot")
-    assert "-cockpit" in node.virsh("snapshot-list", "--name", "--internal", "box")
+    page.wait(lambda: "noon" in page.text("#vm-box-snapshots"), "the snapshot")
+    assert "noon" in node.virsh("snapshot-list", "--name", "--internal", "box")
     node.run("richtfest", "backup", "run", "box")
     page.driver.get(f"{URL}richtfest")
     page.enter()
