@@ -44,6 +44,16 @@ static char *unused_stem(const char *directory, const char *name)
     }
 }
 
+/* The export of a guest that is not provisioned has no lineage. */
+static bool is_replaceable(const struct rf_node_guest *guest, const char *boot_disk)
+{
+    const struct rf_lineage exported = rf_lineage_of_export(guest, boot_disk), own = rf_lineage_of(guest);
+    rf_autofree char *definition = rf_path_beside(boot_disk, "xml");
+    if (!*exported.id)
+        return !rf_exists(boot_disk) || (!rf_guest_settled(guest) && rf_exists(definition));
+    return strcmp(exported.id, own.id) == 0 && exported.fork.epoch == own.fork.epoch;
+}
+
 /* The lineage goes last, so that a repeated export still finds the rest. */
 int rf_kept_export(const rf_node_model *model, const char *name, const char *directory, rf_error **err)
 {
@@ -51,9 +61,7 @@ int rf_kept_export(const rf_node_model *model, const char *name, const char *dir
     const struct rf_guest asked = {.name = (char *)name}; /* it may have left the profile */
     const struct rf_node_guest guest = {.node = model, .asked = &asked};
     rf_autofree char *boot_disk = rf_format("%s/%s.qcow2", directory, name), *stem = unused_stem(directory, name);
-    const struct rf_lineage exported = rf_lineage_of_export(&guest, boot_disk);
-    const struct rf_lineage own = rf_lineage_of(&guest);
-    if (!*exported.id || (strcmp(exported.id, own.id) == 0 && exported.fork.epoch >= own.fork.epoch))
+    if (is_replaceable(&guest, boot_disk))
         return 0;
     for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
         rf_autofree char *infix = rf_disk_infix(i), *suffix = rf_format("%s.qcow2", infix);
@@ -63,7 +71,7 @@ int rf_kept_export(const rf_node_model *model, const char *name, const char *dir
     for (size_t i = 0; i < RF_COUNT(others); i++)
         if (rename_part(directory, name, stem, others[i], err) < 0)
             return -1;
-    fprintf(stderr, "richtfest: warning: the last export was of an earlier disk of %s, and is kept as %s.*\n", name,
+    fprintf(stderr, "richtfest: warning: the last export may be of another disk of %s, and is kept as %s.*\n", name,
             stem);
     return 0;
 }
