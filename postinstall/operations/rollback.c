@@ -296,6 +296,8 @@ int rf_guest_rollback_undoable(const rf_node_model *model, const char *name, con
         rf_operation_new(RF_OP_ROLLBACK, json_pack("{s:s,s:s*}", "snapshot", chosen, "undo", undo));
     if (roll_back(model, name, chosen, request->patience, record, ret_snapshot, &advice, err) < 0)
         return undo ? rf_wrap(err, "the rollback failed, and the state before it is in snapshot %s", undo) : -1;
+    if (saved && strcmp(saved, undo) != 0)
+        rf_append(&advice, "what was written after the interruption is in snapshot %s\n", saved);
     *ret_words =
         undo ? rf_format("the snapshot is %s old; to undo the rollback, run 'richtfest guest rollback %s %s'\n%s", age,
                          name, undo, advice)
