@@ -220,7 +220,7 @@ static json_t *all_absent(const struct offsite *self)
             continue;
         struct rf_series series = {model->profile, "guest", rf_json_string(snapshot, "guest"),
                                    rf_lineage_named(lineage)};
-        series.lineage.fork.epoch = rf_series_latest_epoch(&series, self->backup->snapshots, snapshot);
+        series.lineage.fork = rf_series_latest_fork(&series, self->backup->snapshots, snapshot);
         rf_autojson json_t *more = select_absent(self, &series, NULL);
         json_array_extend(absent, more);
         json_object_set_new(lineages, lineage, json_true());

@@ -381,7 +381,8 @@ static time_t parse_timestamp(const char *text)
 
 static json_t *describe(const json_t *snapshot)
 {
-    static const char *const keys[] = {"guest", "node", "address", "lineage", "by", "cluster", "epoch"};
+    static const char *const keys[] = {"guest", "node", "address", "lineage", "by", "cluster", "epoch", "term"};
+    static const char *const numbers[] = {"epoch", "term"};
     const json_t *tags = json_object_get(snapshot, "tags");
     json_t *entry = json_pack("{s:s,s:I,s:I}", "id", rf_json_string(snapshot, "id"), "time",
                               (json_int_t)parse_timestamp(rf_json_string(snapshot, "time")), "size",
@@ -393,8 +394,9 @@ static json_t *describe(const json_t *snapshot)
             if (strncmp(tag, keys[k], strlen(keys[k])) == 0 && tag[strlen(keys[k])] == '=')
                 json_object_set_new(entry, keys[k], json_string(tag + strlen(keys[k]) + 1));
     }
-    if (rf_json_string(entry, "epoch"))
-        json_object_set_new(entry, "epoch", json_integer(strtoll(rf_json_string(entry, "epoch"), NULL, 10)));
+    for (size_t i = 0; i < RF_COUNT(numbers); i++)
+        if (rf_json_string(entry, numbers[i]))
+            json_object_set_new(entry, numbers[i], json_integer(strtoll(rf_json_string(entry, numbers[i]), NULL, 10)));
     return entry;
 }
 

@@ -49,7 +49,8 @@ int rf_restic_explain(const rf_restic *restic, const struct rf_child *child, rf_
 bool rf_restic_unlock(const rf_restic *restic);
 
 /* Our snapshots, oldest first, as an array of {"id", "time" (Unix), "guest" or "node", "address", "lineage", "by" (the
- * node that wrote it), "cluster", "epoch", "original" (its id before restic rewrote it), "size"} that the caller owns.
+ * node that wrote it), "cluster", "epoch", "term", "original" (its id before restic rewrote it), "size"} that the
+ * caller owns.
  * Gives up soon on an unreachable server. With `create`, a missing repository is initialized. */
 json_t *rf_restic_snapshots(const rf_restic *restic, bool create, rf_error **err);
 

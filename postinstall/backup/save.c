@@ -186,9 +186,9 @@ static int upload_guest(struct run *run, const struct rf_backup_source *source, 
         return -1;
     rf_autofree char *files = rf_format("%s/files", stage), *disk = rf_format("%s/disk", stage);
     rf_autofree char *manifest = rf_format("%s/" RF_MANIFEST_NAME, stage);
-    rf_autofree char *tags =
-        rf_format(RF_RESTIC_TAG ",guest=%s,address=%s,lineage=%s,by=%s,epoch=%lld", name, run->guest->address,
-                  run->lineage.id, profile->node.id, (long long)run->lineage.fork.epoch);
+    rf_autofree char *tags = rf_format(RF_RESTIC_TAG ",guest=%s,address=%s,lineage=%s,by=%s,epoch=%lld,term=%lld", name,
+                                       run->guest->address, run->lineage.id, profile->node.id,
+                                       (long long)run->lineage.fork.epoch, (long long)run->lineage.fork.term);
     if (profile->cluster.id)
         rf_append(&tags, ",cluster=%s", profile->cluster.id);
     struct upload upload = {.stage = stage,
@@ -287,6 +287,7 @@ static void describe_history(struct run *run)
     const time_t unfrozen = rf_job_unfrozen_since(json_object_get(record, "success"));
     json_object_set_new(run->details, "lineage", json_string(run->lineage.id));
     json_object_set_new(run->details, "epoch", json_integer(run->lineage.fork.epoch));
+    json_object_set_new(run->details, "term", json_integer(run->lineage.fork.term));
     if (unfrozen)
         json_object_set_new(run->details, "unfrozen_since", json_integer(unfrozen));
 }

@@ -66,28 +66,41 @@ bool rf_series_abandoned(const struct rf_series *series, const json_t *snapshots
 {
     const struct rf_version version = rf_version_of(snapshot);
     const bool owned = rf_series_owns(series, snapshot);
-    if (owned && version.epoch == series->lineage.fork.epoch)
+    if (owned && version.term == series->lineage.fork.term)
         return false;
-    bool abandoned = owned && rf_version_abandoned(version, series->lineage.fork.epoch);
-    for (size_t i = 0; owned && i < RF_EPOCHS_KEPT; i++)
+    bool abandoned = owned && rf_version_abandoned(version, series->lineage.fork.term);
+    for (size_t i = 0; owned && i < RF_TERMS_KEPT; i++)
         abandoned |= rf_version_abandoned(version, series->lineage.earlier[i]);
     for (size_t i = 0; !abandoned && i < json_array_size(snapshots); i++) {
         const json_t *other = json_array_get(snapshots, i);
-        abandoned = rf_version_abandoned(version, rf_version_of(other).epoch) &&
-                    same_lineage(series, other, snapshot) && !rf_series_foreign(series, other);
+        abandoned = rf_version_abandoned(version, rf_version_of(other).term) && same_lineage(series, other, snapshot) &&
+                    !rf_series_foreign(series, other);
     }
     return abandoned;
 }
 
-time_t rf_series_latest_epoch(const struct rf_series *series, const json_t *snapshots, const json_t *snapshot)
+struct rf_fork rf_series_latest_fork(const struct rf_series *series, const json_t *snapshots, const json_t *snapshot)
 {
-    time_t latest = series->lineage.fork.epoch;
+    struct rf_fork latest = series->lineage.fork;
     for (size_t i = 0; i < json_array_size(snapshots); i++) {
         const json_t *other = json_array_get(snapshots, i);
-        if (rf_version_of(other).epoch > latest && same_lineage(series, other, snapshot))
-            latest = rf_version_of(other).epoch;
+        if (rf_fork_later(rf_fork_of(other), latest) && same_lineage(series, other, snapshot))
+            latest = rf_fork_of(other);
     }
+    latest.from = series->lineage.fork.from;
     return latest;
+}
+
+const char *rf_series_successor(const struct rf_series *series, const json_t *snapshots)
+{
+    for (size_t i = json_array_size(snapshots); i-- > 0;) {
+        const json_t *other = json_array_get(snapshots, i);
+        const char *writer = rf_json_string(other, "by");
+        if (writer && rf_series_owns(series, other) && rf_version_of(other).term > series->lineage.fork.term &&
+            strcmp(writer, series->profile->node.id) != 0 && rf_profile_cluster_node(series->profile, writer))
+            return writer;
+    }
+    return NULL;
 }
 
 bool rf_snapshot_future(const json_t *snapshot)
@@ -252,7 +265,7 @@ json_t *rf_series_managed(const struct rf_series *series, const json_t *snapshot
     for (size_t i = 0; i < json_array_size(snapshots); i++) {
         json_t *snapshot = json_array_get(snapshots, i);
         if (rf_series_owns(series, snapshot) && !rf_series_foreign(series, snapshot) && !rf_snapshot_future(snapshot) &&
-            rf_version_of(snapshot).epoch <= series->lineage.fork.epoch)
+            rf_version_of(snapshot).term <= series->lineage.fork.term)
             json_array_append(managed, snapshot);
     }
     return managed;
@@ -285,8 +298,9 @@ static bool keeps(struct rule *rule, time_t when, bool oldest)
 
 /* One side of a fork, among the backups of a lineage. */
 struct history {
-    time_t epoch;
-    time_t end;   /* the next epoch; 0 for the present history */
+    struct rf_fork fork;
+    time_t end;   /* the next epoch of its term, or else the next term; 0 for the present history */
+    time_t taken; /* the next term, or 0 */
     bool seen[2]; /* a backup from before its end, and an abandoned one */
 };
 
@@ -300,23 +314,25 @@ static void histories_clear(struct histories *all)
     free(all->items);
 }
 
-static time_t epoch_of(const json_t *snapshot)
+static time_t earliest(time_t known, time_t other)
 {
-    return rf_json_integer(snapshot, "epoch", 0);
+    return known ? MIN(known, other) : other;
 }
 
 static struct history *history_of(struct histories *all, const json_t *managed, const json_t *snapshot)
 {
-    const time_t epoch = epoch_of(snapshot);
+    const struct rf_fork fork = rf_fork_of(snapshot);
     for (size_t i = 0; i < all->count; i++)
-        if (all->items[i].epoch == epoch)
+        if (all->items[i].fork.epoch == fork.epoch && all->items[i].fork.term == fork.term)
             return &all->items[i];
     struct history *history = rf_array_add(&all->items, &all->count, sizeof(*history));
-    *history = (struct history){.epoch = epoch};
+    *history = (struct history){.fork = fork};
     for (size_t i = 0; i < json_array_size(managed); i++) {
-        const time_t other = epoch_of(json_array_get(managed, i));
-        if (other > epoch && (!history->end || other < history->end))
-            history->end = other;
+        const struct rf_fork other = rf_fork_of(json_array_get(managed, i));
+        if (other.term > fork.term)
+            history->taken = earliest(history->taken, other.term);
+        if (rf_fork_later(other, fork))
+            history->end = earliest(history->end, other.term > fork.term ? other.term : other.epoch);
     }
     return history;
 }
@@ -325,7 +341,7 @@ static struct history *history_of(struct histories *all, const json_t *managed, 
  * one after it. Call it newest first. */
 static bool ends_history(struct history *history, const json_t *snapshot, time_t latest)
 {
-    bool *seen = &history->seen[rf_version_abandoned(rf_version_of(snapshot), history->end)];
+    bool *seen = &history->seen[rf_version_abandoned(rf_version_of(snapshot), history->taken)];
     const bool last = !*seen;
     *seen = true;
     return last && (!history->end || latest - MAX(history->end, time_of(snapshot)) < FORK_KEPT_SECONDS);
@@ -350,7 +366,7 @@ json_t *rf_series_expired(const rf_profile *profile, const json_t *managed)
         struct history *history = history_of(&histories, managed, sorted[i]);
         bool kept =
             ends_history(history, sorted[i], time_of(sorted[0])) || time_of(sorted[i]) > time_of(sorted[0]) - DAY;
-        for (size_t r = 0; !rf_version_abandoned(rf_version_of(sorted[i]), history->end) && r < RF_COUNT(rules); r++)
+        for (size_t r = 0; !rf_version_abandoned(rf_version_of(sorted[i]), history->taken) && r < RF_COUNT(rules); r++)
             kept |= keeps(&rules[r], time_of(sorted[i]), i == count - 1);
         if (!kept)
             json_array_append(expired, sorted[i]);

@@ -26,8 +26,11 @@ bool rf_series_foreign(const struct rf_series *series, const json_t *snapshot);
 /* Whether a former host wrote it after the guest had been taken from it (see postinstall/model/newest.h). */
 bool rf_series_abandoned(const struct rf_series *series, const json_t *snapshots, const json_t *snapshot);
 
-/* The latest epoch that the disk, or any backup of the snapshot's lineage, has. */
-time_t rf_series_latest_epoch(const struct rf_series *series, const json_t *snapshots, const json_t *snapshot);
+/* The latest fork that the disk, or any backup of the snapshot's lineage, has. Its `from` is that of the disk. */
+struct rf_fork rf_series_latest_fork(const struct rf_series *series, const json_t *snapshots, const json_t *snapshot);
+
+/* The member that has backed the series' disk up in a later term than this node's, or NULL; borrowed. */
+const char *rf_series_successor(const struct rf_series *series, const json_t *snapshots);
 
 /* Whether its date is more than an hour ahead of the clock. */
 bool rf_snapshot_future(const json_t *snapshot);
@@ -58,7 +61,7 @@ int rf_series_refuse_older(const struct rf_series *series, const json_t *snapsho
  * change. The caller frees it. */
 char *rf_series_cutoff_text(time_t before);
 
-/* The snapshots to which this node applies `backup.keep`: owned, not foreign, not future and of no later epoch than
+/* The snapshots to which this node applies `backup.keep`: owned, not foreign, not future and of no later term than
  * the disk. The caller owns the array. */
 json_t *rf_series_managed(const struct rf_series *series, const json_t *snapshots);
 

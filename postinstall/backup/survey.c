@@ -125,8 +125,8 @@ static void read_successes(struct survey *survey)
 
 static json_t *brief(const char *id, const json_t *dated)
 {
-    return json_pack("{s:s,s:I,s:O*}", "id", id, "time", rf_json_integer(dated, "time", 0), "epoch",
-                     json_object_get(dated, "epoch"));
+    return json_pack("{s:s,s:I,s:O*,s:O*}", "id", id, "time", rf_json_integer(dated, "time", 0), "epoch",
+                     json_object_get(dated, "epoch"), "term", json_object_get(dated, "term"));
 }
 
 /* The snapshots of the last survey and the last success that the repository lacks. */

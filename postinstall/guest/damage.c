@@ -91,7 +91,7 @@ static int start_over(const rf_node_model *model, rf_runner *runner, const char 
     for (size_t i = 0; i < disks->count; i++)
         if (rf_bitmaps_remove_all(runner, model->libvirt, name, disks->items[i].image, err) < 0)
             return -1;
-    if (rf_lineage_advance(guest, rf_fork_after(rf_lineage_of(guest).fork.epoch, 0, time(NULL)), err) < 0)
+    if (rf_lineage_advance(guest, rf_fork_in_place(rf_lineage_of(guest).fork, 0, time(NULL)), err) < 0)
         return -1;
     return rf_disk_loss_forget(model, name, err);
 }

@@ -205,7 +205,7 @@ static int unsettle(const struct rf_node_guest *guest, rf_error **err)
     rf_uuid_random(born);
     if (rf_handed_over_remove(guest->node->root, guest->asked->name, err) < 0 || rf_remove_tree(state, err) < 0 ||
         rf_make_dirs(all, 0700, err) < 0 || rf_make_dirs(state, 0700, err) < 0 ||
-        rf_lineage_begin(guest, NULL, err) < 0)
+        rf_lineage_begin(guest, NULL, NULL, err) < 0)
         return -1;
     return rf_write_file(mark, born, strlen(born), 0600, err);
 }

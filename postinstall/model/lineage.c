@@ -28,12 +28,19 @@ struct rf_lineage rf_lineage_named(const char *id)
 
 json_t *rf_fork_json(struct rf_fork fork)
 {
-    return json_pack("{s:I,s:I}", "epoch", (json_int_t)fork.epoch, "from", (json_int_t)fork.from);
+    return json_pack("{s:I,s:I,s:I}", "epoch", (json_int_t)fork.epoch, "from", (json_int_t)fork.from, "term",
+                     (json_int_t)fork.term);
 }
 
 struct rf_fork rf_fork_of(const json_t *object)
 {
-    return (struct rf_fork){rf_json_integer(object, "epoch", 0), rf_json_integer(object, "from", 0)};
+    const time_t epoch = rf_json_integer(object, "epoch", 0);
+    return (struct rf_fork){epoch, rf_json_integer(object, "from", 0), rf_json_integer(object, "term", epoch)};
+}
+
+bool rf_fork_later(struct rf_fork one, struct rf_fork other)
+{
+    return one.term != other.term ? one.term > other.term : one.epoch > other.epoch;
 }
 
 static bool load(const char *path, const char *name, struct rf_lineage *lineage)
@@ -44,7 +51,7 @@ static bool load(const char *path, const char *name, struct rf_lineage *lineage)
         return false;
     lineage->inherits = json_is_true(json_object_get(record, "inherits"));
     lineage->fork = rf_fork_of(record);
-    for (size_t i = 0; i < RF_EPOCHS_KEPT; i++)
+    for (size_t i = 0; i < RF_TERMS_KEPT; i++)
         lineage->earlier[i] = json_integer_value(json_array_get(json_object_get(record, "earlier"), i));
     return true;
 }
@@ -57,7 +64,7 @@ int rf_lineage_save(const struct rf_lineage *lineage, const char *name, const ch
         json_object_update_new(record, rf_fork_json(lineage->fork));
     if (lineage->earlier[0])
         json_object_set_new(record, "earlier", json_array());
-    for (size_t i = 0; i < RF_EPOCHS_KEPT && lineage->earlier[i]; i++)
+    for (size_t i = 0; i < RF_TERMS_KEPT && lineage->earlier[i]; i++)
         json_array_append_new(json_object_get(record, "earlier"), json_integer(lineage->earlier[i]));
     rf_autofree char *text = rf_json_text(record);
     return rf_write_file(path, text, strlen(text), 0600, err);
@@ -94,21 +101,25 @@ struct rf_lineage rf_lineage_of_export(const struct rf_node_guest *guest, const 
     return lineage;
 }
 
-int rf_lineage_begin(const struct rf_node_guest *guest, const char *source, rf_error **err)
+int rf_lineage_begin(const struct rf_node_guest *guest, const char *source, const struct rf_lineage *former,
+                     rf_error **err)
 {
     rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE);
-    const struct rf_lineage former = rf_lineage_of(guest);
     struct rf_lineage lineage = rf_lineage_of_export(guest, source);
     if (!*lineage.id)
         rf_uuid_random(lineage.id);
-    return rf_lineage_save(&lineage, guest->asked->name, path, err) < 0 ? -1 : rf_lineage_continue(guest, &former, err);
+    /* A former host that is cut off must not get its successor's term from an export. */
+    if (former && strcmp(lineage.id, former->id) == 0 &&
+        (guest->node->cluster || rf_fork_later(former->fork, lineage.fork)))
+        lineage = *former;
+    return rf_lineage_save(&lineage, guest->asked->name, path, err);
 }
 
 int rf_lineage_continue(const struct rf_node_guest *guest, const struct rf_lineage *former, rf_error **err)
 {
     rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE);
     const struct rf_lineage now = rf_lineage_of(guest);
-    if (strcmp(now.id, former->id) != 0 || now.fork.epoch >= former->fork.epoch)
+    if (strcmp(now.id, former->id) != 0 || !rf_fork_later(former->fork, now.fork))
         return 0;
     return rf_lineage_save(former, guest->asked->name, path, err);
 }
@@ -117,12 +128,14 @@ int rf_lineage_advance(const struct rf_node_guest *guest, struct rf_fork fork, r
 {
     rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE);
     struct rf_lineage lineage = rf_lineage_of(guest);
-    if (fork.epoch <= lineage.fork.epoch)
+    if (!rf_fork_later(fork, lineage.fork))
         return 0;
     if (rf_lineage_ensure(guest, &lineage, err) < 0)
         return -1;
-    memmove(lineage.earlier + 1, lineage.earlier, sizeof(lineage.earlier) - sizeof(*lineage.earlier));
-    lineage.earlier[0] = lineage.fork.epoch;
+    if (fork.term != lineage.fork.term) {
+        memmove(lineage.earlier + 1, lineage.earlier, sizeof(lineage.earlier) - sizeof(*lineage.earlier));
+        lineage.earlier[0] = lineage.fork.term;
+    }
     lineage.fork = fork;
     return rf_lineage_save(&lineage, guest->asked->name, path, err);
 }

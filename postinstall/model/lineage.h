@@ -13,27 +13,31 @@
 
 #define RF_LINEAGE_FILE "lineage.json" /* in a guest's state, and so in the cluster's bundle and in its backups */
 
-enum { RF_EPOCHS_KEPT = 16 };
+enum { RF_TERMS_KEPT = 16 };
 
 /* Where the disk's present history begins; see postinstall/model/newest.h. All zero: the lineage has never forked. */
 struct rf_fork {
     time_t epoch;
     time_t from; /* the time of the data that it began with */
+    time_t term; /* the epoch in which the guest was last taken from another host */
 };
 
 struct rf_lineage {
     char id[RF_UUID_TEXT]; /* "": none yet */
     bool inherits;         /* the guest predates lineages, so the untagged backups of its name are its own */
     struct rf_fork fork;
-    time_t earlier[RF_EPOCHS_KEPT]; /* the epochs before it, latest first, of which a backup may not know; then 0 */
+    time_t earlier[RF_TERMS_KEPT]; /* the terms before it, latest first, of which a backup may not know; then 0 */
 };
 
 /* The lineage that a backup or a copy names, without a fork. It has no id if `id` is NULL or invalid. */
 struct rf_lineage rf_lineage_named(const char *id);
 
-/* A fork as the members "epoch" and "from" of an object, which the caller owns; and back. */
+/* A fork as the members "epoch", "from" and "term" of an object, which the caller owns; and back. */
 json_t *rf_fork_json(struct rf_fork fork);
 struct rf_fork rf_fork_of(const json_t *object);
+
+/* Whether `one` has the later term, or in the same term the later epoch. */
+bool rf_fork_later(struct rf_fork one, struct rf_fork other);
 
 /* The guest's lineage. A guest that is not provisioned and has none inherits nothing. Writes nothing. */
 struct rf_lineage rf_lineage_of(const struct rf_node_guest *guest);
@@ -45,8 +49,9 @@ int rf_lineage_ensure(const struct rf_node_guest *guest, struct rf_lineage *ret_
 struct rf_lineage rf_lineage_of_export(const struct rf_node_guest *guest, const char *source);
 
 /* Records the lineage of a new disk: that of the export `source` if it has one for this guest, else a new one.
- * `source` may be NULL. */
-int rf_lineage_begin(const struct rf_node_guest *guest, const char *source, rf_error **err);
+ * An export of the `former` lineage continues that record. Both may be NULL. */
+int rf_lineage_begin(const struct rf_node_guest *guest, const char *source, const struct rf_lineage *former,
+                     rf_error **err);
 
 /* Records `former` again if an older disk of the same lineage has brought an older record with it. */
 int rf_lineage_continue(const struct rf_node_guest *guest, const struct rf_lineage *former, rf_error **err);

@@ -2,9 +2,10 @@
 /*
  * Which of two versions of a guest's data is the newer. Backups, copies and disks are all compared here.
  *
- * A lineage forks when a guest gets a disk in place of one that was lost or out of reach: in a failover, or in the
- * restore or import of a lost guest. That moment is the new history's epoch. The former host may still run and write
- * backups, which are then later but not newer. All functions are pure.
+ * A lineage forks when a guest's disks are repaired, or replaced because they were lost, damaged or out of reach. That
+ * moment is the new history's epoch. If the guest is also taken from another host, as in a failover, the epoch begins
+ * a term. The former host may still run, write backups and even begin epochs; what it writes is then later but not
+ * newer, because its term is over. All functions are pure.
  */
 #pragma once
 
@@ -18,13 +19,14 @@
 struct rf_version {
     time_t time;  /* of its last write */
     time_t epoch; /* of its history; 0 before the first fork */
+    time_t term;
 };
 
-/* The version of a backup or of a copy's point, from its "time" and "epoch". */
+/* The version of a backup or of a copy's point, from its "time", "epoch" and "term". */
 struct rf_version rf_version_of(const json_t *described);
 
-/* Whether it was written after the history that began at `epoch` had replaced its own. */
-bool rf_version_abandoned(struct rf_version version, time_t epoch);
+/* Whether it was written after `term` had ended its own. */
+bool rf_version_abandoned(struct rf_version version, time_t term);
 
 /* Whether `one` has writes that `other` lacks, and that still count. */
 bool rf_version_newer(struct rf_version one, struct rf_version other);
@@ -32,5 +34,7 @@ bool rf_version_newer(struct rf_version one, struct rf_version other);
 /* Whether it has writes from before `fork` that the disk after it lacks. Such data is put aside, never overwritten. */
 bool rf_version_left_behind(struct rf_version version, struct rf_fork fork);
 
-/* The fork of a history that starts `now`, after the epoch `latest`, with the data of the time `from`. */
-struct rf_fork rf_fork_after(time_t latest, time_t from, time_t now);
+/* The fork of a history that starts `now`, after `latest`, with the data of the time `from`: in the same term, or in
+ * a new one. */
+struct rf_fork rf_fork_in_place(struct rf_fork latest, time_t from, time_t now);
+struct rf_fork rf_fork_taken_over(struct rf_fork latest, time_t from, time_t now);

@@ -226,7 +226,7 @@ int rf_failover_check(const struct rf_node_guest *guest, const json_t *point, co
         return rf_fail(err, RF_BAD_MACHINE,
                        "this node lacks the bridge %s of %s; add it to `network.bridges` and apply the profile",
                        guest->asked->bridge, guest->asked->name);
-    if (options->source_is_off || (!off && options->discard_newer))
+    if (off ? options->source_is_off : options->discard_newer)
         return 0;
     rf_autofree char *newer = rf_failover_newer_backup(guest, point, off != NULL);
     if (!off && !newer)
@@ -252,8 +252,10 @@ static int check_other_copies(const struct failover *failover, rf_runner *runner
     rf_autojson json_t *copies = rf_copies_locate(failover->guest, runner, failover->options->answers);
     json_object_foreach(copies, node, other)
     {
-        if (rf_ha_same(rf_json_string(other, "lineage"), lineage) && !json_object_get(other, "damaged") &&
-            rf_version_newer(rf_version_of(other), rf_version_of(failover->point)))
+        const struct rf_version theirs = rf_version_of(other), ours = rf_version_of(failover->point);
+        const bool same_disk = rf_ha_same(rf_json_string(other, "lineage"), lineage);
+        if (!json_object_get(other, "damaged") &&
+            (same_disk ? rf_version_newer(theirs, ours) : theirs.time > ours.time))
             return rf_fail(err, RF_BAD_MACHINE,
                            "%s has a newer copy of %s; run the command there, or add --" RF_DISCARD_NEWER, node,
                            failover->name);
@@ -380,7 +382,8 @@ static int define(void *job, struct rf_step_env *env, rf_error **err)
     const struct rf_node_guest *guest = failover->guest;
     rf_autofree char *record = rf_copy_record(failover->model, failover->name, RF_COPY_CURRENT);
     const struct rf_version copy = rf_version_of(failover->point);
-    const struct rf_fork fork = rf_fork_after(MAX(rf_lineage_of(guest).fork.epoch, copy.epoch), copy.time, time(NULL));
+    const struct rf_fork latest = {.epoch = MAX(rf_lineage_of(guest).fork.epoch, copy.epoch)};
+    const struct rf_fork fork = rf_fork_taken_over(latest, copy.time, time(NULL));
     if (rf_stale_put_aside(failover->model, env, failover->name, err) < 0 || rf_conflict_forget(guest, err) < 0 ||
         rf_partial_abandon(failover->model, failover->name, err) < 0 || rf_records_install(guest, record, err) < 0 ||
         rf_lineage_advance(guest, fork, err) < 0 || rf_guest_forget_changes(guest, err) < 0)

@@ -64,10 +64,11 @@ static int mark_provisioned(const struct rf_node_guest *guest, const char *sourc
     rf_autofree char *state = rf_guest_state_path(guest, ""), *birth = rf_guest_state_path(guest, "born");
     rf_autofree char *settled = rf_guest_state_path(guest, "settled.json");
     rf_autofree char *text = rf_format("{\"uuid\": \"%s\", \"recipe\": \"%s\"}\n", guest->uuid, guest->recipe->name);
+    const struct rf_lineage former = rf_lineage_of(guest);
     rf_uuid_random(born);
     if (rf_remove_tree(state, err) < 0 || rf_make_dirs(state, 0700, err) < 0 || rf_guest_address_keep(guest, err) < 0 ||
         rf_write_file(birth, born, strlen(born), 0600, err) < 0 || rf_secret_mark_known(guest, err) < 0 ||
-        rf_lineage_begin(guest, source, err) < 0 || (source && rf_restored_mark(guest, NULL, err) < 0))
+        rf_lineage_begin(guest, source, &former, err) < 0 || (source && rf_restored_mark(guest, NULL, err) < 0))
         return -1;
     return rf_write_file(settled, text, strlen(text), 0600, err);
 }
@@ -210,9 +211,11 @@ static struct rf_fork fork_for(rf_runner *runner, const struct rf_node_guest *gu
 {
     const struct rf_lineage exported = rf_lineage_of_export(guest, source);
     const struct rf_fork own = rf_lineage_of(guest).fork, begun = rf_fork_of(former);
-    if (*exported.id && !rf_guest_has_disks_of(runner, guest, exported.id))
-        return rf_fork_after(MAX(MAX(own.epoch, begun.epoch), exported.fork.epoch), 0, time(NULL));
-    return own.epoch < begun.epoch ? begun : own;
+    struct rf_fork latest = rf_fork_later(begun, own) ? begun : own;
+    if (!*exported.id || rf_guest_has_disks_of(runner, guest, exported.id))
+        return latest;
+    latest.epoch = MAX(latest.epoch, exported.fork.epoch);
+    return rf_guest_next_fork(guest, exported.id, latest, 0);
 }
 
 static int make_way(rf_runner *runner, const struct rf_node_guest *guest, const json_t *firmware, char **ret_kept,

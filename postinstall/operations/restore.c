@@ -106,20 +106,22 @@ static time_t covered_until(const struct rf_node_guest *guest, const json_t *cho
     if (rf_node_require_images(guest->node, guest->asked->name, NULL) == 0)
         return 0;
     const time_t taken = rf_version_of(chosen).time;
-    return sent && rf_fork_of(sent).epoch < last.epoch ? MIN(taken, last.from) : taken;
+    return sent && rf_fork_later(last, rf_fork_of(sent)) ? MIN(taken, last.from) : taken;
 }
 
-/* The host of a lost guest may live on and write backups, and its copy may be newer. A node that is being rebuilt may
- * be a mere rehearsal. */
+/* A node that is being rebuilt may be a mere rehearsal, and so begins no epoch. */
 static struct rf_fork fork_for(const struct rf_backup *backup, const struct rf_node_guest *guest, const json_t *chosen,
                                const json_t *former)
 {
     const struct rf_series series = rf_series_of(backup->model, guest);
-    const time_t latest = MAX(rf_series_latest_epoch(&series, backup->snapshots, chosen), rf_fork_of(former).epoch);
-    if (!rf_operation_scheduled(former) &&
-        !rf_guest_has_disks_of(backup->env->runner, guest, rf_json_string(chosen, "lineage")))
-        return rf_fork_after(latest, covered_until(guest, chosen), time(NULL));
-    return (struct rf_fork){latest, series.lineage.fork.from};
+    const char *lineage = rf_json_string(chosen, "lineage");
+    const struct rf_fork begun = rf_fork_of(former);
+    struct rf_fork latest = rf_series_latest_fork(&series, backup->snapshots, chosen);
+    if (rf_fork_later(begun, latest))
+        latest = (struct rf_fork){begun.epoch, latest.from, begun.term};
+    if (rf_operation_scheduled(former) || rf_guest_has_disks_of(backup->env->runner, guest, lineage))
+        return latest;
+    return rf_guest_next_fork(guest, lineage, latest, covered_until(guest, chosen));
 }
 
 /* The former disks may have been deleted since the restore began, to free space. A new epoch then keeps their copy. */
@@ -128,10 +130,23 @@ static struct rf_fork final_fork(const struct rf_backup *backup, const struct rf
 {
     const json_t *chosen = rf_snapshot_find(backup->snapshots, rf_json_string(record, "snapshot"));
     const struct rf_fork begun = rf_fork_of(record);
-    if (begun.epoch > rf_lineage_of(guest).fork.epoch && begun.from <= rf_version_of(chosen).time)
+    if (rf_fork_later(begun, rf_lineage_of(guest).fork) && begun.from <= rf_version_of(chosen).time)
         return begun;
     const struct rf_fork now = fork_for(backup, guest, chosen, record);
-    return now.epoch > begun.epoch ? now : begun;
+    return rf_fork_later(now, begun) ? now : begun;
+}
+
+/* A former host that is still cut off would go on in its successor's term, and its backups would count. */
+static int refuse_former_host(const struct rf_backup *backup, const struct rf_node_guest *guest, rf_error **err)
+{
+    const struct rf_series series = rf_series_of(backup->model, guest);
+    const char *successor = rf_series_successor(&series, backup->snapshots);
+    if (!successor || rf_guest_placement(guest) == RF_GUEST_LOST)
+        return 0;
+    return rf_fail(err, RF_BAD_MACHINE,
+                   "%s has failed over to %s, which has backed it up since; reconnect this node and run 'richtfest "
+                   "cluster sync', or remove %s if it is lost",
+                   series.name, successor, successor);
 }
 
 static bool resumes(const json_t *record, const char *snapshot)
@@ -145,7 +160,7 @@ static json_t *draft(struct rf_backup *backup, const struct rf_node_guest *guest
 {
     const json_t *chosen = choose(backup, guest, request->at, former, err);
     const char *snapshot = rf_json_string(chosen, "id");
-    if (!chosen)
+    if (!chosen || refuse_former_host(backup, guest, err) < 0)
         return NULL;
     if (rf_operation_of(former) == RF_OP_RESTORE && resumes(former, snapshot) && json_object_get(former, "epoch"))
         return json_incref(former);

@@ -28,6 +28,15 @@ bool rf_guest_has_disks_of(rf_runner *runner, const struct rf_node_guest *guest,
     return rf_node_require_images(guest->node, name, NULL) == 0 && !rf_disk_loss_noted(guest->node, name);
 }
 
+struct rf_fork rf_guest_next_fork(const struct rf_node_guest *guest, const char *lineage, struct rf_fork latest,
+                                  time_t from)
+{
+    const struct rf_lineage recorded = rf_lineage_of(guest);
+    const bool was_here =
+        *recorded.id && (!lineage || strcmp(lineage, recorded.id) == 0) && rf_guest_placement(guest) != RF_GUEST_LOST;
+    return (was_here ? rf_fork_in_place : rf_fork_taken_over)(latest, from, time(NULL));
+}
+
 static char *unfinished_live_restore(const struct rf_node_guest *guest)
 {
     rf_autofree char *snapshot = rf_restoring_snapshot(guest->node, guest->asked->name);

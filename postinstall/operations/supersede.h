@@ -22,3 +22,8 @@ int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *
 /* Whether all of the guest's disks are on this node and, unless `lineage` is NULL, of that lineage. Only then do they
  * have everything that a copy or backup of it has. Those of a replicated guest must also be intact. */
 bool rf_guest_has_disks_of(rf_runner *runner, const struct rf_node_guest *guest, const char *lineage);
+
+/* The fork after `latest` for disks of `lineage`, with the data of the time `from`, in place of lost, damaged or other
+ * ones. It begins a term unless that lineage was on this node, because a host that it was on may live on. */
+struct rf_fork rf_guest_next_fork(const struct rf_node_guest *guest, const char *lineage, struct rf_fork latest,
+                                  time_t from);

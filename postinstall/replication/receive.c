@@ -7,6 +7,7 @@
 #include "postinstall/backup/context.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/libvirt/pool.h"
+#include "postinstall/model/newest.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/history.h"
@@ -71,13 +72,14 @@ static int usable_point(const struct rf_node_guest *guest, const json_t *request
     if (!point && rf_error_code(why) != RF_BAD_MACHINE)
         return rf_fail(err, RF_BAD_MACHINE, "%s; 'richtfest guest replicate %s --replace-copy' overwrites it", text,
                        name);
+    rf_autofree char *date = rf_date_text(rf_version_of(point).time);
     if (point && !rf_ha_same(rf_json_string(point, "lineage"), lineage))
         return rf_fail(
             err, RF_BAD_MACHINE,
-            "the copy is of an earlier disk of %s and is kept; to return to it, delete the new guest and run "
+            "the copy from %s is of another disk of %s and is kept; to return to it, delete the new guest and run "
             "'richtfest guest failover %s' on %s; to overwrite it, run 'richtfest guest replicate %s "
             "--replace-copy'",
-            name, name, guest->node->profile->node.id, name);
+            date, name, name, guest->node->profile->node.id, name);
     *ret_point = RF_STEAL(point);
     return 0;
 }
@@ -123,6 +125,8 @@ static int read_begin(struct receiver *receiver, rf_error **err)
                   receiver->guest->host, "time", (json_int_t)time(NULL), "disks", json_object_get(begin, "disks"));
     if (json_is_integer(json_object_get(begin, "epoch")))
         json_object_set(receiver->point, "epoch", json_object_get(begin, "epoch"));
+    if (json_is_integer(json_object_get(begin, "term")))
+        json_object_set(receiver->point, "term", json_object_get(begin, "term"));
     return 0;
 }
 

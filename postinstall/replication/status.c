@@ -128,7 +128,7 @@ static void add_guest(const struct rf_node_guest *guest, time_t now, json_t *gue
     const struct rf_lineage lineage = rf_lineage_of(guest);
     if (point && *lineage.id && !rf_ha_same(rf_json_string(point, "lineage"), lineage.id))
         add_problem(problems, FAILS, name, "/lineage",
-                    "%s was created again, and this node keeps the copy of its earlier disk; see "
+                    "%s has another disk now, and this node keeps the copy of its former one; see "
                     "docs/how-to/replication.md to return to that copy or to overwrite it",
                     name);
     /* The heir of a lost guest has sent nothing, so only the standby knows the copy. */

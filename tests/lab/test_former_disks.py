@@ -117,6 +117,9 @@ def test_a_former_host_powers_off_a_guest_with_an_external_snapshot(model):
 
 
 def test_a_former_host_retires_a_guest_that_was_deleted_after_the_failover(model):
+    if model.host.name != "n1":  # where the profile places a deleted guest
+        richtfest(model.host, "guest move box n1 --offline")
+        model.reset()
     do(model, "backup", "start")
     former, standby, saved = model.host, model.standby, model.disks
     with model.site.cut_off(former):
@@ -184,6 +187,24 @@ def test_a_failover_and_an_export_respect_data_that_exists_only_elsewhere(model)
     which(model.host, kept, newest)
 
 
+def test_a_deleted_guest_that_apply_has_placed_again_returns_as_the_restore_advises(model):
+    backup_and_newer_copy(model)
+    richtfest(model.host, "guest delete box --with-its-disk")
+    richtfest(model.host, "apply --node")
+    assert "it has no disks here" in refused(model.host, "richtfest backup restore box")
+    richtfest(model.host, "guest delete box --with-its-disk")
+    fail_over(model, model.standby)
+
+
+def test_a_reboot_does_not_end_an_export(model):
+    model.host.path("/srv/export").mkdir(exist_ok=True)
+    job, pid = held(model, "export", "richtfest guest export box /srv/export",
+                    model.host.path("/run/richtfest/guest/box.export.lock"))
+    assert "box is being exported" in refused(model.host, "richtfest reboot")
+    model.host.run("kill", "-CONT", pid)
+    assert job.finish() == 0
+
+
 def test_the_copy_of_an_earlier_disk_does_not_pass_the_backup_of_a_later_one(model):
     """The last test, because it leaves one node."""
     time.sleep(1)  # backups and copies are dated in whole seconds
@@ -203,21 +224,3 @@ def test_the_copy_of_an_earlier_disk_does_not_pass_the_backup_of_a_later_one(mod
     (other,) = model.others
     other.path(f"{POOL}/box.before-2030.qcow2").touch()
     assert f"{POOL}/box.before-2030.qcow2" in richtfest(model.host, f"cluster remove {other.name}")
-
-
-def test_a_deleted_guest_that_apply_has_placed_again_returns_as_the_restore_advises(model):
-    backup_and_newer_copy(model)
-    richtfest(model.host, "guest delete box --with-its-disk")
-    richtfest(model.host, "apply --node")
-    assert "it has no disks here" in refused(model.host, "richtfest backup restore box")
-    richtfest(model.host, "guest delete box --with-its-disk")
-    fail_over(model, model.standby)
-
-
-def test_a_reboot_does_not_end_an_export(model):
-    model.host.path("/srv/export").mkdir(exist_ok=True)
-    job, pid = held(model, "export", "richtfest guest export box /srv/export",
-                    model.host.path("/run/richtfest/guest/box.export.lock"))
-    assert "box is being exported" in refused(model.host, "richtfest reboot")
-    model.host.run("kill", "-CONT", pid)
-    assert job.finish() == 0

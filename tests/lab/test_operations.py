@@ -395,7 +395,8 @@ def test_a_host_that_dies_while_it_moves_the_guest_to_a_third_node_can_be_failed
 @pytest.mark.long
 def test_a_lost_guest_is_not_failed_over_past_a_newer_backup(model):
     def while_lost():
-        assert "--discard-newer" in refused(model.standby, "richtfest guest failover box")
+        for flag in ("", "--source-is-off"):
+            assert "--discard-newer" in refused(model.standby, f"richtfest guest failover box {flag}")
 
     time.sleep(1)
     version(model, 1)
@@ -413,7 +414,8 @@ def test_a_repeated_rollback_names_the_state_before_the_first(model):
     model.host.path(f"{STATE}/operations/box.json").write_text(json.dumps(record))
     kill_restore(model)
     assert "the rollback of box has not finished" in richtfest(model.host, "guest abandon box")
-    assert f"rollback box {undo}'" in richtfest(model.host, "guest rollback box")
+    output = richtfest(model.host, "guest rollback box")
+    assert f"rollback box {undo}'" in output and f"interruption is in snapshot {model.snapshot_names()[-1]}" in output
     richtfest(model.host, f"guest rollback box {undo}")
 
 

@@ -405,7 +405,7 @@ def test_a_recreated_guest_does_not_overwrite_the_copy(pair):
     source.path(f"{STATE}/guests/box/lineage.json").unlink()
     pair.create("box", data_disks=1)
     for _ in range(2):
-        refused(source, "the copy is of an earlier disk of box and is kept", "replicate", "box")
+        refused(source, "is of another disk of box and is kept", "replicate", "box")
     pair.sync()
     assert point(standby) == good
     assert problems(source) == {"replication/box"}

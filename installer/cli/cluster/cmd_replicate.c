@@ -29,7 +29,7 @@ struct options {
 
 static const struct rf_option replicate_known[] = {
     RF_OPTION_FLAG(struct options, compare, "compare", "read all data on both nodes, and send what differs"),
-    RF_OPTION_FLAG(struct options, replace, "replace-copy", "send all data, and overwrite the copy of an earlier disk"),
+    RF_OPTION_FLAG(struct options, replace, "replace-copy", "send all data, and overwrite the copy of another disk"),
     RF_OPTION_FLAG(struct options, scheduled, "if-due", "do nothing unless a transfer is due and can start at once"),
     JSON_OPTION,
     {0}};

@@ -123,7 +123,7 @@ static int check_newer(rf_runner *runner, const struct rf_node_guest *guest, con
     rf_autoevents rf_events *events = rf_events_new(NULL);
     const struct rf_lineage exported = rf_lineage_of_export(guest, source);
     const struct rf_supersession supersession = {
-        "the import", *exported.id ? exported.id : NULL, {0, RF_EPOCH_UNKNOWN}, discard_newer};
+        "the import", *exported.id ? exported.id : NULL, {0, RF_EPOCH_UNKNOWN, RF_EPOCH_UNKNOWN}, discard_newer};
     rf_events_add(events, rf_sink_console(STDERR_FILENO));
     return rf_guest_may_supersede(&(struct rf_step_env){.runner = runner, .events = events}, guest, &supersession, err);
 }

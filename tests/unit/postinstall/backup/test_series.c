@@ -162,7 +162,7 @@ static void what_a_former_host_writes_after_a_failover_is_not_the_newest(void **
     struct rf_series successor = legacy;
     rf_autojson json_t *snapshots = json_array();
     (void)state;
-    successor.lineage.fork.epoch = sunday + HOUR;
+    successor.lineage.fork = (struct rf_fork){.epoch = sunday + HOUR, .term = sunday + HOUR};
     add_in(snapshots, "before", sunday, 0);
     add_in(snapshots, "cut off", sunday + 2 * HOUR, 0);
     assert_string_equal(chosen(&successor, snapshots, NULL), "before");
@@ -174,6 +174,24 @@ static void what_a_former_host_writes_after_a_failover_is_not_the_newest(void **
     assert_null(rf_snapshot_find(of_former_host, "after"));
     add(snapshots, "by 0.2.0", sunday + 5 * HOUR, "real", "n2");
     assert_string_equal(chosen(&successor, snapshots, NULL), "by 0.2.0");
+}
+
+static void a_repair_on_the_former_host_costs_its_successor_no_backup(void **state)
+{
+    const rf_profile daily = {.backup.keep.daily = 7};
+    const time_t failover = sunday + HOUR, repair = sunday + 2 * HOUR;
+    rf_autojson json_t *snapshots = json_array();
+    (void)state;
+    add_in(snapshots, "repaired", repair + 1, repair);
+    tag(snapshots, "term", json_integer(0));
+    for (int day = 1; day <= 5; day++)
+        add_in(snapshots, day == 5 ? "last" : "real", sunday + day * DAY, failover);
+    add_in(snapshots, "still cut off", sunday + 5 * DAY + HOUR, repair);
+    tag(snapshots, "term", json_integer(0));
+    assert_string_equal(chosen(&diskless, snapshots, NULL), "last");
+    rf_autojson json_t *expired = rf_series_expired(&daily, snapshots);
+    assert_int_equal(json_array_size(expired), 1);
+    assert_non_null(rf_snapshot_find(expired, "repaired"));
 }
 
 static void the_last_backup_before_a_failover_stays_for_thirty_days(void **state)
@@ -197,6 +215,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_former_member_is_not_foreign),
         cmocka_unit_test(what_a_former_host_writes_after_a_failover_is_not_the_newest),
+        cmocka_unit_test(a_repair_on_the_former_host_costs_its_successor_no_backup),
         cmocka_unit_test(the_last_backup_before_a_failover_stays_for_thirty_days),
 
         cmocka_unit_test(at_selects_by_local_time_or_id),

@@ -117,7 +117,7 @@ static void a_bad_description_changes_nothing(void **state)
         {"{'base': '" SECOND "'}", "does not fit the copy"},
         {"{'base': 1}", "does not fit the copy"},
         {"{'replace': true}", "does not fit the copy"},
-        {"{'lineage': '" SECOND "'}", "is of an earlier disk of web and is kept"},
+        {"{'lineage': '" SECOND "'}", "is of another disk of web and is kept"},
         {"{'bytes': 9000000000000000000}", "free beyond the reserve"},
     };
     for (size_t i = 0; i < RF_COUNT(cases); i++) {

@@ -1,0 +1,104 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Nothing that an admin does on a former host, while it is cut off after a failover, outranks the guest's real host."""
+
+import json
+import shutil
+import time
+
+import pytest
+
+from conftest import LOGS
+from richtfest_lab.nodes.container_node import POOL
+from richtfest_lab.nodes.pooled_site import richtfest
+from richtfest_lab.operations.cases import change_standby, damage_repairably, do, refused, running, version
+from richtfest_lab.operations.data import DISKS, which
+
+pytestmark = pytest.mark.long
+
+
+@pytest.fixture(scope="module")
+def cluster(program):
+    yield from running(LOGS, program)
+
+
+@pytest.fixture
+def model(cluster):
+    cluster.reset()
+    yield cluster
+    cluster.check()
+
+
+def work_on(model, node, number, command):
+    """Returns what was written."""
+    time.sleep(1)  # backups are dated in whole seconds
+    model.host = node
+    written = version(model, number)
+    richtfest(node, command)
+    return written
+
+
+def assert_the_default_backup_holds(model, content):
+    model.sync()
+    model.sync()
+    model.disks = content
+    do(model, "write", "stop")
+    richtfest(model.host, "backup restore box")
+    model.replaced(content)
+
+
+def test_a_repair_does_not_make_the_successors_backups_abandoned(model):
+    former, standby = model.host, model.standby
+    with model.site.cut_off(former):
+        richtfest(standby, "guest failover box --source-is-off")
+        time.sleep(1)
+        damage_repairably(former.path(DISKS[0]))
+        refused(former, "richtfest backup run box")
+        former.run("qemu-img", "check", "-r", "all", DISKS[0])
+        richtfest(former, "backup run box")
+        real = work_on(model, standby, 3, "backup run box")
+        work_on(model, former, 4, "backup run box")
+    assert_the_default_backup_holds(model, real)
+    listed = json.loads(richtfest(model.host, "backup list box --json"))
+    assert [entry["by"] for entry in listed if entry.get("abandoned")] == [former.name] * 2
+
+
+def test_a_restore_is_refused_and_an_import_changes_no_term(model):
+    do(model, "backup")
+    former, standby, (backup,) = model.host, model.standby, model.backups
+    with model.site.cut_off(former):
+        richtfest(standby, "guest failover box --source-is-off")
+        real = work_on(model, standby, 3, "backup run box")
+        assert f"has failed over to {standby.name}" in refused(former, f"richtfest backup restore box --at {backup}")
+        standby.path("/srv/nas").mkdir()
+        richtfest(standby, "guest export box /srv/nas")
+        shutil.copytree(standby.path("/srv/nas"), former.path("/srv/nas"))
+        assert "is kept as" in richtfest(former, "guest export box /srv/nas")
+        kept = sorted((f"/srv/nas/{path.name}" for path in former.path("/srv/nas").glob("box.before-*.qcow2")), key=len)
+        which(former, kept, real)
+        richtfest(former, f"guest import box {' '.join(kept)} --replace-its-disk")
+        richtfest(former, "guest start box")
+        work_on(model, former, 4, "backup run box")
+    assert_the_default_backup_holds(model, real)
+
+
+def test_an_export_keeps_images_of_unknown_origin(model):
+    other = version(model, 5)
+    model.host.run("sh", "-c", f"mkdir /srv/usb && cp {POOL}/box.qcow2 {POOL}/box.disk2.qcow2 /srv/usb")
+    do(model, "write")
+    assert "is kept as" in richtfest(model.host, "guest export box /srv/usb")
+    assert "is kept as" not in richtfest(model.host, "guest export box /srv/usb")
+    kept = (f"/srv/usb/{path.name}" for path in model.host.path("/srv/usb").glob("box.before-*.qcow2"))
+    which(model.host, sorted(kept, key=len), other)
+
+
+def test_a_failover_does_not_pass_the_newer_copy_of_another_disk(model):
+    host = model.host
+    host.run("cp", *DISKS, "/srv")
+    richtfest(host, "guest import box /srv/box.qcow2 /srv/box.disk2.qcow2 --replace-its-disk")
+    richtfest(host, "apply --node")
+    former, successor = change_standby(model)
+    model.copies[successor] = work_on(model, host, 6, "guest replicate box")
+    with model.site.cut_off(host):
+        assert f"{successor.name} has a newer copy" in refused(former, "richtfest guest failover box --source-is-off")
+        richtfest(successor, "guest failover box --source-is-off")
+    model.sync()
