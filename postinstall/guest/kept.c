@@ -54,7 +54,7 @@ static bool is_replaceable(const struct rf_node_guest *guest, const char *boot_d
     return strcmp(exported.id, own.id) == 0 && exported.fork.epoch == own.fork.epoch;
 }
 
-/* The lineage goes last, so that a repeated export still finds the rest. */
+/* The boot disk and the lineage go last, so that a repeated export still finds the rest. */
 int rf_kept_export(const rf_node_model *model, const char *name, const char *directory, rf_error **err)
 {
     static const char *const others[] = {".xml", ".firmware", ("." RF_LINEAGE_FILE)};
@@ -63,7 +63,7 @@ int rf_kept_export(const rf_node_model *model, const char *name, const char *dir
     rf_autofree char *boot_disk = rf_format("%s/%s.qcow2", directory, name), *stem = unused_stem(directory, name);
     if (is_replaceable(&guest, boot_disk))
         return 0;
-    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
+    for (size_t i = RF_GUEST_DISKS_MAX; i-- > 0;) {
         rf_autofree char *infix = rf_disk_infix(i), *suffix = rf_format("%s.qcow2", infix);
         if (rename_part(directory, name, stem, suffix, err) < 0)
             return -1;

@@ -29,6 +29,7 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/node/facts.h"
+#include "postinstall/operations/export_set.h"
 #include "postinstall/secrets/handed_over.h"
 
 #include <errno.h>
@@ -222,27 +223,22 @@ static int room_for(rf_runner *runner, const rf_node_model *model, const struct 
 
 /* No file of an earlier export is replaced before all disks are written and flushed. */
 static int write_out(rf_runner *runner, const rf_node_model *model, virDomainPtr domain, struct export *export,
-                     const char *directory, rf_error **err)
+                     const char *directory, bool with_tpm, rf_error **err)
 {
     const char *name = virDomainGetName(domain);
     rf_autofree char *xml = virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE);
-    rf_autofree char *words = rf_format("%s/%s.xml", directory, name);
+    rf_autofree char **written = rf_alloc((export->count + 1) * sizeof(*written));
+    if (rf_export_set_recover(directory, name, err) < 0)
+        return -1;
     for (size_t i = 0; i < export->count; i++) {
         struct exported *disk = &export->disks[i];
         rf_autopoolshare struct rf_pool_share share = {0};
-        disk->new = rf_format("%s/.%s.new", directory, strrchr(disk->target, '/') + 1);
+        written[i] = disk->new = rf_format("%s/.%s.new", directory, strrchr(disk->target, '/') + 1);
         if (room_for(runner, model, disk, directory, &share, err) < 0 ||
             convert(runner, disk->format, disk->from, disk->new, err) < 0 || rf_disk_flush(disk->new, err) < 0)
             return -1;
     }
-    if (rf_kept_export(model, name, directory, err) < 0)
-        return -1;
-    for (const struct exported *disk = export->disks; disk < export->disks + export->count; disk++)
-        if (rename(disk->new, disk->target) < 0)
-            return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", disk->new, disk->target);
-    if (rf_lineage_export(model, name, export->disks[0].target, err) < 0)
-        return -1;
-    return rf_write_file(words, xml, strlen(xml), 0600, err);
+    return rf_export_set_publish(runner, model, &(struct rf_export_set){name, directory, xml, written, with_tpm}, err);
 }
 
 /* A directory is another's by any name (links, bind mounts, "."): the export's file must not get the name of a disk or of an image. */
@@ -307,7 +303,7 @@ static int check_replicated(const rf_node_model *model, virDomainPtr domain, rf_
 }
 
 int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *name, const char *directory,
-                    rf_error **err)
+                    bool with_tpm, rf_error **err)
 {
     const struct rf_node_guest *guest = rf_node_guest_named(model, name);
     rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
@@ -324,7 +320,7 @@ int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *n
         return -1;
     if (active) /* the disks of a guest that is off are read in place */
         rf_lock_release(&no_start);
-    return write_out(runner, model, domain, &export, directory, err);
+    return write_out(runner, model, domain, &export, directory, with_tpm, err);
 }
 
 size_t rf_guest_attached_disks(const rf_node_model *model, const char *name)

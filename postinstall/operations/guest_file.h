@@ -23,9 +23,9 @@ json_t *rf_guest_list(const rf_node_model *model, rf_error **err);
  * directory that holds guests' disks or images is refused. What is there under these names is replaced when the new is
  * complete. A
  * kill leaves DIRECTORY/.NAME.qcow2.new, which the next export replaces. A highly available guest must be shut down,
- * and the caller must then hold the node's lock. */
+ * and the caller must then hold the node's lock. Returns as rf_export_set_publish. */
 int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *name, const char *directory,
-                    rf_error **err);
+                    bool with_tpm, rf_error **err);
 
 /* The file that an export writes for a disk; the caller frees it. */
 char *rf_guest_export_path(const char *directory, const char *name, size_t index);

@@ -7,7 +7,6 @@
 #include "installer/engine/on_node.h"
 #include "postinstall/cluster/refresh.h"
 #include "postinstall/guest/data_disk.h"
-#include "postinstall/guest/exported_firmware.h"
 #include "postinstall/ha/release.h"
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/model/placement.h"
@@ -38,10 +37,9 @@ static int export_guest(const char *guest, const char *directory, bool with_tpm,
 {
     rf_autoonnode struct rf_on_node node = {0};
     rf_autorunner rf_runner *runner = rf_runner_real();
-    if (open_for_export(&node, guest, err) < 0 || rf_guest_export(runner, node.model, guest, directory, err) < 0)
+    if (open_for_export(&node, guest, err) < 0)
         return -1;
-    rf_autofree char *boot_disk = rf_guest_export_path(directory, guest, 0);
-    const int tpm_omitted = rf_exported_firmware_write(runner, node.model, guest, boot_disk, with_tpm, err);
+    const int tpm_omitted = rf_guest_export(runner, node.model, guest, directory, with_tpm, err);
     if (tpm_omitted < 0)
         return -1;
     for (size_t i = 0, count = rf_guest_attached_disks(node.model, guest); i < count; i++) {

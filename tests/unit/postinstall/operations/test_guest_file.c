@@ -259,10 +259,10 @@ static void a_disk_is_not_exported_onto_itself(void **state)
     assert_int_equal(linkat(AT_FDCWD, disk, AT_FDCWD, hard, 0), 0);
     const char *const refused[] = {pool, link, base};
     for (size_t i = 0; i < RF_COUNT(refused); i++) {
-        assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", refused[i], &error), -1);
+        assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", refused[i], false, &error), -1);
         assert_error_has(error, "contains the guests' disks and base images");
     }
-    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", other, &error), -1);
+    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", other, false, &error), -1);
     assert_error_has(error, "/o/dc1.qcow2 is the disk of dc1 itself");
     rf_autofree char *kept = fixture_read(&fixture, POOL "/dc1.qcow2"), *xml = fixture_read(&fixture, POOL "/dc1.xml");
     assert_string_equal(kept, "x");
@@ -288,7 +288,7 @@ static void out_and_in_again(void **state)
     rf_autofree char *out = rf_format("%s/out", fixture.root), *file = rf_format("%s/dc1.qcow2", out);
     assert_int_equal(rf_make_dirs(out, 0700, NULL), 0);
     *flushes() = (struct flushes){.path = "/out/.dc1.qcow2.new"};
-    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", out, &error), 0);
+    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", out, false, &error), 0);
     assert_int_equal(flushes()->count, 1); /* a power cut leaves the former export or this one */
     rf_autofree char *xml = fixture_read(&fixture, "/out/dc1.xml");
     assert_non_null(strstr(xml, "<name>dc1</name>"));
@@ -378,7 +378,7 @@ static void a_running_guest_leaves_no_clone_behind(void **state)
     rf_autofree char *out = rf_format("%s/out", fixture.root);
     assert_int_equal(rf_make_dirs(out, 0700, NULL), 0);
     assert_int_equal(virDomainCreate(domain), 0);
-    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", out, &error), 0);
+    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", out, false, &error), 0);
     rf_autofree char *file = fixture_read(&fixture, "/out/dc1.qcow2"), *pool = lying_in(&fixture, POOL);
     assert_non_null(file);
     assert_string_equal(pool, "dc1.qcow2 ");
@@ -411,7 +411,7 @@ static void a_running_guest_is_exported_with_every_disk(void **state)
     fixture_write(&fixture, POOL "/added.raw", "the second disk", 0600);
     assert_int_equal(rf_make_dirs(out, 0700, NULL), 0);
     assert_int_equal(virDomainCreate(domain), 0);
-    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", out, NULL), 0);
+    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", out, false, NULL), 0);
     assert_int_equal(rf_run_argv(fixture.runner, RF_ARGV("qemu-img", "compare", added, second), NULL), 0);
     virDomainDestroy(domain);
     virDomainUndefine(domain);
@@ -434,9 +434,9 @@ static void what_has_no_room_is_not_begun(void **state)
     rf_autofree char *image = make_image(&fixture, "/image.qcow2", "qcow2"), *out = rf_format("%s/o", fixture.root);
     assert_int_equal(rf_make_dirs(out, 0700, NULL), 0);
     *full_pool() = true;
-    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", out, &error), -1);
+    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", out, false, &error), -1);
     assert_error_has(error, "free beyond the reserve for running guests"); /* it is the pool's file system */
-    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", "/dev/shm", &error), -1);
+    assert_int_equal(rf_guest_export(fixture.runner, fixture.model, "dc1", "/dev/shm", false, &error), -1);
     assert_error_has(error, "but /dev/shm has only 0 B free; choose a directory with more free space");
     assert_int_equal(unlink(disk), 0);
     assert_int_equal(rf_guest_import(fixture.runner, &fixture.model->guests[0], RF_ARGV(image), NULL, &error), -1);

@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/operations/export_set.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "postinstall/guest/exported_firmware.h"
+#include "postinstall/guest/kept.h"
+#include "postinstall/model/disks.h"
+#include "postinstall/model/lineage.h"
+#include "postinstall/replication/image.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define PENDING "pending"
+
+static char *gathering_path(const char *directory, const char *name)
+{
+    return rf_format("%s/.%s." PENDING ".new", directory, name);
+}
+
+static int move(const char *from, const char *to, rf_error **err)
+{
+    return rename(from, to) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", from, to) : 0;
+}
+
+static int move_out(const char *pending, const char *directory, const char *entry, rf_error **err)
+{
+    rf_autofree char *from = rf_format("%s/%s", pending, entry), *to = rf_format("%s/%s", directory, entry);
+    struct stat status;
+    const bool is_directory = lstat(from, &status) == 0 && S_ISDIR(status.st_mode);
+    return is_directory && rf_remove_tree(to, err) < 0 ? -1 : move(from, to, err);
+}
+
+static int empty_pending(const char *directory, const char *name, rf_error **err)
+{
+    rf_autofree char *pending = rf_format("%s/%s." PENDING, directory, name), *prefix = rf_format("%s.", name);
+    rf_autodir DIR *entries = opendir(pending);
+    if (!entries)
+        return errno == ENOENT ? 0 : rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", pending);
+    for (const struct dirent *entry; (entry = readdir(entries));)
+        if (strncmp(entry->d_name, prefix, strlen(prefix)) == 0 && move_out(pending, directory, entry->d_name, err) < 0)
+            return -1;
+    if (rf_directory_flush(directory, err) < 0)
+        return -1;
+    return rmdir(pending) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot remove %s", pending) : 0;
+}
+
+int rf_export_set_recover(const char *directory, const char *name, rf_error **err)
+{
+    rf_autofree char *gathering = gathering_path(directory, name);
+    return rf_remove_tree(gathering, err) < 0 ? -1 : empty_pending(directory, name, err);
+}
+
+static int gather(rf_runner *runner, const rf_node_model *model, const struct rf_export_set *set, const char *gathering,
+                  rf_error **err)
+{
+    rf_autofree char *boot_disk = rf_format("%s/%s.qcow2", gathering, set->name);
+    rf_autofree char *definition = rf_path_beside(boot_disk, "xml");
+    if (rf_make_dirs(gathering, 0700, err) < 0)
+        return -1;
+    for (size_t i = 0; set->disks[i]; i++) {
+        rf_autofree char *infix = rf_disk_infix(i), *path = rf_format("%s/%s%s.qcow2", gathering, set->name, infix);
+        if (move(set->disks[i], path, err) < 0)
+            return -1;
+    }
+    if (rf_lineage_export(model, set->name, boot_disk, err) < 0 ||
+        rf_write_file(definition, set->definition, strlen(set->definition), 0600, err) < 0)
+        return -1;
+    const int tpm_omitted = rf_exported_firmware_write(runner, model, set->name, boot_disk, set->with_tpm, err);
+    return tpm_omitted < 0 || rf_directory_flush(gathering, err) < 0 ? -1 : tpm_omitted;
+}
+
+/* The last export's lineage and firmware state must go even if this one has none. */
+static int commit(const struct rf_export_set *set, const char *gathering, rf_error **err)
+{
+    rf_autofree char *pending = rf_format("%s/%s." PENDING, set->directory, set->name);
+    rf_autofree char *lineage = rf_path_beside(pending, RF_LINEAGE_FILE),
+                     *firmware = rf_path_beside(pending, "firmware");
+    if (move(gathering, pending, err) < 0 || rf_directory_flush(set->directory, err) < 0 ||
+        rf_remove_file(lineage, err) < 0 || rf_remove_tree(firmware, err) < 0)
+        return -1;
+    return empty_pending(set->directory, set->name, err);
+}
+
+int rf_export_set_publish(rf_runner *runner, const rf_node_model *model, const struct rf_export_set *set,
+                          rf_error **err)
+{
+    rf_autofree char *gathering = gathering_path(set->directory, set->name);
+    const int tpm_omitted = gather(runner, model, set, gathering, err);
+    if (tpm_omitted >= 0 && rf_kept_export(model, set->name, set->directory, err) == 0 &&
+        commit(set, gathering, err) == 0)
+        return tpm_omitted;
+    rf_remove_tree(gathering, NULL);
+    return -1;
+}
+
+int rf_export_set_refuse_mixed(const char *disk, rf_error **err)
+{
+    rf_autofree char *pending = rf_path_beside(disk, PENDING);
+    if (!rf_exists(pending))
+        return 0;
+    return rf_fail(err, RF_FAILED,
+                   "the last export was interrupted, so these disks may be from different times; move the files in %s "
+                   "up one level, replacing those there, and remove that directory",
+                   pending);
+}
