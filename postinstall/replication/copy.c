@@ -14,6 +14,7 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <uuid/uuid.h>
 
 #define POINT_FILE "point.json"
@@ -105,6 +106,25 @@ int rf_copy_require_intact(const rf_node_model *model, rf_runner *runner, const 
     return 0;
 }
 
+/* The modification times of the images, in nanoseconds. */
+static json_t *modification_times(const rf_node_model *model, const json_t *point, enum rf_copy_slot slot)
+{
+    json_t *times = json_array();
+    for (size_t i = 0; i < rf_point_disks(point); i++) {
+        rf_autofree char *path = rf_copy_disk(model, rf_json_string(point, "guest"), slot, i);
+        struct stat status = {0};
+        stat(path, &status);
+        json_array_append_new(times, json_integer(status.st_mtim.tv_sec * 1000000000LL + status.st_mtim.tv_nsec));
+    }
+    return times;
+}
+
+bool rf_copy_modified(const rf_node_model *model, const json_t *point)
+{
+    rf_autojson json_t *now = modification_times(model, point, RF_COPY_CURRENT);
+    return json_object_get(point, "modified") && !json_equal(now, json_object_get(point, "modified"));
+}
+
 int rf_copy_begin(const rf_node_model *model, const char *name, size_t disks, rf_error **err)
 {
     rf_autofree char *next = rf_copy_directory(model, name, RF_COPY_NEXT);
@@ -127,7 +147,10 @@ int rf_copy_begin(const rf_node_model *model, const char *name, size_t disks, rf
 int rf_copy_switch(const rf_node_model *model, const json_t *point, rf_error **err)
 {
     const char *name = rf_json_string(point, "guest");
-    rf_autofree char *next = rf_copy_directory(model, name, RF_COPY_NEXT), *text = rf_json_text(point);
+    rf_autofree char *next = rf_copy_directory(model, name, RF_COPY_NEXT);
+    rf_autojson json_t *stamped = json_deep_copy(point);
+    json_object_set_new(stamped, "modified", modification_times(model, point, RF_COPY_NEXT));
+    rf_autofree char *text = rf_json_text(stamped);
     rf_autofree char *current = rf_copy_directory(model, name, RF_COPY_CURRENT);
     rf_autofree char *path = path_in(model, name, RF_COPY_NEXT, POINT_FILE), *all = rf_node_path(model, RF_COPIES_DIR);
     for (size_t i = 0; i < rf_point_disks(point); i++) {

@@ -46,6 +46,9 @@ int rf_copy_retire(const rf_node_model *model, struct rf_step_env *env, const ch
 /* Deletes a slot. Repeatable. */
 int rf_copy_remove(const rf_node_model *model, const char *name, enum rf_copy_slot slot, rf_error **err);
 
+/* Whether an image of this node's copy, which has this point, was written to after its transfer, as by a repair. */
+bool rf_copy_modified(const rf_node_model *model, const json_t *point);
+
 /* Fails if an image of this node's copy, which has this point, is damaged. */
 int rf_copy_require_intact(const rf_node_model *model, rf_runner *runner, const json_t *point, rf_error **err);
 

@@ -37,6 +37,8 @@ json_t *rf_copy_examine(const struct rf_node_guest *guest, rf_runner *runner)
     json_t *point = rf_copy_point(guest->node, guest->asked->name, NULL);
     if (point && rf_copy_require_intact(guest->node, runner, point, NULL) < 0)
         json_object_set_new(point, "damaged", json_true());
+    if (rf_copy_modified(guest->node, point))
+        json_object_set_new(point, "changed", json_true());
     return point;
 }
 
@@ -66,7 +68,7 @@ bool rf_copy_replaced_on(const rf_cluster *cluster, rf_runner *runner, const cha
 {
     rf_autojson json_t *answer = ask(cluster, runner, node, RF_COPY_POINT_VERB, rf_json_string(point, "guest"));
     const json_t *other = json_object_get(answer, "point");
-    return same_lineage(point, other) && !json_object_get(other, "damaged") &&
+    return same_lineage(point, other) && !json_object_get(other, "damaged") && !json_object_get(other, "changed") &&
            !rf_version_newer(rf_version_of(point), rf_version_of(other));
 }
 

@@ -13,7 +13,7 @@
 #define RF_COPY_LOST_VERB "copy-lost"     /* from the standby */
 #define RF_COPY_DROP_VERB "copy-drop"     /* from the host: a member other than the standby deletes its copy */
 
-/* The point of this node's copy, with "damaged" if it is; NULL if there is none. The caller owns it. */
+/* The point of this node's copy, with "damaged" or "changed" if it is; NULL if there is none. The caller owns it. */
 json_t *rf_copy_examine(const struct rf_node_guest *guest, rf_runner *runner);
 
 /* The guest's copies on all members, as {NODE: point, or null if the member does not answer}. The caller owns it.

@@ -84,12 +84,14 @@ static int usable_point(const struct rf_node_guest *guest, const json_t *request
     return 0;
 }
 
-/* A damaged copy is no base for an increment. It stays until a comparison has replaced it. */
+/* A damaged copy is no base for an increment, not even after a repair. It stays until a comparison has replaced it. */
 static json_t *offer_of(const rf_node_model *model, json_t *point)
 {
     rf_autorunner rf_runner *runner = rf_runner_real();
     if (point && rf_copy_require_intact(model, runner, point, NULL) < 0)
         return json_pack("{s:b}", "damaged", true);
+    if (rf_copy_modified(model, point))
+        return json_pack("{s:b}", "changed", true);
     return json_pack("{s:O*}", "point", point);
 }
 

@@ -127,8 +127,9 @@ static int ask(void *job, struct rf_step_env *env, rf_error **err)
         return -1;
     sender->base = json_incref(json_object_get(offer, "point"));
     if (!sender->base)
-        sender->reason = json_object_get(offer, "damaged") ? "the copy is damaged; check the standby's storage"
-                                                           : "this is the first copy";
+        sender->reason = json_object_get(offer, "damaged")   ? "the copy is damaged; check the standby's storage"
+                         : json_object_get(offer, "changed") ? "the copy was repaired or changed on the standby"
+                                                             : "this is the first copy";
     return sender->base ? rf_point_check(sender->base, sender->name, err) : 0;
 }
 
