@@ -21,6 +21,7 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/model/restored.h"
+#include "postinstall/operations/export_set.h"
 #include "postinstall/operations/guest_file.h"
 #include "postinstall/operations/supersede.h"
 #include "postinstall/secrets/secret.h"
@@ -211,11 +212,13 @@ static struct rf_fork fork_for(rf_runner *runner, const struct rf_node_guest *gu
 {
     const struct rf_lineage exported = rf_lineage_of_export(guest, source);
     const struct rf_fork own = rf_lineage_of(guest).fork, begun = rf_fork_of(former);
-    struct rf_fork latest = rf_fork_later(begun, own) ? begun : own;
+    const bool other = *exported.id && strcmp(exported.id, rf_lineage_of(guest).id) != 0;
+    const struct rf_fork known = other ? exported.fork : own;
+    struct rf_fork latest = rf_fork_later(begun, known) ? begun : known;
     if (!*exported.id || rf_guest_has_disks_of(runner, guest, exported.id))
         return latest;
-    latest.epoch = MAX(latest.epoch, exported.fork.epoch);
-    return rf_guest_next_fork(guest, exported.id, latest, 0);
+    latest.epoch = MAX(MAX(latest.epoch, own.epoch), exported.fork.epoch);
+    return rf_guest_next_fork(runner, guest, exported.id, latest, 0);
 }
 
 static int make_way(rf_runner *runner, const struct rf_node_guest *guest, const json_t *firmware, char **ret_kept,
@@ -234,8 +237,8 @@ int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const 
     rf_autoappliance struct rf_appliance appliance = {0};
     RF_CLEANUP(staged_clear) struct staged unpacked = {0}, staged = {0};
     if (check_guest(guest, ret_kept != NULL, err) < 0 || check_order(files, err) < 0 ||
-        rf_appliance_open(&appliance, files, err) < 0 || rf_appliance_check(runner, &appliance, err) < 0 ||
-        check_fit(guest, &appliance, err) < 0)
+        rf_export_set_refuse_mixed(files[0], err) < 0 || rf_appliance_open(&appliance, files, err) < 0 ||
+        rf_appliance_check(runner, &appliance, err) < 0 || check_fit(guest, &appliance, err) < 0)
         return -1;
     rf_autojson json_t *firmware = rf_exported_firmware_read(guest, files[0], err);
     if (!firmware || unpack_all(runner, guest, &appliance, &unpacked, err) < 0 ||

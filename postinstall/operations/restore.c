@@ -121,7 +121,7 @@ static struct rf_fork fork_for(const struct rf_backup *backup, const struct rf_n
         latest = (struct rf_fork){begun.epoch, latest.from, begun.term};
     if (rf_operation_scheduled(former) || rf_guest_has_disks_of(backup->env->runner, guest, lineage))
         return latest;
-    return rf_guest_next_fork(guest, lineage, latest, covered_until(guest, chosen));
+    return rf_guest_next_fork(backup->env->runner, guest, lineage, latest, covered_until(guest, chosen));
 }
 
 /* The former disks may have been deleted since the restore began, to free space. A new epoch then keeps their copy. */
@@ -137,15 +137,18 @@ static struct rf_fork final_fork(const struct rf_backup *backup, const struct rf
 }
 
 /* A former host that is still cut off would go on in its successor's term, and its backups would count. */
-static int refuse_former_host(const struct rf_backup *backup, const struct rf_node_guest *guest, rf_error **err)
+static int refuse_former_host(const struct rf_backup *backup, const struct rf_node_guest *guest, const json_t *chosen,
+                              rf_error **err)
 {
-    const struct rf_series series = rf_series_of(backup->model, guest);
+    struct rf_series series = rf_series_of(backup->model, guest);
+    if (!rf_series_owns(&series, chosen))
+        series.lineage = rf_lineage_named(rf_json_string(chosen, "lineage"));
     const char *successor = rf_series_successor(&series, backup->snapshots);
-    if (!successor || rf_guest_placement(guest) == RF_GUEST_LOST)
+    if (!successor || rf_guest_surely_here(backup->env->runner, guest))
         return 0;
     return rf_fail(err, RF_BAD_MACHINE,
-                   "%s has failed over to %s, which has backed it up since; reconnect this node and run 'richtfest "
-                   "cluster sync', or remove %s if it is lost",
+                   "%s has failed over to %s, and this node cannot confirm that it has returned; reconnect this node "
+                   "and run 'richtfest cluster sync', or remove %s if it is lost",
                    series.name, successor, successor);
 }
 
@@ -160,7 +163,7 @@ static json_t *draft(struct rf_backup *backup, const struct rf_node_guest *guest
 {
     const json_t *chosen = choose(backup, guest, request->at, former, err);
     const char *snapshot = rf_json_string(chosen, "id");
-    if (!chosen || refuse_former_host(backup, guest, err) < 0)
+    if (!chosen || refuse_former_host(backup, guest, chosen, err) < 0)
         return NULL;
     if (rf_operation_of(former) == RF_OP_RESTORE && resumes(former, snapshot) && json_object_get(former, "epoch"))
         return json_incref(former);

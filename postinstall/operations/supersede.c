@@ -4,6 +4,8 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/cluster/leader.h"
+#include "postinstall/cluster/rpc.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/overlay.h"
@@ -28,13 +30,31 @@ bool rf_guest_has_disks_of(rf_runner *runner, const struct rf_node_guest *guest,
     return rf_node_require_images(guest->node, name, NULL) == 0 && !rf_disk_loss_noted(guest->node, name);
 }
 
-struct rf_fork rf_guest_next_fork(const struct rf_node_guest *guest, const char *lineage, struct rf_fork latest,
-                                  time_t from)
+bool rf_guest_surely_here(rf_runner *runner, const struct rf_node_guest *guest)
+{
+    const rf_cluster *cluster = guest->node->cluster;
+    const char *node;
+    json_t *answer;
+    if (!cluster || rf_guest_placement(guest) == RF_GUEST_LOST)
+        return true;
+    rf_autojson json_t *answers = rf_rpc_all(cluster, runner, &(struct rf_rpc_call){.verb = "version"});
+    json_object_foreach(answers, node, answer)
+    {
+        if (rf_json_integer(rf_rpc_result(answers, node), "epoch", 0) > rf_json_integer(cluster->shared, "epoch", 0))
+            return false; /* a failover raises it */
+    }
+    return rf_cluster_majority(cluster, answers, NULL, NULL) == 0;
+}
+
+struct rf_fork rf_guest_next_fork(rf_runner *runner, const struct rf_node_guest *guest, const char *lineage,
+                                  struct rf_fork latest, time_t from)
 {
     const struct rf_lineage recorded = rf_lineage_of(guest);
     const bool was_here =
         *recorded.id && (!lineage || strcmp(lineage, recorded.id) == 0) && rf_guest_placement(guest) != RF_GUEST_LOST;
-    return (was_here ? rf_fork_in_place : rf_fork_taken_over)(latest, from, time(NULL));
+    if (was_here || !rf_guest_surely_here(runner, guest))
+        return rf_fork_in_place(latest, from, time(NULL));
+    return rf_fork_taken_over(latest, from, time(NULL));
 }
 
 static char *unfinished_live_restore(const struct rf_node_guest *guest)

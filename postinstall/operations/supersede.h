@@ -23,7 +23,10 @@ int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *
  * have everything that a copy or backup of it has. Those of a replicated guest must also be intact. */
 bool rf_guest_has_disks_of(rf_runner *runner, const struct rf_node_guest *guest, const char *lineage);
 
+/* False if the guest may have failed over without this node's knowledge. Asks the other members. */
+bool rf_guest_surely_here(rf_runner *runner, const struct rf_node_guest *guest);
+
 /* The fork after `latest` for disks of `lineage`, with the data of the time `from`, in place of lost, damaged or other
- * ones. It begins a term unless that lineage was on this node, because a host that it was on may live on. */
-struct rf_fork rf_guest_next_fork(const struct rf_node_guest *guest, const char *lineage, struct rf_fork latest,
-                                  time_t from);
+ * ones. It begins a term if that lineage comes from elsewhere, where a host may live on, and the guest is surely here. */
+struct rf_fork rf_guest_next_fork(rf_runner *runner, const struct rf_node_guest *guest, const char *lineage,
+                                  struct rf_fork latest, time_t from);

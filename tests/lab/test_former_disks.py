@@ -17,6 +17,7 @@ from richtfest_lab.operations.cases import (
     do,
     fail_over,
     held,
+    move_home,
     problems,
     refused,
     running,
@@ -117,9 +118,7 @@ def test_a_former_host_powers_off_a_guest_with_an_external_snapshot(model):
 
 
 def test_a_former_host_retires_a_guest_that_was_deleted_after_the_failover(model):
-    if model.host.name != "n1":  # where the profile places a deleted guest
-        richtfest(model.host, "guest move box n1 --offline")
-        model.reset()
+    move_home(model)
     do(model, "backup", "start")
     former, standby, saved = model.host, model.standby, model.disks
     with model.site.cut_off(former):
@@ -188,6 +187,7 @@ def test_a_failover_and_an_export_respect_data_that_exists_only_elsewhere(model)
 
 
 def test_a_deleted_guest_that_apply_has_placed_again_returns_as_the_restore_advises(model):
+    move_home(model)
     backup_and_newer_copy(model)
     richtfest(model.host, "guest delete box --with-its-disk")
     richtfest(model.host, "apply --node")

@@ -25,6 +25,7 @@ from richtfest_lab.operations.cases import (
     fail_over,
     held,
     kill_restore,
+    move_home,
     node_locked,
     problems,
     refused,
@@ -270,6 +271,7 @@ def test_a_failover_ends_the_interrupted_restore_of_a_host_without_disks(model):
 
 @pytest.mark.long
 def test_a_deleted_guest_returns_past_neither_a_silent_standby_nor_a_newer_backup(model):
+    move_home(model)
     time.sleep(1)
     do(model, "write", "backup")
     richtfest(model.host, "guest delete box --with-its-disk")
@@ -281,6 +283,7 @@ def test_a_deleted_guest_returns_past_neither_a_silent_standby_nor_a_newer_backu
 
 @pytest.mark.long
 def test_the_copy_of_a_deleted_guest_outlasts_a_change_of_standby(model):
+    move_home(model)
     backup_and_newer_copy(model)
     former, _ = change_standby(model)
     model.stop(None)

@@ -111,6 +111,14 @@ def kill_restore(model, line="richtfest backup restore box"):
     job.finish()
 
 
+def move_home(model):
+    """To the node on which the profile places the guest once it is deleted."""
+    home = model.site.members[0]
+    if model.host is not home:
+        richtfest(model.host, f"guest move box {home.name} --offline")
+        model.reset()
+
+
 def change_standby(model):
     """Returns the former standby and the next one."""
     (successor,) = set(model.others) - {model.standby}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nothing that an admin does on a former host, while it is cut off after a failover, outranks the guest's real host."""
+"""Stale data never passes for the newest: on a former host that is cut off, in a repaired copy, or in an export."""
 
 import json
 import shutil
@@ -11,7 +11,7 @@ from conftest import LOGS
 from richtfest_lab.nodes.container_node import POOL
 from richtfest_lab.nodes.pooled_site import richtfest
 from richtfest_lab.operations.cases import change_standby, damage_repairably, do, refused, running, version
-from richtfest_lab.operations.data import DISKS, which
+from richtfest_lab.operations.data import COPY, DISKS, which
 
 pytestmark = pytest.mark.long
 
@@ -79,6 +79,50 @@ def test_a_restore_is_refused_and_an_import_changes_no_term(model):
         richtfest(former, "guest start box")
         work_on(model, former, 4, "backup run box")
     assert_the_default_backup_holds(model, real)
+
+
+def test_an_import_and_its_undo_begin_no_term(model):
+    former, standby = model.host, model.standby
+    former.run("cp", *DISKS, "/srv")
+    with model.site.cut_off(former):
+        richtfest(standby, "guest failover box --source-is-off")
+        work_on(model, standby, 2, "backup run box")
+        richtfest(former, "guest import box /srv/box.qcow2 /srv/box.disk2.qcow2 --replace-its-disk")
+        assert f"has failed over to {standby.name}" in refused(former, "richtfest backup restore box")
+        kept = sorted((f"{POOL}/{path.name}" for path in former.path(POOL).glob("box.before-2*.qcow2")), key=len)
+        richtfest(former, f"guest import box {' '.join(kept)} --replace-its-disk --discard-newer")
+        richtfest(former, "guest start box")
+        real = work_on(model, standby, 3, "backup run box")
+        work_on(model, former, 4, "backup run box")
+    assert_the_default_backup_holds(model, real)
+    assert json.loads(richtfest(model.host, "backup list box --json"))[-1]["abandoned"]
+
+
+def test_a_repaired_copy_is_no_base_for_a_move(model):
+    version(model, 4)
+    do(model, "replicate")
+    damage_repairably(model.standby.path(COPY[1]))
+    model.standby.run("qemu-img", "check", "-r", "all", COPY[1])
+    richtfest(model.host, f"guest move box {model.standby.name} --offline")
+    model.sync()
+
+
+def test_a_killed_export_leaves_one_set_of_disks(model):
+    node = model.host
+    node.path("/srv/set").mkdir()
+    richtfest(node, "guest export box /srv/set")
+    newer = version(model, 2)
+    node.path("/srv/set/box.disk2.qcow2").unlink()
+    node.path("/srv/set/box.disk2.qcow2/obstacle").mkdir(parents=True)  # stops the export between two renames
+    refused(node, "richtfest guest export box /srv/set")
+    disks = ["/srv/set/box.qcow2", "/srv/set/box.disk2.qcow2"]
+    shutil.rmtree(node.path(disks[1]))
+    node.run("cp", DISKS[1], disks[1])
+    assert "/srv/set/box.pending" in refused(node, f"richtfest guest import box {' '.join(disks)} --replace-its-disk")
+    node.run("sh", "-ec", "cd /srv/set; mv box.pending/* .; rmdir box.pending")
+    which(node, disks, newer)
+    assert {path.name for path in node.path("/srv/set").iterdir()} == {
+        "box.qcow2", "box.disk2.qcow2", "box.xml", "box.lineage.json"}
 
 
 def test_an_export_keeps_images_of_unknown_origin(model):
