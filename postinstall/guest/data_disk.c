@@ -81,12 +81,12 @@ static int create(struct rf_step_env *env, const struct rf_node_guest *guest, si
         return rf_fail(err, RF_FAILED, "the replica of disk %zu of %s is not up on this node; see `richtfest status`",
                        index + 1, name);
     const int defined = rf_guest_settled(guest) ? rf_guest_disk_defined(guest, index, err) : 0;
-    if (defined > 0) {
+    if (defined > 0 || (rf_guest_settled(guest) && index < rf_disk_count_recorded(guest))) {
         rf_disk_loss_note(guest->node, name);
         return rf_fail(err, RF_FAILED,
                        "disk %zu of %s is missing (%s) and is not recreated because it was in use; restore the file or "
-                       "the guest's backup%s",
-                       index + 1, name, path, rf_disk_loss_advice(guest));
+                       "the guest's backup, or create an empty one with 'qemu-img create -f qcow2 %s 1M'%s",
+                       index + 1, name, path, path, rf_disk_loss_advice(guest));
     }
     if (defined < 0 || rf_disk_create_empty(env->runner, new, rf_guest_disk_bytes(guest, index), err) < 0 ||
         rf_disk_place(new, path, err) < 0)

@@ -16,6 +16,8 @@
 #include "postinstall/libvirt/tuning.h"
 #include "postinstall/libvirt/uefi.h"
 #include "postinstall/model/capacity.h"
+#include "postinstall/model/disk_loss.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/guest_address.h"
 #include "postinstall/model/guest_past.h"
 #include "postinstall/model/placement.h"
@@ -142,6 +144,15 @@ static bool starts_as_wanted(virDomainPtr domain, const struct rf_node_guest *gu
     return virDomainGetAutostart(domain, &autostart) == 0 && (autostart != 0) == rf_domain_autostart(guest);
 }
 
+static bool has_all_images(const char *definition, const struct rf_node_guest *guest)
+{
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    for (size_t i = 1; i < rf_guest_disk_count(guest); i++)
+        if (!disks.items[i].device && !strstr(definition, disks.items[i].image))
+            return false;
+    return true;
+}
+
 /* The seed's drive, and that of the artefacts where there is one, as long as the guest is not settled; then neither. */
 static bool drives_as_wanted(virDomainPtr domain, const struct rf_node_guest *guest)
 {
@@ -149,7 +160,7 @@ static bool drives_as_wanted(virDomainPtr domain, const struct rf_node_guest *gu
     rf_autofree char *text = virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE);
     const bool settled = rf_guest_settled(guest), more = !settled && rf_exists(artefacts);
     return text && (strstr(text, seed) != NULL) == !settled && (strstr(text, artefacts) != NULL) == more &&
-           (strstr(text, "error_policy='stop'") != NULL) == rf_guest_restoring(guest);
+           (strstr(text, "error_policy='stop'") != NULL) == rf_guest_restoring(guest) && has_all_images(text, guest);
 }
 
 static bool defined_as_wanted(virDomainPtr domain, const struct rf_node_guest *guest)
@@ -275,9 +286,10 @@ static int domain_apply(struct rf_step_env *env, const void *arg, rf_error **err
     if ((!replicated_here(guest) && rf_guest_require_here(guest, err) < 0) || find(guest, &domain, err) < 0)
         return -1;
     /* An upgrade alone must not remove devices that were added by hand. */
-    if (defined_as_wanted(domain, guest) && !rf_overlay_prevented(domain))
-        return rf_overlay_prevent(domain, err);
-    return define(env, guest, err);
+    const bool mark_only = defined_as_wanted(domain, guest) && !rf_overlay_prevented(domain);
+    if ((mark_only ? rf_overlay_prevent(domain, err) : define(env, guest, err)) < 0)
+        return -1;
+    return rf_disk_count_record(guest, err);
 }
 
 const struct rf_step_ops rf_step_domain = {"domain", domain_probe, domain_apply, NULL};

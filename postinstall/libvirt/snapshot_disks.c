@@ -57,6 +57,41 @@ char *rf_snapshot_lacking_disk(virDomainSnapshotPtr snapshot)
     return NULL;
 }
 
+/* libvirt chooses its address. */
+static int attach(virDomainPtr domain, const xmlDoc *document, xmlNode *disk)
+{
+    xmlNode *address = rf_xml_child(disk, "address");
+    xmlUnlinkNode(address);
+    xmlFreeNode(address);
+    rf_autofree char *text = rf_xml_node_text(document, disk);
+    return virDomainAttachDeviceFlags(domain, text, VIR_DOMAIN_AFFECT_CURRENT);
+}
+
+int rf_snapshot_attach_disks(virDomainPtr domain, const char *name, rf_error **err)
+{
+    virDomainSnapshotPtr snapshot = virDomainSnapshotLookupByName(domain, name, 0);
+    rf_autofree char *xml = snapshot ? virDomainSnapshotGetXMLDesc(snapshot, 0) : NULL;
+    if (snapshot)
+        virDomainSnapshotFree(snapshot);
+    rf_autoxml xmlDoc *document = xml ? rf_xml_parse("snapshot", xml, NULL) : NULL;
+    if (!document)
+        return rf_fail(err, RF_FAILED, "cannot read snapshot %s of %s", name, virDomainGetName(domain));
+    const xmlNode *root = rf_xml_root(document), *devices = rf_xml_child(rf_xml_child(root, "domain"), "devices");
+    for (xmlNode *disk = devices ? devices->children : NULL; disk; disk = disk->next) {
+        rf_autofree char *target = rf_xml_attribute(rf_xml_child(disk, "target"), "dev"), *present = NULL;
+        rf_autofree char *path = rf_xml_attribute(rf_xml_child(disk, "source"), "file");
+        if (!path || !is_included(rf_xml_child(root, "disks"), target))
+            continue;
+        const int attached = rf_domain_attached_as(domain, path, &present, err);
+        if (attached < 0)
+            return -1;
+        if (!attached && attach(domain, document, disk) < 0)
+            return rf_libvirt_fail(err, "cannot attach %s to save its present state; shut %s down and try again", path,
+                                   virDomainGetName(domain));
+    }
+    return 0;
+}
+
 static int delete_live(virDomainPtr domain, const char *path, const char *name, rf_error **err)
 {
     rf_autojson json_t *devices = rf_qmp(domain, "query-block", json_object(), err);

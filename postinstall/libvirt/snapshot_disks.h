@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* A snapshot whose disk was removed or replaced since. libvirt would revert it in part, and never deletes it. */
+/* A snapshot whose disk was detached, removed or replaced since. libvirt would revert it in part, and never deletes it. */
 #pragma once
 
 #include "postinstall/libvirt/libvirt.h"
@@ -7,6 +7,9 @@
 /* The path of an image that the snapshot was taken of, and that is gone or no longer has it. The caller frees it. NULL
  * if there is none, or if that is unknown. */
 char *rf_snapshot_lacking_disk(virDomainSnapshotPtr snapshot);
+
+/* Attaches those images of snapshot `name` that were detached since, so that the next snapshot includes them. */
+int rf_snapshot_attach_disks(virDomainPtr domain, const char *name, rf_error **err);
 
 /* Deletes such a snapshot from the domain's remaining images, and then libvirt's record of it. */
 int rf_snapshot_delete_remains(virDomainPtr domain, virDomainSnapshotPtr snapshot, rf_error **err);

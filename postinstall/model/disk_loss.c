@@ -3,6 +3,11 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/model/disks.h"
+
+#include <string.h>
+
+enum { COUNT_MAX = 16 };
 
 static char *record_path(const rf_node_model *model, const char *name)
 {
@@ -26,6 +31,25 @@ int rf_disk_loss_forget(const rf_node_model *model, const char *name, rf_error *
 {
     rf_autofree char *path = record_path(model, name);
     return rf_remove_file(path, err);
+}
+
+static char *count_path(const struct rf_node_guest *guest)
+{
+    return rf_node_path(guest->node, RF_STATE_GUESTS "/%s/%s", guest->asked->name, "disk-count");
+}
+
+size_t rf_disk_count_recorded(const struct rf_node_guest *guest)
+{
+    rf_autofree char *path = count_path(guest), *text = NULL;
+    return rf_read_file(path, COUNT_MAX, &text, NULL, NULL) < 0 ? 1 : strtoul(text, NULL, 10);
+}
+
+int rf_disk_count_record(const struct rf_node_guest *guest, rf_error **err)
+{
+    rf_autofree char *path = count_path(guest), *text = rf_format("%zu\n", rf_guest_disk_count(guest));
+    if (rf_disk_count_recorded(guest) == rf_guest_disk_count(guest))
+        return 0;
+    return rf_write_file(path, text, strlen(text), 0600, err);
 }
 
 const char *rf_disk_loss_advice(const struct rf_node_guest *guest)

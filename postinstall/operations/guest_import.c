@@ -106,6 +106,15 @@ static int check_guest(const struct rf_node_guest *guest, bool replace, rf_error
 /* A shell's pattern puts "crm.disk2.qcow2" before "crm.qcow2". */
 static int check_order(const char *const *files, rf_error **err)
 {
+    rf_autofree char *prefix = rf_path_beside(files[0], "disk");
+    for (size_t i = 1; files[i]; i++) {
+        char *end = NULL;
+        const bool own = strncmp(files[i], prefix, strlen(prefix)) == 0;
+        const size_t number = own ? strtoul(files[i] + strlen(prefix), &end, 10) : 0;
+        if (number && strcmp(end, ".qcow2") == 0 && number != i + 1)
+            return rf_fail(err, RF_FAILED, "%s is named as disk %zu; give the disks in their order, or rename it",
+                           files[i], i + 1);
+    }
     for (size_t boot = 1; files[boot]; boot++) {
         rf_autofree char *data = rf_path_beside(files[boot], "disk");
         if (strncmp(files[0], data, strlen(data)) == 0 && strstr(files[0] + strlen(data), ".qcow2") &&

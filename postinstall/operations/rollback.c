@@ -21,6 +21,7 @@
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/ports.h"
 #include "postinstall/libvirt/snapshot.h"
+#include "postinstall/libvirt/snapshot_disks.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restored.h"
@@ -283,6 +284,8 @@ int rf_guest_rollback_undoable(const rf_node_model *model, const char *name, con
             "%s is suspended to disk; resume it first with 'richtfest guest start %s', or add --" RF_DISCARD_NEWER
             " to give up its saved memory",
             name, name);
+    if (rf_snapshot_attach_disks(domain, chosen, err) < 0)
+        return -1;
     rf_autofree char *saved = rf_guest_save_present(model, name, &why);
     const char *undo =
         rf_json_string(former, "undo") ?: saved; /* an interrupted rollback has changed the disks already */

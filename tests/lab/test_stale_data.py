@@ -2,6 +2,7 @@
 """Stale data never passes for the newest: on a former host that is cut off, in a repaired copy, or in an export."""
 
 import json
+import re
 import shutil
 import time
 
@@ -123,6 +124,45 @@ def test_a_killed_export_leaves_one_set_of_disks(model):
     which(node, disks, newer)
     assert {path.name for path in node.path("/srv/set").iterdir()} == {
         "box.qcow2", "box.disk2.qcow2", "box.xml", "box.lineage.json"}
+
+
+def test_a_lost_data_disk_is_not_recreated_although_the_definition_lacks_it(model):
+    node = model.host
+    node.virsh("undefine", "--snapshots-metadata", "box")
+    node.run("mv", DISKS[1], "/srv/away")
+    assert "is not recreated" in refused(node, "richtfest apply --node")
+    node.run("mv", "/srv/away", DISKS[1])
+    richtfest(node, "apply --node")
+
+
+def test_apply_attaches_a_detached_disk(model):
+    model.host.virsh("detach-disk", "box", DISKS[1], "--config")
+    assert "apply --node" in refused(model.host, "richtfest backup run box")
+    richtfest(model.host, "apply --node")
+    do(model, "backup")
+
+
+@pytest.mark.parametrize("power", ["stop", "start"])
+def test_a_rollback_saves_and_reverts_a_detached_disk(model, power):
+    node, older = model.host, version(model, 1)
+    richtfest(node, "guest snapshot box keep")
+    do(model, "backup")
+    newer = version(model, 2)
+    do(model, "replicate")
+    node.virsh("detach-disk", "box", DISKS[1], "--config")
+    if power == "start":
+        node.virsh("start", "box")
+    undo = re.search(r"run 'richtfest (guest rollback .*?)'", richtfest(node, "guest rollback box keep"))[1]
+    which(node, DISKS, older)
+    richtfest(node, undo)
+    which(node, DISKS, newer)
+    model.stop(None)
+    richtfest(node, "apply --node")
+
+
+def test_an_import_refuses_data_disks_out_of_order(model):
+    assert "is named as disk 2" in refused(
+        model.host, "richtfest guest import box /srv/box.qcow2 /srv/box.disk3.qcow2 --replace-its-disk")
 
 
 def test_an_export_keeps_images_of_unknown_origin(model):
