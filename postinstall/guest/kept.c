@@ -55,13 +55,14 @@ static bool is_replaceable(const struct rf_node_guest *guest, const char *boot_d
 }
 
 /* The boot disk and the lineage go last, so that a repeated export still finds the rest. */
-int rf_kept_export(const rf_node_model *model, const char *name, const char *directory, rf_error **err)
+int rf_kept_export(const rf_node_model *model, const char *name, const char *directory, size_t disks, rf_error **err)
 {
     static const char *const others[] = {".xml", ".firmware", ("." RF_LINEAGE_FILE)};
     const struct rf_guest asked = {.name = (char *)name}; /* it may have left the profile */
     const struct rf_node_guest guest = {.node = model, .asked = &asked};
     rf_autofree char *boot_disk = rf_format("%s/%s.qcow2", directory, name), *stem = unused_stem(directory, name);
-    if (is_replaceable(&guest, boot_disk))
+    rf_autofree char *next = rf_disk_infix(disks), *surplus = rf_format("%s/%s%s.qcow2", directory, name, next);
+    if (is_replaceable(&guest, boot_disk) && !rf_exists(surplus))
         return 0;
     for (size_t i = RF_GUEST_DISKS_MAX; i-- > 0;) {
         rf_autofree char *infix = rf_disk_infix(i), *suffix = rf_format("%s.qcow2", infix);

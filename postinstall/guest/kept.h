@@ -8,6 +8,6 @@
  * it before the domain is undefined. A failure is only a warning, because a damaged guest must remain replaceable. */
 void rf_kept_describe(const rf_node_model *model, const char *name, const char *disk);
 
-/* If `directory` has an export of guest `name` from another or an unknown lineage or epoch, renames it to
- * NAME.before-TIME and warns. */
-int rf_kept_export(const rf_node_model *model, const char *name, const char *directory, rf_error **err);
+/* If `directory` has an export of guest `name` from another or an unknown lineage or epoch, or with more than `disks`
+ * disks, renames it to NAME.before-TIME and warns. */
+int rf_kept_export(const rf_node_model *model, const char *name, const char *directory, size_t disks, rf_error **err);

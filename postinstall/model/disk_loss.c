@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/model/cluster.h"
 #include "postinstall/model/disks.h"
 
 #include <string.h>
@@ -54,7 +55,8 @@ int rf_disk_count_record(const struct rf_node_guest *guest, rf_error **err)
 
 const char *rf_disk_loss_advice(const struct rf_node_guest *guest)
 {
-    return guest->asked->replicate.to
+    return guest->asked->replicate.to ||
+                   json_object_get(rf_cluster_guest(guest->node->cluster, guest->asked->name), "standby")
                ? "; its copy on the standby is probably the newest data, see docs/reference/operations.md#damaged-disks"
                : "";
 }

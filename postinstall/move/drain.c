@@ -53,7 +53,8 @@ static int evacuate(const rf_cluster *cluster, struct rf_step_env *env, const st
         if (drain->move(env, &request, &error) == 0)
             return 0;
         rf_autofree char *why = rf_error_text(error);
-        rf_append(&reasons, "%s%s", reasons ? "\n  " : "", why);
+        if (!reasons || !strstr(reasons, why))
+            rf_append(&reasons, "%s%s", reasons ? "\n  " : "", why);
         if (rf_error_code(error) != RF_BAD_MACHINE)
             break;
     }

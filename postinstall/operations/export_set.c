@@ -63,7 +63,7 @@ static int gather(rf_runner *runner, const rf_node_model *model, const struct rf
     rf_autofree char *definition = rf_path_beside(boot_disk, "xml");
     if (rf_make_dirs(gathering, 0700, err) < 0)
         return -1;
-    for (size_t i = 0; set->disks[i]; i++) {
+    for (size_t i = 0; i < set->count; i++) {
         rf_autofree char *infix = rf_disk_infix(i), *path = rf_format("%s/%s%s.qcow2", gathering, set->name, infix);
         if (move(set->disks[i], path, err) < 0)
             return -1;
@@ -92,7 +92,7 @@ int rf_export_set_publish(rf_runner *runner, const rf_node_model *model, const s
 {
     rf_autofree char *gathering = gathering_path(set->directory, set->name);
     const int tpm_omitted = gather(runner, model, set, gathering, err);
-    if (tpm_omitted >= 0 && rf_kept_export(model, set->name, set->directory, err) == 0 &&
+    if (tpm_omitted >= 0 && rf_kept_export(model, set->name, set->directory, set->count, err) == 0 &&
         commit(set, gathering, err) == 0)
         return tpm_omitted;
     rf_remove_tree(gathering, NULL);

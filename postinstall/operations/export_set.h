@@ -11,7 +11,8 @@
 struct rf_export_set {
     const char *name, *directory;
     const char *definition; /* the domain's XML */
-    char *const *disks;     /* written and flushed, in `directory`; the boot disk first, and NULL last */
+    char *const *disks;     /* written and flushed, in `directory`; the boot disk first */
+    size_t count;
     bool with_tpm;
 };
 

@@ -227,7 +227,7 @@ static int write_out(rf_runner *runner, const rf_node_model *model, virDomainPtr
 {
     const char *name = virDomainGetName(domain);
     rf_autofree char *xml = virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE);
-    rf_autofree char **written = rf_alloc((export->count + 1) * sizeof(*written));
+    rf_autofree char **written = rf_alloc(export->count * sizeof(*written));
     if (rf_export_set_recover(directory, name, err) < 0)
         return -1;
     for (size_t i = 0; i < export->count; i++) {
@@ -238,7 +238,8 @@ static int write_out(rf_runner *runner, const rf_node_model *model, virDomainPtr
             convert(runner, disk->format, disk->from, disk->new, err) < 0 || rf_disk_flush(disk->new, err) < 0)
             return -1;
     }
-    return rf_export_set_publish(runner, model, &(struct rf_export_set){name, directory, xml, written, with_tpm}, err);
+    return rf_export_set_publish(runner, model,
+                                 &(struct rf_export_set){name, directory, xml, written, export->count, with_tpm}, err);
 }
 
 /* A directory is another's by any name (links, bind mounts, "."): the export's file must not get the name of a disk or of an image. */

@@ -125,6 +125,13 @@ bool rf_copy_modified(const rf_node_model *model, const json_t *point)
     return json_object_get(point, "modified") && !json_equal(now, json_object_get(point, "modified"));
 }
 
+/* A move writes to the copy that it adopts. */
+bool rf_copy_unusable(const rf_node_model *model, const char *name, const json_t *point)
+{
+    return !point || (rf_copy_modified(model, point) && !rf_copy_transferring(model, name) &&
+                      !json_object_get(rf_cluster_guest(model->cluster, name), "move"));
+}
+
 int rf_copy_begin(const rf_node_model *model, const char *name, size_t disks, rf_error **err)
 {
     rf_autofree char *next = rf_copy_directory(model, name, RF_COPY_NEXT);

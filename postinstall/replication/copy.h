@@ -49,6 +49,9 @@ int rf_copy_remove(const rf_node_model *model, const char *name, enum rf_copy_sl
 /* Whether an image of this node's copy, which has this point, was written to after its transfer, as by a repair. */
 bool rf_copy_modified(const rf_node_model *model, const json_t *point);
 
+/* Whether the copy is missing (`point` is NULL), or was modified other than by a transfer or move. */
+bool rf_copy_unusable(const rf_node_model *model, const char *name, const json_t *point);
+
 /* Fails if an image of this node's copy, which has this point, is damaged. */
 int rf_copy_require_intact(const rf_node_model *model, rf_runner *runner, const json_t *point, rf_error **err);
 

@@ -20,6 +20,8 @@
 #include "postinstall/replication/send.h"
 #include "postinstall/replication/stale.h"
 
+#include <limits.h>
+
 typedef int guest_task(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err);
 
 bool rf_replication_due(const struct rf_node_guest *guest)
@@ -87,10 +89,10 @@ bool rf_copy_wanted(const rf_node_model *model, const char *name, const json_t *
     if (point && rf_ha_same(rf_json_string(entry, "node"), self) && !json_object_get(entry, "ha") &&
         rf_node_require_images(model, name, NULL) < 0)
         return true;
+    if (guest && !entry) /* deleted, but about to be created again, and empty */
+        return point || guest->asked->replicate.to;
     if (!guest || !guest->asked->replicate.to)
         return false;
-    if (!entry) /* deleted, but about to be created again, and empty */
-        return true;
     const enum rf_copy_role role = rf_copy_role(guest);
     return role == RF_COPY_STANDBY || (role == RF_COPY_SOURCE && !superseded(guest, point));
 }
@@ -106,7 +108,7 @@ static bool is_current(const rf_node_model *model, const char *name)
 }
 
 /* A copy that is no longer wanted stays until its writes are known to exist elsewhere: on this node's disks, or on the
- * next standby. If there is none, the host has checked its disks before it released the last one. */
+ * next standby, or else on the host. */
 static bool is_replaced(const rf_node_model *model, rf_runner *runner, const char *name, const json_t *point)
 {
     const rf_cluster *cluster = model->cluster;
@@ -114,7 +116,18 @@ static bool is_replaced(const rf_node_model *model, rf_runner *runner, const cha
     const char *standby = rf_copy_recorded_standby(cluster, name) ?: guest ? rf_copy_standby(guest) : NULL;
     if (rf_ha_same(rf_cluster_placement(cluster, name), cluster->self->id))
         return rf_placement_of(model, name) == RF_GUEST_HA || rf_images_require_intact(model, runner, name, NULL) == 0;
-    return !standby || rf_copy_replaced_on(cluster, runner, standby, point);
+    if (standby)
+        return rf_copy_replaced_on(cluster, runner, standby, point);
+    return !guest || json_object_get(rf_cluster_guest(cluster, name), "ha") || rf_copy_host_has_disks(guest, runner);
+}
+
+/* The copy of another disk than the guest's has nothing but writes that the guest lacks. */
+static struct rf_fork fork_for(const rf_node_model *model, const char *name, const json_t *point)
+{
+    const struct rf_guest asked = {.name = (char *)name}; /* it may have left the profile */
+    const struct rf_lineage lineage = rf_lineage_of(&(struct rf_node_guest){.node = model, .asked = &asked});
+    const bool other = *lineage.id && !rf_ha_same(rf_json_string(point, "lineage"), lineage.id);
+    return other ? (struct rf_fork){.epoch = LONG_MAX, .term = LONG_MAX} : lineage.fork;
 }
 
 static int remove_copy(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
@@ -128,9 +141,7 @@ static int remove_copy(const rf_node_model *model, struct rf_step_env *env, cons
         taken = rf_copy_lock(model, name, RF_COPY_POINT, false, &reading, err);
     if (taken <= 0 || !is_current(model, name))
         return taken < 0 ? -1 : 0;
-    const struct rf_guest asked = {.name = (char *)name}; /* it may have left the profile */
-    const struct rf_lineage lineage = rf_lineage_of(&(struct rf_node_guest){.node = model, .asked = &asked});
-    const int kept = rf_copy_retire(model, env, name, lineage.fork, err);
+    const int kept = rf_copy_retire(model, env, name, fork_for(model, name, point), err);
     if (kept < 0 || rf_copy_remove(model, name, RF_COPY_NEXT, err) < 0 ||
         rf_copy_remove(model, name, RF_COPY_CURRENT, err) < 0)
         return -1;

@@ -72,6 +72,13 @@ bool rf_copy_replaced_on(const rf_cluster *cluster, rf_runner *runner, const cha
            !rf_version_newer(rf_version_of(point), rf_version_of(other));
 }
 
+bool rf_copy_host_has_disks(const struct rf_node_guest *guest, rf_runner *runner)
+{
+    rf_autojson json_t *source =
+        ask(guest->node->cluster, runner, guest->host, RF_COPY_SOURCE_VERB, guest->asked->name);
+    return json_object_get(source, "lineage");
+}
+
 /* A host of release 0.2.0 cannot be asked. The leader refuses the removal of a standby whose host is down. */
 static bool may_be_last_copy(const struct rf_node_guest *guest, rf_runner *runner, const char *node)
 {
@@ -113,7 +120,7 @@ void rf_copy_report_missing(const struct rf_node_guest *guest, rf_runner *runner
         !rf_ha_same(rf_copy_recorded_standby(model->cluster, name), model->cluster->self->id))
         return;
     rf_autojson json_t *point = rf_copy_point(model, name, NULL);
-    if (!point && rf_pool_there(model, NULL) == 0)
+    if (rf_copy_unusable(model, name, point) && rf_pool_there(model, NULL) == 0)
         json_decref(ask(model->cluster, runner, guest->host, RF_COPY_LOST_VERB, name));
 }
 

@@ -42,7 +42,7 @@ static json_t *guest_status(const struct rf_node_guest *guest, const json_t *poi
     const char *name = guest->asked->name;
     const bool source = rf_copy_role(guest) == RF_COPY_SOURCE, running = rf_copy_transferring(guest->node, name);
     rf_autojson json_t *history = rf_history_load(guest), *success = json_copy(json_object_get(history, "success"));
-    const bool lost = source ? is_true(history, "lost") : success && !point;
+    const bool lost = source ? is_true(history, "lost") : success && rf_copy_unusable(guest->node, name, point);
     const json_int_t taken = lost ? 0 : rf_json_integer(source ? success : point, "time", 0);
     const json_int_t waited = now - (taken ?: rf_json_integer(history, "since", now));
     const json_int_t failures = rf_json_integer(history, "failures", 0) - running;
@@ -65,9 +65,10 @@ static void judge(const json_t *status, json_t *problems)
     const char *name = rf_json_string(status, "name"), *standby = rf_json_string(status, "standby");
     rf_autofree char *date = rf_date_text(rf_json_integer(status, "time", 0));
     if (is_true(status, "lost"))
-        add_problem(problems, FAILS, name, "/lost",
-                    "the copy of %s on %s has vanished, so it cannot fail over until the next transfer has ended", name,
-                    standby);
+        add_problem(
+            problems, FAILS, name, "/lost",
+            "the copy of %s on %s has vanished or was modified; do not fail over until the next transfer has ended",
+            name, standby);
     else if (is_true(status, "overdue") && json_object_get(status, "time"))
         add_problem(problems, FAILS, name, "/age",
                     "the copy of %s on %s is from %s; a failover would lose all later writes", name, standby, date);

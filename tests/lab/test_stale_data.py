@@ -9,9 +9,19 @@ import time
 import pytest
 
 from conftest import LOGS
-from richtfest_lab.nodes.container_node import POOL
+from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import richtfest
-from richtfest_lab.operations.cases import change_standby, damage_repairably, do, refused, running, version
+from richtfest_lab.operations.cases import (
+    backup_and_newer_copy,
+    change_standby,
+    damage_repairably,
+    do,
+    move_home,
+    problems,
+    refused,
+    running,
+    version,
+)
 from richtfest_lab.operations.data import COPY, DISKS, which
 
 pytestmark = pytest.mark.long
@@ -163,6 +173,56 @@ def test_a_rollback_saves_and_reverts_a_detached_disk(model, power):
 def test_an_import_refuses_data_disks_out_of_order(model):
     assert "is named as disk 2" in refused(
         model.host, "richtfest guest import box /srv/box.qcow2 /srv/box.disk3.qcow2 --replace-its-disk")
+
+
+def test_a_truncated_copy_is_reported_and_sent_again(model):
+    model.standby.run("truncate", "-s", "1M", COPY[0])
+    richtfest(model.standby, "cluster sync")
+    assert "replication/box/lost" in problems(model.host) & problems(model.standby)
+    richtfest(model.host, "guest replicate box --if-due")
+    assert "replication/box/lost" not in problems(model.host) | problems(model.standby)
+
+
+def test_an_export_with_fewer_disks_keeps_the_last_one_whole(model):
+    model.host.path("/srv/more").mkdir()
+    richtfest(model.host, "guest export box /srv/more")
+    model.host.path("/srv/more/box.disk3.qcow2").touch()
+    assert "is kept as" in richtfest(model.host, "guest export box /srv/more")
+    assert len(list(model.host.path("/srv/more").glob("box.before-*.qcow2"))) == 3
+
+
+def set_replicate(model, standby):
+    text = re.sub(r"\n *replicate:.*(\n *(to|every):.*)*|, replicate: {.*?}", "",
+                  model.host.path(f"{STATE}/profile.yaml").read_text())
+    if standby:
+        text = re.sub(r"(- {name: box)|- name: box", lambda found: found[0] + (
+            ", " if found[1] else "\n  ") + f"replicate: {{to: {standby.name}, every: 1h}}", text)
+    model.host.path("/root/new.yaml").write_text(text)
+    richtfest(model.host, "apply /root/new.yaml", check=False)
+    model.site.sync()
+
+
+def test_the_copy_of_a_deleted_guest_outlasts_the_removal_of_replicate(model):
+    move_home(model)
+    host, standby = model.host, model.standby
+    _, newest = backup_and_newer_copy(model)
+    host.path(DISKS[1]).unlink()
+    set_replicate(model, None)
+    for _ in range(2):  # apply places it again, without disks
+        richtfest(host, "guest delete box --with-its-disk")
+        model.site.sync()
+        richtfest(host, "apply --node", check=False)
+        model.site.sync()
+        which(standby, COPY, newest)
+    host.run("qemu-img", "create", "-f", "qcow2", "/srv/empty.qcow2", "1G")
+    richtfest(host, "guest import box /srv/empty.qcow2 /srv/empty.qcow2 --replace-its-disk --discard-newer")
+    model.site.sync()
+    model.site.sync()
+    kept = sorted((f"{POOL}/{path.name}" for path in standby.path(POOL).glob("box.before-copy-*.qcow2")), key=len)
+    which(standby, kept, newest)
+    richtfest(host, "backup restore box")
+    model.disks = list(model.backups.values())[-1]
+    set_replicate(model, standby)
 
 
 def test_an_export_keeps_images_of_unknown_origin(model):

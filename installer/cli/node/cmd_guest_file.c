@@ -193,7 +193,7 @@ static int delete_guest(const char *guest, rf_error **err)
     print_next_host(guest);
     rf_autofree char *kept = rf_guest_kept_disks(node.model, guest);
     if (kept)
-        printf("the disks kept by 'guest import' still exist; remove them manually:\n%s\n", kept);
+        printf("the disks that a restore, import or failover has kept still exist; remove them manually:\n%s\n", kept);
     return 0;
 }
 
