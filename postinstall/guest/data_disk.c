@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/guest/damage.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/pool.h"
@@ -57,8 +58,10 @@ static enum rf_probe probe_one(struct rf_step_env *env, const struct rf_node_gue
     if (rf_guest_restoring(guest)) /* it cannot grow until then */
         return RF_PROBE_DONE;
     if (rf_run_output(env->runner, RF_ARGV("qemu-img", "info", "--force-share", "--output=json", "-f", "qcow2", path),
-                      &text, err) < 0)
+                      &text, err) < 0) {
+        rf_disk_loss_detect(guest);
         return RF_PROBE_ERROR;
+    }
     rf_autojson json_t *info = json_loads(text, 0, NULL);
     return (uint64_t)rf_json_integer(info, "virtual-size", 0) >= rf_guest_disk_bytes(guest, index) ? RF_PROBE_DONE
                                                                                                    : RF_PROBE_TODO;
@@ -83,6 +86,8 @@ static int create(struct rf_step_env *env, const struct rf_node_guest *guest, si
     const int defined = rf_guest_settled(guest) ? rf_guest_disk_defined(guest, index, err) : 0;
     if (defined > 0 || (rf_guest_settled(guest) && index < rf_disk_count_recorded(guest))) {
         rf_disk_loss_note(guest->node, name);
+        if (rf_damage_refuse_unlinked(guest->node, name, err) < 0)
+            return -1;
         return rf_fail(err, RF_FAILED,
                        "disk %zu of %s is missing (%s) and is not recreated because it was in use; restore the file or "
                        "the guest's backup, or create an empty one with 'qemu-img create -f qcow2 %s 1M'%s",

@@ -139,6 +139,7 @@ int rf_disk_may(const struct rf_node_guest *guest, rf_error **err)
     rf_autofree char *path = rf_guest_disk_path(guest);
     if (rf_pool_there(guest->node, err) < 0)
         return -1;
+    rf_disk_loss_detect(guest);
     if (rf_exists(path))
         return 0;
     if (!rf_guest_settled(guest))

@@ -5,8 +5,11 @@
 #include "base/core/memory.h"
 #include "postinstall/model/cluster.h"
 #include "postinstall/model/disks.h"
+#include "postinstall/model/placement.h"
 
+#include <fcntl.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { COUNT_MAX = 16 };
 
@@ -51,6 +54,23 @@ int rf_disk_count_record(const struct rf_node_guest *guest, rf_error **err)
     if (rf_disk_count_recorded(guest) == rf_guest_disk_count(guest))
         return 0;
     return rf_write_file(path, text, strlen(text), 0600, err);
+}
+
+static bool is_qcow2(const char *path)
+{
+    char magic[4] = "";
+    rf_autofd int fd = open(path, O_RDONLY | O_CLOEXEC);
+    return fd >= 0 && read(fd, magic, sizeof(magic)) == sizeof(magic) && memcmp(magic, "QFI\xfb", sizeof(magic)) == 0;
+}
+
+void rf_disk_loss_detect(const struct rf_node_guest *guest)
+{
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    if (!rf_guest_settled(guest) || rf_guest_placement(guest) != RF_GUEST_HERE)
+        return;
+    for (size_t i = 0; i < rf_guest_disk_count(guest) && i < rf_disk_count_recorded(guest); i++)
+        if (!disks.items[i].device && !is_qcow2(disks.items[i].image))
+            rf_disk_loss_note(guest->node, guest->asked->name);
 }
 
 const char *rf_disk_loss_advice(const struct rf_node_guest *guest)

@@ -12,6 +12,10 @@ void rf_disk_loss_note(const rf_node_model *model, const char *name);
 bool rf_disk_loss_noted(const rf_node_model *model, const char *name);
 int rf_disk_loss_forget(const rf_node_model *model, const char *name, rf_error **err);
 
+/* Writes it if an image that the guest has had is missing or no qcow2 file. Call it where that is reported,
+ * and only if the pool is mounted. */
+void rf_disk_loss_detect(const struct rf_node_guest *guest);
+
 /* The number of disks that the guest was last defined with, and recording the profile's. Unlike the definition, it
  * outlasts a rollback or a detached disk, so a lost data disk is not taken for a new one. */
 size_t rf_disk_count_recorded(const struct rf_node_guest *guest);

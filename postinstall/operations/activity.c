@@ -63,7 +63,9 @@ static void add_move(json_t *status, const rf_node_model *model, const char *nam
 
 static void add_damage(json_t *status, const rf_node_model *model, const char *name)
 {
-    rf_autofree char *damage = rf_damage_marked(model, name);
+    rf_autoerror rf_error *unlinked = NULL;
+    rf_autofree char *damage =
+        rf_damage_refuse_unlinked(model, name, &unlinked) < 0 ? rf_error_text(unlinked) : rf_damage_marked(model, name);
     if (!damage)
         return;
     json_object_update_missing_new(status, json_pack("{s:[]}", "damaged"));

@@ -314,7 +314,8 @@ int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *n
     if (!disks || check_replicated(model, domain, err) < 0 ||
         list_export(model, name, disks, directory, &export, err) < 0 ||
         (guest && export.count < rf_guest_disk_count(guest) && rf_guest_require_disks(guest, err) < 0) ||
-        rf_guest_claim(model, name, RF_OP_START, &no_start, err) < 0 || rf_damage_check(model, runner, name, err) < 0)
+        rf_guest_claim(model, name, RF_OP_START, &no_start, err) < 0 || rf_damage_check(model, runner, name, err) < 0 ||
+        rf_damage_refuse_unlinked(model, name, err) < 0)
         return -1;
     const int active = rf_domain_active(domain, err);
     if (active < 0 || (active && clone_running(model, name, disks, &export, err) < 0))

@@ -10,6 +10,7 @@
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/replicated.h"
+#include "postinstall/model/disk_loss.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restored.h"
@@ -39,6 +40,9 @@ static int may_start(const struct rf_node_guest *guest, rf_error **err)
         return 0;
     if (!rf_guest_settled(guest))
         return rf_fail(err, RF_FAILED, "%s is not set up yet; run 'richtfest apply --node' first", name);
+    rf_disk_loss_detect(guest);
+    if (rf_damage_refuse_unlinked(guest->node, name, err) < 0)
+        return -1;
     return rf_node_require_images(guest->node, name, err) < 0 ? rf_wrap(err, "cannot start %s", name) : 0;
 }
 
@@ -54,7 +58,10 @@ static int boot(struct rf_step_env *env, const struct rf_node_guest *guest, rf_e
         rf_domain_status(guest->node->libvirt, guest->asked->name, &status, err) < 0 ||
         (!status.defined && rf_step_domain.apply(env, guest, err) < 0))
         return -1;
-    return run_step(env, &rf_step_start, guest, err);
+    if (run_step(env, &rf_step_start, guest, err) == 0)
+        return 0;
+    rf_damage_check(guest->node, env->runner, guest->asked->name, NULL); /* it may be the cause */
+    return -1;
 }
 
 /* The health step runs the after-restore hook and disables revoked accounts. */
@@ -85,7 +92,8 @@ static int power_off(const struct rf_node_guest *guest, rf_error **err)
 int rf_guest_shut_down(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
 {
     const char *name = guest->asked->name;
-    if (rf_placement_refuse(guest->node, name, RF_PLACEMENT_UNSURE, err) < 0)
+    if (rf_placement_refuse(guest->node, name, RF_PLACEMENT_UNSURE, err) < 0 ||
+        rf_damage_refuse_unlinked(guest->node, name, err) < 0)
         return -1;
     if (highly_available(guest))
         return rf_ha_shut_down(guest->node, env->runner, name, SHUTDOWN_SECONDS, err);

@@ -24,10 +24,8 @@ bool rf_guest_has_disks_of(rf_runner *runner, const struct rf_node_guest *guest,
         return false;
     if (rf_guest_placement(guest) == RF_GUEST_HA)
         return true;
-    const char *name = guest->asked->name;
-    if (guest->asked->replicate.to || rf_copy_recorded_standby(guest->node->cluster, name))
-        return rf_images_require_intact(guest->node, runner, name, NULL) == 0;
-    return rf_node_require_images(guest->node, name, NULL) == 0 && !rf_disk_loss_noted(guest->node, name);
+    return rf_images_require_intact(guest->node, runner, guest->asked->name, NULL) == 0 &&
+           !rf_disk_loss_noted(guest->node, guest->asked->name);
 }
 
 bool rf_guest_surely_here(rf_runner *runner, const struct rf_node_guest *guest)

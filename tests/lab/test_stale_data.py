@@ -191,6 +191,40 @@ def test_an_export_with_fewer_disks_keeps_the_last_one_whole(model):
     assert len(list(model.host.path("/srv/more").glob("box.before-*.qcow2"))) == 3
 
 
+def test_a_guest_that_runs_on_a_deleted_file_is_saved_before_it_stops(model):
+    node = model.host
+    do(model, "backup", "start")
+    node.run("sh", "-ec", f"cp {DISKS[1]} /srv/older; rm {DISKS[1]}")
+    assert "damage/box" in problems(node) and "backup run box" in refused(node, "richtfest apply --node")
+    node.run("cp", "/srv/older", DISKS[1])
+    newest = version(model, 9)
+    richtfest(node, "guest replicate box")
+    for words in ("shutdown box", "reboot box", "export box /srv", f"move box {model.standby.name} --offline"):
+        assert "deleted or replaced" in refused(node, f"richtfest guest {words}")
+    richtfest(node, "backup run box")
+    node.virsh("destroy", "box")
+    richtfest(node, "guest replicate box")
+    model.take_kept(model.standby, "copy-", newest)
+    richtfest(node, "backup restore box")
+
+
+@pytest.mark.parametrize("finder", ["guest start box", "apply --node"])
+def test_an_older_file_in_place_of_an_emptied_one_costs_neither_copy_nor_export(model, finder):
+    node, older, folder = model.host, model.disks, f"/srv/{finder.split()[0]}"
+    node.run("cp", DISKS[0], "/srv/older")
+    newest = version(model, 5)
+    node.path(folder).mkdir()
+    richtfest(node, f"guest export box {folder}")
+    do(model, "replicate")
+    node.run("truncate", "-s", "0", DISKS[0])
+    refused(node, f"richtfest {finder}")
+    node.run("cp", "/srv/older", DISKS[0])
+    model.disks = {block: (newest if block[0] else older)[block] for block in newest}
+    assert "is kept as" in richtfest(node, f"guest export box {folder}")
+    do(model, "replicate")
+    model.take_kept(model.standby, "copy-", newest)
+
+
 def set_replicate(model, standby):
     text = re.sub(r"\n *replicate:.*(\n *(to|every):.*)*|, replicate: {.*?}", "",
                   model.host.path(f"{STATE}/profile.yaml").read_text())
