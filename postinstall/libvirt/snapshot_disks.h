@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* A snapshot whose disk was detached, removed or replaced since. libvirt would revert it in part, and never deletes it. */
+/* Snapshots whose disks were detached, removed or replaced since. libvirt reverts them in part, and deletes none. */
 #pragma once
 
 #include "postinstall/libvirt/libvirt.h"

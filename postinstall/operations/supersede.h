@@ -27,6 +27,6 @@ bool rf_guest_has_disks_of(rf_runner *runner, const struct rf_node_guest *guest,
 bool rf_guest_surely_here(rf_runner *runner, const struct rf_node_guest *guest);
 
 /* The fork after `latest` for disks of `lineage`, with the data of the time `from`, in place of lost, damaged or other
- * ones. It begins a term if that lineage comes from elsewhere, where a host may live on, and the guest is surely here. */
+ * ones. It begins a term if that lineage comes from a host that may live on, and the guest is surely here. */
 struct rf_fork rf_guest_next_fork(rf_runner *runner, const struct rf_node_guest *guest, const char *lineage,
                                   struct rf_fork latest, time_t from);
