@@ -216,6 +216,10 @@ static int check_idle(const rf_profile *profile, rf_error **err)
     rf_autojson json_t *report = rf_health_report(profile, RF_REPORT_WATCHED, NULL);
     const json_t *jobs = json_object_get(json_object_get(report, "backup"), "jobs");
     const json_t *operations = json_object_get(json_object_get(report, "operations"), "guests");
+    const json_t *damaged = json_object_get(json_object_get(report, "operations"), "damaged");
+    for (size_t i = 0; i < json_array_size(damaged); i++)
+        if (json_object_get(json_array_get(damaged, i), "deleted"))
+            return rf_fail(err, RF_BAD_MACHINE, "%s", rf_json_string(json_array_get(damaged, i), "message"));
     if (!rf_arrays_well(json_object_get(report, "arrays")))
         return rf_fail(err, RF_BAD_MACHINE, "an array is degraded or rebuilding");
     if (json_object_get(json_object_get(report, "backup"), "restores"))

@@ -5,17 +5,14 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/libvirt/bitmap.h"
+#include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/model/disk_loss.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/newest.h"
 
-#include <dirent.h>
-#include <limits.h>
-#include <string.h>
 #include <sys/xattr.h>
-#include <unistd.h>
 
 #define MARK "user.richtfest.damaged"
 #define REMEDY "docs/reference/operations.md#damaged-disks"
@@ -79,32 +76,6 @@ char *rf_damage_marked(const rf_node_model *model, const char *name)
     return NULL;
 }
 
-/* The kernel appends this to the path of an open file that has lost its name. */
-static bool has_deleted_file_open(pid_t process, const char *path)
-{
-    rf_autofree char *directory = rf_format("/proc/%d/fd", process), *deleted = rf_format("%s (deleted)", path);
-    rf_autodir DIR *entries = opendir(directory);
-    for (const struct dirent *entry; entries && (entry = readdir(entries));) {
-        char target[PATH_MAX] = "";
-        if (readlinkat(dirfd(entries), entry->d_name, target, sizeof(target) - 1) > 0 && strcmp(target, deleted) == 0)
-            return true;
-    }
-    return false;
-}
-
-int rf_damage_refuse_unlinked(const rf_node_model *model, const char *name, rf_error **err)
-{
-    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
-    const pid_t process = rf_domain_process(name);
-    for (size_t i = 0; process && i < disks.count; i++)
-        if (has_deleted_file_open(process, disks.items[i].image))
-            return rf_fail(err, RF_FAILED,
-                           "%s runs on the deleted or replaced file %s, whose data is lost when it stops; run "
-                           "'richtfest backup run %s' now, and see " REMEDY,
-                           name, disks.items[i].image, name);
-    return 0;
-}
-
 static int refuse_marked(const rf_node_model *model, const char *name, rf_error **err)
 {
     rf_autofree char *damage = rf_damage_marked(model, name);
@@ -134,10 +105,8 @@ int rf_damage_check(const rf_node_model *model, rf_runner *runner, const char *n
     const struct rf_node_guest *guest = rf_node_guest_named(model, name);
     if (running && refuse_marked(model, name, err) < 0)
         return -1;
-    if (rf_damage_refuse_unlinked(model, name, NULL) < 0) { /* QEMU can still read what the path no longer names */
-        rf_disk_loss_note(model, name);
+    if (rf_overlay_refuse_deleted(model, name, NULL) < 0) /* QEMU can still read what the path no longer names */
         return 0;
-    }
     if (guest && !rf_pool_unmounted(model->root))
         rf_disk_loss_detect(guest);
     for (size_t i = 0; i < disks.count; i++) {
@@ -160,7 +129,7 @@ int rf_images_require_intact(const rf_node_model *model, rf_runner *runner, cons
 {
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     if (rf_node_require_images(model, name, err) < 0 || refuse_marked(model, name, err) < 0 ||
-        rf_damage_refuse_unlinked(model, name, err) < 0)
+        rf_overlay_refuse_deleted(model, name, err) < 0)
         return -1;
     for (size_t i = 0; i < disks.count; i++) {
         const char *path = disks.items[i].image;

@@ -24,7 +24,3 @@ int rf_damage_check(const rf_node_model *model, rf_runner *runner, const char *n
 
 /* A sentence with the remedy if one of the guest's images is marked; otherwise NULL. The caller frees it. */
 char *rf_damage_marked(const rf_node_model *model, const char *name);
-
-/* Fails, with the remedy, if the running guest writes to an image that has been deleted. Backups and transfers can
- * still read it; whatever stops the guest, or reads the file by its name, must not go on. */
-int rf_damage_refuse_unlinked(const rf_node_model *model, const char *name, rf_error **err);

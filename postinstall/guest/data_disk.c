@@ -4,9 +4,9 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
-#include "postinstall/guest/damage.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/libvirt/disks.h"
+#include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/disk_loss.h"
@@ -86,7 +86,7 @@ static int create(struct rf_step_env *env, const struct rf_node_guest *guest, si
     const int defined = rf_guest_settled(guest) ? rf_guest_disk_defined(guest, index, err) : 0;
     if (defined > 0 || (rf_guest_settled(guest) && index < rf_disk_count_recorded(guest))) {
         rf_disk_loss_note(guest->node, name);
-        if (rf_damage_refuse_unlinked(guest->node, name, err) < 0)
+        if (rf_overlay_refuse_deleted(guest->node, name, err) < 0)
             return -1;
         return rf_fail(err, RF_FAILED,
                        "disk %zu of %s is missing (%s) and is not recreated because it was in use; restore the file or "

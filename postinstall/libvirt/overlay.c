@@ -5,9 +5,15 @@
 #include "base/core/memory.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/replicated.h"
 #include "postinstall/libvirt/retire.h"
+#include "postinstall/model/disk_loss.h"
+#include "postinstall/model/disks.h"
 
+#include <dirent.h>
+#include <limits.h>
 #include <string.h>
+#include <unistd.h>
 
 #define REMEDY "see docs/how-to/snapshots-and-exports.md#external-snapshots"
 
@@ -73,5 +79,34 @@ int rf_overlay_refuse(const rf_node_model *model, const char *name, rf_error **e
     if (used && strncmp(used, "/dev/", strlen("/dev/")) != 0 && rf_exists(used) && rf_exists(image) &&
         !rf_same_file(used, image))
         return rf_fail(err, RF_FAILED, "%s writes to %s instead of its image %s; " REMEDY, name, used, image);
+    return 0;
+}
+
+/* The kernel appends this to the path of an open file that has lost its name. */
+static bool has_deleted_file_open(pid_t process, const char *path)
+{
+    rf_autofree char *directory = rf_format("/proc/%d/fd", process), *deleted = rf_format("%s (deleted)", path);
+    rf_autodir DIR *entries = opendir(directory);
+    for (const struct dirent *entry; entries && (entry = readdir(entries));) {
+        char target[PATH_MAX] = "";
+        if (readlinkat(dirfd(entries), entry->d_name, target, sizeof(target) - 1) > 0 && strcmp(target, deleted) == 0)
+            return true;
+    }
+    return false;
+}
+
+int rf_overlay_refuse_deleted(const rf_node_model *model, const char *name, rf_error **err)
+{
+    const pid_t process = rf_domain_process(name);
+    for (size_t i = 0; process && i < RF_GUEST_DISKS_MAX; i++) { /* the profile may no longer list it */
+        rf_autofree char *image = rf_node_image_path(model, name, i);
+        if (!has_deleted_file_open(process, image))
+            continue;
+        rf_disk_loss_note(model, name);
+        return rf_fail(err, RF_FAILED,
+                       "%s runs on the deleted or replaced file %s, whose data is lost when it stops; run 'richtfest "
+                       "backup run %s' now, and see docs/reference/operations.md#damaged-disks",
+                       name, image, name);
+    }
     return 0;
 }

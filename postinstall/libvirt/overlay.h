@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* After an external snapshot, a guest writes to overlays and no longer to its images. */
+/* Guests that write to other files than their images: to the overlays of a snapshot, or to a deleted file. */
 #pragma once
 
 #include "postinstall/libvirt/libvirt.h"
@@ -16,3 +16,7 @@ int rf_overlay_prevent(virDomainPtr domain, rf_error **err);
 /* Fails, with the remedy, if guest `name` has such a snapshot or boots from another file than its image. A guest
  * that is not defined has neither. */
 int rf_overlay_refuse(const rf_node_model *model, const char *name, rf_error **err);
+
+/* Fails, with the remedy, if the running guest writes to an image that has been deleted, and records that loss. Backups
+ * and transfers can still read it; whatever stops the guest, or reads the file by its name, must not go on. */
+int rf_overlay_refuse_deleted(const rf_node_model *model, const char *name, rf_error **err);

@@ -7,6 +7,7 @@
 #include "base/core/units.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/libvirt.h"
+#include "postinstall/libvirt/overlay.h"
 
 #include <string.h>
 
@@ -78,6 +79,8 @@ static int retire_apply(struct rf_step_env *env, const void *arg, rf_error **err
     const int found = rf_domain_find(connection, retired->name, &domain, err);
     if (found <= 0) /* deleted meanwhile: there is nothing to keep */
         return found;
+    if (rf_overlay_refuse_deleted(retired->node, retired->name, err) < 0)
+        return -1;
     if (virDomainSetAutostart(domain, 0) < 0)
         return rf_libvirt_fail(err, "cannot disable autostart for %s", retired->name);
     return shut_down(retired, domain, err);

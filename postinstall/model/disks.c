@@ -85,8 +85,10 @@ int rf_node_require_images(const rf_node_model *model, const char *name, rf_erro
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     for (size_t i = 0; i < disks.count; i++)
         if (!rf_exists(disks.items[i].image))
-            return rf_fail(err, RF_FAILED, "the disk %s of %s is missing; %s", disks.items[i].image, name,
-                           i ? "if it is new in the profile, run 'richtfest apply --node'"
-                             : "restore a backup or import an export");
+            return rf_fail(err, RF_FAILED,
+                           "the disk %s of %s is missing; %s see docs/reference/operations.md#damaged-disks",
+                           disks.items[i].image, name,
+                           i ? "if it is new in the profile, run 'richtfest apply --node'; otherwise"
+                             : "restore a backup, import an export or");
     return 0;
 }

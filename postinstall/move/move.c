@@ -5,7 +5,6 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/update.h"
-#include "postinstall/guest/damage.h"
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/overlay.h"
@@ -149,7 +148,7 @@ static int admit(struct rf_move *move, rf_error **err)
 {
     if (rf_move_check_request(move->cluster, move->request, err) < 0 ||
         rf_overlay_refuse(move->model, move->name, err) < 0 ||
-        rf_damage_refuse_unlinked(move->model, move->name, err) < 0)
+        rf_overlay_refuse_deleted(move->model, move->name, err) < 0)
         return -1;
     if (move->journal || !rf_move_placed(move, move->cluster->self->id))
         return rf_fail(err, RF_BAD_MACHINE, "%s has been moved in the meantime; try again", move->name);

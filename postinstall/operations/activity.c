@@ -3,6 +3,7 @@
 
 #include "base/core/memory.h"
 #include "postinstall/guest/damage.h"
+#include "postinstall/libvirt/overlay.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/move/failure.h"
@@ -65,12 +66,13 @@ static void add_damage(json_t *status, const rf_node_model *model, const char *n
 {
     rf_autoerror rf_error *unlinked = NULL;
     rf_autofree char *damage =
-        rf_damage_refuse_unlinked(model, name, &unlinked) < 0 ? rf_error_text(unlinked) : rf_damage_marked(model, name);
+        rf_overlay_refuse_deleted(model, name, &unlinked) < 0 ? rf_error_text(unlinked) : rf_damage_marked(model, name);
     if (!damage)
         return;
     json_object_update_missing_new(status, json_pack("{s:[]}", "damaged"));
     json_array_append_new(json_object_get(status, "damaged"),
-                          json_pack("{s:s+,s:s,s:b}", "key", "damage/", name, "message", damage, "fails", true));
+                          json_pack("{s:s+,s:s,s:b,s:o*}", "key", "damage/", name, "message", damage, "fails", true,
+                                    "deleted", unlinked ? json_true() : NULL));
 }
 
 json_t *rf_activity_status(const rf_node_model *model, time_t now)

@@ -266,11 +266,20 @@ static int check_other_copies(const struct failover *failover, rf_runner *runner
 static int check_copy(const struct failover *failover, rf_runner *runner, rf_error **err)
 {
     rf_autoerror rf_error *why = NULL;
-    if (rf_copy_require_intact(failover->model, runner, failover->point, &why) == 0)
-        return check_other_copies(failover, runner, err);
-    rf_autofree char *text = rf_error_text(why);
-    return rf_fail(err, RF_BAD_MACHINE, "%s; save the file and try 'qemu-img check -r all' on it, or restore a backup",
-                   text);
+    if (rf_copy_require_intact(failover->model, runner, failover->point, &why) < 0) {
+        rf_autofree char *text = rf_error_text(why);
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "%s; save the file and try 'qemu-img check -r all' on it, or restore a backup", text);
+    }
+    /* An interrupted move or failover has written to the copy too. */
+    const json_t *entry = rf_cluster_guest(failover->model->cluster, failover->name);
+    if (!failover->options->discard_newer && !json_object_get(entry, "stale") &&
+        rf_copy_unusable(failover->model, failover->name, failover->point))
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "the copy of %s was repaired or modified after its transfer, and may lack writes that a backup "
+                       "has ('richtfest backup list %s'); to fail over all the same, add --" RF_DISCARD_NEWER,
+                       failover->name, failover->name);
+    return check_other_copies(failover, runner, err);
 }
 
 static int check_memory(const struct rf_node_guest *guest, rf_error **err)

@@ -20,6 +20,7 @@
 #include "postinstall/libvirt/export_pause.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/libvirt/xml.h"
@@ -315,7 +316,7 @@ int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *n
         list_export(model, name, disks, directory, &export, err) < 0 ||
         (guest && export.count < rf_guest_disk_count(guest) && rf_guest_require_disks(guest, err) < 0) ||
         rf_guest_claim(model, name, RF_OP_START, &no_start, err) < 0 || rf_damage_check(model, runner, name, err) < 0 ||
-        rf_damage_refuse_unlinked(model, name, err) < 0)
+        rf_overlay_refuse_deleted(model, name, err) < 0)
         return -1;
     const int active = rf_domain_active(domain, err);
     if (active < 0 || (active && clone_running(model, name, disks, &export, err) < 0))
@@ -508,9 +509,9 @@ int rf_guest_resize_data_disk(rf_runner *runner, const rf_node_model *model, con
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     const char *disk = index < disks.count ? disks.items[index].path : NULL;
     virDomainBlockInfo now = {0};
-    if (!domain)
+    if (!domain || (disk && !rf_exists(disk) && rf_node_require_images(model, name, err) < 0))
         return -1;
-    if (!disk || !rf_exists(disk))
+    if (!disk)
         return rf_fail(err, RF_FAILED, "%s has no disk %zu; add it to `data_disks` in the profile", name, index + 1);
     if (virDomainGetBlockInfo(domain, disk, &now, 0) < 0)
         return rf_libvirt_fail(err, "cannot query disk %zu of %s", index + 1, name);

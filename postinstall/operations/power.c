@@ -8,6 +8,7 @@
 #include "postinstall/ha/power.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/model/disk_loss.h"
@@ -41,7 +42,7 @@ static int may_start(const struct rf_node_guest *guest, rf_error **err)
     if (!rf_guest_settled(guest))
         return rf_fail(err, RF_FAILED, "%s is not set up yet; run 'richtfest apply --node' first", name);
     rf_disk_loss_detect(guest);
-    if (rf_damage_refuse_unlinked(guest->node, name, err) < 0)
+    if (rf_overlay_refuse_deleted(guest->node, name, err) < 0)
         return -1;
     return rf_node_require_images(guest->node, name, err) < 0 ? rf_wrap(err, "cannot start %s", name) : 0;
 }
@@ -93,7 +94,7 @@ int rf_guest_shut_down(struct rf_step_env *env, const struct rf_node_guest *gues
 {
     const char *name = guest->asked->name;
     if (rf_placement_refuse(guest->node, name, RF_PLACEMENT_UNSURE, err) < 0 ||
-        rf_damage_refuse_unlinked(guest->node, name, err) < 0)
+        rf_overlay_refuse_deleted(guest->node, name, err) < 0)
         return -1;
     if (highly_available(guest))
         return rf_ha_shut_down(guest->node, env->runner, name, SHUTDOWN_SECONDS, err);

@@ -144,6 +144,9 @@ static char *newer_copy(rf_runner *runner, const struct rf_node_guest *guest,
         return rf_format(
             "%s has a copy of %s from %s, which is damaged and cannot fail over, but may have writes that %s lacks",
             holder, name, date, supersession->what);
+    if (json_object_get(json_object_get(copies, holder), "changed"))
+        return rf_format("%s has a copy of %s from %s, which was modified there, but may have writes that %s lacks",
+                         holder, name, date, supersession->what);
     return rf_format("%s has a copy of %s from %s, which %s newer than %s; to start the guest from it, run %s", holder,
                      name, date, supersession->version.time ? "is" : "may be", supersession->what, commands);
 }

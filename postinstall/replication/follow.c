@@ -162,6 +162,17 @@ static int remove_history(const rf_node_model *model, struct rf_step_env *env, c
     return replicates(model, name) ? 0 : rf_history_remove(model, name, err);
 }
 
+/* Of a guest that has left the profile, only the files that exist count as its disks. */
+static bool has_all_data(const rf_node_model *model, rf_runner *runner, const char *name)
+{
+    const struct rf_guest asked = {.name = (char *)name};
+    const struct rf_node_guest left = {.node = model, .asked = &asked};
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
+    if (!rf_node_guest_named(model, name) && disks.count < rf_disk_count_recorded(&left))
+        return false;
+    return !rf_disk_loss_noted(model, name) && rf_images_require_intact(model, runner, name, NULL) == 0;
+}
+
 /* Needs a majority: only then can no standby fail the guest over any more. */
 static int stop_sending(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
 {
@@ -173,7 +184,7 @@ static int stop_sending(const rf_node_model *model, struct rf_step_env *env, con
         !rf_ha_same(rf_cluster_placement(cluster, name), cluster->self->id))
         return 0;
     const bool here = rf_placement_of(model, name) == RF_GUEST_HERE;
-    if (rf_placement_of(model, name) != RF_GUEST_HA && rf_images_require_intact(model, env->runner, name, NULL) < 0)
+    if (rf_placement_of(model, name) != RF_GUEST_HA && !has_all_data(model, env->runner, name))
         return 0; /* the copy has what this node lacks */
     if (here && rf_guest_claim_try(model, name, RF_OP_REPLICATE, &lock, NULL) <= 0)
         return 0;

@@ -114,6 +114,8 @@ def test_a_repaired_copy_is_no_base_for_a_move(model):
     do(model, "replicate")
     damage_repairably(model.standby.path(COPY[1]))
     model.standby.run("qemu-img", "check", "-r", "all", COPY[1])
+    with model.site.cut_off(model.host):
+        assert "repaired or modified" in refused(model.standby, "richtfest guest failover box --source-is-off")
     richtfest(model.host, f"guest move box {model.standby.name} --offline")
     model.sync()
 
@@ -199,13 +201,40 @@ def test_a_guest_that_runs_on_a_deleted_file_is_saved_before_it_stops(model):
     node.run("cp", "/srv/older", DISKS[1])
     newest = version(model, 9)
     richtfest(node, "guest replicate box")
-    for words in ("shutdown box", "reboot box", "export box /srv", f"move box {model.standby.name} --offline"):
+    for words in ("shutdown box", "reboot box", "export box /srv", "snapshot box", f"move box {model.standby.name}"):
         assert "deleted or replaced" in refused(node, f"richtfest guest {words}")
+    assert "deleted or replaced" in refused(node, "richtfest reboot")
     richtfest(node, "backup run box")
     node.virsh("destroy", "box")
     richtfest(node, "guest replicate box")
     model.take_kept(model.standby, "copy-", newest)
     richtfest(node, "backup restore box")
+
+
+def test_a_replaced_file_that_only_the_status_has_seen_does_not_cost_the_copy(model):
+    node, older = model.host, model.disks
+    node.run("cp", DISKS[1], f"{POOL}/older")
+    newest = version(model, 5)
+    do(model, "replicate", "start")
+    node.run("mv", f"{POOL}/older", DISKS[1])
+    assert "damage/box" in problems(node)
+    node.virsh("destroy", "box")
+    model.disks = {block: (older if block[0] else newest)[block] for block in newest}
+    do(model, "replicate")
+    model.take_kept(model.standby, "copy-", newest)
+
+
+def test_the_copy_of_a_damaged_guest_outlasts_its_removal_from_the_profile(model):
+    node, profile = model.host, model.host.path(f"{STATE}/profile.yaml").read_text()
+    node.run("mv", DISKS[1], "/srv/away")
+    node.path("/root/new.yaml").write_text(re.sub(r"^guests:.*\n([ -].*\n)*", "guests: []\n", profile, flags=re.M))
+    richtfest(node, "apply /root/new.yaml")
+    model.site.sync()
+    model.site.sync()
+    which(model.standby, COPY, model.copy)
+    node.run("mv", "/srv/away", DISKS[1])
+    node.path("/root/new.yaml").write_text(profile)
+    richtfest(node, "apply /root/new.yaml")
 
 
 @pytest.mark.parametrize("finder", ["guest start box", "apply --node"])

@@ -9,6 +9,7 @@
 #include "installer/engine/on_node.h"
 #include "postinstall/ha/follow.h"
 #include "postinstall/libvirt/libvirt.h"
+#include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/operations/guest_file.h"
 #include "postinstall/operations/rollback.h"
@@ -150,7 +151,7 @@ static int snapshot_guest(const struct snapshot_options *options, rf_error **err
     if (opened < 0)
         return -1;
     rf_autodomain virDomainPtr domain = rf_guest_domain(node.model, options->guest, err);
-    if (!domain)
+    if (!domain || (!options->list && rf_overlay_refuse_deleted(node.model, options->guest, err) < 0))
         return -1;
     rf_autorunner rf_runner *runner = rf_runner_real();
     if (options->delete)
