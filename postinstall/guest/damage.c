@@ -73,10 +73,14 @@ char *rf_damage_marked(const rf_node_model *model, const char *name)
         if (getxattr(disks.items[i].image, MARK, NULL, 0) >= 0)
             return rf_format("the disk %s is damaged, so %s is not backed up or copied; see " REMEDY,
                              disks.items[i].image, name);
+    if (rf_disk_deletion_noted(model, name) && rf_overlay_refuse_deleted(model, name, NULL) == 0)
+        return rf_format("%s has lost what it wrote to a deleted file, so it is not backed up or copied; restore its "
+                         "last backup, or accept its present disks with 'richtfest guest abandon %s'",
+                         name, name);
     return NULL;
 }
 
-static int refuse_marked(const rf_node_model *model, const char *name, rf_error **err)
+int rf_damage_refuse_marked(const rf_node_model *model, const char *name, rf_error **err)
 {
     rf_autofree char *damage = rf_damage_marked(model, name);
     return damage ? rf_fail(err, RF_FAILED, "%s", damage) : 0;
@@ -103,7 +107,7 @@ int rf_damage_check(const rf_node_model *model, rf_runner *runner, const char *n
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     const bool running = rf_domain_process(name);
     const struct rf_node_guest *guest = rf_node_guest_named(model, name);
-    if (running && refuse_marked(model, name, err) < 0)
+    if ((running || rf_disk_deletion_noted(model, name)) && rf_damage_refuse_marked(model, name, err) < 0)
         return -1;
     if (rf_overlay_refuse_deleted(model, name, NULL) < 0) /* QEMU can still read what the path no longer names */
         return 0;
@@ -128,7 +132,7 @@ int rf_damage_check(const rf_node_model *model, rf_runner *runner, const char *n
 int rf_images_require_intact(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)
 {
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
-    if (rf_node_require_images(model, name, err) < 0 || refuse_marked(model, name, err) < 0 ||
+    if (rf_node_require_images(model, name, err) < 0 || rf_damage_refuse_marked(model, name, err) < 0 ||
         rf_overlay_refuse_deleted(model, name, err) < 0)
         return -1;
     for (size_t i = 0; i < disks.count; i++) {

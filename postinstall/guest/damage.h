@@ -22,5 +22,9 @@ int rf_images_require_intact(const rf_node_model *model, rf_runner *runner, cons
  * transfer read all data, and begins a new epoch of the guest's lineage. */
 int rf_damage_check(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err);
 
-/* A sentence with the remedy if one of the guest's images is marked; otherwise NULL. The caller frees it. */
+/* A sentence with the remedy if one of the guest's images is marked, or it no longer has a deleted file that it ran
+ * on; otherwise NULL. The caller frees it. */
 char *rf_damage_marked(const rf_node_model *model, const char *name);
+
+/* Fails with that sentence. */
+int rf_damage_refuse_marked(const rf_node_model *model, const char *name, rf_error **err);

@@ -102,7 +102,7 @@ int rf_overlay_refuse_deleted(const rf_node_model *model, const char *name, rf_e
         rf_autofree char *image = rf_node_image_path(model, name, i);
         if (!has_deleted_file_open(process, image))
             continue;
-        rf_disk_loss_note(model, name);
+        rf_disk_deletion_note(model, name);
         return rf_fail(err, RF_FAILED,
                        "%s runs on the deleted or replaced file %s, whose data is lost when it stops; run 'richtfest "
                        "backup run %s' now, and see docs/reference/operations.md#damaged-disks",

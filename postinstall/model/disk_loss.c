@@ -37,6 +37,32 @@ int rf_disk_loss_forget(const rf_node_model *model, const char *name, rf_error *
     return rf_remove_file(path, err);
 }
 
+/* Hidden, so that the backup that rescues the data does not bring it back. */
+static char *deletion_path(const rf_node_model *model, const char *name)
+{
+    return rf_node_path(model, RF_STATE_GUESTS "/%s/%s", name, ".ran-on-deleted-file");
+}
+
+void rf_disk_deletion_note(const rf_node_model *model, const char *name)
+{
+    rf_autofree char *path = deletion_path(model, name);
+    rf_disk_loss_note(model, name);
+    if (!rf_exists(path))
+        rf_write_file(path, "", 0, 0600, NULL);
+}
+
+bool rf_disk_deletion_noted(const rf_node_model *model, const char *name)
+{
+    rf_autofree char *path = deletion_path(model, name);
+    return rf_exists(path);
+}
+
+int rf_disk_deletion_forget(const rf_node_model *model, const char *name, rf_error **err)
+{
+    rf_autofree char *path = deletion_path(model, name);
+    return rf_remove_file(path, err);
+}
+
 static char *count_path(const struct rf_node_guest *guest)
 {
     return rf_node_path(guest->node, RF_STATE_GUESTS "/%s/%s", guest->asked->name, "disk-count");

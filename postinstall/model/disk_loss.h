@@ -12,7 +12,12 @@ void rf_disk_loss_note(const rf_node_model *model, const char *name);
 bool rf_disk_loss_noted(const rf_node_model *model, const char *name);
 int rf_disk_loss_forget(const rf_node_model *model, const char *name, rf_error **err);
 
-/* Writes it if an image that the guest has had is missing or no qcow2 file. Call it where that is reported,
+/* A second record, that the guest has run on a deleted file. Only new disks or `guest abandon` end it. */
+void rf_disk_deletion_note(const rf_node_model *model, const char *name);
+bool rf_disk_deletion_noted(const rf_node_model *model, const char *name);
+int rf_disk_deletion_forget(const rf_node_model *model, const char *name, rf_error **err);
+
+/* Writes the first if an image that the guest has had is missing or no qcow2 file. Call it where that is reported,
  * and only if the pool is mounted. */
 void rf_disk_loss_detect(const struct rf_node_guest *guest);
 

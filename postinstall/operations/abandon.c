@@ -4,6 +4,8 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "postinstall/backup/partial.h"
+#include "postinstall/libvirt/overlay.h"
+#include "postinstall/model/disk_loss.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restoring.h"
@@ -51,6 +53,13 @@ static char *return_to(const rf_node_model *model, const char *name, const json_
                : rf_format("gave up the restore of %s\n%s\n", name, advice);
 }
 
+static char *accept_disks(const rf_node_model *model, const char *name, rf_error **err)
+{
+    if (rf_overlay_refuse_deleted(model, name, err) < 0 || rf_disk_deletion_forget(model, name, err) < 0)
+        return NULL;
+    return rf_format("gave up what %s wrote to a deleted file; backups continue with its present disks\n", name);
+}
+
 char *rf_guest_abandon(const rf_node_model *model, const char *name, rf_error **err)
 {
     const bool possible = *name && !strpbrk(name, "./");
@@ -75,6 +84,8 @@ char *rf_guest_abandon(const rf_node_model *model, const char *name, rf_error **
         return return_to(model, name, earlier, err);
     if (record)
         return describe(model, name, record);
+    if (rf_disk_deletion_noted(model, name))
+        return accept_disks(model, name, err);
     if (failure)
         return rf_format("gave up the move of %s\n", name);
     return rf_format("%s has no interrupted operation%s\n", name, live ? "; its live restore goes on" : "");

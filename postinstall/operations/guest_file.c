@@ -509,7 +509,8 @@ int rf_guest_resize_data_disk(rf_runner *runner, const rf_node_model *model, con
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     const char *disk = index < disks.count ? disks.items[index].path : NULL;
     virDomainBlockInfo now = {0};
-    if (!domain || (disk && !rf_exists(disk) && rf_node_require_images(model, name, err) < 0))
+    if (!domain || rf_overlay_refuse_deleted(model, name, err) < 0 ||
+        (disk && !rf_exists(disk) && rf_node_require_images(model, name, err) < 0))
         return -1;
     if (!disk)
         return rf_fail(err, RF_FAILED, "%s has no disk %zu; add it to `data_disks` in the profile", name, index + 1);

@@ -7,6 +7,7 @@
 #include "base/core/units.h"
 #include "postinstall/guest/after_restore.h"
 #include "postinstall/guest/configure.h"
+#include "postinstall/guest/damage.h"
 #include "postinstall/guest/untold.h"
 #include "postinstall/ha/agent.h"
 #include "postinstall/health/condition_record.h"
@@ -276,7 +277,8 @@ int rf_guest_rollback_undoable(const rf_node_model *model, const char *name, con
     rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
     if (!domain || rf_placement_refuse(model, name, RF_PLACEMENT_UNSURE, err) < 0 ||
         rf_overlay_refuse(model, name, err) < 0 || /* the undo snapshot would be in the overlay */
-        rf_overlay_refuse_deleted(model, name, err) < 0 || rf_snapshot_choose(domain, meant, &chosen, &taken, err) < 0)
+        rf_overlay_refuse_deleted(model, name, err) < 0 || rf_damage_refuse_marked(model, name, err) < 0 ||
+        rf_snapshot_choose(domain, meant, &chosen, &taken, err) < 0)
         return -1;
     if (rf_domain_suspended(model->libvirt, name) && !request->discard_newer)
         return rf_fail(

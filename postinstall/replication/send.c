@@ -12,6 +12,7 @@
 #include "postinstall/libvirt/backup_job.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/disk_loss.h"
@@ -94,6 +95,9 @@ static int check_guest(const struct sender *sender, rf_error **err)
         return rf_fail(err, RF_FAILED, "%s is not provisioned yet; run 'richtfest apply --node' first", sender->name);
     if (!rf_pool_unmounted(guest->node->root))
         rf_disk_loss_detect(guest);
+    if (rf_node_require_images(guest->node, sender->name, NULL) < 0 &&
+        rf_overlay_refuse_deleted(guest->node, sender->name, err) < 0) /* its advice is more urgent */
+        return -1;
     if (rf_node_require_images(guest->node, sender->name, err) < 0 || rf_backup_source_recover(guest, err) < 0)
         return -1;
     if (rf_data_disks_listed(guest, err) < 0 || rf_guest_require_disks(guest, err) < 0)

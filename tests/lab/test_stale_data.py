@@ -206,9 +206,11 @@ def test_a_guest_that_runs_on_a_deleted_file_is_saved_before_it_stops(model):
     assert "deleted or replaced" in refused(node, "richtfest reboot")
     richtfest(node, "backup run box")
     node.virsh("destroy", "box")
-    richtfest(node, "guest replicate box")
-    model.take_kept(model.standby, "copy-", newest)
+    for words in ("backup run box", "guest replicate box", "guest snapshot box"):
+        assert "guest abandon box" in refused(node, f"richtfest {words}")
     richtfest(node, "backup restore box")
+    assert "damage/box" not in problems(node) and model.disks == newest
+    model.define()
 
 
 def test_a_replaced_file_that_only_the_status_has_seen_does_not_cost_the_copy(model):
@@ -220,6 +222,7 @@ def test_a_replaced_file_that_only_the_status_has_seen_does_not_cost_the_copy(mo
     assert "damage/box" in problems(node)
     node.virsh("destroy", "box")
     model.disks = {block: (older if block[0] else newest)[block] for block in newest}
+    assert "damage/box" in problems(node) and "deleted file" in richtfest(node, "guest abandon box")
     do(model, "replicate")
     model.take_kept(model.standby, "copy-", newest)
 

@@ -7,6 +7,7 @@
 #include "installer/cli/node/guest_result.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
+#include "postinstall/guest/damage.h"
 #include "postinstall/ha/follow.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/overlay.h"
@@ -151,7 +152,8 @@ static int snapshot_guest(const struct snapshot_options *options, rf_error **err
     if (opened < 0)
         return -1;
     rf_autodomain virDomainPtr domain = rf_guest_domain(node.model, options->guest, err);
-    if (!domain || (!options->list && rf_overlay_refuse_deleted(node.model, options->guest, err) < 0))
+    if (!domain || (!options->list && rf_overlay_refuse_deleted(node.model, options->guest, err) < 0) ||
+        (!options->list && !options->delete &&rf_damage_refuse_marked(node.model, options->guest, err) < 0))
         return -1;
     rf_autorunner rf_runner *runner = rf_runner_real();
     if (options->delete)
