@@ -418,7 +418,8 @@ def test_a_repeated_rollback_names_the_state_before_the_first(model):
     kill_restore(model)
     assert "the rollback of box has not finished" in richtfest(model.host, "guest abandon box")
     output = richtfest(model.host, "guest rollback box")
-    assert f"rollback box {undo}'" in output and f"interruption is in snapshot {model.snapshot_names()[-1]}" in output
+    (second,) = set(model.snapshot_names()) - {name, undo}
+    assert f"rollback box {undo}'" in output and f"interruption is in snapshot {second}" in output
     richtfest(model.host, f"guest rollback box {undo}")
 
 
@@ -426,8 +427,9 @@ def test_a_repeated_rollback_names_the_state_before_the_first(model):
 def test_a_guest_that_a_killed_export_has_paused_is_resumed(model):
     do(model, "start")
     model.host.path("/srv/export").mkdir(exist_ok=True)
-    job, pid = held(model, "export", "richtfest guest export box /srv/export",
-                    model.host.path("/run/richtfest/guest/box.paused"))
+    mark = model.host.path("/run/richtfest/guest/box.paused")
+    job, pid = held(model, "export", "richtfest guest export box /srv/export", mark)
+    mark.touch()  # on a busy host, the signal arrives after the export has removed it
     model.host.virsh("suspend", "box")  # as the export is about to
     model.host.run("kill", "-KILL", pid)
     job.finish()
