@@ -400,3 +400,17 @@ def pytest_terminal_summary(terminalreporter, config):
     if terminalreporter.stats.get("failed"):
         terminalreporter.write_line(f"logs of what failed: {LOGS}")
 
+
+
+@pytest.fixture(scope="module")
+def model_cluster(program):
+    """The three containers of the model test."""
+    from richtfest_lab.operations.cases import running
+    yield from running(LOGS, program)
+
+
+@pytest.fixture
+def model(model_cluster):
+    model_cluster.reset()
+    yield model_cluster
+    model_cluster.check()

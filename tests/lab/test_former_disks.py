@@ -7,7 +7,6 @@ import time
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.network import rest_server
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.container_site import REPOSITORY
@@ -20,24 +19,11 @@ from richtfest_lab.operations.cases import (
     move_home,
     problems,
     refused,
-    running,
     version,
 )
 from richtfest_lab.operations.data import DISKS, which
 
 pytestmark = pytest.mark.long
-
-
-@pytest.fixture(scope="module")
-def cluster(program):
-    yield from running(LOGS, program)
-
-
-@pytest.fixture
-def model(cluster):
-    cluster.reset()
-    yield cluster
-    cluster.check()
 
 
 def test_a_guest_moves_to_the_node_that_was_its_standby_two_moves_ago(model):

@@ -10,7 +10,6 @@ import time
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import richtfest, state
@@ -29,7 +28,6 @@ from richtfest_lab.operations.cases import (
     node_locked,
     problems,
     refused,
-    running,
     version,
 )
 from richtfest_lab.operations.commands import COMMANDS, Command
@@ -39,18 +37,6 @@ from richtfest_lab.operations.model import Background
 SEEDS = [int(seed) for seed in os.environ.get("RF_MODEL_SEEDS", "").split()] or range(1, 21)
 SHRINK_SECONDS = int(os.environ.get("RF_MODEL_SHRINK", 300))
 REPLACE = "--replace-its-disk"
-
-
-@pytest.fixture(scope="module")
-def cluster(program):
-    yield from running(LOGS, program)
-
-
-@pytest.fixture
-def model(cluster):
-    cluster.reset()
-    yield cluster
-    cluster.check()
 
 
 @pytest.mark.core
@@ -176,8 +162,8 @@ def test_importing_the_kept_disks_undoes_a_restore(model):
 
 
 @pytest.mark.core
-def test_a_short_walk(cluster):
-    walk.walk(cluster, 0, 25, SHRINK_SECONDS)
+def test_a_short_walk(model_cluster):
+    walk.walk(model_cluster, 0, 25, SHRINK_SECONDS)
 
 
 @pytest.mark.core
@@ -490,18 +476,18 @@ def test_a_restore_outlives_its_ssh_session(model):
 
 
 @pytest.mark.long
-def test_a_second_failover_does_not_revive_the_backup_of_the_first_former_host(cluster):
+def test_a_second_failover_does_not_revive_the_backup_of_the_first_former_host(model_cluster):
     """Only in the first of these failovers does the former host write a backup."""
-    walk.replay(cluster, "backup:1 failover:7 replicate:1 failover:2 restore:1 restore:1".split())
+    walk.replay(model_cluster, "backup:1 failover:7 replicate:1 failover:2 restore:1 restore:1".split())
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("seed", SEEDS)
-def test_a_long_walk(cluster, seed):
-    walk.walk(cluster, seed, 100, SHRINK_SECONDS)
+def test_a_long_walk(model_cluster, seed):
+    walk.walk(model_cluster, seed, 100, SHRINK_SECONDS)
 
 
 @pytest.mark.long
 @pytest.mark.skipif("RF_MODEL_STEPS" not in os.environ, reason="RF_MODEL_STEPS names no sequence to replay")
-def test_a_given_sequence(cluster):
-    walk.replay(cluster, os.environ["RF_MODEL_STEPS"].split())
+def test_a_given_sequence(model_cluster):
+    walk.replay(model_cluster, os.environ["RF_MODEL_STEPS"].split())

@@ -8,7 +8,6 @@ import time
 
 import pytest
 
-from conftest import LOGS
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import richtfest
 from richtfest_lab.operations.cases import (
@@ -19,24 +18,11 @@ from richtfest_lab.operations.cases import (
     move_home,
     problems,
     refused,
-    running,
     version,
 )
 from richtfest_lab.operations.data import COPY, DISKS, which
 
 pytestmark = pytest.mark.long
-
-
-@pytest.fixture(scope="module")
-def cluster(program):
-    yield from running(LOGS, program)
-
-
-@pytest.fixture
-def model(cluster):
-    cluster.reset()
-    yield cluster
-    cluster.check()
 
 
 def work_on(model, node, number, command):
