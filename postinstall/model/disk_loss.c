@@ -13,70 +13,75 @@
 
 enum { COUNT_MAX = 16 };
 
-static char *record_path(const rf_node_model *model, const char *name)
+#define LOSS "was-damaged"
+#define DELETION ".ran-on-deleted-file" /* hidden, so that the backup that rescues the data does not bring it back */
+#define COUNT "disk-count"
+
+static char *record_path(const rf_node_model *model, const char *name, const char *file)
 {
-    return rf_node_path(model, RF_STATE_GUESTS "/%s/%s", name, "was-damaged");
+    return rf_node_path(model, RF_STATE_GUESTS "/%s/%s", name, file);
+}
+
+static bool is_noted(const rf_node_model *model, const char *name, const char *file)
+{
+    rf_autofree char *path = record_path(model, name, file);
+    return rf_exists(path);
+}
+
+static void note(const rf_node_model *model, const char *name, const char *file)
+{
+    rf_autofree char *path = record_path(model, name, file);
+    if (!rf_exists(path))
+        rf_write_file(path, "", 0, 0600, NULL);
+}
+
+static int forget(const rf_node_model *model, const char *name, const char *file, rf_error **err)
+{
+    rf_autofree char *path = record_path(model, name, file);
+    return rf_remove_file(path, err);
 }
 
 void rf_disk_loss_note(const rf_node_model *model, const char *name)
 {
-    rf_autofree char *path = record_path(model, name);
-    if (!rf_exists(path))
-        rf_write_file(path, "", 0, 0600, NULL);
+    note(model, name, LOSS);
 }
 
 bool rf_disk_loss_noted(const rf_node_model *model, const char *name)
 {
-    rf_autofree char *path = record_path(model, name);
-    return rf_exists(path);
+    return is_noted(model, name, LOSS);
 }
 
 int rf_disk_loss_forget(const rf_node_model *model, const char *name, rf_error **err)
 {
-    rf_autofree char *path = record_path(model, name);
-    return rf_remove_file(path, err);
-}
-
-/* Hidden, so that the backup that rescues the data does not bring it back. */
-static char *deletion_path(const rf_node_model *model, const char *name)
-{
-    return rf_node_path(model, RF_STATE_GUESTS "/%s/%s", name, ".ran-on-deleted-file");
+    return forget(model, name, LOSS, err);
 }
 
 void rf_disk_deletion_note(const rf_node_model *model, const char *name)
 {
-    rf_autofree char *path = deletion_path(model, name);
-    rf_disk_loss_note(model, name);
-    if (!rf_exists(path))
-        rf_write_file(path, "", 0, 0600, NULL);
+    note(model, name, LOSS);
+    note(model, name, DELETION);
 }
 
 bool rf_disk_deletion_noted(const rf_node_model *model, const char *name)
 {
-    rf_autofree char *path = deletion_path(model, name);
-    return rf_exists(path);
+    return is_noted(model, name, DELETION);
 }
 
 int rf_disk_deletion_forget(const rf_node_model *model, const char *name, rf_error **err)
 {
-    rf_autofree char *path = deletion_path(model, name);
-    return rf_remove_file(path, err);
-}
-
-static char *count_path(const struct rf_node_guest *guest)
-{
-    return rf_node_path(guest->node, RF_STATE_GUESTS "/%s/%s", guest->asked->name, "disk-count");
+    return forget(model, name, DELETION, err);
 }
 
 size_t rf_disk_count_recorded(const struct rf_node_guest *guest)
 {
-    rf_autofree char *path = count_path(guest), *text = NULL;
+    rf_autofree char *path = record_path(guest->node, guest->asked->name, COUNT), *text = NULL;
     return rf_read_file(path, COUNT_MAX, &text, NULL, NULL) < 0 ? 1 : strtoul(text, NULL, 10);
 }
 
 int rf_disk_count_record(const struct rf_node_guest *guest, rf_error **err)
 {
-    rf_autofree char *path = count_path(guest), *text = rf_format("%zu\n", rf_guest_disk_count(guest));
+    rf_autofree char *path = record_path(guest->node, guest->asked->name, COUNT),
+                     *text = rf_format("%zu\n", rf_guest_disk_count(guest));
     if (rf_disk_count_recorded(guest) == rf_guest_disk_count(guest))
         return 0;
     return rf_write_file(path, text, strlen(text), 0600, err);

@@ -49,7 +49,8 @@ const struct rf_subcommand rf_cmd_guest_abandon = {
     .options = known,
     .help = "Until it is repeated or given up, such an operation excludes others on the guest; 'richtfest status' "
             "shows it.\n"
-            "Deletes a restore's partial download, and changes no disk. Also clears the alert about a failed move.\n",
+            "Deletes a restore's partial download, and changes no disk. Also clears the alert about a failed move.\n"
+            "For a guest that has run on a deleted disk file, it accepts the loss, and backups resume.\n",
     .run = abandon,
 };
 
