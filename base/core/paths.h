@@ -14,6 +14,8 @@
 #define RF_STATE_SPOOL_MD RF_STATE_DIR "/report-md.spool"  /* the same, of mdadm's monitor */
 #define RF_POOL_DIR "/var/lib/libvirt/images"              /* the data volume */
 #define RF_BASE_IMAGES RF_POOL_DIR "/base"                 /* guests' base images, from the medium */
+#define RF_BACKUP_WORK_DIR RF_POOL_DIR "/backup"           /* caches and unfinished restores */
+#define RF_HA_VOLUMES_DIR RF_POOL_DIR "/replicas"          /* the files below DRBD */
 #define RF_FETCHED_DIR RF_POOL_DIR "/fetched"              /* 0700: what the node fetched, named by SHA-256 */
 #define RF_ARTEFACTS_HAND RF_POOL_DIR "/artefacts"         /* artefacts that a person placed there */
 #define RF_ARTEFACTS_FILE RF_BASE_IMAGES "/artefacts.json" /* what the images there hold and lack, from the medium */

@@ -22,7 +22,7 @@
 
 char *rf_backup_work_directory(const rf_node_model *model)
 {
-    return rf_node_path(model, RF_POOL_DIR "/backup");
+    return rf_node_path(model, RF_BACKUP_WORK_DIR);
 }
 
 static int make_passable(const char *directory, rf_error **err)

@@ -7,6 +7,7 @@
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/off.h"
 #include "postinstall/libvirt/uefi.h"
+#include "postinstall/model/disk_loss.h"
 #include "postinstall/model/guest_address.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/secrets/handed_over.h"
@@ -21,8 +22,9 @@
 static const char *const variable_formats[] = {"qcow2", "fd"};
 
 /* Observations, changes in progress and temporary files, none of which holds for a restored guest. */
-static const char *const transient[] = {"health.json", "probes.json",   "logins",        "outage", "renewal-warning",
-                                        "before-*",    RF_RETIRED_FILE, RF_RESTORE_MARK, ".*",     NULL};
+static const char *const transient[] = {
+    "health.json",   "probes.json",     "logins", "outage", "renewal-warning", "before-*", RF_RETIRED_FILE,
+    RF_RESTORE_MARK, RF_DISK_LOSS_FILE, ".*",     NULL};
 static const char *const hidden[] = {".*", NULL};
 
 static bool matches(const char *const *patterns, const char *name)

@@ -16,11 +16,12 @@ static json_t *job_status(const rf_node_model *model, struct rf_job job)
     json_t *success = json_object_get(record, "success");
     rf_autofree char *summary = rf_job_summary(job.kind, success);
     json_object_set_new(success, "message", json_string(summary));
-    return json_pack("{s:s,s:s,s:s*,s:s,s:b,s:b,s:O*,s:O*,s:O*}", "id", id, "kind", rf_job_kind_name(job.kind), "guest",
-                     job.guest ? job.guest->asked->name : NULL, "title", title, "running",
+    return json_pack("{s:s,s:s,s:s*,s:s,s:b,s:b,s:O*,s:O*,s:O*,s:O*}", "id", id, "kind", rf_job_kind_name(job.kind),
+                     "guest", job.guest ? job.guest->asked->name : NULL, "title", title, "running",
                      json_object_get(record, "running") != NULL, "overdue",
                      rf_job_overdue(model->profile, job.kind, record, time(NULL)), "success", success, "failure",
-                     json_object_get(record, "failure"), "skipped", json_object_get(record, "skipped"));
+                     json_object_get(record, "failure"), "skipped", json_object_get(record, "skipped"), "outdated",
+                     json_object_get(record, "outdated"));
 }
 
 json_t *rf_backup_status(const rf_node_model *model)
@@ -71,7 +72,9 @@ char *rf_backup_status_text(const json_t *status)
     for (size_t i = 0; i < json_array_size(jobs); i++) {
         const json_t *job = json_array_get(jobs, i);
         rf_append(&text, "  %s%s%s%s\n", rf_json_string(job, "title"),
-                  json_object_get(job, "success") ? "" : ": none yet",
+                  json_object_get(job, "success")    ? ""
+                  : json_object_get(job, "outdated") ? ": the last result no longer holds"
+                                                     : ": none yet",
                   json_is_true(json_object_get(job, "running")) ? " (running)" : "",
                   json_is_true(json_object_get(job, "overdue")) ? " (OVERDUE)" : "");
         append_outcome(&text, job, "success", "ok");

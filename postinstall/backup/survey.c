@@ -313,6 +313,7 @@ json_t *rf_survey_record(const rf_node_model *model, struct rf_job job)
     if (success && (acquaintance(model) == CHANGED || (copy && !copy_holds(model, copy)) ||
                     json_equal(success, entry(findings, "void", id)) || !of_current_disk(model, job.guest, success))) {
         json_object_set(record, "since", json_object_get(success, "time"));
+        json_object_set_new(record, "outdated", json_true());
         json_object_del(record, "success");
     }
     return record;

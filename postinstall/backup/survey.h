@@ -19,7 +19,8 @@ bool rf_survey_due(const rf_node_model *model);
  * never NULL. */
 json_t *rf_survey_findings(const rf_node_model *model);
 
-/* rf_job_record without a success that concerns a vanished snapshot, another repository or another lineage. */
+/* rf_job_record without a success that concerns a vanished snapshot, another repository or another lineage;
+ * "outdated" is true in its place. */
 json_t *rf_survey_record(const rf_node_model *model, struct rf_job job);
 
 /* Those of the `missing` snapshots of a series that cannot have expired, given the `managed` ones that are left and

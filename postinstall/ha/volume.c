@@ -17,7 +17,6 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#define FILES RF_POOL_DIR "/replicas"
 #define PREFIX "ha-"
 #define EXTENT (4 * RF_MIB)
 #define BYTES_PER_BITMAP_BYTE (32 * RF_KIB)
@@ -62,7 +61,7 @@ bool rf_volume_short(uint64_t size, uint64_t disk, uint64_t memory, uint64_t all
 
 static char *file_path(const struct part *part)
 {
-    return rf_format(FILES "/%s", part->name);
+    return rf_format(RF_HA_VOLUMES_DIR "/%s", part->name);
 }
 
 static char *logical_path(const struct part *part)
@@ -142,7 +141,7 @@ static int allocate_file(const struct part *part, uint64_t size, rf_error **err)
         return rf_fail(err, RF_FAILED, "replica %s needs %s, but the volume group has %s free and the image pool %s",
                        part->name, needed, group, files);
     }
-    if (rf_make_dirs(FILES, 0700, err) < 0)
+    if (rf_make_dirs(RF_HA_VOLUMES_DIR, 0700, err) < 0)
         return -1;
     rf_autofd int file = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     if (file < 0 || fallocate(file, 0, 0, (off_t)size) < 0 || fsync(file) < 0)
@@ -224,7 +223,7 @@ static int create_metadata(rf_runner *runner, const char *volume, uint64_t size,
         rf_run_argv(runner, RF_ARGV("drbdmeta", "--force", "-", "v08", device, "flex-external", "create-md"), err) < 0)
         return -1;
     rf_autofree char *from = part.logical ? logical_path(&part) : file_path(&part);
-    rf_autofree char *to = rf_format(part.logical ? PREFIX "%s.meta" : FILES "/%s.meta", volume);
+    rf_autofree char *to = rf_format(part.logical ? PREFIX "%s.meta" : RF_HA_VOLUMES_DIR "/%s.meta", volume);
     if (part.logical)
         return rf_run_argv(runner, RF_ARGV("lvrename", from, to), err);
     if (rename(from, to) < 0)
@@ -269,7 +268,7 @@ int rf_volume_reset(rf_runner *runner, const char *volume, rf_error **err)
 
 bool rf_volume_present(const char *volume)
 {
-    rf_autofree char *pattern = rf_format("{/dev/*/" PREFIX "," FILES "/}%s.*", volume);
+    rf_autofree char *pattern = rf_format("{/dev/*/" PREFIX "," RF_HA_VOLUMES_DIR "/}%s.*", volume);
     RF_CLEANUP(globfree) glob_t found = {0};
     return glob(pattern, GLOB_BRACE, NULL, &found) == 0;
 }

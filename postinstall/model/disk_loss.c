@@ -13,7 +13,6 @@
 
 enum { COUNT_MAX = 16 };
 
-#define LOSS "was-damaged"
 #define DELETION ".ran-on-deleted-file" /* hidden, so that the backup that rescues the data does not bring it back */
 #define COUNT "disk-count"
 
@@ -43,22 +42,22 @@ static int forget(const rf_node_model *model, const char *name, const char *file
 
 void rf_disk_loss_note(const rf_node_model *model, const char *name)
 {
-    note(model, name, LOSS);
+    note(model, name, RF_DISK_LOSS_FILE);
 }
 
 bool rf_disk_loss_noted(const rf_node_model *model, const char *name)
 {
-    return is_noted(model, name, LOSS);
+    return is_noted(model, name, RF_DISK_LOSS_FILE);
 }
 
 int rf_disk_loss_forget(const rf_node_model *model, const char *name, rf_error **err)
 {
-    return forget(model, name, LOSS, err);
+    return forget(model, name, RF_DISK_LOSS_FILE, err);
 }
 
 void rf_disk_deletion_note(const rf_node_model *model, const char *name)
 {
-    note(model, name, LOSS);
+    note(model, name, RF_DISK_LOSS_FILE);
     note(model, name, DELETION);
 }
 
@@ -92,6 +91,17 @@ static bool is_qcow2(const char *path)
     char magic[4] = "";
     rf_autofd int fd = open(path, O_RDONLY | O_CLOEXEC);
     return fd >= 0 && read(fd, magic, sizeof(magic)) == sizeof(magic) && memcmp(magic, "QFI\xfb", sizeof(magic)) == 0;
+}
+
+char *rf_disk_missing(const struct rf_node_guest *guest)
+{
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    if (!rf_guest_settled(guest) || rf_guest_placement(guest) != RF_GUEST_HERE)
+        return NULL;
+    for (size_t i = 0; i < rf_guest_disk_count(guest) && i < rf_disk_count_recorded(guest); i++)
+        if (!disks.items[i].device && !rf_exists(disks.items[i].image))
+            return rf_strdup(disks.items[i].image);
+    return NULL;
 }
 
 void rf_disk_loss_detect(const struct rf_node_guest *guest)

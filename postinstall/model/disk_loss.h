@@ -7,6 +7,8 @@
 
 #include "postinstall/model/node.h"
 
+#define RF_DISK_LOSS_FILE "was-damaged" /* in the guest's state */
+
 /* Writes the record if possible. */
 void rf_disk_loss_note(const rf_node_model *model, const char *name);
 bool rf_disk_loss_noted(const rf_node_model *model, const char *name);
@@ -20,6 +22,9 @@ int rf_disk_deletion_forget(const rf_node_model *model, const char *name, rf_err
 /* Writes the first if an image that the guest has had is missing or no qcow2 file. Call it where that is reported,
  * and only if the pool is mounted. */
 void rf_disk_loss_detect(const struct rf_node_guest *guest);
+
+/* The path of an image that the guest has had on this node and that is missing, or NULL. The caller frees it. */
+char *rf_disk_missing(const struct rf_node_guest *guest);
 
 /* The number of disks that the guest was last defined with, and recording the profile's. Unlike the definition, it
  * outlasts a rollback or a detached disk, so a lost data disk is not taken for a new one. */

@@ -84,9 +84,9 @@ char *rf_guest_abandon(const rf_node_model *model, const char *name, rf_error **
         return return_to(model, name, earlier, err);
     if (record)
         return describe(model, name, record);
+    if (failure) /* first, so that clearing this alert does not accept a loss of data */
+        return rf_format("gave up the move of %s\n", name);
     if (rf_disk_deletion_noted(model, name))
         return accept_disks(model, name, err);
-    if (failure)
-        return rf_format("gave up the move of %s\n", name);
     return rf_format("%s has no interrupted operation%s\n", name, live ? "; its live restore goes on" : "");
 }

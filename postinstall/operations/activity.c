@@ -4,7 +4,9 @@
 #include "base/core/memory.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/libvirt/overlay.h"
+#include "postinstall/libvirt/pool.h"
 #include "postinstall/model/claim.h"
+#include "postinstall/model/disk_loss.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/move/failure.h"
 #include "postinstall/move/job.h"
@@ -62,12 +64,25 @@ static void add_move(json_t *status, const rf_node_model *model, const char *nam
         add_problem(status, name, "/move", message, false);
 }
 
+/* An operation may be replacing the images. The second check excludes one that has ended meanwhile. */
+static char *missing_disk(const rf_node_model *model, const char *name)
+{
+    const struct rf_node_guest *guest = rf_node_guest_named(model, name);
+    rf_autofree char *suspect = guest && !rf_pool_unmounted(model->root) ? rf_disk_missing(guest) : NULL;
+    if (!suspect)
+        return NULL;
+    rf_autoobstacle struct rf_obstacle obstacle = rf_claim_obstacle(model, name, RF_OP_START);
+    rf_autofree char *path = obstacle.reason ? NULL : rf_disk_missing(guest);
+    return path ? rf_format("the disk %s of %s is missing; see docs/reference/operations.md#damaged-disks", path, name)
+                : NULL;
+}
+
 static void add_damage(json_t *status, const rf_node_model *model, const char *name)
 {
     rf_autoerror rf_error *unlinked = NULL;
     rf_autofree char *damage =
         rf_overlay_refuse_deleted(model, name, &unlinked) < 0 ? rf_error_text(unlinked) : rf_damage_marked(model, name);
-    if (!damage)
+    if (!damage && !(damage = missing_disk(model, name)))
         return;
     json_object_update_missing_new(status, json_pack("{s:[]}", "damaged"));
     json_array_append_new(json_object_get(status, "damaged"),

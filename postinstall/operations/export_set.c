@@ -3,10 +3,12 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/core/paths.h"
 #include "postinstall/guest/exported_firmware.h"
 #include "postinstall/guest/kept.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/lineage.h"
+#include "postinstall/replication/copy.h"
 #include "postinstall/replication/image.h"
 
 #include <dirent.h>
@@ -48,6 +50,39 @@ static int empty_pending(const char *directory, const char *name, rf_error **err
     if (rf_directory_flush(directory, err) < 0)
         return -1;
     return rmdir(pending) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot remove %s", pending) : 0;
+}
+
+/* Compares files, not names, because of links and bind mounts. */
+static bool is_within(const char *directory, const char *ancestor)
+{
+    rf_autofree char *path = realpath(directory, NULL);
+    for (char *end = path ? strchr(path, '\0') : NULL; end && end > path; end = strrchr(path, '/')) {
+        *end = '\0';
+        if (rf_same_file(path, ancestor))
+            return true;
+    }
+    return false;
+}
+
+int rf_export_set_check_directory(const rf_node_model *model, const char *directory, rf_error **err)
+{
+    static const char *const images[] = {RF_POOL_DIR, RF_BASE_IMAGES, RF_FETCHED_DIR, RF_ARTEFACTS_HAND};
+    static const char *const managed[] = {RF_COPIES_DIR, RF_BACKUP_WORK_DIR, RF_HA_VOLUMES_DIR};
+    for (size_t i = 0; i < RF_COUNT(images); i++) {
+        rf_autofree char *path = rf_node_path(model, "%s", images[i]);
+        if (rf_same_file(directory, path))
+            return rf_fail(err, RF_FAILED,
+                           "%s contains the guests' disks and base images; choose another directory (a new "
+                           "subdirectory of %s is allowed)",
+                           directory, RF_POOL_DIR);
+    }
+    for (size_t i = 0; i < RF_COUNT(managed); i++) {
+        rf_autofree char *path = rf_node_path(model, "%s", managed[i]);
+        if (is_within(directory, path))
+            return rf_fail(err, RF_FAILED, "the node removes files in %s automatically; choose another directory",
+                           managed[i]);
+    }
+    return 0;
 }
 
 int rf_export_set_recover(const char *directory, const char *name, rf_error **err)

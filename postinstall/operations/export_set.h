@@ -26,3 +26,6 @@ int rf_export_set_recover(const char *directory, const char *name, rf_error **er
 
 /* Fails, with the remedy, if the boot disk `disk` belongs to an export whose replacement was interrupted. */
 int rf_export_set_refuse_mixed(const char *disk, rf_error **err);
+
+/* Fails if `directory` is one of those in the pool that the node itself manages. */
+int rf_export_set_check_directory(const rf_node_model *model, const char *directory, rf_error **err);

@@ -273,7 +273,9 @@ static int check_copy(const struct failover *failover, rf_runner *runner, rf_err
     }
     /* An interrupted move or failover has written to the copy too. */
     const json_t *entry = rf_cluster_guest(failover->model->cluster, failover->name);
-    if (!failover->options->discard_newer && !json_object_get(entry, "stale") &&
+    const bool resumed = json_object_get(entry, "stale") &&
+                         rf_ha_same(rf_json_string(entry, "node"), failover->model->cluster->self->id);
+    if (!failover->options->discard_newer && !resumed &&
         rf_copy_unusable(failover->model, failover->name, failover->point))
         return rf_fail(err, RF_BAD_MACHINE,
                        "the copy of %s was repaired or modified after its transfer, and may lack writes that a backup "

@@ -243,19 +243,11 @@ static int write_out(rf_runner *runner, const rf_node_model *model, virDomainPtr
                                  &(struct rf_export_set){name, directory, xml, written, export->count, with_tpm}, err);
 }
 
-/* A directory is another's by any name (links, bind mounts, "."): the export's file must not get the name of a disk or of an image. */
 static int check_target(const rf_node_model *model, const char *name, const struct exported *disk,
                         const char *directory, rf_error **err)
 {
-    static const char *const own[] = {RF_POOL_DIR, RF_BASE_IMAGES, RF_FETCHED_DIR, RF_ARTEFACTS_HAND};
-    for (size_t i = 0; i < RF_COUNT(own); i++) {
-        rf_autofree char *path = rf_node_path(model, "%s", own[i]);
-        if (rf_same_file(directory, path))
-            return rf_fail(err, RF_FAILED,
-                           "%s contains the guests' disks and base images; choose another directory (a new "
-                           "subdirectory of %s is allowed)",
-                           directory, RF_POOL_DIR);
-    }
+    if (rf_export_set_check_directory(model, directory, err) < 0)
+        return -1;
     if (rf_same_file(disk->target, disk->from))
         return rf_fail(err, RF_FAILED, "%s is the disk of %s itself; choose another directory", disk->target, name);
     return 0;

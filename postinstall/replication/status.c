@@ -145,14 +145,32 @@ static void add_guest(const struct rf_node_guest *guest, time_t now, json_t *gue
                     rf_copy_standby(guest), guest->asked->bridge);
 }
 
+/* Copies that no transfer updates any more, also of guests that have left the profile. */
+static json_t *unused_copies(const rf_node_model *model)
+{
+    rf_autojson json_t *names = rf_copy_names_in(model, RF_COPIES_DIR), *copies = json_array();
+    const char *name;
+    json_t *value;
+    json_object_foreach(names, name, value)
+    {
+        const struct rf_node_guest *guest = rf_node_guest_named(model, name);
+        rf_autojson json_t *point = rf_copy_point(model, name, NULL);
+        if (point && (!guest || rf_copy_role(guest) == RF_COPY_NONE))
+            json_array_append_new(copies,
+                                  json_pack("{s:s,s:I}", "name", name, "time", rf_json_integer(point, "time", 0)));
+    }
+    return json_array_size(copies) ? RF_STEAL(copies) : NULL;
+}
+
 json_t *rf_replication_status(const rf_node_model *model, time_t now)
 {
     rf_autojson json_t *guests = json_array(), *problems = json_array();
     for (size_t i = 0; model->cluster && i < model->guests_count; i++)
         add_guest(&model->guests[i], now, guests, problems);
-    if (!json_array_size(guests) && !json_array_size(problems))
+    json_t *unused = model->cluster ? unused_copies(model) : NULL;
+    if (!json_array_size(guests) && !json_array_size(problems) && !unused)
         return NULL;
-    return json_pack("{s:O,s:O}", "guests", guests, "problems", problems);
+    return json_pack("{s:O,s:O,s:o*}", "guests", guests, "problems", problems, "unused", unused);
 }
 
 static void append_guest(char **text, const json_t *guest)
@@ -175,9 +193,15 @@ static void append_guest(char **text, const json_t *guest)
 
 char *rf_replication_status_text(const json_t *status)
 {
-    const json_t *guests = json_object_get(status, "guests");
-    char *text = rf_strdup(json_array_size(guests) ? "Replication\n" : "");
+    const json_t *guests = json_object_get(status, "guests"), *unused = json_object_get(status, "unused");
+    char *text = rf_strdup(json_array_size(guests) || unused ? "Replication\n" : "");
     for (size_t i = 0; i < json_array_size(guests); i++)
         append_guest(&text, json_array_get(guests, i));
+    for (size_t i = 0; i < json_array_size(unused); i++) {
+        const json_t *copy = json_array_get(unused, i);
+        rf_autofree char *date = rf_date_text(rf_json_integer(copy, "time", 0));
+        rf_append(&text, "  %s: this node keeps a copy of %s, which is no longer updated\n",
+                  rf_json_string(copy, "name"), date);
+    }
     return text;
 }

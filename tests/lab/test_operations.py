@@ -162,6 +162,46 @@ def test_importing_the_kept_disks_undoes_a_restore(model):
 
 
 @pytest.mark.core
+def test_a_killed_export_leaves_one_set_of_disks(model):
+    node = model.host
+    node.path("/srv/set").mkdir()
+    richtfest(node, "guest export box /srv/set")
+    newer = version(model, 2)
+    node.path("/srv/set/box.disk2.qcow2").unlink()
+    node.path("/srv/set/box.disk2.qcow2/obstacle").mkdir(parents=True)  # stops the export between two renames
+    refused(node, "richtfest guest export box /srv/set")
+    disks = ["/srv/set/box.qcow2", "/srv/set/box.disk2.qcow2"]
+    shutil.rmtree(node.path(disks[1]))
+    node.run("cp", DISKS[1], disks[1])
+    assert "/srv/set/box.pending" in refused(node, f"richtfest guest import box {' '.join(disks)} --replace-its-disk")
+    node.run("sh", "-ec", "cd /srv/set; mv box.pending/* .; rmdir box.pending")
+    which(node, disks, newer)
+    assert {path.name for path in node.path("/srv/set").iterdir()} == {
+        "box.qcow2", "box.disk2.qcow2", "box.xml", "box.lineage.json"}
+
+
+@pytest.mark.core
+def test_a_guest_that_runs_on_a_deleted_file_is_saved_before_it_stops(model):
+    node = model.host
+    do(model, "backup", "start")
+    node.run("sh", "-ec", f"cp {DISKS[1]} /srv/older; rm {DISKS[1]}")
+    assert "damage/box" in problems(node) and "backup run box" in refused(node, "richtfest apply --node")
+    node.run("cp", "/srv/older", DISKS[1])
+    newest = version(model, 9)
+    richtfest(node, "guest replicate box")
+    for words in ("shutdown box", "reboot box", "export box /srv", "snapshot box", f"move box {model.standby.name}"):
+        assert "deleted or replaced" in refused(node, f"richtfest guest {words}")
+    assert "deleted or replaced" in refused(node, "richtfest reboot")
+    richtfest(node, "backup run box")
+    node.virsh("destroy", "box")
+    for words in ("backup run box", "guest replicate box", "guest snapshot box"):
+        assert "guest abandon box" in refused(node, f"richtfest {words}")
+    richtfest(node, "backup restore box")
+    assert "damage/box" not in problems(node) and model.disks == newest
+    model.define()
+
+
+@pytest.mark.core
 def test_a_short_walk(model_cluster):
     walk.walk(model_cluster, 0, 25, SHRINK_SECONDS)
 

@@ -8,6 +8,7 @@ import time
 
 import pytest
 
+from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import richtfest
 from richtfest_lab.operations.cases import (
@@ -106,30 +107,13 @@ def test_a_repaired_copy_is_no_base_for_a_move(model):
     model.sync()
 
 
-def test_a_killed_export_leaves_one_set_of_disks(model):
-    node = model.host
-    node.path("/srv/set").mkdir()
-    richtfest(node, "guest export box /srv/set")
-    newer = version(model, 2)
-    node.path("/srv/set/box.disk2.qcow2").unlink()
-    node.path("/srv/set/box.disk2.qcow2/obstacle").mkdir(parents=True)  # stops the export between two renames
-    refused(node, "richtfest guest export box /srv/set")
-    disks = ["/srv/set/box.qcow2", "/srv/set/box.disk2.qcow2"]
-    shutil.rmtree(node.path(disks[1]))
-    node.run("cp", DISKS[1], disks[1])
-    assert "/srv/set/box.pending" in refused(node, f"richtfest guest import box {' '.join(disks)} --replace-its-disk")
-    node.run("sh", "-ec", "cd /srv/set; mv box.pending/* .; rmdir box.pending")
-    which(node, disks, newer)
-    assert {path.name for path in node.path("/srv/set").iterdir()} == {
-        "box.qcow2", "box.disk2.qcow2", "box.xml", "box.lineage.json"}
-
-
 def test_a_lost_data_disk_is_not_recreated_although_the_definition_lacks_it(model):
     node = model.host
     node.virsh("undefine", "--snapshots-metadata", "box")
     node.run("mv", DISKS[1], "/srv/away")
-    assert "is not recreated" in refused(node, "richtfest apply --node")
+    assert "damage/box" in problems(node) and "is not recreated" in refused(node, "richtfest apply --node")
     node.run("mv", "/srv/away", DISKS[1])
+    assert "damage/box" not in problems(node)
     richtfest(node, "apply --node")
 
 
@@ -179,26 +163,6 @@ def test_an_export_with_fewer_disks_keeps_the_last_one_whole(model):
     assert len(list(model.host.path("/srv/more").glob("box.before-*.qcow2"))) == 3
 
 
-def test_a_guest_that_runs_on_a_deleted_file_is_saved_before_it_stops(model):
-    node = model.host
-    do(model, "backup", "start")
-    node.run("sh", "-ec", f"cp {DISKS[1]} /srv/older; rm {DISKS[1]}")
-    assert "damage/box" in problems(node) and "backup run box" in refused(node, "richtfest apply --node")
-    node.run("cp", "/srv/older", DISKS[1])
-    newest = version(model, 9)
-    richtfest(node, "guest replicate box")
-    for words in ("shutdown box", "reboot box", "export box /srv", "snapshot box", f"move box {model.standby.name}"):
-        assert "deleted or replaced" in refused(node, f"richtfest guest {words}")
-    assert "deleted or replaced" in refused(node, "richtfest reboot")
-    richtfest(node, "backup run box")
-    node.virsh("destroy", "box")
-    for words in ("backup run box", "guest replicate box", "guest snapshot box"):
-        assert "guest abandon box" in refused(node, f"richtfest {words}")
-    richtfest(node, "backup restore box")
-    assert "damage/box" not in problems(node) and model.disks == newest
-    model.define()
-
-
 def test_a_replaced_file_that_only_the_status_has_seen_does_not_cost_the_copy(model):
     node, older = model.host, model.disks
     node.run("cp", DISKS[1], f"{POOL}/older")
@@ -206,7 +170,10 @@ def test_a_replaced_file_that_only_the_status_has_seen_does_not_cost_the_copy(mo
     do(model, "replicate", "start")
     node.run("mv", f"{POOL}/older", DISKS[1])
     assert "damage/box" in problems(node)
-    node.virsh("destroy", "box")
+    node.run("sh", "-ec", "kill -KILL $(cat /run/libvirt/qemu/box.pid)")
+    wait_for(lambda: "crashed" in node.virsh("domstate", "--reason", "box"), "the crash")
+    richtfest(node, "watch-guests", check=False)
+    assert "crashed" in node.virsh("domstate", "--reason", "box")
     model.disks = {block: (older if block[0] else newest)[block] for block in newest}
     assert "damage/box" in problems(node) and "deleted file" in richtfest(node, "guest abandon box")
     do(model, "replicate")
@@ -221,6 +188,7 @@ def test_the_copy_of_a_damaged_guest_outlasts_its_removal_from_the_profile(model
     model.site.sync()
     model.site.sync()
     which(model.standby, COPY, model.copy)
+    assert "box: this node keeps a copy" in richtfest(model.standby, "status --recorded", check=False)
     node.run("mv", "/srv/away", DISKS[1])
     node.path("/root/new.yaml").write_text(profile)
     richtfest(node, "apply /root/new.yaml")
@@ -267,7 +235,8 @@ def test_the_copy_of_a_deleted_guest_outlasts_the_removal_of_replicate(model):
         model.site.sync()
         which(standby, COPY, newest)
     host.run("qemu-img", "create", "-f", "qcow2", "/srv/empty.qcow2", "1G")
-    richtfest(host, "guest import box /srv/empty.qcow2 /srv/empty.qcow2 --replace-its-disk --discard-newer")
+    assert "from the same file" in richtfest(
+        host, "guest import box /srv/empty.qcow2 /srv/empty.qcow2 --replace-its-disk --discard-newer")
     model.site.sync()
     model.site.sync()
     kept = sorted((f"{POOL}/{path.name}" for path in standby.path(POOL).glob("box.before-copy-*.qcow2")), key=len)
@@ -298,3 +267,10 @@ def test_a_failover_does_not_pass_the_newer_copy_of_another_disk(model):
         assert f"{successor.name} has a newer copy" in refused(former, "richtfest guest failover box --source-is-off")
         richtfest(successor, "guest failover box --source-is-off")
     model.sync()
+
+
+def test_an_export_is_refused_where_the_node_would_remove_it(model):
+    for folder in ("copies/export", "backup/box.partial"):
+        model.host.run("sh", "-ec", f"mkdir -p {POOL}/{folder}; ln -sfn {POOL}/{folder} /srv/link")
+        assert "choose another directory" in refused(model.host, "richtfest guest export box /srv/link")
+        model.host.run("rmdir", f"{POOL}/{folder}")

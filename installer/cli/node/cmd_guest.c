@@ -152,8 +152,9 @@ static int snapshot_guest(const struct snapshot_options *options, rf_error **err
     if (opened < 0)
         return -1;
     rf_autodomain virDomainPtr domain = rf_guest_domain(node.model, options->guest, err);
+    const bool creates = !(options->list || options->delete);
     if (!domain || (!options->list && rf_overlay_refuse_deleted(node.model, options->guest, err) < 0) ||
-        (!options->list && !options->delete &&rf_damage_refuse_marked(node.model, options->guest, err) < 0))
+        (creates && rf_damage_refuse_marked(node.model, options->guest, err) < 0))
         return -1;
     rf_autorunner rf_runner *runner = rf_runner_real();
     if (options->delete)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest guest inspect, import, cdrom. */
+#include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/printable.h"
 #include "base/core/units.h"
@@ -128,6 +129,15 @@ static int check_newer(rf_runner *runner, const struct rf_node_guest *guest, con
     return rf_guest_may_supersede(&(struct rf_step_env){.runner = runner, .events = events}, guest, &supersession, err);
 }
 
+static void warn_of_repeated_files(const char *const *files)
+{
+    for (size_t i = 1; files[i]; i++)
+        for (size_t earlier = 0; earlier < i; earlier++)
+            if (rf_same_file(files[earlier], files[i]))
+                fprintf(stderr, "warning: disks %zu and %zu were imported from the same file, %s\n", earlier + 1, i + 1,
+                        files[i]);
+}
+
 static int import_guest(const char *name, const char *const *files, const struct options *options, rf_error **err)
 {
     rf_autofree char *kept = NULL;
@@ -146,6 +156,7 @@ static int import_guest(const char *name, const char *const *files, const struct
            "the firewall allows only the address %s; if the imported system uses another one, %s\n",
            rf_guest_disk_count(guest) > 1 ? "s" : "", name, guest->address,
            guest->recipe->fetch.manual ? "switch it to DHCP on its console" : "set `address:` in the profile first");
+    warn_of_repeated_files(files);
     tell_hardware(guest, files);
     if (guest->directory)
         printf("that run also enrols it again with the domain controller %s\n", guest->directory->asked->name);
