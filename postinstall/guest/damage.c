@@ -73,10 +73,10 @@ char *rf_damage_marked(const rf_node_model *model, const char *name)
         if (getxattr(disks.items[i].image, MARK, NULL, 0) >= 0)
             return rf_format("the disk %s is damaged, so %s is not backed up or copied; see " REMEDY,
                              disks.items[i].image, name);
-    if (rf_disk_deletion_noted(model, name) && rf_overlay_refuse_deleted(model, name, NULL) == 0)
-        return rf_format("%s has lost what it wrote to a deleted file, so it is not backed up or copied; restore its "
-                         "last backup, or accept its present disks with 'richtfest guest abandon %s'",
-                         name, name);
+    rf_autoerror rf_error *why = NULL;
+    if (rf_disk_deletion_noted(model, name) && rf_overlay_refuse_deleted(model, name, NULL) == 0 &&
+        rf_disk_deletion_refuse(model, name, &why) < 0)
+        return rf_error_text(why);
     return NULL;
 }
 
@@ -113,6 +113,7 @@ int rf_damage_check(const rf_node_model *model, rf_runner *runner, const char *n
         return 0;
     if (guest && !rf_pool_unmounted(model->root))
         rf_disk_loss_detect(guest);
+    rf_disk_replacement_detect(model, name, true);
     for (size_t i = 0; i < disks.count; i++) {
         const char *path = disks.items[i].image;
         const enum finding found =

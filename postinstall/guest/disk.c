@@ -16,6 +16,7 @@
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/snapshot.h"
+#include "postinstall/model/image_identity.h"
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/model/restoring.h"
@@ -178,6 +179,7 @@ static int copy_image(struct rf_step_env *env, const struct rf_node_guest *guest
 
 int rf_disk_place(const char *from, const char *path, rf_error **err)
 {
+    rf_image_identity_forget(path);
     if (renameat2(AT_FDCWD, from, AT_FDCWD, path, RENAME_NOREPLACE) == 0)
         return 0;
     if (errno == EEXIST)

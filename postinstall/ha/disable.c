@@ -11,6 +11,7 @@
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/model/disks.h"
+#include "postinstall/model/image_identity.h"
 #include "postinstall/model/pool_room.h"
 
 #include <errno.h>
@@ -80,6 +81,7 @@ static int copy_back(const struct rf_ha *ha, const struct rf_replica *replica, s
     rf_autoresult struct rf_result result = {0};
     if (rf_run(ha->env->runner, &command, &result, err) < 0 || rf_disk_flush(temporary, err) < 0)
         return -1;
+    rf_image_identity_forget(image);
     if (rename(temporary, image) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s", temporary);
     return rf_disk_flush(image, err);

@@ -11,7 +11,6 @@
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/off.h"
 #include "postinstall/model/claim.h"
-#include "postinstall/model/disk_loss.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/probe/probe.h"
 
@@ -151,8 +150,6 @@ static char *start_again(const struct rf_node_guest *guest, bool alone)
     rf_autoerror rf_error *error = NULL;
     if (rf_guest_placement(guest) == RF_GUEST_HA)
         return rf_strdup("; Pacemaker restarts it");
-    if (rf_disk_deletion_noted(guest->node, guest->asked->name))
-        return rf_strdup("; it is not restarted, because it ran on a deleted file and its disks are older");
     rf_autolock struct rf_lock claim = {0};
     const int taken = alone ? rf_guest_claim_try(guest->node, guest->asked->name, RF_OP_START, &claim, &error) : 0;
     if (!taken)

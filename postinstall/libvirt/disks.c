@@ -63,6 +63,12 @@ json_t *rf_domain_disks(virDomainPtr domain, rf_error **err)
     return RF_STEAL(disks);
 }
 
+json_t *rf_domain_disks_in_use(virDomainPtr domain, rf_error **err)
+{
+    rf_autojson json_t *disks = json_array();
+    return add_disks(disks, domain, 0, err) < 0 ? NULL : RF_STEAL(disks);
+}
+
 int rf_domain_attached_as(virDomainPtr domain, const char *path, char **ret_target, rf_error **err)
 {
     rf_autojson json_t *disks = json_array();
@@ -105,9 +111,11 @@ int rf_guest_disk_defined(const struct rf_node_guest *guest, size_t index, rf_er
 int rf_guest_require_disks(const struct rf_node_guest *guest, rf_error **err)
 {
     const char *name = guest->asked->name;
+    if (rf_overlay_refuse(guest->node, name, err) < 0)
+        return -1;
     rf_autodomain virDomainPtr domain = rf_domain_require(guest->node->libvirt, name, err);
-    rf_autojson json_t *attached = json_array();
-    if (!domain || rf_overlay_refuse(guest->node, name, err) < 0 || add_disks(attached, domain, 0, err) < 0)
+    rf_autojson json_t *attached = domain ? rf_domain_disks_in_use(domain, err) : NULL;
+    if (!attached)
         return -1;
     for (size_t i = 1; i < rf_guest_disk_count(guest); i++) {
         rf_autofree char *path = rf_guest_disk_at(guest, i);

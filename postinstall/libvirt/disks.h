@@ -11,6 +11,9 @@
  * domain has. "path" is absent if a disk is neither a file nor a block device. The caller owns it. */
 json_t *rf_domain_disks(virDomainPtr domain, rf_error **err);
 
+/* The same for the running domain alone, or the definition if it is off. */
+json_t *rf_domain_disks_in_use(virDomainPtr domain, rf_error **err);
+
 /* 1 and the target's name, which the caller frees, if the domain has the disk `path` now; 0 if it has not. */
 int rf_domain_attached_as(virDomainPtr domain, const char *path, char **ret_target, rf_error **err);
 

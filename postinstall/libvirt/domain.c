@@ -386,8 +386,9 @@ static int create(const struct rf_node_guest *guest, virConnectPtr connection, v
 {
     rf_autostarting pthread_mutex_t *lock = rf_libvirt_starting(guest->node->libvirt);
     (void)lock;
-    if (enough_memory(guest, connection, err) < 0)
+    if (rf_disk_deletion_refuse(guest->node, guest->asked->name, err) < 0 || enough_memory(guest, connection, err) < 0)
         return -1;
+    rf_disk_replacement_detect(guest->node, guest->asked->name, true);
     const bool restored = rf_restored_pending(guest);
     *ret_created = rf_domain_create(domain, restored ? VIR_DOMAIN_START_PAUSED : 0);
     return restored && *ret_created == 0 ? resume(guest, domain, ret_created, err) : 0;

@@ -66,47 +66,86 @@ static int refuse_snapshot(virDomainPtr domain, const char *name, rf_error **err
         name, snapshot);
 }
 
+/* Takes `attached` over. Data disks share the boot disk's bus, also if the guest has left the profile. */
+static int refuse_other_files(const rf_node_model *model, const char *name, json_t *attached, rf_error **err)
+{
+    rf_autojson json_t *disks = attached;
+    const char *boot = rf_json_string(json_array_get(disks, 0), "target");
+    for (size_t i = 0; i < json_array_size(disks); i++) {
+        const char *used = rf_json_string(json_array_get(disks, i), "path");
+        const int index = i ? rf_data_disk_index(boot, rf_json_string(json_array_get(disks, i), "target")) : 0;
+        rf_autofree char *image = index < 0 ? NULL : rf_node_image_path(model, name, (size_t)index);
+        if (image && used && strncmp(used, "/dev/", strlen("/dev/")) != 0 && rf_exists(used) && rf_exists(image) &&
+            !rf_same_file(used, image))
+            return rf_fail(err, RF_FAILED, "%s writes to %s instead of its image %s; " REMEDY, name, used, image);
+    }
+    return disks ? 0 : -1;
+}
+
+static int refuse_renamed(const rf_node_model *model, const char *name, rf_error **err)
+{
+    const struct rf_node_guest *guest = rf_node_guest_named(model, name);
+    virConnectPtr connection = guest ? rf_libvirt_connect(model->libvirt, NULL) : NULL;
+    rf_autodomain virDomainPtr domain = connection ? virDomainLookupByUUIDString(connection, guest->uuid) : NULL;
+    if (!domain || strcmp(virDomainGetName(domain), name) == 0)
+        return 0;
+    return rf_fail(err, RF_FAILED, "%s was renamed in libvirt; shut it down and run 'sudo virsh domrename %s %s'", name,
+                   virDomainGetName(domain), name);
+}
+
 int rf_overlay_refuse(const rf_node_model *model, const char *name, rf_error **err)
 {
     rf_autodomain virDomainPtr domain = rf_domain_require(model->libvirt, name, NULL);
-    if (!domain || !rf_domain_ours(domain))
+    if (!domain)
+        return refuse_renamed(model, name, err);
+    if (!rf_domain_ours(domain))
         return 0;
-    rf_autojson json_t *disks = rf_domain_disks(domain, err);
-    if (!disks || refuse_snapshot(domain, name, err) < 0)
+    if (refuse_snapshot(domain, name, err) < 0 ||
+        refuse_other_files(model, name, rf_domain_disks(domain, err), err) < 0)
         return -1;
-    rf_autofree char *image = rf_node_image_path(model, name, 0);
-    const char *used = rf_json_string(json_array_get(disks, 0), "path");
-    if (used && strncmp(used, "/dev/", strlen("/dev/")) != 0 && rf_exists(used) && rf_exists(image) &&
-        !rf_same_file(used, image))
-        return rf_fail(err, RF_FAILED, "%s writes to %s instead of its image %s; " REMEDY, name, used, image);
-    return 0;
+    return refuse_other_files(model, name, rf_domain_disks_in_use(domain, err), err);
 }
 
-/* The kernel appends this to the path of an open file that has lost its name. */
-static bool has_deleted_file_open(pid_t process, const char *path)
+/* The file that the process opened as `image`, if that has lost the name. For a deleted one, the kernel keeps the path
+ * and appends a word; a renamed one is known only by its identity. */
+static struct rf_image_identity displaced_file(pid_t process, const char *image)
 {
-    rf_autofree char *directory = rf_format("/proc/%d/fd", process), *deleted = rf_format("%s (deleted)", path);
+    const struct rf_image_identity recorded = rf_image_identity_displaced(image);
+    rf_autofree char *directory = rf_format("/proc/%d/fd", process), *deleted = rf_format("%s (deleted)", image);
     rf_autodir DIR *entries = opendir(directory);
     for (const struct dirent *entry; entries && (entry = readdir(entries));) {
         char target[PATH_MAX] = "";
-        if (readlinkat(dirfd(entries), entry->d_name, target, sizeof(target) - 1) > 0 && strcmp(target, deleted) == 0)
-            return true;
+        if (readlinkat(dirfd(entries), entry->d_name, target, sizeof(target) - 1) <= 0)
+            continue;
+        const bool was_deleted = strcmp(target, deleted) == 0;
+        if (!was_deleted && !*recorded.text)
+            continue;
+        rf_autofree char *link = rf_format("%s/%s", directory, entry->d_name);
+        const struct rf_image_identity opened = rf_image_identity_of(link);
+        if (was_deleted ? strcmp(opened.text, rf_image_identity_of(image).text) != 0
+                        : strcmp(opened.text, recorded.text) == 0)
+            return opened;
     }
-    return false;
+    return (struct rf_image_identity){""};
 }
 
 int rf_overlay_refuse_deleted(const rf_node_model *model, const char *name, rf_error **err)
 {
     const pid_t process = rf_domain_process(name);
+    struct rf_image_identity files[RF_GUEST_DISKS_MAX] = {0};
+    rf_autofree char *first = NULL;
     for (size_t i = 0; process && i < RF_GUEST_DISKS_MAX; i++) { /* the profile may no longer list it */
         rf_autofree char *image = rf_node_image_path(model, name, i);
-        if (!has_deleted_file_open(process, image))
-            continue;
-        rf_disk_deletion_note(model, name);
-        return rf_fail(err, RF_FAILED,
-                       "%s runs on the deleted or replaced file %s, whose data is lost when it stops; run 'richtfest "
-                       "backup run %s' now, and see docs/reference/operations.md#damaged-disks",
-                       name, image, name);
+        files[i] = displaced_file(process, image);
+        if (*files[i].text && !first)
+            first = RF_STEAL(image);
     }
-    return 0;
+    if (!first)
+        return 0;
+    rf_disk_deletion_note(model, name, files);
+    return rf_fail(err, RF_FAILED,
+                   "%s runs on the deleted or replaced file %s, whose data is lost when it stops; if you renamed that "
+                   "file, rename it back; otherwise run 'richtfest backup run %s' now, and see "
+                   "docs/reference/operations.md#damaged-disks",
+                   name, first, name);
 }

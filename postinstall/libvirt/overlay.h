@@ -13,10 +13,10 @@ bool rf_overlay_prevent_in(xmlNode *domain);
 bool rf_overlay_prevented(virDomainPtr domain);
 int rf_overlay_prevent(virDomainPtr domain, rf_error **err);
 
-/* Fails, with the remedy, if guest `name` has such a snapshot or boots from another file than its image. A guest
- * that is not defined has neither. */
+/* Fails, with the remedy, if guest `name` has such a snapshot, uses another file in place of an image, or was
+ * renamed in libvirt. */
 int rf_overlay_refuse(const rf_node_model *model, const char *name, rf_error **err);
 
-/* Fails, with the remedy, if the running guest writes to an image that has been deleted, and records that loss. Backups
+/* Fails, with the remedy, if the running guest writes to an image that was deleted or renamed, and records it. Backups
  * and transfers can still read it; whatever stops the guest, or reads the file by its name, must not go on. */
 int rf_overlay_refuse_deleted(const rf_node_model *model, const char *name, rf_error **err);

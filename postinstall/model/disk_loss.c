@@ -5,13 +5,14 @@
 #include "base/core/memory.h"
 #include "postinstall/model/cluster.h"
 #include "postinstall/model/disks.h"
+#include "postinstall/model/image_identity.h"
 #include "postinstall/model/placement.h"
 
 #include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
-enum { COUNT_MAX = 16 };
+enum { COUNT_MAX = 16, DELETION_MAX = 4096 };
 
 #define DELETION ".ran-on-deleted-file" /* hidden, so that the backup that rescues the data does not bring it back */
 #define COUNT "disk-count"
@@ -55,15 +56,46 @@ int rf_disk_loss_forget(const rf_node_model *model, const char *name, rf_error *
     return forget(model, name, RF_DISK_LOSS_FILE, err);
 }
 
-void rf_disk_deletion_note(const rf_node_model *model, const char *name)
+/* The record has one line for each disk: the identity of the file that the guest ran on, or nothing. */
+void rf_disk_deletion_note(const rf_node_model *model, const char *name, const struct rf_image_identity *files)
 {
+    rf_autofree char *path = record_path(model, name, DELETION), *text = NULL, *known = NULL;
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++)
+        rf_append(&text, "%s\n", files[i].text);
     note(model, name, RF_DISK_LOSS_FILE);
-    note(model, name, DELETION);
+    if (rf_read_file(path, DELETION_MAX, &known, NULL, NULL) < 0 || strcmp(known, text) != 0)
+        rf_write_file(path, text, strlen(text), 0600, NULL);
+}
+
+static bool files_are_back(const rf_node_model *model, const char *name, char *lines)
+{
+    size_t back = 0;
+    const char *line;
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX && (line = strsep(&lines, "\n")); i++) {
+        rf_autofree char *image = rf_node_image_path(model, name, i);
+        if (*line && strcmp(line, rf_image_identity_of(image).text) != 0)
+            return false;
+        back += *line != '\0';
+    }
+    return back > 0;
 }
 
 bool rf_disk_deletion_noted(const rf_node_model *model, const char *name)
 {
+    rf_autofree char *path = record_path(model, name, DELETION), *text = NULL;
+    if (rf_read_file(path, DELETION_MAX, &text, NULL, NULL) == 0 && files_are_back(model, name, text))
+        forget(model, name, DELETION, NULL);
     return is_noted(model, name, DELETION);
+}
+
+int rf_disk_deletion_refuse(const rf_node_model *model, const char *name, rf_error **err)
+{
+    if (!rf_disk_deletion_noted(model, name))
+        return 0;
+    return rf_fail(err, RF_FAILED,
+                   "%s ran on a deleted or renamed file, and its disks lack what it wrote there; put that file back, "
+                   "restore the last backup, or accept the present disks with 'richtfest guest abandon %s'",
+                   name, name);
 }
 
 int rf_disk_deletion_forget(const rf_node_model *model, const char *name, rf_error **err)
@@ -104,6 +136,16 @@ char *rf_disk_missing(const struct rf_node_guest *guest)
     return NULL;
 }
 
+void rf_disk_replacement_detect(const rf_node_model *model, const char *name, bool renew)
+{
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
+        rf_autofree char *image = rf_node_image_path(model, name, i);
+        if (rf_exists(image) && *rf_image_identity_displaced(image).text)
+            rf_disk_loss_note(model, name);
+        rf_image_identity_record(image, renew);
+    }
+}
+
 void rf_disk_loss_detect(const struct rf_node_guest *guest)
 {
     rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
@@ -112,6 +154,7 @@ void rf_disk_loss_detect(const struct rf_node_guest *guest)
     for (size_t i = 0; i < rf_guest_disk_count(guest) && i < rf_disk_count_recorded(guest); i++)
         if (!disks.items[i].device && !is_qcow2(disks.items[i].image))
             rf_disk_loss_note(guest->node, guest->asked->name);
+    rf_disk_replacement_detect(guest->node, guest->asked->name, false);
 }
 
 const char *rf_disk_loss_advice(const struct rf_node_guest *guest)

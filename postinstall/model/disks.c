@@ -4,9 +4,17 @@
 #include "base/core/file.h"
 #include "base/core/paths.h"
 
+#include <string.h>
+
 char *rf_disk_target(const struct rf_node_guest *guest, size_t index)
 {
     return rf_format("%cd%c", guest->recipe->plain ? 's' : 'v', index ? 'c' + (int)index : 'a');
+}
+
+int rf_data_disk_index(const char *boot_target, const char *target)
+{
+    const int index = strlen(target) == 3 && strncmp(target, boot_target, 2) == 0 ? target[2] - 'c' : 0;
+    return index > 0 && index < RF_GUEST_DISKS_MAX ? index : -1;
 }
 
 /* No guest's name has a dot, so these are no other guest's files. */

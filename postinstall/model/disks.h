@@ -42,3 +42,6 @@ char *rf_image_path(const char *root, const char *name, size_t index);
 /* "vda" or "sda" for the boot disk. Data disks start at "vdd" or "sdd", after the seed and the artefacts. The caller
  * frees it. */
 char *rf_disk_target(const struct rf_node_guest *guest, size_t index);
+
+/* The index of the data disk that has this target; -1 if none can have it. */
+int rf_data_disk_index(const char *boot_target, const char *target);

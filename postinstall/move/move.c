@@ -9,6 +9,7 @@
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/model/bridges.h"
+#include "postinstall/model/disk_loss.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/move/failure.h"
@@ -148,7 +149,8 @@ static int admit(struct rf_move *move, rf_error **err)
 {
     if (rf_move_check_request(move->cluster, move->request, err) < 0 ||
         rf_overlay_refuse(move->model, move->name, err) < 0 ||
-        rf_overlay_refuse_deleted(move->model, move->name, err) < 0)
+        rf_overlay_refuse_deleted(move->model, move->name, err) < 0 ||
+        rf_disk_deletion_refuse(move->model, move->name, err) < 0)
         return -1;
     if (move->journal || !rf_move_placed(move, move->cluster->self->id))
         return rf_fail(err, RF_BAD_MACHINE, "%s has been moved in the meantime; try again", move->name);

@@ -15,6 +15,7 @@
 #include "postinstall/libvirt/platform.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/capacity.h"
+#include "postinstall/model/image_identity.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/network/isolation_lan.h"
@@ -89,6 +90,7 @@ static int check_vacant(const struct rf_move *move, const json_t *args, rf_error
         rf_autofree char *disk = rf_move_disk(move, i);
         if (rf_exists(disk))
             return rf_fail(err, RF_BAD_MACHINE, "%s exists already; rename or remove it", disk);
+        rf_image_identity_forget(disk);
     }
     return 0;
 }

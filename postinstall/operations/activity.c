@@ -8,6 +8,7 @@
 #include "postinstall/model/claim.h"
 #include "postinstall/model/disk_loss.h"
 #include "postinstall/model/operation_record.h"
+#include "postinstall/model/placement.h"
 #include "postinstall/move/failure.h"
 #include "postinstall/move/job.h"
 #include "postinstall/replication/copy.h"
@@ -80,8 +81,10 @@ static char *missing_disk(const rf_node_model *model, const char *name)
 static void add_damage(json_t *status, const rf_node_model *model, const char *name)
 {
     rf_autoerror rf_error *unlinked = NULL;
-    rf_autofree char *damage =
-        rf_overlay_refuse_deleted(model, name, &unlinked) < 0 ? rf_error_text(unlinked) : rf_damage_marked(model, name);
+    const struct rf_node_guest *guest = rf_node_guest_named(model, name);
+    rf_autofree char *damage = rf_overlay_refuse_deleted(model, name, &unlinked) < 0 ? rf_error_text(unlinked) : NULL;
+    if (!damage && (!guest || rf_guest_is_local(guest))) /* every member has the guest's records */
+        damage = rf_damage_marked(model, name);
     if (!damage && !(damage = missing_disk(model, name)))
         return;
     json_object_update_missing_new(status, json_pack("{s:[]}", "damaged"));

@@ -2,6 +2,7 @@
 #include "postinstall/operations/foreign_start.h"
 
 #include "postinstall/model/claim.h"
+#include "postinstall/model/disk_loss.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/move/job.h"
 
@@ -24,5 +25,10 @@ int rf_foreign_start_check(const rf_node_model *model, const char *name, rf_erro
     if (rf_placement_refuse(model, name, RF_PLACEMENT_UNSURE | RF_PLACEMENT(RF_GUEST_LOST), err) < 0)
         return -1;
     rf_autoobstacle struct rf_obstacle obstacle = rf_claim_obstacle(model, name, RF_OP_START);
-    return obstacle.reason ? rf_fail(err, RF_FAILED, "%s", obstacle.reason) : 0;
+    if (obstacle.reason)
+        return rf_fail(err, RF_FAILED, "%s", obstacle.reason);
+    if (rf_disk_deletion_refuse(model, name, err) < 0)
+        return -1;
+    rf_disk_replacement_detect(model, name, true);
+    return 0;
 }

@@ -42,7 +42,7 @@ static int may_start(const struct rf_node_guest *guest, rf_error **err)
     if (!rf_guest_settled(guest))
         return rf_fail(err, RF_FAILED, "%s is not set up yet; run 'richtfest apply --node' first", name);
     rf_disk_loss_detect(guest);
-    if (rf_overlay_refuse_deleted(guest->node, name, err) < 0)
+    if (rf_overlay_refuse_deleted(guest->node, name, err) < 0 || rf_disk_deletion_refuse(guest->node, name, err) < 0)
         return -1;
     return rf_node_require_images(guest->node, name, err) < 0 ? rf_wrap(err, "cannot start %s", name) : 0;
 }

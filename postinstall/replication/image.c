@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/model/image_identity.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -74,6 +75,7 @@ int rf_image_link(const char *from, const char *to, rf_error **err)
 {
     if (rf_remove_file(to, err) < 0)
         return -1;
+    rf_image_identity_forget(to);
     return link(from, to) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot link %s to %s", from, to) : 0;
 }
 

@@ -174,6 +174,11 @@ def test_a_replaced_file_that_only_the_status_has_seen_does_not_cost_the_copy(mo
     wait_for(lambda: "crashed" in node.virsh("domstate", "--reason", "box"), "the crash")
     richtfest(node, "watch-guests", check=False)
     assert "crashed" in node.virsh("domstate", "--reason", "box")
+    third = next(other for other in model.others if other is not model.standby)
+    for line in ("virsh start box", "richtfest guest start box", f"richtfest guest move box {third.name} --offline"):
+        assert "guest abandon box" in refused(node, line)
+    richtfest(node, "apply --node --unattended", check=False)
+    assert not model.running() and "damage/box" not in problems(third)
     model.disks = {block: (older if block[0] else newest)[block] for block in newest}
     assert "damage/box" in problems(node) and "deleted file" in richtfest(node, "guest abandon box")
     do(model, "replicate")
@@ -274,3 +279,52 @@ def test_an_export_is_refused_where_the_node_would_remove_it(model):
         model.host.run("sh", "-ec", f"mkdir -p {POOL}/{folder}; ln -sfn {POOL}/{folder} /srv/link")
         assert "choose another directory" in refused(model.host, "richtfest guest export box /srv/link")
         model.host.run("rmdir", f"{POOL}/{folder}")
+
+
+def test_a_running_guest_whose_image_was_renamed_is_not_stopped_until_it_is_back(model):
+    node = model.host
+    do(model, "start")
+    node.run("sh", "-ec", f"mv {DISKS[1]} {POOL}/old; cp {POOL}/old {DISKS[1]}")
+    assert "damage/box" in problems(node) and "rename it back" in refused(node, "richtfest guest shutdown box")
+    node.run("mv", f"{POOL}/old", DISKS[1])
+    assert "damage/box" not in problems(node)
+    node.run("sh", "-ec", f"mv {DISKS[1]} {POOL}/old; cp {POOL}/old {DISKS[1]}; rm {POOL}/old")
+    version(model, 8)
+    assert "deleted or replaced" in refused(node, "richtfest guest shutdown box")
+    richtfest(node, "backup run box")
+    node.virsh("destroy", "box")
+    richtfest(node, "backup restore box")
+    model.define()
+
+
+def test_an_older_file_that_nothing_has_reported_does_not_cost_the_copy(model):
+    node, older = model.host, model.disks
+    do(model, "replicate")
+    node.run("cp", DISKS[1], f"{POOL}/older")
+    newest = version(model, 5)
+    do(model, "replicate")
+    node.run("mv", f"{POOL}/older", DISKS[1])
+    model.disks = {block: (older if block[0] else newest)[block] for block in newest}
+    do(model, "replicate")
+    model.take_kept(model.standby, "copy-", newest)
+
+
+def test_an_unrecorded_overlay_of_a_data_disk_is_neither_left_behind_nor_rolled_back(model):
+    node, overlay = model.host, f"{POOL}/overlay"
+    do(model, "backup")
+    richtfest(node, "guest snapshot box plain")
+    node.virsh("snapshot-create-as", "box", "--disk-only", "--no-metadata", "--diskspec", "vda,snapshot=no",
+               "--diskspec", f"vdd,snapshot=external,file={overlay}")
+    for words in ("backup run box", "backup restore box", "guest rollback box plain"):
+        assert f"writes to {overlay}" in refused(node, f"richtfest {words}")
+    node.virsh("start", "box")
+    node.virsh("blockcommit", "box", "vdd", "--active", "--pivot")
+    node.run("rm", overlay)
+    richtfest(node, "guest snapshot box plain --delete")
+
+
+def test_a_guest_that_was_renamed_in_libvirt_keeps_its_disks(model):
+    do(model, "backup")
+    model.host.virsh("domrename", "box", "other")
+    assert "virsh domrename other box" in refused(model.host, "richtfest backup restore box")
+    model.host.virsh("domrename", "other", "box")
