@@ -107,8 +107,9 @@ int rf_verb_copy_source(const struct rf_rpc_request *request, json_t **ret_resul
     if (!guest)
         return -1;
     const struct rf_lineage lineage = rf_lineage_of(guest);
-    *ret_result =
-        json_pack("{s:s*}", "lineage", rf_guest_has_disks_of(request->runner, guest, NULL) ? lineage.id : NULL);
+    *ret_result = rf_fork_json(lineage.fork);
+    if (rf_guest_has_disks_of(request->runner, guest, NULL))
+        json_object_set_new(*ret_result, "lineage", json_string(lineage.id));
     return 0;
 }
 

@@ -88,21 +88,21 @@ int rf_damage_refuse_marked(const rf_node_model *model, const char *name, rf_err
 
 /* Neither the damage nor its repair is in the bitmaps, so increments would keep the blocks from before both. The new
  * epoch makes the standby keep its copy, which may have what the disks have lost. */
-static int start_over(const rf_node_model *model, rf_runner *runner, const char *name,
-                      const struct rf_guest_disks *disks, rf_error **err)
+static int start_over(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)
 {
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     const struct rf_node_guest *guest = rf_node_guest_named(model, name);
     if (!guest || !rf_disk_loss_noted(model, name) || rf_node_require_images(model, name, NULL) < 0)
         return 0;
-    for (size_t i = 0; i < disks->count; i++)
-        if (rf_bitmaps_remove_all(runner, model->libvirt, name, disks->items[i].image, err) < 0)
+    for (size_t i = 0; i < disks.count; i++)
+        if (rf_bitmaps_remove_all(runner, model->libvirt, name, disks.items[i].image, err) < 0)
             return -1;
     if (rf_lineage_advance(guest, rf_fork_in_place(rf_lineage_of(guest).fork, 0, time(NULL)), err) < 0)
         return -1;
     return rf_disk_loss_forget(model, name, err);
 }
 
-int rf_damage_check(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)
+int rf_damage_find(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)
 {
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     const bool running = rf_domain_process(name);
@@ -127,19 +127,34 @@ int rf_damage_check(const rf_node_model *model, rf_runner *runner, const char *n
         }
         removexattr(path, MARK);
     }
-    return start_over(model, runner, name, &disks, err);
+    return 1;
 }
 
-int rf_images_require_intact(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)
+int rf_damage_check(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)
+{
+    const int checked = rf_damage_find(model, runner, name, err);
+    return checked > 0 ? start_over(model, runner, name, err) : checked;
+}
+
+int rf_damage_check_if_suspect(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)
+{
+    rf_disk_replacement_detect(model, name, false);
+    return rf_disk_loss_noted(model, name) ? rf_damage_check(model, runner, name, err) : 0;
+}
+
+bool rf_images_complete(const rf_node_model *model, rf_runner *runner, const char *name)
 {
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
-    if (rf_node_require_images(model, name, err) < 0 || rf_damage_refuse_marked(model, name, err) < 0 ||
-        rf_overlay_refuse_deleted(model, name, err) < 0)
-        return -1;
-    for (size_t i = 0; i < disks.count; i++) {
-        const char *path = disks.items[i].image;
-        if (examine(runner, path, rf_domain_process(name), err) != INTACT)
-            return rf_wrap(err, "the disk %s of %s is damaged", path, name);
+    if (rf_node_require_images(model, name, NULL) < 0 || rf_damage_refuse_marked(model, name, NULL) < 0 ||
+        rf_overlay_refuse_deleted(model, name, NULL) < 0)
+        return false;
+    rf_disk_replacement_detect(model, name, false);
+    for (size_t i = 0; i < disks.count && !rf_disk_loss_noted(model, name); i++) {
+        const enum finding found = examine(runner, disks.items[i].image, rf_domain_process(name), NULL);
+        if (found == UNKNOWN)
+            return false;
+        if (found == DAMAGED)
+            rf_disk_loss_note(model, name);
     }
-    return 0;
+    return !rf_disk_loss_noted(model, name);
 }

@@ -13,14 +13,20 @@
 /* Fails if the image does not open, is flagged corrupt or has inconsistent tables. Nobody may be writing to it. */
 int rf_image_require_intact(rf_runner *runner, const char *path, rf_error **err);
 
-/* Fails if a disk of guest `name` is missing or damaged. Changes nothing. Without the guest's claim, another
- * operation's writes can make it fail in error. */
-int rf_images_require_intact(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err);
+/* Whether the images of guest `name` exist, are intact, and have not been repaired or replaced within the present
+ * epoch. Without the guest's claim, another operation's writes can be taken for damage, which costs a full backup. */
+bool rf_images_complete(const rf_node_model *model, rf_runner *runner, const char *name);
 
 /* Fails if one of the guest's existing images is damaged, and renews the marks if the guest is off. The caller keeps
- * it from starting. Call it before any write, which can hide a truncation. After a repair, it makes the next backup and
- * transfer read all data, and begins a new epoch of the guest's lineage. */
+ * it from starting. Returns 1, or 0 if the guest runs on a deleted file, which cannot be checked. */
+int rf_damage_find(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err);
+
+/* The same, returning 0. Call it before any write, which can hide a truncation. After a repair or replacement, it makes
+ * the next backup and transfer read all data, and begins a new epoch of the guest's lineage. */
 int rf_damage_check(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err);
+
+/* Runs that check only if a disk was found damaged, missing or replaced. Call it before the guest leaves its images. */
+int rf_damage_check_if_suspect(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err);
 
 /* A sentence with the remedy if one of the guest's images is marked, or it no longer has a deleted file that it ran
  * on; otherwise NULL. The caller frees it. */

@@ -6,6 +6,7 @@
 #include "base/core/units.h"
 #include "base/tools/qemu_img.h"
 #include "postinstall/cluster/update.h"
+#include "postinstall/guest/damage.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/ha/drbd.h"
 #include "postinstall/ha/power.h"
@@ -14,6 +15,7 @@
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/migration.h"
+#include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/replicated.h"
 
 #include <errno.h>
@@ -136,6 +138,10 @@ static int transfer(const struct rf_ha *ha, const struct rf_replica *replica, rf
 {
     rf_autodisks struct rf_guest_disks disks = rf_replica_disks("", replica, false);
     struct stat before[RF_GUEST_DISKS_MAX], after;
+    if (rf_overlay_refuse(ha->model, replica->guest, err) < 0 ||
+        rf_overlay_refuse_deleted(ha->model, replica->guest, err) < 0 ||
+        rf_damage_check_if_suspect(ha->model, ha->env->runner, replica->guest, err) < 0)
+        return -1;
     rf_step_note(ha->env, "shutting %s down to copy its disk%s", replica->guest, disks.count > 1 ? "s" : "");
     const int off = rf_domain_shut_down(ha->model->libvirt, replica->guest, SHUTDOWN_SECONDS, err);
     if (off == 0)

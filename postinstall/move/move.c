@@ -5,6 +5,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/cluster/update.h"
+#include "postinstall/guest/damage.h"
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/overlay.h"
@@ -157,10 +158,12 @@ static int admit(struct rf_move *move, rf_error **err)
     return draft(move, err) < 0 ? -1 : rf_source_check(move, err);
 }
 
-/* The records go first: they are what tells the target that the guest must not be created again. */
+/* The records go first: they are what tells the target that the guest must not be created again, and whether its
+ * own copy has writes that the guest lacks. */
 static int record(struct rf_move *move, rf_error **err)
 {
-    if (rf_cluster_share(move->cluster, move->env->runner, err) < 0 ||
+    if (rf_damage_check_if_suspect(move->model, move->env->runner, move->name, err) < 0 ||
+        rf_cluster_share(move->cluster, move->env->runner, err) < 0 ||
         rf_move_note(move, "released", json_false(), err) < 0 || rf_move_announce(move, err) < 0)
         return -1;
     /* From here on the intent keeps other commands off the guest, as it does on the target. A replicated move is short,

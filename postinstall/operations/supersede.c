@@ -9,7 +9,6 @@
 #include "postinstall/guest/damage.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/overlay.h"
-#include "postinstall/model/disk_loss.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restoring.h"
@@ -24,8 +23,7 @@ bool rf_guest_has_disks_of(rf_runner *runner, const struct rf_node_guest *guest,
         return false;
     if (rf_guest_placement(guest) == RF_GUEST_HA)
         return true;
-    return rf_images_require_intact(guest->node, runner, guest->asked->name, NULL) == 0 &&
-           !rf_disk_loss_noted(guest->node, guest->asked->name);
+    return rf_images_complete(guest->node, runner, guest->asked->name);
 }
 
 bool rf_guest_surely_here(rf_runner *runner, const struct rf_node_guest *guest)
@@ -158,8 +156,10 @@ int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *
         return -1;
     rf_autofree char *loss =
         unfinished_live_restore(guest) ?: newer_copy(env->runner, guest, supersession) ?: saved_memory(guest);
-    if (loss && !supersession->discard_newer)
+    if (loss && !supersession->discard_newer) {
+        rf_damage_find(guest->node, env->runner, guest->asked->name, NULL); /* raises the alert if that is the cause */
         return rf_fail(err, RF_BAD_MACHINE, "%s; to go on without those writes, add --" RF_DISCARD_NEWER, loss);
+    }
     if (loss)
         rf_step_note(env, "going on, although %s", loss);
     return 0;

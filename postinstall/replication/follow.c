@@ -107,6 +107,15 @@ static bool is_current(const rf_node_model *model, const char *name)
                       json_object_get(model->cluster->shared, "profile_digest"));
 }
 
+/* The copy of another disk than the guest's has nothing but writes that the guest lacks. */
+static struct rf_fork fork_for(const rf_node_model *model, const char *name, const json_t *point)
+{
+    const struct rf_guest asked = {.name = (char *)name}; /* it may have left the profile */
+    const struct rf_lineage lineage = rf_lineage_of(&(struct rf_node_guest){.node = model, .asked = &asked});
+    const bool other = *lineage.id && !rf_ha_same(rf_json_string(point, "lineage"), lineage.id);
+    return other ? (struct rf_fork){.epoch = LONG_MAX, .term = LONG_MAX} : lineage.fork;
+}
+
 /* A copy that is no longer wanted stays until its writes are known to exist elsewhere: on this node's disks, or on the
  * next standby, or else on the host. */
 static bool is_replaced(const rf_node_model *model, rf_runner *runner, const char *name, const json_t *point)
@@ -115,19 +124,10 @@ static bool is_replaced(const rf_node_model *model, rf_runner *runner, const cha
     const struct rf_node_guest *guest = rf_node_guest_named(model, name);
     const char *standby = rf_copy_recorded_standby(cluster, name) ?: guest ? rf_copy_standby(guest) : NULL;
     if (rf_ha_same(rf_cluster_placement(cluster, name), cluster->self->id))
-        return rf_placement_of(model, name) == RF_GUEST_HA || rf_images_require_intact(model, runner, name, NULL) == 0;
+        return rf_placement_of(model, name) == RF_GUEST_HA || rf_images_complete(model, runner, name);
     if (standby)
-        return rf_copy_replaced_on(cluster, runner, standby, point);
+        return rf_copy_replaced_on(cluster, runner, standby, point, fork_for(model, name, point));
     return !guest || json_object_get(rf_cluster_guest(cluster, name), "ha") || rf_copy_host_has_disks(guest, runner);
-}
-
-/* The copy of another disk than the guest's has nothing but writes that the guest lacks. */
-static struct rf_fork fork_for(const rf_node_model *model, const char *name, const json_t *point)
-{
-    const struct rf_guest asked = {.name = (char *)name}; /* it may have left the profile */
-    const struct rf_lineage lineage = rf_lineage_of(&(struct rf_node_guest){.node = model, .asked = &asked});
-    const bool other = *lineage.id && !rf_ha_same(rf_json_string(point, "lineage"), lineage.id);
-    return other ? (struct rf_fork){.epoch = LONG_MAX, .term = LONG_MAX} : lineage.fork;
 }
 
 static int remove_copy(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
@@ -170,7 +170,7 @@ static bool has_all_data(const rf_node_model *model, rf_runner *runner, const ch
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     if (!rf_node_guest_named(model, name) && disks.count < rf_disk_count_recorded(&left))
         return false;
-    return !rf_disk_loss_noted(model, name) && rf_images_require_intact(model, runner, name, NULL) == 0;
+    return rf_images_complete(model, runner, name);
 }
 
 /* Needs a majority: only then can no standby fail the guest over any more. */
@@ -189,6 +189,8 @@ static int stop_sending(const rf_node_model *model, struct rf_step_env *env, con
     if (here && rf_guest_claim_try(model, name, RF_OP_REPLICATE, &lock, NULL) <= 0)
         return 0;
     if (here && rf_send_forget(model, env->runner, name, err) < 0)
+        return -1;
+    if (rf_cluster_share(cluster, env->runner, err) < 0) /* the epoch tells the standby whether to keep its copy */
         return -1;
     return rf_cluster_update(cluster, env->runner, &(struct rf_cluster_update){.patch = patch, .expect = expect}, err);
 }

@@ -64,12 +64,13 @@ static bool same_lineage(const json_t *one, const json_t *other)
     return rf_ha_same(rf_json_string(one, "lineage"), rf_json_string(other, "lineage"));
 }
 
-bool rf_copy_replaced_on(const rf_cluster *cluster, rf_runner *runner, const char *node, const json_t *point)
+bool rf_copy_replaced_on(const rf_cluster *cluster, rf_runner *runner, const char *node, const json_t *point,
+                         struct rf_fork known)
 {
     rf_autojson json_t *answer = ask(cluster, runner, node, RF_COPY_POINT_VERB, rf_json_string(point, "guest"));
     const json_t *other = json_object_get(answer, "point");
     return same_lineage(point, other) && !json_object_get(other, "damaged") && !json_object_get(other, "changed") &&
-           !rf_version_newer(rf_version_of(point), rf_version_of(other));
+           !rf_version_newer(rf_version_of(point), rf_version_of(other)) && !rf_fork_later(rf_fork_of(other), known);
 }
 
 bool rf_copy_host_has_disks(const struct rf_node_guest *guest, rf_runner *runner)
@@ -87,12 +88,15 @@ static bool may_be_last_copy(const struct rf_node_guest *guest, rf_runner *runne
     const bool is_standby = rf_ha_same(standby, node);
     rf_autojson json_t *answer = ask(cluster, runner, node, RF_COPY_POINT_VERB, name);
     const json_t *point = json_object_get(answer, "point");
-    if (point ? !is_standby && rf_copy_replaced_on(cluster, runner, standby, point) : answer || !is_standby)
+    if (point ? !is_standby && rf_copy_replaced_on(cluster, runner, standby, point, rf_fork_of(point))
+              : answer || !is_standby)
         return false;
     rf_autojson json_t *source = ask(cluster, runner, guest->host, RF_COPY_SOURCE_VERB, name);
     if (!source)
         return !is_standby;
-    return point ? !same_lineage(point, source) : !json_object_get(source, "lineage");
+    if (!point)
+        return !json_object_get(source, "lineage");
+    return !same_lineage(point, source) || rf_version_left_behind(rf_version_of(point), rf_fork_of(source));
 }
 
 int rf_copies_check_removal(const rf_node_model *model, rf_runner *runner, const char *node, rf_error **err)

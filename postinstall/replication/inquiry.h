@@ -4,11 +4,12 @@
 
 #include "base/core/json.h"
 #include "base/run/command.h"
+#include "postinstall/model/lineage.h"
 #include "postinstall/model/node.h"
 
 /* Each takes {"guest"}. */
 #define RF_COPY_POINT_VERB "copy-point"   /* → {"point"} of rf_copy_examine */
-#define RF_COPY_SOURCE_VERB "copy-source" /* → {"lineage"}, if the member has the guest's disks intact */
+#define RF_COPY_SOURCE_VERB "copy-source" /* → {"lineage"} and its fork, if the member has the guest's disks intact */
 #define RF_COPY_KEPT_VERB "copy-kept"     /* for all guests → {"paths"} of the disks that were put aside */
 #define RF_COPY_LOST_VERB "copy-lost"     /* from the standby */
 #define RF_COPY_DROP_VERB "copy-drop"     /* from the host: a member other than the standby deletes its copy */
@@ -20,8 +21,10 @@ json_t *rf_copy_examine(const struct rf_node_guest *guest, rf_runner *runner);
  * If `answers` (of rf_rpc_all) is given, the members that were silent then are not asked. */
 json_t *rf_copies_locate(const struct rf_node_guest *guest, rf_runner *runner, const json_t *answers);
 
-/* Whether `node` answers and has a copy with all the writes of `point`. */
-bool rf_copy_replaced_on(const rf_cluster *cluster, rf_runner *runner, const char *node, const json_t *point);
+/* Whether `node` answers and has a copy that is at least as new as `point`, and not of a later epoch than `known`.
+ * A later one may have begun without the writes of `point`. */
+bool rf_copy_replaced_on(const rf_cluster *cluster, rf_runner *runner, const char *node, const json_t *point,
+                         struct rf_fork known);
 
 /* Refuses (RF_BAD_MACHINE) if `node` has a copy whose disks are missing or damaged on their host. */
 int rf_copies_check_removal(const rf_node_model *model, rf_runner *runner, const char *node, rf_error **err);

@@ -297,16 +297,56 @@ def test_a_running_guest_whose_image_was_renamed_is_not_stopped_until_it_is_back
     model.define()
 
 
-def test_an_older_file_that_nothing_has_reported_does_not_cost_the_copy(model):
+def put_older_file_back(model):
+    """Returns the newest data, which only the copy has afterwards."""
     node, older = model.host, model.disks
-    do(model, "replicate")
+    do(model, "backup", "replicate")
     node.run("cp", DISKS[1], f"{POOL}/older")
-    newest = version(model, 5)
+    time.sleep(1)
+    newest = version(model, 1 + max(older.values()) % 200)
     do(model, "replicate")
     node.run("mv", f"{POOL}/older", DISKS[1])
     model.disks = {block: (older if block[0] else newest)[block] for block in newest}
+    return newest
+
+
+def test_an_older_file_that_nothing_has_reported_does_not_cost_the_copy(model):
+    newest = put_older_file_back(model)
+    assert "--discard-newer" in refused(model.host, "richtfest backup restore box")
     do(model, "replicate")
     model.take_kept(model.standby, "copy-", newest)
+
+
+def test_a_live_move_of_an_older_file_does_not_cost_the_copy(model):
+    newest, standby = put_older_file_back(model), model.standby
+    do(model, "start")
+    richtfest(model.host, f"guest move box {standby.name} --drop-snapshots")
+    richtfest(standby, "cluster sync")
+    model.take_kept(standby, "copy-", newest)
+    model.sync()
+
+
+def test_a_former_standby_learns_of_an_older_file_before_it_deletes_its_copy(model):
+    newest = put_older_file_back(model)
+    former, _ = change_standby(model)
+    richtfest(model.host, "guest replicate box")
+    richtfest(former, "cluster sync")
+    model.site.sync()
+    model.site.sync()
+    model.take_kept(former, "copy-", newest)
+
+
+def test_damage_that_a_restore_has_found_raises_the_alert_and_keeps_the_copy(model):
+    node = model.host
+    backed_up, newest = backup_and_newer_copy(model)
+    damage_repairably(node.path(DISKS[0]))
+    assert "--discard-newer" in refused(node, "richtfest backup restore box") and "damage/box" in problems(node)
+    node.run("qemu-img", "check", "-r", "all", DISKS[0])
+    richtfest(node, "guest replicate box")
+    model.take_kept(model.standby, "copy-", newest)
+    richtfest(node, "backup restore box")
+    model.disks = backed_up
+    model.define()
 
 
 def test_an_unrecorded_overlay_of_a_data_disk_is_neither_left_behind_nor_rolled_back(model):
