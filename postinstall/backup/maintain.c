@@ -138,5 +138,5 @@ int rf_backup_check(struct rf_backup *backup, bool all, bool accept_loss, json_t
         (accept_loss && rf_survey_accept_loss(backup->model, err) < 0) ||
         run_exclusive(backup, RF_ARGV("check", "--quiet", LOCK_WAIT, "--read-data-subset", part), err) < 0)
         return -1;
-    return refuse_loss(backup->model, err);
+    return all && rf_survey_forget_damage(backup->model, err) < 0 ? -1 : refuse_loss(backup->model, err);
 }

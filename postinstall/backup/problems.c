@@ -45,6 +45,10 @@ static void add_repository(json_t *problems, const rf_profile *profile, const js
     if (json_object_get(findings, "error"))
         add(problems, FAILS, REPOSITORY, "",
             "the backup repository cannot be opened; 'sudo richtfest status' shows the cause");
+    if (json_object_get(findings, "damaged"))
+        add(problems, FAILS, REPOSITORY, "/damaged",
+            "a restore could not read data of the repository, so new backups may lack it too; run 'sudo richtfest "
+            "backup check --full' on this node, and see docs/how-to/backup.md#repair-a-repository");
     if (ids)
         add(problems, FAILS, REPOSITORY, "/future",
             "backups are dated in the future, so restores skip them; check the clock, and if it is right, remove them "

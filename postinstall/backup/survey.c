@@ -13,6 +13,7 @@
 #define OPENED RF_BACKUP_STATE "/repository" /* the one that the job records concern */
 #define FINDINGS RF_BACKUP_STATE "/survey.json"
 #define COPY_FINDINGS RF_BACKUP_STATE "/survey-copy.json"
+#define DAMAGE RF_BACKUP_STATE "/survey-damage.json"
 #define FAILURE RF_BACKUP_STATE "/survey-failure.json"
 
 /* The timer runs every five minutes. */
@@ -265,8 +266,9 @@ json_t *rf_survey_take(const struct rf_backup *backup, enum rf_backup_access acc
 
 json_t *rf_survey_findings(const rf_node_model *model)
 {
-    rf_autojson json_t *failure = load(model, FAILURE);
+    rf_autojson json_t *failure = load(model, FAILURE), *damage = load(model, DAMAGE);
     json_t *findings = load(model, FINDINGS);
+    json_object_set(findings, "damaged", json_object_get(damage, "damaged"));
     json_object_set(findings, "error", json_object_get(failure, "error"));
     return findings;
 }
@@ -326,4 +328,16 @@ int rf_survey_accept_loss(const rf_node_model *model, rf_error **err)
         return -1;
     rf_autojson json_t *findings = load(model, FINDINGS);
     return json_object_del(findings, "lost") < 0 ? 0 : save(model, FINDINGS, findings, err);
+}
+
+void rf_survey_note_damage(const rf_node_model *model)
+{
+    rf_autojson json_t *damage = json_pack("{s:b}", "damaged", true);
+    save(model, DAMAGE, damage, NULL);
+}
+
+int rf_survey_forget_damage(const rf_node_model *model, rf_error **err)
+{
+    rf_autofree char *path = rf_node_path(model, DAMAGE);
+    return rf_remove_file(path, err);
 }

@@ -92,14 +92,40 @@ static json_t *describe(virDomainSnapshotPtr snapshot)
                      virDomainSnapshotIsCurrent(snapshot, 0) == 1);
 }
 
+struct listed {
+    json_t *described;
+    size_t ancestors;
+};
+
+static size_t count_ancestors(virDomainSnapshotPtr snapshot)
+{
+    autosnapshot virDomainSnapshotPtr parent = virDomainSnapshotGetParent(snapshot, 0);
+    return parent ? 1 + count_ancestors(parent) : 0;
+}
+
+/* libvirt records whole seconds. Within one, a snapshot follows its parent. */
 static int by_time(const void *left, const void *right)
 {
-    const json_t *a = *(json_t *const *)left, *b = *(json_t *const *)right;
-    json_int_t first = rf_json_integer(a, "taken", 0), second = rf_json_integer(b, "taken", 0);
+    const struct listed *a = left, *b = right;
+    const json_int_t first = rf_json_integer(a->described, "taken", 0),
+                     second = rf_json_integer(b->described, "taken", 0);
     if (first != second)
         return first < second ? -1 : 1;
-    return strcmp(rf_json_string(a, "name"),
-                  rf_json_string(b, "name")); /* within one second: the names hold the time */
+    if (a->ancestors != b->ancestors)
+        return a->ancestors < b->ancestors ? -1 : 1;
+    return strcmp(rf_json_string(a->described, "name"), rf_json_string(b->described, "name"));
+}
+
+/* Counting takes a call for each ancestor, so it is done only where it decides the order. */
+static void break_ties(struct listed *listed, virDomainSnapshotPtr *snapshots, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        for (size_t other = 0; other < count; other++)
+            if (other != i && json_equal(json_object_get(listed[i].described, "taken"),
+                                         json_object_get(listed[other].described, "taken"))) {
+                listed[i].ancestors = count_ancestors(snapshots[i]);
+                break;
+            }
 }
 
 json_t *rf_snapshot_list(virDomainPtr domain, rf_error **err)
@@ -110,16 +136,17 @@ json_t *rf_snapshot_list(virDomainPtr domain, rf_error **err)
         rf_libvirt_fail(err, "cannot list the snapshots of %s", virDomainGetName(domain));
         return NULL;
     }
-    rf_autofree json_t **sorted = rf_alloc(((size_t)count + 1) * sizeof(json_t *));
-    for (int i = 0; i < count; i++) {
-        sorted[i] = describe(found[i]);
+    rf_autofree struct listed *sorted = rf_alloc(((size_t)count + 1) * sizeof(*sorted));
+    for (int i = 0; i < count; i++)
+        sorted[i] = (struct listed){.described = describe(found[i])};
+    break_ties(sorted, found, (size_t)count);
+    for (int i = 0; i < count; i++)
         virDomainSnapshotFree(found[i]);
-    }
     free(found);
-    qsort(sorted, (size_t)count, sizeof(json_t *), by_time);
+    qsort(sorted, (size_t)count, sizeof(*sorted), by_time);
     json_t *list = json_array();
     for (int i = 0; i < count; i++)
-        json_array_append_new(list, sorted[i]);
+        json_array_append_new(list, sorted[i].described);
     return list;
 }
 
@@ -183,6 +210,8 @@ int rf_snapshot_choose(virDomainPtr domain, const char *name, char **ret_name, i
                        "cannot roll %s back to %s, because its disk %s was removed or replaced since; choose another "
                        "snapshot, or restore a backup",
                        virDomainGetName(domain), virDomainSnapshotGetName(snapshot), lacking);
+    if (rf_snapshot_check_unambiguous(snapshot, err) < 0)
+        return rf_wrap(err, "cannot roll %s back", virDomainGetName(domain));
     rf_autojson json_t *one = describe(snapshot);
     *ret_name = rf_strdup(rf_json_string(one, "name"));
     *ret_taken = rf_json_integer(one, "taken", 0);

@@ -14,21 +14,61 @@ static bool has(const json_t *object, const char *key, const char *value)
     return strcmp(rf_json_string(object, key) ?: "", value) == 0;
 }
 
-/* -1 if the image cannot be read. */
-static int image_has(const char *path, const char *name)
+/* The image's snapshot table, which the caller owns. NULL if the image cannot be read. */
+static json_t *stored_in(const char *path)
 {
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autofree char *text = NULL;
     if (!rf_exists(path))
-        return 0;
+        return json_array();
     if (rf_run_output(runner, RF_ARGV("qemu-img", "info", "-U", "--output=json", "-f", "qcow2", path), &text, NULL) < 0)
-        return -1;
+        return NULL;
     rf_autojson json_t *info = json_loads(text, 0, NULL);
-    const json_t *snapshots = json_object_get(info, "snapshots");
-    for (size_t i = 0; i < json_array_size(snapshots); i++)
-        if (has(json_array_get(snapshots, i), "name", name))
-            return 1;
-    return info ? 0 : -1;
+    return info ? json_incref(json_object_get(info, "snapshots")) ?: json_array() : NULL;
+}
+
+static size_t count_named(const json_t *table, const char *name)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < json_array_size(table); i++)
+        count += has(json_array_get(table, i), "name", name);
+    return count;
+}
+
+/* -1 if the image cannot be read. */
+static int image_has(const char *path, const char *name)
+{
+    rf_autojson json_t *table = stored_in(path);
+    return table ? count_named(table, name) > 0 : -1;
+}
+
+/* QEMU looks for a snapshot with that ID first, and then takes the oldest one of that name. */
+static int refuse_ambiguous(const char *path, const char *name, bool exists, rf_error **err)
+{
+    rf_autojson json_t *table = stored_in(path);
+    for (size_t i = 0; i < json_array_size(table); i++) {
+        const json_t *other = json_array_get(table, i);
+        if (has(other, "id", name) && !has(other, "name", name))
+            return rf_fail(err, RF_FAILED, "QEMU takes '%s' for the ID of snapshot '%s' in %s; %s", name,
+                           rf_json_string(other, "name"), path,
+                           exists ? "delete that snapshot first, or choose another one" : "choose another name");
+    }
+    if (count_named(table, name) <= (exists ? 1 : 0))
+        return 0;
+    return rf_fail(err, RF_FAILED, "%s has an older snapshot named '%s'; %s", path, name,
+                   exists ? "while the guest is off, remove that one with 'qemu-img snapshot -d'"
+                          : "choose another name");
+}
+
+int rf_snapshot_check_new_name(virDomainPtr domain, const char *name, rf_error **err)
+{
+    rf_autojson json_t *disks = rf_domain_disks(domain, err);
+    for (size_t i = 0; i < json_array_size(disks); i++) {
+        const char *path = rf_json_string(json_array_get(disks, i), "path");
+        if (path && refuse_ambiguous(path, name, false, err) < 0)
+            return -1;
+    }
+    return disks ? 0 : -1;
 }
 
 static bool is_included(const xmlNode *disks, const char *target)
@@ -41,20 +81,45 @@ static bool is_included(const xmlNode *disks, const char *target)
     return false;
 }
 
-char *rf_snapshot_lacking_disk(virDomainSnapshotPtr snapshot)
+/* The files and devices that hold the snapshot, as an array that the caller owns. */
+static json_t *paths_of(virDomainSnapshotPtr snapshot, bool with_devices)
 {
     rf_autofree char *xml = virDomainSnapshotGetXMLDesc(snapshot, 0);
     rf_autoxml xmlDoc *document = xml ? rf_xml_parse("snapshot", xml, NULL) : NULL;
     const xmlNode *root = document ? rf_xml_root(document) : NULL;
     const xmlNode *devices = rf_xml_child(rf_xml_child(root, "domain"), "devices");
+    json_t *paths = json_array();
     for (const xmlNode *disk = devices ? devices->children : NULL; disk; disk = disk->next) {
+        const xmlNode *source = rf_xml_child(disk, "source");
         rf_autofree char *target = rf_xml_attribute(rf_xml_child(disk, "target"), "dev");
-        rf_autofree char *path = rf_xml_attribute(rf_xml_child(disk, "source"), "file");
-        if (path && is_included(rf_xml_child(root, "disks"), target) &&
-            image_has(path, virDomainSnapshotGetName(snapshot)) == 0)
-            return RF_STEAL(path);
+        rf_autofree char *path = rf_xml_attribute(source, "file")
+                                     ?: with_devices ? rf_xml_attribute(source, "dev")
+                                                     : NULL;
+        if (path && is_included(rf_xml_child(root, "disks"), target))
+            json_array_append_new(paths, json_string(path));
+    }
+    return paths;
+}
+
+char *rf_snapshot_lacking_disk(virDomainSnapshotPtr snapshot)
+{
+    rf_autojson json_t *paths = paths_of(snapshot, false);
+    for (size_t i = 0; i < json_array_size(paths); i++) {
+        const char *path = json_string_value(json_array_get(paths, i));
+        if (image_has(path, virDomainSnapshotGetName(snapshot)) == 0)
+            return rf_strdup(path);
     }
     return NULL;
+}
+
+int rf_snapshot_check_unambiguous(virDomainSnapshotPtr snapshot, rf_error **err)
+{
+    rf_autojson json_t *paths = paths_of(snapshot, true);
+    for (size_t i = 0; i < json_array_size(paths); i++)
+        if (refuse_ambiguous(json_string_value(json_array_get(paths, i)), virDomainSnapshotGetName(snapshot), true,
+                             err) < 0)
+            return -1;
+    return 0;
 }
 
 /* libvirt chooses its address. */

@@ -13,3 +13,7 @@ int rf_snapshot_attach_disks(virDomainPtr domain, const char *name, rf_error **e
 
 /* Deletes such a snapshot from the domain's remaining images, and then libvirt's record of it. */
 int rf_snapshot_delete_remains(virDomainPtr domain, virDomainSnapshotPtr snapshot, rf_error **err);
+
+/* Fail if QEMU would take the snapshot's name, or that of a new one, for another snapshot in one of the images. */
+int rf_snapshot_check_unambiguous(virDomainSnapshotPtr snapshot, rf_error **err);
+int rf_snapshot_check_new_name(virDomainPtr domain, const char *name, rf_error **err);

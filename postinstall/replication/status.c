@@ -145,6 +145,18 @@ static void add_guest(const struct rf_node_guest *guest, time_t now, json_t *gue
                     rf_copy_standby(guest), guest->asked->bridge);
 }
 
+static void add_former_guests(const rf_node_model *model, json_t *problems)
+{
+    rf_autojson json_t *names = rf_copy_names_in(model, RF_POOL_DIR);
+    const char *name;
+    json_t *value;
+    json_object_foreach(names, name, value)
+    {
+        if (!rf_node_guest_named(model, name))
+            add_kept_disks(model, name, problems);
+    }
+}
+
 /* Copies that no transfer updates any more, also of guests that have left the profile. */
 static json_t *unused_copies(const rf_node_model *model)
 {
@@ -167,6 +179,8 @@ json_t *rf_replication_status(const rf_node_model *model, time_t now)
     rf_autojson json_t *guests = json_array(), *problems = json_array();
     for (size_t i = 0; model->cluster && i < model->guests_count; i++)
         add_guest(&model->guests[i], now, guests, problems);
+    if (model->cluster)
+        add_former_guests(model, problems);
     json_t *unused = model->cluster ? unused_copies(model) : NULL;
     if (!json_array_size(guests) && !json_array_size(problems) && !unused)
         return NULL;

@@ -8,6 +8,7 @@
 #include "postinstall/backup/nbd.h"
 #include "postinstall/backup/partial.h"
 #include "postinstall/backup/records.h"
+#include "postinstall/backup/survey.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/model/restoring.h"
@@ -90,6 +91,7 @@ static int unreadable(struct download *self, const char *what, rf_error **err)
     rf_autojson json_t *snapshots = rf_restic_snapshots(self->backup->restic, false, err);
     if (!snapshots)
         return rf_wrap(err, "cannot read %s", what);
+    rf_survey_note_damage(self->backup->model);
     return rf_fail(err, RF_FAILED,
                    "cannot read %s: the backup is damaged or incomplete; " RF_OTHER_BACKUP
                    ", and see docs/how-to/backup.md#repair-a-repository",

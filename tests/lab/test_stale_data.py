@@ -190,6 +190,9 @@ def test_the_copy_of_a_damaged_guest_outlasts_its_removal_from_the_profile(model
     node.run("mv", DISKS[1], "/srv/away")
     node.path("/root/new.yaml").write_text(re.sub(r"^guests:.*\n([ -].*\n)*", "guests: []\n", profile, flags=re.M))
     richtfest(node, "apply /root/new.yaml")
+    node.path(f"{POOL}/box.before-copy-1.qcow2").touch()
+    assert "replication/box/kept" in problems(node)
+    node.path(f"{POOL}/box.before-copy-1.qcow2").unlink()
     model.site.sync()
     model.site.sync()
     which(model.standby, COPY, model.copy)
@@ -272,6 +275,7 @@ def test_a_failover_does_not_pass_the_newer_copy_of_another_disk(model):
         assert f"{successor.name} has a newer copy" in refused(former, "richtfest guest failover box --source-is-off")
         richtfest(successor, "guest failover box --source-is-off")
     model.sync()
+    richtfest(model.host, "backup confirm box")
 
 
 def test_an_export_is_refused_where_the_node_would_remove_it(model):
@@ -368,3 +372,29 @@ def test_a_guest_that_was_renamed_in_libvirt_keeps_its_disks(model):
     model.host.virsh("domrename", "box", "other")
     assert "virsh domrename other box" in refused(model.host, "richtfest backup restore box")
     model.host.virsh("domrename", "other", "box")
+
+
+def test_a_name_that_qemu_takes_for_another_snapshot_is_refused(model):
+    node = model.host
+    richtfest(node, "guest snapshot box base")
+    assert "ID of snapshot 'base'" in refused(node, "richtfest guest snapshot box 1")
+    node.virsh("snapshot-create-as", "box", "1")
+    assert "ID of snapshot 'base'" in refused(node, "richtfest guest rollback box 1")
+    assert "warning" in richtfest(node, "guest snapshot box 99")
+    node.virsh("snapshot-delete", "box", "base", "--metadata")
+    assert "older snapshot named" in refused(node, "richtfest guest snapshot box base")
+    wanted = version(model, 7)
+    node.virsh("snapshot-create-as", "box", "base")
+    version(model, 8)
+    assert "qemu-img snapshot -d" in refused(node, "richtfest guest rollback box base")
+    for disk in DISKS:
+        node.run("qemu-img", "snapshot", "-d", "base", disk)
+    richtfest(node, "guest rollback box base")
+    model.disks = wanted
+
+
+def test_an_import_warns_of_disks_that_were_kept_at_different_times(model):
+    kept = ["/srv/box.before-1.qcow2", "/srv/box.before-2.disk2.qcow2"]
+    for disk, path in zip(DISKS, kept):
+        model.host.run("cp", disk, path)
+    assert "different times" in richtfest(model.host, f"guest import box {' '.join(kept)} --replace-its-disk")

@@ -12,6 +12,7 @@
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/snapshot.h"
+#include "postinstall/libvirt/snapshot_disks.h"
 #include "postinstall/operations/guest_file.h"
 #include "postinstall/operations/rollback.h"
 #include "postinstall/operations/supersede.h"
@@ -143,6 +144,19 @@ struct snapshot_options {
     bool list, delete, json;
 };
 
+static void warn_of_name(const char *name)
+{
+    enum { ID_DIGITS = 3 }; /* QEMU numbers an image's snapshots from 1 */
+    static const char portable[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._";
+    if (!name[strspn(name, "0123456789")] && strlen(name) <= ID_DIGITS)
+        fprintf(stderr, "warning: QEMU also identifies snapshots by number, which can prevent a rollback to '%s'\n",
+                name);
+    else if (name[strspn(name, portable)])
+        fprintf(
+            stderr,
+            "warning: while a guest runs, QEMU accepts only letters, digits, '-', '.' and '_' in a snapshot's name\n");
+}
+
 static int snapshot_guest(const struct snapshot_options *options, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
@@ -171,8 +185,11 @@ static int snapshot_guest(const struct snapshot_options *options, rf_error **err
     }
     rf_autopoolshare struct rf_pool_share share = {0};
     struct rf_step_env env = {0};
-    if (rf_snapshot_room(&env, node.model, domain, &share, err) < 0)
+    if ((options->name && rf_snapshot_check_new_name(domain, options->name, err) < 0) ||
+        rf_snapshot_room(&env, node.model, domain, &share, err) < 0)
         return -1;
+    if (options->name)
+        warn_of_name(options->name);
     if (rf_snapshot_take(domain, options->name, NULL, &name, err) < 0)
         return -1;
     rf_autofree char *message = rf_format("%s: snapshot %s", options->guest, name);

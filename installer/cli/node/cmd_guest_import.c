@@ -138,6 +138,19 @@ static void warn_of_repeated_files(const char *const *files)
                         files[i]);
 }
 
+/* The files that were put aside together share the name "GUEST.before-TIME". */
+static void warn_of_mixed_times(const char *const *files)
+{
+    const char *first = strstr(files[0], ".before-");
+    for (size_t i = 1; first && files[i]; i++) {
+        const char *other = strstr(files[i], ".before-");
+        if (!other || strncmp(first, other, strcspn(first + 1, ".") + 1) != 0)
+            fprintf(stderr,
+                    "warning: %s was not put aside together with %s, so the disks may be from different times\n",
+                    files[i], files[0]);
+    }
+}
+
 static int import_guest(const char *name, const char *const *files, const struct options *options, rf_error **err)
 {
     rf_autofree char *kept = NULL;
@@ -157,6 +170,7 @@ static int import_guest(const char *name, const char *const *files, const struct
            rf_guest_disk_count(guest) > 1 ? "s" : "", name, guest->address,
            guest->recipe->fetch.manual ? "switch it to DHCP on its console" : "set `address:` in the profile first");
     warn_of_repeated_files(files);
+    warn_of_mixed_times(files);
     tell_hardware(guest, files);
     if (guest->directory)
         printf("that run also enrols it again with the domain controller %s\n", guest->directory->asked->name);

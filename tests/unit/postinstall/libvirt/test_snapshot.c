@@ -58,6 +58,10 @@ static void taken_listed_and_brought_back(void **state)
     rf_autojson json_t *list = rf_snapshot_list(domain, NULL);
     assert_string_equal(rf_json_string(json_array_get(list, 0), "description"), "the first");
     assert_true(json_is_true(json_object_get(json_array_get(list, 0), "current")));
+    assert_int_equal(rf_snapshot_take(domain, "z", NULL, NULL, NULL), 0);
+    assert_int_equal(rf_snapshot_take(domain, "y", NULL, NULL, NULL), 0);
+    rf_autofree char *all = names(domain);
+    assert_string_equal(all, "a b z y");
     remove_all(domain);
     fixture_close(&fixture);
 }
