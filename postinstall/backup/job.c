@@ -71,8 +71,9 @@ static char *summarize_test(const json_t *success)
 
 static char *summarize_copy(const json_t *success)
 {
-    return rf_format("%s is current; backups copied: %lld", text_of(success, "repository"),
-                     rf_json_integer(success, "copied", 0));
+    const char *left = rf_json_string(success, "left");
+    return rf_format("%s is current for this node; backups copied: %lld%s%s", text_of(success, "repository"),
+                     rf_json_integer(success, "copied", 0), left ? "; left to their hosts: those of " : "", left ?: "");
 }
 
 /* If another operation has the guest by now, that one has ended the export, or uses one of its own. */

@@ -10,6 +10,7 @@
 #include "postinstall/backup/series.h"
 #include "postinstall/backup/storage.h"
 #include "postinstall/backup/survey.h"
+#include "postinstall/cluster/rpc.h"
 #include "postinstall/model/restoring.h"
 
 #include <string.h>
@@ -22,6 +23,7 @@ struct offsite {
     json_t *snapshots;
     json_t *findings;   /* see rf_survey_copy_findings */
     const json_t *last; /* the last success with this repository */
+    json_t *adopted;    /* the names of guests that are not backed up here, but whose backups this run copies */
 };
 
 static void offsite_clear(struct offsite *self)
@@ -29,6 +31,7 @@ static void offsite_clear(struct offsite *self)
     rf_restic_free(self->restic);
     json_decref(self->snapshots);
     json_decref(self->findings);
+    json_decref(self->adopted);
 }
 
 static rf_restic *prepare(const rf_node_model *model, const char *keys, const char *cache, rf_error **err)
@@ -164,6 +167,11 @@ static json_t *select_seen(const struct offsite *self, const struct rf_series *s
     return seen;
 }
 
+static bool is_monitored(const struct rf_node_guest *guest)
+{
+    return rf_guest_is_local(guest) && !rf_guest_restoring(guest);
+}
+
 /* {JOB: the chosen snapshots} for the identity and the guests of this node. */
 static json_t *by_job(const struct offsite *self, selector *choose)
 {
@@ -173,7 +181,7 @@ static json_t *by_job(const struct offsite *self, selector *choose)
         const struct rf_node_guest *guest = i ? &model->guests[i - 1] : NULL;
         const struct rf_series series = rf_series_of(model, guest);
         rf_autofree char *job = rf_job_id((struct rf_job){guest ? RF_JOB_BACKUP : RF_JOB_NODE, guest});
-        if (!guest || (rf_guest_is_local(guest) && !rf_guest_restoring(guest)))
+        if (!guest || is_monitored(guest))
             json_object_set_new(selected, job, choose(self, &series, job));
     }
     return selected;
@@ -206,6 +214,34 @@ static bool of_former_disk(const rf_node_model *model, const json_t *snapshot)
             rf_cluster_maintains_repository(model->cluster, model->profile));
 }
 
+static json_t *absent_of(const struct offsite *self, const struct rf_node_guest *guest)
+{
+    const struct rf_series series = rf_series_of(self->backup->model, guest);
+    return select_absent(self, &series, NULL);
+}
+
+/* The last backups of a dead host may be the only newest data. Those of a host that answers are left to it, because
+ * two nodes would each copy them. Returns the names of these guests, which the caller frees; NULL if there are none. */
+static char *adopt_guests(struct offsite *self)
+{
+    const rf_node_model *model = self->backup->model;
+    rf_autojson json_t *answers = NULL;
+    char *left = NULL;
+    self->adopted = json_object();
+    for (const struct rf_node_guest *guest = model->guests; guest < model->guests + model->guests_count; guest++) {
+        rf_autojson json_t *absent = is_monitored(guest) ? NULL : absent_of(self, guest);
+        if (!json_array_size(absent))
+            continue;
+        if (!answers && !rf_guest_is_local(guest))
+            answers = rf_rpc_all(model->cluster, self->backup->env->runner, &(struct rf_rpc_call){.verb = "version"});
+        if (!rf_guest_is_local(guest) && rf_rpc_result(answers, guest->host))
+            rf_append(&left, "%s%s", left ? ", " : "", guest->asked->name);
+        else
+            json_object_set_new(self->adopted, guest->asked->name, json_true());
+    }
+    return left;
+}
+
 /* Including those of deleted and replaced guests, of which nothing else is left. */
 static json_t *all_absent(const struct offsite *self)
 {
@@ -213,6 +249,10 @@ static json_t *all_absent(const struct offsite *self)
     rf_autojson json_t *lineages = json_object();
     json_t *absent = collect(self, select_absent), *snapshot;
     size_t i;
+    for (const struct rf_node_guest *guest = model->guests; guest < model->guests + model->guests_count; guest++) {
+        rf_autojson json_t *more = json_object_get(self->adopted, guest->asked->name) ? absent_of(self, guest) : NULL;
+        json_array_extend(absent, more);
+    }
     json_array_foreach(self->backup->snapshots, i, snapshot)
     {
         const char *lineage = rf_json_string(snapshot, "lineage");
@@ -336,8 +376,10 @@ int rf_offsite_update(struct rf_backup *backup, bool accept_loss, bool check, js
     if (rf_backup_reopen(backup, err) < 0 || !(self.restic = rf_offsite_open(backup, err)) || list(&self, err) < 0 ||
         check_distinct(backup, self.restic, self.snapshots, err) < 0)
         return -1;
+    rf_autofree char *left = adopt_guests(&self);
     const int copied = copy_absent(&self, accept_loss, err);
-    json_object_update_new(details, json_pack("{s:s,s:i}", "repository", repository, "copied", copied));
+    json_object_update_new(details,
+                           json_pack("{s:s,s:i,s:s*}", "repository", repository, "copied", copied, "left", left));
     /* The packs that a failed run has uploaded are in no record, so their loss would go unnoticed. */
     const bool suspect = check || json_object_get(record, "failure");
     if (copied < 0 || rf_offsite_data_verify(backup, self.restic, self.findings, suspect, err) < 0)

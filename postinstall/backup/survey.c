@@ -7,6 +7,7 @@
 #include "postinstall/backup/schedule.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/backup/storage.h"
+#include "postinstall/model/newest.h"
 
 #include <string.h>
 
@@ -203,6 +204,19 @@ static void compare(struct survey *survey, struct rf_job job)
         set_entry(survey->after, "void", id, json_incref(success));
 }
 
+/* A guest may be restored on another node than the one that monitors its backups, and after it was deleted. */
+static void remember_newest(struct survey *survey, const struct rf_node_guest *guest)
+{
+    const struct rf_series series = rf_series_of(survey->model, guest);
+    const json_t *newest = rf_series_newest(&series, survey->snapshots, 0);
+    json_t *known = entry(survey->before, "newest", series.name);
+    const bool vanished = known && !rf_snapshot_find(survey->snapshots, rf_json_string(known, "id"));
+    if (vanished && (!newest || rf_version_newer(rf_version_of(known), rf_version_of(newest))))
+        set_entry(survey->after, "newest", series.name, json_incref(known));
+    else if (newest)
+        set_entry(survey->after, "newest", series.name, brief(rf_json_string(newest, "id"), newest));
+}
+
 static void probe_server(struct survey *survey, enum rf_backup_access access)
 {
     const json_int_t age = time(NULL) - rf_json_integer(survey->before, "probed", 0);
@@ -226,6 +240,8 @@ static int conclude(struct survey *survey, enum rf_backup_access access, rf_erro
                               "future", "lost", json_copy(json_object_get(survey->before, "lost")));
     for (size_t i = 0; i < survey->count; i++)
         compare(survey, survey->jobs[i]);
+    for (size_t i = 0; i < model->guests_count; i++)
+        remember_newest(survey, &model->guests[i]);
     probe_server(survey, access);
     if (save(model, FINDINGS, survey->after, err) < 0 || rf_remove_file(failure, err) < 0)
         return -1;
@@ -327,7 +343,8 @@ int rf_survey_accept_loss(const rf_node_model *model, rf_error **err)
     if (lock(model, &held, err) < 0)
         return -1;
     rf_autojson json_t *findings = load(model, FINDINGS);
-    return json_object_del(findings, "lost") < 0 ? 0 : save(model, FINDINGS, findings, err);
+    const bool had_lost = json_object_del(findings, "lost") == 0, had_newest = json_object_del(findings, "newest") == 0;
+    return had_lost || had_newest ? save(model, FINDINGS, findings, err) : 0;
 }
 
 void rf_survey_note_damage(const rf_node_model *model)

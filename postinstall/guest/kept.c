@@ -17,7 +17,7 @@ void rf_kept_describe(const rf_node_model *model, const char *name, const char *
 {
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autoerror rf_error *why = NULL;
-    if (rf_lineage_export(model, name, disk, &why) == 0 &&
+    if (rf_lineage_export(model, name, disk, 0, &why) == 0 &&
         rf_exported_firmware_write(runner, model, name, disk, true, &why) >= 0)
         return;
     rf_autofree char *text = rf_error_text(why);

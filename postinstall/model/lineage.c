@@ -51,6 +51,7 @@ static bool load(const char *path, const char *name, struct rf_lineage *lineage)
         return false;
     lineage->inherits = json_is_true(json_object_get(record, "inherits"));
     lineage->fork = rf_fork_of(record);
+    lineage->exported = rf_json_integer(record, "exported", 0);
     for (size_t i = 0; i < RF_TERMS_KEPT; i++)
         lineage->earlier[i] = json_integer_value(json_array_get(json_object_get(record, "earlier"), i));
     return true;
@@ -62,6 +63,8 @@ int rf_lineage_save(const struct rf_lineage *lineage, const char *name, const ch
         json_pack("{s:s,s:s,s:b}", "guest", name, "id", lineage->id, "inherits", lineage->inherits);
     if (lineage->fork.epoch)
         json_object_update_new(record, rf_fork_json(lineage->fork));
+    if (lineage->exported)
+        json_object_set_new(record, "exported", json_integer(lineage->exported));
     if (lineage->earlier[0])
         json_object_set_new(record, "earlier", json_array());
     for (size_t i = 0; i < RF_TERMS_KEPT && lineage->earlier[i]; i++)
@@ -112,6 +115,7 @@ int rf_lineage_begin(const struct rf_node_guest *guest, const char *source, cons
     if (former && strcmp(lineage.id, former->id) == 0 &&
         (guest->node->cluster || rf_fork_later(former->fork, lineage.fork)))
         lineage = *former;
+    lineage.exported = 0;
     return rf_lineage_save(&lineage, guest->asked->name, path, err);
 }
 
@@ -140,7 +144,7 @@ int rf_lineage_advance(const struct rf_node_guest *guest, struct rf_fork fork, r
     return rf_lineage_save(&lineage, guest->asked->name, path, err);
 }
 
-int rf_lineage_export(const rf_node_model *model, const char *name, const char *disk, rf_error **err)
+int rf_lineage_export(const rf_node_model *model, const char *name, const char *disk, time_t exported, rf_error **err)
 {
     const struct rf_guest asked = {.name = (char *)name}; /* it may have left the profile */
     const struct rf_node_guest guest = {.node = model, .asked = &asked};
@@ -148,5 +152,8 @@ int rf_lineage_export(const rf_node_model *model, const char *name, const char *
     struct rf_lineage lineage;
     if (!rf_guest_settled(&guest))
         return rf_remove_file(path, err);
-    return rf_lineage_ensure(&guest, &lineage, err) < 0 ? -1 : rf_lineage_save(&lineage, name, path, err);
+    if (rf_lineage_ensure(&guest, &lineage, err) < 0)
+        return -1;
+    lineage.exported = exported;
+    return rf_lineage_save(&lineage, name, path, err);
 }

@@ -27,6 +27,7 @@ struct rf_lineage {
     bool inherits;         /* the guest predates lineages, so the untagged backups of its name are its own */
     struct rf_fork fork;
     time_t earlier[RF_TERMS_KEPT]; /* the terms before it, latest first, of which a backup may not know; then 0 */
+    time_t exported;               /* in an export's record: when its disks were read; 0 if unknown */
 };
 
 /* The lineage that a backup or a copy names, without a fork. It has no id if `id` is NULL or invalid. */
@@ -59,8 +60,8 @@ int rf_lineage_continue(const struct rf_node_guest *guest, const struct rf_linea
 /* Records `fork` unless the guest's record has a later one. */
 int rf_lineage_advance(const struct rf_node_guest *guest, struct rf_fork fork, rf_error **err);
 
-/* Writes the lineage of guest `name` beside `disk`, its exported boot disk. */
-int rf_lineage_export(const rf_node_model *model, const char *name, const char *disk, rf_error **err);
+/* Writes the lineage of guest `name` beside `disk`, its boot disk as of the time `exported`, which may be 0. */
+int rf_lineage_export(const rf_node_model *model, const char *name, const char *disk, time_t exported, rf_error **err);
 
 /* Writes the record of guest `name` to `path`. */
 int rf_lineage_save(const struct rf_lineage *lineage, const char *name, const char *path, rf_error **err);

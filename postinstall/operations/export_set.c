@@ -103,7 +103,7 @@ static int gather(rf_runner *runner, const rf_node_model *model, const struct rf
         if (move(set->disks[i], path, err) < 0)
             return -1;
     }
-    if (rf_lineage_export(model, set->name, boot_disk, err) < 0 ||
+    if (rf_lineage_export(model, set->name, boot_disk, set->taken, err) < 0 ||
         rf_write_file(definition, set->definition, strlen(set->definition), 0600, err) < 0)
         return -1;
     const int tpm_omitted = rf_exported_firmware_write(runner, model, set->name, boot_disk, set->with_tpm, err);

@@ -14,6 +14,7 @@ struct rf_export_set {
     char *const *disks;     /* written and flushed, in `directory`; the boot disk first */
     size_t count;
     bool with_tpm;
+    time_t taken; /* the disks have no later writes */
 };
 
 /* Adds the lineage, definition and firmware state to the disks, and gives all their final names. Returns 1 if the guest

@@ -227,6 +227,7 @@ static int write_out(rf_runner *runner, const rf_node_model *model, virDomainPtr
                      const char *directory, bool with_tpm, rf_error **err)
 {
     const char *name = virDomainGetName(domain);
+    const time_t taken = time(NULL);
     rf_autofree char *xml = virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE);
     rf_autofree char **written = rf_alloc(export->count * sizeof(*written));
     if (rf_export_set_recover(directory, name, err) < 0)
@@ -239,8 +240,8 @@ static int write_out(rf_runner *runner, const rf_node_model *model, virDomainPtr
             convert(runner, disk->format, disk->from, disk->new, err) < 0 || rf_disk_flush(disk->new, err) < 0)
             return -1;
     }
-    return rf_export_set_publish(runner, model,
-                                 &(struct rf_export_set){name, directory, xml, written, export->count, with_tpm}, err);
+    return rf_export_set_publish(
+        runner, model, &(struct rf_export_set){name, directory, xml, written, export->count, with_tpm, taken}, err);
 }
 
 static int check_target(const rf_node_model *model, const char *name, const struct exported *disk,

@@ -4,6 +4,9 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/backup/offsite.h"
+#include "postinstall/backup/open.h"
+#include "postinstall/backup/series.h"
 #include "postinstall/cluster/leader.h"
 #include "postinstall/cluster/rpc.h"
 #include "postinstall/guest/damage.h"
@@ -149,13 +152,55 @@ static char *newer_copy(rf_runner *runner, const struct rf_node_guest *guest,
                      name, date, supersession->version.time ? "is" : "may be", supersession->what, commands);
 }
 
+static char *describe_newer(const struct rf_node_guest *guest, const struct rf_supersession *supersession,
+                            const json_t *snapshots, const char *remedy)
+{
+    const struct rf_series series = {guest->node->profile, "guest", guest->asked->name,
+                                     rf_lineage_named(supersession->lineage)};
+    const json_t *newest = rf_series_newest(&series, snapshots, 0);
+    struct rf_version version = supersession->version;
+    version.time = version.time ?: supersession->file_time;
+    if (!newest || !rf_series_owns(&series, newest) || !rf_version_newer(rf_version_of(newest), version))
+        return NULL;
+    rf_autofree char *date = rf_date_text(rf_version_of(newest).time);
+    return rf_format("backup %.8s of %s is newer than %s; %s", rf_json_string(newest, "id"), date, supersession->what,
+                     remedy);
+}
+
+/* An unreachable repository is a good reason for an import, so it causes only a warning. */
+static char *newer_backup(struct rf_step_env *env, const struct rf_node_guest *guest,
+                          const struct rf_supersession *supersession)
+{
+    const char *name = guest->asked->name;
+    rf_autobackup struct rf_backup backup = {.env = env, .model = guest->node};
+    if (!supersession->file_time || !supersession->lineage || !guest->node->profile->backup.repository ||
+        rf_guest_has_disks_of(env->runner, guest, supersession->lineage))
+        return NULL;
+    if (rf_backup_open(&backup, RF_BACKUP_READ, NULL) < 0)
+        rf_step_note(env, "warning: the repository cannot be opened, and may have a newer backup of %s", name);
+    else if (!supersession->version.time)
+        rf_step_note(env, "these disks have no recorded date; 'richtfest backup list %s' may show newer data", name);
+    rf_autofree char *remedy = rf_format("see 'richtfest backup list %s', and restore it instead", name);
+    char *newer = describe_newer(guest, supersession, backup.snapshots, remedy);
+    const bool has_copy = !newer && backup.restic && guest->node->profile->backup.copy.repository;
+    rf_autorestic rf_restic *copy = has_copy ? rf_offsite_open(&backup, NULL) : NULL;
+    rf_autojson json_t *copied = copy ? rf_restic_snapshots(copy, false, NULL) : NULL;
+    return newer
+               ?: describe_newer(guest, supersession, copied,
+                                 "it is only in the off-site copy (see docs/how-to/backup.md#keep-an-off-site-copy)");
+}
+
 int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *guest,
                            const struct rf_supersession *supersession, rf_error **err)
 {
-    if (rf_overlay_refuse(guest->node, guest->asked->name, err) < 0) /* only the images would be kept */
+    if (rf_overlay_refuse(guest->node, guest->asked->name, err) < 0 || /* only the images would be kept */
+        rf_overlay_refuse_deleted(guest->node, guest->asked->name, err) < 0)
         return -1;
     rf_autofree char *loss =
         unfinished_live_restore(guest) ?: newer_copy(env->runner, guest, supersession) ?: saved_memory(guest);
+    rf_autofree char *backup = newer_backup(env, guest, supersession);
+    if (backup)
+        rf_append(&loss, "%s%s", loss ? "; also, " : "", backup);
     if (loss && !supersession->discard_newer) {
         rf_damage_find(guest->node, env->runner, guest->asked->name, NULL); /* raises the alert if that is the cause */
         return rf_fail(err, RF_BAD_MACHINE, "%s; to go on without those writes, add --" RF_DISCARD_NEWER, loss);

@@ -12,10 +12,11 @@ struct rf_supersession {
     const char *lineage;       /* theirs; NULL if they have none yet */
     struct rf_version version; /* theirs; a time of 0 if it is unknown */
     bool discard_newer;
+    time_t file_time; /* of an import's boot disk, which has no later writes; 0 for a restore */
 };
 
-/* Refuses (RF_BAD_MACHINE) if the guest's disks cannot be kept in a readable form, or if a newer copy has what
- * they lack. With `discard_newer` it prints what is given up instead. Changes nothing. */
+/* Refuses (RF_BAD_MACHINE) if the guest's disks cannot be kept in a readable form, or if a newer copy, or before
+ * an import a newer backup, has what they lack. With `discard_newer` it prints what is given up instead. */
 int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *guest,
                            const struct rf_supersession *supersession, rf_error **err);
 

@@ -52,13 +52,21 @@ static void note_last_backup(const struct rf_backup *backup, const struct rf_nod
                      id, date);
 }
 
+/* Only the node that wrote a backup reports its loss, and that node may be gone. */
+static const json_t *vanished_elsewhere(const struct rf_backup *backup, const json_t *findings, const char *name)
+{
+    const json_t *known = json_object_get(json_object_get(findings, "newest"), name);
+    return rf_snapshot_find(backup->snapshots, rf_json_string(known, "id")) ? NULL : known;
+}
+
 int rf_missed_refuse(const struct rf_backup *backup, const struct rf_node_guest *guest, const char *at,
                      const json_t *chosen, rf_error **err)
 {
     const time_t limit = rf_series_limit(at);
     rf_autofree char *job = rf_job_id((struct rf_job){RF_JOB_BACKUP, guest});
     rf_autojson json_t *findings = rf_survey_findings(backup->model);
-    const json_t *vanished = json_object_get(json_object_get(findings, "lost"), job);
+    const json_t *vanished = json_object_get(json_object_get(findings, "lost"), job)
+                                 ?: vanished_elsewhere(backup, findings, guest->asked->name);
     if (limit >= 0 && backup->model->profile->backup.copy.repository &&
         check_copy(backup, guest, limit, chosen, err) < 0)
         return -1;

@@ -144,13 +144,19 @@ def test_the_kept_disks_of_a_live_restore_name_their_backup_and_can_be_completed
     model.disks = model.copy
 
 
+def add_off_site_copy(model):
+    node = model.host
+    profile = node.path(f"{STATE}/profile.yaml").read_text()
+    backup = f"backup: {{repository: '{REPOSITORY}', test: never, copy: {{repository: '{REPOSITORY}2'}}}}\n"
+    node.path("/root/new.yaml").write_text(re.sub(r"^backup:.*\n( .*\n)*", backup, profile, flags=re.M))
+    richtfest(node, "apply /root/new.yaml")
+    richtfest(node, "backup login", input=rest_server.CREDENTIALS)
+    model.site.sync()
+
+
 def test_a_failover_and_an_export_respect_data_that_exists_only_elsewhere(model):
     former = model.host
-    profile = former.path(f"{STATE}/profile.yaml").read_text()
-    backup = f"backup: {{repository: '{REPOSITORY}', test: never, copy: {{repository: '{REPOSITORY}2'}}}}\n"
-    former.path("/root/new.yaml").write_text(re.sub(r"^backup:.*\n( .*\n)*", backup, profile, flags=re.M))
-    richtfest(former, "apply /root/new.yaml")
-    richtfest(former, "backup login", input=rest_server.CREDENTIALS)
+    add_off_site_copy(model)
     model.stop(None)
     time.sleep(1)  # backups and copies are dated in whole seconds
     newest = version(model, 6)
@@ -170,6 +176,15 @@ def test_a_failover_and_an_export_respect_data_that_exists_only_elsewhere(model)
     kept = sorted((f"/srv/nightly/{path.name}" for path in model.host.path("/srv/nightly").glob("box.before-*.qcow2")),
                   key=len)
     which(model.host, kept, newest)
+
+
+def test_the_backups_of_a_silent_host_are_copied_off_site(model):
+    add_off_site_copy(model)
+    do(model, "write", "backup")
+    assert "left to their hosts: those of box" in richtfest(model.standby, "backup copy")
+    with model.site.cut_off(model.host):
+        assert "left to" not in richtfest(model.standby, "backup copy")
+    assert "left to" not in richtfest(model.standby, "backup copy")
 
 
 def test_a_deleted_guest_that_apply_has_placed_again_returns_as_the_restore_advises(model):
@@ -210,3 +225,41 @@ def test_the_copy_of_an_earlier_disk_does_not_pass_the_backup_of_a_later_one(mod
     (other,) = model.others
     other.path(f"{POOL}/box.before-2030.qcow2").touch()
     assert f"{POOL}/box.before-2030.qcow2" in richtfest(model.host, f"cluster remove {other.name}")
+
+
+def test_an_import_passes_a_newer_backup_only_with_the_flag_and_an_older_copy_without(model):
+    node, line = model.host, "guest import box /srv/dated/box.qcow2 /srv/dated/box.disk2.qcow2"
+    node.path("/srv/dated").mkdir()
+    richtfest(node, "guest export box /srv/dated")
+    time.sleep(1)
+    version(model, 3)
+    do(model, "backup")
+    node.run("rm", *DISKS)
+    assert "is newer than the import; see 'richtfest backup list" in refused(node, f"richtfest {line}")
+    richtfest(node, "backup restore box --discard-newer")
+    richtfest(node, "guest start box")
+    do(model, "replicate")
+    time.sleep(1)
+    version(model, 4)
+    richtfest(node, "guest export box /srv/dated")
+    node.run("rm", *DISKS)
+    assert "runs on the deleted" in refused(node, f"richtfest {line}")
+    node.virsh("destroy", "box")
+    richtfest(node, line)
+    model.define()
+
+
+def test_another_member_knows_of_a_backup_that_has_vanished(model):
+    host, standby = model.host, model.standby
+    do(model, "backup")
+    time.sleep(1)
+    do(model, "write", "backup")
+    richtfest(standby, "backup list box")
+    richtfest(host, f"backup restic -- forget {list(model.backups)[-1]}")
+    richtfest(host, f"guest move box {standby.name} --offline")
+    model.sync()
+    assert "has vanished" in refused(standby, "richtfest backup restore box")
+    for node in (host, standby):
+        richtfest(node, "backup check --accept-loss")
+    richtfest(standby, "backup restore box")
+    model.replaced(list(model.backups.values())[-2])

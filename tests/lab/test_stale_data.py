@@ -395,6 +395,6 @@ def test_a_name_that_qemu_takes_for_another_snapshot_is_refused(model):
 
 def test_an_import_warns_of_disks_that_were_kept_at_different_times(model):
     kept = ["/srv/box.before-1.qcow2", "/srv/box.before-2.disk2.qcow2"]
-    for disk, path in zip(DISKS, kept):
+    for disk, path in zip(DISKS, kept, strict=True):
         model.host.run("cp", disk, path)
     assert "different times" in richtfest(model.host, f"guest import box {' '.join(kept)} --replace-its-disk")

@@ -11,6 +11,7 @@
 #include "postinstall/operations/supersede.h"
 
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 struct options {
@@ -117,14 +118,18 @@ static void tell_hardware(const struct rf_node_guest *guest, const char *const *
         printf("the VM had more memory than the profile gives it; to match, set `memory: %s`\n", memory);
 }
 
-/* An export has no date, so any copy may be newer. */
+/* If the export has no date, any copy may be newer. */
 static int check_newer(rf_runner *runner, const struct rf_node_guest *guest, const char *source, bool discard_newer,
                        rf_error **err)
 {
     rf_autoevents rf_events *events = rf_events_new(NULL);
     const struct rf_lineage exported = rf_lineage_of_export(guest, source);
-    const struct rf_supersession supersession = {
-        "the import", *exported.id ? exported.id : NULL, {0, RF_EPOCH_UNKNOWN, RF_EPOCH_UNKNOWN}, discard_newer};
+    const struct rf_version dated = {exported.exported, exported.fork.epoch, exported.fork.term};
+    const struct rf_version undated = {0, RF_EPOCH_UNKNOWN, RF_EPOCH_UNKNOWN};
+    struct stat file = {0};
+    stat(source, &file);
+    const struct rf_supersession supersession = {"the import", *exported.id ? exported.id : NULL,
+                                                 dated.time ? dated : undated, discard_newer, file.st_mtime};
     rf_events_add(events, rf_sink_console(STDERR_FILENO));
     return rf_guest_may_supersede(&(struct rf_step_env){.runner = runner, .events = events}, guest, &supersession, err);
 }

@@ -175,7 +175,7 @@ static void an_export_carries_the_lineage_only_to_the_same_guest(void **state)
     const struct rf_node_guest *large = &fixture.model->guests[0], *small = &fixture.model->guests[1];
     rf_autofree char *disk = rf_format("%s/large.qcow2", fixture.root);
     fixture_write(&fixture, RF_STATE_GUESTS "/small/settled.json", "{}", 0600);
-    assert_int_equal(rf_lineage_export(fixture.model, "large", disk, NULL), 0);
+    assert_int_equal(rf_lineage_export(fixture.model, "large", disk, 0, NULL), 0);
     const struct rf_lineage exported = rf_lineage_of(large);
     assert_int_equal(rf_lineage_begin(large, NULL, NULL, NULL), 0);
     assert_int_equal(rf_lineage_begin(small, disk, NULL, NULL), 0);
