@@ -242,6 +242,15 @@ int rf_failover_check(const struct rf_node_guest *guest, const json_t *point, co
                    guest->asked->name, age, newer ?: "", newer ? "; " : "", off->id);
 }
 
+/* After an interrupted failover, the former host is recorded as the standby. */
+static bool is_next_standby(const struct rf_node_guest *guest, const char *node)
+{
+    const json_t *entry = rf_cluster_guest(guest->node->cluster, guest->asked->name);
+    if (rf_ha_same(node, rf_json_string(entry, "node")) || rf_ha_same(node, rf_json_string(entry, "stale")))
+        return false;
+    return rf_ha_same(node, rf_json_string(entry, "standby") ?: guest->asked->replicate.to);
+}
+
 /* A former standby has its copy until it learns that the next one has a newer one. */
 static int check_other_copies(const struct failover *failover, rf_runner *runner, rf_error **err)
 {
@@ -252,6 +261,11 @@ static int check_other_copies(const struct failover *failover, rf_runner *runner
     rf_autojson json_t *copies = rf_copies_locate(failover->guest, runner, failover->options->answers);
     json_object_foreach(copies, node, other)
     {
+        if (json_is_null(other) && is_next_standby(failover->guest, node))
+            return rf_fail(
+                err, RF_BAD_MACHINE,
+                "cannot ask the standby %s, which may have a newer copy of %s; start it, or add --" RF_DISCARD_NEWER,
+                node, failover->name);
         const struct rf_version theirs = rf_version_of(other), ours = rf_version_of(failover->point);
         const bool same_disk = rf_ha_same(rf_json_string(other, "lineage"), lineage);
         if (!json_object_get(other, "damaged") &&

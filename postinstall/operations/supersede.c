@@ -124,7 +124,7 @@ static char *newer_copy(rf_runner *runner, const struct rf_node_guest *guest,
     if (intact && (!incoming || rf_ha_same(incoming, rf_lineage_of(guest).id)))
         return NULL;
     rf_autojson json_t *copies = rf_copies_locate(guest, runner, NULL);
-    const char *silent = intact ? NULL : silent_standby(guest, copies, incoming);
+    const char *silent = silent_standby(guest, copies, incoming);
     if (silent)
         return rf_format("cannot ask %s for its copy of %s; that copy may be newer than %s", silent, name,
                          supersession->what);

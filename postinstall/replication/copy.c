@@ -7,6 +7,7 @@
 #include "postinstall/guest/damage.h"
 #include "postinstall/model/newest.h"
 #include "postinstall/replication/image.h"
+#include "postinstall/replication/record.h"
 #include "postinstall/replication/role.h"
 #include "postinstall/replication/stream.h"
 
@@ -128,8 +129,10 @@ bool rf_copy_modified(const rf_node_model *model, const json_t *point)
 /* A move writes to the copy that it adopts. */
 bool rf_copy_unusable(const rf_node_model *model, const char *name, const json_t *point)
 {
-    return !point || (rf_copy_modified(model, point) && !rf_copy_transferring(model, name) &&
-                      !json_object_get(rf_cluster_guest(model->cluster, name), "move"));
+    rf_autofree char *definition = path_in(model, name, RF_COPY_CURRENT, "record/" RF_RECORD_DOMAIN);
+    return !point ||
+           ((rf_copy_modified(model, point) || !rf_exists(definition)) && !rf_copy_transferring(model, name) &&
+            !json_object_get(rf_cluster_guest(model->cluster, name), "move"));
 }
 
 int rf_copy_begin(const rf_node_model *model, const char *name, size_t disks, rf_error **err)
@@ -215,6 +218,18 @@ json_t *rf_copy_names_in(const rf_node_model *model, const char *directory)
         if (entry->d_name[0] != '.')
             json_object_setn_new(names, entry->d_name, strcspn(entry->d_name, "."), json_true());
     return names;
+}
+
+json_t *rf_copy_points(const rf_node_model *model)
+{
+    rf_autojson json_t *names = rf_copy_names_in(model, RF_COPIES_DIR);
+    json_t *points = json_object(), *value;
+    const char *name;
+    json_object_foreach(names, name, value)
+    {
+        json_object_set_new(points, name, rf_copy_point(model, name, NULL));
+    }
+    return points;
 }
 
 static char *lock_path(const rf_node_model *model, const char *name, enum rf_copy_lock lock)

@@ -72,3 +72,6 @@ int rf_copy_lock(const rf_node_model *model, const char *name, enum rf_copy_lock
 
 /* Whether a process holds RF_COPY_TRANSFER. */
 bool rf_copy_transferring(const rf_node_model *model, const char *name);
+
+/* {GUEST: point} for all of this node's copies. The caller owns it. */
+json_t *rf_copy_points(const rf_node_model *model);

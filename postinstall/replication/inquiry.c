@@ -49,12 +49,13 @@ json_t *rf_copies_locate(const struct rf_node_guest *guest, rf_runner *runner, c
     const char *node;
     if (!cluster || cluster->state != RF_CLUSTER_MEMBER)
         return copies;
-    rf_autojson json_t *all = may_have_copies(guest) ? ask_others(guest, runner, RF_COPY_POINT_VERB, answers) : NULL;
+    rf_autojson json_t *all = ask_others(guest, runner, RF_COPY_POINT_VERB, answers);
     json_object_set_new(copies, cluster->self->id, rf_copy_examine(guest, runner));
     json_object_foreach(all, node, answer)
     {
         const json_t *result = rf_rpc_result(all, node);
-        json_object_set(copies, node, result ? json_object_get(result, "point") : json_null());
+        if (result || may_have_copies(guest)) /* a copy outlasts `replicate`, but most guests have never had one */
+            json_object_set(copies, node, result ? json_object_get(result, "point") : json_null());
     }
     return copies;
 }
@@ -99,14 +100,29 @@ static bool may_be_last_copy(const struct rf_node_guest *guest, rf_runner *runne
     return !same_lineage(point, source) || rf_version_left_behind(rf_version_of(point), rf_fork_of(source));
 }
 
+static int refuse_removal(const char *node, const char *name, const char *cause, rf_error **err)
+{
+    return rf_fail(err, RF_BAD_MACHINE,
+                   "%s may have the only copy of %s, %s; to return to that copy, see "
+                   "docs/how-to/replication.md#a-guest-that-was-deleted-or-created-again; to give it up, add "
+                   "--abandon-guests",
+                   node, name, cause);
+}
+
 int rf_copies_check_removal(const rf_node_model *model, rf_runner *runner, const char *node, rf_error **err)
 {
+    rf_autojson json_t *answer = ask(model->cluster, runner, node, RF_COPY_KEPT_VERB, "");
+    json_t *held = json_object_get(answer, "copies"), *value;
+    const char *name;
     for (const struct rf_node_guest *guest = model->guests; guest < model->guests + model->guests_count; guest++)
-        if (may_have_copies(guest) && may_be_last_copy(guest, runner, node))
-            return rf_fail(err, RF_BAD_MACHINE,
-                           "%s may have the only copy of %s, whose disks on %s are unavailable; run `richtfest guest "
-                           "failover %s` on %s and move the guest away, or add --abandon-guests to give the copy up",
-                           node, guest->asked->name, guest->host, guest->asked->name, node);
+        if ((may_have_copies(guest) || json_object_get(held, guest->asked->name)) &&
+            may_be_last_copy(guest, runner, node))
+            return refuse_removal(node, guest->asked->name, "whose disks are unavailable or were replaced", err);
+    json_object_foreach(held, name, value)
+    {
+        if (!rf_node_guest_named(model, name))
+            return refuse_removal(node, name, "which has left the profile", err);
+    }
     return 0;
 }
 

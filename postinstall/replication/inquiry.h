@@ -10,15 +10,15 @@
 /* Each takes {"guest"}. */
 #define RF_COPY_POINT_VERB "copy-point"   /* → {"point"} of rf_copy_examine */
 #define RF_COPY_SOURCE_VERB "copy-source" /* → {"lineage"} and its fork, if the member has the guest's disks intact */
-#define RF_COPY_KEPT_VERB "copy-kept"     /* for all guests → {"paths"} of the disks that were put aside */
+#define RF_COPY_KEPT_VERB "copy-kept"     /* for all guests → {"paths"} that were put aside, {"copies"} by name */
 #define RF_COPY_LOST_VERB "copy-lost"     /* from the standby */
 #define RF_COPY_DROP_VERB "copy-drop"     /* from the host: a member other than the standby deletes its copy */
 
 /* The point of this node's copy, with "damaged" or "changed" if it is; NULL if there is none. The caller owns it. */
 json_t *rf_copy_examine(const struct rf_node_guest *guest, rf_runner *runner);
 
-/* The guest's copies on all members, as {NODE: point, or null if the member does not answer}. The caller owns it.
- * If `answers` (of rf_rpc_all) is given, the members that were silent then are not asked. */
+/* The guest's copies on all members, as {NODE: point, or null if the guest is replicated and the member does not
+ * answer}. The caller owns it. If `answers` (of rf_rpc_all) is given, only the members that answered are asked. */
 json_t *rf_copies_locate(const struct rf_node_guest *guest, rf_runner *runner, const json_t *answers);
 
 /* Whether `node` answers and has a copy that is at least as new as `point`, and not of a later epoch than `known`.

@@ -160,14 +160,13 @@ static void add_former_guests(const rf_node_model *model, json_t *problems)
 /* Copies that no transfer updates any more, also of guests that have left the profile. */
 static json_t *unused_copies(const rf_node_model *model)
 {
-    rf_autojson json_t *names = rf_copy_names_in(model, RF_COPIES_DIR), *copies = json_array();
+    rf_autojson json_t *points = rf_copy_points(model), *copies = json_array();
     const char *name;
-    json_t *value;
-    json_object_foreach(names, name, value)
+    json_t *point;
+    json_object_foreach(points, name, point)
     {
         const struct rf_node_guest *guest = rf_node_guest_named(model, name);
-        rf_autojson json_t *point = rf_copy_point(model, name, NULL);
-        if (point && (!guest || rf_copy_role(guest) == RF_COPY_NONE))
+        if (!guest || rf_copy_role(guest) == RF_COPY_NONE)
             json_array_append_new(copies,
                                   json_pack("{s:s,s:I}", "name", name, "time", rf_json_integer(point, "time", 0)));
     }

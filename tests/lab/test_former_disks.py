@@ -13,6 +13,7 @@ from richtfest_lab.nodes.container_site import REPOSITORY
 from richtfest_lab.nodes.pooled_site import richtfest, state
 from richtfest_lab.operations.cases import (
     backup_and_newer_copy,
+    change_standby,
     do,
     fail_over,
     held,
@@ -263,3 +264,30 @@ def test_another_member_knows_of_a_backup_that_has_vanished(model):
         richtfest(node, "backup check --accept-loss")
     richtfest(standby, "backup restore box")
     model.replaced(list(model.backups.values())[-2])
+
+
+def test_a_failover_does_not_pass_a_standby_that_does_not_answer(model):
+    move_home(model)
+    host = model.host
+    former, successor = change_standby(model)
+    time.sleep(1)
+    model.copies[successor] = version(model, 6)
+    richtfest(host, "guest replicate box")
+    model.stop(None)
+    richtfest(host, "guest delete box --with-its-disk")
+    with model.site.cut_off(successor):
+        richtfest(former, "cluster sync", check=False)
+        assert f"cannot ask the standby {successor.name}" in refused(former, "richtfest guest failover box")
+    fail_over(model, successor)
+
+
+def test_a_restore_over_another_disk_does_not_pass_a_standby_that_does_not_answer(model):
+    node = model.host
+    backed_up, _ = backup_and_newer_copy(model)
+    node.run("cp", *DISKS, "/srv")
+    richtfest(node, "guest import box /srv/box.qcow2 /srv/box.disk2.qcow2 --replace-its-disk")
+    line = f"backup restore box --at {list(model.backups)[-1]}"
+    with model.site.cut_off(model.standby):
+        assert f"cannot ask {model.standby.name}" in refused(node, f"richtfest {line}")
+    richtfest(node, f"{line} --discard-newer")
+    model.disks = backed_up

@@ -147,8 +147,9 @@ def test_an_import_refuses_data_disks_out_of_order(model):
         model.host, "richtfest guest import box /srv/box.qcow2 /srv/box.disk3.qcow2 --replace-its-disk")
 
 
-def test_a_truncated_copy_is_reported_and_sent_again(model):
-    model.standby.run("truncate", "-s", "1M", COPY[0])
+@pytest.mark.parametrize("harm", [f"truncate -s 1M {COPY[0]}", f"rm {POOL}/copies/box/record/domain.xml"])
+def test_an_incomplete_copy_is_reported_and_sent_again(model, harm):
+    model.standby.run(*harm.split())
     richtfest(model.standby, "cluster sync")
     assert "replication/box/lost" in problems(model.host) & problems(model.standby)
     richtfest(model.host, "guest replicate box --if-due")
@@ -196,6 +197,7 @@ def test_the_copy_of_a_damaged_guest_outlasts_its_removal_from_the_profile(model
     model.site.sync()
     model.site.sync()
     which(model.standby, COPY, model.copy)
+    assert "has left the profile" in refused(node, f"richtfest cluster remove {model.standby.name}")
     assert "box: this node keeps a copy" in richtfest(model.standby, "status --recorded", check=False)
     node.run("mv", "/srv/away", DISKS[1])
     node.path("/root/new.yaml").write_text(profile)
@@ -242,6 +244,8 @@ def test_the_copy_of_a_deleted_guest_outlasts_the_removal_of_replicate(model):
         richtfest(host, "apply --node", check=False)
         model.site.sync()
         which(standby, COPY, newest)
+    assert f"{standby.name} has a copy" in refused(host, "richtfest backup restore box")
+    assert "may have the only copy" in refused(host, f"richtfest cluster remove {standby.name}")
     host.run("qemu-img", "create", "-f", "qcow2", "/srv/empty.qcow2", "1G")
     assert "from the same file" in richtfest(
         host, "guest import box /srv/empty.qcow2 /srv/empty.qcow2 --replace-its-disk --discard-newer")
