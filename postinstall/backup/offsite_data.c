@@ -73,14 +73,15 @@ static enum verdict check(const rf_restic *copy, const char *const *arguments, r
     return rf_restic_finish(copy, &child, err) < 0 ? FAILED : SOUND;
 }
 
-/* The lock would wait for other members' copies. Only a prune that runs meanwhile can fake damage without it. */
+/* The lock would wait for other members' copies. Only a prune that runs meanwhile can fake damage without it.
+ * The node's cache is not used, because it would hide corrupt index and snapshot files. */
 static enum verdict check_structure(const rf_restic *copy, rf_error **err)
 {
-    const enum verdict unlocked = check(copy, RF_ARGV("check", "--quiet", "--with-cache", "--no-lock"), err);
+    const enum verdict unlocked = check(copy, RF_ARGV("check", "--quiet", "--no-lock"), err);
     if (unlocked != DAMAGED)
         return unlocked;
     rf_restic_unlock(copy);
-    return check(copy, RF_ARGV("check", "--quiet", "--with-cache", RF_RESTIC_WAIT), err);
+    return check(copy, RF_ARGV("check", "--quiet", RF_RESTIC_WAIT), err);
 }
 
 static int run_on(const rf_restic *copy, const char *const *command, const json_t *snapshots, rf_error **err)

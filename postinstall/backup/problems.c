@@ -49,6 +49,11 @@ static void add_repository(json_t *problems, const rf_profile *profile, const js
         add(problems, FAILS, REPOSITORY, "/damaged",
             "a restore could not read data of the repository, so new backups may lack it too; run 'sudo richtfest "
             "backup check --full' on this node, and see docs/how-to/backup.md#repair-a-repository");
+    if (json_object_get(findings, "unreadable"))
+        add(problems, FAILS, REPOSITORY, "/unreadable",
+            "the file snapshots/%s of the repository is corrupt, so a backup is missing; see "
+            "docs/how-to/backup.md#repair-a-repository",
+            json_string_value(json_array_get(json_object_get(findings, "unreadable"), 0)));
     if (ids)
         add(problems, FAILS, REPOSITORY, "/future",
             "backups are dated in the future, so restores skip them; check the clock, and if it is right, remove them "

@@ -351,7 +351,23 @@ static int list(const rf_restic *restic, struct rf_child *child, rf_error **err)
     return 0;
 }
 
+/* restic skips these with a warning, and exits with 0. It does the same for one that is pruned meanwhile. */
+static void add_unreadable(const struct rf_child *child, json_t *ids)
+{
+    rf_autofree char *log = rf_child_text(child->log);
+    char id[65];
+    for (char *rest = log, *line; ids && (line = strsep(&rest, "\n"));)
+        if (sscanf(line, "Ignoring \"%64[0-9a-f]", id) == 1 && !strstr(line, "not exist") &&
+            !strstr(line, "no such file"))
+            json_array_append_new(ids, json_string(id));
+}
+
 json_t *rf_restic_snapshots(const rf_restic *restic, bool create, rf_error **err)
+{
+    return rf_restic_survey(restic, create, NULL, err);
+}
+
+json_t *rf_restic_survey(const rf_restic *restic, bool create, json_t *unreadable, rf_error **err)
 {
     rf_autochild struct rf_child child = {0};
     if (list(restic, &child, err) < 0)
@@ -361,6 +377,7 @@ json_t *rf_restic_snapshots(const rf_restic *restic, bool create, rf_error **err
         return rf_restic_run(restic, init, NULL, err) < 0 ? NULL : json_array();
     if (rf_restic_finish(restic, &child, err) < 0)
         return NULL;
+    add_unreadable(&child, unreadable);
     rf_autofree char *text = rf_child_text(child.out);
     json_t *snapshots = rf_restic_snapshots_parse(text);
     if (!snapshots)

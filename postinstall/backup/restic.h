@@ -54,5 +54,8 @@ bool rf_restic_unlock(const rf_restic *restic);
  * Gives up soon on an unreachable server. With `create`, a missing repository is initialized. */
 json_t *rf_restic_snapshots(const rf_restic *restic, bool create, rf_error **err);
 
+/* The same, and appends the ids of the snapshot files that restic cannot read to the array `unreadable`. */
+json_t *rf_restic_survey(const rf_restic *restic, bool create, json_t *unreadable, rf_error **err);
+
 /* The same from the output of `restic snapshots --json`; NULL if that is not an array. Pure. */
 json_t *rf_restic_snapshots_parse(const char *text);

@@ -90,6 +90,7 @@ struct survey {
     size_t count;
     json_t *successes; /* job id → its last success */
     json_t *before, *after;
+    json_t *unreadable;
     const json_t *snapshots;
 };
 
@@ -99,6 +100,7 @@ static void survey_clear(struct survey *survey)
     json_decref(survey->successes);
     json_decref(survey->before);
     json_decref(survey->after);
+    json_decref(survey->unreadable);
 }
 
 static json_t *entry(const json_t *findings, const char *section, const char *key)
@@ -242,6 +244,8 @@ static int conclude(struct survey *survey, enum rf_backup_access access, rf_erro
         compare(survey, survey->jobs[i]);
     for (size_t i = 0; i < model->guests_count; i++)
         remember_newest(survey, &model->guests[i]);
+    if (json_array_size(survey->unreadable))
+        json_object_set(survey->after, "unreadable", survey->unreadable);
     probe_server(survey, access);
     if (save(model, FINDINGS, survey->after, err) < 0 || rf_remove_file(failure, err) < 0)
         return -1;
@@ -267,8 +271,10 @@ json_t *rf_survey_take(const struct rf_backup *backup, enum rf_backup_access acc
     RF_CLEANUP(survey_clear) struct survey survey = {model, acquaintance(model), .before = load(model, FINDINGS)};
     const bool create = access == RF_BACKUP_CREATE || (access == RF_BACKUP_WRITE && survey.acquaintance != SAME);
     read_successes(&survey);
-    rf_autojson json_t *snapshots =
-        rf_survey_check_storage(model, &error) < 0 ? NULL : rf_restic_snapshots(backup->restic, create, &error);
+    survey.unreadable = json_array();
+    rf_autojson json_t *snapshots = rf_survey_check_storage(model, &error) < 0
+                                        ? NULL
+                                        : rf_restic_survey(backup->restic, create, survey.unreadable, &error);
     if (!snapshots) {
         record_failure(model, error);
         if (err)

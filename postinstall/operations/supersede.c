@@ -102,18 +102,23 @@ static bool counts(const struct rf_node_guest *guest, const char *lineage, const
     return lineage && (rf_guest_placement(guest) == RF_GUEST_LOST || rf_ha_same(lineage, incoming));
 }
 
-/* Deleting a guest erases the record of its standby, so any member may have a copy of the `incoming` lineage. */
+/* Deleting a guest erases the record of its standby, and a new standby has no copy at first. Any member may then have a
+ * copy of the `incoming` lineage. */
 static const char *silent_standby(const struct rf_node_guest *guest, json_t *copies, const char *incoming)
 {
-    const char *standby = rf_copy_recorded_standby(guest->node->cluster, guest->asked->name), *node;
-    const bool unknown = !standby && incoming && rf_guest_placement(guest) != RF_GUEST_LOST;
+    const char *standby = rf_copy_recorded_standby(guest->node->cluster, guest->asked->name), *node, *silent = NULL;
+    bool located = false;
     json_t *point;
     json_object_foreach(copies, node, point)
     {
-        if (json_is_null(point) && (unknown || rf_ha_same(node, standby)))
+        if (json_is_null(point) && rf_ha_same(node, standby))
             return node;
+        if (json_is_null(point))
+            silent = node;
+        else
+            located |= standby ? rf_ha_same(node, standby) : rf_guest_placement(guest) == RF_GUEST_LOST;
     }
-    return NULL;
+    return incoming && !located ? silent : NULL;
 }
 
 static char *newer_copy(rf_runner *runner, const struct rf_node_guest *guest,

@@ -9,6 +9,7 @@
 #include "postinstall/backup/series.h"
 #include "postinstall/backup/survey.h"
 #include "postinstall/model/newest.h"
+#include "postinstall/model/placement.h"
 
 #include <sys/stat.h>
 
@@ -59,6 +60,29 @@ static const json_t *vanished_elsewhere(const struct rf_backup *backup, const js
     return rf_snapshot_find(backup->snapshots, rf_json_string(known, "id")) ? NULL : known;
 }
 
+static int refuse_unreadable(const json_t *findings, const json_t *chosen, rf_error **err)
+{
+    const char *id = json_string_value(json_array_get(json_object_get(findings, "unreadable"), 0));
+    return id ? rf_fail(err, RF_FAILED,
+                        "the file snapshots/%s of the repository is corrupt, and may be a newer backup (see "
+                        "docs/how-to/backup.md#repair-a-repository); --at %.8s selects the newest readable one",
+                        id, rf_json_string(chosen, "id"))
+              : 0;
+}
+
+/* The lost host may have given the guest another disk without this node's knowledge. */
+static int refuse_later_disk(const struct rf_backup *backup, const struct rf_node_guest *guest, time_t limit,
+                             const json_t *chosen, rf_error **err)
+{
+    const struct rf_series own = rf_series_of(backup->model, guest),
+                           named = {own.profile, own.key, own.name, {.inherits = false}};
+    const json_t *newest = rf_series_newest(&named, backup->snapshots, limit);
+    if (rf_guest_placement(guest) != RF_GUEST_LOST || !newest || rf_series_owns(&own, newest) ||
+        rf_series_foreign(&own, newest))
+        return 0;
+    return refuse_newer(own.name, chosen, newest, "is of another disk, which its last host may have had", err);
+}
+
 int rf_missed_refuse(const struct rf_backup *backup, const struct rf_node_guest *guest, const char *at,
                      const json_t *chosen, rf_error **err)
 {
@@ -69,6 +93,9 @@ int rf_missed_refuse(const struct rf_backup *backup, const struct rf_node_guest 
                                  ?: vanished_elsewhere(backup, findings, guest->asked->name);
     if (limit >= 0 && backup->model->profile->backup.copy.repository &&
         check_copy(backup, guest, limit, chosen, err) < 0)
+        return -1;
+    if (limit >= 0 &&
+        (refuse_unreadable(findings, chosen, err) < 0 || refuse_later_disk(backup, guest, limit, chosen, err) < 0))
         return -1;
     if (!limit && !vanished)
         note_last_backup(backup, guest, chosen);

@@ -291,3 +291,53 @@ def test_a_restore_over_another_disk_does_not_pass_a_standby_that_does_not_answe
         assert f"cannot ask {model.standby.name}" in refused(node, f"richtfest {line}")
     richtfest(node, f"{line} --discard-newer")
     model.disks = backed_up
+
+
+def test_a_restore_does_not_pass_a_backup_that_cannot_be_read(model):
+    do(model, "backup")
+    time.sleep(1)
+    do(model, "write", "backup")
+    (file,) = (model.site.folder / "restic/customer/snapshots").glob(f"{list(model.backups)[-1]}*")
+    content = file.read_bytes()
+    file.write_bytes(content[:100])
+    model.host.run("rm", "-r", f"{POOL}/backup/cache")
+    assert f"snapshots/{file.name}" in refused(model.host, "richtfest backup restore box")
+    assert "backup-repository/unreadable" in problems(model.host)
+    file.write_bytes(content)
+    richtfest(model.host, "backup check --accept-loss")
+    assert "backup-repository/unreadable" not in problems(model.host)
+
+
+def test_a_restore_does_not_pass_a_former_standby_that_does_not_answer(model):
+    node = model.host
+    backed_up, _ = backup_and_newer_copy(model)
+    former, successor = change_standby(model)
+    richtfest(node, "guest replicate box")
+    successor.run("rm", "-r", f"{POOL}/copies/box")
+    model.stop(None)
+    node.run("rm", *DISKS)
+    with model.site.cut_off(former):
+        assert f"cannot ask {former.name}" in refused(node, "richtfest backup restore box")
+    richtfest(node, "backup restore box --discard-newer")
+    model.disks = backed_up
+
+
+def test_the_restore_of_a_lost_guest_names_the_backup_of_its_later_disk(model):
+    host = model.host
+    do(model, "backup")
+    time.sleep(1)
+    host.run("cp", *DISKS, "/srv")
+    with model.site.cut_off(host):
+        richtfest(host, "guest import box /srv/box.qcow2 /srv/box.disk2.qcow2 --replace-its-disk --discard-newer")
+        for words in ("guest start box", "backup confirm box", "backup run box"):
+            richtfest(host, words)
+    heir = model.standby
+    model.site.lose(host)
+    richtfest(heir, "cluster takeover --leader-is-off")
+    richtfest(heir, f"cluster remove {host.name} --abandon-guests")
+    model.site.publish(heir, check=False)
+    assert "is of another disk" in refused(heir, "richtfest backup restore box")
+    richtfest(heir, f"backup restore box --at {list(model.backups)[-1]} --discard-newer")
+    richtfest(heir, "guest start box")
+    model.site.join()
+    model.sync()

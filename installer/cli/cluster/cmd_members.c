@@ -11,6 +11,7 @@
 #include "postinstall/cluster/ticket.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/ha/converge.h"
+#include "postinstall/replication/copy.h"
 #include "postinstall/replication/inquiry.h"
 
 #include <ctype.h>
@@ -72,10 +73,23 @@ static const struct rf_option ticket_known[] = {
     RF_OPTION_TEXT(struct ticket_options, output, "output", "FILE", "write the ticket to FILE, with mode 0600"),
     {0}};
 
+/* A replaced node is presumed dead, so this is no refusal. It must be asked before its key is revoked. */
+static void warn_of_copies(rf_runner *runner, const char *name)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    if (rf_on_node_open_partly(&node, NULL) == 0 && rf_copies_check_removal(node.model, runner, name, NULL) < 0)
+        fprintf(stderr,
+                "richtfest: warning: %s may have the only copy of a guest whose disks are unavailable; if its disks "
+                "can be read, save " RF_COPIES_DIR " before you install it again\n",
+                name);
+}
+
 static int issue(const struct rf_ticket_order *order, const char *output, rf_error **err)
 {
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autocluster rf_cluster *cluster = open_cluster(runner, err);
+    if (cluster && order->replace)
+        warn_of_copies(runner, order->node);
     rf_autosecret char *ticket = cluster ? rf_cluster_ticket(cluster, runner, order, err) : NULL;
     if (!ticket)
         return -1;
