@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/qmp.h"
+#include "postinstall/libvirt/snapshot.h"
 #include "postinstall/libvirt/xml.h"
 
 #include <string.h>
@@ -40,6 +41,23 @@ static int image_has(const char *path, const char *name)
 {
     rf_autojson json_t *table = stored_in(path);
     return table ? count_named(table, name) > 0 : -1;
+}
+
+char *rf_snapshot_names_in(const char *const *images)
+{
+    rf_autojson json_t *seen = json_object();
+    char *names = NULL;
+    for (; *images; images++) {
+        rf_autojson json_t *table = stored_in(*images);
+        for (size_t i = 0; i < json_array_size(table); i++) {
+            const char *name = rf_json_string(json_array_get(table, i), "name");
+            if (!name || rf_snapshot_is_expendable(name) || json_object_get(seen, name))
+                continue;
+            json_object_set_new(seen, name, json_true());
+            rf_append(&names, "%s%s", names ? ", " : "", name);
+        }
+    }
+    return names;
 }
 
 /* QEMU looks for a snapshot with that ID first, and then takes the oldest one of that name. */

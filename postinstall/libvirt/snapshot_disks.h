@@ -17,3 +17,7 @@ int rf_snapshot_delete_remains(virDomainPtr domain, virDomainSnapshotPtr snapsho
 /* Fail if QEMU would take the snapshot's name, or that of a new one, for another snapshot in one of the images. */
 int rf_snapshot_check_unambiguous(virDomainSnapshotPtr snapshot, rf_error **err);
 int rf_snapshot_check_new_name(virDomainPtr domain, const char *name, rf_error **err);
+
+/* The snapshots in these qcow2 files that are not expendable, whether or not libvirt knows them, as a list for a
+ * message; NULL if there are none. `images` ends with NULL. The caller frees the result. */
+char *rf_snapshot_names_in(const char *const *images);

@@ -9,6 +9,7 @@
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/overlay.h"
+#include "postinstall/libvirt/snapshot_disks.h"
 #include "postinstall/model/bridges.h"
 #include "postinstall/model/disk_loss.h"
 #include "postinstall/model/disks.h"
@@ -97,6 +98,16 @@ static bool has_standby_copy(const struct rf_move *move, const struct rf_node_gu
            (strcmp(wanted, standby) == 0 || strcmp(wanted, guest->host) == 0);
 }
 
+/* libvirt forgets its snapshots when a guest is undefined, but the images keep them. */
+static char *stored_snapshots(const struct rf_node_guest *guest)
+{
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    const char *images[RF_GUEST_DISKS_MAX + 1] = {0};
+    for (size_t i = 0; i < disks.count; i++)
+        images[i] = disks.items[i].image;
+    return rf_snapshot_names_in(images);
+}
+
 /* Chooses the variant and drafts the journal. */
 static int draft(struct rf_move *move, rf_error **err)
 {
@@ -116,7 +127,7 @@ static int draft(struct rf_move *move, rf_error **err)
     rf_autojson json_t *definition = settled ? rf_definition_read(move->model->libvirt, move->name, err) : NULL;
     if ((settled && !definition) || rf_domain_status(move->model->libvirt, move->name, &status, err) < 0)
         return -1;
-    rf_autofree char *snapshots = rf_definition_snapshots(definition, false);
+    rf_autofree char *snapshots = rf_definition_snapshots(definition, false) ?: stored_snapshots(guest);
     rf_autofree char *iso = rf_node_installer_path(move->model, move->name);
     rf_autofirmware struct rf_firmware firmware = rf_definition_firmware(move->model->root, definition);
     const struct rf_move_subject subject = {

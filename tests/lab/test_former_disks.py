@@ -338,6 +338,7 @@ def test_the_restore_of_a_lost_guest_names_the_backup_of_its_later_disk(model):
     model.site.publish(heir, check=False)
     assert "is of another disk" in refused(heir, "richtfest backup restore box")
     richtfest(heir, f"backup restore box --at {list(model.backups)[-1]} --discard-newer")
+    model.sync()
     richtfest(heir, "guest start box")
     model.site.join()
     model.sync()

@@ -402,3 +402,20 @@ def test_an_import_warns_of_disks_that_were_kept_at_different_times(model):
     for disk, path in zip(DISKS, kept, strict=True):
         model.host.run("cp", disk, path)
     assert "different times" in richtfest(model.host, f"guest import box {' '.join(kept)} --replace-its-disk")
+
+
+def test_snapshots_that_libvirt_has_forgotten_are_not_dropped_silently(model):
+    node, wanted = model.host, version(model, 3)
+    richtfest(node, "guest snapshot box hidden")
+    do(model, "write")
+    node.virsh("undefine", "--snapshots-metadata", "box")
+    richtfest(node, "guest start box")
+    assert "(hidden)" in refused(node, f"richtfest guest move box {model.standby.name}")
+    model.stop(None)
+    kept = [f"{POOL}/box.before-1.qcow2", f"{POOL}/box.before-1.disk2.qcow2"]
+    extracted = ["/srv/boot.qcow2", "/srv/data.qcow2"]
+    for disk, path, new in zip(DISKS, kept, extracted, strict=True):
+        node.run("cp", disk, path)
+        node.run("qemu-img", "convert", "-O", "qcow2", "-l", "snapshot.name=hidden", path, new)
+    assert "only in the kept files: hidden" in richtfest(node, f"guest import box {' '.join(kept)} --replace-its-disk")
+    which(node, extracted, wanted)

@@ -2,11 +2,13 @@
 /* richtfest guest inspect, import, cdrom. */
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/core/paths.h"
 #include "base/core/printable.h"
 #include "base/core/units.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "postinstall/guest/appliance.h"
+#include "postinstall/libvirt/snapshot_disks.h"
 #include "postinstall/operations/guest_import.h"
 #include "postinstall/operations/supersede.h"
 
@@ -156,6 +158,17 @@ static void warn_of_mixed_times(const char *const *files)
     }
 }
 
+/* Files other than the node's own are never opened outside the import's sandbox. */
+static void warn_of_snapshots(const struct rf_node_guest *guest, const char *const *files)
+{
+    rf_autofree char *pool = rf_node_path(guest->node, RF_POOL_DIR "/%s.before-", guest->asked->name);
+    rf_autofree char *path = realpath(files[0], NULL);
+    const bool kept = path && strncmp(path, pool, strlen(pool)) == 0;
+    rf_autofree char *names = kept ? rf_snapshot_names_in(RF_ARGV(path)) : NULL;
+    if (names)
+        fprintf(stderr, "warning: these snapshots were not imported, and exist only in the kept files: %s\n", names);
+}
+
 static int import_guest(const char *name, const char *const *files, const struct options *options, rf_error **err)
 {
     rf_autofree char *kept = NULL;
@@ -176,6 +189,7 @@ static int import_guest(const char *name, const char *const *files, const struct
            guest->recipe->fetch.manual ? "switch it to DHCP on its console" : "set `address:` in the profile first");
     warn_of_repeated_files(files);
     warn_of_mixed_times(files);
+    warn_of_snapshots(guest, files);
     tell_hardware(guest, files);
     if (guest->directory)
         printf("that run also enrols it again with the domain controller %s\n", guest->directory->asked->name);
