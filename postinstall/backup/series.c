@@ -174,6 +174,9 @@ static time_t parse_limit(const char *text)
     for (size_t i = 0; i < RF_COUNT(formats); i++) {
         struct tm parts = {.tm_hour = 23, .tm_min = 59, .tm_sec = 59, .tm_isdst = -1};
         const char *rest = strptime(text, formats[i], &parts);
+        struct tm date = {.tm_year = parts.tm_year, .tm_mon = parts.tm_mon, .tm_mday = parts.tm_mday};
+        if (rest && (timegm(&date) < 0 || date.tm_mday != parts.tm_mday)) /* strptime accepts 31 February */
+            continue;
         if (rest && !*rest)
             return mktime(&parts);
         if (rest && strcmp(rest, " UTC") == 0)

@@ -7,6 +7,7 @@
 #include "postinstall/guest/health_step.h"
 #include "postinstall/ha/power.h"
 #include "postinstall/libvirt/domain.h"
+#include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/pool.h"
@@ -80,6 +81,17 @@ int rf_guest_start(struct rf_step_env *env, const struct rf_node_guest *guest, r
     return catch_up(env, guest, err);
 }
 
+/* It would not notice the power button. */
+static int refuse_paused(const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    rf_autodomain virDomainPtr domain = rf_domain_require(guest->node->libvirt, name, NULL);
+    int state;
+    if (!domain || virDomainGetState(domain, &state, NULL, 0) < 0 || state != VIR_DOMAIN_PAUSED)
+        return 0;
+    return rf_fail(err, RF_FAILED, "%s is paused; resume it first with 'sudo richtfest guest start %s'", name, name);
+}
+
 static int power_off(const struct rf_node_guest *guest, rf_error **err)
 {
     const char *name = guest->asked->name;
@@ -101,7 +113,7 @@ int rf_guest_shut_down(struct rf_step_env *env, const struct rf_node_guest *gues
     if (rf_domain_suspended(guest->node->libvirt, name))
         return rf_fail(err, RF_FAILED, "%s is suspended to disk; resume it first with 'sudo richtfest guest start %s'",
                        name, name);
-    return power_off(guest, err);
+    return refuse_paused(guest, err) < 0 ? -1 : power_off(guest, err);
 }
 
 static int require_running(const struct rf_node_guest *guest, rf_error **err)
@@ -118,7 +130,7 @@ static int require_running(const struct rf_node_guest *guest, rf_error **err)
 int rf_guest_reboot(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
 {
     const char *name = guest->asked->name;
-    if (may_start(guest, err) < 0 || require_running(guest, err) < 0)
+    if (may_start(guest, err) < 0 || refuse_paused(guest, err) < 0 || require_running(guest, err) < 0)
         return -1;
     if (highly_available(guest))
         return rf_ha_reboot(env, guest, SHUTDOWN_SECONDS, err) < 0 ? -1 : catch_up(env, guest, err);

@@ -138,7 +138,7 @@ static void tell_newer_disks(virDomainPtr domain, size_t before, char **words)
     for (size_t i = json_array_size(disks); disks && i < before; i++)
         rf_append(words,
                   "disk %zu is newer than this snapshot: it keeps its contents and is detached until you run "
-                  "'richtfest apply --node' and restart the guest\n",
+                  "'richtfest apply --node' and restart the guest, or attach it again if the profile lacks it\n",
                   i + 1);
 }
 
@@ -230,6 +230,7 @@ static int roll_back(const rf_node_model *model, const char *name, const char *s
     rf_autojson json_t *disks = rf_domain_disks(domain, err);
     if (!disks)
         return -1;
+    const bool was_active = virDomainIsActive(domain) == 1;
     drop_bitmaps(domain, disks);
     /* libvirt would resume that memory on the reverted disks, and no snapshot includes it. */
     if (rf_domain_suspended(model->libvirt, name) && virDomainManagedSaveRemove(domain, 0) < 0)
@@ -239,6 +240,9 @@ static int roll_back(const rf_node_model *model, const char *name, const char *s
         return -1;
     tell_newer_disks(domain, json_array_size(disks), &words);
     bring_up_to_date(guest, domain, chosen, patience, &words);
+    if (was_active && virDomainIsActive(domain) == 0)
+        rf_append(&words, "the guest is off, as it was at the snapshot; start it with 'richtfest guest start %s'\n",
+                  name);
     if (settled)
         tell_rest(guest, taken, &words);
     *ret_snapshot = RF_STEAL(chosen);

@@ -191,7 +191,8 @@ int rf_copy_retire(const rf_node_model *model, struct rf_step_env *env, const ch
         rf_step_note(env, "the copy of %s has writes that the guest lacks, and is kept as %s", name, kept);
     }
     rf_autofree char *record = rf_node_path(model, RF_COPY_KEPT "%s." RF_LINEAGE_FILE, name, when);
-    const struct rf_lineage lineage = rf_lineage_named(rf_json_string(point, "lineage"));
+    struct rf_lineage lineage = rf_lineage_named(rf_json_string(point, "lineage"));
+    lineage.fork = rf_fork_of(point);
     return rf_lineage_save(&lineage, name, record, err) < 0 || rf_directory_flush(pool, err) < 0 ? -1 : 1;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/replication/status.h"
 
+#include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/model/bridges.h"
@@ -103,8 +104,23 @@ static char *dependency(const json_t *paths)
     return rf_strdup("");
 }
 
+/* The synchronization that tells a former host of the failover also puts its disks aside, unless that fails. */
+static void add_unretired(const rf_node_model *model, const char *name, json_t *problems)
+{
+    const json_t *entry = rf_cluster_guest(model->cluster, name);
+    const char *former = rf_json_string(entry, "stale") ?: rf_json_string(rf_stale_deleted(model->cluster), name);
+    const char *self = model->cluster->self->id;
+    rf_autofree char *disk = rf_node_image_path(model, name, 0);
+    if (rf_ha_same(former, self) && !rf_ha_same(rf_json_string(entry, "node"), self) && rf_exists(disk))
+        add_problem(problems, FAILS, name, "/former",
+                    "%s has failed over, but its disks on this node are not put aside and may have later writes; "
+                    "'sudo richtfest cluster sync' shows the cause",
+                    name);
+}
+
 static void add_kept_disks(const rf_node_model *model, const char *name, json_t *problems)
 {
+    add_unretired(model, name, problems);
     rf_autojson json_t *stale = rf_stale_disks(model, name);
     rf_autofree char *disks = joined(json_incref(stale)), *copies = joined(rf_stale_copies(model, name));
     rf_autofree char *condition = dependency(stale);

@@ -94,12 +94,14 @@ def test_a_former_host_powers_off_a_guest_with_an_external_snapshot(model):
     with model.site.cut_off(former):
         richtfest(model.standby, "guest failover box --source-is-off")
     assert "qemu-img commit" in refused(former, "richtfest cluster sync") and state(former) == "shut off"
+    assert "replication/box/former" in problems(former)
     for overlay in former.path(POOL).glob("box*.outside"):
         former.run("qemu-img", "commit", f"{POOL}/{overlay.name}")
         overlay.unlink()
     former.virsh("undefine", "--snapshots-metadata", "--keep-nvram", "box")
     model.sync()
     model.sync()
+    assert "replication/box/former" not in problems(former)
     model.take_kept(former, "failover-", stale)
     model.disks = model.copy
 
@@ -342,3 +344,24 @@ def test_the_restore_of_a_lost_guest_names_the_backup_of_its_later_disk(model):
     richtfest(heir, "guest start box")
     model.site.join()
     model.sync()
+
+
+def test_the_disks_of_a_former_host_do_not_pass_the_backup_of_its_successor(model):
+    former, host = model.host, model.standby
+    with model.site.cut_off(former):
+        richtfest(host, "guest failover box --source-is-off")
+        time.sleep(1)
+        richtfest(host, "backup run box")
+        time.sleep(1)
+    model.sync()
+    model.sync()
+    model.stop(None)
+    host.path("/srv/kept").mkdir()
+    for path in former.path(POOL).glob("box.before-failover-*"):
+        if path.is_file():
+            shutil.copyfile(path, host.path("/srv/kept") / path.name)
+    kept = sorted((f"/srv/kept/{path.name}" for path in host.path("/srv/kept").glob("*.qcow2")), key=len)
+    host.run("rm", *DISKS)
+    assert "restore it instead" in refused(host, f"richtfest guest import box {' '.join(kept)}")
+    richtfest(host, "backup restore box --discard-newer")
+    model.disks = model.copy

@@ -495,6 +495,9 @@ def test_an_export_leaves_a_paused_guest_paused(model):
     model.host.virsh("suspend", "box")
     do(model, "export")
     assert state(model.host) == "paused"
+    for verb in ("shutdown", "reboot"):
+        assert "is paused" in refused(model.host, f"richtfest guest {verb} box")
+    assert "is neither" in refused(model.host, "richtfest backup files box / --at 2026-02-31")
 
 
 @pytest.mark.long

@@ -126,12 +126,11 @@ static int check_newer(rf_runner *runner, const struct rf_node_guest *guest, con
 {
     rf_autoevents rf_events *events = rf_events_new(NULL);
     const struct rf_lineage exported = rf_lineage_of_export(guest, source);
-    const struct rf_version dated = {exported.exported, exported.fork.epoch, exported.fork.term};
-    const struct rf_version undated = {0, RF_EPOCH_UNKNOWN, RF_EPOCH_UNKNOWN};
+    const struct rf_version version = {exported.exported, exported.fork.epoch, exported.fork.term};
     struct stat file = {0};
     stat(source, &file);
-    const struct rf_supersession supersession = {"the import", *exported.id ? exported.id : NULL,
-                                                 dated.time ? dated : undated, discard_newer, file.st_mtime};
+    const struct rf_supersession supersession = {"the import", *exported.id ? exported.id : NULL, version,
+                                                 discard_newer, file.st_mtime};
     rf_events_add(events, rf_sink_console(STDERR_FILENO));
     return rf_guest_may_supersede(&(struct rf_step_env){.runner = runner, .events = events}, guest, &supersession, err);
 }
