@@ -13,11 +13,11 @@
 #include <string.h>
 #include <time.h>
 
-void rf_kept_describe(const rf_node_model *model, const char *name, const char *disk)
+void rf_kept_describe(const rf_node_model *model, const char *name, const char *disk, time_t dated)
 {
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autoerror rf_error *why = NULL;
-    if (rf_lineage_export(model, name, disk, 0, &why) == 0 &&
+    if (rf_lineage_export(model, name, disk, dated, &why) == 0 &&
         rf_exported_firmware_write(runner, model, name, disk, true, &why) >= 0)
         return;
     rf_autofree char *text = rf_error_text(why);

@@ -405,7 +405,7 @@ static int put_away(const struct rf_node_guest *guest, virDomainPtr domain, char
         if (rf_disk_place(disk, kept, err) < 0)
             break;
         if (!done)
-            rf_kept_describe(guest->node, guest->asked->name, kept);
+            rf_kept_describe(guest->node, guest->asked->name, kept, 0);
         rf_append(&all, "%s%s", all ? ", " : "", kept);
     }
     if (done < RF_GUEST_DISKS_MAX || (domain && undefine(domain, err) < 0)) { /* its snapshots went with the disks */

@@ -15,6 +15,7 @@
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/claim.h"
+#include "postinstall/model/lineage.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/move/job.h"
 #include "postinstall/replication/copy.h"
@@ -67,11 +68,14 @@ static bool uses_disk(const json_t *definition, const char *path)
     return false;
 }
 
+/* The guest's record is its successor's by now. Writes after the failover do not count as newer than that one's. */
 static void describe_kept(const rf_node_model *model, const char *name, const char *prefix)
 {
     rf_autofree char *disk = rf_node_image_path(model, name, 0), *kept = rf_format("%s.qcow2", prefix);
+    const struct rf_guest asked = {.name = (char *)name}; /* it may have left the profile */
+    const struct rf_lineage lineage = rf_lineage_of(&(struct rf_node_guest){.node = model, .asked = &asked});
     if (rf_exists(disk))
-        rf_kept_describe(model, name, kept);
+        rf_kept_describe(model, name, kept, lineage.fork.term);
 }
 
 /* There is no orderly shutdown: it would go on answering on the address that the current guest has. */
