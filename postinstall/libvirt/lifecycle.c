@@ -127,3 +127,10 @@ bool rf_domain_suspended(rf_libvirt *libvirt, const char *name)
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, NULL);
     return domain && virDomainHasManagedSaveImage(domain, 0) == 1;
 }
+
+bool rf_domain_paused(rf_libvirt *libvirt, const char *name)
+{
+    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, NULL);
+    int state;
+    return domain && virDomainGetState(domain, &state, NULL, 0) == 0 && state == VIR_DOMAIN_PAUSED;
+}

@@ -49,3 +49,6 @@ int rf_domain_boot(rf_libvirt *libvirt, const char *name, rf_error **err);
 /* Makes libvirt report a newly defined domain as switched off, which unattended runs leave off. The guest executes
  * nothing. */
 int rf_domain_mark_off(rf_libvirt *libvirt, const char *name, rf_error **err);
+
+/* Whether the guest's QEMU runs, but its processors are stopped. */
+bool rf_domain_paused(rf_libvirt *libvirt, const char *name);

@@ -7,7 +7,6 @@
 #include "postinstall/guest/health_step.h"
 #include "postinstall/ha/power.h"
 #include "postinstall/libvirt/domain.h"
-#include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/pool.h"
@@ -85,9 +84,7 @@ int rf_guest_start(struct rf_step_env *env, const struct rf_node_guest *guest, r
 static int refuse_paused(const struct rf_node_guest *guest, rf_error **err)
 {
     const char *name = guest->asked->name;
-    rf_autodomain virDomainPtr domain = rf_domain_require(guest->node->libvirt, name, NULL);
-    int state;
-    if (!domain || virDomainGetState(domain, &state, NULL, 0) < 0 || state != VIR_DOMAIN_PAUSED)
+    if (!rf_domain_paused(guest->node->libvirt, name))
         return 0;
     return rf_fail(err, RF_FAILED, "%s is paused; resume it first with 'sudo richtfest guest start %s'", name, name);
 }

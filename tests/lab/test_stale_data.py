@@ -419,3 +419,14 @@ def test_snapshots_that_libvirt_has_forgotten_are_not_dropped_silently(model):
         node.run("qemu-img", "convert", "-O", "qcow2", "-l", "snapshot.name=hidden", path, new)
     assert "only in the kept files: hidden" in richtfest(node, f"guest import box {' '.join(kept)} --replace-its-disk")
     which(node, extracted, wanted)
+
+
+def test_the_remaining_images_of_a_copy_stop_a_restore_and_the_removal_of_their_node(model):
+    node, standby = model.host, model.standby
+    backed_up, _ = backup_and_newer_copy(model)
+    standby.run("rm", f"{POOL}/copies/box/point.json")
+    node.run("rm", *DISKS)
+    assert "may have writes" in refused(node, "richtfest backup restore box")
+    assert "may have the only copy" in refused(node, f"richtfest cluster remove {standby.name}")
+    richtfest(node, "backup restore box --discard-newer")
+    model.disks = backed_up
