@@ -214,6 +214,8 @@ def test_a_lost_segment_is_named_and_only_an_admin_gives_it_up(node):
         node.wait_restored()
     node.virsh("destroy", "box")
     assert_whole(node, "write -z 80M 4M")
+    assert "backup-repository/damaged" in node.problems()
+    node.richtfest("backup", "check", "--full")
 
 
 def test_a_complete_restore_resumes(node):
