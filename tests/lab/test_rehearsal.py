@@ -44,6 +44,14 @@ OLD_SERVER = """  - {name: old, recipe: custom, cores: 1, memory: 192 MiB, disk:
      address: 10.20.0.40, backup: false, settings: {health: running, drivers: plain}}
 """
 PORTAL, DOCUMENT = "password.musterkunde.example", "/srv/shares/office/offer.odt"
+# A keytab is two bytes of format, then entries with their length in front and their key version at the end.
+RAISE_KEY_VERSIONS = """data, at = bytearray(open(keytab.PATH, 'rb').read()), 2
+while at < len(data):
+    length = int.from_bytes(data[at:at + 4], signed=True)
+    at += 4 + abs(length)
+    data[at - 1] += 50 * (length > 0)
+open(keytab.PATH, 'wb').write(data)
+"""
 
 
 @pytest.fixture(scope="module")
@@ -500,6 +508,20 @@ def test_the_provider_manages_the_node_from_a_workstation(node, backed_up, progr
     assert row["backup"] >= int(began) and row["month"]["backups"] >= len(GUESTS)
     assert {guest["name"] for guest in row["guests"] if guest["healthy"]} == set(GUESTS)
     assert "fleet backup" in station.run("audit", "--timeout=120").stdout
+
+
+def test_the_terminal_server_repairs_a_keytab_with_a_wrong_key_version(node, office, tmp_path):
+    def in_python(code):
+        return node.in_guest("ts1", "python3", "-c", "import sys; sys.path.insert(0, '/usr/lib/richtfest')\n"
+                             f"import guest, keytab; domain = guest.public()['directory']\n{code}").stdout.strip()
+
+    assert in_python("print(keytab.has_current_key(domain))") == "True"
+    in_python(RAISE_KEY_VERSIONS)
+    assert in_python("print(keytab.has_current_key(domain))") == "False"
+    in_python("keytab.repair(domain)")
+    assert in_python("print(keytab.has_current_key(domain))") == "True"
+    with office.desktop(tmp_path):
+        pass
 
 
 def test_a_rolled_back_controller_reuses_no_sid_and_enables_nobody(node):
