@@ -4,7 +4,9 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/run/argv.h"
+#include "postinstall/backup/integrity.h"
 #include "postinstall/backup/keys.h"
+#include "postinstall/backup/live.h"
 #include "postinstall/backup/open.h"
 #include "postinstall/backup/save.h"
 #include "postinstall/backup/series.h"
@@ -12,12 +14,14 @@
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/restoring.h"
 
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
 
 #define LOCK_WAIT "--retry-lock=1m"
+#define FILES RF_BACKUP_STATE "/files.json"
 
-enum { LOCK_ATTEMPTS = 120, CHECK_PARTS = 12, WEEK = 7 * 24 * 3600 };
+enum { LOCK_ATTEMPTS = 120, CHECK_PARTS = 12, WEEK = 7 * 24 * 3600, FILES_SECONDS = 55 * 60 };
 
 /* These commands need the repository to themselves. restic would wait for the lock of a dead node for ever, because
  * only `unlock` removes it, once it is half an hour old. */
@@ -112,7 +116,36 @@ int rf_backup_prune(struct rf_backup *backup, bool scheduled, json_t *details, r
     const char *unfinished = unfinished_guest(backup);
     if (unfinished)
         return json_object_set_new(details, "waiting_for", json_string(unfinished));
-    return run_exclusive(backup, RF_ARGV("prune", "--quiet", LOCK_WAIT), err) < 0 ? -1 : rf_remove_file(pending, err);
+    if (run_exclusive(backup, RF_ARGV("prune", "--quiet", LOCK_WAIT), err) < 0)
+        return -1;
+    rf_integrity_pruned(model, backup->restic, FILES, NULL); /* a failure only costs a check */
+    return rf_remove_file(pending, err);
+}
+
+static bool compared_recently(const rf_node_model *model)
+{
+    rf_autofree char *path = rf_node_path(model, FILES);
+    struct stat status;
+    return stat(path, &status) == 0 && labs(time(NULL) - status.st_mtime) < FILES_SECONDS;
+}
+
+void rf_backup_compare_files(struct rf_backup *backup, bool written)
+{
+    const rf_node_model *model = backup->model;
+    rf_autojson json_t *findings = rf_survey_findings(model);
+    if (!json_object_get(findings, "time") || json_object_get(findings, "error") || model->profile->backup.read_only ||
+        rf_live_any(model) || (!written && compared_recently(model)) || rf_backup_prepare(backup, NULL) < 0)
+        return;
+    rf_autojson json_t *files = rf_integrity_files(backup->restic, NULL);
+    if (!files)
+        return;
+    const enum rf_integrity integrity = rf_integrity_vanished(model, FILES, files)
+                                            ? rf_integrity_check_structure(backup->restic, NULL)
+                                            : RF_INTEGRITY_SOUND;
+    if (integrity == RF_INTEGRITY_DAMAGED)
+        rf_survey_note_damage(model);
+    if (integrity != RF_INTEGRITY_UNKNOWN)
+        rf_integrity_record(model, FILES, files, NULL);
 }
 
 static int refuse_loss(const rf_node_model *model, rf_error **err)

@@ -15,3 +15,7 @@ int rf_backup_check(struct rf_backup *backup, bool all, bool accept_loss, json_t
 
 /* This week's part, as restic's --read-data-subset takes it. The caller frees it. */
 char *rf_backup_check_part(void);
+
+/* Hourly, or at once if backups were `written`: checks the repository's structure if one of its files has vanished, and
+ * records damage as a finding of the survey. After a failure, the next call tries again. */
+void rf_backup_compare_files(struct rf_backup *backup, bool written);

@@ -409,3 +409,9 @@ bool rf_offsite_behind(const rf_node_model *model)
     }
     return false;
 }
+
+json_t *rf_offsite_snapshots(const struct rf_backup *backup, rf_error **err)
+{
+    rf_autorestic rf_restic *copy = rf_offsite_open(backup, err);
+    return copy ? rf_restic_snapshots(copy, false, err) : NULL;
+}

@@ -23,3 +23,6 @@ int rf_offsite_update(struct rf_backup *backup, bool accept_loss, bool check, js
 
 /* Whether a backup has ended since the last copy began, and that copy did not fail. */
 bool rf_offsite_behind(const rf_node_model *model);
+
+/* The second repository's snapshots, as rf_restic_snapshots lists them. The caller owns them. */
+json_t *rf_offsite_snapshots(const struct rf_backup *backup, rf_error **err);

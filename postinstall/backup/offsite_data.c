@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/backup/offsite_data.h"
 
-#include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/run/argv.h"
+#include "postinstall/backup/integrity.h"
 #include "postinstall/backup/keys.h"
 #include "postinstall/backup/maintain.h"
 #include "postinstall/backup/series.h"
@@ -11,77 +11,12 @@
 
 #include <string.h>
 
-#define FILES RF_BACKUP_STATE "/copy-files.json" /* {the beginning of a pack's or index's name: 1} */
+#define FILES RF_BACKUP_STATE "/copy-files.json"
 #define REMEDY "see docs/how-to/backup.md#repair-the-copy"
-
-enum { NAME_DIGITS = 12, FILES_MAX = 256 << 20 };
-enum verdict { FAILED = -1, SOUND, DAMAGED };
-
-static json_t *list_files(const rf_restic *copy, rf_error **err)
-{
-    static const char *const kinds[] = {"index", "packs"};
-    rf_autojson json_t *files = json_object();
-    for (size_t i = 0; i < RF_COUNT(kinds); i++) {
-        rf_autofree char *text = NULL;
-        if (rf_restic_run(copy, RF_ARGV("list", "--quiet", "--no-lock", kinds[i]), &text, err) < 0)
-            return NULL;
-        for (char *rest = text, *name; (name = strsep(&rest, "\n"));)
-            if (strlen(name) > NAME_DIGITS) {
-                name[NAME_DIGITS] = '\0';
-                json_object_set_new(files, name, json_integer(1));
-            }
-    }
-    return RF_STEAL(files);
-}
-
-static int record_files(const rf_node_model *model, const json_t *files, rf_error **err)
-{
-    rf_autofree char *path = rf_node_path(model, FILES), *text = rf_json_text(files);
-    return rf_write_file(path, text, strlen(text), 0600, err);
-}
-
-/* True also without a record. */
-static bool any_vanished(const rf_node_model *model, const json_t *files)
-{
-    rf_autofree char *path = rf_node_path(model, FILES);
-    rf_autojson json_t *before = rf_json_load(path, FILES_MAX, NULL);
-    const char *name;
-    json_t *value;
-    json_object_foreach(before, name, value)
-    {
-        if (!json_object_get(files, name))
-            return true;
-    }
-    return !json_is_object(before);
-}
 
 int rf_offsite_data_pruned(const rf_node_model *model, const rf_restic *copy, rf_error **err)
 {
-    rf_autojson json_t *files = list_files(copy, err);
-    return files ? record_files(model, files, err) : -1;
-}
-
-static enum verdict check(const rf_restic *copy, const char *const *arguments, rf_error **err)
-{
-    rf_autochild struct rf_child child = {0};
-    if (rf_restic_start(copy, arguments, NULL, false, &child, err) < 0)
-        return FAILED;
-    rf_child_wait(&child, -1);
-    rf_autofree char *log = rf_child_text(child.log);
-    if (child.status && strstr(log, "repository contains errors"))
-        return DAMAGED;
-    return rf_restic_finish(copy, &child, err) < 0 ? FAILED : SOUND;
-}
-
-/* The lock would wait for other members' copies. Only a prune that runs meanwhile can fake damage without it.
- * The node's cache is not used, because it would hide corrupt index and snapshot files. */
-static enum verdict check_structure(const rf_restic *copy, rf_error **err)
-{
-    const enum verdict unlocked = check(copy, RF_ARGV("check", "--quiet", "--no-lock"), err);
-    if (unlocked != DAMAGED)
-        return unlocked;
-    rf_restic_unlock(copy);
-    return check(copy, RF_ARGV("check", "--quiet", RF_RESTIC_WAIT), err);
+    return rf_integrity_pruned(model, copy, FILES, err);
 }
 
 static int run_on(const rf_restic *copy, const char *const *command, const json_t *snapshots, rf_error **err)
@@ -132,15 +67,15 @@ static int forget_duplicates(const rf_restic *copy, rf_error **err)
 }
 
 /* An append-only server refuses to replace the index. The rest of the repair works once its admin has done that. */
-static enum verdict repair(const struct rf_backup *backup, const rf_restic *copy, rf_error **err)
+static enum rf_integrity repair(const struct rf_backup *backup, const rf_restic *copy, rf_error **err)
 {
     const bool must_delete = backup->model->profile->backup.copy.prune == RF_PRUNE_NODE;
     rf_step_note(backup->env, "the off-site copy lacks data; copying it again from the first repository");
     const bool deletes =
         rf_restic_run(copy, RF_ARGV("repair", "index", "--quiet", RF_RESTIC_WAIT), NULL, must_delete ? err : NULL) == 0;
     if ((must_delete && !deletes) || copy_again(backup, copy, err) < 0 || (deletes && forget_duplicates(copy, err) < 0))
-        return FAILED;
-    return check_structure(copy, err);
+        return RF_INTEGRITY_UNKNOWN;
+    return rf_integrity_check_structure(copy, err);
 }
 
 /* A repair that has not helped is repeated only after files have gone, because each one adds snapshots. */
@@ -148,30 +83,32 @@ int rf_offsite_data_verify(const struct rf_backup *backup, const rf_restic *copy
                            rf_error **err)
 {
     const rf_node_model *model = backup->model;
-    rf_autojson json_t *files = list_files(copy, err);
+    rf_autojson json_t *files = rf_integrity_files(copy, err);
     if (!files)
         return -1;
-    const bool vanished = any_vanished(model, files);
-    enum verdict verdict =
-        vanished || suspect || json_object_get(findings, "damaged") ? check_structure(copy, err) : SOUND;
-    if (verdict == DAMAGED && (vanished || !json_object_get(findings, "repair_tried"))) {
+    const bool vanished = rf_integrity_vanished(model, FILES, files);
+    enum rf_integrity verdict = vanished || suspect || json_object_get(findings, "damaged")
+                                    ? rf_integrity_check_structure(copy, err)
+                                    : RF_INTEGRITY_SOUND;
+    if (verdict == RF_INTEGRITY_DAMAGED && (vanished || !json_object_get(findings, "repair_tried"))) {
         json_object_set_new(findings, "damaged", json_true());
         json_object_del(findings, "repair_tried");
-        if (rf_survey_copy_save(model, findings, err) < 0 || (verdict = repair(backup, copy, err)) == FAILED)
+        if (rf_survey_copy_save(model, findings, err) < 0 ||
+            (verdict = repair(backup, copy, err)) == RF_INTEGRITY_UNKNOWN)
             return rf_wrap(err, "cannot repair the off-site copy");
         json_object_set_new(findings, "repair_tried", json_true());
         json_decref(files);
-        files = list_files(copy, err);
+        files = rf_integrity_files(copy, err);
     }
-    if (verdict == FAILED || !files)
+    if (verdict == RF_INTEGRITY_UNKNOWN || !files)
         return -1;
-    if (verdict == SOUND)
+    if (verdict == RF_INTEGRITY_SOUND)
         json_object_del(findings, "repair_tried");
-    if (verdict == SOUND && !json_object_get(findings, "part"))
+    if (verdict == RF_INTEGRITY_SOUND && !json_object_get(findings, "part"))
         json_object_del(findings, "damaged");
-    if (rf_survey_copy_save(model, findings, err) < 0 || record_files(model, files, err) < 0)
+    if (rf_survey_copy_save(model, findings, err) < 0 || rf_integrity_record(model, FILES, files, err) < 0)
         return -1;
-    if (verdict == SOUND)
+    if (verdict == RF_INTEGRITY_SOUND)
         return 0;
     return rf_fail(err, RF_FAILED, "%s lacks data that this node cannot replace; " REMEDY,
                    model->profile->backup.copy.repository);
@@ -182,17 +119,17 @@ int rf_offsite_data_read(const rf_node_model *model, const rf_restic *copy, json
     const char *failed = rf_json_string(findings, "part");
     rf_autofree char *part = failed ? rf_strdup(failed) : rf_backup_check_part();
     rf_restic_unlock(copy);
-    const enum verdict verdict =
-        check(copy, RF_ARGV("check", "--quiet", RF_RESTIC_WAIT, "--read-data-subset", part), err);
-    if (verdict == FAILED)
+    const enum rf_integrity verdict =
+        rf_integrity_check(copy, RF_ARGV("check", "--quiet", RF_RESTIC_WAIT, "--read-data-subset", part), err);
+    if (verdict == RF_INTEGRITY_UNKNOWN)
         return -1;
     json_object_del(findings, "part");
     json_object_del(findings, "damaged");
-    if (verdict == DAMAGED)
+    if (verdict == RF_INTEGRITY_DAMAGED)
         json_object_update_new(findings, json_pack("{s:s,s:b}", "part", part, "damaged", true));
     if (rf_survey_copy_save(model, findings, err) < 0)
         return -1;
-    if (verdict == SOUND)
+    if (verdict == RF_INTEGRITY_SOUND)
         return 0;
     return rf_fail(err, RF_FAILED, "%s has damaged packs in data subset %s; " REMEDY,
                    model->profile->backup.copy.repository, part);

@@ -47,7 +47,7 @@ static void add_repository(json_t *problems, const rf_profile *profile, const js
             "the backup repository cannot be opened; 'sudo richtfest status' shows the cause");
     if (json_object_get(findings, "damaged"))
         add(problems, FAILS, REPOSITORY, "/damaged",
-            "a restore could not read data of the repository, so new backups may lack it too; run 'sudo richtfest "
+            "data in the repository is missing or unreadable, so new backups may lack it too; run 'sudo richtfest "
             "backup check --full' on this node, and see docs/how-to/backup.md#repair-a-repository");
     if (json_object_get(findings, "unreadable"))
         add(problems, FAILS, REPOSITORY, "/unreadable",

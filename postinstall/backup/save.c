@@ -98,8 +98,11 @@ static const char *parent_problem(const struct rf_backup *backup, const rf_manif
 {
     const char *snapshot = parent ? rf_json_string(parent->about, "snapshot") : NULL;
     const char *bitmap = parent ? rf_json_string(parent->about, "bitmap") : NULL;
+    rf_autojson json_t *findings = rf_survey_findings(backup->model);
     if (!snapshot || !bitmap)
         return "this node has not backed the guest up before";
+    if (json_object_get(findings, "damaged"))
+        return "the previous backup may have lost data";
     const char *found = rf_json_string(rf_snapshot_find(backup->snapshots, snapshot), "id");
     if (!found || strcmp(found, snapshot) != 0)
         return "the previous backup is no longer in the repository";
@@ -315,10 +318,12 @@ static int commit(struct run *run, const char *bitmap, rf_error **err)
 static void warn_of_damage(struct rf_backup *backup)
 {
     rf_autojson json_t *check = rf_job_record(backup->model, (struct rf_job){RF_JOB_CHECK, NULL});
-    if (strstr(rf_json_string(json_object_get(check, "failure"), "message") ?: "", "is damaged"))
+    rf_autojson json_t *findings = rf_survey_findings(backup->model);
+    if (json_object_get(findings, "damaged") ||
+        strstr(rf_json_string(json_object_get(check, "failure"), "message") ?: "", "is damaged"))
         rf_step_note(backup->env,
-                     "warning: the last check found the repository damaged, so this backup may lack data "
-                     "until 'richtfest backup check' passes; see docs/how-to/backup.md#repair-a-repository");
+                     "warning: the repository was found damaged, so this backup may lack data "
+                     "until 'richtfest backup check --full' passes; see docs/how-to/backup.md#repair-a-repository");
 }
 
 int rf_backup_guest(struct rf_backup *backup, const struct rf_node_guest *guest, bool full, json_t *details,

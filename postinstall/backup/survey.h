@@ -36,6 +36,6 @@ int rf_survey_copy_save(const rf_node_model *model, json_t *findings, rf_error *
 /* Clears "lost" of the first repository. */
 int rf_survey_accept_loss(const rf_node_model *model, rf_error **err);
 
-/* Sets and clears the finding "damaged": a restore could not read data of the repository. */
+/* Sets and clears the finding "damaged": data in the repository is missing or unreadable. */
 void rf_survey_note_damage(const rf_node_model *model);
 int rf_survey_forget_damage(const rf_node_model *model, rf_error **err);

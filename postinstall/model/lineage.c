@@ -84,6 +84,12 @@ struct rf_lineage rf_lineage_of(const struct rf_node_guest *guest)
     return lineage;
 }
 
+struct rf_lineage rf_lineage_by_name(const rf_node_model *model, const char *name)
+{
+    const struct rf_guest asked = {.name = (char *)name};
+    return rf_lineage_of(&(struct rf_node_guest){.node = model, .asked = &asked});
+}
+
 int rf_lineage_ensure(const struct rf_node_guest *guest, struct rf_lineage *ret_lineage, rf_error **err)
 {
     rf_autofree char *path = rf_guest_state_path(guest, RF_LINEAGE_FILE);

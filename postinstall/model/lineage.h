@@ -43,7 +43,10 @@ bool rf_fork_later(struct rf_fork one, struct rf_fork other);
 /* The guest's lineage. A guest that is not provisioned and has none inherits nothing. Writes nothing. */
 struct rf_lineage rf_lineage_of(const struct rf_node_guest *guest);
 
-/* The same, after recording one for a guest that has none. */
+/* The same for a guest that may have left the profile. */
+struct rf_lineage rf_lineage_by_name(const rf_node_model *model, const char *name);
+
+/* rf_lineage_of, after recording one for a guest that has none. */
 int rf_lineage_ensure(const struct rf_node_guest *guest, struct rf_lineage *ret_lineage, rf_error **err);
 
 /* The lineage that is recorded for this guest beside the exported disk `source`; without an id if there is none. */

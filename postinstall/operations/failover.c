@@ -94,8 +94,7 @@ static char *backup_of_later_disk(const struct rf_series *series, const json_t *
 static char *backup_off_site(const struct rf_backup *backup, const struct rf_series *series, const json_t *point)
 {
     const bool exists = backup->restic && backup->model->profile->backup.copy.repository;
-    rf_autorestic rf_restic *copy = exists ? rf_offsite_open(backup, NULL) : NULL;
-    rf_autojson json_t *copied = copy ? rf_restic_snapshots(copy, false, NULL) : NULL;
+    rf_autojson json_t *copied = exists ? rf_offsite_snapshots(backup, NULL) : NULL;
     const json_t *newest = rf_series_newest(series, copied, 0), *first = rf_series_newest(series, backup->snapshots, 0);
     if (!newest || !rf_version_newer(rf_version_of(newest), rf_version_of(point)) ||
         (first && !rf_version_newer(rf_version_of(newest), rf_version_of(first))))

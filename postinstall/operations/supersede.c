@@ -188,8 +188,7 @@ static char *newer_backup(struct rf_step_env *env, const struct rf_node_guest *g
     rf_autofree char *remedy = rf_format("see 'richtfest backup list %s', and restore it instead", name);
     char *newer = describe_newer(guest, supersession, backup.snapshots, remedy);
     const bool has_copy = !newer && backup.restic && guest->node->profile->backup.copy.repository;
-    rf_autorestic rf_restic *copy = has_copy ? rf_offsite_open(&backup, NULL) : NULL;
-    rf_autojson json_t *copied = copy ? rf_restic_snapshots(copy, false, NULL) : NULL;
+    rf_autojson json_t *copied = has_copy ? rf_offsite_snapshots(&backup, NULL) : NULL;
     return newer
                ?: describe_newer(guest, supersession, copied,
                                  "it is only in the off-site copy (see docs/how-to/backup.md#keep-an-off-site-copy)");

@@ -13,6 +13,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -97,6 +98,38 @@ json_t *rf_copy_point(const rf_node_model *model, const char *name, rf_error **e
     return RF_STEAL(point);
 }
 
+/* An image with a second name is a guest's disk or has been kept, and outlasts the copy. */
+static time_t last_written(const rf_node_model *model, const char *name)
+{
+    time_t written = 0;
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
+        rf_autofree char *path = rf_copy_disk(model, name, RF_COPY_CURRENT, i);
+        struct stat status;
+        if (stat(path, &status) == 0 && status.st_nlink == 1 && status.st_mtime > written)
+            written = status.st_mtime;
+    }
+    return written;
+}
+
+json_t *rf_copy_remains(const rf_node_model *model, const char *name)
+{
+    const time_t written = last_written(model, name);
+    rf_autofree char *path = path_in(model, name, RF_COPY_CURRENT, POINT_FILE);
+    rf_autojson json_t *point = rf_json_load(path, POINT_MAX, NULL);
+    if (!written)
+        return NULL;
+    if (rf_point_check(point, name, NULL) == 0 && json_object_set_new(point, "damaged", json_true()) == 0)
+        return RF_STEAL(point);
+    const struct rf_lineage lineage = rf_lineage_by_name(model, name);
+    return json_pack("{s:s,s:s,s:I,s:b}", "guest", name, "lineage", lineage.id, "time", (json_int_t)written, "damaged",
+                     true);
+}
+
+json_t *rf_copy_held(const rf_node_model *model, const char *name)
+{
+    return rf_copy_point(model, name, NULL) ?: rf_copy_remains(model, name);
+}
+
 int rf_copy_require_intact(const rf_node_model *model, rf_runner *runner, const json_t *point, rf_error **err)
 {
     for (size_t i = 0; i < rf_point_disks(point); i++) {
@@ -175,17 +208,25 @@ int rf_copy_switch(const rf_node_model *model, const json_t *point, rf_error **e
     return rf_directory_flush(all, err) < 0 ? -1 : rf_remove_tree(next, err);
 }
 
-int rf_copy_retire(const rf_node_model *model, struct rf_step_env *env, const char *name, struct rf_fork fork,
+struct rf_fork rf_copy_fork_for(const json_t *point, struct rf_lineage lineage)
+{
+    const bool other = *lineage.id && !rf_ha_same(rf_json_string(point, "lineage"), lineage.id);
+    return other ? (struct rf_fork){.epoch = LONG_MAX, .term = LONG_MAX} : lineage.fork;
+}
+
+int rf_copy_retire(const rf_node_model *model, struct rf_step_env *env, const char *name, struct rf_lineage present,
                    rf_error **err)
 {
-    rf_autojson json_t *point = rf_copy_point(model, name, NULL);
+    rf_autojson json_t *point = rf_copy_held(model, name);
     const struct rf_version version = rf_version_of(point);
     rf_autofree char *when = rf_time_in_name(version.time), *pool = rf_node_path(model, RF_POOL_DIR);
-    if (!point || !rf_version_left_behind(version, fork))
+    if (!point || !rf_version_left_behind(version, rf_copy_fork_for(point, present)))
         return 0;
-    for (size_t i = 0; i < rf_point_disks(point); i++) {
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
         rf_autofree char *disk = rf_copy_disk(model, name, RF_COPY_CURRENT, i), *infix = rf_disk_infix(i);
         rf_autofree char *kept = rf_node_path(model, RF_COPY_KEPT "%s%s.qcow2", name, when, infix);
+        if (!rf_exists(disk))
+            continue;
         if (!rf_same_file(disk, kept) && rf_image_link(disk, kept, err) < 0)
             return -1;
         rf_step_note(env, "the copy of %s has writes that the guest lacks, and is kept as %s", name, kept);
@@ -228,7 +269,7 @@ json_t *rf_copy_points(const rf_node_model *model)
     const char *name;
     json_object_foreach(names, name, value)
     {
-        json_object_set_new(points, name, rf_copy_point(model, name, NULL));
+        json_object_set_new(points, name, rf_copy_held(model, name));
     }
     return points;
 }

@@ -32,15 +32,24 @@ uint64_t rf_point_size(const json_t *point, size_t index);
 /* The point of the current copy, which the caller owns. NULL and *err if there is none, or it is incomplete. */
 json_t *rf_copy_point(const rf_node_model *model, const char *name, rf_error **err);
 
+/* For a copy without such a point: a "damaged" point for the images that it has left, which may still have the newest
+ * writes; NULL if there are none. rf_copy_held returns whichever of the two exists. The caller owns them. */
+json_t *rf_copy_remains(const rf_node_model *model, const char *name);
+json_t *rf_copy_held(const rf_node_model *model, const char *name);
+
 /* Creates the directory of the next point, or empties it except for the first `disks` disks. */
 int rf_copy_begin(const rf_node_model *model, const char *name, size_t disks, rf_error **err);
 
 /* Flushes the next point, makes it the current one and deletes the former. The caller holds both locks. */
 int rf_copy_switch(const rf_node_model *model, const json_t *point, rf_error **err);
 
-/* Call it before the current copy is replaced or deleted. If the copy has writes that the guest's history since `fork`
+/* The fork of the guest's `lineage`, to compare a copy with. For the copy of another disk, which has nothing but writes
+ * that the guest lacks, one that leaves everything behind. Pure. */
+struct rf_fork rf_copy_fork_for(const json_t *point, struct rf_lineage lineage);
+
+/* Call it before the current copy is replaced or deleted. If the copy has writes that the guest's `present` history
  * lacks, gives its disks names in the pool (RF_COPY_KEPT) and returns 1. The caller holds RF_COPY_POINT. Repeatable. */
-int rf_copy_retire(const rf_node_model *model, struct rf_step_env *env, const char *name, struct rf_fork fork,
+int rf_copy_retire(const rf_node_model *model, struct rf_step_env *env, const char *name, struct rf_lineage present,
                    rf_error **err);
 
 /* Deletes a slot. Repeatable. */

@@ -20,8 +20,6 @@
 #include "postinstall/replication/send.h"
 #include "postinstall/replication/stale.h"
 
-#include <limits.h>
-
 typedef int guest_task(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err);
 
 bool rf_replication_due(const struct rf_node_guest *guest)
@@ -107,15 +105,6 @@ static bool is_current(const rf_node_model *model, const char *name)
                       json_object_get(model->cluster->shared, "profile_digest"));
 }
 
-/* The copy of another disk than the guest's has nothing but writes that the guest lacks. */
-static struct rf_fork fork_for(const rf_node_model *model, const char *name, const json_t *point)
-{
-    const struct rf_guest asked = {.name = (char *)name}; /* it may have left the profile */
-    const struct rf_lineage lineage = rf_lineage_of(&(struct rf_node_guest){.node = model, .asked = &asked});
-    const bool other = *lineage.id && !rf_ha_same(rf_json_string(point, "lineage"), lineage.id);
-    return other ? (struct rf_fork){.epoch = LONG_MAX, .term = LONG_MAX} : lineage.fork;
-}
-
 /* A copy that is no longer wanted stays until its writes are known to exist elsewhere: on this node's disks, or on the
  * next standby, or else on the host. */
 static bool is_replaced(const rf_node_model *model, rf_runner *runner, const char *name, const json_t *point)
@@ -126,14 +115,15 @@ static bool is_replaced(const rf_node_model *model, rf_runner *runner, const cha
     if (rf_ha_same(rf_cluster_placement(cluster, name), cluster->self->id))
         return rf_placement_of(model, name) == RF_GUEST_HA || rf_images_complete(model, runner, name);
     if (standby)
-        return rf_copy_replaced_on(cluster, runner, standby, point, fork_for(model, name, point));
+        return rf_copy_replaced_on(cluster, runner, standby, point,
+                                   rf_copy_fork_for(point, rf_lineage_by_name(model, name)));
     return !guest || json_object_get(rf_cluster_guest(cluster, name), "ha") || rf_copy_host_has_disks(guest, runner);
 }
 
 static int remove_copy(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
 {
     rf_autolock struct rf_lock transfer = {0}, reading = {0};
-    rf_autojson json_t *point = rf_copy_point(model, name, NULL);
+    rf_autojson json_t *point = rf_copy_held(model, name);
     if (rf_copy_wanted(model, name, point) || (point && !is_replaced(model, env->runner, name, point)))
         return 0;
     int taken = rf_copy_lock(model, name, RF_COPY_TRANSFER, false, &transfer, err);
@@ -141,7 +131,7 @@ static int remove_copy(const rf_node_model *model, struct rf_step_env *env, cons
         taken = rf_copy_lock(model, name, RF_COPY_POINT, false, &reading, err);
     if (taken <= 0 || !is_current(model, name))
         return taken < 0 ? -1 : 0;
-    const int kept = rf_copy_retire(model, env, name, fork_for(model, name, point), err);
+    const int kept = rf_copy_retire(model, env, name, rf_lineage_by_name(model, name), err);
     if (kept < 0 || rf_copy_remove(model, name, RF_COPY_NEXT, err) < 0 ||
         rf_copy_remove(model, name, RF_COPY_CURRENT, err) < 0)
         return -1;

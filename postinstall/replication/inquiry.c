@@ -8,8 +8,6 @@
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/role.h"
 
-#include <sys/stat.h>
-
 enum { CALL_SECONDS = 120, SOURCE_SECONDS = 3600 };
 
 /* NULL if `node` is no member or fails. */
@@ -35,27 +33,11 @@ static bool may_have_copies(const struct rf_node_guest *guest)
     return rf_copy_standby(guest) || rf_copy_recorded_standby(guest->node->cluster, guest->asked->name);
 }
 
-/* The images of a copy that has lost its point or another image may still have the newest writes. */
-static json_t *describe_remains(const struct rf_node_guest *guest)
-{
-    const struct rf_lineage lineage = rf_lineage_of(guest);
-    time_t written = 0;
-    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
-        rf_autofree char *path = rf_copy_disk(guest->node, guest->asked->name, RF_COPY_CURRENT, i);
-        struct stat status;
-        if (stat(path, &status) == 0 && status.st_mtime > written)
-            written = status.st_mtime;
-    }
-    return written ? json_pack("{s:s,s:s,s:I,s:b}", "guest", guest->asked->name, "lineage", lineage.id, "time",
-                               (json_int_t)written, "damaged", true)
-                   : NULL;
-}
-
 json_t *rf_copy_examine(const struct rf_node_guest *guest, rf_runner *runner)
 {
     json_t *point = rf_copy_point(guest->node, guest->asked->name, NULL);
     if (!point)
-        return describe_remains(guest);
+        return rf_copy_remains(guest->node, guest->asked->name);
     if (rf_copy_require_intact(guest->node, runner, point, NULL) < 0)
         json_object_set_new(point, "damaged", json_true());
     if (rf_copy_modified(guest->node, point))

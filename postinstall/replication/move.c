@@ -56,7 +56,7 @@ static int catch_up(struct rf_move *move, rf_error **err)
 /* While the guest is still defined here. The links become a copy only once it has arrived on the target. */
 static int stage_own_copy(const struct rf_move *move, const json_t *point)
 {
-    rf_autojson json_t *former = rf_copy_point(move->model, move->name, NULL); /* of another lineage */
+    rf_autojson json_t *former = rf_copy_held(move->model, move->name); /* of another lineage */
     rf_autojson json_t *record = rf_record_pack(rf_node_guest_named(move->model, move->name), NULL);
     rf_autofree char *directory = rf_copy_record(move->model, move->name, RF_COPY_NEXT);
     if (former || !record || rf_copy_begin(move->model, move->name, 0, NULL) < 0)

@@ -350,8 +350,9 @@ static int switch_point(void *job, struct rf_step_env *env, rf_error **err)
         return -1;
     if (!rf_ha_same(rf_cluster_placement(cluster, receiver->name), receiver->guest->host))
         return rf_fail(err, RF_FAILED, "%s has left %s during the transfer", receiver->name, receiver->guest->host);
-    if (!replaces(receiver->begin) &&
-        rf_copy_retire(receiver->model, env, receiver->name, rf_fork_of(receiver->begin), err) < 0)
+    struct rf_lineage sent = rf_lineage_named(rf_json_string(receiver->begin, "lineage"));
+    sent.fork = rf_fork_of(receiver->begin);
+    if (!replaces(receiver->begin) && rf_copy_retire(receiver->model, env, receiver->name, sent, err) < 0)
         return -1;
     return rf_copy_switch(receiver->model, receiver->point, err);
 }

@@ -72,8 +72,7 @@ static bool uses_disk(const json_t *definition, const char *path)
 static void describe_kept(const rf_node_model *model, const char *name, const char *prefix)
 {
     rf_autofree char *disk = rf_node_image_path(model, name, 0), *kept = rf_format("%s.qcow2", prefix);
-    const struct rf_guest asked = {.name = (char *)name}; /* it may have left the profile */
-    const struct rf_lineage lineage = rf_lineage_of(&(struct rf_node_guest){.node = model, .asked = &asked});
+    const struct rf_lineage lineage = rf_lineage_by_name(model, name);
     if (rf_exists(disk))
         rf_kept_describe(model, name, kept, lineage.fork.term);
 }

@@ -29,8 +29,7 @@ static int check_copy(const struct rf_backup *backup, const struct rf_node_guest
                       const json_t *chosen, rf_error **err)
 {
     rf_autoerror rf_error *why = NULL;
-    rf_autorestic rf_restic *copy = rf_offsite_open(backup, &why);
-    rf_autojson json_t *copied = copy ? rf_restic_snapshots(copy, false, &why) : NULL;
+    rf_autojson json_t *copied = rf_offsite_snapshots(backup, &why);
     rf_autofree char *cause = rf_error_text(why);
     if (!copied) {
         rf_step_note(backup->env, "cannot look for a newer backup in the off-site copy: %s", cause);

@@ -269,7 +269,7 @@ def test_a_damaged_pack_fails_check_and_restore_and_can_be_repaired(node, fault)
     if fault == "missing":
         pack.unlink()
     assert_fails(node, "backup-restore/box", "damaged", "restore", "box")
-    assert "a restore could not read" in node.run("richtfest", "status", "--recorded", check=False).stdout
+    assert "missing or unreadable" in node.run("richtfest", "status", "--recorded", check=False).stdout
     assert_fails(node, "backup-check", "damaged", "check", "--full")
     node.run("qemu-img", "compare", DISK, "/tmp/expected")
     assert "repeat" not in node.record("backup-restore.box")["failure"]["message"]
@@ -282,7 +282,7 @@ def test_a_damaged_pack_fails_check_and_restore_and_can_be_repaired(node, fault)
     if damaged := [entry[:8] for entry in listed if "would save new" in entry]:
         node.backup("restic", "--", "forget", *damaged)
     node.backup("check", "--full", "--accept-loss")
-    assert "a restore could not read" not in node.run("richtfest", "status", "--recorded", check=False).stdout
+    assert "missing or unreadable" not in node.run("richtfest", "status", "--recorded", check=False).stdout
     assert_restores(node)
 
 

@@ -133,6 +133,21 @@ def test_storage_that_is_not_mounted_is_refused(node):
     node.run("rm", "-r", "/mnt/backup")
 
 
+@pytest.mark.core
+def test_the_timer_notices_a_vanished_pack(node):
+    node.configure(LOCAL, "test: never")
+    node.backup("due")
+    pack = max(node.path(f"{LOCAL}/data").glob("*/*"), key=lambda path: path.stat().st_size)
+    content = pack.read_bytes()
+    pack.unlink()
+    node.run("touch", "--date=1 hour ago", f"{STATE}/backup/files.json")
+    node.backup("due")
+    assert node.problems() == {"backup-repository/damaged": True}
+    pack.write_bytes(content)
+    node.backup("check", "--full")
+    assert node.problems() == {}
+
+
 @pytest.mark.long
 def test_the_timer_compares_the_repository_hourly(node):
     old = node.redate(node.save(), "2020-01-01 00:00:00")

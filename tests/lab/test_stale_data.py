@@ -423,10 +423,10 @@ def test_snapshots_that_libvirt_has_forgotten_are_not_dropped_silently(model):
 
 def test_the_remaining_images_of_a_copy_stop_a_restore_and_the_removal_of_their_node(model):
     node, standby = model.host, model.standby
-    backed_up, _ = backup_and_newer_copy(model)
+    backed_up, newest = backup_and_newer_copy(model)
     standby.run("rm", f"{POOL}/copies/box/point.json")
     node.run("rm", *DISKS)
     assert "may have writes" in refused(node, "richtfest backup restore box")
     assert "may have the only copy" in refused(node, f"richtfest cluster remove {standby.name}")
     richtfest(node, "backup restore box --discard-newer")
-    model.disks = backed_up
+    assert_copy_is_kept(model, backed_up, newest)

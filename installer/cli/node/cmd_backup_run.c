@@ -250,6 +250,8 @@ static int due(const struct rf_subcommand *self, int argc, char **argv)
             start(&timer, jobs[i]);
         report_overdue(&timer, jobs[i]);
     }
+    if (model->profile->backup.repository)
+        rf_backup_compare_files(&timer.command.backup, timer.reporting);
     return timer.reporting ? rf_backup_command_end(&timer.command, "the scheduled backup jobs have ended") : RF_OK;
 }
 
