@@ -63,6 +63,8 @@ static char *summarize_check(const json_t *success)
 static char *summarize_test(const json_t *success)
 {
     const json_t *probes = json_object_get(success, "probes");
+    if (json_is_true(json_object_get(success, "started_only")))
+        return rf_format("backup %.8s was started; nothing inside it was checked", text_of(success, "snapshot"));
     char *text = rf_format("backup %.8s booted and passed", text_of(success, "snapshot"));
     for (size_t i = 0; i < json_array_size(probes); i++)
         rf_append(&text, "%s %s", i ? "," : ":", json_string_value(json_array_get(probes, i)));
@@ -266,8 +268,10 @@ static void conclude(struct rf_backup *backup, struct rf_job job, json_t *record
         emit(backup, job, failure ? RF_STATE_FAILED : RF_SKIPPED, failure ? failure : skipped, seconds);
         return;
     }
-    json_object_del(record, "failure");
-    json_object_set(record, "success", details);
+    if (!json_object_get(details, "unrecorded")) {
+        json_object_del(record, "failure");
+        json_object_set(record, "success", details);
+    }
     emit(backup, job, RF_DONE, summary, seconds);
 }
 

@@ -20,7 +20,8 @@ struct rf_job {
     const struct rf_node_guest *guest; /* NULL for the kinds that concern the node or the repository */
 };
 
-/* Adds its results to `details`; the member "skipped" gives the reason why it did nothing. */
+/* Adds its results to `details`; the member "skipped" gives the reason why it did nothing. With
+ * "unrecorded", its success leaves the record as it was. */
 typedef int rf_job_work(struct rf_backup *backup, const struct rf_node_guest *guest, const void *data, json_t *details,
                         rf_error **err);
 

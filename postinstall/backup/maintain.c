@@ -15,6 +15,7 @@
 #include "postinstall/model/restoring.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <time.h>
 
@@ -96,6 +97,14 @@ static bool awaits_backup(const struct rf_node_guest *guest)
     return rf_operation_of(record) == RF_OP_RESTORE || rf_guest_restoring(guest);
 }
 
+/* An expired backup may be the last one that can be restored. */
+static bool has_lost_data(const rf_node_model *model)
+{
+    rf_autojson json_t *findings = rf_survey_findings(model);
+    return json_object_get(findings, "damaged") || json_object_get(findings, "unreadable") ||
+           json_object_size(json_object_get(findings, "lost"));
+}
+
 int rf_backup_prune(struct rf_backup *backup, bool scheduled, json_t *details, rf_error **err)
 {
     const rf_node_model *model = backup->model;
@@ -103,6 +112,9 @@ int rf_backup_prune(struct rf_backup *backup, bool scheduled, json_t *details, r
     rf_autojson json_t *expired = json_array();
     if (rf_backup_reopen(backup, err) < 0)
         return -1;
+    if (has_lost_data(model))
+        return json_object_set_new(
+            details, "skipped", json_string("the repository is damaged or has lost backups; see 'richtfest status'"));
     add_expired(backup, NULL, expired);
     for (size_t i = 0; i < model->guests_count; i++)
         if (rf_guest_is_local(&model->guests[i]) && !awaits_backup(&model->guests[i]))
@@ -163,13 +175,24 @@ char *rf_backup_check_part(void)
     return rf_format("%d/%d", (int)(time(NULL) / WEEK % CHECK_PARTS) + 1, CHECK_PARTS);
 }
 
+/* The next check may read another part and pass, so the damage is recorded apart from the job's failure. */
+static int check_part(struct rf_backup *backup, const char *part, rf_error **err)
+{
+    rf_autoerror rf_error *error = NULL;
+    if (run_exclusive(backup, RF_ARGV("check", "--quiet", LOCK_WAIT, "--read-data-subset", part), &error) == 0)
+        return 0;
+    rf_autofree char *cause = rf_error_text(error);
+    if (strstr(cause, RF_RESTIC_DAMAGED))
+        rf_survey_note_damage(backup->model);
+    return rf_fail(err, rf_error_code(error), "%s", cause);
+}
+
 int rf_backup_check(struct rf_backup *backup, bool all, bool accept_loss, json_t *details, rf_error **err)
 {
     rf_autofree char *part = all ? rf_strdup("100%") : rf_backup_check_part();
     json_object_set_new(details, "part", json_string(part));
     if (rf_backup_open(backup, RF_BACKUP_READ, err) < 0 ||
-        (accept_loss && rf_survey_accept_loss(backup->model, err) < 0) ||
-        run_exclusive(backup, RF_ARGV("check", "--quiet", LOCK_WAIT, "--read-data-subset", part), err) < 0)
+        (accept_loss && rf_survey_accept_loss(backup->model, err) < 0) || check_part(backup, part, err) < 0)
         return -1;
     return all && rf_survey_forget_damage(backup->model, err) < 0 ? -1 : refuse_loss(backup->model, err);
 }

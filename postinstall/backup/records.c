@@ -22,9 +22,18 @@
 static const char *const variable_formats[] = {"qcow2", "fd"};
 
 /* Observations, changes in progress and temporary files, none of which holds for a restored guest. */
-static const char *const transient[] = {
-    "health.json",   "probes.json",     "logins", "outage", "renewal-warning", "before-*", RF_RETIRED_FILE,
-    RF_RESTORE_MARK, RF_DISK_LOSS_FILE, ".*",     NULL};
+static const char *const transient[] = {"health.json",
+                                        "probes.json",
+                                        "logins",
+                                        "outage",
+                                        "renewal-warning",
+                                        "before-*",
+                                        RF_RETIRED_FILE,
+                                        RF_RESTORE_MARK,
+                                        RF_DISK_LOSS_FILE,
+                                        RF_OPERATION_SHARED,
+                                        ".*",
+                                        NULL};
 static const char *const hidden[] = {".*", NULL};
 
 static bool matches(const char *const *patterns, const char *name)

@@ -18,7 +18,7 @@ enum { EXIT_NO_REPOSITORY = 10, EXIT_PASSWORD = 12, EXIT_NOT_STARTED = 127 };
 enum { OPEN_RETRIES = 3, POLL_MS = 200, LIST_SECONDS = 900, LOCK_SECONDS = 60, SPARE_THREADS = 3 };
 
 #define RETRYING "retrying after"
-#define DAMAGED "the repository is damaged; use another backup, and see docs/how-to/backup.md#repair-a-repository"
+#define DAMAGED RF_RESTIC_DAMAGED "; use another backup, and see docs/how-to/backup.md#repair-a-repository"
 #define FULL "the repository is full; free space there or remove old backups"
 #define REFUSED "the server refuses the credentials; store the right ones with 'richtfest backup login'"
 #define SFTP "cannot log in by SFTP; check the server and the key that 'richtfest backup login' prints"

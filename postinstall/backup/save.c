@@ -317,10 +317,8 @@ static int commit(struct run *run, const char *bitmap, rf_error **err)
 /* restic does not upload again what its index lists, even if the pack is lost. */
 static void warn_of_damage(struct rf_backup *backup)
 {
-    rf_autojson json_t *check = rf_job_record(backup->model, (struct rf_job){RF_JOB_CHECK, NULL});
     rf_autojson json_t *findings = rf_survey_findings(backup->model);
-    if (json_object_get(findings, "damaged") ||
-        strstr(rf_json_string(json_object_get(check, "failure"), "message") ?: "", "is damaged"))
+    if (json_object_get(findings, "damaged"))
         rf_step_note(backup->env,
                      "warning: the repository was found damaged, so this backup may lack data "
                      "until 'richtfest backup check --full' passes; see docs/how-to/backup.md#repair-a-repository");

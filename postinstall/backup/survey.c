@@ -206,12 +206,39 @@ static void compare(struct survey *survey, struct rf_job job)
         set_entry(survey->after, "void", id, json_incref(success));
 }
 
+/* After a change of `backup.repository`, only the job's record knows the last backup. */
+static json_t *in_former_repository(const struct survey *survey, const struct rf_node_guest *guest)
+{
+    rf_autofree char *job = rf_job_id((struct rf_job){RF_JOB_BACKUP, guest});
+    const json_t *success = json_object_get(survey->successes, job);
+    const char *id = rf_json_string(success, "snapshot");
+    return survey->acquaintance == CHANGED && id && !rf_snapshot_future(success) ? brief(id, success) : NULL;
+}
+
+/* The clock may catch up with a snapshot that was dated ahead, which then looks newer than it is. */
+static void remember_misdated(struct survey *survey)
+{
+    const char *id;
+    json_t *value;
+    size_t i;
+    json_object_foreach(json_object_get(survey->before, "misdated"), id, value)
+    {
+        if (rf_snapshot_find(survey->snapshots, id))
+            set_entry(survey->after, "misdated", id, json_true());
+    }
+    json_array_foreach(json_object_get(survey->after, "future"), i, value)
+    {
+        set_entry(survey->after, "misdated", json_string_value(value), json_true());
+    }
+}
+
 /* A guest may be restored on another node than the one that monitors its backups, and after it was deleted. */
 static void remember_newest(struct survey *survey, const struct rf_node_guest *guest)
 {
     const struct rf_series series = rf_series_of(survey->model, guest);
     const json_t *newest = rf_series_newest(&series, survey->snapshots, 0);
-    json_t *known = entry(survey->before, "newest", series.name);
+    rf_autojson json_t *known =
+        json_incref(entry(survey->before, "newest", series.name)) ?: in_former_repository(survey, guest);
     const bool vanished = known && !rf_snapshot_find(survey->snapshots, rf_json_string(known, "id"));
     if (vanished && (!newest || rf_version_newer(rf_version_of(known), rf_version_of(newest))))
         set_entry(survey->after, "newest", series.name, json_incref(known));
@@ -244,6 +271,7 @@ static int conclude(struct survey *survey, enum rf_backup_access access, rf_erro
         compare(survey, survey->jobs[i]);
     for (size_t i = 0; i < model->guests_count; i++)
         remember_newest(survey, &model->guests[i]);
+    remember_misdated(survey);
     if (json_array_size(survey->unreadable))
         json_object_set(survey->after, "unreadable", survey->unreadable);
     probe_server(survey, access);
@@ -260,6 +288,19 @@ static void record_failure(const rf_node_model *model, const rf_error *error)
     save(model, FAILURE, failure, NULL);
 }
 
+/* The two repositories are swapped to restore from the copy. Damage stays with the one that has it. */
+static void follow_swap(const rf_node_model *model)
+{
+    const rf_profile *profile = model->profile;
+    rf_autojson json_t *former_first = load_about(model, DAMAGE, profile->backup.copy.repository);
+    rf_autojson json_t *former_copy = load_about(model, COPY_FINDINGS, profile->backup.repository);
+    rf_autojson json_t *read_all = json_pack("{s:b,s:s}", "damaged", true, "part", "100%");
+    if (json_object_get(former_first, "damaged") && rf_survey_copy_save(model, read_all, NULL) == 0)
+        rf_survey_forget_damage(model, NULL);
+    if (json_object_get(former_copy, "damaged"))
+        rf_survey_note_damage(model);
+}
+
 /* A repository that has vanished must raise an alert. Replacing it would hide the loss of every backup. */
 json_t *rf_survey_take(const struct rf_backup *backup, enum rf_backup_access access, rf_error **err)
 {
@@ -270,6 +311,8 @@ json_t *rf_survey_take(const struct rf_backup *backup, enum rf_backup_access acc
         return NULL;
     RF_CLEANUP(survey_clear) struct survey survey = {model, acquaintance(model), .before = load(model, FINDINGS)};
     const bool create = access == RF_BACKUP_CREATE || (access == RF_BACKUP_WRITE && survey.acquaintance != SAME);
+    if (survey.acquaintance == CHANGED)
+        follow_swap(model);
     read_successes(&survey);
     survey.unreadable = json_array();
     rf_autojson json_t *snapshots = rf_survey_check_storage(model, &error) < 0

@@ -16,7 +16,7 @@ bool rf_survey_due(const rf_node_model *model);
 
 /* The findings about the profile's repository, all optional: {"time", "error", "on_node", "append_only", "future":
  * [ID], "lost": {JOB: the latest vanished snapshot, or true}, "conflicts": {GUEST: LINEAGE}, "newest": {GUEST: the
- * newest snapshot ever listed}, "unreadable": [ID], "damaged"}. The caller owns them; never NULL. */
+ * newest snapshot ever listed}, "unreadable": [ID], "misdated": {ID that was ever in the future: true}, "damaged"}. The caller owns them; never NULL. */
 json_t *rf_survey_findings(const rf_node_model *model);
 
 /* rf_job_record without a success that concerns a vanished snapshot, another repository or another lineage;

@@ -44,13 +44,11 @@ static char *unused_stem(const char *directory, const char *name)
     }
 }
 
-/* The export of a guest that is not provisioned has no lineage. */
 static bool is_replaceable(const struct rf_node_guest *guest, const char *boot_disk)
 {
     const struct rf_lineage exported = rf_lineage_of_export(guest, boot_disk), own = rf_lineage_of(guest);
-    rf_autofree char *definition = rf_path_beside(boot_disk, "xml");
     if (!*exported.id)
-        return !rf_exists(boot_disk) || (!rf_guest_settled(guest) && rf_exists(definition));
+        return !rf_exists(boot_disk);
     return strcmp(exported.id, own.id) == 0 && exported.fork.epoch == own.fork.epoch;
 }
 

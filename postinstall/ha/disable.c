@@ -33,28 +33,38 @@ static int image_end(rf_runner *runner, const char *device, uint64_t *ret_end, r
     return *ret_end ? 0 : rf_fail(err, RF_FAILED, "cannot read the image on %s: %s", device, result.err);
 }
 
-/* Fails before the shutdown if the pool cannot take all disks. */
-static int check_space(const struct rf_ha *ha, const struct rf_guest_disks *disks, rf_error **err)
+int rf_ha_image_bytes(rf_runner *runner, const struct rf_replica *replica, uint64_t *ret_bytes, rf_error **err)
 {
-    rf_autopoolshare struct rf_pool_share share = {0};
     uint64_t total = 0, end;
-    for (size_t i = 0; i < disks->count; i++) {
-        if (image_end(ha->env->runner, disks->items[i].device, &end, err) < 0)
+    for (size_t i = 0; i < replica->disks; i++) {
+        rf_autofree char *device = rf_replica_device(replica, i);
+        if (image_end(runner, device, &end, err) < 0)
             return -1;
         total += end;
     }
-    return rf_pool_need(ha->env, ha->model, disks->items[0].image, total, &share, err);
+    *ret_bytes = total;
+    return 0;
+}
+
+/* Fails before the shutdown if the pool cannot take all disks. */
+static int check_space(const struct rf_ha *ha, const struct rf_replica *replica, rf_error **err)
+{
+    rf_autopoolshare struct rf_pool_share share = {0};
+    rf_autofree char *image = rf_image_path("", replica->guest, 0);
+    uint64_t total;
+    if (rf_ha_image_bytes(ha->env->runner, replica, &total, err) < 0)
+        return -1;
+    return rf_pool_need(ha->env, ha->model, image, total, &share, err);
 }
 
 static int stop_guest(const struct rf_ha *ha, const struct rf_replica *replica, rf_error **err)
 {
     rf_autofree char *id = rf_format(RF_CIB_GUEST, replica->volume);
-    rf_autodisks struct rf_guest_disks disks = rf_replica_disks("", replica, true);
     if (replica->state == RF_REPLICA_ACTIVE &&
-        (check_space(ha, &disks, err) < 0 || rf_ha_set_state(ha, replica, RF_REPLICA_DISABLING, err) < 0))
+        (check_space(ha, replica, err) < 0 || rf_ha_set_state(ha, replica, RF_REPLICA_DISABLING, err) < 0))
         return -1;
     if (rf_domain_process(replica->guest))
-        rf_step_note(ha->env, "shutting %s down to copy its disk%s", replica->guest, disks.count > 1 ? "s" : "");
+        rf_step_note(ha->env, "shutting %s down to copy its disk%s", replica->guest, replica->disks > 1 ? "s" : "");
     if (rf_ha_converge(ha->model, ha->env, err) < 0 || rf_pacemaker_stop(ha->env->runner, id, err) < 0)
         return -1;
     return rf_domain_process(replica->guest) ? rf_fail(err, RF_FAILED, "%s is still running", replica->guest) : 0;

@@ -11,5 +11,8 @@ int rf_ha_disable(struct rf_ha *ha, const char *name, rf_error **err);
  * rf_ha_converge. */
 int rf_ha_copy_back(const struct rf_ha *ha, const struct rf_replica *replica, rf_error **err);
 
+/* The space that this needs in the pool. Fails if the replica is not primary, or one of its images does not open. */
+int rf_ha_image_bytes(rf_runner *runner, const struct rf_replica *replica, uint64_t *ret_bytes, rf_error **err);
+
 /* Declares this node's replica current although its peer, which must be down, may have later writes. */
 int rf_ha_promote(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err);

@@ -146,7 +146,7 @@ static int transfer(const struct rf_ha *ha, const struct rf_replica *replica, rf
     const int off = rf_domain_shut_down(ha->model->libvirt, replica->guest, SHUTDOWN_SECONDS, err);
     if (off == 0)
         rf_fail(err, RF_FAILED, "%s did not shut down within %d s", replica->guest, SHUTDOWN_SECONDS);
-    if (off <= 0)
+    if (off <= 0 || rf_damage_check(ha->model, ha->env->runner, replica->guest, err) < 0)
         return -1;
     for (size_t i = 0; i < disks.count; i++)
         if (stat(disks.items[i].image, &before[i]) < 0)

@@ -132,9 +132,11 @@ int rf_ha_release(const rf_node_model *model, const char *name, char **ret_kept,
     if (found <= 0)
         return found;
     const bool preserve = ret_kept && now.replica.state != RF_REPLICA_ENABLING;
-    rf_autojson json_t *keep = preserve && !now.usable ? keepers(&now, ret_kept) : NULL;
+    uint64_t bytes;
+    const bool copies = preserve && now.usable && rf_ha_image_bytes(runner, &now.replica, &bytes, NULL) == 0;
+    rf_autojson json_t *keep = preserve && !copies ? keepers(&now, ret_kept) : NULL;
     if (rf_ha_extend_end(runner, &now.replica, err) < 0 ||
-        (preserve && now.usable ? copy_back(&ha, &now.replica, err) : retire(&ha, &now, keep, err)) < 0)
+        (copies ? copy_back(&ha, &now.replica, err) : retire(&ha, &now, keep, err)) < 0)
         return -1;
     return rf_ha_converge(model, &env, err);
 }

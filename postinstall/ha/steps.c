@@ -13,6 +13,7 @@
 #include "postinstall/ha/protection.h"
 #include "postinstall/ha/stack.h"
 #include "postinstall/ha/watchdog.h"
+#include "postinstall/libvirt/off.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/restoring.h"
@@ -123,7 +124,7 @@ static enum due due_in(const rf_cluster *cluster, const struct rf_node_guest *gu
 }
 
 /* The node for the second replica, or NULL and the reason to wait. */
-static const char *ready(const struct rf_ha *ha, const struct rf_node_guest *guest, char **ret_why)
+static const char *ready(const struct rf_ha *ha, const struct rf_node_guest *guest, bool unattended, char **ret_why)
 {
     rf_autopacemaker struct rf_pacemaker pacemaker = {0};
     rf_autoerror rf_error *unfit = NULL;
@@ -133,13 +134,16 @@ static const char *ready(const struct rf_ha *ha, const struct rf_node_guest *gue
     const char *peer = rf_protection_choose(ha->cluster, &pacemaker, ha->cluster->self->id, ret_why);
     if (!peer)
         return NULL;
-    if (rf_replica_find(ha->cluster, guest->asked->name, &replica))
+    const bool begun = rf_replica_find(ha->cluster, guest->asked->name, &replica);
+    if (begun)
         peer = rf_replica_peer(&replica, ha->cluster->self->id);
     else
         peer = rf_ha_fitting_peer(ha->cluster, &pacemaker, guest, peer);
     if (!rf_guest_settled(guest))
         *ret_why = rf_strdup(guest->recipe->fetch.manual ? "it has no system; import or install one"
                                                          : "it has not been healthy yet");
+    else if (unattended && !begun && rf_off_was_shut_down(guest)) /* Pacemaker would start it */
+        *ret_why = rf_strdup("it was shut down");
     else if (!peer || !rf_pacemaker_online(&pacemaker, peer))
         *ret_why = rf_strdup("the second node is not online");
     else if (rf_ha_require_peer(ha->cluster, guest, peer, &unfit) < 0)
@@ -156,7 +160,7 @@ static bool ours(const struct rf_ha *ha, const struct rf_node_guest *guest)
 
 static int enable_when_ready(struct rf_ha *ha, const struct rf_node_guest *guest, rf_error **err)
 {
-    rf_autofree char *why = NULL, *peer = rf_strdup(ready(ha, guest, &why));
+    rf_autofree char *why = NULL, *peer = rf_strdup(ready(ha, guest, guest->node->unattended, &why));
     if (peer)
         return rf_ha_enable(ha, guest, peer, err);
     rf_step_note(ha->env, "%s is not protected yet: %s", guest->asked->name, why);
@@ -325,7 +329,7 @@ static bool conversion_due(const struct rf_ha *ha)
         const enum due what = due(ha->cluster, guest, true);
         rf_autofree char *why = NULL;
         if (what != DUE_NOTHING && ours(ha, guest) && !rf_guest_restoring(guest) &&
-            (what == DUE_DISABLE || ready(ha, guest, &why)))
+            (what == DUE_DISABLE || ready(ha, guest, true, &why)))
             return true;
     }
     return false;

@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/libvirt/libvirt.h"
+#include "postinstall/libvirt/lifecycle.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -82,4 +83,11 @@ void rf_retire_forget(const struct rf_node_guest *guest)
 {
     rf_autofree char *mark = rf_guest_state_path(guest, RF_RETIRED_FILE);
     unlink(mark);
+}
+
+bool rf_off_was_shut_down(const struct rf_node_guest *guest)
+{
+    const char *words;
+    rf_autodomain virDomainPtr domain = rf_domain_require(guest->node->libvirt, guest->asked->name, NULL);
+    return domain && rf_off_why(domain, &words) == RF_OFF_SHUT;
 }

@@ -300,7 +300,8 @@ static bool pool_is_exhausted(const rf_node_model *model)
     return statvfs(pool, &status) == 0 && (uint64_t)status.f_bavail * status.f_frsize < UNDO_MEBIBYTES * RF_MIB;
 }
 
-int rf_snapshot_undo(const rf_node_model *model, virDomainPtr domain, char **ret_name, rf_error **err)
+int rf_snapshot_undo(const rf_node_model *model, virDomainPtr domain, const char *target, char **ret_name,
+                     rf_error **err)
 {
     rf_autopoolshare struct rf_pool_share share = {0};
     struct rf_step_env env = {0};
@@ -311,7 +312,8 @@ int rf_snapshot_undo(const rf_node_model *model, virDomainPtr domain, char **ret
         return rf_fail(err, RF_FAILED, "the pool " RF_POOL_DIR " is full; free some space there");
     if (!with_memory && virDomainDestroy(domain) < 0)
         return rf_libvirt_fail(err, "cannot power off %s", virDomainGetName(domain));
-    if (rf_snapshot_take(domain, name, "the state before a rollback", ret_name, err) == 0)
+    if ((!target || rf_snapshot_attach_disks(domain, target, err) == 0) &&
+        rf_snapshot_take(domain, name, "the state before a rollback", ret_name, err) == 0)
         return 0;
     if (with_memory)
         return -1;

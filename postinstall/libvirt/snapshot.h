@@ -36,10 +36,12 @@ int rf_snapshot_rollback(virDomainPtr domain, const char *name, char **ret_name,
 /* The same, but a snapshot of a running guest is not resumed: returns 1 then, and else 0. */
 int rf_snapshot_rollback_paused(virDomainPtr domain, const char *name, rf_error **err);
 
-/* Saves the present state before a rollback. If the pool has no space for the guest's memory, the guest is powered
- * off first, as the rollback would do; if it has none at all, nothing is changed. The caller frees *ret_name. Any of
- * these snapshots may be the only one with recent work, so none is removed before it expires. */
-int rf_snapshot_undo(const rf_node_model *model, virDomainPtr domain, char **ret_name, rf_error **err);
+/* Saves the present state before a rollback, with any detached disk of the snapshot `target` (optional). If the pool
+ * has no space for the guest's memory, the guest is powered off first, as the rollback would do; if it has none at
+ * all, nothing is changed. The caller frees *ret_name. Any of these snapshots may be the only one with recent work, so
+ * none is removed before it expires. */
+int rf_snapshot_undo(const rf_node_model *model, virDomainPtr domain, const char *target, char **ret_name,
+                     rf_error **err);
 
 /* Whether the snapshot was taken automatically before a change of this kind. Pure. */
 bool rf_snapshot_is_before(const char *name, const char *what);

@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/model/replica.h"
 
 #include <string.h>
 #include <time.h>
@@ -27,13 +28,33 @@ static json_t *load_mark(const char *root, const char *name)
     return rf_operation_new(RF_OP_RESTORE, json_pack("{s:b,s:s*}", "scheduled", true, "snapshot", chosen));
 }
 
-json_t *rf_operation_load(const char *root, const char *name)
+static char *shared_path(const char *root, const char *name)
 {
-    rf_autofree char *path = record_path(root, name);
+    return rf_format("%s" RF_STATE_GUESTS "/%s/" RF_OPERATION_SHARED, root, name);
+}
+
+static json_t *load_file(const char *path)
+{
     rf_autojson json_t *record = rf_json_load(path, RECORD_MAX, NULL);
     if (rf_json_integer(record, "format", 0) == FORMAT)
         return RF_STEAL(record);
-    return rf_exists(path) ? json_object() : load_mark(root, name);
+    return rf_exists(path) ? json_object() : NULL;
+}
+
+bool rf_operation_shared(const json_t *record)
+{
+    return json_is_true(json_object_get(record, "shared"));
+}
+
+/* Another host may have ended or replaced a shared operation since this node wrote its own record. */
+json_t *rf_operation_load(const char *root, const char *name)
+{
+    rf_autofree char *path = record_path(root, name), *other = shared_path(root, name);
+    rf_autojson json_t *own = load_file(path), *shared = load_file(other), *common = json_copy(own);
+    json_object_del(common, "next");
+    if (own && (!rf_operation_shared(own) || json_equal(common, shared)))
+        return RF_STEAL(own);
+    return shared ? RF_STEAL(shared) : load_mark(root, name);
 }
 
 enum rf_operation rf_operation_of(const json_t *record)
@@ -62,14 +83,40 @@ int rf_operation_store(const char *state, const char *name, const json_t *record
     return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0600, err);
 }
 
+/* Without the progress of a download, whose images are on this node only. */
+static int share(const char *path, const json_t *record, rf_error **err)
+{
+    rf_autojson json_t *before = load_file(path), *common = json_deep_copy(record);
+    json_object_del(common, "next");
+    rf_autofree char *text = rf_json_text(common);
+    return json_equal(before, common) ? 0 : rf_write_file(path, text, strlen(text), 0600, err);
+}
+
 int rf_operation_save(const rf_node_model *model, const char *name, const json_t *record, rf_error **err)
 {
     rf_autofree char *state = rf_node_path(model, RF_STATE_DIR);
     rf_autofree char *path = record_path(model->root, name), *mark = mark_path(model->root, name);
-    if ((record && rf_operation_store(state, name, record, err) < 0) ||
+    rf_autofree char *shared = shared_path(model->root, name);
+    rf_autojson json_t *stored = json_deep_copy(record);
+    struct rf_replica replica;
+    const bool shares = record && rf_replica_in_use(model->cluster, name, &replica);
+    json_object_del(stored, "shared");
+    if (shares && (json_object_set_new(stored, "shared", json_true()) < 0 || share(shared, stored, err) < 0))
+        return -1;
+    if ((record && rf_operation_store(state, name, stored, err) < 0) ||
+        (!shares && rf_exists(shared) && rf_remove_file(shared, err) < 0) ||
         (rf_exists(mark) && rf_remove_file(mark, err) < 0))
         return -1;
     return record ? 0 : rf_remove_file(path, err);
+}
+
+int rf_operation_unshare(const rf_node_model *model, const char *name, rf_error **err)
+{
+    rf_autofree char *state = rf_node_path(model, RF_STATE_DIR), *shared = shared_path(model->root, name);
+    rf_autojson json_t *record = rf_operation_load(model->root, name);
+    if (json_object_del(record, "shared") < 0)
+        return 0;
+    return rf_operation_store(state, name, record, err) < 0 ? -1 : rf_remove_file(shared, err);
 }
 
 int rf_operation_begin(const rf_node_model *model, const char *name, enum rf_operation operation, json_t *details,

@@ -2,8 +2,9 @@
 /*
  * The record of an operation that has begun to change a guest and has not ended:
  *   {"format": 1, "operation", "since", "snapshot", ...}
- * It is kept outside the guest's state, which the cluster shares and which a restore replaces. Only the holder of the
- * operation's claim writes it. docs/reference/operations.md defines the format.
+ * It is kept outside the guest's state, which the cluster shares and which a restore replaces. That of a highly
+ * available guest has a duplicate there, so that it follows a failover. Only the holder of the operation's claim writes
+ * it. docs/reference/operations.md defines the format.
  */
 #pragma once
 
@@ -13,7 +14,8 @@
 #include "postinstall/model/operation.h"
 
 #define RF_OPERATIONS_DIR RF_STATE_DIR "/operations"
-#define RF_RESTORE_MARK "restore" /* in a guest's state: how releases up to 0.2.0 scheduled a restore */
+#define RF_OPERATION_SHARED "operation.json" /* the duplicate */
+#define RF_RESTORE_MARK "restore"            /* in a guest's state: how releases up to 0.2.0 scheduled a restore */
 
 /* The guest's record, which the caller owns; NULL if it has none. One that cannot be read is an empty object. */
 json_t *rf_operation_load(const char *root, const char *name);
@@ -24,6 +26,9 @@ enum rf_operation rf_operation_of(const json_t *record);
 /* Whether the record is of a restore that the installer or a cluster's recovery has left to `apply`. */
 bool rf_operation_scheduled(const json_t *record);
 
+/* Whether every member has the record, which concerns only the guest's host. */
+bool rf_operation_shared(const json_t *record);
+
 /* A new record with the members of `details`, which is taken over and may be NULL. The caller owns it. */
 json_t *rf_operation_new(enum rf_operation operation, json_t *details);
 
@@ -32,6 +37,9 @@ int rf_operation_store(const char *state, const char *name, const json_t *record
 
 /* The same on a node. A NULL record removes the stored one. */
 int rf_operation_save(const rf_node_model *model, const char *name, const json_t *record, rf_error **err);
+
+/* Makes the record a local one again. Call it once the guest has no replicas, before its state is replaced. */
+int rf_operation_unshare(const rf_node_model *model, const char *name, rf_error **err);
 
 /* Stores a new record. */
 int rf_operation_begin(const rf_node_model *model, const char *name, enum rf_operation operation, json_t *details,

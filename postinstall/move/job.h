@@ -13,6 +13,8 @@
 #include "postinstall/model/node.h"
 #include "postinstall/move/decide.h"
 
+#define RF_MOVE_KEPT RF_POOL_DIR "/%s.before-move-" /* then the move's id: disks that its target has kept */
+
 enum rf_move_side { RF_MOVE_SOURCE, RF_MOVE_TARGET };
 
 struct rf_move {

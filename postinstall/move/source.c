@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/cluster/refresh.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/libvirt/definition.h"
@@ -233,12 +234,24 @@ static int remove_released(const struct rf_move *move, rf_error **err)
     return rf_firmware_remove(&firmware, err);
 }
 
+/* The guest has left by a failover, so its released disks have writes that it lacks. */
+static bool has_failed_over(const struct rf_move *move)
+{
+    const rf_cluster *cluster = move->cluster;
+    const char *former = rf_json_string(rf_cluster_guest(cluster, move->name), "stale")
+                             ?: rf_json_string(rf_cluster_setting(cluster, RF_CLUSTER_STALE), move->name);
+    return former && strcmp(former, cluster->self->id) == 0;
+}
+
 int rf_source_clean(struct rf_move *move, rf_error **err)
 {
     if (move->ops->shared)
         return clean_shared(move, err);
     if (!rf_move_flag(move, "released")) /* not this move's doing, so the disks may be the only copy */
         return rf_move_forget(move, err);
+    if (has_failed_over(move)) /* replication then puts them aside */
+        return rf_pool_there(move->model, err) < 0 || rename_disks(move, false, err) < 0 ? -1
+                                                                                         : rf_move_forget(move, err);
     if (disable_here(move, err) < 0 || remove_released(move, err) < 0 || remove_observations(move, err) < 0)
         return -1;
     rf_pool_refresh(move->model);

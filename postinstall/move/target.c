@@ -80,7 +80,7 @@ static int check_vacant(const struct rf_move *move, const json_t *args, rf_error
         return rf_fail(err, RF_BAD_MACHINE, "an earlier move of %s is unfinished; run 'richtfest cluster sync' there",
                        move->name);
     rf_autojson json_t *unfinished = rf_operation_load(move->model->root, move->name);
-    if (unfinished)
+    if (unfinished && !rf_operation_shared(unfinished))
         return rf_fail(err, RF_BAD_MACHINE,
                        "an earlier operation on %s is unfinished; run 'richtfest guest abandon %s' there", move->name,
                        move->name);
@@ -194,7 +194,7 @@ int rf_target_checksum(struct rf_move *move, const json_t *args, json_t **ret_re
     if (index >= rf_move_disk_count(move->journal))
         return rf_fail(err, RF_FAILED, "this move of %s has no disk %zu", move->name, index + 1);
     rf_autofree char *disk = rf_move_disk(move, index);
-    if (rf_disk_flush(disk, err) < 0)
+    if (rf_disk_flush(disk, err) < 0 || rf_move_note(move, "received", json_true(), err) < 0) /* all are sent by now */
         return -1;
     rf_lock_release(&move->lock); /* a source that has given up must not wait for this */
     rf_autofd int fd = open(disk, O_RDONLY | O_CLOEXEC);
@@ -278,8 +278,8 @@ int rf_target_arrive(struct rf_move *move, const json_t *args, json_t **ret_resu
 static int discard_disk(const struct rf_move *move, size_t index, bool keep, rf_error **err)
 {
     rf_autofree char *disk = rf_move_disk(move, index), *infix = rf_disk_infix(index);
-    rf_autofree char *kept = rf_node_path(move->model, RF_POOL_DIR "/%s%s.before-move-%s.qcow2", move->name, infix,
-                                          rf_move_text(move, "id"));
+    rf_autofree char *kept =
+        rf_node_path(move->model, RF_MOVE_KEPT "%s%s.qcow2", move->name, rf_move_text(move, "id"), infix);
     return keep && rf_exists(disk) ? rf_disk_place(disk, kept, err) : rf_remove_file(disk, err);
 }
 
@@ -306,7 +306,9 @@ int rf_target_discard(struct rf_move *move, const json_t *args, json_t **ret_res
     const int state = own_state(move, err);
     if (state == RF_PEER_ARRIVED)
         return rf_fail(err, RF_FAILED, "%s has been taken over here", move->name);
-    return state < 0 ? -1 : discard(move, json_is_true(json_object_get(args, "keep")), err);
+    const bool keep = json_is_true(json_object_get(args, "keep")) ||
+                      (json_is_true(json_object_get(args, "source_lost")) && rf_move_flag(move, "received"));
+    return state < 0 ? -1 : discard(move, keep, err);
 }
 
 int rf_target_recover(struct rf_move *move, rf_error **err)

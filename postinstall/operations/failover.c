@@ -366,7 +366,8 @@ static enum rf_move_peer ask_move_target(const struct rf_node_guest *guest, cons
 /* A complete copy is newer than ours, so the target keeps its disks. It refuses if the guest has arrived meanwhile. */
 static int end_move(const struct failover *failover, rf_error **err)
 {
-    json_t *args = json_pack("{s:b}", "keep", failover->options->move_target == RF_PEER_PAUSED);
+    json_t *args =
+        json_pack("{s:b,s:b}", "keep", failover->options->move_target == RF_PEER_PAUSED, "source_lost", true);
     return call_move_target(failover->guest, failover->move, "move-discard", args, NULL, err);
 }
 
@@ -378,7 +379,9 @@ static int place(void *job, struct rf_step_env *env, rf_error **err)
     const struct rf_cluster_member *off = silent_host(failover->guest, failover->options->answers);
     const char *host = rf_cluster_placement(cluster, failover->name);
     const char *former = rf_ha_same(host, cluster->self->id) ? NULL : host;
-    if (end_move(failover, err) < 0)
+    /* First, because an image that a move has left here would pass for the guest's disk once it is placed here. */
+    if (end_move(failover, err) < 0 || rf_move_forget(failover->move, err) < 0 ||
+        rf_stale_put_aside(failover->model, env, failover->name, err) < 0)
         return -1;
     if (off && off == cluster->leader &&
         rf_cluster_lead_after(cluster, env->runner, failover->options->answers, err) < 0)
@@ -394,7 +397,7 @@ static int place(void *job, struct rf_step_env *env, rf_error **err)
     rf_autojson json_t *expect =
         json_pack("{s:I,s:{s:{s:s?}}}", "epoch", epoch, "guests", failover->name, "node", host);
     const struct rf_cluster_update update = {.patch = patch, .expect = expect, .without = off ? off->id : NULL};
-    if (rf_cluster_update(fresh, env->runner, &update, err) < 0 || rf_move_forget(failover->move, err) < 0)
+    if (rf_cluster_update(fresh, env->runner, &update, err) < 0)
         return -1;
     return rf_cluster_confirm(cluster->root, err);
 }
@@ -408,9 +411,10 @@ static int define(void *job, struct rf_step_env *env, rf_error **err)
     const struct rf_version copy = rf_version_of(failover->point);
     const struct rf_fork latest = {.epoch = MAX(rf_lineage_of(guest).fork.epoch, copy.epoch)};
     const struct rf_fork fork = rf_fork_taken_over(latest, copy.time, time(NULL));
-    if (rf_stale_put_aside(failover->model, env, failover->name, err) < 0 || rf_conflict_forget(guest, err) < 0 ||
-        rf_partial_abandon(failover->model, failover->name, err) < 0 || rf_records_install(guest, record, err) < 0 ||
-        rf_lineage_advance(guest, fork, err) < 0 || rf_guest_forget_changes(guest, err) < 0)
+    (void)env;
+    if (rf_conflict_forget(guest, err) < 0 || rf_partial_abandon(failover->model, failover->name, err) < 0 ||
+        rf_records_install(guest, record, err) < 0 || rf_lineage_advance(guest, fork, err) < 0 ||
+        rf_guest_forget_changes(guest, err) < 0)
         return -1;
     rf_genid_set(rf_xml_root(failover->domain), guest);
     rf_autofree char *xml = rf_xml_text(failover->domain);

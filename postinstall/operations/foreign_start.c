@@ -4,6 +4,7 @@
 #include "postinstall/model/claim.h"
 #include "postinstall/model/disk_loss.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/replica.h"
 #include "postinstall/move/job.h"
 
 #include <string.h>
@@ -24,6 +25,10 @@ int rf_foreign_start_check(const rf_node_model *model, const char *name, rf_erro
         return 0;
     if (rf_placement_refuse(model, name, RF_PLACEMENT_UNSURE | RF_PLACEMENT(RF_GUEST_LOST), err) < 0)
         return -1;
+    struct rf_replica replica;
+    if (rf_replica_find(model->cluster, name, &replica) && replica.state == RF_REPLICA_DISABLING)
+        return rf_fail(err, RF_FAILED, "the disks of %s are being copied back to files; run 'richtfest apply --node'",
+                       name);
     rf_autoobstacle struct rf_obstacle obstacle = rf_claim_obstacle(model, name, RF_OP_START);
     if (obstacle.reason)
         return rf_fail(err, RF_FAILED, "%s", obstacle.reason);

@@ -27,6 +27,7 @@
 #include "postinstall/model/claim.h"
 #include "postinstall/model/disk_loss.h"
 #include "postinstall/model/lineage.h"
+#include "postinstall/model/operation_record.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/node/facts.h"
@@ -436,7 +437,7 @@ int rf_guest_put_disk_away(const struct rf_node_guest *guest, char **ret_kept, r
     rf_autodomain virDomainPtr domain = NULL;
     rf_autofree char *replicas = NULL;
     if (find_off(guest, &domain, err) < 0 || rf_ha_release(guest->node, guest->asked->name, &replicas, err) < 0 ||
-        put_away(guest, domain, ret_kept, err) < 0)
+        rf_operation_unshare(guest->node, guest->asked->name, err) < 0 || put_away(guest, domain, ret_kept, err) < 0)
         return -1;
     if (replicas)
         rf_append(ret_kept, "%s%s", *ret_kept ? ", " : "", replicas);

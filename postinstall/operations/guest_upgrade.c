@@ -4,13 +4,16 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/guest/damage.h"
 #include "postinstall/ha/follow.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/health/health.h"
+#include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/snapshot.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/operations/rollback.h"
+#include "postinstall/operations/supersede.h"
 
 #include <string.h>
 
@@ -45,7 +48,10 @@ static int check_guest(const struct rf_guest_upgrade *upgrade, bool *ret_stages,
     const struct rf_node_guest *guest = upgrade->guest;
     rf_autoagentresult struct rf_agent_result result = {0};
     rf_autojson json_t *argv = json_pack("[s,s]", PROGRAM, "check");
-    if (rf_placement_refuse(guest->node, guest->asked->name, RF_PLACEMENT_UNSURE, err) < 0)
+    if (rf_placement_refuse(guest->node, guest->asked->name, RF_PLACEMENT_UNSURE, err) < 0 ||
+        rf_overlay_refuse(guest->node, guest->asked->name, err) < 0 ||
+        rf_overlay_refuse_deleted(guest->node, guest->asked->name, err) < 0 ||
+        rf_damage_refuse_marked(guest->node, guest->asked->name, err) < 0)
         return -1;
     if (rf_guest_foreign(guest))
         return rf_fail(err, RF_FAILED, "it is not built on Richtfest's base image; use its own update tools");
@@ -120,10 +126,14 @@ static int roll_back(struct rf_step_env *env, const struct rf_guest_upgrade *upg
 {
     const char *name = upgrade->guest->asked->name;
     rf_autofree char *why = rf_error_text(cause), *chosen = NULL, *advice = NULL;
-    /* Users may have written since the snapshot. If that cannot be saved, the guest must still not stay broken. */
-    rf_autofree char *undo = rf_guest_save_present(upgrade->guest->node, name, NULL);
-    if (undo)
-        rf_step_note(env, "the state after the failed upgrade is kept as snapshot %s", undo);
+    rf_autofree char *undo = rf_guest_save_present(upgrade->guest->node, name, snapshot, err);
+    if (!undo) /* users may have written since the snapshot */
+        return rf_wrap(err,
+                       "the upgrade of %s failed (%s); to give up everything since then, run 'richtfest guest rollback "
+                       "%s %s --" RF_DISCARD_NEWER
+                       "'; it was not rolled back, because its present state cannot be saved",
+                       name, why, name, snapshot);
+    rf_step_note(env, "the state after the failed upgrade is kept as snapshot %s", undo);
     rf_step_note(env, "rolling back to %s", snapshot);
     if (rf_guest_rollback(upgrade->guest->node, name, snapshot, AGENT_SECONDS, &chosen, &advice, err) < 0 ||
         rf_operation_save(upgrade->guest->node, name, NULL, err) < 0)

@@ -9,6 +9,7 @@
 #include "postinstall/backup/records.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/guest/disk.h"
+#include "postinstall/ha/disable.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/disks.h"
@@ -20,6 +21,7 @@
 #include "postinstall/replication/history.h"
 #include "postinstall/restore/download.h"
 #include "postinstall/restore/missed.h"
+#include "profiles/schema/delivery.h"
 
 #include <string.h>
 #include <sys/param.h>
@@ -80,6 +82,17 @@ static int check_legacy(const struct rf_backup *backup, const struct rf_node_gue
                    begun, guest->asked->name, newest);
 }
 
+/* The installer has chosen a backup by this time, without looking for missing ones. NULL unless that choice is still
+ * to be checked. */
+static char *installer_cutoff(const rf_profile *profile, const json_t *record)
+{
+    const char *before = profile->node.restore.before;
+    if (!rf_operation_scheduled(record) || json_object_get(record, "epoch") ||
+        rf_series_limit(rf_json_string(record, "snapshot")) >= 0)
+        return NULL;
+    return rf_series_cutoff_text(before ? rf_cutoff_time(before) : 0);
+}
+
 /* Without `at`, an unfinished restore goes on with its backup. */
 static const json_t *choose(const struct rf_backup *backup, const struct rf_node_guest *guest, const char *at,
                             const json_t *former, rf_error **err)
@@ -88,8 +101,9 @@ static const json_t *choose(const struct rf_backup *backup, const struct rf_node
     const char *begun = rf_operation_of(former) == RF_OP_RESTORE ? rf_json_string(former, "snapshot") : NULL;
     const char *wanted = at ?: begun && *begun ? begun : NULL;
     const json_t *chosen = rf_backup_choose(backup, guest->asked->name, wanted, err);
+    rf_autofree char *cutoff = at ? NULL : installer_cutoff(backup->model->profile, former);
     if (!chosen || rf_series_refuse_older(&series, backup->snapshots, wanted, chosen, err) < 0 ||
-        rf_missed_refuse(backup, guest, wanted, chosen, err) < 0 ||
+        rf_missed_refuse(backup, guest, cutoff ?: wanted, chosen, err) < 0 ||
         (!wanted &&
          (check_legacy(backup, guest, chosen, err) < 0 || rf_missed_refuse_later(backup, guest, chosen, err) < 0)))
         return NULL;
@@ -109,7 +123,7 @@ static time_t covered_until(const struct rf_node_guest *guest, const json_t *cho
     return sent && rf_fork_later(last, rf_fork_of(sent)) ? MIN(taken, last.from) : taken;
 }
 
-/* A node that is being rebuilt may be a mere rehearsal, and so begins no epoch. */
+/* A node that is being rebuilt may be a mere rehearsal, and so begins no term. */
 static struct rf_fork fork_for(const struct rf_backup *backup, const struct rf_node_guest *guest, const json_t *chosen,
                                const json_t *former)
 {
@@ -119,7 +133,9 @@ static struct rf_fork fork_for(const struct rf_backup *backup, const struct rf_n
     struct rf_fork latest = rf_series_latest_fork(&series, backup->snapshots, chosen);
     if (rf_fork_later(begun, latest))
         latest = (struct rf_fork){begun.epoch, latest.from, begun.term};
-    if (rf_operation_scheduled(former) || rf_guest_has_disks_of(backup->env->runner, guest, lineage))
+    if (rf_operation_scheduled(former))
+        return rf_fork_in_place(latest, rf_version_of(chosen).time, time(NULL));
+    if (rf_guest_has_disks_of(backup->env->runner, guest, lineage))
         return latest;
     return rf_guest_next_fork(backup->env->runner, guest, lineage, latest, covered_until(guest, chosen));
 }
@@ -185,6 +201,16 @@ static json_t *draft(struct rf_backup *backup, const struct rf_node_guest *guest
     return record;
 }
 
+/* The present disks of a highly available guest are copied into the pool, to be kept. */
+static uint64_t replica_bytes(rf_runner *runner, const struct rf_node_guest *guest)
+{
+    struct rf_replica replica;
+    uint64_t bytes = 0;
+    if (rf_replica_in_use(guest->node->cluster, guest->asked->name, &replica))
+        rf_ha_image_bytes(runner, &replica, &bytes, NULL);
+    return bytes;
+}
+
 static int download_and_swap(struct rf_backup *backup, const struct rf_node_guest *guest,
                              const struct rf_restore_request *request, const json_t *record, json_t *details,
                              rf_error **err)
@@ -192,7 +218,8 @@ static int download_and_swap(struct rf_backup *backup, const struct rf_node_gues
     const char *name = guest->asked->name, *snapshot = rf_json_string(record, "snapshot");
     rf_autostage char *stage = rf_backup_stage(guest->node, name, err);
     rf_autolock struct rf_lock held = {0};
-    const int disks = stage ? rf_backup_download(backup, guest, snapshot, request->mode, stage, err) : -1;
+    const uint64_t spare = replica_bytes(backup->env->runner, guest);
+    const int disks = stage ? rf_backup_download(backup, guest, snapshot, request->mode, spare, stage, err) : -1;
     if (stage && disks < 0 && !rf_partial_next(guest, snapshot, 1)) /* there is nothing to resume */
         rf_partial_remove(guest, NULL);
     if (disks < 0 || (request->lock && request->lock(&held, err) < 0))

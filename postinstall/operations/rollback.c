@@ -10,6 +10,7 @@
 #include "postinstall/guest/damage.h"
 #include "postinstall/guest/untold.h"
 #include "postinstall/ha/agent.h"
+#include "postinstall/ha/power.h"
 #include "postinstall/health/condition_record.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/libvirt/agent_libvirt.h"
@@ -22,7 +23,6 @@
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/ports.h"
 #include "postinstall/libvirt/snapshot.h"
-#include "postinstall/libvirt/snapshot_disks.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restored.h"
@@ -208,6 +208,20 @@ static void bring_up_to_date(const struct rf_node_guest *guest, virDomainPtr dom
         resume_application(guest, agent, snapshot);
 }
 
+/* Pacemaker would start a highly available guest as soon as the `hold` on it ends. */
+static void keep_off(const rf_node_model *model, const char *name, struct rf_lock *hold, char **words)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autoerror rf_error *why = NULL;
+    const bool highly_available = hold->held;
+    rf_lock_release(hold);
+    if (highly_available && rf_ha_shut_down(model, runner, name, HOOK_SECONDS, &why) < 0)
+        tell_failure(why, words);
+    else
+        rf_append(words, "the guest is off, as it was at the snapshot; start it with 'richtfest guest start %s'\n",
+                  name);
+}
+
 /* libvirt reverts disk after disk, and does not undo that. `record`, if given, is stored until all are reverted. */
 static int roll_back(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,
                      const json_t *record, char **ret_snapshot, char **ret_words, rf_error **err)
@@ -241,8 +255,7 @@ static int roll_back(const rf_node_model *model, const char *name, const char *s
     tell_newer_disks(domain, json_array_size(disks), &words);
     bring_up_to_date(guest, domain, chosen, patience, &words);
     if (was_active && virDomainIsActive(domain) == 0)
-        rf_append(&words, "the guest is off, as it was at the snapshot; start it with 'richtfest guest start %s'\n",
-                  name);
+        keep_off(model, name, &hold, &words);
     if (settled)
         tell_rest(guest, taken, &words);
     *ret_snapshot = RF_STEAL(chosen);
@@ -263,11 +276,13 @@ static char *age_text(int64_t seconds)
     return rf_format("%lld %s%s", count, days ? "day" : hours ? "hour" : "minute", count == 1 ? "" : "s");
 }
 
-char *rf_guest_save_present(const rf_node_model *model, const char *name, rf_error **err)
+char *rf_guest_save_present(const rf_node_model *model, const char *name, const char *target, rf_error **err)
 {
     char *undo = NULL;
     rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
-    return domain && rf_snapshot_undo(model, domain, &undo, err) == 0 ? undo : NULL;
+    if (!domain || rf_overlay_refuse_deleted(model, name, err) < 0)
+        return NULL;
+    return rf_snapshot_undo(model, domain, target, &undo, err) == 0 ? undo : NULL;
 }
 
 int rf_guest_rollback_undoable(const rf_node_model *model, const char *name, const struct rf_rollback_request *request,
@@ -290,9 +305,7 @@ int rf_guest_rollback_undoable(const rf_node_model *model, const char *name, con
             "%s is suspended to disk; resume it first with 'richtfest guest start %s', or add --" RF_DISCARD_NEWER
             " to give up its saved memory",
             name, name);
-    if (rf_snapshot_attach_disks(domain, chosen, err) < 0)
-        return -1;
-    rf_autofree char *saved = rf_guest_save_present(model, name, &why);
+    rf_autofree char *saved = rf_guest_save_present(model, name, chosen, &why);
     const char *undo =
         rf_json_string(former, "undo") ?: saved; /* an interrupted rollback has changed the disks already */
     rf_autofree char *age = age_text(time(NULL) - taken), *reason = rf_error_text(why);

@@ -15,7 +15,7 @@ int rf_guest_rollback(const rf_node_model *model, const char *name, const char *
                       char **ret_snapshot, char **ret_words, rf_error **err);
 
 /* Takes the snapshot that undoes a rollback (see rf_snapshot_undo). The caller frees its name. */
-char *rf_guest_save_present(const rf_node_model *model, const char *name, rf_error **err);
+char *rf_guest_save_present(const rf_node_model *model, const char *name, const char *target, rf_error **err);
 
 struct rf_rollback_request {
     const char *snapshot; /* NULL: that of an unfinished rollback or upgrade, or else the newest */

@@ -10,13 +10,16 @@
 #include "postinstall/cluster/leader.h"
 #include "postinstall/cluster/rpc.h"
 #include "postinstall/guest/damage.h"
+#include "postinstall/ha/drbd.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restoring.h"
+#include "postinstall/move/job.h"
 #include "postinstall/replication/inquiry.h"
 #include "postinstall/replication/role.h"
+#include "postinstall/replication/stale.h"
 
 #include <string.h>
 
@@ -24,8 +27,11 @@ bool rf_guest_has_disks_of(rf_runner *runner, const struct rf_node_guest *guest,
 {
     if (lineage && strcmp(lineage, rf_lineage_of(guest).id) != 0)
         return false;
-    if (rf_guest_placement(guest) == RF_GUEST_HA)
-        return true;
+    struct rf_replica replica;
+    if (rf_replica_in_use(guest->node->cluster, guest->asked->name, &replica)) {
+        const struct rf_drbd_state state = rf_drbd_state(replica.minor);
+        return rf_drbd_primary(&state);
+    }
     return rf_images_complete(guest->node, runner, guest->asked->name);
 }
 
@@ -157,6 +163,37 @@ static char *newer_copy(rf_runner *runner, const struct rf_node_guest *guest,
                      name, date, supersession->version.time ? "is" : "may be", supersession->what, commands);
 }
 
+static char *moved_on(rf_runner *runner, const struct rf_node_guest *guest, const struct rf_cluster_member *member)
+{
+    const rf_cluster *cluster = guest->node->cluster;
+    rf_autofree char *prefix = rf_format(RF_MOVE_KEPT, guest->asked->name), *found = NULL;
+    rf_autojson json_t *paths =
+        member == cluster->self ? rf_stale_all() : rf_copies_kept_on(cluster, runner, member->id);
+    for (size_t i = 0; i < json_array_size(paths); i++) {
+        const char *path = json_string_value(json_array_get(paths, i));
+        if (path && strncmp(path, prefix, strlen(prefix)) == 0)
+            rf_append(&found, "%s%s", found ? ", " : "", path);
+    }
+    return RF_STEAL(found);
+}
+
+/* An import is the way back to such disks, so only a restore looks for them. */
+static char *disks_of_a_move(rf_runner *runner, const struct rf_node_guest *guest,
+                             const struct rf_supersession *supersession)
+{
+    const rf_cluster *cluster = guest->node->cluster;
+    if (!cluster || supersession->file_time || rf_guest_has_disks_of(runner, guest, NULL))
+        return NULL;
+    for (size_t i = 0; i < cluster->members_count; i++) {
+        rf_autofree char *paths = moved_on(runner, guest, &cluster->members[i]);
+        if (paths)
+            return rf_format("%s has disks from an interrupted move of %s (%s), which may be newer than %s; 'richtfest "
+                             "guest import' returns to them",
+                             cluster->members[i].id, guest->asked->name, paths, supersession->what);
+    }
+    return NULL;
+}
+
 static char *describe_newer(const struct rf_node_guest *guest, const struct rf_supersession *supersession,
                             const json_t *snapshots, const char *remedy)
 {
@@ -201,7 +238,7 @@ int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *
         rf_overlay_refuse_deleted(guest->node, guest->asked->name, err) < 0)
         return -1;
     rf_autofree char *loss =
-        unfinished_live_restore(guest) ?: newer_copy(env->runner, guest, supersession) ?: saved_memory(guest);
+        unfinished_live_restore(guest) ?: newer_copy(env->runner, guest, supersession) ?: disks_of_a_move(env->runner, guest, supersession) ?: saved_memory(guest);
     rf_autofree char *backup = newer_backup(env, guest, supersession);
     if (backup)
         rf_append(&loss, "%s%s", loss ? "; also, " : "", backup);

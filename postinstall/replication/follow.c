@@ -13,6 +13,7 @@
 #include "postinstall/model/disks.h"
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/move/job.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/history.h"
 #include "postinstall/replication/inquiry.h"
@@ -106,8 +107,9 @@ static bool is_current(const rf_node_model *model, const char *name)
 }
 
 /* A copy that is no longer wanted stays until its writes are known to exist elsewhere: on this node's disks, or on the
- * next standby, or else on the host. */
-static bool is_replaced(const rf_node_model *model, rf_runner *runner, const char *name, const json_t *point)
+ * next standby, or else on the host, whose answer then replaces `present`: this node's record of it may be older. */
+static bool is_replaced(const rf_node_model *model, rf_runner *runner, const char *name, const json_t *point,
+                        struct rf_lineage *present)
 {
     const rf_cluster *cluster = model->cluster;
     const struct rf_node_guest *guest = rf_node_guest_named(model, name);
@@ -115,23 +117,24 @@ static bool is_replaced(const rf_node_model *model, rf_runner *runner, const cha
     if (rf_ha_same(rf_cluster_placement(cluster, name), cluster->self->id))
         return rf_placement_of(model, name) == RF_GUEST_HA || rf_images_complete(model, runner, name);
     if (standby)
-        return rf_copy_replaced_on(cluster, runner, standby, point,
-                                   rf_copy_fork_for(point, rf_lineage_by_name(model, name)));
-    return !guest || json_object_get(rf_cluster_guest(cluster, name), "ha") || rf_copy_host_has_disks(guest, runner);
+        return rf_copy_replaced_on(cluster, runner, standby, point, rf_copy_fork_for(point, *present));
+    return !guest || json_object_get(rf_cluster_guest(cluster, name), "ha") ||
+           rf_copy_host_has_disks(guest, runner, present);
 }
 
 static int remove_copy(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)
 {
     rf_autolock struct rf_lock transfer = {0}, reading = {0};
     rf_autojson json_t *point = rf_copy_held(model, name);
-    if (rf_copy_wanted(model, name, point) || (point && !is_replaced(model, env->runner, name, point)))
+    struct rf_lineage present = rf_lineage_by_name(model, name);
+    if (rf_copy_wanted(model, name, point) || (point && !is_replaced(model, env->runner, name, point, &present)))
         return 0;
     int taken = rf_copy_lock(model, name, RF_COPY_TRANSFER, false, &transfer, err);
     if (taken > 0)
         taken = rf_copy_lock(model, name, RF_COPY_POINT, false, &reading, err);
     if (taken <= 0 || !is_current(model, name))
         return taken < 0 ? -1 : 0;
-    const int kept = rf_copy_retire(model, env, name, rf_lineage_by_name(model, name), err);
+    const int kept = rf_copy_retire(model, env, name, present, err);
     if (kept < 0 || rf_copy_remove(model, name, RF_COPY_NEXT, err) < 0 ||
         rf_copy_remove(model, name, RF_COPY_CURRENT, err) < 0)
         return -1;
@@ -188,8 +191,10 @@ static int stop_sending(const rf_node_model *model, struct rf_step_env *env, con
 static bool has_retired(const rf_node_model *model, const char *name, const char *former)
 {
     rf_autofree char *disk = rf_node_image_path(model, name, 0);
+    const bool moving = rf_move_has_journal(&(struct rf_move){.model = model, .name = name}, RF_MOVE_SOURCE);
     return !rf_cluster_member(model->cluster, former) ||
-           (rf_ha_same(former, model->cluster->self->id) && !rf_exists(disk) && !rf_pool_unmounted(model->root));
+           (rf_ha_same(former, model->cluster->self->id) && !rf_exists(disk) && !moving &&
+            !rf_pool_unmounted(model->root));
 }
 
 /* Removes SECTION.OBJECT.KEY from the bundle, if that still names `former`. */

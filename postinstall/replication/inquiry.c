@@ -77,11 +77,13 @@ bool rf_copy_replaced_on(const rf_cluster *cluster, rf_runner *runner, const cha
            !rf_version_newer(rf_version_of(point), rf_version_of(other)) && !rf_fork_later(rf_fork_of(other), known);
 }
 
-bool rf_copy_host_has_disks(const struct rf_node_guest *guest, rf_runner *runner)
+bool rf_copy_host_has_disks(const struct rf_node_guest *guest, rf_runner *runner, struct rf_lineage *ret_lineage)
 {
     rf_autojson json_t *source =
         ask(guest->node->cluster, runner, guest->host, RF_COPY_SOURCE_VERB, guest->asked->name);
-    return json_object_get(source, "lineage");
+    *ret_lineage = rf_lineage_named(rf_json_string(source, "lineage"));
+    ret_lineage->fork = rf_fork_of(source);
+    return *ret_lineage->id;
 }
 
 /* A host of release 0.2.0 cannot be asked. The leader refuses the removal of a standby whose host is down. */

@@ -51,6 +51,12 @@ json_t *rf_stale_copies(const rf_node_model *model, const char *name)
     return matching(prefix);
 }
 
+json_t *rf_stale_moved(const rf_node_model *model, const char *name)
+{
+    rf_autofree char *prefix = rf_node_path(model, RF_MOVE_KEPT, name);
+    return matching(prefix);
+}
+
 json_t *rf_stale_all(void)
 {
     return matching(RF_POOL_DIR "/*.before-");

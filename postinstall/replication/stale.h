@@ -22,5 +22,8 @@ json_t *rf_stale_disks(const rf_node_model *model, const char *name);
 /* The same for the copies that rf_copy_retire has kept. */
 json_t *rf_stale_copies(const rf_node_model *model, const char *name);
 
+/* The same for the disks that the target of a move has kept after its source was lost. */
+json_t *rf_stale_moved(const rf_node_model *model, const char *name);
+
 /* The same for all disks in this node's pool that any operation has kept. */
 json_t *rf_stale_all(void);

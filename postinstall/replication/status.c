@@ -123,7 +123,12 @@ static void add_kept_disks(const rf_node_model *model, const char *name, json_t 
     add_unretired(model, name, problems);
     rf_autojson json_t *stale = rf_stale_disks(model, name);
     rf_autofree char *disks = joined(json_incref(stale)), *copies = joined(rf_stale_copies(model, name));
-    rf_autofree char *condition = dependency(stale);
+    rf_autofree char *condition = dependency(stale), *moved = joined(rf_stale_moved(model, name));
+    if (moved)
+        add_problem(problems, WARNS, name, "/moved",
+                    "%s lost its host during a move, and the disks that had arrived may be newer than its copy and "
+                    "backups; import them or recover what you need, then delete %s",
+                    name, moved);
     if (disks)
         add_problem(
             problems, WARNS, name, "/stale",

@@ -39,6 +39,7 @@ struct download {
     rf_nbd *disk;
     size_t next;   /* the first segment that the images lack at the start */
     uint64_t done; /* the bytes before it */
+    uint64_t spare;
 };
 
 static void download_clear(struct download *self)
@@ -129,8 +130,8 @@ static int reserve(struct download *self, rf_error **err)
     self->done = rf_manifest_bytes_between(manifest, 0, self->next);
     if (!self->next && rf_partial_remove(self->guest, err) < 0)
         return -1;
-    return rf_pool_need(self->backup->env, self->backup->model, image, rf_manifest_bytes(manifest, 0) - self->done,
-                        &self->share, err);
+    return rf_pool_need(self->backup->env, self->backup->model, image,
+                        rf_manifest_bytes(manifest, 0) - self->done + self->spare, &self->share, err);
 }
 
 /* Runs in the writer's thread. */
@@ -294,9 +295,9 @@ static int write_live(struct download *self, rf_error **err)
 }
 
 int rf_backup_download(struct rf_backup *backup, const struct rf_node_guest *guest, const char *snapshot,
-                       enum rf_restore_mode mode, const char *stage, rf_error **err)
+                       enum rf_restore_mode mode, uint64_t spare, const char *stage, rf_error **err)
 {
-    RF_CLEANUP(download_clear) struct download self = {backup, guest, snapshot, .stage = stage};
+    RF_CLEANUP(download_clear) struct download self = {backup, guest, snapshot, .stage = stage, .spare = spare};
     if (open_backup(&self, err) < 0 || (mode == RF_RESTORE_LIVE ? write_live : write_complete)(&self, err) < 0)
         return -1;
     return (int)self.stored.manifest->disks_count;

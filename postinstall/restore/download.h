@@ -8,10 +8,11 @@
 #define RF_OTHER_BACKUP "choose another backup with --at" /* in the errors that a repetition would meet again */
 
 /* Writes and flushes a qcow2 file for each disk (rf_partial_image), and copies `files` into `stage`. Returns the number
- * of disks. Fails before anything is written if the backup does not fit the guest or the pool. A complete download
- * resumes an interrupted one. For a live restore, the images only refer to the backup (see live.h). */
+ * of disks. Fails before anything is written if the backup does not fit the guest, or the pool with `spare` bytes
+ * to spare. A complete download resumes an interrupted one. For a live restore, the images only refer to the backup
+ * (see live.h). */
 int rf_backup_download(struct rf_backup *backup, const struct rf_node_guest *guest, const char *snapshot,
-                       enum rf_restore_mode mode, const char *stage, rf_error **err);
+                       enum rf_restore_mode mode, uint64_t spare, const char *stage, rf_error **err);
 
 /* Fails if the backup has more disks than the guest's profile. */
 int rf_backup_check_disks(const struct rf_node_guest *guest, const rf_manifest *manifest, rf_error **err);

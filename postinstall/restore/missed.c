@@ -36,20 +36,27 @@ static int check_copy(const struct rf_backup *backup, const struct rf_node_guest
         return 0;
     }
     const struct rf_series series = rf_series_of(backup->model, guest);
-    return refuse_newer(guest->asked->name, chosen, rf_series_newest(&series, copied, limit),
+    const json_t *newest = rf_series_newest(&series, copied, limit);
+    if (rf_snapshot_find(backup->snapshots, rf_json_string(newest, "original")))
+        return 0;
+    return refuse_newer(guest->asked->name, chosen, newest,
                         "is only in the off-site copy (see docs/how-to/backup.md#keep-an-off-site-copy)", err);
 }
 
-/* After a change of `backup.repository`, only the job's record knows the last backup. */
-static void note_last_backup(const struct rf_backup *backup, const struct rf_node_guest *guest, const json_t *chosen)
+static int refuse_misdated(const struct rf_backup *backup, const struct rf_node_guest *guest, const json_t *findings,
+                           const json_t *chosen, rf_error **err)
 {
     rf_autojson json_t *record = rf_job_record(backup->model, (struct rf_job){RF_JOB_BACKUP, guest});
-    const json_t *last = json_object_get(record, "success");
-    const char *id = rf_json_string(last, "snapshot");
-    rf_autofree char *date = rf_date_text(rf_version_of(last).time);
-    if (id && !rf_snapshot_find(backup->snapshots, id) && rf_version_newer(rf_version_of(last), rf_version_of(chosen)))
-        rf_step_note(backup->env, "warning: this repository lacks the newer backup %.8s, which this node wrote on %s",
-                     id, date);
+    const char *id = rf_json_string(chosen, "id");
+    const json_t *last =
+        rf_snapshot_find(backup->snapshots, rf_json_string(json_object_get(record, "success"), "snapshot"));
+    if (!json_object_get(json_object_get(findings, "misdated"), id) || !last ||
+        rf_version_of(last).time >= rf_version_of(chosen).time)
+        return 0;
+    return rf_fail(err, RF_FAILED,
+                   "backup %.8s of %s was once dated in the future, and may be older than backup %.8s, the last one "
+                   "from this node; choose one with --at ID",
+                   id, guest->asked->name, rf_json_string(last, "id"));
 }
 
 /* Only the node that wrote a backup reports its loss, and that node may be gone. */
@@ -94,13 +101,13 @@ int rf_missed_refuse(const struct rf_backup *backup, const struct rf_node_guest 
         check_copy(backup, guest, limit, chosen, err) < 0)
         return -1;
     if (limit >= 0 &&
-        (refuse_unreadable(findings, chosen, err) < 0 || refuse_later_disk(backup, guest, limit, chosen, err) < 0))
+        (refuse_unreadable(findings, chosen, err) < 0 || refuse_misdated(backup, guest, findings, chosen, err) < 0 ||
+         refuse_later_disk(backup, guest, limit, chosen, err) < 0))
         return -1;
-    if (!limit && !vanished)
-        note_last_backup(backup, guest, chosen);
     if (limit && rf_version_of(vanished).time > limit)
         return 0;
-    return refuse_newer(guest->asked->name, chosen, vanished, "has vanished from the repository", err);
+    return refuse_newer(guest->asked->name, chosen, vanished, "has vanished from the repository, or is in a former one",
+                        err);
 }
 
 static time_t failed_at(const struct rf_node_guest *guest)

@@ -248,6 +248,21 @@ static int check_memory(const struct rf_node_guest *guest, json_t *details, rf_e
     return left >= needed;
 }
 
+static bool looks_inside(const rf_recipe *recipe)
+{
+    for (size_t i = 0; i < recipe->probes_count; i++)
+        if (recipe->probes[i].ops != &rf_probe_running && !recipe->probes[i].via_proxy)
+            return true;
+    return false;
+}
+
+/* That an older backup works says nothing about the newest one. */
+static bool is_newest(const struct rf_backup *backup, const struct copy *copy)
+{
+    const struct rf_series series = rf_series_of(backup->model, copy->guest);
+    return rf_series_newest(&series, backup->snapshots, 0) == rf_snapshot_find(backup->snapshots, copy->snapshot);
+}
+
 int rf_restore_test(struct rf_backup *backup, const struct rf_node_guest *guest, const char *at, json_t *details,
                     rf_error **err)
 {
@@ -265,6 +280,10 @@ int rf_restore_test(struct rf_backup *backup, const struct rf_node_guest *guest,
         (test.directory.guest && prove(&test, &test.directory, NULL, err) < 0) ||
         prove(&test, &test.subject, passed, err) < 0)
         return -1;
+    if (!looks_inside(guest->recipe))
+        json_object_set_new(details, "started_only", json_true());
+    if (!is_newest(backup, &test.subject))
+        json_object_set_new(details, "unrecorded", json_true());
     return json_object_update_new(
         details, json_pack("{s:s,s:O,s:s*}", "snapshot", test.subject.snapshot, "probes", passed, "lineage",
                            rf_json_string(rf_snapshot_find(backup->snapshots, test.subject.snapshot), "lineage")));

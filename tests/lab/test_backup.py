@@ -430,6 +430,8 @@ def test_a_restore_test_cannot_reach_the_production_network(node):
     snapshot = save(node)["snapshot"]
     node.backup("test")
     assert node.record("backup-test.box")["success"]["snapshot"] == snapshot
+    assert "nothing inside it was checked" in node.run("richtfest", "status", check=False).stdout
+    save(node)
 
     node.run("ip", "address", "replace", "10.20.0.10/32", "dev", "lo")
     production = node.spawn("restic-rest-server", "--no-auth", "--path", "/tmp/other", "--listen", "10.20.0.10:8001")
@@ -438,6 +440,8 @@ def test_a_restore_test_cannot_reach_the_production_network(node):
     assert production.poll() is None
     send(production, signal.SIGKILL)
     assert node.virsh("list", "--all", "--name") == "box"
+    recipe.write_text(RECIPE % "{name: runs, type: running}")
+    node.backup("test", "box", "--at", snapshot)  # an older backup
     assert "fails the probe" in node.run("richtfest", "status", check=False).stdout
 
 

@@ -127,6 +127,20 @@ def test_a_corrupt_pack_is_reported_until_it_is_replaced(node):
     assert_restores(node, saved, 5)
 
 
+def test_damage_stays_with_its_repository_when_the_two_are_swapped(node):
+    copy_backups(node, 5)
+    pack = max(node.path(f"{LOCAL}/data").glob("*/*"), key=lambda pack: pack.stat().st_size)
+    content = pack.read_bytes()
+    pack.write_bytes(bytes([content[0] ^ 1]) + content[1:])
+    node.refused("damaged", "check", "--full")
+    configure(node, first=REST, copy=LOCAL)
+    node.refused("damaged packs", "copy")
+    assert node.problems() == {"backup-copy/damaged": True}
+    pack.write_bytes(content)
+    node.backup("copy")
+    assert node.problems() == {}
+
+
 def test_a_copy_by_hand_finds_a_truncated_pack(node):
     saved = copy_backups(node, 6)
     pack = max(packs(node), key=lambda pack: pack.stat().st_size)

@@ -71,7 +71,65 @@ def test_a_restore_names_a_newer_backup_in_the_former_repository(node):
     time.sleep(1)
     newer = node.save()
     node.configure("/srv/other", SHORT)
-    assert f"this repository lacks the newer backup {newer[:8]}" in node.restore()
+    node.refused(f"the newer backup {newer[:8]} of box", "restore", "box")
+    node.backup("check", "--accept-loss")
+    node.restore()
+
+
+def schedule_restore(node, snapshot):
+    """As the installer leaves a guest."""
+    node.virsh("undefine", "box")
+    node.path(DISK).unlink()
+    node.path(f"{STATE}/operations").mkdir(exist_ok=True)
+    record = {"format": 1, "operation": "restore", "scheduled": True, "snapshot": snapshot}
+    node.path(f"{STATE}/operations/box.json").write_text(json.dumps(record))
+
+
+@pytest.mark.long
+def test_a_rebuilt_node_neither_passes_an_unreadable_backup_nor_replaces_a_newer_export(node):
+    older = node.save()
+    time.sleep(1)
+    node.fill(2)
+    node.run("sh", "-c", "rm -rf /srv/usb && mkdir /srv/usb && richtfest guest export box /srv/usb")
+    corrupt = node.path(f"{LOCAL}/snapshots/{'0' * 64}")
+    corrupt.write_bytes(bytes(300))
+    schedule_restore(node, older)
+    node.refused("is corrupt, and may be a newer backup", "restore", "box")
+    corrupt.unlink()
+    node.restore()
+    assert "is kept as" in node.run("richtfest", "guest", "export", "box", "/srv/usb").stdout
+
+
+@pytest.mark.long
+def test_damage_outlasts_a_check_of_another_part_and_stops_the_pruning(node):
+    expired = node.redate(node.save(), "2020-01-01 00:00:00")
+    node.redate(node.save(), "2020-01-02 00:00:00")
+    node.save()
+    pack = max(node.path(f"{LOCAL}/data").glob("*/*"), key=lambda path: path.stat().st_size)
+    content = pack.read_bytes()
+    pack.write_bytes(bytes([content[0] ^ 1]) + content[1:])
+    node.refused("damaged", "check", "--full")
+    pack.write_bytes(content)
+    node.backup("check")
+    assert node.problems() == {"backup-repository/damaged": True}
+    assert "is damaged or has lost backups" in node.backup("prune").stdout
+    assert expired in [entry["id"] for entry in node.listed()]
+    node.backup("check", "--full")
+    node.backup("prune")
+    assert expired not in [entry["id"] for entry in node.listed()]
+
+
+@pytest.mark.long
+def test_a_backup_that_was_dated_ahead_does_not_become_the_newest(node):
+    def in_an_hour(seconds):
+        return time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(time.time() + 3600 + seconds))
+
+    ahead = node.redate(node.save(), in_an_hour(20))
+    assert node.problems() == {"backup-repository/future": True}
+    node.fill(2)
+    node.save()
+    wait_for(lambda: node.listed() and not node.problems(), "the clock", pause=2)
+    node.refused(f"backup {ahead[:8]} of box was once dated in the future", "restore", "box")
 
 
 @pytest.mark.long

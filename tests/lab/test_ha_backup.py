@@ -140,6 +140,29 @@ def test_a_demotion_fails_the_backup_and_resets_no_node(site):
     assert_one_history(site)
 
 
+def test_a_rollback_to_a_guest_that_was_off_keeps_it_off(site):
+    active = ends(site)[0]
+    shut_down(active)
+    active.sh(f"richtfest guest snapshot {GUEST} cold; richtfest guest start {GUEST}")
+    active.wait_writing()
+    assert "the guest is off" in active.sh(f"richtfest guest rollback {GUEST} cold 2>&1")
+    assert active.bundle()["guests"][GUEST]["ha"]["shut_down"]
+
+
+def test_an_interrupted_restore_follows_the_guest_to_the_other_node(site):
+    former, successor = ends(site)
+    former.sh(f"richtfest guest shutdown {GUEST}; richtfest backup run {GUEST}")
+    record, disk = f"/var/lib/richtfest/guests/{GUEST}/operation.json", f"disk-{former.volume()}"
+    former.sh(f"setsid richtfest backup restore {GUEST} >/run/restore.log 2>&1 </dev/null &\n"
+              f"timeout 300 sh -c 'until [ -e {record} ]; do sleep 0.1; done'; kill -KILL $!\n"
+              f"richtfest cluster sync; crm_resource --resource {disk} --ban --promoted --node {former.name}")
+    successor.wait_replica("ro:Primary/Secondary")
+    successor.sh(f"crm_resource --resource {disk} --clear; richtfest cluster sync")
+    assert "has not finished" in refusal(successor, f"backup run {GUEST}")
+    successor.sh(f"richtfest guest abandon {GUEST}; richtfest cluster sync")
+    assert "has not finished" not in former.sh("richtfest cluster sync; richtfest status --recorded || :")
+
+
 @pytest.mark.parametrize("mode", ["complete", "live"])
 def test_a_restored_guest_is_protected_again_and_its_former_disk_is_kept(site, mode):
     active, standby = ends(site)
@@ -162,3 +185,13 @@ def test_a_restored_guest_is_protected_again_and_its_former_disk_is_kept(site, m
     since = [write for _, write in active.counted()[seen:]]
     assert since == sorted(set(since))
     assert volume not in active.sh("lvs; losetup") + standby.sh("lvs; losetup")
+
+
+def test_a_guest_whose_image_does_not_open_is_restored_and_keeps_its_replicas(site):
+    active = ends(site)[0]
+    active.sh(f"richtfest backup run {GUEST}; richtfest guest shutdown {GUEST}")
+    volume, minor = active.volume(), active.bundle()["guests"][GUEST]["ha"]["minor"]
+    active.sh(f"dd if=/dev/zero of=/dev/drbd{minor} count=8 conv=fsync")
+    assert f"replica {volume} on" in active.sh(f"richtfest backup restore {GUEST} 2>&1")
+    active.sh(f"richtfest guest start {GUEST}")
+    active.wait_writing()

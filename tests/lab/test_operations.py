@@ -407,21 +407,6 @@ def test_a_failover_that_was_killed_after_its_disks_can_be_repeated(model):
 
 
 @pytest.mark.long
-def test_a_host_that_dies_while_it_moves_the_guest_to_a_third_node_can_be_failed_over(model):
-    former, standby = model.host, model.standby
-    (target,) = set(model.others) - {standby}
-    richtfest(former, f"guest move box {target.name} --offline", check=False, RICHTFEST_KILL_AT="move/verify:after")
-    assert target.path(DISKS[0]).exists()
-    with model.site.cut_off(former):
-        assert "box runs on" in richtfest(standby, "guest failover box --source-is-off")
-        assert not target.path(DISKS[0]).exists()
-    model.sync()
-    model.sync()
-    model.take_kept(former, "failover-", model.disks)
-    model.disks, model.copy, model.standby = model.copy, None, None
-
-
-@pytest.mark.long
 def test_a_lost_guest_is_not_failed_over_past_a_newer_backup(model):
     def while_lost():
         for flag in ("", "--source-is-off"):

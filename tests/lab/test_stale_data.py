@@ -12,6 +12,7 @@ from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import richtfest
 from richtfest_lab.operations.cases import (
+    assert_copy_is_kept,
     backup_and_newer_copy,
     change_standby,
     damage_repairably,
@@ -255,6 +256,24 @@ def test_the_copy_of_a_deleted_guest_outlasts_the_removal_of_replicate(model):
     which(standby, kept, newest)
     richtfest(host, "backup restore box")
     model.disks = list(model.backups.values())[-1]
+    set_replicate(model, standby)
+
+
+def test_a_standby_asks_the_host_which_disk_it_has_before_it_deletes_its_copy(model):
+    host, standby = model.host, model.standby
+    newest = version(model, 3)
+    do(model, "replicate", "backup")
+    host.run("cp", *DISKS, "/srv")
+    with model.site.cut_off(standby):
+        richtfest(host, "guest import box /srv/box.qcow2 /srv/box.disk2.qcow2 --replace-its-disk --discard-newer")
+        richtfest(host, "guest start box")
+    model.sync()
+    standby.run("rm", f"{STATE}/guests/box/lineage.json")  # as if the new one had not arrived yet
+    set_replicate(model, None)
+    model.sync()
+    model.take_kept(standby, "copy-", newest)
+    model.stop(None)
+    richtfest(host, f"backup restore box --at {list(model.backups)[-1]}")
     set_replicate(model, standby)
 
 

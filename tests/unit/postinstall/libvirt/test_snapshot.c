@@ -219,10 +219,10 @@ static void the_undo_snapshot_drops_the_memory_unless_that_cannot_help(void **st
         "<domain type='test'><name>x</name><memory unit='PiB'>1</memory><os><type>hvm</type></os></domain>");
     assert_int_equal(virDomainCreate(domain), 0);
     *full_pool() = true;
-    const int refused = rf_snapshot_undo(fixture.model, domain, &undo, NULL);
+    const int refused = rf_snapshot_undo(fixture.model, domain, NULL, &undo, NULL);
     *full_pool() = false;
     assert_true(refused < 0 && virDomainIsActive(domain) == 1 && virDomainSnapshotNum(domain, 0) == 0);
-    const int saved = rf_snapshot_undo(fixture.model, domain, &undo, NULL);
+    const int saved = rf_snapshot_undo(fixture.model, domain, NULL, &undo, NULL);
     assert_true(saved == 0 && virDomainIsActive(domain) == 0 && virDomainSnapshotNum(domain, 0) == 1);
     remove_all(domain);
     fixture_close(&fixture);

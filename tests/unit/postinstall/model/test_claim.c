@@ -101,6 +101,31 @@ static void the_mark_of_an_earlier_release_is_a_scheduled_restore(void **state)
     assert_null(rf_operation_load(fixture.root, "dc1"));
 }
 
+static json_int_t next_of(const struct fixture *fixture)
+{
+    rf_autojson json_t *record = rf_operation_load(fixture->root, "dc1");
+    return record ? rf_json_integer(record, "next", 0) : -1;
+}
+
+static void a_shared_record_counts_and_only_its_writer_has_the_progress(void **state)
+{
+    OPEN(fixture);
+#define RESTORE "{\"format\": 1, \"operation\": \"restore\", \"shared\": true, "
+    rf_autofree char *shared = rf_format("%s" RF_STATE_GUESTS "/dc1/" RF_OPERATION_SHARED, fixture.root);
+    fixture_write(&fixture, RF_STATE_GUESTS "/dc1/" RF_OPERATION_SHARED, RESTORE "\"since\": 1}", 0600);
+    assert_row(&fixture, rf_operations[RF_OP_RESTORE].interrupted);
+    fixture_write(&fixture, RF_OPERATIONS_DIR "/dc1.json", RESTORE "\"since\": 1, \"next\": 7}", 0600);
+    assert_int_equal(next_of(&fixture), 7);
+    fixture_write(&fixture, RF_STATE_GUESTS "/dc1/" RF_OPERATION_SHARED, RESTORE "\"since\": 2}", 0600);
+    assert_int_equal(next_of(&fixture), 0);
+    assert_int_equal(unlink(shared), 0);
+    assert_int_equal(next_of(&fixture), -1);
+    fixture_write(&fixture, RF_STATE_GUESTS "/dc1/" RF_OPERATION_SHARED, RESTORE "\"since\": 1}", 0600);
+    assert_int_equal(rf_operation_unshare(fixture.model, "dc1", NULL), 0);
+    assert_false(rf_exists(shared));
+    assert_int_equal(next_of(&fixture), 7);
+}
+
 static void *claim_snapshot(void *model)
 {
     rf_autolock struct rf_lock claim = {0};
@@ -171,6 +196,7 @@ int main(void)
         cmocka_unit_test(an_interrupted_operation_is_a_problem_and_keeps_the_guest_off),
         cmocka_unit_test(a_record_that_cannot_be_read_still_excludes),
         cmocka_unit_test(the_mark_of_an_earlier_release_is_a_scheduled_restore),
+        cmocka_unit_test(a_shared_record_counts_and_only_its_writer_has_the_progress),
         cmocka_unit_test(a_transfer_learns_who_preempts_it),
         cmocka_unit_test(the_manual_has_the_table),
     };
