@@ -368,12 +368,14 @@ int rf_offsite_update(struct rf_backup *backup, bool accept_loss, bool check, js
     const rf_node_model *model = backup->model;
     const char *repository = model->profile->backup.copy.repository;
     rf_autojson json_t *record = rf_job_record(model, (struct rf_job){RF_JOB_COPY, NULL});
+    if (rf_backup_reopen(backup, err) < 0) /* first: after a swap of the repositories, it changes the findings */
+        return -1;
     RF_CLEANUP(offsite_clear)
     struct offsite self = {backup, .findings = rf_survey_copy_findings(model),
                            .last = json_object_get(record, "success")};
     if (strcmp(rf_json_string(self.last, "repository") ?: "", repository) != 0)
         self.last = NULL;
-    if (rf_backup_reopen(backup, err) < 0 || !(self.restic = rf_offsite_open(backup, err)) || list(&self, err) < 0 ||
+    if (!(self.restic = rf_offsite_open(backup, err)) || list(&self, err) < 0 ||
         check_distinct(backup, self.restic, self.snapshots, err) < 0)
         return -1;
     rf_autofree char *left = adopt_guests(&self);
