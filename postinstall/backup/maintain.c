@@ -112,6 +112,7 @@ int rf_backup_prune(struct rf_backup *backup, bool scheduled, json_t *details, r
     rf_autojson json_t *expired = json_array();
     if (rf_backup_reopen(backup, err) < 0)
         return -1;
+    rf_backup_compare_files(backup, true);
     if (has_lost_data(model))
         return json_object_set_new(
             details, "skipped", json_string("the repository is damaged or has lost backups; see 'richtfest status'"));
@@ -144,7 +145,7 @@ static bool compared_recently(const rf_node_model *model)
 void rf_backup_compare_files(struct rf_backup *backup, bool written)
 {
     const rf_node_model *model = backup->model;
-    rf_autojson json_t *findings = rf_survey_findings(model);
+    rf_autojson json_t *findings = model->profile->backup.repository ? rf_survey_findings(model) : NULL;
     if (!json_object_get(findings, "time") || json_object_get(findings, "error") || model->profile->backup.read_only ||
         rf_live_any(model) || (!written && compared_recently(model)) || rf_backup_prepare(backup, NULL) < 0)
         return;
@@ -155,7 +156,7 @@ void rf_backup_compare_files(struct rf_backup *backup, bool written)
                                             ? rf_integrity_check_structure(backup->restic, NULL)
                                             : RF_INTEGRITY_SOUND;
     if (integrity == RF_INTEGRITY_DAMAGED)
-        rf_survey_note_damage(model);
+        rf_survey_note_damage(model, NULL);
     if (integrity != RF_INTEGRITY_UNKNOWN)
         rf_integrity_record(model, FILES, files, NULL);
 }
@@ -175,24 +176,26 @@ char *rf_backup_check_part(void)
     return rf_format("%d/%d", (int)(time(NULL) / WEEK % CHECK_PARTS) + 1, CHECK_PARTS);
 }
 
-/* The next check may read another part and pass, so the damage is recorded apart from the job's failure. */
-static int check_part(struct rf_backup *backup, const char *part, rf_error **err)
+/* Damage is recorded with its part, because the next check would read another one and pass. */
+static int check_part(struct rf_backup *backup, const char *part, bool all, rf_error **err)
 {
     rf_autoerror rf_error *error = NULL;
     if (run_exclusive(backup, RF_ARGV("check", "--quiet", LOCK_WAIT, "--read-data-subset", part), &error) == 0)
         return 0;
     rf_autofree char *cause = rf_error_text(error);
     if (strstr(cause, RF_RESTIC_DAMAGED))
-        rf_survey_note_damage(backup->model);
+        rf_survey_note_damage(backup->model, all ? NULL : part);
     return rf_fail(err, rf_error_code(error), "%s", cause);
 }
 
 int rf_backup_check(struct rf_backup *backup, bool all, bool accept_loss, json_t *details, rf_error **err)
 {
-    rf_autofree char *part = all ? rf_strdup("100%") : rf_backup_check_part();
+    rf_autojson json_t *findings = rf_survey_findings(backup->model);
+    const char *failed = rf_json_string(findings, "part");
+    rf_autofree char *part = all ? rf_strdup("100%") : rf_strdup(failed) ?: rf_backup_check_part();
     json_object_set_new(details, "part", json_string(part));
     if (rf_backup_open(backup, RF_BACKUP_READ, err) < 0 ||
-        (accept_loss && rf_survey_accept_loss(backup->model, err) < 0) || check_part(backup, part, err) < 0)
+        (accept_loss && rf_survey_accept_loss(backup->model, err) < 0) || check_part(backup, part, all, err) < 0)
         return -1;
-    return all && rf_survey_forget_damage(backup->model, err) < 0 ? -1 : refuse_loss(backup->model, err);
+    return (all || failed) && rf_survey_forget_damage(backup->model, err) < 0 ? -1 : refuse_loss(backup->model, err);
 }

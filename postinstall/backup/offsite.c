@@ -351,12 +351,12 @@ static int prune(struct offsite *self, bool frees, rf_error **err)
     return frees ? rf_offsite_data_pruned(self->backup->model, self->restic, err) : 0;
 }
 
-static int maintain(struct offsite *self, json_t *details, rf_error **err)
+static int maintain(struct offsite *self, bool by_hand, json_t *details, rf_error **err)
 {
     const rf_node_model *model = self->backup->model;
     const bool maintains = rf_cluster_maintains_repository(model->cluster, model->profile);
     const bool reads = (maintains && renew(self, details, "checked", WEEK)) || json_object_get(self->findings, "part");
-    if (reads && rf_offsite_data_read(model, self->restic, self->findings, err) < 0)
+    if (reads && rf_offsite_data_read(model, self->restic, self->findings, by_hand, err) < 0)
         return -1;
     if (model->profile->backup.copy.prune == RF_PRUNE_NODE && renew(self, details, "pruned", DAY))
         return prune(self, maintains, err);
@@ -392,7 +392,7 @@ int rf_offsite_update(struct rf_backup *backup, bool accept_loss, bool check, js
             "backups have vanished from %s before they expired, and the first repository no longer has them; "
             "find the cause, then run 'richtfest backup copy --accept-loss'",
             repository);
-    return maintain(&self, details, err);
+    return maintain(&self, check, details, err);
 }
 
 bool rf_offsite_behind(const rf_node_model *model)

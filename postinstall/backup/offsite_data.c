@@ -9,10 +9,14 @@
 #include "postinstall/backup/series.h"
 #include "postinstall/backup/survey.h"
 
+#include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #define FILES RF_BACKUP_STATE "/copy-files.json"
 #define REMEDY "see docs/how-to/backup.md#repair-the-copy"
+
+enum { DAY = 24 * 3600 };
 
 int rf_offsite_data_pruned(const rf_node_model *model, const rf_restic *copy, rf_error **err)
 {
@@ -114,10 +118,19 @@ int rf_offsite_data_verify(const struct rf_backup *backup, const rf_restic *copy
                    model->profile->backup.copy.repository);
 }
 
-int rf_offsite_data_read(const rf_node_model *model, const rf_restic *copy, json_t *findings, rf_error **err)
+static int report_damage(const rf_node_model *model, const char *part, rf_error **err)
+{
+    return rf_fail(err, RF_FAILED, "%s has damaged packs in data subset %s; " REMEDY,
+                   model->profile->backup.copy.repository, part);
+}
+
+int rf_offsite_data_read(const rf_node_model *model, const rf_restic *copy, json_t *findings, bool by_hand,
+                         rf_error **err)
 {
     const char *failed = rf_json_string(findings, "part");
     rf_autofree char *part = failed ? rf_strdup(failed) : rf_backup_check_part();
+    if (failed && !by_hand && llabs(time(NULL) - rf_json_integer(findings, "read", 0)) < DAY)
+        return report_damage(model, part, err);
     rf_restic_unlock(copy);
     const enum rf_integrity verdict =
         rf_integrity_check(copy, RF_ARGV("check", "--quiet", RF_RESTIC_WAIT, "--read-data-subset", part), err);
@@ -126,11 +139,9 @@ int rf_offsite_data_read(const rf_node_model *model, const rf_restic *copy, json
     json_object_del(findings, "part");
     json_object_del(findings, "damaged");
     if (verdict == RF_INTEGRITY_DAMAGED)
-        json_object_update_new(findings, json_pack("{s:s,s:b}", "part", part, "damaged", true));
+        json_object_update_new(
+            findings, json_pack("{s:s,s:b,s:I}", "part", part, "damaged", true, "read", (json_int_t)time(NULL)));
     if (rf_survey_copy_save(model, findings, err) < 0)
         return -1;
-    if (verdict == RF_INTEGRITY_SOUND)
-        return 0;
-    return rf_fail(err, RF_FAILED, "%s has damaged packs in data subset %s; " REMEDY,
-                   model->profile->backup.copy.repository, part);
+    return verdict == RF_INTEGRITY_SOUND ? 0 : report_damage(model, part, err);
 }

@@ -14,5 +14,6 @@ int rf_offsite_data_verify(const struct rf_backup *backup, const rf_restic *copy
 /* Records the files that are left after this node has pruned, so that the next call need not check. */
 int rf_offsite_data_pruned(const rf_node_model *model, const rf_restic *copy, rf_error **err);
 
-/* Reads a part of the data. A part that fails is read again by the next call, and is noted as damage meanwhile. */
-int rf_offsite_data_read(const rf_node_model *model, const rf_restic *copy, json_t *findings, rf_error **err);
+/* Reads a part of the data. A part that fails is noted as damage, and read again `by_hand` or after a day. */
+int rf_offsite_data_read(const rf_node_model *model, const rf_restic *copy, json_t *findings, bool by_hand,
+                         rf_error **err);

@@ -298,7 +298,7 @@ static void follow_swap(const rf_node_model *model)
     if (json_object_get(former_first, "damaged") && rf_survey_copy_save(model, read_all, NULL) == 0)
         rf_survey_forget_damage(model, NULL);
     if (json_object_get(former_copy, "damaged"))
-        rf_survey_note_damage(model);
+        rf_survey_note_damage(model, NULL);
 }
 
 /* A repository that has vanished must raise an alert. Replacing it would hide the loss of every backup. */
@@ -334,6 +334,7 @@ json_t *rf_survey_findings(const rf_node_model *model)
     rf_autojson json_t *failure = load(model, FAILURE), *damage = load(model, DAMAGE);
     json_t *findings = load(model, FINDINGS);
     json_object_set(findings, "damaged", json_object_get(damage, "damaged"));
+    json_object_set(findings, "part", json_object_get(damage, "part"));
     json_object_set(findings, "error", json_object_get(failure, "error"));
     return findings;
 }
@@ -396,10 +397,11 @@ int rf_survey_accept_loss(const rf_node_model *model, rf_error **err)
     return had_lost || had_newest ? save(model, FINDINGS, findings, err) : 0;
 }
 
-void rf_survey_note_damage(const rf_node_model *model)
+void rf_survey_note_damage(const rf_node_model *model, const char *part)
 {
-    rf_autojson json_t *damage = json_pack("{s:b}", "damaged", true);
-    save(model, DAMAGE, damage, NULL);
+    rf_autojson json_t *known = load(model, DAMAGE), *damage = json_pack("{s:b,s:s*}", "damaged", true, "part", part);
+    if (!part || !json_object_get(known, "damaged"))
+        save(model, DAMAGE, damage, NULL);
 }
 
 int rf_survey_forget_damage(const rf_node_model *model, rf_error **err)

@@ -29,13 +29,14 @@ json_t *rf_survey_vanished_early(const rf_profile *profile, enum rf_prune prune,
                                  json_t *missing);
 
 /* The findings about `backup.copy`, all optional: {"seen": {JOB: [{"id", "time"}]}, "lost": {JOB: true}, "damaged",
- * "repair_tried", "part"}. The caller owns them; never NULL. Only the copy job saves them, under its lock. */
+ * "repair_tried", "part", "read"}. The caller owns them; never NULL. Only the copy job saves them, under its lock. */
 json_t *rf_survey_copy_findings(const rf_node_model *model);
 int rf_survey_copy_save(const rf_node_model *model, json_t *findings, rf_error **err);
 
 /* Clears "lost" of the first repository. */
 int rf_survey_accept_loss(const rf_node_model *model, rf_error **err);
 
-/* Sets and clears the finding "damaged": data in the repository is missing or unreadable. */
-void rf_survey_note_damage(const rf_node_model *model);
+/* Sets and clears the finding "damaged": data in the repository is missing or unreadable. If only the check of
+ * one `part` has found that, the finding "part" names it. */
+void rf_survey_note_damage(const rf_node_model *model, const char *part);
 int rf_survey_forget_damage(const rf_node_model *model, rf_error **err);

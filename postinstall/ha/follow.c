@@ -124,3 +124,12 @@ int rf_ha_publish(const rf_node_model *model, rf_runner *runner, const char *nam
         return -1;
     return rf_cluster_share(model->cluster, runner, err);
 }
+
+void rf_ha_share_state(const rf_node_model *model, const char *name)
+{
+    struct rf_replica replica;
+    if (!rf_replica_in_use(model->cluster, name, &replica))
+        return;
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_cluster_share(model->cluster, runner, NULL);
+}

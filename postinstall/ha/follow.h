@@ -9,3 +9,7 @@ int rf_ha_follow(const rf_node_model *model, struct rf_step_env *env, rf_error *
 
 /* Shares a replicated guest's definition and snapshot metadata now. Does nothing for other guests. */
 int rf_ha_publish(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err);
+
+/* Sends the state of a highly available guest, with the record of its operation, to the other nodes now, so that it
+ * outlasts this node. If that fails, the next `cluster sync` does it. */
+void rf_ha_share_state(const rf_node_model *model, const char *name);

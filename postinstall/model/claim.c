@@ -48,9 +48,7 @@ char *rf_claim_waiter(const rf_node_model *model, const char *name, enum rf_oper
 json_t *rf_claim_interrupted(const rf_node_model *model, const char *name)
 {
     rf_autojson json_t *record = rf_operation_load(model->root, name);
-    const char *host =
-        rf_operation_shared(record) && model->cluster ? rf_cluster_placement(model->cluster, name) : NULL;
-    if (host && strcmp(host, model->profile->node.id) != 0)
+    if (rf_operation_other_host(model, name, record))
         return NULL;
     const enum rf_operation operation = rf_operation_of(record);
     rf_autofree char *holder = operation < RF_OPERATIONS ? rf_claim_holder(model, name, operation) : NULL;

@@ -46,6 +46,13 @@ bool rf_operation_shared(const json_t *record)
     return json_is_true(json_object_get(record, "shared"));
 }
 
+const char *rf_operation_other_host(const rf_node_model *model, const char *name, const json_t *record)
+{
+    const char *host =
+        rf_operation_shared(record) && model->cluster ? rf_cluster_placement(model->cluster, name) : NULL;
+    return host && strcmp(host, model->profile->node.id) != 0 ? host : NULL;
+}
+
 /* Another host may have ended or replaced a shared operation since this node wrote its own record. */
 json_t *rf_operation_load(const char *root, const char *name)
 {
@@ -99,7 +106,8 @@ int rf_operation_save(const rf_node_model *model, const char *name, const json_t
     rf_autofree char *shared = shared_path(model->root, name);
     rf_autojson json_t *stored = json_deep_copy(record);
     struct rf_replica replica;
-    const bool shares = record && rf_replica_in_use(model->cluster, name, &replica);
+    const bool shares = record && rf_replica_in_use(model->cluster, name, &replica) && replica.host &&
+                        strcmp(replica.host, model->profile->node.id) == 0;
     json_object_del(stored, "shared");
     if (shares && (json_object_set_new(stored, "shared", json_true()) < 0 || share(shared, stored, err) < 0))
         return -1;

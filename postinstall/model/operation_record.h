@@ -29,6 +29,9 @@ bool rf_operation_scheduled(const json_t *record);
 /* Whether every member has the record, which concerns only the guest's host. */
 bool rf_operation_shared(const json_t *record);
 
+/* That host, if the record is shared and it is another node; otherwise NULL. Borrowed. */
+const char *rf_operation_other_host(const rf_node_model *model, const char *name, const json_t *record);
+
 /* A new record with the members of `details`, which is taken over and may be NULL. The caller owns it. */
 json_t *rf_operation_new(enum rf_operation operation, json_t *details);
 

@@ -7,6 +7,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/guest/disk.h"
+#include "postinstall/guest/kept.h"
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/domain_xml.h"
@@ -280,7 +281,11 @@ static int discard_disk(const struct rf_move *move, size_t index, bool keep, rf_
     rf_autofree char *disk = rf_move_disk(move, index), *infix = rf_disk_infix(index);
     rf_autofree char *kept =
         rf_node_path(move->model, RF_MOVE_KEPT "%s%s.qcow2", move->name, rf_move_text(move, "id"), infix);
-    return keep && rf_exists(disk) ? rf_disk_place(disk, kept, err) : rf_remove_file(disk, err);
+    if (!keep || !rf_exists(disk))
+        return rf_remove_file(disk, err);
+    if (!index)
+        rf_kept_describe(move->model, move->name, kept, 0);
+    return rf_disk_place(disk, kept, err);
 }
 
 static int discard(const struct rf_move *move, bool keep, rf_error **err)

@@ -68,6 +68,11 @@ char *rf_guest_abandon(const rf_node_model *model, const char *name, rf_error **
         rf_fail(err, RF_FAILED, "the node's profile has no guest '%s'; 'richtfest guest list' lists the guests", name);
         return NULL;
     }
+    const char *host = rf_operation_other_host(model, name, record);
+    if (host) {
+        rf_fail(err, RF_FAILED, "%s is on node %s; run the command there", name, host);
+        return NULL;
+    }
     if (possible && rf_move_has_journal(&(struct rf_move){.model = model, .name = name}, RF_MOVE_SOURCE)) {
         rf_fail(err, RF_FAILED,
                 "the interrupted move of %s cannot be abandoned; 'richtfest cluster sync' completes or undoes it",

@@ -166,7 +166,9 @@ int rf_guest_upgrade(struct rf_step_env *env, const struct rf_guest_upgrade *upg
             run_command(env, upgrade, "resume", NULL);
         return -1;
     }
-    if (run_in_guest(env, upgrade, snapshot, &error) < 0)
-        return roll_back(env, upgrade, snapshot, error, err);
-    return rf_operation_save(model, name, NULL, err);
+    rf_ha_share_state(model, name);
+    const int result = run_in_guest(env, upgrade, snapshot, &error) < 0 ? roll_back(env, upgrade, snapshot, error, err)
+                                                                        : rf_operation_save(model, name, NULL, err);
+    rf_ha_share_state(model, name);
+    return result;
 }

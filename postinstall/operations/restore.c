@@ -10,6 +10,7 @@
 #include "postinstall/backup/series.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/ha/disable.h"
+#include "postinstall/ha/follow.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/disks.h"
@@ -201,12 +202,13 @@ static json_t *draft(struct rf_backup *backup, const struct rf_node_guest *guest
     return record;
 }
 
-/* The present disks of a highly available guest are copied into the pool, to be kept. */
+/* The present disks of a highly available guest are copied into the pool, to be kept. Once that has begun,
+ * they take a part of this space already. */
 static uint64_t replica_bytes(rf_runner *runner, const struct rf_node_guest *guest)
 {
     struct rf_replica replica;
     uint64_t bytes = 0;
-    if (rf_replica_in_use(guest->node->cluster, guest->asked->name, &replica))
+    if (rf_replica_in_use(guest->node->cluster, guest->asked->name, &replica) && replica.state == RF_REPLICA_ACTIVE)
         rf_ha_image_bytes(runner, &replica, &bytes, NULL);
     return bytes;
 }
@@ -268,6 +270,7 @@ int rf_guest_restore(struct rf_backup *backup, const struct rf_node_guest *guest
     rf_autojson json_t *record = draft(backup, guest, request, former, err);
     if (!record || rf_operation_save(guest->node, guest->asked->name, record, err) < 0)
         return -1;
+    rf_ha_share_state(guest->node, guest->asked->name);
     if (download_and_swap(backup, guest, request, record, details, err) == 0)
         return 0;
     conclude_failure(guest, request->at, former, err);

@@ -10,6 +10,7 @@
 #include "postinstall/guest/damage.h"
 #include "postinstall/guest/untold.h"
 #include "postinstall/ha/agent.h"
+#include "postinstall/ha/follow.h"
 #include "postinstall/ha/power.h"
 #include "postinstall/health/condition_record.h"
 #include "postinstall/health/guest_exec.h"
@@ -249,8 +250,10 @@ static int roll_back(const rf_node_model *model, const char *name, const char *s
     /* libvirt would resume that memory on the reverted disks, and no snapshot includes it. */
     if (rf_domain_suspended(model->libvirt, name) && virDomainManagedSaveRemove(domain, 0) < 0)
         return rf_libvirt_fail(err, "cannot discard the saved memory of %s", name);
-    if ((record && rf_operation_save(model, name, record, err) < 0) || revert(guest, domain, chosen, err) < 0 ||
-        (record && rf_operation_save(model, name, NULL, err) < 0))
+    if (record && rf_operation_save(model, name, record, err) < 0)
+        return -1;
+    rf_ha_share_state(model, name);
+    if (revert(guest, domain, chosen, err) < 0 || (record && rf_operation_save(model, name, NULL, err) < 0))
         return -1;
     tell_newer_disks(domain, json_array_size(disks), &words);
     bring_up_to_date(guest, domain, chosen, patience, &words);

@@ -10,6 +10,7 @@
 #include "postinstall/cluster/leader.h"
 #include "postinstall/cluster/rpc.h"
 #include "postinstall/guest/damage.h"
+#include "postinstall/ha/disable.h"
 #include "postinstall/ha/drbd.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/overlay.h"
@@ -30,7 +31,8 @@ bool rf_guest_has_disks_of(rf_runner *runner, const struct rf_node_guest *guest,
     struct rf_replica replica;
     if (rf_replica_in_use(guest->node->cluster, guest->asked->name, &replica)) {
         const struct rf_drbd_state state = rf_drbd_state(replica.minor);
-        return rf_drbd_primary(&state);
+        uint64_t bytes;
+        return rf_drbd_primary(&state) && rf_ha_image_bytes(runner, &replica, &bytes, NULL) == 0;
     }
     return rf_images_complete(guest->node, runner, guest->asked->name);
 }
@@ -237,8 +239,9 @@ int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *
     if (rf_overlay_refuse(guest->node, guest->asked->name, err) < 0 || /* only the images would be kept */
         rf_overlay_refuse_deleted(guest->node, guest->asked->name, err) < 0)
         return -1;
-    rf_autofree char *loss =
-        unfinished_live_restore(guest) ?: newer_copy(env->runner, guest, supersession) ?: disks_of_a_move(env->runner, guest, supersession) ?: saved_memory(guest);
+    rf_autofree char *loss = unfinished_live_restore(guest) ?: newer_copy(env->runner, guest, supersession);
+    if (!loss)
+        loss = disks_of_a_move(env->runner, guest, supersession) ?: saved_memory(guest);
     rf_autofree char *backup = newer_backup(env, guest, supersession);
     if (backup)
         rf_append(&loss, "%s%s", loss ? "; also, " : "", backup);

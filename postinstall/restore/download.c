@@ -92,7 +92,7 @@ static int unreadable(struct download *self, const char *what, rf_error **err)
     rf_autojson json_t *snapshots = rf_restic_snapshots(self->backup->restic, false, err);
     if (!snapshots)
         return rf_wrap(err, "cannot read %s", what);
-    rf_survey_note_damage(self->backup->model);
+    rf_survey_note_damage(self->backup->model, NULL);
     return rf_fail(err, RF_FAILED,
                    "cannot read %s: the backup is damaged or incomplete; " RF_OTHER_BACKUP
                    ", and see docs/how-to/backup.md#repair-a-repository",

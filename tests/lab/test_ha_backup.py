@@ -159,6 +159,7 @@ def test_an_interrupted_restore_follows_the_guest_to_the_other_node(site):
     successor.wait_replica("ro:Primary/Secondary")
     successor.sh(f"crm_resource --resource {disk} --clear; richtfest cluster sync")
     assert "has not finished" in refusal(successor, f"backup run {GUEST}")
+    assert "run the command there" in refusal(former, f"guest abandon {GUEST}")
     successor.sh(f"richtfest guest abandon {GUEST}; richtfest cluster sync")
     assert "has not finished" not in former.sh("richtfest cluster sync; richtfest status --recorded || :")
 

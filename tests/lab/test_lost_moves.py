@@ -39,6 +39,7 @@ def test_a_failover_during_a_move_to_a_third_node_keeps_the_disks_on_both(model,
         assert not target.path(DISKS[0]).exists()
     continue_from_copy(model, former)
     assert "replication/box/moved" in problems(target)
+    assert list(target.path(POOL).glob("box.before-move-*.lineage.json"))
     model.take_kept(target, "move-", newest)
 
 

@@ -245,13 +245,14 @@ static int due(const struct rf_subcommand *self, int argc, char **argv)
     rf_autofree struct rf_job *jobs = rf_backup_agenda(model, &count);
     if (model->profile->backup.repository && rf_survey_due(model))
         rf_backup_open(&timer.command.backup, RF_BACKUP_READ, NULL); /* `status` reports the findings or the failure */
+    rf_backup_compare_files(&timer.command.backup, false);
     for (size_t i = 0; i < count; i++) {
         if (rf_backup_is_due(model, jobs[i]) && rf_backup_may_start(model, jobs[i]))
             start(&timer, jobs[i]);
         report_overdue(&timer, jobs[i]);
     }
-    if (model->profile->backup.repository)
-        rf_backup_compare_files(&timer.command.backup, timer.reporting);
+    if (timer.reporting)
+        rf_backup_compare_files(&timer.command.backup, true);
     return timer.reporting ? rf_backup_command_end(&timer.command, "the scheduled backup jobs have ended") : RF_OK;
 }
 
