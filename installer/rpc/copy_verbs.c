@@ -111,6 +111,7 @@ int rf_verb_copy_source(const struct rf_rpc_request *request, json_t **ret_resul
     *ret_result = rf_fork_json(lineage.fork);
     if (rf_guest_has_disks_of(request->runner, guest, NULL))
         json_object_set_new(*ret_result, "lineage", json_string(lineage.id));
+    json_object_set_new(*ret_result, "copied", json_boolean(rf_history_has_sent(guest, lineage)));
     return 0;
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/core/units.h"
 #include "base/run/argv.h"
 #include "postinstall/backup/integrity.h"
 #include "postinstall/backup/keys.h"
@@ -18,11 +19,20 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
 
 #define LOCK_WAIT "--retry-lock=1m"
+#define WAITING "waiting up to two hours for the repository, which another backup job has locked"
 #define FILES RF_BACKUP_STATE "/files.json"
 
-enum { LOCK_ATTEMPTS = 120, CHECK_PARTS = 12, WEEK = 7 * 24 * 3600, FILES_SECONDS = 55 * 60 };
+enum {
+    LOCK_ATTEMPTS = 120,
+    RETRY_SECONDS = 20,
+    PATIENCE = 2 * 3600,
+    CHECK_PARTS = 12,
+    WEEK = 7 * 24 * 3600,
+    FILES_SECONDS = 55 * 60
+};
 
 /* These commands need the repository to themselves. restic would wait for the lock of a dead node for ever, because
  * only `unlock` removes it, once it is half an hour old. */
@@ -38,9 +48,15 @@ static int run_exclusive(struct rf_backup *backup, const char *const *arguments,
         if (child.status != RF_RESTIC_LOCKED || attempt == LOCK_ATTEMPTS)
             return rf_restic_finish(backup->restic, &child, err);
         if (attempt == 1)
-            rf_step_note(backup->env,
-                         "waiting up to two hours for the repository, which another backup job has locked");
+            rf_step_note(backup->env, WAITING);
     }
+}
+
+/* An unfinished restore needs a backup that may be due to expire. */
+static bool awaits_backup(const struct rf_node_guest *guest)
+{
+    rf_autojson json_t *record = rf_operation_load(guest->node->root, guest->asked->name);
+    return rf_operation_of(record) == RF_OP_RESTORE || rf_guest_restoring(guest);
 }
 
 static void add_expired(const struct rf_backup *backup, const struct rf_node_guest *guest, json_t *all)
@@ -51,21 +67,57 @@ static void add_expired(const struct rf_backup *backup, const struct rf_node_gue
     json_array_extend(all, expired);
 }
 
-/* restic 0.18 exits with 0 even if the server has refused to remove a snapshot. */
-static int forget(struct rf_backup *backup, const json_t *expired, rf_error **err)
+static json_t *all_expired(const struct rf_backup *backup)
+{
+    const rf_node_model *model = backup->model;
+    json_t *expired = json_array();
+    add_expired(backup, NULL, expired);
+    for (size_t i = 0; i < model->guests_count; i++)
+        if (rf_guest_is_local(&model->guests[i]) && !awaits_backup(&model->guests[i]))
+            add_expired(backup, &model->guests[i], expired);
+    return expired;
+}
+
+/* Returns 1, or 0 if the repository is locked. restic 0.18 exits with 0 even if the server has refused to remove a
+ * snapshot. */
+static int try_forget(struct rf_backup *backup, const json_t *expired, bool last_attempt, rf_error **err)
 {
     rf_autoargv struct rf_argv argv = {0};
-    rf_argv_list(&argv, RF_ARGV("forget", "--quiet", LOCK_WAIT));
+    rf_autochild struct rf_child child = {0};
+    rf_argv_list(&argv, RF_ARGV("forget", "--quiet"));
     for (size_t i = 0; i < json_array_size(expired); i++)
         rf_argv_add(&argv, rf_json_string(json_array_get(expired, i), "id"));
     rf_argv_add(&argv, NULL);
-    if (run_exclusive(backup, argv.words, err) < 0 || rf_backup_reopen(backup, err) < 0)
+    if (rf_restic_run(backup->restic, RF_ARGV("unlock"), NULL, err) < 0 ||
+        rf_restic_start(backup->restic, argv.words, NULL, false, &child, err) < 0)
+        return -1;
+    rf_child_wait(&child, -1);
+    if (child.status == RF_RESTIC_LOCKED && !last_attempt)
+        return 0;
+    if (rf_restic_finish(backup->restic, &child, err) < 0 || rf_backup_reopen(backup, err) < 0)
         return -1;
     if (rf_snapshot_find(backup->snapshots, rf_json_string(json_array_get(expired, 0), "id")))
         return rf_fail(
             err, RF_FAILED,
             "the server does not remove expired backups; if it is append-only, set `backup.prune: elsewhere`");
-    return 0;
+    return 1;
+}
+
+/* The backups are chosen again for each attempt, because a restore may have begun to use one. */
+static int forget_expired(struct rf_backup *backup, const char *pending, rf_error **err)
+{
+    const double deadline = rf_now() + PATIENCE;
+    for (bool first = true;; first = false, sleep(RETRY_SECONDS)) {
+        rf_autojson json_t *expired = all_expired(backup);
+        if (!json_array_size(expired))
+            return 0;
+        const int done =
+            rf_write_file(pending, "", 0, 0600, err) < 0 ? -1 : try_forget(backup, expired, rf_now() > deadline, err);
+        if (done)
+            return done < 0 ? -1 : 0;
+        if (first)
+            rf_step_note(backup->env, WAITING);
+    }
 }
 
 /* Another member's uploads are unknown, but its new guest without a backup is likely to have one. */
@@ -90,13 +142,6 @@ static const char *unfinished_guest(const struct rf_backup *backup)
     return NULL;
 }
 
-/* An unfinished restore needs a backup that may be due to expire. */
-static bool awaits_backup(const struct rf_node_guest *guest)
-{
-    rf_autojson json_t *record = rf_operation_load(guest->node->root, guest->asked->name);
-    return rf_operation_of(record) == RF_OP_RESTORE || rf_guest_restoring(guest);
-}
-
 /* An expired backup may be the last one that can be restored. */
 static bool has_lost_data(const rf_node_model *model)
 {
@@ -109,18 +154,13 @@ int rf_backup_prune(struct rf_backup *backup, bool scheduled, json_t *details, r
 {
     const rf_node_model *model = backup->model;
     rf_autofree char *pending = rf_node_path(model, RF_BACKUP_STATE "/prune-pending");
-    rf_autojson json_t *expired = json_array();
     if (rf_backup_reopen(backup, err) < 0)
         return -1;
     rf_backup_compare_files(backup, true);
     if (has_lost_data(model))
         return json_object_set_new(
             details, "skipped", json_string("the repository is damaged or has lost backups; see 'richtfest status'"));
-    add_expired(backup, NULL, expired);
-    for (size_t i = 0; i < model->guests_count; i++)
-        if (rf_guest_is_local(&model->guests[i]) && !awaits_backup(&model->guests[i]))
-            add_expired(backup, &model->guests[i], expired);
-    if (json_array_size(expired) && (rf_write_file(pending, "", 0, 0600, err) < 0 || forget(backup, expired, err) < 0))
+    if (forget_expired(backup, pending, err) < 0)
         return -1;
     if (!rf_exists(pending))
         return 0;

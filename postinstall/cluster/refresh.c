@@ -139,3 +139,22 @@ int rf_cluster_forget_guest(const rf_cluster *cluster, rf_runner *runner, const 
         return rf_wrap(err, "%s is deleted here, but the cluster still lists it; repeat the command", name);
     return 0;
 }
+
+int rf_cluster_refuse_stale(const rf_cluster *cluster, const json_t *answers, rf_error **err)
+{
+    const char *name;
+    json_t *entry;
+    if (rf_cluster_confirmed(cluster) || rf_cluster_majority(cluster, answers, NULL, NULL) == 0)
+        return 0;
+    json_object_foreach(json_object_get(cluster->shared, "guests"), name, entry)
+    {
+        const char *standby = rf_json_string(entry, "standby"), *host = rf_json_string(entry, "node");
+        if (host && strcmp(host, cluster->self->id) == 0 && rf_cluster_member(cluster, standby) &&
+            strcmp(standby, host) != 0 && !rf_rpc_result(answers, standby))
+            return rf_fail(err, RF_BAD_MACHINE,
+                           "this node has booted alone, and %s may have failed over to %s, which would then have its "
+                           "newest disks; start that node, or run 'richtfest cluster confirm' to use the disks here",
+                           name, standby);
+    }
+    return 0;
+}

@@ -21,3 +21,7 @@ int rf_cluster_report_found(const rf_cluster *cluster, rf_runner *runner, const 
 
 /* Drops a deleted guest's placement, address and records from the cluster. */
 int rf_cluster_forget_guest(const rf_cluster *cluster, rf_runner *runner, const char *name, rf_error **err);
+
+/* Fails (RF_BAD_MACHINE) if this node's placement is unconfirmed, and a guest of its own has a standby that is not in
+ * `answers` and may have failed it over. Call it before anything that confirms the placement without that standby. */
+int rf_cluster_refuse_stale(const rf_cluster *cluster, const json_t *answers, rf_error **err);

@@ -9,21 +9,14 @@
 
 enum { PING_SECONDS = 5, FREEZE_SECONDS = 60, THAW_ATTEMPTS = 3 };
 
-/* Resumes and thaws the domain at the end of the scope. */
-struct pause {
-    virDomainPtr domain;
-    rf_agent *agent;
-    bool frozen, suspended;
-};
-
-static void resume(struct pause *pause)
+static bool thaw(rf_agent *agent)
 {
-    if (pause->suspended)
-        virDomainResume(pause->domain);
-    for (int attempt = 0; pause->frozen && attempt < THAW_ATTEMPTS; attempt++) {
-        rf_autojson json_t *thawed = rf_agent_call(pause->agent, "guest-fsfreeze-thaw", NULL, FREEZE_SECONDS, NULL);
-        pause->frozen = !thawed;
+    for (int attempt = 0; attempt < THAW_ATTEMPTS; attempt++) {
+        rf_autojson json_t *thawed = rf_agent_call(agent, "guest-fsfreeze-thaw", NULL, FREEZE_SECONDS, NULL);
+        if (thawed)
+            return true;
     }
+    return false;
 }
 
 static int clone_file(const char *from, const char *directory, int *ret_clone, rf_error **err)
@@ -39,25 +32,41 @@ static int clone_file(const char *from, const char *directory, int *ret_clone, r
     return 0;
 }
 
-/* QEMU flushes the disks when the domain is suspended. Without an agent, the file systems are as after a power cut. */
-int rf_domain_clone_disks(virDomainPtr domain, rf_agent *agent, const json_t *disks, const char *directory,
-                          int *ret_clones, rf_error **err)
+static int clone_all(const json_t *disks, const char *directory, int *ret_clones, rf_error **err)
 {
-    RF_CLEANUP(resume) struct pause pause = {.domain = domain, .agent = agent};
-    for (size_t i = 0; i < json_array_size(disks); i++)
-        ret_clones[i] = -1;
-    int state = VIR_DOMAIN_NOSTATE;
-    const bool paused =
-        virDomainGetState(domain, &state, NULL, 0) == 0 && state == VIR_DOMAIN_PAUSED; /* and stays so */
-    pause.frozen =
-        !paused && rf_agent_ping(agent, PING_SECONDS, NULL) == 0; /* a freeze that times out may still take effect */
-    if (pause.frozen)
-        json_decref(rf_agent_call(agent, "guest-fsfreeze-freeze", NULL, FREEZE_SECONDS, NULL));
-    pause.suspended = !paused && virDomainSuspend(domain) == 0;
-    if (!paused && !pause.suspended)
-        return rf_libvirt_fail(err, "cannot pause %s", virDomainGetName(domain));
     for (size_t i = 0; i < json_array_size(disks); i++)
         if (clone_file(rf_json_string(json_array_get(disks, i), "path"), directory, &ret_clones[i], err) < 0)
             return -1;
     return 0;
+}
+
+/* QEMU flushes the disks when the domain is suspended. */
+static int clone_suspended(virDomainPtr domain, const json_t *disks, const char *directory, int *ret_clones,
+                           rf_error **err)
+{
+    if (virDomainSuspend(domain) < 0)
+        return rf_libvirt_fail(err, "cannot pause %s", virDomainGetName(domain));
+    const int result = clone_all(disks, directory, ret_clones, err);
+    if (virDomainResume(domain) < 0 && result == 0)
+        return rf_libvirt_fail(err, "cannot resume %s", virDomainGetName(domain));
+    return result;
+}
+
+/* Without an agent, the file systems are as after a power cut. A freeze that times out may still take effect. */
+int rf_domain_clone_disks(virDomainPtr domain, rf_agent *agent, const json_t *disks, const char *directory,
+                          int *ret_clones, rf_error **err)
+{
+    for (size_t i = 0; i < json_array_size(disks); i++)
+        ret_clones[i] = -1;
+    int state = VIR_DOMAIN_NOSTATE;
+    if (virDomainGetState(domain, &state, NULL, 0) == 0 && state == VIR_DOMAIN_PAUSED)
+        return clone_all(disks, directory, ret_clones, err);
+    const bool answers = rf_agent_ping(agent, PING_SECONDS, NULL) == 0;
+    rf_autojson json_t *frozen =
+        answers ? rf_agent_call(agent, "guest-fsfreeze-freeze", NULL, FREEZE_SECONDS, NULL) : NULL;
+    const int result = clone_suspended(domain, disks, directory, ret_clones, err);
+    if (answers && !thaw(agent) && frozen && result == 0)
+        return rf_fail(err, RF_FAILED, "cannot thaw the file systems of %s; run 'sudo virsh domfsthaw %s'",
+                       virDomainGetName(domain), virDomainGetName(domain));
+    return result;
 }

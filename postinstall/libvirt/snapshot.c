@@ -218,6 +218,16 @@ int rf_snapshot_choose(virDomainPtr domain, const char *name, char **ret_name, i
     return 0;
 }
 
+/* A rollback pauses a running guest before it takes its undo snapshot. */
+static bool was_running(virDomainSnapshotPtr snapshot)
+{
+    rf_autofree char *xml = virDomainSnapshotGetXMLDesc(snapshot, 0);
+    rf_autoxml xmlDoc *document = xml ? rf_xml_parse("snapshot", xml, NULL) : NULL;
+    rf_autofree char *state = document ? (char *)xmlNodeGetContent(rf_xml_child(rf_xml_root(document), "state")) : NULL;
+    return state && (strcmp(state, "running") == 0 ||
+                     (strcmp(state, "paused") == 0 && rf_snapshot_is_before(virDomainSnapshotGetName(snapshot), UNDO)));
+}
+
 static int revert(virDomainPtr domain, virDomainSnapshotPtr snapshot, unsigned flags, rf_error **err)
 {
     rf_autolock struct rf_lock permit = rf_start_permit(domain);
@@ -232,7 +242,7 @@ int rf_snapshot_rollback(virDomainPtr domain, const char *name, char **ret_name,
     autosnapshot virDomainSnapshotPtr snapshot = NULL;
     if (find(domain, name, &snapshot, err) < 0)
         return -1;
-    if (revert(domain, snapshot, 0, err) < 0)
+    if (revert(domain, snapshot, was_running(snapshot) ? VIR_DOMAIN_SNAPSHOT_REVERT_RUNNING : 0, err) < 0)
         return -1;
     if (ret_name)
         *ret_name = rf_strdup(virDomainSnapshotGetName(snapshot));
@@ -244,10 +254,7 @@ int rf_snapshot_rollback_paused(virDomainPtr domain, const char *name, rf_error 
     autosnapshot virDomainSnapshotPtr snapshot = NULL;
     if (find(domain, name, &snapshot, err) < 0)
         return -1;
-    rf_autofree char *xml = virDomainSnapshotGetXMLDesc(snapshot, 0);
-    rf_autoxml xmlDoc *document = xml ? rf_xml_parse("snapshot", xml, NULL) : NULL;
-    rf_autofree char *state = document ? (char *)xmlNodeGetContent(rf_xml_child(rf_xml_root(document), "state")) : NULL;
-    const bool running = state && strcmp(state, "running") == 0; /* the flag would start a guest that was off */
+    const bool running = was_running(snapshot); /* the flag would start a guest that was off */
     return revert(domain, snapshot, running ? VIR_DOMAIN_SNAPSHOT_REVERT_PAUSED : 0, err) < 0 ? -1 : running;
 }
 

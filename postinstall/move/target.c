@@ -24,6 +24,9 @@
 #include <fcntl.h>
 #include <net/if.h>
 #include <string.h>
+#include <sys/stat.h>
+
+#define KEPT_INCOMPLETE RF_POOL_DIR "/%s.before-incomplete-move-"
 
 static bool same_move(const struct rf_move *move, const json_t *args)
 {
@@ -186,6 +189,29 @@ int rf_target_prepare(struct rf_move *move, const json_t *args, json_t **ret_res
     return 0;
 }
 
+/* The sizes of the images that are there. */
+static json_t *image_sizes(const struct rf_move *move)
+{
+    json_t *sizes = json_array();
+    for (size_t i = 0; i < rf_move_disk_count(move->journal); i++) {
+        rf_autofree char *disk = rf_move_disk(move, i);
+        struct stat status;
+        if (stat(disk, &status) == 0)
+            json_array_append_new(sizes, json_integer(status.st_size));
+    }
+    return sizes;
+}
+
+/* The source deletes its own disks once the guest has arrived. */
+static bool has_lost_images(const struct rf_move *move)
+{
+    if (move->ops->shared)
+        return false;
+    rf_autojson json_t *sizes = image_sizes(move);
+    const json_t *received = json_object_get(move->journal, "received");
+    return json_array_size(sizes) < rf_move_disk_count(move->journal) || (received && !json_equal(received, sizes));
+}
+
 int rf_target_checksum(struct rf_move *move, const json_t *args, json_t **ret_result, rf_error **err)
 {
     char hex[RF_SHA256_HEX];
@@ -195,7 +221,8 @@ int rf_target_checksum(struct rf_move *move, const json_t *args, json_t **ret_re
     if (index >= rf_move_disk_count(move->journal))
         return rf_fail(err, RF_FAILED, "this move of %s has no disk %zu", move->name, index + 1);
     rf_autofree char *disk = rf_move_disk(move, index);
-    if (rf_disk_flush(disk, err) < 0 || rf_move_note(move, "received", json_true(), err) < 0) /* all are sent by now */
+    if (rf_disk_flush(disk, err) < 0 ||
+        (!index && rf_move_note(move, "received", image_sizes(move), err) < 0)) /* all are sent by now */
         return -1;
     rf_lock_release(&move->lock); /* a source that has given up must not wait for this */
     rf_autofd int fd = open(disk, O_RDONLY | O_CLOEXEC);
@@ -215,6 +242,10 @@ static int own_state(const struct rf_move *move, rf_error **err)
         return -1;
     if (status.running)
         return RF_PEER_ARRIVED;
+    if (rf_pool_there(move->model, err) < 0)
+        return -1;
+    if (has_lost_images(move))
+        return RF_PEER_NOTHING;
     return status.received ? RF_PEER_PAUSED : RF_PEER_RECEIVING;
 }
 
@@ -271,33 +302,35 @@ int rf_target_arrive(struct rf_move *move, const json_t *args, json_t **ret_resu
         return 0;
     if (require_move(move, args, err) < 0 || rf_domain_status(move->model->libvirt, move->name, &status, err) < 0)
         return -1;
+    if (!status.running && !rf_move_flag(move, "arrived") && has_lost_images(move))
+        return rf_fail(err, RF_FAILED, "a disk of %s was removed or changed on the target", move->name);
     if (!status.active && !rf_move_flag(move, "arrived") && install_firmware(move, args, err) < 0)
         return -1;
     return take_over(move, ret_result, err);
 }
 
-static int discard_disk(const struct rf_move *move, size_t index, bool keep, rf_error **err)
+/* `kept` is the beginning of the names that the disks get, or NULL to delete them. */
+static int discard_disk(const struct rf_move *move, size_t index, const char *kept, rf_error **err)
 {
     rf_autofree char *disk = rf_move_disk(move, index), *infix = rf_disk_infix(index);
-    rf_autofree char *kept =
-        rf_node_path(move->model, RF_MOVE_KEPT "%s%s.qcow2", move->name, rf_move_text(move, "id"), infix);
-    if (!keep || !rf_exists(disk))
+    if (!kept || !rf_exists(disk))
         return rf_remove_file(disk, err);
+    rf_autofree char *path = rf_format("%s%s%s.qcow2", kept, rf_move_text(move, "id"), infix);
     if (!index)
-        rf_kept_describe(move->model, move->name, kept, 0);
-    return rf_disk_place(disk, kept, err);
+        rf_kept_describe(move->model, move->name, path, 0);
+    return rf_disk_place(disk, path, err);
 }
 
-static int discard(const struct rf_move *move, bool keep, rf_error **err)
+static int discard(const struct rf_move *move, const char *kept, rf_error **err)
 {
     if (rf_domain_kill(move->model->libvirt, move->name, err) < 0)
         return -1;
     if (move->ops->shared)
         return rf_move_forget(move, err);
-    if (rf_pool_there(move->model, err) < 0 || (!keep && remove_firmware(move, err) < 0))
+    if (rf_pool_there(move->model, err) < 0 || (!kept && remove_firmware(move, err) < 0))
         return -1;
     for (size_t i = 0; i < rf_move_disk_count(move->journal); i++)
-        if (discard_disk(move, i, keep, err) < 0)
+        if (discard_disk(move, i, kept, err) < 0)
             return -1;
     rf_pool_refresh(move->model);
     return rf_move_forget(move, err);
@@ -311,9 +344,12 @@ int rf_target_discard(struct rf_move *move, const json_t *args, json_t **ret_res
     const int state = own_state(move, err);
     if (state == RF_PEER_ARRIVED)
         return rf_fail(err, RF_FAILED, "%s has been taken over here", move->name);
-    const bool keep = json_is_true(json_object_get(args, "keep")) ||
-                      (json_is_true(json_object_get(args, "source_lost")) && rf_move_flag(move, "received"));
-    return state < 0 ? -1 : discard(move, keep, err);
+    const bool complete =
+        state == RF_PEER_PAUSED || (state == RF_PEER_RECEIVING && json_object_get(move->journal, "received"));
+    const bool keep =
+        json_is_true(json_object_get(args, "keep")) || (complete && json_is_true(json_object_get(args, "source_lost")));
+    rf_autofree char *kept = rf_node_path(move->model, complete ? RF_MOVE_KEPT : KEPT_INCOMPLETE, move->name);
+    return state < 0 ? -1 : discard(move, keep ? kept : NULL, err);
 }
 
 int rf_target_recover(struct rf_move *move, rf_error **err)
@@ -334,7 +370,7 @@ int rf_target_recover(struct rf_move *move, rf_error **err)
             break;
         return take_over(move, NULL, err) < 0 || rf_move_commit(move, err) < 0 ? -1 : rf_move_forget(move, err);
     case RF_MOVE_UNDO:
-        return discard(move, false, err);
+        return discard(move, NULL, err);
     case RF_MOVE_CLEAN:
         return rf_move_forget(move, err);
     case RF_MOVE_WAIT:

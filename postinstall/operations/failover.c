@@ -294,6 +294,10 @@ static int check_copy(const struct failover *failover, rf_runner *runner, rf_err
                        "the copy of %s was repaired or modified after its transfer, and may lack writes that a backup "
                        "has ('richtfest backup list %s'); to fail over all the same, add --" RF_DISCARD_NEWER,
                        failover->name, failover->name);
+    const bool lost = json_object_get(entry, "lost") && !resumed && !failover->options->discard_newer;
+    rf_autofree char *moved = lost ? rf_guest_moved_disks(runner, failover->guest, "the copy") : NULL;
+    if (moved)
+        return rf_fail(err, RF_BAD_MACHINE, "%s; to fail over all the same, add --" RF_DISCARD_NEWER, moved);
     return check_other_copies(failover, runner, err);
 }
 

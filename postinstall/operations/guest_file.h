@@ -17,21 +17,9 @@ virDomainPtr rf_guest_domain(const rf_node_model *model, const char *name, rf_er
  * NULL and *err where libvirt can't be asked. The caller owns it. */
 json_t *rf_guest_list(const rf_node_model *model, rf_error **err);
 
-/* Writes DIRECTORY/NAME.qcow2 (one file, without snapshots), NAME.disk2.qcow2 and so on for further disks, and
- * DIRECTORY/NAME.xml. A running guest's file systems are held still and it stands still itself while its disk is
- * cloned, which takes a second where the file system can clone; where it can't, the guest has to be shut down first. A
- * directory that holds guests' disks or images is refused. What is there under these names is replaced when the new is
- * complete. A
- * kill leaves DIRECTORY/.NAME.qcow2.new, which the next export replaces. A highly available guest must be shut down,
- * and the caller must then hold the node's lock. Returns as rf_export_set_publish. */
-int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *name, const char *directory,
-                    bool with_tpm, rf_error **err);
-
-/* The file that an export writes for a disk; the caller frees it. */
-char *rf_guest_export_path(const char *directory, const char *name, size_t index);
-
-/* The number of disks that an export of the guest writes; 0 if libvirt cannot be asked. */
-size_t rf_guest_attached_disks(const rf_node_model *model, const char *name);
+/* rf_domain_disks of that domain, and its XML for the next start. The caller owns them; NULL after a failure. */
+json_t *rf_guest_defined_disks(const rf_node_model *model, const char *name, rf_error **err);
+char *rf_guest_definition(const rf_node_model *model, const char *name);
 
 /* Fails unless the guest may belong here, and the pool is mounted. */
 int rf_guest_may_get_disk(const struct rf_node_guest *guest, rf_error **err);

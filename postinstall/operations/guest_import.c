@@ -13,6 +13,7 @@
 #include "postinstall/guest/exported_firmware.h"
 #include "postinstall/guest/image_header.h"
 #include "postinstall/libvirt/cdrom.h"
+#include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/uefi.h"
 #include "postinstall/model/guest_address.h"
@@ -233,8 +234,10 @@ static struct rf_fork fork_for(rf_runner *runner, const struct rf_node_guest *gu
 static int make_way(rf_runner *runner, const struct rf_node_guest *guest, const json_t *firmware, char **ret_kept,
                     rf_error **err)
 {
-    rf_autofree char *former = existing_disk(guest);
-    if ((ret_kept && former && rf_guest_put_disk_away(guest, ret_kept, err) < 0) || check_no_image(guest, err) < 0 ||
+    rf_autofree char *former = existing_disk(guest), *none = NULL;
+    /* Without disks, the guest may still have saved memory. */
+    const bool clears = former ? ret_kept != NULL : rf_domain_suspended(guest->node->libvirt, guest->asked->name);
+    if ((clears && rf_guest_put_disk_away(guest, ret_kept ?: &none, err) < 0) || check_no_image(guest, err) < 0 ||
         rf_exported_firmware_install(runner, guest, firmware, err) < 0)
         return -1;
     return rf_guest_foreign(guest) ? rf_uefi_make_for_import(runner, guest, err) : 0;

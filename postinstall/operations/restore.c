@@ -121,7 +121,8 @@ static time_t covered_until(const struct rf_node_guest *guest, const json_t *cho
     if (rf_node_require_images(guest->node, guest->asked->name, NULL) == 0)
         return 0;
     const time_t taken = rf_version_of(chosen).time;
-    return sent && rf_fork_later(last, rf_fork_of(sent)) ? MIN(taken, last.from) : taken;
+    const bool unsent = sent ? rf_fork_later(last, rf_fork_of(sent)) : last.epoch && !last.from; /* as after a repair */
+    return unsent ? MIN(taken, last.from) : taken;
 }
 
 /* A node that is being rebuilt may be a mere rehearsal, and so begins no term. */

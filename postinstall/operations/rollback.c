@@ -18,6 +18,7 @@
 #include "postinstall/libvirt/bitmap.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/domain.h"
+#include "postinstall/libvirt/export_pause.h"
 #include "postinstall/libvirt/genid.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/lifecycle.h"
@@ -253,7 +254,10 @@ static int roll_back(const rf_node_model *model, const char *name, const char *s
     if (record && rf_operation_save(model, name, record, err) < 0)
         return -1;
     rf_ha_share_state(model, name);
-    if (revert(guest, domain, chosen, err) < 0 || (record && rf_operation_save(model, name, NULL, err) < 0))
+    if (revert(guest, domain, chosen, err) < 0)
+        return -1;
+    rf_rollback_pause_end(model, name, false);
+    if (record && rf_operation_save(model, name, NULL, err) < 0)
         return -1;
     tell_newer_disks(domain, json_array_size(disks), &words);
     bring_up_to_date(guest, domain, chosen, patience, &words);
@@ -269,7 +273,9 @@ static int roll_back(const rf_node_model *model, const char *name, const char *s
 int rf_guest_rollback(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,
                       char **ret_snapshot, char **ret_words, rf_error **err)
 {
-    return roll_back(model, name, snapshot, patience, NULL, ret_snapshot, ret_words, err);
+    const int result = roll_back(model, name, snapshot, patience, NULL, ret_snapshot, ret_words, err);
+    rf_rollback_pause_end(model, name, true);
+    return result;
 }
 
 static char *age_text(int64_t seconds)
@@ -285,7 +291,9 @@ char *rf_guest_save_present(const rf_node_model *model, const char *name, const 
     rf_autodomain virDomainPtr domain = rf_guest_domain(model, name, err);
     if (!domain || rf_overlay_refuse_deleted(model, name, err) < 0)
         return NULL;
-    return rf_snapshot_undo(model, domain, target, &undo, err) == 0 ? undo : NULL;
+    if (rf_rollback_pause(model, name, err) < 0 || rf_snapshot_undo(model, domain, target, &undo, err) < 0)
+        rf_rollback_pause_end(model, name, true);
+    return undo;
 }
 
 int rf_guest_rollback_undoable(const rf_node_model *model, const char *name, const struct rf_rollback_request *request,
@@ -319,7 +327,9 @@ int rf_guest_rollback_undoable(const rf_node_model *model, const char *name, con
                        name, reason);
     rf_autojson json_t *record =
         rf_operation_new(RF_OP_ROLLBACK, json_pack("{s:s,s:s*}", "snapshot", chosen, "undo", undo));
-    if (roll_back(model, name, chosen, request->patience, record, ret_snapshot, &advice, err) < 0)
+    const int result = roll_back(model, name, chosen, request->patience, record, ret_snapshot, &advice, err);
+    rf_rollback_pause_end(model, name, true);
+    if (result < 0)
         return undo ? rf_wrap(err, "the rollback failed, and the state before it is in snapshot %s", undo) : -1;
     if (saved && strcmp(saved, undo) != 0)
         rf_append(&advice, "what was written after the interruption is in snapshot %s\n", saved);

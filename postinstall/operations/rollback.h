@@ -14,7 +14,8 @@
 int rf_guest_rollback(const rf_node_model *model, const char *name, const char *snapshot, unsigned patience,
                       char **ret_snapshot, char **ret_words, rf_error **err);
 
-/* Takes the snapshot that undoes a rollback (see rf_snapshot_undo). The caller frees its name. */
+/* Takes the snapshot that undoes a rollback (see rf_snapshot_undo), and leaves the guest paused for the rollback that
+ * must follow. The caller frees its name. */
 char *rf_guest_save_present(const rf_node_model *model, const char *name, const char *target, rf_error **err);
 
 struct rf_rollback_request {

@@ -179,19 +179,17 @@ static char *moved_on(rf_runner *runner, const struct rf_node_guest *guest, cons
     return RF_STEAL(found);
 }
 
-/* An import is the way back to such disks, so only a restore looks for them. */
-static char *disks_of_a_move(rf_runner *runner, const struct rf_node_guest *guest,
-                             const struct rf_supersession *supersession)
+char *rf_guest_moved_disks(rf_runner *runner, const struct rf_node_guest *guest, const char *what)
 {
     const rf_cluster *cluster = guest->node->cluster;
-    if (!cluster || supersession->file_time || rf_guest_has_disks_of(runner, guest, NULL))
+    if (!cluster)
         return NULL;
     for (size_t i = 0; i < cluster->members_count; i++) {
         rf_autofree char *paths = moved_on(runner, guest, &cluster->members[i]);
         if (paths)
             return rf_format("%s has disks from an interrupted move of %s (%s), which may be newer than %s; 'richtfest "
                              "guest import' returns to them",
-                             cluster->members[i].id, guest->asked->name, paths, supersession->what);
+                             cluster->members[i].id, guest->asked->name, paths, what);
     }
     return NULL;
 }
@@ -240,8 +238,11 @@ int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *
         rf_overlay_refuse_deleted(guest->node, guest->asked->name, err) < 0)
         return -1;
     rf_autofree char *loss = unfinished_live_restore(guest) ?: newer_copy(env->runner, guest, supersession);
+    if (!loss && guest->node->cluster && !supersession->file_time && /* an import is the way back to those */
+        !rf_guest_has_disks_of(env->runner, guest, NULL))
+        loss = rf_guest_moved_disks(env->runner, guest, supersession->what);
     if (!loss)
-        loss = disks_of_a_move(env->runner, guest, supersession) ?: saved_memory(guest);
+        loss = saved_memory(guest);
     rf_autofree char *backup = newer_backup(env, guest, supersession);
     if (backup)
         rf_append(&loss, "%s%s", loss ? "; also, " : "", backup);

@@ -20,6 +20,10 @@ struct rf_supersession {
 int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *guest,
                            const struct rf_supersession *supersession, rf_error **err);
 
+/* A sentence if a member keeps complete disks from an interrupted move, which may be newer than `what`; otherwise
+ * NULL. The caller frees it. */
+char *rf_guest_moved_disks(rf_runner *runner, const struct rf_node_guest *guest, const char *what);
+
 /* Whether all of the guest's disks are on this node and, unless `lineage` is NULL, of that lineage. Only then do they
  * have everything that a copy or backup of it has. Those of a replicated guest must also be intact. */
 bool rf_guest_has_disks_of(rf_runner *runner, const struct rf_node_guest *guest, const char *lineage);

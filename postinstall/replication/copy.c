@@ -120,9 +120,12 @@ json_t *rf_copy_remains(const rf_node_model *model, const char *name)
         return NULL;
     if (rf_point_check(point, name, NULL) == 0 && json_object_set_new(point, "damaged", json_true()) == 0)
         return RF_STEAL(point);
-    const struct rf_lineage lineage = rf_lineage_by_name(model, name);
-    return json_pack("{s:s,s:s,s:I,s:b}", "guest", name, "lineage", lineage.id, "time", (json_int_t)written, "damaged",
-                     true);
+    rf_autofree char *record = path_in(model, name, RF_COPY_CURRENT, "record/state/" RF_LINEAGE_FILE);
+    rf_autojson json_t *recorded = rf_json_load(record, POINT_MAX, NULL);
+    const char *id = rf_json_string(recorded, "id");
+    const struct rf_lineage present = rf_lineage_by_name(model, name);
+    return json_pack("{s:s,s:s,s:I,s:b,s:b}", "guest", name, "lineage", id ?: present.id, "time", (json_int_t)written,
+                     "damaged", true, "guessed", !id);
 }
 
 json_t *rf_copy_held(const rf_node_model *model, const char *name)
@@ -163,9 +166,9 @@ bool rf_copy_modified(const rf_node_model *model, const json_t *point)
 bool rf_copy_unusable(const rf_node_model *model, const char *name, const json_t *point)
 {
     rf_autofree char *definition = path_in(model, name, RF_COPY_CURRENT, "record/" RF_RECORD_DOMAIN);
-    return !point ||
-           ((rf_copy_modified(model, point) || !rf_exists(definition)) && !rf_copy_transferring(model, name) &&
-            !json_object_get(rf_cluster_guest(model->cluster, name), "move"));
+    const json_t *move = json_object_get(rf_cluster_guest(model->cluster, name), "move");
+    return !point || ((rf_copy_modified(model, point) || !rf_exists(definition)) &&
+                      !rf_copy_transferring(model, name) && !rf_ha_same(rf_json_string(move, "kind"), "increment"));
 }
 
 int rf_copy_begin(const rf_node_model *model, const char *name, size_t disks, rf_error **err)
@@ -210,7 +213,8 @@ int rf_copy_switch(const rf_node_model *model, const json_t *point, rf_error **e
 
 struct rf_fork rf_copy_fork_for(const json_t *point, struct rf_lineage lineage)
 {
-    const bool other = *lineage.id && !rf_ha_same(rf_json_string(point, "lineage"), lineage.id);
+    const bool other = json_is_true(json_object_get(point, "guessed")) ||
+                       (*lineage.id && !rf_ha_same(rf_json_string(point, "lineage"), lineage.id));
     return other ? (struct rf_fork){.epoch = LONG_MAX, .term = LONG_MAX} : lineage.fork;
 }
 

@@ -110,3 +110,10 @@ int rf_history_remove(const rf_node_model *model, const char *name, rf_error **e
     rf_autofree char *path = history_path(model, name);
     return rf_remove_file(path, err);
 }
+
+bool rf_history_has_sent(const struct rf_node_guest *guest, struct rf_lineage lineage)
+{
+    rf_autojson json_t *history = rf_history_load(guest);
+    const json_t *sent = json_object_get(json_object_get(history, "success"), "point");
+    return rf_ha_same(rf_json_string(sent, "lineage"), lineage.id) && !rf_fork_later(lineage.fork, rf_fork_of(sent));
+}

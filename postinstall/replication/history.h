@@ -7,6 +7,7 @@
 #pragma once
 
 #include "base/core/json.h"
+#include "postinstall/model/lineage.h"
 #include "postinstall/model/node.h"
 
 #include <time.h>
@@ -23,6 +24,9 @@ void rf_history_end(const struct rf_node_guest *guest, const json_t *success, co
 
 /* Records that the standby no longer has the copy that it acknowledged, which makes a transfer due. */
 int rf_history_note_loss(const struct rf_node_guest *guest, rf_error **err);
+
+/* Whether the standby's last acknowledged point is of this lineage and its present epoch. */
+bool rf_history_has_sent(const struct rf_node_guest *guest, struct rf_lineage lineage);
 
 /* Whether a source with this history should start a transfer. Pure. */
 bool rf_history_due(const json_t *history, unsigned interval, time_t now);

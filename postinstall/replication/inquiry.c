@@ -91,7 +91,7 @@ static bool may_be_last_copy(const struct rf_node_guest *guest, rf_runner *runne
 {
     const rf_cluster *cluster = guest->node->cluster;
     const char *name = guest->asked->name, *standby = rf_copy_recorded_standby(cluster, name);
-    const bool is_standby = rf_ha_same(standby, node);
+    const bool is_standby = rf_ha_same(standby ?: guest->asked->replicate.to, node);
     rf_autojson json_t *answer = ask(cluster, runner, node, RF_COPY_POINT_VERB, name);
     const json_t *point = json_object_get(answer, "point");
     if (point ? !is_standby && rf_copy_replaced_on(cluster, runner, standby, point, rf_fork_of(point))
@@ -99,9 +99,9 @@ static bool may_be_last_copy(const struct rf_node_guest *guest, rf_runner *runne
         return false;
     rf_autojson json_t *source = ask(cluster, runner, guest->host, RF_COPY_SOURCE_VERB, name);
     if (!source)
-        return !is_standby;
+        return !rf_ha_same(standby, node) && point;
     if (!point)
-        return !json_object_get(source, "lineage");
+        return !json_object_get(source, "lineage") || !json_is_true(json_object_get(source, "copied"));
     return !same_lineage(point, source) || rf_version_left_behind(rf_version_of(point), rf_fork_of(source));
 }
 

@@ -9,7 +9,7 @@
 
 /* Each takes {"guest"}. */
 #define RF_COPY_POINT_VERB "copy-point"   /* → {"point"} of rf_copy_examine */
-#define RF_COPY_SOURCE_VERB "copy-source" /* → {"lineage"} and its fork, if the member has the guest's disks intact */
+#define RF_COPY_SOURCE_VERB "copy-source" /* → the fork, "lineage" if the disks are intact, "copied" (was sent) */
 #define RF_COPY_KEPT_VERB "copy-kept"     /* for all guests → {"paths"} that were put aside, {"copies"} by name */
 #define RF_COPY_LOST_VERB "copy-lost"     /* from the standby */
 #define RF_COPY_DROP_VERB "copy-drop"     /* from the host: a member other than the standby deletes its copy */

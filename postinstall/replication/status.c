@@ -37,13 +37,21 @@ static bool is_true(const json_t *object, const char *key)
     return json_is_true(json_object_get(object, key));
 }
 
+/* One that was removed or replaced cannot report the loss of its copy. */
+static bool has_standby(const struct rf_node_guest *guest)
+{
+    const struct rf_cluster_member *member = rf_cluster_member(guest->node->cluster, rf_copy_standby(guest));
+    return member && member->client_key;
+}
+
 /* The standby reports what it has, and the source what was last acknowledged. */
 static json_t *guest_status(const struct rf_node_guest *guest, const json_t *point, time_t now)
 {
     const char *name = guest->asked->name;
     const bool source = rf_copy_role(guest) == RF_COPY_SOURCE, running = rf_copy_transferring(guest->node, name);
     rf_autojson json_t *history = rf_history_load(guest), *success = json_copy(json_object_get(history, "success"));
-    const bool lost = source ? is_true(history, "lost") : success && rf_copy_unusable(guest->node, name, point);
+    const bool lost = source ? is_true(history, "lost") || (success && !has_standby(guest))
+                             : success && rf_copy_unusable(guest->node, name, point);
     const json_int_t taken = lost ? 0 : rf_json_integer(source ? success : point, "time", 0);
     const json_int_t waited = now - (taken ?: rf_json_integer(history, "since", now));
     const json_int_t failures = rf_json_integer(history, "failures", 0) - running;

@@ -8,6 +8,7 @@
 #include "postinstall/backup/live.h"
 #include "postinstall/health/health.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/pull_job.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/restore/live_export.h"
@@ -95,6 +96,8 @@ static bool conclude(const struct rf_backup *backup, const struct restore *resto
     rf_autofree char *manifest = rf_live_manifest_path(model, restore->export.snapshot);
     struct rf_domain_status status;
     if (snapshot && strcmp(snapshot, restore->export.snapshot) == 0)
+        return false;
+    if (rf_overlay_refuse_deleted(model, restore->name, NULL) < 0) /* the file that it runs on may need the backup */
         return false;
     for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
         rf_autofree char *disk = rf_node_image_path(model, restore->name, i);

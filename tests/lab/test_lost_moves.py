@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The source of a move dies, on the model's cluster. Whichever node has the newest disks keeps them."""
+"""A node dies during a move or failover, on the model's cluster. The newest disks are kept."""
 
 import time
 
@@ -66,3 +66,23 @@ def test_the_restore_of_a_guest_without_disks_names_those_that_a_move_has_left(m
     assert "from an interrupted move" in refused(model.host, "richtfest backup restore box")
     third_node(model).path(f"{POOL}/box.before-move-1.qcow2").unlink()
     richtfest(model.host, "backup restore box")
+
+
+@pytest.mark.parametrize("harm", ["rm", "truncate -s 1M"])
+def test_a_move_is_undone_if_the_target_has_lost_a_disk(model, harm):
+    source, target = model.host, third_node(model)
+    version(model, 7)
+    kill_move(model, target, "release:after")
+    target.run(*harm.split(), DISKS[0])
+    model.sync()
+    assert model.host is source and not target.path(DISKS[1]).exists()
+
+
+def test_a_host_that_has_booted_alone_does_not_remove_its_standby(model):
+    host, standby = model.host, model.standby
+    richtfest(host, "cluster takeover")
+    with model.site.cut_off(host):
+        host.path("/run/richtfest/cluster-confirmed").unlink()  # as after a boot
+        for line in (f"remove {standby.name} --force", f"ticket {standby.name} --replace --force"):
+            assert "may have failed over" in refused(host, f"richtfest cluster {line}")
+    model.sync()

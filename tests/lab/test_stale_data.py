@@ -277,6 +277,48 @@ def test_a_standby_asks_the_host_which_disk_it_has_before_it_deletes_its_copy(mo
     set_replicate(model, standby)
 
 
+def test_a_silent_standby_is_not_removed_with_the_copy_of_a_repaired_guest(model):
+    host, standby = model.host, model.standby
+    backed_up, newest = backup_and_newer_copy(model)
+    with model.site.cut_off(standby):
+        richtfest(host, "cluster takeover --leader-is-off")
+        host.run("rm", *DISKS)
+        richtfest(host, "backup restore box --discard-newer")
+        assert "may have the only copy" in refused(host, f"richtfest cluster remove {standby.name}")
+    model.sync()
+    assert_copy_is_kept(model, backed_up, newest)
+
+
+def test_a_guest_writes_nothing_between_its_undo_snapshot_and_the_rollback(model):
+    node, older = model.host, version(model, 1)
+    richtfest(node, "guest snapshot box keep")
+    node.virsh("start", "box")
+    newer = version(model, 2)
+    undo = re.search(r"run 'richtfest guest rollback box (.*?)'", richtfest(node, "guest rollback box keep"))[1]
+    assert "<state>paused</state>" in node.virsh("snapshot-dumpxml", "box", undo)
+    which(node, DISKS, older)
+    richtfest(node, f"guest rollback box {undo}")
+    assert node.virsh("domstate", "box") == "running" and model.disks == newer
+
+
+def test_an_export_numbers_the_disks_as_the_profile_does(model):
+    node, content = model.host, version(model, 4)
+    node.run("sh", "-c", "mkdir /srv/sorted && qemu-img create -f qcow2 /srv/other.qcow2 1M")
+    node.virsh("attach-disk", "box", "/srv/other.qcow2", "vdb", "--subdriver=qcow2", "--config")
+    richtfest(node, "guest export box /srv/sorted")
+    node.virsh("detach-disk", "box", "vdb", "--config")
+    which(node, ["/srv/sorted/box.qcow2", "/srv/sorted/box.disk2.qcow2"], content)
+
+
+def test_deleting_a_duplicate_definition_leaves_the_disks_of_the_original(model):
+    node = model.host
+    xml = re.sub(r"<uuid>.*</uuid>", "", node.virsh("dumpxml", "box")).replace("<name>box<", "<name>twin<")
+    node.path("/root/twin.xml").write_text(xml)
+    node.virsh("define", "/root/twin.xml")
+    assert "another guest's disk" in refused(node, "richtfest guest delete twin --with-its-disk")
+    node.virsh("undefine", "twin")
+
+
 def test_an_export_keeps_images_of_unknown_origin(model):
     other = version(model, 5)
     model.host.run("sh", "-c", f"mkdir /srv/usb && cp {POOL}/box.qcow2 {POOL}/box.disk2.qcow2 /srv/usb")

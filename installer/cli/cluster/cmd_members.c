@@ -8,6 +8,7 @@
 #include "installer/engine/on_node.h"
 #include "installer/run/audit.h"
 #include "postinstall/cluster/membership.h"
+#include "postinstall/cluster/refresh.h"
 #include "postinstall/cluster/ticket.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/ha/converge.h"
@@ -39,6 +40,15 @@ static rf_cluster *open_cluster(rf_runner *runner, rf_error **err)
     if (!cluster || (cluster->leader != cluster->self && rf_cluster_sync(cluster, runner, NULL, err) < 0))
         return NULL;
     return rf_cluster_load("", err);
+}
+
+/* Without the member, this node may be a majority and start its guests. */
+static int check_placement(const rf_cluster *cluster, rf_runner *runner, rf_error **err)
+{
+    if (cluster->state != RF_CLUSTER_MEMBER || rf_cluster_confirmed(cluster))
+        return 0;
+    rf_autojson json_t *answers = rf_rpc_all(cluster, runner, &(struct rf_rpc_call){.verb = "version"});
+    return rf_cluster_refuse_stale(cluster, answers, err);
 }
 
 static void print_lost(const char *host)
@@ -88,6 +98,8 @@ static int issue(const struct rf_ticket_order *order, const char *output, rf_err
 {
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autocluster rf_cluster *cluster = open_cluster(runner, err);
+    if (cluster && order->replace && check_placement(cluster, runner, err) < 0)
+        return -1;
     if (cluster && order->replace)
         warn_of_copies(runner, order->node);
     rf_autosecret char *ticket = cluster ? rf_cluster_ticket(cluster, runner, order, err) : NULL;
@@ -170,7 +182,7 @@ static int run_remove(const struct rf_subcommand *self, int argc, char **argv)
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autocluster rf_cluster *cluster = open_cluster(runner, &error);
     rf_autojson json_t *kept = cluster && !removal.abandon ? rf_copies_kept_on(cluster, runner, removal.node) : NULL;
-    if (!cluster || check_copies(runner, &removal, &error) < 0 ||
+    if (!cluster || check_placement(cluster, runner, &error) < 0 || check_copies(runner, &removal, &error) < 0 ||
         rf_ha_before_remove(cluster, runner, removal.node, &error) < 0 ||
         rf_cluster_remove(cluster, runner, &removal, &error) < 0)
         return rf_say_error(error);

@@ -154,7 +154,14 @@ static int take_over(const rf_cluster *cluster, rf_runner *runner, const json_t 
                        leader);
     if (!options->force && rf_cluster_majority(cluster, answers, leader, err) < 0)
         return rf_wrap(err, "this node may lack recent changes; start more nodes, or add --force");
-    return rf_cluster_lead_after(cluster, runner, answers, err) < 0 ? -1 : confirm(cluster, answers, err);
+    if (rf_cluster_lead_after(cluster, runner, answers, err) < 0)
+        return -1;
+    rf_autoerror rf_error *stale = NULL;
+    if (rf_cluster_refuse_stale(cluster, answers, &stale) == 0)
+        return confirm(cluster, answers, err);
+    rf_autofree char *why = rf_error_text(stale);
+    fprintf(stderr, "richtfest: warning: the replicated guests stay off: %s\n", why);
+    return 0;
 }
 
 static int claim_front(rf_runner *runner, rf_error **err)

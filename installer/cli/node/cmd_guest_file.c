@@ -10,6 +10,7 @@
 #include "postinstall/ha/release.h"
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/operations/guest_export.h"
 #include "postinstall/operations/guest_file.h"
 
 /* NULL where there are others than two, which was said. */

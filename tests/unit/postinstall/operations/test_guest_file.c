@@ -3,6 +3,7 @@
 #include "base/core/paths.h"
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/disk.h"
+#include "postinstall/operations/guest_export.h"
 #include "postinstall/operations/guest_file.h"
 #include "postinstall/operations/guest_import.h"
 #include "postinstall/secrets/ca.h"
