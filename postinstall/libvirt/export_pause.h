@@ -12,8 +12,9 @@ int rf_export_clone(const rf_node_model *model, const char *name, const json_t *
 /* Pauses the guest if it runs, so that it writes nothing between the undo snapshot and the rollback. */
 int rf_rollback_pause(const rf_node_model *model, const char *name, rf_error **err);
 
-/* Ends that pause, if there is one: with `resume` after a failure, and without it once the guest is rolled back. */
-void rf_rollback_pause_end(const rf_node_model *model, const char *name, bool resume);
+/* Ends that pause, and returns whether there was one: with `resume` after a failure, and without it once the guest is
+ * rolled back. */
+bool rf_rollback_pause_end(const rf_node_model *model, const char *name, bool resume);
 
 /* Resumes and thaws the guests that a killed export or rollback has left paused. Needs no node lock. */
 void rf_export_recover(const rf_node_model *model);

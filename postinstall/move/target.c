@@ -26,8 +26,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define KEPT_INCOMPLETE RF_POOL_DIR "/%s.before-incomplete-move-"
-
 static bool same_move(const struct rf_move *move, const json_t *args)
 {
     return json_equal(json_object_get(move->journal, "id"), json_object_get(args, "id"));
@@ -344,11 +342,12 @@ int rf_target_discard(struct rf_move *move, const json_t *args, json_t **ret_res
     const int state = own_state(move, err);
     if (state == RF_PEER_ARRIVED)
         return rf_fail(err, RF_FAILED, "%s has been taken over here", move->name);
-    const bool complete =
-        state == RF_PEER_PAUSED || (state == RF_PEER_RECEIVING && json_object_get(move->journal, "received"));
-    const bool keep =
-        json_is_true(json_object_get(args, "keep")) || (complete && json_is_true(json_object_get(args, "source_lost")));
-    rf_autofree char *kept = rf_node_path(move->model, complete ? RF_MOVE_KEPT : KEPT_INCOMPLETE, move->name);
+    const bool received = json_object_get(move->journal, "received");
+    const bool complete = state == RF_PEER_PAUSED || (state == RF_PEER_RECEIVING && received);
+    const bool was_complete = complete || received || (state == RF_PEER_NOTHING && move->ops->live);
+    const bool keep = json_is_true(json_object_get(args, "keep")) ||
+                      (was_complete && json_is_true(json_object_get(args, "source_lost")));
+    rf_autofree char *kept = rf_node_path(move->model, RF_MOVE_KEPT "%s", move->name, complete ? "" : "unverified-");
     return state < 0 ? -1 : discard(move, keep ? kept : NULL, err);
 }
 

@@ -14,6 +14,7 @@
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/claim.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/model/replica.h"
 #include "postinstall/operations/export_set.h"
@@ -169,10 +170,12 @@ static int check_replicated(const rf_node_model *model, const char *name, rf_err
     return 0;
 }
 
-static size_t position_of(const json_t *disks, const char *path)
+static size_t position_of(const json_t *disks, size_t index)
 {
-    size_t i = 0;
-    while (i < json_array_size(disks) && strcmp(rf_json_string(json_array_get(disks, i), "path") ?: "", path) != 0)
+    const char *boot = rf_json_string(json_array_get(disks, 0), "target");
+    size_t i = 1;
+    while (i < json_array_size(disks) &&
+           rf_data_disk_index(boot, rf_json_string(json_array_get(disks, i), "target")) != (int)index)
         i++;
     return i;
 }
@@ -181,8 +184,7 @@ static size_t position_of(const json_t *disks, const char *path)
 static int sort_disks(const struct rf_node_guest *guest, json_t *disks, rf_error **err)
 {
     for (size_t i = 1; i < rf_guest_disk_count(guest); i++) {
-        rf_autofree char *path = rf_guest_disk_at(guest, i);
-        const size_t position = position_of(disks, path);
+        const size_t position = position_of(disks, i);
         rf_autojson json_t *disk = json_incref(json_array_get(disks, position));
         if (!disk)
             return rf_guest_require_disks(guest, err);

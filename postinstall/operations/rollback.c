@@ -144,11 +144,15 @@ static void tell_newer_disks(virDomainPtr domain, size_t before, char **words)
                   i + 1);
 }
 
-/* A guest with a hook resumes disconnected. */
+/* A guest with a hook resumes disconnected, so nothing else may resume it after a kill. */
 static int revert(const struct rf_node_guest *guest, virDomainPtr domain, const char *snapshot, rf_error **err)
 {
-    const int paused = rf_restored_pending(guest) ? rf_snapshot_rollback_paused(domain, snapshot, err)
-                                                  : rf_snapshot_rollback(domain, snapshot, NULL, err);
+    const bool hook = rf_restored_pending(guest),
+               held = hook && rf_rollback_pause_end(guest->node, guest->asked->name, false);
+    const int paused =
+        hook ? rf_snapshot_rollback_paused(domain, snapshot, err) : rf_snapshot_rollback(domain, snapshot, NULL, err);
+    if (paused < 0 && held)
+        virDomainResume(domain);
     if (paused < 0 || (paused && rf_ports_connect(guest, false, err) < 0))
         return -1;
     if (paused && virDomainResume(domain) < 0)

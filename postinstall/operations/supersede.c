@@ -188,7 +188,7 @@ char *rf_guest_moved_disks(rf_runner *runner, const struct rf_node_guest *guest,
         rf_autofree char *paths = moved_on(runner, guest, &cluster->members[i]);
         if (paths)
             return rf_format("%s has disks from an interrupted move of %s (%s), which may be newer than %s; 'richtfest "
-                             "guest import' returns to them",
+                             "guest import' returns to them, but those named unverified may be incomplete",
                              cluster->members[i].id, guest->asked->name, paths, what);
     }
     return NULL;

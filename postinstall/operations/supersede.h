@@ -20,7 +20,7 @@ struct rf_supersession {
 int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *guest,
                            const struct rf_supersession *supersession, rf_error **err);
 
-/* A sentence if a member keeps complete disks from an interrupted move, which may be newer than `what`; otherwise
+/* A sentence if a member keeps disks from an interrupted move, which may be newer than `what`; otherwise
  * NULL. The caller frees it. */
 char *rf_guest_moved_disks(rf_runner *runner, const struct rf_node_guest *guest, const char *what);
 

@@ -92,6 +92,9 @@ static bool may_be_last_copy(const struct rf_node_guest *guest, rf_runner *runne
     const rf_cluster *cluster = guest->node->cluster;
     const char *name = guest->asked->name, *standby = rf_copy_recorded_standby(cluster, name);
     const bool is_standby = rf_ha_same(standby ?: guest->asked->replicate.to, node);
+    const bool former_host = rf_ha_same(rf_json_string(rf_cluster_guest(cluster, name), "stale"), node);
+    if (!rf_cluster_member(cluster, node))
+        return false;
     rf_autojson json_t *answer = ask(cluster, runner, node, RF_COPY_POINT_VERB, name);
     const json_t *point = json_object_get(answer, "point");
     if (point ? !is_standby && rf_copy_replaced_on(cluster, runner, standby, point, rf_fork_of(point))
@@ -101,7 +104,8 @@ static bool may_be_last_copy(const struct rf_node_guest *guest, rf_runner *runne
     if (!source)
         return !rf_ha_same(standby, node) && point;
     if (!point)
-        return !json_object_get(source, "lineage") || !json_is_true(json_object_get(source, "copied"));
+        return !json_object_get(source, "lineage") ||
+               (!former_host && !json_is_true(json_object_get(source, "copied")));
     return !same_lineage(point, source) || rf_version_left_behind(rf_version_of(point), rf_fork_of(source));
 }
 

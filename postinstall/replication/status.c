@@ -134,8 +134,8 @@ static void add_kept_disks(const rf_node_model *model, const char *name, json_t 
     rf_autofree char *condition = dependency(stale), *moved = joined(rf_stale_moved(model, name));
     if (moved)
         add_problem(problems, WARNS, name, "/moved",
-                    "%s lost its host during a move, and the disks that had arrived may be newer than its copy and "
-                    "backups; import them or recover what you need, then delete %s",
+                    "%s lost its host during a move; the disks that had arrived may be newer than its copy and "
+                    "backups, but those named unverified may be incomplete; recover what you need, then delete %s",
                     name, moved);
     if (disks)
         add_problem(

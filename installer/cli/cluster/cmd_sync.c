@@ -160,7 +160,7 @@ static int take_over(const rf_cluster *cluster, rf_runner *runner, const json_t 
     if (rf_cluster_refuse_stale(cluster, answers, &stale) == 0)
         return confirm(cluster, answers, err);
     rf_autofree char *why = rf_error_text(stale);
-    fprintf(stderr, "richtfest: warning: the replicated guests stay off: %s\n", why);
+    fprintf(stderr, "richtfest: warning: guests, HTTPS and the VPN that are off stay off: %s\n", why);
     return 0;
 }
 

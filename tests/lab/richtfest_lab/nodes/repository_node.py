@@ -19,7 +19,8 @@ SHORT = "keep: {daily: 1, weekly: 0, monthly: 0}, test: never"
 class RepositoryNode(BackupNode):
     def reset(self) -> None:
         """A new local repository, and a stopped guest that holds the pattern 1."""
-        self.run("rm", "-rf", f"{SERVED}/customer", LOCAL, "/srv/other", f"{STATE}/backup", f"{STATE}/ca/backup")
+        self.run("rm", "-rf", f"{SERVED}/customer", LOCAL, "/srv/other", f"{STATE}/backup", f"{STATE}/ca/backup",
+                 f"{STATE}/operations")
         self.configure(LOCAL, SHORT)
         self.backup("login", input="")
         self.create("64M")
