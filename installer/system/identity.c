@@ -85,7 +85,9 @@ static int read_own_backup_keys(const char *state, const rf_profile *profile, js
 {
     rf_autofree char *own = rf_format("%s%s", state, &RF_BACKUP_OWN_KEYS[strlen(RF_STATE_DIR)]);
     rf_autofree char *mark = rf_format("%s/repository", own), *repository = rf_read_line(mark);
-    if (!repository || !profile->backup.repository || strcmp(repository, profile->backup.repository) != 0)
+    if (!repository || !profile->backup.repository ||
+        (strcmp(repository, profile->backup.repository) != 0 &&
+         strcmp(repository, profile->backup.copy.repository ?: "") != 0))
         return 0;
     for (size_t i = 0; i < RF_COUNT(rows); i++) {
         const char *name = rows[i].pattern;

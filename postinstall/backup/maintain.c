@@ -175,6 +175,12 @@ int rf_backup_prune(struct rf_backup *backup, bool scheduled, json_t *details, r
     return rf_remove_file(pending, err);
 }
 
+void rf_backup_forget_files(const rf_node_model *model)
+{
+    rf_autofree char *path = rf_node_path(model, FILES);
+    rf_remove_file(path, NULL);
+}
+
 static bool compared_recently(const rf_node_model *model)
 {
     rf_autofree char *path = rf_node_path(model, FILES);

@@ -19,3 +19,6 @@ char *rf_backup_check_part(void);
 /* Hourly, or at once if backups were `written`: checks the repository's structure if one of its files has vanished, and
  * records damage as a finding of the survey. After a failure, the next call tries again. */
 void rf_backup_compare_files(struct rf_backup *backup, bool written);
+
+/* After backups whose files that comparison has not listed: makes its next call check the structure. */
+void rf_backup_forget_files(const rf_node_model *model);

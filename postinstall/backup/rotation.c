@@ -63,6 +63,8 @@ static int add_password(const struct rf_backup *backup, const rf_restic *copy, r
 int rf_backup_rotate(struct rf_backup *backup, rf_error **err)
 {
     const rf_node_model *model = backup->model;
+    if (rf_backup_keys_separate(model, err) < 0) /* the shared password must go on opening the other repositories */
+        return -1;
     rf_autofree char *next = rf_backup_keys_path(model, RF_BACKUP_NEXT_SSH_KEY);
     rf_autofree char *keys = rf_backup_keys_path(model, "");
     rf_autorestic rf_restic *copy = NULL;

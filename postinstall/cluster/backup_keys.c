@@ -14,7 +14,8 @@ enum { FILE_MAX = 65536 };
 
 bool rf_backup_keys_own(const char *root, const rf_profile *profile)
 {
-    return profile->backup.repository && rf_config_file_is(root, REPOSITORY, profile->backup.repository);
+    const char *first = profile->backup.repository, *copy = profile->backup.copy.repository; /* they may be swapped */
+    return first && (rf_config_file_is(root, REPOSITORY, first) || (copy && rf_config_file_is(root, REPOSITORY, copy)));
 }
 
 json_t *rf_backup_keys_read(const char *directory, rf_error **err)
@@ -71,7 +72,10 @@ static int keep_for_own_repository(const char *root, const json_t *bundle, rf_er
     if (!profile)
         return -1;
     const char *own = profile->backup.repository;
-    return own && shared && strcmp(own, shared) != 0 ? rf_backup_keys_make_own(root, profile, err) : 0;
+    const bool leads = strcmp(rf_json_string(bundle, "leader") ?: "", profile->node.id) == 0;
+    return own && (shared ? strcmp(own, shared) != 0 : !leads && *own == '/')
+               ? rf_backup_keys_make_own(root, profile, err)
+               : 0;
 }
 
 static const json_t *password_in(const json_t *bundle)

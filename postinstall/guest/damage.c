@@ -91,8 +91,9 @@ int rf_damage_refuse_marked(const rf_node_model *model, const char *name, rf_err
 static int start_over(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)
 {
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
-    const struct rf_node_guest *guest = rf_node_guest_named(model, name);
-    if (!guest || !rf_disk_loss_noted(model, name) || rf_node_require_images(model, name, NULL) < 0)
+    const struct rf_guest asked = {.name = (char *)name}; /* it may have left the profile */
+    const struct rf_node_guest *guest = &(struct rf_node_guest){.node = model, .asked = &asked};
+    if (!rf_disk_loss_noted(model, name) || rf_node_require_images(model, name, NULL) < 0)
         return 0;
     for (size_t i = 0; i < disks.count; i++)
         if (rf_bitmaps_remove_all(runner, model->libvirt, name, disks.items[i].image, err) < 0)

@@ -110,7 +110,7 @@ char *rf_failover_newer_backup(const struct rf_node_guest *guest, const json_t *
     const char *name = guest->asked->name;
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autobackup struct rf_backup backup = {.env = &(struct rf_step_env){.runner = runner}, .model = guest->node};
-    if (!guest->node->profile->backup.repository || !guest->asked->backup)
+    if (!guest->node->profile->backup.repository)
         return NULL;
     const struct rf_series series = series_of_copy(guest, point);
     const bool opened = rf_backup_open(&backup, RF_BACKUP_READ, NULL) == 0;
@@ -284,12 +284,10 @@ static int check_copy(const struct failover *failover, rf_runner *runner, rf_err
         return rf_fail(err, RF_BAD_MACHINE,
                        "%s; save the file and try 'qemu-img check -r all' on it, or restore a backup", text);
     }
-    /* An interrupted move or failover has written to the copy too. */
     const json_t *entry = rf_cluster_guest(failover->model->cluster, failover->name);
     const bool resumed = json_object_get(entry, "stale") &&
                          rf_ha_same(rf_json_string(entry, "node"), failover->model->cluster->self->id);
-    if (!failover->options->discard_newer && !resumed &&
-        rf_copy_unusable(failover->model, failover->name, failover->point))
+    if (!failover->options->discard_newer && rf_copy_modified(failover->model, failover->point))
         return rf_fail(err, RF_BAD_MACHINE,
                        "the copy of %s was repaired or modified after its transfer, and may lack writes that a backup "
                        "has ('richtfest backup list %s'); to fail over all the same, add --" RF_DISCARD_NEWER,
@@ -436,6 +434,7 @@ static int adopt_disks(void *job, struct rf_step_env *env, rf_error **err)
         rf_autofree char *copy = rf_copy_disk(model, failover->name, RF_COPY_CURRENT, i);
         rf_autofree char *disk = rf_node_image_path(model, failover->name, i);
         if (rf_image_fit(env->runner, copy, rf_point_size(failover->point, i), err) < 0 ||
+            rf_copy_accept_changes(model, failover->point, err) < 0 ||
             (i ? rf_image_link : rf_disk_place)(copy, disk, err) < 0 || rf_directory_flush(pool, err) < 0)
             return -1;
     }

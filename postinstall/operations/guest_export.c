@@ -181,11 +181,17 @@ static size_t position_of(const json_t *disks, size_t index)
 }
 
 /* An export's files are numbered as the profile's disks. libvirt may list one that was attached by hand among them. */
-static int sort_disks(const struct rf_node_guest *guest, json_t *disks, rf_error **err)
+static int sort_disks(const rf_node_model *model, const char *name, json_t *disks, rf_error **err)
 {
-    for (size_t i = 1; i < rf_guest_disk_count(guest); i++) {
+    const struct rf_node_guest *guest = rf_node_guest_named(model, name);
+    rf_autodisks struct rf_guest_disks own = rf_node_disks(model, name);
+    for (size_t i = 1; i < own.count; i++) {
         const size_t position = position_of(disks, i);
         rf_autojson json_t *disk = json_incref(json_array_get(disks, position));
+        if (!disk && !guest)
+            return rf_fail(err, RF_FAILED,
+                           "the export would leave out %s, which is detached; attach it to %s, or move it away",
+                           own.items[i].image, name);
         if (!disk)
             return rf_guest_require_disks(guest, err);
         json_array_remove(disks, position);
@@ -197,11 +203,10 @@ static int sort_disks(const struct rf_node_guest *guest, json_t *disks, rf_error
 int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *name, const char *directory,
                     bool with_tpm, rf_error **err)
 {
-    const struct rf_node_guest *guest = rf_node_guest_named(model, name);
     rf_autojson json_t *disks = rf_guest_defined_disks(model, name, err);
     rf_autolock struct rf_lock no_start = {0};
     RF_CLEANUP(export_clear) struct export export = {0};
-    if (!disks || check_replicated(model, name, err) < 0 || (guest && sort_disks(guest, disks, err) < 0) ||
+    if (!disks || check_replicated(model, name, err) < 0 || sort_disks(model, name, disks, err) < 0 ||
         list_export(model, name, disks, directory, &export, err) < 0 ||
         rf_guest_claim(model, name, RF_OP_START, &no_start, err) < 0 || rf_damage_check(model, runner, name, err) < 0 ||
         rf_overlay_refuse_deleted(model, name, err) < 0)

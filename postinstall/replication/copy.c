@@ -156,10 +156,48 @@ static json_t *modification_times(const rf_node_model *model, const json_t *poin
     return times;
 }
 
+/* The total size of the files below `path`. Each counts one byte more, so that an empty one is missed too. */
+static json_int_t tree_size(const char *path)
+{
+    struct stat status;
+    if (lstat(path, &status) < 0 || !S_ISDIR(status.st_mode))
+        return rf_exists(path) ? status.st_size + 1 : 0;
+    json_int_t total = 0;
+    rf_autodir DIR *entries = opendir(path);
+    for (const struct dirent *entry; entries && (entry = readdir(entries));) {
+        rf_autofree char *child = rf_format("%s/%s", path, entry->d_name);
+        total += entry->d_name[0] == '.' ? 0 : tree_size(child);
+    }
+    return total;
+}
+
+static json_int_t record_size(const rf_node_model *model, const json_t *point, enum rf_copy_slot slot)
+{
+    rf_autofree char *record = rf_copy_record(model, rf_json_string(point, "guest"), slot);
+    return tree_size(record);
+}
+
+static int write_point(const rf_node_model *model, const json_t *point, enum rf_copy_slot slot, rf_error **err)
+{
+    rf_autojson json_t *stamped = json_deep_copy(point);
+    json_object_set_new(stamped, "modified", modification_times(model, point, slot));
+    json_object_set_new(stamped, "record_size", json_integer(record_size(model, point, slot)));
+    rf_autofree char *text = rf_json_text(stamped),
+                     *path = path_in(model, rf_json_string(point, "guest"), slot, POINT_FILE);
+    return rf_write_file(path, text, strlen(text), 0600, err);
+}
+
+int rf_copy_accept_changes(const rf_node_model *model, const json_t *point, rf_error **err)
+{
+    return write_point(model, point, RF_COPY_CURRENT, err);
+}
+
 bool rf_copy_modified(const rf_node_model *model, const json_t *point)
 {
     rf_autojson json_t *now = modification_times(model, point, RF_COPY_CURRENT);
-    return json_object_get(point, "modified") && !json_equal(now, json_object_get(point, "modified"));
+    const json_int_t size = record_size(model, point, RF_COPY_CURRENT);
+    return (json_object_get(point, "modified") && !json_equal(now, json_object_get(point, "modified"))) ||
+           rf_json_integer(point, "record_size", size) != size;
 }
 
 /* A move writes to the copy that it adopts. */
@@ -194,17 +232,14 @@ int rf_copy_switch(const rf_node_model *model, const json_t *point, rf_error **e
 {
     const char *name = rf_json_string(point, "guest");
     rf_autofree char *next = rf_copy_directory(model, name, RF_COPY_NEXT);
-    rf_autojson json_t *stamped = json_deep_copy(point);
-    json_object_set_new(stamped, "modified", modification_times(model, point, RF_COPY_NEXT));
-    rf_autofree char *text = rf_json_text(stamped);
     rf_autofree char *current = rf_copy_directory(model, name, RF_COPY_CURRENT);
-    rf_autofree char *path = path_in(model, name, RF_COPY_NEXT, POINT_FILE), *all = rf_node_path(model, RF_COPIES_DIR);
+    rf_autofree char *all = rf_node_path(model, RF_COPIES_DIR);
     for (size_t i = 0; i < rf_point_disks(point); i++) {
         rf_autofree char *disk = rf_copy_disk(model, name, RF_COPY_NEXT, i);
         if (rf_disk_flush(disk, err) < 0)
             return -1;
     }
-    if (rf_write_file(path, text, strlen(text), 0600, err) < 0)
+    if (write_point(model, point, RF_COPY_NEXT, err) < 0)
         return -1;
     if (renameat2(AT_FDCWD, next, AT_FDCWD, current, rf_exists(current) ? RENAME_EXCHANGE : RENAME_NOREPLACE) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", next, current);

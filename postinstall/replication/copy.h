@@ -55,7 +55,10 @@ int rf_copy_retire(const rf_node_model *model, struct rf_step_env *env, const ch
 /* Deletes a slot. Repeatable. */
 int rf_copy_remove(const rf_node_model *model, const char *name, enum rf_copy_slot slot, rf_error **err);
 
-/* Whether an image of this node's copy, which has this point, was written to after its transfer, as by a repair. */
+/* Records that the present files are those of the current `point`. The caller holds RF_COPY_POINT. */
+int rf_copy_accept_changes(const rf_node_model *model, const json_t *point, rf_error **err);
+
+/* Whether a file of this node's copy, which has this point, has changed after its transfer, as by a repair. */
 bool rf_copy_modified(const rf_node_model *model, const json_t *point);
 
 /* Whether the copy is missing (`point` is NULL), or was modified other than by a transfer or move. */

@@ -97,15 +97,14 @@ static bool may_be_last_copy(const struct rf_node_guest *guest, rf_runner *runne
         return false;
     rf_autojson json_t *answer = ask(cluster, runner, node, RF_COPY_POINT_VERB, name);
     const json_t *point = json_object_get(answer, "point");
-    if (point ? !is_standby && rf_copy_replaced_on(cluster, runner, standby, point, rf_fork_of(point))
-              : answer || !is_standby)
+    if (point ? !is_standby && rf_copy_replaced_on(cluster, runner, standby, point, rf_fork_of(point)) : answer != NULL)
         return false;
     rf_autojson json_t *source = ask(cluster, runner, guest->host, RF_COPY_SOURCE_VERB, name);
     if (!source)
         return !rf_ha_same(standby, node) && point;
-    if (!point)
-        return !json_object_get(source, "lineage") ||
-               (!former_host && !json_is_true(json_object_get(source, "copied")));
+    const bool intact = json_object_get(source, "lineage"), copied = json_is_true(json_object_get(source, "copied"));
+    if (!point) /* a silent node may also be a former standby, which keeps its copy until the next has one */
+        return is_standby ? !intact || (!former_host && !copied) : !intact && !copied;
     return !same_lineage(point, source) || rf_version_left_behind(rf_version_of(point), rf_fork_of(source));
 }
 
@@ -127,9 +126,10 @@ int rf_copies_check_removal(const rf_node_model *model, rf_runner *runner, const
         if ((may_have_copies(guest) || json_object_get(held, guest->asked->name)) &&
             may_be_last_copy(guest, runner, node))
             return refuse_removal(node, guest->asked->name, "whose disks are unavailable or were replaced", err);
-    json_object_foreach(held, name, value)
+    json_t *guests = json_object_get(model->cluster->shared, "guests");
+    json_object_foreach(answer ? held : guests, name, value)
     {
-        if (!rf_node_guest_named(model, name))
+        if (!rf_node_guest_named(model, name) && (answer || rf_ha_same(rf_json_string(value, "standby"), node)))
             return refuse_removal(node, name, "which has left the profile", err);
     }
     return 0;

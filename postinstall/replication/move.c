@@ -24,7 +24,7 @@ int rf_target_adopt_copy(struct rf_move *move, const json_t *args, json_t **ret_
     rf_autojson json_t *point = rf_copy_point(move->model, move->name, err);
     if (!point)
         return -1;
-    if (!rf_ha_same(rf_json_string(point, "id"), rf_json_string(args, "point")))
+    if (!rf_ha_same(rf_json_string(point, "id"), rf_json_string(args, "point")) || rf_copy_modified(move->model, point))
         return rf_fail(err, RF_FAILED, "the copy of %s lacks the last increment", move->name);
     rf_autofree char *bitmap = rf_point_bitmap(point), *pool = rf_node_path(move->model, RF_POOL_DIR);
     for (size_t i = 0; i < rf_point_disks(point); i++) {
@@ -35,7 +35,7 @@ int rf_target_adopt_copy(struct rf_move *move, const json_t *args, json_t **ret_
             rf_image_link(copy, disk, err) < 0)
             return -1;
     }
-    return rf_directory_flush(pool, err);
+    return rf_copy_accept_changes(move->model, point, err) < 0 ? -1 : rf_directory_flush(pool, err);
 }
 
 static json_t *send_point(const struct rf_move *move, rf_error **err)

@@ -190,6 +190,8 @@ static int prepare_disks(struct receiver *receiver, struct rf_step_env *env, rf_
     for (size_t i = 0; i < count; i++)
         if (prepare_disk(receiver, env, current, i, err) < 0)
             return -1;
+    if (receiver->incremental && rf_copy_modified(receiver->model, current))
+        return rf_fail(err, RF_FAILED, "the copy of %s was modified meanwhile; try again", receiver->name);
     return 0;
 }
 

@@ -205,6 +205,14 @@ def test_the_timer_notices_a_vanished_pack(node):
     node.backup("check", "--full")
     assert node.problems() == {}
 
+    listed = set(node.path(f"{LOCAL}/data").glob("*/*"))
+    node.fill(2)
+    node.save()
+    for pack in set(node.path(f"{LOCAL}/data").glob("*/*")) - listed:
+        pack.unlink()
+    node.backup("due", check=False)
+    assert node.problems()["backup-repository/damaged"]
+
 
 @pytest.mark.long
 def test_the_timer_compares_the_repository_hourly(node):

@@ -148,7 +148,8 @@ def test_an_import_refuses_data_disks_out_of_order(model):
         model.host, "richtfest guest import box /srv/box.qcow2 /srv/box.disk3.qcow2 --replace-its-disk")
 
 
-@pytest.mark.parametrize("harm", [f"truncate -s 1M {COPY[0]}", f"rm {POOL}/copies/box/record/domain.xml"])
+@pytest.mark.parametrize("harm", [f"truncate -s 1M {COPY[0]}", f"rm {POOL}/copies/box/record/domain.xml",
+                                  f"rm {POOL}/copies/box/record/state/lineage.json"])
 def test_an_incomplete_copy_is_reported_and_sent_again(model, harm):
     model.standby.run(*harm.split())
     richtfest(model.standby, "cluster sync")

@@ -15,6 +15,8 @@
 #include "postinstall/backup/survey.h"
 #include "postinstall/cluster/recovery.h"
 #include "postinstall/model/claim.h"
+#include "postinstall/model/placement.h"
+#include "postinstall/model/restoring.h"
 #include "postinstall/restore/restore_test.h"
 
 #include <string.h>
@@ -80,6 +82,20 @@ static rf_job_work *const works[RF_JOB_KINDS] = {
     [RF_JOB_BACKUP] = work_guest, [RF_JOB_NODE] = work_node,   [RF_JOB_COPY] = work_copy,
     [RF_JOB_PRUNE] = work_prune,  [RF_JOB_CHECK] = work_check, [RF_JOB_TEST] = work_test};
 
+/* Its claim refuses the backup of a guest in a live restore. */
+static void report_uncovered(struct rf_backup_command *command, const struct rf_node_guest *guest,
+                             const struct options *options)
+{
+    if (!guest->asked->backup || !rf_guest_is_local(guest) || rf_backup_covers(guest))
+        return;
+    if (rf_guest_restoring(guest))
+        rf_backup_command_job(command, (struct rf_job){RF_JOB_BACKUP, guest}, work_guest, options);
+    else
+        fprintf(stderr,
+                "richtfest: warning: %s is not backed up, because it is not set up or not confirmed on this node\n",
+                guest->asked->name);
+}
+
 static void run_all(struct rf_backup_command *command, enum rf_job_kind kind, const struct options *options)
 {
     const rf_node_model *model = command->node.model;
@@ -88,6 +104,8 @@ static void run_all(struct rf_backup_command *command, enum rf_job_kind kind, co
     for (size_t i = 0; i < count; i++)
         if (rf_job_saves(jobs[i].kind))
             rf_backup_command_job(command, jobs[i], works[jobs[i].kind], options);
+    for (size_t i = 0; kind == RF_JOB_BACKUP && i < model->guests_count; i++)
+        report_uncovered(command, &model->guests[i], options);
     for (size_t i = 0; kind == RF_JOB_TEST && i < model->guests_count; i++)
         if (rf_backup_covers(&model->guests[i]))
             rf_backup_command_job(command, (struct rf_job){kind, &model->guests[i]}, works[kind], options);
@@ -104,6 +122,8 @@ static int run_kind(struct rf_backup_command *command, enum rf_job_kind kind, ch
                               works[kind], options);
     if (!count)
         run_all(command, kind, options);
+    if (kind == RF_JOB_BACKUP)
+        rf_backup_forget_files(command->node.model);
     return rf_backup_command_end(command, "finished");
 }
 
