@@ -96,8 +96,8 @@ int rf_verb_copy_kept(const struct rf_rpc_request *request, json_t **ret_result,
 {
     (void)request;
     (void)err;
-    *ret_result =
-        json_pack("{s:o,s:o}", "paths", rf_stale_all(), "copies", rf_copy_points(&(rf_node_model){.root = (char *)""}));
+    *ret_result = json_pack("{s:o,s:o,s:o}", "paths", rf_stale_all(), "times", rf_stale_times(), "copies",
+                            rf_copy_points(&(rf_node_model){.root = (char *)""}));
     return 0;
 }
 

@@ -25,6 +25,7 @@
 #include "postinstall/model/newest.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/move/job.h"
+#include "postinstall/operations/kept_disks.h"
 #include "postinstall/operations/rollback.h"
 #include "postinstall/operations/supersede.h"
 #include "postinstall/replication/copy.h"
@@ -293,9 +294,10 @@ static int check_copy(const struct failover *failover, rf_runner *runner, rf_err
                        "has ('richtfest backup list %s'); to fail over all the same, add --" RF_DISCARD_NEWER,
                        failover->name, failover->name);
     const bool lost = json_object_get(entry, "lost") && !resumed && !failover->options->discard_newer;
-    rf_autofree char *moved = lost ? rf_guest_moved_disks(runner, failover->guest, "the copy") : NULL;
-    if (moved)
-        return rf_fail(err, RF_BAD_MACHINE, "%s; to fail over all the same, add --" RF_DISCARD_NEWER, moved);
+    const struct rf_supersession copy = {"the copy", .version = rf_version_of(failover->point)};
+    rf_autofree char *kept = lost ? rf_kept_disks_newer(runner, failover->guest, &copy) : NULL;
+    if (kept)
+        return rf_fail(err, RF_BAD_MACHINE, "%s; to fail over all the same, add --" RF_DISCARD_NEWER, kept);
     return check_other_copies(failover, runner, err);
 }
 

@@ -200,6 +200,15 @@ static int sort_disks(const rf_node_model *model, const char *name, json_t *disk
     return 0;
 }
 
+/* qemu-img would report a missing image without a remedy. */
+static int require_files(const rf_node_model *model, const char *name, const json_t *disks, rf_error **err)
+{
+    for (size_t i = 0; i < json_array_size(disks); i++)
+        if (!rf_exists(rf_json_string(json_array_get(disks, i), "path")))
+            return rf_node_require_images(model, name, err);
+    return 0;
+}
+
 int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *name, const char *directory,
                     bool with_tpm, rf_error **err)
 {
@@ -209,7 +218,7 @@ int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *n
     if (!disks || check_replicated(model, name, err) < 0 || sort_disks(model, name, disks, err) < 0 ||
         list_export(model, name, disks, directory, &export, err) < 0 ||
         rf_guest_claim(model, name, RF_OP_START, &no_start, err) < 0 || rf_damage_check(model, runner, name, err) < 0 ||
-        rf_overlay_refuse_deleted(model, name, err) < 0)
+        rf_overlay_refuse_deleted(model, name, err) < 0 || require_files(model, name, disks, err) < 0)
         return -1;
     struct rf_domain_status status;
     if (rf_domain_status(model->libvirt, name, &status, err) < 0 ||

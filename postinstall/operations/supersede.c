@@ -17,10 +17,9 @@
 #include "postinstall/model/disks.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restoring.h"
-#include "postinstall/move/job.h"
+#include "postinstall/operations/kept_disks.h"
 #include "postinstall/replication/inquiry.h"
 #include "postinstall/replication/role.h"
-#include "postinstall/replication/stale.h"
 
 #include <string.h>
 
@@ -165,35 +164,6 @@ static char *newer_copy(rf_runner *runner, const struct rf_node_guest *guest,
                      name, date, supersession->version.time ? "is" : "may be", supersession->what, commands);
 }
 
-static char *moved_on(rf_runner *runner, const struct rf_node_guest *guest, const struct rf_cluster_member *member)
-{
-    const rf_cluster *cluster = guest->node->cluster;
-    rf_autofree char *prefix = rf_format(RF_MOVE_KEPT, guest->asked->name), *found = NULL;
-    rf_autojson json_t *paths =
-        member == cluster->self ? rf_stale_all() : rf_copies_kept_on(cluster, runner, member->id);
-    for (size_t i = 0; i < json_array_size(paths); i++) {
-        const char *path = json_string_value(json_array_get(paths, i));
-        if (path && strncmp(path, prefix, strlen(prefix)) == 0)
-            rf_append(&found, "%s%s", found ? ", " : "", path);
-    }
-    return RF_STEAL(found);
-}
-
-char *rf_guest_moved_disks(rf_runner *runner, const struct rf_node_guest *guest, const char *what)
-{
-    const rf_cluster *cluster = guest->node->cluster;
-    if (!cluster)
-        return NULL;
-    for (size_t i = 0; i < cluster->members_count; i++) {
-        rf_autofree char *paths = moved_on(runner, guest, &cluster->members[i]);
-        if (paths)
-            return rf_format("%s has disks from an interrupted move of %s (%s), which may be newer than %s; 'richtfest "
-                             "guest import' returns to them, but those named unverified may be incomplete",
-                             cluster->members[i].id, guest->asked->name, paths, what);
-    }
-    return NULL;
-}
-
 static char *describe_newer(const struct rf_node_guest *guest, const struct rf_supersession *supersession,
                             const json_t *snapshots, const char *remedy)
 {
@@ -238,9 +208,8 @@ int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *
         rf_overlay_refuse_deleted(guest->node, guest->asked->name, err) < 0)
         return -1;
     rf_autofree char *loss = unfinished_live_restore(guest) ?: newer_copy(env->runner, guest, supersession);
-    if (!loss && guest->node->cluster && !supersession->file_time && /* an import is the way back to those */
-        !rf_guest_has_disks_of(env->runner, guest, NULL))
-        loss = rf_guest_moved_disks(env->runner, guest, supersession->what);
+    if (!loss && guest->node->cluster && !rf_guest_has_disks_of(env->runner, guest, supersession->lineage))
+        loss = rf_kept_disks_newer(env->runner, guest, supersession);
     if (!loss)
         loss = saved_memory(guest);
     rf_autofree char *backup = newer_backup(env, guest, supersession);

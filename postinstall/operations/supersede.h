@@ -13,16 +13,13 @@ struct rf_supersession {
     struct rf_version version; /* theirs; a time of 0 if it is unknown */
     bool discard_newer;
     time_t file_time; /* of an import's boot disk, which has no later writes; 0 for a restore */
+    const char *file; /* that disk, or NULL */
 };
 
 /* Refuses (RF_BAD_MACHINE) if the guest's disks cannot be kept in a readable form, or if a newer copy, or before
  * an import a newer backup, has what they lack. With `discard_newer` it prints what is given up instead. */
 int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *guest,
                            const struct rf_supersession *supersession, rf_error **err);
-
-/* A sentence if a member keeps disks from an interrupted move, which may be newer than `what`; otherwise
- * NULL. The caller frees it. */
-char *rf_guest_moved_disks(rf_runner *runner, const struct rf_node_guest *guest, const char *what);
 
 /* Whether all of the guest's disks are on this node and, unless `lineage` is NULL, of that lineage. Only then do they
  * have everything that a copy or backup of it has. Those of a replicated guest must also be intact. */

@@ -10,7 +10,7 @@
 /* Each takes {"guest"}. */
 #define RF_COPY_POINT_VERB "copy-point"   /* → {"point"} of rf_copy_examine */
 #define RF_COPY_SOURCE_VERB "copy-source" /* → the fork, "lineage" if the disks are intact, "copied" (was sent) */
-#define RF_COPY_KEPT_VERB "copy-kept"     /* for all guests → {"paths"} that were put aside, {"copies"} by name */
+#define RF_COPY_KEPT_VERB "copy-kept"     /* for all guests → {"paths", "times"} of kept disks, {"copies"} by name */
 #define RF_COPY_LOST_VERB "copy-lost"     /* from the standby */
 #define RF_COPY_DROP_VERB "copy-drop"     /* from the host: a member other than the standby deletes its copy */
 
@@ -37,6 +37,9 @@ void rf_copy_report_missing(const struct rf_node_guest *guest, rf_runner *runner
 
 /* The paths of the disks that `node` keeps aside, as an array that the caller owns; NULL if it does not answer. */
 json_t *rf_copies_kept_on(const rf_cluster *cluster, rf_runner *runner, const char *node);
+
+/* The same as rf_stale_times has them. */
+json_t *rf_copies_kept_times(const rf_cluster *cluster, rf_runner *runner, const char *node);
 
 /* Whether the guest's host answers that it has intact disks of it, and their lineage. */
 bool rf_copy_host_has_disks(const struct rf_node_guest *guest, rf_runner *runner, struct rf_lineage *ret_lineage);

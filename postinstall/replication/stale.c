@@ -62,6 +62,19 @@ json_t *rf_stale_all(void)
     return matching(RF_POOL_DIR "/*.before-");
 }
 
+json_t *rf_stale_times(void)
+{
+    rf_autojson json_t *paths = rf_stale_all();
+    json_t *times = json_object();
+    for (size_t i = 0; i < json_array_size(paths); i++) {
+        const char *path = json_string_value(json_array_get(paths, i));
+        struct stat status;
+        if (path && stat(path, &status) == 0)
+            json_object_set_new(times, path, json_integer(status.st_mtime));
+    }
+    return times;
+}
+
 static bool uses_disk(const json_t *definition, const char *path)
 {
     rf_autoxml xmlDoc *document = rf_xml_parse("domain", rf_json_string(definition, "domain"), NULL);

@@ -27,3 +27,6 @@ json_t *rf_stale_moved(const rf_node_model *model, const char *name);
 
 /* The same for all disks in this node's pool that any operation has kept. */
 json_t *rf_stale_all(void);
+
+/* Those disks as {PATH: the time of its last write}. The caller owns it. */
+json_t *rf_stale_times(void);

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A node dies during a move or failover, on the model's cluster. The newest disks are kept."""
 
+import shutil
 import time
 
 import pytest
@@ -63,7 +64,7 @@ def test_the_restore_of_a_guest_without_disks_names_those_that_a_move_has_left(m
     do(model, "backup")
     third_node(model).path(f"{POOL}/box.before-move-1.qcow2").touch()
     model.host.run("rm", *DISKS)
-    assert "from an interrupted move" in refused(model.host, "richtfest backup restore box")
+    assert "keeps former disks" in refused(model.host, "richtfest backup restore box")
     third_node(model).path(f"{POOL}/box.before-move-1.qcow2").unlink()
     richtfest(model.host, "backup restore box")
 
@@ -86,3 +87,23 @@ def test_a_host_that_has_booted_alone_does_not_remove_its_standby(model):
         for line in (f"remove {standby.name} --force", f"ticket {standby.name} --replace --force"):
             assert "may have failed over" in refused(host, f"richtfest cluster {line}")
     model.sync()
+
+
+def test_a_restore_does_not_pass_the_disks_from_before_a_failover(model):
+    former, standby = model.host, model.standby
+    do(model, "backup")
+    time.sleep(1)
+    newest = version(model, 7)
+    with model.site.cut_off(former):
+        richtfest(standby, "guest failover box --source-is-off")
+    model.sync()
+    model.sync()
+    model.stop(None)
+    standby.run("rm", *DISKS)
+    assert f"{former.name} keeps former disks" in refused(standby, "richtfest backup restore box")
+    kept = sorted(former.path(POOL).glob("box.before-failover-*"), key=lambda path: len(path.name))
+    for path in kept:
+        shutil.copy(path, standby.path("/srv"))
+    files = " ".join(f"/srv/{path.name}" for path in kept if path.suffix == ".qcow2")
+    richtfest(standby, f"guest import box {files}")
+    model.take_kept(former, "failover-", newest)

@@ -65,8 +65,8 @@ static void print_lost(const char *host)
                 "The disk of %s is lost: on %s, restore a backup or import an export of that guest, or delete it.\n",
                 name, host);
         if (rf_cluster_member(cluster, standby))
-            fprintf(stderr, "Its copy on %s may be newer: `richtfest guest failover %s` there starts it.\n", standby,
-                    name);
+            fprintf(stderr, "If %s has a copy, that may be newer: `richtfest guest failover %s` there starts it.\n",
+                    standby, name);
     }
 }
 

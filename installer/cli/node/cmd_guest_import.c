@@ -129,8 +129,8 @@ static int check_newer(rf_runner *runner, const struct rf_node_guest *guest, con
     const struct rf_version version = {exported.exported, exported.fork.epoch, exported.fork.term};
     struct stat file = {0};
     stat(source, &file);
-    const struct rf_supersession supersession = {"the import", *exported.id ? exported.id : NULL, version,
-                                                 discard_newer, file.st_mtime};
+    const struct rf_supersession supersession = {
+        "the import", *exported.id ? exported.id : NULL, version, discard_newer, file.st_mtime, source};
     rf_events_add(events, rf_sink_console(STDERR_FILENO));
     return rf_guest_may_supersede(&(struct rf_step_env){.runner = runner, .events = events}, guest, &supersession, err);
 }
