@@ -11,6 +11,7 @@
 #include "postinstall/model/disks.h"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <string.h>
 #include <unistd.h>
@@ -108,8 +109,8 @@ int rf_overlay_refuse(const rf_node_model *model, const char *name, rf_error **e
 }
 
 /* The file that the process opened as `image`, if that has lost the name. For a deleted one, the kernel keeps the path
- * and appends a word; a renamed one is known only by its identity. */
-static struct rf_image_identity displaced_file(pid_t process, const char *image)
+ * and appends a word; a renamed one is known only by its identity. *ret_fd (optional) gets a descriptor of a deleted one. */
+static struct rf_image_identity displaced_file(pid_t process, const char *image, int *ret_fd)
 {
     const struct rf_image_identity recorded = rf_image_identity_displaced(image);
     rf_autofree char *directory = rf_format("/proc/%d/fd", process), *deleted = rf_format("%s (deleted)", image);
@@ -123,11 +124,24 @@ static struct rf_image_identity displaced_file(pid_t process, const char *image)
             continue;
         rf_autofree char *link = rf_format("%s/%s", directory, entry->d_name);
         const struct rf_image_identity opened = rf_image_identity_of(link);
-        if (was_deleted ? strcmp(opened.text, rf_image_identity_of(image).text) != 0
-                        : strcmp(opened.text, recorded.text) == 0)
-            return opened;
+        if (was_deleted ? strcmp(opened.text, rf_image_identity_of(image).text) == 0
+                        : strcmp(opened.text, recorded.text) != 0)
+            continue;
+        if (was_deleted && ret_fd)
+            *ret_fd = open(link, O_RDONLY | O_CLOEXEC);
+        return opened;
     }
     return (struct rf_image_identity){""};
+}
+
+int rf_overlay_open_deleted(const rf_node_model *model, const char *name, size_t index)
+{
+    const pid_t process = rf_domain_process(name);
+    rf_autofree char *image = rf_node_image_path(model, name, index);
+    int fd = -1;
+    if (process)
+        displaced_file(process, image, &fd);
+    return fd;
 }
 
 int rf_overlay_refuse_deleted(const rf_node_model *model, const char *name, rf_error **err)
@@ -137,7 +151,7 @@ int rf_overlay_refuse_deleted(const rf_node_model *model, const char *name, rf_e
     rf_autofree char *first = NULL;
     for (size_t i = 0; process && i < RF_GUEST_DISKS_MAX; i++) { /* the profile may no longer list it */
         rf_autofree char *image = rf_node_image_path(model, name, i);
-        files[i] = displaced_file(process, image);
+        files[i] = displaced_file(process, image, NULL);
         if (*files[i].text && !first)
             first = RF_STEAL(image);
     }

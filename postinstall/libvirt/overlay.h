@@ -20,3 +20,6 @@ int rf_overlay_refuse(const rf_node_model *model, const char *name, rf_error **e
 /* Fails, with the remedy, if the running guest writes to an image that was deleted or renamed, and records it. Backups
  * and transfers can still read it; whatever stops the guest, or reads the file by its name, must not go on. */
 int rf_overlay_refuse_deleted(const rf_node_model *model, const char *name, rf_error **err);
+
+/* A descriptor, which the caller closes, of the deleted file that the guest runs on as this disk; otherwise -1. */
+int rf_overlay_open_deleted(const rf_node_model *model, const char *name, size_t index);

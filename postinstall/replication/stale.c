@@ -96,6 +96,33 @@ static void describe_kept(const rf_node_model *model, const char *name, const ch
         rf_kept_describe(model, name, kept, lineage.fork.term);
 }
 
+/* A file that took the deleted one's name gets the ordinary name among the kept disks. */
+static int save_deleted(const rf_node_model *model, const char *name, const char *prefix, size_t index, int fd,
+                        rf_error **err)
+{
+    rf_autofree char *image = rf_node_image_path(model, name, index), *infix = rf_disk_infix(index);
+    rf_autofree char *from = rf_format("/proc/self/fd/%d", fd);
+    rf_autofree char *to = rf_format("%s%s%s.qcow2", prefix, rf_exists(image) ? "-deleted" : "", infix);
+    if (rf_image_reflink(from, to, NULL) <= 0 && rf_copy_file(from, to, 0600, NULL, NULL, err) < 0)
+        return rf_wrap(err, "cannot save the deleted disk %zu that %s ran on", index + 1, name);
+    return rf_disk_flush(to, err);
+}
+
+/* A deleted file that the guest runs on would vanish with its QEMU. */
+static int power_off(const rf_node_model *model, const char *name, const char *prefix, rf_error **err)
+{
+    int deleted[RF_GUEST_DISKS_MAX];
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++)
+        deleted[i] = rf_overlay_open_deleted(model, name, i);
+    int result = rf_domain_kill(model->libvirt, name, err);
+    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
+        rf_autofd int fd = deleted[i];
+        if (fd >= 0 && result == 0)
+            result = save_deleted(model, name, prefix, i, fd, err);
+    }
+    return result;
+}
+
 /* There is no orderly shutdown: it would go on answering on the address that the current guest has. */
 static int remove_domain(const rf_node_model *model, const char *name, const char *prefix, rf_error **err)
 {
@@ -119,7 +146,7 @@ static int remove_domain(const rf_node_model *model, const char *name, const cha
                              name, name);
     if (!uses_disk(definition, own))
         return rf_fail(err, RF_BAD_MACHINE, "another virtual machine is named %s; rename or remove it", name);
-    if (rf_domain_kill(model->libvirt, name, err) < 0)
+    if (power_off(model, name, prefix, err) < 0)
         return -1;
     describe_kept(model, name, prefix);
     return rf_definition_forget(model->libvirt, name, err);

@@ -107,3 +107,13 @@ def test_a_restore_does_not_pass_the_disks_from_before_a_failover(model):
     files = " ".join(f"/srv/{path.name}" for path in kept if path.suffix == ".qcow2")
     richtfest(standby, f"guest import box {files}")
     model.take_kept(former, "failover-", newest)
+
+
+def test_a_former_host_keeps_a_deleted_file_that_its_guest_ran_on(model):
+    former = model.host
+    former.virsh("start", "box")
+    version(model, 7)
+    former.run("rm", DISKS[1])
+    with model.site.cut_off(former):
+        richtfest(model.standby, "guest failover box --source-is-off")
+    continue_from_copy(model, former)
