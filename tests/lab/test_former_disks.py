@@ -209,27 +209,6 @@ def test_a_reboot_does_not_end_an_export(model):
     assert job.finish() == 0
 
 
-def test_the_copy_of_an_earlier_disk_does_not_pass_the_backup_of_a_later_one(model):
-    """The last test, because it leaves one node."""
-    time.sleep(1)  # backups and copies are dated in whole seconds
-    model.host.run("cp", *DISKS, "/srv")
-    richtfest(model.host, "guest import box /srv/box.qcow2 /srv/box.disk2.qcow2 --replace-its-disk")
-    richtfest(model.host, "apply --node")
-    richtfest(model.host, "backup confirm box")
-    do(model, "write", "backup")
-    model.sync()
-    lost, survivor = model.host, model.standby
-    model.site.lose(lost)
-    richtfest(survivor, "cluster takeover --leader-is-off")
-    richtfest(survivor, f"cluster remove {lost.name} --abandon-guests")
-    model.sync()
-    assert "the copy is of an earlier disk" in refused(model.standby, "richtfest guest failover box")
-    richtfest(model.host, "backup restore box")
-    (other,) = model.others
-    other.path(f"{POOL}/box.before-2030.qcow2").touch()
-    assert f"{POOL}/box.before-2030.qcow2" in richtfest(model.host, f"cluster remove {other.name}")
-
-
 def test_an_import_passes_a_newer_backup_only_with_the_flag_and_an_older_copy_without(model):
     node, line = model.host, "guest import box /srv/dated/box.qcow2 /srv/dated/box.disk2.qcow2"
     node.path("/srv/dated").mkdir()
@@ -365,3 +344,24 @@ def test_the_disks_of_a_former_host_do_not_pass_the_backup_of_its_successor(mode
     assert "restore it instead" in refused(host, f"richtfest guest import box {' '.join(kept)}")
     richtfest(host, "backup restore box --discard-newer")
     model.disks = model.copy
+
+
+def test_the_copy_of_an_earlier_disk_does_not_pass_the_backup_of_a_later_one(model):
+    """The last test, because it leaves one node."""
+    time.sleep(1)  # backups and copies are dated in whole seconds
+    model.host.run("cp", *DISKS, "/srv")
+    richtfest(model.host, "guest import box /srv/box.qcow2 /srv/box.disk2.qcow2 --replace-its-disk")
+    richtfest(model.host, "apply --node")
+    richtfest(model.host, "backup confirm box")
+    do(model, "write", "backup")
+    model.sync()
+    lost, survivor = model.host, model.standby
+    model.site.lose(lost)
+    richtfest(survivor, "cluster takeover --leader-is-off")
+    richtfest(survivor, f"cluster remove {lost.name} --abandon-guests")
+    model.sync()
+    assert "the copy is of an earlier disk" in refused(model.standby, "richtfest guest failover box")
+    richtfest(model.host, "backup restore box")
+    (other,) = model.others
+    other.path(f"{POOL}/box.before-2030.qcow2").touch()
+    assert f"{POOL}/box.before-2030.qcow2" in richtfest(model.host, f"cluster remove {other.name}")

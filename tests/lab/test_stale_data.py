@@ -255,7 +255,8 @@ def test_the_copy_of_a_deleted_guest_outlasts_the_removal_of_replicate(model):
     model.site.sync()
     kept = sorted((f"{POOL}/{path.name}" for path in standby.path(POOL).glob("box.before-copy-*.qcow2")), key=len)
     which(standby, kept, newest)
-    richtfest(host, "backup restore box")
+    assert "keeps former disks" in refused(host, "richtfest backup restore box")
+    richtfest(host, "backup restore box --discard-newer")
     model.disks = list(model.backups.values())[-1]
     set_replicate(model, standby)
 
@@ -342,6 +343,8 @@ def test_a_failover_does_not_pass_the_newer_copy_of_another_disk(model):
         richtfest(successor, "guest failover box --source-is-off")
     model.sync()
     richtfest(model.host, "backup confirm box")
+    model.sync()
+    richtfest(model.host, "guest replicate box --replace-copy")  # deletes the copy of the earlier disk
 
 
 def test_an_export_is_refused_where_the_node_would_remove_it(model):
@@ -459,11 +462,18 @@ def test_a_name_that_qemu_takes_for_another_snapshot_is_refused(model):
     model.disks = wanted
 
 
+def accept_new_disk(model):
+    """After an import without a lineage, so that later tests can back the guest up and replicate it."""
+    for words in ("guest start box", "backup confirm box", "guest replicate box --replace-copy"):
+        richtfest(model.host, words)
+
+
 def test_an_import_warns_of_disks_that_were_kept_at_different_times(model):
     kept = ["/srv/box.before-1.qcow2", "/srv/box.before-2.disk2.qcow2"]
     for disk, path in zip(DISKS, kept, strict=True):
         model.host.run("cp", disk, path)
     assert "different times" in richtfest(model.host, f"guest import box {' '.join(kept)} --replace-its-disk")
+    accept_new_disk(model)
 
 
 def test_snapshots_that_libvirt_has_forgotten_are_not_dropped_silently(model):
@@ -481,6 +491,7 @@ def test_snapshots_that_libvirt_has_forgotten_are_not_dropped_silently(model):
         node.run("qemu-img", "convert", "-O", "qcow2", "-l", "snapshot.name=hidden", path, new)
     assert "only in the kept files: hidden" in richtfest(node, f"guest import box {' '.join(kept)} --replace-its-disk")
     which(node, extracted, wanted)
+    accept_new_disk(model)
 
 
 def test_the_remaining_images_of_a_copy_stop_a_restore_and_the_removal_of_their_node(model):
