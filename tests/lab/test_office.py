@@ -275,7 +275,7 @@ def send_test(guest):
 @pytest.mark.core
 def test_the_mail_probe_verifies_the_server_and_spares_the_mailbox(domain):
     def problem(host=DC):
-        settings = {"host": host, "port": 587, "security": "starttls", "user": mailbox.USER}
+        settings = {"host": host, "port": 587, "security": "starttls", "user": mailbox.USER, "from": mailbox.USER}
         code = f"outgoing_mail.configure({{'mail': {settings}, 'secrets': {{'richtfest_mail': input()}}}})"
         domain.dc.run("python3", "-c", f"import outgoing_mail; {code}", input=mailbox.PASSWORD,
                       PYTHONPATH="/usr/lib/richtfest")

@@ -18,6 +18,30 @@ class Mailbox:
     def __init__(self) -> None:
         self.messages: list[Any] = []
         self.password, self.logins = PASSWORD, 0
+        self.refusals: dict[str, str] = {}  # the reply to AUTH, MAIL or RCPT; after a 421 to AUTH, the server hangs up
+        self.resets = 0
+
+    async def handle_AUTH(self, server: Any, _session: object, _envelope: object, _words: object) -> Any:  # noqa: N802
+        from aiosmtpd.smtp import MISSING
+        if not (reply := self.refusals.get("AUTH")):
+            return MISSING
+        self.logins += 1
+        if reply.startswith("421"):
+            await server.push(reply)
+            server.transport.close()
+        return reply
+
+    async def handle_MAIL(self, *_: object) -> Any:  # noqa: N802
+        from aiosmtpd.smtp import MISSING
+        return self.refusals.get("MAIL", MISSING)
+
+    async def handle_RCPT(self, *_: object) -> Any:  # noqa: N802
+        from aiosmtpd.smtp import MISSING
+        return self.refusals.get("RCPT", MISSING)
+
+    async def handle_RSET(self, *_: object) -> str:  # noqa: N802
+        self.resets += 1
+        return "250 OK"
 
     def authenticate(self, _server: object, _session: object, _envelope: object, _mechanism: str, login: Any) -> Any:
         from aiosmtpd.smtp import AuthResult
