@@ -182,6 +182,22 @@ def test_links_and_start_interval_work_with_podman(guest, apply):
                      "http://site:8000/").stdout == "Hello\n"
 
 
+def test_external_networks_and_volumes_are_created_once(guest, apply):
+    def configured(network, status=0):
+        settings = with_services(f"  db: {{<<: *local, networks: {network}, volumes: [*usr, *lib, *lib64, old:/old]}}")
+        text = settings["compose"].replace("\nvolumes:\n", "\nvolumes:\n  old: {external: {name: old_data}}\n")
+        done = configure(guest, settings | {"compose": text + "\nnetworks: {proxy: {external: true, name: front}}\n"})
+        assert done.returncode == status, done.stdout
+        return done.stdout
+
+    assert "podman network create --subnet" in configured("{proxy: {ipv4_address: 172.30.0.5}}", 1)
+    assert "note: the external volume old_data" in configured("[proxy]")
+    assert "front" in guest.run("podman", "inspect", "--format={{.NetworkSettings.Networks}}", "app-db-1").stdout
+    guest.run("podman", "exec", "app-db-1", "/usr/bin/touch", "/old/kept")
+    assert "external" not in configured("[proxy]")
+    guest.run("podman", "exec", "app-db-1", "/usr/bin/test", "-e", "/old/kept")
+
+
 def test_files_variables_and_the_docker_socket_reach_the_container(guest, apply):
     service = """  db: {<<: *local, env_file: db.env, environment: {A: "${A}"},
        volumes: [*usr, *lib, *lib64, "./etc/site.conf:/site.conf", "/var/run/docker.sock:/docker.sock"]}"""

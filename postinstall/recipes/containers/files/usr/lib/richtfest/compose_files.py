@@ -9,7 +9,7 @@ import containers
 import guest
 
 OWNED = containers.STATE + "/files.json"
-# As in postinstall/catalog/compose_review.c
+# Certainly no directories. `richtfest check` warns of more, but a guess must not stop a project that runs.
 FILE_TYPES = "cfg cnf conf crt db env ini js json key pem php properties py sh sql template toml txt xml yaml yml"
 
 
