@@ -35,6 +35,7 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/model/revocations.h"
+#include "postinstall/network/proxy.h"
 #include "postinstall/node/facts.h"
 #include "postinstall/office/profile_users.h"
 #include "postinstall/operations/restore.h"
@@ -278,6 +279,14 @@ static void add_accounts(rf_plan *plan, const struct rf_node_guest *guest)
         add_step(plan, &rf_step_accounts, guest, false, title);
 }
 
+/* Probes through the reverse proxy must see its new configuration. */
+static void wait_for_proxy(const rf_plan *plan, struct rf_step *health, const struct rf_node_guest *guest)
+{
+    for (const struct rf_step *step = plan->steps; guest->published && step < health; step++)
+        if (step->ops == &rf_step_proxy && !step->done)
+            rf_step_after(health, step->id, true);
+}
+
 /* From its start until nothing is left to be done. */
 static void add_running(rf_plan *plan, const struct rf_node_guest *guest, const json_t *facts,
                         const struct guest_view *view)
@@ -297,7 +306,9 @@ static void add_running(rf_plan *plan, const struct rf_node_guest *guest, const 
         add_enrol(plan, guest, facts, false);
     } else if (rf_guest_placement(guest) != RF_GUEST_HA)
         wait_for_directory(add_step(plan, &rf_step_start, guest, view->running, start), guest, facts, view->settled);
-    add_step(plan, &rf_step_health, guest, view->healthy, health);
+    struct rf_step *checking = add_step(plan, &rf_step_health, guest, view->healthy, health);
+    if (view->healthy)
+        wait_for_proxy(plan, checking, guest);
     if (view->settled && ours)
         add_step(plan, &rf_step_grow, guest, view->disk, grow);
     if (view->settled)

@@ -177,6 +177,7 @@ struct telling {
 
 static int tell(const struct telling *telling, rf_error **err)
 {
+    rf_guest_progress(telling->env, "running the recipe's configure script");
     return rf_guest_exec(telling->env, telling->agent, telling->guest->recipe->configure, telling->document,
                          telling->seconds, err);
 }

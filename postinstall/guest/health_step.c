@@ -9,6 +9,7 @@
 #include "postinstall/health/status_ask.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/domain.h"
+#include "postinstall/model/directories.h"
 #include "postinstall/model/restored.h"
 #include "postinstall/model/revocations.h"
 
@@ -28,16 +29,24 @@ int rf_health_come_up(struct rf_step_env *env, const struct rf_node_guest *guest
     return rf_health_wait_agent(env, guest, agent, err);
 }
 
+enum rf_well rf_health_scope(const struct rf_node_guest *guest)
+{
+    const struct rf_node_guest *controller = rf_own_controller(guest);
+    if (rf_configure_owed(guest)) /* that step runs all probes afterwards */
+        return RF_WELL_AGENT;
+    /* Members do not wait for their controller's `configure`, so its records may not show the change yet. */
+    return controller && rf_guest_is_local(controller) && rf_configure_owed(controller) ? RF_WELL_ALL : RF_WELL_CHANGED;
+}
+
 static enum rf_probe health_probe(struct rf_step_env *env, const void *arg, rf_error **err)
 {
-    (void)env;
     (void)err;
     const struct rf_node_guest *guest = arg;
     rf_autojson json_t *recorded = rf_health_recorded(guest);
     if (!recorded || rf_restored_pending(guest))
         return RF_PROBE_TODO;
     rf_autoagent rf_agent *agent = rf_agent_libvirt(guest->node->libvirt, guest->asked->name);
-    return rf_status_well(guest, agent) ? RF_PROBE_DONE : RF_PROBE_TODO;
+    return rf_status_well(env, guest, agent, rf_health_scope(guest)) ? RF_PROBE_DONE : RF_PROBE_TODO;
 }
 
 static int health_apply(struct rf_step_env *env, const void *arg, rf_error **err)

@@ -25,6 +25,11 @@ static char *response_path(const struct rf_node_guest *guest)
     return rf_node_path(guest->node, RESPONSES_DIR "/%s", guest->asked->name);
 }
 
+char *rf_booting_pid_path(const struct rf_node_guest *guest)
+{
+    return rf_node_path(guest->node, QEMU_STATE_DIR "/%s.pid", guest->asked->name);
+}
+
 void rf_booting_end(const struct rf_node_guest *guest)
 {
     rf_autofree char *directory = rf_node_path(guest->node, "%s", RESPONSES_DIR), *path = response_path(guest);
@@ -43,8 +48,8 @@ static bool within(time_t then, time_t now, time_t seconds)
 
 bool rf_booting(const struct rf_node_guest *guest, time_t now)
 {
-    rf_autofree char *pid = rf_node_path(guest->node, QEMU_STATE_DIR "/%s.pid", guest->asked->name),
-                     *response = response_path(guest), *console = rf_guest_console_path(guest);
+    rf_autofree char *pid = rf_booting_pid_path(guest), *response = response_path(guest),
+                     *console = rf_guest_console_path(guest);
     const time_t started = modified(pid), responded = modified(response), output = modified(console);
     const time_t timeout = rf_guest_patience(guest, guest->recipe->health_seconds);
     /* No response since QEMU started: the same limits as for the health step (silence.h). */

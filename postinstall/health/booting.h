@@ -9,6 +9,9 @@
 /* Shown in place of the probe errors of a booting guest. */
 #define RF_BOOTING_WORDS "the guest is booting"
 
+/* The file that libvirt writes whenever it starts the guest's QEMU process. The caller frees the path. */
+char *rf_booting_pid_path(const struct rf_node_guest *guest);
+
 /* Records that the guest's agent has responded, which ends the boot. Best effort. */
 void rf_booting_end(const struct rf_node_guest *guest);
 

@@ -26,7 +26,7 @@ unsigned rf_guest_answer_seconds(const struct rf_node_guest *guest, unsigned sec
 
 #define NOTE "note: "
 
-static void tell(struct rf_step_env *env, const char *words)
+void rf_guest_progress(struct rf_step_env *env, const char *words)
 {
     rf_emit(env->events, &(struct rf_event){.step = env->step ? env->step->id : NULL,
                                             .title = env->step ? env->step->title : NULL,
@@ -81,7 +81,7 @@ char *rf_guest_exec_reply(struct rf_step_env *env, rf_agent *agent, const json_t
         rf_autofree char *words = NULL;
         int outcome = once(env, agent, argv, input, left, &words);
         if (!last || strcmp(last, words) != 0)
-            tell(env, words);
+            rf_guest_progress(env, words);
         if (outcome == 0)
             return RF_STEAL(words);
         if (outcome < 0 || rf_now() > deadline) {

@@ -20,3 +20,6 @@ unsigned rf_guest_patience(const struct rf_node_guest *guest, unsigned seconds);
 
 /* The same for one question, which does not end sooner because the guest gets on with others: longer on an emulated processor, too. */
 unsigned rf_guest_answer_seconds(const struct rf_node_guest *guest, unsigned seconds);
+
+/* Emits a progress event with these words for the current step. */
+void rf_guest_progress(struct rf_step_env *env, const char *words);

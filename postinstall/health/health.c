@@ -8,6 +8,7 @@
 #include "base/core/units.h"
 #include "postinstall/health/booting.h"
 #include "postinstall/health/guest_exec.h"
+#include "postinstall/health/login_pass.h"
 #include "postinstall/health/probe_record.h"
 #include "postinstall/health/silence.h"
 #include "postinstall/libvirt/domain.h"
@@ -33,6 +34,7 @@ enum {
 static enum rf_health ask_one(const struct rf_node_guest *guest, const struct rf_recipe_probe *probe, rf_agent *agent,
                               unsigned seconds_max, char **ret_words)
 {
+    rf_autojson json_t *pass = rf_login_pass_begin(guest, probe);
     rf_autojson json_t *secrets = rf_secret_load(guest);
     rf_autojson json_t *directory_secrets = guest->directory ? rf_secret_kept(guest->directory) : NULL;
     rf_autofree char *ca_file = rf_ca_certificate_path(guest->node);
@@ -50,6 +52,7 @@ static enum rf_health ask_one(const struct rf_node_guest *guest, const struct rf
         .proxy = guest->node->cluster ? guest->node->cluster->front_address : "127.0.0.1",
         .ca_file = rf_exists(ca_file) ? ca_file : NULL};
     const enum rf_health health = probe->ops->ask(&bounded, &context, ret_words);
+    rf_login_pass_end(guest, probe, pass, health, *ret_words);
     if (probe->ops == &rf_probe_agent && health == RF_HEALTH_OK)
         rf_booting_end(guest);
     return health;
@@ -136,6 +139,13 @@ static void tell(struct rf_step_env *env, const struct rf_recipe_probe *probe, s
                                             .extra = extra});
 }
 
+void rf_health_announce(struct rf_step_env *env, const struct rf_node_guest *guest, size_t index)
+{
+    const struct rf_recipe_probe *probe = &guest->recipe->probes[index];
+    if (probe->ops == &rf_probe_exec)
+        tell(env, probe, index, guest->recipe->probes_count, RF_HEALTH_WAITING, "checking");
+}
+
 /* Nobody is told to remove the disk of a guest that was in use. */
 static int give_up(const struct rf_node_guest *guest, const struct rf_recipe_probe *probe, const char *words,
                    const char *why, rf_error **err)
@@ -190,6 +200,7 @@ static int wait_for(struct rf_step_env *env, const struct rf_node_guest *guest, 
     const struct rf_recipe_probe *probe = &guest->recipe->probes[index];
     rf_autofree char *last = NULL;
     double told = 0;
+    rf_health_announce(env, guest, index);
     for (;;) {
         rf_autofree char *words = NULL;
         const double asked = rf_now();
@@ -223,9 +234,15 @@ static int wait_for(struct rf_step_env *env, const struct rf_node_guest *guest, 
 int rf_health_wait(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, rf_error **err)
 {
     rf_autojson json_t *results = json_array();
-    for (size_t i = 0; i < guest->recipe->probes_count; i++)
-        if (wait_for(env, guest, agent, i, results, err) < 0)
+    for (size_t i = 0; i < guest->recipe->probes_count; i++) {
+        const struct rf_recipe_probe *probe = &guest->recipe->probes[i];
+        /* The step's own check may have passed this login before a later probe failed. */
+        rf_autofree char *passed = env->started > 0 ? rf_login_pass_since(guest, probe, env->started) : NULL;
+        if (passed)
+            json_array_append_new(results, result_of(probe, RF_HEALTH_OK, passed));
+        else if (wait_for(env, guest, agent, i, results, err) < 0)
             return -1;
+    }
     rf_probe_record(guest, results);
     rf_login_forget(guest); /* what the watch found before is mended */
     return record(guest, results, err);

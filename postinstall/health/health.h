@@ -19,6 +19,9 @@ json_t *rf_health_recorded(const struct rf_node_guest *guest);
 /* The end of the guest's serial console, readable and bounded; the caller frees it. */
 char *rf_console_tail(const struct rf_node_guest *guest);
 
+/* Emits a progress event before the guest's probe number `index` runs, if that probe may take long. */
+void rf_health_announce(struct rf_step_env *env, const struct rf_node_guest *guest, size_t index);
+
 /* The waiting itself, with an agent of the caller's choice. */
 int rf_health_wait(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, rf_error **err);
 

@@ -3,9 +3,12 @@
 
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "base/core/units.h"
 #include "postinstall/health/booting.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/health/health.h"
+#include "postinstall/health/login_pass.h"
+#include "postinstall/health/probe_cache.h"
 #include "postinstall/health/probe_record.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/domain.h"
@@ -81,11 +84,28 @@ json_t *rf_status_ask(const struct rf_node_guest *guest, rf_agent *agent, enum r
     return results;
 }
 
-bool rf_status_well(const struct rf_node_guest *guest, rf_agent *agent)
+/* Monitoring also records failures without running a probe, for example for a paused guest. */
+static bool recorded_well(const struct rf_node_guest *guest)
 {
+    rf_autojson json_t *recorded = rf_probe_cache_load(guest, time(NULL));
+    return json_is_false(json_object_get(recorded, "failed"));
+}
+
+bool rf_status_well(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, enum rf_well which)
+{
+    const bool reuse = which == RF_WELL_CHANGED && recorded_well(guest);
     const size_t count = guest->recipe->probes_count;
     bool well = count > 0;
     for (size_t i = 0; well && i < count; i++) {
+        const struct rf_recipe_probe *probe = &guest->recipe->probes[i];
+        if (which == RF_WELL_AGENT && probe->ops != &rf_probe_agent)
+            continue;
+        if (reuse && rf_login_pass_valid(guest, probe, rf_now())) {
+            rf_autofree char *words = rf_format("%s: not repeated, passed within the last hour", probe->name);
+            rf_guest_progress(env, words);
+            continue;
+        }
+        rf_health_announce(env, guest, i);
         rf_autojson json_t *one = ask_one(guest, i, agent, false);
         well = rf_health_all_ok(one, 1);
         if (well) /* after a boot, the logins would otherwise count as unchecked until their hourly turn */

@@ -2,6 +2,7 @@
 /* Guests' probes as `richtfest status` asks them: each once, with a person waiting; and as the node's watch does. */
 #pragma once
 
+#include "base/run/step.h"
 #include "postinstall/model/node.h"
 #include "postinstall/probe/agent.h"
 
@@ -30,9 +31,16 @@ bool rf_status_asks(const struct rf_node_guest *guest, enum rf_ask which);
  * their seconds. The caller owns it. */
 json_t *rf_status_ask(const struct rf_node_guest *guest, rf_agent *agent, enum rf_ask which);
 
+/* Which probes rf_status_well runs. */
+enum rf_well {
+    RF_WELL_AGENT,   /* only that of the guest agent */
+    RF_WELL_CHANGED, /* all but the logins whose last result still holds (postinstall/health/login_pass.h) */
+    RF_WELL_ALL,
+};
+
 /* Does the guest say ok to all of them? They are asked in order, with the time that a person gives them, and none behind the first that is not ok: who is dead
- * is known for that after seconds. */
-bool rf_status_well(const struct rf_node_guest *guest, rf_agent *agent);
+ * is known for that after seconds. Emits progress events. The recorded result of a skipped probe keeps its time. */
+bool rf_status_well(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, enum rf_well which);
 
 /* Asks every guest that runs, side by side, what `which` says of it. An array with one of rf_status_ask for each guest of the model, empty for one that does
  * not run, or of which libvirt can't say it. The caller owns it. */

@@ -80,11 +80,11 @@ static void a_run_gives_them_the_same_time_and_a_dead_guest_none(void **state)
     fixture.model->emulated = false;
     struct fake_agent well = FAKE(PONG, PID, FINE, PID, ENDED("0", "")),
                       mute = FAKE("", PID, FINE, PID, ENDED("0", ""));
-    assert_true(rf_status_well(&guest, &well.agent));
+    assert_true(rf_status_well(&fixture.env, &guest, &well.agent, RF_WELL_ALL));
     assert_non_null(strstr(well.asked, "\"175\""));
     rf_autojson json_t *recorded = rf_probe_cache_load(&guest, time(NULL));
     assert_true(json_is_false(json_object_get(recorded, "stale")));
-    assert_false(rf_status_well(&guest, &mute.agent));
+    assert_false(rf_status_well(&fixture.env, &guest, &mute.agent, RF_WELL_ALL));
     assert_null(strstr(mute.asked, "guest-exec"));
     rf_agent_free(&well.agent);
     rf_agent_free(&mute.agent);
