@@ -82,7 +82,7 @@ def main() -> int:
         iso, program = build_file("run.iso", "RF_ISO"), build_file("richtfest", "RF_PROGRAM")
         shutil.rmtree(FOLDER, ignore_errors=True)
         FOLDER.mkdir(mode=0o700, parents=True)
-        with Cluster(FOLDER, iso, program, PrintedReports) as cluster:
+        with Cluster(FOLDER, iso, program, PrintedReports, signed=True) as cluster:
             try:
                 run(cluster)
             finally:

@@ -5,12 +5,14 @@
     python3 -m demo.run stop      ends it
     python3 -m demo.run recipes   prints the recipes that the ISO needs for the profile
 
+The host decides which guests are installed, unless RUN_GUESTS is all, apps or controller.
 RUN_MEMORY="8 GB", RUN_CORES=4, RUN_DISK="500 GB" and RUN_FIRMWARE=bios make it another machine; the profile's `requires`
 is adapted, and that is said. RUN_PROFILE=FILE takes another profile, RUN_KEEP=1 starts what is on the disks already.
 """
 
 import os
 import re
+import shlex
 import shutil
 import signal
 import socket
@@ -21,6 +23,8 @@ import time
 from typing import Any
 
 import yaml
+from demo import access, guests
+from demo.guests import emulated
 from demo.show import View, clock
 from demo.site import Site, Wrong, disk_bytes, memory_mib
 from richtfest_lab import background, host
@@ -30,7 +34,7 @@ from richtfest_lab.inputs.iso import Iso
 from richtfest_lab.inputs.keys import Key
 from richtfest_lab.network import httpd
 from richtfest_lab.nodes.node import STATUS_SECONDS
-from richtfest_lab.nodes.reports import Reports, handover_of, passwords_in, run_ends
+from richtfest_lab.nodes.reports import Reports, handover_of, is_news, passwords_in, run_ends
 from richtfest_lab.vm import slow_clock
 from richtfest_lab.vm.disks import Disk
 from richtfest_lab.vm.machine import Spec, free_port, launch, prepare
@@ -38,11 +42,10 @@ from richtfest_lab.vm.qmp import Qmp
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), ".."))
 SITE = Site(os.environ.get("RUN_DIR") or os.path.join(ROOT, "run"))
-PROFILE = os.environ.get("RUN_PROFILE") or os.path.join(ROOT, "profiles", "examples", "directory.yaml")
 PAGE = "/musterkunde.yaml"
 FAILED, USAGE, INTERRUPTED = 3, 64, 130
-LONGEST = 3600  # seconds of the server's clock after which nobody should wait any longer
-ENOUGH = 6 << 30  # bytes of memory that a real run has been seen to touch
+LONGEST = 3600  # seconds of the server's clock, per guest, after which nobody should wait any longer
+ENOUGH = 6 << 30  # bytes of memory that a run with one guest has been seen to touch
 
 
 def build_file(name, variable):
@@ -63,10 +66,6 @@ def preferred_port(port):
             return free_port()
 
 
-def emulated() -> bool:
-    return host.accelerator().name == "tcg"
-
-
 def wanted_machine(text):
     """The machine that the profile requires, but for what the environment says otherwise: (Spec, what was shrunk)."""
     ask = os.environ.get
@@ -82,11 +81,44 @@ def wanted_machine(text):
         memory=memory if ask("RUN_MEMORY") else None,
         storage=disk if ask("RUN_DISK") else None,
     )
+    changes += guests.fit_cores(text, cores)
     count = int(text.get("storage.disks.count"))
     members = [Disk(f"disk{number}", size=disk, serial=f"RF-RUN-{number}") for number in range(1, count + 1)]
-    forwards = {22: preferred_port(2222), 9090: preferred_port(9090)}
+    forwards = {22: preferred_port(2222), 443: preferred_port(8443), 9090: preferred_port(9090)}
     spec = Spec("run", firmware, cores, memory, members, forwards=forwards, balloon=True, slow_clock=True)
     return spec, changes
+
+
+def setup_events() -> list[dict[str, Any]]:
+    """The events of the installation and the provisioning. The node's monitoring reports to the same URL, in runs of
+    its own, and raises alerts about guests that are still being set up."""
+    events, working, alerting, ended = [], set(), set(), set()
+    for event in SITE.read_events()[0]:
+        run = event.get("run")
+        if is_news(event) or event.get("title") == "Monitoring":
+            alerting.add(run)
+            continue
+        if event.get("step"):
+            working.add(run)
+        elif run and run_ends(event):
+            unrelated = run not in working and (event["state"] == "done" or run in alerting)
+            if unrelated or (run, event["state"]) in ended:  # an event may arrive twice
+                continue
+            ended.add((run, event["state"]))
+        events.append(event)
+    return events
+
+
+def waiting_guests(events: list[dict[str, Any]]) -> set[str]:
+    """The guests whose download is still missing."""
+    waiting = set()
+    for event in events:
+        kind, _, name = str(event.get("step")).partition("/")
+        if waits_for_download(event):
+            waiting.add(name)
+        elif kind == "health" and event.get("state") in ("done", "skipped"):
+            waiting.discard(name)
+    return waiting
 
 
 def waits_for_download(event):
@@ -110,7 +142,7 @@ def first_failure(events):
 
 def keep_failure():
     """The logs of a run that failed, or never came to its end, go to run/failed, in the place of those of the one before."""
-    events = SITE.read_events()[0]
+    events = setup_events()
     needed = 1 if (SITE.load() or {}).get("kept") else 2
     went_well = sum(run_ends(event) for event in events) >= needed and not first_failure(events)
     logs = [path for path in (SITE.events, SITE.console, SITE.path("machine", "qemu.log")) if os.path.exists(path)]
@@ -138,14 +170,17 @@ def clean_folder(keep):
             os.unlink(old)
 
 
-def warn():
+def warn(spec, guest_count):
     """What may go wrong on this host, said before it does."""
     if host.emulator()[1]:
         print(f"Warning: {host.emulator()[1]}")
     available = host.memory_available()
-    if available < ENOUGH:
+    needed, remedy = ENOUGH, 'RUN_MEMORY="4 GB"'
+    if guest_count > 1:
+        needed, remedy = spec.memory << 20, "RUN_GUESTS=controller"
+    if available < needed:
         print(f"Warning: this host has {available / 2**30:.1f} GiB of memory to give; the server may touch about "
-              f"{ENOUGH >> 30} GiB. RUN_MEMORY=\"4 GB\" makes it smaller.")
+              f"{needed >> 30} GiB. {remedy} makes it smaller.")
     free = shutil.disk_usage(os.path.dirname(SITE.folder)).free
     if free < 10 * 10**9:
         print(f"Warning: {free / 1e9:.1f} GB are free at {SITE.folder}; the server's disks may take about 8 GB.")
@@ -168,7 +203,7 @@ def describe(spec, changes, port):
     if emulated():
         print(f"Emulated:   {emulation_note(spec)}")
     for change in changes:
-        print(f"Adapted:    {change} (in the profile that is served)")
+        print(f"Adapted:    {change}")
     print(f"Profile:    http://{httpd.GUEST_SEES}:{port}{PAGE}, as the server sees it")
     print(f"Console:    {short(SITE.console)}")
 
@@ -188,27 +223,45 @@ def start_web(port):
     return background.identity(process.pid)
 
 
+def publish_profile(key: Key, port: int, keep: bool) -> tuple[profile.Profile, Spec]:
+    """Writes the signed profile for the web server, and describes its machine. Kept disks keep their guests."""
+    path = SITE.path("profile.yaml")
+    if keep:
+        text, adapted = profile.Profile.load(path), []
+        print("Guests:     those on the existing disks, because RUN_KEEP is set")
+    else:
+        choice = guests.choose()
+        text = profile.for_lab(choice.path, key, f"http://{httpd.GUEST_SEES}:{port}/report")
+        adapted = guests.adapt(text, choice)
+        print(f"Guests:     {choice.explanation}")
+    spec, changes = wanted_machine(text)
+    warn(spec, len(guests.guests_of(text)))
+    describe(spec, adapted + changes, port)
+    for name, content in ((path, text.text), (f"{path}.sig", key.sign(text.text))):
+        with open(name, "w", encoding="utf-8") as file:
+            file.write(content)
+    return text, spec
+
+
 def power_on():
     """Everything up to a running machine; what is there by then is written down."""
     keep = bool(os.environ.get("RUN_KEEP")) and os.path.exists(SITE.path("machine", "disk1.img"))
     iso, program = build_file("run.iso", "RF_ISO"), build_file("richtfest", "RF_PROGRAM")
     host.qemu()
+    guests.choose()  # refuses wrong variables before anything is deleted
     clean_folder(keep)
     key = Key(SITE.path("key"))
     port = (SITE.load() or {}).get("web_port") if keep else None
     port = port or free_port()
-    text = profile.for_lab(PROFILE, key, f"http://{httpd.GUEST_SEES}:{port}/report")
-    spec, changes = wanted_machine(text)
-    warn()
-    describe(spec, changes, port)
-    with open(SITE.path("profile.yaml"), "w", encoding="utf-8") as file:
-        file.write(text.text)
+    text, spec = publish_profile(key, port, keep)
     if not os.path.exists(SITE.path("medium.iso")):
-        Iso(iso, SITE.path("medium.iso"), program, nesting=True).profile_url(f"http://{httpd.GUEST_SEES}:{port}{PAGE}")
+        medium = Iso(iso, SITE.path("medium.iso"), program, nesting=True)
+        medium.profile_url(f"http://{httpd.GUEST_SEES}:{port}{PAGE}", "--allowed-signers", f"{key.path}.pub")
     spec.iso = SITE.path("medium.iso")
     prepare(spec, SITE.path("machine"))
     state = {"since": time.time(), "web_port": port, "ssh": spec.forwards[22], "cockpit": spec.forwards[9090],
-             "user": text.get("node.admins.0.name"), "kept": keep, "clock_factor": spec.clock_factor}
+             "user": text.get("node.admins.0.name"), "kept": keep, "clock_factor": spec.clock_factor,
+             "https": spec.forwards[443], "longest": LONGEST * max(1, len(guests.guests_of(text)))}
     state["web"] = start_web(port)
     try:
         state["qemu"] = background.identity(launch(spec, SITE.path("machine"), outlive=True).pid)
@@ -231,8 +284,9 @@ def serve(port):
                 keep_handover(event)
 
     with httpd.Server(port, reports=Keeping(SITE.events)) as web:
-        with open(SITE.path("profile.yaml"), encoding="utf-8") as file:
-            web.pages[PAGE] = file.read()
+        for suffix in ("", ".sig"):
+            with open(SITE.path(f"profile.yaml{suffix}"), encoding="utf-8") as file:
+                web.pages[PAGE + suffix] = file.read()
         time.sleep(5)
         while SITE.running() and not done.wait(1):
             pass
@@ -258,11 +312,14 @@ def patience(state: dict[str, Any], seconds: int) -> int:
 def follow(state):
     """Shows what is reported until the node's run has ended. Returns its last event, or a text that says what went
     wrong."""
-    view, offset, ended = View(state["since"]), 0, 0
+    view, shown, offset, ended = View(state["since"]), 0, 0, 0
+    longest = patience(state, state.get("longest", LONGEST))
     needed = 1 if state["kept"] else 2  # the installer's run and the node's
     try:
         while True:
-            events, offset = SITE.read_events(offset)
+            arrived, offset = SITE.read_events(offset)
+            events = setup_events()[shown:] if arrived else []
+            shown += len(events)
             for event in events:
                 view.event(event, event_time(event))
                 if event.get("state") == "failed" and not waits_for_download(event):
@@ -274,12 +331,19 @@ def follow(state):
                 return "QEMU has ended; see " + short(SITE.path("machine", "qemu.log"))
             if "Kernel panic" in SITE.last_console_line():
                 return f"the server's kernel panicked: {SITE.last_console_line()}"
-            if time.time() - state["since"] > patience(state, LONGEST):
-                return f"it is not ready after {patience(state, LONGEST) // 60} minutes"
-            view.tick(SITE.last_console_line() or "switched on")
+            if time.time() - state["since"] > longest:
+                return f"it is not ready after {longest // 60} minutes"
+            view.tick(idle_text(shown, ended + 1 == needed))
             time.sleep(0.3)
     finally:
         view.close()
+
+
+def idle_text(shown: int, installed: bool) -> str:
+    """What the server does while it reports no step."""
+    if installed:
+        return "Waiting for the node's next step"
+    return "Waiting for the installer's next step" if shown else "Booting the installer"
 
 
 def event_time(event):
@@ -306,29 +370,70 @@ def tell_success(state, ended):
     """The status table, and how to get in."""
     key = Key(SITE.path("key"))
     login = key.login_line(state["ssh"], state["user"], short)
+    print("\nChecking the node and its guests.", flush=True)
     status = status_table(state, key)
     print(f"\n{'The server is ready' if status.returncode == 0 else 'The run has ended'}, "
           f"{clock(ended - state['since'])} minutes after power-on.\n")
     print(status.stdout.rstrip() or f"richtfest status over SSH: {status.stderr.strip()}")
-    print(f"\n  browser    https://localhost:{state['cockpit']} (Cockpit, with the node's own certificate)")
-    print(f"  SSH        {login}")
+    print("\nAdministration:\n")
+    print(access.row("Cockpit", f"https://localhost:{state['cockpit']} (user {state['user']}, self-signed certificate)"))
+    print(access.row("SSH", login))
     for path in SITE.handover_files():
-        print(f"  password   age --decrypt --identity {short(key.path)} {short(path)}")
-    print("  stop       make stop\n")
-    if status.returncode and any(map(waits_for_download, SITE.read_events()[0])):
-        print("A guest is waiting for a download (docs/how-to/artefacts.md); the other guests were set up.\n")
+        print(access.row("passwords", decrypt_command(key, path)))
+    print(access.row("stop", "make stop"))
+    for line in application_lines(state, key):
+        print(line)
+    print()
     return 0 if status.returncode == 0 else FAILED
 
 
+def decrypt_command(key: Key, path: str) -> str:
+    return shlex.join(["age", "--decrypt", "--identity", short(key.path), short(path)])
+
+
+def application_lines(state: dict[str, Any], key: Key) -> list[str]:
+    """The applications' URLs, a user's login, and the commands that open them."""
+    listed = guests.guests_of(profile.Profile.load(SITE.path("profile.yaml")))
+    waiting = waiting_guests(setup_events())
+    lines = access.application_rows(listed, waiting)
+    if not lines:
+        return []
+    if found := access.domain_user(listed):
+        controller, user = found
+        lines += access.login_rows(user, decrypt_command(key, SITE.path("handover", f"guest-{controller}.age")))
+    names = [name for guest in listed if guest["name"] not in waiting and (name := guests.public_hostname(guest))]
+    if names and "https" in state:
+        try:
+            lines += access.client_rows(names, state["https"], save_ca(state, key), short(SITE.path("ca.pem")))
+        except LabError as error:
+            lines += ["", f"Cannot print the browser's command: {error}. `make run` tries again."]
+    return ["", "Applications:", "", *lines]
+
+
+def save_ca(state: dict[str, Any], key: Key) -> str:
+    """Saves the node's CA certificate as ca.pem, and returns the certificate of the proxy's intermediate CA."""
+    done = sudo(state, key, shlex.join(["cat", *access.CERTIFICATES]))
+    found = re.findall(r"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----\n", done.stdout, re.DOTALL)
+    if done.returncode or len(found) < 2:
+        raise LabError(f"cannot read the node's certificates: {done.stderr.strip()}")
+    with open(SITE.path("ca.pem"), "w", encoding="ascii") as file:
+        file.write(found[0])
+    return found[1]
+
+
 def status_table(state, key):
-    """`richtfest status` over SSH, which may take its first breath just now."""
+    return sudo(state, key, "richtfest status")
+
+
+def sudo(state, key, command):
+    """Runs a command as root over SSH, which may have only just started."""
     deadline = time.monotonic() + patience(state, 60)
     while True:
         try:
             handed_over = SITE.path("handover", f"admin-{state['user']}.age")
             with open(handed_over, encoding="utf-8") as file:
                 password = passwords_in(key.decrypt(file.read()))[0]
-            done = key.ssh(state["ssh"], "sudo -k -S -p '' richtfest status", user=state["user"], check=False,
+            done = key.ssh(state["ssh"], f"sudo -k -S -p '' {command}", user=state["user"], check=False,
                            timeout=patience(state, STATUS_SECONDS), input=f"{password}\n",
                            ConnectTimeout=patience(state, 15), ServerAliveInterval=patience(state, 10))
             if done.returncode != 255:
@@ -343,7 +448,7 @@ def status_table(state, key):
 def start():
     """make run"""
     state = SITE.running()
-    if state and first_failure(SITE.read_events()[0]):
+    if state and first_failure(setup_events()):
         print("The last run failed; beginning anew.")
         stop()
         state = None
@@ -352,7 +457,7 @@ def start():
     else:
         state = power_on()
     outcome = follow(state)
-    if isinstance(outcome, dict) and (outcome.get("state") == "done" or not first_failure(SITE.read_events()[0])):
+    if isinstance(outcome, dict) and (outcome.get("state") == "done" or not first_failure(setup_events())):
         return tell_success(state, event_time(outcome))
     return tell_failure(outcome)
 
@@ -393,11 +498,14 @@ def load_yaml(path: str) -> Any:
 
 def print_recipes() -> int:
     """The value of `make iso RECIPE=`. An ISO needs at least one recipe, and `debian` is the quickest to build."""
+    choice = guests.choose()
     try:
-        used = {guest["recipe"].lower() for guest in load_yaml(PROFILE).get("guests") or []}
+        text = profile.Profile.load(choice.path)
+        guests.select(text, choice)
+        used = {guest["recipe"].lower() for guest in guests.guests_of(text)}
         used = {name for name in used if "image" in load_yaml(f"{ROOT}/postinstall/recipes/{name}/recipe.yaml")}
     except (OSError, yaml.YAMLError, AttributeError, KeyError, TypeError) as error:
-        raise Wrong(f"cannot read the guests' recipes from {PROFILE}: {error}") from error
+        raise Wrong(f"cannot read the guests' recipes from {choice.path}: {error}") from error
     print(",".join(sorted(used)) or "debian")
     return 0
 

@@ -82,6 +82,8 @@ class View:
             self._plain_progress(event)
         else:
             self._now.pop(step, None)
+            if not step and state in ("done", "failed"):
+                self._now.clear()
             text = final_line(event)
             if text:
                 self.line(f"{clock((when or time.time()) - self.since):>6} {text}")

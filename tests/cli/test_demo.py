@@ -47,15 +47,15 @@ def test_with_kvm_the_server_is_as_the_profile_requires(machine_with, capsys):
     ("[]", "debian"),
 ])
 def test_the_iso_gets_the_images_that_the_profile_uses(guests, recipes, tmp_path, monkeypatch, capsys):
-    monkeypatch.setattr(run, "PROFILE", tmp_path / "profile.yaml")
-    run.PROFILE.write_text(f"guests: {guests}\n")
+    monkeypatch.setenv("RUN_PROFILE", str(tmp_path / "profile.yaml"))
+    (tmp_path / "profile.yaml").write_text(f"guests: {guests}\n")
     assert run.main(["recipes"]) == 0
     assert capsys.readouterr().out == f"{recipes}\n"
 
 
 def test_an_unknown_recipe_fails_before_the_build(tmp_path, monkeypatch, capsys):
-    monkeypatch.setattr(run, "PROFILE", tmp_path / "profile.yaml")
-    run.PROFILE.write_text("guests: [{recipe: no-such-recipe}]\n")
+    monkeypatch.setenv("RUN_PROFILE", str(tmp_path / "profile.yaml"))
+    (tmp_path / "profile.yaml").write_text("guests: [{recipe: no-such-recipe}]\n")
     assert run.main(["recipes"]) == run.FAILED
     assert "no-such-recipe" in capsys.readouterr().err
 

@@ -476,6 +476,7 @@ def test_make_run_follows_the_other_guests_while_one_waits(tmp_path, monkeypatch
     site = Site(str(tmp_path))
     events = [{"state": "done"}, WAITS, {"step": "health/crm", "title": "CRM", "state": crm}, {"state": "failed"}]
     pathlib.Path(site.events).write_text("".join(json.dumps(event) + "\n" for event in events))
+    pathlib.Path(site.path("profile.yaml")).write_text("guests: []\n")
     state = {"since": time.time(), "kept": False, "ssh": 2222, "cockpit": 9090, "user": "jiku"}
     monkeypatch.setattr(run, "SITE", site)
     monkeypatch.setattr(run, "power_on", lambda: state)

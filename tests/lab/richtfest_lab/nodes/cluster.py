@@ -105,11 +105,12 @@ class Member(Node):
 class Cluster:
     """A context manager that owns the router, the servers and their web servers."""
 
-    def __init__(self, folder, iso, program, new_reports=lambda node_id, path: Reports(path)):
+    def __init__(self, folder, iso, program, new_reports=lambda node_id, path: Reports(path), signed=False):
         self.folder, self.iso, self.program = pathlib.Path(folder), iso, program
         self.key = Key(self.folder)
         self.members = {}
         self._new_reports = new_reports
+        self._signed = signed  # optional, because the ISOs of older releases cannot verify signatures
         self._stack = contextlib.ExitStack()
 
     def __enter__(self):
@@ -145,6 +146,9 @@ class Cluster:
         site.pages[PAGE] = text.text
         self.internet.expose(site.port)
         options = ["--ip", f"{address}/24,{gateway_of(address)}", "--nameserver", gateway_of(address)]
+        if self._signed:
+            site.pages[f"{PAGE}.sig"] = self.key.sign(text.text)
+            options += ["--allowed-signers", f"{self.key.path}.pub"]
         if ticket:
             (folder / "ticket").write_text(ticket)
             options += ["--ticket", str(folder / "ticket")]
