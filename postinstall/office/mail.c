@@ -13,7 +13,7 @@
 
 #include <string.h>
 
-enum { PASSWORD_MAX = 1024, TEST_SECONDS = 90, NOT_FOUND = 127 };
+enum { PASSWORD_MAX = 1024, REASON_MAX = 1000, TEST_SECONDS = 90, NOT_FOUND = 127 };
 
 int rf_mail_set_password(const rf_node_model *model, rf_runner *runner, const char *password, rf_error **err)
 {
@@ -48,6 +48,6 @@ int rf_mail_test(const struct rf_node_guest *guest, const char *recipient, rf_er
     if (result.status == NOT_FOUND)
         return rf_fail(err, RF_FAILED,
                        "the guest has the programs of an earlier release; run 'richtfest apply --node'");
-    rf_autofree char *line = rf_probe_last_line(*result.err ? result.err : result.out);
+    rf_autofree char *line = rf_probe_last_line_within(*result.err ? result.err : result.out, REASON_MAX);
     return result.status ? rf_fail(err, RF_FAILED, "%s", line) : 0;
 }

@@ -47,14 +47,19 @@ enum rf_health rf_probe_error(rf_error *error, char **ret_words)
 
 char *rf_probe_last_line(const char *text)
 {
+    return rf_probe_last_line_within(text, LINE_MAX_);
+}
+
+char *rf_probe_last_line_within(const char *text, int bytes)
+{
     const char *end = text + strlen(text);
     while (end > text && isspace((unsigned char)end[-1]))
         end--;
     const char *start = end;
     while (start > text && start[-1] != '\n')
         start--;
-    if (end - start > LINE_MAX_)
-        for (start = end - LINE_MAX_; start < end && ((unsigned char)*start & 0xc0) == 0x80;)
+    if (end - start > bytes)
+        for (start = end - bytes; start < end && ((unsigned char)*start & 0xc0) == 0x80;)
             start++; /* not in the middle of a character */
     return rf_printable(rf_format("%.*s", (int)(end - start), start));
 }

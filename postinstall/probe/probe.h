@@ -82,5 +82,8 @@ enum rf_health rf_probe_error(rf_error *error, char **ret_words);
  * caller frees it. */
 char *rf_probe_last_line(const char *text);
 
+/* The same with another limit. */
+char *rf_probe_last_line_within(const char *text, int bytes);
+
 /* For rows without parameters. */
 const char *rf_probe_nothing_missing(const struct rf_recipe_probe *probe);

@@ -55,6 +55,8 @@ static void last_lines_are_readable(void **state)
     memset(text, 'x', 1000);
     rf_autofree char *bounded = rf_probe_last_line(text);
     assert_int_equal(strlen(bounded), 200);
+    rf_autofree char *longer = rf_probe_last_line_within(text, 900);
+    assert_int_equal(strlen(longer), 900);
 }
 
 /* jansson refuses other words, and a probe whose result was refused was not there: the guest counted as healthy. */
