@@ -4,6 +4,7 @@
 
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/catalog/compose_mount.h"
 
 #include <ctype.h>
 #include <stdbool.h>
@@ -12,9 +13,6 @@
 
 #define NAME_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 #define UNKNOWN "\x01" /* stands for a value that only the guest knows */
-/* As in compose_files.py of the recipe */
-#define FILE_TYPES                                                                                                     \
-    " cfg cnf conf crt db env ini js json key pem php properties py sh sql template toml txt xml yaml yml "
 
 enum { MESSAGES_MAX = 50, NESTING_MAX = 8, TEXT_MAX = 4096 };
 
@@ -159,13 +157,44 @@ static void review_build(struct review *review, const yaml_node_t *node)
         require_file(review, path);
 }
 
+static void require_configuration(struct review *review, const char *source)
+{
+    const json_t *files = json_object_get(review->settings, "files");
+    rf_autofree char *joined = rf_format("%s/", plain_path(source)), *directory = rf_replace(joined, "//", "/");
+    const size_t length = strlen(directory);
+    for (size_t i = 0; i < json_array_size(files); i++) {
+        rf_autofree char *path = rf_format("%s/", plain_path(rf_json_string(json_array_get(files, i), "path")));
+        if (strncmp(path, directory, length) == 0)
+            return;
+    }
+    directory[length - 1] = '\0';
+    report(review,
+           "%.200s looks like configuration, but is missing; add its files to `files`, or use a named volume if the "
+           "container fills it",
+           directory);
+}
+
+static void review_mount(struct review *review, const char *source, const char *target, bool read_only)
+{
+    if (*source == '/' || *source == '~' || !source[strspn(source, "./")] || strstr(source, UNKNOWN))
+        return;
+    const enum rf_compose_mount kind = rf_compose_mount_kind(source, target, read_only);
+    if (kind == RF_COMPOSE_FILE)
+        require_file(review, source);
+    else if (kind == RF_COMPOSE_CONFIGURATION)
+        require_configuration(review, source);
+}
+
+/* The short syntax is SOURCE:TARGET[:OPTIONS]. */
 static void review_volume(struct review *review, const yaml_node_t *node)
 {
-    rf_autofree char *path = entry_text(review, node, "source");
-    path[strcspn(path, ":")] = '\0';
-    rf_autofree char *type = *path == '.' ? rf_format(" %s ", strrchr(path, '.') + 1) : NULL;
-    if (type && (strstr(FILE_TYPES, type) || strcmp(strrchr(path, '/') ?: "", "/Caddyfile") == 0))
-        require_file(review, path);
+    rf_autofree char *text = entry_text(review, node, "source"), *target = member(review, node, "target");
+    rf_autofree char *type = member(review, node, "type"), *read_only = member(review, node, "read_only");
+    char *rest = text;
+    const char *source = strsep(&rest, ":"), *short_target = strsep(&rest, ":");
+    rf_autofree char *options = rf_format(",%s,", rest ?: "");
+    if (*source == '.' || strcmp(type, "bind") == 0)
+        review_mount(review, source, short_target ?: target, strstr(options, ",ro,") || strcmp(read_only, "true") == 0);
 }
 
 /* The short syntax is [[ADDRESS:]PUBLISHED:]TARGET[/PROTOCOL]. */

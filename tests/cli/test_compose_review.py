@@ -45,3 +45,35 @@ def test_the_published_port(ports, reason):
 def test_a_file_stays_in_the_project(path):
     done = run("check", "-", stdin=profile(files=[{"path": path, "text": ""}]))
     assert done.returncode == 1 and "settings.files[0]" in done.stderr
+
+
+@pytest.mark.parametrize(("mount", "path"), [
+    ("./pipeline/web.config:/etc/web/web.config", "pipeline/web.config"), ("./logo.svg:/img/brand.svg:z", "logo.svg"),
+    ("./settings:/app/settings.json", "settings"), ("./Corefile:/Corefile", "Corefile"),
+    ("./.htpasswd:/auth/.htpasswd", ".htpasswd"), ("{type: bind, source: a.hcl, target: /b.hcl}", "a.hcl"),
+])
+def test_a_mounted_file_of_any_type(mount, path):
+    assert warnings(f"volumes:\n      - {mount}") == [f"the file {path} is missing"]
+    assert warnings(f"volumes:\n      - {mount}", files=[{"path": path, "text": ""}]) == []
+
+
+@pytest.mark.parametrize(("mount", "path"), [
+    ("./prometheus/:/etc/prometheus/", "prometheus"), ("./init:/docker-entrypoint-initdb.d", "init"),
+    ("./data/conf/postfix:/opt/postfix/x:z", "data/conf/postfix"), ("./config:/config:z,ro", "config"),
+    ("{type: bind, source: ./config, target: /config, read_only: true}", "config"),
+])
+def test_a_mounted_configuration_directory(mount, path):
+    service, expected = f"volumes:\n      - {mount}", [f"{path} looks like configuration, but is missing"]
+    assert warnings(service) == warnings(service, files=[{"path": f"{path}2/a", "text": ""}]) == expected
+    assert warnings(service, files=[{"path": f"{path}/a", "text": ""}]) == []
+    assert warnings(service, files=[{"path": path, "text": ""}]) == []
+
+
+@pytest.mark.parametrize("mount", [
+    "./db:/var/lib/mysql", "./music:/music:ro", "./config:/config", "./certs:/etc/letsencrypt", "./.cache:/root/.cache",
+    "./pg-16.2:/opt/pg-16.2", "./shop.example:/var/www/html", "./example.com:/var/www/example.com", ".:/code",
+    "./app/data:/etc/app",
+    "./a.b/:/a.b/", "settings:/etc/app", "/etc/localtime:/etc/localtime:ro", "{source: a.conf, target: /etc/a}",
+])
+def test_data_directories_and_named_volumes_need_no_files(mount):
+    assert warnings(f"volumes:\n      - {mount}") == []
