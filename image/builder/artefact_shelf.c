@@ -79,32 +79,42 @@ char *rf_artefact_shelf_text(const rf_artefact_shelf *shelf, const struct rf_art
     return text;
 }
 
-static int fetch_and_pin(rf_artefact_shelf *shelf, const struct rf_artefact *artefact, struct rf_step_env *env,
-                         char **ret_note, rf_error **err)
+int rf_artefact_shelf_follow(rf_artefact_shelf *shelf, char *const *names, rf_runner *runner, rf_events *events,
+                             rf_error **err)
 {
+    return rf_build_follow(shelf->build, names, runner, events, err);
+}
+
+static int fetch_and_pin(rf_artefact_shelf *shelf, const struct rf_artefact *artefact, const struct rf_pin *asked,
+                         struct rf_step_env *env, char **ret_note, rf_error **err)
+{
+    const struct rf_pin pin = {.version = asked->version ?: artefact->version, .sha256 = asked->sha256};
     char sha256[RF_SHA256_HEX];
     bool is_signed = false;
-    if (rf_artefact_fetch_unpinned(&shelf->build->store, artefact, env, sha256, &is_signed, err) < 0 ||
-        rf_artefact_pin(&shelf->build->artefacts, artefact, sha256, err) < 0)
+    if (rf_artefact_repin(&shelf->build->store, &shelf->build->artefacts, artefact->name, &pin, env, sha256, &is_signed,
+                          err) < 0)
         return -1;
-    *ret_note =
-        rf_format("%s %s is pinned to SHA-256 %s in %s: %s", artefact->name, artefact->version, sha256,
-                  shelf->build->artefacts.file,
-                  is_signed ? "its signature is valid" : "NOT VERIFIED; compare it with the publisher's checksum");
+    *ret_note = rf_format("%s %s is pinned to SHA-256 %s in %s: %s", artefact->name, pin.version, sha256,
+                          shelf->build->artefacts.file,
+                          is_signed    ? "its signature is valid"
+                          : pin.sha256 ? "it matches --sha256"
+                                       : "NOT VERIFIED; compare it with the publisher's checksum");
     return 0;
 }
 
-int rf_artefact_shelf_fetch(rf_artefact_shelf *shelf, const struct rf_artefact *artefact, bool pin, rf_runner *runner,
-                            rf_events *events, char **ret_note, rf_error **err)
+int rf_artefact_shelf_fetch(rf_artefact_shelf *shelf, const struct rf_artefact *artefact, const struct rf_pin *pin,
+                            rf_runner *runner, rf_events *events, char **ret_note, rf_error **err)
 {
     rf_autofree char *id = rf_format("artefact/%s", artefact->name);
-    rf_autofree char *title = rf_format("Fetch artefact %s %s", artefact->name, artefact->version);
+    rf_autofree char *title =
+        rf_format("Fetch artefact %s %s", artefact->name, pin && pin->version ? pin->version : artefact->version);
     const struct rf_step step = {.id = id, .title = title};
     struct rf_step_env env = {.runner = runner, .events = events, .step = &step, .started = rf_now()};
     rf_autoerror rf_error *error = NULL;
     rf_build_tell(events, &step, RF_STARTED, -1, NULL);
-    int outcome = pin && !artefact->sha256 ? fetch_and_pin(shelf, artefact, &env, ret_note, &error)
-                                           : rf_artefact_fetch(&shelf->build->store, artefact, &env, &error);
+    int outcome = pin && (pin->version || pin->sha256 || !artefact->sha256)
+                      ? fetch_and_pin(shelf, artefact, pin, &env, ret_note, &error)
+                      : rf_artefact_fetch(&shelf->build->store, artefact, &env, &error);
     rf_autofree char *why = rf_error_text(error);
     rf_build_tell(events, &step, outcome < 0 ? RF_STATE_FAILED : RF_DONE, rf_now() - env.started, why);
     if (outcome < 0 && err)

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "image/builder/image.h"
-#include "image/cache/artefact_store.h"
+#include "image/cache/artefact_pin.h"
 
 typedef struct rf_artefact_shelf rf_artefact_shelf;
 
@@ -26,7 +26,11 @@ json_t *rf_artefact_shelf_json(const rf_artefact_shelf *shelf, const struct rf_a
 /* The same for people: some lines, with what is checked on this machine. The caller frees it. */
 char *rf_artefact_shelf_text(const rf_artefact_shelf *shelf, const struct rf_artefact *artefact, rf_runner *runner);
 
-/* Fetches one and tells of it in events. `pin`: where the manifest has no checksum, that of what was fetched is written into it,
- * with a word about how far it can be trusted in *ret_note (the caller frees it; NULL: nothing was pinned). */
-int rf_artefact_shelf_fetch(rf_artefact_shelf *shelf, const struct rf_artefact *artefact, bool pin, rf_runner *runner,
-                            rf_events *events, char **ret_note, rf_error **err);
+/* As rf_build_follow. */
+int rf_artefact_shelf_follow(rf_artefact_shelf *shelf, char *const *names, rf_runner *runner, rf_events *events,
+                             rf_error **err);
+
+/* Fetches an artefact and reports it in events. With `pin` the manifest records the checksum: of that version, or without
+ * one only if it has none. *ret_note (the caller frees it) then says how far it can be trusted. */
+int rf_artefact_shelf_fetch(rf_artefact_shelf *shelf, const struct rf_artefact *artefact, const struct rf_pin *pin,
+                            rf_runner *runner, rf_events *events, char **ret_note, rf_error **err);

@@ -46,6 +46,7 @@ void rf_build_free(rf_build *build)
     for (size_t i = 0; i < build->artefacts.count; i++)
         free(build->waiting[i]);
     free(build->waiting);
+    free(build->outdated);
     rf_artefact_store_clear(&build->store);
     rf_artefacts_clear(&build->artefacts);
     rf_archive_clear(&build->archive);
@@ -307,7 +308,7 @@ static void check_artefacts(const rf_build *build, rf_problems *problems)
     }
 }
 
-static int read_recipes(rf_build *build, const char *chosen, rf_error **err)
+static int read_recipes(rf_build *build, const struct rf_image_options *options, rf_error **err)
 {
     rf_autoproblems rf_problems problems = {0};
     rf_autofree char *manifest = rf_build_data(build, "artefacts.yaml");
@@ -321,7 +322,9 @@ static int read_recipes(rf_build *build, const char *chosen, rf_error **err)
         check_artefacts(build, &problems);
     if (problems.count)
         return fail_problems("invalid recipes", RF_BAD_MACHINE, &problems, err);
-    return chosen ? rf_image_recipes_choose(build->recipes, build->recipes_count, chosen, err) : 0;
+    if (!options->pinned)
+        rf_build_use_cached_releases(build);
+    return options->recipe ? rf_image_recipes_choose(build->recipes, build->recipes_count, options->recipe, err) : 0;
 }
 
 static int add_piece(rf_build *build, const struct rf_piece_ops *ops, const struct rf_image_recipe *recipe,
@@ -353,7 +356,7 @@ int rf_build_seal(rf_build *build, rf_error **err)
 int rf_build_look(const struct rf_image_options *options, rf_build **ret_build, rf_error **err)
 {
     rf_autobuild rf_build *build = rf_alloc(sizeof(*build));
-    if (resolve(build, options, err) < 0 || read_recipes(build, options->recipe, err) < 0)
+    if (resolve(build, options, err) < 0 || read_recipes(build, options, err) < 0)
         return -1;
     *ret_build = RF_STEAL(build);
     return 0;
@@ -374,8 +377,7 @@ int rf_build_open(const struct rf_image_options *options, rf_runner *runner, rf_
     rf_autobuild rf_build *build = rf_alloc(sizeof(*build));
     if (resolve(build, options, err) < 0 || ask_archive(build, options, runner, err) < 0)
         return -1;
-    if (read_commit(build, runner, err) < 0 || set_date(build, err) < 0 ||
-        read_recipes(build, options->recipe, err) < 0)
+    if (read_commit(build, runner, err) < 0 || set_date(build, err) < 0 || read_recipes(build, options, err) < 0)
         return -1;
     *ret_build = RF_STEAL(build);
     return 0;
@@ -478,6 +480,8 @@ static int open_build(const struct rf_image_options *options, rf_runner *runner,
         return -1;
     rf_autofd int lock = -1;
     if (rf_cache_open(paths->cache, &lock, err) < 0 || rf_build_open(options, runner, &build, err) < 0)
+        return -1;
+    if (events && !options->pinned && !options->no_refresh && rf_build_follow(build, NULL, runner, events, err) < 0)
         return -1;
     rf_build_fetch(build, events ? runner : NULL, events);
     if (rf_build_seal(build, err) < 0 || check_loop(build, err) < 0)

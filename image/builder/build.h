@@ -63,6 +63,7 @@ struct rf_build {
     struct rf_artefact_store store;
     char *folder, *mirror, *keys; /* of the store */
     char **waiting;               /* per artefact: why it can't be had; NULL: it is there, or nobody wants it */
+    char *outdated;               /* a line for each artefact whose latest release is unknown or was refused */
     rf_build_piece *pieces;       /* in the order of the table in image/builder/build.c */
     size_t pieces_count;
 };
@@ -124,6 +125,13 @@ int rf_build_look(const struct rf_image_options *options, rf_build **ret_build, 
 
 /* Options resolved, archive asked, recipes and artefacts read. The cache is open and locked by the caller. */
 int rf_build_open(const struct rf_image_options *options, rf_runner *runner, rf_build **ret_build, rf_error **err);
+
+/* Replaces pins with the newer signed releases that earlier runs have cached. */
+void rf_build_use_cached_releases(rf_build *build);
+
+/* Replaces the pins of the wanted recipes with the publisher's latest signed releases; of `names` alone unless that is
+ * NULL or empty. Returns the number of refused releases, or -1. An artefact without a usable one stays as it is. */
+int rf_build_follow(rf_build *build, char *const *names, rf_runner *runner, rf_events *events, rf_error **err);
 
 /* Fetches the artefacts that the wanted recipes name and that are not in the cache. One that can't be had is a `waiting` event and
  * a word in build->waiting, and nothing more: its recipe is built without it. With `runner` NULL nothing is fetched; only

@@ -72,6 +72,9 @@ void rf_build_fetch(rf_build *build, rf_runner *runner, rf_events *events)
 
 void rf_build_say_waiting(const rf_build *build, rf_events *events)
 {
+    rf_autofree char *outdated = rf_strdup(build->outdated);
+    for (char *rest = outdated, *line; (line = strsep(&rest, "\n")) && *line;)
+        rf_emit_message(events, RF_WAITING, "%s", line);
     for (size_t i = 0; i < build->artefacts.count; i++) {
         const struct rf_artefact *artefact = &build->artefacts.items[i];
         rf_autofree char *recipes = rf_build_wanted_by(build, artefact);
@@ -89,10 +92,11 @@ json_t *rf_build_artefact_json(const rf_build *build, const struct rf_artefact *
     for (size_t i = 0; artefact->mirrors[i]; i++)
         json_array_append_new(mirrors, json_string(artefact->mirrors[i]));
     const bool waits = rf_build_waits(build, artefact);
-    return json_pack("{s:s,s:s,s:s,s:s,s:s,s:s,s:o,s:s?,s:I,s:s,s:i}", "name", artefact->name, "version",
+    return json_pack("{s:s,s:s,s:s,s:s,s:s,s:s,s:o,s:s?,s:I,s:s,s:i,s:s*,s:s*}", "name", artefact->name, "version",
                      artefact->version, "state", waits ? "waiting" : "included", "licence", artefact->licence, "file",
                      artefact->file, "url", artefact->url, "mirrors", mirrors, "sha256", artefact->sha256, "size",
-                     (json_int_t)artefact->size, "format", artefact->format, "strip", (int)artefact->strip);
+                     (json_int_t)artefact->size, "format", artefact->format, "strip", (int)artefact->strip, "pinned",
+                     artefact->pinned, "signed_sha512", artefact->signed_sha512);
 }
 
 json_t *rf_build_artefacts_json(const rf_build *build)

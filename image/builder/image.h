@@ -19,6 +19,7 @@ struct rf_image_options {
     const char *guests_only; /* no ISO: the guests' images (base and overlays) are put into this directory */
     const char *artefacts;   /* a folder with artefacts that were placed there by hand: "artefacts" beside the cache */
     const char *artefact_mirror; /* URL/FILE is tried before the publisher's place; NULL: none */
+    bool pinned;                 /* use the manifest's pins, and none of the publisher's newer releases */
     bool refresh;        /* take the archive's packages of today, even where the cache has older ones that fit */
     bool no_refresh;     /* take the cache's packages, however old */
     const char *kill_at; /* as in rf_apply_options: for tests */

@@ -11,17 +11,18 @@
 
 #include <ctype.h>
 #include <string.h>
+#include <time.h>
 
 enum { MANIFEST_MAX = 256 << 10, MIRRORS_MAX = 16, STRIP_MAX = 9 };
 
 #define DEFAULT_SIZE (UINT64_C(512) * RF_MIB)
 #define UNKNOWN "unknown"
 
-static const char *const keys[] = {"title",  "version", "licence",   "url",    "mirrors",
-                                   "sha256", "size",    "signature", "format", "strip"};
+static const char *const keys[] = {"title", "version",   "licence", "url",   "mirrors", "sha256",
+                                   "size",  "signature", "format",  "strip", "pinned"};
 static const char *const formats[] = {"tar.bz2", "tar.gz", "tar.xz", "zip", "file"};
 
-static void clear_artefact(struct rf_artefact *artefact)
+void rf_artefact_clear(struct rf_artefact *artefact)
 {
     free(artefact->name);
     free(artefact->title);
@@ -36,12 +37,14 @@ static void clear_artefact(struct rf_artefact *artefact)
     free(artefact->format);
     free(artefact->signature_url);
     free(artefact->signature_key);
+    free(artefact->signed_sha512);
+    free(artefact->pinned);
 }
 
 void rf_artefacts_clear(struct rf_artefacts *artefacts)
 {
     for (size_t i = 0; i < artefacts->count; i++)
-        clear_artefact(&artefacts->items[i]);
+        rf_artefact_clear(&artefacts->items[i]);
     free(artefacts->items);
     free(artefacts->file);
     *artefacts = (struct rf_artefacts){0};
@@ -91,7 +94,6 @@ static char *sha256_of(const struct rf_reader *at, struct rf_artefact *artefact)
     rf_autofree char *text = text_of(at, "sha256");
     const rf_node *node = rf_node_child(at->node, "sha256");
     artefact->line = node ? node->line : 0;
-    artefact->column = node ? node->column : 0;
     if (!text || strcmp(text, UNKNOWN) == 0)
         return NULL;
     if (strlen(text) == RF_SHA256_HEX - 1 && strspn(text, "0123456789abcdef") == RF_SHA256_HEX - 1)
@@ -115,6 +117,14 @@ static uint64_t size_of(const struct rf_reader *at)
     if (text && (rf_parse_size(text, &size, NULL) < 0 || size == 0 || size > RF_ARTEFACT_MAX))
         rf_reader_problem(at, "size", "expected a size such as `300 MB`, at most 2 GiB");
     return size;
+}
+
+static char *pinned_of(const struct rf_reader *at)
+{
+    const char *text = rf_reader_string(at, "pinned", false), *end = text ? strptime(text, "%F", &(struct tm){0}) : "";
+    if (!end || *end)
+        rf_reader_problem(at, "pinned", "expected a date such as 2026-11-21");
+    return rf_strdup(text);
 }
 
 static void read_signature(const struct rf_reader *at, struct rf_artefact *artefact)
@@ -144,6 +154,7 @@ static void read_artefact(const struct rf_reader *at, struct rf_artefact *artefa
     artefact->format = format_of(at);
     artefact->strip = (unsigned)rf_reader_integer(at, "strip", 0, STRIP_MAX);
     artefact->size = size_of(at);
+    artefact->pinned = pinned_of(at);
     check_url(at, "url", artefact->url);
     read_signature(at, artefact);
     if (!plain(artefact->name) || strchr(artefact->name, '.'))
@@ -201,33 +212,4 @@ const struct rf_artefact *rf_artefact_named(const struct rf_artefacts *artefacts
         if (strcmp(artefacts->items[i].name, name) == 0)
             return &artefacts->items[i];
     return NULL;
-}
-
-/* The value's place in the text, where "unknown" still stands; else NULL. */
-static const char *place_of(const char *text, const struct rf_artefact *artefact)
-{
-    const char *at = text;
-    for (unsigned i = 1; at && i < artefact->line; i++)
-        at = (at = strchr(at, '\n')) ? at + 1 : NULL;
-    if (!at || artefact->column == 0 || (size_t)(strchrnul(at, '\n') - at) < artefact->column)
-        return NULL;
-    at += artefact->column - 1;
-    return strncmp(at, UNKNOWN, strlen(UNKNOWN)) == 0 ? at : NULL;
-}
-
-int rf_artefact_pin(const struct rf_artefacts *artefacts, const struct rf_artefact *artefact, const char *sha256,
-                    rf_error **err)
-{
-    if (artefact->sha256)
-        return rf_fail(err, RF_FAILED, "%s already has a checksum in %s; edit that file to change it", artefact->name,
-                       artefacts->file);
-    rf_autofree char *text = NULL;
-    if (rf_read_file(artefacts->file, MANIFEST_MAX, &text, NULL, err) < 0)
-        return -1;
-    const char *place = place_of(text, artefact);
-    if (!place)
-        return rf_fail(err, RF_FAILED, "%s: line %u no longer reads `sha256: unknown`; enter sha256: %s manually",
-                       artefacts->file, artefact->line, sha256);
-    rf_autofree char *new = rf_format("%.*s%s%s", (int)(place - text), text, sha256, place + strlen(UNKNOWN));
-    return rf_write_file(artefacts->file, new, strlen(new), 0644, err);
 }

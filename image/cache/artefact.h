@@ -23,7 +23,9 @@ struct rf_artefact {
     unsigned strip; /* leading directories that are left out */
     uint64_t size;  /* bytes: a larger answer is refused */
     char *signature_url, *signature_key; /* OpenPGP, detached; the key's fingerprint. Both or none */
-    unsigned line, column;               /* of sha256's value in the manifest, for pinning */
+    char *signed_sha512;                 /* set if a release that the publisher signed has replaced the pin */
+    char *pinned;                        /* the day, as YYYY-MM-DD; or NULL */
+    unsigned line;                       /* of sha256's value in the manifest, for pinning */
 };
 
 struct rf_artefacts {
@@ -32,6 +34,7 @@ struct rf_artefacts {
     size_t count;
 };
 
+void rf_artefact_clear(struct rf_artefact *artefact);
 void rf_artefacts_clear(struct rf_artefacts *artefacts);
 #define rf_autoartefacts RF_CLEANUP(rf_artefacts_clear)
 
@@ -45,8 +48,3 @@ void rf_artefacts_parse(const char *file, const char *text, size_t size, struct 
 
 /* By name, or NULL. */
 const struct rf_artefact *rf_artefact_named(const struct rf_artefacts *artefacts, const char *name);
-
-/* Writes `sha256` in place of "unknown" into the manifest's line of that artefact, atomically, everything else byte for byte as it was.
- * RF_FAILED where the file is no longer as it was read, or has a checksum already: that one is changed by a person. */
-int rf_artefact_pin(const struct rf_artefacts *artefacts, const struct rf_artefact *artefact, const char *sha256,
-                    rf_error **err);

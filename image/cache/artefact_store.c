@@ -111,11 +111,22 @@ static void tell(void *data, uint64_t done, uint64_t total)
         rf_step_progress(data, done, total, "bytes");
 }
 
+static int check_signed_sum(const struct rf_artefact *artefact, const char *path, const char *from, rf_error **err)
+{
+    char sha512[RF_SHA512_HEX];
+    if (rf_sha512_file(path, sha512, err) < 0)
+        return -1;
+    if (strcmp(sha512, artefact->signed_sha512) != 0)
+        return rf_fail(err, RF_BAD_MACHINE, "%s does not match the publisher's signature; file rejected", from);
+    return 0;
+}
+
 /* The right bytes, or what is wrong with them. Without a checksum in the manifest: any, and which. */
 static int check_sum(const struct rf_artefact *artefact, const char *path, const char *from,
                      char ret_sha256[RF_SHA256_HEX], rf_error **err)
 {
-    if (rf_sha256_file(path, ret_sha256, NULL, NULL, err) < 0)
+    if (rf_sha256_file(path, ret_sha256, NULL, NULL, err) < 0 ||
+        (artefact->signed_sha512 && check_signed_sum(artefact, path, from, err) < 0))
         return -1;
     if (!artefact->sha256 || strcmp(ret_sha256, artefact->sha256) == 0)
         return 0;
@@ -131,6 +142,7 @@ struct attempt {
     char *file, *signature; /* in the new piece */
     char sha256[RF_SHA256_HEX];
     char *tried; /* why each place failed */
+    bool forged; /* a file did not match the publisher's signature */
 };
 
 static void clear_attempt(struct attempt *attempt)
@@ -143,6 +155,7 @@ static void clear_attempt(struct attempt *attempt)
 static void note_failure(struct attempt *attempt, rf_error *error)
 {
     rf_autofree char *why = rf_error_text(error);
+    attempt->forged |= attempt->artefact->signed_sha512 && rf_error_code(error) == RF_BAD_MACHINE;
     rf_error_free(error);
     rf_append(&attempt->tried, "%s%s", attempt->tried ? "; " : "", why);
 }
@@ -204,7 +217,8 @@ static int download_unpinned(struct attempt *attempt, const char *url, rf_error 
     }
     if (fsync(fd) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", attempt->file);
-    return rf_sha256_file(attempt->file, attempt->sha256, NULL, NULL, err);
+    rf_autofree char *shown = rf_url_public(url);
+    return check_sum(attempt->artefact, attempt->file, shown, attempt->sha256, err);
 }
 
 static bool take_url(struct attempt *attempt, const char *url)
@@ -249,6 +263,8 @@ static int check_signature(rf_runner *runner, const struct rf_artefact_store *st
 
 char *rf_artefact_checks(const struct rf_artefact_store *store, const struct rf_artefact *artefact, rf_runner *runner)
 {
+    if (artefact->signed_sha512)
+        return rf_strdup("the publisher's signature");
     if (!artefact->signature_key)
         return rf_strdup("SHA-256; no signature is configured");
     rf_autofree char *why = rf_signature_hindrance(runner, store->keys, artefact->signature_key);
@@ -284,7 +300,7 @@ static int fill(struct attempt *attempt, bool *ret_signed, rf_error **err)
 {
     rf_autofree char *why = NULL;
     if (!take_any(attempt))
-        return rf_fail(err, RF_FAILED, "%s", attempt->tried);
+        return rf_fail(err, attempt->forged ? RF_BAD_MACHINE : RF_FAILED, "%s", attempt->tried);
     const int good = check_new_signature(attempt, &why, err);
     if (why)
         say_unchecked(attempt, why);
@@ -356,7 +372,8 @@ int rf_artefact_verify(const struct rf_artefact_store *store, const struct rf_ar
     if (check_sum(artefact, path, path, sha256, err) < 0)
         return -1;
     if (!artefact->signature_key) {
-        *ret_note = rf_strdup("the checksum is correct; no signature is configured");
+        *ret_note = rf_strdup(artefact->signed_sha512 ? "the checksum is the one that the publisher signed"
+                                                      : "the checksum is correct; no signature is configured");
         return 0;
     }
     const int good = check_signature(runner, store, artefact, signature, path, &why, err);

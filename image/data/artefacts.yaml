@@ -8,10 +8,12 @@
 #   url         where its publisher has it;  mirrors: further places, tried after it
 #   sha256      of the file. `unknown`: nobody has confirmed one yet; it is not fetched until a person writes one here, or lets
 #               `richtfest artefact fetch --pin NAME` write down what is to be had
+#   pinned      the day of that checksum; `richtfest check` warns about an old pin
 #   size        a larger answer is refused
 #   format      tar.bz2, tar.gz, tar.xz, zip, file (used as it is);  strip: leading directories that are left out
 #   signature   {url, key}: OpenPGP, checked where the key lies in keys/FINGERPRINT.asc beside this file and sqv is installed
 #
+# Nextcloud and its apps follow their publisher's signed releases; their pins set the major version and are the offline fallback.
 # By hand, on a mirror of one's own and in the cache a file is called NAME-VERSION.FORMAT.
 manifest: 1
 artefacts:
@@ -24,6 +26,7 @@ artefacts:
       - https://download.nextcloud.com/server/releases/nextcloud-34.0.4.tar.bz2
     # the same in nixpkgs and in an operator's Nomad job
     sha256: 00f226e6364f96e0918ab06157158f66601b8cedc25af777f5ee5a3056f42b83
+    pinned: 2026-11-21
     size: 500 MB
     format: tar.bz2
     strip: 1
@@ -39,6 +42,7 @@ artefacts:
     url: https://github.com/nextcloud-releases/calendar/releases/download/v6.6.1/calendar-v6.6.1.tar.gz
     # the same in two operators' Nix flakes, which fetch this file as it is
     sha256: fd6630deec568368784c569ef01c7d9ed8acca1ab6833cf12a2bff5984a3fa7b
+    pinned: 2026-11-21
     size: 60 MB
     format: tar.gz
     strip: 1
@@ -50,6 +54,7 @@ artefacts:
     url: https://github.com/nextcloud-releases/contacts/releases/download/v8.7.6/contacts-v8.7.6.tar.gz
     # helsinki-systems/nc4nix, 34.json; no second source
     sha256: 078f023490cbb92c1a23a01675e181c472aefacc74d8eed3c17024d4c0a8ccf5
+    pinned: 2026-11-21
     size: 20 MB
     format: tar.gz
     strip: 1
@@ -61,6 +66,7 @@ artefacts:
     url: https://github.com/nextcloud/tasks/releases/download/v0.18.1/tasks.tar.gz
     # the same in two projects' tests, which download this file and compare it, and in two operators' Nix flakes
     sha256: 0c988d50531c9bfa246e6c31f3f95369adde1629ba70d15194915ab56e24687b
+    pinned: 2026-11-21
     size: 20 MB
     format: tar.gz
     strip: 1
@@ -72,18 +78,19 @@ artefacts:
     url: https://github.com/nextcloud-releases/groupfolders/releases/download/v22.0.6/groupfolders-v22.0.6.tar.gz
     # helsinki-systems/nc4nix, 34.json; no second source
     sha256: bfff357b12bbd24257d8d127cf30e83a72256e7659f1cc3e32bd09fe647d2f9b
+    pinned: 2026-11-21
     size: 20 MB
     format: tar.gz
     strip: 1
 
   dolibarr:
     title: Dolibarr ERP and CRM
-    # outdated: update `publish.warning` in postinstall/recipes/dolibarr/recipe.yaml together with this pin
     version: 22.0.4
     licence: GPL-3.0-or-later
     url: https://github.com/Dolibarr/dolibarr/archive/refs/tags/22.0.4.tar.gz
     # the same in YunoHost's and in Habitat's packaging; its publisher signs nothing
     sha256: bd994ec1fd76ee3e45c504b65b5f610436b2d6f7604a942b74c0c9e1fe37e495
+    pinned: 2026-11-21
     size: 200 MB
     format: tar.gz
     strip: 1

@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "base/http/release_feed.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/ha/follow.h"
 #include "postinstall/health/guest_exec.h"
@@ -14,6 +15,7 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/operations/rollback.h"
 #include "postinstall/operations/supersede.h"
+#include "postinstall/operations/upgrade_release.h"
 
 #include <string.h>
 
@@ -42,8 +44,8 @@ static int probes_pass(const struct rf_guest_upgrade *upgrade, unsigned seconds,
     }
 }
 
-/* *ret_stages: the guest's program has the commands prepare, stop and resume. */
-static int check_guest(const struct rf_guest_upgrade *upgrade, bool *ret_stages, rf_error **err)
+/* *ret_answer: what the guest's program prints about itself and the application. */
+static int check_guest(const struct rf_guest_upgrade *upgrade, char **ret_answer, rf_error **err)
 {
     const struct rf_node_guest *guest = upgrade->guest;
     rf_autoagentresult struct rf_agent_result result = {0};
@@ -59,13 +61,36 @@ static int check_guest(const struct rf_guest_upgrade *upgrade, bool *ret_stages,
         return rf_fail(err, RF_FAILED, "it is not provisioned yet");
     if (probes_pass(upgrade, 0, err) < 0)
         return rf_wrap(err, "it is unhealthy already, so the probes could not judge an upgrade");
-    rf_autofree char *request = json_dumps(upgrade->release ?: json_null(), JSON_ENCODE_ANY);
+    rf_autofree char *request = upgrade->latest && !upgrade->release
+                                    ? rf_strdup("{\"version\": \"0\"}")
+                                    : json_dumps(upgrade->release ?: json_null(), JSON_ENCODE_ANY);
     if (rf_agent_exec(upgrade->agent, argv, request, rf_guest_answer_seconds(guest, AGENT_SECONDS), &result, err) < 0)
         return rf_wrap(err, "its recipe scripts may be too old ('sudo richtfest apply --node' updates them)");
     if (!result.status && json_object_get(upgrade->release, "debian") && !strstr(result.out, "debian:"))
         return rf_fail(err, RF_FAILED, "its recipe scripts are too old; 'sudo richtfest apply --node' updates them");
-    *ret_stages = strstr(result.out, "stages:") != NULL;
+    *ret_answer = rf_strdup(result.out);
     return result.status ? rf_fail(err, RF_FAILED, "%.*s", (int)strcspn(result.err, "\n"), result.err) : 0;
+}
+
+/* Leaves *ret_release alone if the pin or the administrator's choice applies. */
+static int find_latest(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, const char *answer,
+                       json_t **ret_release, char **ret_caveat, rf_error **err)
+{
+    static const char label[] = "installed:";
+    const char *at = strstr(answer, label);
+    if (!upgrade->latest || !rf_feed_exists(upgrade->guest->recipe->directory))
+        return 0;
+    if (!at) {
+        *ret_caveat = rf_strdup("its recipe scripts are too old to install the latest release; run 'sudo richtfest "
+                                "apply --node' and upgrade again");
+        return 0;
+    }
+    rf_autojson json_t *installed = json_loads(at + strlen(label), JSON_DISABLE_EOF_CHECK, NULL);
+    rf_step_note(env, "asking the publisher for the latest releases");
+    rf_autoerror rf_error *error = NULL;
+    *ret_release = rf_upgrade_latest(upgrade->guest, installed, ret_caveat, &error);
+    rf_autofree char *why = rf_error_text(error);
+    return why ? rf_fail(err, RF_BAD_MACHINE, "%s; try again later, or use --packages-only or --release", why) : 0;
 }
 
 static int run_command(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, const char *command,
@@ -147,16 +172,10 @@ static int roll_back(struct rf_step_env *env, const struct rf_guest_upgrade *upg
                    snapshot, why);
 }
 
-int rf_guest_upgrade(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, rf_error **err)
+/* `stages`: the guest's program has the commands prepare, stop and resume. */
+static int install(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, bool stages, rf_error **err)
 {
     rf_autoerror rf_error *error = NULL;
-    bool stages = false;
-    const bool refused = check_guest(upgrade, &stages, &error) < 0;
-    if (refused || (stages && prepare(env, upgrade, &error) < 0)) {
-        rf_autofree char *why = rf_error_text(error);
-        return rf_fail(err, refused ? RF_BAD_MACHINE : RF_FAILED, "%s was not upgraded: %s",
-                       upgrade->guest->asked->name, why);
-    }
     rf_autofree char *snapshot = take_snapshot(env, upgrade->guest, err);
     const rf_node_model *model = upgrade->guest->node;
     const char *name = upgrade->guest->asked->name;
@@ -171,4 +190,26 @@ int rf_guest_upgrade(struct rf_step_env *env, const struct rf_guest_upgrade *upg
                                                                         : rf_operation_save(model, name, NULL, err);
     rf_ha_share_state(model, name);
     return result;
+}
+
+static int not_upgraded(const struct rf_guest_upgrade *upgrade, enum rf_code code, const rf_error *cause,
+                        rf_error **err)
+{
+    rf_autofree char *why = rf_error_text(cause);
+    return rf_fail(err, code, "%s was not upgraded: %s", upgrade->guest->asked->name, why);
+}
+
+int rf_guest_upgrade(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, char **ret_caveat, rf_error **err)
+{
+    rf_autoerror rf_error *error = NULL;
+    rf_autofree char *answer = NULL;
+    rf_autojson json_t *latest = NULL;
+    if (check_guest(upgrade, &answer, &error) < 0 || find_latest(env, upgrade, answer, &latest, ret_caveat, &error) < 0)
+        return not_upgraded(upgrade, RF_BAD_MACHINE, error, err);
+    struct rf_guest_upgrade chosen = *upgrade;
+    chosen.release = latest ?: upgrade->release;
+    const bool stages = strstr(answer, "stages:") != NULL;
+    if (stages && prepare(env, &chosen, &error) < 0)
+        return not_upgraded(upgrade, RF_FAILED, error, err);
+    return install(env, &chosen, stages, err);
 }

@@ -14,6 +14,7 @@ struct rf_guest_upgrade {
     rf_agent *agent;
     /* Of the application: {"url", "sha256", "version" (optional)}; or {"debian": {"version", "codename"}}; or NULL. */
     const json_t *release;
+    bool latest;      /* `release` is the pin; prefer the publisher's latest release if the recipe follows it */
     bool reboot;      /* if the upgrade requires it */
     unsigned seconds; /* for the reboot, and again for the probes */
 };
@@ -21,6 +22,7 @@ struct rf_guest_upgrade {
 /*
  * The caller holds the node lock and the guest's claim. RF_BAD_MACHINE: the guest cannot be upgraded, and nothing was
  * changed. RF_FAILED: the error says whether the guest was rolled back. After a kill the guest finishes the upgrade,
- * unchecked, and an operation record stays.
+ * unchecked, and an operation record stays. *ret_caveat (the caller frees it) is set if the latest release is unknown.
  */
-int rf_guest_upgrade(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, rf_error **err);
+int rf_guest_upgrade(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, char **ret_caveat,
+                     rf_error **err);

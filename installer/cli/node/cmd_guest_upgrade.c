@@ -6,10 +6,10 @@
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "installer/run/session.h"
-#include "postinstall/guest/artefact.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/operations/guest_upgrade.h"
+#include "postinstall/operations/upgrade_release.h"
 #include "profiles/schema/patterns.h"
 
 #include <string.h>
@@ -55,14 +55,7 @@ static json_t *choose_release(const struct options *options, const struct rf_nod
         return debian_release();
     if (options->release)
         return json_pack("{s:s,s:s}", "url", options->release, "sha256", options->sha256);
-    rf_autojson json_t *pinned = options->packages_only ? NULL : rf_artefacts_known("");
-    for (size_t i = 0; i < json_array_size(pinned); i++) {
-        const json_t *artefact = json_array_get(pinned, i);
-        if (strcmp(rf_json_string(artefact, "name") ?: "", guest->recipe->name) == 0)
-            return json_pack("{s:s,s:s,s:s}", "url", rf_json_string(artefact, "url"), "sha256",
-                             rf_json_string(artefact, "sha256"), "version", rf_json_string(artefact, "version"));
-    }
-    return NULL;
+    return options->packages_only ? NULL : rf_upgrade_pinned(guest);
 }
 
 static int upgrade_guest(const struct options *options, const struct rf_node_guest *guest, unsigned seconds)
@@ -78,13 +71,16 @@ static int upgrade_guest(const struct options *options, const struct rf_node_gue
     const struct rf_guest_upgrade upgrade = {.guest = guest,
                                              .agent = agent,
                                              .release = release,
+                                             .latest = !options->debian && !options->release && !options->packages_only,
                                              .reboot = !options->no_reboot,
                                              .seconds = seconds ?: rf_guest_answer_seconds(guest, DEFAULT_SECONDS)};
     struct rf_step_env env = {.runner = session.runner, .events = session.events, .started = rf_now()};
 
     rf_emit_message(session.events, RF_STARTED, "Upgrading guest %s", guest->asked->name);
-    rf_guest_upgrade(&env, &upgrade, &error);
-    rf_autofree char *done = rf_format("%s is upgraded and healthy", guest->asked->name);
+    rf_autofree char *caveat = NULL;
+    rf_guest_upgrade(&env, &upgrade, &caveat, &error);
+    rf_autofree char *done =
+        rf_format("%s is upgraded and healthy%s%s", guest->asked->name, caveat ? ", but " : "", caveat ?: "");
     rf_session_end(&session, error, done);
     return (int)rf_error_code(error);
 }
@@ -135,8 +131,8 @@ const struct rf_subcommand rf_cmd_guest_upgrade = {
     .summary = "upgrade a guest's packages and application, and roll back if that fails",
     .options = known,
     .help = "Downloads everything, stops the application, takes a snapshot, upgrades, reboots the guest if required\n"
-            "and runs its probes. Without --release, Nextcloud and Dolibarr are upgraded to the release of the\n"
-            "node's ISO, if that is newer.\n"
+            "and runs its probes. Without --release, Nextcloud and its apps get the publisher's latest signed\n"
+            "releases for its major version, and Dolibarr gets the release of the node's ISO, if that is newer.\n"
             "What users have written since that snapshot is kept only in a second one, taken before the rollback.\n"
             "Exit status 2: the upgrade was refused, and nothing changed.\n"
             "Exit status 3: it failed; the message says whether the guest is unchanged or was rolled back.\n",

@@ -2,6 +2,7 @@
 /* richtfest artefact list, fetch, verify: what recipes need and Debian does not carry. */
 #include "base/core/installed.h"
 #include "base/core/memory.h"
+#include "base/core/version.h"
 #include "image/builder/artefact_shelf.h"
 #include "installer/cli/json_output.h"
 #include "installer/cli/subcommand.h"
@@ -12,6 +13,7 @@
 struct options {
     struct rf_image_options image;
     bool pin, json;
+    struct rf_pin wanted;
     char **names; /* what follows the options; NULL-terminated by argv itself */
 };
 
@@ -23,6 +25,7 @@ struct options {
         RF_OPTION_TEXT(struct options, image.source, "source", "DIR",                                                  \
                        "use this source tree if it is not next to the program"),                                       \
         RF_OPTION_TEXT(struct options, image.recipes, "recipes", "DIR", "read the guest recipes from DIR"),            \
+        RF_OPTION_FLAG(struct options, image.pinned, "pinned", "use the pinned releases instead of the latest ones"),  \
         RF_OPTION_TEXT(struct options, image.data, "data", "DIR", "read the image's data files from DIR")
 
 static const struct rf_option list_options[] = {
@@ -34,7 +37,8 @@ static const struct rf_option fetch_options[] = {
     COMMON_OPTIONS,
     RF_OPTION_TEXT(struct options, image.artefact_mirror, "artefact-mirror", "URL", "try URL/FILE first"),
     RF_OPTION_FLAG(struct options, pin, "pin",
-                   "record the checksum of the current download for each NAME that has none"),
+                   "record the checksum of the current download for each NAME that has none, or for NAME=VERSION"),
+    RF_OPTION_TEXT(struct options, wanted.sha256, "sha256", "SUM", "with --pin, require this checksum"),
     RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines"),
     {0}};
 
@@ -112,12 +116,29 @@ static size_t fetch_all(rf_artefact_shelf *shelf, const struct options *options,
         rf_autofree char *note = NULL;
         if (!chosen(options, &manifest->items[i]))
             continue;
-        failed += rf_artefact_shelf_fetch(shelf, &manifest->items[i], options->pin, session->runner, session->events,
-                                          &note, NULL) < 0;
+        failed += rf_artefact_shelf_fetch(shelf, &manifest->items[i], options->pin ? &options->wanted : NULL,
+                                          session->runner, session->events, &note, NULL) < 0;
         if (note)
             rf_emit_message(session->events, RF_WAITING, "%s", note);
     }
     return failed;
+}
+
+/* Splits NAME=VERSION in place. Returns what is wrong, or NULL. */
+static const char *read_pin(struct options *options)
+{
+    char **names = options->names, *equals = names[0] ? strchr(names[0], '=') : NULL;
+    if (options->pin && !names[0])
+        return "--pin requires the name of each artefact to pin";
+    if (!equals && !options->wanted.sha256)
+        return NULL;
+    if (!options->pin || names[1])
+        return "NAME=VERSION and --sha256 require --pin and a single artefact";
+    if (!equals)
+        return NULL;
+    *equals = '\0';
+    options->wanted.version = equals + 1;
+    return rf_version_is_final(equals + 1) ? NULL : "expected a version such as 24.0.3 after '='";
 }
 
 static int fetch(const struct rf_subcommand *self, int argc, char **argv)
@@ -127,8 +148,10 @@ static int fetch(const struct rf_subcommand *self, int argc, char **argv)
     rf_autoerror rf_error *error = NULL;
     if (rf_read_options(self, argc, argv, &options, &options.names) < 0)
         return RF_USAGE;
-    if (options.pin && !options.names[0])
-        return rf_say_usage(self, "--pin requires the name of each artefact to pin");
+    const char *mistake = read_pin(&options);
+    if (mistake)
+        return rf_say_usage(self, "%s", mistake);
+    options.image.pinned |= options.pin;
     rf_autofree char *installed = options.image.source || options.image.data ? NULL : rf_installed_path("source");
     if (options.pin && installed)
         return rf_say_usage(
@@ -137,9 +160,17 @@ static int fetch(const struct rf_subcommand *self, int argc, char **argv)
         return rf_say_error(RF_STEAL(error));
     rf_autosession struct rf_session session;
     rf_session_open(&session, options.json ? RF_AUDIENCE_JSON : RF_AUDIENCE_TERMINAL, NULL, "build");
-    const size_t failed = fetch_all(shelf, &options, &session);
-    if (failed)
+    const int refused = options.image.pinned
+                            ? 0
+                            : rf_artefact_shelf_follow(shelf, options.names, session.runner, session.events, &error);
+    const size_t failed = refused < 0 ? 0 : fetch_all(shelf, &options, &session);
+    if (failed && options.wanted.version)
+        rf_fail(&error, RF_FAILED, "cannot pin %s %s; the manifest is unchanged", options.names[0],
+                options.wanted.version);
+    else if (failed)
         rf_fail(&error, RF_FAILED, "cannot fetch %zu of the artefacts; images built now will lack them", failed);
+    else if (refused > 0)
+        rf_fail(&error, RF_FAILED, "refused %d of the offered releases; images built now get earlier ones", refused);
     rf_session_end(&session, error, "all artefacts are in the cache");
     return (int)rf_error_code(error);
 }
@@ -202,10 +233,10 @@ const struct rf_subcommand rf_cmd_artefact_list = {
 
 const struct rf_subcommand rf_cmd_artefact_fetch = {
     .name = "artefact fetch",
-    .usage = "[--pin] [--artefact-mirror URL] [--artefacts DIR] [--cache DIR] … [NAME…]",
-    .summary = "download artefacts into the cache and verify their pinned checksums",
+    .usage = "[--pin] [--artefact-mirror URL] [--artefacts DIR] [--cache DIR] … [NAME… | NAME=VERSION]",
+    .summary = "download artefacts into the cache and verify their checksums or signatures",
     .options = fetch_options,
-    .help = "Exit status 3: at least one artefact could not be fetched; the others were.\n",
+    .help = "Exit status 3: at least one artefact could not be fetched, or a release was refused.\n",
     .run = fetch,
 };
 

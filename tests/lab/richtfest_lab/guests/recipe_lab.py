@@ -16,6 +16,7 @@ from richtfest_lab.errors import LabError, LabMissing
 from richtfest_lab.guests import compose_sample, health
 from richtfest_lab.guests.caddy import Proxy
 from richtfest_lab.guests.guest import Guest, secrets_of
+from richtfest_lab.inputs.copies import Copies
 from richtfest_lab.inputs.profile import Profile, for_lab
 from richtfest_lab.network.lan import Lan
 
@@ -87,10 +88,11 @@ def recipes_of(text, name):
     return {guests[one]["recipe"] for one in (name, guests[name].get("directory")) if one}
 
 
-def build_images(program, folder, recipes, cache, source):
+def build_images(program, folder, recipes, cache, source, copies=None):
     """The images of these recipes, from a folder of recipes; a second when the cache has them."""
     command = [program, "image", "build", "--guests-only", folder, "--recipe", ",".join(sorted(recipes)), "--cache", cache]
     command += ["--recipes", source, "--no-refresh"]  # a refresh deletes the cached root of running containers
+    command += (copies or Copies()).options()
     done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     if done.returncode:
         raise LabError(f"the images can't be built:\n{done.stdout}")
@@ -98,7 +100,7 @@ def build_images(program, folder, recipes, cache, source):
 
 def lacking_artefacts(program, recipe):
     """What the recipe's image would be built without, because Debian does not carry it and it is not here: names."""
-    command = [program, "artefact", "list", "--json", "--cache", host.CACHE]
+    command = [program, "artefact", "list", "--json", "--cache", host.CACHE, *Copies().options()]
     rows = json.loads(subprocess.run(command, cwd=host.TOP, capture_output=True, text=True, check=True).stdout)
     return missing(rows, recipe)
 

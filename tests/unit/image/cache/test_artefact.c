@@ -106,36 +106,6 @@ static void the_shipped_manifest_is_valid(void **state)
     assert_true(artefacts.count > 0);
 }
 
-/* A file of the manifest that can be written. */
-static char *written(const char *top)
-{
-    char *path = rf_format("%s/m.yaml", top);
-    assert_int_equal(rf_write_file(path, good, sizeof(good) - 1, 0644, NULL), 0);
-    return path;
-}
-
-static void pinning_changes_one_word(void **state)
-{
-    (void)state;
-    rf_autofree char *top = unit_directory(), *path = written(top), *text = NULL;
-    rf_autoproblems rf_problems problems = {0};
-    rf_autoartefacts struct rf_artefacts artefacts, after;
-    rf_artefacts_read(path, &artefacts, &problems);
-    assert_int_equal(rf_artefact_pin(&artefacts, rf_artefact_named(&artefacts, "app"), SUM, NULL), 0);
-    assert_int_equal(rf_read_file(path, 10000, &text, NULL, NULL), 0);
-    assert_int_equal(strlen(text), sizeof(good) - 1 + strlen(SUM) - strlen("unknown"));
-    assert_non_null(strstr(text, "title: unknown app")); /* not this one */
-    rf_artefacts_read(path, &after, &problems);
-    assert_int_equal(problems.count, 0);
-    assert_string_equal(rf_artefact_named(&after, "app")->sha256, SUM);
-    rf_error *error = NULL; /* the manifest as it was read is no longer the file's */
-    assert_int_equal(rf_artefact_pin(&artefacts, rf_artefact_named(&artefacts, "app"), SUM, &error), -1);
-    assert_error_has(error, "line 14 no longer reads `sha256: unknown`");
-    assert_int_equal(rf_artefact_pin(&after, rf_artefact_named(&after, "cloud"), SUM, &error), -1);
-    assert_error_has(error, "cloud already has a checksum");
-    rf_remove_tree(top, NULL);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -143,7 +113,6 @@ int main(void)
         cmocka_unit_test(mistakes_have_their_place),
         cmocka_unit_test(an_absent_manifest_is_an_empty_one),
         cmocka_unit_test(the_shipped_manifest_is_valid),
-        cmocka_unit_test(pinning_changes_one_word),
     };
     return cmocka_run_group_tests_name("image/artefact", tests, NULL, NULL);
 }

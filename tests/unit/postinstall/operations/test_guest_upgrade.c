@@ -21,7 +21,8 @@ static void assert_upgrade(struct fake_agent fake, enum rf_code code, const char
     virDomainPtr domain = virDomainDefineXML(rf_libvirt_connect(fixture.model->libvirt, NULL), xml);
     const struct rf_guest_upgrade upgrade = {.guest = &fixture.model->guests[0], .agent = &fake.agent, .reboot = true};
     rf_error *error = NULL;
-    rf_guest_upgrade(&fixture.env, &upgrade, &error);
+    rf_autofree char *caveat = NULL;
+    rf_guest_upgrade(&fixture.env, &upgrade, &caveat, &error);
     assert_int_equal(rf_error_code(error), code);
     if (message)
         assert_error_has(error, message);

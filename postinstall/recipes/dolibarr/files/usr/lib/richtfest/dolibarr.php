@@ -5,6 +5,7 @@
 //   dolibarr.php modules           once, at image build: the modules, and the group of those who work with the CRM
 //   dolibarr.php settings          {company?, language?, dial_url?, country_code?, base_dn?, password?, callerid?} on standard input; the
 //                                  first four are changed only where they are given: they stand in Dolibarr's own setup, too
+//   dolibarr.php login-api         enables the API login that the health probe uses
 //   dolibarr.php mail              the settings of outgoing_mail.py on standard input; {} removes them
 //   dolibarr.php send              sends the message {from, to, subject, body} on standard input
 //   dolibarr.php users             the directory's users become Dolibarr's; who is gone or locked there is locked here, and unlocked when
@@ -80,8 +81,15 @@ function modules(): void
     staff();
 }
 
+/** Off by default since release 24. Apache serves the API only to the guest itself. */
+function enable_login_api(): void
+{
+    set_constant('API_ENABLE_LOGIN_API', '1');
+}
+
 function settings(): void
 {
+    enable_login_api();
     $wanted = json_decode(stream_get_contents(STDIN), true);
     set_constant('MAIN_ONLY_LOGIN_ALLOWED', null);
     $dial = $wanted['dial_url'] ?? '';
@@ -218,5 +226,5 @@ function users(): void
 }
 
 $work = ['modules' => 'modules', 'settings' => 'settings', 'users' => 'users', 'mail' => 'mail_settings',
-    'send' => 'send_message'][$argv[1] ?? ''] ?? null;
-$work ? $work() : fail('expected one of: modules, settings, users, mail, send');
+    'send' => 'send_message', 'login-api' => 'enable_login_api'][$argv[1] ?? ''] ?? null;
+$work ? $work() : fail('expected one of: modules, settings, users, mail, send, login-api');

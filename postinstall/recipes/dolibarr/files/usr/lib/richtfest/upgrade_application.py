@@ -51,4 +51,5 @@ def install(tree: str, old: release.Version, new: release.Version) -> None:
         step("upgrade.php", *versions)
         step("upgrade2.php", *versions)
     step("step5.php", release.show(old), release.show(new))
+    step("/usr/lib/richtfest/dolibarr.php", "login-api")
     guest.put(LOCK, "", 0o444, "www-data", "www-data")

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Nextcloud's manual upgrade procedure, for release.py."""
+import contextlib
 import json
 import os
 import re
 import shutil
 import sys
+from xml.etree import ElementTree
 
 sys.path.insert(0, "/usr/lib/richtfest")
 import guest
@@ -37,6 +39,25 @@ def shipped_apps(tree: str) -> set[str]:
     return set(json.loads(guest.get(tree + "/core/shipped.json"))["shippedApps"])
 
 
+def app_version(tree: str, name: str) -> release.Version:
+    try:
+        info = ElementTree.parse(tree + "/appinfo/info.xml")
+    except (OSError, ElementTree.ParseError):
+        raise RuntimeError(f"the archive of {name} is not a Nextcloud app: it has no valid appinfo/info.xml") from None
+    if info.findtext("id", "").strip() != name:
+        raise RuntimeError(f"the archive of {name} contains another app")
+    return release.parse(info.findtext("version", ""))
+
+
+def apps() -> dict[str, release.Version]:
+    """Those that are not part of a release."""
+    found = {}
+    for name in sorted(set(os.listdir(TREE + "/apps")) - shipped_apps(TREE)):
+        with contextlib.suppress(RuntimeError):
+            found[name] = app_version(f"{TREE}/apps/{name}", name)
+    return found
+
+
 def carry_over(tree: str) -> None:
     """The configuration, and apps and themes that are not part of a release."""
     shipped = shipped_apps(TREE)
@@ -54,15 +75,21 @@ def obstacle(old: release.Version, new: release.Version) -> str | None:
     return None
 
 
-def install(tree: str, old: release.Version, new: release.Version) -> None:
-    wanted = enabled_apps() - (shipped_apps(TREE) - shipped_apps(tree))
-    carry_over(tree)
-    release.replace(TREE, tree)
+def install(tree: str | None, old: release.Version, new: release.Version,
+            new_apps: dict[str, str] | None = None) -> None:
+    wanted = enabled_apps() - (shipped_apps(TREE) - shipped_apps(tree or TREE))
+    for name, app in (new_apps or {}).items():
+        guest.run("chown", "-R", "www-data:www-data", app)
+        release.replace(f"{TREE}/apps/{name}", app)
+    if tree:
+        carry_over(tree)
+        release.replace(TREE, tree)
     occ("upgrade")
     if lost := sorted(wanted - enabled_apps()):
         raise RuntimeError(f"Nextcloud {release.show(new)} disabled the apps {', '.join(lost)}; "
                            "wait for compatible versions, or disable them before upgrading")
     occ("db:add-missing-indices")
     occ("maintenance:update:htaccess")
-    status, out, _ = nextcloud.occ("integrity:check-core", "--output=json", check=False)
-    guest.put(nextcloud.INTEGRITY, out if status else "clean\n")
+    if tree:
+        status, out, _ = nextcloud.occ("integrity:check-core", "--output=json", check=False)
+        guest.put(nextcloud.INTEGRITY, out if status else "clean\n")

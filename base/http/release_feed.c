@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "base/http/release_feed.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/core/version.h"
+#include "base/http/fetch.h"
+#include "base/tools/code_signing.h"
+
+#include <libxml/parser.h>
+#include <string.h>
+
+enum { ANSWER_MAX = 1 << 20, CATALOG_MAX = 96 << 20, SECONDS = 120, ATTEMPTS = 2, URL_MAX = 2048 };
+
+#define CONFIGURATION "releases.json"
+
+struct rf_feed {
+    char *directory;
+    json_t *settings;
+    json_t *catalog;       /* the app store's, once fetched */
+    char *revocation_list; /* fetched with it */
+    char *store_failure;   /* so that an unreachable store is tried only once */
+};
+
+bool rf_feed_exists(const char *recipe_directory)
+{
+    rf_autofree char *path = rf_format("%s/" CONFIGURATION, recipe_directory);
+    return rf_exists(path);
+}
+
+void rf_feed_free(rf_feed *feed)
+{
+    if (!feed)
+        return;
+    free(feed->directory);
+    json_decref(feed->settings);
+    json_decref(feed->catalog);
+    free(feed->revocation_list);
+    free(feed->store_failure);
+    free(feed);
+}
+
+rf_feed *rf_feed_open(const char *recipe_directory, rf_error **err)
+{
+    static const char *const keys[] = {"update_server", "app_store", "revocation_list", "php"};
+    rf_autofree char *path = rf_format("%s/" CONFIGURATION, recipe_directory);
+    rf_autofeed rf_feed *feed = rf_alloc(sizeof(*feed));
+    feed->directory = rf_strdup(recipe_directory);
+    feed->settings = rf_json_load(path, ANSWER_MAX, err);
+    for (size_t i = 0; feed->settings && i < RF_COUNT(keys); i++)
+        if (!rf_json_string(feed->settings, keys[i])) {
+            rf_fail(err, RF_BAD_MACHINE, "%s lacks the string \"%s\"", path, keys[i]);
+            return NULL;
+        }
+    return feed->settings ? RF_STEAL(feed) : NULL;
+}
+
+static char *fetch(const char *url, size_t max, rf_error **err)
+{
+    const struct rf_fetch request = {.url = url, .max = max, .seconds = SECONDS, .attempts = ATTEMPTS, .pause_max = 1};
+    rf_autoerror rf_error *error = NULL;
+    char *body = NULL;
+    size_t size = 0;
+    if (rf_fetch(&request, &body, &size, &error) == 0)
+        return body;
+    rf_autofree char *why = rf_error_text(error);
+    rf_fail(err, RF_FAILED, "%s", why);
+    return NULL;
+}
+
+/* The text of a child of the root element, or NULL. */
+static char *element_text(const char *xml, const char *name)
+{
+    xmlDoc *document =
+        xmlReadMemory(xml, (int)strlen(xml), NULL, NULL, XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
+    const xmlNode *root = document && !document->intSubset ? xmlDocGetRootElement(document) : NULL;
+    char *text = NULL;
+    for (const xmlNode *child = root ? root->children : NULL; child && !text; child = child->next)
+        if (child->type == XML_ELEMENT_NODE && xmlStrEqual(child->name, BAD_CAST name)) {
+            xmlChar *content = xmlNodeGetContent(child);
+            text = rf_strdup((const char *)content);
+            xmlFree(content);
+        }
+    xmlFreeDoc(document);
+    return text;
+}
+
+/* The guest would also open file: URLs. */
+static bool is_web_url(const char *url)
+{
+    for (const char *c = url ?: ""; *c; c++)
+        if (*c <= ' ' || *c > '~')
+            return false;
+    return url && strlen(url) < URL_MAX && (strncmp(url, "https://", 8) == 0 || strncmp(url, "http://", 7) == 0);
+}
+
+static json_t *release_of(const char *version, const char *url, const char *sha512, rf_error **err)
+{
+    if (is_web_url(url))
+        return json_pack("{s:s,s:s,s:s}", "version", version, "url", url, "sha512", sha512);
+    rf_fail(err, RF_BAD_MACHINE, "its download URL is invalid");
+    return NULL;
+}
+
+static json_t *verify_server(const rf_feed *feed, const char *answer, const char *version, const char *known,
+                             rf_error **err)
+{
+    rf_autofree char *url = element_text(answer, "url"), *signature = element_text(answer, "signature");
+    rf_autofree char *key = rf_format("%s/release-key.pem", feed->directory);
+    char sha512[RF_SHA512_HEX];
+    if (rf_version_compare(version, known) < 0)
+        rf_fail(err, RF_BAD_MACHINE, "it is older than %s", known);
+    else if (rf_version_major(version) != rf_version_major(known))
+        rf_fail(err, RF_BAD_MACHINE, "it is not a %u.x release", rf_version_major(known));
+    else if (rf_signed_checksum(key, signature, sha512, err) == 0)
+        return release_of(version, url, sha512, err);
+    return NULL;
+}
+
+json_t *rf_feed_server(rf_feed *feed, const char *known, rf_error **err)
+{
+    /* Asked as the latest release, the server would offer the next major one. */
+    rf_autofree char *php = rf_replace(rf_json_string(feed->settings, "php"), ".", "x");
+    rf_autofree char *url = rf_format("%s?version=%ux0x0x0xxxstablexxx%s",
+                                      rf_json_string(feed->settings, "update_server"), rf_version_major(known), php);
+    rf_autofree char *answer = fetch(url, ANSWER_MAX, err), *host = rf_url_host(url);
+    if (!answer)
+        return NULL;
+    rf_autofree char *version = element_text(answer, "version");
+    if (!rf_version_is_final(version)) {
+        rf_fail(err, RF_FAILED, "%s offers no %u.x release", host, rf_version_major(known));
+        return NULL;
+    }
+    unsigned parts[3] = {0}; /* the fourth is a build number */
+    sscanf(version, "%u.%u.%u", &parts[0], &parts[1], &parts[2]);
+    rf_autofree char *shown = rf_format("%u.%u.%u", parts[0], parts[1], parts[2]);
+    json_t *release = verify_server(feed, answer, shown, known, err);
+    if (!release)
+        rf_wrap(err, "release %s from %s is refused", shown, host);
+    return release;
+}
+
+static int fetch_store(rf_feed *feed, const char *platform, rf_error **err)
+{
+    rf_autofree char *url =
+        rf_format("%s/platform/%s/apps.json", rf_json_string(feed->settings, "app_store"), platform);
+    rf_autofree char *text = fetch(url, CATALOG_MAX, err), *host = rf_url_host(url);
+    if (!text)
+        return -1;
+    rf_autojson json_t *catalog = json_loads(text, JSON_ALLOW_NUL, NULL);
+    if (json_array_size(catalog) == 0)
+        return rf_fail(err, RF_FAILED, "%s lists no apps for %s", host, platform);
+    feed->revocation_list = fetch(rf_json_string(feed->settings, "revocation_list"), ANSWER_MAX, err);
+    if (!feed->revocation_list)
+        return rf_wrap(err, "cannot fetch the certificate revocation list");
+    feed->catalog = RF_STEAL(catalog);
+    return 0;
+}
+
+static int load_store(rf_feed *feed, const char *platform, rf_error **err)
+{
+    rf_autoerror rf_error *error = NULL;
+    if (!feed->catalog && !feed->store_failure && fetch_store(feed, platform, &error) < 0)
+        feed->store_failure = rf_error_text(error);
+    return feed->catalog ? 0 : rf_fail(err, RF_FAILED, "%s", feed->store_failure);
+}
+
+static const json_t *find_app(const rf_feed *feed, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(feed->catalog); i++)
+        if (strcmp(rf_json_string(json_array_get(feed->catalog, i), "id") ?: "", name) == 0)
+            return json_array_get(feed->catalog, i);
+    return NULL;
+}
+
+static const json_t *newer_release(const rf_feed *feed, const json_t *app, const char *platform, const char *known)
+{
+    const json_t *releases = json_object_get(app, "releases"), *newest = NULL;
+    for (size_t i = 0; i < json_array_size(releases); i++) {
+        const json_t *release = json_array_get(releases, i);
+        const char *version = rf_json_string(release, "version");
+        if (rf_version_is_final(version) && !json_is_true(json_object_get(release, "isNightly")) &&
+            rf_version_in_range(platform, rf_json_string(release, "platformVersionSpec") ?: "*") &&
+            rf_version_in_range(rf_json_string(feed->settings, "php"),
+                                rf_json_string(release, "phpVersionSpec") ?: "*") &&
+            rf_version_compare(version, newest ? rf_json_string(newest, "version") : known) > 0)
+            newest = release;
+    }
+    return newest;
+}
+
+int rf_feed_app(rf_feed *feed, const char *platform, const char *app, const char *known, json_t **ret_release,
+                rf_error **err)
+{
+    if (load_store(feed, platform, err) < 0)
+        return -1;
+    const json_t *entry = find_app(feed, app), *release = newer_release(feed, entry, platform, known);
+    if (!release)
+        return 0;
+    rf_autofree char *authority = rf_format("%s/app-authority.pem", feed->directory);
+    const struct rf_code_signer signer = {.authority_file = authority,
+                                          .revocation_list = feed->revocation_list,
+                                          .certificate = rf_json_string(entry, "certificate"),
+                                          .name = app};
+    const char *version = rf_json_string(release, "version");
+    char sha512[RF_SHA512_HEX];
+    if (rf_certified_checksum(&signer, rf_json_string(release, "signature"), sha512, err) < 0 ||
+        !(*ret_release = release_of(version, rf_json_string(release, "download"), sha512, err)))
+        return rf_wrap(err, "release %s of the app %s is refused", version, app);
+    return 1;
+}
+
+char *rf_feed_version_file(const char *app)
+{
+    return app ? rf_format("%s/appinfo/info.xml", app) : rf_strdup("nextcloud/version.php");
+}
+
+char *rf_feed_version_in(const char *app, const char *text)
+{
+    rf_autofree char *element = app ? element_text(text, "version") : NULL;
+    const char *at = app ? element : strstr(text, "$OC_VersionString");
+    char version[32];
+    const int found = !at ? 0 : app ? sscanf(at, " %31[0-9.]", version) : sscanf(at, "%*[^']'%31[0-9.]", version);
+    return found == 1 ? rf_strdup(version) : NULL;
+}

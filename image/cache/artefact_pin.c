@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "image/cache/artefact_pin.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+
+#include <ctype.h>
+#include <string.h>
+#include <time.h>
+
+enum { MANIFEST_MAX = 256 << 10 };
+
+/* Not inside a longer dotted number, such as an IP address. */
+static bool stands_alone(const char *line, const char *at, size_t length)
+{
+    const char *end = at + length;
+    const bool continues = isdigit((unsigned char)end[0]) || (end[0] == '.' && isdigit((unsigned char)end[1]));
+    const bool preceded = (at > line && isdigit((unsigned char)at[-1])) ||
+                          (at > line + 1 && at[-1] == '.' && isdigit((unsigned char)at[-2]));
+    return !continues && !preceded;
+}
+
+static void append_with_version(char **text, const char *line, const char *old, const char *new)
+{
+    const size_t length = strlen(old);
+    const char *rest = line;
+    for (const char *at; (at = strstr(rest, old)); rest = at + length)
+        rf_append(text, "%.*s%s", (int)(at - rest), rest, stands_alone(line, at, length) ? new : old);
+    rf_append(text, "%s\n", rest);
+}
+
+static bool starts_with(const char *text, const char *start)
+{
+    return strncmp(text, start, strlen(start)) == 0;
+}
+
+static void append_entry_line(char **text, const char *line, const struct rf_artefact *artefact, const char *version,
+                              const char *sha256)
+{
+    const int indent = (int)strspn(line, " ");
+    const char *content = line + indent;
+    char today[sizeof("2026-01-01")];
+    strftime(today, sizeof(today), "%F", gmtime(&(time_t){time(NULL)}));
+    if (starts_with(content, "sha256:"))
+        rf_append(text, "%*ssha256: %s\n%*spinned: %s\n", indent, "", sha256, indent, "", today);
+    else if (starts_with(content, "version:") || strstr(content, "://"))
+        append_with_version(text, line, artefact->version, version);
+    else if (!starts_with(content, "pinned:"))
+        rf_append(text, "%s\n", line);
+}
+
+/* The entry is the run of lines around its checksum that are indented at least as far. */
+static char *rewrite(const char *manifest, const struct rf_artefact *artefact, const char *version, const char *sha256)
+{
+    rf_autofree char *copy = rf_strdup(manifest);
+    rf_autofree char **lines = NULL;
+    size_t count = 0, first = artefact->line - 1, last = first;
+    for (char *rest = copy, *line; (line = strsep(&rest, "\n")) && (rest || *line);)
+        *(char **)rf_array_add(&lines, &count, sizeof(*lines)) = line;
+    const size_t indent = first < count ? strspn(lines[first], " ") : 0;
+    while (first && first < count && (!*lines[first - 1] || strspn(lines[first - 1], " ") >= indent))
+        first--;
+    while (last + 1 < count && (!*lines[last + 1] || strspn(lines[last + 1], " ") >= indent))
+        last++;
+    char *text = NULL;
+    for (size_t i = 0; i < count; i++)
+        if (i < first || i > last)
+            rf_append(&text, "%s\n", lines[i]);
+        else if (lines[i][strspn(lines[i], " ")] != '#')
+            append_entry_line(&text, lines[i], artefact, version, sha256);
+    return text ?: rf_strdup("");
+}
+
+/* Parses the entry as it would be, without a checksum. */
+static const struct rf_artefact *parse_changed(const char *file, const char *text, const struct rf_artefact *artefact,
+                                               const char *version, struct rf_artefacts *ret_changed, rf_error **err)
+{
+    rf_autofree char *draft = rewrite(text, artefact, version, "unknown");
+    rf_autoproblems rf_problems problems = {0};
+    rf_artefacts_parse(file, draft, strlen(draft), ret_changed, &problems);
+    const struct rf_artefact *changed = problems.count ? NULL : rf_artefact_named(ret_changed, artefact->name);
+    if (!changed || changed->sha256 || strcmp(changed->version, version) != 0)
+        rf_fail(err, RF_FAILED, "cannot rewrite the entry %s in %s; it needs one key on each line", artefact->name,
+                file);
+    else if (strcmp(version, artefact->version) != 0 && strcmp(changed->url, artefact->url) == 0)
+        rf_fail(err, RF_FAILED, "the URL of %s does not contain its version; edit %s", artefact->name, file);
+    else
+        return changed;
+    return NULL;
+}
+
+int rf_artefact_repin(struct rf_artefact_store *store, const struct rf_artefacts *manifest, const char *name,
+                      const struct rf_pin *pin, struct rf_step_env *env, char ret_sha256[RF_SHA256_HEX],
+                      bool *ret_signed, rf_error **err)
+{
+    rf_autofree char *text = NULL;
+    rf_autoartefacts struct rf_artefacts present = {0}, drafts = {0};
+    rf_autoproblems rf_problems problems = {0};
+    if (rf_read_file(manifest->file, MANIFEST_MAX, &text, NULL, err) < 0)
+        return -1;
+    /* Pinning an earlier entry has moved this one. */
+    rf_artefacts_parse(manifest->file, text, strlen(text), &present, &problems);
+    const struct rf_artefact *artefact = problems.count ? NULL : rf_artefact_named(&present, name);
+    if (!artefact)
+        return rf_fail(err, RF_FAILED, "%s has changed meanwhile; run the command again", manifest->file);
+    const struct rf_artefact *changed = parse_changed(manifest->file, text, artefact, pin->version, &drafts, err);
+    if (!changed || rf_artefact_fetch_unpinned(store, changed, env, ret_sha256, ret_signed, err) < 0)
+        return -1;
+    const char *expected = pin->sha256 ?: strcmp(pin->version, artefact->version) == 0 ? artefact->sha256 : NULL;
+    if (expected && strcasecmp(expected, ret_sha256) != 0)
+        return rf_fail(err, RF_FAILED, "%s has the SHA-256 %s, not %s; the pin is unchanged", changed->file, ret_sha256,
+                       expected);
+    rf_autofree char *pinned = rewrite(text, artefact, pin->version, ret_sha256);
+    return rf_write_file(manifest->file, pinned, strlen(pinned), 0644, err);
+}

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/operations/upgrade_release.h"
+
+#include "base/core/memory.h"
+#include "base/core/version.h"
+#include "base/http/release_feed.h"
+
+#include <string.h>
+
+static json_t *pin_named(const rf_node_model *model, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(model->artefacts); i++) {
+        const json_t *artefact = json_array_get(model->artefacts, i);
+        if (strcmp(rf_json_string(artefact, "name") ?: "", name) == 0)
+            return json_pack("{s:s,s:s,s:s}", "url", rf_json_string(artefact, "url"), "sha256",
+                             rf_json_string(artefact, "sha256"), "version", rf_json_string(artefact, "version"));
+    }
+    return NULL;
+}
+
+json_t *rf_upgrade_pinned(const struct rf_node_guest *guest)
+{
+    return pin_named(guest->node, guest->recipe->name);
+}
+
+struct search {
+    const struct rf_node_guest *guest;
+    rf_feed *feed;
+    const json_t *pin; /* of the server; NULL if it is for another major version */
+    char **caveat;
+};
+
+/* Only a refusal is a failure. Takes `error`. */
+static int tolerate(const struct search *search, rf_error *error, const char *what, rf_error **err)
+{
+    rf_autofree char *why = rf_error_text(error);
+    const bool refused = rf_error_code(error) != RF_FAILED;
+    rf_error_free(error);
+    if (refused)
+        return rf_fail(err, RF_BAD_MACHINE, "%s", why);
+    if (!*search->caveat)
+        *search->caveat = rf_format("%s may be outdated, because the latest release is unknown: %s", what, why);
+    return 0;
+}
+
+/* The guest skips a release that is not newer than its own. */
+static json_t *find_server(const struct search *search, const char *known, rf_error **err)
+{
+    rf_error *error = NULL;
+    json_t *release = rf_feed_server(search->feed, known, &error);
+    if (release || tolerate(search, error, search->guest->recipe->title, err) < 0)
+        return release;
+    return search->pin ? json_deep_copy(search->pin) : json_pack("{s:s}", "version", known);
+}
+
+static int add_app(const struct search *search, const char *platform, const char *name, const char *version,
+                   json_t *apps, rf_error **err)
+{
+    rf_autojson json_t *release = NULL;
+    rf_error *error = NULL;
+    if (rf_feed_app(search->feed, platform, name, version, &release, &error) < 0) {
+        if (tolerate(search, error, "its apps", err) < 0)
+            return -1;
+        rf_autofree char *artefact = rf_format("%s-%s", search->guest->recipe->name, name);
+        release = search->pin ? pin_named(search->guest->node, artefact) : NULL;
+    }
+    if (release && json_object_set_new(release, "name", json_string(name)) == 0)
+        json_array_append(apps, release);
+    return 0;
+}
+
+static json_t *find_all(const struct search *search, const json_t *installed, const char *known, rf_error **err)
+{
+    rf_autojson json_t *release = find_server(search, known, err), *apps = json_array();
+    const char *offered = rf_json_string(release, "version"), *name;
+    json_t *version;
+    if (!release)
+        return NULL;
+    const char *platform = rf_version_compare(offered, known) > 0 ? offered : known;
+    json_object_foreach(json_object_get(installed, "apps"), name, version)
+    {
+        if (add_app(search, platform, name, json_string_value(version) ?: "0", apps, err) < 0)
+            return NULL;
+    }
+    json_object_set(release, "apps", apps);
+    return RF_STEAL(release);
+}
+
+json_t *rf_upgrade_latest(const struct rf_node_guest *guest, const json_t *installed, char **ret_caveat, rf_error **err)
+{
+    const char *version = rf_json_string(installed, "version");
+    if (!rf_version_is_final(version)) {
+        rf_fail(err, RF_BAD_MACHINE, "the guest reports no valid version of %s", guest->recipe->title);
+        return NULL;
+    }
+    rf_autofeed rf_feed *feed = rf_feed_open(guest->recipe->directory, err);
+    rf_autojson json_t *pin = rf_upgrade_pinned(guest);
+    const char *pinned = rf_json_string(pin, "version") ?: "0";
+    const unsigned major = rf_version_major(version);
+    const bool usable = rf_version_major(pinned) == major || rf_version_major(pinned) == major + 1;
+    const struct search search = {.guest = guest, .feed = feed, .pin = usable ? pin : NULL, .caveat = ret_caveat};
+    const char *known = usable && rf_version_compare(pinned, version) > 0 ? pinned : version;
+    return feed ? find_all(&search, installed, known, err) : NULL;
+}
