@@ -2,6 +2,7 @@
 #include "profiles/shared.h"
 
 #include "base/core/memory.h"
+#include "profiles/schema/patterns.h"
 #include "profiles/values/spelling.h"
 #include "profiles/yaml/emit.h"
 #include "profiles/yaml/yaml.h"
@@ -150,6 +151,8 @@ static bool spelled_for_later(const rf_node *node, const char *path)
     if (node->kind != RF_NODE_TEXT || rf_node_empty(node))
         return false;
     if (strstr(" access.vpn.peers guests.data_disks ", word) || (node->key && strstr(lists, word)))
+        return true;
+    if (strcmp(path, "guests.lan.open") == 0 && strcasecmp(node->text, RF_OPEN_RECIPE) == 0)
         return true;
     if (!strstr(networks, word))
         return strstr(" access.email guests.settings.users.mail ", word) && strchr(node->text, '<');

@@ -8,6 +8,7 @@
 #include "base/core/paths.h"
 #include "postinstall/model/directories.h"
 #include "postinstall/model/drives.h"
+#include "postinstall/model/lan_ports.h"
 #include "postinstall/model/mail.h"
 
 #include <ctype.h>
@@ -88,28 +89,12 @@ static json_t *settings_json(const struct rf_node_guest *guest)
     return settings;
 }
 
-/* Whether an entry of lan.open ("tcp/443", "udp/5060-5070", "all") covers a port of the recipe. */
-static bool opens_service(const char *entry, const rf_recipe *recipe)
-{
-    const char *slash = strchr(entry, '/');
-    unsigned first, last;
-    if (!slash || !rf_port_range_parse(slash + 1, &first, &last))
-        return !slash;
-    for (size_t i = 0; i < recipe->ports_count; i++) {
-        const struct rf_recipe_port *port = &recipe->ports[i];
-        if (strncmp(entry, port->protocol, (size_t)(slash - entry)) == 0 && first <= port->last && port->port <= last)
-            return true;
-    }
-    return false;
-}
-
 /* Which addresses a bridged DNS server registers for itself. LAN clients reach only the LAN address, VPN peers only the
  * private one. Other guests need neither record: the node's resolver answers for the server's name. */
 static json_t *announced_addresses(const struct rf_node_guest *guest)
 {
-    for (size_t i = 0; i < guest->asked->lan.open_count; i++)
-        if (opens_service(guest->asked->lan.open[i], guest->recipe))
-            return rf_node_vpn(guest->node) ? json_pack("[s,s]", "lan", "private") : json_pack("[s]", "lan");
+    if (rf_lan_opens_service(guest))
+        return rf_node_vpn(guest->node) ? json_pack("[s,s]", "lan", "private") : json_pack("[s]", "lan");
     return json_pack("[s]", "private");
 }
 

@@ -2,7 +2,9 @@
 #include "postinstall/network/isolation_lan.h"
 
 #include "base/core/address.h"
+#include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/model/lan_ports.h"
 #include "postinstall/network/bridge.h"
 
 #include <arpa/inet.h>
@@ -202,8 +204,9 @@ static void append_from(char **text, const rf_node_model *model)
 
 static void append_open(char **text, const struct rf_node_guest *guest)
 {
-    for (size_t i = 0; i < guest->asked->lan.open_count; i++) {
-        const char *open = guest->asked->lan.open[i], *slash = strchr(open, '/');
+    rf_autojson json_t *ports = rf_lan_ports(guest);
+    for (size_t i = 0; i < json_array_size(ports); i++) {
+        const char *open = json_string_value(json_array_get(ports, i)), *slash = strchr(open, '/');
         if (slash)
             rf_append(text, "        oifname \"%s\" %.*s dport %s accept comment \"%s\"\n", guest->lan_port,
                       (int)(slash - open), open, slash + 1, guest->asked->name);

@@ -17,6 +17,7 @@
 #define HEX "[0-9A-Fa-f]"
 #define LAN_ADDRESS OCTET "([.]" OCTET "){3}/([89]|[12][0-9]|30)"
 #define PORTS "/[1-9][0-9]{0,4}(-[1-9][0-9]{0,4})?"
+#define SPELT_PORTS "[Aa][Ll][Ll]|([Tt][Cc]|[Uu][Dd])[Pp]" PORTS "|[0-9-]+/([Tt][Cc]|[Uu][Dd])[Pp]"
 
 /* Not 8.000 or 8,000, which have two readings. */
 #define NUMBER "([0-9]+([.,]([0-9]{1,2}|[0-9]{4,}))?|(0[0-9]*|[0-9]{4,})[.,][0-9]{3})"
@@ -169,8 +170,17 @@ const struct rf_pattern rf_pattern_open = {
     .wants = "for example \"tcp/443\", \"udp/5060-5070\" or \"all\"",
     .check = check_ports,
     .respell = rf_spell_port,
-    .spellings = "^[Aa][Ll][Ll]|([Tt][Cc]|[Uu][Dd])[Pp]" PORTS "|"
-                 "[0-9-]+/([Tt][Cc]|[Uu][Dd])[Pp]$",
+    .spellings = "^" SPELT_PORTS "$",
+};
+
+const struct rf_pattern rf_pattern_lan_open = {
+    .name = "port",
+    .regex = "^(all|" RF_OPEN_RECIPE "|(tcp|udp)" PORTS ")$",
+    .max = 15,
+    .wants = "for example \"tcp/443\", \"udp/5060-5070\", \"" RF_OPEN_RECIPE "\" or \"all\"",
+    .check = check_ports,
+    .respell = rf_spell_port,
+    .spellings = "^[Rr][Ee][Cc][Ii][Pp][Ee]|" SPELT_PORTS "$",
 };
 
 const struct rf_pattern rf_pattern_endpoint = {

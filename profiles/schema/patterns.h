@@ -7,6 +7,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#define RF_OPEN_RECIPE "recipe" /* in lan.open: all ports of the guest's recipe */
+
 struct rf_pattern {
     const char *name;  /* "host name"; messages say `"X" is not a <name>` */
     const char *regex; /* POSIX extended and ECMA-262 at once: no backslash classes, no look-around */
@@ -31,7 +33,8 @@ extern const struct rf_pattern rf_pattern_subnet;
 extern const struct rf_pattern rf_pattern_address;     /* IPv4 */
 extern const struct rf_pattern rf_pattern_lan_address; /* IPv4 with its prefix length, or "dhcp" */
 extern const struct rf_pattern rf_pattern_bridge;
-extern const struct rf_pattern rf_pattern_open; /* "tcp/443", "udp/5060-5070", "all" */
+extern const struct rf_pattern rf_pattern_open;     /* "tcp/443", "udp/5060-5070", "all" */
+extern const struct rf_pattern rf_pattern_lan_open; /* the same, or RF_OPEN_RECIPE */
 extern const struct rf_pattern rf_pattern_endpoint;
 extern const struct rf_pattern rf_pattern_email;
 extern const struct rf_pattern rf_pattern_vpn_key;

@@ -186,9 +186,10 @@ static const struct rf_field guest_rows[] = {
      .min = 0,
      .max = 50,
      .fallback_note = "none: only ping and replies to the guest's own connections",
-     .pattern = &rf_pattern_open,
-     .help = "The guest's ports that are reachable from the LAN: `tcp/443`, `udp/5060-5070`, or `all`.",
-     .example = "[tcp/443]"},
+     .pattern = &rf_pattern_lan_open,
+     .help = "The guest's ports that are reachable from the LAN: `tcp/443`, `udp/5060-5070`, `recipe` for the recipe's "
+             "ports, or `all`.",
+     .example = "[recipe, tcp/443]"},
     {.name = "weight",
      .type = &rf_type_integer,
      .offset = GUEST(weight),

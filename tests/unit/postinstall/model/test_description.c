@@ -27,6 +27,7 @@ static void a_bridged_domain_controller_announces_what_its_clients_reach(void **
     (void)state;
     assert_announces("all", false, "[\"lan\"]");
     assert_announces("tcp/22, udp/50-60", false, "[\"lan\"]");
+    assert_announces("recipe", false, "[\"lan\"]");
     assert_announces("all", true, "[\"lan\",\"private\"]");
     assert_announces("tcp/22, udp/445", true, "[\"private\"]");
 }

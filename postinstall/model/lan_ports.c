@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/model/lan_ports.h"
+
+#include "base/core/json.h"
+#include "profiles/schema/patterns.h"
+
+#include <string.h>
+
+static void add_recipe_ports(json_t *entries, const rf_recipe *recipe)
+{
+    for (size_t i = 0; i < recipe->ports_count; i++) {
+        const struct rf_recipe_port *port = &recipe->ports[i];
+        json_array_append_new(entries, port->last == port->port
+                                           ? json_sprintf("%s/%u", port->protocol, port->port)
+                                           : json_sprintf("%s/%u-%u", port->protocol, port->port, port->last));
+    }
+}
+
+json_t *rf_lan_ports(const struct rf_node_guest *guest)
+{
+    json_t *entries = json_array();
+    for (size_t i = 0; i < guest->asked->lan.open_count; i++)
+        if (strcmp(guest->asked->lan.open[i], RF_OPEN_RECIPE) == 0)
+            add_recipe_ports(entries, guest->recipe);
+        else
+            json_array_append_new(entries, json_string(guest->asked->lan.open[i]));
+    return entries;
+}
+
+static bool covers_service(const char *entry, const rf_recipe *recipe)
+{
+    const char *slash = strchr(entry, '/');
+    unsigned first, last;
+    if (!slash || !rf_port_range_parse(slash + 1, &first, &last))
+        return !slash;
+    for (size_t i = 0; i < recipe->ports_count; i++) {
+        const struct rf_recipe_port *port = &recipe->ports[i];
+        if (strncmp(entry, port->protocol, (size_t)(slash - entry)) == 0 && first <= port->last && port->port <= last)
+            return true;
+    }
+    return false;
+}
+
+bool rf_lan_opens_service(const struct rf_node_guest *guest)
+{
+    rf_autojson json_t *entries = rf_lan_ports(guest);
+    for (size_t i = 0; i < json_array_size(entries); i++)
+        if (covers_service(json_string_value(json_array_get(entries, i)), guest->recipe))
+            return true;
+    return false;
+}

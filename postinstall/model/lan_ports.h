@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* The ports that `lan.open` opens in a bridged guest. Pure. */
+#pragma once
+
+#include "postinstall/model/node.h"
+
+/* An array of "tcp/443", "udp/5060-5070" or "all", with `recipe` replaced by the recipe's ports. The caller owns it. */
+json_t *rf_lan_ports(const struct rf_node_guest *guest);
+
+/* Whether they include at least one port of the recipe. */
+bool rf_lan_opens_service(const struct rf_node_guest *guest);
