@@ -12,6 +12,7 @@
 #include "postinstall/monitor/alerts.h"
 #include "postinstall/network/proxy.h"
 #include "postinstall/network/renewal.h"
+#include "postinstall/office/vpn_users.h"
 #include "postinstall/probe/probe.h"
 
 #include <string.h>
@@ -47,6 +48,16 @@ static void add_watched(json_t *entry, const struct rf_node_guest *guest, time_t
         rf_problem_set(entry, "cause", "%s", reason && placement != RF_GUEST_HA ? reason : "it is not provisioned yet");
 }
 
+static json_t *condition_of(const struct rf_node_guest *guest, time_t now)
+{
+    rf_autojson json_t *peers = rf_vpn_users_problems(guest);
+    json_t *condition = rf_guest_condition(guest, now);
+    if (!condition && json_array_size(peers))
+        condition = json_pack("{s:[]}", "problems");
+    json_array_extend(json_object_get(condition, "problems"), peers);
+    return condition;
+}
+
 static json_t *guest_json(const struct rf_node_guest *guest, bool watched, time_t now)
 {
     rf_autofree char *outage = rf_outage_message(guest), *warning = rf_renewal_warning(guest, now);
@@ -58,7 +69,7 @@ static json_t *guest_json(const struct rf_node_guest *guest, bool watched, time_
         json_object_set_new(entry, "expires", json_integer(until));
     if (!rf_guest_is_local(guest))
         return entry;
-    json_object_update_new(entry, json_pack("{s:o*}", "condition", rf_guest_condition(guest, now)));
+    json_object_update_new(entry, json_pack("{s:o*}", "condition", condition_of(guest, now)));
     if (outage)
         rf_problem_set(entry, "outage", "%s", outage);
     if (watched)

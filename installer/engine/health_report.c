@@ -26,6 +26,7 @@
 #include "postinstall/network/cluster_status.h"
 #include "postinstall/network/uplink.h"
 #include "postinstall/node/status.h"
+#include "postinstall/office/vpn_users.h"
 #include "postinstall/operations/activity.h"
 #include "postinstall/replication/status.h"
 #include "profiles/drift.h"
@@ -141,11 +142,13 @@ static void add_if_any(json_t *report, const char *key, json_t *value)
 }
 
 /* The profile is read leniently here: alerts matter most when something is wrong. */
-static void add_modelled(json_t *report, rf_runner *runner)
+static void add_modelled(json_t *report, rf_runner *runner, enum rf_report_depth depth)
 {
     rf_autoonnode struct rf_on_node node = {0};
     rf_autoerror rf_error *error = NULL;
     const bool known = rf_on_node_open_partly(&node, &error) == 0 && rf_private_there("", &error) == 0;
+    if (known && depth == RF_REPORT_PROBED)
+        rf_vpn_users_check(node.model, rf_users_if_reachable, time(NULL));
     json_t *watch = rf_health_guests(known ? node.model : NULL, json_object_get(report, "guests"), runner, time(NULL));
     rf_autofree char *why = rf_error_text(error);
     add_if_any(watch, "error", known ? NULL : json_string(why) ?: json_string("see 'sudo richtfest status'"));
@@ -173,7 +176,7 @@ json_t *rf_health_report(const rf_profile *profile, enum rf_report_depth depth, 
                                rf_last_run_json(RF_STATE_LAST_RUN), "network", rf_network_status());
     add_storage(report, profile, machine, runner);
     rf_upkeep_status_add(report, profile, depth != RF_REPORT_PROBED);
-    add_modelled(report, runner);
+    add_modelled(report, runner, depth);
     json_object_set_new(report, "audit", rf_audit_status(RF_STATE_DIR));
     add_if_any(report, "cluster", rf_membership_json(profile, runner));
     if (depth != RF_REPORT_WATCHED)

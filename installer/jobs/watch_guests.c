@@ -15,6 +15,7 @@
 #include "postinstall/monitor/load.h"
 #include "postinstall/network/renewal.h"
 #include "postinstall/office/enforce.h"
+#include "postinstall/office/vpn_users.h"
 #include "postinstall/operations/snapshot_expiry.h"
 
 #define WHAT "richtfest watch-guests"
@@ -122,5 +123,7 @@ int rf_watch_logins(rf_error **err)
     if (rf_on_node_open_partly(&node, err) < 0)
         return -1;
     rf_login_look(node.model);
+    if (rf_vpn_users_due(node.model, time(NULL)))
+        rf_vpn_users_check(node.model, rf_users_if_reachable, time(NULL));
     return 0;
 }
