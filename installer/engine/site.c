@@ -8,6 +8,7 @@
 #include "installer/engine/preflight.h"
 #include "installer/run/deprecated.h"
 #include "installer/run/inputs.h"
+#include "installer/run/warnings.h"
 #include "postinstall/host/unheeded.h"
 #include "postinstall/model/capacity.h"
 #include "postinstall/network/uplink.h"
@@ -136,11 +137,13 @@ static void add_warnings(struct rf_site *site, const rf_problems *warnings)
     rf_append(&site->warnings, "%s%.*s", site->warnings ? "\n" : "", (int)strlen(text) - 1, text); /* no last newline */
 }
 
-static void warn_of_failover(struct rf_site *site, const rf_machine *machine)
+static void warn_of_guests(struct rf_site *site, const rf_machine *machine)
 {
     rf_autoproblems rf_problems warnings = {0};
-    if (site->node)
-        rf_capacity_check_failover(site->node, site->node->profile->node.id, machine->memory, &warnings);
+    if (!site->node)
+        return;
+    rf_capacity_check_failover(site->node, site->node->profile->node.id, machine->memory, &warnings);
+    rf_application_warnings(site->node, &warnings);
     add_warnings(site, &warnings);
 }
 
@@ -170,7 +173,7 @@ int rf_site_new(const rf_profile *profile, const rf_machine *machine, const stru
     if (rf_node_plan(profile, facts, NULL, site->plan, &site->node, problems, err) < 0)
         return -1;
     check_capacity(site, machine, problems);
-    warn_of_failover(site, machine);
+    warn_of_guests(site, machine);
     site->waiting = site->node ? rf_node_left_off(site->node, facts) : NULL;
     if (site->deploy && site->node)
         rf_deploy_need_images(site->deploy, site->node);

@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "installer/run/deprecated.h"
 #include "installer/run/inputs.h"
+#include "installer/run/warnings_access.h"
 #include "postinstall/catalog/compose_review.h"
 #include "profiles/schema/patterns_backup.h"
 #include "profiles/yaml/node.h"
@@ -31,14 +32,17 @@ static void warn_without_directory(const struct rf_node_guest *guest, size_t ind
     }
 }
 
-static void warn_plain_repository(const rf_profile *profile, const char *key, const char *repository,
-                                  rf_problems *warnings)
+static void warn_repository(const rf_profile *profile, const char *key, const char *repository, rf_problems *warnings)
 {
     static const char plain[] = "rest:http://";
     if (repository && strncmp(repository, plain, strlen(plain)) == 0)
         rf_profile_problem(profile, warnings, key,
                            "HTTP sends the backup server's credentials unencrypted; use `rest:https://` unless the "
                            "network is trusted");
+    if (repository && *repository == '/')
+        rf_profile_problem(profile, warnings, key,
+                           "the node does not mount this path, and a lost server cannot be restored from it "
+                           "unattended; for a NAS, use `sftp:USER@HOST:PATH` (see docs/how-to/office.md)");
 }
 
 /* One restic process opens both ends of a copy, and it has one pair of S3 keys. */
@@ -155,16 +159,35 @@ static void warn_compose(const struct rf_node_guest *guest, size_t index, rf_pro
         rf_profile_problem(guest->node->profile, warnings, key, "%s", json_string_value(json_array_get(found, i)));
 }
 
+static void warn_published(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
+{
+    const struct rf_recipe_publish *publish = &guest->recipe->publish;
+    if (!guest->published || !publish->warning)
+        return;
+    rf_autofree char *key = rf_format("guests[%zu].settings.%s", index, publish->host);
+    rf_profile_problem(guest->node->profile, warnings, key, "%s is published as %s: %s", guest->asked->name,
+                       guest->published, publish->warning);
+}
+
+void rf_application_warnings(const rf_node_model *model, rf_problems *warnings)
+{
+    for (size_t i = 0; i < model->guests_count; i++)
+        warn_published(&model->guests[i], i, warnings);
+}
+
 void rf_check_warnings(const rf_node_model *model, rf_problems *warnings)
 {
+    rf_application_warnings(model, warnings);
     rf_deprecated_warn(model->profile, warnings);
     rf_check_example_key(model->profile, warnings);
-    warn_plain_repository(model->profile, "backup.repository", model->profile->backup.repository, warnings);
-    warn_plain_repository(model->profile, "backup.copy.repository", model->profile->backup.copy.repository, warnings);
+    warn_repository(model->profile, "backup.repository", model->profile->backup.repository, warnings);
+    warn_repository(model->profile, "backup.copy.repository", model->profile->backup.copy.repository, warnings);
     warn_two_providers(model->profile, warnings);
     warn_named_members(model->profile, warnings);
     warn_without_mail(model->profile, warnings);
     warn_combinations(model, warnings);
+    rf_warn_bridged(model, warnings);
+    rf_warn_peer_users(model, warnings);
     for (size_t i = 0; i < model->guests_count; i++) {
         const struct rf_recipe_setting *compose = rf_recipe_setting_named(model->guests[i].recipe, "compose");
         warn_guest(&model->guests[i], i, warnings);

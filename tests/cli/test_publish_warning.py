@@ -1,7 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`richtfest check` warns about a published application with known vulnerabilities."""
+"""`richtfest check` and `plan` warn about a published application with known vulnerabilities."""
+import json
+
 import yaml
+from profile_cases import plus
 from test_commands import PROFILE, TOP, run
+from test_profile_input import MACHINE
 
 
 def test_check_warns_about_the_pinned_dolibarr():
@@ -11,3 +15,11 @@ def test_check_warns_about_the_pinned_dolibarr():
     assert "warning: guests[1].settings.host: crm is published as crm.musterkunde.example" in done.stderr
     assert f"Dolibarr {version}, which has known vulnerabilities" in done.stderr
     assert "is published" not in run("check", PROFILE).stderr
+
+
+def test_plan_prints_the_same_warning_once():
+    profile = plus("guests: [{name: crm, recipe: dolibarr, settings: {host: crm.kunde.example}}]")
+    [warning] = [line for line in run("check", "-", stdin=profile).stderr.splitlines() if "is published" in line]
+    assert run("plan", "-", "--machine", MACHINE, stdin=profile).stderr.count(warning) == 1
+    done = run("plan", "-", "--machine", MACHINE, "--json", stdin=profile)
+    assert done.stderr.count(warning) == 1 and isinstance(json.loads(done.stdout), list)

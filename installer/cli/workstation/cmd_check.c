@@ -31,26 +31,12 @@ static const struct rf_option known[] = {
     RF_OPTION_FLAG(struct options, json, "json", "print the result, errors and warnings as JSON"),
     {0}};
 
-static void add_publish_warnings(const rf_node_model *model, rf_problems *warnings)
-{
-    for (size_t i = 0; i < model->guests_count; i++) {
-        const struct rf_node_guest *guest = &model->guests[i];
-        const struct rf_recipe_publish *publish = &guest->recipe->publish;
-        if (!guest->published || !publish->warning)
-            continue;
-        rf_autofree char *key = rf_format("guests[%zu].settings.%s", i, publish->host);
-        rf_profile_problem(model->profile, warnings, key, "%s is published as %s: %s", guest->asked->name,
-                           guest->published, publish->warning);
-    }
-}
-
 /* An installation refuses guests that do not fit; on a machine that has more than the profile asks for they may. */
 static void find_warnings(const rf_profile *profile, rf_problems *warnings)
 {
     rf_autonodemodel rf_node_model *model = rf_node_model_new(profile, NULL, NULL, warnings);
     if (model) {
         rf_capacity_check_required(model, warnings);
-        add_publish_warnings(model, warnings);
         rf_check_warnings(model, warnings);
     }
     if (!rf_exists(RF_STATE_PROFILE))

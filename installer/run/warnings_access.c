@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/run/warnings_access.h"
+
+#include "base/core/ip.h"
+#include "base/core/json.h"
+#include "base/core/memory.h"
+#include "postinstall/model/lan_ports.h"
+#include "profiles/yaml/node.h"
+#include "profiles/yaml/suggest.h"
+
+#include <strings.h>
+
+/* Clients connect to these directly. A web application is reached through the reverse proxy instead. */
+static bool serves_clients(const struct rf_node_guest *guest)
+{
+    for (size_t i = 0; !guest->published && i < guest->recipe->ports_count; i++)
+        if (guest->recipe->ports[i].to & RF_TO_VPN)
+            return true;
+    return false;
+}
+
+static bool has_open_key(const rf_profile *profile, size_t index)
+{
+    const rf_node *guests = rf_node_child(profile->document, "guests");
+    const rf_node *lan = guests && index < guests->count ? rf_node_child(&guests->children[index], "lan") : NULL;
+    const rf_node *open = lan ? rf_node_child(lan, "open") : NULL;
+    return open && !rf_node_empty(open);
+}
+
+/* `open: []` says that this is intended. The recipe of a foreign system does not know its services. */
+static void warn_closed(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
+{
+    const rf_profile *profile = guest->node->profile;
+    const struct rf_guest *asked = guest->asked;
+    rf_autofree char *key = rf_format("guests[%zu].lan.open", index);
+    rf_autojson json_t *ports = rf_lan_ports(guest);
+    if (asked->lan.open_count && !json_array_size(ports))
+        rf_profile_problem(profile, warnings, key, "the recipe %s has no ports, so `recipe` opens none; list the ports",
+                           guest->recipe->name);
+    else if (serves_clients(guest) && !has_open_key(profile, index))
+        rf_profile_problem(profile, warnings, key,
+                           "the LAN can only ping %s; set this to `recipe` or a list of ports, or to `[]` if that is "
+                           "intended",
+                           asked->name);
+    else if (serves_clients(guest) && asked->lan.open_count && !rf_guest_foreign(guest) && !rf_lan_opens_service(guest))
+        rf_profile_problem(profile, warnings, key, "includes no port of the recipe %s; add `recipe`",
+                           guest->recipe->name);
+}
+
+static bool in_uplink_subnet(const struct rf_uplink *uplink, const char *address)
+{
+    for (size_t i = 0; i < uplink->extra_addresses.count; i++)
+        if (rf_ip_overlap(address, uplink->extra_addresses.items[i]))
+            return true;
+    return rf_ip_overlap(address, uplink->address);
+}
+
+/* A provider's additional addresses often come from another subnet, with their own gateway. */
+static void warn_other_subnet(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
+{
+    const rf_profile *profile = guest->node->profile;
+    const struct rf_uplink *uplink = &profile->network.uplink;
+    rf_autofree char *address = rf_guest_lan_address(guest), *key = rf_format("guests[%zu].lan.address", index);
+    if (!address || !guest->bridge->uplink || guest->asked->vlan || !rf_ip_family(uplink->address) ||
+        (guest->asked->lan.gateway && rf_ip_is_public(address)) || in_uplink_subnet(uplink, address))
+        return;
+    rf_profile_problem(profile, warnings, key,
+                       "%s is outside the subnet of the bridged uplink (%s), so its hosts cannot reach %s; choose an "
+                       "address in that subnet",
+                       address, uplink->address, guest->asked->name);
+}
+
+void rf_warn_bridged(const rf_node_model *model, rf_problems *warnings)
+{
+    for (size_t i = 0; i < model->guests_count; i++) {
+        if (!model->guests[i].asked->bridge)
+            continue;
+        warn_closed(&model->guests[i], i, warnings);
+        warn_other_subnet(&model->guests[i], i, warnings);
+    }
+}
+
+struct domain_users {
+    const char **names; /* borrowed from the guests' settings */
+    size_t count, domains;
+};
+
+static void clear(struct domain_users *users)
+{
+    free(users->names);
+}
+
+static void add_users(struct domain_users *users, const struct rf_node_guest *controller)
+{
+    users->domains++;
+    for (size_t i = 0; i < controller->recipe->settings_count; i++) {
+        const struct rf_recipe_setting *setting = &controller->recipe->settings[i];
+        const json_t *list = json_object_get(controller->settings, setting->name);
+        for (size_t k = 0; setting->type == &rf_setting_accounts && k < json_array_size(list); k++)
+            *(const char **)rf_array_add(&users->names, &users->count, sizeof(*users->names)) =
+                rf_json_string(json_array_get(list, k), "name");
+    }
+}
+
+/* Any other name may be that of a user from `richtfest user add`; the node checks those (office/vpn_users.h). */
+static void warn_near_miss(const rf_profile *profile, size_t index, const struct domain_users *users,
+                           rf_problems *warnings)
+{
+    const struct rf_peer *peer = &profile->access.vpn.peers[index];
+    rf_autofree char *key = rf_format("access.vpn.peers[%zu].user", index);
+    const char *meant = rf_suggest(peer->user, users->names, users->count);
+    if (!users->domains)
+        rf_profile_problem(profile, warnings, key,
+                           "is ignored without a domain controller; add one, or remove this key");
+    else if (meant && strcasecmp(meant, peer->user) != 0)
+        rf_profile_problem(profile, warnings, key,
+                           "the profile has no user \"%s\"; did you mean \"%s\"? Disabling %s would not disconnect %s",
+                           peer->user, meant, meant, peer->name);
+}
+
+void rf_warn_peer_users(const rf_node_model *model, rf_problems *warnings)
+{
+    RF_CLEANUP(clear) struct domain_users users = {.domains = model->directories_count};
+    for (size_t i = 0; i < model->guests_count; i++)
+        if (model->guests[i].recipe->serves_directory)
+            add_users(&users, &model->guests[i]);
+    for (size_t i = 0; i < model->profile->access.vpn.peers_count; i++)
+        if (model->profile->access.vpn.peers[i].user)
+            warn_near_miss(model->profile, i, &users, warnings);
+}

@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What `check` points out about a server in an office: bridged guests, VPN peers' users and a NAS."""
+import json
+
+import pytest
+import yaml
+from profile_cases import plus
+from test_commands import run
+
+NETWORK = {"uplink": {"match": {"mac": "52:54:00:12:34:56"}, "address": "192.168.178.10/24", "gateway": "192.168.178.1",
+                      "dns": ["192.168.178.1"], "extra_addresses": ["192.168.9.10/24"]},
+           "bridges": [{"name": "lan", "uplink": True}, {"name": "own", "mac": "52:54:00:12:34:57"}]}
+DC = {"name": "dc1", "recipe": "active-directory",
+      "settings": {"realm": "AD.KUNDE.EXAMPLE", "users": [{"name": "Chef"}, {"name": "ra1"}, {"name": "ra2"}]}}
+VM = {"name": "vm", "recipe": "debian"}
+WINDOWS = {"name": "win", "recipe": "custom"}
+CRM = {"name": "crm", "recipe": "tryton", "settings": {"host": "crm.kunde.example"}}
+
+
+def check(**sections):
+    return json.loads(run("check", "-", "--json", stdin=json.dumps(yaml.safe_load(plus("")) | sections)).stdout)
+
+
+def assert_warns(key, message, **sections):
+    """That it is the only warning; with the message None, that there is none."""
+    result = check(**sections)
+    assert result["valid"], result["errors"]
+    assert [warning["key"] for warning in result["warnings"]] == ([key] if message else []), result["warnings"]
+    assert all(message in warning["message"] for warning in result["warnings"])
+
+
+@pytest.mark.parametrize("guest, lan, message", [
+    (DC, {"address": "192.168.178.11/24"}, "can only ping dc1"), (WINDOWS, None, "can only ping win"),
+    (DC, {"open": None}, "can only ping dc1"),
+    (DC, {"open": ["tcp/22"]}, "add `recipe`"), (VM, {"open": "recipe"}, "has no ports"),
+    (DC, {"open": "recipe"}, None), (DC, {"open": ["tcp/22", "Recipe"]}, None), (DC, {"open": "all"}, None),
+    (DC, {"open": []}, None), (WINDOWS, {"open": ["tcp/1433"]}, None), (VM, None, None), (CRM, None, None)])
+def test_a_bridged_service_that_opens_nothing(guest, lan, message):
+    assert_warns("guests[0].lan.open", message, network=NETWORK, guests=[guest | {"bridge": "lan", "lan": lan}])
+
+
+def test_recipe_is_no_port_of_the_private_network():
+    assert [error["key"] for error in check(guests=[VM | {"open": ["recipe"]}])["errors"]] == ["guests[0].open[0]"]
+
+
+@pytest.mark.parametrize("keys, message", [
+    ({"lan": {"address": "192.168.187.11/24"}}, "outside the subnet of the bridged uplink (192.168.178.10/24)"),
+    ({"lan": {"address": "192.168.187.11/16", "gateway": "192.168.178.1"}}, "192.168.187.11 is outside"),
+    ({"lan": {"address": "192.168.178.11/24"}}, None), ({"lan": {"address": "192.168.9.11/24"}}, None),
+    ({"lan": {"address": "203.0.113.5/29", "gateway": "203.0.113.1"}}, None),
+    ({"lan": {"address": "192.168.20.5/24"}, "vlan": 20}, None),
+    ({"lan": {"address": "192.168.20.5/24"}, "bridge": "own"}, None)])
+def test_an_address_outside_the_uplinks_subnet(keys, message):
+    assert_warns("guests[0].lan.address", message, network=NETWORK, guests=[VM | {"bridge": "lan"} | keys])
+
+
+@pytest.mark.parametrize("guest, user, message", [
+    (DC, "cheff", 'did you mean "Chef"'), (VM, "chef", "without a domain controller"),
+    (DC, "chef", None), (DC, "ra2", None), (DC, "added.later", None)])
+def test_the_user_of_a_vpn_peer(guest, user, message):
+    assert_warns("access.vpn.peers[0].user", message, guests=[guest],
+                 access={"vpn": {"peers": [{"name": "laptop", "user": user}]}})
+
+
+def test_a_repository_at_a_path():
+    nas, advice = "sftp:backup@192.168.178.20:/restic", "`sftp:USER@HOST:PATH` (see docs/how-to/office.md)"
+    assert_warns("backup.repository", advice, backup={"repository": "/mnt/nas"})
+    assert_warns("backup.copy.repository", advice, backup={"repository": nas, "copy": {"repository": "/mnt/usb"}})
+    assert_warns(None, None, backup={"repository": nas})
