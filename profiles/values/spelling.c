@@ -126,6 +126,16 @@ char *rf_spell_ascii(const char *text)
     return RF_STEAL(ascii);
 }
 
+char *rf_spell_label(const char *label)
+{
+    if (strncmp(label, "xn--", 4) != 0)
+        return rf_strdup(label);
+    char *unicode = NULL;
+    char *ascii = idn2_to_unicode_8z8z(label, &unicode, 0) == IDN2_OK ? rf_spell_ascii(unicode) : NULL;
+    idn2_free(unicode);
+    return ascii;
+}
+
 /* Alternately false and true. */
 static const char *const booleans[] = {"false", "true", "no", "yes", "off", "on"};
 

@@ -28,6 +28,10 @@ rf_respell rf_spell_smtp;    /* HOST:PORT with the scheme that the port implies 
  * already or has other characters. The caller frees it. */
 char *rf_spell_ascii(const char *text);
 
+/* A DNS label, with an IDNA one spelt out in the same way ("xn--mller-kva": "mueller"); NULL if that is impossible.
+ * The caller frees it. */
+char *rf_spell_label(const char *label);
+
 /* true, yes, on, false, no or off, in any case. False if it is none of them. */
 bool rf_spell_boolean(const char *text, bool *ret_value);
 

@@ -4,6 +4,7 @@
 import json
 import os
 import pty
+import re
 import subprocess
 
 import pytest
@@ -51,6 +52,62 @@ def test_every_recipe_without_a_download_can_be_a_guest():
     assert (guests["crm"]["directory"], guests["crm"]["settings"]["host"]) == ("dc1", "crm.kunde.example")
 
 
+def uncommented(keys, *words):
+    """The new profile after the user has removed the `#` before the indented lines that set one of `keys`."""
+    text = re.sub(rf"(?m)^( +)# ( *({keys}):)", r"\1\2", run("new", *HOST, *words, "-").stdout)
+    done = run("check", "-", stdin=text)
+    assert done.returncode == 0, done.stderr
+    return yaml.safe_load(text)
+
+
+def test_encryption_is_set_or_shown():
+    assert new("--encryption", "tpm2")["storage"]["encryption"] == {"unlock": "tpm2"}
+    assert "encryption" not in new()["storage"]
+    assert uncommented("encryption|unlock")["storage"]["encryption"] == {"unlock": "tpm2"}
+
+
+def test_the_interview_asks_about_encryption_and_lists_all_recipes(tmp_path):
+    done = interview(tmp_path, "n1.kunde.example" + "\n" * 7 + "passphrase" + "\n" * 6)
+    assert done.returncode == 0 and "cannot be added later" in done.stderr
+    assert yaml.safe_load((tmp_path / "kunde-n1.yaml").read_text())["storage"]["encryption"] == {"unlock": "passphrase"}
+    offered, later = done.stderr.split("add them to the file afterwards")
+    assert "\n  custom " in offered and "\n  windows " in offered and "\n  image " in later
+
+
+def test_windows_gets_the_machine_that_it_requires():
+    guest = new("--guests", "datev=windows")["guests"][0]
+    assert (guest["name"], guest["recipe"], guest["memory"]) == ("datev", "custom", "8 GB")
+    assert guest["settings"].items() >= {"firmware": "uefi", "tpm": True, "port": 3389}.items()
+    assert uncommented("memory|disk|settings", "--guests", "datev=custom")["guests"] == [guest]
+
+
+def test_comments_show_users_groups_and_shares():
+    controller, files, desktop = uncommented("settings|groups|users|shares", "--guests",
+                                             "active-directory,file-server,terminal-server")["guests"]
+    assert controller["settings"]["users"][0]["groups"] == files["settings"]["shares"][0]["write"] == ["staff"]
+    assert "settings" not in desktop
+    assert uncommented("settings|users", "--guests", "terminal-server")["guests"][0]["settings"]["users"]
+
+
+@pytest.mark.parametrize("hostname, node", [
+    ("server.müller-bau.example", "mueller-bau-server"), ("büro.xn--mller-bau-q9a.example", "mueller-bau-buero"),
+    ("n1.例え.example", "n1"), ("例え.kunde.example", "kunde-node"), ("kunde.example", "kunde")])
+def test_the_default_id_has_no_punycode(hostname, node):
+    assert new("--hostname", hostname)["node"]["id"] == node
+
+
+@pytest.mark.parametrize("server", [
+    "mail.example", "a@mail.example", "a:hunter2@mail.example:587", "mail.example:99999"])
+def test_a_wrong_mail_server_is_explained_in_the_terms_of_the_question(server):
+    done = run("new", *HOST, "--alerts", "ops@msp.example", "--smtp", server, "-")
+    assert done.returncode == 64 and "--smtp: expected [USER@]HOST:PORT" in done.stderr and "hunter2" not in done.stderr
+
+
+def test_known_vulnerabilities_are_pointed_out():
+    done = run("new", *HOST, "--guests", "crm=dolibarr", "-")
+    assert "warning: guests[0].settings.host: crm is published" in done.stderr
+
+
 def test_static_addresses():
     assert new("--ip", "192.0.2.10/24,192.0.2.1")["network"]["uplink"]["gateway"] == "192.0.2.1"
     assert new("--ip", "2001:db8::2/64,fe80::1")["network"]["uplink"]["address6"] == "2001:db8::2/64"
@@ -80,6 +137,7 @@ def test_answers_stay_text(tmp_path):
         ("--admin", "root", "system account"),
         ("--disks", "1", "raid1"),
         ("--disks", "2\nfoo: 1", "number"),
+        ("--encryption", "yes", "none, tpm2 or passphrase"),
         ("--ip", "192.0.2.10", "ADDRESS/PREFIX,GATEWAY"),
         ("--guests", "nextclod", "did you mean 'nextcloud'"),
         ("--guests", "image", "needs the setting `url`"),
@@ -103,7 +161,7 @@ def test_without_a_terminal_it_asks_nothing():
 
 
 def test_a_wrong_answer_is_asked_again(tmp_path):
-    done = interview(tmp_path, "n1\nn1.kunde.example\n\nEurope/Berlin\nanna\n\nraid5\n2\n\n\nvm=debian\n\n\n\n")
+    done = interview(tmp_path, "n1\nn1.kunde.example\n\nEurope/Berlin\nanna\n\nraid5\n2\n\n\n\nvm=debian\n\n\n\n")
     assert done.returncode == 0 and done.stderr.count("Hostname") == done.stderr.count("Number of disks [3]") == 2
     assert run("check", tmp_path / "kunde-n1.yaml").stdout.endswith("node kunde-n1 with 1 guest\n")
 

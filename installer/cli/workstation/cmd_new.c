@@ -27,6 +27,8 @@ static const struct rf_option known[] = {
     RF_OPTION_TEXT(answers, keys, "ssh-key", "FILE", "read the SSH public keys from FILE (default: yours in ~/.ssh)"),
     RF_OPTION_TEXT(answers, level, "level", "LEVEL", "use single, raid1, raid5, raid6 or raid10 (default: raid1)"),
     RF_OPTION_TEXT(answers, disks, "disks", "COUNT", "use this many disks (default: the usual number for the level)"),
+    RF_OPTION_TEXT(answers, encryption, "encryption", "METHOD",
+                   "encrypt the guests' disks, unlocked by tpm2 or passphrase (default: none)"),
     RF_OPTION_TEXT(answers, ip, "ip", "SPEC", "use dhcp (the default) or ADDRESS/PREFIX,GATEWAY"),
     RF_OPTION_TEXT(answers, dns, "dns", "LIST", "use these DNS servers (default: none, or those of DHCP)"),
     RF_OPTION_TEXT(answers, guests, "guests", "LIST", "add guests, as [NAME=]RECIPE,… (default: none)"),
@@ -50,13 +52,14 @@ static const char *home(void)
     return variable ? variable : account ? account->pw_dir : "";
 }
 
-/* n1.customer.example becomes customer-n1. */
+/* n1.customer.example becomes customer-n1. The id is permanent, so it gets no punycode. */
 static char *suggest_id(const answers *given)
 {
-    const char *host = given->hostname, *domain = host + strcspn(host, ".");
-    if (!*domain || !strchr(domain + 1, '.'))
-        return rf_format("%.*s", (int)(domain - host), host);
-    return rf_format("%.*s-%.*s", (int)strcspn(domain + 1, "."), domain + 1, (int)(domain - host), host);
+    rf_autofree char *name = rf_strdup(given->hostname);
+    char *rest = name;
+    const char *first = strsep(&rest, "."), *second = strsep(&rest, ".");
+    rf_autofree char *host = rf_spell_label(first), *customer = rest ? rf_spell_label(second) : NULL;
+    return rf_format("%s%s%s", customer ?: "", customer ? "-" : "", host ?: "node");
 }
 
 static char *suggest_timezone(const answers *given)
@@ -148,6 +151,7 @@ static const struct question {
      .if_missing = "found no key in ~/.ssh; name one, or create one with `ssh-keygen -t ed25519`"},
     {"RAID level (single, raid1, raid5, raid6, raid10)", .usual = "raid1"},
     {"Number of disks", .suggest = suggest_disks, .if_missing = "a number is required"},
+    {"Encryption of the guests' disks, which cannot be added later (none, tpm2, passphrase)", .usual = "none"},
     {"IP address (dhcp, or ADDRESS/PREFIX,GATEWAY)", .usual = "dhcp"},
     {"DNS servers", .usual = "none", .applies = has_static_address},
     {"Guests, as RECIPE or NAME=RECIPE, separated by commas", .usual = "none", .choices = rf_new_recipes_text},

@@ -5,10 +5,17 @@
 #include "base/core/units.h"
 #include "installer/cli/json_output.h"
 #include "postinstall/catalog/recipe.h"
+#include "profiles/schema/patterns_upkeep.h"
 
 #include <ctype.h>
 #include <string.h>
 #include <strings.h>
+
+/* Unless a recipe has that name, it stands for WINDOWS_RECIPE with the machine that Windows requires. */
+#define WINDOWS "windows"
+#define WINDOWS_RECIPE "custom"
+static const char *const windows_keys[] = {
+    "memory: 8 GB", "disk: 80 GB", "settings: {firmware: uefi, tpm: true, clock: local, hyperv: true, port: 3389}"};
 
 /* Whether every YAML parser reads the text unquoted as this string. */
 static bool is_plain(const char *text)
@@ -108,6 +115,17 @@ static void put_storage(char **text, const struct rf_new_answers *answers)
               "  foreign: refuse\n");
 }
 
+static int put_encryption(char **text, const char *method, rf_error **err)
+{
+    const bool given = is_given(method);
+    if (given && !rf_spell_is_choice(method, "tpm2") && !rf_spell_is_choice(method, "passphrase"))
+        return rf_fail(err, RF_USAGE, "expected none, tpm2 or passphrase; for tang, edit the file afterwards");
+    rf_append(text,
+              "  # The guests' disks can be encrypted only at installation. Unlock by tpm2, passphrase or tang.\n");
+    put(text, given ? "  encryption:\n    unlock: " : "  # encryption:\n  #   unlock: ", given ? method : "tpm2");
+    return 0;
+}
+
 /* A required setting's value as it follows from the node's domain; NULL if only the user knows it. */
 static char *derive(const struct rf_recipe_setting *setting, const char *guest, const char *domain)
 {
@@ -135,13 +153,17 @@ char *rf_new_recipes_text(void)
 {
     rf_autojson json_t *names = rf_recipe_names(rf_recipes_dir());
     rf_autoproblems rf_problems ignored = {0};
+    rf_autofree char *later = NULL;
     char *text = rf_strdup("");
     for (size_t i = 0; i < json_array_size(names); i++) {
         rf_autorecipe rf_recipe *recipe =
             rf_recipe_load(rf_recipes_dir(), json_string_value(json_array_get(names, i)), &ignored);
-        if (recipe && !recipe->fetch.manual && !underivable_setting(recipe))
-            rf_append(&text, "  %-18s %s\n", recipe->name, recipe->title);
+        if (recipe)
+            rf_append(underivable_setting(recipe) ? &later : &text, "  %-18s %s\n", recipe->name, recipe->title);
     }
+    rf_append(&text, "  %-18s %s\n", WINDOWS, "the recipe " WINDOWS_RECIPE ", set up for your own Windows ISO or VM");
+    if (later)
+        rf_append(&text, "These need more settings; add them to the file afterwards:\n%s", later);
     return text;
 }
 
@@ -149,6 +171,7 @@ struct guests {
     struct guest {
         const char *name, *recipe_name;
         rf_recipe *recipe; /* NULL if unknown, which the validation reports with a suggestion */
+        bool windows;
     } * items;
     size_t count;
     const char *controller;
@@ -173,6 +196,11 @@ static int parse_guests(char *list, struct guests *guests, rf_error **err)
         guest->recipe_name = word ? word : guest->name;
         if (!strchr(guest->recipe_name, '/'))
             guest->recipe = rf_recipe_load(rf_recipes_dir(), guest->recipe_name, &ignored);
+        guest->windows = !guest->recipe && strcmp(guest->recipe_name, WINDOWS) == 0;
+        if (guest->windows) {
+            guest->recipe_name = WINDOWS_RECIPE;
+            guest->recipe = rf_recipe_load(rf_recipes_dir(), WINDOWS_RECIPE, &ignored);
+        }
         if (!guest->recipe)
             continue;
         const char *setting = underivable_setting(guest->recipe);
@@ -187,27 +215,69 @@ static int parse_guests(char *list, struct guests *guests, rf_error **err)
     return 0;
 }
 
-static void put_guest(char **text, const struct guest *guest, const char *controller, const char *domain)
+/* For an optional setting without which few guests are of use; or NULL. The examples fit together. */
+static const char *example_of(const rf_recipe *recipe, const struct rf_recipe_setting *setting, bool in_domain)
+{
+    if (setting->type == &rf_setting_shares)
+        return "[{name: Documents, write: [staff]}]";
+    if (setting->type == &rf_setting_accounts && !(setting->without_directory && in_domain))
+        return setting->groups ? "[{name: anna, groups: [staff]}]" : "[{name: anna}]";
+    for (size_t i = 0; i < recipe->settings_count; i++)
+        if (recipe->settings[i].groups_setting == setting)
+            return "[staff]";
+    return NULL;
+}
+
+static void put_settings(char **text, const struct guest *guest, bool in_domain, const char *domain)
 {
     const rf_recipe *recipe = guest->recipe;
-    put(text, "  - name: ", guest->name);
-    put(text, "    recipe: ", guest->recipe_name);
-    if (!recipe)
-        return;
-    rf_autofree char *memory = rf_size_text(recipe->defaults.memory), *disk = rf_size_text(recipe->defaults.disk);
-    rf_append(text, "    # cores: %u\n    # memory: %s\n    # disk: %s\n", recipe->defaults.cores, memory, disk);
-    if (controller && recipe->wants_directory != RF_DIRECTORY_NONE)
-        put(text, "    directory: ", controller);
-    const char *heading = "    settings:\n";
+    rf_autofree char *lines = NULL;
+    bool required = false;
     for (size_t i = 0; i < recipe->settings_count; i++) {
         const struct rf_recipe_setting *setting = &recipe->settings[i];
-        if (!setting->required)
+        const char *example = example_of(recipe, setting, in_domain);
+        if (!setting->required && !example)
             continue;
         rf_autofree char *value = derive(setting, guest->name, domain), *key = rf_format("      %s: ", setting->name);
-        rf_append(text, "%s      # %.*s\n", heading, (int)strcspn(setting->title, "\r\n"), setting->title);
-        put(text, key, value);
-        heading = "";
+        rf_append(&lines, "      # %.*s\n", (int)strcspn(setting->title, "\r\n"), setting->title);
+        if (setting->required)
+            put(&lines, key, value);
+        else
+            rf_append(&lines, "      # %s: %s\n", setting->name, example);
+        required |= setting->required;
     }
+    if (lines)
+        rf_append(text, "    %ssettings:\n%s", required ? "" : "# ", lines);
+}
+
+static void put_size(char **text, const struct guest *guest)
+{
+    const struct rf_recipe_size *size = &guest->recipe->defaults;
+    rf_autofree char *memory = rf_size_text(size->memory), *disk = rf_size_text(size->disk);
+    rf_append(text, "    # cores: %u\n", size->cores);
+    if (strcmp(guest->recipe_name, WINDOWS_RECIPE) != 0) {
+        rf_append(text, "    # memory: %s\n    # disk: %s\n", memory, disk);
+        return;
+    }
+    if (guest->windows)
+        rf_append(text, "    # The health check connects to `port`, so enable Remote Desktop.\n");
+    else
+        rf_append(text, "    # The defaults are %s of memory, %s of disk and BIOS. For Windows:\n", memory, disk);
+    for (size_t i = 0; i < RF_COUNT(windows_keys); i++)
+        rf_append(text, "    %s%s\n", guest->windows ? "" : "# ", windows_keys[i]);
+}
+
+static void put_guest(char **text, const struct guest *guest, const char *controller, const char *domain)
+{
+    put(text, "  - name: ", guest->name);
+    put(text, "    recipe: ", guest->recipe_name);
+    if (!guest->recipe)
+        return;
+    const bool in_domain = controller && guest->recipe->wants_directory != RF_DIRECTORY_NONE;
+    put_size(text, guest);
+    if (in_domain)
+        put(text, "    directory: ", controller);
+    put_settings(text, guest, in_domain, domain);
 }
 
 static int put_guests(char **text, const struct rf_new_answers *answers, rf_error **err)
@@ -225,24 +295,30 @@ static int put_guests(char **text, const struct rf_new_answers *answers, rf_erro
     return 0;
 }
 
-static void put_alerts(char **text, const struct rf_new_answers *answers)
+static int put_alerts(char **text, const struct rf_new_answers *answers, rf_error **err)
 {
     if (!is_given(answers->alerts)) {
         rf_append(text, "\n# Alerts:\n# monitoring:\n#   email: {server: \"mail.example.com:587\", from: "
                         "node@example.com, to: ops@example.com}\n");
-        return;
+        return 0;
     }
     const char *smtp = answers->smtp ?: "localhost:25", *at = strrchr(smtp, '@');
     rf_autofree char *user = rf_format("%.*s", at ? (int)(at - smtp) : 0, smtp);
+    rf_autofree char *wrong = NULL, *server = rf_pattern_read(&rf_pattern_smtp_server, at ? at + 1 : smtp, &wrong);
+    if (!server || strchr(user, ':')) /* the answer may hold a password, so it is not repeated */
+        return rf_fail(err, RF_USAGE,
+                       "expected [USER@]HOST:PORT without a password, for example mail.example.com:587 or "
+                       "alerts@example.com@mail.example.com:465");
     rf_autofree char *sender = strchr(user, '@') ? rf_strdup(user) : rf_format("richtfest@%s", answers->hostname);
     rf_append(text,
               "\n# Alerts. On the node, `richtfest alerts login email` stores the password.\nmonitoring:\n  email:\n");
-    put(text, "    server: ", at && !strchr(user, ':') ? at + 1 : smtp); /* with a password, it is refused */
+    put(text, "    server: ", at ? at + 1 : smtp);
     if (at)
         put(text, "    user: ", user);
     put(text, "    from: ", sender);
     rf_append(text, "    to:\n");
     put_each(text, "      - ", answers->alerts);
+    return 0;
 }
 
 static void put_services(char **text, const struct rf_new_answers *answers)
@@ -255,7 +331,6 @@ static void put_services(char **text, const struct rf_new_answers *answers)
     rf_append(text, "\n# Daily backups. On the node, `richtfest backup login` stores the credentials.\n");
     put(text, backup ? "backup:\n  repository: " : "# backup:\n#   repository: ",
         backup ? answers->backup : "sftp:user@backup.example.com:node");
-    put_alerts(text, answers);
 }
 
 int rf_new_profile_text(const struct rf_new_answers *answers, char **ret_text, rf_error **err)
@@ -268,9 +343,11 @@ int rf_new_profile_text(const struct rf_new_answers *answers, char **ret_text, r
     if (put_network(&text, answers->ip, answers->dns, err) < 0)
         return -1;
     put_storage(&text, answers);
-    if (put_guests(&text, answers, err) < 0)
+    if (put_encryption(&text, answers->encryption, err) < 0 || put_guests(&text, answers, err) < 0)
         return -1;
     put_services(&text, answers);
+    if (put_alerts(&text, answers, err) < 0)
+        return -1;
     rf_append(&text, "\n# To receive every event as an HTTP POST:\n"
                      "# report:\n#   url: https://hooks.example.com/richtfest\n");
     *ret_text = RF_STEAL(text);

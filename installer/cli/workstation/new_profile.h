@@ -13,13 +13,13 @@ struct rf_new_answers {
     const char *guests; /* "none", or [NAME=]RECIPE separated by commas or spaces */
     /* Each may be "none". */
     const char *dns, *alerts, *peers; /* separated like `guests` */
-    const char *backup;
+    const char *backup, *encryption;
     const char *smtp; /* [USER@]HOST:PORT */
 };
 
-/* The profile's text, which the caller validates and frees. Answers are quoted as YAML requires. RF_USAGE if `disks`
- * or `ip` is malformed, or a recipe needs a setting that cannot be derived. */
+/* The profile's text, which the caller validates and frees. Answers are quoted as YAML requires. RF_USAGE if `disks`,
+ * `encryption`, `ip` or `smtp` is malformed, or a recipe needs a setting that cannot be derived. */
 int rf_new_profile_text(const struct rf_new_answers *answers, char **ret_text, rf_error **err);
 
-/* The recipes that `guests` may name, as indented lines with their titles. The caller frees it. */
+/* The recipes that `guests` may name, as indented lines with their titles, and then the others. The caller frees it. */
 char *rf_new_recipes_text(void);
