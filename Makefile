@@ -76,10 +76,12 @@ test-iso:
 failover: test-iso
 	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py failover
 
-## make rehearsal  the sample customer's node in a container: work, backups, faults, alerts, restores (CHAPTER=WORD)
+## make rehearsal  the sample customer's node in a container: work, backups, faults, alerts, restores (CHAPTER=WORD,
+##                 RF_ARTEFACTS=DIR)
 rehearsal: deps
 	@tests/deps.sh tests/lab/long-packages.txt
-	$(MAKE) iso ISO=$(BUILD)/rehearsal.iso RECIPE=active-directory,tryton,terminal-server,file-server,password-portal
+	copies=$$(PYTHONPATH=tests/lab $(PYTHON) -m richtfest_lab.inputs.copies) && $(MAKE) iso IMAGE_OPTIONS="$$copies" \
+	  ISO=$(BUILD)/rehearsal.iso RECIPE=active-directory,tryton,terminal-server,file-server,password-portal
 	$(PYTHON) -m pytest -v -rs -p no:cacheprovider --durations=0 $(if $(CHAPTER),-k '$(CHAPTER)') \
 	  tests/lab/test_rehearsal.py
 

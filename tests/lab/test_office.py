@@ -191,13 +191,6 @@ def test_the_terminal_server_ends_desktops_and_refuses_cached_logins(domain):
     assert logs_in("gabi") and ts.path("/home/gabi/kept").exists()
 
 
-def ocs(cloud, login, path, form=None):
-    headers = {**web.basic(*login), "OCS-APIRequest": "true", "Content-Type": "application/x-www-form-urlencoded"}
-    page = cloud.site.ask("POST" if form else "GET", f"/ocs/v2.php/{path}?format=json", form, headers)
-    assert page.status == 200, page.text
-    return page.json()["ocs"]["data"]
-
-
 def occ(cloud, *words):
     return cloud.run("runuser", "-u", "www-data", "--", "php", "-d", "apc.enable_cli=1", "/var/www/nextcloud/occ",
                      *words).stdout
@@ -211,9 +204,9 @@ def test_nextcloud_ends_app_passwords_and_hides_public_links(domain, cloud):
     occ(cloud, "config:system:set", "auth.bruteforce.protection.enabled", "--type=boolean", "--value=false")
     login = "hanna", domain.hire("hanna")
     Dav(cloud.site, *login).upload("offer.txt", b"an offer")
-    token = ocs(cloud, login, "apps/files_sharing/api/v1/shares", "path=/offer.txt&shareType=3")["token"]
+    token = Dav(cloud.site, *login).ocs("apps/files_sharing/api/v1/shares", path="/offer.txt", shareType=3)["token"]
     for disabled in (False, True):
-        phone = Dav(cloud.site, "hanna", ocs(cloud, login, "core/getapppassword")["apppassword"])
+        phone = Dav(cloud.site, *login).device()
         assert phone.may() and link() == b"an offer"
         with domain.disconnected(cloud):
             revoke("hanna", disabled, cloud)
@@ -234,7 +227,7 @@ def test_nextcloud_demands_a_second_factor_of_users_but_not_of_probes(domain, cl
 
     cloud.description["security-credentials"]["share_probe"] = SHARED
     login = "ida", domain.hire("ida")
-    phone = Dav(cloud.site, "ida", ocs(cloud, login, "core/getapppassword")["apppassword"])
+    phone = Dav(cloud.site, *login).device()
     configure(True)
     assert not Dav(cloud.site, *login).may() and phone.may()
     assert "twofactor_totp" in occ(cloud, "app:list", "--enabled")

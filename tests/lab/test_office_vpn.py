@@ -18,6 +18,7 @@ from conftest import LOGS
 from richtfest_lab.benches.container import ip, wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.network.pki import Authority
+from richtfest_lab.network.wireguard import use_wireguard_go
 from richtfest_lab.nodes.container_node import STATE, in_network
 from richtfest_lab.nodes.container_site import Site
 
@@ -33,16 +34,6 @@ access:
     endpoint: 192.0.2.1
     peers: [{{name: laptop, user: Anna}}, {{name: phone}}, {{name: router, networks: [192.168.178.0/24]}}]
 mail: {{server: "smtp://mail.test.example:587", user: office, from: office@test.example}}
-"""
-NETWORKCTL = f"""#!/bin/sh -e
-file=$(grep -ls Kind=wireguard /etc/systemd/network/*.netdev) || exec /usr/bin/networkctl "$@"
-install -d -m 755 $file.d; printf '[Match]\\nHost=another\\n' >$file.d/skip.conf; chmod 644 $file.d/skip.conf
-/usr/bin/networkctl "$@"
-[ "$1" = reload ] && sleep 1 && [ ! -e /sys/class/net/rf-vpn ] || exit 0
-systemd-run --quiet --collect --property Type=forking wireguard-go rf-vpn
-sed -e '1,/^.WireGuard.$/c[Interface]' -e s/WireGuardPeer/Peer/ -e /PrivateKeyFile/d $file |
-    wg setconf rf-vpn /dev/stdin
-wg set rf-vpn private-key {STATE}/vpn/node.key
 """
 
 
@@ -95,8 +86,7 @@ def site(program):
             n1 = made.add(1, program, f"{made.profile(1)}{PROFILE}directories: {json.dumps([office])}\n")
             n2 = made.add(2, program, made.profile(2))
             for node in (n1, n2):
-                node.stored("/usr/local/bin/networkctl").write_text(NETWORKCTL)
-                node.stored("/usr/local/bin/networkctl").chmod(0o755)
+                use_wireguard_go(node)
                 node.start()
             apply(n1)
             richtfest(n1, "cluster", "ticket", "n2", "--output", "/root/ticket")

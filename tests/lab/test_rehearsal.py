@@ -9,6 +9,7 @@ import json
 import pathlib
 import re
 import shutil
+import socket
 import time
 
 import pytest
@@ -17,8 +18,10 @@ from conftest import KEPT, LOGS
 from richtfest_lab import host
 from richtfest_lab.benches.container import TOP, ip, wait_for
 from richtfest_lab.clients import portal, rdp, web
+from richtfest_lab.clients.dav import Dav
+from richtfest_lab.clients.laptop import Laptop
 from richtfest_lab.clients.tryton import Refused, Tryton
-from richtfest_lab.errors import LabMissing
+from richtfest_lab.errors import LabError, LabMissing
 from richtfest_lab.guests import compose_sample, recipe_lab
 from richtfest_lab.guests.reader import write_reader_ova
 from richtfest_lab.inputs.profile import Profile
@@ -27,13 +30,15 @@ from richtfest_lab.network.mailbox import PASSWORD, mail_server
 from richtfest_lab.network.pki import Authority
 from richtfest_lab.network.relay import relay
 from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, POOL, STATE, in_network
-from richtfest_lab.nodes.customer import GUESTS, NO_DISKS, REPOSITORY, customer_node
+from richtfest_lab.nodes.customer import GUESTS, NO_DISKS, REPOSITORY, WITHOUT_NEXTCLOUD, customer_node
 from richtfest_lab.nodes.second_site import SECOND_ADDRESS, second_site
 from richtfest_lab.nodes.workstation import Workstation
 from richtfest_lab.page.browser import chromium
 
 pytestmark = pytest.mark.long
+needs_nextcloud = pytest.mark.skipif(bool(WITHOUT_NEXTCLOUD), reason=WITHOUT_NEXTCLOUD or "")
 PROVIDER = CLIENTS[0]
+SENDERS = {name: title for name, title in (("crm", "Tryton"), ("cloud", "Nextcloud")) if name in GUESTS}
 MONITORING = f"""monitoring:
   email: {{server: "smtp://{PROVIDER}:25", tls: false, from: n1@test.example, to: [ops@test.example]}}
   heartbeat: http://{PROVIDER}:8080/alive
@@ -91,7 +96,7 @@ def node(booting, provider):
 
 
 class Office:
-    """The users' side: the CRM by its public hostname, and the desktop."""
+    """The users' side: the applications by their public hostnames, and the desktop through the VPN."""
 
     def __init__(self, node, https, remote_desktop):
         self.node, self.rdp_port, self.passwords = node, remote_desktop, node.passwords("dc1")
@@ -99,6 +104,9 @@ class Office:
 
     def crm(self, user):
         return Tryton(self.site).login(user, self.passwords[user])
+
+    def cloud(self, user):
+        return Dav(web.Site("cloud.musterkunde.example", self.site.port, self.site.authority), user, self.passwords[user])
 
     def choose_password(self, user, first, folder):
         """In Chromium, because the first password works only at the portal."""
@@ -138,8 +146,16 @@ class Office:
 
 
 @pytest.fixture(scope="module")
-def office(node):
-    with relay(node.world, ADDRESS, 443) as https, relay(node.network, node.guest("ts1")["address"], 3389) as desktop:
+def laptop(node, tmp_path_factory):
+    """Anna's, with the configuration that the node prints."""
+    with Laptop(node.run("richtfest", "vpn", "show", "laptop-anna").stdout, None, tmp_path_factory.mktemp("vpn"),
+                node.world) as connected:
+        yield connected
+
+
+@pytest.fixture(scope="module")
+def office(node, laptop):
+    with relay(node.world, ADDRESS, 443) as https, relay(laptop.network, node.guest("ts1")["address"], 3389) as desktop:
         yield Office(node, https, desktop)
 
 
@@ -150,9 +166,9 @@ def party(office):
 
 @pytest.fixture(scope="module")
 def letter(office, tmp_path_factory):
-    laptop = tmp_path_factory.mktemp("laptop")
-    (laptop / "offer.txt").write_text(TEXT)
-    with office.desktop(laptop) as drive:
+    folder = tmp_path_factory.mktemp("laptop")
+    (folder / "offer.txt").write_text(TEXT)
+    with office.desktop(folder) as drive:
         assert office.as_anna("cp", f"{drive}/offer.txt", LETTER).returncode == 0
 
 
@@ -167,7 +183,7 @@ def employee(node, office, tmp_path_factory):
         page.click("Users")
         page.open("Add user")
         page.type("emma\tEmma\tKöhler\temma@musterkunde.example")
-        for label in ("crm-users", "ts-users", "Add"):
+        for label in ("cloud-users", "crm-users", "ts-users", "Add"):
             page.click(label)
         first = page.element("#password").text
         page.expect("dialog", PORTAL)
@@ -178,6 +194,37 @@ def employee(node, office, tmp_path_factory):
         Tryton(office.site).login("emma", first)
     office.choose_password("emma", first, tmp_path_factory.mktemp("emma"))
     return office.crm("emma")
+
+
+@pytest.fixture(scope="module")
+def phones(office, employee):
+    """Anna shares a file, an appointment and a task with Emma. Returns their sync clients; None without Nextcloud."""
+    if WITHOUT_NEXTCLOUD:
+        return None
+    anna, emma = office.cloud("anna").device(), office.cloud("emma").device()
+    anna.upload("offer.txt", TEXT)
+    anna.share("offer.txt", "emma")
+    anna.make_calendar("office")
+    anna.write_item("office", "VEVENT", "meeting", "Meet the buyer")
+    anna.write_item("office", "VTODO", "call", "Call the buyer")
+    anna.share_calendar("office", "emma")
+    return {"anna": anna, "emma": emma}
+
+
+def assert_has_shared_items(phone):
+    calendar = "office" if phone.user == "anna" else "office_shared_by_anna"
+    assert phone.download("offer.txt").decode() == TEXT
+    assert "Meet the buyer" in phone.read_item(calendar, "meeting")
+    assert "Call the buyer" in phone.read_item(calendar, "call")
+
+
+def assert_lost_shared_items(office, phones):
+    """Few attempts, because Nextcloud throttles an address after failed logins."""
+    with pytest.raises(LabError, match=r"status (401|503)"):
+        phones["emma"].download("offer.txt")
+    with pytest.raises(LabError, match=r"status (401|503)"):
+        office.cloud("emma").read_item("office_shared_by_anna", "meeting")
+    assert_has_shared_items(phones["anna"])
 
 
 @pytest.fixture(scope="module")
@@ -204,7 +251,7 @@ def disabled_in_domain(node, user):
 
 
 @pytest.fixture(scope="module")
-def backed_up(node, party, letter, employee):
+def backed_up(node, party, letter, employee, phones):
     """By the timer, after the users' work."""
     def finished():
         jobs = node.status()["backup"]["jobs"]
@@ -245,14 +292,18 @@ def alerted(node, provider, check):
     assert raised and {f"RESOLVED: {message}" for message in raised} <= set(provider.mail.take())
 
 
+def run_backup_timer(node):
+    node.run("systemctl", "reset-failed", "richtfest-backup*")  # the start limit
+    node.run("systemctl", "start", "--no-block", "richtfest-backup.service")
+    node.wait_idle("richtfest-backup.service")
+
+
 def an_hour_later(node):
     """The backup timer's run that compares the repository with the node's records."""
     path = node.path(f"{STATE}/backup/survey.json")
     survey = json.loads(path.read_text())
     path.write_text(json.dumps(survey | {"time": survey["time"] - 3600}))
-    node.run("systemctl", "reset-failed", "richtfest-backup*")  # the start limit
-    node.run("systemctl", "start", "--no-block", "richtfest-backup.service")
-    node.wait_idle("richtfest-backup.service")
+    run_backup_timer(node)
 
 
 def restic(node, *words):
@@ -281,11 +332,27 @@ def test_users_work(office, party, letter):
     assert office.as_anna("cat", LETTER).stdout == TEXT
 
 
+def test_only_the_vpn_leads_to_the_desktop_and_the_drives(node, laptop):
+    for guest, port in (("ts1", 3389), ("files", 445)):
+        assert laptop.reaches(f"{guest}.ad.musterkunde.example", port)
+        with in_network(node.world), pytest.raises(OSError):
+            socket.create_connection((ADDRESS, port), 2)
+
+
+@needs_nextcloud
+def test_users_share_a_file_an_appointment_and_a_task(office, phones):
+    assert_has_shared_items(phones["emma"])
+    assert {"calendar", "contacts", "tasks"} <= {app["id"] for app in phones["anna"].ocs("core/navigation/apps")}
+    phones["anna"].upload("Firma/prices.txt", TEXT)
+    assert phones["emma"].download("Firma/prices.txt").decode() == TEXT
+    assert not office.cloud("bernd").may()
+
+
 def test_a_new_employee_saves_a_document_to_a_drive(node, office, employee, tmp_path):
     (tmp_path / "offer.txt").write_text(TEXT)
-    with office.desktop(tmp_path, "emma") as laptop:
+    with office.desktop(tmp_path, "emma") as drive:
         drives = office.drives("emma")
-        assert office.as_user("emma", "cp", f"{laptop}/offer.txt", f"{drives}/Home").returncode == 0
+        assert office.as_user("emma", "cp", f"{drive}/offer.txt", f"{drives}/Home").returncode == 0
         print(office.as_user("emma", "lowriter", "--convert-to", "odt", "--outdir", f"{drives}/Office",
                              f"{drives}/Home/offer.txt").stdout)
         wait_for(lambda: office.screen.colours() > 200, "the painted desktop", pause=5)
@@ -309,9 +376,10 @@ def test_a_new_employee_sends_mail_from_the_crm(node, provider, employee, party)
 def test_a_changed_mail_password_raises_an_alert(node, provider):
     with alerted(node, provider, lambda _: node.finish("mail", "test", "ops@test.example")) as expect:
         provider.outbox.password = "changed"
-        expect("guest/crm/mail")
+        expect(*(f"guest/{name}/mail" for name in SENDERS))
         provider.outbox.password = PASSWORD
-    assert provider.outbox.take() == ["Tryton on crm.ad.musterkunde.example can send mail."]
+    assert sorted(provider.outbox.take()) == sorted(f"{title} on {name}.ad.musterkunde.example can send mail."
+                                                    for name, title in SENDERS.items())
 
 
 def test_users_are_imported_from_a_spreadsheet(node, office, tmp_path):
@@ -332,6 +400,17 @@ def test_users_are_imported_from_a_spreadsheet(node, office, tmp_path):
 def test_the_timer_backs_everything_up(node, backed_up):
     jobs = {job["id"] for job in node.status()["backup"]["jobs"]}
     assert jobs >= {"backup-node", *(f"backup/{name}" for name in GUESTS)}
+    assert_healthy(node)
+
+
+def test_the_timer_boots_and_probes_every_backup(node, backed_up):
+    profile = node.path(f"{STATE}/profile.yaml")
+    profile.write_text(profile.read_text().replace(BACKUP, BACKUP.replace("never", "weekly")))
+    assert "restore-test" in {item["key"] for item in node.status()["go_live"]}
+    run_backup_timer(node)
+    tests = {job["id"]: job for job in node.status()["backup"]["jobs"] if job["id"].startswith("backup-test/")}
+    assert {name: "success" in job for name, job in tests.items()} == {f"backup-test/{name}": True for name in GUESTS}
+    assert set(node.virsh("list", "--all", "--name").split()) == set(GUESTS)
     assert_healthy(node)
 
 
@@ -391,6 +470,18 @@ def test_a_disabled_employee_is_refused(node, office, employee, departed):
     assert_refused(office, employee)
     assert "Authentication failure" in node.in_guest("ts1", "su", "emma", "-c", "true", check=False).stdout
     assert disabled_in_domain(node, "emma") and not node.json("user", "list")["pending"]
+
+
+@needs_nextcloud
+def test_nextcloud_is_restored_and_stays_closed_to_the_disabled_employee(node, office, phones, departed):
+    assert_lost_shared_items(office, phones)
+    phones["anna"].remove("offer.txt")
+    for item in ("meeting", "call"):
+        phones["anna"].remove_item("office", item)
+    node.succeed("guest", "shutdown", "cloud")
+    node.succeed("backup", "restore", "cloud")
+    node.succeed("apply", "--node")
+    assert_lost_shared_items(office, phones)
 
 
 def test_a_mistaken_rollback_of_the_crm_is_undone(node, office):
@@ -477,11 +568,13 @@ def test_a_compose_file_is_published_under_its_hostname(node, office, program, t
     assert_healthy(node)
 
 
-def test_users_find_their_data_after_a_reboot(node, office, party, letter, tmp_path):
+def test_users_find_their_data_after_a_reboot(node, office, party, letter, phones, tmp_path):
     print(node.run("richtfest", "reboot", check=False).stdout)
     assert node.follow_reboot(900)
     node.wait_applied()
     assert PARTY in office.parties("anna")
+    if phones:
+        assert_has_shared_items(phones["anna"])
     with office.desktop(tmp_path) as drive:
         assert office.as_anna("cp", LETTER, f"{drive}/found.txt").returncode == 0
         office.drives("anna")
@@ -524,7 +617,7 @@ def test_the_terminal_server_repairs_a_keytab_with_a_wrong_key_version(node, off
         pass
 
 
-def test_a_rolled_back_controller_reuses_no_sid_and_enables_nobody(node):
+def test_a_rolled_back_controller_reuses_no_sid_and_enables_nobody(node, laptop):
     """Late, because the next `apply` reconfigures the controller and its members."""
     def new_sid(name):
         node.in_guest("dc1", "samba-tool", "user", "add", name, "--random-password")
@@ -535,9 +628,10 @@ def test_a_rolled_back_controller_reuses_no_sid_and_enables_nobody(node):
     node.succeed("user", "disable", "anna")
     node.succeed("guest", "rollback", "dc1", "before")
     assert new_sid("dieter") != forgotten and forgotten.startswith("S-1-5-21-")
-    assert disabled_in_domain(node, "anna")
+    desktop = node.guest("ts1")["address"], 3389
+    assert disabled_in_domain(node, "anna") and not laptop.reaches(*desktop, seconds=3)
     node.succeed("user", "enable", "anna")
-    assert not disabled_in_domain(node, "anna")
+    assert not disabled_in_domain(node, "anna") and laptop.reaches(*desktop, seconds=60)
 
 
 def test_a_former_admins_passwords_stop_working(node, office, backed_up):

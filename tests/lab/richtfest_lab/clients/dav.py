@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Files (WebDAV), events and tasks (CalDAV), as a person's computer and telephone write them to Nextcloud."""
 
+from urllib.parse import urlencode
+
 from richtfest_lab.clients.web import basic
 from richtfest_lab.errors import LabError
 
@@ -11,6 +13,8 @@ CALENDAR = """<x:mkcalendar xmlns:x="urn:ietf:params:xml:ns:caldav" xmlns:d="DAV
 ITEM = (
     "BEGIN:VCALENDAR\r\nVERSION:2.0\r\nPRODID:-//Richtfest//lab//EN\r\nBEGIN:{kind}\r\nUID:{uid}\r\nDTSTAMP:20260101T000000Z\r\n"
     "DTSTART:20260101T100000Z\r\nSUMMARY:{summary}\r\nEND:{kind}\r\nEND:VCALENDAR\r\n")
+SHARE = """<o:share xmlns:o="http://owncloud.org/ns" xmlns:d="DAV:"><o:set>
+<d:href>principal:principals/users/{user}</d:href></o:set></o:share>"""
 THERE_ALREADY = 405  # MKCALENDAR, RFC 4791 5.3.1
 
 
@@ -26,6 +30,25 @@ class Dav:
         if page.status >= 400 and page.status not in fine:
             raise LabError(f"{method} {path}: status {page.status}: {page.text[:300]}")
         return page
+
+    def ocs(self, endpoint, **form):
+        """The data of an OCS request; a POST if there is a form."""
+        headers = {**self._headers, "OCS-APIRequest": "true", "Content-Type": "application/x-www-form-urlencoded"}
+        page = self._site.ask("POST" if form else "GET", f"/ocs/v2.php/{endpoint}?format=json", urlencode(form), headers)
+        if page.status != 200:
+            raise LabError(f"{endpoint}: status {page.status}: {page.text[:300]}")
+        return page.json()["ocs"]["data"]
+
+    def device(self):
+        """The same person with a new app password, as a phone or a sync client has one."""
+        return Dav(self._site, self.user, self.ocs("core/getapppassword")["apppassword"])
+
+    def share(self, name, user):
+        self.ocs("apps/files_sharing/api/v1/shares", path=f"/{name}", shareType=0, shareWith=user)
+
+    def share_calendar(self, name, user):
+        """That user finds it as NAME_shared_by_OWNER."""
+        self._ask("POST", f"calendars/{self.user}/{name}/", SHARE.format(user=user), "application/xml")
 
     def may(self):
         """Whether the name and the password are taken: 207, or 401."""

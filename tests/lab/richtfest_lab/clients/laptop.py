@@ -37,16 +37,18 @@ def command(*argv, input=None):
 class Laptop:
     """`with Laptop(what `richtfest vpn show` said, the node's UDP port on this host, a folder) as laptop: laptop.run(…)`"""
 
-    def __init__(self, configuration, port, folder):
+    def __init__(self, configuration, port, folder, outside=None):
+        """With `outside`, the tunnel starts in that network namespace and goes to the configuration's endpoint."""
+        self._outside = ["ip", "netns", "exec", outside] if outside else []
         self.said = dict(CONFIGURATION.findall(configuration))
         self.address = self.said["Address"].partition("/")[0]
-        self._port, self._folder = port, folder
-        self._space, self._card = f"rflab{os.getpid()}", f"rfl{os.getpid()}"
+        self._endpoint, self._folder = self.said["Endpoint"] if outside else f"127.0.0.1:{port}", folder
+        self.network, self._card = f"rflab{os.getpid()}", f"rfl{os.getpid()}"
         self._tunnel = None
 
     def __enter__(self):
         try:
-            command("ip", "netns", "add", self._space)
+            command("ip", "netns", "add", self.network)
             self._resolver()
             self._start()
             self._move()
@@ -59,8 +61,8 @@ class Laptop:
         if self._tunnel:
             self._tunnel.terminate()
             self._tunnel.wait()
-        subprocess.run(["ip", "netns", "del", self._space], capture_output=True, check=False)
-        resolver = f"/etc/netns/{self._space}/resolv.conf"
+        subprocess.run(["ip", "netns", "del", self.network], capture_output=True, check=False)
+        resolver = f"/etc/netns/{self.network}/resolv.conf"
         if os.path.exists(resolver):
             os.unlink(resolver)
             os.rmdir(os.path.dirname(resolver))
@@ -68,15 +70,15 @@ class Laptop:
     def _resolver(self):
         """ip-netns(8): this file is the namespace's /etc/resolv.conf."""
         names = self.said["DNS"].split(", ")
-        os.makedirs(f"/etc/netns/{self._space}", exist_ok=True)
-        with open(f"/etc/netns/{self._space}/resolv.conf", "w", encoding="ascii") as file:
+        os.makedirs(f"/etc/netns/{self.network}", exist_ok=True)
+        with open(f"/etc/netns/{self.network}/resolv.conf", "w", encoding="ascii") as file:
             file.write(f"nameserver {names[0]}\nsearch {' '.join(names[1:])}\n")
 
     def _start(self):
         log = os.path.join(self._folder, "wireguard.log")
         with open(log, "ab") as out:
             environment = dict(os.environ, LOG_LEVEL="verbose", WG_I_PREFER_BUGGY_USERSPACE_TO_POLISHED_KMOD="1")
-            argv = ["wireguard-go", "--foreground", self._card]
+            argv = [*self._outside, "wireguard-go", "--foreground", self._card]
             self._tunnel = subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=out, stderr=out, env=environment)
         deadline = time.monotonic() + 20
         while not os.path.exists(f"/var/run/wireguard/{self._card}.sock"):
@@ -84,12 +86,12 @@ class Laptop:
                 raise LabError(f"wireguard-go did not come up; see {log}")
             time.sleep(0.1)
         argv = ["wg", "set", self._card, "private-key", "/dev/stdin", "peer", self.said["PublicKey"]]
-        argv += ["endpoint", f"127.0.0.1:{self._port}", "persistent-keepalive", "25"]
+        argv += ["endpoint", self._endpoint, "persistent-keepalive", "25"]
         command(*argv, "allowed-ips", self.said["AllowedIPs"].replace(" ", ""), input=f"{self.said['PrivateKey']}\n")
 
     def _move(self):
-        command("ip", "link", "set", self._card, "netns", self._space)
-        inside = ("ip", "-n", self._space)
+        command(*self._outside, "ip", "link", "set", self._card, "netns", self.network)
+        inside = ("ip", "-n", self.network)
         command(*inside, "link", "set", "lo", "up")
         command(*inside, "address", "add", self.said["Address"], "dev", self._card)
         command(*inside, "link", "set", self._card, "mtu", "1420", "up")
@@ -98,11 +100,11 @@ class Laptop:
 
     def run(self, argv, **more):
         """subprocess.run() on the laptop."""
-        return subprocess.run(["ip", "netns", "exec", self._space, *argv], **more)
+        return subprocess.run(["ip", "netns", "exec", self.network, *argv], **more)
 
     def start(self, argv, **more):
         """subprocess.Popen() on the laptop."""
-        return subprocess.Popen(["ip", "netns", "exec", self._space, *argv], **more)
+        return subprocess.Popen(["ip", "netns", "exec", self.network, *argv], **more)
 
     def ask(self, *argv, input="", environment=None, timeout=180):
         """A command there: (exit code, what it said)."""

@@ -18,12 +18,16 @@ from richtfest_lab import host
 from richtfest_lab.benches.container import TOP, node_root, wait_for
 from richtfest_lab.errors import LabError
 from richtfest_lab.guests import recipe_lab
+from richtfest_lab.inputs.copies import Copies
 from richtfest_lab.inputs.profile import Profile
 from richtfest_lab.network import mailbox
-from richtfest_lab.nodes.container_node import CLIENTS, HOST_SPACE, POOL, STATE, ContainerNode
+from richtfest_lab.network.wireguard import use_wireguard_go
+from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, HOST_SPACE, POOL, STATE, ContainerNode
 
-GUESTS = {"dc1": "active-directory", "crm": "tryton", "ts1": "terminal-server", "files": "file-server",
-          "password": "password-portal"}
+APPS = ("calendar", "contacts", "tasks", "groupfolders")
+WITHOUT_NEXTCLOUD = Copies().lacks("nextcloud", *(f"nextcloud-{app}" for app in APPS))
+GUESTS = {"dc1": "active-directory", "crm": "tryton", "ts1": "terminal-server",
+          **({} if WITHOUT_NEXTCLOUD else {"cloud": "nextcloud"}), "files": "file-server", "password": "password-portal"}
 APPLY_SECONDS = 3600
 # A container has no disks, and always says so.
 NO_DISKS = {"disk/1", "disk/2"}
@@ -41,12 +45,15 @@ rm /etc/bench/suspended
 
 
 def sample_profile(public_key: str) -> Profile:
-    """Without Nextcloud, which needs a download, and without the VPN, which needs the host's kernel."""
+    """With guests that fit an emulator. Nextcloud needs RF_ARTEFACTS."""
     profile = Profile.load(TOP / "profiles/musterkunde.yaml").set("node.admins.0.ssh_keys", [public_key])
-    profile.remove("guests.3").remove("requires").remove("network.uplink").remove("access.vpn")
-    for number in range(len(GUESTS)):
-        profile.set(f"guests.{number}.cores", 1).set(f"guests.{number}.disk", "10 GB")
-    profile.set("guests.2.memory", "2 GB")
+    profile.remove("requires").remove("network.uplink").set("access.vpn.endpoint", ADDRESS)
+    if WITHOUT_NEXTCLOUD:
+        profile.remove("guests.3")
+    for number, name in enumerate(GUESTS):
+        profile.set(f"guests.{number}.cores", 1).set(f"guests.{number}.disk", "12 GB" if name == "cloud" else "10 GB")
+        if name in ("ts1", "cloud"):
+            profile.set(f"guests.{number}.memory", "2 GB")
     profile.set("mail", {"server": f"smtp://{CLIENTS[0]}:587", "user": mailbox.USER, "from": mailbox.USER})
     return profile.set("access.tls", "own").set("updates", {"automatic": False})
 
@@ -59,7 +66,7 @@ class CustomerNode(ContainerNode):
         # Every `apply` tests the logins. Their hourly repetition would time out beside a backup on two emulating cores.
         self.at_boot("logins", "systemctl --quiet mask richtfest-logins.timer")
         self.stored("/etc/bench/mail-password").write_text(mailbox.PASSWORD)
-        self.install(host.need("wireguard-go", "wireguard-go"), "/usr/bin/wireguard-go")
+        use_wireguard_go(self)
         self.stored("/etc/bench/resume").write_text(RESUME)
         self.stored("/etc/systemd/system/richtfest-apply.service.d/resume.conf").write_text(
             "[Service]\nExecStartPre=sh -e /etc/bench/resume\n")

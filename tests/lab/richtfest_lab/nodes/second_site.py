@@ -5,9 +5,9 @@ import contextlib
 import subprocess
 from collections.abc import Iterator
 
-from richtfest_lab import host
 from richtfest_lab.benches.container import Container, ip
 from richtfest_lab.inputs.profile import Profile
+from richtfest_lab.network.wireguard import use_wireguard_go
 from richtfest_lab.nodes.container_node import ADDRESS, ARRAYS, POOL, STATE
 from richtfest_lab.nodes.customer import GUESTS, CustomerNode
 
@@ -36,7 +36,7 @@ def second_site(first: CustomerNode, program: str, guests: list[str]) -> Iterato
     first.succeed("cluster", "ticket", SECOND, "--output", "/run/ticket")
     profile.set("node.id", SECOND).set("node.hostname", "n2.musterkunde.example").remove("guests").remove("mail")
     with contextlib.closing(Container("n2", first.folder.parent, program)) as second:
-        second.install(host.need("wireguard-go", "wireguard-go"), "/usr/bin/wireguard-go")
+        use_wireguard_go(second)
         second.install(first.path("/run/ticket"), f"{STATE}/cluster-ticket")
         second.stored(f"{STATE}/profile.yaml").write_text(profile.text)
         second.stored(f"{POOL}/base").mkdir()
