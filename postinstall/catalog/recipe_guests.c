@@ -46,7 +46,15 @@ static void check_directory(const struct rf_guest_set *all, size_t index)
     const bool existing = rf_profile_directory(all->profile, guest->directory);
     if (!existing && (named == all->profile->guests_count || !all->recipes[named]))
         return; /* none, or the profile's own rules have said that it is unknown */
-    if (recipe->wants_directory == RF_DIRECTORY_NONE)
+    if (recipe->wants_directory == RF_DIRECTORY_NONE && (recipe->fetch.url || recipe->fetch.manual)) {
+        rf_autofree char *remedy = !existing && all->recipes[named]->serves_directory
+                                       ? rf_format("replace this key with `reach: [%s]`", guest->directory)
+                                       : rf_strdup("remove this key");
+        rf_profile_problem_key(all->profile, all->problems, path,
+                               "'%s' cannot join a domain automatically; %s, and join the domain in the guest "
+                               "(docs/how-to/office.md)",
+                               recipe->name, remedy);
+    } else if (recipe->wants_directory == RF_DIRECTORY_NONE)
         rf_profile_problem_key(all->profile, all->problems, path,
                                "'%s' does not use a domain controller; remove this key", recipe->name);
     else if (!existing && !all->recipes[named]->serves_directory)

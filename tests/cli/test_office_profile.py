@@ -66,3 +66,12 @@ def test_a_wrong_directory_is_refused(office):
                                 ("ca", office["ca"][:200], "certificate"), ("ca", office["ca"] * 2, "certificate")):
         done = run("check", "-", stdin=profile(directories=[office | {key: value}]))
         assert done.returncode == 1 and message in done.stderr
+
+
+def test_a_system_of_the_customer_is_told_how_to_join(office):
+    def error(directory, **sections):
+        guests = [DC, {"name": "win1", "recipe": "custom", "directory": directory}]
+        return run("check", "-", stdin=json.dumps(yaml.safe_load(plus("")) | {"guests": guests} | sections)).stderr
+
+    assert "replace this key with `reach: [dc1]`, and join the domain in the guest" in error("dc1")
+    assert "remove this key, and join the domain in the guest" in error("office", directories=[office])
