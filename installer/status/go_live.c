@@ -46,6 +46,9 @@ json_t *rf_go_live_open(const rf_profile *profile, const json_t *status)
         bool open;
         const char *key, *text;
     } items[] = {
+        {profile->storage.encryption.unlock != RF_UNLOCK_NONE && !is_done(status, RF_GO_LIVE_RECOVERY_KEY),
+         RF_GO_LIVE_RECOVERY_KEY,
+         "Decrypt the disks' recovery key from 'richtfest secrets show storage/data', and keep it off the node."},
         {!profile->access.ssh.from.count || !profile->access.cockpit.from.count, "access",
          "Restrict `access.ssh.from` and `access.cockpit.from`."},
         {!backup, "backup", "Add `backup` to the profile."},

@@ -7,6 +7,7 @@
 /* Items that only a command can tick off */
 #define RF_GO_LIVE_EXPORT "export"
 #define RF_GO_LIVE_ALERT_TEST "alert-test"
+#define RF_GO_LIVE_RECOVERY_KEY "recovery-key"
 
 /* Records one of those on this node. A failure only leaves the item open. */
 void rf_go_live_done(const char *item);

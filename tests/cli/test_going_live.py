@@ -2,7 +2,10 @@
 """What `plan` and `status` list as left to do."""
 
 import json
+import subprocess
 
+import yaml
+from conftest import INSIDE, PROGRAM
 from profile_cases import BACKUP, plus
 from test_profile_input import summary
 
@@ -32,3 +35,32 @@ def test_an_export_leaves_the_checklist(node):
     assert {"access", "backup", "alerts"} < before and "Before going live" in node("status").stdout
     assert node("state", "export").returncode == 0
     assert before - keys() == {"export"}
+
+
+def test_the_recovery_key_is_on_the_checklist_until_it_is_fetched(node, tmp_path):
+    def is_open():
+        return "recovery-key" in {item["key"] for item in json.loads(node("status", "--json").stdout)["go_live"]}
+
+    def show(*words):
+        """With a /dev in which the data array is a file."""
+        script = ('for name in null random urandom; do touch "$0/$name" && mount --bind "/dev/$name" "$0/$name"; done && '
+                  'mount --rbind "$0" /dev && ')
+        return subprocess.check_output(["unshare", "-m", "sh", "-c", script + INSIDE, tmp_path / "dev", tmp_path / "run",
+                                        node.state.parent, PROGRAM, "secrets", "show", *words], text=True)
+
+    assert not is_open()
+    profile = yaml.safe_load((node.state / "profile.yaml").read_text())
+    profile["storage"]["encryption"] = {"unlock": "passphrase"}
+    (node.state / "profile.yaml").write_text(yaml.safe_dump(profile))
+    assert "secrets show storage/data" in summary(plus("  encryption: {unlock: passphrase}"))
+    assert node("secrets", "show", "storage/data").returncode and is_open()
+
+    array = tmp_path / "dev/md/data"
+    array.parent.mkdir(parents=True)
+    subprocess.run(["truncate", "-s", "20M", array], check=True)
+    subprocess.run(["cryptsetup", "luksFormat", "--pbkdf=pbkdf2", "--pbkdf-force-iterations=1000", "--key-file=-", "-q",
+                    array], input=b"key", check=True)
+    token = {"type": "richtfest", "keyslots": ["0"], "richtfest": {"key": "recovery"}, "age": "sealed\n"}
+    subprocess.run(["cryptsetup", "token", "import", array], input=json.dumps(token), text=True, check=True)
+    assert "sealed" in show("--json") and is_open()
+    assert "sealed" in show("storage/data") and not is_open()

@@ -6,6 +6,7 @@
 #include "installer/cli/json_output.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
+#include "installer/status/go_live.h"
 #include "postinstall/secrets/handed_over.h"
 #include "raid/volume/key.h"
 #include "raid/volume/luks.h"
@@ -113,6 +114,8 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
     rf_autojson json_t *names = rf_handed_over("", wanted);
     if (recovery)
         json_array_append_new(names, json_string(RECOVERY));
+    if (recovery && wanted)
+        rf_go_live_done(RF_GO_LIVE_RECOVERY_KEY);
     if (options.json && json_array_size(names))
         return print_json(names, recovery, &error) < 0 ? rf_say_error(error) : RF_OK;
     return print(names, wanted, &error) < 0 ? rf_say_error(error) : RF_OK;
