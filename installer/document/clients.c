@@ -55,12 +55,32 @@ static void rdp_steps(struct rf_html *html, const json_t *guest, bool has_vpn)
     rf_html_raw(html, "</ol>\n");
 }
 
+static void app_password_hint(struct rf_html *html, const json_t *guest)
+{
+    rf_html_element(html, "p", guest,
+                    "Each of the programs below needs an app password; your usual password is refused there. To create "
+                    "one, open `{url}` in a browser.",
+                    "Jedes der folgenden Programme benötigt ein App-Passwort; Ihr übliches Passwort wird dort "
+                    "abgelehnt. Öffnen Sie dafür `{url}` im Browser.");
+    login_hint(html, "p", guest);
+    rf_html_element(html, "p", NULL,
+                    "Enter the code from your authenticator app, which you set up at the first login. Choose Personal "
+                    "settings, Security, Create new app password. Give the program the login name and password that "
+                    "appear.",
+                    "Geben Sie den Code aus Ihrer Authenticator-App ein, die Sie bei der ersten Anmeldung einrichten. "
+                    "Wählen Sie Persönliche Einstellungen, Sicherheit, Neues App-Passwort erstellen. Tragen Sie den "
+                    "angezeigten Anmeldenamen und das Passwort im Programm ein.");
+}
+
 static void dav_steps(struct rf_html *html, const json_t *guest)
 {
     rf_html_element(html, "h3", guest, "Calendars and contacts (CalDAV, CardDAV): {name}",
                     "Kalender und Kontakte (CalDAV, CardDAV): {name}");
     rf_html_element(html, "p", guest, "Server URL: `{dav_url}`", "Server-URL: `{dav_url}`");
-    login_hint(html, "p", guest);
+    if (json_is_true(json_object_get(guest, "two_factor")))
+        app_password_hint(html, guest);
+    else
+        login_hint(html, "p", guest);
     rf_html_raw(html, "<ul>\n");
     rf_html_element(html, "li", NULL,
                     "Outlook: install the add-in Outlook CalDav Synchronizer, add a synchronization profile with the "
@@ -79,10 +99,49 @@ static void dav_steps(struct rf_html *html, const json_t *guest)
     rf_html_raw(html, "</ul>\n");
 }
 
+static void resolver_steps(struct rf_html *html, const json_t *join)
+{
+    const bool on_lan = json_is_true(json_object_get(join, "lan"));
+    if (on_lan && rf_json_string(join, "lan_address"))
+        rf_html_element(html, "li", join, "In the server's LAN, make `{lan_address}` the PC's only DNS server.",
+                        "Tragen Sie im LAN des Servers `{lan_address}` als einzigen DNS-Server des PCs ein.");
+    else if (on_lan)
+        rf_html_element(html, "li", join,
+                        "In the server's LAN, reserve a DHCP address for {controller} and make it the PC's only DNS "
+                        "server.",
+                        "Reservieren Sie im LAN des Servers eine DHCP-Adresse für {controller} und tragen Sie sie als "
+                        "einzigen DNS-Server des PCs ein.");
+    if (rf_json_string(join, "sites"))
+        rf_html_element(html, "li", join, "In {sites}, the router must forward the DNS zone `{domain}` to `{address}`.",
+                        "In {sites} muss der Router die DNS-Zone `{domain}` an `{address}` weiterleiten.");
+}
+
+static void join_steps(struct rf_html *html, const json_t *join)
+{
+    rf_html_element(html, "h3", join, "Join a Windows PC to the domain {domain}",
+                    "Windows-PC in die Domäne {domain} aufnehmen");
+    rf_html_raw(html, "<ol>\n");
+    resolver_steps(html, join);
+    rf_html_element(html, "li", join,
+                    "Open PowerShell as an administrator and run `Add-Computer -DomainName {domain} -Credential "
+                    "Administrator@{domain} -Restart`. Windows Home cannot join a domain.",
+                    "Öffnen Sie PowerShell als Administrator und führen Sie `Add-Computer -DomainName {domain} "
+                    "-Credential Administrator@{domain} -Restart` aus. Windows Home kann keiner Domäne beitreten.");
+    rf_html_element(html, "li", join, "After the restart, log in as `USER@{domain}`.",
+                    "Melden Sie sich nach dem Neustart als `BENUTZER@{domain}` an.");
+    rf_html_raw(html, "</ol>\n");
+}
+
 void rf_document_clients(struct rf_html *html, const json_t *facts)
 {
     const json_t *vpn = json_object_get(facts, "vpn"), *guests = json_object_get(facts, "guests");
     struct rf_html steps = {.language = html->language};
+    const json_t *domains = json_object_get(json_object_get(facts, "office"), "domains");
+    for (size_t i = 0; i < json_array_size(domains); i++) {
+        const json_t *join = json_object_get(json_array_get(domains, i), "join");
+        if (json_is_object(join))
+            join_steps(&steps, join);
+    }
     if (json_is_object(vpn))
         vpn_steps(&steps, vpn);
     for (size_t i = 0; i < json_array_size(guests); i++) {

@@ -7,6 +7,7 @@
 #include "postinstall/model/directories.h"
 #include "postinstall/model/drives.h"
 #include "postinstall/model/revocations.h"
+#include "postinstall/network/front.h"
 #include "postinstall/network/vpn.h"
 #include "postinstall/network/vpn_sites.h"
 #include "profiles/schema/level.h"
@@ -41,18 +42,51 @@ static json_t *host_keys(const rf_node_model *model)
     return list;
 }
 
-static json_t *node_facts(const rf_node_model *model)
+/* In a cluster, only one member answers HTTPS and VPN. At first that is the founder. */
+static bool is_front(const rf_node_model *model, bool preview)
+{
+    if (preview)
+        return !model->cluster || strcmp(model->cluster->id, model->profile->node.id) == 0;
+    return !rf_front_standby(model);
+}
+
+static bool admits_hostname(const struct rf_sources *from)
+{
+    return !from->count || rf_sources_have_address(from);
+}
+
+static json_t *cockpit_url(const char *host)
+{
+    return json_sprintf("https://%s:9090", host);
+}
+
+/* The VPN does not carry the node's public address, so `from: [vpn]` needs the address inside the tunnel. */
+static json_t *access_facts(const rf_profile *profile, bool front)
+{
+    const struct rf_sources *ssh = &profile->access.ssh.from, *cockpit = &profile->access.cockpit.from;
+    const struct rf_subnet subnet = rf_subnet_read(profile->access.vpn.subnet);
+    rf_autofree char *in_vpn = rf_subnet_node(&subnet);
+    const char *hostname = profile->node.hostname;
+    const bool direct = admits_hostname(cockpit), by_vpn = front && rf_sources_have(cockpit, RF_SOURCE_VPN);
+    const char *web_host = direct ? hostname : by_vpn ? in_vpn : "localhost";
+    const char *ssh_host = !admits_hostname(ssh) && rf_sources_have(ssh, RF_SOURCE_VPN) ? in_vpn : hostname;
+    return json_pack("{s:s,s:o,s:o,s:o?,s:b,s:o}", "ssh_host", ssh_host, "ssh_from", strings(ssh->items, ssh->count),
+                     "cockpit_url", cockpit_url(web_host), "cockpit_vpn_url",
+                     direct && by_vpn ? cockpit_url(in_vpn) : NULL, "cockpit_tunnel", !direct && !by_vpn,
+                     "cockpit_from", strings(cockpit->items, cockpit->count));
+}
+
+static json_t *node_facts(const rf_node_model *model, bool preview)
 {
     const rf_profile *profile = model->profile;
-    const struct rf_sources *ssh = &profile->access.ssh.from, *cockpit = &profile->access.cockpit.from;
     json_t *admins = json_array();
     for (size_t i = 0; i < profile->node.admins_count; i++)
         json_array_append_new(admins, json_string(profile->node.admins[i].name));
-    return json_pack("{s:s,s:s,s:s,s:s?,s:o,s:o,s:o,s:o,s:o}", "id", profile->node.id, "hostname",
-                     profile->node.hostname, "timezone", profile->node.timezone, "cluster", profile->cluster.id,
-                     "admins", admins, "ssh_host_keys", host_keys(model), "ssh_from", strings(ssh->items, ssh->count),
-                     "cockpit_url", json_sprintf("https://%s:9090", profile->node.hostname), "cockpit_from",
-                     strings(cockpit->items, cockpit->count));
+    json_t *facts = json_pack("{s:s,s:s,s:s,s:s?,s:o,s:o}", "id", profile->node.id, "hostname", profile->node.hostname,
+                              "timezone", profile->node.timezone, "cluster", profile->cluster.id, "admins", admins,
+                              "ssh_host_keys", preview ? json_array() : host_keys(model));
+    json_object_update_new(facts, access_facts(profile, is_front(model, preview)));
+    return facts;
 }
 
 /* Firmware may report any bytes; what is not UTF-8 becomes null. */
@@ -60,6 +94,11 @@ static json_t *reported(const char *text)
 {
     json_t *value = text ? json_string(text) : NULL;
     return value ? value : json_null();
+}
+
+static json_t *measured(uint64_t amount)
+{
+    return amount ? json_integer((json_int_t)amount) : json_null();
 }
 
 static json_t *hardware_facts(const rf_profile *profile, const rf_machine *machine)
@@ -75,9 +114,9 @@ static json_t *hardware_facts(const rf_profile *profile, const rf_machine *machi
     for (size_t i = 0; i < machine->nics_count; i++)
         json_array_append_new(nics,
                               json_pack("{s:s,s:s?}", "name", machine->nics[i].name, "mac", machine->nics[i].mac));
-    return json_pack("{s:o,s:o,s:o,s:s?,s:i,s:I,s:s,s:b,s:o,s:o}", "vendor", reported(machine->dmi_vendor), "product",
+    return json_pack("{s:o,s:o,s:o,s:s?,s:o,s:o,s:s,s:b,s:o,s:o}", "vendor", reported(machine->dmi_vendor), "product",
                      reported(machine->dmi_product), "serial", reported(machine->dmi_serial), "firmware",
-                     machine->firmware, "cores", (int)machine->cores, "memory", (json_int_t)machine->memory, "raid",
+                     machine->firmware, "cores", measured(machine->cores), "memory", measured(machine->memory), "raid",
                      rf_level_name(profile->storage.level), "encrypted",
                      profile->storage.encryption.unlock != RF_UNLOCK_NONE, "disks", disks, "nics", nics);
 }
@@ -85,6 +124,12 @@ static json_t *hardware_facts(const rf_profile *profile, const rf_machine *machi
 static json_t *public_url(const struct rf_node_guest *guest, const char *path)
 {
     return guest->published && path ? json_sprintf("https://%s%s", guest->published, path) : json_null();
+}
+
+static json_t *lan_address(const struct rf_node_guest *guest)
+{
+    rf_autofree char *address = rf_guest_lan_address(guest);
+    return guest->bridge ? json_string(address ?: "DHCP") : json_null();
 }
 
 static json_t *guest_facts(const struct rf_node_guest *guest)
@@ -105,6 +150,9 @@ static json_t *guest_facts(const struct rf_node_guest *guest)
                          "group", guest->directory ? rf_json_string(guest->settings, "group") : NULL, "url",
                          public_url(guest, ""), "dav_url", public_url(guest, guest->recipe->publish.dav), "rdp_host",
                          rf_recipe_opens_to_vpn(guest->recipe, RDP_PORT) ? vpn_host : NULL));
+    json_object_set_new(facts, "lan_address", lan_address(guest));
+    json_object_set_new(facts, "two_factor",
+                        json_boolean(json_is_true(json_object_get(guest->settings, "two_factor"))));
     return facts;
 }
 
@@ -141,11 +189,31 @@ static json_t *backup_facts(const rf_profile *profile)
                      "copy", copy, "copy_keep", copy ? retention_facts(profile, profile->backup.copy.prune) : NULL);
 }
 
+/* How the office's PCs reach the domain controller; null if they cannot, or if the domain existed before. */
+static json_t *join_facts(const struct rf_node_guest *controller)
+{
+    rf_autofree char *sites = rf_vpn_sites(controller->node->profile), *address = rf_guest_lan_address(controller);
+    const bool on_lan = controller->bridge && controller->asked->lan.open_count;
+    if (controller->existing || (!on_lan && !sites))
+        return json_null();
+    return json_pack("{s:s,s:s,s:b,s:s?,s:s?,s:s}", "domain", controller->zone, "controller", controller->asked->name,
+                     "lan", on_lan, "lan_address", address, "sites", sites, "address", controller->address);
+}
+
 static json_t *domain_facts(const struct rf_node_guest *controller)
 {
-    return json_pack("{s:s,s:s?,s:s?,s:o}", "name", controller->zone, "server",
+    const rf_node_model *model = controller->node;
+    bool desktop = false, recycle_bin = false;
+    for (const struct rf_node_guest *guest = model->guests; guest < model->guests + model->guests_count; guest++) {
+        if (guest->directory != controller)
+            continue;
+        desktop |= guest->recipe->drives;
+        recycle_bin |= guest->recipe->serves_drives && rf_json_integer(guest->settings, "recycle_days", 0) > 0;
+    }
+    return json_pack("{s:s,s:s?,s:s?,s:o,s:b,s:b,s:o}", "name", controller->zone, "server",
                      controller->existing ? controller->fqdn : NULL, "portal", rf_domain_portal(controller), "drives",
-                     rf_domain_drives(controller));
+                     rf_domain_drives(controller), "desktop", desktop, "recycle_bin", recycle_bin, "join",
+                     join_facts(controller));
 }
 
 static json_t *domains_facts(const rf_node_model *model)
@@ -173,6 +241,8 @@ static json_t *office_facts(const rf_node_model *model)
 json_t *rf_document_facts(const rf_node_model *model, const rf_machine *machine, const char *customer)
 {
     const rf_profile *profile = model->profile;
+    const rf_machine unknown = {0};
+    const bool preview = !machine;
     const time_t now = time(NULL);
     struct tm today;
     char date[sizeof("YYYY-MM-DD")] = "";
@@ -180,10 +250,10 @@ json_t *rf_document_facts(const rf_node_model *model, const rf_machine *machine,
     json_t *guests = json_array();
     for (size_t i = 0; i < model->guests_count; i++)
         json_array_append_new(guests, guest_facts(&model->guests[i]));
-    return json_pack("{s:s,s:s,s:s,s:o,s:o,s:o,s:o,s:s,s:o,s:o,s:o}", "customer",
+    return json_pack("{s:b,s:s,s:s,s:s,s:o,s:o,s:o,s:o,s:s,s:o,s:o,s:o}", "preview", preview, "customer",
                      customer ? customer : rf_profile_identity(profile), "date", date, "version", RF_VERSION, "node",
-                     node_facts(model), "hardware", hardware_facts(profile, machine), "guests", guests, "dns",
-                     rf_document_dns(model, machine->network), "tls",
+                     node_facts(model, preview), "hardware", hardware_facts(profile, machine ?: &unknown), "guests",
+                     guests, "dns", rf_document_dns(model, machine, is_front(model, preview)), "tls",
                      profile->access.tls == RF_TLS_OWN ? "own" : "acme", "vpn", vpn_facts(model), "backup",
                      backup_facts(profile), "office", office_facts(model));
 }

@@ -16,8 +16,9 @@ static void user_steps(struct rf_html *html)
                     "öffentliche Links. Die Daten bleiben erhalten.");
 }
 
-static void drive_steps(struct rf_html *html, const json_t *drives)
+static void drive_steps(struct rf_html *html, const json_t *domain)
 {
+    const json_t *drives = json_object_get(domain, "drives");
     size_t index;
     json_t *drive;
     json_array_foreach(drives, index, drive)
@@ -29,12 +30,12 @@ static void drive_steps(struct rf_html *html, const json_t *drives)
             rf_html_element(html, "li", drive, "Network drive: `\\\\{server}\\{share}`",
                             "Netzlaufwerk: `\\\\{server}\\{share}`");
     }
-    if (json_array_size(drives))
-        rf_html_element(html, "li", NULL,
-                        "On a remote desktop, your drives are in the folder `Drives`. Look for a deleted file in the "
-                        "drive's folder `Recycle Bin`.",
-                        "Auf dem Remotedesktop liegen Ihre Laufwerke im Ordner `Drives`. Suchen Sie eine gelöschte "
-                        "Datei im Ordner `Recycle Bin` des Laufwerks.");
+    if (json_array_size(drives) && json_is_true(json_object_get(domain, "desktop")))
+        rf_html_element(html, "li", NULL, "On a remote desktop, your drives are in the folder `Drives`.",
+                        "Auf dem Remotedesktop liegen Ihre Laufwerke im Ordner `Drives`.");
+    if (json_array_size(drives) && json_is_true(json_object_get(domain, "recycle_bin")))
+        rf_html_element(html, "li", NULL, "Look for a deleted file in the drive's folder `Recycle Bin`.",
+                        "Suchen Sie eine gelöschte Datei im Ordner `Recycle Bin` des Laufwerks.");
 }
 
 static void domain_steps(struct rf_html *html, const json_t *domain)
@@ -51,7 +52,7 @@ static void domain_steps(struct rf_html *html, const json_t *domain)
             "Change your password at `https://{portal}`. Do that first whenever an administrator gives you a new one.",
             "Ändern Sie Ihr Passwort unter `https://{portal}`. Tun Sie das zuerst, wenn Sie von einem Administrator "
             "ein neues erhalten.");
-    drive_steps(html, json_object_get(domain, "drives"));
+    drive_steps(html, domain);
 }
 
 void rf_document_office(struct rf_html *html, const json_t *facts)

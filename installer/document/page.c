@@ -39,6 +39,11 @@ static const struct rf_html_field guest_columns[] = {
 static const struct rf_html_field placement_columns[] = {{"Guest", "Gast", "{name}"},
                                                          {"Node", "Knoten", "{node}"},
                                                          {0}};
+static const struct rf_html_field lan_columns[] = {
+    {"Guest", "Gast", "{name}"},
+    {"LAN address", "LAN-Adresse", "`{lan_address}`"},
+    {0},
+};
 static const struct rf_html_field url_columns[] = {
     {"Application", "Anwendung", "{title}"},
     {"URL", "URL", "`{url}`"},
@@ -83,6 +88,7 @@ static const struct rf_html_field node_fields[] = {
     {"Administrators", "Administratoren", "{admins}"},
     {"SSH only from", "SSH nur von", "{ssh_from}"},
     {"Web interface", "Weboberfläche", "`{cockpit_url}`"},
+    {"Web interface through the VPN", "Weboberfläche über das VPN", "`{cockpit_vpn_url}`"},
     {"Web interface only from", "Weboberfläche nur von", "{cockpit_from}"},
     {0},
 };
@@ -157,6 +163,8 @@ static void guests(struct rf_html *html, const json_t *facts)
     if (!json_array_size(list))
         rf_html_element(html, "p", NULL, "There are no guests.", "Es gibt keine Gäste.");
     rf_html_table(html, guest_columns, list);
+    rf_autojson json_t *bridged = rows_with(list, "lan_address");
+    rf_html_table(html, lan_columns, bridged);
     if (in_cluster(facts))
         rf_html_table(html, placement_columns, list);
 }
@@ -176,11 +184,35 @@ static void administration(struct rf_html *html, const json_t *node)
     rf_html_table(html, key_columns, json_object_get(node, "ssh_host_keys"));
     rf_html_element(
         html, "p", node,
-        "Log in with `ssh ADMIN@{hostname}` and your SSH key. `sudo richtfest status` checks the server. "
+        "Log in with `ssh ADMIN@{ssh_host}` and your SSH key. `sudo richtfest status` checks the server. "
         "`sudo richtfest secrets show` prints the initial passwords, encrypted to the administrators' keys.",
-        "Melden Sie sich mit `ssh ADMIN@{hostname}` und Ihrem SSH-Schlüssel an. `sudo richtfest status` "
+        "Melden Sie sich mit `ssh ADMIN@{ssh_host}` und Ihrem SSH-Schlüssel an. `sudo richtfest status` "
         "prüft den Server. `sudo richtfest secrets show` gibt die Startpasswörter aus, verschlüsselt für "
         "die Schlüssel der Administratoren.");
+    if (json_is_true(json_object_get(node, "cockpit_tunnel")))
+        rf_html_element(html, "p", node,
+                        "The web interface needs an SSH tunnel: `ssh -L 9090:localhost:9090 ADMIN@{ssh_host}`.",
+                        "Die Weboberfläche benötigt einen SSH-Tunnel: `ssh -L 9090:localhost:9090 ADMIN@{ssh_host}`.");
+}
+
+static void title(struct rf_html *html, const char *tag, const json_t *facts)
+{
+    if (json_is_true(json_object_get(facts, "preview")))
+        rf_html_element(html, tag, facts, "Preview of the server hand-over: {customer}",
+                        "Vorschau der Serverübergabe: {customer}");
+    else
+        rf_html_element(html, tag, facts, "Server hand-over: {customer}", "Serverübergabe: {customer}");
+}
+
+static void preview_notice(struct rf_html *html)
+{
+    rf_html_element(html, "aside", NULL,
+                    "Preview from the profile; it does not describe an installed server. The hardware, the SSH host "
+                    "keys and automatically assigned public addresses are missing, and private addresses may differ. "
+                    "For the final document, run `sudo richtfest handover` on the server.",
+                    "Vorschau aus dem Profil; sie beschreibt keinen installierten Server. Die Hardware, die "
+                    "SSH-Hostschlüssel und automatisch vergebene öffentliche Adressen fehlen, und interne Adressen "
+                    "können abweichen. Das endgültige Dokument erzeugt `sudo richtfest handover` auf dem Server.");
 }
 
 void rf_document_begin(struct rf_html *html)
@@ -192,9 +224,11 @@ char *rf_document_page(const json_t *facts, enum rf_language language)
 {
     struct rf_html html = {.language = language};
     rf_document_begin(&html);
-    rf_html_element(&html, "title", facts, "Server hand-over: {customer}", "Serverübergabe: {customer}");
+    title(&html, "title", facts);
     rf_html_raw(&html, "</head>\n<body>\n");
-    rf_html_element(&html, "h1", facts, "Server hand-over: {customer}", "Serverübergabe: {customer}");
+    title(&html, "h1", facts);
+    if (json_is_true(json_object_get(facts, "preview")))
+        preview_notice(&html);
     rf_html_element(&html, "p", facts,
                     "As of {date}, Richtfest {version}. This document contains no passwords or private keys.",
                     "Stand {date}, Richtfest {version}. Dieses Dokument enthält keine Passwörter oder privaten "

@@ -63,10 +63,10 @@ static void backup_section(struct rf_html *html, const json_t *backup, const jso
     rf_html_element(html, "aside", node,
                     "To recover from the loss of the server, keep three things elsewhere: the profile "
                     "(`/var/lib/richtfest/profile.yaml`), an administrator's private SSH key, and the output of "
-                    "`ssh ADMIN@{hostname} sudo richtfest state export >{id}.state.age`.",
+                    "`ssh ADMIN@{ssh_host} sudo richtfest state export >{id}.state.age`.",
                     "Bewahren Sie für den Verlust des Servers drei Dinge an einem anderen Ort auf: das Profil "
                     "(`/var/lib/richtfest/profile.yaml`), den privaten SSH-Schlüssel eines Administrators und die "
-                    "Ausgabe von `ssh ADMIN@{hostname} sudo richtfest state export >{id}.state.age`.");
+                    "Ausgabe von `ssh ADMIN@{ssh_host} sudo richtfest state export >{id}.state.age`.");
 }
 
 static void restore_steps(struct rf_html *html)
@@ -109,9 +109,9 @@ static void unlock_steps(struct rf_html *html, const json_t *node)
     rf_html_element(html, "h3", NULL, "The disks stay locked after a reboot",
                     "Die Festplatten bleiben nach einem Neustart gesperrt");
     rf_html_element(html, "p", node,
-                    "Run `ssh -t ADMIN@{hostname} sudo richtfest unlock` and enter the recovery key. Fetch that key "
+                    "Run `ssh -t ADMIN@{ssh_host} sudo richtfest unlock` and enter the recovery key. Fetch that key "
                     "in advance with `sudo richtfest secrets show storage/data` and keep it elsewhere.",
-                    "Führen Sie `ssh -t ADMIN@{hostname} sudo richtfest unlock` aus und geben Sie den "
+                    "Führen Sie `ssh -t ADMIN@{ssh_host} sudo richtfest unlock` aus und geben Sie den "
                     "Wiederherstellungsschlüssel ein. Rufen Sie ihn vorab mit `sudo richtfest secrets show "
                     "storage/data` ab und bewahren Sie ihn an einem anderen Ort auf.");
 }

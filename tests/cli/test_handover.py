@@ -178,3 +178,146 @@ def test_refusals(node):
 def test_drives_and_the_portal_are_described(handover):
     page = str(handover())
     assert r"\\files.ad.musterkunde.example\Office" in page and "https://password.musterkunde.example" in page
+
+
+def guest_of(profile, recipe):
+    return next(guest for guest in profile["guests"] if guest["recipe"] == recipe)
+
+
+@pytest.fixture
+def preview(node, profile, tmp_path):
+    def run(*options):
+        (tmp_path / "customer.yaml").write_text(yaml.safe_dump(profile, sort_keys=False))
+        done = node("handover", tmp_path / "customer.yaml", *options)
+        assert done.returncode == 0, done.stderr
+        return json.loads(done.stdout) if "--json" in options else done.stdout
+
+    return run
+
+
+def test_calendar_clients_need_an_app_password_with_a_second_factor(handover, profile):
+    def calendars(*options):
+        return handover(*options).split("(CalDAV, CardDAV)")[1].split("<h2>")[0]
+
+    assert "app password" not in calendars()
+    guest_of(profile, "nextcloud")["settings"]["two_factor"] = True
+    assert "Create new app password" in calendars()
+    assert "Neues App-Passwort erstellen" in calendars("--language", "de")
+
+
+@pytest.mark.parametrize(
+    ("sources", "host"),
+    [
+        (["198.51.100.0/24", "vpn"], "n1.musterkunde.example"),
+        (["vpn"], "10.77.0.1"),
+        (["localhost", "vpn"], "10.77.0.1"),
+        (["localhost"], "localhost"),
+    ],
+)
+def test_cockpits_url_is_one_that_the_firewall_admits(handover, profile, sources, host):
+    profile["access"]["vpn"]["subnet"] = "10.77.0.0/24"
+    profile["access"]["cockpit"] = {"from": sources}
+    assert handover("--json")["node"]["cockpit_url"] == f"https://{host}:9090"
+    text = Page(handover()).text
+    assert ("https://10.77.0.1:9090" in text) == ("vpn" in sources)
+    assert ("ssh -L 9090:localhost:9090 ADMIN@n1.musterkunde.example" in text) == (host == "localhost")
+
+
+def test_the_vpn_leads_only_to_the_front_member(handover, profile, tmp_path):
+    profile["cluster"] = {"id": "musterkunde", "nodes": [{"id": "musterkunde-n1", "endpoint": "203.0.113.10"}]}
+    profile["access"]["cockpit"] = {"from": ["vpn"]}
+    assert handover("--json")["node"]["cockpit_url"] == "https://localhost:9090"
+    (tmp_path / "run/richtfest-front").mkdir()
+    assert handover("--json")["node"]["cockpit_url"] == "https://10.21.0.1:9090"
+
+
+def test_ssh_commands_use_the_vpn_if_only_that_is_admitted(handover, profile):
+    profile["access"]["ssh"] = {"from": ["vpn"]}
+    profile["access"]["vpn"]["peers"].append({"name": "admin"})
+    for language in ("en", "de"):
+        assert set(re.findall(r"ADMIN@([\w.]+)", handover("--language", language))) == {"10.21.0.1"}
+
+
+def test_an_office_gets_lan_addresses_and_the_steps_to_join_the_domain(handover, profile):
+    assert "Add-Computer" not in handover() and "LAN address" not in handover()
+    profile["network"].update(uplink={"match": {"mac": "52:54:00:12:34:56"}}, bridges=[{"name": "lan", "uplink": True}])
+    guest_of(profile, "file-server").update(bridge="lan")
+    controller = guest_of(profile, "active-directory")
+    controller.update(bridge="lan", lan={"address": "192.168.178.11/24"})
+    text = Page(handover()).text
+    assert "192.168.178.11" in text and "DHCP" in text and "Add-Computer" not in text
+    controller["lan"]["open"] = ["all"]
+    for language in ("en", "de"):
+        steps = Page(handover("--language", language).split("Windows-PC" if language == "de" else "Windows PC")[1]).text
+        assert "192.168.178.11" in steps.split("Add-Computer -DomainName ad.musterkunde.example")[0]
+
+
+def test_an_office_behind_the_vpn_forwards_the_domains_zone(handover, profile):
+    profile["access"]["vpn"]["peers"].append({"name": "office", "networks": ["192.168.178.0/24"]})
+    text = Page(handover()).text
+    assert "forward the DNS zone ad.musterkunde.example to 10.20.0.10" in text and "Add-Computer" in text
+
+
+def test_drives_are_described_as_they_are_set_up(handover, profile):
+    text = Page(handover()).text
+    assert "the folder Drives" in text and "Recycle Bin" in text
+    profile["guests"].remove(guest_of(profile, "terminal-server"))
+    guest_of(profile, "file-server")["settings"]["recycle_days"] = 0
+    text = Page(handover()).text
+    assert "Network drive" in text and "the folder Drives" not in text and "Recycle Bin" not in text
+
+
+@pytest.mark.parametrize(("language", "word"), [("en", "Preview"), ("de", "Vorschau")])
+def test_a_preview_says_so_and_needs_no_node(profile, language, word):
+    done = subprocess.run(
+        [PROGRAM, "handover", "-", "--language", language], input=yaml.safe_dump(profile, sort_keys=False),
+        env={"RICHTFEST_RECIPES": TOP / "postinstall/recipes"}, capture_output=True, text=True, check=True,
+    )  # fmt: skip
+    for tag in ("title", "h1", "aside"):
+        assert f"<{tag}>{word}" in done.stdout
+    assert "–" not in "".join(re.findall(r"<(?:p|li|aside|h\d)>.*", done.stdout)), "a placeholder has no value"
+
+
+def test_a_preview_differs_only_in_what_the_installation_finds(handover, preview, profile, node):
+    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", node.state / "ssh/ssh_host_ed25519_key"], check=True)
+    profile["backup"] = BACKUP
+    real, early = handover("--json", uplink=NAT), preview("--json")
+    assert (real.pop("preview"), early.pop("preview")) == (False, True)
+    assert real["node"].pop("ssh_host_keys") and not early["node"].pop("ssh_host_keys")
+    hardware = early.pop("hardware")
+    assert hardware.keys() == real.pop("hardware").keys()
+    assert {key for key, value in hardware.items() if value} == {"raid"}
+    assert real == early
+    assert "SHA256:" not in preview() and "Preview" not in handover()
+
+
+@pytest.mark.parametrize(
+    ("uplink", "records"),
+    [
+        ({"address": "203.0.113.10/24", "gateway": "203.0.113.1"}, [("A", "203.0.113.10")]),
+        ({"address": "192.168.1.10/24", "gateway": "192.168.1.1"}, [("A", None)]),
+        ({"address": "none", "address6": "2001:db8::10/64", "gateway6": "2001:db8::1"}, [("AAAA", "2001:db8::10")]),
+    ],
+    ids=["ipv4", "nat", "ipv6"],
+)
+def test_a_preview_takes_dns_values_from_the_profile(preview, profile, uplink, records):
+    profile["network"]["uplink"] = {**uplink, "dns": ["2001:db8::53", "192.0.2.53"]}
+    found = [(row["name"], row["type"], row["value"]) for row in preview("--json")["dns"]]
+    assert found == [(name, *record) for name in NAMES for record in records]
+
+
+@pytest.mark.parametrize(("cluster", "host"), [("musterkunde-n1", "10.21.0.1"), ("musterkunde-n0", "localhost")])
+def test_a_preview_gives_the_front_role_to_the_founder(preview, profile, cluster, host):
+    nodes = [{"id": f"musterkunde-n{number}", "endpoint": f"203.0.113.1{number}"} for number in (0, 1)]
+    profile["cluster"] = {"id": cluster, "nodes": nodes}
+    profile["access"]["cockpit"] = {"from": ["vpn"]}
+    assert preview("--json")["node"]["cockpit_url"] == f"https://{host}:9090"
+
+
+def test_a_preview_refuses_bad_input(node, tmp_path):
+    (tmp_path / "bad.yaml").write_text("richtfest: 1\nnode: {id: a}\n")
+    done = node("handover", tmp_path / "bad.yaml")
+    assert (done.returncode, done.stdout) == (1, "") and "bad.yaml:2:" in done.stderr
+    done = node("handover", tmp_path / "absent.yaml")
+    assert done.returncode and not done.stdout and "absent.yaml" in done.stderr
+    assert node("handover", "a.yaml", "b.yaml").returncode == 64
