@@ -6,6 +6,7 @@
 #include "installer/system/host_keys.h"
 #include "postinstall/model/directories.h"
 #include "postinstall/model/drives.h"
+#include "postinstall/model/lan_ports.h"
 #include "postinstall/model/revocations.h"
 #include "postinstall/network/front.h"
 #include "postinstall/network/vpn.h"
@@ -193,7 +194,7 @@ static json_t *backup_facts(const rf_profile *profile)
 static json_t *join_facts(const struct rf_node_guest *controller)
 {
     rf_autofree char *sites = rf_vpn_sites(controller->node->profile), *address = rf_guest_lan_address(controller);
-    const bool on_lan = controller->bridge && controller->asked->lan.open_count;
+    const bool on_lan = controller->bridge && rf_lan_opens_service(controller);
     if (controller->existing || (!on_lan && !sites))
         return json_null();
     return json_pack("{s:s,s:s,s:b,s:s?,s:s?,s:s}", "domain", controller->zone, "controller", controller->asked->name,

@@ -152,9 +152,10 @@ static void disaster_steps(struct rf_html *html, const json_t *node, bool has_ba
                     "richtfest.iso` aus und starten Sie den neuen Server von `new.iso`.");
     if (has_backup)
         rf_html_element(html, "li", NULL,
-                        "The server restores the guests from the backup repository, which must not be a local path.",
-                        "Der Server stellt die Gäste aus dem Sicherungsziel wieder her, das kein lokaler Pfad sein "
-                        "darf.");
+                        "The server restores the guests from the backup repository, which must be neither a local "
+                        "path nor behind its VPN.",
+                        "Der Server stellt die Gäste aus dem Sicherungsziel wieder her, das weder ein lokaler Pfad "
+                        "sein noch hinter seinem VPN liegen darf.");
     rf_html_element(html, "li", NULL,
                     "Update the DNS records, check `sudo richtfest status`, and delete `new.iso`, `once.key` and "
                     "`restore.age`.",

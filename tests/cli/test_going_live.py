@@ -43,10 +43,11 @@ def test_the_recovery_key_is_on_the_checklist_until_it_is_fetched(node, tmp_path
 
     def show(*words):
         """With a /dev in which the data array is a file."""
-        script = ('for name in null random urandom; do touch "$0/$name" && mount --bind "/dev/$name" "$0/$name"; done && '
-                  'mount --rbind "$0" /dev && ')
-        return subprocess.check_output(["unshare", "-m", "sh", "-c", script + INSIDE, tmp_path / "dev", tmp_path / "run",
-                                        node.state.parent, PROGRAM, "secrets", "show", *words], text=True)
+        script = ('for name in null random urandom; do touch "$0/$name" && mount --bind "/dev/$name" "$0/$name"; '
+                  'done && mount --rbind "$0" /dev && ')
+        return subprocess.check_output(["unshare", "-m", "sh", "-c", script + INSIDE, tmp_path / "dev",
+                                        tmp_path / "run", node.state.parent, PROGRAM, "secrets", "show", *words],
+                                       text=True)
 
     assert not is_open()
     profile = yaml.safe_load((node.state / "profile.yaml").read_text())

@@ -243,10 +243,10 @@ def test_an_office_gets_lan_addresses_and_the_steps_to_join_the_domain(handover,
     profile["network"].update(uplink={"match": {"mac": "52:54:00:12:34:56"}}, bridges=[{"name": "lan", "uplink": True}])
     guest_of(profile, "file-server").update(bridge="lan")
     controller = guest_of(profile, "active-directory")
-    controller.update(bridge="lan", lan={"address": "192.168.178.11/24"})
+    controller.update(bridge="lan", lan={"address": "192.168.178.11/24", "open": ["tcp/22"]})
     text = Page(handover()).text
     assert "192.168.178.11" in text and "DHCP" in text and "Add-Computer" not in text
-    controller["lan"]["open"] = ["all"]
+    controller["lan"]["open"] = "recipe"
     for language in ("en", "de"):
         steps = Page(handover("--language", language).split("Windows-PC" if language == "de" else "Windows PC")[1]).text
         assert "192.168.178.11" in steps.split("Add-Computer -DomainName ad.musterkunde.example")[0]
@@ -279,7 +279,8 @@ def test_a_preview_says_so_and_needs_no_node(profile, language, word):
 
 
 def test_a_preview_differs_only_in_what_the_installation_finds(handover, preview, profile, node):
-    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", node.state / "ssh/ssh_host_ed25519_key"], check=True)
+    host_key = node.state / "ssh/ssh_host_ed25519_key"
+    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", host_key], check=True)
     profile["backup"] = BACKUP
     real, early = handover("--json", uplink=NAT), preview("--json")
     assert (real.pop("preview"), early.pop("preview")) == (False, True)
