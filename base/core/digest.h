@@ -16,6 +16,7 @@ int rf_sha256_file(const char *path, char ret_hex[RF_SHA256_HEX], void (*progres
 /* Of `size` bytes of a file from `offset` on; fewer are RF_FAILED. */
 int rf_sha256_part(const char *path, uint64_t offset, uint64_t size, char ret_hex[RF_SHA256_HEX], rf_error **err);
 
+/* The SHA-512 of a file, in lower-case digits. */
 int rf_sha512_file(const char *path, char ret_hex[RF_SHA512_HEX], rf_error **err);
 
 /* Of bytes in memory. */

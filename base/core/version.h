@@ -10,6 +10,7 @@ bool rf_version_is_final(const char *text);
 /* Orders by the first three numbers, like strcmp. A missing number is 0, and a suffix is ignored. */
 int rf_version_compare(const char *a, const char *b);
 
+/* The first number; 0 if there is none. */
 unsigned rf_version_major(const char *text);
 
 /* Whether `version` meets every condition of a range such as ">=8.2.0 <8.6.0" or "*". False if that is malformed. */

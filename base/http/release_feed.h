@@ -15,6 +15,7 @@
 
 typedef struct rf_feed rf_feed;
 
+/* Whether that recipe follows its publisher. */
 bool rf_feed_exists(const char *recipe_directory);
 
 /* Reads the configuration; contacts nobody. NULL after a failure. */

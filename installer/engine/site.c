@@ -6,9 +6,9 @@
 #include "installer/deploy/deploy.h"
 #include "installer/deploy/join.h"
 #include "installer/engine/preflight.h"
+#include "installer/run/application_warnings.h"
 #include "installer/run/deprecated.h"
 #include "installer/run/inputs.h"
-#include "installer/run/warnings.h"
 #include "postinstall/host/unheeded.h"
 #include "postinstall/model/capacity.h"
 #include "postinstall/network/uplink.h"
@@ -143,7 +143,7 @@ static void warn_of_guests(struct rf_site *site, const rf_machine *machine)
     if (!site->node)
         return;
     rf_capacity_check_failover(site->node, site->node->profile->node.id, machine->memory, &warnings);
-    rf_application_warnings(site->node, &warnings);
+    rf_application_warnings(site->node, site->node->artefacts, time(NULL), &warnings);
     add_warnings(site, &warnings);
 }
 

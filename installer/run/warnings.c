@@ -159,25 +159,8 @@ static void warn_compose(const struct rf_node_guest *guest, size_t index, rf_pro
         rf_profile_problem(guest->node->profile, warnings, key, "%s", json_string_value(json_array_get(found, i)));
 }
 
-static void warn_published(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
-{
-    const struct rf_recipe_publish *publish = &guest->recipe->publish;
-    if (!guest->published || !publish->warning)
-        return;
-    rf_autofree char *key = rf_format("guests[%zu].settings.%s", index, publish->host);
-    rf_profile_problem(guest->node->profile, warnings, key, "%s is published as %s: %s", guest->asked->name,
-                       guest->published, publish->warning);
-}
-
-void rf_application_warnings(const rf_node_model *model, rf_problems *warnings)
-{
-    for (size_t i = 0; i < model->guests_count; i++)
-        warn_published(&model->guests[i], i, warnings);
-}
-
 void rf_check_warnings(const rf_node_model *model, rf_problems *warnings)
 {
-    rf_application_warnings(model, warnings);
     rf_deprecated_warn(model->profile, warnings);
     rf_check_example_key(model->profile, warnings);
     warn_repository(model->profile, "backup.repository", model->profile->backup.repository, warnings);

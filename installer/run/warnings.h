@@ -4,9 +4,5 @@
 
 #include "postinstall/model/node.h"
 
-/* Adds the risks of the guests' applications: each recipe's `publish.warning`. `new`, `check`, `plan`, `install` and
- * `apply` all print these. */
-void rf_application_warnings(const rf_node_model *model, rf_problems *warnings);
-
-/* Adds those, deprecated values, the example key, and settings that cannot have the intended effect. Pure. */
+/* Adds deprecated values, the example key, and settings that cannot have the intended effect. Pure. */
 void rf_check_warnings(const rf_node_model *model, rf_problems *warnings);

@@ -65,11 +65,12 @@ struct rf_recipe_publish {
     char *host;    /* the setting that names it; NULL: not published */
     unsigned port; /* of the guest, plain HTTP */
     char *title;
-    uint64_t body; /* bytes that one request may bring */
-    char *warning; /* printed by `richtfest check` for a published guest; or NULL */
-    char *dav;     /* the path of its CalDAV and CardDAV service; or NULL */
-    char *body_of; /* the setting that replaces `body`, in MiB; or NULL */
-    char *port_of; /* the setting that replaces `port`; or NULL */
+    uint64_t body;  /* bytes that one request may bring */
+    char *warning;  /* printed by `richtfest check` for a published guest; or NULL */
+    char *fixed_in; /* the version of the first artefact from which `warning` no longer applies; or NULL */
+    char *dav;      /* the path of its CalDAV and CardDAV service; or NULL */
+    char *body_of;  /* the setting that replaces `body`, in MiB; or NULL */
+    char *port_of;  /* the setting that replaces `port`; or NULL */
 };
 
 /* What a backup takes and what it must hold still for that; arrays of strings. */

@@ -2,6 +2,7 @@
 /* Of recipe.yaml: what the guest is to others: ports, published name, directory, backup, reconfiguration. */
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "base/core/version.h"
 #include "postinstall/catalog/recipe_read.h"
 
 #include <ctype.h>
@@ -86,11 +87,14 @@ static void read_publish(rf_recipe *recipe, const struct rf_reader *root)
     struct rf_reader at = rf_reader_map(root, "publish");
     if (!at.node)
         return;
-    RF_READER_KNOWN(&at, "host", "port", "title", "body", "warning", "dav", "port_of", "body_of");
+    RF_READER_KNOWN(&at, "host", "port", "title", "body", "warning", "fixed_in", "dav", "port_of", "body_of");
     recipe->publish.host = rf_strdup(rf_reader_string(&at, "host", true));
     recipe->publish.port = (unsigned)rf_reader_integer(&at, "port", HTTP_PORT, PORT_MAX);
     recipe->publish.title = rf_strdup(rf_reader_string(&at, "title", false));
     recipe->publish.warning = rf_strdup(rf_reader_string(&at, "warning", false));
+    recipe->publish.fixed_in = rf_strdup(rf_reader_string(&at, "fixed_in", false));
+    if (recipe->publish.fixed_in && !rf_version_is_final(recipe->publish.fixed_in))
+        rf_reader_problem(&at, "fixed_in", "expected a version such as 24.0.0");
     recipe->publish.dav = rf_strdup(rf_reader_string(&at, "dav", false));
     recipe->publish.port_of = rf_strdup(rf_reader_string(&at, "port_of", false));
     recipe->publish.body = rf_reader_size(&at, "body");
@@ -178,6 +182,7 @@ void rf_recipe_free_service(rf_recipe *recipe)
     free(recipe->publish.host);
     free(recipe->publish.title);
     free(recipe->publish.warning);
+    free(recipe->publish.fixed_in);
     free(recipe->publish.dav);
     free(recipe->publish.port_of);
     free(recipe->publish.body_of);

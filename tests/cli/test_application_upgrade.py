@@ -67,7 +67,8 @@ def test_dolibarr_migrates_one_major_release_at_a_time(dolibarr):
     assert dolibarr.upgrade(DOLIBARR_24) == "Dolibarr was upgraded from 22.0.4 to 24.0.3"
     steps = [(script, old, new) for old, new in (("22.0.0", "23.0.0"), ("23.0.0", "24.0.0"))
              for script in ("upgrade.php", "upgrade2.php")]
-    assert dolibarr.calls == [*steps, ("step5.php", "22.0.4", "24.0.3"), ("put", dolibarr.hook.LOCK)]
+    assert dolibarr.calls == [*steps, ("step5.php", "22.0.4", "24.0.3"),
+                              ("/usr/lib/richtfest/dolibarr.php", "login-api"), ("put", dolibarr.hook.LOCK)]
     files = read_tree(dolibarr.tree)
     assert files["htdocs/conf/conf.php"] == files["htdocs/custom/module.php"] == "ours"
     assert "htdocs/filefunc.inc.php" not in files and not dolibarr.tree.with_suffix(".upgrade").exists()
@@ -122,3 +123,50 @@ def test_a_prepared_release_is_installed_without_the_network(dolibarr, monkeypat
 
     monkeypatch.setattr(release, "upgrade", in_two_stages)
     assert "upgraded from 22.0.4 to 24.0.3" in dolibarr.upgrade(DOLIBARR_24)
+
+
+def app_files(name, version):
+    return {"appinfo/info.xml": f"<info><id>{name}</id><version>{version}</version></info>"}
+
+
+@pytest.fixture
+def cloud(installed, monkeypatch, tmp_path):
+    calendar = {f"apps/calendar/{name}": text for name, text in app_files("calendar", "6.4.2").items()}
+    site = installed("nextcloud", nextcloud_files("34.0.4", "files") | calendar)
+    monkeypatch.setattr(site.hook.nextcloud, "occ", lambda verb, *_, **__: site.calls.append(verb) or (
+        0, json.dumps({"enabled": ["files", "calendar"]}), ""))
+
+    def signed(version, files, **more):
+        """As the node passes on a release whose signature it has verified."""
+        folder = tmp_path / f"signed-{len(list(tmp_path.iterdir()))}"
+        write_tree(folder / "top", files)
+        path = shutil.make_archive(folder / "archive", "gztar", folder, "top")
+        with open(path, "rb") as file:
+            return {"version": version, "url": f"file://{path}", "sha512": hashlib.sha512(file.read()).hexdigest(), **more}
+
+    site.signed = signed
+    return site
+
+
+@pytest.mark.parametrize("version", ["34.0.4", "34.0.6"])
+def test_nextclouds_apps_are_upgraded_with_or_without_the_server(cloud, version):
+    app = cloud.signed("6.6.1", app_files("calendar", "6.6.1"), name="calendar")
+    note = cloud.hook.release.upgrade(cloud.hook, cloud.signed(version, nextcloud_files(version, "files"), apps=[app]))
+    assert "the app calendar was upgraded from 6.4.2 to 6.6.1" in note and cloud.calls.count("upgrade") == 1
+    assert cloud.hook.release.installed(cloud.hook) == {"version": version, "apps": {"calendar": "6.6.1"}}
+
+
+@pytest.mark.parametrize("server, app, changes, message", [
+    ("34.0.6", ("calendar", "6.6.1"), {"sha512": "0" * 128}, "does not match the publisher's signature"),
+    ("34.0.1", ("calendar", "6.6.1"), {}, "cannot be downgraded"),
+    ("34.0.5", ("calendar", "6.6.1"), {}, "offered as Nextcloud 34.0.6 contains 34.0.5"),
+    ("34.0.6", ("calendar", "6.0.0"), {}, "offered as calendar 6.6.1 contains 6.0.0"),
+    ("34.0.6", ("tasks", "6.6.1"), {}, "contains another app"),
+])
+def test_an_archive_that_differs_from_its_offer_changes_nothing(cloud, server, app, changes, message):
+    before = read_tree(cloud.tree)
+    wanted = cloud.signed("34.0.6", nextcloud_files(server, "files"),
+                          apps=[cloud.signed("6.6.1", app_files(*app), name="calendar")])
+    with pytest.raises(RuntimeError, match=message):
+        cloud.hook.release.prepare(cloud.hook, wanted | changes)
+    assert read_tree(cloud.tree) == before and not cloud.calls and not cloud.tree.with_suffix(".upgrade").exists()

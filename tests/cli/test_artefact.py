@@ -206,3 +206,26 @@ def test_unknown_names_and_manifests(desk):
     desk.manifest.write_text("manifest: 1\nartefacts: {app: {titel: x}}\n")
     done = desk.run("list")
     assert done.returncode == 2 and "did you mean 'title'?" in done.stderr
+
+
+def test_a_named_version_is_pinned(desk):
+    base, other = desk.serve(), "\n  # about the other one\n  other:\n    title: Other 1.0\n    version: 1.0\n"
+    other += f"    licence: MIT\n    url: {base}/other-1.0.zip\n    sha256: unknown\n    format: zip\n"
+    entry = desk.manifest.read_text().replace("http://127.0.0.1:1/app.tar.gz", f"{base}/app-1.0.tar.gz\n    # confirmed")
+    desk.manifest.write_text(entry + other)
+    (desk.mirror / "app-2.1.tar.gz").write_bytes(b"newer")
+    newer = hashlib.sha256(b"newer").hexdigest()
+    for words, code, message in ((["app=2.2"], 3, "404"), (["app=2.1", "--sha256", SHA256], 3, f"has the SHA-256 {newer}"),
+                                 (["app=../2"], 64, "expected a version"), (["app=2.1", "other"], 64, "single artefact")):
+        done = desk.run("fetch", "--pin", *words)
+        assert done.returncode == code and message in done.stdout + done.stderr
+        assert desk.manifest.read_text() == entry + other
+    assert desk.run("fetch", "--pin", "app=2.1", "--sha256", newer).returncode == 0
+    row = json.loads(desk.run("list", "--json").stdout)[0]
+    assert [row[key] for key in ("version", "url", "sha256", "state")] == ["2.1", f"{base}/app-2.1.tar.gz", newer, "ready"]
+    assert row["pinned"] and desk.manifest.read_text().endswith(other) and "confirmed" not in desk.manifest.read_text()
+
+
+def test_a_url_without_the_version_is_not_pinned_as_another(desk):
+    done = desk.run("fetch", "--pin", "app=2.1")
+    assert done.returncode == 3 and "does not contain its version" in done.stdout

@@ -3,7 +3,9 @@
 
 RF_ARTEFACTS=DIR supplies DIR/nextcloud and DIR/dolibarr, unpacked, to images that were built without them."""
 
+import hashlib
 import itertools
+import json
 import os
 import subprocess
 
@@ -15,7 +17,9 @@ from richtfest_lab.clients import dolibarr, tryton, web
 from richtfest_lab.clients.dav import Dav
 from richtfest_lab.errors import LabError
 from richtfest_lab.guests.domain import DC, SHARED, Domain
+from richtfest_lab.inputs.copies import Copies, pack, signed_again, version_of
 from richtfest_lab.network import mailbox
+from richtfest_lab.network.publisher import app_archive
 from richtfest_lab.network.relay import relay
 
 CLOCK = itertools.count(1)
@@ -102,6 +106,17 @@ def test_a_reset_ends_the_old_password_at_once_and_enables_nobody(domain):
     assert users(dc)["anna"]["disabled"] and not binds(dc, "anna", third)
     revoke("anna", False, dc)
     assert binds(dc, "anna", third)
+
+
+@pytest.mark.core
+def test_a_bridged_members_lan_address_is_in_dns_until_it_leaves_the_lan(domain):
+    def addresses(**lan):
+        domain.enrol(None, {"member": "nas", "fqdn": "nas.ad.test.example", "address": "10.20.0.99", **lan})
+        answer = domain.dc.run("getent", "ahostsv4", "nas.ad.test.example").stdout
+        return {line.split()[0] for line in answer.splitlines()}
+
+    assert addresses(lan_address="192.168.178.12") == {"10.20.0.99", "192.168.178.12"}
+    assert addresses() == {"10.20.0.99"}
 
 
 @pytest.mark.core
@@ -316,3 +331,29 @@ def test_a_nextcloud_invitation_arrives(domain, cloud):
                               {**web.basic(*login), "Content-Type": "text/calendar"}).status == 201
         (message,) = box.messages
     assert "visitor@elsewhere.example" in message["To"] and "Planning" in message["Subject"]
+
+
+@pytest.mark.long
+@pytest.mark.skipif(bool(reason := Copies().lacks("nextcloud", "nextcloud-tasks")), reason=reason or "")
+def test_nextcloud_and_an_app_are_upgraded_together(domain, cloud):
+    """The new release is the copy with a higher version."""
+    def signed(version, name):
+        return {"version": version, "url": f"file:///var/{name}",
+                "sha512": hashlib.sha512(cloud.path(f"/var/{name}").read_bytes()).hexdigest()}
+
+    copies, phone = Copies(), Dav(cloud.site, "udo", domain.hire("udo"))
+    tree = copies.tree("nextcloud")
+    old = version_of(tree)
+    new = f"{old.rpartition('.')[0]}.99"
+    text = (tree / "version.php").read_text().replace(old, new).replace(old.replace(".", ","), new.replace(".", ","))
+    pack(tree, cloud.path("/var/server.gz"), signed_again(tree, copies.signing(), {"version.php": text.encode()}))
+    cloud.path("/var/app.gz").write_bytes(app_archive("tasks", "0.99.0", copies.tree("nextcloud-tasks")))
+    phone.upload("offer.txt", b"an offer")
+    wanted = signed(new, "server.gz") | {"apps": [signed("0.99.0", "app.gz") | {"name": "tasks"}]}
+    cloud.run("python3", "-c", "import json, sys, release, upgrade_application as nextcloud\n"
+              "release.upgrade(nextcloud, json.load(sys.stdin))", input=json.dumps(wanted), PYTHONPATH="/usr/lib/richtfest")
+    cloud.run("systemctl", "restart", "php8.4-fpm.service")
+    assert json.loads(occ(cloud, "status", "--output=json"))["versionstring"] == new
+    assert json.loads(occ(cloud, "app:list", "--output=json"))["enabled"]["tasks"] == "0.99.0"
+    cloud.program("nextcloud-health", "integrity")
+    assert phone.download("offer.txt") == b"an offer"

@@ -15,21 +15,24 @@ import time
 import pytest
 
 from conftest import KEPT, LOGS
+from rehearsal_office import (PORTAL, TEXT, Office, alerted, an_hour_later, assert_has_shared_items, assert_healthy,
+                              assert_lost_shared_items, assert_refused, disabled_in_domain, restic, run_backup_timer)
 from richtfest_lab import host
 from richtfest_lab.benches.container import TOP, ip, wait_for
-from richtfest_lab.clients import portal, rdp, web
-from richtfest_lab.clients.dav import Dav
+from richtfest_lab.clients import rdp, web
 from richtfest_lab.clients.laptop import Laptop
 from richtfest_lab.clients.tryton import Refused, Tryton
-from richtfest_lab.errors import LabError, LabMissing
+from richtfest_lab.errors import LabMissing
 from richtfest_lab.guests import compose_sample, recipe_lab
 from richtfest_lab.guests.reader import write_reader_ova
+from richtfest_lab.inputs.copies import Copies, version_of
 from richtfest_lab.inputs.profile import Profile
 from richtfest_lab.network.httpd import Server
 from richtfest_lab.network.mailbox import PASSWORD, mail_server
 from richtfest_lab.network.pki import Authority
+from richtfest_lab.network.publisher import Publisher, app_archive
 from richtfest_lab.network.relay import relay
-from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, POOL, STATE, in_network
+from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, NO_APT_SOURCES, POOL, STATE, in_network
 from richtfest_lab.nodes.customer import GUESTS, NO_DISKS, REPOSITORY, WITHOUT_NEXTCLOUD, customer_node
 from richtfest_lab.nodes.second_site import SECOND_ADDRESS, second_site
 from richtfest_lab.nodes.workstation import Workstation
@@ -44,11 +47,10 @@ MONITORING = f"""monitoring:
   heartbeat: http://{PROVIDER}:8080/alive
 """
 BACKUP = f"backup: {{repository: {REPOSITORY}, test: never}}\n"
-PARTY, LETTER, TEXT = "Müller & Söhne GmbH", "/home/anna/offer.txt", "An offer, written on the laptop\n"
+PARTY, LETTER, DOCUMENT = "Müller & Söhne GmbH", "/home/anna/offer.txt", "/srv/shares/office/offer.odt"
 OLD_SERVER = """  - {name: old, recipe: custom, cores: 1, memory: 192 MiB, disk: 1 GiB, data_disks: [{size: 9 MiB}],
      address: 10.20.0.40, backup: false, settings: {health: running, drivers: plain}}
 """
-PORTAL, DOCUMENT = "password.musterkunde.example", "/srv/shares/office/offer.odt"
 # A keytab is two bytes of format, then entries with their length in front and their key version at the end.
 RAISE_KEY_VERSIONS = """data, at = bytearray(open(keytab.PATH, 'rb').read()), 2
 while at < len(data):
@@ -93,56 +95,6 @@ def provider(booting):
 def node(booting, provider):
     booting.wait_applied()
     return booting
-
-
-class Office:
-    """The users' side: the applications by their public hostnames, and the desktop through the VPN."""
-
-    def __init__(self, node, https, remote_desktop):
-        self.node, self.rdp_port, self.passwords = node, remote_desktop, node.passwords("dc1")
-        self.site = web.Site("crm.musterkunde.example", https, node.path(f"{STATE}/ca/ca.pem"))
-
-    def crm(self, user):
-        return Tryton(self.site).login(user, self.passwords[user])
-
-    def cloud(self, user):
-        return Dav(web.Site("cloud.musterkunde.example", self.site.port, self.site.authority), user, self.passwords[user])
-
-    def choose_password(self, user, first, folder):
-        """In Chromium, because the first password works only at the portal."""
-        self.passwords[user] = f"Größer als {first[::-1]}"
-        with chromium(folder, names={PORTAL: self.site.port}) as page:
-            portal.log_in(page, f"https://{PORTAL}/", user, first)
-            portal.change_password(page, self.passwords[user])
-            portal.wait_changed(page)
-            page.driver.save_screenshot(f"{LOGS}/rehearsal-portal.png")
-
-    def drives(self, user):
-        """Waits for the mounts that a login starts."""
-        folder = f"/home/{user}/Drives"
-        wait_for(lambda: self.as_user(user, "mountpoint", f"{folder}/Office").returncode == 0, "the drives", pause=5)
-        return folder
-
-    def parties(self, user):
-        session = self.crm(user)
-        return [party["name"] for party in
-                session.call("model.party.party.search_read", [], 0, None, None, ["name"], session.context)]
-
-    def as_user(self, user, *argv):
-        return self.node.in_guest("ts1", "/usr/sbin/runuser", "-u", user, "--", *argv, check=False)
-
-    def as_anna(self, *argv):
-        return self.as_user("anna", *argv)
-
-    @contextlib.contextmanager
-    def desktop(self, folder, user="anna"):
-        """With `folder` as the laptop's drive. Yields that drive's path in the session."""
-        drive = f"/home/{user}/thinclient_drives/{rdp.DRIVE_NAME}"
-        (folder / "connected").touch()
-        with rdp.Desktop(str(folder), self.rdp_port, user, self.passwords[user], drive=folder) as self.screen:
-            wait_for(lambda: self.as_user(user, "test", "-e", f"{drive}/connected").returncode == 0, "the desktop",
-                     pause=5)
-            yield drive
 
 
 @pytest.fixture(scope="module")
@@ -211,22 +163,6 @@ def phones(office, employee):
     return {"anna": anna, "emma": emma}
 
 
-def assert_has_shared_items(phone):
-    calendar = "office" if phone.user == "anna" else "office_shared_by_anna"
-    assert phone.download("offer.txt").decode() == TEXT
-    assert "Meet the buyer" in phone.read_item(calendar, "meeting")
-    assert "Call the buyer" in phone.read_item(calendar, "call")
-
-
-def assert_lost_shared_items(office, phones):
-    """Few attempts, because Nextcloud throttles an address after failed logins."""
-    with pytest.raises(LabError, match=r"status (401|503)"):
-        phones["emma"].download("offer.txt")
-    with pytest.raises(LabError, match=r"status (401|503)"):
-        office.cloud("emma").read_item("office_shared_by_anna", "meeting")
-    assert_has_shared_items(phones["anna"])
-
-
 @pytest.fixture(scope="module")
 def departed(node, office, backed_up, tmp_path_factory):
     """Emma is disabled at her desktop, after the backups."""
@@ -237,17 +173,6 @@ def departed(node, office, backed_up, tmp_path_factory):
         print(f"user disable took {time.monotonic() - began:.0f} s")
         assert not node.in_guest("ts1", "pgrep", "--runstates", "D,R,S", "--uid", "emma", check=False).stdout
         assert "emma" not in node.in_guest("files", "smbstatus", "--processes").stdout
-
-
-def assert_refused(office, session):
-    with pytest.raises(Refused):
-        session.call("model.res.user.get_preferences", True, {})
-    with pytest.raises(Refused):
-        office.crm("emma")
-
-
-def disabled_in_domain(node, user):
-    return "514" in node.in_guest("dc1", "samba-tool", "user", "show", user, "--attributes=userAccountControl").stdout
 
 
 @pytest.fixture(scope="module")
@@ -265,49 +190,6 @@ def backed_up(node, party, letter, employee, phones):
     # From here on, the chapters decide when the next check is due.
     node.run("systemctl", "stop", "richtfest-backup.timer")
     node.wait_idle("richtfest-backup.service")
-
-
-def assert_healthy(node):
-    node.check_now()
-    assert node.problems() == {}
-    assert [(guest["name"], guest["healthy"]) for guest in node.status()["guests"]["guests"]] == [
-        (name, True) for name in GUESTS]
-
-
-@contextlib.contextmanager
-def alerted(node, provider, check):
-    """Yields a function that asserts an alert after one run of `check`. After the block, it must be resolved."""
-    raised = []
-
-    def expect(*keys):
-        check(node)
-        node.check_now()
-        problems, mail = node.problems(), provider.mail.take()
-        raised.extend(problems[key] for key in keys)
-        assert {f"PROBLEM: {message}" for message in raised} <= set(mail)
-
-    yield expect
-    check(node)
-    assert_healthy(node)
-    assert raised and {f"RESOLVED: {message}" for message in raised} <= set(provider.mail.take())
-
-
-def run_backup_timer(node):
-    node.run("systemctl", "reset-failed", "richtfest-backup*")  # the start limit
-    node.run("systemctl", "start", "--no-block", "richtfest-backup.service")
-    node.wait_idle("richtfest-backup.service")
-
-
-def an_hour_later(node):
-    """The backup timer's run that compares the repository with the node's records."""
-    path = node.path(f"{STATE}/backup/survey.json")
-    survey = json.loads(path.read_text())
-    path.write_text(json.dumps(survey | {"time": survey["time"] - 3600}))
-    run_backup_timer(node)
-
-
-def restic(node, *words):
-    return node.run("richtfest", "backup", "restic", "--", *words).stdout
 
 
 def test_the_node_boots_to_healthy_guests(node, provider):
@@ -482,6 +364,23 @@ def test_nextcloud_is_restored_and_stays_closed_to_the_disabled_employee(node, o
     node.succeed("backup", "restore", "cloud")
     node.succeed("apply", "--node")
     assert_lost_shared_items(office, phones)
+
+
+@needs_nextcloud
+def test_nextcloud_gets_a_signed_app_release_and_refuses_a_forged_one(node, provider, phones):
+    copies = Copies()
+    publisher, installed = Publisher(provider.web, PROVIDER, copies.signing()), version_of(copies.tree("nextcloud"))
+    publisher.configure(node.path("/usr/share/richtfest/recipes/nextcloud"))
+    publisher.offer_server(installed, b"not downloaded")
+    release = publisher.app_release("tasks", "0.99.0", app_archive("tasks", "0.99.0", copies.tree("nextcloud-tasks")))
+    node.in_guest("cloud", *NO_APT_SOURCES)
+    publisher.offer_app(installed, "tasks", release | {"signature": copies.signing().sign("core", b"forged")})
+    code, output = node.finish("guest", "upgrade", "cloud")
+    assert code == 2 and "0.99.0 of the app tasks is refused" in output
+    publisher.offer_app(installed, "tasks", release)
+    output = node.succeed("guest", "upgrade", "cloud")
+    assert f"Nextcloud {installed} is the latest" in output and "tasks was upgraded from" in output
+    assert_has_shared_items(phones["anna"])
 
 
 def test_a_mistaken_rollback_of_the_crm_is_undone(node, office):

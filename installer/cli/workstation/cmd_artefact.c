@@ -25,7 +25,8 @@ struct options {
         RF_OPTION_TEXT(struct options, image.source, "source", "DIR",                                                  \
                        "use this source tree if it is not next to the program"),                                       \
         RF_OPTION_TEXT(struct options, image.recipes, "recipes", "DIR", "read the guest recipes from DIR"),            \
-        RF_OPTION_FLAG(struct options, image.pinned, "pinned", "use the pinned releases instead of the latest ones"),  \
+        RF_OPTION_FLAG(struct options, image.pinned, "use-pins",                                                       \
+                       "use the pinned releases instead of the latest ones"),                                          \
         RF_OPTION_TEXT(struct options, image.data, "data", "DIR", "read the image's data files from DIR")
 
 static const struct rf_option list_options[] = {

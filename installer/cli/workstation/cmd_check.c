@@ -9,6 +9,7 @@
 #include "installer/cli/json_output.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/delivery.h"
+#include "installer/run/application_warnings.h"
 #include "installer/run/artefacts.h"
 #include "installer/run/deprecated.h"
 #include "installer/run/inputs.h"
@@ -32,11 +33,12 @@ static const struct rf_option known[] = {
     {0}};
 
 /* An installation refuses guests that do not fit; on a machine that has more than the profile asks for they may. */
-static void find_warnings(const rf_profile *profile, rf_problems *warnings)
+static void find_warnings(const rf_profile *profile, const json_t *artefacts, rf_problems *warnings)
 {
     rf_autonodemodel rf_node_model *model = rf_node_model_new(profile, NULL, NULL, warnings);
     if (model) {
         rf_capacity_check_required(model, warnings);
+        rf_application_warnings(model, artefacts, time(NULL), warnings);
         rf_check_warnings(model, warnings);
     }
     if (!rf_exists(RF_STATE_PROFILE))
@@ -86,8 +88,8 @@ static int judge(const char *path, const struct options *options, struct verdict
         rf_profile_free(RF_STEAL(verdict->profile));
         return rf_say_problems(&verdict->errors, RF_BAD_PROFILE);
     }
-    find_warnings(verdict->profile, &verdict->warnings);
     rf_autojson json_t *artefacts = rf_artefacts_here(options->medium);
+    find_warnings(verdict->profile, artefacts, &verdict->warnings);
     verdict->waiting = rf_artefacts_waiting_text(verdict->profile, artefacts, NULL);
     return RF_OK;
 }

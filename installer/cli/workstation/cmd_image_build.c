@@ -38,7 +38,7 @@ static const struct rf_option known[] = {
                    "read manually supplied artefacts from DIR (default: artefacts next to the cache)"),
     RF_OPTION_TEXT(struct options, image.artefact_mirror, "artefact-mirror", "URL",
                    "try URL/FILE first for each artefact"),
-    RF_OPTION_FLAG(struct options, image.pinned, "pinned",
+    RF_OPTION_FLAG(struct options, image.pinned, "use-pins",
                    "use the pinned Nextcloud releases instead of the latest ones"),
     RF_OPTION_FLAG(struct options, image.refresh, "refresh",
                    "use current packages even if the cache has suitable ones"),

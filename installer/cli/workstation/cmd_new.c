@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "installer/cli/subcommand.h"
 #include "installer/cli/workstation/new_profile.h"
+#include "installer/run/application_warnings.h"
 #include "installer/run/inputs.h"
 #include "installer/run/warnings.h"
 #include "profiles/schema/level.h"
@@ -270,8 +271,10 @@ static void print_warnings(const char *path, const char *text)
     rf_autoproblems rf_problems warnings = {0};
     rf_autoprofile rf_profile *profile = rf_check_profile(path, text, strlen(text), &warnings);
     rf_autonodemodel rf_node_model *model = profile ? rf_node_model_new(profile, NULL, NULL, &warnings) : NULL;
-    if (model)
+    if (model) {
+        rf_application_warnings(model, NULL, time(NULL), &warnings);
         rf_check_warnings(model, &warnings);
+    }
     for (size_t i = 0; i < warnings.count; i++)
         fprintf(stderr, "warning: %s: %s\n", warnings.items[i].key, warnings.items[i].text);
 }

@@ -72,8 +72,9 @@ publish:
   title: CRM
   body: 64 MB
   warning: >-
-    this recipe installs Dolibarr 22.0.4, which has known vulnerabilities that logged-in users can exploit
-    (CVE-2026-22666, CVE-2026-23500, CVE-2026-81728); upgrade it to 24.0 or later in the guest, or use the recipe tryton
+    Dolibarr before 24.0 has known vulnerabilities that logged-in users can exploit (CVE-2026-22666, CVE-2026-23500,
+    CVE-2026-81728); pin or upgrade to a current release (docs/how-to/artefacts.md), or use the recipe tryton
+  fixed_in: 24.0.0
 
 secrets:
   admin:

@@ -95,7 +95,8 @@ class Copies:
         pinned = {key: entry[key] for key in ("title", "version", "licence", "strip")}
         pinned |= {"url": f"https://copies.invalid/{name}", "format": "tar.gz", "sha256": "unknown"}
         if tree := self.tree(name):
-            pinned |= {"version": version_of(tree), "sha256": hashlib.sha256(self.archive(name).read_bytes()).hexdigest()}
+            checksum = hashlib.sha256(self.archive(name).read_bytes()).hexdigest()
+            pinned |= {"version": version_of(tree), "sha256": checksum}
         return pinned
 
     def options(self) -> list[str]:
@@ -108,7 +109,7 @@ class Copies:
         manifest = yaml.safe_load((data / "artefacts.yaml").read_text())
         manifest["artefacts"] = {name: self.pin(name, entry) for name, entry in manifest["artefacts"].items()}
         (data / "artefacts.yaml").write_text(yaml.safe_dump(manifest))
-        return ["--pinned", "--data", str(data), "--artefacts", str(self.folder / "files")]
+        return ["--use-pins", "--data", str(data), "--artefacts", str(self.folder / "files")]
 
 
 if __name__ == "__main__":

@@ -47,6 +47,7 @@ done >Packages
 printf 'Origin: Debian\\nLabel: %s\\nSuite: %s\\nDate: %s\\nSHA256:\\n %s %s Packages\\n' "$2" "$1" "$(date -Ru)" \\
     "$(sha256sum <Packages | cut -c-64)" "$(stat -c %s Packages)" >Release
 """
+NO_APT_SOURCES = ("sh", "-c", "rm -f /etc/apt/sources.list /etc/apt/sources.list.d/*")
 PACKAGE = """
 umask 022; tree=$(mktemp -d); chmod 755 $tree; mkdir -p $tree/DEBIAN $tree/usr/bin /srv/$1
 printf 'Package: %s\\nVersion: %s\\nArchitecture: all\\nMaintainer: lab <lab@test.example>\\nDescription: test\\n' \\
@@ -125,6 +126,12 @@ class ContainerNode(Container):
 
     def json(self, *words: str) -> dict:
         return json.loads(self.run("richtfest", *words, "--json", check=False).stdout)
+
+    def passwords(self, guest: str) -> dict[str, str]:
+        """By account, as an admin decrypts them. A later delivery replaces an earlier one."""
+        lines = "".join(self.key.decrypt(entry["age"]) for entry in self.json("secrets", "show", guest)).splitlines()
+        pairs = (line.partition(": ") for line in lines)
+        return {title.split()[-1]: value for title, _, value in pairs if "password" in title}
 
     def daemon(self, *words: str) -> None:
         """Runs until the container ends; its output goes to /run/daemons.log."""

@@ -120,12 +120,6 @@ class CustomerNode(ContainerNode):
     def guest(self, name: str) -> Any:
         return next(guest for guest in self.status()["guests"]["guests"] if guest["name"] == name)
 
-    def passwords(self, guest: str) -> dict[str, str]:
-        """By account, as an admin decrypts them. A later delivery replaces an earlier one."""
-        lines = "".join(self.key.decrypt(entry["age"]) for entry in self.json("secrets", "show", guest)).splitlines()
-        pairs = (line.partition(": ") for line in lines)
-        return {title.split()[-1]: value for title, _, value in pairs if "password" in title}
-
 
 def fingerprint(images: pathlib.Path) -> str:
     digest = hashlib.sha256((sample_profile("key").text + pathlib.Path(node_root()).parent.name).encode())

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "installer/run/application_warnings.h"
+
+#include "base/core/memory.h"
+#include "base/core/version.h"
+#include "base/http/release_feed.h"
+#include "image/builder/artefact_shelf.h"
+#include "postinstall/health/condition_record.h"
+
+#include <string.h>
+
+enum { OLD_DAYS = 180, DAY = 24 * 3600 };
+
+/* Empty without a source tree. */
+static json_t *manifest_pins(void)
+{
+    rf_autoshelf rf_artefact_shelf *shelf = NULL;
+    json_t *list = json_array();
+    if (rf_artefact_shelf_open(&(struct rf_image_options){.pinned = true}, false, &shelf, NULL) < 0)
+        return list;
+    const struct rf_artefacts *manifest = rf_artefact_shelf_manifest(shelf);
+    for (size_t i = 0; i < manifest->count; i++)
+        json_array_append_new(list, rf_artefact_shelf_json(shelf, &manifest->items[i]));
+    return list;
+}
+
+static const json_t *named(const json_t *artefacts, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(artefacts); i++)
+        if (strcmp(rf_json_string(json_array_get(artefacts, i), "name") ?: "", name) == 0)
+            return json_array_get(artefacts, i);
+    return NULL;
+}
+
+/* NULL if it is unknown. A provisioned guest may be older or newer than its image. */
+static char *version_of(const struct rf_node_guest *guest, const json_t *artefact)
+{
+    if (!rf_guest_settled(guest))
+        return rf_strdup(rf_json_string(artefact, "version"));
+    rf_autojson json_t *record = rf_condition_load(guest);
+    const char *version = rf_json_string(json_object_get(json_object_get(record, "report"), "application"), "version");
+    return rf_condition_is_current(guest, record) && rf_version_is_final(version) ? rf_strdup(version) : NULL;
+}
+
+static void warn_published(const struct rf_node_guest *guest, size_t index, const json_t *artefact,
+                           rf_problems *warnings)
+{
+    const struct rf_recipe_publish *publish = &guest->recipe->publish;
+    if (!guest->published || !publish->warning)
+        return;
+    rf_autofree char *version = publish->fixed_in ? version_of(guest, artefact) : NULL;
+    if (version && rf_version_compare(version, publish->fixed_in) >= 0)
+        return;
+    rf_autofree char *key = rf_format("guests[%zu].settings.%s", index, publish->host);
+    rf_profile_problem(guest->node->profile, warnings, key, "%s is published as %s%s%s: %s", guest->asked->name,
+                       guest->published, version ? " with version " : "", version ?: "", publish->warning);
+}
+
+static void warn_old_pin(const struct rf_node_guest *guest, size_t index, const json_t *artefact, time_t now,
+                         rf_problems *warnings)
+{
+    const char *pinned = rf_json_string(artefact, "pinned");
+    struct tm day = {0};
+    if (!pinned || !strptime(pinned, "%F", &day) || now - timegm(&day) < OLD_DAYS * DAY || rf_guest_settled(guest))
+        return;
+    rf_autofree char *key = rf_format("guests[%zu].recipe", index);
+    rf_profile_problem(guest->node->profile, warnings, key,
+                       "%s gets %s %s, which was pinned on %s and probably lacks security fixes; build the ISO with a "
+                       "current release (docs/how-to/artefacts.md)",
+                       guest->asked->name, rf_json_string(artefact, "name"), rf_json_string(artefact, "version") ?: "",
+                       pinned);
+}
+
+void rf_application_warnings(const rf_node_model *model, const json_t *artefacts, time_t now, rf_problems *warnings)
+{
+    rf_autojson json_t *pins = NULL;
+    for (size_t i = 0; i < model->guests_count; i++) {
+        const struct rf_node_guest *guest = &model->guests[i];
+        const char *name = json_string_value(json_array_get(guest->recipe->artefacts, 0));
+        if (name && !artefacts && !pins)
+            pins = manifest_pins();
+        const json_t *artefact = name ? named(artefacts ?: pins, name) : NULL;
+        warn_published(guest, i, artefact, warnings);
+        if (artefacts || !rf_feed_exists(guest->recipe->directory)) /* a build replaces the pin */
+            warn_old_pin(guest, i, artefact, now, warnings);
+    }
+}

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* Warnings about vulnerable and outdated applications, for `new`, `check`, `plan`, `install` and `apply`. */
+#pragma once
+
+#include "postinstall/model/node.h"
+
+#include <time.h>
+
+/* Adds each recipe's `publish.warning`, and a warning for each old pin that a new guest would get. The versions are
+ * those of the running guest, or else of `artefacts` (a node's or an ISO's list), or if that is NULL of the manifest
+ * from which this program builds ISOs. */
+void rf_application_warnings(const rf_node_model *model, const json_t *artefacts, time_t now, rf_problems *warnings);

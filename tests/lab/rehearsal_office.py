@@ -1,0 +1,140 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The users' clients and the checks that the chapters of test_rehearsal.py share."""
+
+import contextlib
+import json
+
+import pytest
+
+from conftest import LOGS
+from richtfest_lab.benches.container import wait_for
+from richtfest_lab.clients import portal, rdp, web
+from richtfest_lab.clients.dav import Dav
+from richtfest_lab.clients.tryton import Refused, Tryton
+from richtfest_lab.errors import LabError
+from richtfest_lab.nodes.container_node import STATE
+from richtfest_lab.nodes.customer import GUESTS
+from richtfest_lab.page.browser import chromium
+
+PORTAL, TEXT = "password.musterkunde.example", "An offer, written on the laptop\n"
+
+
+class Office:
+    """The users' side: the applications by their public hostnames, and the desktop through the VPN."""
+
+    def __init__(self, node, https, remote_desktop):
+        self.node, self.rdp_port, self.passwords = node, remote_desktop, node.passwords("dc1")
+        self.site = web.Site("crm.musterkunde.example", https, node.path(f"{STATE}/ca/ca.pem"))
+
+    def crm(self, user):
+        return Tryton(self.site).login(user, self.passwords[user])
+
+    def cloud(self, user):
+        site = web.Site("cloud.musterkunde.example", self.site.port, self.site.authority)
+        return Dav(site, user, self.passwords[user])
+
+    def choose_password(self, user, first, folder):
+        """In Chromium, because the first password works only at the portal."""
+        self.passwords[user] = f"Größer als {first[::-1]}"
+        with chromium(folder, names={PORTAL: self.site.port}) as page:
+            portal.log_in(page, f"https://{PORTAL}/", user, first)
+            portal.change_password(page, self.passwords[user])
+            portal.wait_changed(page)
+            page.driver.save_screenshot(f"{LOGS}/rehearsal-portal.png")
+
+    def drives(self, user):
+        """Waits for the mounts that a login starts."""
+        folder = f"/home/{user}/Drives"
+        wait_for(lambda: self.as_user(user, "mountpoint", f"{folder}/Office").returncode == 0, "the drives", pause=5)
+        return folder
+
+    def parties(self, user):
+        session = self.crm(user)
+        return [party["name"] for party in
+                session.call("model.party.party.search_read", [], 0, None, None, ["name"], session.context)]
+
+    def as_user(self, user, *argv):
+        return self.node.in_guest("ts1", "/usr/sbin/runuser", "-u", user, "--", *argv, check=False)
+
+    def as_anna(self, *argv):
+        return self.as_user("anna", *argv)
+
+    @contextlib.contextmanager
+    def desktop(self, folder, user="anna"):
+        """With `folder` as the laptop's drive. Yields that drive's path in the session."""
+        drive = f"/home/{user}/thinclient_drives/{rdp.DRIVE_NAME}"
+        (folder / "connected").touch()
+        with rdp.Desktop(str(folder), self.rdp_port, user, self.passwords[user], drive=folder) as self.screen:
+            wait_for(lambda: self.as_user(user, "test", "-e", f"{drive}/connected").returncode == 0, "the desktop",
+                     pause=5)
+            yield drive
+
+
+def assert_has_shared_items(phone):
+    calendar = "office" if phone.user == "anna" else "office_shared_by_anna"
+    assert phone.download("offer.txt").decode() == TEXT
+    assert "Meet the buyer" in phone.read_item(calendar, "meeting")
+    assert "Call the buyer" in phone.read_item(calendar, "call")
+
+
+def assert_lost_shared_items(office, phones):
+    """Few attempts, because Nextcloud throttles an address after failed logins."""
+    with pytest.raises(LabError, match=r"status (401|503)"):
+        phones["emma"].download("offer.txt")
+    with pytest.raises(LabError, match=r"status (401|503)"):
+        office.cloud("emma").read_item("office_shared_by_anna", "meeting")
+    assert_has_shared_items(phones["anna"])
+
+
+def assert_refused(office, session):
+    with pytest.raises(Refused):
+        session.call("model.res.user.get_preferences", True, {})
+    with pytest.raises(Refused):
+        office.crm("emma")
+
+
+def disabled_in_domain(node, user):
+    return "514" in node.in_guest("dc1", "samba-tool", "user", "show", user, "--attributes=userAccountControl").stdout
+
+
+def assert_healthy(node):
+    node.check_now()
+    assert node.problems() == {}
+    assert [(guest["name"], guest["healthy"]) for guest in node.status()["guests"]["guests"]] == [
+        (name, True) for name in GUESTS]
+
+
+@contextlib.contextmanager
+def alerted(node, provider, check):
+    """Yields a function that asserts an alert after one run of `check`. After the block, it must be resolved."""
+    raised = []
+
+    def expect(*keys):
+        check(node)
+        node.check_now()
+        problems, mail = node.problems(), provider.mail.take()
+        raised.extend(problems[key] for key in keys)
+        assert {f"PROBLEM: {message}" for message in raised} <= set(mail)
+
+    yield expect
+    check(node)
+    assert_healthy(node)
+    assert raised and {f"RESOLVED: {message}" for message in raised} <= set(provider.mail.take())
+
+
+def run_backup_timer(node):
+    node.run("systemctl", "reset-failed", "richtfest-backup*")  # the start limit
+    node.run("systemctl", "start", "--no-block", "richtfest-backup.service")
+    node.wait_idle("richtfest-backup.service")
+
+
+def an_hour_later(node):
+    """The backup timer's run that compares the repository with the node's records."""
+    path = node.path(f"{STATE}/backup/survey.json")
+    survey = json.loads(path.read_text())
+    path.write_text(json.dumps(survey | {"time": survey["time"] - 3600}))
+    run_backup_timer(node)
+
+
+def restic(node, *words):
+    return node.run("richtfest", "backup", "restic", "--", *words).stdout
