@@ -213,6 +213,7 @@ static CURL *prepare(const struct rf_fetch *fetch, struct body *body)
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(curl, CURLOPT_TIMEOUT, time_for(fetch));
     curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, 10L);
+    curl_easy_setopt(curl, CURLOPT_ACCEPT_ENCODING, fetch->compressed ? "" : NULL);
     curl_easy_setopt(curl, CURLOPT_USERAGENT, "richtfest/" RF_VERSION);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take);
     curl_easy_setopt(curl, CURLOPT_WRITEDATA, body);

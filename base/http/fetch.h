@@ -28,6 +28,7 @@ struct rf_fetch {
     unsigned floor, floor_seconds;
     bool
         resume; /* rf_fetch_file: the file begins with what came before, and every attempt asks for the rest of it alone */
+    bool compressed; /* rf_fetch: accept a compressed transfer; `max` limits the decoded body */
     /* Told before each pause: which attempt failed, why, and in how many seconds the next comes. Returning false stops. */
     bool (*waiting)(void *data, unsigned attempt, const char *why, unsigned pause);
     /* Told a few times a second while it comes (total 0: the server does not say); or NULL. */

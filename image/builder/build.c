@@ -493,23 +493,28 @@ static int open_build(const struct rf_image_options *options, rf_runner *runner,
 }
 
 /* What this build did not want stays where it is still what a build would want: recipes that were not chosen, artefacts. */
-static int prune(const rf_build *build, rf_error **err)
+static int prune(rf_build *build, rf_error **err)
 {
-    const size_t most = build->pieces_count + build->artefacts.count + 1;
-    rf_autofree const struct rf_piece **pieces = rf_alloc(most * sizeof(*pieces));
-    rf_autofree struct rf_piece *artefacts = rf_alloc((build->artefacts.count + 1) * sizeof(*artefacts));
+    rf_autoartefacts struct rf_artefacts pins = {0};
+    rf_autoproblems rf_problems problems = {0};
+    rf_artefacts_read(build->artefacts.file, &pins, &problems);
+    rf_build_use_cached_releases(build); /* so that both the pin and the latest release stay */
+    const size_t files = build->artefacts.count + pins.count;
+    rf_autofree const struct rf_piece **pieces = rf_alloc((build->pieces_count + files + 1) * sizeof(*pieces));
+    rf_autofree struct rf_piece *artefacts = rf_alloc((files + 1) * sizeof(*artefacts));
     size_t count = 0;
     pieces[count++] = &build->archive.piece;
     for (size_t i = 0; i < build->pieces_count; i++)
         pieces[count++] = &build->pieces[i].cached;
-    for (size_t i = 0; i < build->artefacts.count; i++) {
-        if (!build->artefacts.items[i].sha256)
+    for (size_t i = 0; i < files; i++) {
+        const struct rf_artefact *artefact = i < pins.count ? &pins.items[i] : &build->artefacts.items[i - pins.count];
+        if (!artefact->sha256)
             continue;
-        rf_artefact_piece(&build->store, &build->artefacts.items[i], &artefacts[i]);
+        rf_artefact_piece(&build->store, artefact, &artefacts[i]);
         pieces[count++] = &artefacts[i];
     }
     int outcome = rf_cache_prune(build->cache, pieces, count, err);
-    for (size_t i = 0; i < build->artefacts.count; i++)
+    for (size_t i = 0; i < files; i++)
         rf_piece_clear(&artefacts[i]);
     return outcome;
 }
@@ -542,9 +547,11 @@ int rf_image_build(const struct rf_image_options *options, rf_runner *runner, rf
     struct rf_step_env env = {.runner = runner, .events = events};
     const struct rf_apply_options how = {
         .phase = RF_PHASE_BUILD, .kill_at = build->kill_at, .at_once = at_once(build, events)};
-    if (rf_plan_apply(plan, &env, &how, summary, err) < 0 || prune(build, err) < 0)
+    if (rf_plan_apply(plan, &env, &how, summary, err) < 0)
         return -1;
     rf_build_say_waiting(build, events);
+    if (prune(build, err) < 0)
+        return -1;
     rf_autofree char *large = build->guests_only ? NULL : rf_iso_size_note(build->output, RF_ISO_MOST);
     if (large)
         rf_emit_message(events, RF_WAITING, "%s", large);

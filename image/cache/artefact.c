@@ -119,6 +119,13 @@ static uint64_t size_of(const struct rf_reader *at)
     return size;
 }
 
+char *rf_artefact_today(void)
+{
+    char today[sizeof("2026-01-01")];
+    strftime(today, sizeof(today), "%F", gmtime(&(time_t){time(NULL)}));
+    return rf_strdup(today);
+}
+
 static char *pinned_of(const struct rf_reader *at)
 {
     const char *text = rf_reader_string(at, "pinned", false), *end = text ? strptime(text, "%F", &(struct tm){0}) : "";

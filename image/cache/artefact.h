@@ -46,5 +46,8 @@ void rf_artefacts_read(const char *file, struct rf_artefacts *ret_artefacts, rf_
 void rf_artefacts_parse(const char *file, const char *text, size_t size, struct rf_artefacts *ret_artefacts,
                         rf_problems *problems);
 
+/* Today as a value of `pinned`. The caller frees it. */
+char *rf_artefact_today(void);
+
 /* By name, or NULL. */
 const struct rf_artefact *rf_artefact_named(const struct rf_artefacts *artefacts, const char *name);

@@ -6,7 +6,6 @@
 
 #include <ctype.h>
 #include <string.h>
-#include <time.h>
 
 enum { MANIFEST_MAX = 256 << 10 };
 
@@ -39,8 +38,7 @@ static void append_entry_line(char **text, const char *line, const struct rf_art
 {
     const int indent = (int)strspn(line, " ");
     const char *content = line + indent;
-    char today[sizeof("2026-01-01")];
-    strftime(today, sizeof(today), "%F", gmtime(&(time_t){time(NULL)}));
+    rf_autofree char *today = rf_artefact_today();
     if (starts_with(content, "sha256:"))
         rf_append(text, "%*ssha256: %s\n%*spinned: %s\n", indent, "", sha256, indent, "", today);
     else if (starts_with(content, "version:") || strstr(content, "://"))
@@ -107,6 +105,10 @@ int rf_artefact_repin(struct rf_artefact_store *store, const struct rf_artefacts
     if (!changed || rf_artefact_fetch_unpinned(store, changed, env, ret_sha256, ret_signed, err) < 0)
         return -1;
     const char *expected = pin->sha256 ?: strcmp(pin->version, artefact->version) == 0 ? artefact->sha256 : NULL;
+    if (!expected && changed->signature_key && !*ret_signed)
+        return rf_fail(err, RF_FAILED,
+                       "the signature of %s cannot be checked; add --sha256 with the publisher's checksum",
+                       changed->file);
     if (expected && strcasecmp(expected, ret_sha256) != 0)
         return rf_fail(err, RF_FAILED, "%s has the SHA-256 %s, not %s; the pin is unchanged", changed->file, ret_sha256,
                        expected);

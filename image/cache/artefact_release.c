@@ -11,7 +11,7 @@
 
 enum { RECORD_MAX = 64 << 10, SECONDS = 600 };
 
-#define RECORD "release.json" /* in the piece: the release, with "name", "sha256" and "major" */
+#define RECORD "release.json" /* in the piece: the release, with "name", "sha256", "major" and "pinned" */
 
 /* Without a SHA-256, if the release has none yet. */
 static struct rf_artefact artefact_of(const struct rf_followed *followed, const json_t *release)
@@ -27,6 +27,7 @@ static struct rf_artefact artefact_of(const struct rf_followed *followed, const 
                                 .mirrors = rf_alloc(sizeof(char *)),
                                 .sha256 = rf_strdup(rf_json_string(release, "sha256")),
                                 .signed_sha512 = rf_strdup(rf_json_string(release, "sha512")),
+                                .pinned = rf_strdup(rf_json_string(release, "pinned")),
                                 .format = rf_strdup(format),
                                 .strip = 1,
                                 .size = pin->size};
@@ -96,8 +97,9 @@ int rf_artefact_use_release(struct rf_artefact_store *store, const struct rf_fol
         rf_remove_tree(piece.path, NULL);
         return -1;
     }
-    rf_autojson json_t *record =
-        json_pack("{s:s,s:s,s:i}", "name", newer.name, "sha256", sha256, "major", (int)followed->major);
+    rf_autofree char *today = rf_artefact_today();
+    rf_autojson json_t *record = json_pack("{s:s,s:s,s:i,s:s}", "name", newer.name, "sha256", sha256, "major",
+                                           (int)followed->major, "pinned", today);
     json_object_update(record, (json_t *)release);
     rf_autofree char *text = rf_json_text(record);
     if (rf_write_file(path, text, strlen(text), 0644, err) < 0)

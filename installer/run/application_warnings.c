@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/run/application_warnings.h"
 
+#include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/core/paths.h"
 #include "base/core/version.h"
 #include "base/http/release_feed.h"
 #include "image/builder/artefact_shelf.h"
@@ -32,10 +34,16 @@ static const json_t *named(const json_t *artefacts, const char *name)
     return NULL;
 }
 
+/* On a cluster member, this node's ISO says nothing about another member's guest. */
+static bool is_new(const struct rf_node_guest *guest)
+{
+    return !rf_guest_settled(guest) && (rf_guest_is_local(guest) || !rf_exists(RF_STATE_PROFILE));
+}
+
 /* NULL if it is unknown. A provisioned guest may be older or newer than its image. */
 static char *version_of(const struct rf_node_guest *guest, const json_t *artefact)
 {
-    if (!rf_guest_settled(guest))
+    if (is_new(guest))
         return rf_strdup(rf_json_string(artefact, "version"));
     rf_autojson json_t *record = rf_condition_load(guest);
     const char *version = rf_json_string(json_object_get(json_object_get(record, "report"), "application"), "version");
@@ -61,7 +69,7 @@ static void warn_old_pin(const struct rf_node_guest *guest, size_t index, const 
 {
     const char *pinned = rf_json_string(artefact, "pinned");
     struct tm day = {0};
-    if (!pinned || !strptime(pinned, "%F", &day) || now - timegm(&day) < OLD_DAYS * DAY || rf_guest_settled(guest))
+    if (!pinned || !strptime(pinned, "%F", &day) || now - timegm(&day) < OLD_DAYS * DAY || !is_new(guest))
         return;
     rf_autofree char *key = rf_format("guests[%zu].recipe", index);
     rf_profile_problem(guest->node->profile, warnings, key,

@@ -27,16 +27,29 @@ static bool has_open_key(const rf_profile *profile, size_t index)
     return open && !rf_node_empty(open);
 }
 
+static void warn_public(const struct rf_node_guest *guest, const char *key, const char *address, rf_problems *warnings)
+{
+    if (rf_lan_opens_recipe(guest))
+        rf_profile_problem(guest->node->profile, warnings, key,
+                           "%s is a public address, so `recipe` opens the services of %s to the internet; use the VPN, "
+                           "or list the ports",
+                           address, guest->asked->name);
+}
+
 /* `open: []` says that this is intended. The recipe of a foreign system does not know its services. */
 static void warn_closed(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
 {
     const rf_profile *profile = guest->node->profile;
     const struct rf_guest *asked = guest->asked;
     rf_autofree char *key = rf_format("guests[%zu].lan.open", index);
+    rf_autofree char *address = rf_guest_lan_address(guest);
     rf_autojson json_t *ports = rf_lan_ports(guest);
     if (asked->lan.open_count && !json_array_size(ports))
-        rf_profile_problem(profile, warnings, key, "the recipe %s has no ports, so `recipe` opens none; list the ports",
+        rf_profile_problem(profile, warnings, key,
+                           "the recipe %s has no ports for direct access, so `recipe` opens none; list the ports",
                            guest->recipe->name);
+    else if (address && rf_ip_is_public(address))
+        warn_public(guest, key, address, warnings);
     else if (serves_clients(guest) && !has_open_key(profile, index))
         rf_profile_problem(profile, warnings, key,
                            "the LAN can only ping %s; set this to `recipe` or a list of ports, or to `[]` if that is "

@@ -34,8 +34,10 @@ enum rf_well rf_health_scope(const struct rf_node_guest *guest)
     const struct rf_node_guest *controller = rf_own_controller(guest);
     if (rf_configure_owed(guest)) /* that step runs all probes afterwards */
         return RF_WELL_AGENT;
+    if (guest->directory && (!controller || !rf_guest_is_local(controller))) /* this node cannot see its changes */
+        return RF_WELL_ALL;
     /* Members do not wait for their controller's `configure`, so its records may not show the change yet. */
-    return controller && rf_guest_is_local(controller) && rf_configure_owed(controller) ? RF_WELL_ALL : RF_WELL_CHANGED;
+    return controller && rf_configure_owed(controller) ? RF_WELL_ALL : RF_WELL_CHANGED;
 }
 
 static enum rf_probe health_probe(struct rf_step_env *env, const void *arg, rf_error **err)

@@ -10,6 +10,8 @@ static void add_recipe_ports(json_t *entries, const rf_recipe *recipe)
 {
     for (size_t i = 0; i < recipe->ports_count; i++) {
         const struct rf_recipe_port *port = &recipe->ports[i];
+        if (!port->to) /* plain HTTP, for the reverse proxy alone */
+            continue;
         json_array_append_new(entries, port->last == port->port
                                            ? json_sprintf("%s/%u", port->protocol, port->port)
                                            : json_sprintf("%s/%u-%u", port->protocol, port->port, port->last));
@@ -46,6 +48,14 @@ bool rf_lan_opens_service(const struct rf_node_guest *guest)
     rf_autojson json_t *entries = rf_lan_ports(guest);
     for (size_t i = 0; i < json_array_size(entries); i++)
         if (covers_service(json_string_value(json_array_get(entries, i)), guest->recipe))
+            return true;
+    return false;
+}
+
+bool rf_lan_opens_recipe(const struct rf_node_guest *guest)
+{
+    for (size_t i = 0; i < guest->asked->lan.open_count; i++)
+        if (strcmp(guest->asked->lan.open[i], RF_OPEN_RECIPE) == 0)
             return true;
     return false;
 }

@@ -4,8 +4,12 @@
 
 #include "postinstall/model/node.h"
 
-/* An array of "tcp/443", "udp/5060-5070" or "all", with `recipe` replaced by the recipe's ports. The caller owns it. */
+/* An array of "tcp/443", "udp/5060-5070" or "all", with `recipe` replaced by the recipe's ports for clients.
+ * The caller owns it. */
 json_t *rf_lan_ports(const struct rf_node_guest *guest);
 
 /* Whether they include at least one port of the recipe. */
 bool rf_lan_opens_service(const struct rf_node_guest *guest);
+
+/* Whether `lan.open` has the word `recipe`. */
+bool rf_lan_opens_recipe(const struct rf_node_guest *guest);

@@ -15,7 +15,6 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/operations/rollback.h"
 #include "postinstall/operations/supersede.h"
-#include "postinstall/operations/upgrade_release.h"
 
 #include <string.h>
 
@@ -78,19 +77,24 @@ static int find_latest(struct rf_step_env *env, const struct rf_guest_upgrade *u
 {
     static const char label[] = "installed:";
     const char *at = strstr(answer, label);
-    if (!upgrade->latest || !rf_feed_exists(upgrade->guest->recipe->directory))
+    if (!upgrade->latest || (!upgrade->scope.same_major && !rf_feed_exists(upgrade->guest->recipe->directory)))
         return 0;
+    if (!at && upgrade->scope.same_major)
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "--keep-major needs an application, and current recipe scripts ('sudo richtfest apply --node')");
     if (!at) {
         *ret_caveat = rf_strdup("its recipe scripts are too old to install the latest release; run 'sudo richtfest "
                                 "apply --node' and upgrade again");
         return 0;
     }
     rf_autojson json_t *installed = json_loads(at + strlen(label), JSON_DISABLE_EOF_CHECK, NULL);
-    rf_step_note(env, "asking the publisher for the latest releases");
+    rf_step_note(env, "looking for the latest releases");
     rf_autoerror rf_error *error = NULL;
-    *ret_release = rf_upgrade_latest(upgrade->guest, installed, ret_caveat, &error);
+    *ret_release = rf_upgrade_latest(upgrade->guest, installed, upgrade->scope, ret_caveat, &error);
     rf_autofree char *why = rf_error_text(error);
-    return why ? rf_fail(err, RF_BAD_MACHINE, "%s; try again later, or use --packages-only or --release", why) : 0;
+    return why ? rf_fail(err, RF_BAD_MACHINE, "%s; try again later, or leave it out with --no-apps or --packages-only",
+                         why)
+               : 0;
 }
 
 static int run_command(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, const char *command,

@@ -4,6 +4,7 @@
 
 #include "base/run/step.h"
 #include "postinstall/model/node.h"
+#include "postinstall/operations/upgrade_release.h"
 #include "postinstall/probe/agent.h"
 
 #define RF_UPGRADE_PROGRAM "/usr/lib/richtfest/guest-upgrade"
@@ -14,9 +15,10 @@ struct rf_guest_upgrade {
     rf_agent *agent;
     /* Of the application: {"url", "sha256", "version" (optional)}; or {"debian": {"version", "codename"}}; or NULL. */
     const json_t *release;
-    bool latest;      /* `release` is the pin; prefer the publisher's latest release if the recipe follows it */
-    bool reboot;      /* if the upgrade requires it */
-    unsigned seconds; /* for the reboot, and again for the probes */
+    bool latest; /* `release` is the pin; prefer the publisher's latest release if the recipe follows it */
+    struct rf_upgrade_scope scope; /* with `latest` */
+    bool reboot;                   /* if the upgrade requires it */
+    unsigned seconds;              /* for the reboot, and again for the probes */
 };
 
 /*

@@ -69,7 +69,7 @@ static int add_app(const struct search *search, const char *platform, const char
     return 0;
 }
 
-static json_t *find_all(const struct search *search, const json_t *installed, const char *known, rf_error **err)
+static json_t *find_all(const struct search *search, json_t *installed_apps, const char *known, rf_error **err)
 {
     rf_autojson json_t *release = find_server(search, known, err), *apps = json_array();
     const char *offered = rf_json_string(release, "version"), *name;
@@ -77,7 +77,7 @@ static json_t *find_all(const struct search *search, const json_t *installed, co
     if (!release)
         return NULL;
     const char *platform = rf_version_compare(offered, known) > 0 ? offered : known;
-    json_object_foreach(json_object_get(installed, "apps"), name, version)
+    json_object_foreach(installed_apps, name, version)
     {
         if (add_app(search, platform, name, json_string_value(version) ?: "0", apps, err) < 0)
             return NULL;
@@ -86,19 +86,28 @@ static json_t *find_all(const struct search *search, const json_t *installed, co
     return RF_STEAL(release);
 }
 
-json_t *rf_upgrade_latest(const struct rf_node_guest *guest, const json_t *installed, char **ret_caveat, rf_error **err)
+json_t *rf_upgrade_latest(const struct rf_node_guest *guest, const json_t *installed, struct rf_upgrade_scope scope,
+                          char **ret_caveat, rf_error **err)
 {
     const char *version = rf_json_string(installed, "version");
     if (!rf_version_is_final(version)) {
         rf_fail(err, RF_BAD_MACHINE, "the guest reports no valid version of %s", guest->recipe->title);
         return NULL;
     }
-    rf_autofeed rf_feed *feed = rf_feed_open(guest->recipe->directory, err);
     rf_autojson json_t *pin = rf_upgrade_pinned(guest);
     const char *pinned = rf_json_string(pin, "version") ?: "0";
     const unsigned major = rf_version_major(version);
-    const bool usable = rf_version_major(pinned) == major || rf_version_major(pinned) == major + 1;
+    const bool usable =
+        rf_version_major(pinned) == major || (rf_version_major(pinned) == major + 1 && !scope.same_major);
+    if (!rf_feed_exists(guest->recipe->directory))
+        return usable ? RF_STEAL(pin) : json_pack("{s:s}", "version", version);
+    rf_autofeed rf_feed *feed = rf_feed_open(guest->recipe->directory, err);
     const struct search search = {.guest = guest, .feed = feed, .pin = usable ? pin : NULL, .caveat = ret_caveat};
     const char *known = usable && rf_version_compare(pinned, version) > 0 ? pinned : version;
-    return feed ? find_all(&search, installed, known, err) : NULL;
+    json_t *release =
+        feed ? find_all(&search, scope.no_apps ? NULL : json_object_get(installed, "apps"), known, err) : NULL;
+    if (release && !*ret_caveat && !scope.same_major && rf_version_major(pinned) > major + 1)
+        *ret_caveat = rf_format("%s cannot skip from %u to the ISO's %s; install the latest %u.x with --release",
+                                guest->recipe->title, major, pinned, major + 1);
+    return release;
 }

@@ -226,6 +226,15 @@ def test_a_named_version_is_pinned(desk):
     assert row["pinned"] and desk.manifest.read_text().endswith(other) and "confirmed" not in desk.manifest.read_text()
 
 
+def test_a_signed_artefact_is_not_pinned_unverified(desk):
+    desk.pin("unknown")
+    desk.manifest.write_text(desk.manifest.read_text() + f"    signature: {{url: http://127.0.0.1:1/app.asc, key: {'A' * 40}}}\n")
+    (desk.folder / "app-1.0.tar.gz").write_bytes(CONTENT)
+    done = desk.run("fetch", "--pin", "app")
+    assert done.returncode == 3 and "add --sha256" in done.stdout and "unknown" in desk.manifest.read_text()
+    assert desk.run("fetch", "--pin", "app", "--sha256", SHA256).returncode == 0
+
+
 def test_a_url_without_the_version_is_not_pinned_as_another(desk):
     done = desk.run("fetch", "--pin", "app=2.1")
     assert done.returncode == 3 and "does not contain its version" in done.stdout

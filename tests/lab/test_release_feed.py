@@ -89,6 +89,7 @@ def test_signed_releases_replace_the_pins_and_stay_without_network(builder, publ
     assert publisher.site.asked("/nextcloud-34.0.6.zip") == 1 and not publisher.site.asked("/pin")
     assert f"{UPDATES}?version=34x0x0x0xxxstablexxx8x4x0" in [where for _, _, where in publisher.site.requests]
     assert builder.listed()["nextcloud"]["sha256"] == hashlib.sha256(archive).hexdigest()
+    assert builder.listed()["nextcloud"]["pinned"]
     assert "that the publisher signed" in builder.run("verify").stdout
     assert builder.run("fetch", "--use-pins").returncode == 0 and builder.versions("--use-pins") == PINS
     publisher.offer_server("34.0.5", server_archive("34.0.5"))

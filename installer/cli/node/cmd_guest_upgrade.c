@@ -6,10 +6,10 @@
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "installer/run/session.h"
+#include "postinstall/health/condition_record.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/operations/guest_upgrade.h"
-#include "postinstall/operations/upgrade_release.h"
 #include "profiles/schema/patterns.h"
 
 #include <string.h>
@@ -21,12 +21,15 @@ enum { DEFAULT_SECONDS = 300, SECONDS_MAX = 86400 };
 struct options {
     const char *release, *sha256, *timeout;
     bool packages_only, debian, no_reboot, json;
+    struct rf_upgrade_scope scope;
 };
 
 static const struct rf_option known[] = {
     RF_OPTION_TEXT(struct options, release, "release", "URL", "upgrade the application to the release archive at URL"),
     RF_OPTION_TEXT(struct options, sha256, "sha256", "SUM", "verify that archive with this checksum"),
     RF_OPTION_FLAG(struct options, packages_only, "packages-only", "leave the application as it is"),
+    RF_OPTION_FLAG(struct options, scope.same_major, "keep-major", "keep the application's major version"),
+    RF_OPTION_FLAG(struct options, scope.no_apps, "no-apps", "do not look for new releases of Nextcloud's apps"),
     RF_OPTION_FLAG(struct options, debian, "debian", "move the guest to the node's newer Debian release"),
     RF_OPTION_FLAG(struct options, no_reboot, "no-reboot", "do not reboot the guest, even after a kernel update"),
     RF_OPTION_TEXT(struct options, timeout, "timeout", "SECONDS",
@@ -71,6 +74,7 @@ static int upgrade_guest(const struct options *options, const struct rf_node_gue
     const struct rf_guest_upgrade upgrade = {.guest = guest,
                                              .agent = agent,
                                              .release = release,
+                                             .scope = options->scope,
                                              .latest = !options->debian && !options->release && !options->packages_only,
                                              .reboot = !options->no_reboot,
                                              .seconds = seconds ?: rf_guest_answer_seconds(guest, DEFAULT_SECONDS)};
@@ -78,7 +82,8 @@ static int upgrade_guest(const struct options *options, const struct rf_node_gue
 
     rf_emit_message(session.events, RF_STARTED, "Upgrading guest %s", guest->asked->name);
     rf_autofree char *caveat = NULL;
-    rf_guest_upgrade(&env, &upgrade, &caveat, &error);
+    if (rf_guest_upgrade(&env, &upgrade, &caveat, &error) == 0)
+        rf_condition_check(guest, agent, true, time(NULL)); /* records the new version */
     rf_autofree char *done =
         rf_format("%s is upgraded and healthy%s%s", guest->asked->name, caveat ? ", but " : "", caveat ?: "");
     rf_session_end(&session, error, done);
@@ -94,6 +99,8 @@ static char *option_mistake(const struct options *options, unsigned *ret_seconds
     *ret_seconds = (unsigned)seconds;
     if (options->debian && (options->release || options->no_reboot))
         return rf_strdup("--debian excludes --release and --no-reboot");
+    if ((options->scope.same_major || options->scope.no_apps) && (options->release || options->debian))
+        return rf_strdup("--keep-major and --no-apps exclude --release and --debian");
     if (!options->release != !options->sha256)
         return rf_strdup("--release and --sha256 require each other");
     if (!options->release)
@@ -126,8 +133,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 
 const struct rf_subcommand rf_cmd_guest_upgrade = {
     .name = "guest upgrade",
-    .usage =
-        "GUEST [--release URL --sha256 SUM | --packages-only | --debian] [--no-reboot] [--timeout SECONDS] [--json]",
+    .usage = "GUEST [--release URL --sha256 SUM | --packages-only | --debian] [--no-reboot] [--timeout SECONDS] …",
     .summary = "upgrade a guest's packages and application, and roll back if that fails",
     .options = known,
     .help = "Downloads everything, stops the application, takes a snapshot, upgrades, reboots the guest if required\n"

@@ -30,17 +30,18 @@ static void the_request_is_as_agreed(void **state)
     fixture_close(&fixture);
 }
 
-static void a_lan_address_is_registered_if_the_lan_may_use_the_service(void **state)
+static void a_lan_address_is_registered_with_the_word_recipe(void **state)
 {
     (void)state;
     struct fixture fixture;
     fixture_open_with(&fixture, fixture_bridges, NULL, rf_runner_dry());
     struct rf_node_guest open = fixture.model->guests[1];
-    rf_autojson json_t *closed = rf_enrol_request(&open, NULL); /* its recipe has no port */
-    rf_recipe recipe = *open.recipe;
-    recipe.ports = &(struct rf_recipe_port){.protocol = (char *)"tcp", .port = 443};
-    recipe.ports_count = 1;
-    open.recipe = &recipe;
+    open.directory = &fixture.model->guests[0];
+    rf_autojson json_t *closed = rf_enrol_request(&open, NULL); /* it lists its ports */
+    struct rf_guest asked = *open.asked;
+    asked.lan.open = (char *[]){(char *)"recipe"};
+    asked.lan.open_count = 1;
+    open.asked = &asked;
     rf_autojson json_t *request = rf_enrol_request(&open, NULL);
     assert_null(json_object_get(closed, "lan_address"));
     assert_string_equal(rf_json_string(request, "lan_address"), "203.0.113.5");
@@ -165,7 +166,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_request_is_as_agreed),
-        cmocka_unit_test(a_lan_address_is_registered_if_the_lan_may_use_the_service),
+        cmocka_unit_test(a_lan_address_is_registered_with_the_word_recipe),
         cmocka_unit_test(it_is_asked_until_it_is_done),
         cmocka_unit_test(never_ends_it),
         cmocka_unit_test(a_confirmed_probe_account_needs_no_second_call),

@@ -162,6 +162,15 @@ static void a_pending_reconfiguration_decides_the_scope(void **state)
     assert_int_equal(rf_health_scope(&box->crm), RF_WELL_AGENT);
 }
 
+static void logins_at_a_controller_elsewhere_are_always_repeated(void **state)
+{
+    struct box *box = *state;
+    struct rf_node_guest member = box->crm, controller = *member.directory;
+    controller.existing = &(struct rf_directory){0};
+    member.directory = &controller;
+    assert_int_equal(rf_health_scope(&member), RF_WELL_ALL);
+}
+
 static void a_published_guest_is_checked_after_a_change_of_the_proxy(void **state)
 {
     struct box *box = *state;
@@ -186,6 +195,7 @@ int main(void)
         TEST(any_failure_repeats_the_logins),
         TEST(a_step_does_not_repeat_a_login_that_it_saw_pass),
         TEST(a_pending_reconfiguration_decides_the_scope),
+        TEST(logins_at_a_controller_elsewhere_are_always_repeated),
         TEST(a_published_guest_is_checked_after_a_change_of_the_proxy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

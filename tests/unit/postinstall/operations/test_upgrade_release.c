@@ -5,7 +5,7 @@
 
 #define NOWHERE "\"http://127.0.0.1:1/\""
 
-static void assert_fallback(const char *installed, const char *version, size_t apps)
+static void assert_fallback(const char *installed, struct rf_upgrade_scope scope, const char *version, size_t apps)
 {
     struct fixture fixture;
     rf_autojson json_t *facts = json_pack("{s:[{s:s,s:s,s:s,s:s},{s:s,s:s,s:s,s:s}]}", "artefacts", "name", "plain",
@@ -23,7 +23,7 @@ static void assert_fallback(const char *installed, const char *version, size_t a
     rf_autofree char *caveat = NULL;
     rf_autojson json_t *has =
         json_pack("{s:s,s:{s:s,s:s}}", "version", installed, "apps", "tasks", "0.17.0", "own", "1.0");
-    rf_autojson json_t *release = rf_upgrade_latest(&guest, has, &caveat, NULL);
+    rf_autojson json_t *release = rf_upgrade_latest(&guest, has, scope, &caveat, NULL);
     assert_string_equal(rf_json_string(release, "version"), version);
     assert_int_equal(json_array_size(json_object_get(release, "apps")), apps);
     assert_non_null(strstr(caveat, "may be outdated"));
@@ -33,9 +33,12 @@ static void assert_fallback(const char *installed, const char *version, size_t a
 static void the_pins_apply_up_to_one_major_release_ahead(void **state)
 {
     (void)state;
-    assert_fallback("33.0.8", "34.0.4", 1);
-    assert_fallback("32.0.1", "32.0.1", 0);
-    assert_fallback("35.0.1", "35.0.1", 0);
+    const struct rf_upgrade_scope all = {0};
+    assert_fallback("33.0.8", all, "34.0.4", 1);
+    assert_fallback("33.0.8", (struct rf_upgrade_scope){.same_major = true}, "33.0.8", 0);
+    assert_fallback("33.0.8", (struct rf_upgrade_scope){.no_apps = true}, "34.0.4", 0);
+    assert_fallback("32.0.1", all, "32.0.1", 0);
+    assert_fallback("35.0.1", all, "35.0.1", 0);
 }
 
 int main(void)
