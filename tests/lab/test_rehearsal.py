@@ -567,10 +567,9 @@ def test_the_crm_continues_from_its_copy_at_a_second_site(node, office, program)
         node.succeed("guest", "replicate", "crm")
         node.save_journal()
         node.power_off()
-        for guest in guests:
-            failover = second.spawn("richtfest", "guest", "failover", guest, "--source-is-off")
-            print(failover.communicate(timeout=1800)[0])
-            assert failover.returncode == 0
+        failover = second.spawn("richtfest", "guest", "failover", *guests, "--source-is-off")
+        print(failover.communicate(timeout=1800)[0])
+        assert failover.returncode == 0
         second.run("richtfest", "cluster", "sync", check=False)
         wait_for(idle, "the second node's run", 1800, 5)
         with relay(node.world, SECOND_ADDRESS, 443) as https:

@@ -41,20 +41,21 @@ static const struct rf_option failover_known[] = {
     JSON_OPTION,
     {0}};
 
-typedef int command(const char *name, const struct options *options, struct rf_step_env *env, rf_error **err);
+/* `names` ends with NULL. */
+typedef int command(char *const *names, const struct options *options, struct rf_step_env *env, rf_error **err);
 
-static int run(const struct rf_subcommand *self, int argc, char **argv, command *work)
+static int run(const struct rf_subcommand *self, int argc, char **argv, command *work, bool several)
 {
     struct options options = {0};
     rf_error *error = NULL;
     char **words;
     const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count != 1)
-        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected one guest");
+    if (count < 1 || (count > 1 && !several))
+        return count < 0 ? RF_USAGE : rf_say_usage(self, several ? "expected a guest" : "expected one guest");
     rf_autosession struct rf_session session;
     rf_session_open(&session, options.json ? RF_AUDIENCE_JSON : RF_AUDIENCE_TERMINAL, NULL, "cluster");
     struct rf_step_env env = {.runner = session.runner, .events = options.scheduled ? NULL : session.events};
-    if (work(words[0], &options, &env, &error) == 0)
+    if (work(words, &options, &env, &error) == 0)
         return RF_OK;
     if (options.json)
         rf_session_end(&session, error, NULL);
@@ -82,8 +83,9 @@ static void report_transfer(const struct rf_node_guest *guest, const json_t *sen
         puts(message);
 }
 
-static int replicate(const char *name, const struct options *options, struct rf_step_env *env, rf_error **err)
+static int replicate(char *const *names, const struct options *options, struct rf_step_env *env, rf_error **err)
 {
+    const char *name = names[0];
     rf_autoonnode struct rf_on_node node = {0};
 
     rf_autofree char *kill_at = rf_session_kill_at();
@@ -109,7 +111,7 @@ static int replicate(const char *name, const struct options *options, struct rf_
 
 static int run_replicate(const struct rf_subcommand *self, int argc, char **argv)
 {
-    return run(self, argc, argv, replicate);
+    return run(self, argc, argv, replicate, false);
 }
 
 const struct rf_subcommand rf_cmd_guest_replicate = {
@@ -134,51 +136,87 @@ static void report_failover(const struct rf_node_guest *guest, const json_t *poi
     rf_guest_result(profile, "failover", guest->asked->name, message, json);
 }
 
-static int failover(const char *name, const struct options *options, struct rf_step_env *env, rf_error **err)
+/* The caller holds the node lock. Returns the copy's point. */
+static json_t *fail_over_one(const char *name, const struct options *options, struct rf_step_env *env, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
-    rf_autolock struct rf_lock alone = {0};
     rf_autojson json_t *answers = NULL;
     rf_autofree char *kill_at = rf_session_kill_at(), *no_kvm = rf_kvm_problem("");
-    rf_autocluster rf_cluster *cluster = rf_node_check(err) < 0 ? NULL : rf_cluster_load("", err);
-    if (!cluster || rf_node_lock(RF_RUN_DIR, "richtfest guest failover", &alone, NULL, err) < 0 ||
-        rf_cluster_sync(cluster, env->runner, &answers, err) < 0 || rf_on_node_open_partly(&node, err) < 0)
-        return -1;
+    rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
+    if (!cluster || rf_cluster_sync(cluster, env->runner, &answers, err) < 0 || rf_on_node_open_partly(&node, err) < 0)
+        return NULL;
     node.model->kvm = !no_kvm;
     const struct rf_node_guest *guest = find_guest(node.model, name, err);
     if (!guest || rf_guest_claim(node.model, name, RF_OP_FAILOVER, &node.claim, err) < 0)
-        return -1;
+        return NULL;
     const struct rf_failover_options asked = {
         .source_is_off = options->off, .discard_newer = options->discard_newer, .answers = answers, .kill_at = kill_at};
-    rf_autojson json_t *point = rf_failover(guest, env, &asked, err);
-    if (!point)
-        return -1;
+    json_t *point = rf_failover(guest, env, &asked, err);
     rf_lock_release(&node.claim);
+    if (point)
+        report_failover(guest, point, options->json);
+    return point;
+}
+
+static void warn_of_newer_backups(json_t *points)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    const char *name;
+    json_t *point;
+    if (rf_on_node_open_partly(&node, NULL) < 0)
+        return;
+    json_object_foreach(points, name, point)
+    {
+        const struct rf_node_guest *guest = rf_node_guest_named(node.model, name);
+        rf_autofree char *newer = guest ? rf_failover_newer_backup(guest, point, true) : NULL;
+        if (newer)
+            fprintf(stderr, "richtfest: warning: %s\n", newer);
+    }
+}
+
+/* Under one lock, because the run that follows a failover would keep the next one waiting for minutes. */
+static int failover(char *const *names, const struct options *options, struct rf_step_env *env, rf_error **err)
+{
+    rf_autolock struct rf_lock alone = {0};
+    rf_autojson json_t *points = json_object();
+    rf_autofree char *failures = NULL;
+    enum rf_code code = RF_OK;
+    rf_autocluster rf_cluster *cluster = rf_node_check(err) < 0 ? NULL : rf_cluster_load("", err);
+    if (!cluster || rf_node_lock(RF_RUN_DIR, "richtfest guest failover", &alone, NULL, err) < 0)
+        return -1;
+    for (char *const *name = names; *name; name++) {
+        rf_autoerror rf_error *error = NULL;
+        if (json_object_get(points, *name) ||
+            json_object_set_new(points, *name, fail_over_one(*name, options, env, &error)) == 0)
+            continue;
+        rf_autofree char *why = rf_error_text(error);
+        rf_append(&failures, "%s%s%s%s", failures ? "\n" : "", names[1] ? *name : "", names[1] ? ": " : "", why);
+        code = code == RF_FAILED ? code : rf_error_code(error);
+    }
     rf_lock_release(&alone);
-    report_failover(guest, point, options->json);
-    rf_run_argv(env->runner, RF_ARGV("systemctl", "start", "--no-block", RF_CLUSTER_SYNC_UNIT),
-                NULL); /* or the timer */
-    /* Only now, as the repository may be down too. */
-    rf_autofree char *newer = rf_failover_newer_backup(guest, point, true);
-    if (newer)
-        fprintf(stderr, "richtfest: warning: %s\n", newer);
-    return 0;
+    if (json_object_size(points)) {
+        rf_run_argv(env->runner, RF_ARGV("systemctl", "start", "--no-block", RF_CLUSTER_SYNC_UNIT),
+                    NULL);             /* or the timer */
+        warn_of_newer_backups(points); /* only now, as the repository may be down too */
+    }
+    return failures ? rf_fail(err, json_object_size(points) ? RF_FAILED : code, "%s", failures) : 0;
 }
 
 static int run_failover(const struct rf_subcommand *self, int argc, char **argv)
 {
-    return run(self, argc, argv, failover);
+    return run(self, argc, argv, failover, true);
 }
 
 const struct rf_subcommand rf_cmd_guest_failover = {
     .name = "guest failover",
-    .usage = "GUEST [--source-is-off] [--discard-newer] [--json]",
-    .summary = "start a replicated guest from its copy on this node",
+    .usage = "GUEST… [--source-is-off] [--discard-newer] [--json]",
+    .summary = "start replicated guests from their copies on this node",
     .options = failover_known,
     .help = "Run it on the standby. The writes since the last transfer are lost; without --source-is-off the command\n"
             "shows the copy's age. If the former host was the leader, this node becomes the leader. When the former\n"
             "host returns, it keeps its disks aside and becomes the standby.\n"
-            "Exit status 2: refused, and nothing changed. Exit status 3: it failed; run it again.\n",
+            "Exit status 2: refused, and nothing changed. Exit status 3: it failed for a guest; run it again for that "
+            "one.\n",
     .outlives_session = true,
     .run = run_failover,
 };
