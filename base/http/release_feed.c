@@ -95,26 +95,55 @@ static bool is_web_url(const char *url)
     return url && strlen(url) < URL_MAX && (strncmp(url, "https://", 8) == 0 || strncmp(url, "http://", 7) == 0);
 }
 
-static json_t *release_of(const char *version, const char *url, const char *sha512, rf_error **err)
+static int signed_checksum(const rf_feed *feed, const char *app, const json_t *release, char ret_hex[RF_SHA512_HEX],
+                           rf_error **err)
 {
-    if (is_web_url(url))
-        return json_pack("{s:s,s:s,s:s}", "version", version, "url", url, "sha512", sha512);
-    rf_fail(err, RF_BAD_MACHINE, "its download URL is invalid");
-    return NULL;
+    rf_autofree char *key = rf_format("%s/%s", feed->directory, app ? "app-authority.pem" : "release-key.pem");
+    const char *signature = rf_json_string(release, "signature");
+    const struct rf_code_signer signer = {.authority_file = key,
+                                          .revocation_list = feed->revocation_list,
+                                          .certificate = rf_json_string(release, "certificate"),
+                                          .name = app};
+    return app ? rf_certified_checksum(&signer, signature, ret_hex, err)
+               : rf_signed_checksum(key, signature, ret_hex, err);
+}
+
+int rf_feed_confirm(const rf_feed *feed, const char *app, const json_t *release, rf_error **err)
+{
+    char sha512[RF_SHA512_HEX];
+    if (signed_checksum(feed, app, release, sha512, err) < 0)
+        return -1;
+    if (strcmp(sha512, rf_json_string(release, "sha512") ?: "") != 0)
+        return rf_fail(err, RF_BAD_MACHINE, "the signature is for another file");
+    return 0;
+}
+
+/* Takes `offer`, and returns it with its checksum. */
+static json_t *verified(const rf_feed *feed, const char *app, json_t *offer, rf_error **err)
+{
+    rf_autojson json_t *release = offer;
+    char sha512[RF_SHA512_HEX];
+    if (signed_checksum(feed, app, release, sha512, err) < 0)
+        return NULL;
+    if (!is_web_url(rf_json_string(release, "url"))) {
+        rf_fail(err, RF_BAD_MACHINE, "its download URL is invalid");
+        return NULL;
+    }
+    json_object_set_new(release, "sha512", json_string(sha512));
+    return RF_STEAL(release);
 }
 
 static json_t *verify_server(const rf_feed *feed, const char *answer, const char *version, const char *known,
                              rf_error **err)
 {
     rf_autofree char *url = element_text(answer, "url"), *signature = element_text(answer, "signature");
-    rf_autofree char *key = rf_format("%s/release-key.pem", feed->directory);
-    char sha512[RF_SHA512_HEX];
     if (rf_version_compare(version, known) < 0)
         rf_fail(err, RF_BAD_MACHINE, "it is older than %s", known);
     else if (rf_version_major(version) != rf_version_major(known))
         rf_fail(err, RF_BAD_MACHINE, "it is not a %u.x release", rf_version_major(known));
-    else if (rf_signed_checksum(key, signature, sha512, err) == 0)
-        return release_of(version, url, sha512, err);
+    else
+        return verified(feed, NULL,
+                        json_pack("{s:s,s:s*,s:s*}", "version", version, "url", url, "signature", signature), err);
     return NULL;
 }
 
@@ -158,7 +187,7 @@ static int fetch_store(rf_feed *feed, const char *platform, rf_error **err)
     return 0;
 }
 
-static int load_store(rf_feed *feed, const char *platform, rf_error **err)
+int rf_feed_load_store(rf_feed *feed, const char *platform, rf_error **err)
 {
     rf_autoerror rf_error *error = NULL;
     if (!feed->catalog && !feed->store_failure && fetch_store(feed, platform, &error) < 0)
@@ -193,22 +222,18 @@ static const json_t *newer_release(const rf_feed *feed, const json_t *app, const
 int rf_feed_app(rf_feed *feed, const char *platform, const char *app, const char *known, json_t **ret_release,
                 rf_error **err)
 {
-    if (load_store(feed, platform, err) < 0)
+    if (rf_feed_load_store(feed, platform, err) < 0)
         return -1;
     const json_t *entry = find_app(feed, app), *release = newer_release(feed, entry, platform, known);
     if (!release)
         return 0;
-    rf_autofree char *authority = rf_format("%s/app-authority.pem", feed->directory);
-    const struct rf_code_signer signer = {.authority_file = authority,
-                                          .revocation_list = feed->revocation_list,
-                                          .certificate = rf_json_string(entry, "certificate"),
-                                          .name = app};
     const char *version = rf_json_string(release, "version");
-    char sha512[RF_SHA512_HEX];
-    if (rf_certified_checksum(&signer, rf_json_string(release, "signature"), sha512, err) < 0 ||
-        !(*ret_release = release_of(version, rf_json_string(release, "download"), sha512, err)))
-        return rf_wrap(err, "release %s of the app %s is refused", version, app);
-    return 1;
+    *ret_release = verified(
+        feed, app,
+        json_pack("{s:s,s:s*,s:s*,s:s*}", "version", version, "url", rf_json_string(release, "download"), "signature",
+                  rf_json_string(release, "signature"), "certificate", rf_json_string(entry, "certificate")),
+        err);
+    return *ret_release ? 1 : rf_wrap(err, "release %s of the app %s is refused", version, app);
 }
 
 char *rf_feed_version_file(const char *app)
@@ -221,6 +246,8 @@ char *rf_feed_version_in(const char *app, const char *text)
     rf_autofree char *element = app ? element_text(text, "version") : NULL;
     const char *at = app ? element : strstr(text, "$OC_VersionString");
     char version[32];
-    const int found = !at ? 0 : app ? sscanf(at, " %31[0-9.]", version) : sscanf(at, "%*[^']'%31[0-9.]", version);
+    const int found = !at   ? 0
+                      : app ? sscanf(at, " %31[0-9A-Za-z.-]", version)
+                            : sscanf(at, "%*[^']'%31[0-9A-Za-z. -]", version);
     return found == 1 ? rf_strdup(version) : NULL;
 }

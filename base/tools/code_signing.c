@@ -97,7 +97,7 @@ int rf_certified_checksum(const struct rf_code_signer *signer, const char *signa
         return rf_fail(err, RF_BAD_MACHINE, "its certificate was not issued by the publisher");
     if (!has_name(certificate, signer->name))
         return rf_fail(err, RF_BAD_MACHINE, "its certificate was issued for another app");
-    if (refuse_revoked(signer->revocation_list, authority, certificate, err) < 0)
+    if (signer->revocation_list && refuse_revoked(signer->revocation_list, authority, certificate, err) < 0)
         return -1;
     return recover(X509_get0_pubkey(certificate), signature, ret_hex, err);
 }

@@ -13,7 +13,7 @@ int rf_signed_checksum(const char *key_file, const char *signature, char ret_hex
 
 struct rf_code_signer {
     const char *authority_file;  /* the issuer's public key, PEM */
-    const char *revocation_list; /* the issuer's CRL, PEM text */
+    const char *revocation_list; /* the issuer's CRL, PEM text; NULL: not checked */
     const char *certificate;     /* PEM text, or NULL */
     const char *name;            /* the common name that it must have */
 };

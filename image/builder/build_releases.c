@@ -33,10 +33,37 @@ static bool followed_at(rf_build *build, const struct rf_image_recipe *recipe, s
 void rf_build_use_cached_releases(rf_build *build)
 {
     struct rf_followed followed;
-    for (size_t i = 0; i < build->recipes_count; i++)
-        for (size_t j = 0; followed_at(build, &build->recipes[i], j, &followed); j++)
+    for (size_t i = 0; i < build->recipes_count; i++) {
+        rf_autofeed rf_feed *feed = rf_feed_open(build->recipes[i].directory, NULL);
+        for (size_t j = 0; feed && followed_at(build, &build->recipes[i], j, &followed); j++)
             if (followed.artefact)
-                rf_artefact_use_cached(&build->store, &followed);
+                rf_artefact_use_cached(&build->store, feed, &followed);
+    }
+}
+
+static void return_to_pin(const rf_build *build, struct rf_artefact *artefact)
+{
+    rf_autoartefacts struct rf_artefacts pins = {0};
+    rf_autoproblems rf_problems problems = {0};
+    rf_artefacts_read(build->artefacts.file, &pins, &problems);
+    struct rf_artefact *pin = problems.count ? NULL : (struct rf_artefact *)rf_artefact_named(&pins, artefact->name);
+    if (!pin)
+        return;
+    const struct rf_artefact replaced = *artefact;
+    *artefact = *pin;
+    *pin = replaced;
+}
+
+static int find_app(rf_build *build, rf_feed *feed, const char *platform, const struct rf_followed *followed,
+                    json_t **ret_release, rf_error **err)
+{
+    if (rf_feed_load_store(feed, platform, err) < 0)
+        return -1;
+    if (rf_artefact_drop_refused(&build->store, feed, followed, err) < 0) {
+        return_to_pin(build, followed->artefact);
+        return -1;
+    }
+    return rf_feed_app(feed, platform, followed->app, followed->artefact->version, ret_release, err);
 }
 
 static int update(rf_build *build, rf_feed *feed, const char *platform, const struct rf_followed *followed,
@@ -44,7 +71,7 @@ static int update(rf_build *build, rf_feed *feed, const char *platform, const st
 {
     const char *known = followed->artefact->version;
     rf_autojson json_t *release = followed->app ? NULL : rf_feed_server(feed, known, err);
-    if (followed->app ? rf_feed_app(feed, platform, followed->app, known, &release, err) < 0 : !release)
+    if (followed->app ? find_app(build, feed, platform, followed, &release, err) < 0 : !release)
         return -1;
     if (!release || rf_version_compare(rf_json_string(release, "version"), known) == 0)
         return 0;

@@ -3,11 +3,12 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "base/core/version.h"
 
 #include <ctype.h>
 #include <string.h>
 
-enum { MANIFEST_MAX = 256 << 10 };
+enum { MANIFEST_MAX = 256 << 10, SECONDS = 600 };
 
 /* Not inside a longer dotted number, such as an IP address. */
 static bool stands_alone(const char *line, const char *at, size_t length)
@@ -87,6 +88,27 @@ static const struct rf_artefact *parse_changed(const char *file, const char *tex
     return NULL;
 }
 
+/* A server may answer with a login page. GitHub names the top directory after the version. */
+static int check_archive(rf_runner *runner, const struct rf_artefact_store *store, const struct rf_artefact *entry,
+                         const char *sha256, rf_error **err)
+{
+    struct rf_artefact cached = *entry;
+    cached.sha256 = (char *)sha256;
+    rf_autofree char *path = rf_artefact_path(store, &cached);
+    const struct rf_command command = {.argv = RF_ARGV("bsdtar", "--list", "--fast-read", "--file", path, "*"),
+                                       .seconds = SECONDS};
+    rf_autoresult struct rf_result result = {0};
+    if (strcmp(entry->format, "file") == 0)
+        return 0;
+    if (rf_run(runner, &command, &result, err) < 0)
+        return rf_wrap(err, "%s is not an archive", entry->file);
+    result.out[strcspn(result.out, "/\n")] = '\0';
+    const char *dash = strrchr(result.out, '-');
+    if (dash && strchr(dash, '.') && rf_version_is_final(dash + 1) && rf_version_compare(dash + 1, entry->version) != 0)
+        return rf_fail(err, RF_FAILED, "%s contains version %s", entry->file, dash + 1);
+    return 0;
+}
+
 int rf_artefact_repin(struct rf_artefact_store *store, const struct rf_artefacts *manifest, const char *name,
                       const struct rf_pin *pin, struct rf_step_env *env, char ret_sha256[RF_SHA256_HEX],
                       bool *ret_signed, rf_error **err)
@@ -112,6 +134,8 @@ int rf_artefact_repin(struct rf_artefact_store *store, const struct rf_artefacts
     if (expected && strcasecmp(expected, ret_sha256) != 0)
         return rf_fail(err, RF_FAILED, "%s has the SHA-256 %s, not %s; the pin is unchanged", changed->file, ret_sha256,
                        expected);
+    if (strcmp(pin->version, artefact->version) != 0 && check_archive(env->runner, store, changed, ret_sha256, err) < 0)
+        return -1;
     rf_autofree char *pinned = rewrite(text, artefact, pin->version, ret_sha256);
     return rf_write_file(manifest->file, pinned, strlen(pinned), 0644, err);
 }

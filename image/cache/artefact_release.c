@@ -4,7 +4,6 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/version.h"
-#include "base/http/release_feed.h"
 
 #include <dirent.h>
 #include <string.h>
@@ -49,15 +48,31 @@ static bool supersedes(const json_t *record, const struct rf_followed *followed)
            rf_version_compare(version, followed->artefact->version) > 0;
 }
 
-void rf_artefact_use_cached(const struct rf_artefact_store *store, const struct rf_followed *followed)
+void rf_artefact_use_cached(const struct rf_artefact_store *store, const rf_feed *feed,
+                            const struct rf_followed *followed)
 {
     rf_autodir DIR *cache = opendir(store->cache);
     for (struct dirent *entry; cache && (entry = readdir(cache));) {
         rf_autofree char *path = rf_format("%s/%s/" RECORD, store->cache, entry->d_name);
         rf_autojson json_t *record = rf_exists(path) ? rf_json_load(path, RECORD_MAX, NULL) : NULL;
-        if (supersedes(record, followed))
+        if (supersedes(record, followed) && rf_feed_confirm(feed, followed->app, record, NULL) == 0)
             adopt(followed, record);
     }
+}
+
+int rf_artefact_drop_refused(const struct rf_artefact_store *store, const rf_feed *feed,
+                             const struct rf_followed *followed, rf_error **err)
+{
+    RF_CLEANUP(rf_piece_clear) struct rf_piece piece = {0};
+    if (!followed->artefact->signed_sha512)
+        return 0;
+    rf_artefact_piece(store, followed->artefact, &piece);
+    rf_autofree char *path = rf_piece_path(&piece, RECORD);
+    rf_autojson json_t *record = rf_json_load(path, RECORD_MAX, NULL);
+    if (rf_feed_confirm(feed, followed->app, record, err) == 0)
+        return 0;
+    rf_remove_tree(piece.path, NULL);
+    return rf_wrap(err, "the cached release %s is refused", followed->artefact->version);
 }
 
 /* An old release has a valid signature too, whatever version the server announces for it. */
@@ -75,7 +90,7 @@ static int confirm_version(rf_runner *runner, const char *app, const struct rf_a
         return rf_fail(err, RF_BAD_MACHINE, "cannot read the version in %s: %s", release->file, why);
     }
     rf_autofree char *found = rf_feed_version_in(app, result.out);
-    if (!found || rf_version_compare(found, release->version) != 0)
+    if (!rf_version_is_final(found) || rf_version_compare(found, release->version) != 0)
         return rf_fail(err, RF_BAD_MACHINE, "the archive that was offered as %s contains %s", release->version,
                        found ?: "no version");
     return 0;

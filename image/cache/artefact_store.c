@@ -70,7 +70,8 @@ enum rf_artefact_state rf_artefact_look(const struct rf_artefact_store *store, c
         return RF_ARTEFACT_UNPINNED;
     RF_CLEANUP(rf_piece_clear) struct rf_piece piece = {0};
     rf_artefact_piece(store, artefact, &piece);
-    if (rf_piece_done(&piece))
+    rf_autofree char *cached = rf_piece_path(&piece, artefact->file);
+    if (rf_exists(cached))
         return RF_ARTEFACT_READY;
     rf_autofree char *file = by_hand(store, artefact);
     return file ? RF_ARTEFACT_BY_HAND : RF_ARTEFACT_ABSENT;
@@ -315,6 +316,17 @@ static int begin(struct attempt *attempt, const struct rf_piece *piece, rf_error
     return rf_piece_begin(piece, err);
 }
 
+/* Repairing a piece keeps its other files. */
+static int store_file(const struct rf_piece *piece, const char *file, const char *cached, rf_error **err)
+{
+    if (!rf_piece_done(piece))
+        return rf_piece_commit(piece, err);
+    if (rename(file, cached) < 0)
+        return rf_fail_errno(err, RF_FAILED, errno, "cannot replace %s", cached);
+    rf_piece_abandon(piece);
+    return 0;
+}
+
 int rf_artefact_fetch(struct rf_artefact_store *store, const struct rf_artefact *artefact, struct rf_step_env *env,
                       rf_error **err)
 {
@@ -326,12 +338,13 @@ int rf_artefact_fetch(struct rf_artefact_store *store, const struct rf_artefact 
     RF_CLEANUP(rf_piece_clear) struct rf_piece piece = {0};
     RF_CLEANUP(clear_attempt) struct attempt attempt = {.store = store, .artefact = artefact, .env = env};
     rf_artefact_piece(store, artefact, &piece);
-    if (rf_piece_done(&piece))
+    rf_autofree char *cached = rf_piece_path(&piece, artefact->file);
+    if (rf_piece_done(&piece) && check_sum(artefact, cached, cached, attempt.sha256, NULL) == 0)
         return 0;
     bool is_signed;
     if (begin(&attempt, &piece, err) < 0)
         return -1;
-    if (fill(&attempt, &is_signed, err) < 0 || rf_piece_commit(&piece, err) < 0) {
+    if (fill(&attempt, &is_signed, err) < 0 || store_file(&piece, attempt.file, cached, err) < 0) {
         rf_piece_abandon(&piece);
         return -1;
     }
@@ -370,7 +383,7 @@ int rf_artefact_verify(const struct rf_artefact_store *store, const struct rf_ar
     rf_autofree char *path = rf_artefact_path(store, artefact), *signature = rf_format("%s.asc", path);
     rf_autofree char *why = NULL;
     if (check_sum(artefact, path, path, sha256, err) < 0)
-        return -1;
+        return rf_wrap(err, "the cached file is damaged; 'richtfest artefact fetch %s' replaces it", artefact->name);
     if (!artefact->signature_key) {
         *ret_note = rf_strdup(artefact->signed_sha512 ? "the checksum is the one that the publisher signed"
                                                       : "the checksum is correct; no signature is configured");

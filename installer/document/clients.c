@@ -37,10 +37,8 @@ static void login_hint(struct rf_html *html, const char *tag, const json_t *gues
                         "Melden Sie sich mit Ihrem Konto auf {name} an.");
 }
 
-static void rdp_steps(struct rf_html *html, const json_t *guest, bool has_vpn)
+static void rdp_through_vpn(struct rf_html *html, const json_t *guest, bool has_vpn)
 {
-    rf_html_element(html, "h3", guest, "Remote desktop (RDP): {name}", "Remotedesktop (RDP): {name}");
-    rf_html_raw(html, "<ol>\n");
     if (has_vpn)
         rf_html_element(html, "li", NULL, "Activate the VPN.", "Aktivieren Sie das VPN.");
     else
@@ -51,6 +49,25 @@ static void rdp_steps(struct rf_html *html, const json_t *guest, bool has_vpn)
                     "to `{rdp_host}`.",
                     "Öffnen Sie die Remotedesktopverbindung (Windows), Windows App (macOS) oder Remmina (Linux) und "
                     "verbinden Sie sich mit `{rdp_host}`.");
+}
+
+static void rdp_steps(struct rf_html *html, const json_t *guest, bool has_vpn)
+{
+    rf_html_element(html, "h3", guest, "Remote desktop (RDP): {name}", "Remotedesktop (RDP): {name}");
+    rf_html_raw(html, "<ol>\n");
+    const bool in_lan = rf_json_string(guest, "rdp_lan") != NULL;
+    if (in_lan)
+        rf_html_element(
+            html, "li", guest,
+            "In the office, open Remote Desktop Connection (Windows), Windows App (macOS) or Remmina (Linux), "
+            "and connect to `{rdp_lan}`.",
+            "Öffnen Sie im Büro die Remotedesktopverbindung (Windows), Windows App (macOS) oder Remmina (Linux) "
+            "und verbinden Sie sich mit `{rdp_lan}`.");
+    if (in_lan && has_vpn)
+        rf_html_element(html, "li", guest, "Elsewhere, activate the VPN and connect to `{rdp_host}`.",
+                        "Aktivieren Sie außerhalb das VPN und verbinden Sie sich mit `{rdp_host}`.");
+    if (!in_lan)
+        rdp_through_vpn(html, guest, has_vpn);
     login_hint(html, "li", guest);
     rf_html_raw(html, "</ol>\n");
 }

@@ -152,6 +152,8 @@ static json_t *guest_facts(const struct rf_node_guest *guest)
                          public_url(guest, ""), "dav_url", public_url(guest, guest->recipe->publish.dav), "rdp_host",
                          rf_recipe_opens_to_vpn(guest->recipe, RDP_PORT) ? vpn_host : NULL));
     json_object_set_new(facts, "lan_address", lan_address(guest));
+    rf_autofree char *rdp_lan = rf_lan_opens_tcp(guest, RDP_PORT) ? rf_guest_lan_address(guest) : NULL;
+    json_object_set_new(facts, "rdp_lan", rdp_lan ? json_string(rdp_lan) : json_null());
     json_object_set_new(facts, "two_factor",
                         json_boolean(json_is_true(json_object_get(guest->settings, "two_factor"))));
     return facts;

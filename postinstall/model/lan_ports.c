@@ -43,13 +43,18 @@ static bool covers_service(const char *entry, const rf_recipe *recipe)
     return false;
 }
 
-bool rf_lan_opens_service(const struct rf_node_guest *guest)
+static bool opens_any(const struct rf_node_guest *guest, const rf_recipe *recipe)
 {
     rf_autojson json_t *entries = rf_lan_ports(guest);
     for (size_t i = 0; i < json_array_size(entries); i++)
-        if (covers_service(json_string_value(json_array_get(entries, i)), guest->recipe))
+        if (covers_service(json_string_value(json_array_get(entries, i)), recipe))
             return true;
     return false;
+}
+
+bool rf_lan_opens_service(const struct rf_node_guest *guest)
+{
+    return opens_any(guest, guest->recipe);
 }
 
 bool rf_lan_opens_recipe(const struct rf_node_guest *guest)
@@ -58,4 +63,11 @@ bool rf_lan_opens_recipe(const struct rf_node_guest *guest)
         if (strcmp(guest->asked->lan.open[i], RF_OPEN_RECIPE) == 0)
             return true;
     return false;
+}
+
+bool rf_lan_opens_tcp(const struct rf_node_guest *guest, unsigned port)
+{
+    const rf_recipe one = {.ports = &(struct rf_recipe_port){.protocol = (char *)"tcp", .port = port, .last = port},
+                           .ports_count = 1};
+    return opens_any(guest, &one);
 }

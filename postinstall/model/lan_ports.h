@@ -13,3 +13,6 @@ bool rf_lan_opens_service(const struct rf_node_guest *guest);
 
 /* Whether `lan.open` has the word `recipe`. */
 bool rf_lan_opens_recipe(const struct rf_node_guest *guest);
+
+/* Whether this TCP port is open to the LAN. */
+bool rf_lan_opens_tcp(const struct rf_node_guest *guest, unsigned port);

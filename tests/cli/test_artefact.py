@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import subprocess
+import tarfile
 import threading
 
 import pytest
@@ -75,6 +76,9 @@ def test_fetch_from_a_mirror_and_verify(desk):
     path.write_bytes(CONTENT[:-1])
     done = desk.run("verify")
     assert done.returncode == 3 and "is wrong" in done.stderr
+    assert desk.run("fetch", "--artefact-mirror", desk.serve()).returncode == 0 and path.read_bytes() == CONTENT
+    path.unlink()
+    assert desk.state() == "absent"
 
 
 def test_wrong_bytes_on_the_mirror_are_not_used(desk):
@@ -213,9 +217,13 @@ def test_a_named_version_is_pinned(desk):
     other += f"    licence: MIT\n    url: {base}/other-1.0.zip\n    sha256: unknown\n    format: zip\n"
     entry = desk.manifest.read_text().replace("http://127.0.0.1:1/app.tar.gz", f"{base}/app-1.0.tar.gz\n    # confirmed")
     desk.manifest.write_text(entry + other)
-    (desk.mirror / "app-2.1.tar.gz").write_bytes(b"newer")
-    newer = hashlib.sha256(b"newer").hexdigest()
+    for version in ("2.1", "2.4"):
+        with tarfile.open(desk.mirror / f"app-{version}.tar.gz", "w:gz") as archive:
+            archive.add(desk.recipes, "app-2.1")
+    (desk.mirror / "app-2.3.tar.gz").write_text("<html>Please log in</html>")
+    newer = hashlib.sha256((desk.mirror / "app-2.1.tar.gz").read_bytes()).hexdigest()
     for words, code, message in ((["app=2.2"], 3, "404"), (["app=2.1", "--sha256", SHA256], 3, f"has the SHA-256 {newer}"),
+                                 (["app=2.3"], 3, "is not an archive"), (["app=2.4"], 3, "contains version 2.1"),
                                  (["app=../2"], 64, "expected a version"), (["app=2.1", "other"], 64, "single artefact")):
         done = desk.run("fetch", "--pin", *words)
         assert done.returncode == code and message in done.stdout + done.stderr

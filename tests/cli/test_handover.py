@@ -252,6 +252,14 @@ def test_an_office_gets_lan_addresses_and_the_steps_to_join_the_domain(handover,
         assert "192.168.178.11" in steps.split("Add-Computer -DomainName ad.musterkunde.example")[0]
 
 
+def test_a_desktop_that_is_open_to_the_lan_is_reached_there(handover, profile):
+    profile["network"].update(uplink={"match": {"mac": "52:54:00:12:34:56"}}, bridges=[{"name": "lan", "uplink": True}])
+    guest_of(profile, "terminal-server").update(bridge="lan", lan={"address": "192.168.178.13/24", "open": "recipe"})
+    assert re.search(r"In the office, .* connect to\s+192\.168\.178\.13", Page(handover()).text)
+    del profile["access"]["vpn"]
+    assert "set up the VPN" not in handover()
+
+
 def test_an_office_behind_the_vpn_forwards_the_domains_zone(handover, profile):
     profile["access"]["vpn"]["peers"].append({"name": "office", "networks": ["192.168.178.0/24"]})
     text = Page(handover()).text

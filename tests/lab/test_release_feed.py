@@ -98,6 +98,20 @@ def test_signed_releases_replace_the_pins_and_stay_without_network(builder, publ
     assert builder.run("fetch").returncode == 0 and builder.versions() == latest
 
 
+def test_a_cached_release_is_checked_again(builder, publisher, forger):
+    publisher.offer_server("34.0.6", server_archive("34.0.6"))
+    publisher.offer_app("34.0.6", "calendar", calendar(publisher))
+    assert builder.run("fetch").returncode == 0
+    pathlib.Path(builder.listed()["nextcloud"]["path"]).write_text("damaged")
+    assert builder.run("fetch").returncode == builder.run("verify").returncode == 0
+    publisher.site.pages[REVOKED] = publisher.signing.revocation_list("calendar")
+    done = builder.run("fetch")
+    assert done.returncode == 3 and "cached release 6.6.1 is refused: its certificate is revoked" in done.stdout
+    assert builder.versions() == PINS | {"nextcloud": "34.0.6"}
+    (builder.recipe / "release-key.pem").write_bytes(forger.public_key("core"))
+    assert builder.listed()["nextcloud"]["version"] == PINS["nextcloud"]
+
+
 @pytest.mark.parametrize("answer", [404, "", "<html>Please log in</html>"])
 def test_the_pins_are_the_fallback(builder, publisher, answer):
     publisher.site.pages[UPDATES] = answer
@@ -124,7 +138,7 @@ def test_a_replaced_archive_is_refused(builder, publisher):
 
 @pytest.mark.parametrize("offered, inside, message", [
     ("34.0.3", "34.0.3", "older than 34.0.4"), ("34.0.6", "34.0.1", "offered as 34.0.6 contains 34.0.1"),
-    ("35.0.1", "35.0.1", "not a 34.x release")])
+    ("34.0.6", "34.0.6 RC1", "contains 34.0.6 RC1"), ("35.0.1", "35.0.1", "not a 34.x release")])
 def test_another_version_is_refused_although_it_is_signed(builder, publisher, offered, inside, message):
     publisher.offer_server(offered, server_archive(inside))
     builder.assert_refused(message)

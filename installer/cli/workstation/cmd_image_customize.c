@@ -10,6 +10,7 @@
 #include "image/medium/signers.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/delivery.h"
+#include "installer/run/application_warnings.h"
 #include "installer/run/inputs.h"
 #include "postinstall/cluster/ticket.h"
 #include "profiles/uplink_args.h"
@@ -107,6 +108,21 @@ static void describe_delivery(const struct rf_customize_options *options)
     }
 }
 
+/* This ISO may be older than the pins that `check` has read. */
+static void warn_of_applications(const char *iso, const rf_profile *profile)
+{
+    rf_autoproblems rf_problems warnings = {0};
+    rf_autojson json_t *inspected = NULL;
+    rf_autonodemodel rf_node_model *model = rf_node_model_new(profile, NULL, NULL, &warnings);
+    if (!model || rf_image_inspect_json(&(struct rf_inspect_options){.iso = iso}, &inspected, NULL) < 0)
+        return;
+    rf_autojson json_t *none = json_array();
+    rf_application_warnings(model, json_object_get(json_object_get(inspected, "manifest"), "artefacts") ?: none,
+                            time(NULL), &warnings);
+    rf_autofree char *text = rf_warnings_text(&warnings);
+    fputs(text, stderr);
+}
+
 static int customize(struct rf_customize_options *options, const struct options *given, const rf_profile *profile)
 {
     const char *ticket_file = given->ticket;
@@ -143,6 +159,8 @@ static int customize(struct rf_customize_options *options, const struct options 
     if (ticket)
         puts("the ISO contains a cluster ticket: keep it private until the node has joined");
     describe_delivery(options);
+    if (profile)
+        warn_of_applications(options->iso, profile);
     return RF_OK;
 }
 

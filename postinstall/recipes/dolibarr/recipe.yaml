@@ -73,7 +73,8 @@ publish:
   body: 64 MB
   warning: >-
     Dolibarr before 24.0 has known vulnerabilities that logged-in users can exploit (CVE-2026-22666, CVE-2026-23500,
-    CVE-2026-81728); pin or upgrade to a current release (docs/how-to/artefacts.md), or use the recipe tryton
+    CVE-2026-81728); pin a current release and rebuild the ISO, or upgrade an existing guest
+    (docs/how-to/artefacts.md), or use the recipe tryton
   fixed_in: 24.0.0
 
 secrets:
