@@ -38,7 +38,7 @@ def signed_again(tree: pathlib.Path, signing: CodeSigning, changes: dict[str, by
     """`changes`, and the files to replace so that Nextcloud's integrity check accepts the tree with them."""
     files = {name: pathlib.Path(FONT).read_bytes() for name in AVATAR_FONTS if not (tree / name).exists()} | changes
     roots = "resources/codesigning/root.crt"
-    files[roots] = (tree / roots).read_bytes() + signing.authority.read_bytes()
+    files[roots] = (tree / roots).read_bytes() + b"\n" + signing.authority.read_bytes()
     listed = json.loads((tree / "core/signature.json").read_text())["hashes"]
     hashes = {name: digest for name, digest in listed.items() if (tree / name).exists()}
     hashes |= {name: hashlib.sha512(content).hexdigest() for name, content in files.items()}
