@@ -6,10 +6,10 @@ from richtfest_lab.benches.container import Container
 from richtfest_lab.nodes.container_node import STATE
 
 NETWORKCTL = f"""#!/bin/sh -e
-file=$(grep -ls Kind=wireguard /etc/systemd/network/*.netdev) || exec /usr/bin/networkctl "$@"
+[ "$1" = reload ] && file=$(grep -ls Kind=wireguard /etc/systemd/network/*.netdev) || exec /usr/bin/networkctl "$@"
 install -d -m 755 $file.d; printf '[Match]\\nHost=another\\n' >$file.d/skip.conf; chmod 644 $file.d/skip.conf
 /usr/bin/networkctl "$@"
-[ "$1" = reload ] && sleep 1 && [ ! -e /sys/class/net/rf-vpn ] || exit 0
+sleep 1 && [ ! -e /sys/class/net/rf-vpn ] || exit 0
 systemd-run --quiet --collect --property Type=forking wireguard-go rf-vpn
 sed -e '1,/^.WireGuard.$/c[Interface]' -e s/WireGuardPeer/Peer/ -e /PrivateKeyFile/d $file |
     wg setconf rf-vpn /dev/stdin
