@@ -55,7 +55,8 @@ class Mailbox:
     def take(self) -> list[str]:
         """The lines of all messages since the last call."""
         messages, self.messages = self.messages, []
-        return [line for message in messages for line in message.get_content().splitlines() if line]
+        return [line for message in messages for line in message.get_body(("plain",)).get_content().splitlines()
+                if line]
 
 
 @contextlib.contextmanager
