@@ -160,6 +160,7 @@ def test_nextclouds_apps_are_upgraded_with_or_without_the_server(cloud, version)
     ("34.0.6", ("calendar", "6.6.1"), {"sha512": "0" * 128}, "does not match the publisher's signature"),
     ("34.0.1", ("calendar", "6.6.1"), {}, "cannot be downgraded"),
     ("34.0.5", ("calendar", "6.6.1"), {}, "offered as Nextcloud 34.0.6 contains 34.0.5"),
+    ("34.0.6 RC1", ("calendar", "6.6.1"), {}, "pre-release"), ("34.0.6", ("calendar", "6.6.1-rc.1"), {}, "pre-release"),
     ("34.0.6", ("calendar", "6.0.0"), {}, "offered as calendar 6.6.1 contains 6.0.0"),
     ("34.0.6", ("tasks", "6.6.1"), {}, "contains another app"),
 ])

@@ -291,9 +291,11 @@ def test_the_timer_boots_and_probes_the_backups(node, backed_up):
     for name in GUESTS.keys() - tested:
         node.path(f"{STATE}/backup/jobs/backup-test.{name}.json").write_text(
             json.dumps({"since": now, "skipped": {"time": now}}))
-    profile.write_text(profile.read_text().replace(BACKUP, BACKUP.replace("never", "weekly")))
+    before = profile.read_text()
+    profile.write_text(before.replace(BACKUP, BACKUP.replace("never", "weekly")))
     run_backup_timer(node)
     jobs = {job["id"]: job for job in node.status()["backup"]["jobs"]}
+    profile.write_text(before)  # otherwise the tests are repeated when a later chapter deletes their backups
     assert all("success" in jobs[f"backup-test/{name}"] for name in tested), jobs
     assert all("login of a user" in jobs[f"backup-test/{name}"]["success"]["probes"] for name in SENDERS)
     assert set(node.virsh("list", "--all", "--name").split()) == set(GUESTS)

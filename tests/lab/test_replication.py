@@ -358,6 +358,20 @@ def test_a_killed_failover_is_completed(pair, stage):
 
 
 @pytest.mark.long
+def test_a_refused_guest_does_not_keep_the_others_from_failing_over(pair):
+    source, standby = pair.ends("box")
+    replicate(source)
+    pair.link("uplink", "down")
+    done = standby.richtfest("guest", "failover", "nobody", "box", "box", "--source-is-off", check=False)
+    assert done.returncode == 3 and "nobody: the profile has no guest" in done.stdout
+    assert done.stdout.count("from its copy of") == 1 and "box: " not in done.stdout
+    assert wait_for(lambda: standby.writes("box"), "the first write")[0][0] == 2
+    pair.link("uplink", "up")
+    pair.sync()
+    assert_stale_is_aside(source, standby)
+
+
+@pytest.mark.long
 def test_uefi_variables_and_the_tpm_are_part_of_the_point(pair):
     pair.create_uefi("box")
     source, standby = pair.ends("box")

@@ -5,7 +5,7 @@ The recipe's upgrade_application.py provides NAME, TREE (the application's direc
 install(tree, old, new), which puts the unpacked release in place. An optional obstacle(old, new) says why a release
 cannot be installed. An application with apps adds apps(), the installed versions by name, and app_version(tree, name);
 its install() then gets the unpacked apps by name as a fourth argument, and None as `tree` if only apps change.
-Failures are RuntimeErrors.
+An optional is_pre_release(tree) recognizes test versions of both. Failures are RuntimeErrors.
 
 A release is {"url", "sha256" or "sha512"}, with a "version" if the node chose it. "sha512" is the checksum that the
 publisher signed. "apps" lists such releases with their "name".
@@ -116,10 +116,15 @@ def stage(application: types.ModuleType, wanted: dict) -> str:
     return work + "/tree"
 
 
-def confirm_version(title: str, wanted: dict, found: Version) -> None:
+def confirm_version(application: types.ModuleType, wanted: dict, tree: str, found: Version) -> None:
     """The signature covers the archive, but not the version that the server announces for it."""
-    if "sha512" in wanted and found != parse(wanted["version"]):
-        raise RuntimeError(f"the archive that was offered as {title} {wanted['version']} contains {show(found)}")
+    if "sha512" not in wanted:
+        return
+    offer = f"the archive that was offered as {wanted.get('name', application.NAME)} {wanted['version']}"
+    if found != parse(wanted["version"]):
+        raise RuntimeError(f"{offer} contains {show(found)}")
+    if hasattr(application, "is_pre_release") and application.is_pre_release(tree):
+        raise RuntimeError(f"{offer} contains a pre-release")
 
 
 def stage_release(application: types.ModuleType, wanted: dict) -> tuple[str | None, str]:
@@ -136,7 +141,7 @@ def stage_release(application: types.ModuleType, wanted: dict) -> tuple[str | No
     new = application.version(tree)
     if why := obstacle(application, old, new):
         raise RuntimeError(why)
-    confirm_version(application.NAME, wanted, new)
+    confirm_version(application, wanted, tree, new)
     if new == old:
         return None, f"{application.NAME} is at {show(old)} already"
     return tree, f"{application.NAME} was upgraded from {show(old)} to {show(new)}"
@@ -149,7 +154,7 @@ def stage_apps(application: types.ModuleType, wanted: dict) -> tuple[dict[str, s
         name = app["name"]
         if name in present and parse(app["version"]) > present[name]:
             trees[name] = stage(application, app)
-            confirm_version(name, app, application.app_version(trees[name], name))
+            confirm_version(application, app, trees[name], application.app_version(trees[name], name))
             notes.append(f"the app {name} was upgraded from {show(present[name])} to {app['version']}")
     return trees, notes
 

@@ -49,6 +49,13 @@ def app_version(tree: str, name: str) -> release.Version:
     return release.parse(info.findtext("version", ""))
 
 
+def is_pre_release(tree: str) -> bool:
+    """Of the server or of an app."""
+    if info := guest.get(tree + "/appinfo/info.xml"):
+        return "-" in ElementTree.fromstring(info).findtext("version", "")
+    return not re.search(r"\$OC_VersionString\s*=\s*'[\d.]+'", guest.get(tree + "/version.php"))
+
+
 def apps() -> dict[str, release.Version]:
     """Those that are not part of a release."""
     found = {}
