@@ -38,7 +38,8 @@ RUN_ISO  := $(BUILD)/run.iso
 help:
 	@sed -n 's/^## //p' Makefile
 
-## make run       installs what is missing, builds an ISO, and installs the sample customer in QEMU (RUN_GUESTS=all|apps|controller)
+## make run       installs what is missing, builds an ISO, and installs the sample customer in QEMU
+##                (RUN_GUESTS=all|apps|controller)
 run: deps
 	recipes=$$($(PYTHON) -m demo.run recipes) && $(MAKE) iso ISO=$(RUN_ISO) RECIPE=$$recipes
 	$(PYTHON) -m demo.run start

@@ -30,7 +30,7 @@ char *rf_artefact_shelf_text(const rf_artefact_shelf *shelf, const struct rf_art
 int rf_artefact_shelf_follow(rf_artefact_shelf *shelf, char *const *names, rf_runner *runner, rf_events *events,
                              rf_error **err);
 
-/* Fetches an artefact and reports it in events. With `pin` the manifest records the checksum: of that version, or without
- * one only if it has none. *ret_note (the caller frees it) then says how far it can be trusted. */
+/* Fetches an artefact and reports it in events. With `pin` the manifest records the checksum: of that version, or
+ * without one only if it has none. *ret_note (the caller frees it) then says how far it can be trusted. */
 int rf_artefact_shelf_fetch(rf_artefact_shelf *shelf, const struct rf_artefact *artefact, const struct rf_pin *pin,
                             rf_runner *runner, rf_events *events, char **ret_note, rf_error **err);

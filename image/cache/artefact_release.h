@@ -21,6 +21,6 @@ void rf_artefact_use_cached(const struct rf_artefact_store *store, const rf_feed
 int rf_artefact_use_release(struct rf_artefact_store *store, const struct rf_followed *followed, const json_t *release,
                             struct rf_step_env *env, rf_error **err);
 
-/* If the artefact is a cached release that `feed` no longer confirms, fails with the reason and removes it from the cache. */
+/* If the artefact is a cached release that `feed` no longer confirms, removes it and fails with the reason. */
 int rf_artefact_drop_refused(const struct rf_artefact_store *store, const rf_feed *feed,
                              const struct rf_followed *followed, rf_error **err);

@@ -43,7 +43,8 @@ void rf_artefact_piece(const struct rf_artefact_store *store, const struct rf_ar
 char *rf_artefact_path(const struct rf_artefact_store *store, const struct rf_artefact *artefact);
 
 /*
- * Brings it into the cache: nothing where it is there and intact. What is found has to have the manifest's SHA-256, and, where the
+ * Brings it into the cache: nothing where it is there and intact.
+ * What is found has to have the manifest's SHA-256, and, where the
  * manifest names a signature and the key and sqv(1) are there, a good signature; one that could not be checked is said. Three attempts per place, a minute for a host that
  * does not answer, an hour for a transfer. Errors say every place that was tried. A kill leaves a ".new-…" of the cache.
  */

@@ -13,7 +13,8 @@
 #   format      tar.bz2, tar.gz, tar.xz, zip, file (used as it is);  strip: leading directories that are left out
 #   signature   {url, key}: OpenPGP, checked where the key lies in keys/FINGERPRINT.asc beside this file and sqv is installed
 #
-# Nextcloud and its apps follow their publisher's signed releases; their pins set the major version and are the offline fallback.
+# Nextcloud and its apps follow their publisher's signed releases; their pins set the major version, and are
+# the offline fallback.
 # By hand, on a mirror of one's own and in the cache a file is called NAME-VERSION.FORMAT.
 manifest: 1
 artefacts:

@@ -142,7 +142,8 @@ def cloud(installed, monkeypatch, tmp_path):
         write_tree(folder / "top", files)
         path = shutil.make_archive(folder / "archive", "gztar", folder, "top")
         with open(path, "rb") as file:
-            return {"version": version, "url": f"file://{path}", "sha512": hashlib.sha512(file.read()).hexdigest(), **more}
+            checksum = hashlib.sha512(file.read()).hexdigest()
+        return {"version": version, "url": f"file://{path}", "sha512": checksum, **more}
 
     site.signed = signed
     return site

@@ -222,21 +222,23 @@ def test_a_named_version_is_pinned(desk):
             archive.add(desk.recipes, "app-2.1")
     (desk.mirror / "app-2.3.tar.gz").write_text("<html>Please log in</html>")
     newer = hashlib.sha256((desk.mirror / "app-2.1.tar.gz").read_bytes()).hexdigest()
-    for words, code, message in ((["app=2.2"], 3, "404"), (["app=2.1", "--sha256", SHA256], 3, f"has the SHA-256 {newer}"),
-                                 (["app=2.3"], 3, "is not an archive"), (["app=2.4"], 3, "contains version 2.1"),
-                                 (["app=../2"], 64, "expected a version"), (["app=2.1", "other"], 64, "single artefact")):
+    refused = [(["app=2.2"], 3, "404"), (["app=2.1", "--sha256", SHA256], 3, f"has the SHA-256 {newer}"),
+               (["app=2.3"], 3, "is not an archive"), (["app=2.4"], 3, "contains version 2.1"),
+               (["app=../2"], 64, "expected a version"), (["app=2.1", "other"], 64, "single artefact")]
+    for words, code, message in refused:
         done = desk.run("fetch", "--pin", *words)
         assert done.returncode == code and message in done.stdout + done.stderr
         assert desk.manifest.read_text() == entry + other
     assert desk.run("fetch", "--pin", "app=2.1", "--sha256", newer).returncode == 0
     row = json.loads(desk.run("list", "--json").stdout)[0]
-    assert [row[key] for key in ("version", "url", "sha256", "state")] == ["2.1", f"{base}/app-2.1.tar.gz", newer, "ready"]
+    assert row.items() >= {"version": "2.1", "url": f"{base}/app-2.1.tar.gz", "sha256": newer, "state": "ready"}.items()
     assert row["pinned"] and desk.manifest.read_text().endswith(other) and "confirmed" not in desk.manifest.read_text()
 
 
 def test_a_signed_artefact_is_not_pinned_unverified(desk):
     desk.pin("unknown")
-    desk.manifest.write_text(desk.manifest.read_text() + f"    signature: {{url: http://127.0.0.1:1/app.asc, key: {'A' * 40}}}\n")
+    with desk.manifest.open("a") as manifest:
+        manifest.write(f"    signature: {{url: http://127.0.0.1:1/app.asc, key: {'A' * 40}}}\n")
     (desk.folder / "app-1.0.tar.gz").write_bytes(CONTENT)
     done = desk.run("fetch", "--pin", "app")
     assert done.returncode == 3 and "add --sha256" in done.stdout and "unknown" in desk.manifest.read_text()

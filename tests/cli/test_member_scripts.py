@@ -134,7 +134,8 @@ def test_dolibarr_changes_what_it_is_told(tmp_path, wanted, done):
         (tmp_path / path).write_text(SETUP if path == "master.inc.php" else "<?php")
     (tmp_path / "x.php").write_text((where / "dolibarr.php").read_text().replace("/var/www/dolibarr/htdocs/", f"{tmp_path}/"))
     out = subprocess.run([PHP, tmp_path / "x.php", "settings"], input=json.dumps(wanted), capture_output=True, text=True, check=True).stdout
-    assert [line for line in out.splitlines() if not line.startswith(("LDAP_", "MAIN_ONLY_LOGIN"))] == done
+    assert [line for line in out.splitlines() if not line.startswith(("LDAP_", "MAIN_ONLY_LOGIN"))] == [
+        "API_ENABLE_LOGIN_API=1", *done]
 
 
 def test_strangers_do_not_keep_the_probe_out_of_the_crm(monkeypatch):

@@ -40,10 +40,11 @@ def test_a_bridged_service_that_opens_nothing(guest, lan, message):
 
 
 @pytest.mark.parametrize("guest, lan, message", [
-    (DC, {"open": "recipe"}, "to the internet"), (DC, {}, None), (CRM, {"open": "recipe"}, "no ports for direct access")])
+    (DC, {"open": "recipe"}, "to the internet"), (DC, {}, None),
+    (CRM, {"open": "recipe"}, "no ports for direct access")])
 def test_recipe_is_not_advised_for_the_internet_and_opens_no_plain_http(guest, lan, message):
-    public = {"address": "203.0.113.5/29", "gateway": "203.0.113.1"}
-    assert_warns("guests[0].lan.open", message, network=NETWORK, guests=[guest | {"bridge": "lan", "lan": public | lan}])
+    public = {"address": "203.0.113.5/29", "gateway": "203.0.113.1"} | lan
+    assert_warns("guests[0].lan.open", message, network=NETWORK, guests=[guest | {"bridge": "lan", "lan": public}])
 
 
 def test_recipe_is_no_port_of_the_private_network():

@@ -351,7 +351,8 @@ def test_nextcloud_and_an_app_are_upgraded_together(domain, cloud):
     phone.upload("offer.txt", b"an offer")
     wanted = signed(new, "server.gz") | {"apps": [signed("0.99.0", "app.gz") | {"name": "tasks"}]}
     cloud.run("python3", "-c", "import json, sys, release, upgrade_application as nextcloud\n"
-              "release.upgrade(nextcloud, json.load(sys.stdin))", input=json.dumps(wanted), PYTHONPATH="/usr/lib/richtfest")
+              "release.upgrade(nextcloud, json.load(sys.stdin))", input=json.dumps(wanted),
+              PYTHONPATH="/usr/lib/richtfest")
     cloud.run("systemctl", "restart", "php8.4-fpm.service")
     assert json.loads(occ(cloud, "status", "--output=json"))["versionstring"] == new
     assert json.loads(occ(cloud, "app:list", "--output=json"))["enabled"]["tasks"] == "0.99.0"

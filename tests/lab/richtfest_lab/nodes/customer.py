@@ -27,7 +27,8 @@ from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, HOST_SPACE, POO
 APPS = ("calendar", "contacts", "tasks", "groupfolders")
 WITHOUT_NEXTCLOUD = Copies().lacks("nextcloud", *(f"nextcloud-{app}" for app in APPS))
 GUESTS = {"dc1": "active-directory", "crm": "tryton", "ts1": "terminal-server",
-          **({} if WITHOUT_NEXTCLOUD else {"cloud": "nextcloud"}), "files": "file-server", "password": "password-portal"}
+          **({} if WITHOUT_NEXTCLOUD else {"cloud": "nextcloud"}),
+          "files": "file-server", "password": "password-portal"}
 APPLY_SECONDS = 3600
 # A container has no disks, and always says so.
 NO_DISKS = {"disk/1", "disk/2"}
