@@ -186,6 +186,7 @@ def test_dolibarr_ends_sessions(domain, erp):
         dolibarr.Dolibarr(erp.site).login("frank", password)
     revoke("frank", False, erp)
     dolibarr.Dolibarr(erp.site).login("frank", password)
+    erp.program("dolibarr-health", "login", given=SHARED)
 
 
 @pytest.mark.long
@@ -349,6 +350,8 @@ def test_nextcloud_and_an_app_are_upgraded_together(domain, cloud):
     pack(tree, cloud.path("/var/server.gz"), signed_again(tree, copies.signing(), {"version.php": text.encode()}))
     cloud.path("/var/app.gz").write_bytes(app_archive("tasks", "0.99.0", copies.tree("nextcloud-tasks")))
     phone.upload("offer.txt", b"an offer")
+    # The container's overlay cannot rename the image's directories.
+    cloud.run("sh", "-ec", "cd /var/www; cp -a nextcloud copy; rm -r nextcloud; mv copy nextcloud")
     wanted = signed(new, "server.gz") | {"apps": [signed("0.99.0", "app.gz") | {"name": "tasks"}]}
     cloud.run("python3", "-c", "import json, sys, release, upgrade_application as nextcloud\n"
               "release.upgrade(nextcloud, json.load(sys.stdin))", input=json.dumps(wanted),
