@@ -94,6 +94,7 @@ static char *sha256_of(const struct rf_reader *at, struct rf_artefact *artefact)
     rf_autofree char *text = text_of(at, "sha256");
     const rf_node *node = rf_node_child(at->node, "sha256");
     artefact->line = node ? node->line : 0;
+    artefact->column = node ? node->column : 0;
     if (!text || strcmp(text, UNKNOWN) == 0)
         return NULL;
     if (strlen(text) == RF_SHA256_HEX - 1 && strspn(text, "0123456789abcdef") == RF_SHA256_HEX - 1)

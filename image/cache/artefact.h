@@ -25,7 +25,7 @@ struct rf_artefact {
     char *signature_url, *signature_key; /* OpenPGP, detached; the key's fingerprint. Both or none */
     char *signed_sha512;                 /* set if a release that the publisher signed has replaced the pin */
     char *pinned;                        /* the day, as YYYY-MM-DD; or NULL */
-    unsigned line;                       /* of sha256's value in the manifest, for pinning */
+    unsigned line, column;               /* of sha256's value in the manifest, for pinning */
 };
 
 struct rf_artefacts {

@@ -10,6 +10,8 @@
 
 enum { MANIFEST_MAX = 256 << 10, SECONDS = 600 };
 
+#define UNKNOWN "unknown"
+
 /* Not inside a longer dotted number, such as an IP address. */
 static bool stands_alone(const char *line, const char *at, size_t length)
 {
@@ -48,6 +50,18 @@ static void append_entry_line(char **text, const char *line, const struct rf_art
         rf_append(text, "%s\n", line);
 }
 
+/* An entry in flow style may share its lines with others, so only its missing checksum is filled in. */
+static char *fill_in(const char *manifest, const struct rf_artefact *artefact, const char *sha256)
+{
+    const char *at = manifest;
+    for (unsigned line = 1; line < artefact->line; line++)
+        at = strchr(at, '\n') + 1;
+    at += artefact->column - 1;
+    return starts_with(at, UNKNOWN)
+               ? rf_format("%.*s%s%s", (int)(at - manifest), manifest, sha256, at + strlen(UNKNOWN))
+               : rf_strdup(manifest);
+}
+
 /* The entry is the run of lines around its checksum that are indented at least as far. */
 static char *rewrite(const char *manifest, const struct rf_artefact *artefact, const char *version, const char *sha256)
 {
@@ -57,6 +71,8 @@ static char *rewrite(const char *manifest, const struct rf_artefact *artefact, c
     for (char *rest = copy, *line; (line = strsep(&rest, "\n")) && (rest || *line);)
         *(char **)rf_array_add(&lines, &count, sizeof(*lines)) = line;
     const size_t indent = first < count ? strspn(lines[first], " ") : 0;
+    if (first < count && !starts_with(lines[first] + indent, "sha256:"))
+        return fill_in(manifest, artefact, sha256);
     while (first && first < count && (!*lines[first - 1] || strspn(lines[first - 1], " ") >= indent))
         first--;
     while (last + 1 < count && (!*lines[last + 1] || strspn(lines[last + 1], " ") >= indent))
@@ -74,7 +90,7 @@ static char *rewrite(const char *manifest, const struct rf_artefact *artefact, c
 static const struct rf_artefact *parse_changed(const char *file, const char *text, const struct rf_artefact *artefact,
                                                const char *version, struct rf_artefacts *ret_changed, rf_error **err)
 {
-    rf_autofree char *draft = rewrite(text, artefact, version, "unknown");
+    rf_autofree char *draft = rewrite(text, artefact, version, UNKNOWN);
     rf_autoproblems rf_problems problems = {0};
     rf_artefacts_parse(file, draft, strlen(draft), ret_changed, &problems);
     const struct rf_artefact *changed = problems.count ? NULL : rf_artefact_named(ret_changed, artefact->name);
@@ -137,5 +153,8 @@ int rf_artefact_repin(struct rf_artefact_store *store, const struct rf_artefacts
     if (strcmp(pin->version, artefact->version) != 0 && check_archive(env->runner, store, changed, ret_sha256, err) < 0)
         return -1;
     rf_autofree char *pinned = rewrite(text, artefact, pin->version, ret_sha256);
+    if (!strstr(pinned, ret_sha256))
+        return rf_fail(err, RF_FAILED, "cannot rewrite the entry %s in %s; enter sha256: %s manually", name,
+                       manifest->file, ret_sha256);
     return rf_write_file(manifest->file, pinned, strlen(pinned), 0644, err);
 }

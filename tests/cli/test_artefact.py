@@ -248,3 +248,13 @@ def test_a_signed_artefact_is_not_pinned_unverified(desk):
 def test_a_url_without_the_version_is_not_pinned_as_another(desk):
     done = desk.run("fetch", "--pin", "app=2.1")
     assert done.returncode == 3 and "does not contain its version" in done.stdout
+
+
+def test_an_entry_on_one_line_gets_its_checksum_and_leaves_the_others_alone(desk):
+    entry = "{title: A, version: 1.0, licence: MIT, url: 'http://127.0.0.1:1/a', sha256: unknown, format: file}"
+    before = f"manifest: 1\nartefacts:\n  app: {entry}\n  # about the other one\n  other: {entry}\n"
+    desk.manifest.write_text(before)
+    (desk.folder / "app-1.0.file").write_bytes(CONTENT)
+    assert desk.run("fetch", "--pin", "app=2.0").returncode == 3 and desk.manifest.read_text() == before
+    assert desk.run("fetch", "--pin", "app").returncode == 0
+    assert desk.manifest.read_text() == before.replace("unknown", SHA256, 1)
