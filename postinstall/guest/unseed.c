@@ -24,13 +24,15 @@ static int in_guest(struct rf_step_env *env, rf_agent *agent, json_t *argv, unsi
 
 int rf_unseed_ask(struct rf_step_env *env, rf_agent *agent, unsigned seconds, rf_error **err)
 {
-    if (in_guest(env, agent, json_pack("[s,s]", "/usr/bin/touch", DISABLED), seconds, err) < 0)
+    if (in_guest(env, agent, json_pack("[s,s]", "/usr/bin/touch", DISABLED), seconds, err) < 0 ||
+        in_guest(env, agent,
+                 json_pack("[s,s,s,s,s,s]", "/usr/bin/rm", "-rf", "/var/lib/cloud/instances", "/var/lib/cloud/instance",
+                           "/run/cloud-init/instance-data-sensitive.json",
+                           "/run/cloud-init/combined-cloud-config.json"),
+                 seconds, err) < 0)
         return -1;
-    return in_guest(env, agent,
-                    json_pack("[s,s,s,s,s,s]", "/usr/bin/rm", "-rf", "/var/lib/cloud/instances",
-                              "/var/lib/cloud/instance", "/run/cloud-init/instance-data-sensitive.json",
-                              "/run/cloud-init/combined-cloud-config.json"),
-                    seconds, err);
+    /* The seed is removed next. After a power cut, cloud-init would otherwise run without it, and fail for good. */
+    return in_guest(env, agent, json_pack("[s]", "/usr/bin/sync"), seconds, err);
 }
 
 static enum rf_probe unseed_probe(struct rf_step_env *env, const void *arg, rf_error **err)

@@ -18,12 +18,13 @@ static int ask(struct fake_agent *fake, unsigned seconds, rf_error **err)
 static void cloud_init_is_switched_off_before_its_files_go(void **state)
 {
     (void)state;
-    struct fake_agent fake = FAKE(DONE, DONE);
+    struct fake_agent fake = FAKE(DONE, DONE, DONE);
     assert_int_equal(ask(&fake, 5, NULL), 0);
     const char *off = strstr(fake.asked, "/etc/cloud/cloud-init.disabled"), *gone = strstr(fake.asked, "/usr/bin/rm");
     assert_non_null(off);
     assert_non_null(gone);
     assert_true(off < gone);
+    assert_non_null(strstr(gone, "/usr/bin/sync"));
     rf_agent_free(&fake.agent);
 }
 
@@ -31,7 +32,7 @@ static void cloud_init_is_switched_off_before_its_files_go(void **state)
 static void an_agent_that_is_slow_once_is_asked_again(void **state)
 {
     (void)state;
-    struct fake_agent fake = FAKE("", DONE, PID, "", DONE);
+    struct fake_agent fake = FAKE("", DONE, PID, "", DONE, DONE);
     assert_int_equal(ask(&fake, 30, NULL), 0);
     rf_agent_free(&fake.agent);
 }
