@@ -32,12 +32,13 @@ static unsigned long next_number(const char **text)
 
 int rf_version_compare(const char *a, const char *b)
 {
+    const int finality = (int)rf_version_is_final(a) - (int)rf_version_is_final(b);
     for (unsigned part = 0; part < COMPARED; part++) {
         const unsigned long left = next_number(&a), right = next_number(&b);
         if (left != right)
             return left < right ? -1 : 1;
     }
-    return 0;
+    return finality;
 }
 
 unsigned rf_version_major(const char *text)

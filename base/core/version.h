@@ -7,7 +7,7 @@
 /* Whether `text` is one to four numbers with dots between them, and so no pre-release. False for NULL. */
 bool rf_version_is_final(const char *text);
 
-/* Orders by the first three numbers, like strcmp. A missing number is 0, and a suffix is ignored. */
+/* Orders by the first three numbers, like strcmp. A missing number is 0; a pre-release is below its release. */
 int rf_version_compare(const char *a, const char *b);
 
 /* The first number; 0 if there is none. */

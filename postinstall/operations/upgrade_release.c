@@ -12,8 +12,9 @@ static json_t *pin_named(const rf_node_model *model, const char *name)
     for (size_t i = 0; i < json_array_size(model->artefacts); i++) {
         const json_t *artefact = json_array_get(model->artefacts, i);
         if (strcmp(rf_json_string(artefact, "name") ?: "", name) == 0)
-            return json_pack("{s:s,s:s,s:s}", "url", rf_json_string(artefact, "url"), "sha256",
-                             rf_json_string(artefact, "sha256"), "version", rf_json_string(artefact, "version"));
+            return json_pack("{s:s,s:s,s:s,s:O*}", "url", rf_json_string(artefact, "url"), "sha256",
+                             rf_json_string(artefact, "sha256"), "version", rf_json_string(artefact, "version"),
+                             "mirrors", json_object_get(artefact, "mirrors"));
     }
     return NULL;
 }

@@ -4,8 +4,8 @@
 
 #include "postinstall/model/node.h"
 
-/* The release that the node's ISO pins for the guest's recipe, as {"url", "sha256", "version"}; NULL if there is none.
- * The caller owns it. */
+/* The release that the node's ISO pins for the guest's recipe, as {"url", "sha256", "version", "mirrors"}; NULL if
+ * there is none. The caller owns it. */
 json_t *rf_upgrade_pinned(const struct rf_node_guest *guest);
 
 struct rf_upgrade_scope {

@@ -172,3 +172,32 @@ def test_an_archive_that_differs_from_its_offer_changes_nothing(cloud, server, a
     with pytest.raises(RuntimeError, match=message):
         cloud.hook.release.prepare(cloud.hook, wanted | changes)
     assert read_tree(cloud.tree) == before and not cloud.calls and not cloud.tree.with_suffix(".upgrade").exists()
+
+
+def test_a_pre_release_is_followed_by_its_final_release(cloud):
+    write_tree(cloud.tree, nextcloud_files("35.0.0 RC1", "files"))
+    write_tree(cloud.tree / "apps/calendar", app_files("calendar", "6.6.1-rc.1"))
+    assert cloud.hook.release.installed(cloud.hook) == {"version": "35.0.0", "apps": {"calendar": "6.6.1-rc.1"}}
+    assert "stays at 35.0.0-rc1" in cloud.hook.release.upgrade(cloud.hook, {"version": "35.0.0"})
+    app = cloud.signed("6.6.1", app_files("calendar", "6.6.1"), name="calendar")
+    note = cloud.hook.release.upgrade(cloud.hook, cloud.signed("35.0.0", nextcloud_files("35.0.0"), apps=[app]))
+    assert note == ("Nextcloud was upgraded from 35.0.0-rc1 to 35.0.0; "
+                    "the app calendar was upgraded from 6.6.1-rc.1 to 6.6.1")
+
+
+def test_dolibarrs_beta_is_older_than_its_release(dolibarr):
+    beta, final = ({**DOLIBARR_24, "htdocs/version.inc.php": f"define('DOL_VERSION', '{version}');"}
+                   for version in ("24.0.0-beta", "24.0.0"))
+    assert dolibarr.upgrade(beta) == "Dolibarr was upgraded from 22.0.4 to 24.0.0-beta"
+    assert dolibarr.upgrade(final, version="24.0.0") == "Dolibarr was upgraded from 24.0.0-beta to 24.0.0"
+    with pytest.raises(RuntimeError, match="cannot be downgraded"):
+        dolibarr.upgrade(beta)
+
+
+def test_a_pin_comes_from_a_mirror_if_its_publisher_fails(dolibarr, tmp_path):
+    (tmp_path / "other").write_text("a login page")
+    broken = {"version": "24.0.3", "url": "file:///nowhere", "mirrors": [f"file://{tmp_path}/other"]}
+    with pytest.raises(RuntimeError, match="cannot download.*has the checksum.*--release"):
+        dolibarr.upgrade(DOLIBARR_24, **broken)
+    broken["mirrors"].append(f"file://{tmp_path}/archive.tar.gz")
+    assert "upgraded from 22.0.4 to 24.0.3" in dolibarr.upgrade(DOLIBARR_24, **broken)

@@ -19,8 +19,10 @@ from richtfest_lab.errors import LabError
 from richtfest_lab.guests.domain import DC, SHARED, Domain
 from richtfest_lab.inputs.copies import Copies, pack, signed_again, version_of
 from richtfest_lab.network import mailbox
+from richtfest_lab.network.httpd import Server
 from richtfest_lab.network.publisher import app_archive
 from richtfest_lab.network.relay import relay
+from richtfest_lab.nodes.container_node import in_network
 
 CLOCK = itertools.count(1)
 INVITATION = """BEGIN:VCALENDAR
@@ -353,9 +355,17 @@ def test_nextcloud_and_an_app_are_upgraded_together(domain, cloud):
     # The container's overlay cannot rename the image's directories.
     cloud.run("sh", "-ec", "cd /var/www; cp -a nextcloud copy; rm -r nextcloud; mv copy nextcloud")
     wanted = signed(new, "server.gz") | {"apps": [signed("0.99.0", "app.gz") | {"name": "tasks"}]}
+    with in_network(cloud.network):
+        store = domain.enter_context(Server(8080, address="127.0.0.1"))
+    occ(cloud, "config:system:set", "appstoreurl", "--value=http://127.0.0.1:8080")
+    occ(cloud, "config:system:set", "allow_local_remote_servers", "--type=boolean", "--value=true")
+    occ(cloud, "config:app:delete", "settings", "appstore-fetcher-lastFailure")
     cloud.run("python3", "-c", "import json, sys, release, upgrade_application as nextcloud\n"
               "release.upgrade(nextcloud, json.load(sys.stdin))", input=json.dumps(wanted),
               PYTHONPATH="/usr/lib/richtfest")
+    assert not store.asked("/apps.json"), "only the node chooses the apps"
+    occ(cloud, "app:update", "--showonly")
+    assert store.asked("/apps.json")
     cloud.run("systemctl", "restart", "php8.4-fpm.service")
     assert json.loads(occ(cloud, "status", "--output=json"))["versionstring"] == new
     assert json.loads(occ(cloud, "app:list", "--output=json"))["enabled"]["tasks"] == "0.99.0"

@@ -6,7 +6,8 @@ static void versions_are_ordered_by_number(void **state)
 {
     (void)state;
     assert_true(rf_version_compare("6.10.0", "6.9.9") > 0);
-    assert_int_equal(rf_version_compare("24.0", "24.0.0-beta"), 0);
+    assert_true(rf_version_compare("24.0", "24.0.0-beta") > 0);
+    assert_true(rf_version_compare("24.0.1-beta", "24.0.0") > 0);
     assert_int_equal(rf_version_compare("34.0.3.2", "34.0.3"), 0);
     assert_true(rf_version_is_final("34.0.3.2"));
     const char *const others[] = {NULL, "", "1.", ".1", "7.0.0-rc.1", "1.2.3.4.5", "12345678901", "1/2"};

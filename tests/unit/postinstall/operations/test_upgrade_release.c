@@ -8,9 +8,10 @@
 static void assert_fallback(const char *installed, struct rf_upgrade_scope scope, const char *version, size_t apps)
 {
     struct fixture fixture;
-    rf_autojson json_t *facts = json_pack("{s:[{s:s,s:s,s:s,s:s},{s:s,s:s,s:s,s:s}]}", "artefacts", "name", "plain",
-                                          "version", "34.0.4", "url", "http://a", "sha256", "1", "name", "plain-tasks",
-                                          "version", "0.18.1", "url", "http://b", "sha256", "2");
+    rf_autojson json_t *facts =
+        json_pack("{s:[{s:s,s:s,s:s,s:s,s:[s]},{s:s,s:s,s:s,s:s}]}", "artefacts", "name", "plain", "version", "34.0.4",
+                  "url", "http://a", "sha256", "1", "mirrors", "http://c", "name", "plain-tasks", "version", "0.18.1",
+                  "url", "http://b", "sha256", "2");
     fixture_open_with(&fixture, "  - {name: box, recipe: plain}\n", facts, rf_runner_dry());
     fixture_write(&fixture, "/releases.json",
                   "{\"update_server\": " NOWHERE ", \"app_store\": " NOWHERE ", \"revocation_list\": " NOWHERE
@@ -26,6 +27,7 @@ static void assert_fallback(const char *installed, struct rf_upgrade_scope scope
     rf_autojson json_t *release = rf_upgrade_latest(&guest, has, scope, &caveat, NULL);
     assert_string_equal(rf_json_string(release, "version"), version);
     assert_int_equal(json_array_size(json_object_get(release, "apps")), apps);
+    assert_int_equal(json_array_size(json_object_get(release, "mirrors")), rf_json_string(release, "url") != NULL);
     assert_non_null(strstr(caveat, "may be outdated"));
     fixture_close(&fixture);
 }

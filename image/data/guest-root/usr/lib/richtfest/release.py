@@ -5,10 +5,11 @@ The recipe's upgrade_application.py provides NAME, TREE (the application's direc
 install(tree, old, new), which puts the unpacked release in place. An optional obstacle(old, new) says why a release
 cannot be installed. An application with apps adds apps(), the installed versions by name, and app_version(tree, name);
 its install() then gets the unpacked apps by name as a fourth argument, and None as `tree` if only apps change.
-An optional is_pre_release(tree) recognizes test versions of both. Failures are RuntimeErrors.
+Failures are RuntimeErrors.
 
-A release is {"url", "sha256" or "sha512"}, with a "version" if the node chose it. "sha512" is the checksum that the
-publisher signed. "apps" lists such releases with their "name".
+A release is {"url", "sha256" or "sha512"}, with a "version" and perhaps "mirrors" if the node chose it. "sha512" is the
+checksum that the publisher signed. "apps" lists such releases with their "name". Without that key, install() gets None
+for the apps and may look for compatible ones itself.
 """
 import hashlib
 import http.client
@@ -20,24 +21,40 @@ import types
 import urllib.parse
 import urllib.request
 import zipfile
+from typing import NamedTuple
 
 sys.path.insert(0, "/usr/lib/richtfest")
 import guest
 import unpack
 
-Version = tuple[int, ...]
 FORMATS = {b"BZh": "tar.bz2", b"\x1f\x8b": "tar.gz", b"\xfd7zXZ": "tar.xz", b"PK": "zip"}
 TIMEOUT = 120
 SIZE_MAX = 2 << 30
 STAGE = ".upgrade"  # appended to the application's directory
 
 
+class Version(NamedTuple):
+    """A pre-release sorts below its final release, and by its suffix: alpha, beta, rc."""
+
+    major: int
+    minor: int
+    patch: int
+    final: bool = True
+    suffix: str = ""
+
+
 def parse(text: str) -> Version:
-    return tuple(int(part) for part in re.findall(r"\d+", text)[:3])
+    found = re.search(r"(\d+)(?:\.(\d+))?(?:\.(\d+))?[\d.]*[ -]*([^+]*)", text.strip().lower())
+    major, minor, patch, suffix = found.groups("0") if found else ("0", "0", "0", "")
+    return Version(int(major), int(minor), int(patch), not suffix, suffix)
+
+
+def numbers(version: Version) -> str:
+    return f"{version.major}.{version.minor}.{version.patch}"
 
 
 def show(version: Version) -> str:
-    return ".".join(map(str, version))
+    return numbers(version) if version.final else f"{numbers(version)}-{version.suffix}"
 
 
 def proxies(host: str | None) -> dict[str, str]:
@@ -53,13 +70,13 @@ def checksum(wanted: dict) -> tuple[str, str]:
     return algorithm, wanted[algorithm].lower()
 
 
-def download(wanted: dict, path: str) -> None:
+def download_from(url: str, wanted: dict, path: str) -> None:
     """Messages name only the host, because the URL may hold a token."""
-    host, (algorithm, expected) = urllib.parse.urlsplit(wanted["url"]).hostname, checksum(wanted)
+    host, (algorithm, expected) = urllib.parse.urlsplit(url).hostname, checksum(wanted)
     opener = urllib.request.build_opener(urllib.request.ProxyHandler(proxies(host)))
     digest, what = hashlib.new(algorithm), f"the app {wanted['name']}" if "name" in wanted else "the release"
     try:
-        with opener.open(wanted["url"], timeout=TIMEOUT) as response, open(path, "wb") as file:
+        with opener.open(url, timeout=TIMEOUT) as response, open(path, "wb") as file:
             while block := response.read(1 << 20):
                 digest.update(block)
                 if file.write(block) and file.tell() > SIZE_MAX:
@@ -70,6 +87,18 @@ def download(wanted: dict, path: str) -> None:
     if digest.hexdigest() != expected:
         raise RuntimeError(f"{what} from {host} does not match the publisher's signature" if algorithm == "sha512"
                            else f"{what} from {host} has the checksum {digest.hexdigest()}, not {expected}")
+
+
+def download(wanted: dict, path: str) -> None:
+    failures = []
+    for url in [wanted["url"], *wanted.get("mirrors", [])]:
+        try:
+            return download_from(url, wanted, path)
+        except RuntimeError as why:
+            failures.append(str(why))
+    if "version" in wanted and "sha256" in wanted and "name" not in wanted:
+        failures.append("to use a copy on a server that the guest can reach, name it with --release")
+    raise RuntimeError("; ".join(failures))
 
 
 def extract(path: str, tree: str) -> None:
@@ -116,15 +145,11 @@ def stage(application: types.ModuleType, wanted: dict) -> str:
     return work + "/tree"
 
 
-def confirm_version(application: types.ModuleType, wanted: dict, tree: str, found: Version) -> None:
+def confirm_version(application: types.ModuleType, wanted: dict, found: Version) -> None:
     """The signature covers the archive, but not the version that the server announces for it."""
-    if "sha512" not in wanted:
-        return
-    offer = f"the archive that was offered as {wanted.get('name', application.NAME)} {wanted['version']}"
-    if found != parse(wanted["version"]):
-        raise RuntimeError(f"{offer} contains {show(found)}")
-    if hasattr(application, "is_pre_release") and application.is_pre_release(tree):
-        raise RuntimeError(f"{offer} contains a pre-release")
+    if "sha512" in wanted and found != parse(wanted["version"]):
+        raise RuntimeError(f"the archive that was offered as {wanted.get('name', application.NAME)} "
+                           f"{wanted['version']} contains {'' if found.final else 'the pre-release '}{show(found)}")
 
 
 def stage_release(application: types.ModuleType, wanted: dict) -> tuple[str | None, str]:
@@ -134,35 +159,39 @@ def stage_release(application: types.ModuleType, wanted: dict) -> tuple[str | No
         return None, f"{application.NAME} {show(old)} is the latest {old[0]}.x release"
     if "version" in wanted:
         offered = parse(wanted["version"])
-        why = "the node knows no newer release" if offered <= old else obstacle(application, old, offered)
+        newer = offered > old and "url" in wanted
+        why = obstacle(application, old, offered) if newer else "the node knows no newer release"
         if why:
             return None, f"{application.NAME} stays at {show(old)}: {why}; name one with --release"
     tree = stage(application, wanted)
     new = application.version(tree)
     if why := obstacle(application, old, new):
         raise RuntimeError(why)
-    confirm_version(application, wanted, tree, new)
+    confirm_version(application, wanted, new)
     if new == old:
         return None, f"{application.NAME} is at {show(old)} already"
     return tree, f"{application.NAME} was upgraded from {show(old)} to {show(new)}"
 
 
-def stage_apps(application: types.ModuleType, wanted: dict) -> tuple[dict[str, str], list[str]]:
-    """Returns the trees of the apps that are newer than the installed ones, and notes."""
-    trees, notes, present = {}, [], application.apps() if wanted.get("apps") else {}
+def present_apps(application: types.ModuleType) -> dict[str, Version]:
+    return application.apps() if hasattr(application, "apps") else {}
+
+
+def stage_apps(application: types.ModuleType, wanted: dict) -> dict[str, str]:
+    """Returns the trees of the apps that are newer than the installed ones."""
+    trees, present = {}, present_apps(application)
     for app in wanted.get("apps", []):
         name = app["name"]
         if name in present and parse(app["version"]) > present[name]:
             trees[name] = stage(application, app)
-            confirm_version(application, app, trees[name], application.app_version(trees[name], name))
-            notes.append(f"the app {name} was upgraded from {show(present[name])} to {app['version']}")
-    return trees, notes
+            confirm_version(application, app, application.app_version(trees[name], name))
+    return trees
 
 
 def installed(application: types.ModuleType) -> dict:
     """For the node, which asks the publisher for newer releases."""
-    apps = application.apps() if hasattr(application, "apps") else {}
-    return {"version": show(application.version(application.TREE)), "apps": {name: show(apps[name]) for name in apps}}
+    return {"version": numbers(application.version(application.TREE)),
+            "apps": {name: show(version) for name, version in present_apps(application).items()}}
 
 
 def prepare(application: types.ModuleType, wanted: dict) -> None:
@@ -179,12 +208,15 @@ def upgrade(application: types.ModuleType, wanted: dict) -> str:
     """Returns a note for the administrator."""
     try:
         tree, note = stage_release(application, wanted)
-        apps, notes = stage_apps(application, wanted)
-        old = application.version(application.TREE)
+        apps = stage_apps(application, wanted)
+        old, before = application.version(application.TREE), present_apps(application)
         for staged in filter(None, (tree, *apps.values())):
             os.unlink(os.path.dirname(staged) + "/complete")  # install() changes the staged trees
         if tree or apps:
-            application.install(tree, old, application.version(tree) if tree else old, *([apps] if apps else []))
+            more = [apps if "apps" in wanted else None] if hasattr(application, "apps") else []
+            application.install(tree, old, application.version(tree) if tree else old, *more)
     finally:
         discard(application)
-    return "; ".join([note, *notes])
+    return "; ".join([note, *(f"the app {name} was upgraded from {show(before[name])} to {show(version)}"
+                              for name, version in present_apps(application).items()
+                              if before.get(name, version) != version)])

@@ -50,6 +50,6 @@ def install(tree: str, old: release.Version, new: release.Version) -> None:
     for versions in migrations(old, new):
         step("upgrade.php", *versions)
         step("upgrade2.php", *versions)
-    step("step5.php", release.show(old), release.show(new))
+    step("step5.php", release.numbers(old), release.numbers(new))
     step("/usr/lib/richtfest/dolibarr.php", "login-api")
     guest.put(LOCK, "", 0o444, "www-data", "www-data")

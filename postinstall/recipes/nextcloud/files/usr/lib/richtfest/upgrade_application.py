@@ -23,8 +23,8 @@ def version(tree: str) -> release.Version:
     return release.parse(found[1])
 
 
-def occ(*words: str) -> str:
-    status, out, error = nextcloud.occ(*words, check=False)
+def occ(*words: str, **variables: str) -> str:
+    status, out, error = nextcloud.occ(*words, check=False, env=os.environ | variables)
     print(out, error, flush=True)
     if status:
         raise RuntimeError(f"occ {words[0]}: {(error.strip() or out.strip())[-300:]}")
@@ -47,13 +47,6 @@ def app_version(tree: str, name: str) -> release.Version:
     if info.findtext("id", "").strip() != name:
         raise RuntimeError(f"the archive of {name} contains another app")
     return release.parse(info.findtext("version", ""))
-
-
-def is_pre_release(tree: str) -> bool:
-    """Of the server or of an app."""
-    if info := guest.get(tree + "/appinfo/info.xml"):
-        return "-" in ElementTree.fromstring(info).findtext("version", "")
-    return not re.search(r"\$OC_VersionString\s*=\s*'[\d.]+'", guest.get(tree + "/version.php"))
 
 
 def apps() -> dict[str, release.Version]:
@@ -91,7 +84,8 @@ def install(tree: str | None, old: release.Version, new: release.Version,
     if tree:
         carry_over(tree)
         release.replace(TREE, tree)
-    occ("upgrade")
+    # Otherwise it installs the store's latest apps, also those that the node has refused or was told to leave alone.
+    occ("upgrade", **({} if new_apps is None else {"NC_appstoreenabled": "0"}))
     if lost := sorted(wanted - enabled_apps()):
         raise RuntimeError(f"Nextcloud {release.show(new)} disabled the apps {', '.join(lost)}; "
                            "wait for compatible versions, or disable them before upgrading")
