@@ -5,9 +5,11 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/model/lan_ports.h"
+#include "profiles/schema/patterns.h"
 #include "profiles/yaml/node.h"
 #include "profiles/yaml/suggest.h"
 
+#include <string.h>
 #include <strings.h>
 
 /* Clients connect to these directly. A web application is reached through the reverse proxy instead. */
@@ -27,13 +29,33 @@ static bool has_open_key(const rf_profile *profile, size_t index)
     return open && !rf_node_empty(open);
 }
 
-static void warn_public(const struct rf_node_guest *guest, const char *key, const char *address, rf_problems *warnings)
+/* With DHCP on the bridged uplink, the guest is in the node's own network. */
+static bool is_public(const struct rf_node_guest *guest)
 {
-    if (rf_lan_opens_recipe(guest))
+    rf_autofree char *address = rf_guest_lan_address(guest);
+    const char *uplink = guest->node->profile->network.uplink.address;
+    if (address)
+        return rf_ip_is_public(address);
+    return guest->bridge->uplink && !guest->asked->vlan && rf_ip_family(uplink) && rf_ip_is_public(uplink);
+}
+
+static bool opens_all(const struct rf_node_guest *guest)
+{
+    for (size_t i = 0; i < guest->asked->lan.open_count; i++)
+        if (strcmp(guest->asked->lan.open[i], "all") == 0)
+            return true;
+    return false;
+}
+
+/* A list of ports says that this is intended. The recipe of a foreign system does not know its services. */
+static void warn_public(const struct rf_node_guest *guest, const char *key, rf_problems *warnings)
+{
+    const bool all = opens_all(guest) && guest->recipe->ports_count && !rf_guest_foreign(guest);
+    if (all || rf_lan_opens_recipe(guest))
         rf_profile_problem(guest->node->profile, warnings, key,
-                           "%s is a public address, so `recipe` opens the services of %s to the internet; use the VPN, "
-                           "or list the ports",
-                           address, guest->asked->name);
+                           "%s has a public address, so `%s` opens its services to the internet; use the VPN, or list "
+                           "the ports",
+                           guest->asked->name, all ? "all" : RF_OPEN_RECIPE);
 }
 
 /* `open: []` says that this is intended. The recipe of a foreign system does not know its services. */
@@ -42,14 +64,13 @@ static void warn_closed(const struct rf_node_guest *guest, size_t index, rf_prob
     const rf_profile *profile = guest->node->profile;
     const struct rf_guest *asked = guest->asked;
     rf_autofree char *key = rf_format("guests[%zu].lan.open", index);
-    rf_autofree char *address = rf_guest_lan_address(guest);
     rf_autojson json_t *ports = rf_lan_ports(guest);
     if (asked->lan.open_count && !json_array_size(ports))
         rf_profile_problem(profile, warnings, key,
                            "the recipe %s has no ports for direct access, so `recipe` opens none; list the ports",
                            guest->recipe->name);
-    else if (address && rf_ip_is_public(address))
-        warn_public(guest, key, address, warnings);
+    else if (is_public(guest))
+        warn_public(guest, key, warnings);
     else if (serves_clients(guest) && !has_open_key(profile, index))
         rf_profile_problem(profile, warnings, key,
                            "the LAN can only ping %s; set this to `recipe` or a list of ports, or to `[]` if that is "

@@ -40,11 +40,19 @@ def test_a_bridged_service_that_opens_nothing(guest, lan, message):
 
 
 @pytest.mark.parametrize("guest, lan, message", [
-    (DC, {"open": "recipe"}, "to the internet"), (DC, {}, None),
+    (DC, {"open": "recipe"}, "to the internet"), (DC, {"open": "all"}, "to the internet"), (DC, {}, None),
+    (WINDOWS, {"open": "all"}, None),
     (CRM, {"open": "recipe"}, "no ports for direct access")])
 def test_recipe_is_not_advised_for_the_internet_and_opens_no_plain_http(guest, lan, message):
     public = {"address": "203.0.113.5/29", "gateway": "203.0.113.1"} | lan
     assert_warns("guests[0].lan.open", message, network=NETWORK, guests=[guest | {"bridge": "lan", "lan": public}])
+
+
+def test_dhcp_on_a_public_uplink_gives_a_public_address():
+    uplink = NETWORK["uplink"] | {"address": "203.0.113.2/29", "gateway": "203.0.113.1"}
+    for bridge, message in (("lan", "to the internet"), ("own", None)):
+        assert_warns("guests[0].lan.open", message, network=NETWORK | {"uplink": uplink},
+                     guests=[DC | {"bridge": bridge, "lan": {"open": "recipe"}}])
 
 
 def test_recipe_is_no_port_of_the_private_network():
