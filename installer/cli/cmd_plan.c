@@ -80,6 +80,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
         return RF_USAGE;
     if (count != 1)
         return rf_say_usage(self, "expected one profile");
+    rf_artefacts_warn_no_medium(options.medium);
     rf_autoproblems rf_problems problems = {0};
     rf_autoprofile rf_profile *profile = NULL;
     rf_automachine rf_machine *machine = NULL;

@@ -13,13 +13,12 @@
 
 enum { OLD_DAYS = 180, DAY = 24 * 3600 };
 
-/* Empty without a source tree. */
-static json_t *manifest_pins(void)
+json_t *rf_application_pins(const char *data, rf_error **err)
 {
     rf_autoshelf rf_artefact_shelf *shelf = NULL;
+    if (rf_artefact_shelf_open(&(struct rf_image_options){.pinned = true, .data = data}, false, &shelf, err) < 0)
+        return NULL;
     json_t *list = json_array();
-    if (rf_artefact_shelf_open(&(struct rf_image_options){.pinned = true}, false, &shelf, NULL) < 0)
-        return list;
     const struct rf_artefacts *manifest = rf_artefact_shelf_manifest(shelf);
     for (size_t i = 0; i < manifest->count; i++)
         json_array_append_new(list, rf_artefact_shelf_json(shelf, &manifest->items[i]));
@@ -79,17 +78,29 @@ static void warn_old_pin(const struct rf_node_guest *guest, size_t index, const 
                        pinned);
 }
 
-void rf_application_warnings(const rf_node_model *model, const json_t *artefacts, time_t now, rf_problems *warnings)
+/* `pins`: the list is a manifest's, so a build replaces the versions that follow their publisher. */
+static void warn_all(const rf_node_model *model, const json_t *artefacts, bool pins, time_t now, rf_problems *warnings)
 {
-    rf_autojson json_t *pins = NULL;
     for (size_t i = 0; i < model->guests_count; i++) {
         const struct rf_node_guest *guest = &model->guests[i];
         const char *name = json_string_value(json_array_get(guest->recipe->artefacts, 0));
-        if (name && !artefacts && !pins)
-            pins = manifest_pins();
-        const json_t *artefact = name ? named(artefacts ?: pins, name) : NULL;
+        const json_t *artefact = name ? named(artefacts, name) : NULL;
         warn_published(guest, i, artefact, warnings);
-        if (artefacts || !rf_feed_exists(guest->recipe->directory)) /* a build replaces the pin */
+        if (!pins || !rf_feed_exists(guest->recipe->directory))
             warn_old_pin(guest, i, artefact, now, warnings);
     }
+}
+
+void rf_pin_warnings(const rf_node_model *model, const json_t *pins, time_t now, rf_problems *warnings)
+{
+    warn_all(model, pins, true, now, warnings);
+}
+
+void rf_application_warnings(const rf_node_model *model, const json_t *artefacts, time_t now, rf_problems *warnings)
+{
+    bool needed = false;
+    for (size_t i = 0; i < model->guests_count; i++)
+        needed |= json_array_size(model->guests[i].recipe->artefacts) > 0;
+    rf_autojson json_t *pins = needed && !artefacts ? rf_application_pins(NULL, NULL) : NULL;
+    warn_all(model, artefacts ?: pins, !artefacts, now, warnings);
 }

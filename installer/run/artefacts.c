@@ -24,6 +24,13 @@ json_t *rf_artefacts_here(const char *medium)
     return known ? known : of_medium(medium);
 }
 
+void rf_artefacts_warn_no_medium(const char *medium)
+{
+    rf_autofree char *path = medium ? rf_format("%s" RF_MEDIUM_MANIFEST_FILE, medium) : NULL;
+    if (path && !rf_exists(path))
+        fprintf(stderr, "warning: --medium is ignored, because no Richtfest ISO is mounted at %s\n", medium);
+}
+
 char *rf_artefacts_waiting_text(const rf_profile *profile, const json_t *artefacts, const json_t *facts)
 {
     rf_autojson json_t *notes = artefacts ? rf_artefact_notes(profile, artefacts, facts) : NULL;

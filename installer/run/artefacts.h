@@ -7,6 +7,9 @@
 /* The list of this node; elsewhere that of the medium mounted at `medium`. The caller owns it. NULL: neither is here. */
 json_t *rf_artefacts_here(const char *medium);
 
+/* Prints a warning if the directory that --medium names, which may be NULL, is no ISO. */
+void rf_artefacts_warn_no_medium(const char *medium);
+
 /* "GUEST: waiting for artefact …", a line for each guest of the profile and artefact that it can't be without; "" where none
  * waits. `facts` are those of the node that is looked at, or NULL. The caller frees it. */
 char *rf_artefacts_waiting_text(const rf_profile *profile, const json_t *artefacts, const json_t *facts);

@@ -2,6 +2,7 @@
 """`richtfest check` and `plan` warn about a published application with known vulnerabilities."""
 import datetime
 import json
+import shutil
 
 import pytest
 import yaml
@@ -28,7 +29,8 @@ def test_plan_prints_the_same_warning_once():
 
 
 @pytest.mark.parametrize("version, days, vulnerable, old", [
-    ("22.0.4", 1, True, False), ("24.0.3", 179, False, False), ("24.0.3", 181, False, True)])
+    ("22.0.4", 1, True, False), ("24.0.0-beta", 1, True, False),
+    ("24.0.3", 179, False, False), ("24.0.3", 181, False, True)])
 def test_the_warnings_follow_the_isos_pin(tmp_path, version, days, vulnerable, old):
     pinned = datetime.date.today() - datetime.timedelta(days)
     (tmp_path / "richtfest").mkdir()
@@ -40,3 +42,20 @@ def test_the_warnings_follow_the_isos_pin(tmp_path, version, days, vulnerable, o
         assert done.returncode == 0
         assert ("known vulnerabilities" in done.stderr) == vulnerable
         assert (f"crm gets dolibarr {version}, which was pinned on {pinned}" in done.stderr) == old
+
+
+def test_a_medium_without_an_iso_is_reported(tmp_path):
+    for command in (["check"], ["plan", "--machine", MACHINE]):
+        done = run(*command, "-", "--medium", tmp_path, stdin=plus(""))
+        assert done.returncode == 0 and f"no Richtfest ISO is mounted at {tmp_path}" in done.stderr
+        assert "is mounted" not in run(*command, "-", stdin=plus("")).stderr
+
+
+def test_check_reads_the_pins_of_a_copy_of_the_data(tmp_path):
+    manifest = shutil.copytree(TOP / "image/data", tmp_path / "data", symlinks=True) / "artefacts.yaml"
+    manifest.write_text(manifest.read_text().replace("22.0.4", "24.0.3"))
+    profile = plus("guests: [{name: crm, recipe: dolibarr, settings: {host: crm.kunde.example}}]")
+    done = run("check", "-", "--data", manifest.parent, stdin=profile)
+    assert done.returncode == 0 and "known vulnerabilities" not in done.stderr
+    done = run("check", "-", "--data", tmp_path, stdin=profile)
+    assert done.returncode == 64 and "artefacts.yaml" in done.stderr

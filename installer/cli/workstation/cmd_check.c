@@ -19,13 +19,15 @@
 #include <string.h>
 
 struct options {
-    const char *medium, *signers, *signature;
+    const char *medium, *data, *signers, *signature;
     bool json;
+    const json_t *pins; /* those in `data` */
 };
 
 static const struct rf_option known[] = {
     RF_OPTION_TEXT(struct options, medium, "medium", "DIR",
                    "report the artefacts missing from the ISO mounted at DIR (default: the running ISO)"),
+    RF_OPTION_TEXT(struct options, data, "data", "DIR", "check the application versions pinned in DIR"),
     RF_OPTION_TEXT(struct options, signers, "allowed-signers", "FILE", "require a signature by one of these SSH keys"),
     RF_OPTION_TEXT(struct options, signature, "signature", "FILE",
                    "read the signature from FILE (default: PROFILE.sig)"),
@@ -33,12 +35,15 @@ static const struct rf_option known[] = {
     {0}};
 
 /* An installation refuses guests that do not fit; on a machine that has more than the profile asks for they may. */
-static void find_warnings(const rf_profile *profile, const json_t *artefacts, rf_problems *warnings)
+static void find_warnings(const rf_profile *profile, const json_t *artefacts, const json_t *pins, rf_problems *warnings)
 {
     rf_autonodemodel rf_node_model *model = rf_node_model_new(profile, NULL, NULL, warnings);
     if (model) {
         rf_capacity_check_required(model, warnings);
-        rf_application_warnings(model, artefacts, time(NULL), warnings);
+        if (pins)
+            rf_pin_warnings(model, pins, time(NULL), warnings);
+        else
+            rf_application_warnings(model, artefacts, time(NULL), warnings);
         rf_check_warnings(model, warnings);
     }
     if (!rf_exists(RF_STATE_PROFILE))
@@ -88,8 +93,8 @@ static int judge(const char *path, const struct options *options, struct verdict
         rf_profile_free(RF_STEAL(verdict->profile));
         return rf_say_problems(&verdict->errors, RF_BAD_PROFILE);
     }
-    rf_autojson json_t *artefacts = rf_artefacts_here(options->medium);
-    find_warnings(verdict->profile, artefacts, &verdict->warnings);
+    rf_autojson json_t *artefacts = rf_artefacts_here(options->medium ?: RF_MEDIUM_DIR);
+    find_warnings(verdict->profile, artefacts, options->pins, &verdict->warnings);
     verdict->waiting = rf_artefacts_waiting_text(verdict->profile, artefacts, NULL);
     return RF_OK;
 }
@@ -133,7 +138,7 @@ static int check(const char *path, const struct options *options, json_t *result
 
 static int run(const struct rf_subcommand *self, int argc, char **argv)
 {
-    struct options options = {.medium = RF_MEDIUM_DIR};
+    struct options options = {0};
     char **words;
     int count = rf_read_options(self, argc, argv, &options, &words);
     if (count < 0)
@@ -144,6 +149,15 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
         return rf_say_usage(self, "--signature is for one profile");
     if (options.signature && !options.signers)
         return rf_say_usage(self, "--signature requires --allowed-signers");
+    if (options.data && options.medium)
+        return rf_say_usage(self, "--data excludes --medium");
+    rf_autoerror rf_error *error = NULL;
+    rf_autojson json_t *pins = options.data ? rf_application_pins(options.data, &error) : NULL;
+    rf_autofree char *why = rf_error_text(error);
+    if (why)
+        return rf_say_usage(self, "--data: %s", why);
+    options.pins = pins;
+    rf_artefacts_warn_no_medium(options.medium);
     rf_autojson json_t *results = json_array();
     int code = RF_OK;
     for (int i = 0; i < count; i++) {
@@ -164,7 +178,7 @@ static int run(const struct rf_subcommand *self, int argc, char **argv)
 
 const struct rf_subcommand rf_cmd_check = {
     .name = "check",
-    .usage = "PROFILE… [--medium DIR] [--allowed-signers FILE [--signature FILE]] [--json]",
+    .usage = "PROFILE… [--medium DIR | --data DIR] [--allowed-signers FILE [--signature FILE]] [--json]",
     .summary = "validate profiles and report each problem with its position",
     .options = known,
     .help =
