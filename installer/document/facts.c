@@ -19,7 +19,7 @@
 #include <string.h>
 #include <time.h>
 
-enum { RDP_PORT = 3389 };
+enum { RDP_PORT = 3389, SMB_PORT = 445 };
 
 static json_t *strings(char *const *items, size_t count)
 {
@@ -206,17 +206,19 @@ static json_t *join_facts(const struct rf_node_guest *controller)
 static json_t *domain_facts(const struct rf_node_guest *controller)
 {
     const rf_node_model *model = controller->node;
-    bool desktop = false, recycle_bin = false;
+    bool desktop = false, recycle_bin = false, on_lan = true;
     for (const struct rf_node_guest *guest = model->guests; guest < model->guests + model->guests_count; guest++) {
         if (guest->directory != controller)
             continue;
         desktop |= guest->recipe->drives;
         recycle_bin |= guest->recipe->serves_drives && rf_json_integer(guest->settings, "recycle_days", 0) > 0;
+        on_lan &= !guest->recipe->serves_drives || (guest->bridge && rf_lan_opens_tcp(guest, SMB_PORT));
     }
-    return json_pack("{s:s,s:s?,s:s?,s:o,s:b,s:b,s:o}", "name", controller->zone, "server",
+    const char *route = on_lan ? "lan" : rf_node_vpn(model) ? "vpn" : "none";
+    return json_pack("{s:s,s:s?,s:s?,s:o,s:s,s:b,s:b,s:o}", "name", controller->zone, "server",
                      controller->existing ? controller->fqdn : NULL, "portal", rf_domain_portal(controller), "drives",
-                     rf_domain_drives(controller), "desktop", desktop, "recycle_bin", recycle_bin, "join",
-                     join_facts(controller));
+                     rf_domain_drives(controller), "drives_through", route, "desktop", desktop, "recycle_bin",
+                     recycle_bin, "join", join_facts(controller));
 }
 
 static json_t *domains_facts(const rf_node_model *model)

@@ -2,6 +2,8 @@
 #include "base/core/json.h"
 #include "installer/document/page.h"
 
+#include <string.h>
+
 static void user_steps(struct rf_html *html)
 {
     rf_html_element(html, "li", NULL,
@@ -30,6 +32,13 @@ static void drive_steps(struct rf_html *html, const json_t *domain)
             rf_html_element(html, "li", drive, "Network drive: `\\\\{server}\\{share}`",
                             "Netzlaufwerk: `\\\\{server}\\{share}`");
     }
+    const char *route = json_array_size(drives) ? rf_json_string(domain, "drives_through") : "";
+    if (strcmp(route, "vpn") == 0)
+        rf_html_element(html, "li", NULL, "A PC needs the VPN for these drives.",
+                        "Ein PC braucht für diese Laufwerke das VPN.");
+    if (strcmp(route, "none") == 0)
+        rf_html_element(html, "li", NULL, "No PC can reach these drives directly.",
+                        "Kein PC erreicht diese Laufwerke direkt.");
     if (json_array_size(drives) && json_is_true(json_object_get(domain, "desktop")))
         rf_html_element(html, "li", NULL, "On a remote desktop, your drives are in the folder `Drives`.",
                         "Auf dem Remotedesktop liegen Ihre Laufwerke im Ordner `Drives`.");

@@ -275,6 +275,23 @@ def test_drives_are_described_as_they_are_set_up(handover, profile):
     assert "Network drive" in text and "the folder Drives" not in text and "Recycle Bin" not in text
 
 
+def test_it_says_how_a_pc_reaches_the_drives(handover, profile):
+    assert "A PC needs the VPN for these drives" in Page(handover()).text
+    del profile["access"]["vpn"]
+    assert "No PC can reach these drives" in Page(handover()).text
+    profile["network"]["bridges"] = [{"name": "lan", "mac": "52:54:00:12:34:57"}]
+    profile["network"]["uplink"] = {"match": {"mac": "52:54:00:12:34:56"}}
+    guest_of(profile, "file-server").update(bridge="lan", lan={"address": "192.168.1.5/24", "open": "recipe"})
+    assert "these drives" not in Page(handover()).text
+
+
+def test_a_preview_prints_the_warnings_of_check(profile):
+    guest_of(profile, "tryton")["recipe"] = "dolibarr"
+    done = subprocess.run([PROGRAM, "handover", "-"], input=yaml.safe_dump(profile, sort_keys=False), text=True,
+                          env={"RICHTFEST_RECIPES": TOP / "postinstall/recipes"}, capture_output=True, check=True)
+    assert "known vulnerabilities" in done.stderr and "vulnerabilities" not in done.stdout
+
+
 @pytest.mark.parametrize(("language", "word"), [("en", "Preview"), ("de", "Vorschau")])
 def test_a_preview_says_so_and_needs_no_node(profile, language, word):
     done = subprocess.run(

@@ -5,7 +5,9 @@
 #include "installer/document/facts.h"
 #include "installer/document/page.h"
 #include "installer/engine/on_node.h"
+#include "installer/run/application_warnings.h"
 #include "installer/run/live_network.h"
+#include "installer/run/warnings.h"
 
 #include <string.h>
 
@@ -39,6 +41,10 @@ static int print_preview(const char *path, const struct options *options, enum r
     rf_autonodemodel rf_node_model *model = rf_node_model_new(profile, NULL, NULL, &problems);
     if (!model)
         return rf_say_problems(&problems, RF_BAD_PROFILE);
+    rf_application_warnings(model, NULL, time(NULL), &problems);
+    rf_check_warnings(model, &problems);
+    rf_autofree char *warnings = rf_warnings_text(&problems);
+    fputs(warnings, stderr);
     print(model, NULL, options, language);
     return RF_OK;
 }
