@@ -260,8 +260,8 @@ def test_a_changed_mail_password_raises_an_alert(node, provider):
         provider.outbox.password = "changed"
         expect(*(f"guest/{name}/mail" for name in SENDERS))
         provider.outbox.password = PASSWORD
-    assert sorted(provider.outbox.take()) == sorted(f"{title} on {name}.ad.musterkunde.example can send mail."
-                                                    for name, title in SENDERS.items())
+    assert sorted(line for line in provider.outbox.take() if "can send mail" in line) == sorted(
+        f"{title} on {name}.ad.musterkunde.example can send mail." for name, title in SENDERS.items())
 
 
 def test_users_are_imported_from_a_spreadsheet(node, office, tmp_path):

@@ -92,7 +92,8 @@ class CustomerNode(ContainerNode):
     def suspend_guests(self) -> None:
         self.run("systemctl", "stop", "richtfest-*.timer", "richtfest-watch.service")
         if "cloud" in GUESTS:  # under emulation these jobs would occupy a core
-            self.in_guest("cloud", "systemctl", "mask", "--now", "richtfest-nextcloud-cron.timer")
+            self.in_guest("cloud", "systemctl", "disable", "--now", "richtfest-nextcloud-cron.timer")
+            self.in_guest("cloud", "systemctl", "stop", "richtfest-nextcloud-cron.service")
         for guest in GUESTS:
             self.virsh("managedsave", guest)
         self.path("/etc/bench/suspended").touch()
