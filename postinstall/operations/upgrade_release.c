@@ -4,13 +4,15 @@
 #include "base/core/memory.h"
 #include "base/core/version.h"
 #include "base/http/release_feed.h"
+#include "postinstall/guest/artefact.h"
 
 #include <string.h>
 
 static json_t *pin_named(const rf_node_model *model, const char *name)
 {
-    for (size_t i = 0; i < json_array_size(model->artefacts); i++) {
-        const json_t *artefact = json_array_get(model->artefacts, i);
+    rf_autojson json_t *artefacts = rf_artefacts_known(model->root); /* only `apply` has them in its model */
+    for (size_t i = 0; i < json_array_size(artefacts); i++) {
+        const json_t *artefact = json_array_get(artefacts, i);
         if (strcmp(rf_json_string(artefact, "name") ?: "", name) == 0)
             return json_pack("{s:s,s:s,s:s,s:O*}", "url", rf_json_string(artefact, "url"), "sha256",
                              rf_json_string(artefact, "sha256"), "version", rf_json_string(artefact, "version"),
@@ -32,13 +34,13 @@ struct search {
 };
 
 /* Only a refusal is a failure. Takes `error`. */
-static int tolerate(const struct search *search, rf_error *error, const char *what, rf_error **err)
+static int tolerate(const struct search *search, rf_error *error, const char *what, const char *advice, rf_error **err)
 {
     rf_autofree char *why = rf_error_text(error);
     const bool refused = rf_error_code(error) != RF_FAILED;
     rf_error_free(error);
     if (refused)
-        return rf_fail(err, RF_BAD_MACHINE, "%s", why);
+        return rf_fail(err, RF_BAD_MACHINE, "%s; try again later, or %s", why, advice);
     if (!*search->caveat)
         *search->caveat = rf_format("%s may be outdated, because the latest release is unknown: %s", what, why);
     return 0;
@@ -49,7 +51,7 @@ static json_t *find_server(const struct search *search, const char *known, rf_er
 {
     rf_error *error = NULL;
     json_t *release = rf_feed_server(search->feed, known, &error);
-    if (release || tolerate(search, error, search->guest->recipe->title, err) < 0)
+    if (release || tolerate(search, error, search->guest->recipe->title, "use --release or --packages-only", err) < 0)
         return release;
     return search->pin ? json_deep_copy(search->pin) : json_pack("{s:s}", "version", known);
 }
@@ -60,7 +62,7 @@ static int add_app(const struct search *search, const char *platform, const char
     rf_autojson json_t *release = NULL;
     rf_error *error = NULL;
     if (rf_feed_app(search->feed, platform, name, version, &release, &error) < 0) {
-        if (tolerate(search, error, "its apps", err) < 0)
+        if (tolerate(search, error, "its apps", "leave the apps out with --no-apps", err) < 0)
             return -1;
         rf_autofree char *artefact = rf_format("%s-%s", search->guest->recipe->name, name);
         release = search->pin ? pin_named(search->guest->node, artefact) : NULL;
@@ -101,7 +103,7 @@ json_t *rf_upgrade_latest(const struct rf_node_guest *guest, const json_t *insta
     const bool usable =
         rf_version_major(pinned) == major || (rf_version_major(pinned) == major + 1 && !scope.same_major);
     if (!rf_feed_exists(guest->recipe->directory))
-        return usable ? RF_STEAL(pin) : json_pack("{s:s}", "version", version);
+        return pin && (usable || !scope.same_major) ? RF_STEAL(pin) : json_pack("{s:s}", "version", version);
     rf_autofeed rf_feed *feed = rf_feed_open(guest->recipe->directory, err);
     const struct search search = {.guest = guest, .feed = feed, .pin = usable ? pin : NULL, .caveat = ret_caveat};
     const char *known = usable && rf_version_compare(pinned, version) > 0 ? pinned : version;

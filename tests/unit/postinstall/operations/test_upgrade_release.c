@@ -8,11 +8,13 @@
 static void assert_fallback(const char *installed, struct rf_upgrade_scope scope, const char *version, size_t apps)
 {
     struct fixture fixture;
-    rf_autojson json_t *facts =
-        json_pack("{s:[{s:s,s:s,s:s,s:s,s:[s]},{s:s,s:s,s:s,s:s}]}", "artefacts", "name", "plain", "version", "34.0.4",
-                  "url", "http://a", "sha256", "1", "mirrors", "http://c", "name", "plain-tasks", "version", "0.18.1",
-                  "url", "http://b", "sha256", "2");
-    fixture_open_with(&fixture, "  - {name: box, recipe: plain}\n", facts, rf_runner_dry());
+    fixture_open_with(&fixture, "  - {name: box, recipe: plain}\n", NULL, rf_runner_dry());
+    fixture_write(
+        &fixture, RF_ARTEFACTS_FILE,
+        "{\"artefacts\": [{\"name\": \"plain\", \"version\": \"34.0.4\", \"url\": \"http://a\", \"sha256\": \"1\","
+        "\"mirrors\": [\"http://c\"]},"
+        "{\"name\": \"plain-tasks\", \"version\": \"0.18.1\", \"url\": \"http://b\", \"sha256\": \"2\"}]}",
+        0644);
     fixture_write(&fixture, "/releases.json",
                   "{\"update_server\": " NOWHERE ", \"app_store\": " NOWHERE ", \"revocation_list\": " NOWHERE
                   ", \"php\": \"8.4.0\"}",
