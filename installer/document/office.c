@@ -34,8 +34,8 @@ static void drive_steps(struct rf_html *html, const json_t *domain)
     }
     const char *route = json_array_size(drives) ? rf_json_string(domain, "drives_through") : "";
     if (strcmp(route, "vpn") == 0)
-        rf_html_element(html, "li", NULL, "A PC needs the VPN for these drives.",
-                        "Ein PC braucht für diese Laufwerke das VPN.");
+        rf_html_element(html, "li", NULL, "PCs reach these drives through the VPN.",
+                        "PCs erreichen diese Laufwerke über das VPN.");
     if (strcmp(route, "none") == 0)
         rf_html_element(html, "li", NULL, "No PC can reach these drives directly.",
                         "Kein PC erreicht diese Laufwerke direkt.");

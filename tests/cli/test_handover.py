@@ -276,7 +276,7 @@ def test_drives_are_described_as_they_are_set_up(handover, profile):
 
 
 def test_it_says_how_a_pc_reaches_the_drives(handover, profile):
-    assert "A PC needs the VPN for these drives" in Page(handover()).text
+    assert "PCs reach these drives through the VPN" in Page(handover()).text
     del profile["access"]["vpn"]
     assert "No PC can reach these drives" in Page(handover()).text
     profile["network"]["bridges"] = [{"name": "lan", "mac": "52:54:00:12:34:57"}]
