@@ -65,6 +65,16 @@ static int once(struct rf_step_env *env, rf_agent *agent, const json_t *argv, co
     return result.status == 0 ? 0 : result.status == NEVER ? -1 : 1;
 }
 
+/* Without the exit status, which reads like a failure, unless the program printed nothing else. */
+static void show_progress(struct rf_step_env *env, const char *words)
+{
+    const char *comma = strrchr(words, ',');
+    const bool has_status = comma && strncmp(comma, ", status ", strlen(", status ")) == 0;
+    rf_autofree char *line = rf_format("%.*s", (int)(has_status ? (size_t)(comma - words) : strlen(words)), words);
+    if (strcmp(line, "done") != 0)
+        rf_guest_progress(env, line);
+}
+
 static unsigned seconds_until(double deadline)
 {
     const double left = deadline - rf_now();
@@ -81,7 +91,7 @@ char *rf_guest_exec_reply(struct rf_step_env *env, rf_agent *agent, const json_t
         rf_autofree char *words = NULL;
         int outcome = once(env, agent, argv, input, left, &words);
         if (!last || strcmp(last, words) != 0)
-            rf_guest_progress(env, words);
+            show_progress(env, words);
         if (outcome == 0)
             return RF_STEAL(words);
         if (outcome < 0 || rf_now() > deadline) {
