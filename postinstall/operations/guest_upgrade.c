@@ -71,13 +71,13 @@ static int check_guest(const struct rf_guest_upgrade *upgrade, char **ret_answer
     return result.status ? rf_fail(err, RF_FAILED, "%.*s", (int)strcspn(result.err, "\n"), result.err) : 0;
 }
 
-/* Leaves *ret_release alone if the pin or the administrator's choice applies. */
+/* Leaves *ret_release alone if the administrator's choice applies, or the guest reports no application. */
 static int find_latest(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, const char *answer,
                        json_t **ret_release, char **ret_caveat, rf_error **err)
 {
     static const char label[] = "installed:";
     const char *at = strstr(answer, label);
-    if (!upgrade->latest || (!upgrade->scope.same_major && !rf_feed_exists(upgrade->guest->recipe->directory)))
+    if (!upgrade->latest || (!at && !upgrade->scope.same_major && !rf_feed_exists(upgrade->guest->recipe->directory)))
         return 0;
     if (!at && upgrade->scope.same_major)
         return rf_fail(err, RF_BAD_MACHINE,
@@ -88,13 +88,10 @@ static int find_latest(struct rf_step_env *env, const struct rf_guest_upgrade *u
         return 0;
     }
     rf_autojson json_t *installed = json_loads(at + strlen(label), JSON_DISABLE_EOF_CHECK, NULL);
-    rf_step_note(env, "looking for the latest releases");
-    rf_autoerror rf_error *error = NULL;
-    *ret_release = rf_upgrade_latest(upgrade->guest, installed, upgrade->scope, ret_caveat, &error);
-    rf_autofree char *why = rf_error_text(error);
-    return why ? rf_fail(err, RF_BAD_MACHINE, "%s; try again later, or leave it out with --no-apps or --packages-only",
-                         why)
-               : 0;
+    if (rf_feed_exists(upgrade->guest->recipe->directory))
+        rf_step_note(env, "looking for the latest releases");
+    *ret_release = rf_upgrade_latest(upgrade->guest, installed, upgrade->scope, ret_caveat, err);
+    return *ret_release ? 0 : -1;
 }
 
 static int run_command(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, const char *command,
@@ -104,15 +101,21 @@ static int run_command(struct rf_step_env *env, const struct rf_guest_upgrade *u
     return rf_guest_exec(env, upgrade->agent, argv, NULL, upgrade->seconds, err);
 }
 
-/* Downloads while the application still runs, then stops it, so that a rollback discards no user's work. */
+/* Downloads while the application still runs, then stops it, so that a rollback discards no user's work.
+ * 1: there is nothing to install, so no snapshot has to displace that of the last real upgrade. */
 static int prepare(struct rf_step_env *env, const struct rf_guest_upgrade *upgrade, rf_error **err)
 {
     char run[RF_UUID_TEXT];
     rf_uuid_random(run);
     rf_autojson json_t *argv = json_pack("[s,s,s]", PROGRAM, "prepare", run);
     rf_autofree char *request = json_dumps(upgrade->release ?: json_null(), JSON_ENCODE_ANY);
-    if (rf_guest_exec(env, upgrade->agent, argv, request, rf_guest_patience(upgrade->guest, INSTALL_SECONDS), err) < 0)
+    rf_autofree char *reply = rf_guest_exec_reply(env, upgrade->agent, argv, request,
+                                                  rf_guest_patience(upgrade->guest, INSTALL_SECONDS), err);
+    if (!reply)
         return -1;
+    rf_autojson json_t *interrupted = rf_operation_load(upgrade->guest->node->root, upgrade->guest->asked->name);
+    if (strstr(reply, "nothing to install") && !interrupted)
+        return 1;
     if (run_command(env, upgrade, "stop", err) == 0)
         return 0;
     run_command(env, upgrade, "resume", NULL);
@@ -213,7 +216,8 @@ int rf_guest_upgrade(struct rf_step_env *env, const struct rf_guest_upgrade *upg
     struct rf_guest_upgrade chosen = *upgrade;
     chosen.release = latest ?: upgrade->release;
     const bool stages = strstr(answer, "stages:") != NULL;
-    if (stages && prepare(env, &chosen, &error) < 0)
+    const int prepared = stages ? prepare(env, &chosen, &error) : 0;
+    if (prepared < 0)
         return not_upgraded(upgrade, RF_FAILED, error, err);
-    return install(env, &chosen, stages, err);
+    return prepared ?: install(env, &chosen, stages, err);
 }

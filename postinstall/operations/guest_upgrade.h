@@ -22,6 +22,7 @@ struct rf_guest_upgrade {
 };
 
 /*
+ * Returns 1 if there was nothing to install.
  * The caller holds the node lock and the guest's claim. RF_BAD_MACHINE: the guest cannot be upgraded, and nothing was
  * changed. RF_FAILED: the error says whether the guest was rolled back. After a kill the guest finishes the upgrade,
  * unchecked, and an operation record stays. *ret_caveat (the caller frees it) is set if the latest release is unknown.

@@ -91,6 +91,7 @@ def test_a_wrong_release_changes_nothing(dolibarr, files, changes, message):
 
 def test_a_pinned_release_is_fetched_only_if_it_is_newer(dolibarr):
     assert "stays at 22.0.4" in dolibarr.upgrade(DOLIBARR_24, version="22.0.4", url="file:///nowhere")
+    assert "stays at 22.0.4" in dolibarr.hook.release.prepare(dolibarr.hook, {"version": "0"})
 
 
 def test_nextcloud_keeps_added_apps_and_notices_disabled_ones(installed, monkeypatch):

@@ -21,8 +21,8 @@ def call(guest, *words, release="null"):
     return guest.run("/usr/lib/richtfest/guest-upgrade", *words, input=release, check=False)
 
 
-def install(guest, run):
-    return wait_for(lambda: (done := call(guest, "install", run)).returncode != 1 and done, "the upgrade")
+def install(guest, run, stage="install"):
+    return wait_for(lambda: (done := call(guest, stage, run)).returncode != 1 and done, "the upgrade")
 
 
 def test_packages_are_upgraded_and_failures_are_named(guest):
@@ -32,8 +32,10 @@ def test_packages_are_upgraded_and_failures_are_named(guest):
               "echo 'deb [trusted=yes] file:/srv/security ./' >/etc/apt/sources.list")
     assert call(guest, "check").returncode == 0
     assert "no application" in call(guest, "check", release='{"url": "x"}').stdout
+    assert install(guest, "idle", "prepare").stdout.endswith("nothing to install\n")
 
     guest.run(*publish_command("demo", "2", "touch /run/reboot-required"))
+    assert install(guest, "download", "prepare").stdout.endswith("done\n")
     done = install(guest, "first")
     assert done.returncode == 0 and "note: packages: 1 upgraded" in done.stdout, done.stdout
     call(guest, "reboot", "first")

@@ -82,10 +82,12 @@ static int upgrade_guest(const struct options *options, const struct rf_node_gue
 
     rf_emit_message(session.events, RF_STARTED, "Upgrading guest %s", guest->asked->name);
     rf_autofree char *caveat = NULL;
-    if (rf_guest_upgrade(&env, &upgrade, &caveat, &error) == 0)
+    const int result = rf_guest_upgrade(&env, &upgrade, &caveat, &error);
+    if (result == 0)
         rf_condition_check(guest, agent, true, time(NULL)); /* records the new version */
     rf_autofree char *done =
-        rf_format("%s is upgraded and healthy%s%s", guest->asked->name, caveat ? ", but " : "", caveat ?: "");
+        rf_format("%s %s%s%s", guest->asked->name, result ? "is unchanged and healthy" : "is upgraded and healthy",
+                  caveat ? ", but " : "", caveat ?: "");
     rf_session_end(&session, error, done);
     return (int)rf_error_code(error);
 }

@@ -67,12 +67,19 @@ static void a_failed_download_causes_no_snapshot_or_rollback(void **state)
     assert_upgrade(FAKE(STAGED, EXITS("0"), EXITS("0"), EXITS("0"), EXITS("0"), PONG), RF_OK, NULL, 1);
 }
 
+static void nothing_to_install_causes_no_downtime_or_snapshot(void **state)
+{
+    (void)state;
+    assert_upgrade(FAKE(STAGED, PID, ENDED("0", ", \"out-data\": \"bm90aGluZyB0byBpbnN0YWxs\"")), RF_OK, NULL, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_good_upgrade_keeps_its_snapshot),
         cmocka_unit_test(a_failed_installation_or_probe_is_rolled_back),
         cmocka_unit_test(a_failed_download_causes_no_snapshot_or_rollback),
+        cmocka_unit_test(nothing_to_install_causes_no_downtime_or_snapshot),
         cmocka_unit_test(an_unhealthy_guest_is_left_alone),
     };
     return cmocka_run_group_tests_name("postinstall/guest_upgrade", tests, NULL, NULL);

@@ -194,11 +194,12 @@ def installed(application: types.ModuleType) -> dict:
             "apps": {name: show(version) for name, version in present_apps(application).items()}}
 
 
-def prepare(application: types.ModuleType, wanted: dict) -> None:
-    """Downloads and checks the release and its apps without touching the application."""
+def prepare(application: types.ModuleType, wanted: dict) -> str | None:
+    """Downloads and checks the release and its apps without touching the application. If there is nothing to install,
+    it returns the note for the administrator."""
     try:
-        stage_release(application, wanted)
-        stage_apps(application, wanted)
+        tree, note = stage_release(application, wanted)
+        return None if stage_apps(application, wanted) or tree else note
     except BaseException:
         discard(application)
         raise
