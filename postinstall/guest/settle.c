@@ -27,7 +27,7 @@ static bool attached(virDomainPtr domain, const char *file)
 }
 
 /* Asks the guest to let go of the drive (PCI hot-unplug) and waits a bounded time. One that does not is healthy all the same:
- * it keeps an unlinked file until it is shut down. */
+ * it keeps an unlinked file until it is shut down. For its snapshots, see empty_drives.h. */
 static void detach(virDomainPtr domain, const struct rf_node_guest *guest, const char *file,
                    void (*add)(xmlNode *parent, const struct rf_node_guest *guest))
 {

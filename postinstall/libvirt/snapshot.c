@@ -265,7 +265,7 @@ int rf_snapshot_delete(virDomainPtr domain, const char *name, rf_error **err)
         return -1;
     rf_backup_job_end_orphan(domain);
     rf_autofree char *lacking = rf_snapshot_lacking_disk(snapshot);
-    if (lacking)
+    if (lacking || rf_snapshot_only_drives_changed(domain, snapshot))
         return rf_snapshot_delete_remains(domain, snapshot, err);
     if (virDomainSnapshotDelete(snapshot, 0) < 0)
         return rf_libvirt_fail(err, "cannot remove snapshot %s of %s", name, virDomainGetName(domain));

@@ -130,6 +130,41 @@ char *rf_snapshot_lacking_disk(virDomainSnapshotPtr snapshot)
     return NULL;
 }
 
+/* The file or device behind that target, which the caller frees; "" for an empty drive. NULL if there is no drive. */
+static char *source_of(const xmlNode *domain, const char *target)
+{
+    const xmlNode *devices = rf_xml_child(domain, "devices");
+    for (const xmlNode *disk = devices ? devices->children : NULL; disk; disk = disk->next) {
+        const xmlNode *source = rf_xml_child(disk, "source");
+        rf_autofree char *own = rf_xml_attribute(rf_xml_child(disk, "target"), "dev");
+        if (own && xmlStrEqual(disk->name, (const xmlChar *)"disk") && strcmp(own, target) == 0)
+            return rf_xml_attribute(source, "file") ?: rf_xml_attribute(source, "dev") ?: rf_strdup("");
+    }
+    return NULL;
+}
+
+bool rf_snapshot_only_drives_changed(virDomainPtr domain, virDomainSnapshotPtr snapshot)
+{
+    rf_autofree char *xml = virDomainSnapshotGetXMLDesc(snapshot, 0);
+    rf_autofree char *live = virDomainIsActive(domain) == 1 ? virDomainGetXMLDesc(domain, 0) : NULL;
+    rf_autoxml xmlDoc *taken = xml ? rf_xml_parse("snapshot", xml, NULL) : NULL;
+    rf_autoxml xmlDoc *present = live ? rf_xml_parse("domain", live, NULL) : NULL;
+    const xmlNode *disks = taken && present ? rf_xml_child(rf_xml_root(taken), "disks") : NULL;
+    bool changed = false;
+    for (const xmlNode *disk = disks ? disks->children : NULL; disk; disk = disk->next) {
+        rf_autofree char *target = rf_xml_attribute(disk, "name"), *kind = rf_xml_attribute(disk, "snapshot");
+        if (!target)
+            continue;
+        rf_autofree char *then = source_of(rf_xml_child(rf_xml_root(taken), "domain"), target);
+        rf_autofree char *now = source_of(rf_xml_root(present), target);
+        const bool same = then && now && strcmp(then, now) == 0, drive = kind && strcmp(kind, "no") == 0;
+        if (!drive && (!same || !is_included(disks, target)))
+            return false;
+        changed |= !same;
+    }
+    return changed;
+}
+
 int rf_snapshot_check_unambiguous(virDomainSnapshotPtr snapshot, rf_error **err)
 {
     rf_autojson json_t *paths = paths_of(snapshot, true);
@@ -175,40 +210,43 @@ int rf_snapshot_attach_disks(virDomainPtr domain, const char *name, rf_error **e
     return 0;
 }
 
-static int delete_live(virDomainPtr domain, const char *path, const char *name, rf_error **err)
+/* From every image that QEMU has open for writing, which includes the UEFI variables. */
+static int delete_live(virDomainPtr domain, const char *name, rf_error **err)
 {
     rf_autojson json_t *devices = rf_qmp(domain, "query-block", json_object(), err);
     for (size_t i = 0; i < json_array_size(devices); i++) {
-        const json_t *image = json_object_get(json_array_get(devices, i), "inserted");
-        if (!strstr(rf_json_string(image, "file") ?: "", path)) /* a path, or JSON that contains it */
+        const json_t *medium = json_object_get(json_array_get(devices, i), "inserted");
+        const json_t *table = json_object_get(json_object_get(medium, "image"), "snapshots");
+        if (json_is_true(json_object_get(medium, "ro")) || !count_named(table, name))
             continue;
-        json_t *arguments = json_pack("{s:s,s:s}", "device", rf_json_string(image, "node-name"), "name", name);
+        json_t *arguments = json_pack("{s:s,s:s}", "device", rf_json_string(medium, "node-name"), "name", name);
         rf_autojson json_t *done = rf_qmp(domain, "blockdev-snapshot-delete-internal-sync", arguments, err);
-        return done ? 0 : -1;
+        if (!done)
+            return rf_wrap(err, "cannot remove snapshot %s from %s", name, rf_json_string(medium, "file"));
     }
     return devices ? 0 : -1;
 }
 
-static int delete_stored(const char *path, const char *name, rf_error **err)
+static int delete_stored(virDomainPtr domain, const char *name, rf_error **err)
 {
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autorunner rf_runner *patient = rf_runner_patient(runner);
-    return rf_run_argv(patient, RF_ARGV("qemu-img", "snapshot", "-d", name, path), err);
+    rf_autojson json_t *disks = rf_domain_disks(domain, err);
+    for (size_t i = 0; i < json_array_size(disks); i++) {
+        const char *path = rf_json_string(json_array_get(disks, i), "path");
+        if (path && image_has(path, name) > 0 &&
+            rf_run_argv(patient, RF_ARGV("qemu-img", "snapshot", "-d", name, path), err) < 0)
+            return rf_wrap(err, "cannot remove snapshot %s from %s", name, path);
+    }
+    return disks ? 0 : -1;
 }
 
 int rf_snapshot_delete_remains(virDomainPtr domain, virDomainSnapshotPtr snapshot, rf_error **err)
 {
     const char *name = virDomainSnapshotGetName(snapshot);
-    rf_autojson json_t *disks = rf_domain_disks(domain, err);
-    const int active = disks ? rf_domain_active(domain, err) : -1;
-    if (active < 0)
+    const int active = rf_domain_active(domain, err);
+    if (active < 0 || (active ? delete_live : delete_stored)(domain, name, err) < 0)
         return -1;
-    for (size_t i = 0; i < json_array_size(disks); i++) {
-        const char *path = rf_json_string(json_array_get(disks, i), "path");
-        if (path && image_has(path, name) > 0 &&
-            (active ? delete_live(domain, path, name, err) : delete_stored(path, name, err)) < 0)
-            return rf_wrap(err, "cannot remove snapshot %s from %s", name, path);
-    }
     if (virDomainSnapshotDelete(snapshot, VIR_DOMAIN_SNAPSHOT_DELETE_METADATA_ONLY) < 0)
         return rf_libvirt_fail(err, "cannot remove snapshot %s of %s", name, virDomainGetName(domain));
     return 0;

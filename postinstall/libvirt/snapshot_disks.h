@@ -4,9 +4,15 @@
 
 #include "postinstall/libvirt/libvirt.h"
 
+#include <stdbool.h>
+
 /* The path of an image that the snapshot was taken of, and that is gone or no longer has it. The caller frees it. NULL
  * if there is none, or if that is unknown. */
 char *rf_snapshot_lacking_disk(virDomainSnapshotPtr snapshot);
+
+/* Whether the domain runs with all disks of the snapshot, but a drive that holds no part of it, such as the seed or a
+ * CD, was removed or has another medium. libvirt refuses to delete that snapshot, too. */
+bool rf_snapshot_only_drives_changed(virDomainPtr domain, virDomainSnapshotPtr snapshot);
 
 /* Attaches those images of snapshot `name` that were detached since, so that the next snapshot includes them. */
 int rf_snapshot_attach_disks(virDomainPtr domain, const char *name, rf_error **err);

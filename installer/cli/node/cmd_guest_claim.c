@@ -8,6 +8,7 @@
 #include "postinstall/libvirt/domain_xml.h"
 #include "postinstall/libvirt/permit.h"
 #include "postinstall/operations/abandon.h"
+#include "postinstall/operations/empty_drives.h"
 #include "postinstall/operations/foreign_start.h"
 
 #include <string.h>
@@ -55,16 +56,24 @@ const struct rf_subcommand rf_cmd_guest_abandon = {
 };
 
 /* Without a usable profile the placement is unknown. The claims still hold. */
-static int check_start(const char *name, rf_error **err)
+static int check_start(const rf_node_model *bare, const char *name, rf_error **err)
 {
-    rf_autofree char *domain = NULL;
     rf_autoonnode struct rf_on_node node = {0};
-    if (rf_read_fd(STDIN_FILENO, "the domain's XML", DOMAIN_MAX, &domain, NULL, err) < 0)
-        return -1;
-    if (!strstr(domain, RF_DOMAIN_NAMESPACE) || rf_start_permitted(name))
+    if (rf_start_permitted(name))
         return 0;
     rf_on_node_open_partly(&node, NULL);
-    return rf_foreign_start_check(node.model ?: &(rf_node_model){.root = (char *)""}, name, err);
+    return rf_foreign_start_check(node.model ?: bare, name, err);
+}
+
+static int prepare_start(const char *name, rf_error **err)
+{
+    const rf_node_model bare = {.root = (char *)""};
+    rf_autofree char *domain = NULL;
+    if (rf_read_fd(STDIN_FILENO, "the domain's XML", DOMAIN_MAX, &domain, NULL, err) < 0)
+        return -1;
+    if (!strstr(domain, RF_DOMAIN_NAMESPACE))
+        return 0;
+    return check_start(&bare, name, err) < 0 ? -1 : rf_empty_drives_create(&bare, name, domain, err);
 }
 
 static int may_start(const struct rf_subcommand *self, int argc, char **argv)
@@ -74,7 +83,7 @@ static int may_start(const struct rf_subcommand *self, int argc, char **argv)
     const int count = rf_read_options(self, argc, argv, NULL, &words);
     if (count != 1)
         return count < 0 ? RF_USAGE : rf_say_usage(self, "expected one domain");
-    return check_start(words[0], &error) < 0 ? rf_say_error(error) : RF_OK;
+    return prepare_start(words[0], &error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_may_start = {
