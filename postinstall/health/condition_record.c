@@ -107,6 +107,9 @@ static void ask_report(const struct rf_node_guest *guest, rf_agent *agent, json_
     if (json_object_get(report, "remember") && !rf_restored_pending(guest))
         json_object_set(record, "remembered", json_object_get(report, "remember"));
     json_object_del(report, "remember");
+    /* Its network is disconnected until that hook has run. */
+    if (rf_restored_pending(guest) && json_object_del(report, "mail_problem") == 0)
+        json_object_del(record, "asked");
     json_object_set(record, "report", report);
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/health/condition.h"
 #include "postinstall/health/condition_record.h"
+#include "postinstall/model/restored.h"
 #include "tests/unit/postinstall/agent.h"
 #include "tests/unit/postinstall/fixture.h"
 
@@ -45,6 +46,31 @@ static void assert_problems(const struct rf_node_guest *guest, time_t now, const
         rf_append(&keys, "%s%s%s", i ? " " : "", rf_json_string(json_array_get(problems, i), "key"),
                   json_is_true(json_object_get(json_array_get(problems, i), "fails")) ? "!" : "");
     assert_string_equal(keys, expected);
+}
+
+static bool has_mail_problem(const struct rf_node_guest *guest)
+{
+    rf_autojson json_t *record = rf_condition_load(guest);
+    return rf_json_string(json_object_get(record, "report"), "mail_problem") != NULL;
+}
+
+/* Its network is disconnected while the hook runs. */
+static void mail_is_not_judged_before_the_hook_after_a_restore(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    struct rf_node_guest box = *open_box(&fixture);
+    rf_autojson json_t *hook = json_pack("[s]", "/bin/true");
+    rf_recipe recipe = *box.recipe;
+    recipe.after_restore = hook;
+    box.recipe = &recipe;
+    rf_restored_mark(&box, NULL, NULL);
+    check(&box, NOW, ROOMY, "{\"mail_problem\": \"Network is unreachable\"}");
+    assert_false(has_mail_problem(&box));
+    rf_restored_clear(&box, NULL);
+    check(&box, NOW + 1, ROOMY, "{\"mail_problem\": \"refused\"}");
+    assert_true(has_mail_problem(&box));
+    fixture_close(&fixture);
 }
 
 static void a_full_disk_is_a_problem_at_the_next_check(void **state)
@@ -116,6 +142,7 @@ static void a_report_that_timed_out_is_requested_at_the_next_check(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(mail_is_not_judged_before_the_hook_after_a_restore),
         cmocka_unit_test(a_full_disk_is_a_problem_at_the_next_check),
         cmocka_unit_test(only_writable_file_systems_count_and_each_once),
         cmocka_unit_test(a_report_that_timed_out_is_requested_at_the_next_check),
