@@ -152,6 +152,8 @@ int rf_artefact_repin(struct rf_artefact_store *store, const struct rf_artefacts
                        expected);
     if (strcmp(pin->version, artefact->version) != 0 && check_archive(env->runner, store, changed, ret_sha256, err) < 0)
         return -1;
+    if (strcmp(pin->version, artefact->version) == 0 && strcasecmp(artefact->sha256 ?: "", ret_sha256) == 0)
+        return 0; /* a new date would silence the warning about an old pin */
     rf_autofree char *pinned = rewrite(text, artefact, pin->version, ret_sha256);
     if (!strstr(pinned, ret_sha256))
         return rf_fail(err, RF_FAILED, "cannot rewrite the entry %s in %s; enter sha256: %s manually", name,

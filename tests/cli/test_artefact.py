@@ -233,6 +233,8 @@ def test_a_named_version_is_pinned(desk):
     row = json.loads(desk.run("list", "--json").stdout)[0]
     assert row.items() >= {"version": "2.1", "url": f"{base}/app-2.1.tar.gz", "sha256": newer, "state": "ready"}.items()
     assert row["pinned"] and desk.manifest.read_text().endswith(other) and "confirmed" not in desk.manifest.read_text()
+    desk.manifest.write_text(aged := desk.manifest.read_text().replace(row["pinned"], "2020-01-01"))
+    assert desk.run("fetch", "--pin", "app=2.1").returncode == 0 and desk.manifest.read_text() == aged
 
 
 def test_a_signed_artefact_is_not_pinned_unverified(desk):
