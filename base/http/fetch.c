@@ -162,10 +162,12 @@ static void follow(CURL *curl, const struct following *following)
         curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, tell);
         curl_easy_setopt(curl, CURLOPT_XFERINFODATA, following);
     }
-    if (body->fd >= 0) {
+    if (body->fd >= 0 || fetch->floor_seconds) {
         curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME,
                          (long)(fetch->floor_seconds ? fetch->floor_seconds : STALLED_SECONDS));
         curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, (long)(fetch->floor ? fetch->floor : STALLED_BYTES));
+    }
+    if (body->fd >= 0) {
         curl_easy_setopt(curl, CURLOPT_MAXFILESIZE_LARGE, (curl_off_t)(body->max - body->before)); /* 0: no limit */
         curl_easy_setopt(curl, CURLOPT_RESUME_FROM_LARGE, (curl_off_t)body->before);
     }

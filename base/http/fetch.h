@@ -24,7 +24,8 @@ struct rf_fetch {
     unsigned attempts;  /* 0: for ever */
     unsigned pause_max; /* seconds: the back-off doubles from 1 up to this */
     double deadline;    /* as rf_now() has it: no attempt goes on, and none begins, after that; 0: none */
-    /* rf_fetch_file: an attempt that brings less than `floor` bytes a second for `floor_seconds` is given up; 0: 100 and 30 */
+    /* An attempt with less than `floor` bytes a second (0: 100) for `floor_seconds` is given up. With 0 seconds,
+     * rf_fetch_file takes 30 and rf_fetch has no such limit. */
     unsigned floor, floor_seconds;
     bool
         resume; /* rf_fetch_file: the file begins with what came before, and every attempt asks for the rest of it alone */

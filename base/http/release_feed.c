@@ -10,7 +10,7 @@
 #include <libxml/parser.h>
 #include <string.h>
 
-enum { ANSWER_MAX = 1 << 20, CATALOG_MAX = 96 << 20, SECONDS = 600, ATTEMPTS = 2, URL_MAX = 2048 };
+enum { ANSWER_MAX = 1 << 20, CATALOG_MAX = 96 << 20, SECONDS = 600, STALL_SECONDS = 30, ATTEMPTS = 2, URL_MAX = 2048 };
 
 #define CONFIGURATION "releases.json"
 
@@ -57,8 +57,13 @@ rf_feed *rf_feed_open(const char *recipe_directory, rf_error **err)
 
 static char *fetch(const char *url, size_t max, rf_error **err)
 {
-    const struct rf_fetch request = {
-        .url = url, .max = max, .seconds = SECONDS, .attempts = ATTEMPTS, .pause_max = 1, .compressed = true};
+    const struct rf_fetch request = {.url = url,
+                                     .max = max,
+                                     .seconds = SECONDS,
+                                     .attempts = ATTEMPTS,
+                                     .pause_max = 1,
+                                     .floor_seconds = STALL_SECONDS,
+                                     .compressed = true};
     rf_autoerror rf_error *error = NULL;
     char *body = NULL;
     size_t size = 0;

@@ -496,6 +496,18 @@ static void what_comes_too_slowly_is_given_up(void **state)
     assert_int_equal(fault, RF_FETCH_NO_ANSWER);
     assert_error_has(error, "too slow");
     receiver_close(&server);
+
+    char *body = NULL;
+    size_t size = 0;
+    receiver_answer(&server, (const char *const[]){"", NULL});
+    rf_autofree char *page = rf_format("http://127.0.0.1:%u/page", server.port);
+    struct rf_fetch in_memory = fetch;
+    in_memory.url = page;
+    in_memory.seconds = 10;
+    error = NULL;
+    assert_int_equal(rf_fetch(&in_memory, &body, &size, &error), -1);
+    assert_error_has(error, "too slow");
+    receiver_close(&server);
     rf_remove_tree(directory, NULL);
 }
 
