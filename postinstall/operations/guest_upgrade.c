@@ -114,7 +114,9 @@ static int prepare(struct rf_step_env *env, const struct rf_guest_upgrade *upgra
     if (!reply)
         return -1;
     rf_autojson json_t *interrupted = rf_operation_load(upgrade->guest->node->root, upgrade->guest->asked->name);
-    if (strstr(reply, "nothing to install") && !interrupted)
+    const bool idle =
+        strstr(reply, "nothing to install") || (strstr(reply, "only a reboot is due") && !upgrade->reboot);
+    if (idle && !interrupted)
         return 1;
     if (run_command(env, upgrade, "stop", err) == 0)
         return 0;

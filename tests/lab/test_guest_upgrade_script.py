@@ -43,6 +43,11 @@ def test_packages_are_upgraded_and_failures_are_named(guest):
     done = call(guest, "reboot", "first")
     assert done.returncode == 0 and "rebooted for the kernel" in done.stdout
 
+    guest.run("touch", "/run/reboot-required")
+    guest.run("apt-mark", "hold", "demo")
     guest.run(*publish_command("demo", "3", "exit 7"))
+    said = install(guest, "held", "prepare").stdout
+    assert "apt keeps back demo" in said and said.endswith("only a reboot is due\n"), said
+    guest.run("apt-mark", "unhold", "demo")
     done = install(guest, "second")
     assert done.returncode == 2 and "error processing package demo" in done.stdout, done.stdout

@@ -8,9 +8,11 @@
 
 #define EXITS(status) PID, ENDED(status, "")
 #define READY PONG, EXITS("0") /* the recipe's only probe, and `guest-upgrade check` */
+#define REBOOT_DUE PID, ENDED("0", ", \"out-data\": \"b25seSBhIHJlYm9vdCBpcyBkdWU=\"") /* "only a reboot is due" */
 #define STAGED PONG, PID, ENDED("0", ", \"out-data\": \"c3RhZ2VzOg==\"") /* the same, which prints "stages:" */
 
-static void assert_upgrade(struct fake_agent fake, enum rf_code code, const char *message, size_t snapshots)
+static void assert_upgrade_with(bool reboot, struct fake_agent fake, enum rf_code code, const char *message,
+                                size_t snapshots)
 {
     static const char xml[] = "<domain type='test'><name>box</name><memory>1024</memory><os><type>hvm</type></os>"
                               "<metadata><r:guest xmlns:r='urn:richtfest:guest:1' recipe='plain' digest='x'/>"
@@ -19,7 +21,8 @@ static void assert_upgrade(struct fake_agent fake, enum rf_code code, const char
     fixture_open_with(&fixture, "  - {name: box, recipe: plain}\n", NULL, rf_runner_dry());
     fixture_write(&fixture, RF_STATE_GUESTS "/box/settled.json", "{}", 0600);
     virDomainPtr domain = virDomainDefineXML(rf_libvirt_connect(fixture.model->libvirt, NULL), xml);
-    const struct rf_guest_upgrade upgrade = {.guest = &fixture.model->guests[0], .agent = &fake.agent, .reboot = true};
+    const struct rf_guest_upgrade upgrade = {
+        .guest = &fixture.model->guests[0], .agent = &fake.agent, .reboot = reboot};
     rf_error *error = NULL;
     rf_autofree char *caveat = NULL;
     rf_guest_upgrade(&fixture.env, &upgrade, &caveat, &error);
@@ -37,6 +40,8 @@ static void assert_upgrade(struct fake_agent fake, enum rf_code code, const char
     rf_agent_free(&fake.agent);
     fixture_close(&fixture);
 }
+
+#define assert_upgrade(...) assert_upgrade_with(true, __VA_ARGS__)
 
 static void a_good_upgrade_keeps_its_snapshot(void **state)
 {
@@ -71,6 +76,8 @@ static void nothing_to_install_causes_no_downtime_or_snapshot(void **state)
 {
     (void)state;
     assert_upgrade(FAKE(STAGED, PID, ENDED("0", ", \"out-data\": \"bm90aGluZyB0byBpbnN0YWxs\"")), RF_OK, NULL, 0);
+    assert_upgrade_with(false, FAKE(STAGED, REBOOT_DUE), RF_OK, NULL, 0);
+    assert_upgrade(FAKE(STAGED, REBOOT_DUE, EXITS("0"), EXITS("0"), EXITS("0"), PONG), RF_OK, NULL, 1);
 }
 
 int main(void)
