@@ -199,8 +199,13 @@ static json_t *join_facts(const struct rf_node_guest *controller)
     const bool on_lan = controller->bridge && rf_lan_opens_service(controller);
     if (controller->existing || (!on_lan && !sites))
         return json_null();
-    return json_pack("{s:s,s:s,s:b,s:s?,s:s?,s:s}", "domain", controller->zone, "controller", controller->asked->name,
-                     "lan", on_lan, "lan_address", address, "sites", sites, "address", controller->address);
+    bool published = false;
+    for (size_t i = 0; i < controller->node->guests_count; i++)
+        published |= controller->node->guests[i].published != NULL;
+    rf_autofree char *proxy = on_lan && published ? rf_subnet_node(&controller->node->subnet) : NULL;
+    return json_pack("{s:s,s:s,s:b,s:s?,s:s?,s:s,s:s?}", "domain", controller->zone, "controller",
+                     controller->asked->name, "lan", on_lan, "lan_address", address, "sites", sites, "address",
+                     controller->address, "proxy", proxy);
 }
 
 static json_t *domain_facts(const struct rf_node_guest *controller)
@@ -212,7 +217,8 @@ static json_t *domain_facts(const struct rf_node_guest *controller)
             continue;
         desktop |= guest->recipe->drives;
         recycle_bin |= guest->recipe->serves_drives && rf_json_integer(guest->settings, "recycle_days", 0) > 0;
-        on_lan &= !guest->recipe->serves_drives || (guest->bridge && rf_lan_opens_tcp(guest, SMB_PORT));
+        rf_autofree char *address = rf_guest_lan_address(guest); /* only a fixed one is in DNS */
+        on_lan &= !guest->recipe->serves_drives || (address && rf_lan_opens_tcp(guest, SMB_PORT));
     }
     const char *route = on_lan ? "lan" : rf_node_vpn(model) ? "vpn" : "none";
     return json_pack("{s:s,s:s?,s:s?,s:o,s:s,s:b,s:b,s:o}", "name", controller->zone, "server",

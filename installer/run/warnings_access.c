@@ -4,6 +4,7 @@
 #include "base/core/ip.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/model/directories.h"
 #include "postinstall/model/lan_ports.h"
 #include "profiles/schema/patterns.h"
 #include "profiles/yaml/node.h"
@@ -104,6 +105,36 @@ static void warn_other_subnet(const struct rf_node_guest *guest, size_t index, r
                        address, uplink->address, guest->asked->name);
 }
 
+static void warn_dhcp_member(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
+{
+    rf_autofree char *address = rf_guest_lan_address(guest), *key = rf_format("guests[%zu].lan.address", index);
+    if (!address && rf_own_controller(guest) && serves_clients(guest) && rf_lan_opens_service(guest))
+        rf_profile_problem(
+            guest->node->profile, warnings, key,
+            "the domain controller cannot register a DHCP address, so PCs in the LAN will not find %s by "
+            "name; set a fixed address",
+            guest->asked->name);
+}
+
+/* The controller forwards to the node, and the node cannot reach a guest through the LAN. */
+static void warn_own_resolver(const struct rf_node_guest *guest, rf_problems *warnings)
+{
+    const rf_profile *profile = guest->node->profile;
+    const struct rf_uplink *uplink = &profile->network.uplink;
+    rf_autofree char *address = rf_guest_lan_address(guest);
+    for (size_t i = 0; address && i < uplink->dns.count; i++)
+        if (strcmp(uplink->dns.items[i], address) == 0)
+            rf_profile_problem(profile, warnings, "network.uplink.dns",
+                               "%s is the guest %s, which the node cannot reach there; name the router instead",
+                               address, guest->asked->name);
+    if (!uplink->dns.count && guest->recipe->serves_directory && guest->bridge->uplink && !guest->asked->vlan &&
+        rf_lan_opens_service(guest))
+        rf_profile_problem(
+            profile, warnings, "network.uplink.dns",
+            "if the DHCP server announces %s as DNS server, the node resolves no names; name the router here",
+            guest->asked->name);
+}
+
 void rf_warn_bridged(const rf_node_model *model, rf_problems *warnings)
 {
     for (size_t i = 0; i < model->guests_count; i++) {
@@ -111,6 +142,8 @@ void rf_warn_bridged(const rf_node_model *model, rf_problems *warnings)
             continue;
         warn_closed(&model->guests[i], i, warnings);
         warn_other_subnet(&model->guests[i], i, warnings);
+        warn_dhcp_member(&model->guests[i], i, warnings);
+        warn_own_resolver(&model->guests[i], warnings);
     }
 }
 

@@ -249,6 +249,7 @@ def test_an_office_gets_lan_addresses_and_the_steps_to_join_the_domain(handover,
     controller["lan"]["open"] = "recipe"
     for language in ("en", "de"):
         steps = Page(handover("--language", language).split("Windows-PC" if language == "de" else "Windows PC")[1]).text
+        assert "10.20.0.1/32" in steps.split("Add-Computer")[0]
         assert "192.168.178.11" in steps.split("Add-Computer -DomainName ad.musterkunde.example")[0]
 
 

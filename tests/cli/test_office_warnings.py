@@ -55,6 +55,22 @@ def test_dhcp_on_a_public_uplink_gives_a_public_address():
                      guests=[DC | {"bridge": bridge, "lan": {"open": "recipe"}}])
 
 
+def test_a_member_that_serves_the_lan_needs_a_fixed_address():
+    files = {"name": "files", "recipe": "file-server", "directory": "dc1", "bridge": "lan", "settings": {"home": True}}
+    for lan, message in (({}, "cannot register"), ({"address": "192.168.178.12/24"}, None)):
+        assert_warns("guests[1].lan.address", message, network=NETWORK,
+                     guests=[DC, files | {"lan": {"open": ["tcp/445"], **lan}}])
+
+
+@pytest.mark.parametrize("uplink, message", [
+    (NETWORK["uplink"] | {"dns": ["192.168.178.11"]}, "is the guest dc1"),
+    ({"match": NETWORK["uplink"]["match"]}, "if the DHCP server announces dc1"),
+    ({"match": NETWORK["uplink"]["match"], "dns": ["192.168.178.1"]}, None)])
+def test_the_node_cannot_use_its_guest_as_dns_server(uplink, message):
+    assert_warns("network.uplink.dns", message, network=NETWORK | {"uplink": uplink},
+                 guests=[DC | {"bridge": "lan", "lan": {"address": "192.168.178.11/24", "open": "recipe"}}])
+
+
 def test_recipe_is_no_port_of_the_private_network():
     assert [error["key"] for error in check(guests=[VM | {"open": ["recipe"]}])["errors"]] == ["guests[0].open[0]"]
 

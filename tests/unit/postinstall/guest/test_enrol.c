@@ -30,16 +30,20 @@ static void the_request_is_as_agreed(void **state)
     fixture_close(&fixture);
 }
 
-static void a_lan_address_is_registered_with_the_word_recipe(void **state)
+static void a_lan_address_is_registered_if_a_service_is_open(void **state)
 {
     (void)state;
     struct fixture fixture;
     fixture_open_with(&fixture, fixture_bridges, NULL, rf_runner_dry());
     struct rf_node_guest open = fixture.model->guests[1];
     open.directory = &fixture.model->guests[0];
-    rf_autojson json_t *closed = rf_enrol_request(&open, NULL); /* it lists its ports */
+    rf_recipe recipe = *open.recipe;
+    recipe.ports = &(struct rf_recipe_port){.protocol = (char *)"tcp", .port = 445, .last = 445, .to = 1};
+    recipe.ports_count = 1;
+    open.recipe = &recipe;
+    rf_autojson json_t *closed = rf_enrol_request(&open, NULL); /* it lists other ports */
     struct rf_guest asked = *open.asked;
-    asked.lan.open = (char *[]){(char *)"recipe"};
+    asked.lan.open = (char *[]){(char *)"tcp/445"};
     asked.lan.open_count = 1;
     open.asked = &asked;
     rf_autojson json_t *request = rf_enrol_request(&open, NULL);
@@ -166,7 +170,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_request_is_as_agreed),
-        cmocka_unit_test(a_lan_address_is_registered_with_the_word_recipe),
+        cmocka_unit_test(a_lan_address_is_registered_if_a_service_is_open),
         cmocka_unit_test(it_is_asked_until_it_is_done),
         cmocka_unit_test(never_ends_it),
         cmocka_unit_test(a_confirmed_probe_account_needs_no_second_call),
