@@ -106,7 +106,7 @@ def test_nobody_makes_a_guest_before_its_image_is_there(tmp_path):
 
 def test_a_password_that_nobody_has_is_set_anew(guest, tmp_path, monkeypatch):
     """What the page types, as far as the recipe's own script, which takes it for what the node would tell it."""
-    page = (TOP / "docs/how-to/people-and-passwords.md").read_text()
+    page = (TOP / "docs/how-to/passwords.md").read_text()
     code = re.search(r"python3 -c '(.*?)' \| sudo /usr/lib/richtfest/tryton-provision -\n", page, re.S).group(1)
     (tmp_path / "guest.json").write_text(json.dumps({"name": "crm", "settings": {"company": "M"}}))
     code = code.replace("/etc/richtfest/guest.json", str(tmp_path / "guest.json"))
