@@ -2,99 +2,252 @@
 #include "postinstall/office/rows.h"
 
 #include "base/core/memory.h"
+#include "base/core/printable.h"
+#include "postinstall/office/rows_columns.h"
+#include "postinstall/office/rows_encoding.h"
+#include "postinstall/office/user_file.h"
 #include "profiles/values/spelling.h"
-#include "profiles/yaml/encoding.h"
 
 #include <ctype.h>
-#include <iconv.h>
 #include <string.h>
 
-static bool is_utf8(const char *text)
+enum { TITLE_MAX = 256, COLUMNS_MAX = 2000, ENTRIES_MAX = 200000, NOTES_MAX = 10000 };
+
+static void clear_record(struct rf_record *record)
 {
-    rf_autojson json_t *string = json_string(text);
-    return string;
+    for (size_t i = 0; i < record->count; i++)
+        free(record->cells[i].text);
+    free(record->cells);
+    free(record->problem);
+    *record = (struct rf_record){0};
 }
 
-static char *convert(const char *text, const char *code_page)
+void rf_rows_clear(struct rf_rows *rows)
 {
-    size_t left = strlen(text), space = 3 * left;
-    rf_autofree char *converted = rf_alloc(space + 1);
-    char *in = (char *)text, *out = converted;
-    iconv_t converter = iconv_open("UTF-8", code_page);
-    if (converter == (iconv_t)-1)
-        return NULL;
-    const bool whole = iconv(converter, &in, &left, &out, &space) != (size_t)-1;
-    iconv_close(converter);
-    return whole ? RF_STEAL(converted) : NULL;
+    for (size_t i = 0; i < rows->column_count; i++)
+        free(rows->columns[i].title);
+    for (size_t i = 0; i < rows->record_count; i++)
+        clear_record(&rows->records[i]);
+    clear_record(&rows->next);
+    free(rows->columns);
+    free(rows->records);
+    json_decref(rows->named);
+    json_decref(rows->skipped);
+    json_decref(rows->notes);
+    json_decref(rows->noted);
 }
 
-/* In a wrong code page, letters turn into signs, or into capitals within a word. */
-static long plausibility(const char *text)
+int rf_rows_add_column(struct rf_rows *rows, const char *title, rf_error **err)
 {
-    long score = 0;
-    for (const char *at = text; *at; at++) {
-        const char letter[] = {at[0], at[1], '\0'};
-        const bool within = at > text && islower((unsigned char)at[-1]);
-        if ((unsigned char)*at < 0xC0)
-            continue;
-        if (strstr("äöüßé", letter) || (strncmp(at, "’", 3) == 0 && isupper((unsigned char)at[3])))
-            score += 2;
-        else if (strstr("àáâãåæçèêëíîïñóôõøúšž", letter) || (!within && strstr("ÄÖÜÉÁÅØÇŠŽ", letter)))
-            score++;
+    if (strlen(title) > TITLE_MAX)
+        return rf_rows_refuse(err, "the column name '%.40s...' is longer than %d bytes", title, TITLE_MAX);
+    if (rows->column_count == COLUMNS_MAX)
+        return rf_rows_refuse(err, "there are more than %d attributes; export only those of users", COLUMNS_MAX);
+    struct rf_column *column = rf_array_add(&rows->columns, &rows->column_count, sizeof *column);
+    column->title = *title ? rf_rows_title(rows, title) : rf_format("%zu", rows->column_count);
+    rf_columns_identify(rows, column, rows->column_count);
+    return 0;
+}
+
+/* The last number of a SID, which is text or binary (MS-DTYP 2.4.2). */
+static char *relative_id(const char *sid, size_t size)
+{
+    if (size < 12 || sid[0] != 1)
+        return rf_spell_trimmed(strrchr(sid, '-') ? strrchr(sid, '-') + 1 : sid);
+    const unsigned char *last = (const unsigned char *)sid + size - 4;
+    return rf_format("%u", last[0] | last[1] << 8 | last[2] << 16 | (unsigned)last[3] << 24);
+}
+
+/* UCS and spreadsheets write these for an empty value. As names, they could be real. */
+static bool is_placeholder(const struct rf_column *column, const char *text)
+{
+    return column->roles & (RF_COLUMN_MAIL | RF_COLUMN_GROUPS | RF_COLUMNS_STATE) &&
+           rf_rows_is_any(text, "-|n/a|null|none|keine|no groups|keine gruppen|not set|nicht gesetzt|never|nie|"
+                                "niemals|unbefristet");
+}
+
+int rf_rows_add(struct rf_rows *rows, size_t index, const char *bytes, size_t size, rf_error **err)
+{
+    struct rf_column *column = &rows->columns[index];
+    if (!column->roles) {
+        if (!rows->ldif && !column->inactive_line && size < 20 && rf_columns_hints_at_inactive(column, bytes))
+            column->inactive_line = rows->next.line;
+        return 0;
     }
-    return score;
+    const bool sid = column->roles & (RF_COLUMN_SID | RF_COLUMN_PRIMARY);
+    rf_autofree char *text = sid ? relative_id(bytes, size) : rf_spell_trimmed(bytes);
+    const bool list = column->roles & (RF_COLUMN_GROUPS | RF_COLUMN_MEMBERS | RF_COLUMN_PROXIES);
+    const bool overlong = !list && size > RF_ROWS_VALUE_BYTES;
+    if ((overlong || (!sid && strlen(bytes) != size)) && !rows->next.problem)
+        rows->next.problem = rf_format("the value of %s is %s", column->title, overlong ? "too long" : "not text");
+    if (!*text || overlong || is_placeholder(column, text))
+        return 0;
+    if (++rows->values > RF_ROWS_VALUES)
+        return rf_rows_refuse(err, "there are more than %d values; split the file", RF_ROWS_VALUES);
+    struct rf_cell *cell = rf_array_add(&rows->next.cells, &rows->next.count, sizeof *cell);
+    *cell = (struct rf_cell){index, RF_STEAL(text)};
+    return 0;
 }
 
-/* Those of Excel's "CSV", "CSV (MS-DOS)" and "CSV (Macintosh)". The first wins unless another is clearly better. */
-static char *from_code_page(const char *text)
+static bool has_class(const struct rf_rows *rows, const struct rf_record *record, const char *classes)
 {
-    static const char *const code_pages[] = {"CP1252", "CP850", "MACINTOSH"};
-    char *best = NULL;
-    for (size_t i = 0; i < RF_COUNT(code_pages); i++) {
-        rf_autofree char *converted = convert(text, code_pages[i]);
-        if (converted && (!best || plausibility(converted) > 2 * plausibility(best))) {
-            free(best);
-            best = RF_STEAL(converted);
-        }
+    for (size_t i = 0; i < record->count; i++) {
+        rf_autofree char *list = rf_strdup(rf_rows_cell(rows, record, i, RF_COLUMN_CLASS));
+        for (char *rest = list; rest;)
+            if (rf_rows_is_any(strsep(&rest, ";,| "), classes))
+                return true;
+    }
+    return false;
+}
+
+static bool is_computer(const struct rf_rows *rows, const struct rf_record *record)
+{
+    const char *name = rf_rows_value(rows, record, RF_COLUMN_NAME);
+    return (name && name[strlen(name) - 1] == '$') || has_class(rows, record, "computer|univentionHost") ||
+           strpbrk(rf_rows_value(rows, record, RF_COLUMN_SAMBA_FLAGS) ?: "", "WSI");
+}
+
+/* The only change that can be imported is one that adds members to a group. */
+static bool is_change(const struct rf_rows *rows, const struct rf_record *record)
+{
+    const char *allowed = rf_rows_value(rows, record, RF_COLUMN_MEMBERS) ? "add|modify" : "add";
+    for (size_t i = 0; i < record->count; i++) {
+        const char *change = rf_rows_cell(rows, record, i, RF_COLUMN_CHANGE);
+        if (change && !rf_rows_is_any(change, allowed))
+            return true;
+    }
+    return false;
+}
+
+enum kind { USER, GROUP, OTHER };
+
+static enum kind kind_of(const struct rf_rows *rows, const struct rf_record *record)
+{
+    const bool members = rf_rows_value(rows, record, RF_COLUMN_MEMBERS) && rf_rows_value(rows, record, RF_COLUMN_DN);
+    if (has_class(rows, record, "user|person|inetOrgPerson|posixAccount|OpenLDAPperson|sambaSamAccount"))
+        return is_computer(rows, record) || has_class(rows, record, "contact") ? OTHER : USER;
+    if (members || has_class(rows, record, "group|posixGroup|groupOfNames|groupOfUniqueNames|sambaGroupMapping"))
+        return GROUP;
+    if (rf_rows_value(rows, record, RF_COLUMN_CLASS) || is_computer(rows, record))
+        return OTHER;
+    return !rows->ldif || rf_rows_value(rows, record, RF_COLUMN_NAME) ? USER : OTHER;
+}
+
+static void count_cells(struct rf_rows *rows, const struct rf_record *record)
+{
+    bool counted[COLUMNS_MAX] = {false};
+    for (const struct rf_cell *cell = record->cells; cell && cell < record->cells + record->count; cell++) {
+        struct rf_column *column = &rows->columns[cell->column];
+        column->filled = true;
+        column->users += !record->group && !counted[cell->column];
+        counted[cell->column] = true;
+        if (column->roles & (RF_COLUMN_ENABLED | RF_COLUMN_STATUS))
+            column->says_active |= rf_rows_is_any(cell->text, RF_YES_WORDS "|" RF_ACTIVE_WORDS);
+    }
+}
+
+int rf_rows_finish(struct rf_rows *rows, rf_error **err)
+{
+    struct rf_record *record = &rows->next;
+    if (is_change(rows, record) && !record->problem)
+        record->problem = rf_strdup("this is a change (changetype), not an exported user");
+    const enum kind kind = is_change(rows, record) ? USER : kind_of(rows, record);
+    if (++rows->entries > ENTRIES_MAX)
+        return rf_rows_refuse(err, "there are more than %d entries; export only users and groups", ENTRIES_MAX);
+    if (kind == OTHER) {
+        rows->values -= record->count;
+        clear_record(record);
+        return 0;
+    }
+    record->group = kind == GROUP;
+    if (record->group && record->problem)
+        return rf_rows_refuse(err, "the group in line %zu is damaged: %s", record->line, record->problem);
+    if (!record->group && ++rows->users > RF_USER_FILE_USERS)
+        return rf_rows_refuse(err, "there are more than %d users; split the file", RF_USER_FILE_USERS);
+    if (record->group && rows->record_count - rows->users == RF_ROWS_GROUPS)
+        return rf_rows_refuse(err, "there are more than %d groups; split the file", RF_ROWS_GROUPS);
+    count_cells(rows, record);
+    *(struct rf_record *)rf_array_add(&rows->records, &rows->record_count, sizeof *record) = *record;
+    *record = (struct rf_record){0};
+    return 0;
+}
+
+const char *rf_rows_cell(const struct rf_rows *rows, const struct rf_record *record, size_t cell, unsigned roles)
+{
+    return rows->columns[record->cells[cell].column].roles & roles ? record->cells[cell].text : NULL;
+}
+
+const struct rf_cell *rf_rows_best(const struct rf_rows *rows, const struct rf_record *record, unsigned roles)
+{
+    const struct rf_cell *best = NULL;
+    for (size_t i = 0; i < record->count; i++) {
+        const struct rf_column *column = &rows->columns[record->cells[i].column];
+        if (column->roles & roles && (!best || column->rank < rows->columns[best->column].rank))
+            best = &record->cells[i];
     }
     return best;
 }
 
-char *rf_rows_text(const char *bytes, size_t size, rf_error **err)
+const char *rf_rows_value(const struct rf_rows *rows, const struct rf_record *record, unsigned roles)
 {
-    size_t length;
-    rf_autofree char *unicode = rf_utf8_from(bytes, size, &length), *text = NULL;
-    const bool marked = length != size || memcmp(bytes, unicode, size) != 0 || rf_utf8_mark(unicode);
-    if (strlen(unicode) == length)
-        text = is_utf8(unicode) ? rf_strdup(unicode + rf_utf8_mark(unicode)) : marked ? NULL : from_code_page(unicode);
-    if (!text) {
-        rf_fail(err, RF_BAD_PROFILE, "not a text file; save a workbook as \"CSV UTF-8\"");
-        return NULL;
+    const struct rf_cell *cell = rf_rows_best(rows, record, roles);
+    return cell ? cell->text : NULL;
+}
+
+static bool is_word(const char *text, const char *word)
+{
+    while (*text && *word && *word != '|') {
+        if (isascii(*text) || isascii(*word)) {
+            if (tolower((unsigned char)*text++) != tolower((unsigned char)*word++))
+                return false;
+            continue;
+        }
+        while (!isascii(*text))
+            text++;
+        while (!isascii(*word))
+            word++;
     }
-    char *out = text;
-    for (const char *in = text; *in; in++)
-        if (in[0] != '\r' || in[1] != '\n')
-            *out++ = *in == '\r' ? '\n' : *in;
-    *out = '\0';
-    return RF_STEAL(text);
+    return !*text && (!*word || *word == '|');
 }
 
-json_t *rf_rows_begin(json_t *records, size_t line)
+bool rf_rows_is_any(const char *text, const char *words)
 {
-    json_t *record = json_pack("{s:I,s:{}}", "line", (json_int_t)line, "fields");
-    json_array_append_new(records, record);
-    return record;
+    for (const char *word = words; text && word; word = strchr(word, '|'))
+        if (is_word(text, word += *word == '|'))
+            return true;
+    return false;
 }
 
-void rf_rows_add(json_t *record, const char *key, const char *value)
+void rf_rows_report(json_t *list, size_t line, const char *format, ...)
 {
-    json_t *fields = json_object_get(record, "fields");
-    rf_autofree char *name = rf_alloc(strlen(key) + 1), *trimmed = rf_spell_trimmed(value);
-    for (char *out = name; *key; key++)
-        if (isalnum((unsigned char)*key))
-            *out++ = (char)tolower((unsigned char)*key);
-    if (!json_object_get(fields, name))
-        json_object_set_new(fields, name, json_array());
-    if (*trimmed)
-        json_array_append_new(json_object_get(fields, name), json_string(trimmed));
+    va_list arguments;
+    va_start(arguments, format);
+    rf_autofree char *message = rf_format_list(format, arguments);
+    va_end(arguments);
+    json_array_append_new(list, json_pack("{s:o*,s:s}", "line", line ? json_integer((json_int_t)line) : NULL, "message",
+                                          rf_printable(message)));
+}
+
+void rf_rows_note(struct rf_rows *rows, size_t line, const char *format, ...)
+{
+    if (json_array_size(rows->notes) == NOTES_MAX)
+        rf_rows_report(rows->notes, 0, "there are more notes than these; split the file to see them");
+    if (json_array_size(rows->notes) > NOTES_MAX)
+        return;
+    va_list arguments;
+    va_start(arguments, format);
+    rf_autofree char *message = rf_format_list(format, arguments);
+    va_end(arguments);
+    if (!json_object_get(rows->noted, rf_printable(message)))
+        rf_rows_report(rows->notes, line, "%s", message);
+    json_object_set(rows->noted, message, json_true());
+}
+
+int rf_rows_refuse(rf_error **err, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    rf_autofree char *message = rf_format_list(format, arguments);
+    va_end(arguments);
+    return rf_fail(err, RF_BAD_PROFILE, "%s", rf_printable(message));
 }

@@ -2,105 +2,38 @@
 #include "postinstall/office/user_file.h"
 
 #include "base/core/memory.h"
-#include "base/core/printable.h"
 #include "postinstall/catalog/setting.h"
-#include "postinstall/office/rows.h"
+#include "postinstall/office/rows_columns.h"
+#include "postinstall/office/rows_encoding.h"
+#include "postinstall/office/user_file_columns.h"
+#include "postinstall/office/user_file_dn.h"
+#include "postinstall/office/user_file_groups.h"
+#include "postinstall/office/user_file_state.h"
 
-#include <ctype.h>
+#include <stdint.h>
 #include <string.h>
 
-#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
-
-enum { ACCOUNT_DISABLED = 2 }; /* in userAccountControl */
-
-/* The keys of rows.h for each value, best first. */
-static const char *const name_keys[] = {
-    "samaccountname",        "uid",      "username",    "login", "loginname",         "logonname",
-    "userlogonname",         "account",  "accountname", "user",  "benutzername",      "anmeldename",
-    "benutzeranmeldename",   "benutzer", "kontoname",   "konto", "userprincipalname", "upn",
-    "benutzerprinzipalname", NULL};
-static const char *const given_keys[] = {"givenname", "given", "firstname", "vorname", "gn", NULL};
-static const char *const surname_keys[] = {"surname", "sn", "lastname", "familyname", "nachname", "familienname", NULL};
-static const char *const mail_keys[] = {"mail", "email", "emailaddress", "emailadresse", "mailadresse", NULL};
-static const char *const group_keys[] = {"groups", "group", "memberof", "gruppen", "gruppe", "mitgliedvon", NULL};
-
-static json_t *values_of(const json_t *fields, const char *const *keys)
+/* Each group once. An unclear list stays one name, which is invalid. */
+static json_t *split_groups(const char *list)
 {
-    while (*keys && !json_object_get(fields, *keys))
-        keys++;
-    return json_object_get(fields, *keys);
-}
-
-static const char *first(const json_t *values)
-{
-    return json_string_value(json_array_get(values, 0));
-}
-
-static bool is_any(const char *text, const char *const *words)
-{
-    while (text && *words && strcasecmp(text, *words) != 0)
-        words++;
-    return text && *words;
-}
-
-static bool has_any(const json_t *values, const char *const *words)
-{
-    for (size_t i = 0; i < json_array_size(values); i++)
-        if (is_any(json_string_value(json_array_get(values, i)), words))
-            return true;
-    return false;
-}
-
-/* The value of a distinguished name's first component (RFC 4514). */
-static char *common_name(const char *dn)
-{
-    char *name = rf_alloc(strlen(dn) + 1), *out = name;
-    for (const char *in = strchr(dn, '=') + 1; *in && *in != ','; in++) {
-        if (in[0] == '\\' && isxdigit((unsigned char)in[1]) && isxdigit((unsigned char)in[2])) {
-            *out++ = (char)strtoul((const char[]){in[1], in[2], '\0'}, NULL, 16);
-            in += 2;
-        } else {
-            *out++ = in[0] == '\\' && in[1] ? *++in : *in;
-        }
+    rf_autojson json_t *words = rf_dn_split(list, SIZE_MAX), *seen = json_object();
+    json_t *groups = words ? json_array() : json_pack("[s]", list);
+    for (size_t i = 0; i < json_array_size(words); i++) {
+        const char *word = json_string_value(json_array_get(words, i));
+        rf_autofree char *name = rf_dn_is(word) ? rf_dn_common_name(word) : rf_strdup(word);
+        rf_autojson json_t *group = json_string(name) ?: json_string(word);
+        if (!rf_user_groups_is_everyone(name) && rf_name_set_add(seen, group))
+            json_array_append(groups, group);
     }
-    return name;
-}
-
-/* `groups` has each by its name in lower case. Every user is in Domain Users anyway. */
-static void add_group(json_t *groups, const char *name)
-{
-    rf_autofree char *key = rf_spell_lower(name);
-    if (*name && !is_any(name, WORDS("Domain Users", "Domänen-Benutzer", "DOMÄNEN-BENUTZER")))
-        json_object_set_new(groups, key, json_string(name));
-}
-
-static void add_listed_groups(json_t *groups, const char *list)
-{
-    rf_autofree char *copy = rf_strdup(list);
-    const bool distinguished = strncasecmp(list, "cn=", 3) == 0;
-    for (char *rest = copy; rest;) {
-        rf_autofree char *word = rf_spell_trimmed(strsep(&rest, distinguished ? ";|\n" : ",;|\n"));
-        rf_autofree char *name = distinguished && strchr(word, '=') ? common_name(word) : NULL;
-        add_group(groups, name ?: word);
-    }
-}
-
-static json_t *list_of(json_t *groups)
-{
-    json_t *list = json_array();
-    for (void *at = json_object_iter(groups); at; at = json_object_iter_next(groups, at))
-        json_array_append(list, json_object_iter_value(at));
-    return list;
+    return groups;
 }
 
 json_t *rf_user_checked(const json_t *user, rf_error **err)
 {
     const struct rf_recipe_setting setting = {.type = rf_setting_type("accounts")};
-    rf_autojson json_t *given = json_pack("[o]", json_deep_copy(user)), *groups = json_object();
-    if (rf_json_string(user, "groups")) {
-        add_listed_groups(groups, rf_json_string(user, "groups"));
-        json_object_set_new(json_array_get(given, 0), "groups", list_of(groups));
-    }
+    rf_autojson json_t *given = json_pack("[o]", json_deep_copy(user));
+    if (rf_json_string(user, "groups"))
+        json_object_set_new(json_array_get(given, 0), "groups", split_groups(rf_json_string(user, "groups")));
     rf_autojson json_t *read = given ? rf_setting_read(&setting, given) : NULL;
     rf_autofree char *wrong = read ? rf_setting_wrong(&setting, read) : rf_strdup("the user's details are not UTF-8");
     if (!wrong)
@@ -109,169 +42,208 @@ json_t *rf_user_checked(const json_t *user, rf_error **err)
     return NULL;
 }
 
-/* A member's distinguished or account name, for comparison. */
-static char *member_key(const char *member)
+struct reading {
+    struct rf_rows *rows;
+    struct rf_user_groups groups;
+    json_t *result, *seen; /* the last has each name's line */
+    time_t now;
+};
+
+/* Whether an LDIF attribute has another value besides that of `cell`. */
+static bool has_several(const struct rf_record *record, const struct rf_cell *cell)
 {
-    rf_autofree char *lower = rf_spell_lower(member ?: "");
-    return rf_replace(lower, ", ", ",");
+    for (size_t i = 0; cell && i < record->count; i++)
+        if (record->cells[i].column == cell->column && strcasecmp(record->cells[i].text, cell->text) != 0)
+            return true;
+    return false;
 }
 
-/* {MEMBER: groups}, because OpenLDAP lists memberships only in the groups' entries. */
-static json_t *memberships_of(const json_t *records)
+/* Of several account names, the entry's own is in its distinguished name. */
+static char *name_of(const struct rf_rows *rows, struct rf_record *record)
 {
-    json_t *memberships = json_object();
-    for (size_t i = 0; i < json_array_size(records); i++) {
-        const json_t *fields = json_object_get(json_array_get(records, i), "fields");
-        const json_t *members = values_of(fields, WORDS("member", "uniquemember", "memberuid"));
-        for (size_t j = 0; j < json_array_size(members); j++) {
-            rf_autofree char *key = member_key(json_string_value(json_array_get(members, j)));
-            if (!json_object_get(memberships, key))
-                json_object_set_new(memberships, key, json_object());
-            add_group(json_object_get(memberships, key), first(json_object_get(fields, "cn")) ?: "");
-        }
+    const struct rf_cell *cell = rf_rows_best(rows, record, RF_COLUMN_NAME);
+    const char *dn = rf_rows_value(rows, record, RF_COLUMN_DN);
+    if (has_several(record, cell)) {
+        rf_autofree char *own = dn && rf_dn_is(dn) ? rf_dn_common_name(dn) : rf_strdup("");
+        for (size_t i = 0; i < record->count; i++)
+            if (record->cells[i].column == cell->column && strcasecmp(record->cells[i].text, own) == 0)
+                return rf_user_account_name(own);
+        record->problem = record->problem ?: rf_strdup("the entry has several account names; remove all but one");
     }
-    return memberships;
+    return rf_user_account_name(cell ? cell->text : "");
 }
 
-static json_t *groups_of(const json_t *fields, const char *name, const json_t *memberships)
+/* A display name is not split, because nothing tells where the surname begins. The domain shows it unchanged. */
+static const char *surname_of(const struct rf_rows *rows, const struct rf_record *record, const char *name)
 {
-    rf_autofree char *by_name = member_key(name), *by_dn = member_key(first(json_object_get(fields, "dn")));
-    rf_autojson json_t *groups = json_object();
-    const json_t *lists = values_of(fields, group_keys);
-    for (size_t i = 0; i < json_array_size(lists); i++)
-        add_listed_groups(groups, json_string_value(json_array_get(lists, i)));
-    json_object_update(groups, json_object_get(memberships, by_name));
-    json_object_update(groups, json_object_get(memberships, by_dn));
-    return json_object_size(groups) ? list_of(groups) : NULL;
+    const char *surname = rf_rows_value(rows, record, RF_COLUMN_SURNAME);
+    const char *display = rf_rows_value(rows, record, RF_COLUMN_DISPLAY);
+    const char *given = rf_rows_value(rows, record, RF_COLUMN_GIVEN);
+    if (surname || !display || strcmp(display, name) == 0)
+        return surname;
+    if (!given)
+        return display;
+    const size_t length = strlen(given);
+    return strncmp(display, given, length) == 0 && display[length] == ' ' ? display + length + 1 : NULL;
 }
 
-/* Beside "Vorname", a German table's "Name" is the surname. */
-static json_t *surnames_of(const json_t *fields)
+/* Exchange marks the primary address with "SMTP:" in capitals. Microsoft 365 joins the list with "+", which an address
+ * may also have before its "@". */
+static char *mail_of(const struct rf_rows *rows, const struct rf_record *record)
 {
-    return values_of(fields, surname_keys)
-               ?: json_object_get(fields, "vorname") ? json_object_get(fields, "name")
-                                                     : NULL;
+    const char *mail = rf_rows_value(rows, record, RF_COLUMN_MAIL);
+    for (size_t i = 0; i < record->count; i++) {
+        const char *list = mail ?: rf_rows_cell(rows, record, i, RF_COLUMN_PROXIES);
+        const char *primary = list ? strstr(list, "SMTP:") : NULL, *at = primary ? strchr(primary, '@') : NULL;
+        if (at)
+            return rf_format("%.*s", (int)(at + strcspn(at, "+;,| \n}") - primary - 5), primary + 5);
+        if (mail)
+            break;
+    }
+    return rf_strdup(mail);
 }
 
-static json_t *names_of(const json_t *fields)
+/* The first of the user's names and groups that is garbled, or NULL. */
+static const char *garbled(const json_t *user)
 {
-    json_t *plain = json_object_get(fields, "name");
-    return values_of(fields, name_keys) ?: plain == surnames_of(fields) || json_object_get(fields, "dn") ? NULL : plain;
-}
-
-/* Without the domain of "DOMAIN\name" or "name@domain". */
-static char *account_name(const json_t *fields)
-{
-    const char *name = first(names_of(fields)) ?: "", *slash = strchr(name, '\\');
-    name = slash ? slash + 1 : name;
-    rf_autofree char *bare = rf_format("%.*s", (int)strcspn(name, "@"), name);
-    return rf_spell_lower(bare);
-}
-
-static bool is_person(const json_t *fields)
-{
-    const json_t *classes = json_object_get(fields, "objectclass");
-    if (!json_array_size(classes))
-        return names_of(fields);
-    return has_any(classes, WORDS("user", "person", "inetOrgPerson", "posixAccount", "OpenLDAPperson")) &&
-           !has_any(classes, WORDS("computer", "contact"));
-}
-
-static const char *why_skipped(const json_t *fields, const char *name)
-{
-    const long control = strtol(first(json_object_get(fields, "useraccountcontrol")) ?: "", NULL, 0);
-    const char *const *yes = WORDS("true", "wahr", "yes", "ja", "1", "x");
-    if (is_any(name, WORDS("administrator", "guest", "gast", "krbtgt", "defaultaccount")) ||
-        has_any(json_object_get(fields, "iscriticalsystemobject"), yes))
-        return "a built-in account";
-    if ((control & ACCOUNT_DISABLED) ||
-        has_any(values_of(fields, WORDS("disabled", "deaktiviert", "nsaccountlock", "blockcredential")), yes) ||
-        has_any(values_of(fields, WORDS("enabled", "accountenabled", "active", "aktiv", "aktiviert")),
-                WORDS("false", "falsch", "no", "nein", "0")))
-        return "disabled";
+    static const char *const keys[] = {"name", "given", "surname"};
+    const json_t *groups = json_object_get(user, "groups");
+    for (size_t i = 0; i < RF_COUNT(keys) + json_array_size(groups); i++) {
+        const char *text = i < RF_COUNT(keys) ? rf_json_string(user, keys[i])
+                                              : json_string_value(json_array_get(groups, i - RF_COUNT(keys)));
+        if (text && rf_rows_is_garbled(text))
+            return text;
+    }
     return NULL;
 }
 
-struct reading {
-    json_t *result, *memberships, *seen; /* the last has each name's line */
-};
-
-RF_PRINTF(4, 5)
-static void report(const struct reading *reading, const char *list, const json_t *record, const char *format, ...)
+static json_t *user_of(const struct reading *reading, const struct rf_record *record, const char *name,
+                       const struct rf_user_state *state, json_t *groups, rf_error **err)
 {
-    va_list arguments;
-    va_start(arguments, format);
-    rf_autofree char *message = rf_format_list(format, arguments);
-    va_end(arguments);
-    json_array_append_new(
-        json_object_get(reading->result, list),
-        json_pack("{s:O,s:s}", "line", json_object_get(record, "line"), "message", rf_printable(message)));
-}
-
-static json_t *user_of(const struct reading *reading, const json_t *record, const char *name, rf_error **err)
-{
-    const json_t *fields = json_object_get(record, "fields");
-    const char *change = first(json_object_get(fields, "changetype"));
-    rf_autojson json_t *user =
-        json_pack("{s:s,s:s*,s:s*,s:s*,s:o*}", "name", name, "given", first(values_of(fields, given_keys)), "surname",
-                  first(surnames_of(fields)), "mail", first(values_of(fields, mail_keys)), "groups",
-                  groups_of(fields, name, reading->memberships));
-    if (rf_json_string(record, "problem"))
-        rf_fail(err, RF_BAD_PROFILE, "%s", rf_json_string(record, "problem"));
-    else if (change && strcasecmp(change, "add") != 0)
-        rf_fail(err, RF_BAD_PROFILE, "this is a change (changetype: %s), not an exported user", change);
+    const struct rf_rows *rows = reading->rows;
+    rf_autofree char *mail = mail_of(rows, record);
+    rf_autofree char *unclear = state->unclear ? rf_columns_argument(state->unclear) : NULL;
+    rf_autojson json_t *user = json_pack(
+        "{s:s,s:s*,s:s*,s:s*,s:O*}", "name", name, "given", rf_rows_value(rows, record, RF_COLUMN_GIVEN), "surname",
+        surname_of(rows, record, name), "mail", mail, "groups", json_array_size(groups) ? groups : NULL);
+    if (record->problem)
+        rf_rows_refuse(err, "%s", record->problem);
     else if (!*name)
-        rf_fail(err, RF_BAD_PROFILE, "the account name is missing");
+        rf_rows_refuse(err, "the account name is missing");
+    else if (state->unclear)
+        rf_rows_refuse(err,
+                       "'%.60s' in column '%s' does not tell whether %.60s may log in; correct it, or add --columns "
+                       "'ignore=%s'",
+                       state->value ?: "", state->unclear->title, name, unclear);
     else if (json_object_get(reading->seen, name))
-        rf_fail(err, RF_BAD_PROFILE, "'%s' is already in line %lld", name, rf_json_integer(reading->seen, name, 0));
-    else if (strstr(first(values_of(fields, group_keys)) ?: "", "ADPropertyValueCollection"))
-        rf_fail(err, RF_BAD_PROFILE, "PowerShell did not export the groups; join them: $_.MemberOf -join ';'");
+        rf_rows_refuse(err, "'%s' is already in line %lld", name, rf_json_integer(reading->seen, name, 0));
+    else if (garbled(user))
+        rf_rows_refuse(err,
+                       "'%.100s' has lost letters to a wrong encoding; export as UTF-8 (Export-Csv -Encoding UTF8)",
+                       garbled(user));
     else
         return rf_user_checked(user, err);
     return NULL;
 }
 
-static void add_user(const struct reading *reading, const json_t *record)
+static void note_losses(struct rf_rows *rows, const struct rf_record *record, const json_t *user,
+                        const struct rf_user_state *state)
 {
-    const json_t *fields = json_object_get(record, "fields");
-    rf_autofree char *name = account_name(fields);
-    rf_autoerror rf_error *error = NULL;
-    if (why_skipped(fields, name)) {
-        report(reading, "skipped", record, "%s is %s", name, why_skipped(fields, name));
-        return;
+    static const unsigned roles[] = {RF_COLUMN_NAME, RF_COLUMN_GIVEN, RF_COLUMN_SURNAME, RF_COLUMN_MAIL};
+    const char *name = rf_json_string(user, "name");
+    for (size_t i = 0; i < RF_COUNT(roles); i++) {
+        const struct rf_cell *cell = rf_rows_best(rows, record, roles[i]);
+        if (has_several(record, cell))
+            rf_rows_note(rows, record->line, "%s has several values of %s; only '%s' is used", name,
+                         rows->columns[cell->column].title, rf_json_string(user, rf_columns_value(roles[i])));
     }
-    json_t *user = user_of(reading, record, name, &error);
-    rf_autofree char *why = rf_error_text(error);
-    if (!user) {
-        report(reading, "problems", record, "%s", why);
-        return;
-    }
-    json_array_append_new(json_object_get(reading->result, "users"), user);
-    json_array_append(json_object_get(reading->result, "lines"), json_object_get(record, "line"));
-    json_object_set(reading->seen, name, json_object_get(record, "line"));
+    if (!json_object_get(user, "mail") && rf_rows_value(rows, record, RF_COLUMN_PROXIES))
+        rf_rows_note(rows, record->line, "%s gets no email address: none is marked with SMTP:", name);
+    if (state->expires)
+        rf_rows_note(rows, record->line, "the expiry date of %s in column '%s' is left out", name, state->expires);
 }
 
-json_t *rf_user_file_read(const char *bytes, size_t size, rf_error **err)
+/* Appends the user's groups to `memberships`, or null if the record is a group or is skipped. */
+static int select_user(struct reading *reading, struct rf_record *record, json_t *memberships, rf_error **err)
 {
-    rf_autofree char *text = rf_rows_text(bytes, size, err);
-    if (!text)
+    if (record->group)
+        return json_array_append(memberships, json_null());
+    rf_autofree char *name = name_of(reading->rows, record);
+    const char *skipped = rf_user_state(reading->rows, record, name, reading->now).skipped;
+    if (skipped)
+        rf_rows_report(reading->rows->skipped, record->line, "%.100s is %s", *name ? name : "the account", skipped);
+    return json_array_append_new(memberships,
+                                 skipped ? json_null() : rf_user_groups_of(&reading->groups, record, name, err));
+}
+
+static void add_user(struct reading *reading, struct rf_record *record, json_t *groups)
+{
+    rf_autofree char *name = name_of(reading->rows, record);
+    const struct rf_user_state state = rf_user_state(reading->rows, record, name, reading->now);
+    rf_autoerror rf_error *error = NULL;
+    rf_user_groups_check(&reading->groups, record, groups);
+    json_t *user = user_of(reading, record, name, &state, groups, &error);
+    rf_autofree char *why = rf_error_text(error);
+    if (!user) {
+        rf_rows_report(json_object_get(reading->result, "problems"), record->line, "%.700s", why);
+        return;
+    }
+    note_losses(reading->rows, record, user, &state);
+    json_array_append_new(json_object_get(reading->result, "users"), user);
+    json_array_append_new(json_object_get(reading->result, "lines"), json_integer((json_int_t)record->line));
+    json_object_set_new(reading->seen, name, json_integer((json_int_t)record->line));
+}
+
+static int add_users(struct reading *reading, rf_error **err)
+{
+    struct rf_rows *rows = reading->rows;
+    rf_autojson json_t *memberships = json_array();
+    if (rf_user_groups_index(&reading->groups, rows, err) < 0)
+        return -1;
+    for (size_t i = 0; i < rows->record_count; i++)
+        if (select_user(reading, &rows->records[i], memberships, err) < 0)
+            return -1;
+    for (size_t i = 0; i < rows->record_count; i++)
+        if (json_is_array(json_array_get(memberships, i)))
+            add_user(reading, &rows->records[i], json_array_get(memberships, i));
+    rf_user_groups_note_rest(&reading->groups);
+    return 0;
+}
+
+static void clear_reading(struct reading *reading)
+{
+    rf_user_groups_clear(&reading->groups);
+    json_decref(reading->result);
+    json_decref(reading->seen);
+}
+
+static int read_rows(struct rf_rows *rows, const char *bytes, size_t size, rf_error **err)
+{
+    rf_autosecret char *text = rf_rows_text(rows, bytes, size, err);
+    if (!text || (rf_rows_are_ldif(text) ? rf_rows_read_ldif(rows, text, err) : rf_rows_read_csv(rows, text, err)) < 0)
+        return -1;
+    if (!rows->users)
+        return rf_rows_refuse(err, "no users found: the file has no %s", rows->entries ? "persons" : "rows");
+    if (rows->entries > rows->record_count)
+        rf_rows_note(rows, 0, "entries that are left out as neither users nor groups, such as computers or OUs: %zu",
+                     rows->entries - rows->record_count);
+    return rf_user_columns_choose(rows, err);
+}
+
+json_t *rf_user_file_read(const char *bytes, size_t size, const struct rf_user_file_options *options, rf_error **err)
+{
+    RF_CLEANUP(rf_rows_clear)
+    struct rf_rows rows = {.encoding = options->encoding,
+                           .named = rf_columns_parse(options->columns, err),
+                           .skipped = json_array(),
+                           .notes = json_array(),
+                           .noted = json_object()};
+    const char *encoding = rows.named && read_rows(&rows, bytes, size, err) == 0 ? rf_rows_decode(&rows, err) : NULL;
+    if (!encoding)
         return NULL;
-    rf_autojson json_t *records = (rf_rows_are_ldif(text) ? rf_rows_of_ldif : rf_rows_of_csv)(text, err);
-    if (!records)
-        return NULL;
-    rf_autojson json_t *result = json_pack("{s:[],s:[],s:[],s:[]}", "users", "lines", "problems", "skipped");
-    rf_autojson json_t *memberships = memberships_of(records), *seen = json_object();
-    size_t persons = 0;
-    for (size_t i = 0; i < json_array_size(records); i++)
-        if (is_person(json_object_get(json_array_get(records, i), "fields")) && ++persons <= RF_USER_FILE_USERS)
-            add_user(&(struct reading){result, memberships, seen}, json_array_get(records, i));
-    if (persons > RF_USER_FILE_USERS)
-        rf_fail(err, RF_BAD_PROFILE, "there are more than %d users; split the file", RF_USER_FILE_USERS);
-    else if (!persons)
-        rf_fail(err, RF_BAD_PROFILE,
-                "no users found: the first row of a table needs a column for the account name, such as Username, "
-                "SamAccountName or Benutzername, and LDIF needs persons");
-    else
-        return RF_STEAL(result);
-    return NULL;
+    RF_CLEANUP(clear_reading) struct reading reading = {.rows = &rows, .seen = json_object(), .now = options->now};
+    reading.result = json_pack("{s:[],s:[],s:[],s:O,s:O,s:s}", "users", "lines", "problems", "skipped", rows.skipped,
+                               "notes", rows.notes, "encoding", encoding);
+    json_object_update_new(reading.result, rf_user_columns_report(&rows));
+    return add_users(&reading, err) < 0 ? NULL : json_incref(reading.result);
 }

@@ -6,7 +6,9 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     rf_error *error = NULL;
-    rf_autojson json_t *file = rf_user_file_read((const char *)data, size, &error);
+    static const struct rf_user_file_options options[] = {
+        {NULL, NULL, 1800000000}, {NULL, "cp850", 1800000000}, {"name=1,groups=2,expires=3", NULL, 1800000000}};
+    rf_autojson json_t *file = rf_user_file_read((const char *)data, size, &options[size % RF_COUNT(options)], &error);
     if (!fuzz_accepted(file ? 0 : -1, &error))
         return 0;
     const json_t *users = json_object_get(file, "users");

@@ -99,7 +99,11 @@ def users():
     table = 'sep=;\r\nBenutzername;Vorname;E-Mail;Gruppen;Aktiv\r\njo;X\'4ac3b6\';a@b.example;"Büro,""x""";ja\r\n'
     ldif = (b"dn: cn=a,dc=b\nobjectClass: person\nuid: a\nsn:: SsO2\nmemberOf: CN=g\\2b,\n dc=b\n\n"
             b"dn: cn=h\ncn: h\nmember: cn=a, dc=b\n")
-    return [*(table.encode(encoding) for encoding in ("utf-8-sig", "utf-16", "cp1252")), ldif]
+    export = (b"Staff\nName [displayName],UPN,Status,Expires,Proxy addresses,MemberOf\n"
+              b'A B,a@b.example,Active,3/4/2030,SMTP:a@b.example+smtp:c@b.example,"CN=g,DC=b CN=h,DC=b"\n')
+    nested = (b"dn: uid=a,dc=b\nuid: a\ngidNumber: 7\nshadowExpire: 30000\n\ndn: cn=g,dc=b\nobjectClass: group\n"
+              b"gidNumber: 7\nobjectSid:: AQEAAAAAAAUBAgAA\nmemberOf: cn=h,cn=Builtin,dc=b\n\nresult: 0\n")
+    return [*(table.encode(encoding) for encoding in ("utf-8-sig", "utf-16", "cp1252")), ldif, export, nested]
 
 
 def profile_words():

@@ -11,21 +11,30 @@
 
 #include <string.h>
 
+struct import_options {
+    struct rf_user_options user; /* first, for the offsets of RF_USER_OPTIONS */
+    struct rf_user_file_options file;
+};
+
 static const struct rf_option known[] = {
+    RF_OPTION_TEXT(struct import_options, file.columns, "columns", "LIST",
+                   "say what columns hold, as VALUE=COLUMN,...; a COLUMN is a title or a number"),
+    RF_OPTION_TEXT(struct import_options, file.encoding, "encoding", "NAME",
+                   "read text that is not Unicode in this encoding, such as windows-1252"),
     RF_OPTION_FLAG(struct rf_user_options, dry_run, "dry-run", "show who would be created, and change nothing"),
     RF_OPTION_FLAG(struct rf_user_options, skip_invalid, "skip-invalid", "report invalid rows, and use the others"),
     RF_OPTION_FLAG(struct rf_user_options, print, "print", "print the users as settings for a profile; needs no node"),
     RF_USER_OPTIONS,
     {0}};
 
-static json_t *read_users(const char *path, rf_error **err)
+static json_t *read_users(const char *path, const struct rf_user_file_options *options, rf_error **err)
 {
     rf_autosecret char *bytes = NULL; /* an export may hold password hashes */
     size_t size;
     const int read = strcmp(path, "-") == 0
                          ? rf_read_fd(STDIN_FILENO, "standard input", RF_USER_FILE_MAX, &bytes, &size, err)
                          : rf_read_file(path, RF_USER_FILE_MAX, &bytes, &size, err);
-    json_t *file = read < 0 ? NULL : rf_user_file_read(bytes, size, err);
+    json_t *file = read < 0 ? NULL : rf_user_file_read(bytes, size, options, err);
     if (!file)
         rf_wrap(err, "cannot import %s", path);
     return file;
@@ -109,9 +118,25 @@ static int import(json_t *file, const struct rf_user_options *options, rf_error 
 
 static void print_rows(const char *path, const json_t *rows, const char *kind)
 {
-    for (size_t i = 0; i < json_array_size(rows); i++)
-        rf_user_print(stderr, "%s:%lld: %s: %s", path, rf_json_integer(json_array_get(rows, i), "line", 0), kind,
-                      rf_json_string(json_array_get(rows, i), "message") ?: "");
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_int_t line = rf_json_integer(json_array_get(rows, i), "line", 0);
+        rf_autofree char *where = line ? rf_format("%s:%lld", path, line) : rf_strdup(path);
+        rf_user_print(stderr, "%s: %s: %s", where, kind, rf_json_string(json_array_get(rows, i), "message") ?: "");
+    }
+}
+
+static void print_columns(const char *path, const json_t *file)
+{
+    const json_t *columns = json_object_get(file, "columns"), *ignored = json_object_get(file, "ignored");
+    rf_autofree char *titles = NULL;
+    rf_user_print(stderr, "%s: encoding: %s", path, rf_json_string(file, "encoding"));
+    for (size_t i = 0; i < json_array_size(columns); i++)
+        rf_user_print(stderr, "%s: column '%s' -> %s", path, rf_json_string(json_array_get(columns, i), "column"),
+                      rf_json_string(json_array_get(columns, i), "value"));
+    for (size_t i = 0; i < json_array_size(ignored); i++)
+        rf_append(&titles, "%s'%s'", i ? ", " : "", json_string_value(json_array_get(ignored, i)));
+    if (titles)
+        rf_user_print(stderr, "%s: columns left out: %s", path, titles);
 }
 
 static void print_outcome(const json_t *file, bool dry_run)
@@ -129,6 +154,8 @@ static void print_outcome(const json_t *file, bool dry_run)
 
 static void print_text(const char *path, const json_t *file, const struct rf_user_options *options)
 {
+    print_columns(path, file);
+    print_rows(path, json_object_get(file, "notes"), "note");
     print_rows(path, json_object_get(file, "skipped"), "skipped");
     print_rows(path, json_object_get(file, "problems"), "invalid");
     if (is_refused(file, options))
@@ -139,35 +166,50 @@ static void print_text(const char *path, const json_t *file, const struct rf_use
         print_outcome(file, options->dry_run);
 }
 
+/* Of two options the last counts, which would silently drop columns. The option may be abbreviated. */
+static bool names_columns_twice(int argc, char **argv)
+{
+    int count = 0;
+    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++)
+        count += strncmp(argv[i], "--c", 3) == 0;
+    return count > 1;
+}
+
 static int run(const struct rf_subcommand *self, int argc, char **argv)
 {
-    struct rf_user_options options = {0};
+    struct import_options all = {.file.now = time(NULL)};
+    const struct rf_user_options *options = &all.user;
     rf_error *error = NULL;
     char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
+    if (names_columns_twice(argc, argv))
+        return rf_say_usage(self, "give --columns once, and separate its entries with commas");
+    const int count = rf_read_options(self, argc, argv, &all, &words);
     if (count != 1)
         return count < 0 ? RF_USAGE : rf_say_usage(self, "expected one file, or - for standard input");
-    rf_autojson json_t *file = read_users(words[0], &error);
+    rf_autojson json_t *file = read_users(words[0], &all.file, &error);
     if (!file)
         return rf_say_error(error);
     json_object_update_new(file, json_pack("{s:[],s:[],s:[]}", "created", "existing", "groups"));
-    if (!options.print && import(file, &options, &error) < 0)
+    if (!options->print && import(file, options, &error) < 0)
         return rf_say_error(error);
     json_object_del(file, "lines");
-    if (options.json)
+    if (options->json)
         rf_print_json(json_incref(file));
     else
-        print_text(words[0], file, &options);
-    return is_refused(file, &options) ? RF_BAD_PROFILE : RF_OK;
+        print_text(words[0], file, options);
+    return is_refused(file, options) ? RF_BAD_PROFILE : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_user_import = {
     .name = "user import",
-    .usage = "[--dry-run | --print] [--skip-invalid] [--directory GUEST] [--json] FILE",
+    .usage =
+        "[--dry-run | --print] [--columns LIST] [--encoding NAME] [--skip-invalid] [--directory GUEST] [--json] FILE",
     .summary = "create users and their groups from a CSV or LDIF file",
     .options = known,
     .help = "Prints USER,PASSWORD for each new user; the passwords are not stored. Existing users are left unchanged,\n"
-            "and disabled or built-in accounts are skipped. All users are created, or none.\n"
-            "Exit status 1: the file has invalid rows, and nothing was imported.\n",
+            "and disabled, expired or built-in accounts are skipped. All users are created, or none.\n"
+            "Standard error shows which column became which value, and what was left out.\n"
+            "VALUE is name, given, surname, display, mail, groups, enabled, disabled, expires or ignore.\n"
+            "Exit status 1: the file is ambiguous or has invalid rows, and nothing was imported.\n",
     .run = run,
 };

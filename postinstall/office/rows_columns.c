@@ -1,0 +1,272 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/office/rows_columns.h"
+
+#include "base/core/memory.h"
+#include "profiles/values/spelling.h"
+
+#include <ctype.h>
+#include <string.h>
+
+enum { NAMED_MAX = 100 };
+
+/* Titles are compared by their letters and digits. */
+static const struct meaning {
+    unsigned roles;
+    enum rf_column_rank rank;
+    const char *keys;
+} meanings[] = {
+    {RF_COLUMN_NAME | RF_COLUMN_GROUP_NAME, RF_RANK_EXACT, "samaccountname"},
+    {RF_COLUMN_NAME, RF_RANK_EXACT,
+     "username|login|loginname|logonname|userlogonname|userlogin|accountname|benutzername|nutzername|anmeldename|"
+     "benutzeranmeldename|kontoname"},
+    {RF_COLUMN_NAME, RF_RANK_USUAL, "uid"},
+    {RF_COLUMN_NAME, RF_RANK_PRINCIPAL, "userprincipalname|upn|benutzerprinzipalname"},
+    {RF_COLUMN_NAME, RF_RANK_VAGUE, "user|account|benutzer|konto|benutzerkonto"},
+    {RF_COLUMN_GIVEN, RF_RANK_USUAL, "givenname|given|gn|firstname|forename|namegivenname|vorname|vornamen"},
+    {RF_COLUMN_SURNAME, RF_RANK_USUAL, "surname|sn|lastname|familyname|namefamilyname|nachname|familienname|zuname"},
+    {RF_COLUMN_DISPLAY, RF_RANK_USUAL, "displayname|anzeigename"},
+    {RF_COLUMN_DISPLAY, RF_RANK_PRINCIPAL, "fullname|namefullname|realname|vollständigername|vollername"},
+    {RF_COLUMN_DISPLAY | RF_COLUMN_GROUP_NAME, RF_RANK_VAGUE, "cn"},
+    {RF_COLUMN_ANY_NAME, RF_RANK_VAGUE, "name"},
+    {RF_COLUMN_MAIL, RF_RANK_EXACT,
+     "mailprimaryaddress|primaryemail|primaryemailaddress|primarysmtpaddress|primäreemailadresse"},
+    {RF_COLUMN_MAIL, RF_RANK_USUAL, "mail|email|emailaddress|mailaddress|emailadresse|mailadresse"},
+    {RF_COLUMN_PROXIES, RF_RANK_USUAL, "proxyaddresses|emailaddresses|proxyadressen"},
+    {RF_COLUMN_GROUPS, RF_RANK_USUAL,
+     "groups|group|groupname|groupnames|memberof|ismemberof|groupmembership|groupmemberships|securitygroups|"
+     "primarygroup|gruppen|gruppe|gruppenname|mitgliedvon|gruppenmitgliedschaften|primäregruppe"},
+    {RF_COLUMN_ENABLED, RF_RANK_USUAL, "enabled|active|activated|aktiv|aktiviert"},
+    {RF_COLUMN_DISABLED, RF_RANK_USUAL,
+     "disabled|deactivated|inactive|locked|blocked|suspended|archived|deleted|expired|terminated|nsaccountlock|"
+     "logindisabled|dspwpaccountdisabled|msdsuseraccountdisabled|blockcredential|blocksignin|signinblocked|newstatus|"
+     "deaktiviert|inaktiv|gesperrt|blockiert|archiviert|gelöscht|ausgeschieden|anmeldeinformationenblockieren|"
+     "anmeldungblockieren|anmeldungblockiert"},
+    {RF_COLUMN_STATUS, RF_RANK_USUAL,
+     "status|signinstatus|employmentstatus|employeestatus|inetuserstatus|zimbraaccountstatus|anmeldestatus"},
+    {RF_COLUMN_REMOVED, RF_RANK_USUAL,
+     "softdeletiontimestamp|deleteddatetime|deletiontimestamp|pwdaccountlockedtime|"
+     "zeitstempeldesvorläufigenlöschens|zeitstempelfürvorläufigeslöschen"},
+    {RF_COLUMN_CONTROL, RF_RANK_USUAL, "useraccountcontrol"},
+    {RF_COLUMN_SAMBA_FLAGS, RF_RANK_USUAL, "sambaacctflags"},
+    {RF_COLUMN_KDC_FLAGS, RF_RANK_USUAL, "krb5kdcflags"},
+    {RF_COLUMN_EXPIRES, RF_RANK_USUAL,
+     "expires|expiry|expirydate|expiration|expirationdate|validuntil|enddate|terminationdate|leavingdate|"
+     "employeeleavedatetime|krb5validend|krbprincipalexpiration|loginexpirationtime|pwdendtime|ablaufdatum|gültigbis|"
+     "austritt|austrittsdatum"},
+    {RF_COLUMN_EXPIRES_DAYS, RF_RANK_USUAL, "shadowexpire"},
+    {RF_COLUMN_EXPIRES_SECONDS, RF_RANK_USUAL, "sambakickofftime"},
+    {RF_COLUMN_SYSTEM, RF_RANK_USUAL, "iscriticalsystemobject"},
+    {RF_COLUMN_TYPE, RF_RANK_USUAL, "usertype|benutzertyp|univentionobjecttype|univentionobjectflag|objectflag"},
+    {RF_COLUMN_DN, RF_RANK_USUAL, "dn|distinguishedname"},
+    {RF_COLUMN_CLASS, RF_RANK_USUAL, "objectclass"},
+    {RF_COLUMN_CHANGE, RF_RANK_USUAL, "changetype|replace|delete"},
+    {RF_COLUMN_MEMBERS, RF_RANK_USUAL, "member|members|uniquemember|memberuid"},
+    {RF_COLUMN_GID, RF_RANK_USUAL, "gidnumber"},
+    {RF_COLUMN_SID, RF_RANK_USUAL, "objectsid|sambasid|sid|primarygrouptoken"},
+    {RF_COLUMN_PRIMARY, RF_RANK_USUAL, "primarygroupid|sambaprimarygroupsid"},
+};
+
+/* `kind` has the roles that are reported under this name. */
+static const struct value {
+    const char *name;
+    unsigned role, kind;
+} values[] = {
+    {"name", RF_COLUMN_NAME, RF_COLUMN_NAME},
+    {"given", RF_COLUMN_GIVEN, RF_COLUMN_GIVEN},
+    {"surname", RF_COLUMN_SURNAME, RF_COLUMN_SURNAME},
+    {"display", RF_COLUMN_DISPLAY, RF_COLUMN_DISPLAY},
+    {"mail", RF_COLUMN_MAIL, RF_COLUMN_MAIL | RF_COLUMN_PROXIES},
+    {"groups", RF_COLUMN_GROUPS,
+     RF_COLUMN_GROUPS | RF_COLUMN_GROUP_NAME | RF_COLUMN_MEMBERS | RF_COLUMN_GID | RF_COLUMN_SID | RF_COLUMN_PRIMARY},
+    {"enabled", RF_COLUMN_ENABLED, RF_COLUMN_ENABLED | RF_COLUMN_STATUS},
+    {"disabled", RF_COLUMN_DISABLED,
+     RF_COLUMN_DISABLED | RF_COLUMN_REMOVED | RF_COLUMN_CONTROL | RF_COLUMN_SAMBA_FLAGS | RF_COLUMN_KDC_FLAGS},
+    {"expires", RF_COLUMN_EXPIRES, RF_COLUMN_EXPIRES | RF_COLUMN_EXPIRES_DAYS | RF_COLUMN_EXPIRES_SECONDS},
+    {"ignore", 0, 0},
+};
+
+const char *rf_columns_value(unsigned role)
+{
+    for (size_t i = 0; i < RF_COUNT(values); i++)
+        if (values[i].kind & role)
+            return values[i].name;
+    return "type";
+}
+
+/* Of the title up to the first of the characters `ends`. */
+static char *key_of(const char *title, const char *ends)
+{
+    char *key = rf_alloc(strlen(title) + 1), *out = key;
+    for (; *title && !strchr(ends, *title); title++) {
+        if (strncmp(title, "\u00A0", 2) == 0)
+            title++;
+        else if (!isascii(*title) || isalnum((unsigned char)*title))
+            *out++ = (char)tolower((unsigned char)*title);
+    }
+    return key;
+}
+
+static struct meaning look_up(const char *key, unsigned roles)
+{
+    for (size_t i = 0; i < RF_COUNT(meanings); i++)
+        if (meanings[i].roles & roles && rf_rows_is_any(key, meanings[i].keys))
+            return meanings[i];
+    return (struct meaning){0};
+}
+
+/* Also knows "IsActive", "Account expires" and "Group 2". */
+static struct meaning meaning_of_part(const char *title, const char *ends)
+{
+    static const char *const prefixes[] = {"is", "ist", "account", "user", "konto", "benutzer"};
+    rf_autofree char *key = key_of(title, ends);
+    struct meaning found = look_up(key, ~0U);
+    for (size_t i = 0; !found.roles && i < RF_COUNT(prefixes); i++)
+        if (strncmp(key, prefixes[i], strlen(prefixes[i])) == 0)
+            found = look_up(key + strlen(prefixes[i]), RF_COLUMNS_STATE);
+    for (size_t length = strlen(key); length && isdigit((unsigned char)key[length - 1]);)
+        key[--length] = '\0';
+    return found.roles ? found : look_up(key, RF_COLUMN_GROUPS);
+}
+
+/* Entra writes "Label [attribute] Required", Google "Label [Required]", and people "Label (remark)". */
+static struct meaning meaning_of(const char *title)
+{
+    const struct meaning whole = meaning_of_part(title, "");
+    if (whole.roles || !strpbrk(title, "[("))
+        return whole;
+    struct meaning label = meaning_of_part(title, "[(");
+    struct meaning attribute = meaning_of_part(strchr(title, '[') ?: "", "]");
+    /* In Entra's template, [accountEnabled] answers "Block sign in", in the administrator's language. */
+    if (attribute.roles == RF_COLUMN_ENABLED && label.roles != RF_COLUMN_ENABLED)
+        attribute.roles = RF_COLUMN_DISABLED;
+    if (strchr(title, '('))
+        label.rank = RF_RANK_QUALIFIED;
+    return attribute.roles ? attribute : label;
+}
+
+static const struct value *value_named(const char *name)
+{
+    for (size_t i = 0; i < RF_COUNT(values); i++)
+        if (strcasecmp(name, values[i].name) == 0)
+            return &values[i];
+    return NULL;
+}
+
+json_t *rf_columns_parse(const char *list, rf_error **err)
+{
+    rf_autojson json_t *named = json_array();
+    rf_autofree char *copy = rf_strdup(list);
+    unsigned seen = 0;
+    for (char *rest = copy; rest;) {
+        char *column = strsep(&rest, ",");
+        rf_autofree char *name = rf_spell_trimmed(strsep(&column, "=")), *title = rf_spell_trimmed(column ?: "");
+        const struct value *value = value_named(name);
+        json_t *entry = value && *title ? json_pack("{s:s,s:s}", "value", value->name, "column", title) : NULL;
+        if (json_array_append_new(named, entry) < 0 || json_array_size(named) > NAMED_MAX) {
+            rf_fail(err, RF_USAGE,
+                    "--columns takes VALUE=COLUMN,... where VALUE is name, given, surname, display, mail, groups, "
+                    "enabled, disabled, expires or ignore");
+            return NULL;
+        }
+        if (value->role & seen & RF_COLUMNS_SINGLE) {
+            rf_fail(err, RF_USAGE, "--columns names two columns for %s", value->name);
+            return NULL;
+        }
+        seen |= value->role;
+    }
+    return RF_STEAL(named);
+}
+
+static bool is_number(const char *text)
+{
+    return !text[strspn(text, "0123456789")];
+}
+
+static bool is_meant(const json_t *entry, const char *title, size_t number)
+{
+    const char *wanted = rf_json_string(entry, "column");
+    if (is_number(wanted))
+        return strtoul(wanted, NULL, 10) == number;
+    rf_autofree char *key = key_of(wanted, ""), *whole = key_of(title, ""), *label = key_of(title, "[");
+    return *key && (strcmp(key, whole) == 0 || strcmp(key, label) == 0);
+}
+
+void rf_columns_identify(const struct rf_rows *rows, struct rf_column *column, size_t number)
+{
+    const unsigned address = RF_COLUMN_NAME | RF_COLUMN_MAIL;
+    const struct meaning meaning = meaning_of(column->title);
+    unsigned own = meaning.roles & ~(rows->ldif ? 0U : RF_COLUMN_CHANGE), named = 0;
+    for (size_t i = 0; i < json_array_size(rows->named); i++) {
+        const json_t *entry = json_array_get(rows->named, i);
+        const struct value *value = value_named(rf_json_string(entry, "value"));
+        /* A named column replaces the detected ones, except that no sign of a disabled account is dropped. */
+        own &= ~(value->kind & RF_COLUMNS_PERSON);
+        if (!is_meant(entry, column->title, number))
+            continue;
+        own &= !value->role ? 0 : RF_COLUMNS_STRUCTURE | (value->role & address ? address : 0);
+        named |= value->role;
+        column->named = true;
+    }
+    column->roles = own | named;
+    column->rank = meaning.rank;
+}
+
+int rf_columns_check_named(const struct rf_rows *rows, rf_error **err)
+{
+    for (size_t i = 0; i < json_array_size(rows->named); i++) {
+        const json_t *entry = json_array_get(rows->named, i);
+        const char *wanted = rf_json_string(entry, "column");
+        size_t found = 0;
+        for (size_t j = 0; j < rows->column_count; j++)
+            found += is_meant(entry, rows->columns[j].title, j + 1);
+        rf_autofree char *titles = found ? NULL : rf_columns_titles(rows);
+        if (!found)
+            return rf_rows_refuse(err, "there is no column '%s'; the columns are %s", wanted, titles);
+        if (found > 1 && value_named(rf_json_string(entry, "value"))->role & RF_COLUMNS_SINGLE)
+            return rf_rows_refuse(err, "%zu columns are called '%s'; give --columns the number of one", found, wanted);
+    }
+    return 0;
+}
+
+bool rf_columns_numbered(const struct rf_rows *rows)
+{
+    for (size_t i = 0; i < json_array_size(rows->named); i++) {
+        const json_t *entry = json_array_get(rows->named, i);
+        if (strcmp(rf_json_string(entry, "value"), "name") == 0)
+            return is_number(rf_json_string(entry, "column"));
+    }
+    return false;
+}
+
+char *rf_columns_argument(const struct rf_column *column)
+{
+    char *argument = rf_strdup(column->title);
+    for (char *at = argument; (at = strpbrk(at, ",'"));)
+        *at = ' ';
+    return argument;
+}
+
+bool rf_columns_hints_at_inactive(const struct rf_column *column, const char *value)
+{
+    static const char *const negative[] = {"lock",  "bloq",    "disab",   "suspend",
+                                           "sperr", "deaktiv", "deactiv", "inactiv"};
+    static const char *const positive[] = {"aktiv", "active", "actif"};
+    const bool yes = rf_rows_is_any(value, RF_YES_WORDS);
+    if (!yes && !rf_rows_is_any(value, RF_NO_WORDS))
+        return rf_rows_is_any(value, RF_INACTIVE_WORDS);
+    for (size_t i = 0; i < RF_COUNT(negative); i++)
+        if (strcasestr(column->title, negative[i]))
+            return yes;
+    for (size_t i = 0; i < RF_COUNT(positive); i++)
+        if (strcasestr(column->title, positive[i]))
+            return !yes;
+    return false;
+}
+
+char *rf_columns_titles(const struct rf_rows *rows)
+{
+    char *titles = rf_strdup("");
+    for (size_t i = 0; i < rows->column_count; i++)
+        rf_append(&titles, "%s'%s'", i ? ", " : "", rows->columns[i].title);
+    return titles;
+}

@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/office/user_file_columns.h"
+
+#include "base/core/memory.h"
+#include "postinstall/office/rows_columns.h"
+#include "profiles/values/spelling.h"
+
+#include <string.h>
+
+char *rf_user_account_name(const char *value)
+{
+    const char *name = strchr(value, '\\') ? strchr(value, '\\') + 1 : value;
+    rf_autofree char *bare = rf_format("%.*s", (int)strcspn(name, "@"), name);
+    return rf_spell_lower(bare);
+}
+
+/* The best column in which a user has one of the roles, or NULL. */
+static struct rf_column *best_column(const struct rf_rows *rows, unsigned roles)
+{
+    struct rf_column *best = NULL;
+    for (size_t i = 0; i < rows->column_count; i++)
+        if (rows->columns[i].roles & roles && rows->columns[i].users && (!best || rows->columns[i].rank < best->rank))
+            best = &rows->columns[i];
+    return best;
+}
+
+static void drop(struct rf_rows *rows, unsigned roles)
+{
+    for (size_t i = 0; i < rows->column_count; i++)
+        rows->columns[i].roles &= ~roles;
+}
+
+typedef bool cell_test(const struct rf_rows *rows, const struct rf_record *user, const char *text);
+
+static size_t count_users(const struct rf_rows *rows, const struct rf_column *column, cell_test *test)
+{
+    size_t count = 0;
+    for (size_t r = 0; r < rows->record_count; r++)
+        for (size_t c = 0; !rows->records[r].group && c < rows->records[r].count; c++)
+            if (&rows->columns[rows->records[r].cells[c].column] == column)
+                count += test(rows, &rows->records[r], rows->records[r].cells[c].text);
+    return count;
+}
+
+static bool is_number(const struct rf_rows *rows, const struct rf_record *user, const char *text)
+{
+    (void)rows, (void)user;
+    return !text[strspn(text, "0123456789")];
+}
+
+static bool has_space(const struct rf_rows *rows, const struct rf_record *user, const char *text)
+{
+    (void)rows, (void)user;
+    return strchr(text, ' ');
+}
+
+static bool has_given_name(const struct rf_rows *rows, const struct rf_record *user, const char *text)
+{
+    const char *given = rf_rows_value(rows, user, RF_COLUMN_GIVEN);
+    const size_t length = given ? strlen(given) : 0, total = strlen(text);
+    return given && total > length &&
+           ((strncasecmp(text, given, length) == 0 && strchr(" .", text[length])) ||
+            (strcasecmp(text + total - length, given) == 0 && text[total - length - 1] == ' '));
+}
+
+/* In a table, "uid" and "Konto" may hold a staff or bank account number. */
+static int drop_numbers(struct rf_rows *rows, rf_error **err)
+{
+    const struct rf_column *dropped = NULL;
+    for (struct rf_column *column; (column = best_column(rows, RF_COLUMN_NAME)); dropped = column) {
+        if (column->named || column->rank == RF_RANK_EXACT || 2 * count_users(rows, column, is_number) < column->users)
+            return 0;
+        column->roles &= ~RF_COLUMN_NAME;
+    }
+    if (!dropped)
+        return 0;
+    return rf_rows_refuse(err, "column '%s' holds numbers; name the column of the account with --columns name=COLUMN",
+                          dropped->title);
+}
+
+/* "Name" is the surname beside a given name, the account if nothing else can be, and otherwise the display name. */
+static void resolve_any_name(struct rf_rows *rows, struct rf_column *column, bool directory)
+{
+    const struct rf_column *mail = best_column(rows, RF_COLUMN_MAIL);
+    const bool given = best_column(rows, RF_COLUMN_GIVEN), surname = best_column(rows, RF_COLUMN_SURNAME);
+    column->roles &= ~RF_COLUMN_ANY_NAME;
+    if (!directory && given && !surname && !count_users(rows, column, has_given_name))
+        column->roles |= RF_COLUMN_SURNAME;
+    else if (directory || given || surname || best_column(rows, RF_COLUMN_NAME) ||
+             (mail && count_users(rows, column, has_space)))
+        column->roles |= RF_COLUMN_DISPLAY;
+    else
+        column->roles |= RF_COLUMN_NAME;
+    /* "Meier" looks like an account too, so the address must confirm it. */
+    if (column->roles & RF_COLUMN_NAME && mail) {
+        rows->columns[mail - rows->columns].roles |= RF_COLUMN_NAME;
+        column->rank = mail->rank;
+    }
+}
+
+static bool is_same(unsigned role, const char *one, const char *other)
+{
+    if (role != RF_COLUMN_NAME)
+        return strcasecmp(one, other) == 0;
+    rf_autofree char *first = rf_user_account_name(one), *second = rf_user_account_name(other);
+    return strcmp(first, second) == 0;
+}
+
+static int check_agreement(const struct rf_rows *rows, const struct rf_record *user, unsigned role, rf_error **err)
+{
+    const struct rf_cell *best = rf_rows_best(rows, user, role);
+    for (size_t i = 0; best && i < user->count; i++) {
+        const struct rf_column *one = &rows->columns[best->column], *other = &rows->columns[user->cells[i].column];
+        if (other == one || !(other->roles & role) || other->rank != one->rank ||
+            is_same(role, best->text, user->cells[i].text))
+            continue;
+        return rf_rows_refuse(err,
+                              "the columns '%s' and '%s' disagree in line %zu ('%.60s' and '%.60s'); choose one with "
+                              "--columns %s=COLUMN",
+                              one->title, other->title, user->line, best->text, user->cells[i].text,
+                              rf_columns_value(role));
+    }
+    return 0;
+}
+
+/* A table has one source for each value. The entries of LDIF differ, so each uses its own best attribute. */
+static int choose_single(struct rf_rows *rows, unsigned role, rf_error **err)
+{
+    const struct rf_column *best = best_column(rows, role);
+    for (size_t i = 0; best && i < rows->column_count; i++)
+        if (rows->columns[i].rank > best->rank && (!rows->ldif || best->users == rows->users))
+            rows->columns[i].roles &= ~role;
+    for (size_t i = 0; i < rows->record_count; i++)
+        if (!rows->records[i].group && !rows->records[i].problem &&
+            check_agreement(rows, &rows->records[i], role, err) < 0)
+            return -1;
+    return 0;
+}
+
+static bool all_have(const struct rf_rows *rows, unsigned role)
+{
+    const struct rf_column *column = best_column(rows, role);
+    return column && column->users == rows->users;
+}
+
+static void drop_unused(struct rf_rows *rows)
+{
+    if (all_have(rows, RF_COLUMN_SURNAME))
+        drop(rows, RF_COLUMN_DISPLAY);
+    if (all_have(rows, RF_COLUMN_MAIL))
+        drop(rows, RF_COLUMN_PROXIES);
+    if (rows->record_count == rows->users)
+        drop(rows, RF_COLUMN_GROUP_NAME | RF_COLUMN_MEMBERS | RF_COLUMN_SID | (rows->ldif ? 0 : RF_COLUMN_DN));
+}
+
+/* The only sign that someone has left may be in a column with an unknown title. */
+static int check_unknown_state(const struct rf_rows *rows, rf_error **err)
+{
+    if (best_column(rows, RF_COLUMN_ENABLED | RF_COLUMN_DISABLED | RF_COLUMN_STATUS | RF_COLUMN_CONTROL))
+        return 0;
+    for (const struct rf_column *column = rows->columns; column < rows->columns + rows->column_count; column++) {
+        rf_autofree char *argument = rf_columns_argument(column);
+        if (column->inactive_line && !column->named)
+            return rf_rows_refuse(err,
+                                  "column '%s' may say in line %zu that an account is disabled; add --columns with "
+                                  "'enabled=%s', 'disabled=%s' or 'ignore=%s'",
+                                  column->title, column->inactive_line, argument, argument, argument);
+    }
+    return 0;
+}
+
+int rf_user_columns_choose(struct rf_rows *rows, rf_error **err)
+{
+    const bool directory = rows->ldif || best_column(rows, RF_COLUMN_DN);
+    if (rf_columns_check_named(rows, err) < 0 || (!directory && drop_numbers(rows, err) < 0) ||
+        choose_single(rows, RF_COLUMN_MAIL, err) < 0)
+        return -1;
+    for (struct rf_column *column; (column = best_column(rows, RF_COLUMN_ANY_NAME));)
+        resolve_any_name(rows, column, directory);
+    struct rf_column *mail = best_column(rows, RF_COLUMN_MAIL);
+    if (!best_column(rows, RF_COLUMN_NAME) && mail && !directory)
+        mail->roles |= RF_COLUMN_NAME;
+    if (!best_column(rows, RF_COLUMN_NAME)) {
+        rf_autofree char *titles = rf_columns_titles(rows);
+        return rf_rows_refuse(err,
+                              "no users found: the file needs a column for the account name, such as Username or uid; "
+                              "choose one of %s with --columns name=COLUMN",
+                              titles);
+    }
+    drop_unused(rows);
+    for (unsigned role = RF_COLUMN_NAME; role <= RF_COLUMN_DISPLAY; role <<= 1)
+        if (choose_single(rows, role, err) < 0)
+            return -1;
+    if (!best_column(rows, RF_COLUMN_MAIL | RF_COLUMN_PROXIES))
+        rf_rows_note(rows, 0, "no user has an email address; if a column holds them, add --columns mail=COLUMN");
+    return check_unknown_state(rows, err);
+}
+
+json_t *rf_user_columns_report(const struct rf_rows *rows)
+{
+    json_t *used = json_array(), *ignored = json_array();
+    for (size_t i = 0; i < rows->column_count; i++) {
+        const struct rf_column *column = &rows->columns[i];
+        const unsigned roles = column->filled ? column->roles & ~RF_COLUMN_ANY_NAME : 0;
+        if (!roles)
+            json_array_append_new(ignored, json_string(column->title));
+        for (unsigned role = 1; role <= roles; role <<= 1)
+            if (roles & role)
+                json_array_append_new(used,
+                                      json_pack("{s:s,s:s}", "column", column->title, "value", rf_columns_value(role)));
+    }
+    return json_pack("{s:o,s:o}", "columns", used, "ignored", ignored);
+}

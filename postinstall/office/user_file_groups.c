@@ -1,0 +1,340 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/office/user_file_groups.h"
+
+#include "base/core/memory.h"
+#include "base/core/printable.h"
+#include "postinstall/office/user_file_columns.h"
+#include "postinstall/office/user_file_dn.h"
+
+#include <string.h>
+
+#define EVERYONE "Domain Users"
+#define EVERYONE_RID "513"
+#define UNCLEAR_LIST "it is unclear where each distinguished name ends; separate them with semicolons"
+
+/* The new domain's built-in groups have English names. `rid` is set where it is the same in every domain. */
+static const struct builtin {
+    const char *name, *german, *rid;
+    bool privileged;
+} builtins[] = {
+    {EVERYONE, "Domänen-Benutzer|Domänenbenutzer", EVERYONE_RID, false},
+    {"Domain Admins", "Domänen-Admins|Domänenadministratoren", "512", true},
+    {"Domain Guests", "Domänen-Gäste", "514", false},
+    {"Schema Admins", "Schema-Admins", "518", true},
+    {"Enterprise Admins", "Organisations-Admins", "519", true},
+    {"Group Policy Creator Owners", "Richtlinien-Ersteller-Besitzer", "520", true},
+    {"Administrators", "Administratoren", "544", true},
+    {"Users", "Benutzer", "545", false},
+    {"Guests", "Gäste", "546", false},
+    {"Account Operators", "Konten-Operatoren", "548", true},
+    {"Server Operators", "Server-Operatoren", "549", true},
+    {"Print Operators", "Druck-Operatoren", "550", true},
+    {"Backup Operators", "Sicherungs-Operatoren", "551", true},
+    {"Remote Desktop Users", "Remotedesktopbenutzer", "555", false},
+    {"DnsAdmins", "DnsAdmins", NULL, true},
+};
+
+/* An ordinary group may be called "Administratoren". Only its place in the old domain makes it the built-in one. */
+static const struct builtin *builtin_of(const char *name, bool in_builtin, const char *rid)
+{
+    for (const struct builtin *one = builtins; one < builtins + RF_COUNT(builtins); one++) {
+        const bool distinct = in_builtin || strchr(one->german, '-');
+        if (strcasecmp(name, one->name) == 0 || (distinct && rf_rows_is_any(name, one->german)) ||
+            (rid && one->rid && strcmp(rid, one->rid) == 0))
+            return one;
+    }
+    return NULL;
+}
+
+bool rf_user_groups_is_everyone(const char *name)
+{
+    return builtin_of(name, false, NULL) == &builtins[0];
+}
+
+/* `reference` is the group's distinguished or plain name. An overlong name is cut, but stays too long to be valid. */
+static json_t *new_entry(const char *reference, const char *name, const char *rid, bool system)
+{
+    rf_autofree char *common = !name && rf_dn_is(reference) ? rf_dn_common_name(reference) : NULL;
+    rf_autofree char *old = rf_printable(rf_format("%.100s", name ?: common ?: reference));
+    rf_autofree char *dn = rf_dn_is(reference) ? rf_printable(rf_format("%.200s", reference)) : NULL;
+    const bool in_builtin = strcasestr(reference, ",CN=Builtin,");
+    const struct builtin *builtin = builtin_of(old, in_builtin, rid);
+    return json_pack("{s:s,s:s,s:s*,s:b,s:b,s:b}", "name", builtin ? builtin->name : old, "old", old, "dn", dn, "known",
+                     builtin != NULL, "system", builtin || in_builtin || system, "privileged",
+                     builtin && builtin->privileged);
+}
+
+static bool has(const json_t *entry, const char *flag)
+{
+    return json_is_true(json_object_get(entry, flag));
+}
+
+/* The key of a group that may have no entry of its own in the file; the caller owns it. count_steps() must pass
+ * before it is looked up. */
+static json_t *refer(struct rf_user_groups *groups, const char *reference)
+{
+    rf_autofree char *cut = rf_format("%.*s", RF_ROWS_VALUE_BYTES, reference), *key = rf_dn_key(cut);
+    if (!json_object_get(groups->entries, key) && json_object_size(groups->entries) <= RF_ROWS_GROUPS)
+        json_object_set_new_nocheck(groups->entries, key, new_entry(cut, NULL, NULL, false));
+    return json_string_nocheck(key);
+}
+
+static void add_parent(struct rf_user_groups *groups, const char *prefix, const char *member, json_t *group)
+{
+    rf_autofree char *name = rf_format("%s%s", prefix, member), *key = rf_dn_key(name);
+    if (!json_object_get(groups->parents, key))
+        json_object_set_new_nocheck(groups->parents, key, json_array());
+    json_array_append(json_object_get(groups->parents, key), group);
+}
+
+static int count_steps(struct rf_user_groups *groups, size_t steps, rf_error **err)
+{
+    groups->steps += steps;
+    if (groups->steps > RF_ROWS_VALUES || json_object_size(groups->entries) > RF_ROWS_GROUPS)
+        return rf_rows_refuse(err, "there are too many groups or memberships; split the file");
+    return 0;
+}
+
+/* The names in all of the record's cells with this role, or NULL. LDIF has one distinguished name in each. */
+static json_t *listed(const struct rf_rows *rows, const struct rf_record *record, unsigned role)
+{
+    rf_autojson json_t *all = json_array();
+    for (size_t i = 0; i < record->count && json_array_size(all) <= RF_ROWS_VALUES; i++) {
+        const char *text = rf_rows_cell(rows, record, i, role);
+        if (!text)
+            continue;
+        const size_t most = RF_ROWS_VALUES + 1 - json_array_size(all);
+        rf_autojson json_t *names = rows->ldif && rf_dn_is(text) ? json_pack("[s]", text) : rf_dn_split(text, most);
+        if (json_array_extend(all, names) < 0)
+            return NULL;
+    }
+    return RF_STEAL(all);
+}
+
+static const char *reference_of(const struct rf_rows *rows, const struct rf_record *group)
+{
+    return rf_rows_value(rows, group, RF_COLUMN_DN) ?: rf_rows_value(rows, group, RF_COLUMN_GROUP_NAME) ?: "";
+}
+
+static void add_entry(struct rf_user_groups *groups, const struct rf_record *group)
+{
+    const struct rf_rows *rows = groups->rows;
+    rf_autofree char *key = rf_dn_key(reference_of(rows, group));
+    if (json_object_get(groups->entries, key))
+        return;
+    json_t *entry = new_entry(reference_of(rows, group), rf_rows_value(rows, group, RF_COLUMN_GROUP_NAME),
+                              rf_rows_value(rows, group, RF_COLUMN_SID),
+                              rf_rows_is_any(rf_rows_value(rows, group, RF_COLUMN_SYSTEM), "true"));
+    json_object_set_new(entry, "line", json_integer((json_int_t)group->line));
+    json_object_set_new_nocheck(groups->entries, key, entry);
+}
+
+static int add_relations(struct rf_user_groups *groups, const struct rf_record *group, rf_error **err)
+{
+    const struct rf_rows *rows = groups->rows;
+    const char *gid = rf_rows_value(rows, group, RF_COLUMN_GID), *rid = rf_rows_value(rows, group, RF_COLUMN_SID);
+    rf_autojson json_t *key = refer(groups, reference_of(rows, group));
+    rf_autojson json_t *members = listed(rows, group, RF_COLUMN_MEMBERS),
+                       *outer = listed(rows, group, RF_COLUMN_GROUPS);
+    if (!members || !outer)
+        return rf_rows_refuse(err, "line %zu: " UNCLEAR_LIST, group->line);
+    if (count_steps(groups, json_array_size(members) + json_array_size(outer), err) < 0)
+        return -1;
+    for (size_t i = 0; i < json_array_size(members); i++)
+        add_parent(groups, "", json_string_value(json_array_get(members, i)), key);
+    for (size_t i = 0; i < json_array_size(outer); i++) {
+        rf_autojson json_t *parent = refer(groups, json_string_value(json_array_get(outer, i)));
+        add_parent(groups, "", reference_of(rows, group), parent);
+    }
+    if (rf_user_groups_is_everyone(rf_json_string(json_object_get(groups->entries, json_string_value(key)), "name")))
+        rid = EVERYONE_RID;
+    if (gid)
+        add_parent(groups, "=gid=", gid, key);
+    if (rid)
+        add_parent(groups, "=rid=", rid, key);
+    return count_steps(groups, 0, err);
+}
+
+int rf_user_groups_index(struct rf_user_groups *groups, struct rf_rows *rows, rf_error **err)
+{
+    *groups = (struct rf_user_groups){rows, json_object(), json_object(), json_object(), json_object(), 0};
+    for (size_t i = 0; i < rows->record_count; i++)
+        if (rows->records[i].group)
+            add_entry(groups, &rows->records[i]);
+    for (size_t i = 0; i < rows->record_count; i++)
+        if (rows->records[i].group && add_relations(groups, &rows->records[i], err) < 0)
+            return -1;
+    return 0;
+}
+
+void rf_user_groups_clear(struct rf_user_groups *groups)
+{
+    json_decref(groups->entries);
+    json_decref(groups->parents);
+    json_decref(groups->origins);
+    json_decref(groups->reached);
+}
+
+static json_t *parents_of(const struct rf_user_groups *groups, const char *prefix, const char *member)
+{
+    rf_autofree char *name = rf_format("%s%s", prefix, member ?: ""), *key = rf_dn_key(name);
+    return member ? json_object_get(groups->parents, key) : NULL;
+}
+
+/* Unix gives many a user a private group of the same name, which a domain cannot have. */
+static void add_primary(struct rf_user_groups *groups, const struct rf_record *user, const char *name, json_t *keys)
+{
+    const char *gid = rf_rows_value(groups->rows, user, RF_COLUMN_GID);
+    const char *rid = rf_rows_value(groups->rows, user, RF_COLUMN_PRIMARY) ?: gid ? NULL : EVERYONE_RID;
+    const json_t *found = parents_of(groups, "=rid=", rid) ?: parents_of(groups, "=gid=", gid);
+    const json_t *first = json_object_get(groups->entries, json_string_value(json_array_get(found, 0)));
+    if (!found && (gid || strcmp(rid, EVERYONE_RID) != 0))
+        rf_rows_note(groups->rows, user->line, "the primary group %.20s is left out: the file has no such group",
+                     gid ?: rid);
+    else if (json_array_size(found) > 1)
+        rf_rows_note(groups->rows, user->line, "the primary group %.20s is left out: several groups have this number",
+                     gid ?: rid);
+    else if (found && strcasecmp(rf_json_string(first, "name"), name) != 0)
+        json_array_extend(keys, (json_t *)found);
+}
+
+/* The keys of the groups of which the user is a direct member. */
+static json_t *direct_groups(struct rf_user_groups *groups, struct rf_record *user, const char *name, rf_error **err)
+{
+    rf_autojson json_t *references = listed(groups->rows, user, RF_COLUMN_GROUPS);
+    rf_autojson json_t *keys = json_array();
+    groups->steps += json_array_size(references);
+    if (!references && !user->problem)
+        user->problem = rf_strdup(UNCLEAR_LIST);
+    for (size_t i = 0; i < json_array_size(references) && groups->steps <= RF_ROWS_VALUES; i++) {
+        const char *reference = json_string_value(json_array_get(references, i));
+        if (!user->problem && (strstr(reference, "ADPropertyValueCollection") || strstr(reference, "System.Object[]")))
+            user->problem = rf_strdup("PowerShell did not export the groups; join them: $_.MemberOf -join ';'");
+        json_array_append_new(keys, refer(groups, reference));
+    }
+    if (count_steps(groups, 0, err) < 0)
+        return NULL;
+    json_array_extend(keys, parents_of(groups, "", name));
+    json_array_extend(keys, parents_of(groups, "", rf_rows_value(groups->rows, user, RF_COLUMN_DN)));
+    add_primary(groups, user, name, keys);
+    return RF_STEAL(keys);
+}
+
+static void note_group(struct rf_rows *rows, const json_t *entry)
+{
+    const char *name = rf_json_string(entry, "name"), *old = rf_json_string(entry, "old");
+    if (strcasecmp(name, old) != 0)
+        rf_rows_note(rows, 0, "the group %s becomes the built-in group %s", old, name);
+    if (has(entry, "privileged"))
+        rf_rows_note(rows, 0, "the members of %s get administrative rights in the domain", name);
+    if (!has(entry, "known") && (has(entry, "system") || builtin_of(name, true, NULL)))
+        rf_rows_note(rows, 0, "%s may be a built-in group of the old domain; it keeps its rights only in English",
+                     name);
+    if (rf_json_string(entry, "dn") && !json_object_get(entry, "line"))
+        rf_rows_note(rows, 0, "some groups have no entry in the file, so the groups that contain them are left out");
+}
+
+/* For a group's first user. */
+static void reach(struct rf_user_groups *groups, const char *key)
+{
+    json_t *entry = json_object_get(groups->entries, key);
+    const char *name = rf_json_string(entry, "name");
+    if (json_object_get(groups->reached, key) || rf_user_groups_is_everyone(name))
+        return;
+    json_object_set_nocheck(groups->reached, key, json_true());
+    note_group(groups->rows, entry);
+    rf_autofree char *name_key = rf_dn_key(name);
+    if (!json_object_get(groups->origins, name_key))
+        json_object_set_new_nocheck(groups->origins, name_key, json_array());
+    json_array_append(json_object_get(groups->origins, name_key), json_object_get(entry, "dn"));
+}
+
+/* Appends the groups that contain this one. The new domain nests its built-in groups itself. */
+static void add_outer(struct rf_user_groups *groups, const char *key, json_t *keys)
+{
+    const json_t *entry = json_object_get(groups->entries, key), *outer = json_object_get(groups->parents, key);
+    for (size_t i = 0; rf_json_string(entry, "dn") && i < json_array_size(outer); i++) {
+        const json_t *parent = json_object_get(groups->entries, json_string_value(json_array_get(outer, i)));
+        groups->steps++;
+        if (has(entry, "system") && has(parent, "system"))
+            continue;
+        json_array_append(keys, json_array_get(outer, i));
+        rf_rows_note(groups->rows, 0, "the members of %s become direct members of %s, which contained that group",
+                     rf_json_string(entry, "name"), rf_json_string(parent, "name"));
+    }
+}
+
+json_t *rf_user_groups_of(struct rf_user_groups *groups, struct rf_record *user, const char *name, rf_error **err)
+{
+    rf_autojson json_t *keys = direct_groups(groups, user, name, err), *names = json_array();
+    rf_autojson json_t *visited = json_object(), *taken = json_object();
+    for (size_t i = 0; i < json_array_size(keys) && !user->problem; i++) {
+        const char *key = json_string_value(json_array_get(keys, i));
+        if (count_steps(groups, 1, err) < 0)
+            return NULL;
+        reach(groups, key);
+        if (json_object_get(visited, key))
+            continue;
+        json_object_set_nocheck(visited, key, json_true());
+        add_outer(groups, key, keys);
+        json_t *group = json_object_get(json_object_get(groups->entries, key), "name");
+        rf_autofree char *name_key = rf_dn_key(json_string_value(group));
+        if (!json_object_get(taken, name_key) && !rf_user_groups_is_everyone(json_string_value(group)))
+            json_array_append(names, group);
+        json_object_set_nocheck(taken, name_key, json_true());
+    }
+    return keys ? RF_STEAL(names) : NULL;
+}
+
+void rf_user_groups_check(const struct rf_user_groups *groups, struct rf_record *user, const json_t *names)
+{
+    for (size_t i = 0; i < json_array_size(names) && !user->problem; i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        rf_autofree char *key = rf_dn_key(name);
+        const json_t *origins = json_object_get(groups->origins, key);
+        if (json_array_size(origins) > 1)
+            user->problem = rf_format("the groups '%s' and '%s' would both become '%s'; rename one in the file, or "
+                                      "export the groups with their sAMAccountName",
+                                      json_string_value(json_array_get(origins, 0)),
+                                      json_string_value(json_array_get(origins, 1)), name);
+    }
+}
+
+/* The groups that list someone who is not in the file, where the rest of an export or a misspelt name would show. */
+static void note_strangers(const struct rf_user_groups *groups)
+{
+    rf_autojson json_t *strangers = json_copy(groups->parents);
+    for (size_t i = 0; i < groups->rows->record_count; i++) {
+        const struct rf_record *record = &groups->rows->records[i];
+        rf_autofree char *name = rf_user_account_name(rf_rows_value(groups->rows, record, RF_COLUMN_NAME) ?: "");
+        rf_autofree char *by_name = rf_dn_key(name), *by_dn = rf_dn_key(reference_of(groups->rows, record));
+        json_object_del(strangers, by_name);
+        json_object_del(strangers, by_dn);
+    }
+    const char *key;
+    json_t *parents;
+    json_object_foreach(strangers, key, parents)
+    {
+        for (size_t i = 0; *key != '=' && i < json_array_size(parents); i++) {
+            const json_t *entry = json_object_get(groups->entries, json_string_value(json_array_get(parents, i)));
+            if (!has(entry, "system"))
+                rf_rows_note(groups->rows, (size_t)rf_json_integer(entry, "line", 0),
+                             "some members of %s are left out: they are not users or groups of this file",
+                             rf_json_string(entry, "name"));
+        }
+    }
+}
+
+void rf_user_groups_note_rest(const struct rf_user_groups *groups)
+{
+    const char *key;
+    json_t *entry;
+    json_object_foreach(groups->entries, key, entry)
+    {
+        if (json_object_get(entry, "line") && !has(entry, "system") && !json_object_get(groups->reached, key))
+            rf_rows_note(groups->rows, (size_t)rf_json_integer(entry, "line", 0),
+                         "the group %s is left out: it is private, or has no imported member",
+                         rf_json_string(entry, "name"));
+    }
+    note_strangers(groups);
+}

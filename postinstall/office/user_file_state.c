@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/office/user_file_state.h"
+
+#include "base/core/memory.h"
+#include "postinstall/office/rows_columns.h"
+#include "profiles/values/spelling.h"
+
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+enum { DAY = 86400, CONTROL_DISABLED = 0x2, KDC_INVALID = 0x80 };
+
+/* Seconds from 1601, where Windows counts from, to 1970. */
+#define FILETIME_EPOCH 11644473600.0
+
+enum verdict { ACTIVE, EXPIRING, UNCLEAR, DISABLED, EXPIRED, REMOVED, BUILT_IN, SERVICE, EXTERNAL };
+
+static const char *const reasons[] = {
+    [DISABLED] = "disabled",           [EXPIRED] = "expired",           [REMOVED] = "deleted or locked",
+    [BUILT_IN] = "a built-in account", [SERVICE] = "a service account", [EXTERNAL] = "an external guest"};
+
+static enum verdict read_status(const char *text, time_t now)
+{
+    (void)now;
+    return rf_rows_is_any(text, RF_ACTIVE_WORDS)     ? ACTIVE
+           : rf_rows_is_any(text, RF_INACTIVE_WORDS) ? DISABLED
+                                                     : UNCLEAR;
+}
+
+static enum verdict read_enabled(const char *text, time_t now)
+{
+    return rf_rows_is_any(text, RF_YES_WORDS)  ? ACTIVE
+           : rf_rows_is_any(text, RF_NO_WORDS) ? DISABLED
+                                               : read_status(text, now);
+}
+
+/* Before version 4.3, UCS wrote "all". */
+static enum verdict read_disabled(const char *text, time_t now)
+{
+    return rf_rows_is_any(text, RF_YES_WORDS "|all") ? DISABLED
+           : rf_rows_is_any(text, RF_NO_WORDS)       ? ACTIVE
+                                                     : read_status(text, now);
+}
+
+static enum verdict read_removed(const char *text, time_t now)
+{
+    (void)text, (void)now;
+    return REMOVED;
+}
+
+static enum verdict read_bit(const char *text, unsigned long bit)
+{
+    char *end;
+    const unsigned long flags = strtoul(text, &end, strncasecmp(text, "0x", 2) == 0 ? 16 : 10);
+    return *end ? UNCLEAR : flags & bit ? DISABLED : ACTIVE;
+}
+
+static enum verdict read_control(const char *text, time_t now)
+{
+    (void)now;
+    return read_bit(text, CONTROL_DISABLED);
+}
+
+static enum verdict read_kdc_flags(const char *text, time_t now)
+{
+    (void)now;
+    return read_bit(text, KDC_INVALID);
+}
+
+static enum verdict read_samba_flags(const char *text, time_t now)
+{
+    (void)now;
+    return strchr(text, 'D') ? DISABLED : ACTIVE;
+}
+
+/* A time that is decades away, or the largest of 32 bits, stands for "never". */
+static enum verdict ends_at(double seconds, time_t now)
+{
+    if (seconds == INT32_MAX || seconds > (double)now + 50.0 * 365 * DAY)
+        return ACTIVE;
+    return seconds <= (double)now ? EXPIRED : EXPIRING;
+}
+
+static enum verdict read_count(const char *text, double unit, time_t now)
+{
+    long long count;
+    return !rf_spell_integer(text, &count) ? UNCLEAR : count <= 0 ? ACTIVE : ends_at((double)count * unit, now);
+}
+
+static enum verdict read_days(const char *text, time_t now)
+{
+    return read_count(text, DAY, now);
+}
+
+static enum verdict read_seconds(const char *text, time_t now)
+{
+    return read_count(text, 1, now);
+}
+
+/* The account works until the end of that day. Windows shows "never" as a day in 1601. */
+static enum verdict ends_on(unsigned year, unsigned month, unsigned day, time_t now)
+{
+    if (month < 1 || month > 12 || day < 1 || day > 31)
+        return UNCLEAR;
+    struct tm date = {
+        .tm_year = (int)(year < 100 ? year + 2000 : year) - 1900, .tm_mon = (int)month - 1, .tm_mday = (int)day};
+    return year == 1600 || year == 1601 ? ACTIVE : ends_at((double)timegm(&date) + DAY, now);
+}
+
+/* 3/4/2030 may be March or April. That matters only if today is between them. */
+static enum verdict ends_on_either(unsigned year, unsigned first, unsigned second, time_t now)
+{
+    const enum verdict american = ends_on(year, first, second, now), european = ends_on(year, second, first, now);
+    return first > 12 ? european : second > 12 || american == european ? american : UNCLEAR;
+}
+
+/* A date, LDAP's generalized time, or Windows' count of 100 ns, which Excel rounds to "1,32539E+17". */
+static enum verdict read_expiry(const char *text, time_t now)
+{
+    const size_t digits = strspn(text, "0123456789");
+    unsigned first, second, third;
+    char separator, *end;
+    rf_autofree char *number = rf_replace(text, ",", ".");
+    const double ticks = strtod(number, &end);
+    if (digits && !*end && (ticks == 0 || ticks > 1e16))
+        return ticks == 0 ? ACTIVE : ends_at(ticks / 1e7 - FILETIME_EPOCH, now);
+    if ((digits == 8 || digits == 12 || digits == 14) && sscanf(text, "%4u%2u%2u", &first, &second, &third) == 3)
+        return first < 1600 ? UNCLEAR : ends_on(first, second, third, now);
+    if (!digits || sscanf(text, "%4u%c%2u%*[-./]%4u", &first, &separator, &second, &third) != 4 || third > 9999)
+        return UNCLEAR;
+    if (digits == 4)
+        return ends_on(first, second, third, now);
+    if (separator == '-' && third < 100) /* the year may be at either end */
+        return UNCLEAR;
+    return separator == '.' ? ends_on(third, second, first, now) : ends_on_either(third, first, second, now);
+}
+
+static enum verdict read_system(const char *text, time_t now)
+{
+    (void)now;
+    return rf_rows_is_any(text, RF_YES_WORDS) ? BUILT_IN : ACTIVE;
+}
+
+/* Entra's userType, and UCS's object types and flags. */
+static enum verdict read_type(const char *text, time_t now)
+{
+    (void)now;
+    return rf_rows_is_any(text, "guest|gast")                     ? EXTERNAL
+           : rf_rows_is_any(text, "users/ldap|hidden|functional") ? SERVICE
+                                                                  : ACTIVE;
+}
+
+static const struct {
+    unsigned role;
+    enum verdict (*read)(const char *text, time_t now);
+} readers[] = {
+    {RF_COLUMN_ENABLED, read_enabled},     {RF_COLUMN_DISABLED, read_disabled},
+    {RF_COLUMN_STATUS, read_status},       {RF_COLUMN_REMOVED, read_removed},
+    {RF_COLUMN_CONTROL, read_control},     {RF_COLUMN_SAMBA_FLAGS, read_samba_flags},
+    {RF_COLUMN_KDC_FLAGS, read_kdc_flags}, {RF_COLUMN_EXPIRES, read_expiry},
+    {RF_COLUMN_EXPIRES_DAYS, read_days},   {RF_COLUMN_EXPIRES_SECONDS, read_seconds},
+    {RF_COLUMN_SYSTEM, read_system},       {RF_COLUMN_TYPE, read_type},
+};
+
+/* Where others are marked as active, an empty cell may mean "no". A table's cells are in the order of its columns. */
+static const struct rf_column *unmarked(const struct rf_rows *rows, const struct rf_record *user)
+{
+    for (size_t column = 0, cell = 0; !rows->ldif && column < rows->column_count; column++) {
+        if (cell < user->count && user->cells[cell].column == column)
+            cell++;
+        else if (rows->columns[column].says_active)
+            return &rows->columns[column];
+    }
+    return NULL;
+}
+
+struct rf_user_state rf_user_state(const struct rf_rows *rows, const struct rf_record *user, const char *name,
+                                   time_t now)
+{
+    if (rf_rows_is_any(name, "administrator|admin|root|nobody|guest|gast|krbtgt|defaultaccount|ldapservice|"
+                             "join-backup|join-slave|ucs-sso"))
+        return (struct rf_user_state){.skipped = reasons[BUILT_IN]};
+    if (strstr(name, "#ext#"))
+        return (struct rf_user_state){.skipped = reasons[EXTERNAL]};
+    struct rf_user_state state = {.unclear = unmarked(rows, user)};
+    enum verdict reason = ACTIVE;
+    for (size_t c = 0; c < user->count; c++)
+        for (size_t i = 0; i < RF_COUNT(readers); i++) {
+            const struct rf_column *column = &rows->columns[user->cells[c].column];
+            const enum verdict verdict =
+                column->roles & readers[i].role ? readers[i].read(user->cells[c].text, now) : ACTIVE;
+            if (verdict == EXPIRING)
+                state.expires = column->title;
+            if (verdict == UNCLEAR) {
+                state.unclear = column;
+                state.value = user->cells[c].text;
+            }
+            if (reasons[verdict] && (!reason || verdict < reason))
+                reason = verdict;
+        }
+    state.skipped = reasons[reason];
+    return state;
+}

@@ -1,0 +1,311 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`user import --print` on the exports of other products: what it reads, what it reports, and what it refuses."""
+import base64
+import datetime
+import json
+import resource
+import struct
+import subprocess
+
+import pytest
+
+from conftest import PROGRAM
+
+ANNA = {"name": "anna", "given": "Anna", "surname": "Muster"}
+MAIL = {"mail": "anna@kunde.example"}
+SOON = datetime.datetime.now(datetime.UTC).date() + datetime.timedelta(days=400)
+
+
+def run(data, *words, **more):
+    return subprocess.run([PROGRAM, "user", "import", "--print", *words, "-"], capture_output=True, check=False,
+                          input=data.encode() if isinstance(data, str) else data, **more)
+
+
+def read(data, *words):
+    done = run(data, "--json", *words)
+    assert done.stdout, done.stderr
+    return json.loads(done.stdout)
+
+
+def refusal(data, *words, status=1, **more):
+    done = run(data, "--skip-invalid", *words, **more)
+    assert (done.returncode, done.stdout) == (status, b"")
+    return done.stderr.decode()
+
+
+def messages(result, kind):
+    return "\n".join(row["message"] for row in result[kind])
+
+
+def groups(result):
+    return {user["name"]: sorted(user.get("groups", [])) for user in result["users"]}
+
+
+def person(name, *lines):
+    return "\n".join([f"dn: uid={name},ou=people,dc=old", "objectClass: person", f"uid: {name}", *lines, "\n"])
+
+
+def group(dn, *lines):
+    return "\n".join([f"dn: {dn},dc=old", "objectClass: group", *lines, "\n"])
+
+
+def sid(rid):
+    return b"\1\5\0\0\0\0\0\5" + struct.pack("<5I", 21, 1, 2, 3, rid)
+
+
+EXPORTS = {
+    "microsoft 365": (ANNA | {"mail": "a+b@kunde.example"}, """\
+Display name,User principal name,First name,Last name,Soft deletion time stamp,State,Block credential,Proxy addresses
+A M,anna@kunde.example,Anna,Muster,,BY,False,smtp:x@kunde.example+SMTP:a+b@kunde.example+SIP:y@kunde.example
+B,blocked@kunde.example,,,,,True,
+D,deleted@kunde.example,,,2024-01-01 10:00:00Z,,False,
+G,g_other.example#EXT#@kunde.example,,,,,False,
+"""),
+    "microsoft 365 in German": (ANNA | MAIL, """\
+Anmeldeinformationen blockieren;Vorname;Nachname;Proxyadressen;Benutzerprinzipalname
+FALSCH;Anna;Muster;SMTP:anna@kunde.example;anna@kunde.example
+WAHR;;;;left@kunde.example
+"""),
+    "entra download": (ANNA | MAIL, """\
+userPrincipalName,displayName,surname,mail,givenName,userType,accountEnabled
+anna@kunde.example,A M,Muster,anna@kunde.example,Anna,Member,True
+left@kunde.example,,,,,Member,False
+visitor@kunde.example,,,,,Guest,True
+"""),
+    "entra template": (ANNA, """\
+version:v1.0,,,,
+Name [displayName] Erforderlich,Benutzername [userPrincipalName] Erforderlich,\
+Anmeldung blockieren (Ja/Nein) [accountEnabled] Erforderlich,Vorname [givenName],Nachname [surname]
+Example: A B,example@kunde.example,No,,
+A M,anna@kunde.example,Nein,Anna,Muster
+L,left@kunde.example,Ja,,
+"""),
+    "google": (ANNA | MAIL, """\
+First Name [Required],Last Name [Required],Email Address [Required],Status [READ ONLY],Recovery Email,\
+New Status [UPLOAD ONLY]
+Anna,Muster,anna@kunde.example,Active,private@other.example,
+L,L,left@kunde.example,Suspended,,
+L,L,leaving@kunde.example,Active,,Archived
+"""),
+    "gam": (ANNA | MAIL, "primaryEmail,name.givenName,name.familyName,suspended\n"
+                         "anna@kunde.example,Anna,Muster,False\nleft@kunde.example,,,True\n"),
+    "ucs report": (ANNA, """\
+Benutzername\tNachname\tVorname\tGruppen\tDeaktiviert\tGesperrt\tKontoablaufdatum\tPasswortablaufdatum\tE-Mail-Adresse
+anna\tMuster\tAnna\tkeine Gruppen\tNein\tNein\tnicht gesetzt\t2020-01-01\tKeine
+left\tL\t\tDomain Users\t1\t0\tnicht gesetzt\t\tKeine
+expired\tL\t\tDomain Users\t0\t0\t2020-01-01\t\tKeine
+join-backup\tL\t\tBackup Join\t0\t0\t\t\tKeine
+"""),
+    "udm": (ANNA | MAIL | {"groups": ["office"]}, """\
+
+DN: uid=anna,cn=users,dc=old
+  disabled: 0
+  e-mail: private@other.example
+  firstname: Anna
+  groups: cn=office,cn=groups,dc=old
+  lastname: Muster
+  mailPrimaryAddress: anna@kunde.example
+  primaryGroup: cn=Domain Users,cn=groups,dc=old
+  userexpiry: None
+  username: anna
+
+DN: uid=left,cn=users,dc=old
+  disabled: 1
+  firstname: None
+  username: left
+"""),
+    "ucs ldif": ({"name": "anna"} | MAIL, person("anna", "mailPrimaryAddress: anna@kunde.example")
+                 + person("pc1$") + person("pc2", "sambaAcctFlags: [W  ]")
+                 + person("reader", "univentionObjectType: users/ldap")),
+    "nethserver without a header": ({"name": "anna", "surname": "Anna von Muster", "groups": ["a", "b"]},
+                                    "anna,Anna von Muster,,,a|b,false,true,false\nleft,L,,,,true,false,false\n"),
+    "titles and comments": (ANNA, 'Benutzer\n# 5" disks, user, mail\nLogin;Name;Vorname\n# left;L;L\nanna;Muster;Anna\n'
+                                  "Login;Name;Vorname\n"),
+}
+
+
+@pytest.mark.parametrize("product", EXPORTS)
+def test_exports(product):
+    user, text = EXPORTS[product]
+    result = read(text)
+    assert (result["users"], result["problems"]) == ([user], [])
+
+
+def test_the_report_names_each_column_and_each_line_left_out():
+    text = "Staff\nLogin,uid,Email,Password,Expires\n" f"anna,7,anna@kunde.example,secret,{SOON}\n# note\n"
+    result, printed = read(text), run(text).stderr.decode()
+    assert [(one["column"], one["value"]) for one in result["columns"]] == [
+        ("Login", "name"), ("Email", "mail"), ("Expires", "expires")]
+    assert (result["ignored"], result["encoding"]) == (["uid", "Password"], "utf-8")
+    assert [row["line"] for row in result["skipped"]] == [1, 4]
+    for part in ("column 'Login' -> name", "left out: 'uid', 'Password'", "-:3: note: the expiry date of anna"):
+        assert part in printed
+    assert "secret" not in printed + json.dumps(result)
+
+
+@pytest.mark.parametrize("column,stays,left", [
+    ("Status", "Aktiv", "ausgeschieden"), ("IsActive", "1", "0"), ("Account disabled", "", "x"),
+    ("Aktiv (ja/nein)", "ja", "inaktiv"), ("Aktiv", "", "nein"), ("locked", "false", "true"),
+    ("Austritt", f"{SOON:%d.%m.%Y}", "31.12.21"), ("Gültig bis", "unbefristet", "2021-12-31"),
+    ("AccountExpirationDate", f"{SOON:%m/%d/%Y} 12:00:00 AM", "3/4/2021 12:00:00 AM"),
+    ("accountExpires", "9,22337E+18", "1,32539E+17"), ("accountExpires", "0", "132539328000000000"),
+    ("sambaAcctFlags", "[UX ]", "[DU ]"), ("krb5KDCFlags", "126", "254"), ("shadowExpire", "-1", "1"),
+    ("sambaKickoffTime", "2147483647", "1600000000"), ("krb5ValidEnd", f"{SOON:%Y%m%d}000000Z", "20210101000000Z"),
+    ("pwdAccountLockedTime", "", "000001010000Z")])
+def test_former_staff_are_skipped(column, stays, left):
+    texts = [f"user;{column}\nstays;{stays}\nleft;{left}\n".encode("cp1252"),
+             person("stays", f"{column}: {stays}") + person("left", f"{column}: {left}")]
+    for result in map(read, texts):
+        assert (result["users"], result["problems"]) == ([{"name": "stays"}], [])
+        assert messages(result, "skipped").startswith("left is ")
+
+
+@pytest.mark.parametrize("column,good,unclear", [
+    ("Enabled", "yes", "maybe"), ("Aktiv", "x", ""), ("Status", "active", "1"), ("Disabled", "no", "soon"),
+    ("Expires", "never", "44561"), ("Expires", "", "31.13.2021"), ("userAccountControl", "512", "NORMAL")])
+def test_an_unclear_state_makes_the_row_invalid(column, good, unclear):
+    text = f"user,{column}\ngood,{good}\nunclear,{unclear}\n"
+    result = read(text)
+    assert result["users"] == [{"name": "good"}] and f"'ignore={column}'" in messages(result, "problems")
+    assert len(read(text, "--columns", f"ignore={column}")["users"]) == 2
+
+
+@pytest.mark.parametrize("text,message,columns,users", [
+    ("Username,Login\nanna,am\n", "'Username' and 'Login' disagree in line 2", "name=login", [{"name": "am"}]),
+    ("user,Mail,Mail\nanna,x@kunde.example,anna@kunde.example\n", "disagree", "mail=3", [{"name": "anna"} | MAIL]),
+    ("uid,Email\n1001,anna@kunde.example\n", "'uid' holds numbers", "name=Email", [{"name": "anna"} | MAIL]),
+    ("Name,Email\nMuster,anna@kunde.example\n", "disagree", "surname=Name",
+     [{"name": "anna", "surname": "Muster"} | MAIL]),
+    ("Name,First name\nMuster,Anna\n", "'Name', 'First name'", "name=First name,given=First name", [ANNA]),
+    ("Kürzel;Prénom;Nom\nanna;Anna;Muster\n", "--columns name=", "name=Kürzel, given=Prénom, surname=Nom", [ANNA]),
+    ("anna\tAnna\tMuster\tsecret\n", "by its number", "name=1,given=2,surname=3", [ANNA]),
+    ("user,Stand\nanna,\nleft,gesperrt\n", "'enabled=Stand'", "enabled=Stand", [{"name": "anna"}]),
+    ('user,"Sperre, manuell"\nanna,nein\nleft,ja\n', "'disabled=Sperre  manuell'", "disabled=Sperre  manuell",
+     [{"name": "anna"}]),
+    ("dn: cn=anna,dc=old\nobjectClass: person\ncn: anna\n", "--columns name=", "name=cn", [{"name": "anna"}])])
+def test_an_ambiguity_is_refused_until_the_column_is_named(text, message, columns, users):
+    assert message in refusal(text) and "secret" not in refusal(text)
+    assert read(text, "--columns", columns)["users"] == users
+
+
+@pytest.mark.parametrize("text,user", [
+    ("username,uid\nanna,1001\n", {"name": "anna"}),
+    ("Konto,UserPrincipalName\nDE02,anna@kunde.example\n", {"name": "anna"}),
+    ("Username,Login\nOLD\\Anna,anna@kunde.example\n", {"name": "anna"}),
+    ("Name,First Name,Email\nMuster,Anna,anna@kunde.example\n", ANNA | MAIL),
+    ("Name,First Name,Email\nAnna Muster,Anna,anna@kunde.example\n", ANNA | MAIL),
+    ("Name,Email\nAnna Muster,anna@kunde.example\n", {"name": "anna", "surname": "Anna Muster"} | MAIL),
+    ("Login,E-Mail (privat),E-Mail\nanna,x@other.example,\nb,,b@kunde.example\n", {"name": "anna"}),
+    ("dn: uid=anna,dc=old\nuid: alias\nuid: anna\n", {"name": "anna"})])
+def test_the_unambiguous_column_is_preferred(text, user):
+    assert read(text)["users"][0] == user
+
+
+@pytest.mark.parametrize("words,status,message", [
+    (["--columns", "login=user"], 64, "VALUE=COLUMN"), (["--columns", "mail=a,mail=b"], 64, "two columns"),
+    (["--columns", "name=user", "--columns=mail=upn"], 64, "once"), (["--encoding", "martian"], 64, "iconv --list"),
+    (["--columns", "mail=Post"], 1, "no column 'Post'; the columns are 'user', 'upn'")])
+def test_wrong_options(words, status, message):
+    assert message in refusal("user,upn\nanna,anna@kunde.example\n", *words, status=status)
+
+
+@pytest.mark.parametrize("name,encoding", [("Weiß", "cp850"), ("Jäger", "macintosh"), ("Dvořák", "windows-1250"),
+                                           ("Kamiński", "windows-1250"), ("Yılmaz", "windows-1254"),
+                                           ("Иванов", "windows-1251")])
+def test_an_unclear_encoding_is_refused_until_it_is_named(name, encoding):
+    data = f"user,surname\nx,{name}\n".encode(encoding)
+    assert "--encoding" in refusal(data)
+    result = read(data, "--encoding", encoding)
+    assert (result["users"][0]["surname"], result["encoding"]) == (name, encoding)
+
+
+def test_only_the_used_values_decide_the_encoding():
+    assert read("user;sn;note\nx;Müller;„a“ „b“ „c“\n".encode("cp1252"))["users"][0]["surname"] == "Müller"
+    assert read("user;sn\nx;Tomás\n".encode("cp1252"))["users"][0]["surname"] == "Tomás"
+    mixed = read("user,sn\nx,Müller\n".encode() + "y,Jäger\n".encode("cp1252"))
+    assert [user["surname"] for user in mixed["users"]] == ["Müller", "Jäger"] and "UTF-8" in messages(mixed, "notes")
+
+
+@pytest.mark.parametrize("name", ["M?ller", "MÃ¼ller", "M\ufffdller", "WeiÃŸ"])
+def test_a_name_that_is_already_garbled_is_invalid(name):
+    assert "-Encoding UTF8" in messages(read(f"user,sn\nx,{name}\n"), "problems")
+
+
+@pytest.mark.parametrize("separator", [",", ", ", " ", ";", "|", "\n"])
+def test_joined_distinguished_names(separator):
+    cell = separator.join(["CN=Sales,CN=Users,DC=old,DC=example", "CN=All staff,OU=A\\, B,DC=old,DC=example"])
+    assert groups(read(f'user,MemberOf\nanna,"{cell}"\n')) == {"anna": ["All staff", "Sales"]}
+
+
+def test_groups_in_tables():
+    assert groups(read("user;Gruppe 1;Gruppe2;PrimaryGroup\nanna;a;b;CN=c,DC=old\n")) == {"anna": ["a", "b", "c"]}
+    assert "semicolons" in messages(read('user,groups\nanna,"CN=a,CN=b"\n'), "problems")
+    assert not read("user,groups\nanna,Role=Admin\n")["users"]
+    csvde = f"""DN,objectClass,sAMAccountName,member,objectSid,primaryGroupID
+"CN=A,DC=old",user,anna,,,1200
+"CN=B,DC=old",user,bernd,,,513
+"CN=S,DC=old",group,sales,"CN=A,DC=old;CN=B,DC=old",,
+"CN=P,DC=old",group,primary,,X'{sid(1200).hex()}',
+"""
+    assert groups(read(csvde)) == {"anna": ["primary", "sales"], "bernd": ["sales"]}
+
+
+def test_nested_primary_and_private_groups():
+    result = read(person("anna", "gidNumber: 1") + person("bernd", "gidNumber: 2") + person("clara", "gidNumber: 3")
+                  + group("cn=inner", "gidNumber: 1", "member: cn=outer,dc=old", "memberOf: cn=outer,dc=old")
+                  + group("cn=outer", "member;range=0-1499: uid=clara,ou=people,dc=old", "member: uid=gone,dc=old")
+                  + group("cn=bernd", "gidNumber: 2"))
+    assert groups(result) == {"anna": ["inner", "outer"], "bernd": [], "clara": ["inner", "outer"]}
+    for part in ("direct members of outer", "primary group 3 is left out", "group bernd is left out",
+                 "only a part of a list", "some members of outer"):
+        assert part in messages(result, "notes")
+
+
+def test_two_groups_never_become_one():
+    users = person("a", "memberOf: cn=Büro,ou=North,dc=old") + person("b", "memberOf: cn=BÜRO,ou=South,dc=old")
+    result = read(users)
+    assert not result["users"] and messages(result, "problems").count("would both become") == 2
+    named = group("cn=Büro,ou=North", "sAMAccountName: north") + group("cn=Büro,ou=South", "sAMAccountName: south")
+    assert groups(read(users + named)) == {"a": ["north"], "b": ["south"]}
+
+
+def test_built_in_groups_of_other_languages():
+    assert groups(read(person("de", "memberOf: CN=Domänen-Admins,CN=Users,dc=old"))) == {"de": ["Domain Admins"]}
+    result = read(person("fr", "memberOf: CN=Admins du domaine,dc=old")
+                  + person("plain", "memberOf: CN=Administratoren,OU=Shop,dc=old")
+                  + group("CN=Admins du domaine", f"objectSid:: {base64.b64encode(sid(512)).decode()}",
+                          "memberOf: CN=Administrateurs,CN=Builtin,dc=old")
+                  + group("CN=Domänen-Benutzer,CN=Users", "memberOf: CN=staff,dc=old"))
+    assert groups(result) == {"fr": ["Domain Admins", "staff"], "plain": ["Administratoren", "staff"]}
+    assert "Domain Admins get administrative rights" in messages(result, "notes")
+
+
+@pytest.mark.parametrize("end,message", [
+    ("search: 2\nresult: 4 Size limit exceeded\n", "incomplete"), ("result: 3 Time limit exceeded\n", "incomplete"),
+    ("Size limit exceeded (4)\n", "incomplete"), ("userAccountControl: 514\n", "belongs to no entry")])
+def test_damaged_ldif_is_refused(end, message):
+    assert message in refusal(person("anna") + end)
+
+
+def test_the_end_of_ldapsearch_is_expected():
+    text = "# extended LDIF\n\n" + person("anna")
+    assert "incomplete" in messages(read(text), "notes")
+    assert "incomplete" not in messages(read(text + "search: 2\nresult: 0 Success\n"), "notes")
+
+
+def test_a_removal_from_a_group_is_not_a_membership():
+    result = read(person("anna") + "dn: cn=g,dc=old\nchangetype: modify\ndelete: member\nmember: anna\n")
+    assert groups(result) == {"anna": []} and "changetype" in messages(result, "problems")
+
+
+@pytest.mark.parametrize("make,message", [
+    (lambda: "user\n" + "u\n" * 2_000_000, "more than 5000 users"),
+    (lambda: "dn:a\n" * 3_000_000, "entries"),
+    (lambda: "user," + "x" * 1_000_000 + "\n" + "u\n" * 5000, "longer than"),
+    (lambda: person("a", *(f"a{n}: x" for n in range(500_000))), "attributes"),
+    (lambda: "user,groups\na," + "g;" * 8_000_000, "too many"),
+    (lambda: "".join(person(f"u{n}", "memberOf: cn=g,dc=old") for n in range(5000))
+     + group("cn=g", *["memberOf: cn=h,dc=old"] * 1000), "too many"),
+    (lambda: "user,groups\na," + ";".join(f"g{n}" for n in range(900_000)), "too many")], ids=range(7))
+def test_limits_apply_before_the_file_is_in_memory(make, message):
+    assert message in refusal(make(), preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_DATA, (256 << 20,) * 2))
