@@ -9,9 +9,10 @@
 #include "profiles/values/spelling.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <string.h>
 
-enum { TITLE_MAX = 256, COLUMNS_MAX = 2000, ENTRIES_MAX = 200000, NOTES_MAX = 10000 };
+enum { TITLE_MAX = 256, COLUMNS_MAX = 2000, ENTRIES_MAX = 200000, NOTES_MAX = 10000, HINT_BYTES = 60 };
 
 static void clear_record(struct rf_record *record)
 {
@@ -49,44 +50,70 @@ int rf_rows_add_column(struct rf_rows *rows, const char *title, rf_error **err)
     return 0;
 }
 
-/* The last number of a SID, which is text or binary (MS-DTYP 2.4.2). */
-static char *relative_id(const char *sid, size_t size)
+/* A SID is text or binary (MS-DTYP 2.4.2). */
+static char *sid_text(const char *sid, size_t size)
 {
-    if (size < 12 || sid[0] != 1)
-        return rf_spell_trimmed(strrchr(sid, '-') ? strrchr(sid, '-') + 1 : sid);
-    const unsigned char *last = (const unsigned char *)sid + size - 4;
-    return rf_format("%u", last[0] | last[1] << 8 | last[2] << 16 | (unsigned)last[3] << 24);
+    const unsigned char *bytes = (const unsigned char *)sid;
+    if (size < 12 || size > 68 || bytes[0] != 1)
+        return rf_spell_trimmed(sid);
+    char *text = rf_format("S-1-%u", bytes[7]);
+    for (const unsigned char *at = bytes + 8; at + 4 <= bytes + size; at += 4)
+        rf_append(&text, "-%u", at[0] | at[1] << 8 | at[2] << 16 | (unsigned)at[3] << 24);
+    return text;
+}
+
+unsigned long rf_rows_domain_rid(const char *sid)
+{
+    int start = 0;
+    if (!sid)
+        return 0;
+    (void)sscanf(sid, "S-1-5-21-%*[0-9]-%*[0-9]-%*[0-9]-%n", &start);
+    return sid[start + strspn(sid + start, "0123456789")] ? 0 : strtoul(sid + start, NULL, 10);
 }
 
 /* UCS and spreadsheets write these for an empty value. As names, they could be real. */
 static bool is_placeholder(const struct rf_column *column, const char *text)
 {
-    return column->roles & (RF_COLUMN_MAIL | RF_COLUMN_GROUPS | RF_COLUMNS_STATE) &&
+    return (column->roles | column->hints) & (RF_COLUMN_MAIL | RF_COLUMN_GROUPS | RF_COLUMNS_STATE) &&
            rf_rows_is_any(text, "-|n/a|null|none|keine|no groups|keine gruppen|not set|nicht gesetzt|never|nie|"
                                 "niemals|unbefristet");
 }
 
-int rf_rows_add(struct rf_rows *rows, size_t index, const char *bytes, size_t size, rf_error **err)
+static int keep(struct rf_rows *rows, size_t column, const char *text, rf_error **err)
 {
-    struct rf_column *column = &rows->columns[index];
-    if (!column->roles) {
-        if (!rows->ldif && !column->inactive_line && size < 20 && rf_columns_hints_at_inactive(column, bytes))
-            column->inactive_line = rows->next.line;
-        return 0;
-    }
-    const bool sid = column->roles & (RF_COLUMN_SID | RF_COLUMN_PRIMARY);
-    rf_autofree char *text = sid ? relative_id(bytes, size) : rf_spell_trimmed(bytes);
-    const bool list = column->roles & (RF_COLUMN_GROUPS | RF_COLUMN_MEMBERS | RF_COLUMN_PROXIES);
-    const bool overlong = !list && size > RF_ROWS_VALUE_BYTES;
-    if ((overlong || (!sid && strlen(bytes) != size)) && !rows->next.problem)
-        rows->next.problem = rf_format("the value of %s is %s", column->title, overlong ? "too long" : "not text");
-    if (!*text || overlong || is_placeholder(column, text))
+    if (!*text || is_placeholder(&rows->columns[column], text))
         return 0;
     if (++rows->values > RF_ROWS_VALUES)
         return rf_rows_refuse(err, "there are more than %d values; split the file", RF_ROWS_VALUES);
     struct rf_cell *cell = rf_array_add(&rows->next.cells, &rows->next.count, sizeof *cell);
-    *cell = (struct rf_cell){index, RF_STEAL(text)};
+    *cell = (struct rf_cell){column, rf_strdup(text)};
     return 0;
+}
+
+/* Of a column without a role, only what may say that the user has left is kept. A remark counts by its first word. */
+static int add_hint(struct rf_rows *rows, size_t index, const char *bytes, rf_error **err)
+{
+    const struct rf_column *column = &rows->columns[index];
+    rf_autofree char *cut = rf_format("%.*s", HINT_BYTES, bytes), *text = rf_spell_trimmed(cut);
+    rf_autofree char *word = rf_format("%.*s", (int)strcspn(text, " ,;:.(\n"), text);
+    if (rf_rows_is_any(word, RF_INACTIVE_WORDS))
+        return keep(rows, index, word, err);
+    const bool wanted = column->telling || column->hints != RF_COLUMN_STATUS || rf_rows_is_any(text, RF_INACTIVE_WORDS);
+    return wanted ? keep(rows, index, text, err) : 0;
+}
+
+int rf_rows_add(struct rf_rows *rows, size_t index, const char *bytes, size_t size, rf_error **err)
+{
+    const struct rf_column *column = &rows->columns[index];
+    if (!column->roles)
+        return column->hints ? add_hint(rows, index, bytes, err) : 0;
+    const bool sid = column->roles & (RF_COLUMN_SID | RF_COLUMN_PRIMARY);
+    rf_autofree char *text = sid ? sid_text(bytes, size) : rf_spell_trimmed(bytes);
+    const bool list = column->roles & (RF_COLUMN_GROUPS | RF_COLUMN_MEMBERS | RF_COLUMN_PROXIES | RF_COLUMN_SERVICE);
+    const bool overlong = !list && size > RF_ROWS_VALUE_BYTES;
+    if ((overlong || (!sid && strlen(bytes) != size)) && !rows->next.problem)
+        rows->next.problem = rf_format("the value of %s is %s", column->title, overlong ? "too long" : "not text");
+    return overlong ? 0 : keep(rows, index, text, err);
 }
 
 static bool has_class(const struct rf_rows *rows, const struct rf_record *record, const char *classes)

@@ -41,27 +41,32 @@ enum {
     RF_COLUMN_GROUP_NAME = 1 << 23,
     RF_COLUMN_MEMBERS = 1 << 24,
     RF_COLUMN_GID = 1 << 25,
-    RF_COLUMN_SID = 1 << 26,
+    RF_COLUMN_SID = 1 << 26,     /* as text */
     RF_COLUMN_PRIMARY = 1 << 27, /* the SID or RID of the primary group */
+    RF_COLUMN_GROUP_TYPE = 1 << 28,
+    RF_COLUMN_SERVICE = 1 << 29, /* a service principal name */
 
     RF_COLUMNS_SINGLE = RF_COLUMN_NAME | RF_COLUMN_GIVEN | RF_COLUMN_SURNAME | RF_COLUMN_DISPLAY | RF_COLUMN_MAIL,
     RF_COLUMNS_PERSON = RF_COLUMN_ENABLED - 1,
     RF_COLUMNS_STATE = RF_COLUMN_SYSTEM - RF_COLUMN_ENABLED,
-    RF_COLUMNS_STRUCTURE = 2 * RF_COLUMN_PRIMARY - RF_COLUMN_DN,
+    RF_COLUMNS_STRUCTURE = 2 * RF_COLUMN_SERVICE - RF_COLUMN_DN,
 };
 
 /* Of several columns with one role, the first in this order is used. */
-enum rf_column_rank { RF_RANK_EXACT, RF_RANK_USUAL, RF_RANK_PRINCIPAL, RF_RANK_VAGUE, RF_RANK_QUALIFIED };
+enum rf_column_rank { RF_RANK_EXACT, RF_RANK_USUAL, RF_RANK_PRINCIPAL, RF_RANK_VAGUE };
 
 struct rf_column {
     char *title; /* printable */
     unsigned roles;
     enum rf_column_rank rank;
-    bool named;           /* in --columns */
-    bool filled;          /* by a user or group */
-    size_t users;         /* who have a value in it */
-    bool says_active;     /* for some user, so that an empty cell may mean the opposite */
-    size_t inactive_line; /* where a column without a role has a word such as "suspended" */
+    bool named;       /* in --columns */
+    bool filled;      /* by a user or group */
+    size_t users;     /* who have a value in it */
+    bool says_active; /* for some user, so that an empty cell may mean the opposite */
+    bool or_surname;  /* a display name that may also be just the surname */
+    unsigned plain;   /* the roles that the title would have without its remark, as in "Email (manager)" */
+    unsigned hints;   /* without a role: the states that it may hold */
+    bool telling;     /* its title is about the state, so that a value that is not understood is a hint too */
 };
 
 struct rf_cell {
@@ -106,6 +111,9 @@ const char *rf_rows_cell(const struct rf_rows *rows, const struct rf_record *rec
 /* The first cell of the best column with one of the roles, or its text. NULL if the record has none. */
 const struct rf_cell *rf_rows_best(const struct rf_rows *rows, const struct rf_record *record, unsigned roles);
 const char *rf_rows_value(const struct rf_rows *rows, const struct rf_record *record, unsigned roles);
+
+/* The RID of a domain's SID (S-1-5-21-A-B-C-RID) or of a bare number. 0 for any other text, and for NULL. */
+unsigned long rf_rows_domain_rid(const char *sid);
 
 /* Whether `text`, which may be NULL, is one of "a|b|c" in any case. All non-ASCII letters count as the same, so that
  * the encoding need not be known. */

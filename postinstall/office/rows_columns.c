@@ -64,6 +64,8 @@ static const struct meaning {
     {RF_COLUMN_GID, RF_RANK_USUAL, "gidnumber"},
     {RF_COLUMN_SID, RF_RANK_USUAL, "objectsid|sambasid|sid|primarygrouptoken"},
     {RF_COLUMN_PRIMARY, RF_RANK_USUAL, "primarygroupid|sambaprimarygroupsid"},
+    {RF_COLUMN_GROUP_TYPE, RF_RANK_USUAL, "grouptype|univentiongrouptype|groupcategory"},
+    {RF_COLUMN_SERVICE, RF_RANK_USUAL, "serviceprincipalname|serviceprincipalnames"},
 };
 
 /* `kind` has the roles that are reported under this name. */
@@ -77,7 +79,7 @@ static const struct value {
     {"display", RF_COLUMN_DISPLAY, RF_COLUMN_DISPLAY},
     {"mail", RF_COLUMN_MAIL, RF_COLUMN_MAIL | RF_COLUMN_PROXIES},
     {"groups", RF_COLUMN_GROUPS,
-     RF_COLUMN_GROUPS | RF_COLUMN_GROUP_NAME | RF_COLUMN_MEMBERS | RF_COLUMN_GID | RF_COLUMN_SID | RF_COLUMN_PRIMARY},
+     RF_COLUMN_GROUPS | RF_COLUMN_GROUP_NAME | RF_COLUMN_MEMBERS | RF_COLUMN_GID | RF_COLUMN_PRIMARY},
     {"enabled", RF_COLUMN_ENABLED, RF_COLUMN_ENABLED | RF_COLUMN_STATUS},
     {"disabled", RF_COLUMN_DISABLED,
      RF_COLUMN_DISABLED | RF_COLUMN_REMOVED | RF_COLUMN_CONTROL | RF_COLUMN_SAMBA_FLAGS | RF_COLUMN_KDC_FLAGS},
@@ -128,20 +130,79 @@ static struct meaning meaning_of_part(const char *title, const char *ends)
     return found.roles ? found : look_up(key, RF_COLUMN_GROUPS);
 }
 
-/* Entra writes "Label [attribute] Required", Google "Label [Required]", and people "Label (remark)". */
-static struct meaning meaning_of(const char *title)
+/* Whether all remarks in brackets only say how to fill in the column. Any other may change what it means. */
+static bool has_plain_remarks(const char *title, const char *brackets)
+{
+    for (const char *at = title; (at = strpbrk(at, brackets)); at++) {
+        rf_autofree char *key = key_of(at, "])");
+        if (!rf_rows_is_any(key, "required|optional|readonly|uploadonly|erforderlich|pflicht|pflichtfeld|yesno|yn|"
+                                 "truefalse|janein|jn|ttmmjjjj|yyyymmdd"))
+            return false;
+    }
+    return true;
+}
+
+/* Entra writes "Label [attribute] Required", Google "Label [Required]", and people "Label (remark)". Sets `plain` if
+ * the meaning is in doubt. */
+static struct meaning meaning_of(const char *title, unsigned *plain)
 {
     const struct meaning whole = meaning_of_part(title, "");
     if (whole.roles || !strpbrk(title, "[("))
         return whole;
-    struct meaning label = meaning_of_part(title, "[(");
-    struct meaning attribute = meaning_of_part(strchr(title, '[') ?: "", "]");
-    /* In Entra's template, [accountEnabled] answers "Block sign in", in the administrator's language. */
-    if (attribute.roles == RF_COLUMN_ENABLED && label.roles != RF_COLUMN_ENABLED)
-        attribute.roles = RF_COLUMN_DISABLED;
-    if (strchr(title, '('))
-        label.rank = RF_RANK_QUALIFIED;
-    return attribute.roles ? attribute : label;
+    const char *bracket = strchr(title, '[');
+    const struct meaning label = meaning_of_part(title, "[(");
+    const struct meaning attribute = meaning_of_part(bracket && islower((unsigned char)bracket[1]) ? bracket : "", "]");
+    if (attribute.roles && attribute.roles != RF_COLUMN_ENABLED)
+        return attribute;
+    /* In Entra's template, [accountEnabled] answers "Block sign in", so only the label tells what "yes" means. */
+    const bool understood = !attribute.roles || label.roles & (RF_COLUMN_ENABLED | RF_COLUMN_DISABLED);
+    if (understood && has_plain_remarks(title, attribute.roles ? "(" : "[("))
+        return label;
+    *plain = attribute.roles ?: label.roles;
+    return (struct meaning){0};
+}
+
+static bool contains_any(const char *key, const char *stems)
+{
+    rf_autofree char *copy = rf_strdup(stems);
+    for (char *rest = copy; rest;)
+        if (strstr(key, strsep(&rest, "|")))
+            return true;
+    return false;
+}
+
+/* The only sign that someone has left may be in a column without a role. A hint never decides: it makes the import
+ * ask. `ignored` has the roles that --columns took away. */
+static void set_hints(struct rf_column *column, unsigned ignored)
+{
+    static const struct {
+        const char *stems;
+        unsigned hints;
+        bool telling;
+    } titles[] = {
+        {"lockout|lockedout|unlock|shadow", 0, false}, /* temporary, or a policy */
+        {"locked|disabled|suspended|deleted|gesperrt|deaktiv|deactiv|inaktiv|inactiv|gelöscht|ausgetreten|austritt|"
+         "ausgeschieden|ehemalig|gekündigt|terminated|retired|leaver",
+         RF_COLUMN_DISABLED | RF_COLUMN_EXPIRES, true},
+        {"lock|bloq|disab|suspen|sperr|archived|archiviert|expir|ablauf|terminat|kündig|exit|leav|left|resign",
+         RF_COLUMN_DISABLED | RF_COLUMN_EXPIRES, false},
+        {"aktiv|active|actif", RF_COLUMN_ENABLED, false},
+        {"end|bis|until|lastday|lastworking|letzterarbeitstag", RF_COLUMN_EXPIRES, false},
+    };
+    const unsigned either = RF_COLUMN_ENABLED | RF_COLUMN_DISABLED;
+    rf_autofree char *key = key_of(column->title, "");
+    column->hints = (ignored | column->plain) & (RF_COLUMNS_STATE | RF_COLUMN_SYSTEM | RF_COLUMN_TYPE);
+    column->hints |= column->plain & either ? either : 0;
+    column->telling = column->hints;
+    if (column->hints || (contains_any(key, "passw|kennwort|pwd") && !strstr(key, "account")))
+        return;
+    column->hints = RF_COLUMN_STATUS;
+    for (size_t i = 0; i < RF_COUNT(titles); i++)
+        if (contains_any(key, titles[i].stems)) {
+            column->hints |= titles[i].hints;
+            column->telling = titles[i].telling;
+            return;
+        }
 }
 
 static const struct value *value_named(const char *name)
@@ -194,7 +255,7 @@ static bool is_meant(const json_t *entry, const char *title, size_t number)
 void rf_columns_identify(const struct rf_rows *rows, struct rf_column *column, size_t number)
 {
     const unsigned address = RF_COLUMN_NAME | RF_COLUMN_MAIL;
-    const struct meaning meaning = meaning_of(column->title);
+    const struct meaning meaning = meaning_of(column->title, &column->plain);
     unsigned own = meaning.roles & ~(rows->ldif ? 0U : RF_COLUMN_CHANGE), named = 0;
     for (size_t i = 0; i < json_array_size(rows->named); i++) {
         const json_t *entry = json_array_get(rows->named, i);
@@ -209,6 +270,8 @@ void rf_columns_identify(const struct rf_rows *rows, struct rf_column *column, s
     }
     column->roles = own | named;
     column->rank = meaning.rank;
+    if (!column->roles && !(meaning.roles & (RF_COLUMNS_PERSON | RF_COLUMNS_STRUCTURE)))
+        set_hints(column, meaning.roles);
 }
 
 int rf_columns_check_named(const struct rf_rows *rows, rf_error **err)
@@ -244,23 +307,6 @@ char *rf_columns_argument(const struct rf_column *column)
     for (char *at = argument; (at = strpbrk(at, ",'"));)
         *at = ' ';
     return argument;
-}
-
-bool rf_columns_hints_at_inactive(const struct rf_column *column, const char *value)
-{
-    static const char *const negative[] = {"lock",  "bloq",    "disab",   "suspend",
-                                           "sperr", "deaktiv", "deactiv", "inactiv"};
-    static const char *const positive[] = {"aktiv", "active", "actif"};
-    const bool yes = rf_rows_is_any(value, RF_YES_WORDS);
-    if (!yes && !rf_rows_is_any(value, RF_NO_WORDS))
-        return rf_rows_is_any(value, RF_INACTIVE_WORDS);
-    for (size_t i = 0; i < RF_COUNT(negative); i++)
-        if (strcasestr(column->title, negative[i]))
-            return yes;
-    for (size_t i = 0; i < RF_COUNT(positive); i++)
-        if (strcasestr(column->title, positive[i]))
-            return !yes;
-    return false;
 }
 
 char *rf_columns_titles(const struct rf_rows *rows)

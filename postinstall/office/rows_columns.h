@@ -16,7 +16,7 @@
 /* Parses "VALUE=COLUMN,...", which may be NULL, for `rf_rows.named`. The caller owns the result. */
 json_t *rf_columns_parse(const char *list, rf_error **err);
 
-/* Sets `roles`, `rank` and `named` from the title and from the column's number, which counts from 1. */
+/* Sets what the column means, from its title and its number, which counts from 1. */
 void rf_columns_identify(const struct rf_rows *rows, struct rf_column *column, size_t number);
 
 /* Fails unless each entry of --columns names exactly one column. Several may share a title if they hold groups. */
@@ -30,9 +30,6 @@ const char *rf_columns_value(unsigned role);
 
 /* How to name the column in a quoted --columns. The caller frees it. */
 char *rf_columns_argument(const struct rf_column *column);
-
-/* Whether a value in a column without a role suggests that the account is disabled. */
-bool rf_columns_hints_at_inactive(const struct rf_column *column, const char *value);
 
 /* The titles of all columns as one line. The caller frees it. */
 char *rf_columns_titles(const struct rf_rows *rows);

@@ -69,14 +69,17 @@ static int add_attribute(struct reader *reader, char *name, const char *value, r
     if (range)
         *range = '\0';
     const int column = column_of(reader, name, err);
-    if (column < 0 || !rows->columns[column].roles || (reader->udm && strcmp(value, " None") == 0))
+    if (column < 0 || (reader->udm && strcmp(value, " None") == 0))
         return column < 0 ? -1 : 0;
     if (*value != ':' && *value != '<')
         return rf_rows_add(rows, (size_t)column, value, strlen(value), err);
+    const struct rf_column *known = &rows->columns[column];
+    if (!known->roles && (!known->hints || *value == '<' || strlen(value) > RF_ROWS_VALUE_BYTES))
+        return 0;
     size_t size;
     rf_autofree char *encoded = rf_spell_trimmed(value + 1);
     rf_autofree char *decoded = *value == ':' && *encoded ? rf_base64_decode(encoded, &size) : NULL;
-    if (*encoded && !decoded && !rows->next.problem)
+    if (*encoded && !decoded && known->roles && !rows->next.problem)
         rows->next.problem = rf_format("the value of %s is %s", name, *value == ':' ? "not base64" : "a URL");
     return decoded ? rf_rows_add(rows, (size_t)column, decoded, size, err) : 0;
 }

@@ -73,18 +73,22 @@ static char *name_of(const struct rf_rows *rows, struct rf_record *record)
     return rf_user_account_name(cell ? cell->text : "");
 }
 
-/* A display name is not split, because nothing tells where the surname begins. The domain shows it unchanged. */
-static const char *surname_of(const struct rf_rows *rows, const struct rf_record *record, const char *name)
+/* A display name is split only at the given name, because nothing else tells where the surname begins. The domain
+ * shows it unchanged. */
+static char *surname_of(const struct rf_rows *rows, const struct rf_record *record, const char *name)
 {
     const char *surname = rf_rows_value(rows, record, RF_COLUMN_SURNAME);
-    const char *display = rf_rows_value(rows, record, RF_COLUMN_DISPLAY);
     const char *given = rf_rows_value(rows, record, RF_COLUMN_GIVEN);
-    if (surname || !display || strcmp(display, name) == 0)
-        return surname;
-    if (!given)
-        return display;
-    const size_t length = strlen(given);
-    return strncmp(display, given, length) == 0 && display[length] == ' ' ? display + length + 1 : NULL;
+    const struct rf_cell *cell = rf_rows_best(rows, record, RF_COLUMN_DISPLAY);
+    if (surname || !cell)
+        return rf_strdup(surname);
+    const char *display = cell->text, *comma = strstr(display, ", ");
+    const bool or_surname = rows->columns[cell->column].or_surname;
+    if (given && strncmp(display, given, strlen(given)) == 0 && display[strlen(given)] == ' ')
+        return rf_strdup(display + strlen(given) + 1);
+    if (given && comma && strcmp(comma + 2, given) == 0)
+        return rf_format("%.*s", (int)(comma - display), display);
+    return or_surname || (!given && strcmp(display, name) != 0) ? rf_strdup(display) : NULL;
 }
 
 /* Exchange marks the primary address with "SMTP:" in capitals. Microsoft 365 joins the list with "+", which an address
@@ -117,24 +121,30 @@ static const char *garbled(const json_t *user)
     return NULL;
 }
 
+static const char *expected_in(const struct rf_column *column)
+{
+    if (column->roles & (RF_COLUMN_ENABLED | RF_COLUMN_DISABLED))
+        return "yes or no";
+    if (column->roles & RF_COLUMN_STATUS)
+        return "active or disabled";
+    return column->roles & RF_COLUMN_EXPIRES ? "YYYY-MM-DD or never" : "a number";
+}
+
 static json_t *user_of(const struct reading *reading, const struct rf_record *record, const char *name,
                        const struct rf_user_state *state, json_t *groups, rf_error **err)
 {
     const struct rf_rows *rows = reading->rows;
-    rf_autofree char *mail = mail_of(rows, record);
-    rf_autofree char *unclear = state->unclear ? rf_columns_argument(state->unclear) : NULL;
-    rf_autojson json_t *user = json_pack(
-        "{s:s,s:s*,s:s*,s:s*,s:O*}", "name", name, "given", rf_rows_value(rows, record, RF_COLUMN_GIVEN), "surname",
-        surname_of(rows, record, name), "mail", mail, "groups", json_array_size(groups) ? groups : NULL);
+    rf_autofree char *mail = mail_of(rows, record), *surname = surname_of(rows, record, name);
+    rf_autojson json_t *user =
+        json_pack("{s:s,s:s*,s:s*,s:s*,s:O*}", "name", name, "given", rf_rows_value(rows, record, RF_COLUMN_GIVEN),
+                  "surname", surname, "mail", mail, "groups", json_array_size(groups) ? groups : NULL);
     if (record->problem)
         rf_rows_refuse(err, "%s", record->problem);
     else if (!*name)
         rf_rows_refuse(err, "the account name is missing");
     else if (state->unclear)
-        rf_rows_refuse(err,
-                       "'%.60s' in column '%s' does not tell whether %.60s may log in; correct it, or add --columns "
-                       "'ignore=%s'",
-                       state->value ?: "", state->unclear->title, name, unclear);
+        rf_rows_refuse(err, "'%.60s' in column '%s' does not tell whether %.60s may log in; write %s there",
+                       state->value ?: "", state->unclear->title, name, expected_in(state->unclear));
     else if (json_object_get(reading->seen, name))
         rf_rows_refuse(err, "'%s' is already in line %lld", name, rf_json_integer(reading->seen, name, 0));
     else if (garbled(user))
@@ -159,8 +169,26 @@ static void note_losses(struct rf_rows *rows, const struct rf_record *record, co
     }
     if (!json_object_get(user, "mail") && rf_rows_value(rows, record, RF_COLUMN_PROXIES))
         rf_rows_note(rows, record->line, "%s gets no email address: none is marked with SMTP:", name);
+    if (!json_object_get(user, "surname") && json_object_get(user, "given") &&
+        rf_rows_value(rows, record, RF_COLUMN_DISPLAY))
+        rf_rows_note(rows, record->line, "%s gets no surname: the display name does not show it", name);
+    if (state->hint)
+        rf_rows_note(rows, record->line, "%s is imported, although the ignored column '%s' may disable the account",
+                     name, state->hint->title);
     if (state->expires)
         rf_rows_note(rows, record->line, "the expiry date of %s in column '%s' is left out", name, state->expires);
+}
+
+static int refuse_hint(const struct rf_column *column, size_t line, rf_error **err)
+{
+    rf_autofree char *argument = rf_columns_argument(column);
+    rf_autofree char *other = column->plain & (RF_COLUMN_ENABLED | RF_COLUMN_DISABLED)
+                                  ? NULL
+                                  : rf_format(". Only if it is about something else, use 'ignore=%s'", argument);
+    return rf_rows_refuse(err,
+                          "column '%s' may say in line %zu that an account is disabled; add --columns with "
+                          "'enabled=%s' if yes means active, 'disabled=%s' if no does, or 'expires=%s' for dates%s",
+                          column->title, line, argument, argument, argument, other ?: "");
 }
 
 /* Appends the user's groups to `memberships`, or null if the record is a group or is skipped. */
@@ -169,7 +197,10 @@ static int select_user(struct reading *reading, struct rf_record *record, json_t
     if (record->group)
         return json_array_append(memberships, json_null());
     rf_autofree char *name = name_of(reading->rows, record);
-    const char *skipped = rf_user_state(reading->rows, record, name, reading->now).skipped;
+    const struct rf_user_state state = rf_user_state(reading->rows, record, name, reading->now);
+    const char *skipped = state.skipped;
+    if (!skipped && !record->problem && state.hint && !state.hint->named)
+        return refuse_hint(state.hint, record->line, err);
     if (skipped)
         rf_rows_report(reading->rows->skipped, record->line, "%.100s is %s", *name ? name : "the account", skipped);
     return json_array_append_new(memberships,

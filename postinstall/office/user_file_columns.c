@@ -5,6 +5,7 @@
 #include "postinstall/office/rows_columns.h"
 #include "profiles/values/spelling.h"
 
+#include <ctype.h>
 #include <string.h>
 
 char *rf_user_account_name(const char *value)
@@ -54,6 +55,12 @@ static bool has_space(const struct rf_rows *rows, const struct rf_record *user, 
     return strchr(text, ' ');
 }
 
+static bool is_capitalized(const struct rf_rows *rows, const struct rf_record *user, const char *text)
+{
+    (void)rows, (void)user;
+    return !isascii(*text) || isupper((unsigned char)*text);
+}
+
 static bool has_given_name(const struct rf_rows *rows, const struct rf_record *user, const char *text)
 {
     const char *given = rf_rows_value(rows, user, RF_COLUMN_GIVEN);
@@ -78,13 +85,35 @@ static int drop_numbers(struct rf_rows *rows, rf_error **err)
                           dropped->title);
 }
 
+static bool has_profile_key(const struct rf_column *column, const char *key)
+{
+    return !column || strcmp(column->title, key) == 0;
+}
+
+/* Whether "Name" holds accounts: as in a profile, beside both parts of the name, or by its spelling. */
+static bool holds_accounts(const struct rf_rows *rows, const struct rf_column *column)
+{
+    const struct rf_column *given = best_column(rows, RF_COLUMN_GIVEN), *surname = best_column(rows, RF_COLUMN_SURNAME);
+    if (best_column(rows, RF_COLUMN_NAME) || 2 * count_users(rows, column, has_space) >= column->users ||
+        (given && !surname && strcasecmp(given->title, "Vorname") == 0))
+        return false;
+    return (given && surname) || !count_users(rows, column, is_capitalized) ||
+           (has_profile_key(column, "name") && has_profile_key(given, "given") && has_profile_key(surname, "surname") &&
+            has_profile_key(best_column(rows, RF_COLUMN_MAIL), "mail"));
+}
+
 /* "Name" is the surname beside a given name, the account if nothing else can be, and otherwise the display name. */
 static void resolve_any_name(struct rf_rows *rows, struct rf_column *column, bool directory)
 {
     const struct rf_column *mail = best_column(rows, RF_COLUMN_MAIL);
     const bool given = best_column(rows, RF_COLUMN_GIVEN), surname = best_column(rows, RF_COLUMN_SURNAME);
     column->roles &= ~RF_COLUMN_ANY_NAME;
-    if (!directory && given && !surname && !count_users(rows, column, has_given_name))
+    if (!directory && holds_accounts(rows, column)) {
+        column->roles |= RF_COLUMN_NAME;
+        return;
+    }
+    column->or_surname = !directory && given && !surname;
+    if (column->or_surname && !count_users(rows, column, has_given_name))
         column->roles |= RF_COLUMN_SURNAME;
     else if (directory || given || surname || best_column(rows, RF_COLUMN_NAME) ||
              (mail && count_users(rows, column, has_space)))
@@ -123,12 +152,13 @@ static int check_agreement(const struct rf_rows *rows, const struct rf_record *u
     return 0;
 }
 
-/* A table has one source for each value. The entries of LDIF differ, so each uses its own best attribute. */
+/* Each user gets a value from the best column that has one, except that a table has one source of account names. */
 static int choose_single(struct rf_rows *rows, unsigned role, rf_error **err)
 {
     const struct rf_column *best = best_column(rows, role);
     for (size_t i = 0; best && i < rows->column_count; i++)
-        if (rows->columns[i].rank > best->rank && (!rows->ldif || best->users == rows->users))
+        if (rows->columns[i].rank > best->rank &&
+            ((!rows->ldif && role == RF_COLUMN_NAME) || best->users == rows->users))
             rows->columns[i].roles &= ~role;
     for (size_t i = 0; i < rows->record_count; i++)
         if (!rows->records[i].group && !rows->records[i].problem &&
@@ -150,23 +180,23 @@ static void drop_unused(struct rf_rows *rows)
     if (all_have(rows, RF_COLUMN_MAIL))
         drop(rows, RF_COLUMN_PROXIES);
     if (rows->record_count == rows->users)
-        drop(rows, RF_COLUMN_GROUP_NAME | RF_COLUMN_MEMBERS | RF_COLUMN_SID | (rows->ldif ? 0 : RF_COLUMN_DN));
+        drop(rows, RF_COLUMN_GROUP_NAME | RF_COLUMN_MEMBERS | (rows->ldif ? 0 : RF_COLUMN_DN));
 }
 
-/* The only sign that someone has left may be in a column with an unknown title. */
-static int check_unknown_state(const struct rf_rows *rows, rf_error **err)
+/* Returns the roles that these columns might have had. */
+static unsigned note_remarks(struct rf_rows *rows)
 {
-    if (best_column(rows, RF_COLUMN_ENABLED | RF_COLUMN_DISABLED | RF_COLUMN_STATUS | RF_COLUMN_CONTROL))
-        return 0;
+    unsigned roles = 0;
     for (const struct rf_column *column = rows->columns; column < rows->columns + rows->column_count; column++) {
-        rf_autofree char *argument = rf_columns_argument(column);
-        if (column->inactive_line && !column->named)
-            return rf_rows_refuse(err,
-                                  "column '%s' may say in line %zu that an account is disabled; add --columns with "
-                                  "'enabled=%s', 'disabled=%s' or 'ignore=%s'",
-                                  column->title, column->inactive_line, argument, argument, argument);
+        if (column->named || !(column->plain & RF_COLUMNS_PERSON))
+            continue;
+        roles |= column->plain;
+        rf_rows_note(rows, 0,
+                     "column '%s' is left out, as its remark may change its meaning; to use it, name it in "
+                     "--columns",
+                     column->title);
     }
-    return 0;
+    return roles;
 }
 
 int rf_user_columns_choose(struct rf_rows *rows, rf_error **err)
@@ -178,7 +208,9 @@ int rf_user_columns_choose(struct rf_rows *rows, rf_error **err)
     for (struct rf_column *column; (column = best_column(rows, RF_COLUMN_ANY_NAME));)
         resolve_any_name(rows, column, directory);
     struct rf_column *mail = best_column(rows, RF_COLUMN_MAIL);
-    if (!best_column(rows, RF_COLUMN_NAME) && mail && !directory)
+    const unsigned doubtful = note_remarks(rows);
+    if (!best_column(rows, RF_COLUMN_NAME) && mail && !directory && !(doubtful & RF_COLUMN_NAME) &&
+        !best_column(rows, RF_COLUMN_MEMBERS)) /* the addresses of a list of groups are no accounts */
         mail->roles |= RF_COLUMN_NAME;
     if (!best_column(rows, RF_COLUMN_NAME)) {
         rf_autofree char *titles = rf_columns_titles(rows);
@@ -193,7 +225,7 @@ int rf_user_columns_choose(struct rf_rows *rows, rf_error **err)
             return -1;
     if (!best_column(rows, RF_COLUMN_MAIL | RF_COLUMN_PROXIES))
         rf_rows_note(rows, 0, "no user has an email address; if a column holds them, add --columns mail=COLUMN");
-    return check_unknown_state(rows, err);
+    return 0;
 }
 
 json_t *rf_user_columns_report(const struct rf_rows *rows)

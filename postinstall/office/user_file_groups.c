@@ -12,6 +12,8 @@
 #define EVERYONE_RID "513"
 #define UNCLEAR_LIST "it is unclear where each distinguished name ends; separate them with semicolons"
 
+enum { FIRST_BUILTIN_RID = 544 };
+
 /* The new domain's built-in groups have English names. `rid` is set where it is the same in every domain. */
 static const struct builtin {
     const char *name, *german, *rid;
@@ -51,17 +53,38 @@ bool rf_user_groups_is_everyone(const char *name)
     return builtin_of(name, false, NULL) == &builtins[0];
 }
 
-/* `reference` is the group's distinguished or plain name. An overlong name is cut, but stays too long to be valid. */
-static json_t *new_entry(const char *reference, const char *name, const char *rid, bool system)
+/* What a group's own entry says about it. */
+struct facts {
+    const char *name;
+    const char *sid, *rid; /* the RID only if it means the same as in the new domain */
+    bool system, distribution;
+};
+
+static const char *last_number(const char *sid)
 {
-    rf_autofree char *common = !name && rf_dn_is(reference) ? rf_dn_common_name(reference) : NULL;
-    rf_autofree char *old = rf_printable(rf_format("%.100s", name ?: common ?: reference));
+    return strrchr(sid, '-') ? strrchr(sid, '-') + 1 : sid;
+}
+
+/* Whether a group only has the name of a privileged one, whose rights its members must not get. */
+static bool is_namesake(const struct builtin *builtin, const struct facts *facts)
+{
+    return builtin && builtin->privileged &&
+           (facts->distribution || (facts->sid && builtin->rid && strcmp(last_number(facts->sid), builtin->rid) != 0));
+}
+
+/* `reference` is the group's distinguished or plain name. An overlong name is cut, but stays too long to be valid. */
+static json_t *new_entry(const char *reference, const struct facts *facts)
+{
+    rf_autofree char *common = !facts->name && rf_dn_is(reference) ? rf_dn_common_name(reference) : NULL;
+    rf_autofree char *old = rf_printable(rf_format("%.100s", facts->name ?: common ?: reference));
     rf_autofree char *dn = rf_dn_is(reference) ? rf_printable(rf_format("%.200s", reference)) : NULL;
     const bool in_builtin = strcasestr(reference, ",CN=Builtin,");
-    const struct builtin *builtin = builtin_of(old, in_builtin, rid);
-    return json_pack("{s:s,s:s,s:s*,s:b,s:b,s:b}", "name", builtin ? builtin->name : old, "old", old, "dn", dn, "known",
-                     builtin != NULL, "system", builtin || in_builtin || system, "privileged",
-                     builtin && builtin->privileged);
+    const struct builtin *builtin = builtin_of(old, in_builtin, facts->rid);
+    const bool namesake = is_namesake(builtin, facts);
+    builtin = namesake ? NULL : builtin;
+    return json_pack("{s:s,s:s,s:s*,s:b,s:b,s:b,s:b,s:b}", "name", builtin ? builtin->name : old, "old", old, "dn", dn,
+                     "known", builtin != NULL, "system", builtin || in_builtin || facts->system, "privileged",
+                     builtin && builtin->privileged, "namesake", namesake, "distribution", facts->distribution);
 }
 
 static bool has(const json_t *entry, const char *flag)
@@ -75,7 +98,7 @@ static json_t *refer(struct rf_user_groups *groups, const char *reference)
 {
     rf_autofree char *cut = rf_format("%.*s", RF_ROWS_VALUE_BYTES, reference), *key = rf_dn_key(cut);
     if (!json_object_get(groups->entries, key) && json_object_size(groups->entries) <= RF_ROWS_GROUPS)
-        json_object_set_new_nocheck(groups->entries, key, new_entry(cut, NULL, NULL, false));
+        json_object_set_new_nocheck(groups->entries, key, new_entry(cut, &(struct facts){0}));
     return json_string_nocheck(key);
 }
 
@@ -116,15 +139,55 @@ static const char *reference_of(const struct rf_rows *rows, const struct rf_reco
     return rf_rows_value(rows, group, RF_COLUMN_DN) ?: rf_rows_value(rows, group, RF_COLUMN_GROUP_NAME) ?: "";
 }
 
+static char *domain_of(const char *sid)
+{
+    return rf_format("%.*s", (int)(last_number(sid) - sid), sid);
+}
+
+/* The RID of a SID of the users' domain, or NULL. If no user has a SID, any domain may be theirs. */
+static const char *own_rid(const struct rf_user_groups *groups, const char *sid)
+{
+    rf_autofree char *domain = rf_rows_domain_rid(sid) ? domain_of(sid) : NULL;
+    const bool own =
+        domain && (!*domain || !json_object_size(groups->domains) || json_object_get(groups->domains, domain));
+    return own ? last_number(sid) : NULL;
+}
+
+/* The well-known RIDs from 544 belong to BUILTIN (S-1-5-32), and those below to the domain (MS-DTYP 2.4.2.4). */
+static const char *well_known_rid(const struct rf_user_groups *groups, const char *sid)
+{
+    if (sid && strncmp(sid, "S-1-5-32-", 9) == 0)
+        return strtoul(sid + 9, NULL, 10) >= FIRST_BUILTIN_RID ? sid + 9 : NULL;
+    return rf_rows_domain_rid(sid) < FIRST_BUILTIN_RID ? own_rid(groups, sid) : NULL;
+}
+
+/* groupType has the bit 0x80000000 for a security group, and PowerShell's GroupCategory has a word. */
+static bool is_distribution(const char *type)
+{
+    return type && !rf_rows_is_any(type, "security") && !(strtoll(type, NULL, 0) & 0x80000000LL);
+}
+
+static void add_domain(struct rf_user_groups *groups, const struct rf_record *user)
+{
+    const char *sid = rf_rows_value(groups->rows, user, RF_COLUMN_SID);
+    rf_autofree char *domain = rf_rows_domain_rid(sid) ? domain_of(sid) : NULL;
+    if (domain && *domain)
+        json_object_set(groups->domains, domain, json_true());
+}
+
 static void add_entry(struct rf_user_groups *groups, const struct rf_record *group)
 {
     const struct rf_rows *rows = groups->rows;
     rf_autofree char *key = rf_dn_key(reference_of(rows, group));
     if (json_object_get(groups->entries, key))
         return;
-    json_t *entry = new_entry(reference_of(rows, group), rf_rows_value(rows, group, RF_COLUMN_GROUP_NAME),
-                              rf_rows_value(rows, group, RF_COLUMN_SID),
-                              rf_rows_is_any(rf_rows_value(rows, group, RF_COLUMN_SYSTEM), "true"));
+    const char *sid = rf_rows_value(rows, group, RF_COLUMN_SID);
+    const struct facts facts = {.name = rf_rows_value(rows, group, RF_COLUMN_GROUP_NAME),
+                                .sid = sid,
+                                .rid = well_known_rid(groups, sid),
+                                .system = rf_rows_is_any(rf_rows_value(rows, group, RF_COLUMN_SYSTEM), "true"),
+                                .distribution = is_distribution(rf_rows_value(rows, group, RF_COLUMN_GROUP_TYPE))};
+    json_t *entry = new_entry(reference_of(rows, group), &facts);
     json_object_set_new(entry, "line", json_integer((json_int_t)group->line));
     json_object_set_new_nocheck(groups->entries, key, entry);
 }
@@ -132,7 +195,8 @@ static void add_entry(struct rf_user_groups *groups, const struct rf_record *gro
 static int add_relations(struct rf_user_groups *groups, const struct rf_record *group, rf_error **err)
 {
     const struct rf_rows *rows = groups->rows;
-    const char *gid = rf_rows_value(rows, group, RF_COLUMN_GID), *rid = rf_rows_value(rows, group, RF_COLUMN_SID);
+    const char *gid = rf_rows_value(rows, group, RF_COLUMN_GID), *sid = rf_rows_value(rows, group, RF_COLUMN_SID);
+    const char *rid = own_rid(groups, sid);
     rf_autojson json_t *key = refer(groups, reference_of(rows, group));
     rf_autojson json_t *members = listed(rows, group, RF_COLUMN_MEMBERS),
                        *outer = listed(rows, group, RF_COLUMN_GROUPS);
@@ -150,14 +214,18 @@ static int add_relations(struct rf_user_groups *groups, const struct rf_record *
         rid = EVERYONE_RID;
     if (gid)
         add_parent(groups, "=gid=", gid, key);
-    if (rid)
-        add_parent(groups, "=rid=", rid, key);
+    if (rid ?: sid)
+        add_parent(groups, "=rid=", rid ?: sid, key);
     return count_steps(groups, 0, err);
 }
 
 int rf_user_groups_index(struct rf_user_groups *groups, struct rf_rows *rows, rf_error **err)
 {
-    *groups = (struct rf_user_groups){rows, json_object(), json_object(), json_object(), json_object(), 0};
+    *groups =
+        (struct rf_user_groups){rows, json_object(), json_object(), json_object(), json_object(), json_object(), 0};
+    for (size_t i = 0; i < rows->record_count; i++)
+        if (!rows->records[i].group)
+            add_domain(groups, &rows->records[i]);
     for (size_t i = 0; i < rows->record_count; i++)
         if (rows->records[i].group)
             add_entry(groups, &rows->records[i]);
@@ -173,6 +241,7 @@ void rf_user_groups_clear(struct rf_user_groups *groups)
     json_decref(groups->parents);
     json_decref(groups->origins);
     json_decref(groups->reached);
+    json_decref(groups->domains);
 }
 
 static json_t *parents_of(const struct rf_user_groups *groups, const char *prefix, const char *member)
@@ -185,7 +254,8 @@ static json_t *parents_of(const struct rf_user_groups *groups, const char *prefi
 static void add_primary(struct rf_user_groups *groups, const struct rf_record *user, const char *name, json_t *keys)
 {
     const char *gid = rf_rows_value(groups->rows, user, RF_COLUMN_GID);
-    const char *rid = rf_rows_value(groups->rows, user, RF_COLUMN_PRIMARY) ?: gid ? NULL : EVERYONE_RID;
+    const char *primary = rf_rows_value(groups->rows, user, RF_COLUMN_PRIMARY);
+    const char *rid = own_rid(groups, primary) ?: primary ?: gid ? NULL : EVERYONE_RID;
     const json_t *found = parents_of(groups, "=rid=", rid) ?: parents_of(groups, "=gid=", gid);
     const json_t *first = json_object_get(groups->entries, json_string_value(json_array_get(found, 0)));
     if (!found && (gid || strcmp(rid, EVERYONE_RID) != 0))
@@ -210,6 +280,8 @@ static json_t *direct_groups(struct rf_user_groups *groups, struct rf_record *us
         const char *reference = json_string_value(json_array_get(references, i));
         if (!user->problem && (strstr(reference, "ADPropertyValueCollection") || strstr(reference, "System.Object[]")))
             user->problem = rf_strdup("PowerShell did not export the groups; join them: $_.MemberOf -join ';'");
+        if (!user->problem && rf_rows_is_any(reference, "true|false|yes|ja|nein|wahr|falsch"))
+            user->problem = rf_format("'%s' is no group; write the groups' names in their column", reference);
         json_array_append_new(keys, refer(groups, reference));
     }
     if (count_steps(groups, 0, err) < 0)
@@ -223,6 +295,9 @@ static json_t *direct_groups(struct rf_user_groups *groups, struct rf_record *us
 static void note_group(struct rf_rows *rows, const json_t *entry)
 {
     const char *name = rf_json_string(entry, "name"), *old = rf_json_string(entry, "old");
+    if (has(entry, "distribution"))
+        rf_rows_note(rows, 0, "the distribution list %s becomes a group, without the rights of groups that contain it",
+                     name);
     if (strcasecmp(name, old) != 0)
         rf_rows_note(rows, 0, "the group %s becomes the built-in group %s", old, name);
     if (has(entry, "privileged"))
@@ -242,6 +317,11 @@ static void reach(struct rf_user_groups *groups, const char *key)
     if (json_object_get(groups->reached, key) || rf_user_groups_is_everyone(name))
         return;
     json_object_set_nocheck(groups->reached, key, json_true());
+    if (has(entry, "namesake")) {
+        rf_rows_note(groups->rows, 0,
+                     "the group %s is left out: it only has a built-in group's name; rename it in the file", name);
+        return;
+    }
     note_group(groups->rows, entry);
     rf_autofree char *name_key = rf_dn_key(name);
     if (!json_object_get(groups->origins, name_key))
@@ -249,14 +329,16 @@ static void reach(struct rf_user_groups *groups, const char *key)
     json_array_append(json_object_get(groups->origins, name_key), json_object_get(entry, "dn"));
 }
 
-/* Appends the groups that contain this one. The new domain nests its built-in groups itself. */
+/* Appends the groups that contain this one. The new domain nests its built-in groups itself, and a
+ * distribution list passes on no rights. */
 static void add_outer(struct rf_user_groups *groups, const char *key, json_t *keys)
 {
     const json_t *entry = json_object_get(groups->entries, key), *outer = json_object_get(groups->parents, key);
     for (size_t i = 0; rf_json_string(entry, "dn") && i < json_array_size(outer); i++) {
         const json_t *parent = json_object_get(groups->entries, json_string_value(json_array_get(outer, i)));
         groups->steps++;
-        if (has(entry, "system") && has(parent, "system"))
+        if ((has(entry, "system") && has(parent, "system")) ||
+            (has(entry, "distribution") && !has(parent, "distribution")))
             continue;
         json_array_append(keys, json_array_get(outer, i));
         rf_rows_note(groups->rows, 0, "the members of %s become direct members of %s, which contained that group",
@@ -277,6 +359,8 @@ json_t *rf_user_groups_of(struct rf_user_groups *groups, struct rf_record *user,
             continue;
         json_object_set_nocheck(visited, key, json_true());
         add_outer(groups, key, keys);
+        if (has(json_object_get(groups->entries, key), "namesake"))
+            continue;
         json_t *group = json_object_get(json_object_get(groups->entries, key), "name");
         rf_autofree char *name_key = rf_dn_key(json_string_value(group));
         if (!json_object_get(taken, name_key) && !rf_user_groups_is_everyone(json_string_value(group)))

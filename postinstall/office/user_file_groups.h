@@ -11,6 +11,7 @@ struct rf_user_groups {
     json_t *parents; /* {MEMBER: [GROUP]}; a member may also be "=gid=N" or "=rid=N", for a primary group */
     json_t *origins; /* {NAME: [the distinguished names that it came from]} */
     json_t *reached; /* the set of the groups that have a user */
+    json_t *domains; /* the set of the users' domain SIDs */
     size_t steps;
 };
 

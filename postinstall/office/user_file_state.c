@@ -5,11 +5,12 @@
 #include "postinstall/office/rows_columns.h"
 #include "profiles/values/spelling.h"
 
+#include <fnmatch.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
-enum { DAY = 86400, CONTROL_DISABLED = 0x2, KDC_INVALID = 0x80 };
+enum { DAY = 86400, CONTROL_DISABLED = 0x2, KDC_INVALID = 0x80, RID_ADMINISTRATOR = 500, RID_LAST_BUILT_IN = 504 };
 
 /* Seconds from 1601, where Windows counts from, to 1970. */
 #define FILETIME_EPOCH 11644473600.0
@@ -175,12 +176,59 @@ static const struct rf_column *unmarked(const struct rf_rows *rows, const struct
     return NULL;
 }
 
+static bool suggests_leaving(const struct rf_column *column, const char *text, time_t now)
+{
+    bool understood = !column->telling;
+    for (size_t i = 0; i < RF_COUNT(readers); i++) {
+        const enum verdict verdict = column->hints & readers[i].role ? readers[i].read(text, now) : UNCLEAR;
+        if (reasons[verdict])
+            return true;
+        understood |= verdict != UNCLEAR;
+    }
+    return !understood;
+}
+
+/* A column that nobody has decided on comes before an ignored one. */
+static const struct rf_column *hint_of(const struct rf_rows *rows, const struct rf_record *user, time_t now)
+{
+    const struct rf_column *hint = NULL;
+    for (size_t c = 0; c < user->count && (!hint || hint->named); c++)
+        if (suggests_leaving(&rows->columns[user->cells[c].column], user->cells[c].text, now))
+            hint = &rows->columns[user->cells[c].column];
+    return hint;
+}
+
+/* Entra Connect, Exchange, IIS and Samba generate these names. An account with a given name is taken for a person. */
+static bool is_service(const struct rf_rows *rows, const struct rf_record *user, const char *name)
+{
+    static const char *const patterns[] = {
+        "msol_*", "aad_*[0-9]*", "sync_*_*[0-9]*",   "adtoaadsync*", "healthmailbox*", "sm_*[0-9]*[0-9]*[0-9]*",
+        "iusr_*", "iwam_*",      "support_388945a0", "krbtgt_*",     "dns-*"};
+    if (rf_rows_value(rows, user, RF_COLUMN_GIVEN))
+        return false;
+    for (size_t i = 0; i < RF_COUNT(patterns); i++)
+        if (fnmatch(patterns[i], name, 0) == 0)
+            return true;
+    return rf_rows_value(rows, user, RF_COLUMN_SERVICE) && !rf_rows_value(rows, user, RF_COLUMN_MAIL);
+}
+
+/* A built-in account keeps its RID when it is renamed. A bare number may be a staff number. */
+static bool is_built_in(const struct rf_rows *rows, const struct rf_record *user, const char *name)
+{
+    const char *sid = rf_rows_value(rows, user, RF_COLUMN_SID);
+    const unsigned long rid = sid && *sid == 'S' ? rf_rows_domain_rid(sid) : 0;
+    return (rid >= RID_ADMINISTRATOR && rid <= RID_LAST_BUILT_IN) ||
+           rf_rows_is_any(name, "administrator|admin|root|nobody|guest|gast|krbtgt|defaultaccount|ldapservice|"
+                                "join-backup|join-slave|ucs-sso");
+}
+
 struct rf_user_state rf_user_state(const struct rf_rows *rows, const struct rf_record *user, const char *name,
                                    time_t now)
 {
-    if (rf_rows_is_any(name, "administrator|admin|root|nobody|guest|gast|krbtgt|defaultaccount|ldapservice|"
-                             "join-backup|join-slave|ucs-sso"))
+    if (is_built_in(rows, user, name))
         return (struct rf_user_state){.skipped = reasons[BUILT_IN]};
+    if (is_service(rows, user, name))
+        return (struct rf_user_state){.skipped = reasons[SERVICE]};
     if (strstr(name, "#ext#"))
         return (struct rf_user_state){.skipped = reasons[EXTERNAL]};
     struct rf_user_state state = {.unclear = unmarked(rows, user)};
@@ -200,5 +248,6 @@ struct rf_user_state rf_user_state(const struct rf_rows *rows, const struct rf_r
                 reason = verdict;
         }
     state.skipped = reasons[reason];
+    state.hint = hint_of(rows, user, now);
     return state;
 }

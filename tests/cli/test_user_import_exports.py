@@ -166,7 +166,8 @@ def test_former_staff_are_skipped(column, stays, left):
 def test_an_unclear_state_makes_the_row_invalid(column, good, unclear):
     text = f"user,{column}\ngood,{good}\nunclear,{unclear}\n"
     result = read(text)
-    assert result["users"] == [{"name": "good"}] and f"'ignore={column}'" in messages(result, "problems")
+    assert result["users"] == [{"name": "good"}] and f"column '{column}'" in messages(result, "problems")
+    assert "ignore" not in messages(result, "problems")
     assert len(read(text, "--columns", f"ignore={column}")["users"]) == 2
 
 
@@ -179,8 +180,8 @@ def test_an_unclear_state_makes_the_row_invalid(column, good, unclear):
     ("Name,First name\nMuster,Anna\n", "'Name', 'First name'", "name=First name,given=First name", [ANNA]),
     ("Kürzel;Prénom;Nom\nanna;Anna;Muster\n", "--columns name=", "name=Kürzel, given=Prénom, surname=Nom", [ANNA]),
     ("anna\tAnna\tMuster\tsecret\n", "by its number", "name=1,given=2,surname=3", [ANNA]),
-    ("user,Stand\nanna,\nleft,gesperrt\n", "'enabled=Stand'", "enabled=Stand", [{"name": "anna"}]),
-    ('user,"Sperre, manuell"\nanna,nein\nleft,ja\n', "'disabled=Sperre  manuell'", "disabled=Sperre  manuell",
+    ("Login,Stand\nanna,\nleft,gesperrt\n", "'enabled=Stand'", "enabled=Stand", [{"name": "anna"}]),
+    ('Login,"Sperre, manuell"\nanna,nein\nleft,ja\n', "'disabled=Sperre  manuell'", "disabled=Sperre  manuell",
      [{"name": "anna"}]),
     ("dn: cn=anna,dc=old\nobjectClass: person\ncn: anna\n", "--columns name=", "name=cn", [{"name": "anna"}])])
 def test_an_ambiguity_is_refused_until_the_column_is_named(text, message, columns, users):
@@ -293,6 +294,107 @@ def test_the_end_of_ldapsearch_is_expected():
     assert "incomplete" not in messages(read(text + "search: 2\nresult: 0 Success\n"), "notes")
 
 
+@pytest.mark.parametrize("column,stays,left", [("Aktiv", "ja", "nein"), ("Austritt", "", "31.03.2020"),
+                                               ("Remark", "new", "disabled"), ("userType", "Member", "Guest")])
+def test_an_ignored_column_names_whom_it_would_skip(column, stays, left):
+    notes = messages(read(f"Login,{column}\nstays,{stays}\nleft,{left}\n", "--columns", f"ignore={column}"), "notes")
+    assert "left is imported, although" in notes and "stays" not in notes
+
+
+@pytest.mark.parametrize("column,stays,left,value", [
+    ("Employment", "active", "terminated", "enabled"), ("Ausgetreten", "nein", "ja", "disabled"),
+    ("ibm-pwdAccountLocked", "FALSE", "TRUE", "disabled"), ("Sign-in allowed [accountEnabled]", "yes", "no", "enabled"),
+    ("Bloquer [accountEnabled]", "no", "yes", "disabled"), ("Aktiv (0=ja 1=nein)", "0", "1", "disabled"),
+    *((title, "", "31.03.2020", "expires")
+      for title in ("Ausgetreten am", "Exit date", "Vertragsende", "Deaktiviert am", "Deleted At", "Contract end"))])
+def test_a_doubtful_state_is_refused_beside_a_known_one(column, stays, left, value):
+    for text in (f"Login,Locked,{column}\nstays,no,{stays}\nleft,no,{left}\n",
+                 person("stays", "locked: no", f"{column}: {stays}") + person("left", f"{column}: {left}")):
+        assert f"'{value}={column}'" in refusal(text)
+        assert read(text, "--columns", f"{value}={column}")["users"] == [{"name": "stays"}]
+
+
+def test_other_dates_and_flags_are_no_state():
+    result = read("Login,Enabled,Birthday,PasswordExpired,LockedOut,Locker,Exit date,Remark\n"
+                  f"anna,True,1990-01-01,True,True,12,{SOON},\nleft,False,,,,,2020-01-01,terminated\n")
+    assert (result["users"], result["problems"]) == ([{"name": "anna"}], [])
+
+
+@pytest.mark.parametrize("name,line,expected", [
+    ("store", "sambaSID: S-1-5-21-1-2-3-544", ["store"]), ("store", "sambaSID: S-1-22-2-512", ["store"]),
+    ("store", "sambaSID: S-1-5-21-7-8-9-512", ["store"]), ("store", "sambaSID: S-1-5-32-512", ["store"]),
+    ("Administrators", "sambaSID: S-1-5-21-1-2-3-1200", []), ("Administrators", "groupType: 2", []),
+    ("Administrateurs", "sambaSID: S-1-5-32-544", ["Administrators"])])
+def test_only_a_built_in_group_grants_its_rights(name, line, expected):
+    text = person("anna", "sambaSID: S-1-5-21-1-2-3-1105") + group(f"cn={name}", line, "memberUid: anna")
+    assert groups(read(text)) == {"anna": expected}
+
+
+@pytest.mark.parametrize("kind,expected", [(8, ["inner"]), (-2147483646, ["inner", "pay"])])
+def test_a_distribution_list_passes_on_no_rights(kind, expected):
+    text = person("anna") + group("cn=inner", f"groupType: {kind}", "memberUid: anna", "memberOf: cn=pay,dc=old")
+    assert groups(read(text)) == {"anna": expected}
+
+
+@pytest.mark.parametrize("title,value", [("Gruppe (Personal)", "ja"), ("E-Mail (Vorgesetzter)", "boss@kunde.example"),
+                                         ("Email [manager]", "boss@kunde.example")])
+def test_a_qualified_title_is_left_out(title, value):
+    result = read(f"Login,{title}\nanna,{value}\n")
+    assert result["users"] == [{"name": "anna"}] and title in messages(result, "notes")
+
+
+@pytest.mark.parametrize("text,user", [
+    ("name,given,surname\nanna,Anna,Muster\n", ANNA),
+    ("name,given,mail\nAM,Anna,anna@kunde.example\n", {"name": "am", "given": "Anna"} | MAIL),
+    ("Name,First name,Last name,Email\nam,Anna,Muster,anna@kunde.example\n", ANNA | MAIL | {"name": "am"}),
+    ("name,mail\nam,anna@kunde.example\n", {"name": "am"} | MAIL),
+    ("Login,Vorname,Name\nanna,Anna,Muster\nb,Peter,Peter Meier\n", ANNA),
+    ("Login,mail,mailPrimaryAddress\nanna,anna@kunde.example,\nb,,b@kunde.example\n", {"name": "anna"} | MAIL),
+    ("Number,Login\n#A12,anna\n7,b\n", {"name": "anna"}),
+    ("Login,Vorname,Nachname,Gruppen\nanna,Anna,Muster\n", ANNA),
+    ('Login,Note\nanna,"first\nsecond, third"\n', {"name": "anna"})])
+def test_what_released_versions_read_is_kept(text, user):
+    assert read(text)["users"][0] == user
+
+
+@pytest.mark.parametrize("text,names", [
+    ("anna,A M,secret,a@kunde.example,user,false,true,\nb,B,secret,,user,false,true,\n", ["anna", "b"]),
+    ("anna,A M,secret,a@kunde.example,g,,,\nb,B,secret,,user,false,false,false\n", ["anna", "b"]),
+    ("anna,A M,secret,,g,,,\nb,B,secret,,,,,\n", ["anna", "b"]),
+    ("anna,secret,Sales\nb,secret,Benutzer\nc,secret,Sales\n", None),
+    ("anna,secret,user\nb,secret,admin\nc,secret,user\n", None), ("anna,secret,mail\n", None)])
+def test_a_user_is_not_taken_for_the_header(text, names):
+    done = run(text)
+    assert b"secret" not in done.stdout + done.stderr
+    assert (list(groups(read(text))) if done.returncode == 0 else None) == names
+
+
+def test_the_unknown_titles_of_a_doubtful_header_are_not_printed():
+    assert read("anna,secret,user\nb,secret,staff\n")["ignored"] == ["1", "2"]
+
+
+@pytest.mark.parametrize("end", ["b;B\n", "b;B;B;Sal", "Former\n", "\nSumme;2;;;\n", "Headcount;2;;;\n", "b;B;B;ja;\n"])
+def test_a_row_that_is_no_user_is_invalid(end):
+    result = read("Login;Vorname;Nachname;Gruppen;Mail\nanna;Anna;Muster;;\n" + end)
+    assert result["users"] == [ANNA] and len(result["problems"]) == 1
+
+
+@pytest.mark.parametrize("end,message", [
+    ("\nFormer\nLogin;Vorname;Note\nb;B;\n", "another table"), ("\nFormer;;\nb;B;\n", "another table"),
+    ("Vorname;Login;Note\nB;b;\n", "another table"), ("Surname;Username;Email\nB;b;\n", "another table"),
+    ('b;B;"24\nc;C;\nd;D;27"\n', "quotation mark in line 3"), ('b;B;"24\nc;"C";x;y\n', "quotation mark in line 3")])
+def test_a_second_table_or_swallowed_rows_are_refused(end, message):
+    assert message in refusal("Login;Vorname;Note\nanna;Anna;\n" + end)
+
+
+def test_the_old_domains_service_accounts_are_skipped():
+    result = read(person("MSOL_0123456789ab") + person("dns-dc1") + person("Sync_DC1_0123456789")
+                  + person("sql", "servicePrincipalName: MSSQLSvc/db") + person("boss", "objectSid: S-1-5-21-1-2-3-500")
+                  + person("anna", "givenName: Anna", "servicePrincipalName: HTTP/pc",
+                           "objectSid: S-1-5-21-1-2-3-1500"))
+    assert list(groups(result)) == ["anna"] and len(result["skipped"]) == 5
+
+
 def test_a_removal_from_a_group_is_not_a_membership():
     result = read(person("anna") + "dn: cn=g,dc=old\nchangetype: modify\ndelete: member\nmember: anna\n")
     assert groups(result) == {"anna": []} and "changetype" in messages(result, "problems")
@@ -309,3 +411,11 @@ def test_a_removal_from_a_group_is_not_a_membership():
     (lambda: "user,groups\na," + ";".join(f"g{n}" for n in range(900_000)), "too many")], ids=range(7))
 def test_limits_apply_before_the_file_is_in_memory(make, message):
     assert message in refusal(make(), preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_DATA, (256 << 20,) * 2))
+
+
+def test_a_list_of_groups_holds_no_users():
+    assert "--columns name=" in refusal("Group name,Email address,Members\nSales,sales@kunde.example,4\n")
+
+
+def test_ignoring_a_state_is_not_offered():
+    assert "ignore" not in refusal("Login,Bloquer (Oui/Non) [accountEnabled]\nanna,Non\nleft,Oui\n")
