@@ -339,7 +339,9 @@ def test_users_are_added_disabled_and_imported(visit, tmp_path):
         "users": {"users": [user, user | {"name": "bernd", "disabled": True}], "groups": ["crm-users"], "pending": []},
         "user": {"name": "emma", "password": "first-password", "pending": {"ts1": "the guest is off"}},
         "import": {"created": [{"name": "jo", "password": "its-password"}], "existing": [], "groups": [],
-                   "problems": [{"line": 3, "message": MARKUP}], "skipped": []}}, "users")
+                   "problems": [{"line": 3, "message": MARKUP}], "skipped": [], "encoding": "cp850",
+                   "columns": [{"column": "Login", "value": "name"}], "ignored": ["Phone"],
+                   "notes": [{"message": "no user has an email address"}]}}, "users")
     page.expect("#users-dc1", MARKUP, "Locked out", "Disabled")
     picture(page, "users")
     page.open("Add user")
@@ -358,12 +360,16 @@ def test_users_are_added_disabled_and_imported(visit, tmp_path):
     (tmp_path / "staff.csv").write_bytes(b"J\xf6")
     page.open("Import")
     page.element("input[type=file]").send_keys(str(tmp_path / "staff.csv"))
-    page.expect("dialog", MARKUP)
+    page.expect("dialog", MARKUP, "Login → name", "Phone", "cp850", "no user has an email address")
+    picture(page, "import")
     assert not page.button("Import")
-    for label in ("Import the valid rows only", "Import", "Download passwords"):
+    page.click("Import the valid rows only")
+    page.element("dialog input[type=text]").send_keys("mail=UPN")
+    page.wait(lambda: not page.button("Import"), "that the changed columns need a new preview")
+    for label in ("Check again", "Import", "Download passwords"):
         page.click(label)
     assert page.script("return [...site.calls.findLast(call => call.changes).input]") == [0x4A, 0xF6]
-    assert changes(page)[-1] == "user import --json --directory dc1 --skip-invalid -- -"
+    assert changes(page)[-1] == "user import --json --directory dc1 --skip-invalid --columns mail=UPN -- -"
     page.wait((page.downloads / "passwords.csv").exists, "the download")
     assert "jo,its-password" in (page.downloads / "passwords.csv").read_text()
 

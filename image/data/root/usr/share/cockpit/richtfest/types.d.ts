@@ -101,5 +101,6 @@ interface User { name: string; given: string; surname: string; mail: string; gro
 interface Users { users: User[]; groups: string[]; pending: string[] }
 interface UserResult { name: string; password?: string; portal?: string; pending: Record<string, string> }
 interface ImportResult { created: { name: string; password?: string }[]; existing: string[]; groups: string[];
-                         portal?: string;
+                         portal?: string; encoding: string; columns: { column: string; value: string }[];
+                         ignored: string[]; notes: { line?: number; message: string }[];
                          problems: { line: number; message: string }[]; skipped: { line: number; message: string }[] }

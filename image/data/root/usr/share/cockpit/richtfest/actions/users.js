@@ -104,11 +104,15 @@ export function addUser(directory, groups) {
 }
 
 /** @param {ImportResult} result */
-function importSummary({ created, existing, groups, problems, skipped }) {
+function importSummary({ created, existing, groups, problems, skipped, encoding, columns, ignored, notes }) {
     const rows = [...problems, ...skipped].map(({ line, message }) => [String(line), message]);
     return [facts([[_("New users"), String(created.length)], [_("New groups"), groups.join(", ")],
-                   [_("Existing users"), String(existing.length)]]),
-            rows.length > 0 && table([_("Line"), _("Not imported")], rows, "")];
+                   [_("Existing users"), String(existing.length)], [_("Encoding"), encoding],
+                   [_("Columns used"), columns.map(({ column, value }) => h("div", {}, `${column} → ${value}`))],
+                   [_("Columns left out"), ignored.join(", ")]]),
+            rows.length > 0 && table([_("Line"), _("Not imported")], rows, ""),
+            notes.length > 0 &&
+                table([_("Line"), _("Note")], notes.map(({ line, message }) => [String(line ?? ""), message]), "")];
 }
 
 /** @param {ImportResult} result */
@@ -126,28 +130,41 @@ function showImport(result) {
 
 /** @param {string} directory */
 export function importUsers(directory) {
-    const command = userCommand(directory), skip = field(false);
-    let bytes = new Uint8Array(), preview = /** @type {ImportResult | null} */ (null);
+    const command = userCommand(directory), skip = field(false), columns = field(""), encoding = field("");
+    let bytes = new Uint8Array(), preview = /** @type {ImportResult | null} */ (null), previewed = "";
+    const words = () => [...Object.entries({ columns, encoding })
+        .flatMap(([key, { value }]) => value.trim() ? [`--${key}`, value.trim()] : []), "--", "-"];
+    // Only what the preview showed may be imported.
+    const edited = () => previewed !== JSON.stringify(words());
+    const check = async () => {
+        preview = null;
+        previewed = JSON.stringify(words());
+        preview = await command.run("import", ["--dry-run", ...words()], bytes);
+        redraw();
+    };
     const choose = async (/** @type {{target: HTMLInputElement}} */ { target }) => {
         preview = null;
         bytes = new Uint8Array(await (target.files?.[0] ?? new Blob()).arrayBuffer());
-        preview = await command.run("import", ["--dry-run", "--", "-"], bytes);
-        redraw();
+        await check();
     };
     const submit = async () => {
-        const result = await command.run("import", [...skip.value ? ["--skip-invalid"] : [], "--", "-"], bytes);
+        const result = await command.run("import", [...skip.value ? ["--skip-invalid"] : [], ...words()], bytes);
         if (result) {
             close();
             showImport(result);
         }
     };
-    const ready = () => preview?.created.length && (skip.value || !preview.problems.length) && !command.working;
+    const ready = () => preview?.created.length && (skip.value || !preview.problems.length) && !command.working &&
+        !edited();
     const close = openDialog(() => ({
         title: _("Import"),
         body: [h("label.rf-field", {}, h("strong", {}, _("CSV or LDIF file")),
                  h("input", { type: "file", onchange: choose, disabled: command.working })),
+               textInput(_("Columns"), columns, _("Optional, for example $0", "name=Login,ignore=Status")),
+               textInput(_("Encoding"), encoding, _("Optional, for example $0", "windows-1252")),
                preview && importSummary(preview),
                Boolean(preview?.problems.length) && checkbox(_("Import the valid rows only"), skip), command.view()],
-        buttons: adminButton(_("Import"), submit, { kind: "primary", disabled: !ready() }),
+        buttons: [adminButton(_("Import"), submit, { kind: "primary", disabled: !ready() }),
+                  adminButton(_("Check again"), check, { disabled: !bytes.length || command.working })],
     }));
 }
