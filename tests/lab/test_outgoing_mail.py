@@ -79,6 +79,7 @@ def test_the_check_resets_the_sender_and_sends_nothing(box, mail):
     ("AUTH", "421 4.7.0", "Closing the connection", "temporary"),
     ("AUTH", "554 5.7.1", "Access denied", "richtfest mail test"),
     ("MAIL", "553 5.7.1", "Sender address rejected", "`mail.from`"),
+    ("RCPT", "553 5.7.1", "Sender address rejected: not owned by user", "`mail.from`"),
     ("MAIL", "530 5.7.0", "Authentication required", "`mail.user`"),
 ])
 def test_the_alert_has_status_and_advice_and_the_test_has_the_reply(box, mail, command, status, words, advice):

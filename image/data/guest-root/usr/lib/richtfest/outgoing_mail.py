@@ -122,6 +122,15 @@ def require(what: str, code: int, reply: bytes) -> None:
         raise Refused(what, code, reply)
 
 
+def try_recipient(server: Any, settings: dict, recipient: str | None) -> None:
+    """Postfix refuses a sender only at this point. The sender's own address need not have a mailbox."""
+    code, reply = server.rcpt(recipient or settings["from"])
+    if re.search(rb"(?i)sender address rejected|sender verify failed", reply):
+        require("sender", code, reply)
+    if recipient:
+        require("recipient", code, reply)
+
+
 def try_envelope(settings: dict, recipient: str | None) -> None:
     """Everything before the message itself."""
     import smtplib
@@ -138,8 +147,7 @@ def try_envelope(settings: dict, recipient: str | None) -> None:
         if settings["user"]:
             log_in(server, settings)
         require("sender", *server.mail(settings["from"]))
-        if recipient:
-            require("recipient", *server.rcpt(recipient))
+        try_recipient(server, settings, recipient)
         with contextlib.suppress(OSError):
             server.rset()
             server.quit()
