@@ -94,6 +94,14 @@ def test_a_pinned_release_is_fetched_only_if_it_is_newer(dolibarr):
     assert "stays at 22.0.4" in dolibarr.hook.release.prepare(dolibarr.hook, {"version": "0"})
 
 
+def test_the_installed_release_is_not_left_unpacked(cloud):
+    same = cloud.signed("34.0.4", nextcloud_files("34.0.4", "files"))
+    with open(same["url"].removeprefix("file://"), "rb") as file:
+        wanted = {"url": same["url"], "sha256": hashlib.sha256(file.read()).hexdigest()}
+    assert "at 34.0.4 already" in cloud.hook.release.prepare(cloud.hook, wanted)
+    assert not cloud.tree.with_suffix(".upgrade").exists()
+
+
 def test_nextcloud_keeps_added_apps_and_notices_disabled_ones(installed, monkeypatch):
     added = {"config/config.php": "ours", "apps/calendar/code": "ours"}
     site = installed("nextcloud", nextcloud_files("34.0.4", "files", "retired") | added)

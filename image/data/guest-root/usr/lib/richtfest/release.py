@@ -199,10 +199,13 @@ def prepare(application: types.ModuleType, wanted: dict) -> str | None:
     it returns the note for the administrator."""
     try:
         tree, note = stage_release(application, wanted)
-        return None if stage_apps(application, wanted) or tree else note
+        if stage_apps(application, wanted) or tree:
+            return None
     except BaseException:
         discard(application)
         raise
+    discard(application)
+    return note
 
 
 def upgrade(application: types.ModuleType, wanted: dict) -> str:
