@@ -70,6 +70,9 @@ def choose() -> Choice:
         return Choice(None, path, f"those of {path}, because RUN_PROFILE is set")
     if name and name not in SIZES:
         raise Wrong(f"RUN_GUESTS={name}: write all, apps or controller")
+    memory = os.environ.get("RUN_MEMORY")
+    if name and memory and memory_mib("RUN_MEMORY", memory) < SIZES[name].server_gib * 1024:
+        raise Wrong(f"RUN_GUESTS={name} needs RUN_MEMORY={SIZES[name].server_gib}G or more, not {memory}")
     name, reason = (name, f"RUN_GUESTS is {name}") if name else size_for_host()
     larger = list(SIZES)[:list(SIZES).index(name)]
     offers = [f"; RUN_GUESTS={other} installs {SIZES[other].title} (for hosts with {SIZES[other].host_gib} GiB)"

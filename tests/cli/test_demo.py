@@ -63,3 +63,10 @@ def test_an_unknown_recipe_fails_before_the_build(tmp_path, monkeypatch, capsys)
 def test_a_percentage_is_printed_once():
     assert show.progress_text({"done": 25, "total": 100, "unit": "%"}) == "25 %"
     assert show.progress_text({"done": 1, "total": 4, "unit": "files"}) == "25 %, 1 of 4 files"
+
+
+def test_more_guests_than_the_given_memory_holds_are_refused_at_once(monkeypatch, capsys):
+    monkeypatch.setenv("RUN_GUESTS", "all")
+    monkeypatch.setenv("RUN_MEMORY", "12G")
+    assert run.main(["recipes"]) == run.FAILED
+    assert "RUN_MEMORY=24G" in capsys.readouterr().err
