@@ -473,13 +473,13 @@ def test_a_compose_file_is_published_under_its_hostname(node, office, program, t
     assert_healthy(node)
 
 
-def test_users_find_their_data_after_a_reboot(node, office, party, letter, phones, tmp_path):
+def test_users_find_their_data_after_a_reboot(node, office, party, letter, phones, departed, tmp_path):
     print(node.run("richtfest", "reboot", check=False).stdout)
     assert node.follow_reboot(900)
     node.wait_applied()
     assert PARTY in office.parties("anna")
     if phones:
-        assert_has_shared_items(phones["anna"])
+        assert_lost_shared_items(office, phones)
     with office.desktop(tmp_path) as drive:
         assert office.as_anna("cp", LETTER, f"{drive}/found.txt").returncode == 0
         office.drives("anna")
