@@ -129,10 +129,11 @@ static void resolver_steps(struct rf_html *html, const json_t *join)
                         "Reservieren Sie im LAN des Servers eine DHCP-Adresse für {controller} und tragen Sie sie als "
                         "einzigen DNS-Server des PCs ein.");
     if (rf_json_string(join, "proxy"))
-        rf_html_element(
-            html, "li", join,
-            "For the web applications, the LAN's router needs a static route to `{proxy}/32` via the server.",
-            "Für die Webanwendungen braucht der Router des LAN eine statische Route zu `{proxy}/32` über den Server.");
+        rf_html_element(html, "li", join,
+                        "For the web applications, the LAN's router needs a static route to `{proxy}/32` via the "
+                        "address of the server's uplink.",
+                        "Für die Webanwendungen braucht der Router des LAN eine statische Route zu `{proxy}/32` über "
+                        "die Uplink-Adresse des Servers.");
     if (rf_json_string(join, "sites"))
         rf_html_element(html, "li", join, "In {sites}, the router must forward the DNS zone `{domain}` to `{address}`.",
                         "In {sites} muss der Router die DNS-Zone `{domain}` an `{address}` weiterleiten.");

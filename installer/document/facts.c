@@ -196,7 +196,7 @@ static json_t *backup_facts(const rf_profile *profile)
 static json_t *join_facts(const struct rf_node_guest *controller)
 {
     rf_autofree char *sites = rf_vpn_sites(controller->node->profile), *address = rf_guest_lan_address(controller);
-    const bool on_lan = controller->bridge && rf_lan_opens_service(controller);
+    const bool on_lan = rf_lan_serves_domain(controller);
     if (controller->existing || (!on_lan && !sites))
         return json_null();
     bool published = false;
@@ -211,7 +211,7 @@ static json_t *join_facts(const struct rf_node_guest *controller)
 static json_t *domain_facts(const struct rf_node_guest *controller)
 {
     const rf_node_model *model = controller->node;
-    bool desktop = false, recycle_bin = false, on_lan = true;
+    bool desktop = false, recycle_bin = false, on_lan = rf_lan_serves_domain(controller);
     for (const struct rf_node_guest *guest = model->guests; guest < model->guests + model->guests_count; guest++) {
         if (guest->directory != controller)
             continue;

@@ -80,6 +80,9 @@ static void warn_closed(const struct rf_node_guest *guest, size_t index, rf_prob
     else if (serves_clients(guest) && asked->lan.open_count && !rf_guest_foreign(guest) && !rf_lan_opens_service(guest))
         rf_profile_problem(profile, warnings, key, "includes no port of the recipe %s; add `recipe`",
                            guest->recipe->name);
+    else if (guest->recipe->serves_directory && rf_lan_opens_service(guest) && !rf_lan_serves_domain(guest))
+        rf_profile_problem(profile, warnings, key,
+                           "PCs need DNS, Kerberos, LDAP and SMB to use the domain; add `recipe`");
 }
 
 static bool in_uplink_subnet(const struct rf_uplink *uplink, const char *address)
@@ -108,7 +111,8 @@ static void warn_other_subnet(const struct rf_node_guest *guest, size_t index, r
 static void warn_dhcp_member(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
 {
     rf_autofree char *address = rf_guest_lan_address(guest), *key = rf_format("guests[%zu].lan.address", index);
-    if (!address && rf_own_controller(guest) && serves_clients(guest) && rf_lan_opens_service(guest))
+    if (!address && rf_lan_serves_domain(rf_own_controller(guest)) && serves_clients(guest) &&
+        rf_lan_opens_service(guest))
         rf_profile_problem(
             guest->node->profile, warnings, key,
             "the domain controller cannot register a DHCP address, so PCs in the LAN will not find %s by "

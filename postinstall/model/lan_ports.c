@@ -65,9 +65,22 @@ bool rf_lan_opens_recipe(const struct rf_node_guest *guest)
     return false;
 }
 
-bool rf_lan_opens_tcp(const struct rf_node_guest *guest, unsigned port)
+static bool opens_port(const struct rf_node_guest *guest, const char *protocol, unsigned port)
 {
-    const rf_recipe one = {.ports = &(struct rf_recipe_port){.protocol = (char *)"tcp", .port = port, .last = port},
+    const rf_recipe one = {.ports = &(struct rf_recipe_port){.protocol = (char *)protocol, .port = port, .last = port},
                            .ports_count = 1};
     return opens_any(guest, &one);
+}
+
+bool rf_lan_opens_tcp(const struct rf_node_guest *guest, unsigned port)
+{
+    return opens_port(guest, "tcp", port);
+}
+
+bool rf_lan_serves_domain(const struct rf_node_guest *controller)
+{
+    enum { DNS = 53, KERBEROS = 88, LDAP = 389, SMB = 445 };
+    return controller && controller->bridge && opens_port(controller, "udp", DNS) &&
+           opens_port(controller, "tcp", KERBEROS) && opens_port(controller, "tcp", LDAP) &&
+           opens_port(controller, "tcp", SMB);
 }

@@ -16,3 +16,6 @@ bool rf_lan_opens_recipe(const struct rf_node_guest *guest);
 
 /* Whether this TCP port is open to the LAN. */
 bool rf_lan_opens_tcp(const struct rf_node_guest *guest, unsigned port);
+
+/* Whether PCs in the LAN can use this domain controller, which may be NULL: DNS, Kerberos, LDAP and SMB are open. */
+bool rf_lan_serves_domain(const struct rf_node_guest *controller);

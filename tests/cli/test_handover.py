@@ -243,7 +243,7 @@ def test_an_office_gets_lan_addresses_and_the_steps_to_join_the_domain(handover,
     profile["network"].update(uplink={"match": {"mac": "52:54:00:12:34:56"}}, bridges=[{"name": "lan", "uplink": True}])
     guest_of(profile, "file-server").update(bridge="lan")
     controller = guest_of(profile, "active-directory")
-    controller.update(bridge="lan", lan={"address": "192.168.178.11/24", "open": ["tcp/22"]})
+    controller.update(bridge="lan", lan={"address": "192.168.178.11/24", "open": ["tcp/22", "tcp/445"]})
     text = Page(handover()).text
     assert "192.168.178.11" in text and "DHCP" in text and "Add-Computer" not in text
     controller["lan"]["open"] = "recipe"
@@ -283,6 +283,8 @@ def test_it_says_how_a_pc_reaches_the_drives(handover, profile):
     profile["network"]["bridges"] = [{"name": "lan", "mac": "52:54:00:12:34:57"}]
     profile["network"]["uplink"] = {"match": {"mac": "52:54:00:12:34:56"}}
     guest_of(profile, "file-server").update(bridge="lan", lan={"address": "192.168.1.5/24", "open": "recipe"})
+    assert "No PC can reach these drives" in Page(handover()).text  # nothing in the LAN resolves its name
+    guest_of(profile, "active-directory").update(bridge="lan", lan={"address": "192.168.1.4/24", "open": "recipe"})
     assert "these drives" not in Page(handover()).text
 
 

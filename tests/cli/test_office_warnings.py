@@ -32,6 +32,8 @@ def assert_warns(key, message, **sections):
 @pytest.mark.parametrize("guest, lan, message", [
     (DC, {"address": "192.168.178.11/24"}, "can only ping dc1"), (WINDOWS, None, "can only ping win"),
     (DC, {"open": None}, "can only ping dc1"),
+    (DC, {"open": ["tcp/445"]}, "DNS, Kerberos, LDAP and SMB"),
+    (DC, {"open": ["udp/53", "tcp/53-464"]}, None),
     (DC, {"open": ["tcp/22"]}, "add `recipe`"), (VM, {"open": "recipe"}, "has no ports"),
     (DC, {"open": "recipe"}, None), (DC, {"open": ["tcp/22", "Recipe"]}, None), (DC, {"open": "all"}, None),
     (DC, {"open": []}, None), (WINDOWS, {"open": ["tcp/1433"]}, None), (VM, None, None), (CRM, None, None)])
@@ -57,9 +59,10 @@ def test_dhcp_on_a_public_uplink_gives_a_public_address():
 
 def test_a_member_that_serves_the_lan_needs_a_fixed_address():
     files = {"name": "files", "recipe": "file-server", "directory": "dc1", "bridge": "lan", "settings": {"home": True}}
+    controller = DC | {"bridge": "lan", "lan": {"address": "192.168.178.11/24", "open": "recipe"}}
     for lan, message in (({}, "cannot register"), ({"address": "192.168.178.12/24"}, None)):
         assert_warns("guests[1].lan.address", message, network=NETWORK,
-                     guests=[DC, files | {"lan": {"open": ["tcp/445"], **lan}}])
+                     guests=[controller, files | {"lan": {"open": ["tcp/445"], **lan}}])
 
 
 @pytest.mark.parametrize("uplink, message", [

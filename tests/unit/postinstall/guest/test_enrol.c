@@ -46,6 +46,12 @@ static void a_lan_address_is_registered_if_a_service_is_open(void **state)
     asked.lan.open = (char *[]){(char *)"tcp/445"};
     asked.lan.open_count = 1;
     open.asked = &asked;
+    rf_autojson json_t *unused = rf_enrol_request(&open, NULL); /* no PC in the LAN can ask the controller */
+    assert_null(json_object_get(unused, "lan_address"));
+    struct rf_node_guest controller = *open.directory;
+    controller.asked = fixture.model->guests[2].asked; /* `open: all` */
+    controller.bridge = open.bridge;
+    open.directory = &controller;
     rf_autojson json_t *request = rf_enrol_request(&open, NULL);
     assert_null(json_object_get(closed, "lan_address"));
     assert_string_equal(rf_json_string(request, "lan_address"), "203.0.113.5");
