@@ -5,6 +5,7 @@
 #include "base/core/printable.h"
 #include "postinstall/office/rows_columns.h"
 #include "postinstall/office/rows_encoding.h"
+#include "postinstall/office/rows_signs.h"
 #include "postinstall/office/user_file.h"
 #include "profiles/values/spelling.h"
 
@@ -90,13 +91,13 @@ static int keep(struct rf_rows *rows, size_t column, const char *text, rf_error 
     return 0;
 }
 
-/* Of a column without a role, only what may say that the user has left is kept. A remark counts by its first word. */
+/* Of a column without a role, only what may say that the user has left is kept. A remark counts by any of its words. */
 static int add_hint(struct rf_rows *rows, size_t index, const char *bytes, rf_error **err)
 {
     const struct rf_column *column = &rows->columns[index];
     rf_autofree char *cut = rf_format("%.*s", HINT_BYTES, bytes), *text = rf_spell_trimmed(cut);
-    rf_autofree char *word = rf_format("%.*s", (int)strcspn(text, " ,;:.(\n"), text);
-    if (rf_rows_is_any(word, RF_INACTIVE_WORDS))
+    rf_autofree char *word = rf_signs_inactive_word(bytes);
+    if (word)
         return keep(rows, index, word, err);
     const bool wanted = column->telling || column->hints != RF_COLUMN_STATUS || rf_rows_is_any(text, RF_INACTIVE_WORDS);
     return wanted ? keep(rows, index, text, err) : 0;
@@ -105,6 +106,8 @@ static int add_hint(struct rf_rows *rows, size_t index, const char *bytes, rf_er
 int rf_rows_add(struct rf_rows *rows, size_t index, const char *bytes, size_t size, rf_error **err)
 {
     const struct rf_column *column = &rows->columns[index];
+    if (rf_signs_shown(column, bytes))
+        *(column->ignored ? &rows->next.ignored_sign : &rows->next.sign) = index + 1;
     if (!column->roles)
         return column->hints ? add_hint(rows, index, bytes, err) : 0;
     const bool sid = column->roles & (RF_COLUMN_SID | RF_COLUMN_PRIMARY);
@@ -168,6 +171,7 @@ static void count_cells(struct rf_rows *rows, const struct rf_record *record)
         column->filled = true;
         column->users += !record->group && !counted[cell->column];
         counted[cell->column] = true;
+        column->has_words = column->has_words || !rf_rows_is_any(cell->text, RF_YES_WORDS "|" RF_NO_WORDS);
         if (column->roles & (RF_COLUMN_ENABLED | RF_COLUMN_STATUS))
             column->says_active |= rf_rows_is_any(cell->text, RF_YES_WORDS "|" RF_ACTIVE_WORDS);
     }

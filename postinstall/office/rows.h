@@ -53,12 +53,19 @@ enum {
 };
 
 /* Of several columns with one role, the first in this order is used. */
-enum rf_column_rank { RF_RANK_EXACT, RF_RANK_USUAL, RF_RANK_PRINCIPAL, RF_RANK_VAGUE };
+enum rf_column_rank { RF_RANK_FIRST, RF_RANK_EXACT, RF_RANK_USUAL, RF_RANK_PRINCIPAL, RF_RANK_VAGUE };
+
+/* What a column may show about an account, even if none of its values is imported. */
+enum rf_column_sign { RF_SIGN_NONE, RF_SIGN_GUEST, RF_SIGN_LOCK, RF_SIGN_FOLDER };
 
 struct rf_column {
     char *title; /* printable */
     unsigned roles;
     enum rf_column_rank rank;
+    enum rf_column_sign sign;
+    bool ignored;     /* by --columns */
+    bool or_id;       /* an account name that may also be a staff number or a UUID */
+    bool has_words;   /* other than yes and no */
     bool named;       /* in --columns */
     bool filled;      /* by a user or group */
     size_t users;     /* who have a value in it */
@@ -76,8 +83,9 @@ struct rf_cell {
 
 struct rf_record {
     size_t line;
-    bool group;    /* or else a user */
-    char *problem; /* or NULL */
+    bool group;                /* or else a user */
+    char *problem;             /* or NULL */
+    size_t sign, ignored_sign; /* the number, from 1, of a column that shows its sign; or 0 */
     struct rf_cell *cells;
     size_t count;
 };

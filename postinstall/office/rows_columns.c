@@ -9,6 +9,8 @@
 
 enum { NAMED_MAX = 100 };
 
+#define ID_KEYS "userid|loginid|logonid|benutzerid|benutzerkennung"
+
 /* Titles are compared by their letters and digits. */
 static const struct meaning {
     unsigned roles;
@@ -16,10 +18,13 @@ static const struct meaning {
     const char *keys;
 } meanings[] = {
     {RF_COLUMN_NAME | RF_COLUMN_GROUP_NAME, RF_RANK_EXACT, "samaccountname"},
+    {RF_COLUMN_NAME, RF_RANK_FIRST,
+     "prewindows2000logonname|logonnameprewindows2000|userlogonnameprewindows2000|präwindows2000anmeldename|"
+     "anmeldenamepräwindows2000|benutzeranmeldenamepräwindows2000"},
     {RF_COLUMN_NAME, RF_RANK_EXACT,
      "username|login|loginname|logonname|userlogonname|userlogin|accountname|benutzername|nutzername|anmeldename|"
      "benutzeranmeldename|kontoname"},
-    {RF_COLUMN_NAME, RF_RANK_USUAL, "uid"},
+    {RF_COLUMN_NAME, RF_RANK_USUAL, "uid|" ID_KEYS},
     {RF_COLUMN_NAME, RF_RANK_PRINCIPAL, "userprincipalname|upn|benutzerprinzipalname"},
     {RF_COLUMN_NAME, RF_RANK_VAGUE, "user|account|benutzer|konto|benutzerkonto"},
     {RF_COLUMN_GIVEN, RF_RANK_USUAL, "givenname|given|gn|firstname|forename|namegivenname|vorname|vornamen"},
@@ -56,7 +61,8 @@ static const struct meaning {
     {RF_COLUMN_EXPIRES_DAYS, RF_RANK_USUAL, "shadowexpire"},
     {RF_COLUMN_EXPIRES_SECONDS, RF_RANK_USUAL, "sambakickofftime"},
     {RF_COLUMN_SYSTEM, RF_RANK_USUAL, "iscriticalsystemobject"},
-    {RF_COLUMN_TYPE, RF_RANK_USUAL, "usertype|benutzertyp|univentionobjecttype|univentionobjectflag|objectflag"},
+    {RF_COLUMN_TYPE, RF_RANK_USUAL,
+     "usertype|benutzertyp|recipienttypedetails|univentionobjecttype|univentionobjectflag|objectflag"},
     {RF_COLUMN_DN, RF_RANK_USUAL, "dn|distinguishedname"},
     {RF_COLUMN_CLASS, RF_RANK_USUAL, "objectclass"},
     {RF_COLUMN_CHANGE, RF_RANK_USUAL, "changetype|replace|delete"},
@@ -171,6 +177,19 @@ static bool contains_any(const char *key, const char *stems)
     return false;
 }
 
+/* The key between "^" and "$", without the words that only look like "active". */
+static char *hint_key(const char *title)
+{
+    static const char *const lookalikes[] = {"activedirectory", "activesync", "interactive", "interaktiv", "aktivität"};
+    rf_autofree char *bare = key_of(title, "");
+    char *key = rf_format("^%s$", bare);
+    for (size_t i = 0; i < RF_COUNT(lookalikes); i++) {
+        rf_autofree char *before = key;
+        key = rf_replace(before, lookalikes[i], "^");
+    }
+    return key;
+}
+
 /* The only sign that someone has left may be in a column without a role. A hint never decides: it makes the import
  * ask. `ignored` has the roles that --columns took away. */
 static void set_hints(struct rf_column *column, unsigned ignored)
@@ -182,15 +201,16 @@ static void set_hints(struct rf_column *column, unsigned ignored)
     } titles[] = {
         {"lockout|lockedout|unlock|shadow", 0, false}, /* temporary, or a policy */
         {"locked|disabled|suspended|deleted|gesperrt|deaktiv|deactiv|inaktiv|inactiv|gelöscht|ausgetreten|austritt|"
-         "ausgeschieden|ehemalig|gekündigt|terminated|retired|leaver",
+         "ausgeschieden|ehemalig|gekündigt|terminated|retired|leaver|bloquer|bloquear|blokkeren|geblokkeerd|blocca",
          RF_COLUMN_DISABLED | RF_COLUMN_EXPIRES, true},
-        {"lock|bloq|disab|suspen|sperr|archived|archiviert|expir|ablauf|terminat|kündig|exit|leav|left|resign",
+        {"lock|bloq|disab|suspen|sperr|archived|archiviert|expir|ablauf|terminat|kündig|exit|leav|left|resign|"
+         "departure|departed|^former|^isformer|offboard",
          RF_COLUMN_DISABLED | RF_COLUMN_EXPIRES, false},
-        {"aktiv|active|actif", RF_COLUMN_ENABLED, false},
-        {"end|bis|until|lastday|lastworking|letzterarbeitstag", RF_COLUMN_EXPIRES, false},
+        {"aktiv|active|actif|^enabled|^employed|^isemployed|stillemployed|currentlyemployed|^beschäftigt|^angestellt",
+         RF_COLUMN_ENABLED, false},
     };
     const unsigned either = RF_COLUMN_ENABLED | RF_COLUMN_DISABLED;
-    rf_autofree char *key = key_of(column->title, "");
+    rf_autofree char *key = hint_key(column->title);
     column->hints = (ignored | column->plain) & (RF_COLUMNS_STATE | RF_COLUMN_SYSTEM | RF_COLUMN_TYPE);
     column->hints |= column->plain & either ? either : 0;
     column->telling = column->hints;
@@ -201,8 +221,24 @@ static void set_hints(struct rf_column *column, unsigned ignored)
         if (contains_any(key, titles[i].stems)) {
             column->hints |= titles[i].hints;
             column->telling = titles[i].telling;
-            return;
+            break;
         }
+    if (column->hints == RF_COLUMN_STATUS && contains_any(key, "signin|login|logon|anmeld") &&
+        contains_any(key, "allow|permit|enabled|^can|erlaub|zugelassen") && !contains_any(key, "disallow|not|nicht"))
+        column->hints |= RF_COLUMN_ENABLED;
+    if (contains_any(key, "end|bis|until|lastday|lastworking|letzterarbeitstag") && !strstr(key, "lockout") &&
+        !strstr(key, "shadow"))
+        column->hints |= RF_COLUMN_EXPIRES;
+    column->telling |= column->hints & RF_COLUMN_EXPIRES && contains_any(key, "date$|^date|datum");
+}
+
+static enum rf_column_sign sign_of(const char *key, unsigned roles)
+{
+    if (rf_rows_is_any(key, "userpassword"))
+        return RF_SIGN_LOCK;
+    if (roles & RF_COLUMN_DN || rf_rows_is_any(key, "ou|orgunitpath|organizationalunit|organisationseinheit"))
+        return RF_SIGN_FOLDER;
+    return roles & (RF_COLUMN_NAME | RF_COLUMN_MAIL) ? RF_SIGN_GUEST : RF_SIGN_NONE;
 }
 
 static const struct value *value_named(const char *name)
@@ -267,7 +303,11 @@ void rf_columns_identify(const struct rf_rows *rows, struct rf_column *column, s
         own &= !value->role ? 0 : RF_COLUMNS_STRUCTURE | (value->role & address ? address : 0);
         named |= value->role;
         column->named = true;
+        column->ignored = !named;
     }
+    rf_autofree char *key = key_of(column->title, "[(");
+    column->sign = sign_of(key, meaning.roles | column->plain);
+    column->or_id = rf_rows_is_any(key, ID_KEYS);
     column->roles = own | named;
     column->rank = meaning.rank;
     if (!column->roles && !(meaning.roles & (RF_COLUMNS_PERSON | RF_COLUMNS_STRUCTURE)))

@@ -5,8 +5,8 @@
 #include "postinstall/office/rows.h"
 
 /* For rf_rows_is_any(). */
-#define RF_YES_WORDS "true|wahr|yes|y|ja|j|1|x"
-#define RF_NO_WORDS "false|falsch|no|n|nein|0"
+#define RF_YES_WORDS "true|wahr|yes|y|ja|j|1|x|vrai|oui|waar"
+#define RF_NO_WORDS "false|falsch|no|n|nein|0|faux|non|onwaar|nee"
 #define RF_ACTIVE_WORDS "active|enabled|allowed|unlocked|aktiv|aktiviert|zugelassen|zulässig"
 #define RF_INACTIVE_WORDS                                                                                              \
     "disabled|inactive|not active|deactivated|suspended|archived|blocked|locked|deleted|expired|terminated|retired|"   \

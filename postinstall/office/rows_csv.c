@@ -3,6 +3,7 @@
 #include "base/core/memory.h"
 #include "postinstall/office/rows_columns.h"
 #include "postinstall/office/rows_encoding.h"
+#include "postinstall/office/rows_signs.h"
 #include "postinstall/office/user_file_dn.h"
 #include "profiles/values/spelling.h"
 
@@ -355,6 +356,15 @@ static bool is_heading(const struct rf_rows *rows, const struct table *table, co
     return false;
 }
 
+/* The row's only text, or "". */
+static const char *only_text(const struct row *row)
+{
+    for (size_t i = 0; count_texts(row) == 1 && i < row->count; i++)
+        if (row->cells[i][strspn(row->cells[i], "0123456789., ")])
+            return row->cells[i];
+    return "";
+}
+
 /* People leave out the addresses and groups at the end of a row. Anything else may be cut off or out of place. */
 static bool is_cut(const struct rf_rows *rows, const struct row *row, bool ended)
 {
@@ -368,15 +378,20 @@ static bool is_cut(const struct rf_rows *rows, const struct row *row, bool ended
 static void check_shape(struct rf_rows *rows, struct table *table, const struct row *row, bool ended)
 {
     struct rf_record *record = &rows->next;
+    const char *only = table->header.count > 1 ? only_text(row) : "";
+    const bool leavers = rf_signs_name_leavers(only);
     if (row->count > table->header.count) {
         record->problem = rf_strdup("the row has more columns than the header; quote values with a separator");
-    } else if (is_heading(rows, table, row)) {
+    } else if (leavers || is_heading(rows, table, row)) {
         record->problem = rf_strdup("the row looks like a heading or a total; remove it, or fill in the user's name");
-        table->heading = table->gap ? record->line : 0;
+        table->heading = leavers || table->gap ? record->line : 0;
     } else if (row->fields < table->header.count && is_cut(rows, row, ended)) {
         record->problem = rf_strdup("the row has fewer columns than the header; add the missing values or separators");
     } else if (row->fields < table->header.count) {
         rf_rows_note(rows, record->line, "line %zu has fewer columns than the header; the last are read as empty",
+                     record->line);
+    } else if (row->count == 1 && isupper((unsigned char)*only) && !strchr(only, '$')) {
+        rf_rows_note(rows, record->line, "line %zu has only a name and is read as a user; remove it if it is a heading",
                      record->line);
     }
 }

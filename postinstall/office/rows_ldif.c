@@ -17,10 +17,19 @@ struct reader {
     bool ended;      /* ldapsearch has reported success since the last entry */
 };
 
+/* A line within quotation marks belongs to a table's cell. */
 bool rf_rows_are_ldif(const char *text)
 {
-    return strncasecmp(text, "dn:", 3) == 0 || strcasestr(text, "\ndn:") ||
-           strncmp(text, LDAPSEARCH, strlen(LDAPSEARCH)) == 0;
+    bool quoted = false, comment = false;
+    for (const char *at = text; *at; at++) {
+        if (!quoted && (at == text || at[-1] == '\n')) {
+            if (strncasecmp(at, "dn:", 3) == 0)
+                return true;
+            comment = *at == '#' || (comment && *at == ' ');
+        }
+        quoted ^= *at == '"' && !comment;
+    }
+    return strncmp(text, LDAPSEARCH, strlen(LDAPSEARCH)) == 0;
 }
 
 static bool is_udm(const char *text)
@@ -74,11 +83,11 @@ static int add_attribute(struct reader *reader, char *name, const char *value, r
     if (*value != ':' && *value != '<')
         return rf_rows_add(rows, (size_t)column, value, strlen(value), err);
     const struct rf_column *known = &rows->columns[column];
-    if (!known->roles && (!known->hints || *value == '<' || strlen(value) > RF_ROWS_VALUE_BYTES))
+    if (!known->roles && ((!known->hints && !known->sign) || *value == '<' || strlen(value) > RF_ROWS_VALUE_BYTES))
         return 0;
     size_t size;
-    rf_autofree char *encoded = rf_spell_trimmed(value + 1);
-    rf_autofree char *decoded = *value == ':' && *encoded ? rf_base64_decode(encoded, &size) : NULL;
+    rf_autosecret char *encoded = rf_spell_trimmed(value + 1);
+    rf_autosecret char *decoded = *value == ':' && *encoded ? rf_base64_decode(encoded, &size) : NULL;
     if (*encoded && !decoded && known->roles && !rows->next.problem)
         rows->next.problem = rf_format("the value of %s is %s", name, *value == ':' ? "not base64" : "a URL");
     return decoded ? rf_rows_add(rows, (size_t)column, decoded, size, err) : 0;

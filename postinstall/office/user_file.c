@@ -130,6 +130,18 @@ static const char *expected_in(const struct rf_column *column)
     return column->roles & RF_COLUMN_EXPIRES ? "YYYY-MM-DD or never" : "a number";
 }
 
+/* "Status" may also be about something else, such as working hours, unless it calls others active. */
+static void refuse_unclear(const struct rf_user_state *state, const char *name, rf_error **err)
+{
+    const struct rf_column *column = state->unclear;
+    rf_autofree char *argument = rf_columns_argument(column);
+    rf_autofree char *other = column->roles & RF_COLUMN_STATUS && !column->says_active
+                                  ? rf_format(", or add --columns 'ignore=%s' if it is about something else", argument)
+                                  : NULL;
+    rf_rows_refuse(err, "'%.60s' in column '%s' does not tell whether %.60s may log in; write %s there%s",
+                   state->value ?: "", column->title, name, expected_in(column), other ?: "");
+}
+
 static json_t *user_of(const struct reading *reading, const struct rf_record *record, const char *name,
                        const struct rf_user_state *state, json_t *groups, rf_error **err)
 {
@@ -143,8 +155,7 @@ static json_t *user_of(const struct reading *reading, const struct rf_record *re
     else if (!*name)
         rf_rows_refuse(err, "the account name is missing");
     else if (state->unclear)
-        rf_rows_refuse(err, "'%.60s' in column '%s' does not tell whether %.60s may log in; write %s there",
-                       state->value ?: "", state->unclear->title, name, expected_in(state->unclear));
+        refuse_unclear(state, name, err);
     else if (json_object_get(reading->seen, name))
         rf_rows_refuse(err, "'%s' is already in line %lld", name, rf_json_integer(reading->seen, name, 0));
     else if (garbled(user))
@@ -225,6 +236,17 @@ static void add_user(struct reading *reading, struct rf_record *record, json_t *
     json_object_set_new(reading->seen, name, json_integer((json_int_t)record->line));
 }
 
+static bool tells_who_left(const struct rf_rows *rows)
+{
+    for (size_t i = 0; i < rows->column_count; i++)
+        if (rows->columns[i].roles & RF_COLUMNS_STATE)
+            return true;
+    for (const struct rf_record *user = rows->records; user < rows->records + rows->record_count; user++)
+        if (!user->group && user->sign && rows->columns[user->sign - 1].sign != RF_SIGN_GUEST)
+            return true;
+    return false;
+}
+
 static int add_users(struct reading *reading, rf_error **err)
 {
     struct rf_rows *rows = reading->rows;
@@ -237,6 +259,10 @@ static int add_users(struct reading *reading, rf_error **err)
     for (size_t i = 0; i < rows->record_count; i++)
         if (json_is_array(json_array_get(memberships, i)))
             add_user(reading, &rows->records[i], json_array_get(memberships, i));
+    if (!tells_who_left(rows))
+        rf_rows_note(rows, 0,
+                     "no column tells who has left, so everyone is imported; remove former staff from the "
+                     "file, or name the column in --columns as enabled, disabled or expires");
     rf_user_groups_note_rest(&reading->groups);
     return 0;
 }

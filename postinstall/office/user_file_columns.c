@@ -70,12 +70,30 @@ static bool has_given_name(const struct rf_rows *rows, const struct rf_record *u
             (strcasecmp(text + total - length, given) == 0 && text[total - length - 1] == ' '));
 }
 
+/* A UUID, or more digits than anything else. */
+static bool is_id(const struct rf_rows *rows, const struct rf_record *user, const char *text)
+{
+    (void)rows, (void)user;
+    const size_t length = strlen(text);
+    size_t digits = 0;
+    for (size_t i = 0; i < length; i++)
+        digits += isdigit((unsigned char)text[i]) != 0;
+    return 2 * digits > length || (length >= 32 && !text[strspn(text, "0123456789abcdefABCDEF{-}")]);
+}
+
+static void drop_ids(struct rf_rows *rows)
+{
+    for (struct rf_column *column = rows->columns; column < rows->columns + rows->column_count; column++)
+        if (column->or_id && !column->named && 2 * count_users(rows, column, is_id) >= column->users)
+            column->roles &= ~RF_COLUMN_NAME;
+}
+
 /* In a table, "uid" and "Konto" may hold a staff or bank account number. */
 static int drop_numbers(struct rf_rows *rows, rf_error **err)
 {
     const struct rf_column *dropped = NULL;
     for (struct rf_column *column; (column = best_column(rows, RF_COLUMN_NAME)); dropped = column) {
-        if (column->named || column->rank == RF_RANK_EXACT || 2 * count_users(rows, column, is_number) < column->users)
+        if (column->named || column->rank <= RF_RANK_EXACT || 2 * count_users(rows, column, is_number) < column->users)
             return 0;
         column->roles &= ~RF_COLUMN_NAME;
     }
@@ -202,6 +220,7 @@ static unsigned note_remarks(struct rf_rows *rows)
 int rf_user_columns_choose(struct rf_rows *rows, rf_error **err)
 {
     const bool directory = rows->ldif || best_column(rows, RF_COLUMN_DN);
+    drop_ids(rows);
     if (rf_columns_check_named(rows, err) < 0 || (!directory && drop_numbers(rows, err) < 0) ||
         choose_single(rows, RF_COLUMN_MAIL, err) < 0)
         return -1;

@@ -10,6 +10,7 @@
 
 #define EVERYONE "Domain Users"
 #define EVERYONE_RID "513"
+#define NO_GROUP "'%s' is no group; write the groups' names in their column"
 #define UNCLEAR_LIST "it is unclear where each distinguished name ends; separate them with semicolons"
 
 enum { FIRST_BUILTIN_RID = 544 };
@@ -268,6 +269,17 @@ static void add_primary(struct rf_user_groups *groups, const struct rf_record *u
         json_array_extend(keys, (json_t *)found);
 }
 
+/* A cell that ticks its column instead of naming a group, or NULL. Beside other names, "NO" or "1" may be a group. */
+static const char *tick_of(const struct rf_rows *rows, const struct rf_record *user)
+{
+    for (size_t i = 0; !rows->ldif && i < user->count; i++) {
+        const char *text = rf_rows_cell(rows, user, i, RF_COLUMN_GROUPS);
+        if (text && (!rows->columns[user->cells[i].column].has_words || strcasestr("x ✓ ✔ ☑ ☒ ✗ ✘ √ • × + *", text)))
+            return text;
+    }
+    return NULL;
+}
+
 /* The keys of the groups of which the user is a direct member. */
 static json_t *direct_groups(struct rf_user_groups *groups, struct rf_record *user, const char *name, rf_error **err)
 {
@@ -276,12 +288,15 @@ static json_t *direct_groups(struct rf_user_groups *groups, struct rf_record *us
     groups->steps += json_array_size(references);
     if (!references && !user->problem)
         user->problem = rf_strdup(UNCLEAR_LIST);
+    const char *tick = tick_of(groups->rows, user);
+    if (tick && !user->problem)
+        user->problem = rf_format(NO_GROUP, tick);
     for (size_t i = 0; i < json_array_size(references) && groups->steps <= RF_ROWS_VALUES; i++) {
         const char *reference = json_string_value(json_array_get(references, i));
         if (!user->problem && (strstr(reference, "ADPropertyValueCollection") || strstr(reference, "System.Object[]")))
             user->problem = rf_strdup("PowerShell did not export the groups; join them: $_.MemberOf -join ';'");
         if (!user->problem && rf_rows_is_any(reference, "true|false|yes|ja|nein|wahr|falsch"))
-            user->problem = rf_format("'%s' is no group; write the groups' names in their column", reference);
+            user->problem = rf_format(NO_GROUP, reference);
         json_array_append_new(keys, refer(groups, reference));
     }
     if (count_steps(groups, 0, err) < 0)

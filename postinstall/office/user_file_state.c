@@ -3,6 +3,7 @@
 
 #include "base/core/memory.h"
 #include "postinstall/office/rows_columns.h"
+#include "postinstall/office/rows_signs.h"
 #include "profiles/values/spelling.h"
 
 #include <fnmatch.h>
@@ -15,11 +16,16 @@ enum { DAY = 86400, CONTROL_DISABLED = 0x2, KDC_INVALID = 0x80, RID_ADMINISTRATO
 /* Seconds from 1601, where Windows counts from, to 1970. */
 #define FILETIME_EPOCH 11644473600.0
 
-enum verdict { ACTIVE, EXPIRING, UNCLEAR, DISABLED, EXPIRED, REMOVED, BUILT_IN, SERVICE, EXTERNAL };
+enum verdict { ACTIVE, EXPIRING, UNCLEAR, DISABLED, EXPIRED, REMOVED, BUILT_IN, SERVICE, EXTERNAL, MAILBOX, FILED };
 
-static const char *const reasons[] = {
-    [DISABLED] = "disabled",           [EXPIRED] = "expired",           [REMOVED] = "deleted or locked",
-    [BUILT_IN] = "a built-in account", [SERVICE] = "a service account", [EXTERNAL] = "an external guest"};
+static const char *const reasons[] = {[DISABLED] = "disabled",
+                                      [EXPIRED] = "expired",
+                                      [REMOVED] = "deleted or locked",
+                                      [BUILT_IN] = "a built-in account",
+                                      [SERVICE] = "a service account",
+                                      [EXTERNAL] = "an external guest",
+                                      [MAILBOX] = "a shared mailbox, a room or another recipient without a login",
+                                      [FILED] = "in an OU or container for former users"};
 
 static enum verdict read_status(const char *text, time_t now)
 {
@@ -99,20 +105,43 @@ static enum verdict read_seconds(const char *text, time_t now)
     return read_count(text, 1, now);
 }
 
-/* The account works until the end of that day. Windows shows "never" as a day in 1601. */
-static enum verdict ends_on(unsigned year, unsigned month, unsigned day, time_t now)
+/* The seconds from 00:00 UTC of a date to the time that follows it: " 1:30 PM", "T13:30:00+01:00" or "133000Z".
+ * Without a time, the account works until the end of that day. */
+static long time_of_day(const char *text, time_t now)
+{
+    unsigned hour, minute, second = 0, zone_hours, zone_minutes = 0;
+    text += strspn(text, " ,T");
+    if (sscanf(text, "%2u:%2u:%2u", &hour, &minute, &second) < 2 &&
+        sscanf(text, "%2u%2u%2u", &hour, &minute, &second) < 2)
+        return DAY;
+    if (strcasestr(text, "AM") || strcasestr(text, "PM"))
+        hour = hour % 12 + (strcasestr(text, "PM") ? 12 : 0);
+    struct tm local = {0};
+    localtime_r(&now, &local);
+    long offset = strchr(text, 'Z') || strstr(text, "UTC") || strstr(text, "GMT") ? 0 : local.tm_gmtoff;
+    const char *zone = strpbrk(text, "+-");
+    if (zone && (sscanf(zone + 1, "%2u:%2u", &zone_hours, &zone_minutes) == 2 ||
+                 sscanf(zone + 1, "%2u%2u", &zone_hours, &zone_minutes) >= 1))
+        offset = (*zone == '-' ? -1 : 1) * (zone_hours * 3600L + zone_minutes * 60L);
+    return hour * 3600L + minute * 60L + second - offset;
+}
+
+/* Windows shows "never" as a day in 1601. */
+static enum verdict ends_on(unsigned year, unsigned month, unsigned day, const char *clock, time_t now)
 {
     if (month < 1 || month > 12 || day < 1 || day > 31)
         return UNCLEAR;
     struct tm date = {
         .tm_year = (int)(year < 100 ? year + 2000 : year) - 1900, .tm_mon = (int)month - 1, .tm_mday = (int)day};
-    return year == 1600 || year == 1601 ? ACTIVE : ends_at((double)timegm(&date) + DAY, now);
+    return year == 1600 || year == 1601 ? ACTIVE
+                                        : ends_at((double)timegm(&date) + (double)time_of_day(clock, now), now);
 }
 
 /* 3/4/2030 may be March or April. That matters only if today is between them. */
-static enum verdict ends_on_either(unsigned year, unsigned first, unsigned second, time_t now)
+static enum verdict ends_on_either(unsigned year, unsigned first, unsigned second, const char *clock, time_t now)
 {
-    const enum verdict american = ends_on(year, first, second, now), european = ends_on(year, second, first, now);
+    const enum verdict american = ends_on(year, first, second, clock, now);
+    const enum verdict european = ends_on(year, second, first, clock, now);
     return first > 12 ? european : second > 12 || american == european ? american : UNCLEAR;
 }
 
@@ -121,20 +150,23 @@ static enum verdict read_expiry(const char *text, time_t now)
 {
     const size_t digits = strspn(text, "0123456789");
     unsigned first, second, third;
+    int length = 0;
     char separator, *end;
     rf_autofree char *number = rf_replace(text, ",", ".");
     const double ticks = strtod(number, &end);
     if (digits && !*end && (ticks == 0 || ticks > 1e16))
         return ticks == 0 ? ACTIVE : ends_at(ticks / 1e7 - FILETIME_EPOCH, now);
     if ((digits == 8 || digits == 12 || digits == 14) && sscanf(text, "%4u%2u%2u", &first, &second, &third) == 3)
-        return first < 1600 ? UNCLEAR : ends_on(first, second, third, now);
-    if (!digits || sscanf(text, "%4u%c%2u%*[-./]%4u", &first, &separator, &second, &third) != 4 || third > 9999)
+        return first < 1600 ? UNCLEAR : ends_on(first, second, third, text + 8, now);
+    if (!digits || sscanf(text, "%4u%c%2u%*[-./]%4u%n", &first, &separator, &second, &third, &length) != 4 ||
+        third > 9999)
         return UNCLEAR;
     if (digits == 4)
-        return ends_on(first, second, third, now);
+        return ends_on(first, second, third, text + length, now);
     if (separator == '-' && third < 100) /* the year may be at either end */
         return UNCLEAR;
-    return separator == '.' ? ends_on(third, second, first, now) : ends_on_either(third, first, second, now);
+    return separator == '.' ? ends_on(third, second, first, text + length, now)
+                            : ends_on_either(third, first, second, text + length, now);
 }
 
 static enum verdict read_system(const char *text, time_t now)
@@ -143,11 +175,17 @@ static enum verdict read_system(const char *text, time_t now)
     return rf_rows_is_any(text, RF_YES_WORDS) ? BUILT_IN : ACTIVE;
 }
 
-/* Entra's userType, and UCS's object types and flags. */
+/* Entra's userType, Exchange's RecipientTypeDetails, and UCS's object types and flags. */
 static enum verdict read_type(const char *text, time_t now)
 {
     (void)now;
-    return rf_rows_is_any(text, "guest|gast")                     ? EXTERNAL
+    if (strcasestr(text, "mailbox"))
+        return strcasestr(text, "user") || rf_rows_is_any(text, "mailbox|LinkedMailbox|LegacyMailbox") ? ACTIVE
+                                                                                                       : MAILBOX;
+    if (rf_rows_is_any(text, "MailContact|PublicFolder|RoomList") || strcasestr(text, "DistributionGroup") ||
+        strcasestr(text, "SecurityGroup"))
+        return MAILBOX;
+    return rf_rows_is_any(text, "guest|gast|GuestMailUser")       ? EXTERNAL
            : rf_rows_is_any(text, "users/ldap|hidden|functional") ? SERVICE
                                                                   : ACTIVE;
 }
@@ -178,7 +216,7 @@ static const struct rf_column *unmarked(const struct rf_rows *rows, const struct
 
 static bool suggests_leaving(const struct rf_column *column, const char *text, time_t now)
 {
-    bool understood = !column->telling;
+    bool understood = !column->telling && !(column->hints & RF_COLUMN_EXPIRES && rf_signs_is_date(text));
     for (size_t i = 0; i < RF_COUNT(readers); i++) {
         const enum verdict verdict = column->hints & readers[i].role ? readers[i].read(text, now) : UNCLEAR;
         if (reasons[verdict])
@@ -195,7 +233,7 @@ static const struct rf_column *hint_of(const struct rf_rows *rows, const struct 
     for (size_t c = 0; c < user->count && (!hint || hint->named); c++)
         if (suggests_leaving(&rows->columns[user->cells[c].column], user->cells[c].text, now))
             hint = &rows->columns[user->cells[c].column];
-    return hint;
+    return hint ?: user->ignored_sign ? &rows->columns[user->ignored_sign - 1] : NULL;
 }
 
 /* Entra Connect, Exchange, IIS and Samba generate these names. An account with a given name is taken for a person. */
@@ -247,7 +285,9 @@ struct rf_user_state rf_user_state(const struct rf_rows *rows, const struct rf_r
             if (reasons[verdict] && (!reason || verdict < reason))
                 reason = verdict;
         }
-    state.skipped = reasons[reason];
+    static const enum verdict signs[] = {
+        [RF_SIGN_GUEST] = EXTERNAL, [RF_SIGN_LOCK] = DISABLED, [RF_SIGN_FOLDER] = FILED};
+    state.skipped = reasons[!reason && user->sign ? signs[rows->columns[user->sign - 1].sign] : reason];
     state.hint = hint_of(rows, user, now);
     return state;
 }

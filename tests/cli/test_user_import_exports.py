@@ -419,3 +419,80 @@ def test_a_list_of_groups_holds_no_users():
 
 def test_ignoring_a_state_is_not_offered():
     assert "ignore" not in refusal("Login,Bloquer (Oui/Non) [accountEnabled]\nanna,Non\nleft,Oui\n")
+
+
+@pytest.mark.parametrize("column,stays,left", [
+    *(("Exit date", "", date) for date in ("31-Mar-2024", "31-Mar-24", "last spring")),
+    *((title, "", date) for title in ("Vertragsende", "Beschäftigt bis", "Aktiv bis")
+      for date in ("31. März 2024", "Mär 24", "03/2024", "45382")),
+    ("Departure date", "", "2024-03-31"), ("Former employee", "", "x"), ("Employed", "yes", "no"),
+    ("Sign-in allowed", "True", "False"), ("Bemerkung", "neu", "seit 2024 ausgeschieden"),
+    ("Bloquer les informations", "Faux", "Vrai"), ("Referentie blokkeren", "False", "True")])
+def test_a_sign_of_leaving_refuses_the_file(column, stays, left):
+    assert f"'{column}' may say in line 3" in refusal(f"Login;{column}\nstays;{stays}\nleft;{left}\n")
+
+
+def test_lookalikes_are_no_sign_of_leaving():
+    result = read("Login,Active Directory,ActiveSync,Annual leave,Department,Gender\nanna,no,no,27.5,2024,2\n")
+    assert result["users"] == [{"name": "anna"}]
+
+
+def test_the_report_says_if_nothing_tells_who_has_left():
+    assert "everyone is imported" in messages(read("Login,Fort\nanna,ja\n"), "notes")
+    assert "everyone is imported" not in messages(read("Login,Enabled\nanna,ja\n"), "notes")
+
+
+def test_guests_are_skipped_whichever_column_is_the_name():
+    text = "Mail,UserPrincipalName\nanna@kunde.example,anna@kunde.example\ng@b.example,g_b#EXT#@kunde.example\n"
+    assert list(groups(read(text, "--columns", "name=Mail"))) == ["anna"]
+
+
+@pytest.mark.parametrize("left", [
+    person("left", "userPassword: {CRYPT}!$6$secret"), person("left", "userPassword: !{SSHA}secret"),
+    person("left", "userPassword:: " + base64.b64encode(b"{crypt}!secret").decode()),
+    *(person("left").replace("ou=people", folder)
+      for folder in ("ou=Disabled Users", "cn=deleted users,cn=accounts", "OU=Ehemalige Mitarbeiter"))], ids=range(6))
+def test_locked_and_filed_away_entries_are_skipped(left):
+    text = person("anna", "userPassword: !secret").replace("ou=people", "ou=Disabled Care") + left
+    assert list(groups(read(text))) == ["anna"]
+    assert all(b"secret" not in done.stdout + done.stderr for done in (run(text), run(text, "--json")))
+
+
+@pytest.mark.parametrize("tick", ["x", "X", "✓", "1"])
+def test_a_tick_is_no_group(tick):
+    result = read(f"Login;Gruppe 1;Gruppe 2\nanna;{tick};\nb;;{tick}\n")
+    assert not result["users"] and "is no group" in messages(result, "problems")
+
+
+def test_rooms_and_shared_mailboxes_are_skipped():
+    text = "UPN,RecipientTypeDetails\nanna,UserMailbox\nr,RoomMailbox\ns,RemoteSharedMailbox\ng,GuestMailUser\n"
+    assert list(groups(read(text))) == ["anna"]
+
+
+def test_a_heading_without_a_gap():
+    text = "Login;Vorname;Nachname\nanna;Anna;Muster\n{};;\nb;B;B\n"
+    assert "line 3" in refusal(text.format("Ehemalige"))
+    result = read(text.format("Lager"))
+    assert "lager" in groups(result) and "line 3 has only a name" in messages(result, "notes")
+
+
+@pytest.mark.parametrize("form", ["%d.%m.%Y %H:%M:%S", "%Y-%m-%d %I:%M:%S %p", "%Y-%m-%dT%H:%M:%S%z", "%Y%m%d%H%M%S%z"])
+def test_the_time_of_an_expiry_counts(form):
+    now, step = datetime.datetime.now().astimezone(), datetime.timedelta(minutes=10)
+    assert list(groups(read(f"Login,Expires\nanna,{now + step:{form}}\nleft,{now - step:{form}}\n"))) == ["anna"]
+
+
+@pytest.mark.parametrize("titles,values,name", [
+    ("User ID,Email", "am", "am"), ("user_id,email", "am", "am"), ("User ID,Email", "1001", "anna"),
+    ("User ID,UPN", "abcdefab-cdef-4bcd-8fab-cdefabcdef12", "anna"),
+    ("Pre-Windows 2000 Logon Name,User Logon Name", "am", "am")])
+def test_a_login_comes_before_the_address(titles, values, name):
+    assert list(groups(read(f"{titles}\n{values},anna@kunde.example\n"))) == [name]
+
+
+def test_a_status_about_something_else_says_how_to_proceed():
+    assert "--columns 'ignore=Status'" in messages(read("Login,Status\nanna,Vollzeit\n"), "problems")
+
+
+def test_a_cell_does_not_make_a_table_ldif():
+    assert read('Login,Note\nanna,"old:\ndn: uid=anna"\n')["users"] == [{"name": "anna"}]
