@@ -386,6 +386,7 @@ def test_nextcloud_gets_a_signed_app_release_and_refuses_a_forged_one(node, prov
     publisher.offer_app(installed, "tasks", release)
     output = node.succeed("guest", "upgrade", "cloud")
     assert f"Nextcloud {installed} is the latest" in output and "tasks was upgraded from" in output
+    node.in_guest("cloud", "rm", "/var/lib/richtfest/updates.json")  # or the lab's missing APT sources keep alerting
     assert_has_shared_items(phones["anna"])
 
 
