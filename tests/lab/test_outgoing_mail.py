@@ -80,6 +80,7 @@ def test_the_check_resets_the_sender_and_sends_nothing(box, mail):
     ("AUTH", "554 5.7.1", "Access denied", "richtfest mail test"),
     ("MAIL", "553 5.7.1", "Sender address rejected", "`mail.from`"),
     ("RCPT", "553 5.7.1", "Sender address rejected: not owned by user", "`mail.from`"),
+    ("RCPT", "530 5.7.0", "Must issue a STARTTLS command first", "`mail.user`"),
     ("MAIL", "530 5.7.0", "Authentication required", "`mail.user`"),
 ])
 def test_the_alert_has_status_and_advice_and_the_test_has_the_reply(box, mail, command, status, words, advice):
@@ -96,6 +97,13 @@ def test_a_temporary_refusal_of_the_sender_ends_with_the_next_check(box, mail):
     assert "temporary" in mail.problem()
     box.refusals.clear()
     assert mail.problem() is None
+
+
+@pytest.mark.parametrize("reply", [
+    "554 5.7.1 Client host rejected", "550 SMTP AUTH is required", "454 4.7.1 Relay access denied"])
+def test_a_server_that_takes_no_recipient_raises_an_alert(box, mail, reply):
+    box.refusals["RCPT"] = reply
+    assert reply[:3] in mail.problem()
 
 
 def test_a_refused_recipient_raises_no_alert(box, mail):

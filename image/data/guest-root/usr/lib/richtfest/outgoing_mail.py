@@ -123,10 +123,13 @@ def require(what: str, code: int, reply: bytes) -> None:
 
 
 def try_recipient(server: Any, settings: dict, recipient: str | None) -> None:
-    """Postfix refuses a sender only at this point. The sender's own address need not have a mailbox."""
+    """Postfix refuses a sender or a client only at this point. The sender's own address need not have a mailbox."""
     code, reply = server.rcpt(recipient or settings["from"])
-    if re.search(rb"(?i)sender address rejected|sender verify failed", reply):
+    words = re.sub(rb"\S*@\S*", b"", reply)
+    if re.search(rb"(?i)sender address rejected|sender verify failed", words):
         require("sender", code, reply)
+    if code == 530 or re.search(rb"(?i)client host|\bauth|relay(ing| access| not)", words):
+        require("connection", code, reply)
     if recipient:
         require("recipient", code, reply)
 
