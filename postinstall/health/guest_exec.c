@@ -71,7 +71,7 @@ static void show_progress(struct rf_step_env *env, const char *words)
     const char *comma = strrchr(words, ',');
     const bool has_status = comma && strncmp(comma, ", status ", strlen(", status ")) == 0;
     rf_autofree char *line = rf_format("%.*s", (int)(has_status ? (size_t)(comma - words) : strlen(words)), words);
-    if (strcmp(line, "done") != 0)
+    if (strcmp(line, "done") != 0 && strcmp(line, "status 0") != 0)
         rf_guest_progress(env, line);
 }
 
