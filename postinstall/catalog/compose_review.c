@@ -157,32 +157,36 @@ static void review_build(struct review *review, const yaml_node_t *node)
         require_file(review, path);
 }
 
-static void require_configuration(struct review *review, const char *source)
+/* `name` is relative to the project and has no final slash. */
+static bool supplies(const struct review *review, const char *name)
 {
     const json_t *files = json_object_get(review->settings, "files");
-    rf_autofree char *joined = rf_format("%s/", plain_path(source)), *directory = rf_replace(joined, "//", "/");
-    const size_t length = strlen(directory);
+    rf_autofree char *directory = rf_format("%s/", name);
     for (size_t i = 0; i < json_array_size(files); i++) {
         rf_autofree char *path = rf_format("%s/", plain_path(rf_json_string(json_array_get(files, i), "path")));
-        if (strncmp(path, directory, length) == 0)
-            return;
+        if (strncmp(path, directory, strlen(directory)) == 0)
+            return true;
     }
-    directory[length - 1] = '\0';
-    report(review,
-           "%.200s looks like configuration, but is missing; add its files to `files`, or use a named volume if the "
-           "container fills it",
-           directory);
+    return false;
 }
 
 static void review_mount(struct review *review, const char *source, const char *target, bool read_only)
 {
     if (*source == '/' || *source == '~' || !source[strspn(source, "./")] || strstr(source, UNKNOWN))
         return;
+    rf_autofree char *joined = rf_format("%s/", plain_path(source)), *name = rf_replace(joined, "//", "/");
+    name[strlen(name) - 1] = '\0';
+    if (supplies(review, name))
+        return;
     const enum rf_compose_mount kind = rf_compose_mount_kind(source, target, read_only);
     if (kind == RF_COMPOSE_FILE)
         require_file(review, source);
     else if (kind == RF_COMPOSE_CONFIGURATION)
-        require_configuration(review, source);
+        report(
+            review,
+            "%.200s looks like configuration, but is missing; add its files to `files`, or use a named volume if the "
+            "container fills it",
+            name);
 }
 
 /* The short syntax is SOURCE:TARGET[:OPTIONS]. */

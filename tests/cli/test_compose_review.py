@@ -55,6 +55,7 @@ def test_a_file_stays_in_the_project(path):
 def test_a_mounted_file_of_any_type(mount, path):
     assert warnings(f"volumes:\n      - {mount}") == [f"the file {path} is missing"]
     assert warnings(f"volumes:\n      - {mount}", files=[{"path": path, "text": ""}]) == []
+    assert warnings(f"volumes:\n      - {mount}", files=[{"path": f"{path}/index.html", "text": ""}]) == []
 
 
 @pytest.mark.parametrize(("mount", "path"), [

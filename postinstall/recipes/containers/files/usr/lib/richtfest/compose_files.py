@@ -48,5 +48,6 @@ def check_mounts(config: containers.Json) -> None:
             if os.path.exists(source):
                 continue
             if source.endswith(("/Caddyfile", ".sock")) or source.rpartition(".")[2] in FILE_TYPES.split():
-                raise containers.Unusable(f"service {name} mounts the missing file {source}; add it to `files`")
+                raise containers.Unusable(f"service {name} mounts the missing file {source}; add it to `files`, "
+                                          "or use a named volume if it is a data directory")
             guest.note(f"service {name} gets {source} as a new, empty directory")
