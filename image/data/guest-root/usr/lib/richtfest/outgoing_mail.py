@@ -58,7 +58,7 @@ def without_password(text: str, settings: dict) -> str:
 
 
 class Refused(Exception):
-    """An error reply to the connection, login, sender or recipient."""
+    """An error reply to the connection, login, client, sender or recipient."""
 
     def __init__(self, what: str, code: int, reply: bytes | str) -> None:
         self.what, self.code = what, code
@@ -129,7 +129,7 @@ def try_recipient(server: Any, settings: dict, recipient: str | None) -> None:
     if re.search(rb"(?i)sender address rejected|sender verify failed", words):
         require("sender", code, reply)
     if code == 530 or re.search(rb"(?i)client host|\bauth|relay(ing| access| not)", words):
-        require("connection", code, reply)
+        require("client", code, reply)
     if recipient:
         require("recipient", code, reply)
 
@@ -168,7 +168,7 @@ def check(settings: dict, recipient: str | None = None) -> str | None:
         try_envelope(settings, recipient)
     except Refused as why:
         text = why.text(settings)
-        if why.what == "login" or (why.what == "sender" and not why.temporary):
+        if why.what == "login" or (why.what in ("sender", "client") and not why.temporary):
             guest.put(REFUSAL, text, 0o600)
         return f'{text}. Server reply: "{why.quotation(settings)}"' if recipient else text
     except OSError as why:
