@@ -43,6 +43,10 @@ for guest in {" ".join(GUESTS)}; do
 done
 rm /etc/bench/suspended
 """
+# Argon2 and the sample files of each first login take minutes under emulation.
+LIGHT_NEXTCLOUD = ("env", "PYTHONPATH=/usr/lib/richtfest", "python3", "-c", """import nextcloud
+nextcloud.import_config({"hashingMemoryCost": 8, "hashingTimeCost": 1,
+                         "skeletondirectory": "", "templatedirectory": ""}, {})""")
 
 
 def sample_profile(public_key: str) -> Profile:
@@ -94,6 +98,7 @@ class CustomerNode(ContainerNode):
         if "cloud" in GUESTS:  # under emulation these jobs would occupy a core
             self.in_guest("cloud", "systemctl", "disable", "--now", "richtfest-nextcloud-cron.timer")
             self.in_guest("cloud", "systemctl", "stop", "richtfest-nextcloud-cron.service")
+            self.in_guest("cloud", *LIGHT_NEXTCLOUD)
         for guest in GUESTS:
             self.virsh("managedsave", guest)
         self.path("/etc/bench/suspended").touch()
