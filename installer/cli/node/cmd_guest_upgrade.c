@@ -141,6 +141,7 @@ const struct rf_subcommand rf_cmd_guest_upgrade = {
     .help = "Downloads everything, stops the application, takes a snapshot, upgrades, reboots the guest if required\n"
             "and runs its probes. Without --release, Nextcloud and its apps get the publisher's latest signed\n"
             "releases for its major version, and Dolibarr gets the release of the node's ISO, if that is newer.\n"
+            "If there is nothing to install and no reboot to do, it changes nothing and takes no snapshot.\n"
             "What users have written since that snapshot is kept only in a second one, taken before the rollback.\n"
             "Exit status 2: the upgrade was refused, and nothing changed.\n"
             "Exit status 3: it failed; the message says whether the guest is unchanged or was rolled back.\n",
