@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/version.h"
+#include "image/cache/artefact_version.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -105,12 +106,8 @@ static const struct rf_artefact *parse_changed(const char *file, const char *tex
 }
 
 /* A server may answer with a login page. GitHub names the top directory after the version. */
-static int check_archive(rf_runner *runner, const struct rf_artefact_store *store, const struct rf_artefact *entry,
-                         const char *sha256, rf_error **err)
+static int check_archive(rf_runner *runner, const struct rf_artefact *entry, const char *path, rf_error **err)
 {
-    struct rf_artefact cached = *entry;
-    cached.sha256 = (char *)sha256;
-    rf_autofree char *path = rf_artefact_path(store, &cached);
     const struct rf_command command = {.argv = RF_ARGV("bsdtar", "--list", "--fast-read", "--file", path, "*"),
                                        .seconds = SECONDS};
     rf_autoresult struct rf_result result = {0};
@@ -150,10 +147,14 @@ int rf_artefact_repin(struct rf_artefact_store *store, const struct rf_artefacts
     if (expected && strcasecmp(expected, ret_sha256) != 0)
         return rf_fail(err, RF_FAILED, "%s has the SHA-256 %s, not %s; the pin is unchanged", changed->file, ret_sha256,
                        expected);
-    if (strcmp(pin->version, artefact->version) != 0 && check_archive(env->runner, store, changed, ret_sha256, err) < 0)
-        return -1;
     if (strcmp(pin->version, artefact->version) == 0 && strcasecmp(artefact->sha256 ?: "", ret_sha256) == 0)
         return 0; /* a new date would silence the warning about an old pin */
+    struct rf_artefact cached = *changed;
+    cached.sha256 = ret_sha256;
+    rf_autofree char *path = rf_artefact_path(store, &cached);
+    if ((strcmp(pin->version, artefact->version) != 0 && check_archive(env->runner, changed, path, err) < 0) ||
+        rf_artefact_confirm_version(env->runner, changed, path, err) < 0)
+        return -1;
     rf_autofree char *pinned = rewrite(text, artefact, pin->version, ret_sha256);
     if (!strstr(pinned, ret_sha256))
         return rf_fail(err, RF_FAILED, "cannot rewrite the entry %s in %s; enter sha256: %s manually", name,

@@ -4,11 +4,12 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/version.h"
+#include "image/cache/artefact_version.h"
 
 #include <dirent.h>
 #include <string.h>
 
-enum { RECORD_MAX = 64 << 10, SECONDS = 600 };
+enum { RECORD_MAX = 64 << 10 };
 
 #define RECORD "release.json" /* in the piece: the release, with "name", "sha256", "major" and "pinned" */
 
@@ -75,27 +76,6 @@ int rf_artefact_drop_refused(const struct rf_artefact_store *store, const rf_fee
     return rf_wrap(err, "the cached release %s is refused", followed->artefact->version);
 }
 
-/* An old release has a valid signature too, whatever version the server announces for it. */
-static int confirm_version(rf_runner *runner, const char *app, const struct rf_artefact *release, const char *path,
-                           rf_error **err)
-{
-    rf_autofree char *member = rf_feed_version_file(app);
-    const struct rf_command command = {
-        .argv = RF_ARGV("bsdtar", "--extract", "--to-stdout", "--fast-read", "--file", path, member),
-        .seconds = SECONDS};
-    rf_autoresult struct rf_result result = {0};
-    rf_autoerror rf_error *error = NULL;
-    if (rf_run(runner, &command, &result, &error) < 0) {
-        rf_autofree char *why = rf_error_text(error);
-        return rf_fail(err, RF_BAD_MACHINE, "cannot read the version in %s: %s", release->file, why);
-    }
-    rf_autofree char *found = rf_feed_version_in(app, result.out);
-    if (!rf_version_is_final(found) || rf_version_compare(found, release->version) != 0)
-        return rf_fail(err, RF_BAD_MACHINE, "the archive that was offered as %s contains %s", release->version,
-                       found ?: "no version");
-    return 0;
-}
-
 int rf_artefact_use_release(struct rf_artefact_store *store, const struct rf_followed *followed, const json_t *release,
                             struct rf_step_env *env, rf_error **err)
 {
@@ -108,7 +88,8 @@ int rf_artefact_use_release(struct rf_artefact_store *store, const struct rf_fol
     newer.sha256 = rf_strdup(sha256);
     rf_artefact_piece(store, &newer, &piece);
     rf_autofree char *archive = rf_piece_path(&piece, newer.file), *path = rf_piece_path(&piece, RECORD);
-    if (confirm_version(env->runner, followed->app, &newer, archive, err) < 0) {
+    /* An old release has a valid signature too, whatever version the server announces for it. */
+    if (rf_artefact_confirm_nextcloud(env->runner, followed->app, &newer, archive, err) < 0) {
         rf_remove_tree(piece.path, NULL);
         return -1;
     }

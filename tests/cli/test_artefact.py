@@ -237,6 +237,30 @@ def test_a_named_version_is_pinned(desk):
     assert desk.run("fetch", "--pin", "app=2.1").returncode == 0 and desk.manifest.read_text() == aged
 
 
+DOLIBARR_24 = "define('DOL_MAJOR_VERSION', '24');\ndefine('DOL_MINOR_VERSION', '%s');"
+
+
+@pytest.mark.parametrize("name, member, text, refusal", [
+    ("dolibarr", "dolibarr-24.0.3/htdocs/version.inc.php", DOLIBARR_24 % "0.3", None),
+    ("dolibarr", "dolibarr-24.0.3/htdocs/version.inc.php", DOLIBARR_24 % "0.3-beta", "contains 24.0.3-beta"),
+    ("dolibarr", "dolibarr-24.0.3/htdocs/filefunc.inc.php", "define('DOL_VERSION', '22.0.4');", "contains 22.0.4"),
+    ("dolibarr", "dolibarr/README", "", "contains no version"),
+    ("nextcloud", "nextcloud/version.php", "$OC_VersionString = '23.0.1';", "contains 23.0.1"),
+    ("nextcloud-tasks", "tasks/appinfo/info.xml", "<info><version>24.0.3</version></info>", None),
+    ("nextcloud-tasks", "tasks/appinfo/info.xml", "<info><version>0.1.0</version></info>", "contains 0.1.0")])
+def test_a_pin_needs_the_version_in_the_applications_files(desk, name, member, text, refusal):
+    before = desk.manifest.read_text().replace("  app:", f"  {name}:").replace(
+        "http://127.0.0.1:1/app.tar.gz", f"{desk.serve()}/app-1.0.tar.gz")
+    desk.manifest.write_text(before)
+    (desk.recipes / "cloud/recipe.yaml").write_text(f"image: {{file: cloud.qcow2}}\nartefacts: [{name}]\n")
+    (desk.top / "member").write_text(text)
+    with tarfile.open(desk.mirror / "app-24.0.3.tar.gz", "w:gz") as archive:
+        archive.add(desk.top / "member", member)
+    done = desk.run("fetch", "--pin", f"{name}=24.0.3")
+    assert done.returncode == (3 if refusal else 0) and (refusal or "") in done.stdout + done.stderr
+    assert (desk.manifest.read_text() == before) == bool(refusal)
+
+
 def test_a_signed_artefact_is_not_pinned_unverified(desk):
     desk.pin("unknown")
     with desk.manifest.open("a") as manifest:
