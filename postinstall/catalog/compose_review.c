@@ -20,7 +20,9 @@ struct review {
     yaml_document_t document;
     const json_t *settings;
     const char *address;
+    const char *directory;     /* of this compose file in the project: "" or with a final slash */
     json_t *values, *messages; /* the second is a set */
+    json_t *included;          /* the set of supplied compose files that `include` names */
     bool *visited;
     bool published, loopback;
 };
@@ -41,6 +43,18 @@ static const char *plain_path(const char *path)
     return strncmp(path, "./", 2) == 0 ? path + 2 : path;
 }
 
+/* A path of this compose file, relative to the project. */
+static char *in_project(const struct review *review, const char *path)
+{
+    rf_autofree char *directory = rf_strdup(review->directory);
+    for (path = plain_path(path); *directory && strncmp(path, "../", 3) == 0; path += 3) {
+        directory[strlen(directory) - 1] = '\0';
+        char *slash = strrchr(directory, '/');
+        *(slash ? slash + 1 : directory) = '\0';
+    }
+    return rf_format("%s%s", directory, path);
+}
+
 static const char *supplied(const struct review *review, const char *path)
 {
     const json_t *files = json_object_get(review->settings, "files");
@@ -52,7 +66,8 @@ static const char *supplied(const struct review *review, const char *path)
 
 static void collect_values(struct review *review)
 {
-    rf_autofree char *lines = rf_strdup(supplied(review, ".env"));
+    rf_autofree char *own = in_project(review, ".env");
+    rf_autofree char *lines = rf_format("%s\n%s", supplied(review, own) ?: "", supplied(review, ".env") ?: "");
     const json_t *passwords = json_object_get(review->settings, "passwords");
     for (char *rest = lines, *line; (line = strsep(&rest, "\r\n"));) {
         line += strncmp(line, "export ", strlen("export ")) == 0 ? strlen("export ") : strspn(line, " \t");
@@ -136,8 +151,9 @@ static char *entry_text(struct review *review, const yaml_node_t *node, const ch
 
 static void require_file(struct review *review, const char *path)
 {
-    if (*path && *path != '/' && !strstr(path, UNKNOWN) && !supplied(review, path))
-        report(review, "the file %.200s is missing; add it to `files`", plain_path(path));
+    rf_autofree char *name = in_project(review, path);
+    if (*path && *path != '/' && !strstr(path, UNKNOWN) && !supplied(review, name))
+        report(review, "the file %.200s is missing; add it to `files`", name);
 }
 
 static void review_file(struct review *review, const yaml_node_t *node)
@@ -174,7 +190,8 @@ static void review_mount(struct review *review, const char *source, const char *
 {
     if (*source == '/' || *source == '~' || !source[strspn(source, "./")] || strstr(source, UNKNOWN))
         return;
-    rf_autofree char *joined = rf_format("%s/", plain_path(source)), *name = rf_replace(joined, "//", "/");
+    rf_autofree char *path = in_project(review, source);
+    rf_autofree char *joined = rf_format("%s/", path), *name = rf_replace(joined, "//", "/");
     name[strlen(name) - 1] = '\0';
     if (supplies(review, name))
         return;
@@ -230,10 +247,14 @@ static void review_network_mode(struct review *review, const yaml_node_t *node)
     review->published |= strcmp(scalar(node), "host") == 0;
 }
 
-/* The other file may publish the port. */
+/* The long syntax can move the other file's directory and variables, so that file is assumed to be right. */
 static void review_include(struct review *review, const yaml_node_t *node)
 {
-    review->published = true;
+    rf_autofree char *path = entry_text(review, node, "path"), *name = in_project(review, path);
+    if (node->type == YAML_SCALAR_NODE && supplied(review, name))
+        json_object_set(review->included, name, json_true());
+    else
+        review->published = true;
     review_file(review, node);
 }
 
@@ -285,35 +306,55 @@ static void review_document(struct review *review)
 {
     const yaml_document_t *document = &review->document;
     rf_autofree bool *visited = rf_alloc((size_t)(document->nodes.top - document->nodes.start) + 1);
+    rf_autojson json_t *values =
+        json_pack("{s:s,s:s,s:s,s:s}", "HOME", "/root", "PATH", UNKNOWN, "PWD", ".", "COMPOSE_PROJECT_NAME", "app");
     review->visited = visited;
+    review->values = values;
     collect_values(review);
     for (const yaml_node_t *node = document->nodes.start; node < document->nodes.top; node++)
         review_node(review, node);
-    if (!review->published)
-        report(review, "port %lld is %s; correct `ports` or `port`", rf_json_integer(review->settings, "port", 0),
-               review->loopback ? "published only on 127.0.0.1, which the node cannot reach" : "not published");
+    review->visited = NULL;
+    review->values = NULL;
 }
 
-json_t *rf_compose_review(const json_t *settings, const char *address)
+static void review_text(struct review *review, const char *path, const char *text)
 {
-    const char *text = rf_json_string(settings, "compose") ?: "", *message;
-    rf_autojson json_t *messages = json_object();
-    rf_autojson json_t *values =
-        json_pack("{s:s,s:s,s:s,s:s}", "HOME", "/root", "PATH", UNKNOWN, "PWD", ".", "COMPOSE_PROJECT_NAME", "app");
-    struct review review = {.settings = settings, .address = address, .values = values, .messages = messages};
-    json_t *list = json_array(), *ignored;
+    const char *slash = strrchr(path, '/');
+    rf_autofree char *directory = rf_format("%.*s", slash ? (int)(slash - path + 1) : 0, path);
     yaml_parser_t parser;
     if (!yaml_parser_initialize(&parser))
         abort(); /* out of memory, as in rf_alloc */
     yaml_parser_set_input_string(&parser, (const unsigned char *)text, strlen(text));
-    if (yaml_parser_load(&parser, &review.document)) {
-        review_document(&review);
-        yaml_document_delete(&review.document);
+    review->directory = directory;
+    if (yaml_parser_load(&parser, &review->document)) {
+        review_document(review);
+        yaml_document_delete(&review->document);
+    } else {
+        review->published = true;
+        if (*path) /* the setting's own check reports the main file */
+            report(review, "the included file %.200s is not valid YAML; correct it in `files`", path);
     }
+    review->directory = NULL;
     yaml_parser_delete(&parser);
-    json_object_foreach(messages, message, ignored)
+}
+
+json_t *rf_compose_review(const json_t *settings, const char *address)
+{
+    rf_autojson json_t *messages = json_object(), *included = json_object();
+    struct review review = {.settings = settings, .address = address, .messages = messages, .included = included};
+    json_t *list = json_array(), *ignored;
+    const char *key;
+    review_text(&review, "", rf_json_string(settings, "compose") ?: "");
+    json_object_foreach(included, key, ignored) /* also visits the files that these add */
     {
-        json_array_append_new(list, json_string(message));
+        review_text(&review, key, supplied(&review, key));
+    }
+    if (!review.published)
+        report(&review, "port %lld is %s; correct `ports` or `port`", rf_json_integer(settings, "port", 0),
+               review.loopback ? "published only on 127.0.0.1, which the node cannot reach" : "not published");
+    json_object_foreach(messages, key, ignored)
+    {
+        json_array_append_new(list, json_string(key));
     }
     return list;
 }

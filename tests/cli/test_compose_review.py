@@ -78,3 +78,15 @@ def test_a_mounted_configuration_directory(mount, path):
 ])
 def test_data_directories_and_named_volumes_need_no_files(mount):
     assert warnings(f"volumes:\n      - {mount}") == []
+
+
+def test_included_files_are_reviewed_in_their_own_directory():
+    def found(text, **more):
+        files = [{"path": path, "text": text} for path, text in {"db/db.yaml": text, **more}.items()]
+        return warnings("init: true\ninclude: [db/db.yaml]", ports="[]", files=files)
+
+    service = 'services: {db: {image: a, ports: ["8080:80"], env_file: [db.env, ../all.env], user: $OWNER}}'
+    assert found(service) == ["the file db/db.env is missing", "the file all.env is missing", "OWNER has no value"]
+    assert found(service, **{"db/db.env": "", "all.env": "", "db/.env": "OWNER=a"}) == []
+    assert found("include: [more.yaml]", **{"db/more.yaml": "include: [db.yaml]"}) == ["port 8080 is not published"]
+    assert found("a: [") == ["the included file db/db.yaml is not valid YAML"]
