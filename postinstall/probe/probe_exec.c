@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-enum { STATUS_OK = 0, STATUS_BROKEN = 2 };
+enum { STATUS_OK = 0, STATUS_WAITING = 1, STATUS_BROKEN = 2 };
 
 static const char *missing(const struct rf_recipe_probe *probe)
 {
@@ -54,7 +54,8 @@ static enum rf_health ask(const struct rf_recipe_probe *probe, const struct rf_p
         *ret_words = rf_strdup(*line ? line : "works");
         return RF_HEALTH_OK;
     }
-    *ret_words = rf_format("%s%sstatus %d", line, *line ? ", " : "", result.status);
+    const bool explained = *line && (result.status == STATUS_WAITING || result.status == STATUS_BROKEN);
+    *ret_words = explained ? RF_STEAL(line) : rf_format("%s%sstatus %d", line, *line ? ", " : "", result.status);
     return result.status == STATUS_BROKEN ? RF_HEALTH_BROKEN : RF_HEALTH_WAITING;
 }
 

@@ -42,7 +42,7 @@ MEMBER = (
     "  - {name: crm, recipe: impatient, cores: 1, memory: 1536 MB, disk: 10 GB, directory: dc1, settings: {host: crm.musterkunde.example}}\n"
 )
 IMPATIENT = 420  # seconds: an emulated guest is given up for a boot that takes three times as long
-MEMBER_WAITS = r"crm is unhealthy: provisioned: .*timed out after 120 s waiting for domain controller dc1\S*, status 1 \(timed out\)"
+MEMBER_WAITS = r"crm is unhealthy: provisioned: .*timed out after 120 s waiting for domain controller dc1\S* \(timed out\)"
 FULL = "  - {name: fat, recipe: debian, cores: 1, memory: 512 MB, disk: 8 GB}\n"
 ROW = r"(?m)^(\S+) +\S+ +\S.*? +\d+(?:\.\d+){3} +(booting|unhealthy|healthy)\b"  # of a guest in the status
 ANSWER_SECONDS = 600  # until all probes of healthy guests answer in time: a busy node's may not at once

@@ -12,9 +12,9 @@ static void the_status_says_whether_it_works(void **state)
     struct rf_recipe_probe probe = {.argv = argv};
     assert_probe(&rf_probe_exec, &probe, FAKE(PID, ENDED("0", "")), RF_HEALTH_OK, "works");
     assert_probe(&rf_probe_exec, &probe, FAKE(PID, ENDED("0", OUT ERR)), RF_HEALTH_OK, "yes");
-    assert_probe(&rf_probe_exec, &probe, FAKE(PID, ENDED("1", OUT ERR)), RF_HEALTH_WAITING, "no, status 1");
-    assert_probe(&rf_probe_exec, &probe, FAKE(PID, ENDED("1", OUT)), RF_HEALTH_WAITING, "yes, status 1");
-    assert_probe(&rf_probe_exec, &probe, FAKE(PID, ENDED("2", ERR)), RF_HEALTH_BROKEN, "no, status 2");
+    assert_probe(&rf_probe_exec, &probe, FAKE(PID, ENDED("1", OUT ERR)), RF_HEALTH_WAITING, "no");
+    assert_probe(&rf_probe_exec, &probe, FAKE(PID, ENDED("1", OUT)), RF_HEALTH_WAITING, "yes");
+    assert_probe(&rf_probe_exec, &probe, FAKE(PID, ENDED("2", ERR)), RF_HEALTH_BROKEN, "no");
     assert_probe(&rf_probe_exec, &probe, FAKE(PID, ENDED("127", "")), RF_HEALTH_WAITING, "status 127");
     assert_probe(&rf_probe_exec, &probe, FAKE(""), RF_HEALTH_WAITING,
                  "cannot start /bin/x in the guest: it does not answer");
@@ -28,7 +28,7 @@ static void a_secret_goes_in_by_standard_input_only(void **state)
     struct fake_agent fake = FAKE(PID, ENDED("1", ERR), PID, ENDED("1", ERR));
     rf_autofree char *words = NULL, *later = NULL;
     assert_int_equal(ask_probe(&rf_probe_exec, &probe, &fake, secrets, &words), RF_HEALTH_WAITING);
-    assert_string_equal(words, "no, status 1");
+    assert_string_equal(words, "no");
     assert_null(strstr(fake.asked, "secret\"")); /* base64 on standard input is all */
     assert_non_null(strstr(fake.asked, "\"input-data\":\"c2VjcmV0Cg==\""));
     /* after the hand-over it is gone: an empty input, not none */
