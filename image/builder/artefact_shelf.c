@@ -3,6 +3,7 @@
 
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "base/core/version.h"
 #include "base/http/fetch.h"
 #include "image/builder/build.h"
 
@@ -99,6 +100,8 @@ static int fetch_and_pin(rf_artefact_shelf *shelf, const struct rf_artefact *art
                           is_signed    ? "its signature is valid"
                           : pin.sha256 ? "it matches --sha256"
                                        : "NOT VERIFIED; compare it with the publisher's checksum");
+    if (rf_version_compare(pin.version, artefact->version) < 0)
+        rf_append(ret_note, "; this is a DOWNGRADE from %s, for new guests only", artefact->version);
     return 0;
 }
 

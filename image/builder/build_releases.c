@@ -63,7 +63,14 @@ static int find_app(rf_build *build, rf_feed *feed, const char *platform, const 
         return_to_pin(build, followed->artefact);
         return -1;
     }
-    return rf_feed_app(feed, platform, followed->app, followed->artefact->version, ret_release, err);
+    /* Also the release in use, whose certificate may be revoked, or which may not fit a newer server. */
+    const int found = rf_feed_app(feed, platform, followed->app, "0", ret_release, err);
+    if (found <= 0)
+        return found ?: rf_fail(err, RF_FAILED, "the app store has no release for Nextcloud %s", platform);
+    const char *latest = rf_json_string(*ret_release, "version");
+    if (rf_version_compare(latest, followed->artefact->version) < 0)
+        return rf_fail(err, RF_FAILED, "the app store's latest release for Nextcloud %s is %s", platform, latest);
+    return 0;
 }
 
 static int update(rf_build *build, rf_feed *feed, const char *platform, const struct rf_followed *followed,
@@ -73,7 +80,7 @@ static int update(rf_build *build, rf_feed *feed, const char *platform, const st
     rf_autojson json_t *release = followed->app ? NULL : rf_feed_server(feed, known, err);
     if (followed->app ? find_app(build, feed, platform, followed, &release, err) < 0 : !release)
         return -1;
-    if (!release || rf_version_compare(rf_json_string(release, "version"), known) == 0)
+    if (rf_version_compare(rf_json_string(release, "version"), known) == 0)
         return 0;
     if (rf_artefact_use_release(&build->store, followed, release, env, err) < 0)
         return rf_wrap(err, "cannot use release %s", rf_json_string(release, "version"));

@@ -42,9 +42,11 @@ static void append_entry_line(char **text, const char *line, const struct rf_art
 {
     const int indent = (int)strspn(line, " ");
     const char *content = line + indent;
-    rf_autofree char *today = rf_artefact_today();
+    /* A downgrade must not silence the warning about an old pin. */
+    const bool older = artefact->pinned && rf_version_compare(version, artefact->version) < 0;
+    rf_autofree char *day = older ? rf_strdup(artefact->pinned) : rf_artefact_today();
     if (starts_with(content, "sha256:"))
-        rf_append(text, "%*ssha256: %s\n%*spinned: %s\n", indent, "", sha256, indent, "", today);
+        rf_append(text, "%*ssha256: %s\n%*spinned: %s\n", indent, "", sha256, indent, "", day);
     else if (starts_with(content, "version:") || strstr(content, "://"))
         append_with_version(text, line, artefact->version, version);
     else if (!starts_with(content, "pinned:"))
@@ -144,6 +146,11 @@ int rf_artefact_repin(struct rf_artefact_store *store, const struct rf_artefacts
         return rf_fail(err, RF_FAILED,
                        "the signature of %s cannot be checked; add --sha256 with the publisher's checksum",
                        changed->file);
+    /* A pin would bypass the app store's signature. An entry without a checksum has always been pinned on trust. */
+    if (!expected && rf_artefact_app(changed) && artefact->sha256)
+        return rf_fail(err, RF_FAILED,
+                       "a pinned app is not checked against the app store; add --sha256 with the "
+                       "publisher's checksum");
     if (expected && strcasecmp(expected, ret_sha256) != 0)
         return rf_fail(err, RF_FAILED, "%s has the SHA-256 %s, not %s; the pin is unchanged", changed->file, ret_sha256,
                        expected);

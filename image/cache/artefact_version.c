@@ -65,12 +65,16 @@ static char *dolibarr_version(rf_runner *runner, const char *path)
     return major && minor ? rf_format("%s.%s", major, minor) : php_constant(text, "DOL_VERSION");
 }
 
+const char *rf_artefact_app(const struct rf_artefact *artefact)
+{
+    return strncmp(artefact->name, APP_PREFIX, strlen(APP_PREFIX)) == 0 ? artefact->name + strlen(APP_PREFIX) : NULL;
+}
+
 int rf_artefact_confirm_version(rf_runner *runner, const struct rf_artefact *expected, const char *path, rf_error **err)
 {
-    if (strcmp(expected->name, "nextcloud") == 0)
-        return rf_artefact_confirm_nextcloud(runner, NULL, expected, path, err);
-    if (strncmp(expected->name, APP_PREFIX, strlen(APP_PREFIX)) == 0)
-        return rf_artefact_confirm_nextcloud(runner, expected->name + strlen(APP_PREFIX), expected, path, err);
+    const char *app = rf_artefact_app(expected);
+    if (app || strcmp(expected->name, "nextcloud") == 0)
+        return rf_artefact_confirm_nextcloud(runner, app, expected, path, err);
     if (strcmp(expected->name, "dolibarr") != 0)
         return 0;
     rf_autofree char *found = dolibarr_version(runner, path);

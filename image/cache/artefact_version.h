@@ -10,6 +10,9 @@
 int rf_artefact_confirm_nextcloud(rf_runner *runner, const char *app, const struct rf_artefact *expected,
                                   const char *path, rf_error **err);
 
-/* The same for Nextcloud, its apps and Dolibarr, by the artefact's name. Any other artefact passes. */
+/* The app's id in the store, if the artefact is a Nextcloud app; otherwise NULL. */
+const char *rf_artefact_app(const struct rf_artefact *artefact);
+
+/* Confirms the version of Nextcloud, its apps and Dolibarr, by the artefact's name. Any other artefact passes. */
 int rf_artefact_confirm_version(rf_runner *runner, const struct rf_artefact *expected, const char *path,
                                 rf_error **err);

@@ -235,6 +235,10 @@ def test_a_named_version_is_pinned(desk):
     assert row["pinned"] and desk.manifest.read_text().endswith(other) and "confirmed" not in desk.manifest.read_text()
     desk.manifest.write_text(aged := desk.manifest.read_text().replace(row["pinned"], "2020-01-01"))
     assert desk.run("fetch", "--pin", "app=2.1").returncode == 0 and desk.manifest.read_text() == aged
+    with tarfile.open(desk.mirror / "app-2.0.tar.gz", "w:gz") as archive:
+        archive.add(desk.recipes, "app-2.0")
+    assert "a DOWNGRADE from 2.1" in desk.run("fetch", "--pin", "app=2.0").stdout
+    assert "version: 2.0" in desk.manifest.read_text() and "pinned: 2020-01-01" in desk.manifest.read_text()
 
 
 DOLIBARR_24 = "define('DOL_MAJOR_VERSION', '24');\ndefine('DOL_MINOR_VERSION', '%s');"
@@ -256,7 +260,10 @@ def test_a_pin_needs_the_version_in_the_applications_files(desk, name, member, t
     (desk.top / "member").write_text(text)
     with tarfile.open(desk.mirror / "app-24.0.3.tar.gz", "w:gz") as archive:
         archive.add(desk.top / "member", member)
-    done = desk.run("fetch", "--pin", f"{name}=24.0.3")
+    if name.startswith("nextcloud-"):
+        assert "add --sha256" in desk.run("fetch", "--pin", f"{name}=24.0.3").stdout
+    sha256 = hashlib.sha256((desk.mirror / "app-24.0.3.tar.gz").read_bytes()).hexdigest()
+    done = desk.run("fetch", "--pin", f"{name}=24.0.3", "--sha256", sha256)
     assert done.returncode == (3 if refusal else 0) and (refusal or "") in done.stdout + done.stderr
     assert (desk.manifest.read_text() == before) == bool(refusal)
 

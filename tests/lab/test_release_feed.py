@@ -162,6 +162,21 @@ def test_an_app_needs_its_own_valid_certificate(builder, publisher, forger):
     refused("revocation list is not the publisher's", calendar(publisher))
 
 
+def test_a_pinned_app_that_the_store_does_not_confirm_is_not_called_the_latest(builder, publisher):
+    def fetched(name, *releases):
+        publisher.offer_app("34.0.4", name, *releases)
+        return builder.run("fetch", "nextcloud-calendar")
+
+    pinned = PINS["nextcloud-calendar"]
+    assert "Nextcloud 34.0.4" not in fetched("calendar", calendar(publisher, pinned)).stdout
+    assert "no release for Nextcloud 34.0.4" in fetched("tasks").stdout
+    assert "no release for" in fetched("calendar", calendar(publisher, pinned, platformVersionSpec=">=35.0.0")).stdout
+    assert "for Nextcloud 34.0.4 is 6.0.0" in fetched("calendar", calendar(publisher, "6.0.0")).stdout
+    publisher.site.pages[REVOKED] = publisher.signing.revocation_list("calendar")
+    done = fetched("calendar", calendar(publisher, pinned))
+    assert done.returncode == 3 and "certificate is revoked" in done.stdout
+
+
 @pytest.mark.skipif(bool(reason := Copies().lacks("nextcloud", "nextcloud-calendar")), reason=reason or "")
 def test_the_shipped_key_accepts_a_real_certificate_and_revocation_list(builder, publisher, tmp_path):
     """No real app archive is available, so the check ends at the signature."""
