@@ -128,7 +128,9 @@ def try_recipient(server: Any, settings: dict, recipient: str | None) -> None:
     words = re.sub(rb"\S*@\S*", b"", reply)
     if re.search(rb"(?i)sender address rejected|sender verify failed", words):
         require("sender", code, reply)
-    if code == 530 or re.search(rb"(?i)client host|\bauth|relay(ing| access| not)", words):
+    # 5.7.x is a refusal by policy, whatever its wording; 5.1.x is about the mailbox.
+    policy = reply.startswith(b"5.7.") and not (recipient and b"Recipient address rejected" in reply)
+    if code == 530 or policy or (not reply.startswith(b"5.1.") and re.search(rb"(?i)client host|\bauth|relay", words)):
         require("client", code, reply)
     if recipient:
         require("recipient", code, reply)
