@@ -14,7 +14,7 @@
 #define NAME_LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 #define UNKNOWN "\x01" /* stands for a value that only the guest knows */
 
-enum { MESSAGES_MAX = 50, NESTING_MAX = 8, TEXT_MAX = 4096 };
+enum { MESSAGES_MAX = 50, MOUNTS_MAX = 1000, NESTING_MAX = 8, TEXT_MAX = 4096 };
 
 struct review {
     yaml_document_t document;
@@ -23,6 +23,7 @@ struct review {
     const char *directory;     /* of this compose file in the project: "" or with a final slash */
     json_t *values, *messages; /* the second is a set */
     json_t *included;          /* the set of supplied compose files that `include` names */
+    json_t *unsupplied;        /* mounts by their path with a final slash: whether a container may write there */
     bool *visited;
     bool published, loopback;
 };
@@ -204,6 +205,35 @@ static void review_mount(struct review *review, const char *source, const char *
             "%.200s looks like configuration, but is missing; add its files to `files`, or use a named volume if the "
             "container fills it",
             name);
+    rf_autofree char *key = rf_format("%s/", name);
+    const bool has_room = json_object_size(review->unsupplied) < MOUNTS_MAX; /* they are compared in pairs */
+    if (kind == RF_COMPOSE_DATA && has_room && !json_is_true(json_object_get(review->unsupplied, key)))
+        json_object_set_new(review->unsupplied, key, json_boolean(!read_only));
+}
+
+static bool has_writer(json_t *mounts, const char *path)
+{
+    const char *other;
+    json_t *writable;
+    json_object_foreach(mounts, other, writable)
+    {
+        if (json_is_true(writable) && strncmp(path, other, strnlen(path, strlen(other))) == 0)
+            return true;
+    }
+    return false;
+}
+
+static void review_read_only_mounts(struct review *review)
+{
+    const char *path;
+    json_t *ignored;
+    json_object_foreach(review->unsupplied, path, ignored)
+    {
+        if (!has_writer(review->unsupplied, path))
+            report(review,
+                   "%.*s is read-only and missing; add it to `files`, or use an absolute path if you fill it yourself",
+                   (int)strnlen(path + 1, 200), path);
+    }
 }
 
 /* The short syntax is SOURCE:TARGET[:OPTIONS]. */
@@ -340,8 +370,9 @@ static void review_text(struct review *review, const char *path, const char *tex
 
 json_t *rf_compose_review(const json_t *settings, const char *address)
 {
-    rf_autojson json_t *messages = json_object(), *included = json_object();
-    struct review review = {.settings = settings, .address = address, .messages = messages, .included = included};
+    rf_autojson json_t *messages = json_object(), *included = json_object(), *unsupplied = json_object();
+    struct review review = {
+        .settings = settings, .address = address, .messages = messages, .included = included, .unsupplied = unsupplied};
     json_t *list = json_array(), *ignored;
     const char *key;
     review_text(&review, "", rf_json_string(settings, "compose") ?: "");
@@ -349,6 +380,7 @@ json_t *rf_compose_review(const json_t *settings, const char *address)
     {
         review_text(&review, key, supplied(&review, key));
     }
+    review_read_only_mounts(&review);
     if (!review.published)
         report(&review, "port %lld is %s; correct `ports` or `port`", rf_json_integer(settings, "port", 0),
                review.loopback ? "published only on 127.0.0.1, which the node cannot reach" : "not published");

@@ -71,7 +71,7 @@ def test_a_mounted_configuration_directory(mount, path):
 
 
 @pytest.mark.parametrize("mount", [
-    "./db:/var/lib/mysql", "./music:/music:ro", "./config:/config", "./certs:/etc/letsencrypt", "./.cache:/root/.cache",
+    "./db:/var/lib/mysql", "./config:/config", "./certs:/etc/letsencrypt", "./.cache:/root/.cache",
     "./pg-16.2:/opt/pg-16.2", "./shop.example:/var/www/html", "./example.com:/var/www/example.com", ".:/code",
     "./app/data:/etc/app",
     "./a.b/:/a.b/", "settings:/etc/app", "/etc/localtime:/etc/localtime:ro", "{source: a.conf, target: /etc/a}",
@@ -90,3 +90,10 @@ def test_included_files_are_reviewed_in_their_own_directory():
     assert found(service, **{"db/db.env": "", "all.env": "", "db/.env": "OWNER=a"}) == []
     assert found("include: [more.yaml]", **{"db/more.yaml": "include: [db.yaml]"}) == ["port 8080 is not published"]
     assert found("a: [") == ["the included file db/db.yaml is not valid YAML"]
+
+
+def test_a_read_only_mount_needs_files_or_a_writer():
+    assert warnings('volumes: ["./keys:/root/keys:ro"]') == ["keys is read-only and missing"]
+    assert warnings('volumes: ["./keys:/root/keys:ro"]', files=[{"path": "keys", "text": ""}]) == []
+    for written in ("./site", "./site/static", "./site/static/img"):
+        assert warnings(f'volumes: ["./site/static:/www:ro", "{written}:/out"]') == []
