@@ -7,6 +7,7 @@
 #include "postinstall/model/directories.h"
 #include "postinstall/model/lan_ports.h"
 #include "profiles/schema/patterns.h"
+#include "profiles/schema/patterns_backup.h"
 #include "profiles/yaml/node.h"
 #include "profiles/yaml/suggest.h"
 
@@ -120,6 +121,27 @@ static void warn_dhcp_member(const struct rf_node_guest *guest, size_t index, rf
             guest->asked->name);
 }
 
+static void warn_private_controller(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
+{
+    const struct rf_node_guest *controller = rf_own_controller(guest);
+    rf_autofree char *key = rf_format("guests[%zu].directory", index);
+    if (controller && !controller->asked->bridge && serves_clients(guest) && rf_lan_opens_recipe(guest))
+        rf_profile_problem(guest->node->profile, warnings, key,
+                           "%s is not bridged, so PCs in the LAN can neither join the domain nor find %s by name; "
+                           "bridge it too, or list the ports if that is intended",
+                           controller->asked->name, guest->asked->name);
+}
+
+static void warn_backup_address(const struct rf_node_guest *guest, size_t index, const char *repository,
+                                rf_problems *warnings)
+{
+    rf_autofree char *address = rf_guest_lan_address(guest), *key = rf_format("guests[%zu].lan.address", index);
+    rf_autofree char *host = repository ? rf_repository_host(repository) : NULL;
+    if (address && host && strcmp(address, host) == 0)
+        rf_profile_problem(guest->node->profile, warnings, key, "%s is the backup server's address; choose a free one",
+                           address);
+}
+
 /* The controller forwards to the node, and the node cannot reach a guest through the LAN. */
 static void warn_own_resolver(const struct rf_node_guest *guest, rf_problems *warnings)
 {
@@ -147,6 +169,9 @@ void rf_warn_bridged(const rf_node_model *model, rf_problems *warnings)
         warn_closed(&model->guests[i], i, warnings);
         warn_other_subnet(&model->guests[i], i, warnings);
         warn_dhcp_member(&model->guests[i], i, warnings);
+        warn_private_controller(&model->guests[i], i, warnings);
+        warn_backup_address(&model->guests[i], i, model->profile->backup.repository, warnings);
+        warn_backup_address(&model->guests[i], i, model->profile->backup.copy.repository, warnings);
         warn_own_resolver(&model->guests[i], warnings);
     }
 }

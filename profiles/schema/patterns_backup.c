@@ -142,6 +142,12 @@ bool rf_repository_same(const char *first, const char *second)
     return strcmp(one, other) == 0;
 }
 
+char *rf_repository_host(const char *repository)
+{
+    const struct location at = locate(repository);
+    return host_of(&at);
+}
+
 char *rf_repository_s3_provider(const char *repository)
 {
     const struct location at = locate(repository);
@@ -158,8 +164,8 @@ static char *deprecated_repository(const char *text)
     const struct location at = locate(text);
     rf_autofree char *path = clean_path(at.path);
     if (strncmp(text, "//", 2) == 0)
-        return rf_strdup("a path that starts with \"//\" is a directory on the node, not a network share; mount the "
-                         "share in /etc/fstab and write its mount point");
+        return rf_strdup("a path that starts with \"//\" is a directory on the node, not a network share; for a NAS, "
+                         "use `sftp:USER@HOST:PATH` (see docs/how-to/office.md)");
     if (at.kind == SFTP && !at.url && *at.host == '[')
         return rf_format("restic takes an IPv6 address only in a URL; write \"sftp://%.*s/%s\"",
                          (int)(at.host - at.user) + at.host_length, at.user, at.path);

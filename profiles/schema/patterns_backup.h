@@ -12,3 +12,6 @@ bool rf_repository_same(const char *first, const char *second);
 
 /* The domain of a valid S3 repository's host, which the caller frees; NULL for another kind of repository. */
 char *rf_repository_s3_provider(const char *repository);
+
+/* In lower case; "" for a path. The caller frees it. */
+char *rf_repository_host(const char *repository);

@@ -102,3 +102,16 @@ def test_a_repository_at_a_path():
     assert_warns("backup.repository", advice, backup={"repository": "/mnt/nas"})
     assert_warns("backup.copy.repository", advice, backup={"repository": nas, "copy": {"repository": "/mnt/usb"}})
     assert_warns(None, None, backup={"repository": nas})
+
+
+def test_a_member_that_serves_the_lan_needs_a_bridged_controller():
+    files = {"name": "files", "recipe": "file-server", "directory": "dc1", "bridge": "lan", "settings": {"home": True}}
+    for opened, message in (("recipe", "dc1 is not bridged"), ([], None)):
+        assert_warns("guests[1].directory", message, network=NETWORK,
+                     guests=[DC, files | {"lan": {"address": "192.168.178.12/24", "open": opened}}])
+
+
+def test_a_guest_does_not_take_the_backup_servers_address():
+    for host, message in (("192.168.178.20", "is the backup server's address"), ("192.168.178.200", None)):
+        assert_warns("guests[0].lan.address", message, network=NETWORK, backup={"repository": f"sftp:a@{host}:/restic"},
+                     guests=[VM | {"bridge": "lan", "lan": {"address": "192.168.178.20/24"}}])
