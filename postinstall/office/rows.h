@@ -45,6 +45,7 @@ enum {
     RF_COLUMN_PRIMARY = 1 << 27, /* the SID or RID of the primary group */
     RF_COLUMN_GROUP_TYPE = 1 << 28,
     RF_COLUMN_SERVICE = 1 << 29, /* a service principal name */
+    RF_COLUMN_UID = 1 << 30,     /* LDIF's uid, which memberUid refers to */
 
     RF_COLUMNS_SINGLE = RF_COLUMN_NAME | RF_COLUMN_GIVEN | RF_COLUMN_SURNAME | RF_COLUMN_DISPLAY | RF_COLUMN_MAIL,
     RF_COLUMNS_PERSON = RF_COLUMN_ENABLED - 1,

@@ -308,7 +308,7 @@ void rf_columns_identify(const struct rf_rows *rows, struct rf_column *column, s
     rf_autofree char *key = key_of(column->title, "[(");
     column->sign = sign_of(key, meaning.roles | column->plain);
     column->or_id = rf_rows_is_any(key, ID_KEYS);
-    column->roles = own | named;
+    column->roles = own | named | (rows->ldif && strcmp(key, "uid") == 0 ? RF_COLUMN_UID : 0);
     column->rank = meaning.rank;
     if (!column->roles && !(meaning.roles & (RF_COLUMNS_PERSON | RF_COLUMNS_STRUCTURE)))
         set_hints(column, meaning.roles);

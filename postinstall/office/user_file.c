@@ -45,7 +45,7 @@ json_t *rf_user_checked(const json_t *user, rf_error **err)
 struct reading {
     struct rf_rows *rows;
     struct rf_user_groups groups;
-    json_t *result, *seen; /* the last has each name's line */
+    json_t *result, *seen, *skipped; /* the last two have each name's line */
     time_t now;
 };
 
@@ -158,6 +158,9 @@ static json_t *user_of(const struct reading *reading, const struct rf_record *re
         refuse_unclear(state, name, err);
     else if (json_object_get(reading->seen, name))
         rf_rows_refuse(err, "'%s' is already in line %lld", name, rf_json_integer(reading->seen, name, 0));
+    else if (json_object_get(reading->skipped, name))
+        rf_rows_refuse(err, "'%s' is skipped in line %lld; keep only the row that is right", name,
+                       rf_json_integer(reading->skipped, name, 0));
     else if (garbled(user))
         rf_rows_refuse(err,
                        "'%.100s' has lost letters to a wrong encoding; export as UTF-8 (Export-Csv -Encoding UTF8)",
@@ -186,6 +189,9 @@ static void note_losses(struct rf_rows *rows, const struct rf_record *record, co
     if (state->hint)
         rf_rows_note(rows, record->line, "%s is imported, although the ignored column '%s' may disable the account",
                      name, state->hint->title);
+    if (state->missing)
+        rf_rows_note(rows, record->line, "%s is imported, but may be disabled: '%s' is missing", name,
+                     state->missing->title);
     if (state->expires)
         rf_rows_note(rows, record->line, "the expiry date of %s in column '%s' is left out", name, state->expires);
 }
@@ -214,6 +220,8 @@ static int select_user(struct reading *reading, struct rf_record *record, json_t
         return refuse_hint(state.hint, record->line, err);
     if (skipped)
         rf_rows_report(reading->rows->skipped, record->line, "%.100s is %s", *name ? name : "the account", skipped);
+    if (state.has_left)
+        json_object_set_new(reading->skipped, name, json_integer((json_int_t)record->line));
     return json_array_append_new(memberships,
                                  skipped ? json_null() : rf_user_groups_of(&reading->groups, record, name, err));
 }
@@ -247,6 +255,17 @@ static bool tells_who_left(const struct rf_rows *rows)
     return false;
 }
 
+/* Microsoft Graph fills AccountEnabled only on request. In the other state columns, empty means active. */
+static void note_empty_states(struct rf_rows *rows)
+{
+    for (const struct rf_column *column = rows->columns; column < rows->columns + rows->column_count; column++)
+        if (column->roles & (RF_COLUMN_ENABLED | RF_COLUMN_STATUS | RF_COLUMN_CONTROL) && !column->users)
+            rf_rows_note(rows, 0,
+                         "column '%s' is empty, so disabled accounts are imported too; export its values (in "
+                         "PowerShell, with -Property), or remove former staff from the file",
+                         column->title);
+}
+
 static int add_users(struct reading *reading, rf_error **err)
 {
     struct rf_rows *rows = reading->rows;
@@ -259,6 +278,7 @@ static int add_users(struct reading *reading, rf_error **err)
     for (size_t i = 0; i < rows->record_count; i++)
         if (json_is_array(json_array_get(memberships, i)))
             add_user(reading, &rows->records[i], json_array_get(memberships, i));
+    note_empty_states(rows);
     if (!tells_who_left(rows))
         rf_rows_note(rows, 0,
                      "no column tells who has left, so everyone is imported; remove former staff from the "
@@ -272,6 +292,7 @@ static void clear_reading(struct reading *reading)
     rf_user_groups_clear(&reading->groups);
     json_decref(reading->result);
     json_decref(reading->seen);
+    json_decref(reading->skipped);
 }
 
 static int read_rows(struct rf_rows *rows, const char *bytes, size_t size, rf_error **err)
@@ -298,7 +319,8 @@ json_t *rf_user_file_read(const char *bytes, size_t size, const struct rf_user_f
     const char *encoding = rows.named && read_rows(&rows, bytes, size, err) == 0 ? rf_rows_decode(&rows, err) : NULL;
     if (!encoding)
         return NULL;
-    RF_CLEANUP(clear_reading) struct reading reading = {.rows = &rows, .seen = json_object(), .now = options->now};
+    RF_CLEANUP(clear_reading)
+    struct reading reading = {.rows = &rows, .seen = json_object(), .skipped = json_object(), .now = options->now};
     reading.result = json_pack("{s:[],s:[],s:[],s:O,s:O,s:s}", "users", "lines", "problems", "skipped", rows.skipped,
                                "notes", rows.notes, "encoding", encoding);
     json_object_update_new(reading.result, rf_user_columns_report(&rows));

@@ -252,7 +252,7 @@ json_t *rf_user_columns_report(const struct rf_rows *rows)
     json_t *used = json_array(), *ignored = json_array();
     for (size_t i = 0; i < rows->column_count; i++) {
         const struct rf_column *column = &rows->columns[i];
-        const unsigned roles = column->filled ? column->roles & ~RF_COLUMN_ANY_NAME : 0;
+        const unsigned roles = column->filled ? column->roles & ~(RF_COLUMN_ANY_NAME | RF_COLUMN_UID) : 0;
         if (!roles)
             json_array_append_new(ignored, json_string(column->title));
         for (unsigned role = 1; role <= roles; role <<= 1)

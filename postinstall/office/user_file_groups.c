@@ -23,9 +23,13 @@ static const struct builtin {
     {EVERYONE, "Domänen-Benutzer|Domänenbenutzer", EVERYONE_RID, false},
     {"Domain Admins", "Domänen-Admins|Domänenadministratoren", "512", true},
     {"Domain Guests", "Domänen-Gäste", "514", false},
+    {"Domain Controllers", "Domänencontroller", "516", true},
+    {"Cert Publishers", "Zertifikatherausgeber", "517", true},
     {"Schema Admins", "Schema-Admins", "518", true},
     {"Enterprise Admins", "Organisations-Admins", "519", true},
     {"Group Policy Creator Owners", "Richtlinien-Ersteller-Besitzer", "520", true},
+    {"Key Admins", "Schlüsseladministratoren", "526", true},
+    {"Enterprise Key Admins", "Unternehmensschlüsseladministratoren", "527", true},
     {"Administrators", "Administratoren", "544", true},
     {"Users", "Benutzer", "545", false},
     {"Guests", "Gäste", "546", false},
@@ -33,6 +37,7 @@ static const struct builtin {
     {"Server Operators", "Server-Operatoren", "549", true},
     {"Print Operators", "Druck-Operatoren", "550", true},
     {"Backup Operators", "Sicherungs-Operatoren", "551", true},
+    {"Replicator", "Replikations-Operator", "552", true},
     {"Remote Desktop Users", "Remotedesktopbenutzer", "555", false},
     {"DnsAdmins", "DnsAdmins", NULL, true},
 };
@@ -67,10 +72,15 @@ static const char *last_number(const char *sid)
 }
 
 /* Whether a group only has the name of a privileged one, whose rights its members must not get. */
-static bool is_namesake(const struct builtin *builtin, const struct facts *facts)
+static bool is_namesake(const struct builtin *builtin, const struct facts *facts, bool outside_builtin)
 {
-    return builtin && builtin->privileged &&
-           (facts->distribution || (facts->sid && builtin->rid && strcmp(last_number(facts->sid), builtin->rid) != 0));
+    if (!builtin || !builtin->privileged)
+        return false;
+    if (facts->distribution || !builtin->rid)
+        return facts->distribution;
+    if (facts->sid)
+        return strcmp(last_number(facts->sid), builtin->rid) != 0;
+    return outside_builtin && strtoul(builtin->rid, NULL, 10) >= FIRST_BUILTIN_RID; /* these cannot be moved */
 }
 
 /* `reference` is the group's distinguished or plain name. An overlong name is cut, but stays too long to be valid. */
@@ -81,7 +91,7 @@ static json_t *new_entry(const char *reference, const struct facts *facts)
     rf_autofree char *dn = rf_dn_is(reference) ? rf_printable(rf_format("%.200s", reference)) : NULL;
     const bool in_builtin = strcasestr(reference, ",CN=Builtin,");
     const struct builtin *builtin = builtin_of(old, in_builtin, facts->rid);
-    const bool namesake = is_namesake(builtin, facts);
+    const bool namesake = is_namesake(builtin, facts, dn && !in_builtin);
     builtin = namesake ? NULL : builtin;
     return json_pack("{s:s,s:s,s:s*,s:b,s:b,s:b,s:b,s:b}", "name", builtin ? builtin->name : old, "old", old, "dn", dn,
                      "known", builtin != NULL, "system", builtin || in_builtin || facts->system, "privileged",
@@ -220,10 +230,27 @@ static int add_relations(struct rf_user_groups *groups, const struct rf_record *
     return count_steps(groups, 0, err);
 }
 
+/* Whether the text has one of `separators` between two plain names. */
+static bool separates(const char *text, const char *separators)
+{
+    const char *at = text && !strchr(text, '=') ? strpbrk(text + strspn(text, ",;|\n "), separators) : NULL;
+    return at && at[strspn(at, ",;|\n ")];
+}
+
+static bool lists_with(const struct rf_rows *rows, const struct rf_record *record, const char *separators)
+{
+    for (size_t i = 0; i < record->count; i++)
+        if (separates(rf_rows_cell(rows, record, i, RF_COLUMN_GROUPS), separators))
+            return true;
+    return false;
+}
+
 int rf_user_groups_index(struct rf_user_groups *groups, struct rf_rows *rows, rf_error **err)
 {
-    *groups =
-        (struct rf_user_groups){rows, json_object(), json_object(), json_object(), json_object(), json_object(), 0};
+    *groups = (struct rf_user_groups){rows, json_object(), json_object(), json_object(), json_object(), json_object(),
+                                      0,    false};
+    for (size_t i = 0; i < rows->record_count; i++)
+        groups->other_separators |= lists_with(rows, &rows->records[i], ";|\n");
     for (size_t i = 0; i < rows->record_count; i++)
         if (!rows->records[i].group)
             add_domain(groups, &rows->records[i]);
@@ -288,6 +315,9 @@ static json_t *direct_groups(struct rf_user_groups *groups, struct rf_record *us
     groups->steps += json_array_size(references);
     if (!references && !user->problem)
         user->problem = rf_strdup(UNCLEAR_LIST);
+    if (groups->other_separators && lists_with(groups->rows, user, ","))
+        rf_rows_note(groups->rows, user->line,
+                     "the groups of %.100s are also split at commas; check that no name contains one", name);
     const char *tick = tick_of(groups->rows, user);
     if (tick && !user->problem)
         user->problem = rf_format(NO_GROUP, tick);
@@ -301,7 +331,7 @@ static json_t *direct_groups(struct rf_user_groups *groups, struct rf_record *us
     }
     if (count_steps(groups, 0, err) < 0)
         return NULL;
-    json_array_extend(keys, parents_of(groups, "", name));
+    json_array_extend(keys, parents_of(groups, "", rf_rows_value(groups->rows, user, RF_COLUMN_UID) ?: name));
     json_array_extend(keys, parents_of(groups, "", rf_rows_value(groups->rows, user, RF_COLUMN_DN)));
     add_primary(groups, user, name, keys);
     return RF_STEAL(keys);
@@ -352,6 +382,10 @@ static void add_outer(struct rf_user_groups *groups, const char *key, json_t *ke
     for (size_t i = 0; rf_json_string(entry, "dn") && i < json_array_size(outer); i++) {
         const json_t *parent = json_object_get(groups->entries, json_string_value(json_array_get(outer, i)));
         groups->steps++;
+        if (has(entry, "system") && has(parent, "known") &&
+            !rf_rows_is_any(rf_json_string(parent, "name"), "Users|Guests|Administrators"))
+            rf_rows_note(groups->rows, 0, "%s contained %s; that membership is left out",
+                         rf_json_string(parent, "name"), rf_json_string(entry, "name"));
         if ((has(entry, "system") && has(parent, "system")) ||
             (has(entry, "distribution") && !has(parent, "distribution")))
             continue;
@@ -406,7 +440,8 @@ static void note_strangers(const struct rf_user_groups *groups)
     for (size_t i = 0; i < groups->rows->record_count; i++) {
         const struct rf_record *record = &groups->rows->records[i];
         rf_autofree char *name = rf_user_account_name(rf_rows_value(groups->rows, record, RF_COLUMN_NAME) ?: "");
-        rf_autofree char *by_name = rf_dn_key(name), *by_dn = rf_dn_key(reference_of(groups->rows, record));
+        const char *uid = rf_rows_value(groups->rows, record, RF_COLUMN_UID);
+        rf_autofree char *by_name = rf_dn_key(uid ?: name), *by_dn = rf_dn_key(reference_of(groups->rows, record));
         json_object_del(strangers, by_name);
         json_object_del(strangers, by_dn);
     }

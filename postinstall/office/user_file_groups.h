@@ -13,6 +13,7 @@ struct rf_user_groups {
     json_t *reached; /* the set of the groups that have a user */
     json_t *domains; /* the set of the users' domain SIDs */
     size_t steps;
+    bool other_separators; /* than commas are in use, so a comma may be part of a name */
 };
 
 /* Indexes the groups of `rows`, which must outlive `groups`. */

@@ -133,8 +133,10 @@ static enum verdict ends_on(unsigned year, unsigned month, unsigned day, const c
         return UNCLEAR;
     struct tm date = {
         .tm_year = (int)(year < 100 ? year + 2000 : year) - 1900, .tm_mon = (int)month - 1, .tm_mday = (int)day};
-    return year == 1600 || year == 1601 ? ACTIVE
-                                        : ends_at((double)timegm(&date) + (double)time_of_day(clock, now), now);
+    if (year == 1600 || year == 1601)
+        return ACTIVE;
+    const enum verdict verdict = ends_at((double)timegm(&date) + (double)time_of_day(clock, now), now);
+    return verdict == ACTIVE && year < 100 ? UNCLEAR : verdict; /* 99 may be 1999, or stand for "never" */
 }
 
 /* 3/4/2030 may be March or April. That matters only if today is between them. */
@@ -214,6 +216,17 @@ static const struct rf_column *unmarked(const struct rf_rows *rows, const struct
     return NULL;
 }
 
+/* Every user of Active Directory has a userAccountControl, so the export could not read this one's. */
+static const struct rf_column *missing_control(const struct rf_rows *rows, const struct rf_record *user)
+{
+    if (rf_rows_value(rows, user, RF_COLUMN_CONTROL))
+        return NULL;
+    for (size_t i = 0; i < rows->column_count; i++)
+        if (rows->columns[i].roles & RF_COLUMN_CONTROL && rows->columns[i].users)
+            return &rows->columns[i];
+    return NULL;
+}
+
 static bool suggests_leaving(const struct rf_column *column, const char *text, time_t now)
 {
     bool understood = !column->telling && !(column->hints & RF_COLUMN_EXPIRES && rf_signs_is_date(text));
@@ -253,11 +266,12 @@ static bool is_service(const struct rf_rows *rows, const struct rf_record *user,
 /* A built-in account keeps its RID when it is renamed. A bare number may be a staff number. */
 static bool is_built_in(const struct rf_rows *rows, const struct rf_record *user, const char *name)
 {
+    static const char names[] =
+        "administrator|admin|root|nobody|guest|gast|krbtgt|defaultaccount|ldapservice|join-backup|join-slave|ucs-sso";
     const char *sid = rf_rows_value(rows, user, RF_COLUMN_SID);
     const unsigned long rid = sid && *sid == 'S' ? rf_rows_domain_rid(sid) : 0;
-    return (rid >= RID_ADMINISTRATOR && rid <= RID_LAST_BUILT_IN) ||
-           rf_rows_is_any(name, "administrator|admin|root|nobody|guest|gast|krbtgt|defaultaccount|ldapservice|"
-                                "join-backup|join-slave|ucs-sso");
+    return (rid >= RID_ADMINISTRATOR && rid <= RID_LAST_BUILT_IN) || rf_rows_is_any(name, names) ||
+           rf_rows_is_any(rf_rows_value(rows, user, RF_COLUMN_UID), names);
 }
 
 struct rf_user_state rf_user_state(const struct rf_rows *rows, const struct rf_record *user, const char *name,
@@ -269,7 +283,7 @@ struct rf_user_state rf_user_state(const struct rf_rows *rows, const struct rf_r
         return (struct rf_user_state){.skipped = reasons[SERVICE]};
     if (strstr(name, "#ext#"))
         return (struct rf_user_state){.skipped = reasons[EXTERNAL]};
-    struct rf_user_state state = {.unclear = unmarked(rows, user)};
+    struct rf_user_state state = {.unclear = unmarked(rows, user), .missing = missing_control(rows, user)};
     enum verdict reason = ACTIVE;
     for (size_t c = 0; c < user->count; c++)
         for (size_t i = 0; i < RF_COUNT(readers); i++) {
@@ -287,7 +301,9 @@ struct rf_user_state rf_user_state(const struct rf_rows *rows, const struct rf_r
         }
     static const enum verdict signs[] = {
         [RF_SIGN_GUEST] = EXTERNAL, [RF_SIGN_LOCK] = DISABLED, [RF_SIGN_FOLDER] = FILED};
-    state.skipped = reasons[!reason && user->sign ? signs[rows->columns[user->sign - 1].sign] : reason];
+    reason = !reason && user->sign ? signs[rows->columns[user->sign - 1].sign] : reason;
+    state.skipped = reasons[reason];
+    state.has_left = reason == DISABLED || reason == EXPIRED || reason == REMOVED || reason == FILED;
     state.hint = hint_of(rows, user, now);
     return state;
 }

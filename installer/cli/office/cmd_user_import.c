@@ -141,13 +141,15 @@ static void print_columns(const char *path, const json_t *file)
 
 static void print_outcome(const json_t *file, bool dry_run)
 {
-    const json_t *created = json_object_get(file, "created");
+    const json_t *created = json_object_get(file, "created"), *existing = json_object_get(file, "existing");
     for (size_t i = 0; i < json_array_size(created); i++)
         rf_user_print(stdout, "%s%s%s", rf_json_string(json_array_get(created, i), "name") ?: "", dry_run ? "" : ",",
                       rf_json_string(json_array_get(created, i), "password") ?: "");
+    for (size_t i = 0; i < json_array_size(existing); i++) /* it may be someone else's name */
+        rf_user_print(stderr, "%s already exists and is unchanged", json_string_value(json_array_get(existing, i)));
     fprintf(stderr, "%s users: %zu, groups: %zu. Existing and unchanged users: %zu.\n",
             dry_run ? "Would create" : "Created", json_array_size(created),
-            json_array_size(json_object_get(file, "groups")), json_array_size(json_object_get(file, "existing")));
+            json_array_size(json_object_get(file, "groups")), json_array_size(existing));
     if (rf_json_string(file, "portal"))
         rf_user_print(stderr, "New users must first change their password at %s", rf_json_string(file, "portal"));
 }
