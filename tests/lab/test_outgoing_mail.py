@@ -101,17 +101,19 @@ def test_a_temporary_refusal_of_the_sender_ends_with_the_next_check(box, mail):
 
 @pytest.mark.parametrize("reply", [
     "554 5.7.1 Client host rejected", "550 SMTP AUTH is required", "454 4.7.1 Relay access denied",
-    "550 5.7.0 Mail relay denied", "550 Unable to relay", "550 5.7.1 Service unavailable, blocked using Spamhaus"])
+    "550 5.7.0 Mail relay denied", "550 Unable to relay", "550 5.7.1 Service unavailable, blocked using Spamhaus",
+    "550 Sender address is not allowed.", "550 You are not allowed to send email"])
 def test_a_server_that_takes_no_recipient_raises_an_alert(box, mail, reply):
     box.refusals["RCPT"] = reply
     assert reply[:3] in mail.problem()
 
 
 @pytest.mark.parametrize("reply", [
-    "550 5.1.1 User unknown", "550 5.1.1 User unknown in relay recipient table", "450 4.7.1 Greylisted"])
+    "550 5.1.1 User unknown", "550 5.1.1 User unknown in relay recipient table", "450 4.7.1 Greylisted",
+    "550 Unrouteable address", "550 Requested action not taken: mailbox unavailable", "552 5.2.2 Over quota"])
 def test_a_refused_recipient_raises_no_alert(box, mail, reply):
     box.refusals["RCPT"] = reply
-    assert reply.split(maxsplit=2)[2] in failed_test(mail) and mail.problem() is None
+    assert reply.split()[-1] in failed_test(mail) and mail.problem() is None
 
 
 def test_the_reply_is_one_bounded_line_without_the_password(box, mail):

@@ -18,6 +18,7 @@ REFUSAL = "/run/richtfest-mail-refused"
 REFUSAL_SECONDS = 3500  # providers lock a mailbox after repeated wrong passwords
 SECONDS = 10
 REPLY_MAX = 300
+ABOUT_THE_MAILBOX = rb"(?i)^5\.[12]\.|unknown|no such|not found|not exist|mailbox|unrou?te?able|recipient"
 
 
 def stored() -> dict:
@@ -134,6 +135,8 @@ def try_recipient(server: Any, settings: dict, recipient: str | None) -> None:
         require("client", code, reply)
     if recipient:
         require("recipient", code, reply)
+    elif code >= 500 and not re.search(ABOUT_THE_MAILBOX, words):
+        require("client", code, reply)
 
 
 def try_envelope(settings: dict, recipient: str | None) -> None:
