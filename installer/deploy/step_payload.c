@@ -62,8 +62,11 @@ static void copy_spare(struct rf_step_env *env, rf_guest_images *images, const s
     if (rf_guest_images_copy(env, images, image, &error) == 0)
         return;
     rf_autofree char *why = rf_error_text(error);
+    /* The artefact list would describe an older image as this medium's, and the import would never replace it. */
+    const bool removed = image->exists && rf_remove_file(image->to, NULL) == 0;
     rf_emit_message(env->events, RF_PROGRESS,
-                    "%s was not copied (%s); no current guest needs it, but one added later may", image->from, why);
+                    "%s was not copied (%s)%s; no current guest needs it, but one added later may", image->from, why,
+                    removed ? ", and its older version is removed" : "");
 }
 
 static int copy_due(struct rf_step_env *env, const rf_deploy *deploy, rf_guest_images *images, rf_error **err)

@@ -115,6 +115,10 @@ static void a_spare_image_that_is_damaged_is_left_out(void **state)
     rf_deploy_make_beside(self.deploy, 2, 1);
     needs(&self, "ad.qcow2");
     deployed_put(&self, "medium/guests/ad.qcow2", "one");
+    deployed_put(&self, "medium/guests/crm.qcow2", "old");
+    put_manifest(&self, FILES("guests/ad.qcow2", "guests/crm.qcow2"));
+    copied(&self);
+    holds(&self, BASE "crm.qcow2", "old");
     deployed_put(&self, "medium/guests/crm.qcow2", "two");
     put_manifest(&self, FILES("guests/ad.qcow2", "guests/crm.qcow2"));
     deployed_put(&self, "medium/guests/crm.qcow2", "tWo");
