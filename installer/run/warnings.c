@@ -3,6 +3,7 @@
 
 #include "base/core/ip.h"
 #include "base/core/memory.h"
+#include "base/http/fetch.h"
 #include "installer/run/deprecated.h"
 #include "installer/run/inputs.h"
 #include "installer/run/warnings_access.h"
@@ -97,6 +98,20 @@ static void warn_without_mail(const rf_profile *profile, rf_problems *warnings)
     }
 }
 
+static void warn_relay_behind_vpn(const rf_profile *profile, rf_problems *warnings)
+{
+    rf_autofree char *host = rf_url_host(profile->mail.server ?: "");
+    host[strcspn(host, ":")] = '\0';
+    for (size_t i = 0; rf_ip_family(host) && i < profile->access.vpn.peers_count; i++) {
+        const struct rf_peer *peer = &profile->access.vpn.peers[i];
+        for (size_t k = 0; k < peer->networks.count; k++)
+            if (rf_ip_overlap(host, peer->networks.items[k]))
+                rf_profile_problem(profile, warnings, "mail.server",
+                                   "%s is behind the VPN peer %s, which guests cannot connect to; use a public address",
+                                   host, peer->name);
+    }
+}
+
 static bool has_founder(const rf_profile *profile)
 {
     for (size_t i = 0; i < profile->cluster.nodes_count; i++)
@@ -168,6 +183,7 @@ void rf_check_warnings(const rf_node_model *model, rf_problems *warnings)
     warn_two_providers(model->profile, warnings);
     warn_named_members(model->profile, warnings);
     warn_without_mail(model->profile, warnings);
+    warn_relay_behind_vpn(model->profile, warnings);
     warn_combinations(model, warnings);
     rf_warn_bridged(model, warnings);
     rf_warn_peer_users(model, warnings);

@@ -115,3 +115,10 @@ def test_a_guest_does_not_take_the_backup_servers_address():
     for host, message in (("192.168.178.20", "is the backup server's address"), ("192.168.178.200", None)):
         assert_warns("guests[0].lan.address", message, network=NETWORK, backup={"repository": f"sftp:a@{host}:/restic"},
                      guests=[VM | {"bridge": "lan", "lan": {"address": "192.168.178.20/24"}}])
+
+
+def test_guests_cannot_reach_a_mail_relay_behind_the_vpn():
+    access = {"vpn": {"peers": [{"name": "office", "networks": ["192.168.178.0/24"]}]}}
+    for host, message in (("192.168.178.25", "behind the VPN peer office"), ("192.168.17.25", None), ("relay", None)):
+        assert_warns("mail.server", message, access=access, guests=[DC, CRM | {"directory": "dc1"}],
+                     mail={"server": f"smtp://{host}:25", "from": "a@kunde.example", "tls": False})
