@@ -126,6 +126,9 @@ def adapt(text: Profile, choice: Choice) -> list[str]:
 
 def fit_cores(text: Profile, cores: int) -> list[str]:
     """Lets the guests share a server with few cores. No recipe defaults to more than two."""
+    for number, guest in enumerate(guests_of(text)):
+        if int(guest.get("cores", 2)) > cores:
+            text.set(f"guests.{number}.cores", cores)
     needed = math.ceil(sum(int(guest.get("cores", 2)) for guest in guests_of(text)) / cores)
     if text.has("node.overcommit") or needed <= DEFAULT_OVERCOMMIT:
         return []

@@ -61,6 +61,7 @@ def report(*events):
     ("kvm", 64, {"RUN_MEMORY": "8G"}, "controller", "RUN_MEMORY is 8G"),
     ("kvm", 64, {"RUN_MEMORY": "10G", "RUN_CORES": "2", "RUN_DISK": "500G"}, "apps", "RUN_MEMORY is 10G"),
     ("kvm", 64, {"RUN_CORES": "2", "RUN_DISK": "500G"}, "all", "64 GiB"),
+    ("kvm", 15, {"RUN_CORES": "1"}, "apps", "15 GiB"),
     ("tcg", 64, {}, "controller", "no usable nested KVM; RUN_GUESTS=apps"),
     ("tcg", 8, {"RUN_GUESTS": "apps"}, "apps", "RUN_GUESTS is apps"),
     ("tcg", 8, {"RUN_GUESTS": "all"}, "all", "RUN_GUESTS is all"),
