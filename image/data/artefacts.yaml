@@ -33,7 +33,7 @@ artefacts:
     strip: 1
     signature:
       url: https://github.com/nextcloud-releases/server/releases/download/v34.0.4/nextcloud-34.0.4.tar.bz2.asc
-      # nextcloud.com/nextcloud.asc (docs/how-to/artefacts.md)
+      # nextcloud.com/nextcloud.asc (docs/reference/images.md)
       key: 28806A878AE423A28372792ED75899B9A724937A
 
   nextcloud-calendar:
