@@ -33,6 +33,11 @@ struct search {
     char **caveat;
 };
 
+static void add_caveat(char **caveat, const char *text)
+{
+    rf_append(caveat, "%s%s", *caveat ? "; " : "", text);
+}
+
 /* Only a refusal is a failure. Takes `error`. */
 static int tolerate(const struct search *search, rf_error *error, const char *what, const char *advice, rf_error **err)
 {
@@ -46,14 +51,32 @@ static int tolerate(const struct search *search, rf_error *error, const char *wh
     return 0;
 }
 
-/* The guest skips a release that is not newer than its own. */
-static json_t *find_server(const struct search *search, const char *known, rf_error **err)
+/* The guest skips a release that is not newer than its own. `known` is the newer of `installed` and the pin. */
+static json_t *find_server(const struct search *search, const char *installed, const char *known, rf_error **err)
 {
     rf_error *error = NULL;
-    json_t *release = rf_feed_server(search->feed, known, &error);
-    if (release || tolerate(search, error, search->guest->recipe->title, "use --release or --packages-only", err) < 0)
-        return release;
+    rf_autofree char *first = rf_format("%u.0.0", rf_version_major(known));
+    /* An administrator may pin a release before the update server offers it. */
+    const char *oldest = rf_version_compare(installed, first) > 0 ? installed : first;
+    rf_autojson json_t *release = rf_feed_server(search->feed, oldest, &error);
+    if (release && rf_version_compare(rf_json_string(release, "version"), known) >= 0)
+        return RF_STEAL(release);
+    if (!release && tolerate(search, error, search->guest->recipe->title, "use --release or --packages-only", err) < 0)
+        return NULL;
     return search->pin ? json_deep_copy(search->pin) : json_pack("{s:s}", "version", known);
+}
+
+/* For an app without a newer release. It stays installed, so this is no reason to withhold other upgrades. */
+static void confirm_app(const struct search *search, const char *platform, const char *name)
+{
+    rf_autojson json_t *release = NULL;
+    rf_autoerror rf_error *error = NULL;
+    if (rf_feed_app(search->feed, platform, name, "0", &release, &error) > 0)
+        return;
+    rf_autofree char *why = rf_error_text(error);
+    rf_autofree char *text = why ? rf_format("%s, so consider disabling that app", why)
+                                 : rf_format("the app store has no release of %s for Nextcloud %s", name, platform);
+    add_caveat(search->caveat, text);
 }
 
 static int add_app(const struct search *search, const char *platform, const char *name, const char *version,
@@ -61,7 +84,10 @@ static int add_app(const struct search *search, const char *platform, const char
 {
     rf_autojson json_t *release = NULL;
     rf_error *error = NULL;
-    if (rf_feed_app(search->feed, platform, name, version, &release, &error) < 0) {
+    const int found = rf_feed_app(search->feed, platform, name, version, &release, &error);
+    if (found == 0)
+        confirm_app(search, platform, name);
+    if (found < 0) {
         if (tolerate(search, error, "its apps", "leave the apps out with --no-apps", err) < 0)
             return -1;
         rf_autofree char *artefact = rf_format("%s-%s", search->guest->recipe->name, name);
@@ -72,9 +98,10 @@ static int add_app(const struct search *search, const char *platform, const char
     return 0;
 }
 
-static json_t *find_all(const struct search *search, json_t *installed_apps, const char *known, rf_error **err)
+static json_t *find_all(const struct search *search, const char *installed, json_t *installed_apps, const char *known,
+                        rf_error **err)
 {
-    rf_autojson json_t *release = find_server(search, known, err), *apps = json_array();
+    rf_autojson json_t *release = find_server(search, installed, known, err), *apps = json_array();
     const char *offered = rf_json_string(release, "version"), *name;
     json_t *version;
     if (!release)
@@ -87,6 +114,19 @@ static json_t *find_all(const struct search *search, json_t *installed_apps, con
     }
     json_object_set(release, "apps", apps);
     return RF_STEAL(release);
+}
+
+/* Takes `release`, and returns it. */
+static json_t *warn_if_vulnerable(const struct rf_node_guest *guest, const char *installed, json_t *release,
+                                  char **ret_caveat)
+{
+    const char *offered = rf_json_string(release, "version"), *fixed_in = guest->recipe->publish.fixed_in;
+    const char *result = rf_version_compare(offered, installed) > 0 ? offered : installed;
+    if (fixed_in && rf_version_compare(result, fixed_in) < 0)
+        *ret_caveat = rf_format("version %s has known vulnerabilities; install %s or later with --release "
+                                "(docs/how-to/keep-guests-current.md)",
+                                result, fixed_in);
+    return release;
 }
 
 json_t *rf_upgrade_latest(const struct rf_node_guest *guest, const json_t *installed, struct rf_upgrade_scope scope,
@@ -102,15 +142,19 @@ json_t *rf_upgrade_latest(const struct rf_node_guest *guest, const json_t *insta
     const unsigned major = rf_version_major(version);
     const bool usable =
         rf_version_major(pinned) == major || (rf_version_major(pinned) == major + 1 && !scope.same_major);
-    if (!rf_feed_exists(guest->recipe->directory))
-        return pin && (usable || !scope.same_major) ? RF_STEAL(pin) : json_pack("{s:s}", "version", version);
+    if (!rf_feed_exists(guest->recipe->directory)) {
+        json_t *chosen = pin && (usable || !scope.same_major) ? RF_STEAL(pin) : json_pack("{s:s}", "version", version);
+        return warn_if_vulnerable(guest, version, chosen, ret_caveat);
+    }
     rf_autofeed rf_feed *feed = rf_feed_open(guest->recipe->directory, err);
     const struct search search = {.guest = guest, .feed = feed, .pin = usable ? pin : NULL, .caveat = ret_caveat};
     const char *known = usable && rf_version_compare(pinned, version) > 0 ? pinned : version;
     json_t *release =
-        feed ? find_all(&search, scope.no_apps ? NULL : json_object_get(installed, "apps"), known, err) : NULL;
-    if (release && !*ret_caveat && !scope.same_major && rf_version_major(pinned) > major + 1)
-        *ret_caveat = rf_format("%s cannot skip from %u to the ISO's %s; install the latest %u.x with --release",
-                                guest->recipe->title, major, pinned, major + 1);
+        feed ? find_all(&search, version, scope.no_apps ? NULL : json_object_get(installed, "apps"), known, err) : NULL;
+    rf_autofree char *behind =
+        rf_format("%s cannot skip from %u to the ISO's %s; install the latest %u.x with --release",
+                  guest->recipe->title, major, pinned, major + 1);
+    if (release && !scope.same_major && rf_version_major(pinned) > major + 1)
+        add_caveat(ret_caveat, behind);
     return release;
 }
