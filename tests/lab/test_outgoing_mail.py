@@ -102,7 +102,8 @@ def test_a_temporary_refusal_of_the_sender_ends_with_the_next_check(box, mail):
 @pytest.mark.parametrize("reply", [
     "554 5.7.1 Client host rejected", "550 SMTP AUTH is required", "454 4.7.1 Relay access denied",
     "550 5.7.0 Mail relay denied", "550 Unable to relay", "550 5.7.1 Service unavailable, blocked using Spamhaus",
-    "550 Sender address is not allowed.", "550 You are not allowed to send email"])
+    "550 Sender address is not allowed.", "550 You are not allowed to send email",
+    "550 5.1.8 Access denied", "550 5.1.0 <a@b.example> sender rejected", "550 5.2.0 Sending is suspended"])
 def test_a_server_that_takes_no_recipient_raises_an_alert(box, mail, reply):
     box.refusals["RCPT"] = reply
     assert reply[:3] in mail.problem()

@@ -18,7 +18,7 @@ REFUSAL = "/run/richtfest-mail-refused"
 REFUSAL_SECONDS = 3500  # providers lock a mailbox after repeated wrong passwords
 SECONDS = 10
 REPLY_MAX = 300
-ABOUT_THE_MAILBOX = rb"(?i)^5\.[12]\.|unknown|no such|not found|not exist|mailbox|unrou?te?able|recipient"
+ABOUT_THE_MAILBOX = rb"(?i)^5\.(1\.(10|[0-6])|2\.[1-4])\b|unknown|no such|not found|not exist|mailbox|unrou?te?able|recipient"
 
 
 def stored() -> dict:
@@ -127,14 +127,16 @@ def try_recipient(server: Any, settings: dict, recipient: str | None) -> None:
     """Postfix refuses a sender or a client only at this point. The sender's own address need not have a mailbox."""
     code, reply = server.rcpt(recipient or settings["from"])
     words = re.sub(rb"\S*@\S*", b"", reply)
-    if re.search(rb"(?i)sender address rejected|sender verify failed", words):
+    if re.search(rb"(?i)sender address rejected|sender verify failed|^5\.1\.[78]\b", words):
         require("sender", code, reply)
-    # 5.7.x is a refusal by policy, whatever its wording; 5.1.x is about the mailbox.
+    # 5.7.x is a refusal by policy, whatever its wording.
     policy = reply.startswith(b"5.7.") and not (recipient and b"Recipient address rejected" in reply)
     if code == 530 or policy or (not reply.startswith(b"5.1.") and re.search(rb"(?i)client host|\bauth|relay", words)):
         require("client", code, reply)
     if recipient:
         require("recipient", code, reply)
+    elif code >= 500 and re.search(rb"(?i)\bsender\b", words):
+        require("sender", code, reply)
     elif code >= 500 and not re.search(ABOUT_THE_MAILBOX, words):
         require("client", code, reply)
 
