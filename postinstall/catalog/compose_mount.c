@@ -10,6 +10,7 @@
 #define FILE_TYPES                                                                                                     \
     " cfg cnf conf crt db env htaccess htpasswd ini js json key pem php properties py sh sql template toml txt xml "   \
     "yaml yml "
+#define FILE_NAMES " authorized_keys known_hosts "
 /* conf.d, Meilisearch's data.ms, and directories that are named after a domain */
 #define DIRECTORY_TYPES " d ms com de net org "
 #define CONFIGURATION_NAMES " cfg conf config configs configuration etc provisioning "
@@ -34,11 +35,13 @@ static const char *extension(const char *path)
     return dot ? dot + 1 : "";
 }
 
-/* Also Caddyfile, Corefile and the like. */
+/* Also Caddyfile, .npmrc and the like; but .config is usually a directory. */
 static bool has_known_type(const char *path)
 {
     const char *name = last_name(path);
-    return listed(FILE_TYPES, extension(path)) ||
+    const bool hidden = *name == '.';
+    return listed(FILE_TYPES, extension(path)) || listed(FILE_NAMES, name) ||
+           (hidden ? strcmp(strrchr(name, 'r') ?: "", "rc") == 0 : strcmp(extension(path), "config") == 0) ||
            (isupper((unsigned char)*name) && strcmp(strstr(name, "file") ?: "", "file") == 0 &&
             strcmp(name, "Profile") != 0);
 }

@@ -50,6 +50,8 @@ def test_a_file_stays_in_the_project(path):
 @pytest.mark.parametrize(("mount", "path"), [
     ("./pipeline/web.config:/etc/web/web.config", "pipeline/web.config"), ("./logo.svg:/img/brand.svg:z", "logo.svg"),
     ("./settings:/app/settings.json", "settings"), ("./Corefile:/Corefile", "Corefile"),
+    ("./.npmrc:/app/.npmrc", ".npmrc"), ("./app.config:/app/settings", "app.config"),
+    ("./keys:/root/.ssh/authorized_keys", "keys"),
     ("./.htpasswd:/auth/.htpasswd", ".htpasswd"), ("{type: bind, source: a.hcl, target: /b.hcl}", "a.hcl"),
 ])
 def test_a_mounted_file_of_any_type(mount, path):
