@@ -140,10 +140,17 @@ def first_failure(events):
     return None
 
 
+def first_runs(count: int) -> list[dict[str, Any]]:
+    """The events of that many runs. Later ones come from commands on the node."""
+    events = setup_events()
+    ends = [index for index, event in enumerate(events) if run_ends(event)]
+    return events[:ends[count - 1] + 1] if len(ends) >= count else events
+
+
 def keep_failure():
     """The logs of a run that failed, or never came to its end, go to run/failed, in the place of those of the one before."""
-    events = setup_events()
     needed = 1 if (SITE.load() or {}).get("kept") else 2
+    events = first_runs(needed)
     went_well = sum(run_ends(event) for event in events) >= needed and not first_failure(events)
     logs = [path for path in (SITE.events, SITE.console, SITE.path("machine", "qemu.log")) if os.path.exists(path)]
     if went_well or not logs:
@@ -362,7 +369,7 @@ def tell_failure(outcome):
     print(f"The console's log:  {short(SITE.console)}")
     print(f"All reports:        {short(SITE.events)}")
     if SITE.running():
-        print("The machine still runs, so that it can be looked at. `make stop` ends it; `make run` begins anew.")
+        print("The machine still runs, so that it can be looked at. `make stop` and then `make run` reinstall it.")
     return FAILED
 
 
@@ -448,8 +455,8 @@ def sudo(state, key, command):
 def start():
     """make run"""
     state = SITE.running()
-    if state and first_failure(setup_events()):
-        print("The last run failed; beginning anew.")
+    if state and not state["kept"] and first_failure(first_runs(1)):  # after that, guests may hold the user's data
+        print("The installation failed; starting again.")
         stop()
         state = None
     if state:
@@ -457,7 +464,7 @@ def start():
     else:
         state = power_on()
     outcome = follow(state)
-    if isinstance(outcome, dict) and (outcome.get("state") == "done" or not first_failure(setup_events())):
+    if isinstance(outcome, dict) and not first_failure(first_runs(1 if state["kept"] else 2)):
         return tell_success(state, event_time(outcome))
     return tell_failure(outcome)
 

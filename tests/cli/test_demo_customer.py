@@ -141,3 +141,22 @@ def test_the_closing_text_opens_the_applications(on_host, monkeypatch, capsys, t
     assert ("Nextcloud  is waiting for a download" in text) == waits
     assert "  user       anna " in text and "handover/guest-dc1.age | grep -F ' anna:'\n" in text
     assert Path(run.SITE.path("ca.pem")).read_text() == certificate
+
+
+def failure(number):
+    return [{"run": number, "step": "a", "state": "failed"}, {"run": number, "state": "failed"}]
+
+
+@pytest.mark.parametrize(("events", "outcome"), [
+    ([*INSTALLED, CRM, {"run": "2", "state": "done"}, *failure("3")], 0),
+    ([*INSTALLED, WAITS, CRM, {"run": "2", "state": "failed"}, *failure("3")], 0),
+    ([*INSTALLED, *failure("2")], run.FAILED), (failure("1"), "stopped")])
+def test_only_a_failed_installation_is_replaced_while_it_runs(on_host, monkeypatch, events, outcome):
+    on_host("kvm", 16)
+    state, stopped = run.power_on(), []
+    report(*events)
+    monkeypatch.setattr(run.SITE, "running", lambda: state)
+    monkeypatch.setattr(run, "stop", lambda: stopped.append("stopped"))
+    monkeypatch.setattr(run, "power_on", lambda: state)
+    monkeypatch.setattr(run, "tell_success", lambda *_: 0)
+    assert [run.start(), *stopped][-1] == outcome
