@@ -73,6 +73,7 @@ def test_the_check_resets_the_sender_and_sends_nothing(box, mail):
     ("AUTH", "535 5.7.8", "Username and Password not accepted", RETYPE),
     ("AUTH", "535", "Incorrect authentication data", RETYPE),
     ("AUTH", "535 5.7.139", "SmtpClientAuthentication is disabled for the Tenant", "enable SMTP AUTH"),
+    ("AUTH", "535 5.7.139", "account locked", "ask the provider"),
     ("AUTH", "535 5.7.139", "the user credentials were incorrect", RETYPE),
     ("AUTH", "534 5.7.9", "Application-specific password required", "app password"),
     ("AUTH", "454 4.7.0", "Too many login attempts", "temporary"),
@@ -106,7 +107,7 @@ def test_a_temporary_refusal_of_the_sender_ends_with_the_next_check(box, mail):
     "550 5.1.8 Access denied", "550 5.1.0 <a@b.example> sender rejected", "550 5.2.0 Sending is suspended"])
 def test_a_server_that_takes_no_recipient_raises_an_alert(box, mail, reply):
     box.refusals["RCPT"] = reply
-    assert reply[:3] in mail.problem()
+    assert reply[:3] in mail.problem() and "wait" not in mail.problem()
 
 
 @pytest.mark.parametrize("reply", [

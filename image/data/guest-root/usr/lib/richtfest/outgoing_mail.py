@@ -68,6 +68,8 @@ class Refused(Exception):
         self.enhanced, self.temporary = enhanced[0] if enhanced else "", code // 100 == 4
 
     def advice(self) -> str:
+        if self.what == "client" and "relay" in self.reply.lower():  # Postfix says so with a temporary code
+            return "the server does not relay for this guest; check `mail.user`, or allow the node's address there"
         if self.temporary:
             return "the error is temporary, so wait for the next check"
         if self.code == 530:
@@ -76,7 +78,9 @@ class Refused(Exception):
             return "set `mail.from` to an address that the account may use"
         if self.what == "recipient":
             return "check that address, `mail.from` and `mail.user`"
-        # Microsoft 365 also uses this status for a wrong password.
+        # Microsoft 365 also uses this status for a wrong password and a locked account.
+        if self.enhanced == "5.7.139" and "locked" in self.reply and "security defaults" not in self.reply:
+            return "ask the provider to unlock the account"
         if self.enhanced == "5.7.139" and "credentials were incorrect" not in self.reply:
             return "enable SMTP AUTH with a password for the mailbox in Microsoft 365, or use a relay"
         if self.enhanced == "5.7.9":
