@@ -69,7 +69,10 @@ static int find_app(rf_build *build, rf_feed *feed, const char *platform, const 
         return found ?: rf_fail(err, RF_FAILED, "the app store has no release for Nextcloud %s", platform);
     const char *latest = rf_json_string(*ret_release, "version");
     if (rf_version_compare(latest, followed->artefact->version) < 0)
-        return rf_fail(err, RF_FAILED, "the app store's latest release for Nextcloud %s is %s", platform, latest);
+        return rf_fail(err, RF_FAILED,
+                       "the app store does not list it; its latest release for Nextcloud %s is %s (USE_PINS=1 builds "
+                       "with the pins)",
+                       platform, latest);
     return 0;
 }
 

@@ -269,7 +269,7 @@ char *rf_artefact_checks(const struct rf_artefact_store *store, const struct rf_
     if (!artefact->signature_key)
         return rf_strdup("SHA-256; no signature is configured");
     rf_autofree char *why = rf_signature_hindrance(runner, store->keys, artefact->signature_key);
-    return why ? rf_format("SHA-256 only; cannot check the signature (%s)", why)
+    return why ? rf_format("SHA-256 only; cannot check the optional OpenPGP signature (%s)", why)
                : rf_format("SHA-256 and the signature of %s", artefact->signature_key);
 }
 

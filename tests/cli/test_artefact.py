@@ -129,7 +129,7 @@ def test_a_signature_is_checked_where_the_key_is_there(desk, signers):
                              publisher.fingerprint + "}\n")
     file.write_bytes(CONTENT)
     stranger.sign(file)
-    assert f"checked by SHA-256 only; cannot check the signature (the key file {key} is missing)" in desk.run("list").stdout
+    assert f"only; cannot check the optional OpenPGP signature (the key file {key} is missing)" in desk.run("list").stdout
     key.parent.mkdir()
     key.write_text(publisher.gpg("--armor", "--export").stdout)
     assert f"checked by SHA-256 and the signature of {publisher.fingerprint}" in desk.run("list").stdout
