@@ -13,6 +13,7 @@
 enum { ANSWER_MAX = 1 << 20, CATALOG_MAX = 96 << 20, SECONDS = 600, STALL_SECONDS = 30, ATTEMPTS = 2, URL_MAX = 2048 };
 
 #define CONFIGURATION "releases.json"
+#define APP_AUTHORITY "app-authority.pem"
 
 struct rf_feed {
     char *directory;
@@ -103,7 +104,7 @@ static bool is_web_url(const char *url)
 static int signed_checksum(const rf_feed *feed, const char *app, const json_t *release, char ret_hex[RF_SHA512_HEX],
                            rf_error **err)
 {
-    rf_autofree char *key = rf_format("%s/%s", feed->directory, app ? "app-authority.pem" : "release-key.pem");
+    rf_autofree char *key = rf_format("%s/%s", feed->directory, app ? APP_AUTHORITY : "release-key.pem");
     const char *signature = rf_json_string(release, "signature");
     const struct rf_code_signer signer = {.authority_file = key,
                                           .revocation_list = feed->revocation_list,
@@ -198,6 +199,12 @@ int rf_feed_load_store(rf_feed *feed, const char *platform, rf_error **err)
     if (!feed->catalog && !feed->store_failure && fetch_store(feed, platform, &error) < 0)
         feed->store_failure = rf_error_text(error);
     return feed->catalog ? 0 : rf_fail(err, RF_FAILED, "%s", feed->store_failure);
+}
+
+int rf_feed_check_revocations(const rf_feed *feed, rf_error **err)
+{
+    rf_autofree char *authority = rf_format("%s/" APP_AUTHORITY, feed->directory);
+    return rf_revocation_list_check(authority, feed->revocation_list ?: "", err);
 }
 
 static const json_t *find_app(const rf_feed *feed, const char *name)

@@ -31,6 +31,9 @@ json_t *rf_feed_server(rf_feed *feed, const char *known, rf_error **err);
 /* Fetches the app store's catalog for the server version `platform`, and the revocation list; only once. */
 int rf_feed_load_store(rf_feed *feed, const char *platform, rf_error **err);
 
+/* Whether the publisher has signed the loaded revocation list. */
+int rf_feed_check_revocations(const rf_feed *feed, rf_error **err);
+
 /* The latest release of an app, a tar.gz file, for the server version `platform`, which must be the same in every call.
  * Returns 1 and sets *ret_release if it is newer than `known`, 0 if it is not or the store does not have the app. */
 int rf_feed_app(rf_feed *feed, const char *platform, const char *app, const char *known, json_t **ret_release,

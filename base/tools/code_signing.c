@@ -72,9 +72,15 @@ static int refuse_revoked(const char *text, EVP_PKEY *authority, const X509 *cer
     X509_REVOKED *entry = NULL;
     if (!list || X509_CRL_verify(list, authority) != 1)
         return rf_fail(err, RF_BAD_MACHINE, "the certificate revocation list is not the publisher's");
-    if (X509_CRL_get0_by_serial(list, &entry, X509_get0_serialNumber(certificate)) == 1)
+    if (certificate && X509_CRL_get0_by_serial(list, &entry, X509_get0_serialNumber(certificate)) == 1)
         return rf_fail(err, RF_BAD_MACHINE, "its certificate is revoked");
     return 0;
+}
+
+int rf_revocation_list_check(const char *authority_file, const char *list, rf_error **err)
+{
+    RF_CLEANUP(rf_guard_EVP_PKEY) EVP_PKEY *authority = read_key(authority_file, err);
+    return authority ? refuse_revoked(list, authority, NULL, err) : -1;
 }
 
 static bool has_name(const X509 *certificate, const char *name)

@@ -11,6 +11,9 @@
  * RF_BAD_MACHINE: it is missing or invalid. */
 int rf_signed_checksum(const char *key_file, const char *signature, char ret_hex[RF_SHA512_HEX], rf_error **err);
 
+/* RF_BAD_MACHINE unless the authority, whose public key is in that PEM file, has signed the CRL `list`. */
+int rf_revocation_list_check(const char *authority_file, const char *list, rf_error **err);
+
 struct rf_code_signer {
     const char *authority_file;  /* the issuer's public key, PEM */
     const char *revocation_list; /* the issuer's CRL, PEM text; NULL: not checked */

@@ -57,7 +57,7 @@ static void return_to_pin(const rf_build *build, struct rf_artefact *artefact)
 static int find_app(rf_build *build, rf_feed *feed, const char *platform, const struct rf_followed *followed,
                     json_t **ret_release, rf_error **err)
 {
-    if (rf_feed_load_store(feed, platform, err) < 0)
+    if (rf_feed_load_store(feed, platform, err) < 0 || rf_feed_check_revocations(feed, err) < 0)
         return -1;
     if (rf_artefact_drop_refused(&build->store, feed, followed, err) < 0) {
         return_to_pin(build, followed->artefact);
@@ -79,6 +79,10 @@ static int find_app(rf_build *build, rf_feed *feed, const char *platform, const 
 static int update(rf_build *build, rf_feed *feed, const char *platform, const struct rf_followed *followed,
                   struct rf_step_env *env, rf_error **err)
 {
+    if (rf_artefact_drop_damaged(&build->store, followed->artefact, env, err) < 0) {
+        return_to_pin(build, followed->artefact);
+        return -1;
+    }
     const char *known = followed->artefact->version;
     rf_autojson json_t *release = followed->app ? NULL : rf_feed_server(feed, known, err);
     if (followed->app ? find_app(build, feed, platform, followed, &release, err) < 0 : !release)

@@ -76,6 +76,20 @@ int rf_artefact_drop_refused(const struct rf_artefact_store *store, const rf_fee
     return rf_wrap(err, "the cached release %s is refused", followed->artefact->version);
 }
 
+int rf_artefact_drop_damaged(struct rf_artefact_store *store, const struct rf_artefact *artefact,
+                             struct rf_step_env *env, rf_error **err)
+{
+    RF_CLEANUP(rf_piece_clear) struct rf_piece piece = {0};
+    rf_autoerror rf_error *error = NULL;
+    if (!artefact->signed_sha512 || rf_artefact_fetch(store, artefact, env, &error) == 0)
+        return 0;
+    rf_artefact_piece(store, artefact, &piece);
+    rf_remove_tree(piece.path, NULL);
+    rf_autofree char *why = rf_error_text(error);
+    return rf_fail(err, RF_FAILED, "the cached release %s is damaged, and cannot be replaced: %s", artefact->version,
+                   why);
+}
+
 int rf_artefact_use_release(struct rf_artefact_store *store, const struct rf_followed *followed, const json_t *release,
                             struct rf_step_env *env, rf_error **err)
 {

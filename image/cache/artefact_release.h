@@ -24,3 +24,7 @@ int rf_artefact_use_release(struct rf_artefact_store *store, const struct rf_fol
 /* If the artefact is a cached release that `feed` no longer confirms, removes it and fails with the reason. */
 int rf_artefact_drop_refused(const struct rf_artefact_store *store, const rf_feed *feed,
                              const struct rf_followed *followed, rf_error **err);
+
+/* If the artefact is a cached release whose file is damaged and cannot be downloaded again, removes it and fails. */
+int rf_artefact_drop_damaged(struct rf_artefact_store *store, const struct rf_artefact *artefact,
+                             struct rf_step_env *env, rf_error **err);

@@ -112,6 +112,19 @@ def test_a_cached_release_is_checked_again(builder, publisher, forger):
     assert builder.listed()["nextcloud"]["version"] == PINS["nextcloud"]
 
 
+def test_an_unsigned_revocation_list_deletes_nothing_and_a_damaged_release_yields_to_the_pin(builder, publisher):
+    publisher.offer_server("34.0.6", server_archive("34.0.6"))
+    publisher.offer_app("34.0.6", "calendar", calendar(publisher))
+    assert builder.run("fetch").returncode == 0
+    publisher.site.pages[REVOKED] = "<html>rate limit</html>"
+    assert builder.run("fetch").returncode == 3 and builder.versions()["nextcloud-calendar"] == "6.6.1"
+    pathlib.Path(builder.listed()["nextcloud"]["path"]).write_text("damaged")
+    del publisher.site.pages[UPDATES], publisher.site.pages["/nextcloud-34.0.6.zip"]
+    done = builder.run("fetch", "nextcloud")
+    assert done.returncode == 0 and "cached release 34.0.6" in done.stdout
+    assert builder.versions()["nextcloud"] == PINS["nextcloud"]
+
+
 @pytest.mark.parametrize("answer", [404, "", "<html>Please log in</html>"])
 def test_the_pins_are_the_fallback(builder, publisher, answer):
     publisher.site.pages[UPDATES] = answer
