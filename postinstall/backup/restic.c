@@ -21,7 +21,9 @@ enum { OPEN_RETRIES = 3, POLL_MS = 200, LIST_SECONDS = 900, LOCK_SECONDS = 60, S
 #define DAMAGED RF_RESTIC_DAMAGED "; use another backup, and see docs/how-to/backup.md#repair-a-repository"
 #define FULL "the repository is full; free space there or remove old backups"
 #define REFUSED "the server refuses the credentials; store the right ones with 'richtfest backup login'"
-#define SFTP "cannot log in by SFTP; check the server and the key that 'richtfest backup login' prints"
+#define SFTP                                                                                                           \
+    "cannot log in by SFTP; check the server, the key that 'richtfest backup login' prints, and whether the "          \
+    "server's host key has changed (docs/how-to/office.md#back-up-to-a-nas)"
 #define UNREACHABLE "the repository is unreachable; check its server and the network"
 
 struct list {
