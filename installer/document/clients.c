@@ -128,7 +128,13 @@ static void resolver_steps(struct rf_html *html, const json_t *join)
                         "server.",
                         "Reservieren Sie im LAN des Servers eine DHCP-Adresse für {controller} und tragen Sie sie als "
                         "einzigen DNS-Server des PCs ein.");
-    if (rf_json_string(join, "proxy"))
+    if (rf_json_string(join, "next_hop"))
+        rf_html_element(
+            html, "li", join,
+            "For the web applications, the LAN's router needs a static route to `{proxy}/32` via `{next_hop}`.",
+            "Für die Webanwendungen braucht der Router des LAN eine statische Route zu `{proxy}/32` über "
+            "`{next_hop}`.");
+    else if (rf_json_string(join, "proxy"))
         rf_html_element(html, "li", join,
                         "For the web applications, the LAN's router needs a static route to `{proxy}/32` via the "
                         "address of the server's uplink.",

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/document/facts.h"
 
+#include "base/core/ip.h"
 #include "base/core/memory.h"
 #include "installer/document/dns.h"
 #include "installer/system/host_keys.h"
@@ -203,9 +204,12 @@ static json_t *join_facts(const struct rf_node_guest *controller)
     for (size_t i = 0; i < controller->node->guests_count; i++)
         published |= controller->node->guests[i].published != NULL;
     rf_autofree char *proxy = on_lan && published ? rf_subnet_node(&controller->node->subnet) : NULL;
-    return json_pack("{s:s,s:s,s:b,s:s?,s:s?,s:s,s:s?}", "domain", controller->zone, "controller",
+    const char *uplink = controller->node->profile->network.uplink.address;
+    const bool same_lan = proxy && controller->bridge->uplink && !controller->asked->vlan && rf_ip_family(uplink);
+    rf_autofree char *next_hop = same_lan ? rf_format("%.*s", (int)strcspn(uplink, "/"), uplink) : NULL;
+    return json_pack("{s:s,s:s,s:b,s:s?,s:s?,s:s,s:s?,s:s*}", "domain", controller->zone, "controller",
                      controller->asked->name, "lan", on_lan, "lan_address", address, "sites", sites, "address",
-                     controller->address, "proxy", proxy);
+                     controller->address, "proxy", proxy, "next_hop", next_hop);
 }
 
 static json_t *domain_facts(const struct rf_node_guest *controller)

@@ -251,6 +251,8 @@ def test_an_office_gets_lan_addresses_and_the_steps_to_join_the_domain(handover,
         steps = Page(handover("--language", language).split("Windows-PC" if language == "de" else "Windows PC")[1]).text
         assert "10.20.0.1/32" in steps.split("Add-Computer")[0]
         assert "192.168.178.11" in steps.split("Add-Computer -DomainName ad.musterkunde.example")[0]
+    profile["network"]["uplink"].update(address="192.168.178.10/24", gateway="192.168.178.1", dns=["192.168.178.1"])
+    assert "10.20.0.1/32 via 192.168.178.10" in " ".join(Page(handover()).text.split())
 
 
 def test_a_desktop_that_is_open_to_the_lan_is_reached_there(handover, profile):
