@@ -24,7 +24,8 @@ class Office:
 
     def __init__(self, node, https, remote_desktop):
         self.node, self.rdp_port, self.passwords = node, remote_desktop, node.passwords("dc1")
-        self.site = web.Site("crm.musterkunde.example", https, node.path(f"{STATE}/ca/ca.pem"))
+        # Unlike node.path(), this outlives a reboot.
+        self.site = web.Site("crm.musterkunde.example", https, node.stored(f"{STATE}/ca/ca.pem"))
 
     def crm(self, user):
         return Tryton(self.site).login(user, self.passwords[user])
