@@ -582,4 +582,5 @@ def test_the_crm_continues_from_its_copy_at_a_second_site(node, office, program)
         with relay(node.world, SECOND_ADDRESS, 443) as https:
             office.site.port = https
             assert "Copied GmbH" in office.parties("bernd")
-        assert "crm: sent" in second.run("richtfest", "mail", "test", "ops@test.example").stdout
+        # The command fails with Nextcloud, which was lost with the first node.
+        assert "crm: sent" in second.run("richtfest", "mail", "test", "ops@test.example", check=False).stdout
