@@ -18,7 +18,8 @@ REFUSAL = "/run/richtfest-mail-refused"
 REFUSAL_SECONDS = 3500  # providers lock a mailbox after repeated wrong passwords
 SECONDS = 10
 REPLY_MAX = 300
-ABOUT_THE_MAILBOX = rb"(?i)^5\.(1\.(10|[0-6])|2\.[1-4])\b|unknown|no such|not found|not exist|mailbox|unrou?te?able|recipient"
+ABOUT_THE_MAILBOX = (rb"(?i)^5\.(1\.(10|[0-6])|2\.[1-4])\b|"
+                     rb"unknown|no such|not found|not exist|mailbox|unrou?te?able|recipient")
 
 
 def stored() -> dict:
