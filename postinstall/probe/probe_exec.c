@@ -55,7 +55,7 @@ static enum rf_health ask(const struct rf_recipe_probe *probe, const struct rf_p
         return RF_HEALTH_OK;
     }
     const bool explained = *line && (result.status == STATUS_WAITING || result.status == STATUS_BROKEN);
-    *ret_words = explained ? RF_STEAL(line) : rf_format("%s%sstatus %d", line, *line ? ", " : "", result.status);
+    *ret_words = explained ? rf_strdup(line) : rf_format("%s%sstatus %d", line, *line ? ", " : "", result.status);
     return result.status == STATUS_BROKEN ? RF_HEALTH_BROKEN : RF_HEALTH_WAITING;
 }
 
