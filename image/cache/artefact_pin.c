@@ -159,8 +159,9 @@ int rf_artefact_repin(struct rf_artefact_store *store, const struct rf_artefacts
     struct rf_artefact cached = *changed;
     cached.sha256 = ret_sha256;
     rf_autofree char *path = rf_artefact_path(store, &cached);
-    if ((strcmp(pin->version, artefact->version) != 0 && check_archive(env->runner, changed, path, err) < 0) ||
-        rf_artefact_confirm_version(env->runner, changed, path, err) < 0)
+    if (strcmp(pin->version, artefact->version) != 0 &&
+        (check_archive(env->runner, changed, path, err) < 0 ||
+         rf_artefact_confirm_version(env->runner, changed, path, err) < 0))
         return -1;
     rf_autofree char *pinned = rewrite(text, artefact, pin->version, ret_sha256);
     if (!strstr(pinned, ret_sha256))

@@ -291,3 +291,11 @@ def test_an_entry_on_one_line_gets_its_checksum_and_leaves_the_others_alone(desk
     assert desk.run("fetch", "--pin", "app=2.0").returncode == 3 and desk.manifest.read_text() == before
     assert desk.run("fetch", "--pin", "app").returncode == 0
     assert desk.manifest.read_text() == before.replace("unknown", SHA256, 1)
+
+
+def test_an_entry_without_a_checksum_is_pinned_whatever_its_archive_contains(desk):
+    desk.pin("unknown")
+    desk.manifest.write_text(desk.manifest.read_text().replace("  app:", "  dolibarr:"))
+    (desk.recipes / "cloud/recipe.yaml").write_text("image: {file: cloud.qcow2}\nartefacts: [dolibarr]\n")
+    (desk.folder / "dolibarr-1.0.tar.gz").write_bytes(CONTENT)
+    assert desk.run("fetch", "--pin", "dolibarr").returncode == 0 and SHA256 in desk.manifest.read_text()
