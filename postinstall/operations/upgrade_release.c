@@ -74,9 +74,8 @@ static void confirm_app(const struct search *search, const char *platform, const
     if (rf_feed_app(search->feed, platform, name, "0", &release, &error) > 0)
         return;
     rf_autofree char *why = rf_error_text(error);
-    rf_autofree char *text = why ? rf_format("%s, so consider disabling that app", why)
-                                 : rf_format("the app store has no release of %s for Nextcloud %s", name, platform);
-    add_caveat(search->caveat, text);
+    rf_autofree char *absent = rf_format("the app store has no release of %s for Nextcloud %s", name, platform);
+    add_caveat(search->caveat, why ?: absent);
 }
 
 static int add_app(const struct search *search, const char *platform, const char *name, const char *version,
