@@ -17,6 +17,8 @@ import time
 
 sys.path.insert(0, "/usr/lib/richtfest")
 import guest
+import lan_name
+import member_accounts
 import outgoing_mail
 import updates
 
@@ -47,5 +49,8 @@ def of_recipe() -> dict:
 
 
 def report() -> dict:
-    return {"application": debian(), **of_recipe(), "updates_problem": updates.problem(),
+    found = of_recipe()
+    if warnings := [text for text in (member_accounts.problem(), lan_name.problem()) if text]:
+        found["warning"] = "; ".join(filter(None, [found.get("warning"), *warnings]))
+    return {"application": debian(), **found, "updates_problem": updates.problem(),
             "reboot_required": bool(guest.get(updates.REBOOT_DUE)), "mail_problem": outgoing_mail.problem()}

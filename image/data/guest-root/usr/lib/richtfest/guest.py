@@ -462,7 +462,7 @@ def ldap_escaped(text):
     return "".join(f"\\{ord(c):02x}" if c in "*()\\\0" else c for c in text)
 
 
-def ldap_search(g, password, filter_, *attributes):
+def ldap_search(g, password, filter_, *attributes, seconds=120):
     """The entries as dicts of lists of texts ("dn" among them), asked as this guest's service account. Needs ldap-utils. What is no text can
     be had back: .encode("utf-8", "surrogateescape")."""
     d = g["directory"]
@@ -470,7 +470,8 @@ def ldap_search(g, password, filter_, *attributes):
     put(path, password, 0o600)
     try:
         status, out, error = ask("ldapsearch", "-LLL", "-x", "-o", "ldif_wrap=no", "-H", d["uri"], "-D", d["service_dn"], "-y", path,
-                                 "-b", d["base_dn"], filter_, *attributes, env=dict(os.environ, LDAPTLS_CACERT=CA_BUNDLE))
+                                 "-E", "pr=1000/noprompt", "-b", d["base_dn"], filter_, *attributes, timeout=seconds,
+                                 env=dict(os.environ, LDAPTLS_CACERT=CA_BUNDLE))
     finally:
         os.unlink(path)
     if status:

@@ -1,0 +1,177 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The account hook of a domain member that keys its users by objectGUID.
+
+The node calls it after a change. A timer calls it with the argument `follow`, for changes by other tools and for
+handovers, which can take longer than the node waits."""
+import contextlib
+import dataclasses
+import json
+import os
+import subprocess
+import sys
+import time
+
+sys.path.insert(0, "/usr/lib/richtfest")
+import account_hook
+import directory_users
+import downtime
+import guest
+import membership
+import people
+import timers
+from people import Person, Revocation
+
+# {people, groups: {NAME: SID} for the setting `group`, unfollowed: keys}; on the disk, like the applications' data
+STATE = "/var/lib/richtfest/people.json"
+HANDOVERS = "/var/lib/richtfest/handovers.json"  # {GUID: "" once done, else why it failed}
+FAILURE = "/run/richtfest-accounts-failure"
+UNIT = "richtfest-accounts"
+QUIET_SECONDS = 1200  # a restart of the controller or a new service password raises no alert
+SEARCH_SECONDS = 60
+
+
+class Application:
+    """A recipe's part. All methods must be repeatable; the first two must work without a network."""
+
+    def revoke(self, revocations: list[Revocation], everyone: list[Person]) -> None:
+        raise NotImplementedError
+
+    def follow(self, changed: list[Person], everyone: list[Person]) -> None:
+        """Moves these persons' records to their present names, and other records out of the way."""
+        raise NotImplementedError
+
+    def hand_over(self, person: Person, heir: Person) -> None:
+        """Gives a retired person's files to a colleague."""
+
+
+def stored(path: str) -> dict:
+    return dict(json.loads(guest.get(path) or "{}"))
+
+
+def known_people() -> dict[str, Person]:
+    return {key: Person(**values) for key, values in stored(STATE).get("people", {}).items()}
+
+
+def store(persons: dict[str, Person], groups: dict[str, str], unfollowed: list[str]) -> None:
+    guest.put(STATE, json.dumps({"people": {key: vars(person) for key, person in persons.items()}, "groups": groups,
+                                 "unfollowed": unfollowed}), 0o600)
+
+
+def note_failure(text: str) -> None:
+    """The file's time is that of the first failure."""
+    if not text:
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(FAILURE)
+    elif not os.path.exists(FAILURE):
+        guest.put(FAILURE, text)
+
+
+def reconcile(application: Application, offered: dict[str, dict], seconds: float) -> tuple[bool, bool]:
+    """Returns whether the directory was read, and whether the entries are applied completely."""
+    g, state, before, known = guest.public(), stored(STATE), known_people(), account_hook.applied()
+    try:
+        found, sids = directory_users.read(g, seconds)
+    except directory_users.Unavailable as why:
+        found, sids = None, {}
+        note_failure(str(why))
+    name = (g.get("settings", {}).get("group") or "").lower()
+    groups = {name: sids.get(name) or state.get("groups", {}).get(name, "")}  # it may have been renamed
+    now = people.update(before, known, account_hook.newer_entries(known, offered), found, groups[name])
+    unfollowed, everyone = sorted({*state.get("unfollowed", []), *now.changed}), list(now.people.values())
+    if now.revocations:
+        store(before | {one.person.key(): dataclasses.replace(before.get(one.person.key(), one.person), begun=True)
+                        for one in now.revocations if one.disable}, groups, unfollowed)
+        application.revoke(now.revocations, everyone)
+    store(now.people, groups, unfollowed)
+    account_hook.store(now.entries)
+    if unfollowed:
+        application.follow([now.people[key] for key in unfollowed if key in now.people], everyone)
+        store({key: dataclasses.replace(person, edited=[]) for key, person in now.people.items()}, groups, [])
+    if found is not None:
+        note_failure("")
+    return found is not None, not now.unverified
+
+
+def open_handovers() -> list[Person]:
+    """In order, because an heir may have been retired later."""
+    done = stored(HANDOVERS)
+    return sorted((person for person in known_people().values() if person.heir and done.get(person.id) != ""),
+                  key=lambda person: person.retired)
+
+
+def hand_over(application: Application, person: Person) -> None:
+    heir, failure = known_people().get(person.heir), ""
+    try:
+        if not heir or not heir.sid:
+            raise account_hook.Refused("the colleague's account no longer exists")
+        application.hand_over(person, heir)
+    except account_hook.Refused as why:
+        failure = f"{why}; run 'richtfest user retire {person.name} --to COLLEAGUE' again"
+    except (OSError, SystemExit, subprocess.SubprocessError) as why:
+        print(repr(why), file=sys.stderr)
+        failure = f"see 'journalctl -u {UNIT}' in the guest"
+    text = failure and f"the files of {person.name} were not handed over: {failure}"
+    guest.put(HANDOVERS, json.dumps(stored(HANDOVERS) | {person.id: text}), 0o600)
+
+
+def follow(application: Application) -> None:
+    """The timer's run. A failure becomes the guest's warning."""
+    if os.path.exists(downtime.STOPPED):
+        return
+    os.umask(0o077)
+    try:
+        with account_hook.locked():
+            online, _ = reconcile(application, {}, SEARCH_SECONDS)
+    except (OSError, SystemExit, subprocess.SubprocessError) as why:
+        print(repr(why), file=sys.stderr)
+        note_failure(f"see 'journalctl -u {UNIT}' in the guest")
+        return
+    for person in open_handovers() if online else []:
+        hand_over(application, person)
+
+
+def await_handovers(deadline: float) -> None:
+    """Twice, because a run that had begun before does not know the latest."""
+    with contextlib.suppress(subprocess.TimeoutExpired):
+        for _ in range(2):
+            if open_handovers() and (left := deadline - time.monotonic()) > 0:
+                guest.ask("systemctl", "start", f"{UNIT}.service", timeout=left)
+
+
+def sync(application: Application, request: dict) -> dict:
+    seconds = request.get("seconds", SEARCH_SECONDS)
+    with account_hook.locked():
+        online, complete = reconcile(application, request["revocations"], seconds / 3)
+    if online:
+        await_handovers(guest.T0 + seconds * 0.75)
+    for person in open_handovers():
+        return {"deferred": stored(HANDOVERS).get(person.id) or f"the files of {person.name} are being handed over"}
+    return {} if complete else {"deferred": "the guest cannot read the domain's groups"}
+
+
+def serve(application: Application) -> None:
+    if sys.argv[1:] == ["follow"]:
+        follow(application)
+    else:
+        account_hook.serve({"sync": lambda request: sync(application, request)})
+
+
+def configure(g: dict, hook: str) -> None:
+    """For the recipe's `configure`, once g["service_password"] is known."""
+    note_failure("")
+    if g.get("directory"):
+        guest.put(membership.SERVICE_PASSWORD, g["service_password"], 0o600)
+        timers.install(UNIT, "follow the domain's users", f"{hook} follow", "OnActiveSec=1min\nOnUnitInactiveSec=4min")
+        return
+    timers.remove(UNIT)
+    with contextlib.suppress(FileNotFoundError):
+        os.unlink(membership.SERVICE_PASSWORD)
+
+
+def problem() -> str | None:
+    """For condition.py."""
+    if guest.public().get("directory") and os.path.exists(FAILURE) and (
+            time.time() - os.path.getmtime(FAILURE) > QUIET_SECONDS):
+        return f"renamed and removed users are not followed: {guest.get(FAILURE)}"
+    failures = stored(HANDOVERS)
+    return next((failures[person.id] for person in open_handovers() if failures.get(person.id)), None)

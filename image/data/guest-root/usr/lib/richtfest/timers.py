@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Timers that a recipe's `configure` writes, so that guests from older images get them."""
+import os
+import sys
+
+sys.path.insert(0, "/usr/lib/richtfest")
+import guest
+
+UNITS = "/etc/systemd/system"
+HEAD = "# Written by richtfest; changes are overwritten.\n[Unit]\nDescription=Richtfest: {}\n"
+
+
+def install(name: str, description: str, command: str, schedule: str) -> None:
+    """`schedule` has the lines of the [Timer] section."""
+    head = HEAD.format(description)
+    changed = guest.put(f"{UNITS}/{name}.service", f"{head}ConditionPathExists={guest.DONE}\n[Service]\nType=oneshot\n"
+                                                   f"ExecStart=/usr/lib/richtfest/{command}\n")
+    changed |= guest.put(f"{UNITS}/{name}.timer", f"{head}[Timer]\n{schedule}\n[Install]\nWantedBy=timers.target\n")
+    if changed or not os.path.lexists(f"{UNITS}/timers.target.wants/{name}.timer"):  # it reloads, which takes seconds
+        guest.systemctl("enable", f"{name}.timer")
+    guest.systemctl("--no-block", "start", f"{name}.timer")
+
+
+def remove(name: str) -> None:
+    if os.path.exists(f"{UNITS}/{name}.timer"):
+        guest.systemctl("disable", "--now", f"{name}.timer")
+        os.unlink(f"{UNITS}/{name}.timer")
