@@ -166,7 +166,7 @@ def test_who_leaves_the_profile_is_named_until_he_is_locked(directory, capsys):
     directory.configure(users=[anna, bernd])
     assert notes() == []
     anna = {"name": "anna", "groups": ["crm"]}
-    of_anna, of_bernd = "sudo samba-tool group removemembers 'Alle Leute' anna", "sudo richtfest user disable bernd"
+    of_anna, of_bernd = "sudo richtfest group remove 'Alle Leute' anna", "sudo richtfest user disable bernd"
     for _ in range(2):  # also when something else is changed
         directory.configure(users=[anna])
         assert sorted(notes()) == [of_bernd, of_anna]

@@ -75,7 +75,7 @@ settings:
     type: integer
     min: 0
     max: 999
-    title: maximum password age in days; users get no warning before expiry; 0 disables expiry
+    title: maximum password age in days; with `mail`, users get reminders; 0 disables expiry
     default: 0
   lockout:
     type: integer
@@ -109,6 +109,9 @@ configure: [/usr/lib/richtfest/ad-provision, "-"]
 
 # Serves `richtfest user`.
 account: [/usr/lib/richtfest/ad-account]
+
+# For password reminders.
+mail: [/usr/lib/richtfest/ad-mail]
 
 # Run after a restore or rollback, before the guest is reachable.
 after_restore: [/usr/lib/richtfest/ad-restored]

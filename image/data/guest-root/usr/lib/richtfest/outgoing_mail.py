@@ -7,7 +7,7 @@ import os
 import re
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 sys.path.insert(0, "/usr/lib/richtfest")
@@ -146,8 +146,9 @@ def try_recipient(server: Any, settings: dict, recipient: str | None) -> None:
         require("client", code, reply)
 
 
-def try_envelope(settings: dict, recipient: str | None) -> None:
-    """Everything before the message itself."""
+@contextlib.contextmanager
+def connected(settings: dict) -> Iterator[Any]:
+    """After the login."""
     import smtplib
     import ssl
     address = settings["host"].strip("[]"), settings["port"], guest.public()["fqdn"]
@@ -161,8 +162,7 @@ def try_envelope(settings: dict, recipient: str | None) -> None:
         server.ehlo_or_helo_if_needed()
         if settings["user"]:
             log_in(server, settings)
-        require("sender", *server.mail(settings["from"]))
-        try_recipient(server, settings, recipient)
+        yield server
         with contextlib.suppress(OSError):
             server.rset()
             server.quit()
@@ -171,6 +171,29 @@ def try_envelope(settings: dict, recipient: str | None) -> None:
     finally:
         if server:
             server.close()
+
+
+def try_envelope(settings: dict, recipient: str | None) -> None:
+    """Everything before the message itself."""
+    with connected(settings) as server:
+        require("sender", *server.mail(settings["from"]))
+        try_recipient(server, settings, recipient)
+
+
+def send(message: dict) -> None:
+    """Sends {from, to, subject, body} for a guest without an application that does. Failures are an OSError."""
+    import email.message
+    import email.utils
+    mail = email.message.EmailMessage()
+    mail["From"], mail["To"], mail["Subject"] = message["from"], message["to"], message["subject"]
+    mail["Date"], mail["Message-ID"] = email.utils.formatdate(), email.utils.make_msgid(domain=guest.public()["fqdn"])
+    mail["Auto-Submitted"] = "auto-generated"
+    mail.set_content(message["body"], cte="quoted-printable")
+    try:
+        with connected(stored()) as server:
+            server.send_message(mail)
+    except Refused as why:
+        raise OSError(why.text(stored())) from None
 
 
 def check(settings: dict, recipient: str | None = None) -> str | None:

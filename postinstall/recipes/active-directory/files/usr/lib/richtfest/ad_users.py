@@ -3,20 +3,26 @@
 import contextlib
 import secrets
 import sys
+import time
 import uuid
 from collections.abc import Iterator
 from typing import Any
 
 sys.path.insert(0, "/usr/lib/richtfest")
+import account_hook
 import ad
 import ad_logon
+import directory_users
 from account_hook import Refused
 
 PERSONS = "(&(objectCategory=person)(objectClass=user)(!(sAMAccountName=krbtgt))(!(sAMAccountName=Guest)))"
 COMPUTED = "msDS-User-Account-Control-Computed"
 ATTRIBUTES = ["sAMAccountName", "givenName", "sn", "mail", "memberOf", "userAccountControl", "objectGUID", COMPUTED,
-              "isCriticalSystemObject"]
-DISABLED, LOCKED = 0x2, 0x10
+              "isCriticalSystemObject", "objectSid", "accountExpires", "employeeType", "userPrincipalName",
+              "displayName", "primaryGroupID", "pwdLastSet"]
+DISABLED, LOCKED, NORMAL, KEEPS_PASSWORD, PASSWORD_EXPIRED = 0x2, 0x10, 0x200, 0x10000, 0x800000
+SERVICE = "richtfest-service"  # the employeeType of a device's account
+NEVER = (1 << 63) - 1
 NAME_LENGTH = 64  # of cn, givenName and sn
 ALPHABETS = ("abcdefghijkmnpqrstuvwx", "ABCDEFGHJKLMNPQRSTUVWX", "23456789")  # no look-alikes, and no y or z
 
@@ -52,17 +58,60 @@ def person(db: Any, name: str) -> Any:
     return found[0]
 
 
+def with_id(db: Any, guid: str) -> Any:
+    """None if the account is gone."""
+    return next(iter(persons(db, f"(objectGUID={ad.quoted(guid)})")), None)
+
+
 def identity(entry: Any) -> dict:
     name = text(entry, "sAMAccountName")
-    return {"name": name, "key": name.lower(), "id": str(uuid.UUID(bytes_le=bytes(entry["objectGUID"][0])))}
+    return {"name": name, "key": name.lower(), "id": str(uuid.UUID(bytes_le=bytes(entry["objectGUID"][0]))),
+            "sid": directory_users.sid_text(bytes(entry["objectSid"][0]))}
+
+
+def identifiers(guid: str, sid: str) -> dict[str, bytes]:
+    """The attributes that recreate an object."""
+    from samba.dcerpc import security
+    from samba.ndr import ndr_pack
+    return {"objectGUID": uuid.UUID(guid).bytes_le, "objectSid": ndr_pack(security.dom_sid(sid))}
+
+
+def ticks(since_1970: float) -> int:
+    return (int(since_1970) + directory_users.SECONDS_BEFORE_1970) * 10**7
+
+
+def seconds(value: str) -> int:
+    """Since 1970."""
+    return int(value or 0) // 10**7 - directory_users.SECONDS_BEFORE_1970
+
+
+def is_disabled(entry: Any) -> bool:
+    return bool(int(text(entry, "userAccountControl")) & DISABLED)
+
+
+def has_expired(entry: Any) -> bool:
+    return bool(directory_users.has_expired(text(entry, "accountExpires")))
+
+
+def last_day(entry: Any) -> str | None:
+    value = text(entry, "accountExpires")
+    return time.strftime("%Y-%m-%d", time.localtime(seconds(value) - 1)) if 0 < int(value or 0) < NEVER else None
+
+
+def unit_path(dn: Any) -> str:
+    return "/".join(dn.get_component_value(index) for index in reversed(range(len(dn)))
+                    if dn.get_component_name(index).upper() == "OU")
 
 
 def describe(entry: Any, groups: dict[str, str]) -> dict:
     """`groups` has the names by DN."""
+    computed = int(text(entry, COMPUTED) or 0)
     return {**identity(entry), "given": text(entry, "givenName"), "surname": text(entry, "sn"),
-            "mail": text(entry, "mail"), "disabled": bool(int(text(entry, "userAccountControl")) & DISABLED),
+            "mail": text(entry, "mail"), "disabled": is_disabled(entry),
             "groups": sorted(groups.get(str(dn), str(dn)) for dn in entry.get("memberOf", [])),
-            "locked": bool(int(text(entry, COMPUTED) or 0) & LOCKED)}
+            "locked": bool(computed & LOCKED), "ou": unit_path(entry.dn), "expires": last_day(entry),
+            "expired": has_expired(entry), "password_expired": bool(computed & PASSWORD_EXPIRED),
+            "service": text(entry, "employeeType") == SERVICE}
 
 
 def new_password(db: Any) -> str:
@@ -78,22 +127,26 @@ def quoted_password(password: str) -> bytes:
     return f'"{password}"'.encode("utf-16-le")
 
 
-def create(db: Any, user: dict, password: str, must_change: bool) -> str:
-    """Returns the DN. It is made of the account name, because two persons may have the same name."""
+def create(db: Any, user: dict, password: str, must_change: bool, **known: bytes) -> str:
+    """Returns the DN. It is made of the account name, because two persons may have the same name. `known` is
+    the result of identifiers()."""
     name = user["name"]
     dn = f"CN={ad.escaped(name)},CN=Users,{db.domain_dn()}"
     values = {"givenName": user.get("given"), "sn": user.get("surname"), "mail": user.get("mail"),
               "scriptPath": ad_logon.script_path(db.domain_dns_name()), "pwdLastSet": "0" * must_change,
               "displayName": " ".join(filter(None, (user.get("given"), user.get("surname")))) or name}
-    db.add({"dn": dn, "objectClass": "user", "sAMAccountName": name, "userAccountControl": "512",
+    if user.get("service"):
+        values |= {"employeeType": SERVICE, "scriptPath": None, "pwdLastSet": None}
+    db.add({"dn": dn, "objectClass": "user", "sAMAccountName": name,
+            "userAccountControl": str(NORMAL | KEEPS_PASSWORD * user.get("service", False)),
             "userPrincipalName": f"{name}@{db.domain_dns_name()}", "unicodePwd": quoted_password(password),
-            **{key: value for key, value in values.items() if value}})
+            **{key: value for key, value in values.items() if value}, **known}, ["relax:0"] * bool(known))
     return dn
 
 
 def assign_logon_script(db: Any) -> None:
     with transaction(db):
-        for entry in persons(db, "(!(scriptPath=*))(!(isCriticalSystemObject=TRUE))", []):
+        for entry in persons(db, f"(!(scriptPath=*))(!(isCriticalSystemObject=TRUE))(!(employeeType={SERVICE}))", []):
             ad.change(db, entry.dn, scriptPath=ad_logon.SCRIPT)
 
 
@@ -111,9 +164,9 @@ def check(db: Any, user: dict, request: dict, names: set[str]) -> list[str]:
     name = user["name"]
     if db.search(db.domain_dn(), expression=named(name), attrs=[]).count:
         raise Refused(f"the domain already has an account or group '{name}'")
-    if request["revocations"].get(name.lower(), {}).get("disabled"):
-        raise Refused(f"'{name}' was disabled, and a new account would get that user's data; choose another name, or "
-                      f"run 'richtfest user enable {name}' first")
+    if (entry := request["revocations"].get(name.lower(), {})).get("disabled") and account_hook.is_user(name, entry):
+        raise Refused(f"'{name}' was disabled and still holds that name; choose another one, or run 'richtfest user "
+                      f"retire {name}' first")
     if any(len(user.get(key, "")) > NAME_LENGTH for key in ("given", "surname")):
         raise Refused(f"the given name or surname of {name} has more than {NAME_LENGTH} characters")
     missing = []
@@ -123,7 +176,7 @@ def check(db: Any, user: dict, request: dict, names: set[str]) -> list[str]:
             raise Refused(f"'{group}' is a user, not a group")
         missing += [] if found.count else [group]
     if missing and not request.get("import"):
-        raise Refused(f"the domain has no group '{missing[0]}'; add it to the controller's settings.groups")
+        raise Refused(f"the domain has no group '{missing[0]}'; create it with 'richtfest group add'")
     return missing
 
 

@@ -4,13 +4,16 @@ import sys
 
 sys.path.insert(0, "/usr/lib/richtfest")
 import ad
+import ad_reminders
+import ad_replay
 import ad_restore
 import guest
 
 
 def report() -> dict:
     db = ad.open_directory()
-    return {"remember": ad_restore.remember(db), "restore_warning": ad_restore.warning(db)}
+    return {"remember": ad_restore.remember(db), "restore_warning": ad_restore.warning(db),
+            "warning": "; ".join(filter(None, [ad_replay.warning(db), ad_reminders.warning()])) or None}
 
 
 def after_debian_upgrade() -> None:

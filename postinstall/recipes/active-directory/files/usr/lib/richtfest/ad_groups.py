@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Lists, creates and deletes groups, and changes their members. Changes return their entries for ad_journal.py."""
+import sys
+from typing import Any
+
+sys.path.insert(0, "/usr/lib/richtfest")
+import ad
+import ad_users
+from account_hook import Refused
+from ad_users import identity, text
+
+ATTRIBUTES = ["sAMAccountName", "objectGUID", "objectSid", "member", "isCriticalSystemObject"]
+BUILT_IN = ("DnsAdmins", "DnsUpdateProxy")  # although Samba does not mark them
+
+
+def search(db: Any, term: str = "") -> list[Any]:
+    return list(db.search(db.domain_dn(), expression=f"(&{term}(objectClass=group))", attrs=ATTRIBUTES))
+
+
+def is_built_in(group: Any) -> bool:
+    return text(group, "isCriticalSystemObject") == "TRUE" or text(group, "sAMAccountName") in BUILT_IN
+
+
+def named(db: Any, name: str) -> Any:
+    if not (found := search(db, ad_users.named(name))):
+        raise Refused(f"the domain has no group '{name}'; see 'richtfest group list'")
+    return found[0]
+
+
+def with_sid(db: Any, sid: str) -> Any:
+    return next(iter(search(db, f"(objectSid={sid})")), None)
+
+
+def members(db: Any) -> dict[str, str]:
+    """The names of all persons and groups by DN, so without the guests' own accounts."""
+    return {str(entry.dn): text(entry, "sAMAccountName")
+            for entry in [*ad_users.persons(db, attributes=["sAMAccountName"]), *search(db)]}
+
+
+def describe(group: Any, names: dict[str, str]) -> dict:
+    return {"name": text(group, "sAMAccountName"), "built_in": is_built_in(group),
+            "members": sorted(names[str(dn)] for dn in group.get("member", []) if str(dn) in names)}
+
+
+def listing(db: Any) -> list[dict]:
+    """Of the built-in groups only Domain Admins."""
+    names = members(db)
+    return sorted((describe(group, names) for group in search(db)
+                   if not is_built_in(group) or identity(group)["sid"].endswith("-512")),
+                  key=lambda group: group["name"].lower())
+
+
+def entry_of(group: Any, present: bool) -> dict[str, dict]:
+    known = identity(group)
+    return {f"/group/{known['sid']}": {"name": known["name"], "guid": known["id"], "value": present}}
+
+
+def create(db: Any, name: str, **identifiers: Any) -> None:
+    dn = f"CN={ad.escaped(name)},CN=Users,{db.domain_dn()}"
+    terms = f"(|{ad_users.named(name)}(distinguishedName={ad.quoted(dn)}))"
+    if db.search(db.domain_dn(), expression=terms, attrs=[]).count:
+        raise Refused(f"the domain already has an account '{name}', and users and groups share their names")
+    db.add({"dn": dn, "objectClass": "group", "sAMAccountName": name, **identifiers}, ["relax:0"] * bool(identifiers))
+
+
+def set_member(db: Any, group: Any, user: Any, wanted: bool) -> dict[str, dict]:
+    import ldb
+    sid, guid = identity(group)["sid"], identity(user)["id"]
+    if sid.rpartition("-")[2] == text(user, "primaryGroupID"):
+        raise Refused(f"{text(group, 'sAMAccountName')} is the user's primary group, and cannot be joined or left")
+    if wanted != any(ldb.Dn(db, str(dn)) == user.dn for dn in with_sid(db, sid).get("member", [])):
+        message = ldb.Message(group.dn)
+        message["member"] = ldb.MessageElement(str(user.dn), ldb.FLAG_MOD_ADD if wanted else ldb.FLAG_MOD_DELETE,
+                                               "member")
+        db.modify(message)
+    return {f"/member/{guid}/{sid}": {"value": wanted}} | ({} if wanted else {f"+left/{guid}": {}})
+
+
+def groups_of(db: Any, user: Any, nested: bool = False) -> list[Any]:
+    return search(db, f"(member{':1.2.840.113556.1.4.1941:' * nested}={ad.quoted(str(user.dn))})")
+
+
+def leave(db: Any, group: Any, user: Any) -> dict[str, dict]:
+    """Refuses to report an end of access that another group still gives."""
+    entries = set_member(db, group, user, False)
+    if any(other.dn == group.dn for other in groups_of(db, user, nested=True)):
+        raise Refused(f"{text(user, 'sAMAccountName')} would stay in {text(group, 'sAMAccountName')} through a nested "
+                      "group; remove the user from that group first")
+    return entries
+
+
+def add(db: Any, name: str, users: list[str]) -> tuple[dict, dict[str, dict]]:
+    entries, created = {}, not search(db, ad_users.named(name))
+    if created:
+        create(db, name)
+        entries = entry_of(named(db, name), True)
+    for user in users:
+        entries |= set_member(db, named(db, name), ad_users.person(db, user), True)
+    return describe(named(db, name), members(db)) | {"created": created}, entries
+
+
+def remove(db: Any, name: str, users: list[str]) -> tuple[dict, dict[str, dict]]:
+    """Without users, it deletes the group."""
+    group, entries = named(db, name), {}
+    for user in users:
+        entries |= leave(db, group, ad_users.person(db, user))
+    result = describe(named(db, name), members(db)) | {"deleted": not users}
+    if users:
+        return result, entries
+    if result["built_in"]:
+        raise Refused(f"{result['name']} is a built-in group, and cannot be deleted")
+    if result["members"]:
+        raise Refused(f"{result['name']} still has {len(result['members'])} members, such as {result['members'][0]}; "
+                      "remove them first")
+    db.delete(group.dn)
+    return result, entry_of(group, False)
