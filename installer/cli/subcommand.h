@@ -51,7 +51,8 @@ extern const struct rf_subcommand rf_cmd_ha_promote, rf_cmd_ha_agent, rf_cmd_ha_
 extern const struct rf_subcommand rf_cmd_guest_inspect, rf_cmd_guest_cdrom, rf_cmd_guest_abandon, rf_cmd_may_start;
 
 extern const struct rf_subcommand rf_cmd_user_list, rf_cmd_user_add, rf_cmd_user_import, rf_cmd_user_disable,
-    rf_cmd_user_enable, rf_cmd_user_reset, rf_cmd_user_unlock;
+    rf_cmd_user_enable, rf_cmd_user_reset, rf_cmd_user_unlock, rf_cmd_user_set, rf_cmd_user_rename, rf_cmd_user_retire;
+extern const struct rf_subcommand rf_cmd_group_list, rf_cmd_group_add, rf_cmd_group_remove;
 extern const struct rf_subcommand rf_cmd_mail_login, rf_cmd_mail_test, rf_cmd_vpn_revoke, rf_cmd_directory_login,
     rf_cmd_admin_revoke;
 extern const struct rf_subcommand rf_cmd_new, rf_cmd_manual;

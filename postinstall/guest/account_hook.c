@@ -46,24 +46,29 @@ json_t *rf_account_call(const struct rf_node_guest *guest, rf_agent *agent, cons
 }
 
 /* The stamp is taken first, so that a rollback during the call leaves the entries pending. */
-static int sync_once(const struct rf_node_guest *guest, rf_agent *agent, rf_error **err)
+static int sync_once(const struct rf_node_guest *guest, rf_agent *agent, char **ret_deferred, rf_error **err)
 {
     rf_autojson json_t *entries = rf_revocations_of(guest, err);
     if (!entries)
         return -1;
     rf_autofree char *stamp = rf_revocations_stamp(guest, entries);
-    rf_autojson json_t *request = json_pack("{s:s,s:O}", "action", "sync", "revocations", entries);
+    rf_autojson json_t *request = json_pack("{s:s,s:O,s:i}", "action", "sync", "revocations", entries, "seconds",
+                                            (int)rf_guest_answer_seconds(guest, SYNC_SECONDS));
     rf_autojson json_t *reply = rf_account_call(guest, agent, request, SYNC_SECONDS, err);
-    return reply ? rf_revocations_record(guest, stamp, NULL, err) : -1;
+    if (!reply)
+        return -1;
+    *ret_deferred = rf_strdup(rf_json_string(reply, "deferred"));
+    return rf_revocations_record(guest, *ret_deferred ? NULL : stamp, NULL, err);
 }
 
-int rf_account_sync(const struct rf_node_guest *guest, rf_agent *agent, unsigned patience, rf_error **err)
+static int sync_within(const struct rf_node_guest *guest, rf_agent *agent, unsigned patience, char **ret_deferred,
+                       rf_error **err)
 {
     if (!rf_revocations_domain(guest))
         return 0;
     for (const double deadline = rf_now() + patience;; sleep(RETRY_SECONDS)) {
         rf_autoerror rf_error *why = NULL;
-        if (sync_once(guest, agent, &why) == 0)
+        if (sync_once(guest, agent, ret_deferred, &why) == 0)
             return 0;
         if (rf_error_code(why) == RF_FAILED && rf_now() < deadline)
             continue;
@@ -71,6 +76,20 @@ int rf_account_sync(const struct rf_node_guest *guest, rf_agent *agent, unsigned
         rf_revocations_record(guest, NULL, line, NULL);
         return rf_fail(err, RF_FAILED, "%s", text);
     }
+}
+
+int rf_account_sync(const struct rf_node_guest *guest, rf_agent *agent, unsigned patience, rf_error **err)
+{
+    rf_autofree char *deferred = NULL;
+    return sync_within(guest, agent, patience, &deferred, err);
+}
+
+int rf_account_sync_fully(const struct rf_node_guest *guest, rf_agent *agent, rf_error **err)
+{
+    rf_autofree char *deferred = NULL;
+    if (sync_within(guest, agent, 0, &deferred, err) < 0)
+        return -1;
+    return deferred ? rf_fail(err, RF_FAILED, "%s", deferred) : 0;
 }
 
 static enum rf_probe accounts_probe(struct rf_step_env *env, const void *arg, rf_error **err)
@@ -88,7 +107,7 @@ static int accounts_apply(struct rf_step_env *env, const void *arg, rf_error **e
     rf_autoagent rf_agent *agent = rf_agent_libvirt(guest->node->libvirt, guest->asked->name);
     if (rf_account_sync(guest, agent, rf_guest_patience(guest, SYNC_SECONDS), err) < 0)
         return -1;
-    return rf_revocations_pending(guest) ? rf_account_sync(guest, agent, 0, err) : 0;
+    return rf_revocations_pending(guest) ? rf_account_sync_fully(guest, agent, err) : 0;
 }
 
 const struct rf_step_ops rf_step_accounts = {"accounts", accounts_probe, accounts_apply, NULL};

@@ -15,5 +15,8 @@ json_t *rf_account_call(const struct rf_node_guest *guest, rf_agent *agent, cons
  * nothing for a guest without a domain or hook. Needs no node lock. Repeatable. */
 int rf_account_sync(const struct rf_node_guest *guest, rf_agent *agent, unsigned patience, rf_error **err);
 
+/* The hook may defer work that needs the network or much time; the guest then stays pending. Here that is an error. */
+int rf_account_sync_fully(const struct rf_node_guest *guest, rf_agent *agent, rf_error **err);
+
 /* The same if any are pending. Argument: rf_node_guest. */
 extern const struct rf_step_ops rf_step_accounts;

@@ -37,11 +37,7 @@ json_t *rf_enrol_request(const struct rf_node_guest *guest, const json_t *secret
         json_pack("{s:s,s:s,s:s}", "member", guest->asked->name, "fqdn", guest->fqdn, "address", guest->address);
     add_account(request, "service", rf_member_service(guest), rf_json_string(secrets, RF_SECRET_SERVICE));
     add_account(request, "computer", rf_member_computer(guest), rf_json_string(secrets, RF_SECRET_JOIN));
-    /* For clients in the VPN, a LAN address is a dead one. */
-    const bool in_lan =
-        rf_own_controller(guest) &&
-        (rf_lan_opens_recipe(guest) || (rf_lan_opens_service(guest) && rf_lan_serves_domain(guest->directory)));
-    rf_autofree char *lan = in_lan ? rf_guest_lan_address(guest) : NULL;
+    rf_autofree char *lan = rf_lan_registered_address(guest);
     if (lan)
         json_object_set_new(request, "lan_address", json_string(lan));
     const char *group = rf_json_string(guest->settings, "group");

@@ -12,7 +12,7 @@
 
 #define PROGRAM "/usr/lib/richtfest/directory-enrol"
 
-enum { SECONDS = 300 };
+enum { SECONDS = 300, FIND_SECONDS = 20, NO_SUCH_USER = 2, REPLY_MAX = 4096 };
 
 char *rf_existing_login_file(const struct rf_node_guest *controller)
 {
@@ -36,15 +36,19 @@ static char *call(rf_runner *runner, const struct rf_node_guest *controller, con
                                                 password, "base_dn", base, "unit_dn", unit));
     json_object_set_new(request, "directory", directory);
     rf_autosecret char *input = rf_json_text(request);
-    const struct rf_command command = {
-        .argv = RF_ARGV(PROGRAM), .input = input, .input_size = strlen(input), .seconds = SECONDS};
+    const struct rf_command command = {.argv = RF_ARGV(PROGRAM),
+                                       .input = input,
+                                       .input_size = strlen(input),
+                                       .seconds = json_object_get(request, "action") ? FIND_SECONDS : SECONDS};
     rf_autoresult struct rf_result result = {0};
     if (rf_run_status(runner, &command, &result, err) < 0)
         return NULL;
-    rf_autofree char *line = rf_probe_last_line(result.status ? result.err : result.out);
+    rf_autofree char *line =
+        result.status ? rf_probe_last_line(result.err) : rf_probe_last_line_within(result.out, REPLY_MAX);
     if (!result.status)
         return RF_STEAL(line);
-    rf_fail(err, RF_FAILED, "domain controller %s: %s", controller->fqdn, line);
+    rf_fail(err, result.status == NO_SUCH_USER ? RF_USAGE : RF_FAILED, "domain controller %s: %s", controller->fqdn,
+            line);
     return NULL;
 }
 
@@ -58,16 +62,36 @@ int rf_existing_test_login(rf_runner *runner, const struct rf_node_guest *contro
     return note ? 0 : -1;
 }
 
+static char *stored_password(const struct rf_node_guest *controller, rf_error **err)
+{
+    rf_autofree char *file = rf_existing_login_file(controller);
+    rf_autojson json_t *account = rf_existing_account(controller);
+    char *password = rf_login_password(controller->node, file, account);
+    if (!password)
+        rf_fail(err, RF_FAILED, "no password is stored for %s at %s; run 'richtfest directory login %s'",
+                controller->existing->user, controller->fqdn, controller->asked->name);
+    return password;
+}
+
+json_t *rf_existing_find(rf_runner *runner, const struct rf_node_guest *controller, const json_t *request,
+                         rf_error **err)
+{
+    rf_autosecret char *password = stored_password(controller, err);
+    rf_autojson json_t *whole = json_deep_copy(request);
+    rf_autofree char *line = password ? call(runner, controller, password, whole, err) : NULL;
+    json_t *user = line ? json_loads(line, 0, NULL) : NULL;
+    if (line && !user)
+        rf_fail(err, RF_FAILED, "domain controller %s: no valid reply", controller->fqdn);
+    return user;
+}
+
 int rf_existing_enrol(struct rf_step_env *env, const struct rf_node_guest *member, const json_t *request,
                       rf_error **err)
 {
     const struct rf_node_guest *controller = member->directory;
-    rf_autofree char *file = rf_existing_login_file(controller);
-    rf_autojson json_t *account = rf_existing_account(controller);
-    rf_autosecret char *password = rf_login_password(member->node, file, account);
+    rf_autosecret char *password = stored_password(controller, err);
     if (!password)
-        return rf_fail(err, RF_FAILED, "no password is stored for %s at %s; run 'richtfest directory login %s'",
-                       controller->existing->user, controller->fqdn, controller->asked->name);
+        return -1;
     rf_autosecret char *probe = rf_probe_account_wanted(member) ? rf_probe_account_password(member) : NULL;
     rf_autojson json_t *whole =
         json_pack("{s:s,s:s*}", "node", rf_profile_identity(member->node->profile), "probe", probe);

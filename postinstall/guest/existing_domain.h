@@ -16,3 +16,8 @@ int rf_existing_test_login(rf_runner *runner, const struct rf_node_guest *contro
 /* Serves a request of rf_enrol_request, and creates the member's probe accounts. Repeatable. */
 int rf_existing_enrol(struct rf_step_env *env, const struct rf_node_guest *member, const json_t *request,
                       rf_error **err);
+
+/* Serves the account hook's request `find`. The error is RF_USAGE if there is no such user. The caller owns the
+ * reply. */
+json_t *rf_existing_find(rf_runner *runner, const struct rf_node_guest *controller, const json_t *request,
+                         rf_error **err);

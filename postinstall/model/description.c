@@ -107,6 +107,9 @@ static json_t *lan_json(const struct rf_node_guest *guest)
         json_object_set_new(lan, "address", json_string(guest->asked->lan.address));
     if (fixed && guest->asked->lan.gateway)
         json_object_set_new(lan, "gateway", json_string(guest->asked->lan.gateway));
+    rf_autofree char *registered = rf_lan_registered_address(guest);
+    if (registered)
+        json_object_set_new(lan, "registered", json_string(registered));
     if (guest->recipe->serves_directory)
         json_object_set_new(lan, "announce", announced_addresses(guest));
     return lan;
@@ -159,6 +162,16 @@ static void add_drives(json_t *description, const struct rf_node_guest *guest)
         json_object_set(description, "drives", drives);
 }
 
+/* The controller's reminders name the portal. The portal reads the rule from the domain, and has it here so that it is
+ * reconfigured after a change. */
+static void add_passwords(json_t *description, const struct rf_node_guest *guest)
+{
+    if (guest->recipe->serves_directory && rf_domain_portal(guest))
+        json_object_set_new(description, "portal", json_sprintf("https://%s/", rf_domain_portal(guest)));
+    if (guest->recipe->serves_passwords && guest->directory)
+        json_object_set(description, "password_length", json_object_get(guest->directory->settings, "password_length"));
+}
+
 json_t *rf_description(const struct rf_node_guest *guest)
 {
     const rf_node_model *node = guest->node;
@@ -187,6 +200,7 @@ json_t *rf_description(const struct rf_node_guest *guest)
     add_http_proxy(json, guest);
     add_mail(json, guest);
     add_drives(json, guest);
+    add_passwords(json, guest);
     return json;
 }
 

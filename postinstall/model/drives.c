@@ -12,9 +12,12 @@ static void add_server(json_t *drives, const struct rf_node_guest *server)
                               json_pack("{s:s,s:s,s:b}", "server", server->fqdn, "share", "Home", "personal", true));
     json_array_foreach(json_object_get(server->settings, "shares"), index, share)
     {
-        json_array_append_new(drives, json_pack("{s:s,s:s,s:b,s:s*}", "server", server->fqdn, "share",
+        json_t *groups = json_array();
+        json_array_extend(groups, json_object_get(share, "write"));
+        json_array_extend(groups, json_object_get(share, "read"));
+        json_array_append_new(drives, json_pack("{s:s,s:s,s:b,s:s*,s:o}", "server", server->fqdn, "share",
                                                 rf_json_string(share, "name"), "personal", false, "letter",
-                                                rf_json_string(share, "letter")));
+                                                rf_json_string(share, "letter"), "groups", groups));
     }
 }
 

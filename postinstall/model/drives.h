@@ -4,6 +4,6 @@
 
 #include "postinstall/model/node.h"
 
-/* [{server, share, personal, letter}] of all its file servers; empty for NULL. A personal share has a folder for each
- * user. `letter` is absent once none is free. The caller owns the list. */
+/* [{server, share, personal, letter, groups}] of all its file servers; empty for NULL. A personal share has a folder
+ * for each user, and no `groups`. `letter` is absent once none is free. The caller owns the list. */
 json_t *rf_domain_drives(const struct rf_node_guest *controller);

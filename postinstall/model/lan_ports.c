@@ -2,6 +2,7 @@
 #include "postinstall/model/lan_ports.h"
 
 #include "base/core/json.h"
+#include "postinstall/model/directories.h"
 #include "profiles/schema/patterns.h"
 
 #include <string.h>
@@ -83,4 +84,13 @@ bool rf_lan_serves_domain(const struct rf_node_guest *controller)
     return controller && controller->bridge && opens_port(controller, "udp", DNS) &&
            opens_port(controller, "tcp", KERBEROS) && opens_port(controller, "tcp", LDAP) &&
            opens_port(controller, "tcp", SMB);
+}
+
+/* For clients in the VPN, a LAN address is a dead one. */
+char *rf_lan_registered_address(const struct rf_node_guest *guest)
+{
+    const bool in_lan =
+        rf_own_controller(guest) &&
+        (rf_lan_opens_recipe(guest) || (rf_lan_opens_service(guest) && rf_lan_serves_domain(guest->directory)));
+    return in_lan ? rf_guest_lan_address(guest) : NULL;
 }

@@ -19,3 +19,6 @@ bool rf_lan_opens_tcp(const struct rf_node_guest *guest, unsigned port);
 
 /* Whether PCs in the LAN can use this domain controller, which may be NULL: DNS, Kerberos, LDAP and SMB are open. */
 bool rf_lan_serves_domain(const struct rf_node_guest *controller);
+
+/* The LAN address that a member has in its domain's DNS, which the caller frees; or NULL. */
+char *rf_lan_registered_address(const struct rf_node_guest *guest);

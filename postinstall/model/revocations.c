@@ -8,9 +8,9 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "postinstall/model/directories.h"
+#include "postinstall/model/user_entries.h"
 
 #include <string.h>
-#include <time.h>
 
 /* On the encrypted volume, if there is one. The suffix keeps the leader's copy from replacing it. */
 #define DIRECTORY RF_STATE_DIR "/ca"
@@ -86,45 +86,31 @@ int rf_revocations_merge(const rf_node_model *model, const json_t *offered, rf_e
     return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0600, err);
 }
 
-/* Milliseconds since 1970, but later than the previous entry even if a clock is wrong. */
-static json_int_t next_time(const json_t *previous)
+int rf_revocations_store(const struct rf_node_guest *controller, const json_t *entries, rf_error **err)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    const json_int_t at = (json_int_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-    const json_int_t before = rf_json_integer(previous, "at", 0);
-    return at > before ? at : before + 1;
-}
-
-/* An entry always has all its members, because merging keeps those that a newer entry lacks. */
-int rf_revocations_set(const struct rf_node_guest *controller, const char *user, const json_t *change, rf_error **err)
-{
-    rf_autojson json_t *entries = rf_revocations_of(controller, err);
-    if (!entries)
-        return -1;
-    json_t *entry = json_pack("{s:b,s:b,s:b,s:s}", "disabled", false, "removed", false, "by_profile", false, "id", "");
-    json_object_update(entry, json_object_get(entries, user));
-    json_object_update(entry, (json_t *)change);
-    json_object_set_new(entry, "at", json_integer(next_time(entry)));
-    rf_autojson json_t *offered = json_pack("{s:{s:o}}", controller->asked->name, user, entry);
-    if (!offered)
-        return rf_fail(err, RF_USAGE, "the user name is not UTF-8");
+    rf_autojson json_t *offered = json_pack("{s:O}", controller->asked->name, entries);
     return rf_revocations_merge(controller->node, offered, err);
 }
 
-static bool is_disabled(const json_t *list, const char *controller, const char *user)
+int rf_revocations_set(const struct rf_node_guest *controller, const char *user, const json_t *change, rf_error **err)
 {
-    return json_is_true(json_object_get(json_object_get(json_object_get(list, controller), user), "disabled"));
+    rf_autojson json_t *entries = rf_revocations_of(controller, err), *name = json_string(user);
+    if (!entries)
+        return -1;
+    if (!name)
+        return rf_fail(err, RF_USAGE, "the user name is not UTF-8");
+    rf_entry_change(entries, user, change);
+    return rf_revocations_store(controller, entries, err);
 }
 
 bool rf_revocations_disabled(const rf_node_model *model, const char *user)
 {
     rf_autojson json_t *list = rf_revocations_load(model, NULL);
     for (size_t i = 0; i < model->profile->guests_count; i++)
-        if (is_disabled(list, model->profile->guests[i].name, user))
+        if (rf_entries_block(json_object_get(list, model->profile->guests[i].name), user))
             return true;
     for (size_t i = 0; i < model->profile->directories_count; i++)
-        if (is_disabled(list, model->profile->directories[i].name, user))
+        if (rf_entries_block(json_object_get(list, model->profile->directories[i].name), user))
             return true;
     return !list;
 }
@@ -132,7 +118,7 @@ bool rf_revocations_disabled(const rf_node_model *model, const char *user)
 int rf_revocations_add_key(const rf_node_model *model, const char *key, rf_error **err)
 {
     rf_autojson json_t *offered =
-        json_pack("{s:{s:{s:I,s:b}}}", VPN_KEYS, key, "at", next_time(NULL), "disabled", true);
+        json_pack("{s:{s:{s:I,s:b}}}", VPN_KEYS, key, "at", rf_entry_next_time(NULL), "disabled", true);
     return rf_revocations_merge(model, offered, err);
 }
 
@@ -152,7 +138,7 @@ int rf_rotation_record(const rf_node_model *model, rf_error **err)
 {
     rf_autojson json_t *previous = json_pack("{s:I}", "at", rf_rotation_time(model));
     rf_autojson json_t *offered =
-        json_pack("{s:{s:{s:I,s:b}}}", ADMINS, "rotation", "at", next_time(previous), "disabled", true);
+        json_pack("{s:{s:{s:I,s:b}}}", ADMINS, "rotation", "at", rf_entry_next_time(previous), "disabled", true);
     return rf_revocations_merge(model, offered, err);
 }
 
@@ -169,7 +155,16 @@ json_t *rf_revocations_of(const struct rf_node_guest *guest, rf_error **err)
     if (!controller)
         return json_object();
     rf_autojson json_t *list = rf_revocations_load(guest->node, err);
-    return list ? json_incref(json_object_get(list, controller->asked->name)) ?: json_object() : NULL;
+    json_t *entries = list ? json_incref(json_object_get(list, controller->asked->name)) ?: json_object() : NULL,
+           *entry;
+    const char *key;
+    void *next;
+    json_object_foreach_safe(entries, next, key, entry)
+    {
+        if (guest != controller && *key == '/')
+            json_object_del(entries, key);
+    }
+    return entries;
 }
 
 char *rf_revocations_stamp(const struct rf_node_guest *guest, const json_t *entries)

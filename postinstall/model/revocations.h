@@ -2,7 +2,8 @@
 /*
  * Whose access was revoked, and when: {CONTROLLER: {USER: {at, disabled, removed, by_profile, id}}}, with user names in
  * lower case. Every entry ends the user's earlier sessions; `disabled` also refuses new ones. `removed` says that the
- * user has left the profile, and `by_profile` that nothing else disabled the account.
+ * user has left the profile, and `by_profile` that nothing else disabled the account. user_entries.h
+ * describes renames. Keys that begin with a slash are changes that only the controller repeats.
  *
  * The list is kept apart from the guests' disks and records, so that no restore undoes it. Every node has a copy, and so
  * have the cluster's bundle and the domain controller. Of two entries for a user, the one with the later `at` counts.
@@ -25,7 +26,10 @@ int rf_revocations_merge(const rf_node_model *model, const json_t *offered, rf_e
 /* Stores a new entry, which has the members of `change` and otherwise those of the user's previous entry. */
 int rf_revocations_set(const struct rf_node_guest *controller, const char *user, const json_t *change, rf_error **err);
 
-/* Whether a domain of the profile has disabled a user of that name. Also true if the list is damaged. */
+/* Stores the newer ones of these entries, which are those of rf_revocations_of with changes, in one step. */
+int rf_revocations_store(const struct rf_node_guest *controller, const json_t *entries, rf_error **err);
+
+/* Whether a domain of the profile has disabled a user who has or had that name. Also true if the list is damaged. */
 bool rf_revocations_disabled(const rf_node_model *model, const char *user);
 
 /* The list also holds the public keys of lost VPN devices, under a name that no guest can have. */

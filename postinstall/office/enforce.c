@@ -41,7 +41,7 @@ static void *enforce_in_guest(void *data)
     else if (rf_agent_ping(agent, PING_SECONDS, NULL) < 0 && rf_booting(guest, time(NULL)))
         rf_fail(&job->error, RF_FAILED, "the guest is booting");
     else
-        rf_account_sync(guest, agent, 0, &job->error);
+        rf_account_sync_fully(guest, agent, &job->error);
     return NULL;
 }
 

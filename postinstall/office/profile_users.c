@@ -4,6 +4,8 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/model/revocations.h"
+#include "postinstall/model/user_entries.h"
+#include "postinstall/office/controller.h"
 #include "postinstall/office/enforce.h"
 #include "postinstall/secrets/secret.h"
 
@@ -23,7 +25,9 @@ static json_t *changes_of(const struct rf_node_guest *controller)
     {
         const json_t *entry = json_object_get(entries, user);
         const bool gone = json_is_false(listed), by_admin = flag(entry, "disabled") && !flag(entry, "by_profile");
-        if (gone != flag(entry, "removed"))
+        if (gone != flag(entry, "removed") && entry && !rf_entry_is_live(entry))
+            json_object_set_new(changes, user, json_pack("{s:b}", "removed", gone));
+        else if (gone != flag(entry, "removed"))
             json_object_set_new(changes, user,
                                 json_pack("{s:b,s:b,s:b}", "removed", gone, "disabled", gone || by_admin, "by_profile",
                                           gone && !by_admin));
@@ -45,6 +49,22 @@ static enum rf_probe users_probe(struct rf_step_env *env, const void *arg, rf_er
     return rf_profile_users_changed(arg) ? RF_PROBE_TODO : RF_PROBE_DONE;
 }
 
+/* A name that was given up has left the profile. That disables whoever has it now; and the user who had it, unless the
+ * profile lists that user's new name. */
+static int disable_holders(const struct rf_node_guest *controller, const char *name, rf_error **err)
+{
+    rf_autojson json_t *entries = rf_revocations_of(controller, NULL), *accounts = rf_secret_accounts(controller);
+    rf_autojson json_t *change = json_pack("{s:b,s:b}", "disabled", true, "by_profile", true);
+    rf_autoerror rf_error *why = NULL;
+    rf_autojson json_t *newcomer = rf_controller_find(controller, name, NULL, &why);
+    const char *renamed = rf_entry_successor(entries, name);
+    if (!json_is_true(json_object_get(accounts, renamed)) && !flag(json_object_get(entries, renamed), "disabled") &&
+        rf_revocations_set(controller, renamed, change, err) < 0)
+        return -1;
+    json_object_set(change, "id", json_object_get(newcomer, "id"));
+    return rf_error_code(why) == RF_USAGE ? 0 : rf_revocations_set(controller, name, change, err);
+}
+
 /* Each guest's step `accounts` catches up on what is missed here. */
 static int users_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
@@ -54,7 +74,9 @@ static int users_apply(struct rf_step_env *env, const void *arg, rf_error **err)
     json_t *change;
     json_object_foreach(changes, user, change)
     {
-        if (rf_revocations_set(controller, user, change, err) < 0)
+        const bool given_up = flag(change, "removed") && !json_object_get(change, "disabled");
+        if ((given_up && disable_holders(controller, user, err) < 0) ||
+            rf_revocations_set(controller, user, change, err) < 0)
             return -1;
     }
     json_decref(rf_enforce_everywhere(controller->node, env->runner));
@@ -71,11 +93,17 @@ static char *title_of(const struct rf_node_guest *controller)
     json_t *change;
     json_object_foreach(changes, user, change)
     {
-        rf_append(&title,
-                  flag(change, "removed")    ? "%sdisable %s (no longer in the profile)"
-                  : flag(change, "disabled") ? "%skeep %s disabled (by 'user disable')"
-                                             : "%senable %s (in the profile again)",
-                  title ? ", " : "", user);
+        if (!json_object_get(change, "disabled"))
+            rf_append(&title,
+                      flag(change, "removed") ? "%sdisable %s unless the profile has the user's new name"
+                                              : "%sreuse the name %s",
+                      title ? ", " : "", user);
+        else
+            rf_append(&title,
+                      flag(change, "removed")    ? "%sdisable %s (no longer in the profile)"
+                      : flag(change, "disabled") ? "%skeep %s disabled (by 'user disable')"
+                                                 : "%senable %s (in the profile again)",
+                      title ? ", " : "", user);
     }
     return title;
 }

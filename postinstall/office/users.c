@@ -3,14 +3,15 @@
 
 #include "base/core/json.h"
 #include "base/core/memory.h"
-#include "postinstall/guest/account_hook.h"
-#include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/model/directories.h"
 #include "postinstall/model/revocations.h"
+#include "postinstall/model/user_entries.h"
+#include "postinstall/office/controller.h"
+#include "postinstall/office/user_names.h"
 
 #include <string.h>
 
-enum { CALL_SECONDS = 60, FIND_SECONDS = 10, LIST_PAGES_MAX = 1000 };
+enum { LIST_PAGES_MAX = 1000 };
 
 const struct rf_node_guest *rf_users_controller(const rf_node_model *model, const char *name, rf_error **err)
 {
@@ -37,26 +38,6 @@ const struct rf_node_guest *rf_users_controller(const rf_node_model *model, cons
     return NULL;
 }
 
-/* Takes over `request`. */
-static json_t *call(const struct rf_node_guest *controller, json_t *request, unsigned seconds, rf_error **err)
-{
-    rf_autojson json_t *owned = request;
-    if (controller->existing) {
-        rf_fail(err, RF_BAD_PROFILE,
-                "manage the users of %s with that domain's own tools; here, 'user disable' and 'user enable' control "
-                "only the guests and the VPN",
-                controller->zone);
-        return NULL;
-    }
-    rf_autoagent rf_agent *agent = rf_agent_anywhere(controller);
-    if (rf_domain_portal(controller))
-        json_object_set(owned, "must_change", json_true());
-    if (owned)
-        return rf_account_call(controller, agent, owned, seconds, err);
-    rf_fail(err, RF_USAGE, "the user name is not UTF-8");
-    return NULL;
-}
-
 static json_t *pending_guests(const struct rf_node_guest *controller)
 {
     const rf_node_model *model = controller->node;
@@ -67,14 +48,37 @@ static json_t *pending_guests(const struct rf_node_guest *controller)
     return names;
 }
 
+static const json_t *entry_of(const json_t *entries, const json_t *user)
+{
+    return rf_entry_of(entries, rf_json_string(user, "key"), rf_json_string(user, "id"));
+}
+
+static bool is_disabled(const json_t *entry)
+{
+    return json_is_true(json_object_get(entry, "disabled"));
+}
+
 /* The members refuse such a user even if another tool has enabled the account in the domain. */
 static void mark_disabled(const struct rf_node_guest *controller, json_t *users)
 {
-    rf_autojson json_t *entries = rf_revocations_of(controller, NULL);
+    rf_autojson json_t *entries = rf_revocations_of(controller, NULL), *by_id = json_object();
+    const char *key;
+    json_t *entry;
+    json_object_foreach(entries, key, entry)
+    {
+        const char *id = rf_json_string(entry, "id");
+        if (is_disabled(entry) && rf_entry_is_live(entry))
+            json_object_set(by_id, id && *id ? id : key, entry);
+        if (is_disabled(entry) && rf_entry_is_live(entry) && json_is_true(json_object_get(entry, "by_name")))
+            json_object_set(by_id, key, entry);
+    }
     for (size_t i = 0; i < json_array_size(users); i++) {
         json_t *user = json_array_get(users, i);
-        if (json_is_true(json_object_get(json_object_get(entries, rf_json_string(user, "key")), "disabled")))
+        entry =
+            json_object_get(by_id, rf_json_string(user, "id")) ?: json_object_get(by_id, rf_json_string(user, "key"));
+        if (entry)
             json_object_set(user, "disabled", json_true());
+        json_object_set_new(user, "retired", json_boolean(rf_json_integer(entry, "retired", 0)));
         json_object_del(user, "key");
     }
 }
@@ -86,7 +90,7 @@ json_t *rf_users_list(const struct rf_node_guest *controller, rf_error **err)
     for (unsigned pages = 0; pages < LIST_PAGES_MAX && (!page || rf_json_string(page, "next")); pages++) {
         json_t *request = json_pack("{s:s,s:s*}", "action", "list", "from", rf_json_string(page, "next"));
         json_decref(page);
-        if (!(page = call(controller, request, CALL_SECONDS, err)))
+        if (!(page = rf_controller_call(controller, request, RF_CONTROLLER_SECONDS, err)))
             return NULL;
         json_array_extend(users, json_object_get(page, "users"));
     }
@@ -97,8 +101,10 @@ json_t *rf_users_list(const struct rf_node_guest *controller, rf_error **err)
 
 static int set_disabled(const struct rf_node_guest *controller, const json_t *user, bool disabled, rf_error **err)
 {
-    rf_autojson json_t *change =
-        json_pack("{s:b,s:b,s:s*}", "disabled", disabled, "by_profile", false, "id", rf_json_string(user, "id"));
+    rf_autojson json_t *change = json_pack("{s:b,s:b,s:s*,s:s*}", "disabled", disabled, "by_profile", false, "id",
+                                           rf_json_string(user, "id"), "sid", rf_json_string(user, "sid"));
+    if (!disabled)
+        json_object_update_new(change, json_pack("{s:i,s:s}", "retired", 0, "heir", ""));
     return rf_revocations_set(controller, rf_json_string(user, "key"), change, err);
 }
 
@@ -108,7 +114,7 @@ static void add_portal(json_t *result, const struct rf_node_guest *controller)
         json_object_set_new(result, "portal", json_sprintf("https://%s/", rf_domain_portal(controller)));
 }
 
-/* The controller gets the names with entries, because a new account would inherit their data in the applications. */
+/* The controller gets the entries, because a disabled user keeps the name even if the account was deleted. */
 json_t *rf_users_add(const struct rf_node_guest *controller, const json_t *users, const json_t *options, rf_error **err)
 {
     json_t *entries = rf_revocations_of(controller, err);
@@ -116,15 +122,17 @@ json_t *rf_users_add(const struct rf_node_guest *controller, const json_t *users
         return NULL;
     json_t *request = json_pack("{s:s,s:O,s:o}", "action", "add", "users", users, "revocations", entries);
     json_object_update(request, (json_t *)options);
-    json_t *reply = call(controller, request, CALL_SECONDS + (unsigned)json_array_size(users), err);
-    add_portal(reply, controller);
+    json_t *reply =
+        rf_controller_call(controller, request, RF_CONTROLLER_SECONDS + (unsigned)json_array_size(users), err);
+    if (!json_is_true(json_object_get(options, "service")))
+        add_portal(reply, controller);
     return reply;
 }
 
-static json_t *act(const struct rf_node_guest *controller, const char *action, const char *name, unsigned seconds,
-                   rf_error **err)
+static json_t *act(const struct rf_node_guest *controller, const char *action, const char *name, rf_error **err)
 {
-    return call(controller, json_pack("{s:s,s:s}", "action", action, "name", name), seconds, err);
+    json_t *request = json_pack("{s:s,s:s}", "action", action, "name", name);
+    return rf_controller_call(controller, request, RF_CONTROLLER_SECONDS, err);
 }
 
 static json_t *result_of(const json_t *user)
@@ -132,14 +140,16 @@ static json_t *result_of(const json_t *user)
     return json_pack("{s:s?,s:s*}", "name", rf_json_string(user, "name"), "password", rf_json_string(user, "password"));
 }
 
-/* Stands in for the controller's reply, if the profile would accept the name. */
-static json_t *assumed_user(const char *name)
+/* Stands in for the reply of a controller that is unreachable. An existing domain may have any names. */
+static json_t *assumed_user(const struct rf_node_guest *controller, const char *name)
 {
     const struct rf_recipe_setting setting = {.type = rf_setting_type("accounts")};
     rf_autofree char *key = rf_spell_lower(name);
     rf_autojson json_t *users = json_pack("[{s:s}]", "name", key);
     rf_autofree char *wrong = users ? rf_setting_wrong(&setting, users) : NULL;
-    return wrong ? NULL : json_pack("{s:s,s:s}", "name", name, "key", key);
+    if (controller->existing ? !*name || strpbrk(name, "/+:@\\") : wrong != NULL)
+        return NULL;
+    return json_pack("{s:s,s:s}", "name", name, "key", key);
 }
 
 static json_t *pass_on(rf_error **why, rf_error **err)
@@ -149,34 +159,68 @@ static json_t *pass_on(rf_error **why, rf_error **err)
     return NULL;
 }
 
+/* The admins of an existing domain may have deleted the account first. */
+static bool has_vpn_peer(const struct rf_node_guest *controller, const char *name)
+{
+    const rf_profile *profile = controller->node->profile;
+    for (size_t i = 0; controller->existing && i < profile->access.vpn.peers_count; i++)
+        if (strcasecmp(profile->access.vpn.peers[i].user ?: "", name) == 0)
+            return true;
+    return false;
+}
+
 json_t *rf_user_disable(const struct rf_node_guest *controller, const char *name, rf_error **err)
 {
     rf_autoerror rf_error *why = NULL;
-    rf_autojson json_t *user = act(controller, "find", name, FIND_SECONDS, &why);
-    if (!user && (rf_error_code(why) == RF_USAGE || !(user = assumed_user(name))))
+    rf_autojson json_t *user = rf_controller_find(controller, name, NULL, &why);
+    if (!user && (rf_error_code(why) != RF_USAGE || has_vpn_peer(controller, name)))
+        user = assumed_user(controller, name);
+    if (!user)
         return pass_on(&why, err);
-    return set_disabled(controller, user, true, err) < 0 ? NULL : result_of(user);
+    json_t *result = set_disabled(controller, user, true, err) < 0 ? NULL : result_of(user);
+    rf_autofree char *reason = controller->existing ? rf_error_text(why) : NULL;
+    if (reason)
+        json_object_set_new(result, "note", json_sprintf("the name is not verified: %s", reason));
+    return result;
 }
 
-/* An entry ends sessions, so a user who was not disabled gets none. A name without an account is released. */
+/* Release 0.2.0 freed the name of a deleted or renamed user with `user enable`. That still works, but the user stays
+ * disabled, with links and devices. */
+static json_t *free_name(const struct rf_node_guest *controller, const char *name, rf_error **err)
+{
+    json_t *result = rf_user_retire(controller, name, NULL, err);
+    json_object_set_new(result, "name", json_string(name));
+    json_object_set_new(result, "note",
+                        json_sprintf("no account is called %s, so its disabled user was retired to free the name; next "
+                                     "time, use 'richtfest user retire'",
+                                     name));
+    return result;
+}
+
+/* An entry ends sessions, so a user who was not disabled gets none. */
 json_t *rf_user_enable(const struct rf_node_guest *controller, const char *name, rf_error **err)
 {
     rf_autoerror rf_error *why = NULL;
-    rf_autojson json_t *user = act(controller, "enable", name, CALL_SECONDS, &why);
+    rf_autojson json_t *user =
+        controller->existing ? rf_controller_find(controller, name, NULL, &why) : act(controller, "enable", name, &why);
     rf_autojson json_t *entries = rf_revocations_of(controller, err);
+    rf_autofree char *key = rf_spell_lower(name);
     if (!entries)
         return NULL;
-    if (rf_error_code(why) == RF_USAGE || controller->existing)
-        user = assumed_user(name);
-    if (json_is_true(json_object_get(json_object_get(entries, rf_json_string(user, "key")), "disabled")))
+    if (rf_error_code(why) == RF_USAGE && is_disabled(rf_entry_of(entries, key, NULL)))
+        return free_name(controller, name, err);
+    if (!user && controller->existing && rf_error_code(why) != RF_USAGE)
+        user = assumed_user(controller, name);
+    if (user && is_disabled(entry_of(entries, user)))
         return set_disabled(controller, user, false, err) < 0 ? NULL : result_of(user);
     return why ? pass_on(&why, err) : result_of(user);
 }
 
 json_t *rf_user_reset(const struct rf_node_guest *controller, const char *name, rf_error **err)
 {
-    rf_autojson json_t *user = act(controller, "reset", name, CALL_SECONDS, err);
-    rf_autojson json_t *change = json_pack("{s:s*}", "id", rf_json_string(user, "id"));
+    rf_autojson json_t *user = act(controller, "reset", name, err);
+    rf_autojson json_t *change =
+        json_pack("{s:s*,s:s*}", "id", rf_json_string(user, "id"), "sid", rf_json_string(user, "sid"));
     if (!user || rf_revocations_set(controller, rf_json_string(user, "key"), change, err) < 0)
         return NULL;
     json_t *result = result_of(user);
@@ -187,6 +231,16 @@ json_t *rf_user_reset(const struct rf_node_guest *controller, const char *name, 
 
 json_t *rf_user_unlock(const struct rf_node_guest *controller, const char *name, rf_error **err)
 {
-    rf_autojson json_t *user = act(controller, "unlock", name, CALL_SECONDS, err);
+    rf_autojson json_t *user = act(controller, "unlock", name, err);
     return user ? result_of(user) : NULL;
+}
+
+json_t *rf_user_set(const struct rf_node_guest *controller, const char *name, const json_t *changes, rf_error **err)
+{
+    json_t *request = json_pack("{s:s,s:s}", "action", "set", "name", name);
+    json_object_update(request, (json_t *)changes);
+    json_t *user = rf_controller_call(controller, request, RF_CONTROLLER_SECONDS, err);
+    rf_autojson json_t *users = json_pack("[O*]", user);
+    mark_disabled(controller, users);
+    return user;
 }

@@ -51,7 +51,7 @@ static const char *state_of(const json_t *accounts, const char *user)
         const json_t *account = json_array_get(accounts, i);
         if (strcasecmp(rf_json_string(account, "name") ?: "", user) != 0)
             continue;
-        if (!json_is_true(json_object_get(account, "disabled")))
+        if (!json_is_true(json_object_get(account, "disabled")) && !json_is_true(json_object_get(account, "expired")))
             return "active";
         state = "disabled";
     }

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Members of a domain that Richtfest did not create, in containers. RF_ARTEFACTS is as in test_office.py."""
 
+import json
 import os
 import pathlib
 
@@ -57,6 +58,23 @@ def test_a_group_outside_the_ou_needs_the_domains_admin(domain):
     assert "add CN=rfp-shop," in domain.call(request).stderr
     domain.tool("group", "addmembers", "sales", "rfp-shop")
     assert domain.call(request).returncode == 0
+
+
+@pytest.mark.core
+def test_the_node_finds_users_by_any_name_and_by_guid(domain):
+    def find(name, **more):
+        done = domain.call({"action": "find", "name": name, **more})
+        assert done.returncode in (0, 2), done.stderr
+        return json.loads(done.stdout or "null")
+
+    for name in ("jürgen", "o'brien"):
+        domain.hire(name)
+        assert find(name.upper())["key"] == name
+    assert not any(map(find, ("juergen", "*", "office", "")))
+    before = find("jürgen")
+    domain.tool("user", "rename", "jürgen", "--samaccountname=jo")
+    assert find("jürgen", id=before["id"]) == before | {"name": "jo", "key": "jo"}
+    assert before["sid"] in domain.tool("user", "show", "jo")
 
 
 @pytest.mark.long

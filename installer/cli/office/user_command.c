@@ -5,8 +5,12 @@
 #include "base/core/memory.h"
 #include "base/core/printable.h"
 #include "base/run/hangup.h"
+#include "installer/cli/json_output.h"
+#include "installer/run/audit.h"
 #include "postinstall/office/enforce.h"
 #include "postinstall/office/users.h"
+
+#include <string.h>
 
 const struct rf_node_guest *rf_user_open(const struct rf_user_options *options, struct rf_on_node *ret_node,
                                          rf_error **err)
@@ -23,11 +27,58 @@ size_t rf_user_enforce(const rf_node_model *model, json_t *result)
     json_object_foreach(missed, place, reason)
     {
         rf_user_print(stderr,
-                      "richtfest: warning: revoked access has not reached %s: %s; this is retried automatically", place,
-                      json_string_value(reason) ?: "");
+                      "richtfest: warning: the latest changes have not reached %s: %s; this is retried automatically",
+                      place, json_string_value(reason) ?: "");
     }
     json_object_set_new(result, "pending", missed);
     return json_object_size(missed);
+}
+
+/* The run replaces the revoked keys, and opens SSH again if those peers were the admins' only way in. */
+static void replace_vpn_keys(const json_t *result)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    if (json_array_size(json_object_get(result, "peers")))
+        rf_run_argv(runner, RF_ARGV("systemctl", "start", "--no-block", "richtfest-apply.service"), NULL);
+}
+
+int rf_user_finish(const rf_node_model *model, json_t *result, const struct rf_user_outcome *outcome, bool json)
+{
+    const char *name = rf_json_string(result, "previous") ?: rf_json_string(result, "name") ?: "";
+    rf_autofree char *kind = rf_spell_lower(outcome->kind);
+    if (!json) /* before anything that may hang */
+        rf_user_print_password(result);
+    if (rf_json_string(result, "note"))
+        rf_user_print(stderr, "richtfest: warning: %s", rf_json_string(result, "note"));
+    const bool incomplete = rf_user_enforce(model, result) && outcome->revokes;
+    replace_vpn_keys(result);
+    if (strchr(outcome->done, ' '))
+        rf_audit("user", "%s %s is %s", kind, name, outcome->done);
+    else
+        rf_audit("user", "%s %s %s", outcome->done, kind, name);
+    if (json)
+        rf_print_json(json_incref(result));
+    else
+        rf_user_print(stdout, "%s %s is %s%s.", outcome->kind, name, outcome->done,
+                      incomplete ? ", but not yet everywhere" : "");
+    if (!json && json_array_size(json_object_get(result, "manual")))
+        rf_user_print_steps(result);
+    return incomplete ? RF_FAILED : RF_OK;
+}
+
+char *rf_user_joined(const json_t *names)
+{
+    char *text = rf_strdup("");
+    for (size_t i = 0; i < json_array_size(names); i++)
+        rf_append(&text, "%s%s", i ? ", " : "", json_string_value(json_array_get(names, i)) ?: "");
+    return text;
+}
+
+int rf_user_width(const char *text, int columns)
+{
+    for (; *text; text++)
+        columns += (*text & 0xC0) == 0x80;
+    return columns;
 }
 
 void rf_user_print(FILE *stream, const char *format, ...)

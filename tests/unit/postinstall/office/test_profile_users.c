@@ -18,6 +18,7 @@
 #define GUESTS                                                                                                         \
     "  - {name: dc1, recipe: active-directory, settings: {realm: AD.TEST.EXAMPLE, users: [{name: Anna}]}}\n"           \
     "  - {name: crm, recipe: tryton, directory: dc1, settings: {host: crm.test.example}}\n"                            \
+    "  - {name: ts1, recipe: terminal-server, directory: dc1}\n"                                                       \
     "mail: {server: 'smtps://mail.test.example', user: office, from: office@test.example}\n"
 
 struct office {
@@ -110,6 +111,52 @@ static void restored_records_do_not_disable_an_enabled_user_again(void **state)
     assert_false(rf_profile_users_changed(office->dc));
 }
 
+static void renamed(const struct office *office, const char *from, const char *to)
+{
+    rf_autojson json_t *change = json_pack("{s:s}", "id", from);
+    assert_int_equal(rf_revocations_set(office->dc, from, change, NULL), 0);
+    assert_int_equal(rf_revocations_set(office->dc, to, change, NULL), 0);
+}
+
+static bool is_disabled(const struct office *office, const char *key)
+{
+    rf_autojson json_t *entries = rf_revocations_of(office->dc, NULL);
+    return json_is_true(json_object_get(json_object_get(entries, key), "disabled"));
+}
+
+static void a_renamed_user_is_disabled_if_the_profile_has_neither_name(void **state)
+{
+    struct office *office = *state;
+    renamed(office, "bernd", "bert");
+    apply(office, "disable bernd unless");
+    assert_true(is_disabled(office, "bert"));
+}
+
+static void a_renamed_user_stays_enabled_if_the_profile_has_the_new_name(void **state)
+{
+    struct office *office = *state;
+    renamed(office, "bernd", "anna");
+    apply(office, "disable bernd unless");
+    assert_false(is_disabled(office, "anna"));
+}
+
+static void deferred_work_keeps_a_guest_pending_without_an_alert(void **state)
+{
+    struct office *office = *state;
+    by_admin(office, "anna", true);
+    assert_int_equal(run_hook(office->crm, 0, "{\"deferred\": \"moving files\"}"), 0);
+    rf_autofree char *failure = rf_revocations_failure(office->crm);
+    assert_true(rf_revocations_pending(office->crm) && !failure);
+}
+
+static void a_change_for_the_controller_makes_no_member_pending(void **state)
+{
+    struct office *office = *state;
+    assert_int_equal(run_hook(office->dc, 0, "{\"revocations\": {\"/set/1/mail\": {\"at\": 5, \"disabled\": false}}}"),
+                     0);
+    assert_true(rf_revocations_pending(office->dc) && !rf_revocations_pending(office->crm));
+}
+
 static bool has_problem(const struct rf_node_guest *guest, const char *key)
 {
     rf_autojson json_t *condition = rf_guest_condition(guest, 0);
@@ -166,7 +213,8 @@ static void the_mail_password_goes_only_to_its_server_and_to_guests_that_send(vo
     const rf_node_model *model = office->fixture.model;
     assert_true(has_problem(office->crm, "mail login") && !gets(office->crm, "mail.test"));
     assert_int_equal(rf_mail_set_password(model, NULL, "the secret", NULL), 0);
-    assert_true(gets(office->crm, "the secret") && gets(office->crm, "465") && !gets(office->dc, "the secret"));
+    assert_true(gets(office->crm, "the secret") && gets(office->crm, "465") && gets(office->dc, "the secret"));
+    assert_false(gets(&model->guests[2], "the secret"));
     *strstr(model->profile->mail.server, "mail") = 'f';
     assert_false(gets(office->crm, "the secret"));
 }
@@ -180,6 +228,10 @@ int main(void)
         TEST(restored_records_do_not_disable_an_enabled_user_again),
         TEST(a_guest_is_pending_until_its_hook_succeeds_and_again_after_a_rollback),
         TEST(only_newer_entries_of_the_controller_are_adopted),
+        TEST(a_renamed_user_is_disabled_if_the_profile_has_neither_name),
+        TEST(a_renamed_user_stays_enabled_if_the_profile_has_the_new_name),
+        TEST(deferred_work_keeps_a_guest_pending_without_an_alert),
+        TEST(a_change_for_the_controller_makes_no_member_pending),
         TEST(a_damaged_list_enables_nobody),
         TEST(the_mail_password_goes_only_to_its_server_and_to_guests_that_send),
     };

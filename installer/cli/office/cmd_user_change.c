@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* richtfest user set, rename and retire. */
+#include "base/core/memory.h"
+#include "installer/cli/office/user_command.h"
+#include "postinstall/office/user_file.h"
+#include "postinstall/office/user_names.h"
+#include "postinstall/office/users.h"
+
+#include <string.h>
+
+static const char *const clearable[] = {"given", "surname", "mail", "ou", "expires", "groups"};
+
+/* One value as the profile would read it; a list for "groups". */
+static json_t *checked(const char *key, const char *text, rf_error **err)
+{
+    rf_autojson json_t *given = json_pack("{s:s,s:s}", "name", "anna", key, text), *user = rf_user_checked(given, err);
+    json_t *value = json_object_get(user, key);
+    if (user && !json_array_size(value) && !json_string_length(value)) {
+        rf_fail(err, RF_USAGE, "'%s' is empty or every user's primary group; to remove a value, use --clear", text);
+        return NULL;
+    }
+    return json_incref(value);
+}
+
+static int add_checked(json_t *target, const char *name, const char *key, const char *text, rf_error **err)
+{
+    return text ? json_object_set_new(target, name, checked(key, text, err)) : 0;
+}
+
+static int add_cleared(json_t *request, const char *list, rf_error **err)
+{
+    rf_autofree char *copy = rf_strdup(list ?: "");
+    for (char *rest = copy, *word; (word = strtok_r(rest, ", ", &rest));) {
+        size_t i = 0;
+        while (i < RF_COUNT(clearable) && strcmp(clearable[i], word) != 0)
+            i++;
+        if (i == RF_COUNT(clearable))
+            return rf_fail(err, RF_USAGE, "--clear takes given, surname, mail, ou, expires and groups, not '%s'", word);
+        const bool groups = strcmp(word, "groups") == 0;
+        json_t *target = groups ? request : json_object_get(request, "values");
+        if (json_object_get(target, word))
+            return rf_fail(err, RF_USAGE, "%s is both set and cleared", word);
+        json_object_set_new(target, word, groups ? json_array() : json_string(""));
+    }
+    return 0;
+}
+
+static json_t *changes_of(const struct rf_user_options *options, rf_error **err)
+{
+    const char *expires = options->expires && strcmp(options->expires, "never") == 0 ? "" : options->expires;
+    rf_autojson json_t *request = json_pack("{s:{s:s*,s:s*}}", "values", "ou", options->ou, "expires", expires);
+    json_t *values = json_object_get(request, "values");
+    if (!request)
+        rf_fail(err, RF_USAGE, "the OU or date is not UTF-8");
+    if (!request || add_checked(values, "given", "given", options->given, err) < 0 ||
+        add_checked(values, "surname", "surname", options->surname, err) < 0 ||
+        add_checked(values, "mail", "mail", options->mail, err) < 0 ||
+        add_checked(request, "groups", "groups", options->groups, err) < 0 ||
+        add_checked(request, "add_groups", "groups", options->add_groups, err) < 0 ||
+        add_checked(request, "remove_groups", "groups", options->remove_groups, err) < 0 ||
+        add_cleared(request, options->clear, err) < 0)
+        return NULL;
+    if (json_object_size(values) || json_object_size(request) > 1)
+        return RF_STEAL(request);
+    rf_fail(err, RF_USAGE, "nothing to change; see 'richtfest help user set'");
+    return NULL;
+}
+
+static int set(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct rf_user_options options = {0};
+    rf_autoonnode struct rf_on_node node = {0};
+    rf_error *error = NULL;
+    char **words;
+    const int count = rf_read_options(self, argc, argv, &options, &words);
+    if (count != 1)
+        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected one user name");
+    rf_autojson json_t *changes = changes_of(&options, &error);
+    const struct rf_node_guest *controller = changes ? rf_user_open(&options, &node, &error) : NULL;
+    rf_autojson json_t *result = controller ? rf_user_set(controller, words[0], changes, &error) : NULL;
+    if (!result)
+        return rf_say_error(error);
+    const bool revokes = json_object_get(changes, "groups") || options.remove_groups || options.expires;
+    return rf_user_finish(node.model, result, &(struct rf_user_outcome){"User", "changed", revokes}, options.json);
+}
+
+static int rename_user(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct rf_user_options options = {0};
+    rf_autoonnode struct rf_on_node node = {0};
+    rf_error *error = NULL;
+    char **words;
+    const int count = rf_read_options(self, argc, argv, &options, &words);
+    if (count != 2)
+        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected the present and the new name");
+    const struct rf_node_guest *controller = rf_user_open(&options, &node, &error);
+    rf_autojson json_t *result = controller ? rf_user_rename(controller, words[0], words[1], &error) : NULL;
+    if (!result)
+        return rf_say_error(error);
+    rf_autofree char *done = rf_format("renamed to %s", words[1]);
+    return rf_user_finish(node.model, result, &(struct rf_user_outcome){"User", done, true}, options.json);
+}
+
+static int retire(const struct rf_subcommand *self, int argc, char **argv)
+{
+    struct rf_user_options options = {0};
+    rf_autoonnode struct rf_on_node node = {0};
+    rf_error *error = NULL;
+    char **words;
+    const int count = rf_read_options(self, argc, argv, &options, &words);
+    if (count != 1)
+        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected one user name");
+    const struct rf_node_guest *controller = rf_user_open(&options, &node, &error);
+    rf_autojson json_t *result = controller ? rf_user_retire(controller, words[0], options.to, &error) : NULL;
+    if (!result)
+        return rf_say_error(error);
+    rf_autofree char *done = rf_format("retired as %s", rf_json_string(result, "name") ?: "");
+    if (options.to)
+        rf_append(&done, ", and the files go to %s", options.to);
+    return rf_user_finish(node.model, result, &(struct rf_user_outcome){"User", done, true}, options.json);
+}
+
+#define TEXT(member, name, value, help) RF_OPTION_TEXT(struct rf_user_options, member, name, value, help)
+
+static const struct rf_option set_known[] = {
+    TEXT(given, "given", "NAME", "the given name"),
+    TEXT(surname, "surname", "NAME", "the surname"),
+    TEXT(mail, "mail", "ADDRESS", "the email address"),
+    TEXT(groups, "groups", "LIST", "all groups, separated by commas; the user leaves the others"),
+    TEXT(add_groups, "add-groups", "LIST", "groups to join"),
+    TEXT(remove_groups, "remove-groups", "LIST", "groups to leave"),
+    TEXT(ou, "ou", "PATH", "an existing OU, such as Company/Workshop"),
+    TEXT(expires, "expires", "DATE", "the last day on which the account works (YYYY-MM-DD), or `never`"),
+    TEXT(clear, "clear", "LIST", "what to remove: given, surname, mail, groups, ou, expires"),
+    RF_USER_OPTIONS,
+    {0}};
+
+const struct rf_subcommand rf_cmd_user_set = {
+    .name = "user set",
+    .usage = "[OPTION…] USER",
+    .summary = "change a user's names, email address, groups, OU or expiry date",
+    .options = set_known,
+    .help = "All changes are made, or none. Leaving a group ends the access that it gave.\n" RF_USER_PENDING,
+    .run = set,
+};
+
+static const struct rf_option rename_known[] = {RF_USER_OPTIONS, {0}};
+
+const struct rf_subcommand rf_cmd_user_rename = {
+    .name = "user rename",
+    .usage = RF_USER_USAGE " USER NEW-NAME",
+    .summary = "change a user's login name; password, files and records stay",
+    .options = rename_known,
+    .help = "The user's sessions and app passwords end, so unsaved work on the desktop is lost.\n" RF_USER_PENDING,
+    .run = rename_user,
+};
+
+static const struct rf_option retire_known[] = {
+    TEXT(to, "to", "COLLEAGUE", "who gets the home folders and the Nextcloud files"),
+    RF_USER_OPTIONS,
+    {0}};
+
+const struct rf_subcommand rf_cmd_user_retire = {
+    .name = "user retire",
+    .usage = "[--to COLLEAGUE] " RF_USER_USAGE " USER",
+    .summary = "disable a user for good, hand over the files and free the name",
+    .options = retire_known,
+    .help =
+        "The account is renamed, and loses its groups, email address and VPN keys. Without --to the files stay with\n"
+        "it; repeat the command with its new name to hand them over later.\n"
+        "Exit status 3: a guest or node was not reached, or is still moving files; it finishes automatically.\n",
+    .run = retire,
+};

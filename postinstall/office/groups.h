@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* A domain's groups, through the `account` hook of its controller. The caller owns the results. */
+#pragma once
+
+#include "postinstall/model/node.h"
+
+/* {"groups": [{name, members, built_in, used_by}]}; `used_by` has the guests whose settings name the group. */
+json_t *rf_groups_list(const struct rf_node_guest *controller, rf_error **err);
+
+/* Each returns {name, members, built_in}. Adding creates a missing group, and says so in "created". Removing no users
+ * deletes the group ("deleted") unless it has members or the profile names it. */
+typedef json_t *rf_group_change(const struct rf_node_guest *controller, const char *name, const json_t *users,
+                                rf_error **err);
+rf_group_change rf_group_add, rf_group_remove;

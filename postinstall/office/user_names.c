@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/office/user_names.h"
+
+#include "base/core/json.h"
+#include "base/core/memory.h"
+#include "postinstall/model/revocations.h"
+#include "postinstall/model/user_entries.h"
+#include "postinstall/network/vpn.h"
+#include "postinstall/office/controller.h"
+#include "postinstall/office/user_file.h"
+#include "profiles/values/system_names.h"
+
+#include <string.h>
+
+static bool flag(const json_t *object, const char *key)
+{
+    return json_is_true(json_object_get(object, key));
+}
+
+static bool is_same(const json_t *user, const json_t *other)
+{
+    return json_equal(json_object_get(user, "id"), json_object_get(other, "id"));
+}
+
+/* For rf_entry_change: an empty or missing member must not replace a known one. */
+static json_t *identifiers(const json_t *user)
+{
+    const char *id = rf_json_string(user, "id"), *sid = rf_json_string(user, "sid");
+    return json_pack("{s:s*,s:s*}", "id", id && *id ? id : NULL, "sid", sid && *sid ? sid : NULL);
+}
+
+/* The last holder of a name that no account has: as the controller knows it, or else {key, id} with "gone". */
+static json_t *last_holder(const struct rf_node_guest *controller, const json_t *entries, const char *name,
+                           rf_error **err)
+{
+    rf_autofree char *lower = rf_spell_lower(name);
+    const char *key = rf_entry_successor(entries, lower);
+    const json_t *entry = json_object_get(entries, key);
+    rf_autoerror rf_error *why = NULL;
+    json_t *user = rf_controller_find(controller, name, rf_json_string(entry, "id"), &why);
+    if (!user && rf_error_code(why) == RF_USAGE && rf_entry_is_live(entry))
+        return json_pack("{s:s,s:s,s:s*,s:b}", "name", name, "key", key, "id", rf_json_string(entry, "id"), "gone",
+                         true);
+    if (!user && err)
+        *err = RF_STEAL(why);
+    return user;
+}
+
+/* By name, or else the last holder, with "earlier". */
+static json_t *find(const struct rf_node_guest *controller, const json_t *entries, const char *name, rf_error **err)
+{
+    rf_autoerror rf_error *why = NULL;
+    json_t *user = rf_controller_find(controller, name, NULL, &why);
+    if (user)
+        return user;
+    if (rf_error_code(why) != RF_USAGE) {
+        if (err)
+            *err = RF_STEAL(why);
+        return NULL;
+    }
+    user = last_holder(controller, entries, name, err);
+    json_object_set(user, "earlier", json_true());
+    return user;
+}
+
+/* {name, key} if the controller would accept the name. Without `to` it chooses that of a retired account. */
+static json_t *checked_name(const struct rf_node_guest *controller, const json_t *user, const char *to, rf_error **err)
+{
+    json_t *request =
+        json_pack("{s:s,s:s,s:s*}", "action", "check-name", "name", rf_json_string(user, "name"), "to", to);
+    return rf_controller_call(controller, request, RF_CONTROLLER_SECONDS, err);
+}
+
+static void record_name(json_t *entries, const json_t *user, const json_t *target, bool retired)
+{
+    rf_autofree char *key = rf_format("/name/%s", rf_json_string(user, "id") ?: "");
+    rf_autojson json_t *change = identifiers(user);
+    rf_entry_change(entries, rf_json_string(target, "key"), change);
+    json_object_set_new(entries, key,
+                        json_pack("{s:I,s:b,s:s,s:b}", "at", rf_entry_next_time(json_object_get(entries, key)),
+                                  "disabled", false, "value", rf_json_string(target, "name"), "retired", retired));
+}
+
+/* Before the members, which read the names from the directory. A failure leaves the controller pending. */
+static int rename_in_domain(const struct rf_node_guest *controller, const json_t *entries, const json_t *user,
+                            const json_t *target, rf_error **err)
+{
+    json_t *request = json_pack("{s:s,s:O}", "action", "sync", "revocations", entries);
+    rf_autojson json_t *reply = rf_controller_call(controller, request, RF_CONTROLLER_SECONDS, NULL);
+    rf_autojson json_t *now = reply ? rf_controller_find(controller, NULL, rf_json_string(user, "id"), NULL) : NULL;
+    if (now && !json_equal(json_object_get(now, "key"), json_object_get(target, "key")))
+        return rf_fail(err, RF_FAILED,
+                       "the domain has refused the name %s; see the warning of %s in 'richtfest status'",
+                       rf_json_string(target, "name"), controller->asked->name);
+    return 0;
+}
+
+static bool is_in_profile(const struct rf_node_guest *controller, const char *name)
+{
+    const json_t *users = json_object_get(controller->settings, "users");
+    for (size_t i = 0; i < json_array_size(users); i++)
+        if (strcasecmp(rf_json_string(json_array_get(users, i), "name") ?: "", name) == 0)
+            return true;
+    return false;
+}
+
+/* The profile's peers that have one of the person's names. */
+static json_t *peers_of(const rf_profile *profile, const json_t *entry, const char *key)
+{
+    rf_autojson json_t *names = json_pack("{s:b}", key, true);
+    for (size_t i = 0; i < json_array_size(json_object_get(entry, "former")); i++)
+        rf_name_set_add(names, json_array_get(json_object_get(entry, "former"), i));
+    json_t *peers = json_array();
+    for (size_t i = 0; i < profile->access.vpn.peers_count; i++)
+        if (json_object_get(names, profile->access.vpn.peers[i].user))
+            json_array_append_new(peers, json_string(profile->access.vpn.peers[i].name));
+    return peers;
+}
+
+static json_t *steps_after_rename(const struct rf_node_guest *controller, const char *from, const char *to)
+{
+    rf_autofree char *key = rf_spell_lower(from);
+    rf_autojson json_t *peers = peers_of(controller->node->profile, NULL, key);
+    json_t *steps = json_pack("[o]", json_sprintf("Have the user log in as %s, also on phones and sync clients.", to));
+    if (is_in_profile(controller, from))
+        json_array_append_new(steps, json_sprintf("Replace %s with %s in the profile's settings.users.", from, to));
+    for (size_t i = 0; i < json_array_size(peers); i++)
+        json_array_append_new(steps, json_sprintf("Set `user: %s` for the VPN peer %s in the profile.", to,
+                                                  json_string_value(json_array_get(peers, i))));
+    return steps;
+}
+
+static int check_new_name(const json_t *entries, const json_t *user, const char *to, rf_error **err)
+{
+    rf_autojson json_t *given = json_pack("{s:s}", "name", to), *valid = rf_user_checked(given, err);
+    if (!valid)
+        return -1;
+    rf_autofree char *key = rf_spell_lower(to);
+    const json_t *holder = json_object_get(entries, key);
+    if (strcmp(rf_json_string(valid, "name"), to) != 0 || rf_is_system_account(key))
+        return rf_fail(err, RF_USAGE, "'%s' has spaces or is a system account of Debian; choose another name", to);
+    if (flag(user, "earlier") && (flag(user, "gone") || strcmp(rf_json_string(user, "key") ?: "", key) != 0))
+        return rf_fail(err, RF_USAGE, "the domain has no such user any more; see 'richtfest user list'");
+    if (rf_entry_is_live(holder) && flag(holder, "disabled") && !is_same(holder, user))
+        return rf_fail(err, RF_USAGE,
+                       "'%s' was disabled and still holds that name; run 'richtfest user retire %s' first", to, to);
+    return 0;
+}
+
+json_t *rf_user_rename(const struct rf_node_guest *controller, const char *name, const char *to, rf_error **err)
+{
+    rf_autojson json_t *entries = rf_revocations_of(controller, err);
+    rf_autojson json_t *user = entries ? find(controller, entries, name, err) : NULL;
+    if (!user || check_new_name(entries, user, to, err) < 0)
+        return NULL;
+    rf_autojson json_t *target = checked_name(controller, user, to, err), *change = identifiers(user);
+    if (!target)
+        return NULL;
+    rf_entry_change(entries, rf_json_string(user, "key"), change);
+    record_name(entries, user, target, false);
+    if (rf_revocations_store(controller, entries, err) < 0 ||
+        rename_in_domain(controller, entries, user, target, err) < 0)
+        return NULL;
+    return json_pack("{s:s,s:s,s:o}", "name", to, "previous", name, "manual", steps_after_rename(controller, name, to));
+}
+
+static json_t *find_heir(const struct rf_node_guest *controller, const json_t *entries, const json_t *user,
+                         const char *name, rf_error **err)
+{
+    rf_autojson json_t *heir = rf_controller_find(controller, name, NULL, err);
+    const json_t *entry = rf_entry_of(entries, rf_json_string(heir, "key"), rf_json_string(heir, "id"));
+    if (!heir)
+        return NULL;
+    if (is_same(heir, user) || flag(heir, "disabled") || flag(entry, "disabled"))
+        rf_fail(err, RF_USAGE, "%s cannot take over the files; name a colleague who is not disabled", name);
+    else if (!*(rf_json_string(user, "id") ?: ""))
+        rf_fail(err, RF_USAGE, "the account is deleted and its GUID is unknown; leave out --to, and move the files");
+    else
+        return RF_STEAL(heir);
+    return NULL;
+}
+
+/* Whether the name stands for a person who is retired, or about to be. A renamed colleague is not meant. */
+static int check_retirable(const json_t *entries, const json_t *user, const char *name, rf_error **err)
+{
+    const json_t *entry = rf_entry_of(entries, rf_json_string(user, "key"), rf_json_string(user, "id"));
+    rf_autofree char *key = rf_spell_lower(name);
+    if (!flag(user, "earlier") || flag(user, "gone") || rf_json_integer(entry, "retired", 0) ||
+        (flag(entry, "disabled") && entry == json_object_get(entries, key)))
+        return 0;
+    return rf_fail(err, RF_USAGE, "the domain has no user '%s'; that user is now called %s", name,
+                   rf_json_string(user, "name"));
+}
+
+static int revoke_peers(const rf_node_model *model, const json_t *peers, rf_error **err)
+{
+    for (size_t i = 0; i < json_array_size(peers); i++) {
+        const struct rf_peer *peer =
+            rf_vpn_peer_named(model->profile, json_string_value(json_array_get(peers, i)), err);
+        if (!peer || rf_vpn_revoke(model, peer, err) < 0)
+            return -1;
+    }
+    return 0;
+}
+
+static json_t *steps_after_retiring(const struct rf_node_guest *controller, const char *name, const json_t *peers)
+{
+    json_t *steps = json_array();
+    if (controller->existing)
+        json_array_append_new(steps, json_sprintf("Disable the account in %s, and rename or delete it there before you "
+                                                  "reuse the name.",
+                                                  controller->zone));
+    if (is_in_profile(controller, name))
+        json_array_append_new(steps,
+                              json_sprintf("Remove %s from the profile's settings.users, and apply it before you "
+                                           "reuse the name.",
+                                           name));
+    for (size_t i = 0; i < json_array_size(peers); i++)
+        json_array_append_new(steps, json_sprintf("Remove the VPN peer %s from the profile, and run 'richtfest state "
+                                                  "export': an older export restores its key.",
+                                                  json_string_value(json_array_get(peers, i))));
+    return steps;
+}
+
+/* A repetition keeps the time, which orders the handovers, and the heir unless it names another. */
+static json_t *retirement(const json_t *entry, const json_t *user, const json_t *heir)
+{
+    json_t *change = identifiers(user);
+    json_object_update_new(change, json_pack("{s:b,s:b,s:I,s:s*}", "disabled", true, "by_profile", false, "retired",
+                                             rf_json_integer(entry, "retired", 0) ?: rf_entry_next_time(NULL), "heir",
+                                             rf_json_string(heir, "id")));
+    return change;
+}
+
+/* Without an account there is no name to move the entry to. */
+static int store_retirement(const struct rf_node_guest *controller, json_t *entries, const json_t *user,
+                            const json_t *target, const json_t *change, rf_error **err)
+{
+    const char *key = rf_json_string(user, "key");
+    rf_entry_change(entries, key, change);
+    if (target)
+        record_name(entries, user, target, true);
+    else if (flag(user, "gone") && !strchr(key, ':'))
+        rf_entry_move(entries, key, NULL);
+    if (rf_revocations_store(controller, entries, err) < 0)
+        return -1;
+    return target ? rename_in_domain(controller, entries, user, target, err) : 0;
+}
+
+json_t *rf_user_retire(const struct rf_node_guest *controller, const char *name, const char *heir, rf_error **err)
+{
+    rf_autojson json_t *entries = rf_revocations_of(controller, err);
+    rf_autojson json_t *user = entries ? find(controller, entries, name, err) : NULL;
+    if (!user || check_retirable(entries, user, name, err) < 0)
+        return NULL;
+    const bool renames = !controller->existing && !flag(user, "gone");
+    rf_autojson json_t *colleague = heir ? find_heir(controller, entries, user, heir, err) : NULL;
+    rf_autojson json_t *target = renames && (colleague || !heir) ? checked_name(controller, user, NULL, err) : NULL;
+    if ((heir && !colleague) || (renames && !target))
+        return NULL;
+    const json_t *entry = rf_entry_of(entries, rf_json_string(user, "key"), rf_json_string(user, "id"));
+    rf_autofree char *key = rf_spell_lower(name);
+    /* After the first time, a peer with that name may be a newcomer's. */
+    rf_autojson json_t *peers =
+        rf_json_integer(entry, "retired", 0) ? json_array() : peers_of(controller->node->profile, entry, key);
+    rf_autojson json_t *change = retirement(entry, user, colleague);
+    if (revoke_peers(controller->node, peers, err) < 0 ||
+        store_retirement(controller, entries, user, target, change, err) < 0)
+        return NULL;
+    return json_pack("{s:s,s:s,s:s?,s:O,s:o}", "name", rf_json_string(target ?: user, "name"), "previous", name, "heir",
+                     rf_json_string(colleague, "name"), "peers", peers, "manual",
+                     steps_after_retiring(controller, name, peers));
+}
