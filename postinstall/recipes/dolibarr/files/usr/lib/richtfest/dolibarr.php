@@ -154,8 +154,8 @@ function people(): array
     $found = [];
     $cookie = '';
     do {
-        $result = ldap_search($ldap, $dolibarr_main_auth_ldap_dn, $filter, ['samaccountname', 'givenname', 'sn', 'mail', 'telephonenumber'],
-            0, 0, 0, LDAP_DEREF_NEVER,
+        $result = ldap_search($ldap, $dolibarr_main_auth_ldap_dn, $filter,
+            ['samaccountname', 'objectguid', 'givenname', 'sn', 'mail', 'telephonenumber'], 0, 0, 0, LDAP_DEREF_NEVER,
             [['oid' => LDAP_CONTROL_PAGEDRESULTS, 'value' => ['size' => 500, 'cookie' => $cookie]]]);
         $result || fail('LDAP search failed: ' . ldap_error($ldap));
         ldap_parse_result($ldap, $result, $code, $dn, $message, $referrals, $controls);
@@ -169,6 +169,19 @@ function people(): array
     return $found;
 }
 
+function guid_of(array $entry): string
+{
+    return vsprintf('%08x-%04x-%04x-%s-%s', unpack('Va/vb/vc/H4d/H12e', $entry['objectguid'][0]));
+}
+
+/** Dolibarr refuses a second user with an address; dolibarr_identity.py warns of it. */
+function unused_mail(string $mail): string
+{
+    global $db;
+    $users = $db->query("SELECT rowid FROM " . MAIN_DB_PREFIX . "user WHERE email = '" . $db->escape($mail) . "'");
+    return $db->num_rows($users) ? '' : $mail;
+}
+
 function make_user(User $admin, string $login, array $entry, UserGroup $group): void
 {
     global $db, $conf;
@@ -176,7 +189,7 @@ function make_user(User $admin, string $login, array $entry, UserGroup $group): 
     $person->login = $login;
     $person->lastname = $entry['sn'][0] ?? $login;
     $person->firstname = $entry['givenname'][0] ?? '';
-    $person->email = $entry['mail'][0] ?? '';
+    $person->email = unused_mail($entry['mail'][0] ?? '');
     $person->office_phone = $entry['telephonenumber'][0] ?? '';
     $person->entity = $conf->entity;
     $person->ldap_sid = CAME; // marks who came from there
@@ -186,7 +199,9 @@ function make_user(User $admin, string $login, array $entry, UserGroup $group): 
         fwrite(STDERR, "user $login: $person->error\n");
         return;
     }
-    $db->query("UPDATE " . MAIN_DB_PREFIX . "user SET ldap_sid = '" . CAME . "' WHERE rowid = " . (int) $person->id);
+    // A session refers to the login, which may have been someone else's.
+    $db->query("UPDATE " . MAIN_DB_PREFIX . "user SET ldap_sid = '" . CAME . "', ref_ext = '" . guid_of($entry) . "',"
+        . " flagdelsessionsbefore = UTC_TIMESTAMP() - INTERVAL 1 SECOND WHERE rowid = " . (int) $person->id);
     $db->commit();
     echo "user $login made\n";
 }
@@ -201,18 +216,22 @@ function users(): void
     $group = staff();
     $there = people();
     unset($there['admin']); // this one is Dolibarr's own
-    $rows = $db->query("SELECT rowid, login, statut, ldap_sid FROM " . MAIN_DB_PREFIX . "user");
+    $rows = $db->query("SELECT rowid, login, statut, ldap_sid, ref_ext FROM " . MAIN_DB_PREFIX . "user");
     $have = [];
     while ($row = $db->fetch_object($rows)) {
         $have[strtolower($row->login)] = $row;
     }
+    // The account hook renames users, and frees a name that a newcomer has taken.
+    $known = array_flip(array_filter(array_column($have, 'ref_ext')));
+    $admitted = array_flip(array_map('guid_of', $there));
     foreach ($there as $login => $entry) {
-        if (!isset($have[$login])) {
+        if (!isset($have[$login]) && !isset($known[guid_of($entry)])) {
             make_user($admin, $login, $entry, $group);
         }
     }
     foreach ($have as $login => $row) {
-        [$mark, $status] = decided((string) $row->ldap_sid, (int) $row->statut, isset($there[$login]));
+        $may = $row->ref_ext ? isset($admitted[$row->ref_ext]) : isset($there[$login]);
+        [$mark, $status] = decided((string) $row->ldap_sid, (int) $row->statut, $may);
         if ($mark !== (string) $row->ldap_sid) { // before the status: what is written down and not done is done the next time
             $db->query("UPDATE " . MAIN_DB_PREFIX . "user SET ldap_sid = '" . $mark . "' WHERE rowid = " . (int) $row->rowid);
         }
