@@ -23,6 +23,7 @@ image:
     - php8.4-mbstring
     - php8.4-mysql
     - php8.4-opcache
+    - php8.4-smbclient
     - php8.4-xml
     - php8.4-zip
     - redis-server
@@ -40,6 +41,7 @@ minimums: {cores: 1, memory: 2 GB, disk: 12 GB}
 directory: optional
 early_start: true
 probe_account: own
+drives: true
 
 settings:
   host:
@@ -65,6 +67,9 @@ settings:
   two_factor:
     type: boolean
     title: whether every user must log in with a second factor (TOTP); if unset, Nextcloud's own setting applies
+  drives:
+    type: boolean
+    title: show the domain's network drives, with each user's own rights
 
 publish: {host: host, port: 80, title: Nextcloud, body: 16 GB, dav: /remote.php/dav}
 

@@ -4,6 +4,7 @@ import calendar
 import sys
 
 sys.path.insert(0, "/usr/lib/richtfest")
+import nextcloud_drives
 import release
 import upgrade_application
 
@@ -24,4 +25,4 @@ def end_of_support(major: int) -> int:
 def report() -> dict:
     version = upgrade_application.version(upgrade_application.TREE)
     return {"application": {"name": upgrade_application.NAME, "version": release.show(version),
-                            "end_of_support": end_of_support(version[0])}}
+                            "end_of_support": end_of_support(version[0])}, "warning": nextcloud_drives.problem()}
