@@ -13,18 +13,23 @@ image:
     - evince
     - firefox-esr
     - firefox-esr-l10n-de
+    - fonts-crosextra-caladea
+    - fonts-crosextra-carlito
     - fonts-dejavu-core
     - fonts-liberation
     - fuse3
+    - hunspell-de-de
     - keyutils
     - krb5-user
     - ldap-utils
+    - ldb-tools
     - libldap-common
     - libnotify-bin
     - libnss-sss
     - libpam-sss
     - libreoffice-calc
     - libreoffice-gtk3
+    - libreoffice-impress
     - libreoffice-l10n-de
     - libreoffice-writer
     - locales
@@ -32,6 +37,8 @@ image:
     - sssd-ad
     - sssd-tools
     - thunar
+    - unzip
+    - xarchiver
     - xauth   # without it, every user can access every desktop
     - xdg-utils
     - xfce4-notifyd
@@ -43,6 +50,7 @@ image:
     - xfwm4
     - xorgxrdp
     - xrdp
+    - zip
   build: [/usr/lib/richtfest/ts-build]
   mask: [sssd-nss.socket, sssd-pam.socket, sssd-pam-priv.socket, sssd-autofs.socket, sssd-sudo.socket, sssd-ssh.socket, sssd-pac.socket]
   enable: [richtfest-ts-provision.service, xrdp.service, xrdp-sesman.service, sssd.service]
