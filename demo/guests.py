@@ -117,6 +117,8 @@ def adapt(text: Profile, choice: Choice) -> list[str]:
     if choice.size and (choice.size == "apps" or emulated() or os.environ.get("RUN_DISK")):
         for number in range(len(guests)):
             text.set(f"guests.{number}.disk", SMALL_DISK)
+            if text.has(f"guests.{number}.data_disks"):
+                text.set(f"guests.{number}.data_disks", [{"size": SMALL_DISK}])
         changes.append(f"each guest has a disk of {SMALL_DISK}")
     if choice.size and emulated():
         text.set("updates", {"automatic": False})

@@ -114,12 +114,14 @@ guests:
   # Network drives (Samba), on the terminal server's desktop and on Windows through the VPN.
   - name: files
     recipe: file-server
-    disk: 500 GB
+    disk: 20 GB
+    data_disks: [{size: 480 GB}]    # previous versions and quotas need a data disk
     directory: dc1
     settings:
       shares:
-        - {name: Office, write: [ts-users], read: [crm-users]}
+        - {name: Office, write: [ts-users], read: [crm-users], disk: 2}
       home: true
+      home_disk: 2
 
   # Users change their password here, and must do so after `richtfest user add` and `richtfest user reset`.
   - name: password

@@ -168,25 +168,67 @@ static void check_group(const struct rf_guest_set *all, size_t index)
     require_group(all, directory, path, rf_json_string(all->settings[index], GROUP));
 }
 
+/* They exist only on the controller, so no Kerberos ticket for a member has them. */
+static void check_local_group(const struct rf_guest_set *all, const char *path, const char *group)
+{
+    static const char *const local[] = {"Account Operators", "Administrators",       "Backup Operators",
+                                        "Print Operators",   "Remote Desktop Users", "Server Operators"};
+    for (size_t i = 0; group && all->deprecated && i < RF_COUNT(local); i++)
+        if (strcasecmp(group, local[i]) == 0)
+            rf_profile_problem(
+                all->profile, all->deprecated, path,
+                "\"%s\" is a built-in local group, which this guest cannot resolve, so its members get no "
+                "access; use a group of your own",
+                group);
+}
+
+static void check_groups(const struct rf_guest_set *all, size_t index, const char *path, const json_t *groups)
+{
+    const size_t directory = directory_of(all, index);
+    for (size_t i = 0; i < json_array_size(groups); i++) {
+        const char *group = json_string_value(json_array_get(groups, i));
+        check_local_group(all, path, group);
+        if (directory < all->profile->guests_count)
+            require_group(all, directory, path, group);
+    }
+}
+
+/* `at` is the path of `settings`, which has the keys `disk` and `quota`. */
+static void check_disk(const struct rf_guest_set *all, size_t index, const char *at, const json_t *settings,
+                       const char *disk, const char *quota)
+{
+    rf_autofree char *disk_path = rf_format("%s.%s", at, disk), *quota_path = rf_format("%s.%s", at, quota);
+    const json_int_t number = rf_json_integer(settings, disk, 1);
+    if (number > 1 + (json_int_t)all->profile->guests[index].data_disks_count)
+        rf_profile_problem(all->profile, all->problems, disk_path,
+                           "the guest has no such disk; add it to `data_disks`");
+    if (number == 1 && json_object_get(settings, quota))
+        rf_profile_problem(all->profile, all->problems, quota_path,
+                           "a quota needs a data disk; add one to `data_disks`, and set `%s: 2`", disk);
+}
+
 static void check_share(const struct rf_guest_set *all, size_t index, size_t place, const json_t *share)
 {
     static const char *const keys[] = {"write", "read"};
-    const size_t directory = directory_of(all, index);
-    rf_autofree char *at = rf_format("guests[%zu].settings.shares[%zu]", index, place),
-                     *disk = rf_format("%s.disk", at);
-    if (rf_json_integer(share, "disk", 1) > 1 + (json_int_t)all->profile->guests[index].data_disks_count)
-        rf_profile_problem(all->profile, all->problems, disk, "the guest has no such disk; add it to `data_disks`");
-    for (size_t i = 0; directory < all->profile->guests_count && i < RF_COUNT(keys); i++) {
-        const json_t *groups = json_object_get(share, keys[i]);
+    rf_autofree char *at = rf_format("guests[%zu].settings.shares[%zu]", index, place);
+    check_disk(all, index, at, share, "disk", "quota_gb");
+    for (size_t i = 0; i < RF_COUNT(keys); i++) {
         rf_autofree char *path = rf_format("%s.%s", at, keys[i]);
-        for (size_t j = 0; j < json_array_size(groups); j++)
-            require_group(all, directory, path, json_string_value(json_array_get(groups, j)));
+        check_groups(all, index, path, json_object_get(share, keys[i]));
     }
 }
 
 static void check_shares(const struct rf_guest_set *all, size_t index)
 {
-    const json_t *shares = all->recipes[index]->serves_drives ? json_object_get(all->settings[index], "shares") : NULL;
+    const json_t *settings = all->settings[index], *shares = json_object_get(settings, "shares");
+    rf_autofree char *at = rf_format("guests[%zu].settings", index), *admins = rf_format("%s.admins", at);
+    rf_autofree char *group = rf_format("%s." GROUP, at);
+    if (strcmp(all->recipes[index]->name, "terminal-server") == 0)
+        check_local_group(all, group, rf_json_string(settings, GROUP));
+    if (!all->recipes[index]->serves_drives)
+        return;
+    check_disk(all, index, at, settings, "home_disk", "home_quota_gb");
+    check_groups(all, index, admins, json_object_get(settings, "admins"));
     for (size_t i = 0; i < json_array_size(shares); i++)
         check_share(all, index, i, json_array_get(shares, i));
 }

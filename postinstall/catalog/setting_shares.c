@@ -10,7 +10,7 @@
 
 #define EXAMPLE "{name: Sales, write: [sales]}"
 
-enum { NAME_BYTES = 64 };
+enum { NAME_BYTES = 64, QUOTA_MAX = 1000000 };
 
 static const char *wrong_name(const json_t *value)
 {
@@ -56,13 +56,21 @@ static const char *wrong_disk(const json_t *value)
     return json_integer_value(value) >= 1 ? NULL : "is not a disk's number; the first of `data_disks` is disk 2";
 }
 
+static const char *wrong_quota(const json_t *value)
+{
+    return json_integer_value(value) >= 1 && json_integer_value(value) <= QUOTA_MAX
+               ? NULL
+               : "is not a number of GB from 1 to 1000000";
+}
+
 static const struct rf_setting_type name = {.example = "Sales", .wrong = wrong_name};
 static const struct rf_setting_type group = {.example = "sales", .wrong = wrong_group};
 static const struct rf_setting_type letter = {.example = "S", .wrong = wrong_letter, .respell = spell_letter};
 static const struct rf_setting_type disk = {.example = "2", .wrong = wrong_disk};
+static const struct rf_setting_type quota = {.example = "100", .wrong = wrong_quota};
 
-static const char *const keys[] = {"name", "write", "read", "letter", "disk"};
-static const struct rf_setting_type *const types[] = {&name, &group, &group, &letter, &disk};
+static const char *const keys[] = {"name", "write", "read", "letter", "disk", "quota_gb"};
+static const struct rf_setting_type *const types[] = {&name, &group, &group, &letter, &disk, &quota};
 
 static const struct rf_setting_type *type_of(const char *key)
 {
@@ -76,7 +84,7 @@ static json_t *read_member(const struct rf_setting_type *type, const json_t *val
 {
     if (type == &group)
         return rf_setting_read_entries(type, value) ?: json_array();
-    if (type == &disk)
+    if (type == &disk || type == &quota)
         return rf_setting_read_integer(NULL, value);
     return type ? rf_setting_read_text(type, value) : json_deep_copy(value);
 }
@@ -117,7 +125,7 @@ static void check_member(const struct rf_setting_check *check, const char *at, c
     if (!type) {
         const char *near = rf_suggest(key, keys, RF_COUNT(keys));
         rf_autofree char *hint = near ? rf_format("unknown key; did you mean '%s'?", near) : NULL;
-        check->problem(check->data, at, hint ?: "unknown key; a share has name, write, read, letter, disk");
+        check->problem(check->data, at, hint ?: "unknown key; a share has name, write, read, letter, disk, quota_gb");
     } else if (type == &group && json_is_array(value)) {
         rf_setting_check_entries(check, at, value, type);
     } else if (rf_setting_check_as(check, at, value, type) && unique && !rf_name_set_add(unique, value)) {

@@ -42,6 +42,8 @@ def description(folder: pathlib.Path, text: str) -> dict:
     *((SALES | {"name": name}, "not a share name") for name in ("../etc", "..", "a]\n[b", "100%", 'a"&b', "")),
     ({"name": "A", "read": ["sale"]}, 'did you mean "sales"'), ({"name": "A", "read": "domain users"}, "service"),
     (SALES | {"name": "A", "letter": "C"}, "drive letter"), (SALES | {"name": "A", "disk": 2}, "data_disks"),
+    (SALES | {"name": "A", "quota_gb": 5}, "needs a data disk"),
+    (SALES | {"name": "A", "quota_gb": "5 TB"}, "number of GB"),
     (SALES | {"name": "A", "reed": "sales"}, "did you mean 'read'")])
 def test_a_wrong_share_is_refused(share, message):
     done = run("check", "-", stdin=profile(SALES, share))
@@ -75,3 +77,12 @@ def test_a_system_of_the_customer_is_told_how_to_join(office):
 
     assert "replace this key with `reach: [dc1]`, and join the domain in the guest" in error("dc1")
     assert "remove this key, and join the domain in the guest" in error("office", directories=[office])
+
+
+def test_names_that_members_cannot_resolve_cause_a_warning():
+    text = json.loads(profile({"name": "A", "write": ["Administrators"]}))
+    text["guests"][0]["settings"]["users"] = [{"name": "backup"}]
+    text["guests"][2]["settings"] = {"group": "Remote Desktop Users"}
+    done = run("check", "-", stdin=json.dumps(text))
+    assert done.stderr.count("built-in local group") == 2 and "gets no desktop" in done.stderr
+    assert done.returncode == 0

@@ -4,7 +4,7 @@ title: file server (Samba)
 
 image:
   file: file-server.qcow2
-  packages: [ldap-utils, libldap-common, libnss-winbind, samba, smbclient, winbind]
+  packages: [btrfs-progs, ldap-utils, libldap-common, libnss-winbind, python3-samba, samba, smbclient, winbind]
   mask: [nmbd.service]
   enable: [richtfest-files-provision.service, smbd.service, winbind.service]
   remove: [/etc/samba/smb.conf]
@@ -25,6 +25,25 @@ settings:
     type: boolean
     title: give every user a private folder
     default: false
+  home_disk:
+    type: integer
+    min: 1
+    max: 64
+    title: disk for the private folders; the first of `data_disks` is disk 2
+  home_quota_gb:
+    type: integer
+    min: 1
+    max: 1000000
+    title: size limit of each private folder in GB; needs `home_disk`
+  admins:
+    type: names
+    title: groups with full access to all shares, whatever their ACLs; if unset, Domain Admins
+  versions_days:
+    type: integer
+    min: 0
+    max: 3650
+    title: days for which previous versions are kept on data disks; 0 deletes them
+    default: 30
   recycle_days:
     type: integer
     min: 0

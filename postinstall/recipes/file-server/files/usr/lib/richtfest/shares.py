@@ -1,23 +1,52 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Samba's configuration. Access is decided per share, so a change of the groups rewrites no file's ACL."""
+import os
 import sys
 
 sys.path.insert(0, "/usr/lib/richtfest")
 import guest
 
-HOME = "/srv/home"
 PROBE = {"name": "richtfest-probe$"}
 BIN = "Recycle Bin"
 DISABLED = "/etc/samba/disabled.conf"
-# Every file allows everybody whom the share admits, until someone sets a Windows ACL on it.
+DOMAIN_SID = "/var/lib/richtfest/domain-sid"
+LOWEST_UID = 10000  # plus the RID
+DOMAIN_ADMINS = 512
+# A folder without a stored ACL allows everybody whom the share admits. The bins are private by their Unix mode.
 BY_SHARE = {"acl_xattr:ignore system acls": "yes", "acl_xattr:default acl style": "everyone",
-            "recycle:directory_mode": "0777", "recycle:repository": BIN}
+            "recycle:repository": f"{BIN}/%U"}
+
+
+def mount_point(disk: int) -> str:
+    return f"/srv{f'/disk{disk}' * (disk > 1)}"
 
 
 def folder(share: dict) -> str:
     """Below the mount point, so that a missing data disk is an error and not an empty share."""
-    disk = share.get("disk", 1)
-    return f"/srv{f'/disk{disk}' * (disk > 1)}/shares/{share['name'].lower()}"
+    return f"{mount_point(share.get('disk', 1))}/shares/{share['name'].lower()}"
+
+
+def home(settings: dict) -> str:
+    return f"{mount_point(settings.get('home_disk') or 1)}/home"
+
+
+def versions(path: str) -> str:
+    """Where the snapshots of a share's folder, or of the folder with the homes, are."""
+    _, _, disk, rest = path.split("/", 3)
+    return f"/srv/{disk}/versions/{rest}"
+
+
+def has_versions(path: str) -> bool:
+    """Whether the folder is on a data disk with Btrfs."""
+    mounts = (line.split() for line in guest.get("/proc/self/mounts").splitlines())
+    return path.startswith("/srv/disk") and any(kind == "btrfs" and point == "/".join(path.split("/")[:3])
+                                                for _, point, kind, *_ in mounts)
+
+
+def unix_id(sid: str) -> int:
+    """0 for a SID of another domain."""
+    domain, _, rid = sid.rpartition("-")
+    return LOWEST_UID + int(rid) if rid and domain == (guest.get(DOMAIN_SID) or domain) else 0
 
 
 def groups(share: dict) -> list[str]:
@@ -28,6 +57,13 @@ def principals(g: dict, names: list[str], prefix: str = "") -> str:
     return " ".join(f'"{prefix}{g["directory"]["domain"]}\\{name}"' for name in names)
 
 
+def admins(g: dict) -> str:
+    """Domain Admins by SID, because an existing domain may have a translated name."""
+    if (names := g["settings"].get("admins")) is not None:
+        return principals(g, names, "+")
+    return f"{guest.get(DOMAIN_SID)}-{DOMAIN_ADMINS}" if os.path.exists(DOMAIN_SID) else ""
+
+
 def global_options(g: dict) -> dict:
     domain = g["directory"]
     return {
@@ -35,29 +71,43 @@ def global_options(g: dict) -> dict:
         "netbios name": domain["computer"], "password server": domain["fqdn"], "create krb5 conf": "no",
         "idmap config * : range": "3000-7999",
         f"idmap config {domain['domain']} : backend": "rid",
-        f"idmap config {domain['domain']} : range": "10000-1999999999",  # a restored controller skips RIDs
+        f"idmap config {domain['domain']} : range": f"{LOWEST_UID}-1999999999",  # a restored controller skips RIDs
         "machine password timeout": "0",  # or a backup's restore test would find another password in the domain
-        "template homedir": f"{HOME}/%U", "obey pam restrictions": "yes" if g["settings"].get("home") else "no",
+        "winbind cache time": "1",  # Samba finds a session's UID by name, which a newcomer may have taken
+        "template homedir": f"{home(g['settings'])}/%U",
+        "obey pam restrictions": "yes" if g["settings"].get("home") else "no",
         "disable netbios": "yes", "smb ports": "445", "load printers": "no", "disable spoolss": "yes",
         "restrict anonymous": "2", "access based share enum": "yes", "logging": "systemd",
-        "recycle:keeptree": "yes", "recycle:versions": "yes", "recycle:exclude": "~$* .~lock.* *.tmp",
+        "recycle:keeptree": "yes", "recycle:versions": "yes", "recycle:exclude": "~$* .~lock.* *.tmp ._*",
+        "recycle:directory_mode": "0700",
+        "full_audit:prefix": "%u|%I|%S", "full_audit:success": "unlinkat renameat", "full_audit:failure": "none",
+        "fruit:veto_appledouble": "no", "fruit:nfs_aces": "no", "fruit:metadata": "stream",
         "include": DISABLED,
     }
 
 
+def modules(g: dict, path: str, *more: str) -> dict:
+    """The audit comes first, so that it logs a deletion and not the move into the bin."""
+    shadow = {"shadow:mountpoint": path, "shadow:snapdir": versions(path), "shadow:sort": "desc"} if has_versions(
+        path) else {}
+    names = ["full_audit", *["shadow_copy2"] * bool(shadow), *["recycle"] * bool(g["settings"].get("recycle_days")),
+             *more, "fruit", "streams_xattr"]
+    return {"path": path, "vfs objects": " ".join(names), **shadow, "preexec": "/usr/lib/richtfest/smb-admit",
+            "preexec close": "yes"}
+
+
 def sections(g: dict) -> dict[str, dict]:
-    recycle = "recycle " * bool(g["settings"].get("recycle_days"))
-    shared = {"vfs objects": f"{recycle}acl_xattr streams_xattr", **BY_SHARE}
-    prober = principals(g, guest.probe_accounts(g)[:1])
+    prober, managers = principals(g, guest.probe_accounts(g)[:1]), admins(g)
     found = {"global": global_options(g),
-             PROBE["name"]: {"path": folder(PROBE), "valid users": prober, "write list": prober, **shared}}
+             PROBE["name"]: {"path": folder(PROBE), "valid users": prober, "write list": prober, "invalid users": "",
+                             "vfs objects": "acl_xattr fruit streams_xattr", **BY_SHARE}}
     for share in g["settings"].get("shares", []):
-        found[share["name"]] = {"path": folder(share), "valid users": principals(g, groups(share), "+"),
-                                "write list": principals(g, share.get("write", []), "+"), **shared}
-    if g["settings"].get("home"):
-        found["Home"] = {"path": HOME, "read only": "no", "hide unreadable": "yes", "create mask": "0600",
-                         "directory mask": "0700", "vfs objects": f"{recycle}streams_xattr",
-                         "recycle:repository": f"%U/{BIN}"}
+        found[share["name"]] = {**modules(g, folder(share), "acl_xattr"), "admin users": managers,
+                                "valid users": f"{principals(g, groups(share), '+')} {managers}",
+                                "write list": f"{principals(g, share.get('write', []), '+')} {managers}", **BY_SHARE}
+    if g["settings"].get("home"):  # %U is the name as typed, which may have a domain
+        found["Home"] = {**modules(g, home(g["settings"])), "read only": "no", "hide unreadable": "yes",
+                         "create mask": "0600", "directory mask": "0700", "recycle:repository": f"%H/{BIN}"}
     return found
 
 

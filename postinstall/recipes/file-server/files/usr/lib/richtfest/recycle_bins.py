@@ -1,0 +1,56 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A share's recycle bin has a private folder for each user, named as the user has logged in."""
+import os
+import stat
+import sys
+
+sys.path.insert(0, "/usr/lib/richtfest")
+import guest
+import homes
+import share_acl
+import shares
+
+MODE = 0o1777  # Samba creates a user's folder as that user; the Windows ACL keeps clients from doing so
+
+
+def create(share: dict) -> None:
+    """The common bin of release 0.2.0 becomes a folder for the admins, and expires as before."""
+    path, earlier = f"{shares.folder(share)}/{shares.BIN}", f"{shares.folder(share)}/.{shares.BIN} (earlier)"
+    if os.path.lexists(path) and (homes.owner(path), os.lstat(path).st_mode) != (0, stat.S_IFDIR | MODE):
+        os.rename(path, earlier)
+    guest.directory(path, MODE)
+    if os.path.lexists(earlier):
+        os.chown(earlier, 0, 0, follow_symlinks=False)
+        os.chmod(earlier, 0o700)
+        os.rename(earlier, homes.unused(f"{path}/(earlier)"))
+    share_acl.protect_bin(path)
+
+
+def is_named(folder: str, name: str) -> bool:
+    """Samba writes the @ of a principal name as an underscore."""
+    zone = guest.public()["directory"]["zone"]
+    return folder.lower() in (name, f"{name}_{zone}", f"{name}@{zone}")
+
+
+def arrange(names: dict[int, str]) -> None:
+    """Samba deletes a file for good if its user cannot write to the folder with that name."""
+    for share in guest.public()["settings"].get("shares", []):
+        if not os.path.isdir(path := f"{shares.folder(share)}/{shares.BIN}"):
+            continue
+        holders = {name: uid for uid, name in names.items()}
+        for entry in list(os.scandir(path)):
+            uid = entry.stat(follow_symlinks=False).st_uid
+            spellings = {entry.name.lower(), entry.name.lower().rpartition("_")[0], entry.name.partition("@")[0]}
+            if any(holders.get(name, uid) != uid and is_named(entry.name, name) for name in spellings):
+                os.rename(entry.path, homes.unused(f"{entry.path} (former)"))
+        for entry in list(os.scandir(path)):
+            name = names.get(entry.stat(follow_symlinks=False).st_uid)
+            if name and not is_named(entry.name, name) and not os.path.lexists(f"{path}/{name}"):
+                os.rename(entry.path, f"{path}/{name}")
+
+
+def expire(days: int) -> None:
+    """By ctime, which the move into the bin sets."""
+    places = ["/srv/shares", "/srv/disk*/shares", "/srv/home", "/srv/disk*/home"] if days else []
+    guest.put("/etc/tmpfiles.d/richtfest-recycle.conf",
+              "".join(f'e "{place}/*/{shares.BIN}" - - - cC:{days}d\n' for place in places))

@@ -1,0 +1,85 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The hourly care of the shares, and their warnings."""
+import glob
+import os
+import subprocess
+import sys
+import time
+
+sys.path.insert(0, "/usr/lib/richtfest")
+import guest
+import recycle_bins
+import share_acl
+import share_homes
+import shares
+import subvolumes
+import timers
+import versions
+
+UNIT = "richtfest-shares"
+FAILURE = "/var/lib/richtfest/shares-failure"
+NEARLY_FULL = 0.9
+
+
+def configure(settings: dict) -> None:
+    """Converting a share with many files takes long, so only empty ones are converted here."""
+    timers.install(UNIT, "previous versions and permissions of the shares", "files-upkeep",
+                   "OnActiveSec=2min\nOnCalendar=hourly")
+    for share in settings.get("shares", []):
+        if share_acl.available() and set(os.listdir(shares.folder(share))) <= {shares.BIN}:
+            convert(share)
+        if settings.get("recycle_days"):
+            recycle_bins.create(share)
+    for path, gigabytes in quotas(settings).items():
+        if shares.has_versions(path):
+            subvolumes.limit(path, gigabytes)
+
+
+def quotas(settings: dict) -> dict[str, float | None]:
+    return ({shares.folder(share): share.get("quota_gb") for share in settings.get("shares", [])} |
+            dict.fromkeys(share_homes.in_use(settings), settings.get("home_quota_gb")))
+
+
+def convert(share: dict) -> None:
+    if not share_acl.is_converted(shares.folder(share)):
+        share_acl.convert(shares.folder(share))
+
+
+def run(settings: dict) -> None:
+    """A failure becomes the guest's warning."""
+    try:
+        for disk in filter(shares.has_versions, sorted(glob.glob("/srv/disk*"))):
+            versions.update(disk, settings, int(time.time()))
+        for share in settings.get("shares", []):
+            if share_acl.available():
+                convert(share)
+            if settings.get("recycle_days"):
+                recycle_bins.create(share)
+        guest.put(FAILURE, "")
+    except (OSError, RuntimeError, ValueError, subprocess.SubprocessError) as why:
+        print(repr(why), file=sys.stderr)
+        guest.put(FAILURE, f"previous versions or permissions are not updated; see 'journalctl -u {UNIT}' in the guest")
+
+
+def quota_problem(settings: dict) -> str | None:
+    for path, gigabytes in quotas(settings).items():
+        if gigabytes and not (shares.has_versions(path) and subvolumes.is_one(path)):
+            return f"the quota of {path} is not enforced, because it is not on a data disk with Btrfs"
+        if gigabytes and subvolumes.used(path) > NEARLY_FULL * gigabytes * subvolumes.GB:
+            return f"{path} has used over {NEARLY_FULL:.0%} of its quota of {gigabytes} GB, including the recycle bin"
+    return None
+
+
+def acl_problem(g: dict) -> str | None:
+    for share in g["settings"].get("shares", []):
+        if os.path.isdir(shares.folder(share)) and not share_acl.is_converted(shares.folder(share)):
+            return (f"files in restricted folders of the share {share['name']} may be readable by all its users until "
+                    "its permissions are converted" + ("" if share_acl.available() else (
+                        f"; that needs a package, so run 'richtfest guest upgrade {g['name']}'")))
+    return None
+
+
+def problem() -> str | None:
+    g = guest.public()
+    found = acl_problem(g), guest.get(FAILURE), versions.problem(), quota_problem(g["settings"])
+    return "; ".join(filter(None, found)) or None
