@@ -4,6 +4,8 @@ use warnings;
 use Lemonldap::NG::Portal::Main;
 use Plack::Builder;
 
+require "/usr/lib/richtfest/portal-reasons.pl";
+
 # The firewall admits only the node's reverse proxy, so its headers are trusted.
 builder {
     enable "ReverseProxy";

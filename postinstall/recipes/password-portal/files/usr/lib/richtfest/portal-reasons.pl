@@ -1,0 +1,50 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Makes LemonLDAP::NG show why the domain refuses a new password. It reports every refusal as "may not be modified",
+# and replaces even that with "must be changed" for a first password.
+use strict;
+use warnings;
+no warnings 'redefine';
+use Lemonldap::NG::Portal::Auth::AD;
+use Lemonldap::NG::Portal::Lib::Net::LDAP;
+use Lemonldap::NG::Portal::Main::Constants qw(PE_BADOLDPASSWORD PE_PASSWORD_MISMATCH PE_PP_PASSWORD_IN_HISTORY
+  PE_PP_INSUFFICIENT_PASSWORD_QUALITY PE_PP_PASSWORD_MOD_NOT_ALLOWED PE_PP_PASSWORD_TOO_SHORT PE_PP_PASSWORD_TOO_YOUNG);
+
+# Samba names the rule. Windows gives only the code 52D, so the message for that one lists all rules.
+my @reasons = (
+    [ qr/^00000056/,            PE_BADOLDPASSWORD ],
+    [ qr/too short/,            PE_PP_PASSWORD_TOO_SHORT ],
+    [ qr/already used/,         PE_PP_PASSWORD_IN_HISTORY ],
+    [ qr/too young/,            PE_PP_PASSWORD_TOO_YOUNG ],
+    [ qr/^0000052D|complexity/, PE_PP_INSUFFICIENT_PASSWORD_QUALITY ],
+);
+my %refusals = map { $_ => 1 } PE_PASSWORD_MISMATCH, map { $_->[1] } @reasons;
+
+my $modify = Lemonldap::NG::Portal::Lib::Net::LDAP->can('modify');
+*Lemonldap::NG::Portal::Lib::Net::LDAP::modify = sub {
+    my $reply = $modify->(@_);
+    $_[0]{richtfest_error} = $reply->error;
+    return $reply;
+};
+
+my $change = \&Lemonldap::NG::Portal::Lib::Net::LDAP::userModifyPassword;
+*Lemonldap::NG::Portal::Lib::Net::LDAP::userModifyPassword = sub {
+    my $result = $change->(@_);
+    return $result if $result != PE_PP_PASSWORD_MOD_NOT_ALLOWED;
+    my ($reason) = grep { $_[0]{richtfest_error} =~ $_->[0] } @reasons;
+    return $reason ? $reason->[1] : $result;
+};
+
+my $attempt = \&Lemonldap::NG::Portal::Auth::LDAP::authenticate;
+*Lemonldap::NG::Portal::Auth::LDAP::authenticate = sub { return $_[1]->data->{richtfest_result} = $attempt->(@_) };
+
+my $authenticate = \&Lemonldap::NG::Portal::Auth::AD::authenticate;
+*Lemonldap::NG::Portal::Auth::AD::authenticate = sub {
+    my ( undef, $request ) = @_;
+    my $result = $authenticate->(@_);
+    my $refusal = $request->data->{richtfest_result};
+    return $result unless $request->param('newpassword') && $refusals{$refusal};
+    $request->data->{oldpassword} = $refusal == PE_BADOLDPASSWORD ? '' : $request->param('oldpassword');
+    return $refusal;
+};
+
+1;
