@@ -332,11 +332,45 @@ def test_vpn_code_and_hand_over_document(visit):
     assert ["handover", "--language", "de"] in page.script("return site.calls.map(call => call.words)")
 
 
+def test_users_are_edited_renamed_and_retired_and_groups_changed(visit):
+    user = {"name": "anna", "given": "Anna", "surname": "Alt", "mail": "a@test.example", "groups": ["crm-users"],
+            "disabled": False, "locked": False, "password_expired": True}
+    group = {"name": "hr", "members": [], "used_by": [], "built_in": False}
+    page = visit(samples.healthy() | {
+        "users": {"users": [user, user | {"name": "max.1", "disabled": True, "retired": True}],
+                  "groups": ["crm-users", "hr"], "pending": []},
+        "groups": {"groups": [group, group | {"name": "crm-users", "members": [MARKUP], "used_by": ["crm"]}]},
+        "user": {"name": "anna", "pending": {}, "manual": [MARKUP]}, "group": {"name": "hr", "pending": {}}}, "users")
+    page.expect("#users-dc1", "Password expired", "Retired")
+    page.expect("#groups-dc1", MARKUP)
+    assert not page.button("Enable", "max.1") and not page.button("Delete", "crm-users")
+    picture(page, "users-and-groups")
+    for opener, row, text, labels in (("Edit", "anna", "\b" * 4 + "\tNeu", ["hr", "crm-users", "Save"]),
+                                      ("Rename", "anna", "neu", ["Rename"]), ("Retire", "anna", "bernd", ["Retire"])):
+        page.open(opener, row)
+        page.type(text.replace("\b", "\ue003"))
+        for label in labels:
+            page.click(label)
+        page.expect("dialog", "Left to do", MARKUP)
+        page.click("Close")
+    page.open("Add group")
+    page.type("--help")
+    page.click("Add")
+    page.wait(lambda: not page.script("return document.querySelector('dialog')"), "the end of the dialog")
+    page.open("Delete", "hr")
+    page.click("Delete")
+    page.wait(lambda: len(changes(page)) == 5, "the command")
+    assert [line.replace(" --json --directory dc1", "") for line in changes(page)] == [
+        "user set --surname Neu --clear given --add-groups hr --remove-groups crm-users -- anna",
+        "user rename -- anna neu", "user retire --to bernd -- anna", "group add -- --help", "group remove -- hr"]
+
+
 def test_users_are_added_disabled_and_imported(visit, tmp_path):
     user = {"name": "anna", "given": MARKUP, "surname": "", "mail": "", "groups": ["crm-users"], "disabled": False,
             "locked": True}
     page = visit(samples.healthy() | {
         "users": {"users": [user, user | {"name": "bernd", "disabled": True}], "groups": ["crm-users"], "pending": []},
+        "groups": {"groups": []},
         "user": {"name": "emma", "password": "first-password", "pending": {"ts1": "the guest is off"}},
         "import": {"created": [{"name": "jo", "password": "its-password"}], "existing": [], "groups": [],
                    "problems": [{"line": 3, "message": MARKUP}], "skipped": [], "encoding": "cp850",

@@ -9,7 +9,7 @@ const NAMES = [
     [/^status .*--cluster/, "cluster"], [/^status .*--recorded/, "status"], [/^status/, "check"],
     [/^guest list/, "sizes"], [/^load .*--history/, "history"], [/^guest snapshot .*--list/, "snapshots"],
     [/^guest/, "snapshot"], [/^backup list/, "backups"], [/^backup/, "backup"], [/^update/, "apply"],
-    [/^user list/, "users"], [/^user import/, "import"],
+    [/^user list/, "users"], [/^user import/, "import"], [/^group list/, "groups"],
 ];
 
 async function answer(call, take) {

@@ -97,9 +97,12 @@ interface Task { title: string; state: "running" | "done" | "failed"; started: n
 interface DialogView { title: string; body: Child; buttons?: Child; closeLabel?: string; wide?: boolean }
 
 interface User { name: string; given: string; surname: string; mail: string; groups: string[]; disabled: boolean;
-                 locked: boolean }
+                 locked: boolean; retired?: boolean; expired?: boolean; password_expired?: boolean; ou?: string;
+                 expires?: string | null }
+interface Group { name: string; members: string[]; used_by: string[]; built_in: boolean }
 interface Users { users: User[]; groups: string[]; pending: string[] }
-interface UserResult { name: string; password?: string; portal?: string; pending: Record<string, string> }
+interface UserResult { name: string; password?: string; portal?: string; pending: Record<string, string>;
+                       manual?: string[]; note?: string }
 interface ImportResult { created: { name: string; password?: string }[]; existing: string[]; groups: string[];
                          portal?: string; encoding: string; columns: { column: string; value: string }[];
                          ignored: string[]; notes: { line?: number; message: string }[];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
-// Adding, importing and changing users. A password is kept only while its dialog is open.
+// Adding, importing and changing users and groups. A password is kept only while its dialog is open.
 
 import { request } from "../lib/commands.js";
 import { h } from "../lib/dom.js";
@@ -9,7 +9,8 @@ import { adminButton, alert, busy, button, facts, table } from "../lib/widgets.j
 import { checkbox, download, field, openDialog, textInput } from "./dialog.js";
 
 /**
- * Runs `richtfest user` for a dialog. `run` returns the result, or null after an error, which `view` shows.
+ * Runs `richtfest user` or `richtfest group` for a dialog. `run` returns the result, or null after an error, which
+ * `view` shows.
  * @param {string} directory
  */
 function userCommand(directory) {
@@ -23,7 +24,8 @@ function userCommand(directory) {
         async run(verb, words, input) {
             Object.assign(command, { working: true, failure: "" });
             redraw();
-            const result = await request(["user", verb, "--json", "--directory", directory, ...words], input)
+            const result = await request([...verb.includes(" ") ? verb.split(" ") : ["user", verb], "--json",
+                                          "--directory", directory, ...words], input)
                 .catch(error => { command.failure = errorText(error); });
             command.working = false;
             if (!words.includes("--dry-run"))
@@ -39,21 +41,25 @@ function userCommand(directory) {
 const portalNote = portal => portal && h("p", {}, _("Users must first change their password at $0", portal));
 
 /** @param {string} title @param {UserResult} result */
-function showResult(title, { name, password, portal, pending }) {
+function showResult(title, { name, password, portal, pending, manual = [], note }) {
     const missed = Object.entries(pending).map(([place, reason]) =>
         alert("warning", _("The latest changes have not reached: $0", place), reason));
     const login = password && [facts([[_("User"), name], [_("Password"), h("code", { id: "password" }, password)]]),
                                h("p", {}, _("The password is shown only now.")), portalNote(portal)];
-    if (login || missed.length)
-        openDialog(() => ({ title, body: [login, missed], closeLabel: _("Close") }));
+    const steps = manual.length > 0 && [h("strong", {}, _("Left to do")),
+                                        h("ul", {}, manual.map(step => h("li", {}, step)))];
+    if (login || missed.length || steps || note)
+        openDialog(() => ({ title, body: [login, note && alert("warning", note), missed, steps],
+                            closeLabel: _("Close") }));
 }
 
 /**
  * The result has a dialog of its own, so that a password is not lost if this one is closed early.
  * @param {string} directory @param {string} verb
- * @param {{title: string, label: string, danger?: boolean, body: () => Child, words: () => string[]}} form
+ * @param {{title: string, label: string, danger?: boolean, body: () => Child, words: () => string[],
+ *         ready?: () => boolean}} form
  */
-function confirm(directory, verb, { title, label, danger, body, words }) {
+function confirm(directory, verb, { title, label, danger, body, words, ready = () => true }) {
     const command = userCommand(directory);
     const submit = async () => {
         const result = await command.run(verb, words());
@@ -65,8 +71,8 @@ function confirm(directory, verb, { title, label, danger, body, words }) {
     const close = openDialog(() => ({
         title,
         body: [body(), command.view()],
-        buttons: adminButton(label, submit,
-                             { kind: danger ? "danger" : "primary", disabled: command.working || !words().at(-1) }),
+        buttons: adminButton(label, submit, { kind: danger ? "danger" : "primary",
+                                              disabled: command.working || !words().at(-1) || !ready() }),
     }));
 }
 
@@ -85,21 +91,96 @@ export function changeUser(directory, name, verb, label) {
                                body: () => h("p", {}, text), words: () => ["--", name] });
 }
 
+/** @param {string[]} groups @param {{value: boolean}[]} chosen */
+const groupChoice = (groups, chosen) => h("fieldset.rf-field", {}, h("legend", {}, h("strong", {}, _("Groups"))),
+                                          groups.map((group, index) => checkbox(group, chosen[index])));
+
 /** @param {string} directory @param {string[]} groups */
 export function addUser(directory, groups) {
     const name = field(""), given = field(""), surname = field(""), mail = field("");
-    const chosen = groups.map(() => field(false));
+    const chosen = groups.map(() => field(false)), service = field(false);
     const details = () => ({ given: given.value, surname: surname.value, mail: mail.value,
                              groups: groups.filter((_group, index) => chosen[index].value).join(",") });
     confirm(directory, "add", {
         title: _("Add user"),
         label: _("Add"),
         body: () => [textInput(_("User"), name), textInput(_("Given name"), given), textInput(_("Surname"), surname),
-                     textInput(_("Email"), mail),
-                     h("fieldset.rf-field", {}, h("legend", {}, h("strong", {}, _("Groups"))),
-                       groups.map((group, index) => checkbox(group, chosen[index])))],
+                     textInput(_("Email"), mail), groupChoice(groups, chosen),
+                     checkbox(_("For a device, such as a scanner: the password never expires"), service)],
         words: () => [...Object.entries(details()).flatMap(([key, value]) => value.trim() ? [`--${key}`, value] : []),
-                      "--", name.value.trim()],
+                      ...service.value ? ["--service"] : [], "--", name.value.trim()],
+    });
+}
+
+/**
+ * Sends only what was edited, so that it undoes no other admin's change.
+ * @param {string} directory @param {User} user @param {string[]} offered
+ */
+export function editUser(directory, user, offered) {
+    const groups = [...new Set([...offered, ...user.groups])];
+    const chosen = groups.map(group => field(user.groups.includes(group)));
+    const inputs = /** @type {const} */ (["given", "surname", "mail", "ou", "expires"])
+        .map(key => ({ key, before: user[key] ?? "", input: field(user[key] ?? "") }));
+    const labels = { given: _("Given name"), surname: _("Surname"), mail: _("Email"), ou: _("OU"),
+                     expires: _("Last day (YYYY-MM-DD)") };
+    const options = () => {
+        const edited = inputs.filter(({ before, input }) => input.value.trim() !== before);
+        const switched = (/** @type {boolean} */ now) =>
+            groups.filter((group, index) => chosen[index].value === now && user.groups.includes(group) !== now);
+        return [...edited.map(({ key, input }) => [key, input.value.trim()]),
+                ["clear", edited.filter(({ input }) => !input.value.trim()).map(({ key }) => key).join(",")],
+                ["add-groups", switched(true).join(",")], ["remove-groups", switched(false).join(",")]]
+            .flatMap(([key, value]) => value ? [`--${key}`, value] : []);
+    };
+    confirm(directory, "set", {
+        title: `${_("Edit")}: ${user.name}`,
+        label: _("Save"),
+        body: () => [inputs.map(({ key, input }) => textInput(labels[key], input)), groupChoice(groups, chosen)],
+        words: () => [...options(), "--", user.name],
+        ready: () => options().length > 0,
+    });
+}
+
+/** @param {string} directory @param {string} name */
+export function renameUser(directory, name) {
+    const next = field("");
+    confirm(directory, "rename", {
+        title: `${_("Rename")}: ${name}`,
+        label: _("Rename"),
+        body: () => [h("p", {}, _("Password and files stay. All sessions end, and unsaved work is lost.")),
+                     textInput(_("New login name"), next)],
+        words: () => ["--", name, next.value.trim()],
+    });
+}
+
+/** @param {string} directory @param {string} name */
+export function retireUser(directory, name) {
+    const heir = field("");
+    confirm(directory, "retire", {
+        title: `${_("Retire")}: ${name}`,
+        label: _("Retire"),
+        danger: true,
+        body: () => [h("p", {}, _("The user loses all access and VPN keys for good, and the name becomes free.")),
+                     textInput(_("Colleague who gets the files"), heir, _("Optional; also possible later"))],
+        words: () => [...heir.value.trim() ? ["--to", heir.value.trim()] : [], "--", name],
+    });
+}
+
+/** @param {string} directory */
+export function addGroup(directory) {
+    const name = field("");
+    confirm(directory, "group add", { title: _("Add group"), label: _("Add"), body: () => textInput(_("Name"), name),
+                                      words: () => ["--", name.value.trim()] });
+}
+
+/** @param {string} directory @param {string} name */
+export function deleteGroup(directory, name) {
+    confirm(directory, "group remove", {
+        title: `${_("Delete")}: ${name}`,
+        label: _("Delete"),
+        danger: true,
+        body: () => h("p", {}, _("Permissions that name this group do not apply to a new one with its name.")),
+        words: () => ["--", name],
     });
 }
 
