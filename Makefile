@@ -67,7 +67,7 @@ test: deps
 	@tests/deps.sh tests/network/packages.txt
 	$(MAKE) $(PARALLEL) $(PROGRAM)
 	$(MAKE) $(filter -j%,$(PARALLEL)) test-iso unit-build
-	$(MAKE) iso GUESTS_ONLY=$(BUILD)/test-images RECIPE=active-directory,file-server,password-portal REFRESH=0
+	$(MAKE) iso GUESTS_ONLY=$(BUILD)/test-images RECIPE=active-directory,file-server,password-portal,tryton REFRESH=0
 	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py
 
 test-iso:

@@ -34,11 +34,14 @@ class Office:
         site = web.Site("cloud.musterkunde.example", self.site.port, self.site.authority)
         return Dav(site, user, self.passwords[user])
 
-    def choose_password(self, user, first, folder):
+    def choose_password(self, user, first, folder, refused=None):
         """In Chromium, because the first password works only at the portal."""
         self.passwords[user] = f"Größer als {first[::-1]}"
         with chromium(folder, names={PORTAL: self.site.port}) as page:
             portal.log_in(page, f"https://{PORTAL}/", user, first)
+            if refused:
+                portal.change_password(page, refused)
+                portal.wait_refused(page, "three of these four")
             portal.change_password(page, self.passwords[user])
             portal.wait_changed(page)
             page.driver.save_screenshot(f"{LOGS}/rehearsal-portal.png")

@@ -11,7 +11,7 @@ from test_office import binds, revoke
 from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.clients import web
-from richtfest_lab.clients.portal import change_password, log_in, wait_changed
+from richtfest_lab.clients.portal import change_password, log_in, wait_changed, wait_refused
 from richtfest_lab.guests.domain import SHARED, Domain
 from richtfest_lab.network.relay import relay
 from richtfest_lab.page.browser import chromium
@@ -30,7 +30,7 @@ def domain():
 @pytest.fixture(scope="module")
 def files(domain):
     domain.dc.run("samba-tool", "group", "add", SALES["read"][0])
-    guest = domain.add("files", "file-server", shares=[SALES], home=True, recycle_days=30)
+    guest = domain.add("files", "file-server", group=None, shares=[SALES], home=True, recycle_days=30)
     guest.provision()
     return guest
 
@@ -38,10 +38,12 @@ def files(domain):
 class User:
     """With smbclient and a ticket, on the domain controller."""
 
-    def __init__(self, domain, name, *groups):
+    def __init__(self, domain, name, *groups, password=None):
+        """With a password, the account exists."""
         self.dc, self.cache = domain.dc, f"/run/{name}.tickets"
-        (made,) = self.dc.account("add", users=[{"name": name, "groups": groups}], revocations={})["created"]
-        self.dc.run("kinit", "-c", self.cache, name, input=made["password"])
+        self.password = password or self.dc.account("add", users=[{"name": name, "groups": groups}],
+                                                    revocations={})["created"][0]["password"]
+        self.dc.run("kinit", "-c", self.cache, name, input=self.password)
         self.dc.run("kvno", "-c", self.cache, f"cifs/{SERVER}")
 
     def argv(self, commands, share=SALES["name"]):
@@ -67,7 +69,7 @@ def test_groups_decide_who_writes_and_reads(domain, files):
     boss, visitor = User(domain, "boss", *SALES["read"]), User(domain, "visitor")
     assert anna.may("mkdir offers; put /etc/hosts offers/a.txt") and ben.may("put /etc/os-release offers/a.txt")
     assert "Debian" in boss.run("get offers/a.txt -") and not boss.may("del offers/a.txt") and not visitor.may("ls")
-    assert ben.may("del offers/a.txt") and anna.may('rename "Recycle Bin/offers/a.txt" back.txt')
+    assert ben.may("del offers/a.txt") and ben.may('rename "Recycle Bin/ben/offers/a.txt" back.txt')
     assert "arcfour" not in domain.dc.run("klist", "-e", anna.cache).stdout
 
 
@@ -122,9 +124,10 @@ def test_the_probes_find_an_open_share_a_lost_folder_and_a_deleted_group(files):
         return files.program("files-health", name, given=SHARED, check=False)
 
     assert [probe(name).returncode for name in ("folders", "write", "stranger")] == [0, 0, 0]
-    configure(files, {"name": "Open", "read": ["Domain Users", "missing"]})
+    files.path("/etc/samba/local.conf").write_text("[Home]\npreexec =\ninvalid users =\n")
+    configure(files, {"name": "Open", "read": ["missing"]})
     assert probe("stranger").returncode == 2 and "no group missing" in probe("write").stdout
-    files.path("/srv/shares/open").rmdir()
+    files.run("rm", "-r", "/srv/shares/open", "/etc/samba/local.conf")
     assert probe("folders").returncode == 1
     configure(files, SALES)
 
@@ -167,8 +170,16 @@ def test_the_portal_replaces_a_first_password(domain, tmp_path):
     assert not binds(dc, "ida", first) and "newpassword" in post(user="ida", password=first).text
     post(user="ida", oldpassword="wrong", newpassword=new, confirmpassword=new)
     assert not binds(dc, "ida", new)
+    assert 'trmsg="29"' in post(user="ida", oldpassword=first, newpassword="Sommer2027!",
+                                confirmpassword="Sommer2027!").text  # too short
     with chromium(tmp_path, seconds=30, names={"password.test.example": site.port}) as page:
         log_in(page, "http://password.test.example/", "ida", first)
+        page.expect("#ppolicy", "12", "three of these four")
+        change_password(page, "only lower case letters")
+        wait_refused(page, "three of these four")
+        page.driver.save_screenshot(f"{LOGS}/portal-refused.png")
+        change_password(page, first)
+        wait_refused(page, "used too recently")
         change_password(page, new)
         wait_changed(page)
         page.driver.save_screenshot(f"{LOGS}/portal.png")

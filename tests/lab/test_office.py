@@ -302,6 +302,30 @@ def test_the_mail_probe_verifies_the_server_and_spares_the_mailbox(domain):
         assert "refuses the login" in problem() and box.logins == attempts
 
 
+@pytest.mark.core
+def test_users_are_reminded_before_their_password_expires(domain):
+    def remind(days):
+        dc.run("samba-tool", "domain", "passwordsettings", "set", f"--max-pwd-age={days}")
+        dc.run("systemctl", "start", "richtfest-password-reminders.service")
+
+    dc = domain.dc
+    use_mail(dc, 587)
+    dc.description["portal"] = "https://password.test.example/"
+    dc.provision()
+    domain.hire("rita")
+    dc.account("add", users=[{"name": "fax", "mail": "fax@test.example"}], revocations={}, service=True)
+    remind(14)
+    assert "reminder to" in dc.condition()["warning"]
+    with mailbox.mail_server(dc.network, DC, 587, domain.authority.issue(DC)) as box:
+        for days, count in ((15, 0), (14, 1), (14, 1), (3, 2), (0, 2)):
+            remind(days)
+            letters = [message for message in box.messages if message["To"] == "rita@test.example"]
+            assert len(letters) == count
+        assert dc.description["portal"] in letters[0].get_payload(decode=True).decode()
+        assert not dc.condition()["warning"] and not any("fax" in message["To"] for message in box.messages)
+        assert send_test(dc).returncode == 0
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("name", ["crm", "erp", "cloud"])
 def test_the_application_sends_mail(domain, name, request):

@@ -17,6 +17,7 @@ import pytest
 from conftest import KEPT, LOGS
 from rehearsal_office import (PORTAL, TEXT, Office, alerted, an_hour_later, assert_has_shared_items, assert_healthy,
                               assert_lost_shared_items, assert_refused, disabled_in_domain, restic, run_backup_timer)
+from rehearsal_person import Person
 from richtfest_lab import host
 from richtfest_lab.benches.container import TOP, ip, wait_for
 from richtfest_lab.clients import rdp, web
@@ -42,12 +43,13 @@ pytestmark = pytest.mark.long
 needs_nextcloud = pytest.mark.skipif(bool(WITHOUT_NEXTCLOUD), reason=WITHOUT_NEXTCLOUD or "")
 PROVIDER = CLIENTS[0]
 SENDERS = {name: title for name, title in (("crm", "Tryton"), ("cloud", "Nextcloud")) if name in GUESTS}
+MAILERS = SENDERS | {"dc1": "The domain controller"}
 MONITORING = f"""monitoring:
   email: {{server: "smtp://{PROVIDER}:25", tls: false, from: n1@test.example, to: [ops@test.example]}}
   heartbeat: http://{PROVIDER}:8080/alive
 """
 BACKUP = f"backup: {{repository: {REPOSITORY}, test: never}}\n"
-PARTY, LETTER, DOCUMENT = "Müller & Söhne GmbH", "/home/anna/offer.txt", "/srv/shares/office/offer.odt"
+PARTY, LETTER, DOCUMENT = "Müller & Söhne GmbH", "/home/anna/offer.txt", "/srv/disk2/shares/office/offer.odt"
 OLD_SERVER = """  - {name: old, recipe: custom, cores: 1, memory: 192 MiB, disk: 1 GiB, data_disks: [{size: 9 MiB}],
      address: 10.20.0.40, backup: false, settings: {health: running, drivers: plain}}
 """
@@ -245,7 +247,7 @@ def test_a_new_employee_saves_a_document_to_a_drive(node, office, employee, tmp_
         assert "denied" in office.as_anna("ls", node.in_guest("ts1", "readlink", drives).stdout.strip()).stdout
     code = f"import zipfile; print(zipfile.ZipFile('{DOCUMENT}').read('content.xml'))"
     assert TEXT.strip() in node.in_guest("files", "python3", "-c", code).stdout
-    assert node.in_guest("files", "cat", "/srv/home/emma/offer.txt").stdout == TEXT
+    assert node.in_guest("files", "cat", "/srv/disk2/home/emma/offer.txt").stdout == TEXT
 
 
 def test_a_new_employee_sends_mail_from_the_crm(node, provider, employee, party):
@@ -258,10 +260,10 @@ def test_a_new_employee_sends_mail_from_the_crm(node, provider, employee, party)
 def test_a_changed_mail_password_raises_an_alert(node, provider):
     with alerted(node, provider, lambda _: node.finish("mail", "test", "ops@test.example")) as expect:
         provider.outbox.password = "changed"
-        expect(*(f"guest/{name}/mail" for name in SENDERS))
+        expect(*(f"guest/{name}/mail" for name in MAILERS))
         provider.outbox.password = PASSWORD
     assert sorted(line for line in provider.outbox.take() if "can send mail" in line) == sorted(
-        f"{title} on {name}.ad.musterkunde.example can send mail." for name, title in SENDERS.items())
+        f"{title} on {name}.ad.musterkunde.example can send mail." for name, title in MAILERS.items())
 
 
 def test_users_are_imported_from_a_spreadsheet(node, office, tmp_path):
@@ -277,6 +279,38 @@ def test_users_are_imported_from_a_spreadsheet(node, office, tmp_path):
     with pytest.raises(Refused):
         session.call("model.res.user.get_preferences", True, {})
     office.crm("joerg")
+
+
+def test_a_person_is_hired_renamed_and_retired_and_her_namesake_starts_empty(node, office, tmp_path):
+    person = Person(office, "mia", tmp_path)
+    person.hire(refused="only lower case letters")
+    with person.at_desktop():
+        person.write("Drives/Home/offer.txt", "first")
+        person.write("notes.txt", "notes")
+        node.in_guest("files", "systemctl", "start", "richtfest-shares.service")
+        person.write("Drives/Home/offer.txt", "second")
+    assert person.previous_version("offer.txt") == "first"
+    if not WITHOUT_NEXTCLOUD:
+        person.cloud().upload("plan.txt", TEXT)
+    employee = person.crm_employee()
+    person.rename("mia.neu")
+    with person.at_desktop():
+        assert (person.read("Drives/Home/offer.txt"), person.read("notes.txt")) == ("second", "notes")
+    assert person.previous_version("offer.txt") == "first" and person.crm_employee() == employee
+    assert WITHOUT_NEXTCLOUD or person.cloud().download("plan.txt").decode() == TEXT
+    retired = node.json("user", "retire", "mia.neu", "--to", "anna")
+    assert retired["pending"] == {}
+    assert office.as_anna("cat", f"/home/anna/from-{retired['name']}/notes.txt").stdout == "notes"
+    assert node.in_guest("files", "cat", f"/srv/disk2/home/anna/from-{retired['name']}/offer.txt").stdout == "second"
+    assert WITHOUT_NEXTCLOUD or "plan.txt" in office.cloud("anna").listing()
+    newcomer = Person(office, "mia", tmp_path)
+    newcomer.hire()
+    with newcomer.at_desktop():
+        newcomer.write("Drives/Home/own.txt", "own")
+        assert (newcomer.read("Drives/Home/offer.txt"), newcomer.read("notes.txt")) == (None, None)
+    assert newcomer.crm_employee() != employee and newcomer.previous_version("offer.txt") is None
+    assert WITHOUT_NEXTCLOUD or "plan.txt" not in newcomer.cloud().listing()
+    assert_healthy(node)
 
 
 def test_the_timer_backs_everything_up(node, backed_up):
@@ -352,6 +386,10 @@ def test_a_deleted_file_is_restored(node, office, backed_up):
     restored = node.path("/root/offer.txt").read_text()
     assert restored == TEXT
     assert office.as_anna("sh", "-c", 'printf %s "$1" >"$2"', "-", restored, LETTER).returncode == 0
+
+
+def test_a_file_on_a_share_with_versions_is_found_in_the_backup(node, backed_up):
+    assert "Recycle Bin" in node.succeed("backup", "files", "files", "/shares/office", "--disk", "2")
 
 
 def test_a_disabled_employee_is_refused(node, office, employee, departed):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Files (WebDAV), events and tasks (CalDAV), as a person's computer and telephone write them to Nextcloud."""
 
-from urllib.parse import urlencode
+from urllib.parse import unquote, urlencode
 
 from richtfest_lab.clients.web import basic
 from richtfest_lab.errors import LabError
@@ -53,6 +53,18 @@ class Dav:
     def may(self):
         """Whether the name and the password are taken: 207, or 401."""
         return self._site.ask("PROPFIND", f"{ROOT}/files/{self.user}/", None, {**self._headers, "Depth": "0"}).status == 207
+
+    def listing(self):
+        """The paths of all files, as XML."""
+        page = self._site.ask("PROPFIND", f"{ROOT}/files/{self.user}/", None, {**self._headers, "Depth": "infinity"})
+        if page.status != 207:
+            raise LabError(f"PROPFIND: status {page.status}: {page.text[:300]}")
+        return unquote(page.text)
+
+    def own(self):
+        """With the user's name in Nextcloud, which differs from the login after a rename or for a reused name."""
+        self.user = self.ocs("cloud/user")["id"]
+        return self
 
     def upload(self, name, content):
         """Writes a file."""

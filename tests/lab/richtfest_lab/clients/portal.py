@@ -18,3 +18,7 @@ def change_password(page, new):
 def wait_changed(page):
     """The page's scripts fill in all its texts."""
     page.wait(lambda: "changed" in page.element(".message-positive").text, "the confirmation")
+
+
+def wait_refused(page, reason):
+    page.wait(lambda: reason in page.element("#errormsg").text, "the reason for the refusal")

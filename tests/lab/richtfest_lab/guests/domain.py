@@ -22,7 +22,7 @@ PREFIXES = {"active-directory": "ad", "terminal-server": "ts", "file-server": "f
 class Guest(GuestContainer):
     def __init__(self, name, recipe, folder, description):
         super().__init__(name, recipe, folder)
-        self.prefix, self.description = PREFIXES.get(recipe, recipe), description
+        self.recipe, self.prefix, self.description = recipe, PREFIXES.get(recipe, recipe), description
 
     def provision(self):
         """Repeats "not yet", and waits for the services that the program restarts."""

@@ -57,6 +57,8 @@ def sample_profile(public_key: str) -> Profile:
         profile.remove("guests.3")
     for number, name in enumerate(GUESTS):
         profile.set(f"guests.{number}.cores", 1).set(f"guests.{number}.disk", "12 GB" if name == "cloud" else "10 GB")
+        if name == "files":
+            profile.set(f"guests.{number}.data_disks", [{"size": "2 GB"}])
         if name in ("ts1", "cloud"):
             profile.set(f"guests.{number}.memory", "2 GB")
     profile.set("mail", {"server": f"smtp://{CLIENTS[0]}:587", "user": mailbox.USER, "from": mailbox.USER})

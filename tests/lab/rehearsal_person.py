@@ -1,0 +1,51 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""One employee of the rehearsal, with her clients."""
+
+import contextlib
+import re
+
+
+class Person:
+    def __init__(self, office, name, folder):
+        self.office, self.node, self.name, self.folder = office, office.node, name, folder
+
+    def hire(self, refused=None):
+        """`refused` is her first choice of a password."""
+        added = self.node.json("user", "add", self.name, "--given", "Mia", "--groups", "cloud-users,crm-users,ts-users")
+        self.office.choose_password(self.name, added["password"], self.folder, refused)
+
+    def rename(self, name):
+        self.node.succeed("user", "rename", self.name, name)
+        self.office.passwords[name], self.name = self.office.passwords.pop(self.name), name
+
+    @contextlib.contextmanager
+    def at_desktop(self):
+        with self.office.desktop(self.folder, self.name):
+            self.office.drives(self.name)
+            yield
+
+    def write(self, path, text):
+        done = self.office.as_user(self.name, "sh", "-c", 'printf %s "$1" >"$2"', "-", text,
+                                   f"/home/{self.name}/{path}")
+        assert done.returncode == 0, done.stdout
+
+    def read(self, path):
+        done = self.office.as_user(self.name, "cat", f"/home/{self.name}/{path}")
+        return None if done.returncode else done.stdout
+
+    def smbclient(self, commands):
+        return self.node.in_guest("dc1", "env", f"PASSWD={self.office.passwords[self.name]}", "smbclient", "-t", "300",
+                                  "//files.ad.musterkunde.example/Home", "-U", self.name, "-c", commands,
+                                  check=False).stdout
+
+    def previous_version(self, name):
+        """The text of the oldest, or None."""
+        stamps = re.findall(r"(?m)^@GMT-\S+", self.smbclient(f"allinfo {self.name}/{name}"))
+        output = self.smbclient("; ".join(f"get {stamp}/{self.name}/{name} -" for stamp in sorted(stamps)) or "pwd")
+        return (found := re.search("first|second", output)) and found[0]
+
+    def crm_employee(self):
+        return self.office.crm(self.name).context["employee"]
+
+    def cloud(self):
+        return self.office.cloud(self.name).own()

@@ -1,0 +1,321 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`richtfest user` and `richtfest group` on a real node, against the real applications in containers."""
+
+import os
+import random
+import re
+
+import pytest
+from identity_office import (WITHOUT_NEXTCLOUD, add_cloud, add_crm, add_files, cloud_client, cloud_marks, crm_session,
+                             crm_user, home_marks, smb, wait_listening)
+from identity_walk import Walk
+from test_office import application, binds
+
+from conftest import LOGS
+from richtfest_lab.benches.container import wait_for
+from richtfest_lab.clients import dolibarr
+from richtfest_lab.errors import LabError
+from richtfest_lab.guests.domain import SHARED, Domain
+from richtfest_lab.guests.managed import Manager
+
+needs_nextcloud = pytest.mark.skipif(bool(WITHOUT_NEXTCLOUD), reason=WITHOUT_NEXTCLOUD or "")
+
+
+@pytest.fixture(scope="module")
+def domain():
+    with Domain(os.path.join(LOGS, "identity")) as made:
+        yield made.found()
+
+
+@pytest.fixture(scope="module")
+def node(domain, program):
+    return Manager(domain, program)
+
+
+@pytest.fixture(scope="module")
+def files(node):
+    return add_files(node)
+
+
+@pytest.fixture(scope="module")
+def crm(node):
+    return add_crm(node)
+
+
+@pytest.fixture(scope="module")
+def cloud(node):
+    return None if WITHOUT_NEXTCLOUD else add_cloud(node)
+
+
+def rename_outside(domain, old, new):
+    domain.dc.run("samba-tool", "user", "rename", old, f"--samaccountname={new}", f"--force-new-cn={new}",
+                  f"--upn={new}@ad.test.example")
+
+
+@pytest.mark.core
+def test_details_are_set_together_or_not_at_all(domain, node):
+    password = node.hire("anna")
+    domain.dc.run("samba-tool", "ou", "add", "OU=Büro")
+    assert node.json("group", "add", "hr")["created"]
+    wanted = {"surname": "O'Neu, Dr.", "mail": "neu@test.example", "ou": "Büro", "expires": "2099-03-31"}
+    node.run("user", "set", "ANNA", "--add-groups", "hr", *(f"--{key}={value}" for key, value in wanted.items()))
+    before = node.users()["anna"]
+    assert wanted.items() <= before.items() and before["groups"] == ["hr", "office"]
+    for option, message in (("--ou=Lager", "no OU"), ("--ou=Richtfest", "reserved"), ("--expires=31.3.", "no date"),
+                            ("--remove-groups=sales", "no group"), ("--remove-groups=Domain Users", "primary group"),
+                            ("--mail=nobody", "not an e-mail"), ("--clear=name", "--clear takes")):
+        assert message in node.run("user", "set", "anna", "--given=Other", option, status=64)
+    assert node.users()["anna"] == before
+    node.run("user", "set", "anna", "--expires=2020-01-01", "--clear=mail,ou,groups")
+    assert re.search(r"anna +ended", node.run("user", "list")) and not binds(domain.dc, "anna", password)
+    after = node.json("user", "set", "anna", "--expires=never")
+    assert (after["mail"], after["ou"], after["groups"], after["expires"]) == ("", "", [], None)
+    assert binds(domain.dc, "anna", password)
+
+
+@pytest.mark.core
+def test_a_group_is_deleted_only_when_nothing_needs_it(domain, node):
+    node.hire("bea")
+    node.run("group", "add", "Vertrieb Süd", "bea")
+    assert {"name": "Vertrieb Süd", "members": ["bea"], "built_in": False, "used_by": []} in node.json("group",
+                                                                                                      "list")["groups"]
+    for words, message in ((["Vertrieb Süd"], "still has"), (["office"], "profile"), (["Domain Admins"], "built-in")):
+        assert message in node.run("group", "remove", *words, status=64)
+    assert "share their names" in node.run("group", "add", "bea", status=64)
+    assert "no user" in node.run("group", "add", "never", "bea", "nobody", status=64)
+    domain.dc.run("samba-tool", "group", "addmembers", "office", "Vertrieb Süd")
+    assert "nested" in node.run("group", "remove", "office", "bea", status=64)
+    node.run("group", "remove", "Vertrieb Süd", "bea")
+    assert node.json("group", "remove", "Vertrieb Süd")["deleted"]
+    assert not {"never", "Vertrieb Süd"} & set(node.json("user", "list")["groups"])
+
+
+@pytest.mark.core
+def test_a_service_accounts_password_works_at_once_and_for_good(domain, node):
+    node.hire("scanner", "--service")
+    password = domain.dc.account("reset", name="scanner", must_change=True)["password"]
+    assert binds(domain.dc, "scanner", password) and node.users()["scanner"]["service"]
+    assert "66048" in domain.dc.run("samba-tool", "user", "show", "scanner", "--attributes=userAccountControl").stdout
+
+
+@pytest.mark.core
+def test_names_that_are_taken_or_reserved_are_refused(node):
+    node.hire("carl")
+    node.hire("cleo")
+    node.run("user", "disable", "cleo")
+    for words, message in {"rename carl office": "already has", "rename carl mail": "system account",
+                           "rename carl cleo": "was disabled", "rename carl jörg": "a to z",
+                           "rename Administrator boss": "built-in", "rename nobody x": "no user",
+                           "retire carl --to=carl": "cannot take", "retire carl --to=cleo": "cannot take",
+                           "retire carl --to=nobody": "no user", "retire richtfest-probe": "no user"}.items():
+        assert message in node.run("user", *words.split(), status=64)
+    node.run("user", "rename", "carl", "Carla")
+    node.run("user", "rename", "carl", "Carla")
+    assert "now called Carla" in node.run("user", "retire", "carl", status=64)
+    assert not node.users()["Carla"]["disabled"]
+
+
+@pytest.mark.core
+def test_a_restored_controller_repeats_every_change(domain, node):
+    def state():
+        users = {name: user | {"password_expired": None} for name, user in node.users().items()}
+        return users, node.json("group", "list")
+
+    for name in ("dora", "dirk", "doris"):
+        node.hire(name, f"--mail={name}@test.example")
+    node.run("group", "add", "obsolete")
+    with node.undone(domain.dc):
+        node.run("group", "remove", "obsolete")
+        node.run("group", "add", "team", "dora")
+        for old, new in (("dora", "swap"), ("dirk", "dora"), ("swap", "dirk")):
+            node.run("user", "rename", old, new)
+        node.run("user", "retire", "doris", "--to", "dora")
+        node.hire("doris", "--service")
+        node.run("user", "set", "doris", "--surname=Neu", "--groups=team", "--expires=2099-01-01")
+        before = state()
+    wait_listening(domain.dc)
+    assert state() == before
+    assert "doris had been added" in domain.dc.condition()["warning"]
+    assert binds(domain.dc, "doris", node.json("user", "reset", "doris")["password"])
+    assert not domain.dc.condition()["warning"]
+
+
+@pytest.mark.core
+def test_a_rename_with_another_tool_counts_from_the_next_login(domain, node, files, crm):
+    password = node.hire("emma")
+    assert smb(domain, "emma", password, "Home", "put /etc/hosts emma/mark-emma") is not None
+    number = crm_user(session := crm_session(crm, "emma", password))
+    rename_outside(domain, "emma", "Emma.Neu")
+    other = domain.hire("emma")
+    assert crm_user(crm_session(crm, "emma", other)) not in (None, number)
+    assert smb(domain, "emma", other, "Home", "put /etc/hosts emma/mark-other") is not None
+    assert home_marks(domain, "emma", other) == {"mark-other"}
+    assert crm_user(crm_session(crm, "emma.neu", password)) == number
+    assert "emma.neu" in smb(domain, "Emma.Neu", password, "Home", "ls; ls emma.neu/mark-emma")
+    node.run("user", "set", "emma.neu", "--surname=Köhler", "--mail=neu@test.example")
+    assert session.call("model.res.user.get_preferences", False, {})["name"] == "Eva Köhler"
+    node.run("user", "disable", "emma.neu")
+    assert not crm_user(session) and crm_session(crm, "emma", other)
+
+
+@pytest.mark.core
+def test_enable_frees_a_leavers_name_but_not_her_data(domain, node, files, crm):
+    password = node.hire("lena")
+    assert smb(domain, "lena", password, "Home", "put /etc/hosts lena/mark-lena") is not None
+    number = crm_user(crm_session(crm, "lena", password))
+    node.run("user", "disable", "lena")
+    domain.dc.run("samba-tool", "user", "delete", "lena")
+    assert "user retire lena" in node.run("user", "add", "lena", status=64)
+    assert "was retired" in node.run("user", "enable", "lena")
+    other = node.hire("lena")
+    assert crm_user(crm_session(crm, "lena", other)) not in (None, number)
+    assert home_marks(domain, "lena", other) == set()
+    assert list(files.path("/srv/home").rglob("mark-lena"))
+
+
+@pytest.mark.core
+def test_disabling_without_the_controller_reaches_the_names_present_holder(domain, node, files, crm):
+    node.hire("nora")
+    node.run("user", "reset", "nora")
+    domain.dc.run("samba-tool", "user", "delete", "nora")
+    password = domain.hire("nora")
+    session = crm_session(crm, "nora", password)
+    with node.missing(domain.dc):
+        node.run("user", "disable", "nora", status=3)
+    assert not crm_user(session) and home_marks(domain, "nora", password) is None
+    assert not node.catch_up() and not binds(domain.dc, "nora", password)
+    node.run("user", "enable", "nora")
+    assert crm_session(crm, "nora", password) and home_marks(domain, "nora", password) == set()
+
+
+@pytest.mark.core
+def test_a_ticket_does_not_outlive_a_membership(domain, node, files):
+    def opens():
+        return domain.dc.run("smbclient", "//files.ad.test.example/Office", "-N", "--use-krb5-ccache=/run/fay", "-c",
+                             "ls", check=False).returncode == 0
+
+    password = node.hire("fay")
+    node.run("group", "add", "payroll", "fay")
+    domain.dc.run("kinit", "-c", "/run/fay", "fay", input=password)
+    assert opens()
+    node.run("group", "remove", "payroll", "fay")
+    assert not opens()
+    domain.dc.run("kinit", "-c", "/run/fay", "fay", input=password)
+    assert opens()
+
+
+@pytest.mark.core
+def test_a_short_random_walk(node, files, crm, cloud):
+    Walk(node, random.Random(1), "a").run(14)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("seed", os.environ.get("RF_MODEL_SEEDS", "2 3 4").split())
+def test_a_long_random_walk(node, files, crm, cloud, seed):
+    Walk(node, random.Random(int(seed)), f"s{seed}").run(40)
+
+
+@pytest.mark.long
+@needs_nextcloud
+def test_an_old_app_password_does_not_lock_the_account(node, cloud):
+    phone = cloud_client(cloud, "gina", node.hire("gina")).device()
+    password = node.json("user", "reset", "gina")["password"]
+    wait_for(lambda: not phone.may(), "the end of Nextcloud's token cache", 30, 1)
+    assert not any(phone.may() for _ in range(12))
+    assert not node.users()["gina"]["locked"] and cloud_client(cloud, "gina", password)
+
+
+@pytest.mark.long
+@needs_nextcloud
+def test_public_links_end_with_the_membership_and_stay_closed_after_a_handover(node, cloud):
+    def link():
+        return cloud.site.ask("GET", f"/public.php/dav/files/{token}").body == b"an offer"
+
+    client, heir = cloud_client(cloud, "hana", node.hire("hana")), node.hire("hugo")
+    client.upload("mark-hana", b"an offer")
+    token = client.ocs("apps/files_sharing/api/v1/shares", path="/mark-hana", shareType=3)["token"]
+    node.run("group", "remove", "office", "hana")
+    assert not link()
+    node.run("group", "add", "office", "hana")
+    assert link()
+    node.run("user", "add", "outsider")
+    assert "may not use Nextcloud" in node.json("user", "retire", "hana", "--to=outsider", status=3)["pending"]["cloud"]
+    assert "not handed over" in cloud.condition()["warning"]
+    node.run("user", "retire", "hana", "--to=hugo")
+    assert cloud_marks(cloud, "hugo", heir) == {"mark-hana"} and not link() and not cloud.condition()["warning"]
+
+
+@pytest.mark.long
+@needs_nextcloud
+def test_nextcloud_shows_a_share_with_the_users_own_rights(domain, node, files, cloud):
+    def configure(drives):
+        cloud.description["settings"]["drives"] = drives
+        cloud.provision()
+
+    owner, other = node.hire("ines"), node.hire("ivo")
+    cloud.description["drives"] = [{"server": "files.ad.test.example", "share": "Office", "groups": ["office"]}]
+    configure(True)
+    assert smb(domain, "ines", owner, "Office", "mkdir HR; put /etc/hosts HR/mark-hr; put /etc/hosts mark-all")
+    domain.dc.run("smbcacls", "//files.ad.test.example/Office", "HR/mark-hr", "-U", "ines", "--set",
+                  r"ACL:AD\ines:ALLOWED/0/FULL", PASSWD=owner)
+    assert b"localhost" in cloud_client(cloud, "ines", owner).download("Office/HR/mark-hr")
+    colleague = cloud_client(cloud, "ivo", other)
+    assert b"localhost" in colleague.download("Office/mark-all")
+    with pytest.raises(LabError, match="status (40[34]|503)"):
+        colleague.download("Office/HR/mark-hr")
+    colleague.upload("Office/from-cloud", b"text")
+    assert files.path("/srv/shares/office/from-cloud").stat().st_uid == int(files.run("id", "-u", r"AD\ivo").stdout)
+    configure(False)
+    assert cloud_marks(cloud, "ivo", other) == set()
+
+
+@pytest.mark.long
+def test_the_desktop_follows_a_person(domain, node):
+    def log_in(name, secret):
+        return ts.run("xrdp-sesrun", "-t", "Xorg", "-F", "0", name, input=secret, check=False).returncode == 0
+
+    ts = domain.add("ts1", "terminal-server")
+    ts.provision()
+    node.adopt(ts)
+    password, heir = node.hire("jana"), node.hire("jens")
+    assert log_in("jana", password) and log_in("jens", heir)
+    wait_for(ts.path("/home/jana").exists, "her home")
+    ts.run("runuser", "-u", "jana", "--", "touch", "/home/jana/mark-jana")
+    node.run("user", "rename", "jana", "jana.neu")
+    assert log_in("jana.neu", password) and ts.path("/home/jana.neu/mark-jana").exists()
+    second = node.json("user", "reset", "jana.neu")["password"]
+    with domain.disconnected(ts):
+        assert not log_in("jana.neu", password) and log_in("jens", heir)
+    wait_for(lambda: log_in("jana.neu", second), "SSSD to be online", 120, 5)
+    name = node.json("user", "retire", "jana.neu", "--to=jens")["name"]
+    ts.run("runuser", "-u", "jens", "--", "touch", f"/home/jens/from-{name}/mark-jana")
+    assert log_in("jana.neu", node.hire("jana.neu"))
+    wait_for(ts.path("/home/jana.neu").exists, "the newcomer's home")
+    assert not ts.path("/home/jana.neu/mark-jana").exists()
+    assert not log_in("mail", domain.hire("mail"))
+    node.run("group", "remove", "office", "jens")
+    assert not ts.run("pgrep", "--runstates", "D,R,S", "--uid", "jens", check=False).stdout
+    ts.program("ts-health", "desktop", given=SHARED)
+
+
+@pytest.mark.long
+def test_dolibarr_follows_a_person(domain, node):
+    def user(name):
+        return erp.run("mariadb", "-N", "dolibarr", "-e",
+                       f"SELECT rowid, lastname, email FROM llx_user WHERE login = '{name}'").stdout.split()
+
+    erp = node.adopt(application(domain, "erp", "dolibarr"))
+    password = node.hire("kim", "--mail=info@test.example")
+    dolibarr.Dolibarr(erp.site).login("kai", node.hire("kai", "--mail=info@test.example"))
+    assert "kai has no email address" in erp.condition()["warning"]
+    node.run("user", "set", "kai", "--mail=kai@test.example", "--surname=Neu")
+    assert user("kai")[1:] == ["Neu", "kai@test.example"] and not erp.condition()["warning"]
+    before, session = user("kim"), dolibarr.Dolibarr(erp.site).login("kim", password)
+    rename_outside(domain, "kim", "kim.neu")
+    other = node.hire("kim")
+    assert user("kim.neu") == before and user("kim")[0] != before[0]
+    assert dolibarr.LOGOUT not in session.page(dolibarr.LOGIN).text
+    dolibarr.Dolibarr(erp.site).login("kim", other)
+    session = dolibarr.Dolibarr(erp.site).login("kim.neu", password)
+    node.run("user", "retire", "kim.neu")
+    assert dolibarr.LOGOUT not in session.page(dolibarr.LOGIN).text

@@ -1,0 +1,221 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Permissions, recycle bins, previous versions and quotas of the file server, with smbclient in containers."""
+
+import os
+import re
+import time
+
+import pytest
+from test_drives import SERVER, User
+
+from conftest import LOGS
+from richtfest_lab.benches.container import wait_for
+from richtfest_lab.guests.data_disk import attach_disk
+from richtfest_lab.guests.domain import SHARED, Domain
+
+pytestmark = pytest.mark.core
+OFFICE, DATA = {"name": "Office", "write": ["office"]}, {"name": "Data", "write": ["office"], "disk": 2}
+HOUR, DAY = 3600, 86400
+
+
+@pytest.fixture(scope="module")
+def domain():
+    with Domain(os.path.join(LOGS, "shares")) as made:
+        yield made.found()
+
+
+@pytest.fixture(scope="module")
+def files(domain):
+    guest = domain.add("files", "file-server", group=None, shares=[OFFICE], home=True, recycle_days=30,
+                       versions_days=30)
+    guest.provision()
+    del guest.description["security-credentials"]["directory_join"]
+    guest.run("systemctl", "stop", "richtfest-shares.timer")
+    return guest
+
+
+@pytest.fixture(scope="module")
+def staff(domain, files):
+    domain.dc.run("samba-tool", "group", "add", "hr")
+    return User(domain, "hilde", "office", "hr"), User(domain, "ben", "office"), User(domain, "boss", "Domain Admins")
+
+
+def cacls(user, path, *words):
+    done = user.dc.run("smbcacls", f"//{SERVER}/Office", path, "-N", f"--use-krb5-ccache={user.cache}", *words,
+                       check=False)
+    print(done.stdout)
+    return done.returncode == 0
+
+
+def restrict(user, path):
+    assert cacls(user, path, "-I", "remove")
+    assert cacls(user, path, "--set", r"ACL:AD\hr:ALLOWED/OI|CI/FULL", "--propagate-inheritance")
+
+
+def configure(files, **settings):
+    files.description["settings"] |= settings
+    files.provision()
+    files.run("systemctl", "stop", "richtfest-shares.timer")
+
+
+def test_acls_inherit_and_restrict(files, staff):
+    hilde, ben, boss = staff
+    assert hilde.may("mkdir HR; put /etc/hosts HR/old.txt", "Office") and ben.may("get HR/old.txt -", "Office")
+    restrict(hilde, "HR")
+    assert hilde.may("put /etc/hosts HR/new.txt; get HR/old.txt -", "Office")
+    assert not any(ben.may(command, "Office") for command in ("get HR/old.txt -", "get HR/new.txt -", "rename HR X"))
+    assert ben.may("mkdir P", "Office") and cacls(ben, "P", "--add", r"ACL:AD\hr:ALLOWED/OI|CI/READ")
+    assert ben.may("put /etc/hosts P/p.txt; get P/p.txt -", "Office")
+    assert not cacls(ben, "", "--set", r"ACL:AD\ben:ALLOWED/OI|CI/FULL")
+    assert cacls(boss, "HR", "--add", r"ACL:AD\ben:ALLOWED/OI|CI/READ", "--propagate-inheritance")
+    assert ben.may("get HR/old.txt -", "Office")
+
+
+def test_a_share_of_the_previous_release_warns_until_it_is_converted(files, staff):
+    hilde, ben, _ = staff
+    files.run("python3", "-c",
+              "import os\nfor name in os.listxattr(root := '/srv/shares/office'): os.removexattr(root, name)")
+    files.run("rm", "-r", "/srv/shares/office/Recycle Bin")
+    files.run("sh", "-ec", "umask 0; mkdir -p '/srv/shares/office/Recycle Bin/Old'")
+    assert hilde.may("mkdir Old; mkdir Old/sub; put /etc/hosts Old/sub/a.txt; put /etc/hosts open.txt", "Office")
+    restrict(hilde, "Old")
+    assert ben.may("get Old/sub/a.txt -", "Office") and "may be readable" in files.condition()["warning"]
+    files.program("files-upkeep")
+    assert not ben.may("get Old/sub/a.txt -", "Office") and hilde.may("get Old/sub/a.txt -", "Office")
+    assert ben.may("put /etc/hosts open.txt", "Office") and not files.condition()["warning"]
+    assert files.path("/srv/shares/office/Recycle Bin/(earlier)/Old").exists()
+    assert not ben.may('ls "Recycle Bin/(earlier)/*"', "Office")
+
+
+def test_each_user_has_a_private_bin_and_deletions_are_logged(domain, files, staff):
+    hilde, ben, boss = staff
+    assert hilde.may("put /etc/hosts letter.txt; del letter.txt", "Office")
+    for command in ('ls "Recycle Bin/hilde/*"', 'get "Recycle Bin/hilde/letter.txt" -', 'rename "Recycle Bin" x',
+                    'del "Recycle Bin/hilde/letter.txt"', 'rename "Recycle Bin/hilde" x', 'mkdir "Recycle Bin/boss"'):
+        assert not ben.may(command, "Office")
+    assert boss.may('ls "Recycle Bin/hilde/letter.txt"', "Office")
+    assert hilde.may('rename "Recycle Bin/hilde/letter.txt" letter.txt', "Office")
+    wait_for(lambda: re.search(r"hilde\|10.20.0.10\|Office\|unlinkat\|ok\|.*/letter.txt",
+                               files.journal("--identifier=smbd_audit")), "the record", 20)
+    login = f"nina@ad.test.example%{domain.hire('nina')}"
+    for share, path in (("Home", "nina/typed.txt"), ("Office", "typed.txt")):
+        domain.dc.run("smbclient", f"//{SERVER}/{share}", "-U", login, "--use-kerberos=off", "-c",
+                      f"put /etc/hosts {path}; del {path}")
+    assert len([path for path in files.path("/srv").rglob("typed.txt") if "Recycle Bin" in str(path)]) == 2
+
+
+def test_the_guests_own_accounts_open_no_share(domain, files):
+    domain.enrol(None, {"member": "crm", "fqdn": "crm.ad.test.example", "address": "10.20.0.99", "groups": ["office"],
+                        "probe_password": SHARED, "service": {"name": "svc-crm", "password": SHARED}})
+    for _ in ("before the file server has seen them", "after"):
+        for name, share in (("rfp-crm", "Office"), ("svc-crm", "Home"), ("richtfest-probe", "Office")):
+            done = domain.dc.run("smbclient", f"//{SERVER}/{share}", "-U", f"{name}%{SHARED}", "-c", "ls", check=False)
+            assert "tree connect failed: NT_STATUS_ACCESS_DENIED" in done.stdout
+        files.program("files-account", "follow")
+    for probe in ("write", "stranger"):
+        files.program("files-health", probe, given=SHARED)
+
+
+def test_a_resource_fork_is_stored(domain, files, staff):
+    domain.dc.run("sh", "-c", "head -c 100000 /dev/urandom >/run/fork")
+    fork = "mac.txt:AFP_Resource"
+    assert staff[1].may(f"put /etc/hosts mac.txt; put /run/fork {fork}; get {fork} /run/back", "Office")
+    domain.dc.run("cmp", "/run/fork", "/run/back")
+
+
+@pytest.fixture(scope="module")
+def disk(domain, files, staff):
+    """The homes, which have files by now, are moved as the error says."""
+    assert staff[1].may("put /etc/hosts ben/moved.txt", "Home")
+    attach_disk(domain, files, 2, 1 << 30)
+    files.description["settings"] |= {"shares": [OFFICE, DATA], "home_disk": 2}
+    assert "move that folder" in files.program("files-provision", "-", given=files.description, check=False).stdout
+    files.run("mv", "/srv/home", "/srv/disk2/home")
+    configure(files)
+    wait_for(lambda: staff[1].may("ls ben/moved.txt", "Home"), "Samba's restart", 30, 1)
+    return files
+
+
+def tick(files, seconds=0):
+    """The timer's run, at a later time."""
+    tick.now = max(getattr(tick, "now", 0) + 1, int(time.time())) + seconds
+    files.run("python3", "-c", f"import guest, versions; versions.update('/srv/disk2', guest.public()['settings'], "
+              f"{tick.now})", PYTHONPATH="/usr/lib/richtfest")
+
+
+def versions_of(user, share, path):
+    """What each previous version holds, oldest first."""
+    stamps = sorted(set(re.findall(r"(?m)^@GMT-\S+", user.run(f"allinfo {path}", share))))
+    texts = [re.search(r"text \d", user.run(f"get {stamp}/{path} -", share)) for stamp in stamps]
+    return [text[0] for text in texts if text]
+
+
+def save(user, share, path, number):
+    user.dc.path("/run/text").write_text(f"text {number}\n")
+    assert user.may(f"put /run/text {path}", share)
+
+
+@pytest.mark.parametrize("share, path", [("Data", "offer.txt"), ("Home", "ben/offer.txt")])
+def test_previous_versions_are_offered_thinned_and_expire(disk, staff, share, path):
+    hilde, ben, _ = staff
+    tick(disk, DAY - getattr(tick, "now", int(time.time())) % DAY)
+    for number in range(3):
+        save(ben, share, path, number)
+        tick(disk, HOUR)
+        tick(disk, HOUR)
+    assert versions_of(ben, share, path) == ["text 0", "text 1", "text 2"]
+    stamp = max(re.findall(r"(?m)^@GMT-\S+", ben.run(f"allinfo {path}", share)))
+    assert not ben.may(f"del {stamp}/{path}", share) and hilde.may(f"get {stamp}/{path} -", share) == (share == "Data")
+    tick(disk, 40 * DAY)
+    save(ben, share, path, 3)
+    tick(disk, HOUR)
+    assert versions_of(ben, share, path) == ["text 2", "text 3"]
+    tick(disk, 31 * DAY)
+    assert versions_of(ben, share, path) == ["text 3"]
+
+
+def test_a_home_keeps_its_versions_after_a_rename_and_is_handed_over(domain, disk):
+    olga, otto = User(domain, "olga"), User(domain, "otto")
+    save(olga, "Home", "olga/a.txt", 1)
+    tick(disk)
+    save(olga, "Home", "olga/a.txt", 2)
+    domain.dc.run("samba-tool", "user", "rename", "olga", "--samaccountname=oda", "--force-new-cn=oda",
+                  "--upn=oda@ad.test.example")
+    namesake = User(domain, "olga")
+    disk.program("files-account", "follow")
+    assert namesake.may("ls olga/*", "Home") and "a.txt" not in namesake.run("recurse; ls", "Home")
+    olga = User(domain, "oda", password=olga.password)
+    assert versions_of(olga, "Home", "oda/a.txt") == ["text 1"]
+    old, heir = (domain.dc.account("find", name=name)["id"] for name in ("oda", "otto"))
+    entry = {"at": 1, "disabled": True, "id": old, "retired": 1, "heir": heir}
+    assert disk.account("sync", revocations={"oda": entry}) == {}
+    assert "text 2" in otto.run("get otto/from-oda/a.txt -", "Home") and not disk.path("/srv/disk2/home/oda").exists()
+    tick(disk)
+    assert versions_of(otto, "Home", "otto/from-oda/a.txt") == ["text 2"]
+
+
+def test_a_quota_stops_writes_and_warns(domain, disk, staff):
+    hilde, ben, _ = staff
+    domain.dc.run("sh", "-c", "head -c 47M /dev/urandom >/var/tmp/large")
+    configure(disk, shares=[OFFICE, DATA | {"quota_gb": 0.053}, DATA | {"name": "Free"}], home_quota_gb=0.053)
+    for share, path in (("Data", ""), ("Home", "ben/")):
+        assert ben.may(f"put /var/tmp/large {path}one", share) and not ben.may(f"put /var/tmp/large {path}two", share)
+    assert hilde.may("put /var/tmp/large hilde/one", "Home") and ben.may("put /var/tmp/large one", "Free")
+    tick(disk)
+    assert "of its quota" in disk.condition()["warning"]
+    assert ben.may('del two; del one; deltree "Recycle Bin/ben/*"', "Data")
+    wait_for(lambda: ben.may("put /var/tmp/large three", "Data"), "the freed space", 60, 2)
+    configure(disk, shares=[OFFICE, DATA], home_quota_gb=None)
+    assert ben.may("put /var/tmp/large four", "Data") and not disk.condition()["warning"]
+
+
+def test_versions_give_way_on_a_full_disk_and_say_so(disk):
+    disk.run("sh", "-c", "cd /srv/disk2/shares/data; mkdir big; "
+             "while [ $(df --output=avail . | tail -1) -gt 80000 ] && fallocate -l 20M $(mktemp -p big); do :; done")
+    disk.run("btrfs", "subvolume", "snapshot", "-r", "/srv/disk2/shares/data",
+             "/srv/disk2/versions/shares/data/" + time.strftime("@GMT-%Y.%m.%d-%H.%M.%S", time.gmtime(1e9 + DAY)))
+    configure(disk, versions_days=36500)
+    disk.run("rm", "-r", "/srv/disk2/shares/data/big")
+    tick(disk)
+    assert int(disk.run("df", "--output=avail", "/srv/disk2").stdout.split()[1]) > 100000
+    assert "ran short of space" in disk.condition()["warning"]
