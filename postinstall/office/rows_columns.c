@@ -62,7 +62,8 @@ static const struct meaning {
     {RF_COLUMN_EXPIRES_SECONDS, RF_RANK_USUAL, "sambakickofftime"},
     {RF_COLUMN_SYSTEM, RF_RANK_USUAL, "iscriticalsystemobject"},
     {RF_COLUMN_TYPE, RF_RANK_USUAL,
-     "usertype|benutzertyp|recipienttypedetails|univentionobjecttype|univentionobjectflag|objectflag"},
+     "usertype|benutzertyp|recipienttypedetails|msexchrecipienttypedetails|"
+     "univentionobjecttype|univentionobjectflag|objectflag"},
     {RF_COLUMN_DN, RF_RANK_USUAL, "dn|distinguishedname"},
     {RF_COLUMN_CLASS, RF_RANK_USUAL, "objectclass"},
     {RF_COLUMN_CHANGE, RF_RANK_USUAL, "changetype|replace|delete"},

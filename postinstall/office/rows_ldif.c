@@ -15,6 +15,7 @@ struct reader {
     json_t *columns; /* the index of each, by its name in lower case */
     bool udm;        /* attributes are indented, and lines are not folded */
     bool ended;      /* ldapsearch has reported success since the last entry */
+    size_t more;     /* the line of the latest page's cookie, if that announces another page */
 };
 
 /* A line within quotation marks belongs to a table's cell. */
@@ -98,6 +99,8 @@ static int read_line(struct reader *reader, size_t line, char *value, rf_error *
     struct rf_rows *rows = reader->rows;
     value += reader->udm ? strspn(value, " ") : 0;
     char *name = strsep(&value, ":");
+    if (value && rf_rows_is_any(name + strspn(name, "# "), "pagedresults") && strstr(value, "cookie="))
+        reader->more = strstr(value, "cookie=")[strlen("cookie=")] > ' ' ? line : 0;
     if (*name == '#' || *name == '-' || (reader->udm && !rows->next.line && !value))
         return 0;
     if (!value && strcasestr(name, "limit exceeded"))
@@ -124,7 +127,7 @@ static int read_line(struct reader *reader, size_t line, char *value, rf_error *
 int rf_rows_read_ldif(struct rf_rows *rows, char *text, rf_error **err)
 {
     rf_autojson json_t *columns = json_object();
-    struct reader reader = {rows, columns, is_udm(text), false};
+    struct reader reader = {rows, columns, is_udm(text), false, 0};
     const bool ldapsearch = strncmp(text, LDAPSEARCH, strlen(LDAPSEARCH)) == 0;
     rows->ldif = true;
     for (size_t next = 1, line = 1; *text; line = next)
@@ -132,6 +135,9 @@ int rf_rows_read_ldif(struct rf_rows *rows, char *text, rf_error **err)
             return -1;
     if (rows->next.line && rf_rows_finish(rows, err) < 0)
         return -1;
+    if (reader.more)
+        return rf_rows_refuse(err, "the export is incomplete: line %zu announces another page; " INCOMPLETE,
+                              reader.more);
     if (ldapsearch && !reader.ended)
         rf_rows_note(rows, 0, "the export may be incomplete: ldapsearch's final 'result:' line is missing");
     else if (!reader.ended && (rows->entries == 500 || rows->entries == 1000))

@@ -215,7 +215,9 @@ static int select_user(struct reading *reading, struct rf_record *record, json_t
         return json_array_append(memberships, json_null());
     rf_autofree char *name = name_of(reading->rows, record);
     const struct rf_user_state state = rf_user_state(reading->rows, record, name, reading->now);
-    const char *skipped = state.skipped;
+    /* A change record that disables a user must not hide that an earlier record adds that user. */
+    const char *change = record->problem ? rf_rows_value(reading->rows, record, RF_COLUMN_CHANGE) : NULL;
+    const char *skipped = change && !rf_rows_is_any(change, "add") ? NULL : state.skipped;
     if (!skipped && !record->problem && state.hint && !state.hint->named)
         return refuse_hint(state.hint, record->line, err);
     if (skipped)

@@ -419,13 +419,24 @@ json_t *rf_user_groups_of(struct rf_user_groups *groups, struct rf_record *user,
     return keys ? RF_STEAL(names) : NULL;
 }
 
+/* Of PowerShell's "{A, B...}", or of a name with a comma between parentheses. */
+static bool is_fragment(const char *name)
+{
+    const size_t length = strlen(name);
+    return !strchr(name, '(') != !strchr(name, ')') || *name == '{' || (length && name[length - 1] == '}');
+}
+
 void rf_user_groups_check(const struct rf_user_groups *groups, struct rf_record *user, const json_t *names)
 {
     for (size_t i = 0; i < json_array_size(names) && !user->problem; i++) {
         const char *name = json_string_value(json_array_get(names, i));
         rf_autofree char *key = rf_dn_key(name);
         const json_t *origins = json_object_get(groups->origins, key);
-        if (json_array_size(origins) > 1)
+        if (!groups->rows->ldif && is_fragment(name))
+            user->problem = rf_format("'%.100s' looks like a part of a group's name or of a shortened list; write the "
+                                      "complete names, separated by commas",
+                                      name);
+        else if (json_array_size(origins) > 1)
             user->problem = rf_format("the groups '%s' and '%s' would both become '%s'; rename one in the file, or "
                                       "export the groups with their sAMAccountName",
                                       json_string_value(json_array_get(origins, 0)),

@@ -192,6 +192,13 @@ static enum verdict read_type(const char *text, time_t now)
                                                                   : ACTIVE;
 }
 
+/* msExchRecipientTypeDetails: shared, room and equipment mailboxes, on the premises or in the cloud. */
+static bool is_resource(const struct rf_column *column, const char *text)
+{
+    return strcasecmp(column->title, "msExchRecipientTypeDetails") == 0 &&
+           rf_rows_is_any(text, "4|16|32|8589934592|17179869184|34359738368");
+}
+
 static const struct {
     unsigned role;
     enum verdict (*read)(const char *text, time_t now);
@@ -288,8 +295,10 @@ struct rf_user_state rf_user_state(const struct rf_rows *rows, const struct rf_r
     for (size_t c = 0; c < user->count; c++)
         for (size_t i = 0; i < RF_COUNT(readers); i++) {
             const struct rf_column *column = &rows->columns[user->cells[c].column];
-            const enum verdict verdict =
-                column->roles & readers[i].role ? readers[i].read(user->cells[c].text, now) : ACTIVE;
+            const char *text = user->cells[c].text;
+            const enum verdict verdict = !(column->roles & readers[i].role) ? ACTIVE
+                                         : is_resource(column, text)        ? MAILBOX
+                                                                            : readers[i].read(text, now);
             if (verdict == EXPIRING)
                 state.expires = column->title;
             if (verdict == UNCLEAR) {

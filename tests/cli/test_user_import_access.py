@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from test_user_import_exports import group, groups, messages, person, read
+from test_user_import_exports import group, groups, messages, person, read, refusal
 
 
 def imported(result):
@@ -61,3 +61,27 @@ def test_a_built_in_group_inside_another_is_pointed_out():
     text = person("anna", "memberOf: cn=Domain Users,dc=old") + group("cn=Domain Users") + group(
         "cn=Remote Desktop Users,cn=Builtin", "member: cn=Domain Users,dc=old")
     assert "Remote Desktop Users contained Domain Users" in messages(read(text), "notes")
+
+
+@pytest.mark.parametrize("prefix", ["", "# "])
+def test_an_export_that_ends_between_two_pages_is_refused(prefix):
+    first = person("anna") + f"{prefix}pagedresults: cookie=BAAAAAAAAAA=\n\n"
+    assert "announces another page" in refusal(first)
+    assert imported(read(first + person("bob") + f"{prefix}pagedresults: estimate=0 cookie=\n")) == ["anna", "bob"]
+
+
+def test_exchanges_rooms_and_shared_mailboxes_are_skipped():
+    text = "".join(person(f"u{kind}", f"msExchRecipientTypeDetails: {kind}") for kind in (1, 4, 16, 34359738368))
+    assert imported(read(text)) == ["u1"]
+
+
+@pytest.mark.parametrize("cell", ["{Sales, HR, Ops...}", "Vertrieb (außer Personal, Lohn)"])
+def test_fragments_of_a_list_become_no_groups(cell):
+    result = read(f'Username,Groups\nanna,"{cell}"\nbob,Sales (Nord)\n')
+    assert imported(result) == ["bob"] and "part of a group" in messages(result, "problems")
+
+
+def test_a_change_record_that_expires_a_user_is_invalid():
+    change = person("anna").partition("\n")[0] + "\nchangetype: modify\nreplace: shadowExpire\nshadowExpire: 1\n"
+    result = read(person("anna") + change)
+    assert result["problems"] and not result["skipped"]
