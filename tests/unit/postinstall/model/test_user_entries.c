@@ -2,10 +2,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/model/user_entries.h"
-
-#include <cmocka.h>
-#include <setjmp.h>
-#include <stdarg.h>
+#include "tests/unit/unit.h"
 
 static void change(json_t *entries, const char *key, const char *members)
 {
