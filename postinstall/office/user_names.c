@@ -8,6 +8,7 @@
 #include "postinstall/network/vpn.h"
 #include "postinstall/office/controller.h"
 #include "postinstall/office/user_file.h"
+#include "postinstall/office/users.h"
 #include "profiles/values/system_names.h"
 
 #include <string.h>
@@ -164,14 +165,26 @@ json_t *rf_user_rename(const struct rf_node_guest *controller, const char *name,
     return json_pack("{s:s,s:s,s:o}", "name", to, "previous", name, "manual", steps_after_rename(controller, name, to));
 }
 
+static bool has_other_heir(const json_t *entry, const json_t *heir)
+{
+    const char *earlier = rf_json_string(entry, "heir");
+    return heir && earlier && *earlier && strcmp(earlier, rf_json_string(heir, "id") ?: "") != 0;
+}
+
 static json_t *find_heir(const struct rf_node_guest *controller, const json_t *entries, const json_t *user,
                          const char *name, rf_error **err)
 {
     rf_autojson json_t *heir = rf_controller_find(controller, name, NULL, err);
     const json_t *entry = rf_entry_of(entries, rf_json_string(heir, "key"), rf_json_string(heir, "id"));
+    const json_t *own = rf_entry_of(entries, rf_json_string(user, "key"), rf_json_string(user, "id"));
+    rf_autojson json_t *pending = rf_users_pending(controller);
     if (!heir)
         return NULL;
-    if (is_same(heir, user) || flag(heir, "disabled") || flag(entry, "disabled"))
+    if (has_other_heir(own, heir) && !json_array_size(pending))
+        rf_fail(err, RF_USAGE,
+                "the files were already handed over; move the folders from-%s from the colleague who has them",
+                rf_json_string(user, "name"));
+    else if (is_same(heir, user) || flag(heir, "disabled") || flag(entry, "disabled"))
         rf_fail(err, RF_USAGE, "%s cannot take over the files; name a colleague who is not disabled", name);
     else if (!*(rf_json_string(user, "id") ?: ""))
         rf_fail(err, RF_USAGE, "the account is deleted and its GUID is unknown; leave out --to, and move the files");
@@ -264,10 +277,12 @@ json_t *rf_user_retire(const struct rf_node_guest *controller, const char *name,
     rf_autojson json_t *peers =
         rf_json_integer(entry, "retired", 0) ? json_array() : peers_of(controller->node->profile, entry, key);
     rf_autojson json_t *change = retirement(entry, user, colleague);
+    const char *note =
+        has_other_heir(entry, colleague) ? "the earlier colleague keeps the files that were already handed over" : NULL;
     if (revoke_peers(controller->node, peers, err) < 0 ||
         store_retirement(controller, entries, user, target, change, err) < 0)
         return NULL;
-    return json_pack("{s:s,s:s,s:s?,s:O,s:o}", "name", rf_json_string(target ?: user, "name"), "previous", name, "heir",
-                     rf_json_string(colleague, "name"), "peers", peers, "manual",
+    return json_pack("{s:s*,s:s,s:s,s:s?,s:O,s:o}", "note", note, "name", rf_json_string(target ?: user, "name"),
+                     "previous", name, "heir", rf_json_string(colleague, "name"), "peers", peers, "manual",
                      steps_after_retiring(controller, name, peers));
 }

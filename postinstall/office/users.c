@@ -38,7 +38,7 @@ const struct rf_node_guest *rf_users_controller(const rf_node_model *model, cons
     return NULL;
 }
 
-static json_t *pending_guests(const struct rf_node_guest *controller)
+json_t *rf_users_pending(const struct rf_node_guest *controller)
 {
     const rf_node_model *model = controller->node;
     json_t *names = json_array();
@@ -96,7 +96,7 @@ json_t *rf_users_list(const struct rf_node_guest *controller, rf_error **err)
     }
     mark_disabled(controller, users);
     return json_pack("{s:O,s:O*,s:o}", "users", users, "groups", json_object_get(page, "groups"), "pending",
-                     pending_guests(controller));
+                     rf_users_pending(controller));
 }
 
 static int set_disabled(const struct rf_node_guest *controller, const json_t *user, bool disabled, rf_error **err)

@@ -12,6 +12,9 @@ const struct rf_node_guest *rf_users_controller(const rf_node_model *model, cons
  * password_expired}], "groups": [NAME], "pending": [GUEST]}. The caller owns this and the following results. */
 json_t *rf_users_list(const struct rf_node_guest *controller, rf_error **err);
 
+/* The names of the domain's guests that lack the latest changes. */
+json_t *rf_users_pending(const struct rf_node_guest *controller);
+
 /* Creates all of `users`, or none. `options` has the booleans "import" (skip existing users, create missing groups),
  * "service" and "dry_run". Returns {"created": [{name, password}], "existing": [NAME], "groups": [NAME], "refused":
  * [{index, message}]}; if anything is refused, nothing was created. Here and after a reset, "portal" is the URL at

@@ -113,6 +113,9 @@ def test_names_that_are_taken_or_reserved_are_refused(node):
     node.run("user", "rename", "carl", "Carla")
     assert "now called Carla" in node.run("user", "retire", "carl", status=64)
     assert not node.users()["Carla"]["disabled"]
+    node.hire("cora")
+    node.run("user", "retire", "cleo", "--to=Carla")
+    assert "already handed over" in node.run("user", "retire", "cleo", "--to=cora", status=64)
 
 
 @pytest.mark.core

@@ -40,8 +40,8 @@ def staff(domain, files):
     return User(domain, "hilde", "office", "hr"), User(domain, "ben", "office"), User(domain, "boss", "Domain Admins")
 
 
-def cacls(user, path, *words):
-    done = user.dc.run("smbcacls", f"//{SERVER}/Office", path, "-N", f"--use-krb5-ccache={user.cache}", *words,
+def cacls(user, path, *words, share="Office"):
+    done = user.dc.run("smbcacls", f"//{SERVER}/{share}", path, "-N", f"--use-krb5-ccache={user.cache}", *words,
                        check=False)
     print(done.stdout)
     return done.returncode == 0
@@ -67,6 +67,11 @@ def test_acls_inherit_and_restrict(files, staff):
     assert ben.may("mkdir P", "Office") and cacls(ben, "P", "--add", r"ACL:AD\hr:ALLOWED/OI|CI/READ")
     assert ben.may("put /etc/hosts P/p.txt; get P/p.txt -", "Office")
     assert not cacls(ben, "", "--set", r"ACL:AD\ben:ALLOWED/OI|CI/FULL")
+    files.run("sh", "-ec", "cd /srv/shares/office; cp HR/old.txt HR/copied.txt; cp HR/old.txt copied.txt")
+    assert not ben.may("get HR/copied.txt -", "Office")
+    files.program("files-upkeep")
+    assert not ben.may("get HR/copied.txt -", "Office") and hilde.may("get HR/copied.txt -", "Office")
+    assert ben.may("get copied.txt -", "Office")
     assert cacls(boss, "HR", "--add", r"ACL:AD\ben:ALLOWED/OI|CI/READ", "--propagate-inheritance")
     assert ben.may("get HR/old.txt -", "Office")
 
@@ -77,6 +82,8 @@ def test_a_share_of_the_previous_release_warns_until_it_is_converted(files, staf
               "import os\nfor name in os.listxattr(root := '/srv/shares/office'): os.removexattr(root, name)")
     files.run("rm", "-r", "/srv/shares/office/Recycle Bin")
     files.run("sh", "-ec", "umask 0; mkdir -p '/srv/shares/office/Recycle Bin/Old'")
+    files.run("python3", "-c", "import guest, samba_config; samba_config.write(guest.public())",
+              PYTHONPATH="/usr/lib/richtfest")
     assert hilde.may("mkdir Old; mkdir Old/sub; put /etc/hosts Old/sub/a.txt; put /etc/hosts open.txt", "Office")
     restrict(hilde, "Old")
     assert ben.may("get Old/sub/a.txt -", "Office") and "may be readable" in files.condition()["warning"]
@@ -102,6 +109,16 @@ def test_each_user_has_a_private_bin_and_deletions_are_logged(domain, files, sta
         domain.dc.run("smbclient", f"//{SERVER}/{share}", "-U", login, "--use-kerberos=off", "-c",
                       f"put /etc/hosts {path}; del {path}")
     assert len([path for path in files.path("/srv").rglob("typed.txt") if "Recycle Bin" in str(path)]) == 2
+
+
+def test_a_former_admin_keeps_a_working_bin(domain, files):
+    chief = User(domain, "chief", "office", "Domain Admins")
+    files.program("files-account", "follow")
+    assert chief.may("mkdir C; put /etc/hosts C/one.txt; del C/one.txt", "Office")
+    configure(files, admins=[])
+    assert chief.may('put /etc/hosts C/two.txt; del C/two.txt; ls "Recycle Bin/chief/C/two.txt"', "Office")
+    del files.description["settings"]["admins"]
+    configure(files)
 
 
 def test_the_guests_own_accounts_open_no_share(domain, files):
@@ -174,6 +191,15 @@ def test_previous_versions_are_offered_thinned_and_expire(disk, staff, share, pa
     assert versions_of(ben, share, path) == ["text 3"]
 
 
+def test_a_restricted_file_is_restricted_in_its_versions(disk, staff):
+    hilde, ben, _ = staff
+    save(hilde, "Data", "secret.txt", 1)
+    assert cacls(hilde, "secret.txt", "--set", r"ACL:AD\hr:ALLOWED/0/FULL", share="Data")
+    tick(disk)
+    stamp = max(re.findall(r"(?m)^@GMT-\S+", hilde.run("allinfo secret.txt", "Data")))
+    assert hilde.may(f"get {stamp}/secret.txt -", "Data") and not ben.may(f"get {stamp}/secret.txt -", "Data")
+
+
 def test_a_home_keeps_its_versions_after_a_rename_and_is_handed_over(domain, disk):
     olga, otto = User(domain, "olga"), User(domain, "otto")
     save(olga, "Home", "olga/a.txt", 1)
@@ -195,7 +221,7 @@ def test_a_home_keeps_its_versions_after_a_rename_and_is_handed_over(domain, dis
 
 
 def test_a_quota_stops_writes_and_warns(domain, disk, staff):
-    hilde, ben, _ = staff
+    hilde, ben, boss = staff
     domain.dc.run("sh", "-c", "head -c 47M /dev/urandom >/var/tmp/large")
     configure(disk, shares=[OFFICE, DATA | {"quota_gb": 0.053}, DATA | {"name": "Free"}], home_quota_gb=0.053)
     for share, path in (("Data", ""), ("Home", "ben/")):
@@ -203,6 +229,11 @@ def test_a_quota_stops_writes_and_warns(domain, disk, staff):
     assert hilde.may("put /var/tmp/large hilde/one", "Home") and ben.may("put /var/tmp/large one", "Free")
     tick(disk)
     assert "of its quota" in disk.condition()["warning"]
+    leaver, *heirs = (domain.dc.account("find", name=name)["id"] for name in ("hilde", "ben", "boss"))
+    replies = [disk.account("sync", revocations={"hilde": {"at": at, "disabled": True, "id": leaver, "retired": 2,
+                                                           "heir": heir}}) for at, heir in enumerate(heirs, 2)]
+    assert "exceed the quota of ben" in replies[0]["deferred"] and replies[1] == {}
+    assert boss.may("ls boss/from-hilde/one", "Home") and not list(disk.path("/srv/disk2/home/ben").glob(".from*"))
     assert ben.may('del two; del one; deltree "Recycle Bin/ben/*"', "Data")
     wait_for(lambda: ben.may("put /var/tmp/large three", "Data"), "the freed space", 60, 2)
     configure(disk, shares=[OFFICE, DATA], home_quota_gb=None)

@@ -71,6 +71,9 @@ class Homes:
         os.mkdir(path, 0o700)
         os.chown(path, uid, gid)
 
+    def check_space(self, path: str, home: str) -> None:
+        """Raises account_hook.Refused if `path` does not fit into that home."""
+
     def claim(self, name: str, uid: int, gid: int) -> str:
         """The user's folder, which is created if there is none."""
         self.arrange({uid: name})
@@ -86,8 +89,12 @@ class Homes:
             paths = [self.park(path) for path in self.folders().get(uid, [])]
         for path in paths:
             unmount_below(path)
-            guest.run("chown", "--recursive", "--no-dereference", f"--from=+{uid}", f"+{heir[1]}:+{heir[2]}", path)
-            move(path, self.claim(*heir), f"from-{label}")
+            self.check_space(path, home := self.claim(*heir))
+            # An earlier attempt may have had another heir. A hard link may be to someone else's file.
+            guest.run("find", path, "-depth", "(", "-type", "d", "-o", "-links", "1", "-o", "-uid", str(uid), "-o",
+                      "-uid", str(owner(path)), ")", "-exec", "chown", "--no-dereference", f"+{heir[1]}:+{heir[2]}",
+                      "{}", "+")
+            move(path, home, f"from-{label}")
 
 
 def unmount_below(path: str) -> None:
@@ -107,8 +114,10 @@ def move(path: str, home: str, name: str) -> None:
     if owner(partial) == 0:
         shutil.rmtree(partial)
     os.mkdir(partial := unused(partial), 0o700)
-    guest.run("cp", "--archive", "--reflink=auto", path, f"{partial}/copy")
-    os.rename(f"{partial}/copy", unused(f"{home}/{name}"))
-    os.rmdir(partial)
+    try:
+        guest.run("cp", "--archive", "--reflink=auto", path, f"{partial}/copy")
+        os.rename(f"{partial}/copy", unused(f"{home}/{name}"))
+    finally:
+        shutil.rmtree(partial)
     os.sync()
     shutil.rmtree(path)

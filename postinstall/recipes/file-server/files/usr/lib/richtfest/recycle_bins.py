@@ -23,7 +23,7 @@ def create(share: dict) -> None:
         os.chown(earlier, 0, 0, follow_symlinks=False)
         os.chmod(earlier, 0o700)
         os.rename(earlier, homes.unused(f"{path}/(earlier)"))
-    share_acl.protect_bin(path)
+    share_acl.make_read_only(path)
 
 
 def is_named(folder: str, name: str) -> bool:
@@ -41,8 +41,12 @@ def arrange(names: dict[int, str]) -> None:
         for entry in list(os.scandir(path)):
             uid = entry.stat(follow_symlinks=False).st_uid
             spellings = {entry.name.lower(), entry.name.lower().rpartition("_")[0], entry.name.partition("@")[0]}
-            if any(holders.get(name, uid) != uid and is_named(entry.name, name) for name in spellings):
+            holder = next((holders[name] for name in spellings if name in holders and is_named(entry.name, name)), None)
+            if holder and uid not in (0, holder):
                 os.rename(entry.path, homes.unused(f"{entry.path} (former)"))
+            elif holder:  # an admin acts as root, but may not stay one
+                guest.run("find", entry.path, "-type", "d", "-uid", "0", "-execdir", "chown", "--no-dereference",
+                          f"+{holder}", "{}", "+")
         for entry in list(os.scandir(path)):
             name = names.get(entry.stat(follow_symlinks=False).st_uid)
             if name and not is_named(entry.name, name) and not os.path.lexists(f"{path}/{name}"):

@@ -13,7 +13,7 @@ sys.path.insert(0, "/usr/lib/richtfest")
 import guest
 import shares
 
-STORED, CONVERTED = "security.NTACL", "trusted.richtfest.inherits"
+STORED = "security.NTACL"
 FILES, FOLDERS, NO_PROPAGATE, INHERIT_ONLY, INHERITED = 0x1, 0x2, 0x4, 0x8, 0x10
 PRESENT, AUTO_INHERITED, PROTECTED, SELF_RELATIVE = 0x4, 0x400, 0x1000, 0x8000
 FULL, MODIFY, READ = 0x1F01FF, 0x1301BF, 0x1200A9
@@ -95,41 +95,47 @@ def inherited(parent: list[Entry], owner: str, is_folder: bool) -> list[Entry]:
     return found
 
 
-def convert_one(path: str, parent: list[Entry], is_folder: bool) -> list[Entry]:
-    """Returns its entries. An ACL that someone has closed or protected stays, as does one with nothing to inherit."""
+def convert_one(path: str, parent: list[Entry], is_folder: bool, first: bool) -> list[Entry]:
+    """Returns a folder's entries. After the first conversion, only a file without an ACL is changed. An ACL that
+    someone has closed or protected stays, as does one with nothing to inherit."""
+    stored = STORED in os.listxattr(path, follow_symlinks=False)
+    if stored and not first:
+        return read(path).entries if is_folder else []
     acl = read(path)
     from_parent = inherited(parent, acl.owner, is_folder)
     explicit = [entry for entry in acl.entries if not entry.flags & INHERITED]
-    if acl.protected or DEFAULT not in explicit or not from_parent:
-        return acl.entries
-    entries = [entry for entry in explicit if entry not in (DEFAULT, Entry(SYSTEM, FULL))] + from_parent
+    entries = acl.entries
+    if from_parent and DEFAULT in explicit and not acl.protected:
+        entries = [entry for entry in explicit if entry not in (DEFAULT, Entry(SYSTEM, FULL))] + from_parent
+    elif stored or not first:
+        return entries
     write(path, acl._replace(entries=entries))
     return entries
 
 
-def is_converted(root: str) -> bool:
-    return CONVERTED in os.listxattr(root)
-
-
 def convert(root: str) -> None:
-    """From the top, so that files created meanwhile inherit. Repeatable."""
-    acl = read(root)
-    if DEFAULT in acl.entries:
-        acl = Acl(ADMINISTRATORS, ADMINISTRATORS, [entry for entry in acl.entries if entry != DEFAULT] + ROOT, True)
-    write(root, acl)
+    """From the top, so that files created meanwhile inherit. Later runs serve files that were copied in on the
+    server."""
+    acl, first = read(root), not shares.is_converted(root)
+    if first:
+        kept = [entry for entry in acl.entries if entry != DEFAULT]
+        acl = Acl(ADMINISTRATORS, ADMINISTRATORS, kept + ROOT, True) if DEFAULT in acl.entries else acl
+        write(root, acl)
     todo = [(root, acl.entries)]
     while todo:
         path, entries = todo.pop()
-        with contextlib.suppress(FileNotFoundError):
+        with contextlib.suppress(FileNotFoundError, NotADirectoryError):
             for child in [child for child in os.scandir(path) if child.path != f"{root}/{shares.BIN}"]:
                 with contextlib.suppress(FileNotFoundError):
                     if child.is_dir(follow_symlinks=False):
-                        todo.append((child.path, convert_one(child.path, entries, True)))
+                        todo.append((child.path, convert_one(child.path, entries, True, first)))
                     elif child.is_file(follow_symlinks=False):
-                        convert_one(child.path, entries, False)
-    os.setxattr(root, CONVERTED, b"")
+                        convert_one(child.path, entries, False, first)
+    if first:
+        os.setxattr(root, shares.CONVERTED, b"")
 
 
-def protect_bin(path: str) -> None:
-    if available():
-        write(path, Acl(ADMINISTRATORS, ADMINISTRATORS, [Entry(EVERYONE, READ)], True))
+def make_read_only(path: str) -> None:
+    """Unchanged if it is right, or the share would get a new version every hour."""
+    if available() and read(path) != (acl := Acl(ADMINISTRATORS, ADMINISTRATORS, [Entry(EVERYONE, READ)], True)):
+        write(path, acl)

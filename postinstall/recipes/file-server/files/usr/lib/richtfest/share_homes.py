@@ -5,6 +5,7 @@ import os
 import sys
 
 sys.path.insert(0, "/usr/lib/richtfest")
+import account_hook
 import guest
 import homes
 import shares
@@ -20,6 +21,15 @@ class Subvolumes(homes.Homes):
         os.chmod(new, 0o700)
         os.chown(new, uid, gid)
         os.rename(new, path)
+
+    def check_space(self, path: str, home: str) -> None:
+        if not (quota := guest.public()["settings"].get("home_quota_gb")):
+            return
+        subvolumes.btrfs("filesystem", "sync", home)
+        size = int(guest.run("du", "--summarize", "--block-size=1", path, stdout=-1).stdout.split()[0])
+        if size + subvolumes.used(home) > quota * subvolumes.GB:
+            raise account_hook.Refused(f"they exceed the quota of {os.path.basename(home)}, unless you raise "
+                                       "home_quota_gb")
 
 
 class Snapshots(homes.Homes):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The hourly care of the shares, and their warnings."""
 import glob
+import json
 import os
 import subprocess
 import sys
@@ -8,7 +9,9 @@ import time
 
 sys.path.insert(0, "/usr/lib/richtfest")
 import guest
+import member_accounts
 import recycle_bins
+import samba_config
 import share_acl
 import share_homes
 import shares
@@ -27,9 +30,10 @@ def configure(settings: dict) -> None:
                    "OnActiveSec=2min\nOnCalendar=hourly")
     for share in settings.get("shares", []):
         if share_acl.available() and set(os.listdir(shares.folder(share))) <= {shares.BIN}:
-            convert(share)
+            share_acl.convert(shares.folder(share))
         if settings.get("recycle_days"):
             recycle_bins.create(share)
+    arrange_bins()
     for path, gigabytes in quotas(settings).items():
         if shares.has_versions(path):
             subvolumes.limit(path, gigabytes)
@@ -40,9 +44,15 @@ def quotas(settings: dict) -> dict[str, float | None]:
             dict.fromkeys(share_homes.in_use(settings), settings.get("home_quota_gb")))
 
 
-def convert(share: dict) -> None:
-    if not share_acl.is_converted(shares.folder(share)):
-        share_acl.convert(shares.folder(share))
+def arrange_bins() -> None:
+    recycle_bins.arrange({shares.unix_id(person.sid): person.name for person in member_accounts.known_people().values()
+                          if person.holds_name() and shares.unix_id(person.sid)})
+
+
+def close_default_acls() -> None:
+    """After a conversion. Not while `configure` runs, or for settings that it has refused."""
+    if guest.alone(0) and (g := guest.public())["settings"] == json.loads(guest.get(guest.SAID) or "{}"):
+        samba_config.write(g)
 
 
 def run(settings: dict) -> None:
@@ -52,9 +62,11 @@ def run(settings: dict) -> None:
             versions.update(disk, settings, int(time.time()))
         for share in settings.get("shares", []):
             if share_acl.available():
-                convert(share)
+                share_acl.convert(shares.folder(share))
             if settings.get("recycle_days"):
                 recycle_bins.create(share)
+        arrange_bins()
+        close_default_acls()
         guest.put(FAILURE, "")
     except (OSError, RuntimeError, ValueError, subprocess.SubprocessError) as why:
         print(repr(why), file=sys.stderr)
@@ -72,7 +84,7 @@ def quota_problem(settings: dict) -> str | None:
 
 def acl_problem(g: dict) -> str | None:
     for share in g["settings"].get("shares", []):
-        if os.path.isdir(shares.folder(share)) and not share_acl.is_converted(shares.folder(share)):
+        if os.path.isdir(shares.folder(share)) and not shares.is_converted(shares.folder(share)):
             return (f"files in restricted folders of the share {share['name']} may be readable by all its users until "
                     "its permissions are converted" + ("" if share_acl.available() else (
                         f"; that needs a package, so run 'richtfest guest upgrade {g['name']}'")))

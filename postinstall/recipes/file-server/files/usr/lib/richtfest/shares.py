@@ -12,9 +12,9 @@ DISABLED = "/etc/samba/disabled.conf"
 DOMAIN_SID = "/var/lib/richtfest/domain-sid"
 LOWEST_UID = 10000  # plus the RID
 DOMAIN_ADMINS = 512
-# A folder without a stored ACL allows everybody whom the share admits. The bins are private by their Unix mode.
-BY_SHARE = {"acl_xattr:ignore system acls": "yes", "acl_xattr:default acl style": "everyone",
-            "recycle:repository": f"{BIN}/%U"}
+CONVERTED = "trusted.richtfest.inherits"  # on a share's folder; see share_acl.py
+# The bins are private by their Unix mode.
+BY_SHARE = {"acl_xattr:ignore system acls": "yes", "recycle:repository": f"{BIN}/%U"}
 
 
 def mount_point(disk: int) -> str:
@@ -24,6 +24,15 @@ def mount_point(disk: int) -> str:
 def folder(share: dict) -> str:
     """Below the mount point, so that a missing data disk is an error and not an empty share."""
     return f"{mount_point(share.get('disk', 1))}/shares/{share['name'].lower()}"
+
+
+def is_converted(path: str) -> bool:
+    return os.path.isdir(path) and CONVERTED in os.listxattr(path)
+
+
+def acl_options(path: str) -> dict:
+    """Once all files have ACLs, one that was copied here without is closed until it inherits its folder's."""
+    return BY_SHARE | {"acl_xattr:default acl style": "windows" if is_converted(path) else "everyone"}
 
 
 def home(settings: dict) -> str:
@@ -100,11 +109,12 @@ def sections(g: dict) -> dict[str, dict]:
     prober, managers = principals(g, guest.probe_accounts(g)[:1]), admins(g)
     found = {"global": global_options(g),
              PROBE["name"]: {"path": folder(PROBE), "valid users": prober, "write list": prober, "invalid users": "",
-                             "vfs objects": "acl_xattr fruit streams_xattr", **BY_SHARE}}
+                             "vfs objects": "acl_xattr fruit streams_xattr", **acl_options(folder(PROBE))}}
     for share in g["settings"].get("shares", []):
         found[share["name"]] = {**modules(g, folder(share), "acl_xattr"), "admin users": managers,
                                 "valid users": f"{principals(g, groups(share), '+')} {managers}",
-                                "write list": f"{principals(g, share.get('write', []), '+')} {managers}", **BY_SHARE}
+                                "write list": f"{principals(g, share.get('write', []), '+')} {managers}",
+                                **acl_options(folder(share))}
     if g["settings"].get("home"):  # %U is the name as typed, which may have a domain
         found["Home"] = {**modules(g, home(g["settings"])), "read only": "no", "hide unreadable": "yes",
                          "create mask": "0600", "directory mask": "0700", "recycle:repository": f"%H/{BIN}"}

@@ -41,8 +41,7 @@ def stored(disk: str) -> dict[str, list[Version]]:
 
 def sources(disk: str, settings: dict) -> dict[str, str]:
     """A version would keep the open ACLs of a share that is not converted."""
-    found = {path: path for path in map(shares.folder, settings.get("shares", []))
-             if os.path.isdir(path) and share_acl.is_converted(path)}
+    found = {path: path for path in map(shares.folder, settings.get("shares", [])) if shares.is_converted(path)}
     found |= {str(homes.owner(path)): path for path in share_homes.in_use(settings) if settings.get("home")}
     return {key: path for key, path in found.items() if path.startswith(f"{disk}/") and subvolumes.is_one(path)}
 
@@ -54,6 +53,8 @@ def take(source: str, is_share: bool, last: list[Version], now: int) -> None:
     target = f"{shares.versions(source)}/{stamp}" if is_share else f"{shares.versions(parent)}/{stamp}/{name}"
     if not os.path.exists(target):
         guest.directory(os.path.dirname(target))
+        if is_share:  # clients need the right to list it
+            share_acl.make_read_only(os.path.dirname(target))
         subvolumes.btrfs("subvolume", "snapshot", "-r", source, target)
 
 

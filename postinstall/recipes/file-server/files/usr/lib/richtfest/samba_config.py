@@ -1,0 +1,25 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Puts the configuration of shares.py into effect."""
+import re
+import sys
+
+sys.path.insert(0, "/usr/lib/richtfest")
+import guest
+import shares
+
+SMB_CONF = "/etc/samba/smb.conf"
+SERVED = "/var/lib/richtfest/smb.conf"  # what the connected clients have
+
+
+def write(g: dict) -> None:
+    """Samba reads a share's groups and modules only when a client connects. Clients reconnect automatically."""
+    def sections(text: str) -> dict[str, str]:
+        return dict(reversed(re.findall(r"(?m)^\[(.*)\]\n((?:\t.*\n)*)", text)))
+
+    before, now = sections(guest.get(SMB_CONF) or ""), sections(text := shares.smb_conf(g))
+    guest.put(SMB_CONF, text, restart=before.get("global") != now["global"])
+    guest.ask("smbcontrol", "smbd", "reload-config")
+    for name, options in sections(guest.get(SERVED) or "").items():
+        if name != "global" and options != now.get(name):
+            guest.ask("smbcontrol", "--", "smbd", "close-share", name)
+    guest.put(SERVED, text)
