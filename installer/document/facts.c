@@ -219,7 +219,7 @@ static json_t *domain_facts(const struct rf_node_guest *controller)
     for (const struct rf_node_guest *guest = model->guests; guest < model->guests + model->guests_count; guest++) {
         if (guest->directory != controller)
             continue;
-        desktop |= guest->recipe->drives;
+        desktop |= guest->recipe->drives && !guest->published;
         recycle_bin |= guest->recipe->serves_drives && rf_json_integer(guest->settings, "recycle_days", 0) > 0;
         rf_autofree char *address = rf_guest_lan_address(guest); /* only a fixed one is in DNS */
         on_lan &= !guest->recipe->serves_drives || (address && rf_lan_opens_tcp(guest, SMB_PORT));

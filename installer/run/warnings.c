@@ -7,6 +7,7 @@
 #include "installer/run/deprecated.h"
 #include "installer/run/inputs.h"
 #include "installer/run/warnings_access.h"
+#include "installer/run/warnings_names.h"
 #include "postinstall/catalog/compose_review.h"
 #include "profiles/schema/patterns_backup.h"
 #include "profiles/yaml/node.h"
@@ -187,6 +188,7 @@ void rf_check_warnings(const rf_node_model *model, rf_problems *warnings)
     warn_combinations(model, warnings);
     rf_warn_bridged(model, warnings);
     rf_warn_peer_users(model, warnings);
+    rf_warn_unusable_names(model, warnings);
     for (size_t i = 0; i < model->guests_count; i++) {
         const struct rf_recipe_setting *compose = rf_recipe_setting_named(model->guests[i].recipe, "compose");
         warn_guest(&model->guests[i], i, warnings);

@@ -168,29 +168,11 @@ static void check_group(const struct rf_guest_set *all, size_t index)
     require_group(all, directory, path, rf_json_string(all->settings[index], GROUP));
 }
 
-/* They exist only on the controller, so no Kerberos ticket for a member has them. */
-static void check_local_group(const struct rf_guest_set *all, const char *path, const char *group)
-{
-    static const char *const local[] = {"Account Operators", "Administrators",       "Backup Operators",
-                                        "Print Operators",   "Remote Desktop Users", "Server Operators"};
-    for (size_t i = 0; group && all->deprecated && i < RF_COUNT(local); i++)
-        if (strcasecmp(group, local[i]) == 0)
-            rf_profile_problem(
-                all->profile, all->deprecated, path,
-                "\"%s\" is a built-in local group, which this guest cannot resolve, so its members get no "
-                "access; use a group of your own",
-                group);
-}
-
 static void check_groups(const struct rf_guest_set *all, size_t index, const char *path, const json_t *groups)
 {
     const size_t directory = directory_of(all, index);
-    for (size_t i = 0; i < json_array_size(groups); i++) {
-        const char *group = json_string_value(json_array_get(groups, i));
-        check_local_group(all, path, group);
-        if (directory < all->profile->guests_count)
-            require_group(all, directory, path, group);
-    }
+    for (size_t i = 0; directory < all->profile->guests_count && i < json_array_size(groups); i++)
+        require_group(all, directory, path, json_string_value(json_array_get(groups, i)));
 }
 
 /* `at` is the path of `settings`, which has the keys `disk` and `quota`. */
@@ -222,9 +204,6 @@ static void check_shares(const struct rf_guest_set *all, size_t index)
 {
     const json_t *settings = all->settings[index], *shares = json_object_get(settings, "shares");
     rf_autofree char *at = rf_format("guests[%zu].settings", index), *admins = rf_format("%s.admins", at);
-    rf_autofree char *group = rf_format("%s." GROUP, at);
-    if (strcmp(all->recipes[index]->name, "terminal-server") == 0)
-        check_local_group(all, group, rf_json_string(settings, GROUP));
     if (!all->recipes[index]->serves_drives)
         return;
     check_disk(all, index, at, settings, "home_disk", "home_quota_gb");

@@ -162,9 +162,6 @@ static void check_name(const struct users *users, const char *at, const json_t *
     const char *reason = rf_setting_reserved(check->setting, name);
     if (!reason && check->local && check->setting->without_directory)
         reason = wrong_locally(text);
-    rf_autofree char *lower = rf_spell_lower(text);
-    if (!reason && check->setting->groups && rf_is_system_account(lower))
-        reason = "is also a system account of Debian, and gets no desktop; choose another name";
     if (reason)
         rf_setting_deprecate(check, at, name, reason);
 }

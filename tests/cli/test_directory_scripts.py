@@ -169,7 +169,7 @@ def test_who_leaves_the_profile_is_named_until_he_is_locked(directory, capsys):
     of_anna, of_bernd = "sudo richtfest group remove 'Alle Leute' anna", "sudo richtfest user disable bernd"
     for _ in range(2):  # also when something else is changed
         directory.configure(users=[anna])
-        assert sorted(notes()) == [of_bernd, of_anna]
+        assert sorted(notes()) == [of_anna, of_bernd]
     directory.users["bernd"]["locked"] = True
     directory.configure(users=[anna])
     assert notes() == [of_anna]

@@ -29,5 +29,5 @@ def test_a_user_of_dolibarr_is_made_whole(tmp_path, made, said):
         (tmp_path / path).write_text("<?php class UserGroup { public $id = 3; }" if "group" in path else "<?php")
     (tmp_path / "master.inc.php").write_text(PEOPLE)
     (tmp_path / "dolibarr-people.php").write_text((where / "dolibarr-people.php").read_text())
-    (tmp_path / "x.php").write_text(f"{script}$made = {made};\nmake_user(new User(), 'anna', [], new UserGroup());")
-    assert subprocess.run([PHP, tmp_path / "x.php"], capture_output=True, text=True, check=True).stdout.strip() == said
+    (tmp_path / "x.php").write_text(f"{script}$made = {made};\nmake_user(new User(), 'anna', ['objectguid' => ['0123456789abcdef']], new UserGroup());")
+    assert subprocess.run([PHP, tmp_path / "x.php"], capture_output=True, text=True, check=True).stdout.strip() == f"escape query num_rows {said}"

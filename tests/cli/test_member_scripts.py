@@ -100,7 +100,9 @@ def test_a_company_keeps_the_name_that_people_gave_it(recipe, guest, monkeypatch
     monkeypatch.setattr(provision, "guest", guest)
     for name, value in {"load": lambda: g, "basics": lambda g: None, "wait_for": lambda *_: None, "systemctl": lambda *_: None}.items():
         monkeypatch.setattr(guest, name, value)
+    monkeypatch.setattr(provision.member_accounts, "configure", lambda *_: None)
     if recipe == "tryton":
+        monkeypatch.setattr(provision.tryton_identity, "install", lambda: None)
         monkeypatch.setattr(crm, "write_config", lambda g: None)
         monkeypatch.setattr(crm, "as_tryton", lambda *_, input: told.append(json.loads(input)))
     else:
