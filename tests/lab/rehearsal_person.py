@@ -4,6 +4,9 @@
 import contextlib
 import re
 
+from rehearsal_office import TEXT
+from richtfest_lab.nodes.customer import WITHOUT_NEXTCLOUD
+
 
 class Person:
     def __init__(self, office, name, folder):
@@ -49,3 +52,34 @@ class Person:
 
     def cloud(self):
         return self.office.cloud(self.name).own()
+
+
+def follow_one_person(node, office, folder):
+    person = Person(office, "mia", folder)
+    person.hire(refused="only lower case letters")
+    with person.at_desktop():
+        person.write("Drives/Home/offer.txt", "first")
+        person.write("notes.txt", "notes")
+        node.in_guest("files", "systemctl", "start", "richtfest-shares.service")
+        person.write("Drives/Home/offer.txt", "second")
+    assert person.previous_version("offer.txt") == "first"
+    if not WITHOUT_NEXTCLOUD:
+        person.cloud().upload("plan.txt", TEXT)
+    employee = person.crm_employee()
+    person.rename("mia.neu")
+    with person.at_desktop():
+        assert (person.read("Drives/Home/offer.txt"), person.read("notes.txt")) == ("second", "notes")
+    assert person.previous_version("offer.txt") == "first" and person.crm_employee() == employee
+    assert WITHOUT_NEXTCLOUD or person.cloud().download("plan.txt").decode() == TEXT
+    retired = node.json("user", "retire", "mia.neu", "--to", "anna")
+    assert retired["pending"] == {}
+    assert office.as_anna("cat", f"/home/anna/from-{retired['name']}/notes.txt").stdout == "notes"
+    assert node.in_guest("files", "cat", f"/srv/disk2/home/anna/from-{retired['name']}/offer.txt").stdout == "second"
+    assert WITHOUT_NEXTCLOUD or "plan.txt" in office.cloud("anna").listing()
+    newcomer = Person(office, "mia", folder)
+    newcomer.hire()
+    with newcomer.at_desktop():
+        newcomer.write("Drives/Home/own.txt", "own")
+        assert (newcomer.read("Drives/Home/offer.txt"), newcomer.read("notes.txt")) == (None, None)
+    assert newcomer.crm_employee() != employee and newcomer.previous_version("offer.txt") is None
+    assert WITHOUT_NEXTCLOUD or "plan.txt" not in newcomer.cloud().listing()

@@ -17,7 +17,7 @@ import pytest
 from conftest import KEPT, LOGS
 from rehearsal_office import (PORTAL, TEXT, Office, alerted, an_hour_later, assert_has_shared_items, assert_healthy,
                               assert_lost_shared_items, assert_refused, disabled_in_domain, restic, run_backup_timer)
-from rehearsal_person import Person
+from rehearsal_person import follow_one_person
 from richtfest_lab import host
 from richtfest_lab.benches.container import TOP, ip, wait_for
 from richtfest_lab.clients import rdp, web
@@ -282,34 +282,7 @@ def test_users_are_imported_from_a_spreadsheet(node, office, tmp_path):
 
 
 def test_a_person_is_hired_renamed_and_retired_and_her_namesake_starts_empty(node, office, tmp_path):
-    person = Person(office, "mia", tmp_path)
-    person.hire(refused="only lower case letters")
-    with person.at_desktop():
-        person.write("Drives/Home/offer.txt", "first")
-        person.write("notes.txt", "notes")
-        node.in_guest("files", "systemctl", "start", "richtfest-shares.service")
-        person.write("Drives/Home/offer.txt", "second")
-    assert person.previous_version("offer.txt") == "first"
-    if not WITHOUT_NEXTCLOUD:
-        person.cloud().upload("plan.txt", TEXT)
-    employee = person.crm_employee()
-    person.rename("mia.neu")
-    with person.at_desktop():
-        assert (person.read("Drives/Home/offer.txt"), person.read("notes.txt")) == ("second", "notes")
-    assert person.previous_version("offer.txt") == "first" and person.crm_employee() == employee
-    assert WITHOUT_NEXTCLOUD or person.cloud().download("plan.txt").decode() == TEXT
-    retired = node.json("user", "retire", "mia.neu", "--to", "anna")
-    assert retired["pending"] == {}
-    assert office.as_anna("cat", f"/home/anna/from-{retired['name']}/notes.txt").stdout == "notes"
-    assert node.in_guest("files", "cat", f"/srv/disk2/home/anna/from-{retired['name']}/offer.txt").stdout == "second"
-    assert WITHOUT_NEXTCLOUD or "plan.txt" in office.cloud("anna").listing()
-    newcomer = Person(office, "mia", tmp_path)
-    newcomer.hire()
-    with newcomer.at_desktop():
-        newcomer.write("Drives/Home/own.txt", "own")
-        assert (newcomer.read("Drives/Home/offer.txt"), newcomer.read("notes.txt")) == (None, None)
-    assert newcomer.crm_employee() != employee and newcomer.previous_version("offer.txt") is None
-    assert WITHOUT_NEXTCLOUD or "plan.txt" not in newcomer.cloud().listing()
+    follow_one_person(node, office, tmp_path)
     assert_healthy(node)
 
 

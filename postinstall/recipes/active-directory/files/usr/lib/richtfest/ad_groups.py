@@ -101,10 +101,11 @@ def add(db: Any, name: str, users: list[str]) -> tuple[dict, dict[str, dict]]:
 
 def remove(db: Any, name: str, users: list[str]) -> tuple[dict, dict[str, dict]]:
     """Without users, it deletes the group."""
-    group, entries = named(db, name), {}
+    group = named(db, name)
+    entries: dict[str, dict] = {}
     for user in users:
         entries |= leave(db, group, ad_users.person(db, user))
-    result = describe(named(db, name), members(db)) | {"deleted": not users}
+    result: dict = describe(named(db, name), members(db)) | {"deleted": not users}
     if users:
         return result, entries
     if result["built_in"]:

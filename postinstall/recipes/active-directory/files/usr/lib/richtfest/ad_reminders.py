@@ -46,7 +46,7 @@ def stored() -> dict:
 
 def send_due(db: Any) -> None:
     """One message for each of DAYS, or for the latest if the guest was off. A failed one is repeated the next day."""
-    state = stored() | {"failed": []}
+    state: dict = stored() | {"failed": []}
     for user in ad_users.persons(db, "(mail=*)", [*ad_users.ATTRIBUTES, EXPIRY]) if outgoing_mail.stored() else []:
         guid, expiry = ad_users.identity(user)["id"], ad_users.seconds(text(user, EXPIRY))
         days = next((days for days in DAYS if 0 < expiry - time.time() <= days * 86400), None)

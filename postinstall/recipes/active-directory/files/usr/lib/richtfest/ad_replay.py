@@ -66,8 +66,9 @@ class Replay:
                 ad_users.create(self.db, entry | {"name": name}, ad_users.new_password(self.db), False,
                                 **ad_users.identifiers(guid, entry["sid"]))
                 user = ad_users.with_id(self.db, guid)
-                for group in filter(None, (ad_groups.with_sid(self.db, sid) for sid in entry["groups"])):
-                    ad_groups.set_member(self.db, group, user, True)
+                for sid in entry["groups"]:
+                    if group := ad_groups.with_sid(self.db, sid):
+                        ad_groups.set_member(self.db, group, user, True)
                 self.recreated[guid] = ad_users.text(user, "pwdLastSet")
 
     def details(self) -> None:
