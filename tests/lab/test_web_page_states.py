@@ -359,7 +359,7 @@ def test_users_are_edited_renamed_and_retired_and_groups_changed(visit):
     page.wait(lambda: not page.script("return document.querySelector('dialog')"), "the end of the dialog")
     page.open("Delete", "hr")
     page.click("Delete")
-    page.wait(lambda: len(changes(page)) == 5, "the command")
+    page.wait(lambda: not page.script("return document.querySelector('dialog')"), "the end of the dialog")
     assert [line.replace(" --json --directory dc1", "") for line in changes(page)] == [
         "user set --surname Neu --clear given --add-groups hr --remove-groups crm-users -- anna",
         "user rename -- anna neu", "user retire --to bernd -- anna", "group add -- --help", "group remove -- hr"]

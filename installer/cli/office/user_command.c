@@ -27,7 +27,7 @@ size_t rf_user_enforce(const rf_node_model *model, json_t *result)
     json_object_foreach(missed, place, reason)
     {
         rf_user_print(stderr,
-                      "richtfest: warning: the latest changes have not reached %s: %s; this is retried automatically",
+                      "richtfest: warning: the latest change has not reached %s: %s; this is retried automatically",
                       place, json_string_value(reason) ?: "");
     }
     json_object_set_new(result, "pending", missed);

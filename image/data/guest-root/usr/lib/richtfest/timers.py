@@ -13,8 +13,8 @@ HEAD = "# Written by richtfest; changes are overwritten.\n[Unit]\nDescription=Ri
 def install(name: str, description: str, command: str, schedule: str) -> None:
     """`schedule` has the lines of the [Timer] section."""
     head = HEAD.format(description)
-    changed = guest.put(f"{UNITS}/{name}.service", f"{head}ConditionPathExists={guest.DONE}\n[Service]\nType=oneshot\n"
-                                                   f"ExecStart=/usr/lib/richtfest/{command}\n")
+    changed = guest.put(f"{UNITS}/{name}.service", f"{head}ConditionPathExists={guest.DONE}\nStartLimitIntervalSec=0\n"
+                                                   f"[Service]\nType=oneshot\nExecStart=/usr/lib/richtfest/{command}\n")
     changed |= guest.put(f"{UNITS}/{name}.timer", f"{head}[Timer]\n{schedule}\n[Install]\nWantedBy=timers.target\n")
     if changed or not os.path.lexists(f"{UNITS}/timers.target.wants/{name}.timer"):  # it reloads, which takes seconds
         guest.systemctl("enable", f"{name}.timer")
