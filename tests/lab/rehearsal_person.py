@@ -37,7 +37,7 @@ class Person:
         return None if done.returncode else done.stdout
 
     def smbclient(self, commands):
-        return self.node.in_guest("dc1", "env", f"PASSWD={self.office.passwords[self.name]}", "smbclient", "-t", "300",
+        return self.node.in_guest("files", "env", f"PASSWD={self.office.passwords[self.name]}", "smbclient", "-t300",
                                   "//files.ad.musterkunde.example/Home", "-U", self.name, "-c", commands,
                                   check=False).stdout
 

@@ -345,10 +345,11 @@ def test_users_are_edited_renamed_and_retired_and_groups_changed(visit):
     page.expect("#groups-dc1", MARKUP)
     assert not page.button("Enable", "max.1") and not page.button("Delete", "crm-users")
     picture(page, "users-and-groups")
-    for opener, row, text, labels in (("Edit", "anna", "\b" * 4 + "\tNeu", ["hr", "crm-users", "Save"]),
+    erase = "\ue010" + "\ue003" * 4  # End and Backspace
+    for opener, row, text, labels in (("Edit", "anna", f"{erase}\tNeu", ["hr", "crm-users", "Save"]),
                                       ("Rename", "anna", "neu", ["Rename"]), ("Retire", "anna", "bernd", ["Retire"])):
         page.open(opener, row)
-        page.type(text.replace("\b", "\ue003"))
+        page.type(text)
         for label in labels:
             page.click(label)
         page.expect("dialog", "Left to do", MARKUP)
