@@ -11,8 +11,7 @@
 
 enum {
     COMMAND_SECONDS = 10,
-    INPUT_BYTES_PER_SECOND = 4096, /* an emulated guest needs more than COMMAND_SECONDS to read a recipe's programs */
-    FIRST_POLL_MS = 20,            /* doubles: most commands end at once, and each poll costs the guest time */
+    FIRST_POLL_MS = 20, /* doubles: most commands end at once, and each poll costs the guest time */
     POLL_MS = 500,
     LATER_SECONDS = 5, /* the node gives up first, and says so */
 };
@@ -108,8 +107,7 @@ static int run(rf_agent *agent, const char *program, const json_t *argv, const c
                struct rf_agent_result *ret_result, rf_error **err)
 {
     double deadline = rf_now() + seconds;
-    const unsigned patience = COMMAND_SECONDS + (unsigned)(strlen(input ?: "") / INPUT_BYTES_PER_SECOND);
-    rf_autojson json_t *started = rf_agent_call(agent, "guest-exec", exec_arguments(argv, input), patience, err);
+    rf_autojson json_t *started = rf_agent_call(agent, "guest-exec", exec_arguments(argv, input), COMMAND_SECONDS, err);
     if (!started)
         return rf_wrap(err, "cannot start %s in the guest", program);
     json_int_t pid = rf_json_integer(started, "pid", 0);
