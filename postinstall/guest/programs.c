@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/guest/programs.h"
 
+#include "base/core/base64.h"
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
@@ -11,6 +12,7 @@
 #include <dirent.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <zlib.h>
 
 enum { TEXT_MAX = 256 << 10, RECORD_MAX = 4096, TRIES = 3 };
 
@@ -67,6 +69,19 @@ void rf_programs_digest(const struct rf_node_guest *guest, char ret_hex[RF_SHA25
         rf_sha256(text, strlen(text), ret_hex);
 }
 
+/* A request to the guest agent of more than about 200 KB stalls, so the programs travel compressed. */
+#define UNPACK                                                                                                         \
+    "import base64, io, sys, zlib; sys.stdin = io.BytesIO(zlib.decompress(base64.b64decode(sys.stdin.read())))\n"
+
+static char *compressed(const char *text)
+{
+    uLongf size = compressBound(strlen(text));
+    rf_autofree unsigned char *packed = rf_alloc(size);
+    if (compress(packed, &size, (const Bytef *)text, strlen(text)) != Z_OK)
+        abort();
+    return rf_base64_encode(packed, size);
+}
+
 /* `word` NULL: puts them there. */
 static int change(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, const char *word,
                   unsigned seconds, rf_error **err)
@@ -74,12 +89,12 @@ static int change(struct rf_step_env *env, const struct rf_node_guest *guest, rf
     rf_autojson json_t *programs = programs_of(guest);
     if (!programs)
         return 0;
-    rf_autofree char *text = text_of(programs);
-    rf_autojson json_t *argv =
-        json_pack("[s,s,O]", "/usr/bin/python3", "-c", json_array_get(json_object_get(programs, BRINGER), 1));
+    rf_autofree char *text = text_of(programs), *input = compressed(text);
+    const char *bringer = json_string_value(json_array_get(json_object_get(programs, BRINGER), 1));
+    rf_autojson json_t *argv = json_pack("[s,s,s+]", "/usr/bin/python3", "-c", word ? "" : UNPACK, bringer);
     if (word)
         json_array_append_new(argv, json_string(word));
-    return rf_guest_exec(env, agent, argv, word ? "" : text, seconds, err);
+    return rf_guest_exec(env, agent, argv, word ? "" : input, seconds, err);
 }
 
 int rf_programs_bring(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *agent, unsigned seconds,

@@ -46,11 +46,10 @@ static void changed_ones_are_brought_once_and_before_the_guest_is_told(void **st
     assert_true(rf_configure_owed(guest)); /* the recipe's new probes ask the new programs */
     struct fake_agent fake = FAKE(PID, ENDED("0", ""), PID, ENDED("0", ""), PID, ENDED("0", ""));
     assert_int_equal(rf_configure_run(&fixture.env, guest, &fake.agent, NULL), 0);
-    const char *brought = strstr(fake.asked, BRINGS "]"), *told = strstr(fake.asked, CONFIGURE),
+    const char *brought = strstr(fake.asked, "# brings them\"]"), *told = strstr(fake.asked, CONFIGURE),
                *kept = strstr(fake.asked, BRINGS ",\"keep\"]");
     assert_true(brought && told && kept && brought < told && told < kept);
-    /* {"enrol":[493,"mended"],"guest-programs": … */
-    assert_non_null(strstr(brought, "\"input-data\":\"eyJlbnJvbCI6WzQ5MywibWVuZGVkIl0sImd1ZXN0LXByb2dyYW1zIj"));
+    assert_non_null(strstr(brought, "\"input-data\":\"ZUp")); /* zlib's header, in Base64 twice */
     assert_int_equal(rf_step_guest_configure.probe(&fixture.env, guest, NULL), RF_PROBE_DONE);
     assert_false(rf_configure_owed(guest));
     rf_agent_free(&fake.agent);
