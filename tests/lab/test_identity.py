@@ -252,6 +252,30 @@ def test_a_ticket_does_not_outlive_a_membership(domain, node, files):
 
 
 @pytest.mark.core
+def test_a_renamed_group_keeps_its_access_and_a_namesake_gets_none(domain, node, files, crm):
+    def rename(old, new):
+        domain.dc.run("samba-tool", "group", "rename", old, f"--samaccountname={new}", f"--force-new-cn={new}")
+
+    def access(name):
+        return smb(domain, name, passwords[name], "Office", "ls") is not None, bool(
+            crm_session(crm, name, passwords[name]))
+
+    passwords = {"gerda": node.hire("gerda"), "gustav": node.json("user", "add", "gustav")["password"]}
+    rename("office", "board")
+    try:
+        node.run("group", "add", "office", "gustav")
+        node.follow()
+        assert (access("gerda"), access("gustav")) == ((True, True), (False, False))
+        for guest in files, crm:
+            assert "the group office was renamed to board" in guest.condition()["warning"]
+    finally:
+        domain.dc.run("samba-tool", "group", "delete", "office")
+        rename("board", "office")
+    node.follow()
+    assert not files.condition()["warning"]
+
+
+@pytest.mark.core
 def test_a_newcomer_does_not_get_the_recycle_bin_of_a_retired_admin(domain, node, files):
     password = node.hire("boss")
     node.run("group", "add", "Domain Admins", "boss")

@@ -20,6 +20,7 @@ import guest
 import lan_name
 import member_accounts
 import outgoing_mail
+import profile_groups
 import updates
 
 RELEASES = "/usr/share/distro-info/debian.csv"
@@ -50,7 +51,7 @@ def of_recipe() -> dict:
 
 def report() -> dict:
     found = of_recipe()
-    if warnings := [text for text in (member_accounts.problem(), lan_name.problem()) if text]:
+    if warnings := [text for text in (member_accounts.problem(), profile_groups.problem(), lan_name.problem()) if text]:
         found["warning"] = "; ".join(filter(None, [found.get("warning"), *warnings]))
     return {"application": debian(), **found, "updates_problem": updates.problem(),
             "reboot_required": bool(guest.get(updates.REBOOT_DUE)), "mail_problem": outgoing_mail.problem()}

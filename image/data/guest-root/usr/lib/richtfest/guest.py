@@ -520,7 +520,10 @@ def group_filter(g, password):
     name = g["settings"].get("group")
     if not g.get("directory") or not name:
         return probe_filter(g)
-    found = ldap_search(g, password, f"(&(objectClass=group)(sAMAccountName={ldap_escaped(name)}))", "objectGUID")
+    import profile_groups
+    sid = profile_groups.sid(name)
+    found = (sid and ldap_search(g, password, f"(objectSid={sid})", "objectGUID")) or ldap_search(
+        g, password, f"(&(objectClass=group)(sAMAccountName={ldap_escaped(name)}))", "objectGUID")
     if not found:
         later(f"the domain has no group {name} yet")
     number = uuid.UUID(bytes_le=found[0]["objectGUID"][0].encode("utf-8", "surrogateescape"))

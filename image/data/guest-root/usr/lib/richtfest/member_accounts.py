@@ -18,10 +18,11 @@ import downtime
 import guest
 import membership
 import people
+import profile_groups
 import timers
 from people import Person, Revocation
 
-# {people, groups: {NAME: SID} for the setting `group`, unfollowed: keys}; on the disk, like the applications' data
+# {people, groups: {NAME: SID of its holder} for the setting `group`, unfollowed: keys}; on the disk, like the data
 STATE = "/var/lib/richtfest/people.json"
 GROUPS = "/var/lib/richtfest/groups.json"  # {GUID: DN}, as the application has last followed them
 HANDOVERS = "/var/lib/richtfest/handovers.json"  # {GUID: "" once done, else why it failed}
@@ -43,6 +44,9 @@ class Application:
 
     def follow_groups(self, dns: dict[str, str]) -> None:
         """All groups of the domain by GUID, after one was created, moved or deleted."""
+
+    def follow_profile_groups(self) -> None:
+        """After each reading of the directory, which may have changed the SIDs in profile_groups.py."""
 
     def hand_over(self, person: Person, heir: Person) -> None:
         """Gives a retired person's files to a colleague."""
@@ -76,18 +80,24 @@ def follow_groups(application: Application, groups: dict[str, directory_users.Gr
         guest.put(GROUPS, json.dumps(dns), 0o600)
 
 
+def bind_groups(g: dict, groups: dict[str, directory_users.Group]) -> None:
+    profile_groups.bind(profile_groups.named_in(g.get("settings", {})), {name: one.sid for name, one in groups.items()})
+
+
 def reconcile(application: Application, offered: dict[str, dict], seconds: float) -> tuple[bool, bool]:
     """Returns whether the directory was read, and whether the entries are applied completely."""
     g, state, before, known = guest.public(), stored(STATE), known_people(), account_hook.applied()
     try:
         found, all_groups = directory_users.read(g, seconds)
+        bind_groups(g, all_groups)
     except directory_users.Unavailable as why:
         found, all_groups = None, {}
         note_failure(str(why))
     name = (g.get("settings", {}).get("group") or "").lower()
     known_sid = state.get("groups", {}).get(name, "")  # the group may have been renamed
     groups = {name: all_groups[name].sid if name in all_groups else known_sid}
-    now = people.update(before, known, account_hook.newer_entries(known, offered), found, groups[name])
+    now = people.update(before, known, account_hook.newer_entries(known, offered), found,
+                        profile_groups.sid(name) or groups[name], groups[name])
     unfollowed, everyone = sorted({*state.get("unfollowed", []), *now.changed}), list(now.people.values())
     if now.revocations:
         store(before | {one.person.key(): dataclasses.replace(before.get(one.person.key(), one.person), begun=True)
@@ -100,6 +110,7 @@ def reconcile(application: Application, offered: dict[str, dict], seconds: float
         store({key: dataclasses.replace(person, edited=[]) for key, person in now.people.items()}, groups, [])
     follow_groups(application, all_groups)
     if found is not None:
+        application.follow_profile_groups()
         note_failure("")
     return found is not None, not now.unverified
 
@@ -173,6 +184,8 @@ def configure(g: dict, hook: str) -> None:
     note_failure("")
     if g.get("directory"):
         guest.put(membership.SERVICE_PASSWORD, g["service_password"], 0o600)
+        with contextlib.suppress(directory_users.Unavailable), account_hook.locked():  # else at the timer's next run
+            bind_groups(g, directory_users.read(g, SEARCH_SECONDS)[1])
         timers.install(UNIT, "follow the domain's users", f"{hook} follow", "OnActiveSec=1min\nOnUnitInactiveSec=4min")
         return
     timers.remove(UNIT)

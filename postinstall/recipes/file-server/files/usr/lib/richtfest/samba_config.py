@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Puts the configuration of shares.py into effect."""
+import json
 import re
 import sys
 
@@ -23,3 +24,10 @@ def write(g: dict) -> None:
         if name != "global" and options != now.get(name):
             guest.ask("smbcontrol", "--", "smbd", "close-share", name)
     guest.put(SERVED, text)
+
+
+def refresh() -> None:
+    """Not while `configure` runs, or for settings that it has refused."""
+    if (guest.get(SERVED) != shares.smb_conf(guest.public()) and guest.alone(0) and
+            (g := guest.public())["settings"] == json.loads(guest.get(guest.SAID) or "{}")):
+        write(g)

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The hourly care of the shares, and their warnings."""
 import glob
-import json
 import os
 import subprocess
 import sys
@@ -49,12 +48,6 @@ def arrange_bins() -> None:
                           if person.holds_name() and shares.unix_id(person.sid)})
 
 
-def close_default_acls() -> None:
-    """After a conversion. Not while `configure` runs, or for settings that it has refused."""
-    if guest.alone(0) and (g := guest.public())["settings"] == json.loads(guest.get(guest.SAID) or "{}"):
-        samba_config.write(g)
-
-
 def run(settings: dict) -> None:
     """A failure becomes the guest's warning."""
     try:
@@ -66,7 +59,7 @@ def run(settings: dict) -> None:
             if settings.get("recycle_days"):
                 recycle_bins.create(share)
         arrange_bins()
-        close_default_acls()
+        samba_config.refresh()  # a conversion closes the default ACLs
         guest.put(FAILURE, "")
     except (OSError, RuntimeError, ValueError, subprocess.SubprocessError) as why:
         print(repr(why), file=sys.stderr)

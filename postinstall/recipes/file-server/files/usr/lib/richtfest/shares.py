@@ -5,6 +5,7 @@ import sys
 
 sys.path.insert(0, "/usr/lib/richtfest")
 import guest
+import profile_groups
 
 PROBE = {"name": "richtfest-probe$"}
 BIN = "Recycle Bin"
@@ -66,10 +67,14 @@ def principals(g: dict, names: list[str], prefix: str = "") -> str:
     return " ".join(f'"{prefix}{g["directory"]["domain"]}\\{name}"' for name in names)
 
 
+def members(g: dict, names: list[str]) -> str:
+    return " ".join(profile_groups.sid(name) or principals(g, [name], "+") for name in names)
+
+
 def admins(g: dict) -> str:
     """Domain Admins by SID, because an existing domain may have a translated name."""
     if (names := g["settings"].get("admins")) is not None:
-        return principals(g, names, "+")
+        return members(g, names)
     return f"{guest.get(DOMAIN_SID)}-{DOMAIN_ADMINS}" if os.path.exists(DOMAIN_SID) else ""
 
 
@@ -112,8 +117,8 @@ def sections(g: dict) -> dict[str, dict]:
                              "vfs objects": "acl_xattr fruit streams_xattr", **acl_options(folder(PROBE))}}
     for share in g["settings"].get("shares", []):
         found[share["name"]] = {**modules(g, folder(share), "acl_xattr"), "admin users": managers,
-                                "valid users": f"{principals(g, groups(share), '+')} {managers}",
-                                "write list": f"{principals(g, share.get('write', []), '+')} {managers}",
+                                "valid users": f"{members(g, groups(share))} {managers}",
+                                "write list": f"{members(g, share.get('write', []))} {managers}",
                                 **acl_options(folder(share))}
     if g["settings"].get("home"):  # %U is the name as typed, which may have a domain
         found["Home"] = {**modules(g, home(g["settings"])), "read only": "no", "hide unreadable": "yes",
