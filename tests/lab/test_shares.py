@@ -76,6 +76,25 @@ def test_acls_inherit_and_restrict(files, staff):
     assert ben.may("get HR/old.txt -", "Office")
 
 
+def test_files_copied_in_on_the_server_become_writable(files, staff):
+    files.run("sh", "-ec", "cd /srv/shares/office; mkdir -m 755 In; install -m 600 /etc/hosts In/a")
+    files.program("files-upkeep")
+    assert staff[1].may('put /etc/hosts In/a; put /etc/hosts In/b; del In/a; ls "Recycle Bin/ben/In/a"', "Office")
+
+
+def test_a_folder_from_the_bin_is_private_until_its_acl_is_set(files, staff):
+    hilde, ben, boss = staff
+    for name in ("Early", "Late"):
+        assert hilde.may(f'mkdir {name}; put /etc/hosts {name}/a; deltree {name}; '
+                         f'rename "Recycle Bin/hilde/{name}" {name}', "Office")
+    grant = "--add", r"ACL:AD\ben:ALLOWED/OI|CI/FULL"
+    assert cacls(boss, "Early", *grant)
+    files.program("files-upkeep")
+    assert ben.may("put /etc/hosts Early/b", "Office") and hilde.may("put /etc/hosts Late/new", "Office")
+    assert not ben.may("ls Late/*", "Office") and not ben.may("get Late/new -", "Office")
+    assert cacls(hilde, "Late", *grant) and ben.may("ls Late/*; put /etc/hosts Late/b", "Office")
+
+
 def test_a_share_of_the_previous_release_warns_until_it_is_converted(files, staff):
     hilde, ben, _ = staff
     files.run("python3", "-c",
@@ -243,6 +262,8 @@ def test_a_quota_stops_writes_and_warns(domain, disk, staff):
 def test_versions_give_way_on_a_full_disk_and_say_so(disk):
     disk.run("sh", "-c", "cd /srv/disk2/shares/data; mkdir big; "
              "while [ $(df --output=avail . | tail -1) -gt 80000 ] && fallocate -l 20M $(mktemp -p big); do :; done")
+    tick(disk)
+    assert len(list(disk.path("/srv/disk2/versions/shares/data").iterdir())) == 1
     disk.run("btrfs", "subvolume", "snapshot", "-r", "/srv/disk2/shares/data",
              "/srv/disk2/versions/shares/data/" + time.strftime("@GMT-%Y.%m.%d-%H.%M.%S", time.gmtime(1e9 + DAY)))
     configure(disk, versions_days=36500)

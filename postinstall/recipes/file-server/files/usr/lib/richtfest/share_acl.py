@@ -6,6 +6,7 @@ restriction of their folder removes."""
 import contextlib
 import importlib.util
 import os
+import stat
 import sys
 from typing import Any, NamedTuple
 
@@ -14,6 +15,7 @@ import guest
 import shares
 
 STORED = "security.NTACL"
+OWN_FORMAT = b"\1\0"  # begins an ACL that write() has stored; Samba uses later versions
 FILES, FOLDERS, NO_PROPAGATE, INHERIT_ONLY, INHERITED = 0x1, 0x2, 0x4, 0x8, 0x10
 PRESENT, AUTO_INHERITED, PROTECTED, SELF_RELATIVE = 0x4, 0x400, 0x1000, 0x8000
 FULL, MODIFY, READ = 0x1F01FF, 0x1301BF, 0x1200A9
@@ -113,6 +115,28 @@ def convert_one(path: str, parent: list[Entry], is_folder: bool, first: bool) ->
     return entries
 
 
+def keep_private(path: str) -> bool:
+    """A folder from a recycle bin has lost its ACL and is closed only by its mode, so it must not inherit. Returns
+    whether the ACL may decide from now on; not if an earlier run has let the folder inherit."""
+    acl = read(path)
+    if STORED in os.listxattr(path, follow_symlinks=False):
+        return acl.protected or not os.getxattr(path, STORED, follow_symlinks=False).startswith(OWN_FORMAT)
+    entries = [Entry(sid, FULL, FILES | FOLDERS) for sid in sorted({acl.owner, ADMINISTRATORS, SYSTEM})]
+    write(path, acl._replace(entries=entries, protected=True))
+    return True
+
+
+def adopt(path: str, parent: list[Entry], is_folder: bool, first: bool) -> list[Entry]:
+    """The kernel checks the Unix mode as well, which clients cannot change. It is opened after the ACL is stored."""
+    mode, needed = stat.S_IMODE(os.lstat(path).st_mode), 0o777 if is_folder else 0o666
+    if is_folder and not mode & 0o077 and not keep_private(path):
+        return []
+    entries = convert_one(path, parent, is_folder, first)
+    if mode & needed != needed and STORED in os.listxattr(path, follow_symlinks=False):
+        os.chmod(path, mode & 0o777 | needed)
+    return entries
+
+
 def convert(root: str) -> None:
     """From the top, so that files created meanwhile inherit. Later runs serve files that were copied in on the
     server."""
@@ -128,9 +152,9 @@ def convert(root: str) -> None:
             for child in [child for child in os.scandir(path) if child.path != f"{root}/{shares.BIN}"]:
                 with contextlib.suppress(FileNotFoundError):
                     if child.is_dir(follow_symlinks=False):
-                        todo.append((child.path, convert_one(child.path, entries, True, first)))
+                        todo.append((child.path, adopt(child.path, entries, True, first)))
                     elif child.is_file(follow_symlinks=False):
-                        convert_one(child.path, entries, False, first)
+                        adopt(child.path, entries, False, first)
     if first:
         os.setxattr(root, shares.CONVERTED, b"")
 

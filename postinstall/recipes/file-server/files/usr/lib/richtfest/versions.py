@@ -20,6 +20,7 @@ STAMP = "@GMT-%Y.%m.%d-%H.%M.%S"
 DAY = 86400
 HOURLY_SECONDS = 2 * DAY  # after that, the last version of each day stays
 RESERVE_PART, RESERVE_MAX = 0.1, 50 * subvolumes.GB
+EXHAUSTED = 0.1  # of the reserve
 SHORTAGE = "/var/lib/richtfest/versions-shortage"  # names the disk; its time is that of the last shortage
 
 
@@ -75,15 +76,21 @@ def delete(versions: list[Version]) -> None:
             os.rmdir(parent)
 
 
-def is_short(disk: str) -> bool:
+def is_short(disk: str, part: float = 1) -> bool:
     usage = shutil.disk_usage(disk)
-    return usage.free < min(usage.total * RESERVE_PART, RESERVE_MAX)
+    return usage.free < part * min(usage.total * RESERVE_PART, RESERVE_MAX)
 
 
 def make_space(disk: str) -> None:
-    """Deletes the oldest versions, an hour's at a time."""
-    left = sorted(version for versions in stored(disk).values() for version in versions)
-    while is_short(disk):
+    """Live files may be the cause, so each folder's newest version stays while users can still write."""
+    known = stored(disk).values()
+    delete_oldest(disk, sorted(version for versions in known for version in versions[:-1]), 1)
+    delete_oldest(disk, sorted(versions[-1] for versions in known), EXHAUSTED)
+
+
+def delete_oldest(disk: str, left: list[Version], part: float) -> None:
+    """An hour's at a time, until that part of the reserve is free."""
+    while is_short(disk, part):
         guest.put(SHORTAGE, disk)
         os.utime(SHORTAGE)
         if not left:
@@ -99,7 +106,7 @@ def update(disk: str, settings: dict, now: int) -> None:
     subvolumes.btrfs("filesystem", "sync", disk)
     with homes.locked():
         known = stored(disk)
-        for key, source in live.items() if days and not is_short(disk) else []:
+        for key, source in live.items() if days and not is_short(disk, EXHAUSTED) else []:
             take(source, key == source, known.get(key, []), now)
         for key, versions in stored(disk).items():
             delete(expired(versions, days, now, key in live))
