@@ -301,7 +301,8 @@ def test_a_group_that_is_moved_keeps_its_members(guest, monkeypatch):
     monkeypatch.setattr(guest, "put", lambda path, *a: pathlib.Path("/tmp/" + os.path.basename(path)).write_text("") or True)
     monkeypatch.setattr(os, "unlink", lambda path: None)
     g = {"settings": {"group": "crm"}, "directory": {"uri": "ldaps://d", "service_dn": "S", "base_dn": "B"}}
-    assert guest.group_filter(g, "pw") == f"(|(memberOf:1.2.840.113556.1.4.1941:=CN=crm,DC=x)(memberOf=<GUID={number}>))"
+    assert guest.group_filter(g, "pw") == (
+        f"(|(memberOf:1.2.840.113556.1.4.1941:=<GUID={number}>)(memberOf=<GUID={number}>))")
     assert guest.group_filter({**g, "settings": {}}, "pw") == guest.group_filter({"settings": {"group": "crm"}}, "pw") == ""
 
 

@@ -35,10 +35,10 @@ def sssd_of(provision, g, monkeypatch):
     return written["domain/" + written["sssd"]["domains"]]
 
 
-def filters_of(recipe, monkeypatch, dn):
+def filters_of(recipe, monkeypatch, guid):
     """By which the members of a directory are told who may in, as their programs read them."""
     where, g = RECIPES / f"{recipe}/files/usr/lib/richtfest", json.loads(json.dumps(MEMBER))
-    only = load(SHARED / "guest.py", "guest").members_filter(dn, NUMBER) if dn else ""
+    only = load(SHARED / "guest.py", "guest").members_filter(guid) if guid else ""
     if recipe == "tryton":
         text = load(where / "tryton.py", "tryton").config_text({**g, "service_password": "pw", "group_filter": only})
         return urllib.parse.unquote(re.search(r"^uri = (ldaps.*)$", text, re.M).group(1).split("?")[3])
@@ -64,19 +64,17 @@ def test_a_busy_directory_is_waited_for(monkeypatch):
 
 
 @pytest.mark.parametrize("recipe", ["tryton", "dolibarr", "nextcloud", "terminal-server"])
-def test_a_groups_name_may_have_parentheses(recipe, monkeypatch):
-    """`Vertrieb (Innendienst)` passes check; unescaped it made a filter that no directory understands, and nobody could log in."""
-    found = filters_of(recipe, monkeypatch, "CN=Vertrieb (Innendienst?)\\, * 1,DC=x")
-    mark = "\\3f" if recipe == "terminal-server" else "?"
-    assert f"(memberOf:1.2.840.113556.1.4.1941:=CN=Vertrieb \\28Innendienst{mark}\\29\\5c, \\2a 1,DC=x)" in found
+def test_the_login_filter_names_the_group_by_its_guid(recipe, monkeypatch):
+    found = filters_of(recipe, monkeypatch, NUMBER)
+    assert f"(memberOf:1.2.840.113556.1.4.1941:=<GUID={NUMBER}>)" in found
     assert found.count("(") == found.count(")") and f"(memberOf=<GUID={NUMBER}>)" in found
 
 
 @pytest.mark.parametrize("recipe", ["tryton", "dolibarr"])
 def test_nobody_of_the_directory_is_the_crms_superuser(recipe, monkeypatch):
     """Who logs in by a name gets the CRM's user of that name: a directory's user admin was the one who may all."""
-    for dn in (None, "CN=g,DC=x"):
-        assert "(!(sAMAccountName=admin))" in filters_of(recipe, monkeypatch, dn)
+    for guid in (None, NUMBER):
+        assert "(!(sAMAccountName=admin))" in filters_of(recipe, monkeypatch, guid)
 
 
 def test_an_admins_account_does_not_open_by_a_password_of_the_directory(monkeypatch):
@@ -422,13 +420,13 @@ def test_a_group_folder_is_made_where_its_app_is_enabled(monkeypatch, capsys, tm
     monkeypatch.setattr(provision.nextcloud, "occ", occ)
     monkeypatch.setattr(provision, "FOLDER", str(tmp_path / "folder"))
     monkeypatch.setattr(os, "fchown", lambda *_: None)
-    provision.folder({"settings": {"folder": "Firma"}})
+    provision.folder({"settings": {"folder": "Firma"}}, {})
     made = told[1:] == ["groupfolders:list", "groupfolders:create", "groupfolders:group"]
     assert made == ("groupfolders" in enabled) and ("cannot create the group folder Firma" in capsys.readouterr().out) != made
     told.clear()
-    provision.folder({"settings": {"folder": "Firma"}})
+    provision.folder({"settings": {"folder": "Firma"}}, {})
     assert (told == []) == made  # who has renamed or removed it got another one with each change of the profile
-    provision.folder({"settings": {"folder": "Büro"}})
+    provision.folder({"settings": {"folder": "Büro"}}, {})
     assert ("groupfolders:create" in told) == made
 
 
@@ -476,6 +474,15 @@ def test_nextcloud_forgets_a_directory_that_left_the_profile(monkeypatch, tmp_pa
     provision.forget_directory({})
     assert not kept.exists() and provision.apps({}) == {}
     provision.forget_directory({})
+
+
+def test_an_edited_nextcloud_filter_loses_only_the_groups_dn(monkeypatch):
+    provision = load(RECIPES / "nextcloud/files/usr/lib/richtfest/nextcloud-provision", "provision")
+    name, new = "s01ldap_login_filter", provision.guest.members_filter(NUMBER)
+    old = new.replace(f"<GUID={NUMBER}>", "CN=g,DC=x", 1)
+    monkeypatch.setattr(provision, "occ", lambda *_, **__: (0, f"(&{old}(l=Bonn))", ""))
+    provision.keep_edited_filters({}, news := {name: new}, {name: old})
+    assert news == {name: f"(&{new}(l=Bonn))"}
 
 
 def test_nextcloud_keeps_what_people_configured(monkeypatch, tmp_path):

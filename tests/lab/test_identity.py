@@ -57,6 +57,10 @@ def rename_outside(domain, old, new):
                   f"--upn={new}@ad.test.example")
 
 
+def rename_group(domain, old, new):
+    domain.dc.run("samba-tool", "group", "rename", old, f"--samaccountname={new}", f"--force-new-cn={new}")
+
+
 @pytest.mark.core
 def test_details_are_set_together_or_not_at_all(domain, node):
     password = node.hire("anna")
@@ -252,25 +256,35 @@ def test_a_ticket_does_not_outlive_a_membership(domain, node, files):
 
 
 @pytest.mark.core
-def test_a_renamed_group_keeps_its_access_and_a_namesake_gets_none(domain, node, files, crm):
-    def rename(old, new):
-        domain.dc.run("samba-tool", "group", "rename", old, f"--samaccountname={new}", f"--force-new-cn={new}")
+def test_a_second_retirement_hands_over_again(domain, node, files):
+    name, password, heir = "rita", node.hire("rita"), node.hire("rolf")
+    for mark in ("mark-first", "mark-second"):
+        node.run("user", "enable", name)
+        assert smb(domain, name, password, "Home", f"put /etc/hosts {name}/{mark}") is not None
+        name = node.json("user", "retire", name, "--to=rolf")["name"]
+        assert mark in home_marks(domain, "rolf", heir)
 
+
+@pytest.mark.core
+def test_a_renamed_group_keeps_its_access_and_a_namesake_gets_none(domain, node, files, crm, cloud):
     def access(name):
-        return smb(domain, name, passwords[name], "Office", "ls") is not None, bool(
-            crm_session(crm, name, passwords[name]))
+        password = passwords[name]
+        found = {smb(domain, name, password, "Office", "ls") is not None, bool(crm_session(crm, name, password))}
+        return found | {bool(cloud_client(cloud, name, password))} if cloud else found
 
-    passwords = {"gerda": node.hire("gerda"), "gustav": node.json("user", "add", "gustav")["password"]}
-    rename("office", "board")
+    passwords = {name: node.json("user", "add", name)["password"] for name in ("gerda", "gustav")}
+    node.run("group", "add", "nested", "gerda")
+    domain.dc.run("samba-tool", "group", "addmembers", "office", "nested")
+    rename_group(domain, "office", "board")
     try:
         node.run("group", "add", "office", "gustav")
         node.follow()
-        assert (access("gerda"), access("gustav")) == ((True, True), (False, False))
+        assert (access("gerda"), access("gustav")) == ({True}, {False})
         for guest in files, crm:
             assert "the group office was renamed to board" in guest.condition()["warning"]
     finally:
         domain.dc.run("samba-tool", "group", "delete", "office")
-        rename("board", "office")
+        rename_group(domain, "board", "office")
     node.follow()
     assert not files.condition()["warning"]
 
@@ -377,6 +391,109 @@ def test_nextcloud_shows_a_share_with_the_users_own_rights(domain, node, files, 
     assert files.path("/srv/shares/office/from-cloud").stat().st_uid == int(files.run("id", "-u", r"AD\ivo").stdout)
     configure(False)
     assert cloud_marks(cloud, "ivo", other) == set()
+
+
+@pytest.fixture
+def drives(files, cloud):
+    wanted = [{"server": "files.ad.test.example", "share": "Office", "groups": ["office"]}]
+    if not cloud.description["settings"].get("drives") or cloud.description["drives"] != wanted:
+        cloud.description["drives"], cloud.description["settings"]["drives"] = wanted, True
+        cloud.provision()
+    return cloud
+
+
+@pytest.mark.long
+@needs_nextcloud
+def test_nextcloud_keeps_no_copies_of_a_drives_files(node, files, drives):
+    client = cloud_client(drives, "tina", node.hire("tina"))
+    for path in ("Office/copy-drive", "copy-own"):
+        client.upload(path, b"first")
+        client.upload(path, b"second")
+        client.remove(path)
+    assert {path.stem for path in drives.path("/srv/nextcloud/data/tina").rglob("copy-*")
+            if "drive" in path.name or path.parent.name == "files"} == {"copy-own"}
+    assert files.path("/srv/shares/office/Recycle Bin/tina/copy-drive").read_text() == "second"
+
+
+@pytest.mark.long
+@needs_nextcloud
+def test_nextcloud_forgets_the_names_in_a_closed_folder(domain, node, drives):
+    passwords = {name: node.hire(name) for name in ("max", "mia", "mona")}
+    node.run("group", "add", "legal", "max", "mia")
+    assert smb(domain, "max", passwords["max"], "Office", "mkdir Legal; put /etc/hosts Legal/lawsuit")
+    _, member, colleague = clients = [cloud_client(drives, *login) for login in passwords.items()]
+    assert all("lawsuit" in client.listing("Office/Legal") and client.search("lawsuit") for client in clients)
+    domain.dc.run("smbcacls", "//files.ad.test.example/Office", "Legal", "-U", "max", "--set",
+                  r"ACL:AD\legal:ALLOWED/OI|CI/FULL", PASSWD=passwords["max"])
+    node.run("user", "retire", "max")
+    newcomer = cloud_client(drives, "max", node.hire("max"))
+    assert newcomer.may() and not newcomer.search("lawsuit")
+    assert "lawsuit" not in colleague.listing("Office/Legal") and not colleague.search("lawsuit")
+    node.run("group", "remove", "legal", "mia")
+    assert not member.search("lawsuit") and "lawsuit" not in member.listing("Office/Legal")
+    node.run("group", "add", "legal", "mia")
+    assert "lawsuit" in member.listing("Office/Legal")
+
+
+@pytest.mark.long
+@needs_nextcloud
+def test_a_drive_returns_at_the_first_login_with_a_new_password(domain, node, drives):
+    phone = cloud_client(drives, "ute", node.hire("ute")).device()
+    phone.upload("Office/from-phone", b"text")
+    domain.dc.run("samba-tool", "user", "setpassword", "ute", f"--newpassword={SHARED}")
+    for _ in range(12):
+        with pytest.raises(LabError):
+            phone.download("Office/from-phone")
+    for client in cloud_client(drives, "ute", SHARED), phone:
+        assert client.download("Office/from-phone") == b"text"
+
+
+@pytest.mark.long
+@needs_nextcloud
+def test_a_drive_opens_after_a_login_by_email_address_and_after_a_rename(node, drives):
+    password = node.hire("vera", "--mail=v.m@test.example")
+    cloud_client(drives, "v.m@test.example", password).upload("Office/by-mail", b"text")
+    node.run("user", "rename", "vera", "vera.neu")
+    assert cloud_client(drives, "vera.neu", password).download("Office/by-mail") == b"text"
+
+
+@pytest.mark.long
+@needs_nextcloud
+def test_drives_and_team_folders_take_a_groups_new_name(domain, node, drives):
+    password = node.hire("wilma")
+    rename_group(domain, "office", "crew")
+    try:
+        drives.description["drives"][0]["groups"] = ["crew"]
+        drives.description["settings"] |= {"group": "crew", "folder": "Crew"}
+        drives.provision()
+        client = cloud_client(drives, "wilma", password)
+        assert client.listing("Office") and client.listing("Crew")
+    finally:
+        rename_group(domain, "crew", "office")
+        drives.description["settings"] |= {"group": "office", "drives": False}
+        drives.provision()
+
+
+@pytest.mark.long
+def test_a_recreated_group_takes_the_place_of_the_deleted_one(domain, node, crm, cloud):
+    def use(group):
+        for guest in filter(None, (crm, cloud)):
+            guest.description["settings"]["group"] = group
+            guest.provision()
+
+    password = node.hire("xenia")
+    domain.dc.run("samba-tool", "group", "add", "again")
+    try:
+        use("again")
+        domain.dc.run("samba-tool", "group", "delete", "again")
+        wait_listening(crm)
+        assert not crm_session(crm, "xenia", password)
+        node.run("group", "add", "again", "xenia")
+        node.follow()
+        wait_listening(crm)
+        assert crm_session(crm, "xenia", password) and (not cloud or cloud_client(cloud, "xenia", password))
+    finally:
+        use("office")
 
 
 @pytest.mark.long

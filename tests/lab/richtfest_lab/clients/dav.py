@@ -54,12 +54,18 @@ class Dav:
         """Whether the name and the password are taken: 207, or 401."""
         return self._site.ask("PROPFIND", f"{ROOT}/files/{self.user}/", None, {**self._headers, "Depth": "0"}).status == 207
 
-    def listing(self):
+    def listing(self, folder=""):
         """The paths of all files, as XML."""
-        page = self._site.ask("PROPFIND", f"{ROOT}/files/{self.user}/", None, {**self._headers, "Depth": "infinity"})
+        page = self._site.ask("PROPFIND", f"{ROOT}/files/{self.user}/{folder}", None,
+                              {**self._headers, "Depth": "infinity"})
         if page.status != 207:
             raise LabError(f"PROPFIND: status {page.status}: {page.text[:300]}")
         return unquote(page.text)
+
+    def search(self, term):
+        """The files with that in their names."""
+        return self._site.ask("GET", f"/ocs/v2.php/search/providers/files/search?format=json&term={term}", None,
+                              {**self._headers, "OCS-APIRequest": "true"}).json()["ocs"]["data"]["entries"]
 
     def own(self):
         """With the user's name in Nextcloud, which differs from the login after a rename or for a reused name."""

@@ -490,10 +490,10 @@ def ldap_search(g, password, filter_, *attributes, seconds=120):
     return entries
 
 
-def members_filter(dn, guid):
-    """By its place in the directory, which alone leads to members of groups in this one; and by its number ([MS-ADTS], Alternative Forms of DNs),
-    so that its own members still get in when the group was moved."""
-    return f"(|(memberOf:1.2.840.113556.1.4.1941:={ldap_escaped(dn)})(memberOf=<GUID={guid}>))"
+def members_filter(guid: object) -> str:
+    """By GUID ([MS-ADTS], Alternative Forms of DNs), because another group can take the DN. The second term admits
+    direct members if a controller does not resolve a GUID in the rule for nested groups."""
+    return f"(|(memberOf:1.2.840.113556.1.4.1941:=<GUID={guid}>)(memberOf=<GUID={guid}>))"
 
 
 def own_probe_accounts(member: str) -> list[str]:
@@ -527,7 +527,7 @@ def group_filter(g, password):
     if not found:
         later(f"the domain has no group {name} yet")
     number = uuid.UUID(bytes_le=found[0]["objectGUID"][0].encode("utf-8", "surrogateescape"))
-    return members_filter(found[0]["dn"][0], number) + probe_filter(g)
+    return members_filter(number) + probe_filter(g)
 
 
 # Health scripts: a table of questions; each returns (status, words). 0 yes, 1 not yet, 2 never.

@@ -25,7 +25,7 @@ from people import Person, Revocation
 # {people, groups: {NAME: SID of its holder} for the setting `group`, unfollowed: keys}; on the disk, like the data
 STATE = "/var/lib/richtfest/people.json"
 GROUPS = "/var/lib/richtfest/groups.json"  # {GUID: DN}, as the application has last followed them
-HANDOVERS = "/var/lib/richtfest/handovers.json"  # {GUID: "" once done, else why it failed}
+HANDOVERS = "/var/lib/richtfest/handovers.json"  # {retirement(): "" once done, else why it failed}
 FAILURE = "/run/richtfest-accounts-failure"
 UNIT = "richtfest-accounts"
 QUIET_SECONDS = 1200  # a restart of the controller or a new service password raises no alert
@@ -42,8 +42,11 @@ class Application:
         """Moves these persons' records to their present names, and other records out of the way."""
         raise NotImplementedError
 
-    def follow_groups(self, dns: dict[str, str]) -> None:
-        """All groups of the domain by GUID, after one was created, moved or deleted."""
+    def renew_filter(self, members: str) -> None:
+        """After each reading of the directory, with the present LDAP term for the members of the guest's group."""
+
+    def follow_groups(self, groups: dict[str, directory_users.Group]) -> None:
+        """All groups of the domain by name, after one was created, moved or deleted."""
 
     def follow_profile_groups(self) -> None:
         """After each reading of the directory, which may have changed the SIDs in profile_groups.py."""
@@ -76,17 +79,36 @@ def note_failure(text: str) -> None:
 
 def follow_groups(application: Application, groups: dict[str, directory_users.Group]) -> None:
     if groups and (dns := {group.id: group.dn for group in groups.values()}) != stored(GROUPS):
-        application.follow_groups(dns)
+        application.follow_groups(groups)
         guest.put(GROUPS, json.dumps(dns), 0o600)
 
 
 def bind_groups(g: dict, groups: dict[str, directory_users.Group]) -> None:
-    profile_groups.bind(profile_groups.named_in(g.get("settings", {})), {name: one.sid for name, one in groups.items()})
+    profile_groups.bind(profile_groups.used_by(g), {name: one.sid for name, one in groups.items()})
+
+
+def renew_filter(application: Application, sid: str, groups: dict[str, directory_users.Group]) -> None:
+    for group in groups.values():
+        if group.sid == sid:
+            application.renew_filter(guest.members_filter(group.id))
+
+
+def retirement(person: Person) -> str:
+    """A person can be enabled and retired again."""
+    return f"{person.id}/{person.retired}"
+
+
+def date_handovers(persons: dict[str, Person]) -> None:
+    """Earlier records have only the GUID."""
+    if (records := stored(HANDOVERS)).keys() & persons.keys():
+        guest.put(HANDOVERS, json.dumps({retirement(persons[key]) if key in persons else key: text
+                                         for key, text in records.items()}), 0o600)
 
 
 def reconcile(application: Application, offered: dict[str, dict], seconds: float) -> tuple[bool, bool]:
     """Returns whether the directory was read, and whether the entries are applied completely."""
     g, state, before, known = guest.public(), stored(STATE), known_people(), account_hook.applied()
+    date_handovers(before)
     try:
         found, all_groups = directory_users.read(g, seconds)
         bind_groups(g, all_groups)
@@ -97,7 +119,7 @@ def reconcile(application: Application, offered: dict[str, dict], seconds: float
     known_sid = state.get("groups", {}).get(name, "")  # the group may have been renamed
     groups = {name: all_groups[name].sid if name in all_groups else known_sid}
     now = people.update(before, known, account_hook.newer_entries(known, offered), found,
-                        profile_groups.sid(name) or groups[name], groups[name])
+                        profile_groups.sid(name) or groups[name])
     unfollowed, everyone = sorted({*state.get("unfollowed", []), *now.changed}), list(now.people.values())
     if now.revocations:
         store(before | {one.person.key(): dataclasses.replace(before.get(one.person.key(), one.person), begun=True)
@@ -108,6 +130,7 @@ def reconcile(application: Application, offered: dict[str, dict], seconds: float
     if unfollowed:
         application.follow([now.people[key] for key in unfollowed if key in now.people], everyone)
         store({key: dataclasses.replace(person, edited=[]) for key, person in now.people.items()}, groups, [])
+    renew_filter(application, profile_groups.sid(name), all_groups)
     follow_groups(application, all_groups)
     if found is not None:
         application.follow_profile_groups()
@@ -118,7 +141,7 @@ def reconcile(application: Application, offered: dict[str, dict], seconds: float
 def open_handovers() -> list[Person]:
     """In order, because an heir may have been retired later."""
     done = stored(HANDOVERS)
-    return sorted((person for person in known_people().values() if person.heir and done.get(person.id) != ""),
+    return sorted((person for person in known_people().values() if person.heir and done.get(retirement(person)) != ""),
                   key=lambda person: person.retired)
 
 
@@ -134,7 +157,7 @@ def hand_over(application: Application, person: Person) -> None:
         print(repr(why), file=sys.stderr)
         failure = f"see 'journalctl -u {UNIT}' in the guest"
     text = failure and f"the files of {person.name} were not handed over: {failure}"
-    guest.put(HANDOVERS, json.dumps(stored(HANDOVERS) | {person.id: text}), 0o600)
+    guest.put(HANDOVERS, json.dumps(stored(HANDOVERS) | {retirement(person): text}), 0o600)
 
 
 def follow(application: Application) -> None:
@@ -168,7 +191,8 @@ def sync(application: Application, request: dict) -> dict:
     if online:
         await_handovers(guest.T0 + seconds * 0.75)
     for person in open_handovers():
-        return {"deferred": stored(HANDOVERS).get(person.id) or f"the files of {person.name} are being handed over"}
+        return {"deferred": stored(HANDOVERS).get(retirement(person)) or
+                f"the files of {person.name} are being handed over"}
     return {} if complete else {"deferred": "the guest cannot read the domain's groups"}
 
 
@@ -199,4 +223,4 @@ def problem() -> str | None:
             time.time() - os.path.getmtime(FAILURE) > QUIET_SECONDS):
         return f"renamed and removed users are not followed: {guest.get(FAILURE)}"
     failures = stored(HANDOVERS)
-    return next((failures[person.id] for person in open_handovers() if failures.get(person.id)), None)
+    return next(filter(None, (failures.get(retirement(person)) for person in open_handovers())), None)

@@ -127,13 +127,11 @@ def assume_renames(people: dict[str, Person], newer: dict[str, dict]) -> None:
             person.former = [other for other in entry["former"] if other != name]
 
 
-def decide(person: Person, group: str, namesake: str, was_blocked: bool) -> None:
-    """Someone who has never been in the guest's group is left alone: an admin may have widened the login filter. That
-    filter has the group's DN, so it also admits the members of a new group that has taken its name."""
-    outsider = group in person.left or (namesake in person.groups and group not in person.groups)
+def decide(person: Person, group: str, was_blocked: bool) -> None:
+    """Someone who has never been in the guest's group is left alone: an admin may have widened the login filter."""
     person.was_active |= person.active
     lapsed = not person.active and (person.was_active or was_blocked)
-    person.blocked = not person.internal and (person.disabled or lapsed or outsider)
+    person.blocked = not person.internal and (person.disabled or lapsed or group in person.left)
 
 
 @dataclasses.dataclass
@@ -146,9 +144,8 @@ class Update:
 
 
 def update(before: dict[str, Person], known: dict[str, dict], newer: dict[str, dict], found: dict[str, dict] | None,
-           group: str, namesake: str = "") -> Update:
-    """`known` are the entries that were applied. `found` is None without the directory. `group` is a SID or empty,
-    and `namesake` the SID that has its name in the settings now."""
+           group: str) -> Update:
+    """`known` are the entries that were applied. `found` is None without the directory. `group` is a SID or empty."""
     people, entries = copy.deepcopy(before), known | newer
     was_disabled = {person_of(key, entry, {}).key(): entry for key, entry in known.items()
                     if account_hook.is_user(key, entry) and entry["disabled"]}
@@ -170,7 +167,7 @@ def update(before: dict[str, Person], known: dict[str, dict], newer: dict[str, d
             people[key].active |= not (people[key].disabled or people[key].expired)
     revocations, ended = [], named | left | {key for key, person in before.items() if person.begun}
     for key, person in people.items():
-        decide(person, group, namesake, key in was_blocked)
+        decide(person, group, key in was_blocked)
         person.begun = False
         if not person.internal and (key in ended or person.blocked != (key in was_blocked)):
             revocations.append(Revocation(person, person.blocked, key in was_blocked and not person.blocked))

@@ -35,6 +35,13 @@ def named_in(settings: dict) -> list[str]:
     return [name for name in (settings.get("group"), *(settings.get("admins") or []), *in_shares) if name]
 
 
+def used_by(g: dict) -> list[str]:
+    """With the groups of other guests' shares, if this one shows them."""
+    settings = g.get("settings", {})
+    drives = g.get("drives", []) if settings.get("drives") else []
+    return [*named_in(settings), *(name for drive in drives for name in drive.get("groups", []))]
+
+
 def problem() -> str | None:
     """For condition.py."""
     g, groups = guest.public(), bound()

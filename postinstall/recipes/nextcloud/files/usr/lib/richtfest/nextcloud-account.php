@@ -48,6 +48,9 @@ function revoke(array $users): void
                 $config->deleteUserValue($uid, 'login_token', $cookie);
             }
             end_tokens($uid);
+            // The password for the drives; the next login stores it again.
+            Server::get(\OCP\Security\ICredentialsManager::class)
+                ->delete($uid, 'password::logincredentials/credentials');
         }
     }
 }
@@ -64,9 +67,23 @@ function restore_dns(\OCA\User_LDAP\Mapping\AbstractMapping $mapper, array $move
     Server::get(\OCP\ICacheFactory::class)->createDistributed()->clear('LDAP-');
 }
 
+/** The search would still find the names in folders that only a former group may open. */
+function forget_drives(string $uid, array $left): void
+{
+    $config = Server::get(\OCP\IConfig::class);
+    if (array_diff($left, explode(' ', $config->getUserValue($uid, 'richtfest', 'left_groups')))) {
+        $db = Server::get(\OCP\IDBConnection::class);
+        $own = 'storage IN (SELECT numeric_id FROM *PREFIX*storages WHERE id LIKE ?)';
+        $pattern = 'drive::' . md5($uid) . '%'; // Drive::prefix(), whose app may be absent
+        $db->executeStatement("DELETE FROM *PREFIX*filecache WHERE path <> '' AND $own", [$pattern]);
+        $db->executeStatement("UPDATE *PREFIX*filecache SET size = -1, etag = ? WHERE $own", [uniqid(), $pattern]);
+    }
+    $config->setUserValue($uid, 'richtfest', 'left_groups', implode(' ', $left));
+}
+
 /**
- * Users: [{id, dn}]. Nextcloud looks an account up by its DN first, and would give a newcomer the user who last had
- * that DN. If no user has it, Nextcloud finds the user by the GUID.
+ * Users: [{id, dn, left}]. Nextcloud looks an account up by its DN first, and would give a newcomer the user who last
+ * had that DN. If no user has it, Nextcloud finds the user by the GUID.
  */
 function follow(array $users): void
 {
@@ -77,6 +94,7 @@ function follow(array $users): void
     foreach ($users as $user) {
         $dn = $user['dn'] ? Server::get(\OCA\User_LDAP\Helper::class)->sanitizeDN($user['dn']) : '';
         foreach (mappings_of($user) as $row) {
+            forget_drives($row['owncloud_name'], $user['left']);
             if ($row['ldap_dn'] !== $dn) {
                 $mapper->setDNbyUUID("cn={$user['id']}," . stristr($row['ldap_dn'], 'dc='), $row['directory_uuid']);
                 $moved[$row['directory_uuid']] = $dn;
@@ -88,9 +106,10 @@ function follow(array $users): void
 
 /**
  * Groups: {GUID: DN}. As for users, a deleted group's DN is replaced, or a new one would get its shares. The profile's
- * settings refer to the `named` groups by their names, so those pass on to a namesake.
+ * settings refer to the `named` groups by their names, so those pass on to a namesake. Prints the IDs for the
+ * `wanted` DNs.
  */
-function followGroups(array $groups, array $named): void
+function followGroups(array $groups, array $named, array $wanted): void
 {
     $mapper = Server::get(\OCA\User_LDAP\Mapping\GroupMapping::class);
     $rows = Server::get(\OCP\IDBConnection::class)->executeQuery(
@@ -107,6 +126,9 @@ function followGroups(array $groups, array $named): void
         }
     }
     restore_dns($mapper, $moved);
+    $backend = Server::get(\OCA\User_LDAP\Group_Proxy::class);
+    $helper = Server::get(\OCA\User_LDAP\Helper::class);
+    echo json_encode(array_map(fn ($dn) => $dn ? $backend->dn2GroupName($helper->sanitizeDN($dn)) : '', $wanted));
 }
 
 /**
@@ -144,7 +166,7 @@ try {
     match ($request['action']) {
         'revoke' => revoke($request['users']),
         'follow' => follow($request['users']),
-        'followGroups' => followGroups($request['groups'], $request['named']),
+        'followGroups' => followGroups($request['groups'], $request['named'], $request['wanted']),
         'prepareHandover' => prepareHandover($request['users']),
     };
 } catch (\Throwable $error) {

@@ -16,6 +16,8 @@ DATA = "/srv/nextcloud/data"
 ARTEFACTS = "/usr/share/richtfest/artefacts"
 APPS = ["calendar", "contacts", "tasks", "groupfolders"]
 INTEGRITY = "/usr/share/richtfest/nextcloud-integrity"  # what occ integrity:check-core said when the image was built
+WRITTEN = "/var/lib/richtfest/nextcloud.json"  # the configuration that the recipe has written last, with a password
+DRIVES_APP = "richtfest_drives"
 OPCACHE = "/var/cache/richtfest-opcache"
 ADMIN = "ncadmin"
 # Local to Nextcloud: the share probe works without a directory, and no real user receives its files.

@@ -6,32 +6,55 @@ import sys
 
 sys.path.insert(0, "/usr/lib/richtfest")
 import guest
-from nextcloud import occ, occ_json
+from nextcloud import DRIVES_APP, TREE, occ, occ_json
 
 MOUNTS = "/var/lib/richtfest/nextcloud-drives.json"  # those that this module has created
 LIBRARY = "/etc/php/8.4/mods-available/smbclient.ini"
 MARK = "richtfest"  # an option of ours; the admin's own mounts lack it
+SOURCES = {"lib/Drive.php": "nextcloud-drive.php", "lib/AppInfo/Application.php": "nextcloud-drives-app.php"}
+# Only apps of the type `authentication` are loaded before every login.
+INFO = f"""<?xml version="1.0"?>
+<info>
+  <id>{DRIVES_APP}</id><name>Richtfest network drives</name><namespace>RichtfestDrives</namespace>
+  <summary>Shows the file server's shares</summary><description>Managed by the setting `drives`.</description>
+  <version>1.0.0</version><licence>GPL-3.0-or-later</licence><author>Richtfest</author>
+  <types><filesystem/><authentication/></types>
+  <dependencies><nextcloud min-version="30" max-version="99"/></dependencies>
+</info>
+"""
 
 
-def wanted(g: dict) -> list[dict]:
+def wanted(g: dict, ids: dict[str, str]) -> list[dict]:
     """Sharing is off, because a recipient would act with the owner's rights."""
     drives = g.get("drives", []) if g["settings"].get("drives") else []
     names = [drive["share"].lower() for drive in drives]
     return [{"mount_point": f"/{drive['share']}" + f" ({drive['server'].split('.')[0]})" * (
                  names.count(drive["share"].lower()) > 1),
-             "storage": "\\OCA\\Files_External\\Lib\\Storage\\SMB", "authentication_type": "password::logincredentials",
+             "storage": "\\OCA\\RichtfestDrives\\Drive", "authentication_type": "password::logincredentials",
              "configuration": {"host": drive["server"], "share": drive["share"], "root": "",
+                               "login_ldap_attr": "sAMAccountName",  # Samba knows no email addresses
                                "domain": g["directory"]["domain"], "show_hidden": False, "case_sensitive": False},
              "options": {"enable_sharing": False, "filesystem_check_changes": 1, "previews": False, MARK: True},
-             "applicable_users": [], "applicable_groups": drive.get("groups", ["Domain Users"])} for drive in drives]
+             "applicable_users": [],
+             "applicable_groups": sorted({ids.get(name, name) for name in drive.get("groups", ["Domain Users"])})}
+            for drive in drives]
 
 
-def configure(g: dict) -> None:
-    mounts = wanted(g)
+def install_app() -> None:
+    files = {path: guest.get(f"/usr/lib/richtfest/{name}") for path, name in SOURCES.items()}
+    for path, text in (files | {"appinfo/info.xml": INFO}).items():
+        guest.put(f"{TREE}/apps/{DRIVES_APP}/{path}", text, 0o644, "www-data", "www-data", restart=True)
+
+
+def configure(g: dict, ids: dict[str, str]) -> None:
+    """`ids` has Nextcloud's IDs for the group names."""
+    mounts = wanted(g, ids)
+    if mounts or os.path.isdir(f"{TREE}/apps/{DRIVES_APP}"):
+        install_app()
     if mounts == json.loads(guest.get(MOUNTS) or "[]"):
         return
     guest.put(MOUNTS, "null")
-    occ("app:enable", "files_external")
+    occ("app:enable", "files_external", *[DRIVES_APP] * bool(mounts))
     for mount in occ_json("files_external:list") or []:
         if (mount.get("options") or {}).get(MARK):
             occ("files_external:delete", "--yes", str(mount["mount_id"]))
