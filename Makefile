@@ -98,8 +98,8 @@ lab-core: test-iso
 
 ## make lab       all tests in VMs, including the upgrades from earlier releases (takes hours)
 lab: deps
-	@tests/deps.sh tests/lab/long-packages.txt tests/network/packages.txt
-	$(MAKE) iso
+	@tests/deps.sh tests/lab/long-packages.txt tests/lab/pool-packages.txt tests/network/packages.txt
+	$(MAKE) iso WITH=ceph
 	-$(MAKE) release-iso
 	$(MAKE) $(BUILD)/tests/unit/raid/test_plan_properties
 	RF_CASES=100000 $(BUILD)/tests/unit/raid/test_plan_properties
@@ -118,7 +118,7 @@ recipe-lab: $(PROGRAM)
 	  $(if $(RECIPES),--recipes $(RECIPES)) $(if $(ONCE),--once) $(if $(KEEP),--keep)
 
 ## make iso       build/richtfest.iso (MIRROR=URL, SUITE=trixie, CACHE=DIR, RECIPE=NAME,…, ARTEFACTS=DIR, ARTEFACT_MIRROR=URL,
-##                SECURITY_MIRROR=URL, NO_SECURITY=1, NO_FIRMWARE=1, REFRESH=0|1, USE_PINS=1, SIGN=SSH-KEY)
+##                SECURITY_MIRROR=URL, NO_SECURITY=1, NO_FIRMWARE=1, REFRESH=0|1, USE_PINS=1, SIGN=SSH-KEY, WITH=ceph)
 iso:
 	@$(MAKE) $(PARALLEL) $(PROGRAM)
 	$(PROGRAM) image build $(if $(GUESTS_ONLY),--guests-only $(GUESTS_ONLY),--output $(ISO)) \
@@ -127,7 +127,7 @@ iso:
 	  $(if $(SECURITY_MIRROR),--security-mirror $(SECURITY_MIRROR)) $(if $(filter 1,$(NO_SECURITY)),--no-security) \
 	  $(if $(filter 1,$(NO_FIRMWARE)),--no-firmware) $(if $(filter 1,$(REFRESH)),--refresh) \
 	  $(if $(filter 0,$(REFRESH)),--no-refresh) $(if $(SIGN),--sign $(SIGN)) \
-	  $(if $(filter 1,$(USE_PINS)),--use-pins) $(IMAGE_OPTIONS) \
+	  $(if $(filter 1,$(USE_PINS)),--use-pins) $(if $(WITH),--with $(WITH)) $(IMAGE_OPTIONS) \
 	  $(if $(ARTEFACTS),--artefacts $(ARTEFACTS)) $(if $(ARTEFACT_MIRROR),--artefact-mirror $(ARTEFACT_MIRROR))
 
 ## make bench     the figures of docs/benchmarks.md (ROWS=quick: only the installation and the 512 MiB run)

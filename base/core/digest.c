@@ -48,8 +48,13 @@ static int hash(const EVP_MD *kind, const char *path, uint64_t offset, uint64_t 
 int rf_sha256_file(const char *path, char ret_hex[RF_SHA256_HEX], void (*progress)(void *data, uint64_t done),
                    void *data, rf_error **err)
 {
-    return hash(EVP_sha256(), path, 0, RF_TO_THE_END, &(struct rf_chunks){.progress = progress, .data = data}, ret_hex,
-                err);
+    return rf_sha256_head(path, RF_TO_THE_END, ret_hex, progress, data, err);
+}
+
+int rf_sha256_head(const char *path, uint64_t size, char ret_hex[RF_SHA256_HEX],
+                   void (*progress)(void *data, uint64_t done), void *data, rf_error **err)
+{
+    return hash(EVP_sha256(), path, 0, size, &(struct rf_chunks){.progress = progress, .data = data}, ret_hex, err);
 }
 
 int rf_sha256_part(const char *path, uint64_t offset, uint64_t size, char ret_hex[RF_SHA256_HEX], rf_error **err)

@@ -13,6 +13,10 @@
 int rf_sha256_file(const char *path, char ret_hex[RF_SHA256_HEX], void (*progress)(void *data, uint64_t done),
                    void *data, rf_error **err);
 
+/* The same of its first `size` bytes, or RF_TO_THE_END. */
+int rf_sha256_head(const char *path, uint64_t size, char ret_hex[RF_SHA256_HEX],
+                   void (*progress)(void *data, uint64_t done), void *data, rf_error **err);
+
 /* Of `size` bytes of a file from `offset` on; fewer are RF_FAILED. */
 int rf_sha256_part(const char *path, uint64_t offset, uint64_t size, char ret_hex[RF_SHA256_HEX], rf_error **err);
 

@@ -347,3 +347,10 @@ int rf_directory_flush(const char *path, rf_error **err)
     rf_autofd int directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     return directory < 0 || fsync(directory) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot flush %s", path) : 0;
 }
+
+/* The kernel reports an existing target before the file system can reject the flag. */
+int rf_rename_new(const char *from, const char *to)
+{
+    const int result = renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE);
+    return result < 0 && errno == EINVAL ? rename(from, to) : result;
+}

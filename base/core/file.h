@@ -76,3 +76,6 @@ int rf_disk_flush(const char *path, rf_error **err);
 
 /* Makes the names in a directory durable. */
 int rf_directory_flush(const char *path, rf_error **err);
+
+/* rename(2) that fails with EEXIST instead of replacing `to`. On NFS, it may replace a file that appears meanwhile. */
+int rf_rename_new(const char *from, const char *to);

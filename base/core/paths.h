@@ -2,28 +2,32 @@
 /* The places that more than one room knows. */
 #pragma once
 
-#define RF_STATE_DIR "/var/lib/richtfest"                  /* subvolume `state`: survives a reinstalled root */
-#define RF_STATE_PROFILE RF_STATE_DIR "/profile.yaml"      /* 0600 */
-#define RF_STATE_GUESTS RF_STATE_DIR "/guests"             /* 0700: what is known of each guest */
-#define RF_STATE_PRIVATE RF_STATE_DIR "/private"           /* only with encrypted disks: base/core/private.h */
-#define RF_STATE_HANDOVER RF_STATE_DIR "/handover"         /* 0700: age files for the admins */
-#define RF_STATE_EVENTS RF_STATE_DIR "/events.jsonl"       /* the runs' events */
-#define RF_STATE_LAST_RUN RF_STATE_DIR "/last_run.json"    /* 0600: how the last run ended */
-#define RF_STATE_MD_NEWS RF_STATE_DIR "/md_news.json"      /* 0600: what mdadm's monitor said last of arrays */
-#define RF_STATE_SPOOL RF_STATE_DIR "/report.spool"        /* not yet delivered to report.url */
-#define RF_STATE_SPOOL_MD RF_STATE_DIR "/report-md.spool"  /* the same, of mdadm's monitor */
-#define RF_POOL_DIR "/var/lib/libvirt/images"              /* the data volume */
-#define RF_POOLS_DIR "/var/lib/libvirt/pools"              /* NAME: a further pool's mount point */
-#define RF_POOL_IMAGES "images"                            /* below that; absent while it is not mounted */
-#define RF_STATE_POOLS RF_STATE_DIR "/pools"               /* NAME.json: the pool has been created */
-#define RF_STATE_LOCATIONS RF_STATE_DIR "/locations"       /* GUEST.json: its disks in further pools */
-#define RF_BASE_IMAGES RF_POOL_DIR "/base"                 /* guests' base images, from the medium */
-#define RF_BACKUP_WORK_DIR RF_POOL_DIR "/backup"           /* caches and unfinished restores */
-#define RF_HA_VOLUMES_DIR RF_POOL_DIR "/replicas"          /* the files below DRBD */
-#define RF_FETCHED_DIR RF_POOL_DIR "/fetched"              /* 0700: what the node fetched, named by SHA-256 */
-#define RF_ARTEFACTS_HAND RF_POOL_DIR "/artefacts"         /* artefacts that a person placed there */
-#define RF_ARTEFACTS_FILE RF_BASE_IMAGES "/artefacts.json" /* what the images there hold and lack, from the medium */
-#define RF_KEYS_DIR "/usr/share/richtfest/keys"            /* FINGERPRINT.asc: what artefacts are signed with */
+#define RF_STATE_DIR "/var/lib/richtfest"                     /* subvolume `state`: survives a reinstalled root */
+#define RF_STATE_PROFILE RF_STATE_DIR "/profile.yaml"         /* 0600 */
+#define RF_STATE_GUESTS RF_STATE_DIR "/guests"                /* 0700: what is known of each guest */
+#define RF_STATE_PRIVATE RF_STATE_DIR "/private"              /* only with encrypted disks: base/core/private.h */
+#define RF_STATE_HANDOVER RF_STATE_DIR "/handover"            /* 0700: age files for the admins */
+#define RF_STATE_EVENTS RF_STATE_DIR "/events.jsonl"          /* the runs' events */
+#define RF_STATE_LAST_RUN RF_STATE_DIR "/last_run.json"       /* 0600: how the last run ended */
+#define RF_STATE_MD_NEWS RF_STATE_DIR "/md_news.json"         /* 0600: what mdadm's monitor said last of arrays */
+#define RF_STATE_SPOOL RF_STATE_DIR "/report.spool"           /* not yet delivered to report.url */
+#define RF_STATE_SPOOL_MD RF_STATE_DIR "/report-md.spool"     /* the same, of mdadm's monitor */
+#define RF_POOL_DIR "/var/lib/libvirt/images"                 /* the data volume */
+#define RF_POOLS_DIR "/var/lib/libvirt/pools"                 /* NAME: a further pool's mount point */
+#define RF_POOL_IMAGES "images"                               /* below that; absent while it is not mounted */
+#define RF_STATE_POOLS RF_STATE_DIR "/pools"                  /* NAME.json: the pool has been created */
+#define RF_POOL_LINKS RF_POOL_DIR "/pools"                    /* NAME: what is mounted for a pool of volumes */
+#define RF_POOL_GROUP "rf_pool_"                              /* then its name: the volume group of a pool */
+#define RF_POOL_THIN "thin"                                   /* the thin pool in that */
+#define RF_POOL_INITIATOR "iqn.1993-08.org.debian:richtfest:" /* then node.id */
+#define RF_STATE_LOCATIONS RF_STATE_DIR "/locations"          /* GUEST.json: its disks in further pools */
+#define RF_BASE_IMAGES RF_POOL_DIR "/base"                    /* guests' base images, from the medium */
+#define RF_BACKUP_WORK_DIR RF_POOL_DIR "/backup"              /* caches and unfinished restores */
+#define RF_HA_VOLUMES_DIR RF_POOL_DIR "/replicas"             /* the files below DRBD */
+#define RF_FETCHED_DIR RF_POOL_DIR "/fetched"                 /* 0700: what the node fetched, named by SHA-256 */
+#define RF_ARTEFACTS_HAND RF_POOL_DIR "/artefacts"            /* artefacts that a person placed there */
+#define RF_ARTEFACTS_FILE RF_BASE_IMAGES "/artefacts.json"    /* what the images there hold and lack, from the medium */
+#define RF_KEYS_DIR "/usr/share/richtfest/keys"               /* FINGERPRINT.asc: what artefacts are signed with */
 #define RF_FURTHER_CA_DIR "/usr/local/share/ca-certificates"
 #define RF_FURTHER_CA RF_FURTHER_CA_DIR "/richtfest-%u.crt" /* from 1 on: CAs that came with the medium */
 #define RF_RECIPES_DIR "/usr/share/richtfest/recipes"       /* in the image; RICHTFEST_RECIPES overrides it */

@@ -28,6 +28,7 @@ struct rf_command {
     size_t input_size;
     bool secret;            /* its output holds a key: no recording and no error has it */
     unsigned seconds;       /* the whole group is killed after this; 0 means RF_COMMAND_SECONDS */
+    bool may_hang;          /* in the kernel, on storage: its end is not awaited after that kill */
     const char *const *env; /* "NAME=value" additions, or NULL; LC_ALL=C.UTF-8 is always set */
     const char *cwd;        /* or NULL */
     const char *name;       /* of what argv[0] only starts, for messages; or NULL */

@@ -21,6 +21,7 @@ struct stream { /* one of the child's standard streams, our end */
 
 struct child {
     pid_t pid;
+    bool may_hang;
     int in;
     struct stream out, err;
     int exec_error; /* pipe: errno of a failed exec, or end of file */
@@ -36,7 +37,7 @@ static void release_child(struct child *child)
     free(child->err.text);
     if (child->pid > 0) { /* only where nobody waited for it: we are on a failure path */
         kill(-child->pid, SIGKILL);
-        waitpid(child->pid, NULL, 0);
+        waitpid(child->pid, NULL, child->may_hang ? WNOHANG : 0);
     }
 }
 
@@ -231,6 +232,7 @@ static int real_run(rf_runner *runner, const struct rf_command *command, struct 
 {
     (void)runner;
     RF_CLEANUP(release_child) struct child child = {.pid = -1, .in = -1, .out.fd = -1, .err.fd = -1, .exec_error = -1};
+    child.may_hang = command->may_hang;
     if (start(command, &child, err) < 0)
         return -1;
     int why;

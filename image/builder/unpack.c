@@ -33,20 +33,24 @@ int rf_build_unpack(struct rf_step_env *env, const rf_build_piece *piece, const 
     rf_autofree char *list = rf_format("%s.packages", wanted->name);
     rf_autofree char *options = rf_format("%s.dpkg", wanted->name);
     rf_autofree char *dpkg = rf_build_data(build, options);
-    rf_autowords char **packages = NULL, **firmware = NULL;
+    rf_autowords char **packages = NULL, **firmware = NULL, **optional = NULL;
     if (rf_build_words(build, list, &packages, err) < 0)
         return -1;
     if (wanted->firmware && rf_build_words(build, "firmware.packages", &firmware, err) < 0)
         return -1;
-    rf_autofree const char **all =
-        firmware ? rf_argv_join((const char *const *)packages, (const char *const *)firmware) : NULL;
+    if (wanted->optional && rf_build_words(build, wanted->optional, &optional, err) < 0)
+        return -1;
+    char *none[] = {NULL};
+    rf_autofree const char **usual =
+        rf_argv_join((const char *const *)packages, (const char *const *)(firmware ?: none));
+    rf_autofree const char **all = rf_argv_join(usual, (const char *const *)(optional ?: none));
     rf_autofree char *sources = rf_sources_for_node(build->archive.sources, wanted->firmware);
     const struct rf_debstrap debstrap = {.root = root,
                                          .suite = build->suite,
                                          .sources = sources,
                                          .keyring = build->keyring,
                                          .dpkg_options = dpkg,
-                                         .packages = all ? (char **)all : packages,
+                                         .packages = (char **)all,
                                          .early = wanted->early,
                                          .keep_lists = wanted->keep_lists,
                                          .date = build->date};

@@ -61,6 +61,7 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_alerts_test,
     &rf_cmd_unlock,
     &rf_cmd_pool_list,
+    &rf_cmd_pool_login,
     &rf_cmd_pool_start,
     &rf_cmd_pool_prune,
     &rf_cmd_pool_forget,

@@ -55,7 +55,8 @@ extern const struct rf_subcommand rf_cmd_user_list, rf_cmd_user_add, rf_cmd_user
 extern const struct rf_subcommand rf_cmd_group_list, rf_cmd_group_add, rf_cmd_group_remove;
 extern const struct rf_subcommand rf_cmd_mail_login, rf_cmd_mail_test, rf_cmd_vpn_revoke, rf_cmd_directory_login,
     rf_cmd_admin_revoke;
-extern const struct rf_subcommand rf_cmd_pool_list, rf_cmd_pool_start, rf_cmd_pool_prune, rf_cmd_pool_forget;
+extern const struct rf_subcommand rf_cmd_pool_list, rf_cmd_pool_login, rf_cmd_pool_start, rf_cmd_pool_prune,
+    rf_cmd_pool_forget;
 extern const struct rf_subcommand rf_cmd_new, rf_cmd_manual;
 extern const struct rf_subcommand rf_cmd_handover, rf_cmd_proxmox_answer;
 extern const struct rf_subcommand rf_cmd_profile_flatten, rf_cmd_audit, rf_cmd_audit_login, rf_cmd_audit_send;

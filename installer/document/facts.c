@@ -109,8 +109,9 @@ static json_t *pool_facts(const rf_profile *profile, const struct rf_pool *pool,
     for (size_t i = 0; i < machine->disks_count; i++)
         if (strcmp(rf_disk_pool_name(profile->node.id, &machine->disks[i]) ?: "", pool->name) == 0)
             json_array_append_new(disks, json_string(machine->disks[i].name));
-    return json_pack("{s:s,s:s,s:s,s:o}", "name", pool->name, "kind", rf_pool_kind_name(pool->kind), "raid",
-                     rf_level_name(pool->level), "disks", disks);
+    rf_autofree char *source = rf_pool_source(pool);
+    return json_pack("{s:s,s:s,s:s?,s:o,s:s?}", "name", pool->name, "kind", rf_pool_kind_name(pool->kind), "raid",
+                     source ? NULL : rf_level_name(pool->level), "disks", disks, "source", source);
 }
 
 static json_t *pools_facts(const rf_profile *profile, const rf_machine *machine)

@@ -76,11 +76,9 @@ static const struct rf_html_field disk_columns[] = {
     {0},
 };
 static const struct rf_html_field pool_columns[] = {
-    {"Storage pool", "Speicherpool", "{name}"},
-    {"Kind", "Art", "{kind}"},
-    {"RAID level", "RAID-Level", "{raid}"},
-    {"Disks", "Festplatten", "{disks}"},
-    {0},
+    {"Storage pool", "Speicherpool", "{name}"}, {"Kind", "Art", "{kind}"},
+    {"RAID level", "RAID-Level", "{raid}"},     {"Disks", "Festplatten", "{disks}"},
+    {"Server", "Server", "{source}"},           {0},
 };
 static const struct rf_html_field nic_columns[] = {
     {"Network interface", "Netzwerkkarte", "{name}"},

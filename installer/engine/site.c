@@ -13,6 +13,7 @@
 #include "postinstall/model/capacity.h"
 #include "postinstall/network/uplink.h"
 #include "postinstall/plan.h"
+#include "postinstall/storage/connect.h"
 #include "raid/plan.h"
 #include "raid/pool/steps.h"
 
@@ -172,7 +173,12 @@ static void match_pools(struct rf_site *site, const rf_profile *profile, const r
     json_object_foreach(json_object_get(machine->node, "pools"), name, pool)
     {
         const char *guest = json_string_value(json_array_get(json_object_get(pool, "guests"), 0));
-        if (guest && stage == RF_PREFLIGHT_NEW_PROFILE && !rf_profile_pool(profile, name))
+        const struct rf_pool *asked = rf_profile_pool(profile, name);
+        const char *kind = rf_json_string(pool, "kind");
+        if (asked && kind && stage == RF_PREFLIGHT_NEW_PROFILE && strcmp(kind, rf_pool_kind_name(asked->kind)) != 0)
+            rf_problem(problems, "storage.pools",
+                       "pool %s is of kind %s, which cannot be changed; add a pool with another name", name, kind);
+        if (guest && stage == RF_PREFLIGHT_NEW_PROFILE && !asked)
             rf_problem(problems, "storage.pools",
                        "pool %s still has a disk of %s; keep the pool, or move the disk with "
                        "'richtfest guest move %s --pool main'",
@@ -197,6 +203,7 @@ static void add_pool_steps(struct rf_site *site, const rf_profile *profile, cons
         first++;
     rf_pool_steps(&site->pools, machine, options->unattended && profile->storage.replace == RF_REPLACE_ASK, site->plan,
                   &site->waiting);
+    rf_pool_connect_steps(profile, json_object_get(machine->node, "pools"), site->plan);
     for (size_t moved = first; moved < end; moved++)
         rf_plan_to_end(site->plan, first);
 }

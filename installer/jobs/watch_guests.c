@@ -16,6 +16,7 @@
 #include "postinstall/network/renewal.h"
 #include "postinstall/office/enforce.h"
 #include "postinstall/office/vpn_users.h"
+#include "postinstall/operations/pool_upkeep.h"
 #include "postinstall/operations/snapshot_expiry.h"
 
 #define WHAT "richtfest watch-guests"
@@ -96,6 +97,7 @@ int rf_watch_guests(rf_error **err)
     if (alone < 0 || rf_on_node_open_partly(&node, err) < 0)
         return -1;
     rf_export_recover(node.model);
+    rf_pool_upkeep(node.model);
     rf_autojson json_t *news = NULL;
     const int judged = rf_watch_judge(node.model, alone, &news, err);
     if (judged <= 0)

@@ -6,13 +6,13 @@
 #include "base/core/units.h"
 #include "installer/status/disks.h"
 #include "postinstall/model/location.h"
+#include "postinstall/storage/image.h"
 #include "profiles/schema/level.h"
 #include "raid/disk/arrays.h"
 #include "raid/pool/pool.h"
 
 #include <stdarg.h>
 #include <string.h>
-#include <sys/statvfs.h>
 
 enum { FULL_PERCENT = 80 };
 
@@ -27,11 +27,12 @@ static bool is_orphan(const char *pool, const char *file)
     return false;
 }
 
-json_t *rf_pool_orphans(const char *pool)
+json_t *rf_pool_orphans(const char *pool, rf_error **err)
 {
     rf_autofree char *directory = rf_pool_directory("", pool);
-    rf_autodir DIR *entries = rf_pool_available("", pool) ? opendir(directory) : NULL;
-    json_t *paths = json_array();
+    rf_autojson json_t *record = rf_pool_load("", pool);
+    json_t *paths = rf_pool_require("", pool, err) < 0 ? NULL : rf_pool_unlinked(record, err);
+    rf_autodir DIR *entries = paths ? opendir(directory) : NULL;
     for (const struct dirent *entry; entries && (entry = readdir(entries));)
         if (is_orphan(pool, entry->d_name))
             json_array_append_new(paths, json_sprintf("%s/%s", directory, entry->d_name));
@@ -103,19 +104,36 @@ static void judge_array(json_t *pool, const struct rf_pool *asked)
                     asked->count + asked->spares);
 }
 
-static void judge(json_t *pool, const struct rf_pool *asked, bool known)
+static void add_usage(json_t *pool, const struct rf_pool_usage *usage)
 {
-    const json_int_t size = rf_json_integer(pool, "size", 0);
-    const char *orphan = json_string_value(json_array_get(json_object_get(pool, "orphans"), 0));
-    if (!json_is_true(json_object_get(pool, "available")))
-        add_problem(pool, "", true, "%s; 'sudo richtfest apply --node' %s it or names the cause",
-                    known ? "is unavailable" : "does not exist yet", known ? "starts" : "creates");
-    if (rf_json_integer(pool, "free", 0) < size / 100 * (100 - FULL_PERCENT))
+    json_object_update_new(pool, json_pack("{s:I,s:I,s:b}", "size", (json_int_t)usage->size, "free",
+                                           (json_int_t)usage->free, "degraded", usage->degraded));
+    if (usage->free < usage->size / 100 * (100 - FULL_PERCENT))
         add_problem(pool, "/space", false, "is more than %d %% full", FULL_PERCENT);
-    judge_array(pool, asked);
-    if (orphan)
+    else if (usage->metadata_percent >= FULL_PERCENT)
+        add_problem(pool, "/space", false, "has used %u %% of its metadata; see lvmthin(7)", usage->metadata_percent);
+    if (usage->degraded)
+        add_problem(pool, "/degraded", true, "lacks redundancy or has errors; see 'ceph health detail' in its cluster");
+}
+
+static void examine(json_t *pool, const char *name, bool known)
+{
+    rf_autoerror rf_error *error = NULL;
+    rf_autojson json_t *orphans = rf_pool_orphans(name, &error);
+    struct rf_pool_usage usage;
+    if (orphans && rf_pool_usage("", name, &usage, &error) == 0)
+        add_usage(pool, &usage);
+    rf_autofree char *why = rf_error_text(error), *prefix = rf_format("pool %s ", name);
+    json_object_update_new(pool, json_pack("{s:b,s:O*}", "available", !why, "orphans", orphans));
+    if (!known)
+        add_problem(pool, "", true, "does not exist yet; 'sudo richtfest apply --node' creates it or names the cause");
+    else if (why && strncmp(why, prefix, strlen(prefix)) == 0)
+        add_problem(pool, "", true, "%s", why + strlen(prefix));
+    else if (why)
+        add_problem(pool, "", true, "has failed: %s", why);
+    if (json_array_size(orphans))
         add_problem(pool, "/orphans", false, "has images that belong to no guest; see 'sudo richtfest pool prune %s'",
-                    asked->name);
+                    name);
 }
 
 static json_t *notes_of(const struct rf_disk_pool *pool, size_t index, const rf_problems *problems)
@@ -137,17 +155,14 @@ static json_t *pool_json(const struct rf_disk_pool *pool, const json_t *facts, j
     const char *name = pool->asked->name;
     rf_autofree char *path = rf_pool_directory("", name);
     rf_autojson json_t *array = take_array(arrays, name);
-    const bool available = rf_pool_available("", name);
-    struct statvfs space;
-    json_t *json = json_pack("{s:s,s:s,s:s,s:s,s:b,s:O*,s:o,s:o,s:o,s:[]}", "name", name, "kind",
-                             rf_pool_kind_name(pool->asked->kind), "level", rf_level_name(pool->asked->level), "path",
-                             path, "available", available, "array", array, "disks", disks_json(pool->present, array),
-                             "guests", json_incref(json_object_get(facts, "guests")) ?: json_array(), "orphans",
-                             rf_pool_orphans(name), "problems");
-    if (available && statvfs(path, &space) == 0)
-        json_object_update_new(json, json_pack("{s:I,s:I}", "size", (json_int_t)(space.f_blocks * space.f_frsize),
-                                               "free", (json_int_t)(space.f_bavail * space.f_frsize)));
-    judge(json, pool->asked, facts != NULL);
+    rf_autofree char *source = rf_pool_source(pool->asked);
+    json_t *json =
+        json_pack("{s:s,s:s,s:s*,s:s*,s:s,s:O*,s:o,s:o,s:[],s:[]}", "name", name, "kind",
+                  rf_pool_kind_name(pool->asked->kind), "level", source ? NULL : rf_level_name(pool->asked->level),
+                  "source", source, "path", path, "array", array, "disks", disks_json(pool->present, array), "guests",
+                  json_incref(json_object_get(facts, "guests")) ?: json_array(), "orphans", "problems");
+    examine(json, name, facts != NULL);
+    judge_array(json, pool->asked);
     return json;
 }
 
@@ -175,11 +190,12 @@ static void append_row(char **text, const json_t *pool)
 {
     const json_t *guests = json_object_get(pool, "guests"), *array = json_object_get(pool, "array");
     const bool available = json_is_true(json_object_get(pool, "available"));
+    const char *state = json_is_true(json_object_get(pool, "degraded")) ? "DEGRADED" : rf_json_string(array, "state") ?: "available";
     rf_autofree char *size = rf_size_text((uint64_t)rf_json_integer(pool, "size", 0));
     rf_autofree char *free_space = rf_size_text((uint64_t)rf_json_integer(pool, "free", 0));
-    rf_append(text, "%-16s %-5s %-7s %-12s %9s %9s ", rf_json_string(pool, "name"), rf_json_string(pool, "kind"),
-              rf_json_string(pool, "level"), !available ? "UNAVAILABLE" : rf_json_string(array, "state") ?: "mounted",
-              available ? size : "-", available ? free_space : "-");
+    rf_append(text, "%-16s %-8s %-7s %-12s %9s %9s ", rf_json_string(pool, "name"), rf_json_string(pool, "kind"),
+              rf_json_string(pool, "level") ?: "-", available ? state : "UNAVAILABLE", available ? size : "-",
+              available ? free_space : "-");
     for (size_t i = 0; i < json_array_size(guests); i++)
         rf_append(text, "%s%s", i ? ", " : " ", json_string_value(json_array_get(guests, i)));
     rf_append(text, "%s\n", json_array_size(guests) ? "" : " -");
@@ -190,7 +206,7 @@ char *rf_pools_text(const json_t *pools)
     if (!pools)
         return rf_strdup("");
     char *text =
-        rf_format("%-16s %-5s %-7s %-12s %9s %9s  %s\n", "POOL", "KIND", "LEVEL", "STATE", "SIZE", "FREE", "GUESTS");
+        rf_format("%-16s %-8s %-7s %-12s %9s %9s  %s\n", "POOL", "KIND", "LEVEL", "STATE", "SIZE", "FREE", "GUESTS");
     size_t index, line;
     json_t *pool, *note;
     for (index = 0; index < json_array_size(pools); index++)

@@ -7,15 +7,15 @@
 #include "raid/inventory/machine.h"
 
 /*
- * [{"name", "kind", "level", "path", "available", "size"?, "free"?, "array"?,
+ * [{"name", "kind", "level" or "source", "path", "available", "size"?, "free"?, "degraded"?, "array"?,
  *   "disks": [{"member", "name", "identity", "faulty"}],
  * "guests", "orphans", "notes", "problems"}] for the profile's pools; NULL without any. A pool's array is moved there
  * from `arrays` (rf_arrays_json). The caller owns the result.
  */
 json_t *rf_pools_json(const rf_profile *profile, const rf_machine *machine, json_t *arrays);
 
-/* The images in a pool that no location record names, as an array of paths that the caller owns. */
-json_t *rf_pool_orphans(const char *pool);
+/* The images and volumes in a pool that no record or link names, as an array of paths that the caller owns. */
+json_t *rf_pool_orphans(const char *pool, rf_error **err);
 
 /* A table and its notes; "" for NULL. The caller frees it. Pure. */
 char *rf_pools_text(const json_t *pools);

@@ -8,6 +8,7 @@
 #include "postinstall/backup/open.h"
 #include "postinstall/backup/series.h"
 #include "postinstall/guest/disk.h"
+#include "postinstall/storage/image.h"
 
 static char *mark_path(const struct rf_node_guest *guest)
 {
@@ -63,7 +64,7 @@ static int check_creation(struct rf_step_env *env, const struct rf_node_guest *g
     rf_autofree char *disk = rf_guest_disk_path(guest), *password = rf_backup_keys_path(guest->node, "password");
     rf_autobackup struct rf_backup backup = {.env = env, .model = guest->node};
     rf_autoerror rf_error *why = NULL;
-    if (rf_exists(disk) || !rf_exists(password) || was_deleted_here(guest))
+    if (rf_pool_may_hang(disk) || rf_exists(disk) || !rf_exists(password) || was_deleted_here(guest))
         return 0;
     if (rf_backup_open(&backup, RF_BACKUP_READ, &why) == 0)
         return rf_conflict_refuse(&backup, guest, err);

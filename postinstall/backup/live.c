@@ -5,8 +5,10 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/backup/manifest.h"
+#include "postinstall/model/location.h"
 #include "postinstall/model/restoring.h"
 
+#include <glob.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -18,10 +20,15 @@ char *rf_live_manifest_path(const rf_node_model *model, const char *snapshot)
     return rf_format("%s/%s.live", work, snapshot);
 }
 
+/* A disk in a pool that is unavailable may still need its backup. */
 bool rf_live_any(const rf_node_model *model)
 {
+    rf_autofree char *pattern = rf_live_manifest_path(model, "*");
+    RF_CLEANUP(globfree) glob_t manifests = {0};
+    glob(pattern, 0, NULL, &manifests);
     for (size_t i = 0; i < model->guests_count; i++)
-        if (rf_guest_restoring(&model->guests[i]))
+        if (rf_guest_restoring(&model->guests[i]) ||
+            (manifests.gl_pathc && rf_location_require(model->root, model->guests[i].asked->name, NULL) < 0))
             return true;
     return false;
 }

@@ -8,6 +8,7 @@
 #include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/operation_record.h"
+#include "postinstall/storage/image.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -69,7 +70,7 @@ static int remove_all(const rf_node_model *model, const char *name, rf_error **e
     rf_autofree char *record = path_of(model, name, 0, LEGACY_RECORD);
     for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
         rf_autofree char *path = image_of(model, name, i), *in_main = path_of(model, name, i, ".partial");
-        if (rf_remove_file(path, err) < 0 || rf_remove_file(in_main, err) < 0)
+        if (rf_image_remove(path, err) < 0 || rf_remove_file(in_main, err) < 0)
             return -1;
     }
     return rf_remove_file(record, err);

@@ -219,6 +219,7 @@ static int transfer(struct run *run, const char *since, const char *bitmap, rf_e
     rf_autobackupsource struct rf_backup_source source = {.guest = run->guest, .since = since, .bitmap = bitmap};
     if (rf_backup_source_open(run->backup->env, &source, err) < 0 || describe_disk(run, &source, err) < 0)
         return -1;
+    run->in_place |= source.in_place;
     if (!run->in_place)
         rf_lock_release(&run->no_start);
     if (run->full)

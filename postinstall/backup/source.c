@@ -9,6 +9,7 @@
 #include "postinstall/libvirt/backup_job.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/lifecycle.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/placement.h"
 
@@ -149,6 +150,8 @@ static int clone_disk(const struct rf_node_guest *guest, const char *disk)
 static int add_bitmap(struct rf_step_env *env, const struct rf_backup_source *source, size_t index, rf_error **err)
 {
     rf_autofree char *disk = rf_guest_disk_at(source->guest, index);
+    if (!source->bitmap)
+        return 0;
     return rf_run_argv(env->runner, RF_ARGV("qemu-img", "bitmap", "--add", "-f", "qcow2", disk, source->bitmap), err);
 }
 
@@ -221,6 +224,12 @@ static int make_work_directory(const rf_node_model *model, rf_error **err)
     return chmod(work, 0711) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot change %s", work) : 0;
 }
 
+bool rf_backup_source_busy(const struct rf_node_guest *guest)
+{
+    rf_autofree char *scratch = scratch_path(guest, 0), *mark = frozen_mark(guest);
+    return rf_exists(scratch) || rf_exists(mark);
+}
+
 int rf_backup_source_open(struct rf_step_env *env, struct rf_backup_source *source, rf_error **err)
 {
     const struct rf_node_guest *guest = source->guest;
@@ -229,6 +238,7 @@ int rf_backup_source_open(struct rf_step_env *env, struct rf_backup_source *sour
     if (rf_domain_status(guest->node->libvirt, guest->asked->name, &status, err) < 0 ||
         make_work_directory(guest->node, err) < 0 || rf_backup_socket_directory(guest->asked->name, err) < 0)
         return -1;
+    source->in_place = !status.active && !rf_disks_clone(guest);
     return (status.active ? open_live : open_stopped)(env, source, socket, err);
 }
 
@@ -241,4 +251,10 @@ void rf_backup_source_close(struct rf_backup_source *source)
     if (source->live)
         end_export(source->guest, NULL); /* the next backup tries again */
     source->live = false;
+}
+
+char *rf_backup_source_url(const struct rf_backup_source *source, size_t index)
+{
+    rf_autofree char *socket = socket_path(source->guest, "nbd.sock"), *target = rf_disk_target(source->guest, index);
+    return rf_format("nbd+unix:///%s?socket=%s", target, socket);
 }

@@ -47,7 +47,7 @@ bool rf_storage_on_node(const rf_node_model *model, const char *path)
     }
     for (size_t i = 0; i < model->profile->storage.pools_count; i++) {
         rf_autofree char *directory = rf_pool_directory(model->root, model->profile->storage.pools[i].name);
-        if (file_system_of(directory) == found)
+        if (rf_pool_is_local(&model->profile->storage.pools[i]) && file_system_of(directory) == found)
             return true;
     }
     return false;

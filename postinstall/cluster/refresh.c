@@ -11,6 +11,7 @@
 #include "postinstall/cluster/state.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/model/disks.h"
+#include "postinstall/storage/image.h"
 
 #include <string.h>
 
@@ -116,8 +117,8 @@ int rf_cluster_report_restored(const rf_cluster *cluster, rf_runner *runner, rf_
     {
         const char *host = rf_json_string(guest, "node");
         rf_autofree char *disk = rf_image_path(cluster->root, name, 0);
-        if (json_object_get(guest, "lost") && host && strcmp(host, cluster->self->id) == 0 && rf_exists(disk) &&
-            rf_cluster_report_found(cluster, runner, name, err) < 0)
+        if (json_object_get(guest, "lost") && host && strcmp(host, cluster->self->id) == 0 &&
+            rf_image_reachable(disk) && rf_cluster_report_found(cluster, runner, name, err) < 0)
             return rf_wrap(err, "cannot record that %s has a disk again", name);
     }
     return 0;

@@ -9,6 +9,7 @@
 #include "base/core/paths.h"
 #include "base/http/fetch.h"
 #include "postinstall/guest/artefact_file.h"
+#include "postinstall/storage/image.h"
 
 #include <string.h>
 
@@ -106,7 +107,7 @@ bool rf_artefact_ready(const struct rf_node_guest *guest)
     rf_autofree char *disk = rf_guest_disk_path(guest), *drive = rf_guest_artefacts_path(guest);
     rf_autofree char *path = note_path(guest), *noted = rf_read_line(path);
     char wanted[RF_SHA256_HEX];
-    if (rf_guest_settled(guest) && rf_exists(disk))
+    if (rf_guest_settled(guest) && (rf_pool_may_hang(disk) || rf_exists(disk)))
         return true;
     wanted_digest(guest, wanted);
     return rf_exists(drive) && noted && strcmp(noted, wanted) == 0;

@@ -6,6 +6,7 @@
 #include "base/core/paths.h"
 #include "postinstall/guest/artefact.h"
 #include "postinstall/guest/artefact_file.h"
+#include "postinstall/storage/image.h"
 
 #include <string.h>
 
@@ -21,7 +22,7 @@ int rf_artefact_drop_drive(const struct rf_node_guest *guest, rf_error **err)
 static bool has_come_up(const struct rf_node_guest *guest)
 {
     rf_autofree char *disk = rf_guest_disk_path(guest);
-    return rf_guest_settled(guest) && rf_exists(disk);
+    return rf_guest_settled(guest) && rf_image_reachable(disk);
 }
 
 /* The name holds the checksum, that of a part or of a note beside it, too. */

@@ -7,6 +7,7 @@
 #include "base/run/argv.h"
 #include "postinstall/guest/image_header.h"
 #include "postinstall/guest/jail.h"
+#include "postinstall/storage/image.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -51,6 +52,11 @@ static int run(rf_runner *runner, const struct rf_disk_source *source, struct ca
                rf_error **err)
 {
     const struct rf_jail jail = {source->path, call.output};
+    const char *own = strstr(source->path, RF_POOLS_DIR "/") ? source->path : NULL; /* others' files are not changed */
+    RF_CLEANUP(rf_jail_revoke)
+    const struct rf_jail_grant input = rf_jail_grant(own, S_IRGRP),
+                               output = rf_jail_grant(call.output, S_IRGRP | S_IWGRP);
+    (void)input, (void)output;
     rf_autofree char *options = image_options(source, rf_jail_input(&jail));
     rf_autoargv struct rf_argv argv = {0};
     rf_argv_add(&argv, "qemu-img");
@@ -181,7 +187,7 @@ static void show_progress(void *data, const char *text, size_t size)
         fprintf(stderr, "\rconverting %s: %.0f %%", source->name, percent);
 }
 
-int rf_disk_source_convert(rf_runner *runner, const struct rf_disk_source *source, const char *to, rf_error **err)
+static int convert(rf_runner *runner, const struct rf_disk_source *source, const char *to, rf_error **err)
 {
     const bool terminal = isatty(STDERR_FILENO);
     const struct call call = {RF_ARGV("convert", "-O", "qcow2", terminal ? "-p" : "-q"), to,
@@ -200,4 +206,12 @@ int rf_disk_source_convert(rf_runner *runner, const struct rf_disk_source *sourc
         return status < 0 ? -1 : fail(source, &result, err);
     /* libvirt opens the result as root, and would follow a backing file that a subverted qemu-img named. */
     return rf_image_header(to, "qcow2", &size, err) < 0 ? -1 : rf_disk_flush(to, err);
+}
+
+int rf_disk_source_convert(rf_runner *runner, const struct rf_disk_source *source, const char *to, rf_error **err)
+{
+    if (rf_image_allocate(to, source->size, 0, err) < 0)
+        return -1;
+    rf_autofree char *device = rf_image_on_volume(to) ? realpath(to, NULL) : NULL;
+    return convert(runner, source, device ?: to, err);
 }

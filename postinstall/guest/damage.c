@@ -10,6 +10,8 @@
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/model/disk_loss.h"
 #include "postinstall/model/disks.h"
+#include "postinstall/model/image_identity.h"
+#include "postinstall/model/location.h"
 #include "postinstall/model/newest.h"
 
 #include <sys/xattr.h>
@@ -66,11 +68,38 @@ int rf_image_require_intact(rf_runner *runner, const char *path, rf_error **err)
     return examine(runner, path, false, err) == INTACT ? 0 : -1;
 }
 
+/* Volumes and some NFS servers have no extended attributes. Like one, this file stays with a renamed image. */
+static char *mark_file(const char *image)
+{
+    rf_autofree char *file = rf_format("/.damaged-%s", rf_image_identity_of(image).text);
+    return rf_path_in_directory_of(file, image);
+}
+
+static bool is_marked(const char *image)
+{
+    rf_autofree char *file = mark_file(image);
+    return getxattr(image, MARK, NULL, 0) >= 0 || rf_exists(file);
+}
+
+/* The failure stands without a mark. */
+static void set_mark(const char *image, bool marked)
+{
+    rf_autofree char *file = mark_file(image);
+    if (!marked) {
+        removexattr(image, MARK);
+        unlink(file);
+    } else if (setxattr(image, MARK, "", 0, 0) < 0) {
+        rf_write_file(file, "", 0, 0600, NULL);
+    }
+}
+
 char *rf_damage_marked(const rf_node_model *model, const char *name)
 {
+    if (rf_location_may_hang(model->root, name))
+        return NULL;
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     for (size_t i = 0; i < disks.count; i++)
-        if (getxattr(disks.items[i].image, MARK, NULL, 0) >= 0)
+        if (is_marked(disks.items[i].image))
             return rf_format("the disk %s is damaged, so %s is not backed up or copied; see " REMEDY,
                              disks.items[i].image, name);
     rf_autoerror rf_error *why = NULL;
@@ -123,10 +152,10 @@ int rf_damage_find(const rf_node_model *model, rf_runner *runner, const char *na
             return rf_wrap(err, "cannot check the disk %s", path);
         if (found == DAMAGED) {
             rf_disk_loss_note(model, name); /* unlike the mark, it outlasts the image's replacement */
-            setxattr(path, MARK, "", 0, 0); /* the failure stands without them */
+            set_mark(path, true);
             return rf_wrap(err, "the disk %s is damaged (see " REMEDY ")", path);
         }
-        removexattr(path, MARK);
+        set_mark(path, false);
     }
     return 1;
 }

@@ -14,6 +14,7 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/model/restoring.h"
+#include "postinstall/storage/image.h"
 
 #include <inttypes.h>
 
@@ -48,7 +49,8 @@ bool rf_disk_index_parse(const char *text, size_t *ret_index)
 int rf_disk_create_empty(rf_runner *runner, const char *path, uint64_t bytes, rf_error **err)
 {
     rf_autofree char *size = rf_format("%" PRIu64, bytes);
-    if (rf_run_argv(runner, RF_ARGV("qemu-img", "create", "-q", "-f", "qcow2", path, size), err) < 0)
+    if (rf_image_allocate(path, bytes, 0, err) < 0 ||
+        rf_run_argv(runner, RF_ARGV("qemu-img", "create", "-q", "-f", "qcow2", path, size), err) < 0)
         return -1;
     return rf_disk_flush(path, err);
 }
@@ -90,6 +92,11 @@ static int create(struct rf_step_env *env, const struct rf_node_guest *guest, si
         rf_disk_loss_note(guest->node, name);
         if (rf_overlay_refuse_deleted(guest->node, name, err) < 0)
             return -1;
+        if (rf_image_on_volume(path))
+            return rf_fail(err, RF_FAILED,
+                           "disk %zu of %s is missing (%s) and is not recreated because it was in use; restore "
+                           "the link to its volume, or the guest's backup%s",
+                           index + 1, name, path, rf_disk_loss_advice(guest));
         return rf_fail(err, RF_FAILED,
                        "disk %zu of %s is missing (%s) and is not recreated because it was in use; restore the file or "
                        "the guest's backup, or create an empty one with 'qemu-img create -f qcow2 %s 1M'%s",
@@ -97,7 +104,7 @@ static int create(struct rf_step_env *env, const struct rf_node_guest *guest, si
     }
     if (defined < 0 || rf_location_assign(guest, index, false, err) < 0)
         return -1;
-    rf_autotemporary char *new = rf_node_new_image_path(guest->node, name, index);
+    rf_autoimage char *new = rf_node_new_image_path(guest->node, name, index);
     rf_autofree char *image = rf_guest_disk_at(guest, index);
     if (rf_pool_refuse_full(guest->node, image, err) < 0 ||
         rf_disk_create_empty(env->runner, new, rf_guest_disk_bytes(guest, index), err) < 0 ||

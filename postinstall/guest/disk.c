@@ -22,6 +22,7 @@
 #include "postinstall/model/pool_room.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/secrets/handed_over.h"
+#include "postinstall/storage/image.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -29,6 +30,7 @@
 #include <linux/fs.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 enum { CONVERT_SECONDS = 3600 };
@@ -117,10 +119,10 @@ static int flatten(struct rf_step_env *env, const struct rf_node_guest *guest, c
     return rf_run(env->runner, &command, &result, err);
 }
 
-static int convert_raw(struct rf_step_env *env, const char *from, const char *to, rf_error **err)
+static int convert(struct rf_step_env *env, const char *format, const char *from, const char *to, rf_error **err)
 {
     const struct rf_command command = {.argv =
-                                           RF_ARGV("qemu-img", "convert", "-p", "-f", "raw", "-O", "qcow2", from, to),
+                                           RF_ARGV("qemu-img", "convert", "-p", "-f", format, "-O", "qcow2", from, to),
                                        .seconds = CONVERT_SECONDS,
                                        .on_output = rf_qemu_img_progress,
                                        .data = env};
@@ -138,13 +140,13 @@ static int modernise(struct rf_step_env *env, const char *path, rf_error **err)
 static int copy_fetched(struct rf_step_env *env, const struct rf_node_guest *guest, const char *to, rf_error **err)
 {
     rf_autofree char *from = rf_guest_fetched_path(guest);
-    uint64_t size;
-    if (rf_fetch_inspect(guest, &size, err) < 0)
+    uint64_t size = 0;
+    if (rf_fetch_inspect(guest, &size, err) < 0 || rf_image_allocate(to, MAX(size, guest->disk), 0, err) < 0)
         return -1;
     if (guest->recipe->fetch.installer) /* a blank disk, which the caller grows */
         return rf_run_argv(env->runner, RF_ARGV("qemu-img", "create", "-q", "-f", "qcow2", to, "1M"), err);
-    const bool raw = strcmp(rf_guest_fetch_format(guest), "raw") == 0;
-    const int cloned = raw ? 1 : clone_file(from, to, err);
+    const bool converts = strcmp(rf_guest_fetch_format(guest), "raw") == 0 || rf_image_on_volume(to);
+    const int cloned = converts ? 1 : clone_file(from, to, err);
     if (cloned <= 0)
         return cloned;
     struct stat status;
@@ -154,19 +156,21 @@ static int copy_fetched(struct rf_step_env *env, const struct rf_node_guest *gue
     /* where blocks can't be shared it takes room of its own; stat(2) counts in 512 bytes, whatever the file system's block is */
     if (rf_pool_need(env, guest->node, to, (uint64_t)status.st_blocks * 512, &share, err) < 0)
         return -1;
-    return raw ? convert_raw(env, from, to, err) : rf_copy_file(from, to, 0600, copy_progress, env, err);
+    return converts ? convert(env, rf_guest_fetch_format(guest), from, to, err)
+                    : rf_copy_file(from, to, 0600, copy_progress, env, err);
 }
 
 static int copy_image(struct rf_step_env *env, const struct rf_node_guest *guest, const char *from, const char *to,
                       rf_error **err)
 {
     rf_autojson json_t *info = image_info(env, from, err);
-    if (!info)
+    if (!info ||
+        rf_image_allocate(to, MAX((uint64_t)rf_json_integer(info, "virtual-size", 0), guest->disk), 0, err) < 0)
         return -1;
     const char *base = rf_json_string(info, "backing-filename");
     if (base)
         return flatten(env, guest, from, base, to, err);
-    int cloned = clone_file(from, to, err);
+    int cloned = rf_image_on_volume(to) ? 1 : clone_file(from, to, err);
     if (cloned <= 0)
         return cloned;
     struct stat status;
@@ -175,13 +179,16 @@ static int copy_image(struct rf_step_env *env, const struct rf_node_guest *guest
         return rf_fail_errno(err, RF_FAILED, errno, "%s", from);
     if (rf_pool_need(env, guest->node, to, (uint64_t)status.st_size, &share, err) < 0)
         return -1;
-    return rf_copy_file(from, to, 0600, copy_progress, env, err);
+    return rf_image_on_volume(to) ? convert(env, "qcow2", from, to, err)
+                                  : rf_copy_file(from, to, 0600, copy_progress, env, err);
 }
 
 int rf_disk_place(const char *from, const char *path, rf_error **err)
 {
     rf_image_identity_forget(path);
-    if (renameat2(AT_FDCWD, from, AT_FDCWD, path, RENAME_NOREPLACE) == 0)
+    if (rf_image_on_volume(path) && !rf_exists(path)) /* the link to a lost volume */
+        unlink(path);
+    if (rf_rename_new(from, path) == 0)
         return 0;
     if (errno == EEXIST)
         return rf_fail(
@@ -239,7 +246,7 @@ static int create(struct rf_step_env *env, const struct rf_node_guest *guest, rf
         return -1;
     rf_autofree char *path = rf_guest_disk_path(guest);
     /* A half-written one takes room that the others need. */
-    rf_autotemporary char *new = rf_node_new_image_path(guest->node, guest->asked->name, 0);
+    rf_autoimage char *new = rf_node_new_image_path(guest->node, guest->asked->name, 0);
     const bool fetched = rf_guest_fetch_url(guest);
     if ((fetched ? copy_fetched(env, guest, new, err) : copy_base(env, guest, new, err)) < 0 ||
         (fetched && modernise(env, new, err) < 0) || grow_image(env, guest, new, err) < 0)
@@ -273,7 +280,8 @@ static int grow_running(const struct rf_node_guest *guest, const char *path, rf_
 static int grow(struct rf_step_env *env, const struct rf_node_guest *guest, const char *path, rf_error **err)
 {
     rf_autofree char *size = rf_format("%" PRIu64, guest->disk);
-    if (rf_snapshot_once(env, guest, "grow", size, err) < 0 || rf_grow_forget(guest, err) < 0)
+    if (rf_snapshot_once(env, guest, "grow", size, err) < 0 || rf_grow_forget(guest, err) < 0 ||
+        rf_image_prepare_growth(path, guest->disk, err) < 0)
         return -1;
     int result = grow_running(guest, path, err);
     if (result > 0)

@@ -12,6 +12,7 @@
 #include "postinstall/guest/image_header.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/model/pool_room.h"
+#include "postinstall/storage/image.h"
 
 #include <dirent.h>
 #include <inttypes.h>
@@ -69,7 +70,7 @@ char *rf_fetch_waiting(const struct rf_node_guest *guest)
         return rf_format("waiting for its system; run 'richtfest guest import %s FILE' or 'richtfest guest cdrom %s "
                          "ISO'",
                          guest->asked->name, guest->asked->name);
-    if (!url || rf_exists(disk))
+    if (!url || rf_pool_may_hang(disk) || rf_exists(disk))
         return NULL;
     return rf_format("waiting for its image (%s); the next run resumes the download; for the last error, see: "
                      "journalctl -u richtfest-apply",

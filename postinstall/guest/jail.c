@@ -2,12 +2,15 @@
 #include "postinstall/guest/jail.h"
 
 #include <linux/capability.h>
+#include <linux/magic.h>
 #include <sched.h>
 #include <signal.h>
+#include <stdio.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 /* Reserved by Debian Policy 9.2.2, so no process shares it. `nobody` would be able to signal dnsmasq. */
@@ -86,4 +89,23 @@ void rf_jail_confine(const struct rf_jail *jail, struct rf_command *command)
 {
     command->confine = jailed() ? confine : NULL;
     command->confinement = jail;
+}
+
+struct rf_jail_grant rf_jail_grant(const char *path, mode_t mode)
+{
+    struct rf_jail_grant grant = {0};
+    struct statfs system;
+    if (!path || !jailed() || statfs(path, &system) < 0 || system.f_type != NFS_SUPER_MAGIC ||
+        stat(path, &grant.before) < 0 || chown(path, (uid_t)-1, JAIL_ID) < 0)
+        return grant;
+    grant.path = path;
+    chmod(path, grant.before.st_mode | mode);
+    return grant;
+}
+
+void rf_jail_revoke(const struct rf_jail_grant *grant)
+{
+    if (grant->path && chmod(grant->path, grant->before.st_mode) == 0 &&
+        chown(grant->path, (uid_t)-1, grant->before.st_gid) < 0)
+        fprintf(stderr, "richtfest: warning: cannot restore the group of %s\n", grant->path);
 }

@@ -7,6 +7,8 @@
 
 #include "base/run/command.h"
 
+#include <sys/stat.h>
+
 struct rf_jail {
     const char *input;  /* absolute; visible read-only as /input */
     const char *output; /* an existing file, visible as /output; or NULL */
@@ -19,3 +21,13 @@ const char *rf_jail_output(const struct rf_jail *jail);
 
 /* Makes `command` run in the jail, which must outlive it. */
 void rf_jail_confine(const struct rf_jail *jail, struct rf_command *command);
+
+struct rf_jail_grant {
+    const char *path; /* NULL: nothing to undo */
+    struct stat before;
+};
+
+/* An NFS server ignores the jail's capability, so a file there gets the jail's group with these bits of `mode`, until
+ * the grant is revoked. `path` may be NULL. */
+struct rf_jail_grant rf_jail_grant(const char *path, mode_t mode);
+void rf_jail_revoke(const struct rf_jail_grant *grant);

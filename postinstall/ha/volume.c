@@ -17,6 +17,8 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
+/* Reading the LUN or the RBD images of a pool hangs while its server is away. */
+#define LVM(...) RF_ARGV(__VA_ARGS__, "--config", "devices/filter=[\"r|-iscsi-|\", \"r|/dev/rbd|\"]")
 #define PREFIX "ha-"
 #define EXTENT (4 * RF_MIB)
 #define BYTES_PER_BITMAP_BYTE (32 * RF_KIB)
@@ -102,8 +104,8 @@ static int find(rf_runner *runner, const char *volume, const char *kind, struct 
     if (stat(RF_POOL_DIR, &pool) < 0 || !rf_is_mounted(RF_POOL_DIR))
         return rf_fail(err, RF_FAILED, RF_POOL_DIR " is not mounted");
     if (rf_run_output(runner,
-                      RF_ARGV("lvs", "--reportformat", "json", "--units", "b", "--nosuffix", "--options",
-                              "lv_name,lv_size,lv_dm_path,vg_name,vg_free"),
+                      LVM("lvs", "--reportformat", "json", "--units", "b", "--nosuffix", "--options",
+                          "lv_name,lv_size,lv_dm_path,vg_name,vg_free"),
                       &text, err) < 0)
         return -1;
     rf_autojson json_t *report = json_loads(text, 0, NULL);
@@ -156,12 +158,12 @@ static int allocate(struct part *part, uint64_t size, rf_error **err)
         return 0;
     if (part->logical) {
         rf_autofree char *path = logical_path(part);
-        return rf_run_argv(part->runner, RF_ARGV("lvextend", "--yes", "--size", bytes, path), err);
+        return rf_run_argv(part->runner, LVM("lvextend", "--yes", "--size", bytes, path), err);
     }
     if (part->size || !part->group || part->group_free < size)
         return allocate_file(part, size, err);
     part->logical = true;
-    return rf_run_argv(part->runner, RF_ARGV("lvcreate", "--yes", "--size", bytes, "--name", name, part->group), err);
+    return rf_run_argv(part->runner, LVM("lvcreate", "--yes", "--size", bytes, "--name", name, part->group), err);
 }
 
 /* The block device; the caller frees it. */
@@ -169,7 +171,7 @@ static char *activate(const struct part *part, rf_error **err)
 {
     rf_autofree char *path = part->logical ? logical_path(part) : file_path(part);
     if (part->logical)
-        return rf_exists(path) || rf_run_argv(part->runner, RF_ARGV("lvchange", "--activate", "y", path), err) == 0
+        return rf_exists(path) || rf_run_argv(part->runner, LVM("lvchange", "--activate", "y", path), err) == 0
                    ? RF_STEAL(path)
                    : NULL;
     rf_autofree char *loop = loop_of(part->runner, path, err);
@@ -204,7 +206,7 @@ static int delete_part(rf_runner *runner, const char *volume, const char *kind, 
         return -1;
     rf_autofree char *path = part.logical ? logical_path(&part) : file_path(&part);
     if (part.logical)
-        return rf_run_argv(runner, RF_ARGV("lvremove", "--yes", path), err);
+        return rf_run_argv(runner, LVM("lvremove", "--yes", path), err);
     rf_autofree char *loop = rf_exists(path) ? loop_of(runner, path, err) : rf_strdup("");
     if (!loop || (*loop && rf_run_argv(runner, RF_ARGV("losetup", "--detach", loop), err) < 0))
         return -1;
@@ -225,7 +227,7 @@ static int create_metadata(rf_runner *runner, const char *volume, uint64_t size,
     rf_autofree char *from = part.logical ? logical_path(&part) : file_path(&part);
     rf_autofree char *to = rf_format(part.logical ? PREFIX "%s.meta" : RF_HA_VOLUMES_DIR "/%s.meta", volume);
     if (part.logical)
-        return rf_run_argv(runner, RF_ARGV("lvrename", from, to), err);
+        return rf_run_argv(runner, LVM("lvrename", from, to), err);
     if (rename(from, to) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s", from);
     return rf_run_argv(runner, RF_ARGV("sync", "--file-system", to), err);

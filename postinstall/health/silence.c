@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/libvirt/domain.h"
+#include "postinstall/model/pool_room.h"
 
 #include <sys/stat.h>
 
@@ -32,12 +33,15 @@ static bool heard(struct rf_silence *silence, const struct rf_node_guest *guest,
 {
     off_t size = console_size(guest);
     struct timespec written = last_write(guest);
-    if (silence->since > 0 && size == silence->heard && same(written, silence->written))
+    rf_autofree char *disk = rf_guest_disk_path(guest);
+    const uint64_t taken = rf_pool_taken_by(disk);
+    if (silence->since > 0 && taken == silence->taken && size == silence->heard && same(written, silence->written))
         return false;
     if (silence->since <= 0)
         silence->begun = now;
     silence->heard = size;
     silence->written = written;
+    silence->taken = taken;
     silence->since = now;
     return true;
 }

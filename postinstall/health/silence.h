@@ -20,6 +20,7 @@ enum { RF_SILENCE_FACTOR = 3 };
 struct rf_silence {
     off_t heard;             /* bytes in the console's log */
     struct timespec written; /* when its disk was last written to */
+    uint64_t taken;          /* the space of its disk, because writing to a volume changes no time */
     double since;            /* when that became so, as rf_now(); 0: not listened yet */
     double begun;            /* when it was listened to first */
     bool woken;              /* reset once already */

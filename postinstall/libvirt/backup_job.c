@@ -63,7 +63,8 @@ static int declare_checkpoint(virDomainPtr domain, const struct rf_backup_export
 int rf_backup_job_begin(rf_libvirt *libvirt, const char *name, const struct rf_backup_export *export, rf_error **err)
 {
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
-    rf_autofree char *backup = backup_xml(export), *checkpoint = checkpoint_xml(export, export->bitmap, false);
+    rf_autofree char *backup = backup_xml(export),
+                     *checkpoint = export->bitmap ? checkpoint_xml(export, export->bitmap, false) : NULL;
     if (!domain)
         return -1;
     const bool begun = (!export->since || declare_checkpoint(domain, export) == 0) &&

@@ -3,6 +3,7 @@
 
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "postinstall/libvirt/lifecycle.h"
 
 #include <stdbool.h>
 
@@ -50,16 +51,35 @@ static bool is_complete(const virDomainStatsRecord *record)
     return !count_of(record, "block.count") || virTypedParamsGet(record->params, record->nparams, "block.0.rd.bytes");
 }
 
+static int read_stats(virConnectPtr connection, unsigned groups, virDomainStatsRecordPtr **ret_records)
+{
+    rf_autofree virDomainPtr *domains = NULL;
+    int kept = 0;
+    const int count = virConnectListAllDomains(connection, &domains, VIR_CONNECT_LIST_DOMAINS_RUNNING);
+    if (count < 0)
+        return -1;
+    for (int i = 0; i < count; i++)
+        if (rf_domain_answers(domains[i]))
+            domains[kept++] = domains[i];
+        else
+            virDomainFree(domains[i]);
+    domains[kept] = NULL;
+    const int result =
+        kept ? virDomainListGetStats(domains, groups, ret_records, VIR_CONNECT_GET_ALL_DOMAINS_STATS_NOWAIT) : 0;
+    while (kept--)
+        virDomainFree(domains[kept]);
+    return result;
+}
+
 json_t *rf_domain_counters(rf_libvirt *libvirt, rf_error **err)
 {
     const unsigned groups = VIR_DOMAIN_STATS_CPU_TOTAL | VIR_DOMAIN_STATS_BALLOON | VIR_DOMAIN_STATS_VCPU |
                             VIR_DOMAIN_STATS_INTERFACE | VIR_DOMAIN_STATS_BLOCK;
-    const unsigned flags = VIR_CONNECT_GET_ALL_DOMAINS_STATS_RUNNING | VIR_CONNECT_GET_ALL_DOMAINS_STATS_NOWAIT;
     virConnectPtr connection = rf_libvirt_connect(libvirt, err);
     virDomainStatsRecordPtr *records = NULL;
     if (!connection)
         return NULL;
-    const int count = virConnectGetAllDomainStats(connection, groups, &records, flags);
+    const int count = read_stats(connection, groups, &records);
     if (count < 0) {
         rf_libvirt_fail(err, "cannot read the guests' load");
         return NULL;

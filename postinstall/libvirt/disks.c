@@ -6,6 +6,7 @@
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/xml.h"
+#include "postinstall/storage/image.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -83,7 +84,7 @@ json_t *rf_domain_data_disk_sizes(virDomainPtr domain)
 {
     rf_autojson json_t *disks = json_array(), *sizes = json_array();
     add_disks(disks, domain, 0, NULL);
-    for (size_t i = 1; i < json_array_size(disks) && !rf_domain_migrating(domain); i++) {
+    for (size_t i = 1; i < json_array_size(disks) && rf_domain_answers(domain); i++) {
         virDomainBlockInfo info = {0};
         virDomainGetBlockInfo(domain, rf_json_string(json_array_get(disks, i), "target"), &info, 0);
         json_array_append_new(sizes, json_integer((json_int_t)info.capacity));
@@ -140,7 +141,7 @@ int rf_domain_grow_disk(rf_runner *runner, rf_libvirt *libvirt, const char *name
     rf_autojson json_t *opened = json_array();
     bytes += -bytes % 512; /* QEMU takes only whole sectors */
     rf_autofree char *size = rf_format("%" PRIu64, bytes);
-    if (find(libvirt, name, &domain, err) < 0)
+    if (find(libvirt, name, &domain, err) < 0 || rf_image_prepare_growth(path, bytes, err) < 0)
         return -1;
     const int active = domain ? rf_domain_active(domain, err) : 0;
     if (active < 0 || (active && add_disks(opened, domain, 0, err) < 0))
@@ -152,4 +153,17 @@ int rf_domain_grow_disk(rf_runner *runner, rf_libvirt *libvirt, const char *name
     if (virDomainBlockResize(domain, path, bytes, VIR_DOMAIN_BLOCK_RESIZE_BYTES) < 0)
         return rf_libvirt_fail(err, "cannot grow %s", path);
     return 0;
+}
+
+char *rf_disk_source_image(const xmlNode *source)
+{
+    rf_autofree char *device = rf_xml_attribute(source, "dev");
+    return device && strstr(device, RF_POOLS_DIR "/") ? RF_STEAL(device) : rf_xml_attribute(source, "file");
+}
+
+void rf_disk_source_set(xmlNode *source, const char *path, bool block)
+{
+    xmlSetProp(source->parent, (const xmlChar *)"type", (const xmlChar *)(block ? "block" : "file"));
+    xmlUnsetProp(source, (const xmlChar *)(block ? "file" : "dev"));
+    xmlSetProp(source, (const xmlChar *)(block ? "dev" : "file"), (const xmlChar *)path);
 }

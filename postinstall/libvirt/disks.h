@@ -5,6 +5,7 @@
 #include "base/core/json.h"
 #include "base/run/command.h"
 #include "postinstall/libvirt/libvirt.h"
+#include "postinstall/libvirt/xml.h"
 #include "postinstall/model/disks.h"
 
 /* [{"target", "path", "format"}] with the boot disk first: the disks of the definition, and those that only the running
@@ -29,3 +30,9 @@ int rf_guest_require_disks(const struct rf_node_guest *guest, rf_error **err);
 /* Grows an image of the guest `name` to `bytes`, through its QEMU if that has it open. */
 int rf_domain_grow_disk(rf_runner *runner, rf_libvirt *libvirt, const char *name, const char *path, uint64_t bytes,
                         rf_error **err);
+
+/* The file or pool volume that a <source> names, which the caller frees; NULL for other devices. */
+char *rf_disk_source_image(const xmlNode *source);
+
+/* Makes a <source> and its disk name this file or block device. */
+void rf_disk_source_set(xmlNode *source, const char *path, bool block);

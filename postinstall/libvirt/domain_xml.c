@@ -31,6 +31,7 @@
 #include "postinstall/libvirt/uefi.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/restoring.h"
+#include "postinstall/storage/image.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -123,7 +124,7 @@ static void add_disk(xmlNode *devices, const struct rf_node_guest *guest, size_t
 {
     rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
     const struct rf_guest_disk *listed = &disks.items[index];
-    const bool block = tuned && listed->device;
+    const bool block = tuned && (listed->device || rf_image_on_volume(listed->image));
     rf_autofree char *usual = rf_pool_image(guest->node->root, RF_MAIN_POOL, guest->asked->name, index);
     xmlNode *disk = rf_xml_add(devices, "disk", "type", block ? "block" : "file", "device", "disk", NULL);
     rf_xml_add(disk, "driver", "name", "qemu", "type", "qcow2", "cache", "none", "discard", "unmap", "error_policy",

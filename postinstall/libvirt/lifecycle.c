@@ -5,6 +5,7 @@
 #include "base/core/units.h"
 #include "postinstall/libvirt/permit.h"
 #include "postinstall/libvirt/xml.h"
+#include "postinstall/model/location.h"
 
 #include <libvirt/virterror.h>
 
@@ -50,11 +51,21 @@ int rf_domain_status(rf_libvirt *libvirt, const char *name, struct rf_domain_sta
     return 0;
 }
 
-bool rf_domain_migrating(virDomainPtr domain)
+static bool is_paused_for(virDomainPtr domain, int cause)
 {
     int state, reason;
-    return virDomainGetState(domain, &state, &reason, 0) == 0 && state == VIR_DOMAIN_PAUSED &&
-           reason == VIR_DOMAIN_PAUSED_MIGRATION;
+    return virDomainGetState(domain, &state, &reason, 0) == 0 && state == VIR_DOMAIN_PAUSED && reason == cause;
+}
+
+bool rf_domain_answers(virDomainPtr domain)
+{
+    return !is_paused_for(domain, VIR_DOMAIN_PAUSED_MIGRATION) && !rf_location_may_hang("", virDomainGetName(domain));
+}
+
+bool rf_domain_paused_by_disk(rf_libvirt *libvirt, const char *name)
+{
+    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, NULL);
+    return domain && is_paused_for(domain, VIR_DOMAIN_PAUSED_IOERROR);
 }
 
 int rf_domain_memory(rf_libvirt *libvirt, const char *name, bool live, uint64_t *ret_bytes, rf_error **err)

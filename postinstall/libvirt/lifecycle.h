@@ -28,8 +28,11 @@ virDomainPtr rf_domain_require(rf_libvirt *libvirt, const char *name, rf_error *
 /* All fields are false for a domain that does not exist. */
 int rf_domain_status(rf_libvirt *libvirt, const char *name, struct rf_domain_status *ret_status, rf_error **err);
 
-/* Whether the domain is paused for a migration. On the target, a query of its disks would then block for 30 s. */
-bool rf_domain_migrating(virDomainPtr domain);
+/* Whether its disks can be queried without waiting: not while it is paused for a migration, or its pool's server hangs. */
+bool rf_domain_answers(virDomainPtr domain);
+
+/* Whether QEMU has paused it after a failed write. */
+bool rf_domain_paused_by_disk(rf_libvirt *libvirt, const char *name);
 
 /* The domain's memory in bytes: now (`live`) or at its next start. */
 int rf_domain_memory(rf_libvirt *libvirt, const char *name, bool live, uint64_t *ret_bytes, rf_error **err);

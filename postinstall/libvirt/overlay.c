@@ -9,6 +9,7 @@
 #include "postinstall/libvirt/retire.h"
 #include "postinstall/model/disk_loss.h"
 #include "postinstall/model/disks.h"
+#include "postinstall/model/location.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -100,7 +101,7 @@ int rf_overlay_refuse(const rf_node_model *model, const char *name, rf_error **e
     rf_autodomain virDomainPtr domain = rf_domain_require(model->libvirt, name, NULL);
     if (!domain)
         return refuse_renamed(model, name, err);
-    if (!rf_domain_ours(domain))
+    if (!rf_domain_ours(domain) || rf_location_may_hang(model->root, name))
         return 0;
     if (refuse_snapshot(domain, name, err) < 0 ||
         refuse_other_files(model, name, rf_domain_disks(domain, err), err) < 0)
@@ -146,7 +147,7 @@ int rf_overlay_open_deleted(const rf_node_model *model, const char *name, size_t
 
 int rf_overlay_refuse_deleted(const rf_node_model *model, const char *name, rf_error **err)
 {
-    const pid_t process = rf_domain_process(name);
+    const pid_t process = rf_location_may_hang(model->root, name) ? 0 : rf_domain_process(name);
     struct rf_image_identity files[RF_GUEST_DISKS_MAX] = {0};
     rf_autofree char *first = NULL;
     for (size_t i = 0; process && i < RF_GUEST_DISKS_MAX; i++) { /* the profile may no longer list it */

@@ -46,10 +46,7 @@ static bool set_source(xmlNode *disk, const struct rf_guest_disks *disks)
     const char *path = source ? new_source(disks, target, current) : NULL;
     if (!path || (current && strcmp(current, path) == 0))
         return false;
-    const bool block = strncmp(path, "/dev/", strlen("/dev/")) == 0;
-    xmlSetProp(disk, (const xmlChar *)"type", (const xmlChar *)(block ? "block" : "file"));
-    xmlUnsetProp(source, (const xmlChar *)(block ? "file" : "dev"));
-    xmlSetProp(source, (const xmlChar *)(block ? "dev" : "file"), (const xmlChar *)path);
+    rf_disk_source_set(source, path, strncmp(path, "/dev/", strlen("/dev/")) == 0);
     return true;
 }
 

@@ -18,11 +18,11 @@
 #include "postinstall/model/location.h"
 #include "postinstall/model/replica.h"
 #include "postinstall/model/restoring.h"
+#include "postinstall/storage/image.h"
 
 #include <errno.h>
 #include <libvirt/virterror.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -72,7 +72,8 @@ int rf_snapshot_room(struct rf_step_env *env, const rf_node_model *model, virDom
         return 0;
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     for (size_t i = 0; i < disks.count; i++)
-        if (rf_pool_refuse_full(model, disks.items[i].image, err) < 0)
+        if (rf_pool_refuse_full(model, disks.items[i].image, err) < 0 ||
+            rf_image_prepare_snapshot(disks.items[i].image, 0, err) < 0)
             return rf_wrap(err, "cannot take a snapshot of %s", name);
     const int active = rf_domain_active(domain, err);
     if (active <= 0)
@@ -80,7 +81,8 @@ int rf_snapshot_room(struct rf_step_env *env, const rf_node_model *model, virDom
     if (virDomainGetInfo(domain, &info) < 0)
         return rf_libvirt_fail(err, "cannot query the memory size of %s", name);
     rf_autofree char *disk = rf_node_image_path(model, name, 0);
-    if (rf_pool_need(env, model, disk, info.memory * RF_KIB, ret_share, err) < 0)
+    if (rf_pool_need(env, model, disk, info.memory * RF_KIB, ret_share, err) < 0 ||
+        rf_image_prepare_snapshot(disk, info.memory * RF_KIB, err) < 0)
         return rf_wrap(err, "cannot take a snapshot of %s with its memory", name);
     return 0;
 }
@@ -310,11 +312,11 @@ static int refuse_exhausted(const rf_node_model *model, const char *name, rf_err
 {
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     for (size_t i = 0; i < disks.count; i++) {
-        struct statvfs status;
+        struct rf_pool_usage usage;
         rf_autofree char *pool = rf_location_of(model->root, name, i),
                          *directory = rf_pool_directory(model->root, pool);
-        if (!disks.items[i].device && statvfs(directory, &status) == 0 &&
-            (uint64_t)status.f_bavail * status.f_frsize < UNDO_MEBIBYTES * RF_MIB)
+        if (!disks.items[i].device && rf_pool_usage(model->root, pool, &usage, NULL) == 0 &&
+            usage.free < UNDO_MEBIBYTES * RF_MIB)
             return rf_fail(err, RF_FAILED, "the pool %s is full; free some space there",
                            directory + strlen(model->root));
     }
@@ -330,7 +332,7 @@ int rf_snapshot_undo(const rf_node_model *model, virDomainPtr domain, const char
     const bool with_memory = rf_snapshot_room(&env, model, domain, &share, NULL) == 0;
     if (refuse_exhausted(model, virDomainGetName(domain), err) < 0)
         return -1;
-    if (!with_memory && virDomainDestroy(domain) < 0)
+    if (!with_memory && virDomainIsActive(domain) != 0 && virDomainDestroy(domain) < 0)
         return rf_libvirt_fail(err, "cannot power off %s", virDomainGetName(domain));
     if ((!target || rf_snapshot_attach_disks(domain, target, err) == 0) &&
         rf_snapshot_take(domain, name, "the state before a rollback", ret_name, err) == 0)

@@ -110,9 +110,7 @@ static json_t *paths_of(virDomainSnapshotPtr snapshot, bool with_devices)
     for (const xmlNode *disk = devices ? devices->children : NULL; disk; disk = disk->next) {
         const xmlNode *source = rf_xml_child(disk, "source");
         rf_autofree char *target = rf_xml_attribute(rf_xml_child(disk, "target"), "dev");
-        rf_autofree char *path = rf_xml_attribute(source, "file")
-                                     ?: with_devices ? rf_xml_attribute(source, "dev")
-                                                     : NULL;
+        rf_autofree char *path = rf_disk_source_image(source) ?: with_devices ? rf_xml_attribute(source, "dev") : NULL;
         if (path && is_included(rf_xml_child(root, "disks"), target))
             json_array_append_new(paths, json_string(path));
     }
@@ -197,7 +195,7 @@ int rf_snapshot_attach_disks(virDomainPtr domain, const char *name, rf_error **e
     const xmlNode *root = rf_xml_root(document), *devices = rf_xml_child(rf_xml_child(root, "domain"), "devices");
     for (xmlNode *disk = devices ? devices->children : NULL; disk; disk = disk->next) {
         rf_autofree char *target = rf_xml_attribute(rf_xml_child(disk, "target"), "dev"), *present = NULL;
-        rf_autofree char *path = rf_xml_attribute(rf_xml_child(disk, "source"), "file");
+        rf_autofree char *path = rf_disk_source_image(rf_xml_child(disk, "source"));
         if (!path || !is_included(rf_xml_child(root, "disks"), target))
             continue;
         const int attached = rf_domain_attached_as(domain, path, &present, err);

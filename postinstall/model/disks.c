@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/paths.h"
 #include "postinstall/model/location.h"
+#include "postinstall/storage/image.h"
 
 #include <string.h>
 
@@ -79,7 +80,7 @@ struct rf_guest_disks rf_node_disks(const rf_node_model *model, const char *name
         return locate(model, name, replica.disks);
     for (size_t i = 1; i < RF_GUEST_DISKS_MAX; i++) {
         rf_autofree char *image = rf_node_image_path(model, name, i);
-        if (rf_exists(image))
+        if (rf_pool_may_hang(image) || rf_exists(image))
             count = i + 1;
     }
     return locate(model, name, count);
@@ -121,4 +122,13 @@ int rf_node_require_images(const rf_node_model *model, const char *name, rf_erro
                            i ? "if it is new in the profile, run 'richtfest apply --node'; otherwise"
                              : "restore a backup, import an export or");
     return 0;
+}
+
+bool rf_disks_clone(const struct rf_node_guest *guest)
+{
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    for (size_t i = 0; i < disks.count; i++)
+        if (!rf_image_clones(disks.items[i].image))
+            return false;
+    return true;
 }

@@ -51,3 +51,6 @@ char *rf_disk_target(const struct rf_node_guest *guest, size_t index);
 
 /* The index of the data disk that has this target; -1 if none can have it. */
 int rf_data_disk_index(const char *boot_target, const char *target);
+
+/* Whether the pools of all the guest's disks can clone an image. */
+bool rf_disks_clone(const struct rf_node_guest *guest);

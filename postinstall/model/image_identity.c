@@ -2,6 +2,7 @@
 #include "postinstall/model/image_identity.h"
 
 #include "base/core/memory.h"
+#include "postinstall/storage/image.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -29,7 +30,8 @@ struct rf_image_identity rf_image_identity_of(const char *path)
 {
     struct rf_image_identity identity = {""};
     struct statx status = {0};
-    if (statx(AT_FDCWD, path, AT_STATX_DONT_SYNC, STATX_INO | STATX_BTIME, &status) == 0)
+    const int link = rf_image_on_volume(path) ? AT_SYMLINK_NOFOLLOW : 0; /* a device node is new at each boot */
+    if (statx(AT_FDCWD, path, AT_STATX_DONT_SYNC | link, STATX_INO | STATX_BTIME, &status) == 0)
         snprintf(identity.text, sizeof(identity.text), "%llx-%llx-%x", (unsigned long long)status.stx_ino,
                  (unsigned long long)status.stx_btime.tv_sec, status.stx_btime.tv_nsec);
     return identity;

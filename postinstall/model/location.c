@@ -12,7 +12,6 @@
 #include <glob.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
 enum { FORMAT = 1, RECORD_MAX = 1 << 16 };
 
@@ -24,12 +23,6 @@ static bool is_main(const char *pool)
     return strcmp(pool, RF_MAIN_POOL) == 0;
 }
 
-char *rf_pool_directory(const char *root, const char *pool)
-{
-    return is_main(pool) ? rf_format("%s" RF_POOL_DIR, root)
-                         : rf_format("%s" RF_POOLS_DIR "/%s/" RF_POOL_IMAGES, root, pool);
-}
-
 /* No guest's name has a dot, so these are no other guest's files. */
 char *rf_pool_image(const char *root, const char *pool, const char *name, size_t index)
 {
@@ -37,35 +30,9 @@ char *rf_pool_image(const char *root, const char *pool, const char *name, size_t
     return rf_format("%s/%s%s.qcow2", directory, name, infix);
 }
 
-char *rf_pool_of_path(const char *path)
-{
-    const char *found = strstr(path, RF_POOLS_DIR "/"), *name = found ? found + strlen(RF_POOLS_DIR "/") : RF_MAIN_POOL;
-    return rf_format("%.*s", (int)strcspn(name, "/"), name);
-}
-
 char *rf_path_in_directory_of(const char *path, const char *other)
 {
     return rf_format("%.*s%s", (int)(strrchr(other, '/') - other), other, strrchr(path, '/'));
-}
-
-/* stat(2), unlike access(2), fails once XFS has shut down. */
-bool rf_pool_available(const char *root, const char *pool)
-{
-    rf_autofree char *place = rf_format("%s" RF_POOLS_DIR "/%s", root, pool), *images = rf_pool_directory(root, pool);
-    struct stat status;
-    return is_main(pool) ||
-           (*pool && !strpbrk(pool, "./") && stat(images, &status) == 0 && (*root || rf_is_mounted(place)));
-}
-
-int rf_pool_require(const char *root, const char *pool, rf_error **err)
-{
-    rf_autofree char *record = rf_format("%s" RF_STATE_POOLS "/%s.json", root, pool);
-    if (rf_pool_available(root, pool))
-        return 0;
-    if (!rf_exists(record))
-        return rf_fail(err, RF_FAILED, "this node has no pool %s; list it in `storage.pools`, and apply the profile",
-                       pool);
-    return rf_fail(err, RF_FAILED, "pool %s is unavailable; see 'richtfest status'", pool);
 }
 
 static void add_matches(json_t *paths, const char *pattern)
@@ -74,16 +41,6 @@ static void add_matches(json_t *paths, const char *pattern)
     glob(pattern, 0, NULL, &found);
     for (size_t i = 0; i < found.gl_pathc; i++)
         json_array_append_new(paths, json_string(found.gl_pathv[i]));
-}
-
-json_t *rf_pool_files(const char *root, const char *pattern)
-{
-    rf_autofree char *in_main = rf_format("%s" RF_POOL_DIR "/%s", root, pattern);
-    rf_autofree char *in_others = rf_format("%s" RF_POOLS_DIR "/*/" RF_POOL_IMAGES "/%s", root, pattern);
-    json_t *paths = json_array();
-    add_matches(paths, in_main);
-    add_matches(paths, in_others);
-    return paths;
 }
 
 static char *record_path(const char *root, const char *name)
@@ -196,7 +153,7 @@ static int keep_as_former(const char *image, const char *name, size_t index, rf_
     rf_autofree char *when = rf_time_in_name(time(NULL)), *infix = rf_disk_infix(index);
     rf_autofree char *file = rf_format("/%s.before-%s%s.qcow2", name, when, infix);
     rf_autofree char *kept = rf_path_in_directory_of(file, image);
-    if (renameat2(AT_FDCWD, image, AT_FDCWD, kept, RENAME_NOREPLACE) < 0)
+    if (rf_rename_new(image, kept) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", image, kept);
     fprintf(stderr, "richtfest: warning: %s belonged to no guest, and is kept as %s\n", image, kept);
     return 0;
@@ -245,10 +202,27 @@ static json_t *record_names(const char *root, const char *directory)
     return names;
 }
 
+json_t *rf_pool_files(const char *root, const char *pattern)
+{
+    rf_autojson json_t *pools = record_names(root, RF_STATE_POOLS);
+    json_t *paths = json_array();
+    json_array_insert_new(pools, 0, json_string(RF_MAIN_POOL));
+    for (size_t i = 0; i < json_array_size(pools); i++) {
+        const char *pool = json_string_value(json_array_get(pools, i));
+        rf_autofree char *directory = rf_pool_directory(root, pool), *inside = rf_format("%s/%s", directory, pattern);
+        if (rf_pool_available(root, pool))
+            add_matches(paths, inside);
+    }
+    return paths;
+}
+
 static json_t *guests_in(json_t *facts, const char *root, const char *pool)
 {
+    rf_autojson json_t *record = rf_pool_load(root, pool);
     if (!json_object_get(facts, pool))
-        json_object_set_new(facts, pool, json_pack("{s:b,s:[]}", "available", rf_pool_available(root, pool), "guests"));
+        json_object_set_new(facts, pool,
+                            json_pack("{s:b,s:s*,s:[]}", "available", rf_pool_available(root, pool), "kind",
+                                      rf_json_string(record, "kind"), "guests"));
     return json_object_get(json_object_get(facts, pool), "guests");
 }
 
@@ -271,4 +245,18 @@ json_t *rf_pool_facts(const char *root)
         }
     }
     return facts;
+}
+
+bool rf_location_may_hang(const char *root, const char *name)
+{
+    rf_autojson json_t *pools = load(root, name);
+    const char *number;
+    json_t *pool;
+    json_object_foreach(pools, number, pool)
+    {
+        rf_autofree char *directory = rf_pool_directory(root, json_string_value(pool));
+        if (rf_pool_may_hang(directory))
+            return true;
+    }
+    return false;
 }

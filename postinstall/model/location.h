@@ -8,24 +8,15 @@
 
 #include "base/core/json.h"
 #include "postinstall/model/node.h"
+#include "postinstall/storage/pool.h"
 
-/* Where a pool has its images, and a disk's image there. Pure. */
-char *rf_pool_directory(const char *root, const char *pool);
+/* A disk's image in a pool. Pure. */
 char *rf_pool_image(const char *root, const char *pool, const char *name, size_t index);
 
-/* The pool that a path lies in; RF_MAIN_POOL for any path outside the further pools. Pure. */
-char *rf_pool_of_path(const char *path);
-
-/* Whether a further pool is mounted and readable. Always true for RF_MAIN_POOL, which rf_pool_there checks. */
-bool rf_pool_available(const char *root, const char *pool);
-
-/* Fails with the remedy unless it is. */
-int rf_pool_require(const char *root, const char *pool, rf_error **err);
-
-/* The paths in all pools whose file name matches the glob `pattern`, as an array. */
+/* The paths in all available pools whose file name matches the glob `pattern`, as an array. */
 json_t *rf_pool_files(const char *root, const char *pattern);
 
-/* {POOL: {"available", "guests": [NAME]}} for each pool that was created or has a disk. */
+/* {POOL: {"available", "kind"?, "guests": [NAME]}} for each pool that was created or has a disk. */
 json_t *rf_pool_facts(const char *root);
 
 /* The pool of a guest's disk. */
@@ -55,3 +46,6 @@ char *rf_location_journal(const char *root, const char *name);
 
 /* `path`'s file name in the directory of `other`. Pure. */
 char *rf_path_in_directory_of(const char *path, const char *other);
+
+/* Whether the guest has a disk in a network pool that is unavailable. Its QEMU may then not answer either. */
+bool rf_location_may_hang(const char *root, const char *name);

@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "postinstall/model/disks.h"
+#include "postinstall/storage/image.h"
 
 #include <string.h>
 
@@ -50,7 +51,7 @@ const char *rf_placement_name(enum rf_placement placement)
 static bool has_disk(const rf_cluster *cluster, const char *name)
 {
     rf_autofree char *disk = rf_image_path(cluster->root, name, 0);
-    return rf_exists(disk);
+    return rf_image_reachable(disk);
 }
 
 static char *reason(const rf_cluster *cluster, const char *name, const char *host)

@@ -5,14 +5,13 @@
 #include "base/core/paths.h"
 #include "base/core/units.h"
 #include "postinstall/model/location.h"
+#include "postinstall/storage/image.h"
 
-#include <errno.h>
 #include <pthread.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 
-enum { SMALL_POOL_PART = 16, FURTHER_POOL_PART = 10 };
+enum { SMALL_POOL_PART = 16, FURTHER_POOL_PART = 10, FULL_PERCENT = 100 - 100 / FURTHER_POOL_PART };
 
 #define RESERVE (UINT64_C(2) * RF_GIB)
 #define RESERVE_MIN (UINT64_C(256) * RF_MIB)
@@ -53,6 +52,11 @@ uint64_t rf_pool_kept_free(uint64_t size)
 uint64_t rf_pool_taken_by(const char *path)
 {
     struct stat status;
+    uint64_t length;
+    if (rf_pool_may_hang(path))
+        return 0;
+    if (rf_image_on_volume(path))
+        return rf_image_length(path, &length, NULL) == 0 ? length : 0;
     return stat(path, &status) == 0 ? (uint64_t)status.st_blocks * 512 : 0;
 }
 
@@ -77,19 +81,19 @@ static bool in_one_pool(const char *one, const char *other)
 /* What is neither taken, nor left alone, nor promised, in the pool of `path`. Returns the number of its shares. */
 static int left(const rf_node_model *model, const char *path, uint64_t *ret_left, rf_error **err)
 {
-    struct statvfs status;
+    struct rf_pool_usage usage;
     int shares = 0;
-    rf_autofree char *pool = directory_of(model, path);
-    if (statvfs(pool, &status) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "%s", pool);
-    const uint64_t size = (uint64_t)status.f_blocks * status.f_frsize;
+    rf_autofree char *pool = rf_pool_of_path(path);
+    if (rf_pool_usage(model->root, pool, &usage, err) < 0)
+        return -1;
+    const uint64_t size = usage.size;
     uint64_t others = in_one_pool(path, RF_POOL_DIR) ? rf_pool_kept_free(size) : size / FURTHER_POOL_PART;
     for (const struct rf_pool_share *share = model->room->shares; share; share = share->next)
         if (in_one_pool(share->path, path)) {
             others += outstanding(share);
             shares++;
         }
-    const uint64_t available = (uint64_t)status.f_bavail * status.f_frsize;
+    const uint64_t available = usage.metadata_percent < FULL_PERCENT ? usage.free : 0;
     *ret_left = available > others ? available - others : 0;
     return shares;
 }
@@ -165,10 +169,10 @@ int rf_pool_need_disks(struct rf_step_env *env, const rf_node_model *model, char
 
 int rf_pool_refuse_full(const rf_node_model *model, const char *path, rf_error **err)
 {
-    struct statvfs status;
-    rf_autofree char *directory = directory_of(model, path), *pool = rf_pool_of_path(path);
-    if (in_one_pool(path, RF_POOL_DIR) || statvfs(directory, &status) < 0 ||
-        status.f_bavail > status.f_blocks / FURTHER_POOL_PART)
+    struct rf_pool_usage usage;
+    rf_autofree char *pool = rf_pool_of_path(path);
+    if (in_one_pool(path, RF_POOL_DIR) || rf_pool_usage(model->root, pool, &usage, NULL) < 0 ||
+        (usage.free > usage.size / FURTHER_POOL_PART && usage.metadata_percent < FULL_PERCENT))
         return 0;
     return rf_fail(err, RF_FAILED,
                    "pool %s is more than 90 %% full, and the rest is for running guests; free up space there", pool);

@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/storage/image.h"
 
 #include <endian.h>
 #include <fcntl.h>
@@ -50,7 +51,7 @@ char *rf_restoring_image(const char *path)
 char *rf_restoring_disk(const rf_node_model *model, const char *name, size_t index)
 {
     rf_autofree char *path = rf_node_image_path(model, name, index);
-    return rf_restoring_image(path);
+    return rf_pool_may_hang(path) ? NULL : rf_restoring_image(path);
 }
 
 char *rf_restoring_snapshot(const rf_node_model *model, const char *name)

@@ -5,10 +5,10 @@
 #include "base/core/memory.h"
 #include "postinstall/move/source.h"
 #include "postinstall/move/transfer.h"
+#include "postinstall/storage/image.h"
 
 #include <pthread.h>
 #include <string.h>
-#include <sys/stat.h>
 
 enum { VERIFY_SECONDS = 24 * 3600 };
 
@@ -23,8 +23,9 @@ struct checksum {
 static void *ask_checksum(void *data)
 {
     struct checksum *checksum = data;
-    rf_move_call(checksum->move, "move-checksum", json_pack("{s:i}", "disk", (int)checksum->index), VERIFY_SECONDS,
-                 &checksum->remote, &checksum->error);
+    rf_move_call(checksum->move, "move-checksum",
+                 json_pack("{s:i,s:I}", "disk", (int)checksum->index, "length", (json_int_t)checksum->size),
+                 VERIFY_SECONDS, &checksum->remote, &checksum->error);
     return NULL;
 }
 
@@ -39,14 +40,14 @@ static int verify_disk(struct rf_move *move, size_t index, rf_error **err)
 {
     char own[RF_SHA256_HEX];
     pthread_t thread;
-    struct stat status = {0};
     rf_autofree char *disk = rf_move_disk(move, index);
-    stat(disk, &status);
-    struct checksum checksum = {.move = move, .index = index, .size = (uint64_t)status.st_size};
+    struct checksum checksum = {.move = move, .index = index};
+    if (rf_image_length(disk, &checksum.size, err) < 0)
+        return -1;
     const int failure = pthread_create(&thread, NULL, ask_checksum, &checksum);
     if (failure)
         return rf_fail_errno(err, RF_FAILED, failure, "cannot start a thread");
-    const int outcome = rf_sha256_file(disk, own, report, &checksum, err);
+    const int outcome = rf_sha256_head(disk, checksum.size, own, report, &checksum, err);
     pthread_join(thread, NULL);
     rf_autojson json_t *remote = checksum.remote;
     rf_autoerror rf_error *error = checksum.error;

@@ -16,6 +16,7 @@
 #include "postinstall/libvirt/storage/relocate.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/pool_room.h"
+#include "postinstall/storage/image.h"
 
 #include <string.h>
 #include <time.h>
@@ -69,7 +70,27 @@ static json_t *needs(const struct rf_move *move, rf_error **err)
 int rf_source_check(struct rf_move *move, rf_error **err)
 {
     json_t *args = needs(move, err);
-    return args ? rf_move_call(move, "move-check", args, RF_MOVE_CALL_SECONDS, NULL, err) : -1;
+    rf_autojson json_t *result = NULL;
+    if (!args || rf_move_call(move, "move-check", args, RF_MOVE_CALL_SECONDS, &result, err) < 0)
+        return -1;
+    json_object_set(move->journal, "volumes", json_object_get(result, "volumes"));
+    return 0;
+}
+
+/* For the target's volumes. */
+static int add_image_sizes(const struct rf_move *move, json_t *args, rf_error **err)
+{
+    rf_autojson json_t *sizes = json_array();
+    for (size_t i = 0; i < json_array_size(json_object_get(args, "pools")); i++) {
+        rf_autofree char *disk = rf_move_disk(move, i);
+        struct rf_image_size size;
+        if (rf_image_size(disk, &size, err) < 0)
+            return -1;
+        json_array_append_new(sizes, json_pack("{s:I,s:I,s:I}", "capacity", (json_int_t)size.capacity, "length",
+                                               (json_int_t)size.length, "bound", (json_int_t)size.bound));
+    }
+    json_object_set(args, "images", sizes);
+    return 0;
 }
 
 static json_t *read_firmware(const struct rf_move *move, rf_error **err)
@@ -83,13 +104,15 @@ int rf_source_prepare(struct rf_move *move, rf_error **err)
     rf_autojson json_t *args = needs(move, err),
                        *definition = json_deep_copy(json_object_get(move->journal, "definition"));
     rf_autojson json_t *firmware = args ? read_firmware(move, err) : NULL;
-    if (!firmware || rf_damage_check(move->model, move->env->runner, move->name, err) < 0)
+    if (!firmware || rf_damage_check(move->model, move->env->runner, move->name, err) < 0 ||
+        add_image_sizes(move, args, err) < 0)
         return -1;
     json_object_update(args, firmware);
     if (!rf_move_keeps_snapshots(move))
         json_object_set_new(definition, "snapshots", json_array());
     if (json_object_get(args, "pools"))
-        rf_definition_relocate(definition, move->name, json_object_get(args, "pools"));
+        rf_definition_relocate(definition, move->name, json_object_get(args, "pools"),
+                               json_object_get(move->journal, "volumes"));
     json_object_set(args, "definition", definition);
     return rf_move_call(move, "move-prepare", RF_STEAL(args), RF_MOVE_CALL_SECONDS, NULL, err);
 }
@@ -130,7 +153,9 @@ int rf_source_migrate(struct rf_move *move, rf_error **err)
     if (!member)
         return rf_fail(err, RF_FAILED, "%s is no longer a member of the cluster", target);
     const json_t *pools = json_object_get(move->journal, "pools");
-    rf_autofree char *xml = pools ? rf_domain_relocated_xml(move->model->libvirt, move->name, pools, err) : NULL;
+    rf_autofree char *xml = pools ? rf_domain_relocated_xml(move->model->libvirt, move->name, pools,
+                                                            json_object_get(move->journal, "volumes"), err)
+                                  : NULL;
     if (pools && !xml)
         return -1;
     move->peer = rf_libvirt_peer(target);
@@ -250,7 +275,7 @@ static int remove_released(const struct rf_move *move, rf_error **err)
     rf_autofirmware struct rf_firmware firmware = rf_move_firmware(move);
     for (size_t i = 0; i < rf_move_disk_count(move->journal); i++) {
         rf_autofree char *released = rf_move_released_disk(move, i);
-        if (rf_remove_file(released, err) < 0)
+        if (rf_image_remove(released, err) < 0)
             return -1;
     }
     return rf_location_forget(move->model->root, move->name, NULL, err) < 0 ? -1 : rf_firmware_remove(&firmware, err);

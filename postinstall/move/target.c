@@ -21,6 +21,7 @@
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/network/isolation_lan.h"
+#include "postinstall/storage/image.h"
 
 #include <fcntl.h>
 #include <net/if.h>
@@ -149,9 +150,8 @@ static int check_lan(const struct rf_move *move, rf_error **err)
     return 0;
 }
 
-int rf_target_check(struct rf_move *move, const json_t *args, json_t **ret_result, rf_error **err)
+static int check(struct rf_move *move, const json_t *args, rf_error **err)
 {
-    (void)ret_result;
     rf_libvirt *libvirt = move->model->libvirt;
     if (!rf_node_guest_named(move->model, move->name))
         return rf_fail(err, RF_BAD_MACHINE, "the profile has no usable guest %s; run 'richtfest apply --node' there",
@@ -163,6 +163,20 @@ int rf_target_check(struct rf_move *move, const json_t *args, json_t **ret_resul
     if (move->ops->live && rf_platform_check(libvirt, json_object_get(args, "platform"), err) < 0)
         return rf_wrap(err, "%s can only move here with --offline", move->name);
     return check_room(move, args, err);
+}
+
+int rf_target_check(struct rf_move *move, const json_t *args, json_t **ret_result, rf_error **err)
+{
+    if (check(move, args, err) < 0)
+        return -1;
+    if (!json_object_get(args, "pools"))
+        return 0;
+    *ret_result = json_pack("{s:[]}", "volumes");
+    for (size_t i = 0; i < rf_move_disk_count(args); i++) {
+        rf_autofree char *disk = future_disk(move, args, i);
+        json_array_append_new(json_object_get(*ret_result, "volumes"), json_boolean(rf_image_on_volume(disk)));
+    }
+    return 0;
 }
 
 /* A guest that was off boots with this node's CPU and machine type if its former ones are not available. */
@@ -189,6 +203,16 @@ static int remove_firmware(const struct rf_move *move, rf_error **err)
     return rf_firmware_remove(&place, err);
 }
 
+static int create_blank(const struct rf_move *move, const char *disk, const json_t *size, rf_error **err)
+{
+    if (!rf_image_on_volume(disk))
+        return rf_write_file(disk, "", 0, 0600, err);
+    if (move->ops->live)
+        return rf_image_allocate(disk, (uint64_t)rf_json_integer(size, "capacity", 0), 0, err);
+    return rf_image_allocate(disk, (uint64_t)rf_json_integer(size, "bound", 0),
+                             (uint64_t)rf_json_integer(size, "length", 0), err);
+}
+
 static int create_disk(const struct rf_move *move, const json_t *args, size_t index, rf_error **err)
 {
     const json_t *capacity = json_array_get(json_object_get(args, "capacities"), index);
@@ -196,7 +220,7 @@ static int create_disk(const struct rf_move *move, const json_t *args, size_t in
     rf_autofree char *size =
         rf_format("%lld", json_integer_value(capacity ? capacity : json_object_get(args, "capacity")));
     if (rf_location_set(move->model->root, move->name, index, pool_for(args, index), err) < 0 ||
-        rf_write_file(disk, "", 0, 0600, err) < 0)
+        create_blank(move, disk, json_array_get(json_object_get(args, "images"), index), err) < 0)
         return -1;
     if (!move->ops->live)
         return 0;
@@ -205,7 +229,8 @@ static int create_disk(const struct rf_move *move, const json_t *args, size_t in
 
 int rf_target_prepare(struct rf_move *move, const json_t *args, json_t **ret_result, rf_error **err)
 {
-    if (rf_target_check(move, args, ret_result, err) < 0)
+    (void)ret_result;
+    if (check(move, args, err) < 0)
         return -1;
     json_decref(move->journal);
     move->journal = json_deep_copy(args);
@@ -263,7 +288,8 @@ int rf_target_checksum(struct rf_move *move, const json_t *args, json_t **ret_re
     rf_lock_release(&move->lock); /* a source that has given up must not wait for this */
     rf_autofd int fd = open(disk, O_RDONLY | O_CLOEXEC);
     posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED); /* read the disks, not the page cache */
-    if (rf_sha256_file(disk, hex, NULL, NULL, err) < 0)
+    const uint64_t length = rf_image_on_volume(disk) ? (uint64_t)rf_json_integer(args, "length", 0) : RF_TO_THE_END;
+    if (rf_sha256_head(disk, length, hex, NULL, NULL, err) < 0)
         return -1;
     *ret_result = json_pack("{s:s}", "sha256", hex);
     return 0;
@@ -350,7 +376,7 @@ static int discard_disk(const struct rf_move *move, size_t index, const char *ke
 {
     rf_autofree char *disk = rf_move_disk(move, index), *infix = rf_disk_infix(index);
     if (!kept || !rf_exists(disk))
-        return rf_remove_file(disk, err);
+        return rf_image_remove(disk, err);
     rf_autofree char *in_main = rf_format("%s%s%s.qcow2", kept, rf_move_text(move, "id"), infix);
     rf_autofree char *path = rf_path_in_directory_of(in_main, disk);
     if (!index)

@@ -5,12 +5,12 @@
 #include "base/core/memory.h"
 #include "postinstall/cluster/disk_stream.h"
 #include "postinstall/model/pool_room.h"
+#include "postinstall/storage/image.h"
 
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
-#include <sys/stat.h>
 
 enum { CHUNK = 1 << 20, END_MS = 10 * 60 * 1000 };
 
@@ -58,13 +58,10 @@ static int pace(struct sender *sender, size_t bytes, rf_error **err)
 static int send_file(struct sender *sender, const struct image *image, off_t size, rf_error **err)
 {
     for (off_t offset = 0, end = 0; offset < size;) {
-        if (offset == end) {
-            offset = lseek(image->disk, offset, SEEK_DATA);
-            if (offset < 0 && errno == ENXIO)
-                break;
-            if (offset < 0 || (end = lseek(image->disk, offset, SEEK_HOLE)) < 0)
-                return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", image->path);
-        }
+        if (offset == end && (end = rf_image_next_data(image->disk, &offset, size)) < 0)
+            return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", image->path);
+        if (offset == end)
+            break;
         const ssize_t got =
             pread(image->disk, sender->buffer, end - offset < CHUNK ? (size_t)(end - offset) : CHUNK, offset);
         if (got <= 0)
@@ -93,18 +90,18 @@ static FILE *open_stream(const struct rf_move *move, size_t index, struct rf_chi
 static int send_disk(struct sender *sender, size_t index, rf_error **err)
 {
     struct rf_move *move = sender->move;
-    struct stat file;
+    uint64_t length;
     rf_autochild struct rf_child ssh = {0};
     rf_autoerror rf_error *error = NULL;
     rf_autofree char *path = rf_move_disk(move, index);
     rf_autofd int disk = open(path, O_RDONLY | O_CLOEXEC);
-    if (disk < 0 || fstat(disk, &file) < 0)
+    if (disk < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot open %s", path);
-    FILE *stream = open_stream(move, index, &ssh, err);
+    FILE *stream = rf_image_length(path, &length, err) < 0 ? NULL : open_stream(move, index, &ssh, err);
     if (!stream)
         return -1;
     const struct image image = {path, disk, stream};
-    send_file(sender, &image, file.st_size, &error);
+    send_file(sender, &image, (off_t)length, &error);
     const bool local = error && !ferror(stream);
     fclose(stream);
     const bool succeeded = rf_child_wait(&ssh, END_MS) && ssh.status == 0;
@@ -158,7 +155,7 @@ int rf_transfer_receive(struct rf_move *move, const char *id, size_t index, FILE
         const off_t offset = (off_t)le64toh(extent.offset);
         if (length > CHUNK || fread(buffer, 1, length, stream) != length)
             break;
-        if ((length ? write_at(disk, buffer, length, offset) : ftruncate(disk, offset)) < 0)
+        if ((length ? write_at(disk, buffer, length, offset) : rf_image_set_length(disk, (uint64_t)offset)) < 0)
             return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", path);
         if (!length)
             return 0;

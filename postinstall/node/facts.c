@@ -124,7 +124,7 @@ static json_t *guest_json(const char *root, virDomainPtr domain)
     virDomainGetUUIDString(domain, uuid);
     virDomainGetState(domain, &state, NULL, 0);
     virDomainGetAutostart(domain, &autostart);
-    if (!rf_domain_migrating(domain) && virDomainGetBlockInfo(domain, "vda", &disk, 0) < 0)
+    if (rf_domain_answers(domain) && virDomainGetBlockInfo(domain, "vda", &disk, 0) < 0)
         virDomainGetBlockInfo(domain, "sda", &disk, 0); /* plain devices */
     rf_autofree char *digest = rf_domain_digest_of(domain);
     bool healthy = state == VIR_DOMAIN_RUNNING && state_file(root, name, "health.json");

@@ -424,7 +424,7 @@ static int define(void *job, struct rf_step_env *env, rf_error **err)
     rf_genid_set(rf_xml_root(failover->domain), guest);
     rf_autofree char *xml = rf_xml_text(failover->domain);
     rf_autojson json_t *definition = json_pack("{s:i,s:s}", "format", 1, "domain", xml);
-    rf_definition_relocate(definition, failover->name, NULL); /* the copy is in the main pool */
+    rf_definition_relocate(definition, failover->name, NULL, NULL); /* the copy is in the main pool */
     return rf_definition_write(failover->model->libvirt, definition, err);
 }
 

@@ -6,6 +6,7 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/units.h"
+#include "postinstall/backup/source.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/libvirt/disks.h"
@@ -38,6 +39,7 @@ struct export
         char *from, *new, *target;
         int clone;
     } * disks;
+    struct rf_backup_source source;
 };
 
 static void export_clear(struct export *export)
@@ -49,6 +51,7 @@ static void export_clear(struct export *export)
         rf_guard_fd(&export->disks[i].clone);
     }
     free(export->disks);
+    rf_backup_source_close(&export->source);
 }
 
 static int clone_running(const rf_node_model *model, const char *name, const json_t *disks, struct export *export,
@@ -63,6 +66,25 @@ static int clone_running(const rf_node_model *model, const char *name, const jso
         export->disks[i].from = rf_format("/proc/%d/fd/%d", (int)getpid(), clones[i]);
     }
     return result;
+}
+
+/* As a backup reads them. */
+static int serve_running(rf_runner *runner, const struct rf_node_guest *guest, struct export *export, rf_error **err)
+{
+    struct rf_step_env env = {.runner = runner};
+    export->source.guest = guest;
+    if (export->count != rf_guest_disk_count(guest))
+        return rf_fail(err, RF_FAILED, "%s has disks that are not in its profile; shut it down first",
+                       guest->asked->name);
+    if (rf_guest_require_disks(guest, err) < 0 || rf_backup_source_recover(guest, err) < 0 ||
+        rf_backup_source_open(&env, &export->source, err) < 0)
+        return -1;
+    for (size_t i = 0; export->source.live && i < export->count; i++) {
+        free(export->disks[i].from);
+        export->disks[i].from = rf_backup_source_url(&export->source, i);
+        export->disks[i].format = "raw";
+    }
+    return 0;
 }
 
 static int convert(rf_runner *runner, const char *format, const char *from, const char *to, rf_error **err)
@@ -222,10 +244,14 @@ int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *n
         rf_overlay_refuse_deleted(model, name, err) < 0 || require_files(model, name, disks, err) < 0)
         return -1;
     struct rf_domain_status status;
-    if (rf_domain_status(model->libvirt, name, &status, err) < 0 ||
-        (status.active && clone_running(model, name, disks, &export, err) < 0))
+    if (rf_domain_status(model->libvirt, name, &status, err) < 0)
         return -1;
-    if (status.active) /* the disks of a guest that is off are read in place */
+    const struct rf_node_guest *guest = rf_node_guest_named(model, name);
+    const bool served = status.active && guest && !rf_disks_clone(guest);
+    if (status.active &&
+        (served ? serve_running(runner, guest, &export, err) : clone_running(model, name, disks, &export, err)) < 0)
+        return -1;
+    if (status.active && !export.source.in_place) /* the disks of a guest that is off are read in place */
         rf_lock_release(&no_start);
     return write_out(runner, model, name, &export, directory, with_tpm, err);
 }

@@ -32,6 +32,7 @@
 #include "postinstall/model/pool_room.h"
 #include "postinstall/node/facts.h"
 #include "postinstall/secrets/handed_over.h"
+#include "postinstall/storage/image.h"
 
 #include <errno.h>
 #include <string.h>
@@ -103,7 +104,7 @@ static json_t *describe(const rf_node_model *model, virDomainPtr domain)
     rf_autofree char *lan = guest && guest->bridge ? rf_format("%s %s", guest->bridge->name, fixed) : NULL;
     int autostart = 0, snapshots = virDomainSnapshotNum(domain, 0);
     virDomainGetInfo(domain, &info);
-    if (path && !rf_domain_migrating(domain))
+    if (path && rf_domain_answers(domain))
         virDomainGetBlockInfo(domain, path, &disk, 0);
     virDomainGetAutostart(domain, &autostart);
     return json_pack("{s:s,s:s*,s:s,s:i,s:I,s:I,s:s*,s:s*,s:s*,s:i,s:b,s:b,s:b,s:o*,s:o*}", "name", name, "recipe",
@@ -356,7 +357,7 @@ static int remove_data_disks(const rf_node_model *model, const char *name, rf_er
 {
     for (size_t i = 1; i < RF_GUEST_DISKS_MAX; i++) {
         rf_autofree char *disk = rf_node_image_path(model, name, i), *half = rf_node_new_image_path(model, name, i);
-        if (rf_remove_file(disk, err) < 0 || rf_remove_file(half, err) < 0)
+        if (rf_image_remove(disk, err) < 0 || rf_image_remove(half, err) < 0)
             return -1;
     }
     return 0;
@@ -372,7 +373,7 @@ static int remove_drives(const rf_node_model *model, const char *name, rf_error 
     rf_autofree char *installer = rf_node_installer_path(model, name);
     const char *const paths[] = {seed, drive, wanted, half_drive, half, installer};
     for (size_t i = 0; i < RF_COUNT(paths); i++)
-        if (rf_remove_file(paths[i], err) < 0)
+        if (rf_image_remove(paths[i], err) < 0)
             return -1;
     return 0;
 }
@@ -381,7 +382,7 @@ static int remove_drives(const rf_node_model *model, const char *name, rf_error 
 static int remove_files(const rf_node_model *model, const char *name, const char *disk, rf_error **err)
 {
     rf_autofree char *state = rf_node_path(model, "%s/%s", RF_STATE_GUESTS, name);
-    if ((disk && rf_remove_file(disk, err) < 0) || remove_data_disks(model, name, err) < 0 ||
+    if ((disk && rf_image_remove(disk, err) < 0) || remove_data_disks(model, name, err) < 0 ||
         rf_condition_remove(model, name, err) < 0 || rf_partial_abandon(model, name, err) < 0)
         return -1;
     return remove_drives(model, name, err) < 0 || rf_location_forget(model->root, name, NULL, err) < 0 ||

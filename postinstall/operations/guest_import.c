@@ -27,6 +27,7 @@
 #include "postinstall/operations/guest_file.h"
 #include "postinstall/operations/supersede.h"
 #include "postinstall/secrets/secret.h"
+#include "postinstall/storage/image.h"
 
 #include <errno.h>
 #include <string.h>
@@ -41,12 +42,14 @@ struct staged {
 static void staged_clear(struct staged *staged)
 {
     for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++)
-        rf_guard_temporary(&staged->paths[i]);
+        rf_guard_image(&staged->paths[i]);
 }
 
 static char *unpacked_path(const rf_node_model *model, const char *name, size_t index)
 {
     rf_autofree char *image = rf_node_new_image_path(model, name, index);
+    if (rf_image_on_volume(image)) /* that pool holds no files */
+        return rf_node_path(model, RF_POOL_DIR "%s.unpacked", strrchr(image, '/'));
     return rf_format("%s.unpacked", image);
 }
 
@@ -54,7 +57,7 @@ int rf_guest_import_clean(const rf_node_model *model, const char *name, rf_error
 {
     for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
         rf_autofree char *image = rf_node_new_image_path(model, name, i), *unpacked = unpacked_path(model, name, i);
-        if (rf_remove_file(image, err) < 0 || rf_remove_file(unpacked, err) < 0)
+        if (rf_image_remove(image, err) < 0 || rf_remove_file(unpacked, err) < 0)
             return -1;
     }
     return 0;
@@ -178,7 +181,7 @@ static int convert_all(rf_runner *runner, const struct rf_node_guest *guest, con
     uint64_t bytes[RF_GUEST_DISKS_MAX] = {0};
     for (size_t i = 0; i < appliance->count; i++) {
         staged->paths[i] = rf_node_new_image_path(guest->node, guest->asked->name, i);
-        if (rf_remove_file(staged->paths[i], err) < 0 ||
+        if (rf_image_remove(staged->paths[i], err) < 0 ||
             (appliance->disks[i].path && rf_disk_source_measure(runner, &appliance->disks[i], &bytes[i], err) < 0))
             return rf_wrap(err, "cannot import %s", appliance->disks[i].name);
     }

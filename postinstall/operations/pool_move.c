@@ -24,6 +24,7 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/operations/image_copy.h"
+#include "postinstall/storage/image.h"
 
 #include <string.h>
 
@@ -105,7 +106,7 @@ static int redefine(struct job *job, rf_error **err)
         rf_autojson json_t *definition = rf_definition_read(libvirt, job->name, err);
         if (!definition)
             return -1;
-        if (!rf_definition_relocate(definition, job->name, pools))
+        if (!rf_definition_relocate(definition, job->name, pools, NULL))
             return 0;
         json_object_set(job->journal, "definition", definition);
         if (save_journal(job, err) < 0)
@@ -139,7 +140,7 @@ static int clean(struct job *job, rf_error **err)
     rf_libvirt *libvirt = job->guest->node->libvirt;
     if ((flag(job, "live") && rf_domain_drop_snapshots(libvirt, job->name, err) < 0) || redefine(job, err) < 0 ||
         rf_domain_set_autostart(libvirt, job->name, rf_domain_autostart(job->guest), err) < 0 ||
-        rf_remove_file(job->from, err) < 0)
+        rf_image_remove(job->from, err) < 0)
         return -1;
     rf_image_identity_forget(job->from);
     rf_pool_refresh(job->guest->node);
@@ -148,9 +149,9 @@ static int clean(struct job *job, rf_error **err)
 
 static int undo(struct job *job, rf_error **err)
 {
-    if (resume(job, err) < 0 || rf_remove_file(job->half, err) < 0)
+    if (resume(job, err) < 0 || rf_image_remove(job->half, err) < 0)
         return -1;
-    if (rf_exists(job->from) && rf_remove_file(job->to, err) < 0)
+    if (rf_exists(job->from) && rf_image_remove(job->to, err) < 0)
         return -1;
     return remove_journal(job, err);
 }
@@ -206,6 +207,9 @@ struct stage {
 static int copy_live(struct rf_step_env *env, struct job *job, rf_error **err)
 {
     const struct rf_mirror mirror = mirror_of(job);
+    struct rf_image_size size;
+    if (rf_image_size(job->from, &size, err) < 0 || rf_image_allocate(job->to, size.capacity, 0, err) < 0)
+        return -1;
     rf_image_identity_forget(job->to);
     return rf_mirror_run(env, &mirror, err);
 }

@@ -7,6 +7,7 @@
 #include "postinstall/backup/series.h"
 #include "postinstall/cluster/refresh.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/storage/image.h"
 
 #include <time.h>
 
@@ -24,7 +25,7 @@ int rf_recover_guests(const rf_node_model *model, struct rf_step_env *env, rf_er
         const struct rf_node_guest *guest = &model->guests[i];
         const json_t *order = json_object_get(rf_cluster_guest(model->cluster, guest->asked->name), "restore");
         rf_autofree char *disk = rf_guest_disk_path(guest), *choice = choice_of(order);
-        if (!order || rf_guest_placement(guest) != RF_GUEST_LOST || rf_exists(disk))
+        if (!order || rf_guest_placement(guest) != RF_GUEST_LOST || rf_pool_may_hang(disk) || rf_exists(disk))
             continue;
         if (rf_restore_mark(state, guest->asked, guest->address, choice, err) < 0 ||
             rf_cluster_report_found(model->cluster, env->runner, guest->asked->name, err) < 0)

@@ -21,6 +21,7 @@
 #include "postinstall/replication/role.h"
 #include "postinstall/replication/send.h"
 #include "postinstall/replication/stale.h"
+#include "postinstall/storage/image.h"
 
 typedef int guest_task(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err);
 
@@ -40,7 +41,7 @@ static bool has_lost_disk(const struct rf_node_guest *guest)
     bool lost = false;
     for (size_t i = 0; i < sent && i < rf_guest_disk_count(guest); i++) {
         rf_autofree char *disk = rf_node_image_path(guest->node, guest->asked->name, i);
-        lost |= !rf_exists(disk);
+        lost |= !rf_pool_may_hang(disk) && !rf_exists(disk);
     }
     return lost;
 }
@@ -194,7 +195,7 @@ static bool has_retired(const rf_node_model *model, const char *name, const char
     rf_autofree char *disk = rf_node_image_path(model, name, 0);
     const bool moving = rf_move_has_journal(&(struct rf_move){.model = model, .name = name}, RF_MOVE_SOURCE);
     return !rf_cluster_member(model->cluster, former) ||
-           (rf_ha_same(former, model->cluster->self->id) && !rf_exists(disk) && !moving &&
+           (rf_ha_same(former, model->cluster->self->id) && !rf_image_reachable(disk) && !moving &&
             !rf_pool_unmounted(model->root) && !rf_location_pooled(model->root, name));
 }
 

@@ -40,6 +40,7 @@ struct sender {
     char *since, *bitmap;
     const char *reason; /* why hashes are compared; NULL for an increment */
     struct rf_backup_source source;
+    struct rf_lock no_start;
     struct rf_extents extents[RF_GUEST_DISKS_MAX]; /* the changes, or else all data */
     uint64_t changed;
     struct rf_link link;
@@ -182,9 +183,8 @@ static int export(void *job, struct rf_step_env *env, rf_error **err)
                               "lineage", sender->lineage.id, "disks");
     sender->bitmap = rf_point_bitmap(sender->point);
     /* qemu-img locks the disks of a guest that is off, which would make its start fail. A move excludes that anyway. */
-    rf_autolock struct rf_lock no_start = {0};
     if ((!sender->options->moving &&
-         rf_guest_claim(sender->guest->node, sender->name, RF_OP_START, &no_start, err) < 0) ||
+         rf_guest_claim(sender->guest->node, sender->name, RF_OP_START, &sender->no_start, err) < 0) ||
         rf_damage_check(sender->guest->node, env->runner, sender->name, err) < 0 ||
         choose_base(sender, env->runner, err) < 0)
         return -1;
@@ -195,7 +195,8 @@ static int export(void *job, struct rf_step_env *env, rf_error **err)
     sender->time = time(NULL);
     if (rf_backup_source_open(env, &sender->source, err) < 0 || !(sender->record = rf_record_pack(sender->guest, err)))
         return -1;
-
+    if (!sender->source.in_place)
+        rf_lock_release(&sender->no_start);
     return list_changes(sender, err);
 }
 
@@ -263,6 +264,7 @@ static int transfer(void *job, struct rf_step_env *env, rf_error **err)
             return -1;
     }
     rf_backup_source_close(&sender->source);
+    rf_lock_release(&sender->no_start);
     return 0;
 }
 
@@ -300,6 +302,7 @@ static void sender_clear(struct sender *sender)
 {
     rf_link_close(&sender->link);
     rf_backup_source_close(&sender->source);
+    rf_lock_release(&sender->no_start);
     for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++)
         rf_extents_clear(&sender->extents[i]);
     json_decref(sender->base);

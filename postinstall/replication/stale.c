@@ -10,6 +10,7 @@
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest/kept.h"
 #include "postinstall/libvirt/definition.h"
+#include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/pool.h"
@@ -86,7 +87,7 @@ static bool uses_disk(const json_t *definition, const char *path)
     rf_autoxml xmlDoc *document = rf_xml_parse("domain", rf_json_string(definition, "domain"), NULL);
     const xmlNode *devices = document ? rf_xml_child(rf_xml_root(document), "devices") : NULL;
     for (const xmlNode *device = devices ? devices->children : NULL; device; device = device->next) {
-        rf_autofree char *file = rf_xml_attribute(rf_xml_child(device, "source"), "file");
+        rf_autofree char *file = rf_disk_source_image(rf_xml_child(device, "source"));
         if (rf_ha_same(file, path))
             return true;
     }

@@ -13,6 +13,7 @@
 #include "postinstall/replication/history.h"
 #include "postinstall/replication/role.h"
 #include "postinstall/replication/stale.h"
+#include "postinstall/storage/image.h"
 
 enum {
     FAILURES_FOR_ALERT = 2, /* a snapshot or a reboot may end a single transfer */
@@ -120,7 +121,7 @@ static void add_unretired(const rf_node_model *model, const char *name, json_t *
     const char *former = rf_json_string(entry, "stale") ?: rf_json_string(rf_stale_deleted(model->cluster), name);
     const char *self = model->cluster->self->id;
     rf_autofree char *disk = rf_node_image_path(model, name, 0);
-    if (rf_ha_same(former, self) && !rf_ha_same(rf_json_string(entry, "node"), self) && rf_exists(disk))
+    if (rf_ha_same(former, self) && !rf_ha_same(rf_json_string(entry, "node"), self) && rf_image_reachable(disk))
         add_problem(problems, FAILS, name, "/former",
                     "%s has failed over, but its disks on this node are not put aside and may have later writes; "
                     "'sudo richtfest cluster sync' shows the cause",
@@ -182,7 +183,8 @@ static void add_former_guests(const rf_node_model *model, json_t *problems)
     json_t *value;
     for (size_t i = 0; i < model->profile->storage.pools_count; i++) {
         rf_autofree char *directory = rf_pool_directory("", model->profile->storage.pools[i].name);
-        json_object_update_new(names, rf_copy_names_in(model, directory));
+        if (!rf_pool_may_hang(directory))
+            json_object_update_new(names, rf_copy_names_in(model, directory));
     }
     json_object_foreach(names, name, value)
     {

@@ -158,7 +158,7 @@ static int place_output(const char *partial, const char *output, json_int_t byte
         return rf_fail_errno(err, RF_FAILED, errno, "cannot write %s", partial);
     if (rf_disk_flush(partial, err) < 0)
         return -1;
-    if (renameat2(AT_FDCWD, partial, AT_FDCWD, output, RENAME_NOREPLACE) < 0)
+    if (rf_rename_new(partial, output) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot create %s", output);
     return 0;
 }

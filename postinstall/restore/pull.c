@@ -10,6 +10,7 @@
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/pull_job.h"
+#include "postinstall/model/location.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/restore/live_export.h"
 
@@ -92,10 +93,12 @@ static void announce_end(const struct rf_backup *backup, const struct restore *r
 static bool conclude(const struct rf_backup *backup, const struct restore *restore)
 {
     const rf_node_model *model = backup->model;
+    const bool reachable = rf_location_require(model->root, restore->name, NULL) == 0; /* asked before and after */
     rf_autofree char *snapshot = rf_restoring_snapshot(model, restore->name);
     rf_autofree char *manifest = rf_live_manifest_path(model, restore->export.snapshot);
     struct rf_domain_status status;
-    if (snapshot && strcmp(snapshot, restore->export.snapshot) == 0)
+    if ((snapshot && strcmp(snapshot, restore->export.snapshot) == 0) || !reachable ||
+        rf_location_require(model->root, restore->name, NULL) < 0)
         return false;
     if (rf_overlay_refuse_deleted(model, restore->name, NULL) < 0) /* the file that it runs on may need the backup */
         return false;
@@ -214,6 +217,10 @@ static void drive(rf_pull *pull, struct restore *restore)
         return;
     }
     restore->has_run = true;
+    if (rf_location_may_hang(model->root, restore->name)) {
+        report(restore, "its pool is unavailable", NULL);
+        return;
+    }
     const enum rf_disk_pause pause = rf_domain_disk_pause(model->libvirt, restore->name);
     const bool full = rf_backup_check_pool(model, NULL) < 0;
     if (full || pause == RF_PAUSE_NO_SPACE)

@@ -2,6 +2,7 @@
 #include "postinstall/restore/qcow2.h"
 
 #include "base/core/memory.h"
+#include "postinstall/storage/image.h"
 
 #include <endian.h>
 #include <errno.h>
@@ -80,7 +81,7 @@ static int flush(int fd, rf_error **err)
 
 static int resize(int fd, uint64_t size, rf_error **err)
 {
-    return ftruncate(fd, (off_t)size) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot resize the file") : 0;
+    return rf_image_set_length(fd, size) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot resize the file") : 0;
 }
 
 static size_t table_size(const rf_qcow2 *image, size_t count)

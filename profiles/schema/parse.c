@@ -297,6 +297,8 @@ static void fill_count(rf_profile *profile, const rf_node *root)
     for (size_t i = 0; i < profile->storage.pools_count; i++) {
         struct rf_pool *pool = &profile->storage.pools[i];
         pool->count = pool->count ?: rf_level_limits(pool->level)->disks_default;
+        if (pool->kind == RF_POOL_SMB && !pool->user)
+            pool->user = rf_strdup("richtfest");
     }
 }
 

@@ -61,7 +61,7 @@ struct rf_disk_match {
 #define RF_MAIN_POOL "main" /* the pool on the node's system disks */
 #define RF_POOLS_MAX 8
 
-enum rf_pool_kind { RF_POOL_XFS };
+enum rf_pool_kind { RF_POOL_XFS, RF_POOL_LVM_THIN, RF_POOL_NFS, RF_POOL_SMB, RF_POOL_ISCSI, RF_POOL_CEPH };
 
 struct rf_pool {
     char *name;
@@ -69,6 +69,11 @@ struct rf_pool {
     struct rf_disk_match match;
     unsigned count, spares;
     enum rf_level level;
+    /* Of network pools; NULL if the kind has no such key. */
+    char *server, *path, *share, *target, *wwn, *ceph_pool, *user;
+    char **monitors;
+    size_t monitors_count;
+    enum rf_tristate encrypted;
 };
 
 #define RF_GUEST_DISKS_MAX 16 /* the boot disk and the data disks */
@@ -382,3 +387,10 @@ const char *rf_profile_disk_pool(const struct rf_guest *guest, size_t index);
 
 /* The kind as a profile spells it. */
 const char *rf_pool_kind_name(enum rf_pool_kind kind);
+
+/* Whether it is on the node's own disks, and not on a server. */
+bool rf_pool_is_local(const struct rf_pool *pool);
+
+/* A network pool's server or monitors, and those with the place on them; NULL for a local pool. The caller frees it. */
+char *rf_pool_server(const struct rf_pool *pool);
+char *rf_pool_source(const struct rf_pool *pool);

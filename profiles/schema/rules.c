@@ -262,7 +262,10 @@ const struct rf_rule rf_rules[] = {
     {"encryption",
      "`storage.encryption` requires `unlock`; `tang` goes with `unlock: tang` and has both `url` and `thumbprint`.",
      rf_rule_encryption},
-    {"pools", "Pool names are unique, and neither `main` nor `images`. A pool's disks fit its level.", rf_rule_pools},
+    {"pools",
+     "Pool names are unique, and neither `main` nor `images`. A pool has the keys of its kind, and its disks fit its "
+     "level.",
+     rf_rule_pools},
     {"guest-pools", "`pool` names a pool of the guest's node. `ha` requires `main`.", rf_rule_guest_pools},
     {"subnet",
      "`network.guests.subnet` is a private network (RFC 1918 or 6598) without host bits, from /16 to /27. Guests get "

@@ -88,10 +88,72 @@ void rf_rule_encryption(const struct rf_rule_run *run)
                        "needs the server's `url` and its key's `thumbprint` (run `tang-show-keys` on the server)");
 }
 
+/* Each list has a blank before and after every key. */
+static const struct {
+    const char *required, *optional;
+} pool_keys[] = {
+    [RF_POOL_XFS] = {" level ", " disks "},
+    [RF_POOL_LVM_THIN] = {" level ", " disks "},
+    [RF_POOL_NFS] = {" server path ", " encrypted "},
+    [RF_POOL_SMB] = {" server share ", " user encrypted "},
+    [RF_POOL_ISCSI] = {" server target wwn ", " user encrypted "},
+    [RF_POOL_CEPH] = {" monitors ceph_pool user ", " encrypted "},
+};
+
+static const rf_node *pool_node(const struct rf_rule_run *run, size_t index)
+{
+    const rf_node *pools = rf_node_child(rf_node_child(run->root, "storage"), "pools");
+    return rf_node_child(pools, "kind") ? pools : &pools->children[index];
+}
+
+static void check_pool_keys(const struct rf_rule_run *run, size_t index)
+{
+    const struct rf_pool *pool = &run->profile->storage.pools[index];
+    const rf_node *node = pool_node(run, index), *level = rf_node_child(node, "level");
+    const struct {
+        const char *name;
+        bool given;
+    } keys[] = {{"disks", rf_node_child(node, "disks")},
+                {"level", level && !rf_node_empty(level)},
+                {"server", pool->server},
+                {"path", pool->path},
+                {"share", pool->share},
+                {"target", pool->target},
+                {"wwn", pool->wwn},
+                {"monitors", pool->monitors_count},
+                {"ceph_pool", pool->ceph_pool},
+                {"user", pool->user},
+                {"encrypted", pool->encrypted}};
+    for (size_t i = 0; i < RF_COUNT(keys); i++) {
+        rf_autofree char *path = rf_format("storage.pools[%zu].%s", index, keys[i].name),
+                         *word = rf_format(" %s ", keys[i].name);
+        const bool required = strstr(pool_keys[pool->kind].required, word);
+        if (required && !keys[i].given && !rf_rule_broken(run, path))
+            rf_rule_report(run, path, "is required for a pool of kind `%s`", rf_pool_kind_name(pool->kind));
+        else if (!required && keys[i].given && !strstr(pool_keys[pool->kind].optional, word))
+            rf_rule_report(run, path, "does not apply to a pool of kind `%s`; remove it",
+                           rf_pool_kind_name(pool->kind));
+    }
+}
+
+static void check_network_pool(const struct rf_rule_run *run, size_t index)
+{
+    const struct rf_pool *pool = &run->profile->storage.pools[index];
+    rf_autofree char *encrypted = rf_format("storage.pools[%zu].encrypted", index),
+                     *user = rf_format("storage.pools[%zu].user", index);
+    if (pool->encrypted == RF_YES ||
+        (pool->encrypted == RF_ANY && run->profile->storage.encryption.unlock != RF_UNLOCK_NONE))
+        rf_rule_report(run, encrypted,
+                       "the node does not encrypt the disks in a network pool; confirm that with `encrypted: false`");
+    if (pool->kind == RF_POOL_CEPH && pool->user && strncmp(pool->user, "client.", strlen("client.")) == 0)
+        rf_rule_report(run, user, "write the name without `client.`");
+}
+
 static void check_pool(const struct rf_rule_run *run, size_t index)
 {
     const struct rf_pool *pool = &run->profile->storage.pools[index];
     rf_autofree char *name = rf_format("storage.pools[%zu].name", index);
+    rf_autofree char *kind = rf_format("storage.pools[%zu].kind", index);
     rf_autofree char *level = rf_format("storage.pools[%zu].level", index);
     rf_autofree char *count = rf_format("storage.pools[%zu].disks.count", index);
     rf_autofree char *spares = rf_format("storage.pools[%zu].disks.spares", index);
@@ -99,7 +161,12 @@ static void check_pool(const struct rf_rule_run *run, size_t index)
         rf_rule_report(run, name, "`%s` is the pool on the system disks; choose another name", pool->name);
     else if (pool->name && rf_profile_pool(run->profile, pool->name) != pool)
         rf_rule_report(run, name, "another pool is named `%s`; choose another name", pool->name);
-    if (rf_rule_broken(run, level) || rf_rule_broken(run, count))
+    if (rf_rule_broken(run, kind) || !rf_node_child(pool_node(run, index), "kind"))
+        return;
+    check_pool_keys(run, index);
+    if (!rf_pool_is_local(pool))
+        check_network_pool(run, index);
+    if (!rf_pool_is_local(pool) || rf_rule_broken(run, level) || rf_rule_broken(run, count))
         return;
     check_count(run, count, pool->level, pool->count);
     if (pool->spares && pool->level == RF_LEVEL_SINGLE)

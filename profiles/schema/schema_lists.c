@@ -8,7 +8,6 @@
 #define ADMIN(member) offsetof(struct rf_admin, member)
 #define GUEST(member) offsetof(struct rf_guest, member)
 #define PEER(member) offsetof(struct rf_peer, member)
-#define POOL(member) offsetof(struct rf_pool, member)
 #define BRIDGE(member) offsetof(struct rf_bridge, member)
 
 static const struct rf_field admin_rows[] = {
@@ -41,59 +40,6 @@ const struct rf_choice rf_level_choices[] = {{"single", RF_LEVEL_SINGLE}, {"raid
 const struct rf_choice rf_transport_choices[] = {{"ata", 0},  {"fc", 0},     {"iscsi", 0}, {"mmc", 0},
                                                  {"nvme", 0}, {"sas", 0},    {"sata", 0},  {"scsi", 0},
                                                  {"usb", 0},  {"virtio", 0}, {"xen", 0},   {NULL, 0}};
-static const struct rf_choice pool_kinds[] = {{"xfs", RF_POOL_XFS}, {NULL, 0}};
-
-const char *rf_pool_kind_name(enum rf_pool_kind kind)
-{
-    return pool_kinds[kind].name;
-}
-
-static const struct rf_field pool_rows[] = {
-    {.name = "name",
-     .type = &rf_type_text,
-     .offset = POOL(name),
-     .required = true,
-     .pattern = &rf_pattern_pool,
-     .help = "The pool's name, which is stored on its disks and cannot be changed.",
-     .example = "bulk"},
-    {.name = "kind",
-     .type = &rf_type_choice,
-     .offset = POOL(kind),
-     .required = true,
-     .choices = pool_kinds,
-     .help = "`xfs` is a file system on an md array.",
-     .example = "xfs"},
-    {.name = "disks", .type = &rf_type_group, .help = "Selects exactly `count` plus `spares` disks."},
-    {.name = "disks.match",
-     .type = &rf_type_group,
-     .help =
-         "Conditions for the disks that neither `storage.disks` nor an earlier pool matches. Default: all of them."},
-    RF_DISK_MATCH_ROWS("", struct rf_pool, match),
-    {.name = "disks.count",
-     .type = &rf_type_integer,
-     .offset = POOL(count),
-     .min = 1,
-     .max = 24,
-     .fallback_note = "as for `storage.disks.count`",
-     .help = "The number of array members. Raising it grows the pool.",
-     .example = "4"},
-    {.name = "disks.spares",
-     .type = &rf_type_integer,
-     .offset = POOL(spares),
-     .max = 8,
-     .fallback = "0",
-     .help = "The number of hot spares.",
-     .example = "1"},
-    {.name = "level",
-     .type = &rf_type_choice,
-     .offset = POOL(level),
-     .required = true,
-     .choices = rf_level_choices,
-     .help = "The RAID level.",
-     .example = "raid6"},
-};
-
-const struct rf_table rf_pool_table = {pool_rows, RF_COUNT(pool_rows), sizeof(struct rf_pool), 0, 0};
 
 static const struct rf_field data_disk_rows[] = {
     {.name = "size",

@@ -223,11 +223,20 @@ static void give(const rf_profile *profile, const rf_machine *machine, const str
     to->consent = consent;
 }
 
+static bool is_lun(const rf_profile *profile, const char *name)
+{
+    for (size_t i = 0; i < profile->storage.pools_count; i++)
+        if (strcasecmp(profile->storage.pools[i].wwn ?: "", name) == 0)
+            return true;
+    return false;
+}
+
 void rf_consent_check(const rf_profile *profile, const rf_machine *machine, const struct rf_match *match,
                       rf_layout *layout, rf_problems *problems)
 {
     for (size_t i = 0; i < profile->storage.foreign.wipe_count; i++)
-        check_name(profile, machine, match, profile->storage.foreign.wipe[i], problems);
+        if (!is_lun(profile, profile->storage.foreign.wipe[i]))
+            check_name(profile, machine, match, profile->storage.foreign.wipe[i], problems);
     rf_consent_give(profile, machine, match, layout, problems);
 }
 

@@ -2,6 +2,7 @@
 #include "raid/disk/layout.h"
 
 #include "base/core/memory.h"
+#include "base/core/paths.h"
 #include "base/core/units.h"
 #include "raid/disk/bootable.h"
 #include "raid/disk/consent.h"
@@ -414,6 +415,10 @@ rf_layout *rf_layout_of_pool(const rf_profile *view, const char *node_id, const 
     layout->encryption.parent = encrypted ? rf_format("rf_%.8s_data", group) : NULL;
     add_filesystem(layout, rf_strdup("pool"), "xfs", encrypted ? layout->encryption.device : layout->data.device,
                    any_committed(layout));
+    layout->images = (struct rf_layout_volume){.group = rf_format(RF_POOL_GROUP "%s", name),
+                                               .name = RF_POOL_THIN,
+                                               .physical = rf_strdup(layout->filesystems[0].device),
+                                               .percent = 97 /* the rest is for the metadata and its spare */};
     return layout;
 }
 

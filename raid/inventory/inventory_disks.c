@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* Inventory: disks, and the volumes that are built on them. */
 #include "base/core/memory.h"
+#include "base/core/paths.h"
 #include "raid/inventory/inventory.h"
 
 #include <errno.h>
@@ -48,13 +49,23 @@ static void probe_disk(struct rf_disk *disk)
     disk->in_use = rf_format(RF_USE_UNREADABLE "%s", text);
 }
 
+/* The LUNs that a pool's session brings are none of the node's disks, and reading one may hang. */
+static bool is_of_a_pool(const char *sysroot, const char *name)
+{
+    rf_autofree char *session = rf_format("%s/sys/block/%s/device/../..", sysroot, name),
+                     *real = realpath(session, NULL);
+    rf_autofree char *initiator =
+        real ? rf_sys_text("", "%s/iscsi_session%s/initiatorname", real, strrchr(real, '/')) : NULL;
+    return initiator && strncmp(initiator, RF_POOL_INITIATOR, strlen(RF_POOL_INITIATOR)) == 0;
+}
+
 void rf_inventory_disks(const char *sysroot, rf_machine *machine)
 {
     rf_autonames char **names = rf_sys_names(sysroot, "/sys/block");
     for (char **name = names; name && *name; name++) {
         /* size 0: a card reader or a loop device without anything in it; hidden: one path of a multipath NVMe */
         if (!rf_disk_is_whole(*name) || rf_sys_number(sysroot, 0, "/sys/block/%s/size", *name) == 0 ||
-            rf_sys_number(sysroot, 0, "/sys/block/%s/hidden", *name) == 1)
+            rf_sys_number(sysroot, 0, "/sys/block/%s/hidden", *name) == 1 || is_of_a_pool(sysroot, *name))
             continue;
         struct rf_disk *disk = rf_array_add(&machine->disks, &machine->disks_count, sizeof(*disk));
         rf_disk_identify(sysroot, *name, disk);

@@ -144,6 +144,8 @@ void rf_disk_pools_match(const rf_profile *profile, const rf_machine *machine, s
         struct rf_disk_pool *pool = &ret_pools->items[i];
         *pool = (struct rf_disk_pool){.asked = &profile->storage.pools[i]};
         pool->known = json_object_get(json_object_get(machine->node, "pools"), pool->asked->name);
+        if (!rf_pool_is_local(pool->asked))
+            continue;
         pool->present = rf_pool_layout_present(profile, pool->asked, machine, problems);
         match_pool(profile, machine, &owners, pool, problems);
     }

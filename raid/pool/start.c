@@ -9,15 +9,15 @@
 #include "raid/disk/arrays.h"
 #include "raid/disk/bootable.h"
 #include "raid/inventory/inventory.h"
+#include "raid/pool/content.h"
 #include "raid/volume/encryption.h"
-#include "raid/volume/filesystem.h"
 #include "raid/volume/luks.h"
 
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
 
-enum { RECORD_MAX = 1 << 16, MOUNT_SECONDS = 600 };
+enum { RECORD_MAX = 1 << 16 };
 
 #define BY_PARTUUID "/dev/disk/by-partuuid"
 
@@ -53,16 +53,26 @@ static json_t *changed_record(const struct rf_pool *pool)
     rf_autojson json_t *stored = load_record(pool), *members = members_in_sync(pool);
     if (stored && (!json_array_size(members) || json_equal(members, json_object_get(stored, "members"))))
         return NULL;
-    return json_pack("{s:i,s:s,s:O}", "format", 1, "kind", rf_pool_kind_name(pool->kind), "members", members);
+    json_t *record = RF_STEAL(stored) ?: json_pack("{s:i,s:s}", "format", 1, "kind", rf_pool_kind_name(pool->kind));
+    json_object_set(record, "members", members);
+    return record;
 }
 
-int rf_pool_record(const struct rf_pool *pool, rf_error **err)
+static int store_record(const struct rf_pool *pool, const rf_layout *layout, rf_error **err)
 {
     rf_autojson json_t *record = changed_record(pool);
+    if (record && layout && pool->kind == RF_POOL_LVM_THIN)
+        json_object_update_new(
+            record, json_pack("{s:s,s:s}", "group", layout->images.group, "device", layout->images.physical));
     rf_autofree char *path = record_path(pool), *text = record ? rf_json_text(record) : NULL;
     if (!text)
         return 0;
     return rf_make_dirs(RF_STATE_POOLS, 0700, err) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0600, err);
+}
+
+int rf_pool_record(const struct rf_pool *pool, rf_error **err)
+{
+    return store_record(pool, NULL, err);
 }
 
 /* md would start the half of a mirror that dropped out weeks ago, and the guests would run on their old data. */
@@ -129,33 +139,6 @@ static const char *unlock(struct rf_step_env *env, const struct rf_pool *pool, c
     return NULL;
 }
 
-static int require_filesystem(const rf_layout *layout, const char *device, rf_error **err)
-{
-    struct rf_signature *list = NULL;
-    size_t count = 0;
-    bool complete = false;
-    if (rf_signatures_of(device, &list, &count, err) < 0)
-        return -1;
-    const bool ours = rf_filesystem_ours(&layout->filesystems[0], list, count, &complete);
-    rf_signatures_free(list, count);
-    return ours ? 0 : rf_fail(err, RF_BAD_MACHINE, "%s has lost its file system, and was not written", device);
-}
-
-/* In the namespace of PID 1, because this process may have one of its own. */
-static int mount_pool(struct rf_step_env *env, const char *device, const char *place, rf_error **err)
-{
-    struct stat mounted, wanted;
-    rf_autoresult struct rf_result result = {0};
-    const struct rf_command command = {
-        .argv = RF_ARGV("mount", "--namespace=1", "--types=xfs", "--options=noatime", device, place),
-        .seconds = MOUNT_SECONDS};
-    if (!rf_is_mounted(place))
-        return rf_make_dirs(place, 0711, err) < 0 ? -1 : rf_run(env->runner, &command, &result, err);
-    if (stat(place, &mounted) < 0 || stat(device, &wanted) < 0 || mounted.st_dev != wanted.st_rdev)
-        return rf_fail(err, RF_FAILED, "another file system is mounted on %s; unmount it", place);
-    return 0;
-}
-
 static int bring_up(struct rf_step_env *env, const struct rf_pool *pool, const rf_layout *layout,
                     const struct rf_pool_start *options, rf_error **err)
 {
@@ -171,7 +154,7 @@ static int bring_up(struct rf_step_env *env, const struct rf_pool *pool, const r
     const char *device = assemble(env, pool, &layout->data, options->stale, err) < 0
                              ? NULL
                              : unlock(env, pool, layout, options->key, err);
-    if (!device || require_filesystem(layout, device, err) < 0 || mount_pool(env, device, place, err) < 0)
+    if (!device || rf_pool_content(pool)->mount(env, pool->name, layout, device, err) < 0)
         return -1;
     return rf_make_dirs(images, 0711, err);
 }
@@ -181,7 +164,7 @@ int rf_pool_start(struct rf_step_env *env, const struct rf_pool *pool, const rf_
 {
     if (bring_up(env, pool, layout, options, err) < 0)
         return rf_wrap(err, "pool %s is unavailable", pool->name);
-    return rf_pool_record(pool, err);
+    return store_record(pool, layout, err);
 }
 
 static enum rf_probe record_probe(struct rf_step_env *env, const void *arg, rf_error **err)

@@ -2,6 +2,7 @@
 /*
  * Starting a pool: assemble, unlock and mount it, and never create anything. Its record, RF_STATE_POOLS/NAME.json, is
  *   {"format": 1, "kind": "xfs", "members": [the partitions that were in sync when it was last seen running]}
+ * with "group" and "device" for a thin pool.
  */
 #pragma once
 

@@ -9,6 +9,7 @@
 #include "raid/array/steps.h"
 #include "raid/disk/consent.h"
 #include "raid/disk/steps.h"
+#include "raid/pool/content.h"
 #include "raid/pool/start.h"
 #include "raid/volume/steps.h"
 
@@ -46,13 +47,13 @@ static void add_marks(const rf_layout *layout, rf_plan *plan)
 }
 
 /* Nothing is stored in the pool before a disk has its mark, so each step may start over until then. */
-static void add_creation(const rf_layout *layout, const rf_machine *machine, rf_plan *plan)
+static void add_creation(const struct rf_pool *pool, const rf_layout *layout, const rf_machine *machine, rf_plan *plan)
 {
     add_partitions(layout, machine, plan);
     rf_array_step(layout, &layout->data, machine, plan);
     if (layout->encryption.parent)
         add(plan, &rf_step_encryption, &layout->encryption, "encryption", "Encrypt the array (LUKS2)");
-    add(plan, &rf_step_filesystem, &layout->filesystems[0], "filesystem", "Create the file system (xfs)");
+    rf_pool_content(pool)->add_creation(layout, plan);
     add_marks(layout, plan);
 }
 
@@ -93,13 +94,12 @@ static void add_members(const rf_layout *layout, const rf_machine *machine, bool
 }
 
 /* A machine description does not show these, so no plan does; each run probes them. */
-static void add_upkeep(const rf_layout *layout, rf_plan *plan)
+static void add_upkeep(const struct rf_pool *pool, const rf_layout *layout, rf_plan *plan)
 {
     if (layout->encryption.parent)
         add(plan, &rf_step_grow_encryption, &layout->encryption, "grow/encryption", "Grow the encrypted volume")->done =
             true;
-    add(plan, &rf_step_grow_filesystem, &layout->filesystems[0], "grow/filesystem", "Grow the file system")->done =
-        true;
+    rf_pool_content(pool)->add_growth(layout, plan);
 }
 
 static void adopt(struct rf_step *step, const char *pool, unsigned lane)
@@ -119,7 +119,7 @@ static void add_pool(const struct rf_disk_pool *pool, const rf_machine *machine,
     const json_t *facts = json_object_get(json_object_get(machine->node, "pools"), pool->asked->name);
     rf_autofree char *title = rf_format("Mount it on " RF_POOLS_DIR "/%s", pool->asked->name);
     if (pool->wanted && !pool->present)
-        add_creation(pool->wanted, machine, plan);
+        add_creation(pool->asked, pool->wanted, machine, plan);
     add(plan, &rf_step_pool_start, pool, "", title)->done = json_is_true(json_object_get(facts, "available"));
     if (!pool->present)
         return;
@@ -127,7 +127,7 @@ static void add_pool(const struct rf_disk_pool *pool, const rf_machine *machine,
         add(plan, &rf_step_keys, &pool->present->encryption, "keys", "Verify the encryption keys")->done = true;
     if (pool->wanted)
         add_members(pool->wanted, machine, ask, plan, waiting);
-    add_upkeep(pool->present, plan);
+    add_upkeep(pool->asked, pool->present, plan);
     add(plan, &rf_step_pool_record, pool, "record", "Record the members that are in sync")->done = true;
 }
 
@@ -136,7 +136,8 @@ void rf_pool_steps(const struct rf_disk_pools *pools, const rf_machine *machine,
 {
     for (size_t i = 0; i < pools->count; i++) {
         size_t step = plan->count;
-        add_pool(&pools->items[i], machine, ask, plan, waiting);
+        if (rf_pool_is_local(pools->items[i].asked))
+            add_pool(&pools->items[i], machine, ask, plan, waiting);
         for (; step < plan->count; step++)
             adopt(&plan->steps[step], pools->items[i].asked->name, FIRST_LANE + (unsigned)i);
     }

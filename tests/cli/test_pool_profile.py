@@ -8,16 +8,17 @@ import yaml
 from conftest import PROGRAM, TOP
 
 BULK = {"name": "bulk", "kind": "xfs", "disks": {"match": {"serial": "BULK*"}}, "level": "raid1"}
+SAN = {"name": "san", "kind": "iscsi", "server": "san", "target": "iqn.2026-01.example:a", "wwn": "0x" + "6" * 32}
 BOX = {"name": "box", "recipe": "debian"}
 
 
 @pytest.fixture
 def plan(tmp_path):
-    def run(pools, guest=BOX, count=2):
+    def run(pools, guest=BOX, count=2, **storage):
         profile = yaml.safe_load((TOP / "profiles/musterkunde.yaml").read_text())
         machine = json.loads((TOP / "tests/machines/musterkunde-blank.json").read_text())
         profile.update(guests=[guest], access={}, requires={"kvm": False})
-        profile["storage"]["pools"] = pools
+        profile["storage"].update(pools=pools, **storage)
         machine["disks"] += [machine["disks"][0] | {"name": f"sd{letter}", "serial": f"BULK{letter}",
                                                     "wwn": f"0x{letter}", "path": f"pci-{letter}", "size": 500 * 10**9}
                              for letter in "xyz"[:count]]
@@ -39,7 +40,13 @@ def test_the_node_creates_the_pool_before_its_guests(plan):
 @pytest.mark.parametrize("pools, guest, count, message", [
     ([BULK | {"name": "main"}], BOX, 2, "the pool on the system disks"),
     ([BULK, BULK], BOX, 2, "another pool is named"),
-    ([BULK | {"kind": "ceph"}], BOX, 2, "xfs"),
+    ([BULK | {"kind": "btrfs"}], BOX, 2, "lvm-thin"),
+    ([BULK | {"kind": "ceph"}], BOX, 2, "does not apply to a pool of kind `ceph`"),
+    ([{"name": "bulk", "kind": "lvm-thin"}], BOX, 2, "is required for a pool of kind `lvm-thin`"),
+    ([{"name": "nas", "kind": "nfs", "server": "nas"}], BOX, 0, "storage.pools[0].path"),
+    ([{"name": "nas", "kind": "smb", "server": "nas", "share": "a", "user": "a,uid=0"}], BOX, 0, "user name"),
+    ([SAN | {"encrypted": True}], BOX, 0, "`encrypted: false`"),
+    (["bulk"], BOX, 0, "storage.pools[0]"),
     ([BULK | {"level": "raid6", "disks": {"count": 2}}], BOX, 2, "`raid6` needs 4"),
     ([BULK], BOX | {"data_disks": [{"size": "1 GB", "pool": "fast"}]}, 2, "has no pool `fast`"),
     ([BULK], BOX, 1, "storage.pools[0].disks"),
@@ -50,3 +57,15 @@ def test_the_node_creates_the_pool_before_its_guests(plan):
 def test_what_cannot_work_is_refused_before_the_installation(plan, pools, guest, count, message):
     done = plan(pools, guest, count)
     assert done.returncode and message in done.stdout
+
+
+def test_a_network_pool_takes_no_disk_and_names_what_it_destroys(plan):
+    done = plan([SAN, BULK | {"kind": "lvm-thin", "disks": {}}], BOX | {"pool": "san"}, foreign={"wipe": [SAN["wwn"]]})
+    steps = {step["id"]: step for step in json.loads(done.stdout)}
+    assert SAN["wwn"] in steps["pool/san"]["destroys"] and "pool/bulk/thin-pool" in steps
+    assert list(steps).index("pool/san") < list(steps).index("disk/box")
+
+
+def test_an_encrypted_node_must_accept_a_plain_pool(plan):
+    assert "`encrypted: false`" in plan([SAN], count=0, encryption={"unlock": "passphrase"}).stdout
+    assert plan([SAN | {"encrypted": False}], count=0, encryption={"unlock": "passphrase"}).returncode == 0

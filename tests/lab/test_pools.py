@@ -131,6 +131,7 @@ def test_a_lost_pool_is_forgotten_and_its_guest_restored_into_main(model):
         richtfest(model.host, "pool forget bulk --yes")
         richtfest(model.host, "backup restore box --discard-newer")
     model.define()
+    richtfest(model.host, "pool start bulk")
     assert (model.paths, model.disks) == (DISKS, backed_up) and "pool/bulk/orphans" in problems(model.host)
     assert "would delete" in richtfest(model.host, "pool prune bulk") and model.host.path(IN_BULK[0]).exists()
     richtfest(model.host, "pool prune bulk --yes")

@@ -3,6 +3,7 @@
 #include "base/core/memory.h"
 #include "installer/boot/apt_run.h"
 #include "installer/boot/guest_state.h"
+#include "installer/boot/pool_support.h"
 #include "installer/boot/root_profile.h"
 #include "installer/cli/root_command.h"
 #include "installer/cli/subcommand.h"
@@ -84,7 +85,8 @@ static int roll_back(unsigned number, rf_error **err)
     number = number ? number : rf_roots_back(command.roots);
     if (!number)
         return rf_fail(err, RF_BAD_MACHINE, "there is no other boot environment to roll back to");
-    if (rf_root_command_disks(&command, err) < 0)
+    rf_autofree char *root = rf_format(RF_ROOTS_TOP "/" RF_ROOTS_DIR "/%u", number);
+    if (rf_root_require_pools(root, err) < 0 || rf_root_command_disks(&command, err) < 0)
         return -1;
     const struct rf_root_switch to = {.layout = command.layout,
                                       .node_id = command.profile->node.id,

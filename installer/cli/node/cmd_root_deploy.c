@@ -7,6 +7,7 @@
 #include "image/medium/medium.h"
 #include "installer/boot/medium_mount.h"
 #include "installer/boot/medium_trust.h"
+#include "installer/boot/pool_support.h"
 #include "installer/cli/root_command.h"
 #include "installer/cli/subcommand.h"
 #include "installer/deploy/deploy.h"
@@ -153,6 +154,7 @@ static int deploy(const struct options *options, rf_error **err)
         return rf_root_fail_trial(command.roots, err);
     if (rf_medium_mount(command.runner, options->medium, &medium_dir, err) < 0 ||
         rf_medium_admit(command.profile, medium_dir, options->allow_older, err) < 0 ||
+        rf_medium_require_pools(medium_dir, err) < 0 ||
         choose_number(options, medium_dir, command.roots, &number, &written, err) < 0)
         return -1;
     if (number)

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* richtfest pool list, start, prune and forget. */
+/* richtfest pool list, login, start, prune and forget. */
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "base/tools/pool_mount.h"
 #include "installer/cli/json_output.h"
 #include "installer/cli/prompt.h"
 #include "installer/cli/subcommand.h"
@@ -11,13 +12,15 @@
 #include "installer/status/pools.h"
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/model/location.h"
+#include "postinstall/storage/connect.h"
+#include "postinstall/storage/image.h"
 #include "raid/disk/arrays.h"
 #include "raid/pool/start.h"
 
 #include <string.h>
 
 struct options {
-    bool json, key, stale, yes;
+    bool json, key, stale, adopt, yes;
 };
 
 typedef int pool_action(const struct rf_on_node *node, const char *pool, const struct options *options, rf_error **err);
@@ -63,11 +66,41 @@ static int refuse_unknown(const char *pool, rf_error **err)
     return rf_fail(err, RF_FAILED, "this node has no pool '%s'; 'richtfest pool list' lists them", pool);
 }
 
+static int connect_pool(const struct rf_on_node *node, const struct rf_pool *pool, bool adopt, rf_error **err)
+{
+    if (rf_pool_connect(node->profile, pool, adopt, err) < 0)
+        return -1;
+    printf("pool %s is available; 'richtfest apply --node' starts its guests\n", pool->name);
+    return 0;
+}
+
+static int log_in(const struct rf_on_node *node, const char *name, const struct options *options, rf_error **err)
+{
+    const struct rf_pool *pool = rf_profile_pool(node->profile, name);
+    (void)options;
+    if (!pool)
+        return refuse_unknown(name, err);
+    if (!pool->user)
+        return rf_fail(err, RF_USAGE, "pool %s has no `user` in the profile, and so needs no password", name);
+    rf_autosecret char *password = rf_ask_secret(pool->kind == RF_POOL_CEPH ? "Key: " : "Password: ");
+    if (rf_pool_login(pool, password, err) < 0)
+        return -1;
+    if (!rf_pool_mounted(name))
+        return connect_pool(node, pool, false, err);
+    printf("the password is stored but untested: pool %s stays connected with the former one until a reboot\n", name);
+    return 0;
+}
+
 static int start_pool(const struct rf_on_node *node, const char *name, const struct options *options, rf_error **err)
 {
     const struct rf_pool *pool = rf_profile_pool(node->profile, name);
     if (!pool)
         return refuse_unknown(name, err);
+    if (rf_pool_is_local(pool) ? options->adopt : options->key || options->stale)
+        return rf_fail(err, RF_USAGE,
+                       "--key and --stale are for pools on the node's disks, and --adopt for network pools");
+    if (!rf_pool_is_local(pool))
+        return connect_pool(node, pool, options->adopt, err);
     rf_autoproblems rf_problems problems = {0};
     rf_automachine rf_machine *machine = rf_disks_of_node();
     rf_autolayout rf_layout *layout = rf_pool_layout_present(node->profile, pool, machine, &problems);
@@ -86,12 +119,13 @@ static int prune_pool(const struct rf_on_node *node, const char *pool, const str
 {
     if (!rf_profile_pool(node->profile, pool))
         return refuse_unknown(pool, err);
-    if (rf_pool_require("", pool, err) < 0)
+    rf_autojson json_t *orphans = rf_pool_orphans(pool, err), *record = rf_pool_load("", pool);
+    if (!orphans)
         return -1;
-    rf_autojson json_t *orphans = rf_pool_orphans(pool);
     for (size_t i = 0; i < json_array_size(orphans); i++) {
         const char *path = json_string_value(json_array_get(orphans, i));
-        if (options->yes && rf_remove_file(path, err) < 0)
+        const bool unlinked = strncmp(path, "/dev/", strlen("/dev/")) == 0;
+        if (options->yes && (unlinked ? rf_pool_remove_volume(record, path, err) : rf_image_remove(path, err)) < 0)
             return -1;
         printf("%s %s\n", options->yes ? "deleted" : "would delete", path);
     }
@@ -106,7 +140,8 @@ static int check_lost(const char *pool, const json_t *guests, bool confirmed, rf
 {
     for (size_t i = 0; i < json_array_size(guests); i++) {
         const char *guest = json_string_value(json_array_get(guests, i));
-        if (rf_pool_available("", pool))
+        struct rf_pool_usage usage;
+        if (rf_pool_available("", pool) && rf_pool_usage("", pool, &usage, NULL) == 0)
             return rf_fail(err, RF_FAILED, "pool %s works and has a disk of %s; move or delete that guest", pool,
                            guest);
         if (rf_domain_process(guest))
@@ -123,6 +158,8 @@ static int forget_pool(const struct rf_on_node *node, const char *pool, const st
     rf_autojson json_t *facts = rf_pool_facts("");
     const json_t *guests = json_object_get(json_object_get(facts, pool), "guests");
     rf_autofree char *record = rf_format(RF_STATE_POOLS "/%s.json", pool);
+    rf_autofree char *links = rf_format(RF_POOL_LINKS "/%s", pool);
+    rf_autorunner rf_runner *runner = rf_runner_real();
     (void)node;
     if (!guests)
         return refuse_unknown(pool, err);
@@ -134,10 +171,15 @@ static int forget_pool(const struct rf_on_node *node, const char *pool, const st
             return -1;
         printf("%s lacks a disk now; restore it with 'richtfest backup restore %s'\n", guest, guest);
     }
-    if (rf_remove_file(record, err) < 0)
+    if (rf_pool_unmount(runner, pool, err) < 0 || rf_remove_tree(links, err) < 0 || rf_remove_file(record, err) < 0)
         return -1;
     printf("pool %s is forgotten; nothing was written to its disks\n", pool);
     return 0;
+}
+
+static int login(const struct rf_subcommand *self, int argc, char **argv)
+{
+    return with_pool(self, argc, argv, log_in);
 }
 
 static int start(const struct rf_subcommand *self, int argc, char **argv)
@@ -161,6 +203,7 @@ static const struct rf_option start_known[] = {
     RF_OPTION_FLAG(struct options, key, "key", "read the pool's recovery key from standard input"),
     RF_OPTION_FLAG(struct options, stale, "stale",
                    "start it from disks that had dropped out, and lose the later writes"),
+    RF_OPTION_FLAG(struct options, adopt, "adopt", "take its storage over from a node that is gone for good"),
     {0}};
 static const struct rf_option prune_known[] = {
     RF_OPTION_FLAG(struct options, yes, "yes", "delete them instead of listing them"),
@@ -177,10 +220,18 @@ const struct rf_subcommand rf_cmd_pool_list = {
     .run = list,
 };
 
+const struct rf_subcommand rf_cmd_pool_login = {
+    .name = "pool login",
+    .usage = "POOL",
+    .summary = "store the password or Ceph key of a network pool, and connect it",
+    .help = "Reads it from the terminal or standard input. It applies only to the pool's present server and user.\n",
+    .run = login,
+};
+
 const struct rf_subcommand rf_cmd_pool_start = {
     .name = "pool start",
-    .usage = "POOL [--key] [--stale]",
-    .summary = "assemble, unlock and mount a pool that does not start by itself",
+    .usage = "POOL [--key] [--stale] [--adopt]",
+    .summary = "start or connect a pool that does not start automatically",
     .options = start_known,
     .run = start,
 };

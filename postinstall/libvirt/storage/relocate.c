@@ -10,58 +10,75 @@
 #include "postinstall/libvirt/snapshot_disks.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/location.h"
+#include "postinstall/storage/image.h"
 
 #include <string.h>
 #include <unistd.h>
 
 enum { POLL_MICROSECONDS = 50000, END_SECONDS = 600 };
 
-/* NULL unless `path` is an image of the guest in another pool than its new one. */
-static char *relocated(const char *path, const char *name, const json_t *pools)
+struct destination {
+    const char *name;
+    const json_t *pools, *volumes;
+};
+
+/* -1 unless `path` is an image of the guest. */
+static int index_of(const char *path, const char *name)
 {
     rf_autofree char *pool = rf_pool_of_path(path);
-    for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
-        rf_autofree char *image = rf_pool_image("", pool, name, i);
-        const char *wanted = json_string_value(json_array_get(pools, i)) ?: RF_MAIN_POOL;
+    for (int i = 0; i < RF_GUEST_DISKS_MAX; i++) {
+        rf_autofree char *image = rf_pool_image("", pool, name, (size_t)i);
         if (strcmp(image, path) == 0)
-            return strcmp(pool, wanted) == 0 ? NULL : rf_pool_image("", wanted, name, i);
+            return i;
     }
-    return NULL;
+    return -1;
 }
 
-static bool relocate_below(xmlNode *node, const char *name, const json_t *pools)
+static bool relocate_source(xmlNode *source, const struct destination *to)
 {
-    rf_autofree char *path = xmlStrEqual(node->name, (const xmlChar *)"source") ? rf_xml_attribute(node, "file") : NULL;
-    rf_autofree char *moved = path ? relocated(path, name, pools) : NULL;
-    bool changed = moved != NULL;
-    if (moved)
-        xmlSetProp(node, (const xmlChar *)"file", (const xmlChar *)moved);
+    rf_autofree char *path = rf_disk_source_image(source), *device = rf_xml_attribute(source, "dev");
+    const int index = path ? index_of(path, to->name) : -1;
+    if (index < 0)
+        return false;
+    const char *pool = json_string_value(json_array_get(to->pools, (size_t)index)) ?: RF_MAIN_POOL;
+    rf_autofree char *image = rf_pool_image("", pool, to->name, (size_t)index);
+    const bool block =
+        to->volumes ? json_is_true(json_array_get(to->volumes, (size_t)index)) : rf_image_on_volume(image);
+    rf_disk_source_set(source, image, block);
+    return strcmp(image, path) != 0 || block != (device != NULL);
+}
+
+static bool relocate_below(xmlNode *node, const struct destination *to)
+{
+    bool changed = xmlStrEqual(node->name, (const xmlChar *)"source") && relocate_source(node, to);
     for (xmlNode *child = xmlFirstElementChild(node); child; child = xmlNextElementSibling(child))
-        changed |= relocate_below(child, name, pools);
+        changed |= relocate_below(child, to);
     return changed;
 }
 
-static bool relocate_in(json_t *object, const char *key, const char *name, const json_t *pools)
+static bool relocate_in(json_t *object, const char *key, const struct destination *to)
 {
     const char *xml = rf_json_string(object, key);
     rf_autoxml xmlDoc *document = xml ? rf_xml_parse("definition", xml, NULL) : NULL;
-    if (!document || !relocate_below(rf_xml_root(document), name, pools))
+    if (!document || !relocate_below(rf_xml_root(document), to))
         return false;
     rf_autofree char *text = rf_xml_text(document);
     json_object_set_new(object, key, json_string(text));
     return true;
 }
 
-bool rf_definition_relocate(json_t *definition, const char *name, const json_t *pools)
+bool rf_definition_relocate(json_t *definition, const char *name, const json_t *pools, const json_t *volumes)
 {
+    const struct destination to = {name, pools, volumes};
     const json_t *snapshots = json_object_get(definition, "snapshots");
-    bool changed = relocate_in(definition, "domain", name, pools);
+    bool changed = relocate_in(definition, "domain", &to);
     for (size_t i = 0; i < json_array_size(snapshots); i++)
-        changed |= relocate_in(json_array_get(snapshots, i), "xml", name, pools);
+        changed |= relocate_in(json_array_get(snapshots, i), "xml", &to);
     return changed;
 }
 
-char *rf_domain_relocated_xml(rf_libvirt *libvirt, const char *name, const json_t *pools, rf_error **err)
+char *rf_domain_relocated_xml(rf_libvirt *libvirt, const char *name, const json_t *pools, const json_t *volumes,
+                              rf_error **err)
 {
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
     rf_autofree char *xml =
@@ -69,7 +86,7 @@ char *rf_domain_relocated_xml(rf_libvirt *libvirt, const char *name, const json_
     rf_autojson json_t *definition = json_pack("{s:s*}", "domain", xml);
     if (domain && !xml)
         rf_libvirt_fail(err, "cannot read the definition of %s", name);
-    relocate_in(definition, "domain", name, pools);
+    rf_definition_relocate(definition, name, pools, volumes);
     return rf_strdup(rf_json_string(definition, "domain"));
 }
 
@@ -86,9 +103,8 @@ int rf_mirror_run(struct rf_step_env *env, const struct rf_mirror *mirror, rf_er
     virTypedParameter limit = {VIR_DOMAIN_BLOCK_COPY_BANDWIDTH, VIR_TYPED_PARAM_ULLONG, {.ul = mirror->bandwidth}};
     rf_autodomain virDomainPtr domain = rf_domain_require(mirror->libvirt, mirror->name, err);
     rf_autoxml xmlDoc *disk = rf_xml_new("disk");
-    xmlNewProp(rf_xml_root(disk), (const xmlChar *)"type", (const xmlChar *)"file");
     rf_xml_add(rf_xml_root(disk), "driver", "type", "qcow2", NULL);
-    rf_xml_add(rf_xml_root(disk), "source", "file", mirror->to, NULL);
+    rf_disk_source_set(rf_xml_add(rf_xml_root(disk), "source", NULL), mirror->to, rf_image_on_volume(mirror->to));
     rf_autofree char *xml = rf_xml_text(disk);
     if (!domain)
         return -1;

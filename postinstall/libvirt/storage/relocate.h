@@ -8,16 +8,18 @@
 #include <jansson.h>
 
 /* Makes a definition (postinstall/libvirt/definition.h) and its snapshots name the guest's images in `pools`, an array
- * with a name for each disk. Disks beyond it are in the main pool. Returns whether anything has changed. Pure. */
-bool rf_definition_relocate(json_t *definition, const char *name, const json_t *pools);
+ * with a name for each disk. Disks beyond it are in the main pool. `volumes` says for each disk whether its pool
+ * supplies devices; NULL: as on this node. Returns whether anything has changed. */
+bool rf_definition_relocate(json_t *definition, const char *name, const json_t *pools, const json_t *volumes);
 
 /* The XML of a running domain for a migration to those pools. The caller frees it. */
-char *rf_domain_relocated_xml(rf_libvirt *libvirt, const char *name, const json_t *pools, rf_error **err);
+char *rf_domain_relocated_xml(rf_libvirt *libvirt, const char *name, const json_t *pools, const json_t *volumes,
+                              rf_error **err);
 
 struct rf_mirror {
     rf_libvirt *libvirt;
     const char *name;
-    const char *from, *to;   /* images; `to` does not exist before the start */
+    const char *from, *to;   /* images; before the start, `to` is absent or a blank volume */
     uint64_t bandwidth;      /* bytes per second; 0: unlimited */
     bool (*cancelled)(void); /* optional */
 };

@@ -67,7 +67,7 @@ set -- *
 for rule in "$@"; do
     shift
     case $rule in
-    *-md-* | *dm* | *lvm* | *btrfs* | *persistent-storage.rules | 60-block.rules | 50-udev-default.rules) ;;
+    *-md-* | *dm* | *rbd* | *lvm* | *btrfs* | *persistent-storage.rules | 60-block.rules | 50-udev-default.rules) ;;
     *) set -- "$@" "$rule" ;;
     esac
 done

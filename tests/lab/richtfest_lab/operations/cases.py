@@ -23,11 +23,11 @@ from richtfest_lab.operations.model import Background, Model
 from richtfest_lab.operations.site import ChangingSite
 
 
-def running(logs, program):
+def running(logs, program, kind=ChangingSite):
     folder = os.path.join(logs, f"operations-{os.getpid()}")
     os.makedirs(folder)
     try:
-        with ChangingSite() as site:
+        with kind() as site:
             site.open(folder)
             site.found(program)
             yield Model(site)

@@ -5,6 +5,7 @@ A content maps a few 64 KiB blocks to their byte patterns.
 """
 
 import json
+import os
 
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import BULK, MIB, disk_path, richtfest, state
@@ -125,7 +126,7 @@ class Data:
     def check(self):
         which(self.host, self.paths, self.disks)
         stray = [path for path in DISKS + [path.replace(POOL, BULK) for path in DISKS]
-                 if path not in self.paths and self.host.path(path).exists()]
+                 if path not in self.paths and os.path.lexists(self.host.path(path))]
         assert not stray, f"these images belong to no guest: {stray}"
         defined = [node.name for node in self.others if node.path("/etc/libvirt/qemu/box.xml").exists() and state(node)]
         assert not defined, f"the guest is on {self.host.name}, but also defined on {defined}"

@@ -3,8 +3,10 @@
 
 import contextlib
 import json
+import pathlib
 import re
 import shutil
+import subprocess
 
 from richtfest_lab.benches.container import ip
 from richtfest_lab.nodes.container_node import STATE
@@ -14,6 +16,8 @@ POOLS = "pools: [{name: bulk, kind: xfs, disks: {match: {serial: BULK*}}, level:
 
 
 class ChangingSite(PooledSite):
+    pools = POOLS
+
     def found(self, program):
         self.program, self.listed, self.last = program, [1, 2], 2
         self.form(program)
@@ -21,7 +25,7 @@ class ChangingSite(PooledSite):
 
     def add(self, number, program, profile):
         """With the pool `bulk`, whose file system is mounted already."""
-        node = super().add(number, program, profile.replace("level: raid1}", f"level: raid1, {POOLS}}}", 1))
+        node = super().add(number, program, profile.replace("level: raid1}", f"level: raid1, {self.pools}}}", 1))
         place = add_xfs(node, BULK_MOUNT)
         (place / "images").mkdir()
         node.options.append(f"--bind={place}:{BULK_MOUNT}")
@@ -92,3 +96,30 @@ class ChangingSite(PooledSite):
         finally:
             for one, other in routes:
                 ip("-n", one.network, "route", "del", "unreachable", f"192.0.2.{other.name[1:]}/32")
+
+
+class VolumeSite(ChangingSite):
+    """Its pool `bulk` supplies block devices."""
+
+    pools = POOLS.replace("xfs", "lvm-thin")
+
+    def add(self, number, program, profile):
+        def detach():
+            loops = json.loads(subprocess.check_output(["losetup", "--json", "--output", "NAME,BACK-MAJ:MIN"]))
+            own = subprocess.check_output(["mountpoint", "--fs-devno", volumes.parent], text=True).strip()
+            for loop in loops["loopdevices"]:
+                if (loop["back-maj:min"] or "").strip() == own:
+                    subprocess.run(["losetup", "--detach", loop["name"]], check=True)
+
+        node = super().add(number, program, profile)
+        volumes, script = node.stored(f"{BULK_MOUNT}/volumes"), pathlib.Path(__file__).with_name("loop_lvm.sh")
+        volumes.mkdir()
+        for name in ("lvs", "lvcreate", "lvextend", "lvremove"):
+            node.install(script, f"/usr/local/bin/{name}")
+        node.at_boot("volumes", script.read_text())
+        node.stored(f"{STATE}/pools/bulk.json").write_text(json.dumps(
+            {"format": 1, "kind": "lvm-thin", "group": "rf_pool_bulk", "device": "/dev/null", "members": []}))
+        node.options.append("--bind=/dev/loop-control")
+        close = node.close
+        node.close = lambda: (node.power_off(), detach(), close())
+        return node

@@ -43,8 +43,8 @@ interface Smart { name: string; passed?: boolean; temperature?: number; power_on
 interface Resync { action: string; speed: number; percent?: number; seconds_left?: number; waits?: boolean }
 interface RaidArray { name: string; level: string; size: number; members: number; working: number; state: string;
                       failed: string[]; patchy?: string[]; resync?: Resync }
-interface Pool { name: string; kind: string; level: string; available: boolean; size?: number; free?: number;
-                 array?: RaidArray; guests: string[]; notes: string[];
+interface Pool { name: string; kind: string; level?: string; available: boolean; size?: number; free?: number;
+                 source?: string; degraded?: boolean; array?: RaidArray; guests: string[]; notes: string[];
                  disks: { name: string; identity: string; faulty: boolean }[] }
 interface NewDisk { member: number; name: string; identity: string; word: string }
 interface Outcome { time: number; message: string }

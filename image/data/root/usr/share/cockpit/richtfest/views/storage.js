@@ -89,11 +89,12 @@ function diskRow(status, disk) {
 }
 
 /** @param {Pool} pool @returns {Child[]} */
-function poolRow({ name, kind, level, available, size: total, free = 0, array, guests, disks, notes }) {
-    const health = !available ? verdict("danger", _("Unavailable"))
+function poolRow(pool) {
+    const { name, kind, level, source, available, degraded, size: total, free = 0, array, guests, disks, notes } = pool;
+    const health = !available ? verdict("danger", _("Unavailable")) : degraded ? verdict("danger", _("Degraded"))
         : array ? arrayVerdict(array) : verdict("success", _("Active"));
     return [
-        [name, subtle(`${kind} · ${level.replace("raid", "RAID ")}`)],
+        [name, subtle(`${kind} · ${source ?? level?.replace("raid", "RAID ")}`)],
         [state(health), array && progress(array), notes.map(note => subtle(note))],
         total ? [_("$0 of $1 free", size(free), size(total)), bar(100 - 100 * free / total, _("Used"))] : "–",
         disks.map(disk => h("div", {}, disk.faulty && icon("danger"), disk.name, subtle(disk.identity))),

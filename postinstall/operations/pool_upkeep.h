@@ -1,0 +1,8 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* What monitoring does for the guests in further pools. */
+#pragma once
+
+#include "postinstall/model/node.h"
+
+/* Resumes those that a full pool or volume has paused once there is space, and ends what a killed export has left. */
+void rf_pool_upkeep(const rf_node_model *model);

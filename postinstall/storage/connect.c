@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/storage/connect.h"
+
+#include "base/core/config_file.h"
+#include "base/core/ident.h"
+#include "base/core/memory.h"
+#include "base/tools/pool_mount.h"
+#include "postinstall/storage/pool.h"
+
+#include <string.h>
+
+enum { FIRST_LANE = 80200, LOGIN_MAX = 1 << 16 }; /* beside those of raid/pool/steps.c */
+
+/* The record without its token. */
+static json_t *settings_of(const rf_profile *profile, const struct rf_pool *asked)
+{
+    rf_autofree char *server = rf_pool_server(asked);
+    rf_autofree char *group = asked->kind == RF_POOL_ISCSI ? rf_format(RF_POOL_GROUP "%s", asked->name) : NULL;
+    rf_autofree char *prefix =
+        asked->kind == RF_POOL_CEPH ? rf_format("rf.%s.%s", profile->node.id, asked->name) : NULL;
+    return json_pack("{s:i,s:s,s:s,s:s,s:s,s:s*,s:s*,s:s*,s:s*,s:s*,s:s*,s:s*,s:s*}", "format", 1, "name", asked->name,
+                     "kind", rf_pool_kind_name(asked->kind), "node", profile->node.id, "server", server, "path",
+                     asked->path, "share", asked->share, "target", asked->target, "wwn", asked->wwn, "ceph_pool",
+                     asked->ceph_pool, "user", asked->user, "group", group, "prefix", prefix);
+}
+
+static char *login_path(const struct rf_pool *asked)
+{
+    return rf_replace(RF_STATE_DIR "/" RF_POOL_LOGINS, "*", asked->name);
+}
+
+int rf_pool_login(const struct rf_pool *asked, const char *password, rf_error **err)
+{
+    rf_autofree char *path = login_path(asked), *server = rf_pool_server(asked);
+    rf_autojson json_t *login = json_pack("{s:s,s:s,s:s}", "server", server, "user", asked->user, "password", password);
+    if (!login || !*password)
+        return rf_fail(err, RF_USAGE, "the password is empty, or is not UTF-8 text");
+    rf_autosecret char *text = rf_json_text(login);
+    return rf_make_dirs(RF_STATE_DIR "/ca", 0700, err) < 0 ? -1 : rf_config_file_set("", path, text, 0600, err);
+}
+
+/* A changed profile must not send the password to another server. */
+static int reach(const struct rf_pool *asked, const json_t *pool, rf_error **err)
+{
+    rf_autofree char *path = login_path(asked);
+    rf_autojson json_t *login = asked->user ? rf_json_load(path, LOGIN_MAX, NULL) : NULL;
+    const char *password = rf_json_string(login, "password");
+    if (asked->user && (!password || strcmp(rf_pool_text(login, "user"), asked->user) != 0 ||
+                        strcmp(rf_pool_text(login, "server"), rf_pool_text(pool, "server")) != 0))
+        return rf_fail(err, RF_FAILED, "no password of %s is stored for this server; run 'richtfest pool login %s'",
+                       asked->user, asked->name);
+    return rf_pool_ops_of(pool)->remote->connect(pool, password, err);
+}
+
+static char *record_path(const char *name, const char *suffix)
+{
+    return rf_format(RF_STATE_POOLS "/%s.%s", name, suffix);
+}
+
+static int store(const char *name, const char *suffix, const char *text, rf_error **err)
+{
+    rf_autofree char *path = record_path(name, suffix);
+    return rf_make_dirs(RF_STATE_POOLS, 0700, err) < 0 ? -1 : rf_config_file_set("", path, text, 0600, err);
+}
+
+static bool has_consent(const rf_profile *profile, const struct rf_pool *asked)
+{
+    for (size_t i = 0; asked->wwn && i < profile->storage.foreign.wipe_count; i++)
+        if (strcasecmp(profile->storage.foreign.wipe[i], asked->wwn) == 0)
+            return true;
+    return false;
+}
+
+/* NAME.token keeps a new token until the record has it, so that a run after a kill recognizes the storage. */
+static int take_ownership(json_t *pool, const json_t *known, bool adopt, bool consent, rf_error **err)
+{
+    const struct rf_remote_ops *ops = rf_pool_ops_of(pool)->remote;
+    rf_autofree char *path = record_path(rf_pool_text(pool, "name"), "token"), *pending = rf_read_line(path);
+    rf_autofree char *found = ops->token(pool, err);
+    char fresh[RF_UUID_TEXT];
+    if (!found)
+        return rf_wrap(err, "cannot reach %s", rf_pool_text(pool, "server"));
+    json_object_set_new(pool, "token",
+                        json_string(pending && strcmp(pending, found) == 0 ? pending : rf_pool_text(known, "token")));
+    if (*found ? !adopt : known != NULL)
+        return rf_pool_check_token(pool, found, err);
+    rf_uuid_random(fresh);
+    json_object_set_new(pool, "token", json_string(fresh));
+    return store(rf_pool_text(pool, "name"), "token", fresh, err) < 0 ? -1 : ops->mark(pool, found, consent, err);
+}
+
+static bool has_changed(const json_t *pool, const json_t *known)
+{
+    rf_autojson json_t *stored = json_deep_copy(known);
+    json_object_del(stored, "token");
+    return !json_equal(pool, stored);
+}
+
+static int bring_up(const rf_profile *profile, const struct rf_pool *asked, const json_t *known, bool adopt,
+                    rf_error **err)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autojson json_t *pool = settings_of(profile, asked);
+    const struct rf_pool_ops *ops = rf_pool_ops_of(pool);
+    if (known && rf_pool_mounted(asked->name) && has_changed(pool, known))
+        return rf_fail(err, RF_FAILED, "it is connected with its former settings; reboot the node to use the new ones");
+    if (reach(asked, pool, err) < 0 || take_ownership(pool, known, adopt, has_consent(profile, asked), err) < 0)
+        return -1;
+    rf_autofree char *record = rf_json_text(pool);
+    if (store(asked->name, "json", record, err) < 0 || store(asked->name, "token", NULL, err) < 0 ||
+        ops->remote->activate(pool, err) < 0)
+        return -1;
+    return ops->volumes ? rf_pool_mount_links(runner, asked->name, err) : 0;
+}
+
+/* Storage that turns out to be the wrong one is not left mounted. */
+int rf_pool_connect(const rf_profile *profile, const struct rf_pool *asked, bool adopt, rf_error **err)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autojson json_t *known = rf_pool_load("", asked->name);
+    const bool in_use = known && rf_pool_mounted(asked->name);
+    if (!in_use && rf_pool_unmount(runner, asked->name, err) < 0)
+        return -1;
+    const int result = bring_up(profile, asked, known, adopt, err);
+    if (result < 0 && !in_use)
+        rf_pool_unmount(runner, asked->name, NULL);
+    rf_pool_changed(asked->name);
+    return result < 0 ? rf_wrap(err, "cannot connect pool %s", asked->name) : 0;
+}
+
+static const struct rf_pool *pool_of(const struct rf_step_env *env, const rf_profile *profile)
+{
+    return rf_profile_pool(profile, env->step->id + strlen("pool/"));
+}
+
+static enum rf_probe step_probe(struct rf_step_env *env, const void *profile, rf_error **err)
+{
+    const struct rf_pool *asked = pool_of(env, profile);
+    rf_autojson json_t *pool = settings_of(profile, asked), *known = rf_pool_load("", asked->name);
+    (void)err;
+    return !has_changed(pool, known) && rf_pool_available("", asked->name) ? RF_PROBE_DONE : RF_PROBE_TODO;
+}
+
+static int step_apply(struct rf_step_env *env, const void *profile, rf_error **err)
+{
+    return rf_pool_connect(profile, pool_of(env, profile), false, err);
+}
+
+void rf_pool_connect_steps(const rf_profile *profile, const json_t *facts, rf_plan *plan)
+{
+    static const struct rf_step_ops ops = {"pool-connect", step_probe, step_apply, NULL};
+    for (size_t i = 0; i < profile->storage.pools_count; i++) {
+        const struct rf_pool *asked = &profile->storage.pools[i];
+        const json_t *known = json_object_get(facts, asked->name);
+        rf_autofree char *id = rf_format("pool/%s", asked->name), *source = rf_pool_source(asked);
+        if (!source)
+            continue;
+        struct rf_step *step = rf_plan_add(plan, &ops, profile, RF_PHASE_NODE, id, "Pool %s: Connect %s (%s)",
+                                           asked->name, source, rf_pool_kind_name(asked->kind));
+        step->lane = FIRST_LANE + (unsigned)i;
+        step->independent = true;
+        step->done = json_is_true(json_object_get(known, "available"));
+        step->destroys = !known && has_consent(profile, asked) ? rf_format("any data on the LUN %s", asked->wwn) : NULL;
+    }
+}

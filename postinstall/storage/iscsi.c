@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/storage/iscsi.h"
+
+#include "base/core/config_file.h"
+#include "base/core/memory.h"
+#include "postinstall/storage/kind.h"
+
+#include <errno.h>
+#include <glob.h>
+#include <string.h>
+
+#define INITIATOR_FILE "/etc/iscsi/initiatorname.iscsi"
+#define NODES "/var/lib/iscsi/nodes"
+#define PORT "3260"
+
+enum { SCAN_SECONDS = 10 };
+
+static char *attribute(const char *directory, const char *name)
+{
+    rf_autofree char *path = rf_format("%s/%s", directory, name);
+    return rf_read_line(path) ?: rf_strdup("");
+}
+
+/* Its directory in sysfs, or NULL. */
+static char *session_of(const json_t *pool)
+{
+    RF_CLEANUP(globfree) glob_t sessions = {0};
+    glob("/sys/class/iscsi_session/session*", 0, NULL, &sessions);
+    for (size_t i = 0; i < sessions.gl_pathc; i++) {
+        rf_autofree char *target = attribute(sessions.gl_pathv[i], "targetname");
+        if (strcmp(target, rf_pool_text(pool, "target")) == 0)
+            return rf_strdup(sessions.gl_pathv[i]);
+    }
+    return NULL;
+}
+
+static char *find_lun(const char *session, const char *wwn, rf_error **err)
+{
+    RF_CLEANUP(globfree) glob_t disks = {0};
+    rf_autofree char *pattern = rf_format("%s/device/target*/*/block/*", session), *others = NULL;
+    glob(pattern, 0, NULL, &disks);
+    for (size_t i = 0; i < disks.gl_pathc; i++) {
+        rf_autofree char *id = attribute(disks.gl_pathv[i], "device/wwid"); /* "naa." or "eui.", and the digits */
+        rf_autofree char *found = rf_format("0x%s", id + strnlen(id, strlen("naa.")));
+        if (strcasecmp(found, wwn) == 0)
+            return rf_format("/dev%s", strrchr(disks.gl_pathv[i], '/'));
+        rf_append(&others, "%s%s", others ? ", " : "", found);
+    }
+    rf_fail(err, RF_FAILED, "the target has no LUN %s; it offers %s", wwn, others ?: "none");
+    return NULL;
+}
+
+char *rf_iscsi_device(const json_t *pool, rf_error **err)
+{
+    rf_autofree char *session = session_of(pool), *state = session ? attribute(session, "state") : NULL;
+    if (state && strcmp(state, "LOGGED_IN") == 0)
+        return find_lun(session, rf_pool_text(pool, "wwn"), err);
+    rf_fail(err, RF_FAILED, "the iSCSI session with %s is down", rf_pool_text(pool, "server"));
+    return NULL;
+}
+
+/* I/O waits for a lost session instead of failing. */
+static char *node_record(const json_t *pool, const char *password)
+{
+    rf_autosecret char *chap = password ? rf_format("node.session.auth.authmethod = CHAP\n"
+                                                    "node.session.auth.username = %s\n"
+                                                    "node.session.auth.password = %s\n",
+                                                    rf_pool_text(pool, "user"), password)
+                                        : NULL;
+    return rf_format("node.name = %s\n"
+                     "node.startup = manual\n"
+                     "iface.initiatorname = " RF_POOL_INITIATOR "%s\n"
+                     "node.session.initial_login_retry_max = 1\n"
+                     "node.session.timeo.replacement_timeout = 2000000\n"
+                     "node.conn[0].address = %s\n"
+                     "node.conn[0].port = " PORT "\n%s",
+                     rf_pool_text(pool, "target"), rf_pool_text(pool, "node"), rf_pool_text(pool, "server"),
+                     chap ?: "");
+}
+
+/* iscsiadm takes a password only in argv or in its database, which is on the unencrypted system volume. */
+static int write_node(const json_t *pool, const char *password, rf_error **err)
+{
+    rf_autosecret char *text = node_record(pool, password);
+    rf_autofree char *file = rf_format(RF_POOL_RUN_DIR "/%s.iscsi", rf_pool_text(pool, "name"));
+    rf_autofree char *directory = rf_format(NODES "/%s", rf_pool_text(pool, "target"));
+    rf_autofree char *link = rf_format("%s/%s," PORT, directory, rf_pool_text(pool, "server"));
+    if (rf_config_file_set("", file, text, 0600, err) < 0 || rf_remove_tree(directory, err) < 0 ||
+        rf_make_dirs(directory, 0700, err) < 0)
+        return -1;
+    return symlink(file, link) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot create %s", link) : 0;
+}
+
+static int open_session(const json_t *pool, const char *password, rf_error **err)
+{
+    rf_autofree char *name = rf_format("InitiatorName=" RF_POOL_INITIATOR "%s\n", rf_pool_text(pool, "node"));
+    if ((!rf_exists(INITIATOR_FILE) && rf_config_file_set("", INITIATOR_FILE, name, 0600, err) < 0) ||
+        write_node(pool, password, err) < 0 ||
+        rf_pool_change(RF_ARGV("systemctl", "start", "iscsid.service"), NULL, NULL, err) < 0)
+        return -1;
+    if (rf_pool_change(RF_ARGV("iscsiadm", "--mode=node", "--login", "--targetname", rf_pool_text(pool, "target")),
+                       NULL, NULL, err) < 0)
+        return rf_wrap(err, "cannot log in as " RF_POOL_INITIATOR "%s", rf_pool_text(pool, "node"));
+    return 0;
+}
+
+/* For a LUN that was added or enlarged. A session that is down recovers by itself. */
+static void rescan(const char *session)
+{
+    rf_autofree char *state = attribute(session, "state");
+    if (strcmp(state, "LOGGED_IN") == 0)
+        free(rf_pool_ask(RF_ARGV("iscsiadm", "--mode=session", "--rescan", "--sid", strrchr(session, 'n') + 1), NULL,
+                         NULL));
+}
+
+int rf_iscsi_login(const json_t *pool, const char *password, rf_error **err)
+{
+    rf_autofree char *session = session_of(pool);
+    if (session)
+        rescan(session);
+    else if (open_session(pool, password, err) < 0)
+        return -1;
+    for (unsigned waited = 0; waited < SCAN_SECONDS; waited++, sleep(1)) {
+        rf_autofree char *device = rf_iscsi_device(pool, NULL);
+        if (device && rf_exists(device))
+            break;
+    }
+    free(rf_pool_ask(RF_ARGV("udevadm", "settle"), NULL, NULL)); /* LVM asks udev about the device */
+    return 0;
+}

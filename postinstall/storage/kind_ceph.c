@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* The kind ceph: RBD images in an external cluster. The kernel maps them, so QEMU holds no key. */
+#include "base/core/config_file.h"
+#include "base/core/memory.h"
+#include "postinstall/storage/kind.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+enum { KEY_LENGTH = 40 };
+
+#define BASE64 "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
+
+static char *file_of(const json_t *pool, const char *suffix)
+{
+    return rf_format(RF_POOL_RUN_DIR "/%s.%s", rf_pool_text(pool, "name"), suffix);
+}
+
+#define CLIENT(pool, configuration) "--conf", configuration, "--id", rf_pool_text(pool, "user")
+#define IN_POOL(pool, configuration) RF_ARGV(CLIENT(pool, configuration), "--pool", rf_pool_text(pool, "ceph_pool"))
+
+static int change(const json_t *pool, const char *const *words, const char *input, rf_error **err)
+{
+    rf_autofree char *configuration = file_of(pool, "conf");
+    return rf_pool_change(words, IN_POOL(pool, configuration), input, err);
+}
+
+static json_t *query(const json_t *pool, const char *const *words, rf_error **err)
+{
+    rf_autofree char *configuration = file_of(pool, "conf");
+    rf_autofree char *text = rf_pool_ask(words, RF_ARGV(CLIENT(pool, configuration), "--format=json"), err);
+    json_t *answer = text ? json_loads(text, 0, NULL) : NULL;
+    if (text && !answer)
+        rf_fail(err, RF_FAILED, "cannot parse the output of '%s %s'", words[0], words[1]);
+    return answer;
+}
+
+static int connect_cluster(const json_t *pool, const char *password, rf_error **err)
+{
+    rf_autofree char *configuration = file_of(pool, "conf"), *keyring = file_of(pool, "keyring");
+    rf_autofree char *text =
+        rf_format("[global]\nmon_host = %s\nkeyring = %s\n", rf_pool_text(pool, "server"), keyring);
+    rf_autosecret char *key = rf_format("[client.%s]\nkey = %s\n", rf_pool_text(pool, "user"), password);
+    if (!rf_exists("/usr/bin/rbd"))
+        return rf_fail(err, RF_FAILED,
+                       "this node has no Ceph client; deploy an ISO from 'richtfest image build --with ceph'");
+    /* Ceph would quote a malformed key in its message. */
+    if (strlen(password) != KEY_LENGTH || strncmp(password, "AQ", 2) != 0 ||
+        strcmp(password + strspn(password, BASE64), "==") != 0)
+        return rf_fail(err, RF_FAILED, "the key is not of type aes, as 'ceph auth get-key client.%s' prints it",
+                       rf_pool_text(pool, "user"));
+    return rf_config_file_set("", keyring, key, 0600, err) < 0 ? -1
+                                                               : rf_config_file_set("", configuration, text, 0600, err);
+}
+
+/* Several nodes may use one Ceph pool. */
+static char *token_object(const json_t *pool)
+{
+    return rf_format("%s.token", rf_pool_text(pool, "prefix"));
+}
+
+static char *token(const json_t *pool, rf_error **err)
+{
+    rf_autofree char *configuration = file_of(pool, "conf"), *object = token_object(pool);
+    return rf_pool_ask_optional(RF_ARGV("rados", "get", object, "-"), IN_POOL(pool, configuration), err);
+}
+
+static int mark(const json_t *pool, const char *former, bool consent, rf_error **err)
+{
+    rf_autofree char *object = token_object(pool);
+    (void)former, (void)consent;
+    return change(pool, RF_ARGV("rados", "put", object, "-"), rf_pool_text(pool, "token"), err);
+}
+
+static json_t *list(const json_t *pool, rf_error **err)
+{
+    return query(pool, RF_ARGV("rbd", "list", "--pool", rf_pool_text(pool, "ceph_pool")), err);
+}
+
+static char *directory(const json_t *pool)
+{
+    return rf_format("/dev/rbd/%s", rf_pool_text(pool, "ceph_pool"));
+}
+
+static char *device_of(const json_t *pool, const char *volume)
+{
+    return rf_format("/dev/rbd/%s/%s", rf_pool_text(pool, "ceph_pool"), volume);
+}
+
+static int map(const json_t *pool, const char *volume, rf_error **err)
+{
+    rf_autofree char *device = device_of(pool, volume);
+    return rf_exists(device)
+               ? 0
+               : change(pool, RF_ARGV("rbd", "device", "map", "--options=noshare,ms_mode=secure", volume), NULL, err);
+}
+
+/* An image whose creation or removal was interrupted cannot be mapped, and must not keep the other guests off. */
+static int activate(const json_t *pool, rf_error **err)
+{
+    rf_autojson json_t *volumes = rf_pool_volumes(pool, err);
+    for (size_t i = 0; i < json_array_size(volumes); i++) {
+        const char *volume = json_string_value(json_array_get(volumes, i));
+        rf_autoerror rf_error *error = NULL;
+        rf_autofree char *why = map(pool, volume, &error) < 0 ? rf_error_text(error) : NULL;
+        if (why && !strstr(why, "(2) No such file"))
+            return rf_fail(err, RF_FAILED, "%s", why);
+    }
+    return volumes ? 0 : -1;
+}
+
+static int create(const json_t *pool, const char *volume, uint64_t mebibytes, rf_error **err)
+{
+    rf_autofree char *size = rf_format("--size=%" PRIu64 "M", mebibytes);
+    const char *features = "--image-feature=layering,exclusive-lock,object-map"; /* the kernel lacks some others */
+    return change(pool, RF_ARGV("rbd", "create", features, size, volume), NULL, err) < 0 ? -1 : map(pool, volume, err);
+}
+
+static int grow(const json_t *pool, const char *volume, uint64_t mebibytes, rf_error **err)
+{
+    rf_autofree char *size = rf_format("--size=%" PRIu64 "M", mebibytes);
+    return change(pool, RF_ARGV("rbd", "resize", "--no-progress", size, volume), NULL, err);
+}
+
+static int remove_volume(const json_t *pool, const char *volume, rf_error **err)
+{
+    rf_autofree char *device = device_of(pool, volume);
+    if (rf_exists(device) && change(pool, RF_ARGV("rbd", "device", "unmap", volume), NULL, err) < 0)
+        return -1;
+    return change(pool, RF_ARGV("rbd", "remove", "--no-progress", volume), NULL, err);
+}
+
+static int usage(const json_t *pool, struct rf_pool_usage *ret_usage, rf_error **err)
+{
+    rf_autojson json_t *space = query(pool, RF_ARGV("ceph", "df", "detail"), err);
+    rf_autojson json_t *health = space ? query(pool, RF_ARGV("ceph", "health"), err) : NULL;
+    const json_t *pools = json_object_get(space, "pools"), *checks = json_object_get(health, "checks");
+    for (size_t i = 0; health && i < json_array_size(pools); i++) {
+        const json_t *one = json_array_get(pools, i), *stats = json_object_get(one, "stats");
+        const json_int_t stored = rf_json_integer(stats, "stored", 0), quota = rf_json_integer(stats, "quota_bytes", 0);
+        const json_int_t most = stored + rf_json_integer(stats, "max_avail", 0),
+                         size = quota && quota < most ? quota : most;
+        if (strcmp(rf_pool_text(one, "name"), rf_pool_text(pool, "ceph_pool")) != 0)
+            continue;
+        *ret_usage = (struct rf_pool_usage){.size = (uint64_t)size,
+                                            .free = size > stored ? (uint64_t)(size - stored) : 0,
+                                            .degraded = strcmp(rf_pool_text(health, "status"), "HEALTH_ERR") == 0 ||
+                                                        json_object_get(checks, "OSD_DOWN") ||
+                                                        json_object_get(checks, "PG_DEGRADED") ||
+                                                        json_object_get(checks, "PG_AVAILABILITY")};
+        return 0;
+    }
+    return health ? rf_fail(err, RF_FAILED, "'ceph df' does not list the pool %s", rf_pool_text(pool, "ceph_pool"))
+                  : -1;
+}
+
+static const struct rf_remote_ops remote = {connect_cluster, token, mark, activate};
+static const struct rf_volume_ops images = {false, list, directory, create, grow, remove_volume};
+
+const struct rf_pool_ops rf_pool_ceph = {.kind = "ceph", .usage = usage, .remote = &remote, .volumes = &images};

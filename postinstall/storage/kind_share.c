@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* The kinds nfs and smb. Their mounts are hard: a guest's I/O waits for the server instead of failing. */
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "base/tools/pool_mount.h"
+#include "postinstall/storage/kind.h"
+
+#include <dirent.h>
+#include <inttypes.h>
+#include <string.h>
+
+#define TOKEN_FILE "richtfest-pool"
+#define QEMU_USER "libvirt-qemu"
+
+static char *path_in(const json_t *pool, const char *file)
+{
+    return rf_format(RF_POOLS_DIR "/%s/%s", rf_pool_text(pool, "name"), file);
+}
+
+/* After an outage that outlasts the lease, the kernel would fail all I/O to the images, because QEMU's locks are lost.
+ * No other node uses this pool, so it may take them again. */
+static int recover_lost_locks(rf_error **err)
+{
+    if (rf_pool_change(RF_ARGV("modprobe", "nfs"), NULL, NULL, err) < 0)
+        return -1;
+    return rf_pool_change(RF_ARGV("tee", "/sys/module/nfs/parameters/recover_lost_locks"), NULL, "1", err);
+}
+
+static int connect_nfs(const json_t *pool, const char *password, rf_error **err)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autofree char *source = rf_format("%s:%s", rf_pool_text(pool, "server"), rf_pool_text(pool, "path"));
+    (void)password;
+    if (recover_lost_locks(err) < 0)
+        return -1;
+    return rf_pool_mount(runner, rf_pool_text(pool, "name"), "nfs",
+                         "vers=4,hard,retry=0,nodev,nosuid,noexec,nosymfollow", source, NULL, err);
+}
+
+/* SMB's byte-range locks are mandatory, and would keep QEMU from its own image; nobrl keeps them on this node. */
+static int connect_smb(const json_t *pool, const char *password, rf_error **err)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    const char *login = rf_pool_text(pool, "user"), *user = strchr(login, '\\');
+    rf_autofree char *source = rf_format("//%s/%s", rf_pool_text(pool, "server"), rf_pool_text(pool, "share"));
+    rf_autofree char *options = rf_format("vers=3,hard,nobrl,nolease,nosharesock,nodev,nosuid,noexec,nosymfollow,"
+                                          "uid=" QEMU_USER ",file_mode=0600,dir_mode=0500,username=%s",
+                                          user ? user + 1 : login);
+    if (user)
+        rf_append(&options, ",domain=%.*s", (int)(user - login), login);
+    return rf_pool_mount(runner, rf_pool_text(pool, "name"), "cifs", options, source, password, err);
+}
+
+/* Both clients send every statfs(2) to the server. */
+static int usage(const json_t *pool, struct rf_pool_usage *ret_usage, rf_error **err)
+{
+    rf_autofree char *top = path_in(pool, "");
+    rf_autofree char *text = rf_pool_ask(RF_ARGV("stat", "--file-system", "--format=%S %b %a", top), NULL, err);
+    uint64_t unit, blocks, available;
+    if (!text)
+        return -1;
+    if (sscanf(text, "%" SCNu64 " %" SCNu64 " %" SCNu64, &unit, &blocks, &available) != 3)
+        return rf_fail(err, RF_FAILED, "cannot read the size of %s", top);
+    *ret_usage = (struct rf_pool_usage){.size = blocks * unit, .free = available * unit};
+    return 0;
+}
+
+static char *token(const json_t *pool, rf_error **err)
+{
+    rf_autofree char *input = rf_format("if=" RF_POOLS_DIR "/%s/" TOKEN_FILE, rf_pool_text(pool, "name"));
+    return rf_pool_ask_optional(RF_ARGV("dd", input, "iflag=direct", "count=1", "status=none"), NULL, err);
+}
+
+static bool has_entries(const char *directory)
+{
+    rf_autodir DIR *entries = opendir(directory);
+    for (const struct dirent *entry; entries && (entry = readdir(entries));)
+        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+            return true;
+    return false;
+}
+
+/* libvirt gives each image to QEMU's user, who must be able to reach it. */
+static int check_rights(const json_t *pool, const char *images, rf_error **err)
+{
+    rf_autotemporary char *trial = path_in(pool, "." TOKEN_FILE ".trial");
+    if (rf_make_dirs(images, 0711, err) < 0 || rf_pool_change(RF_ARGV("touch", trial), NULL, NULL, err) < 0 ||
+        rf_pool_change(RF_ARGV("chown", QEMU_USER, trial), NULL, NULL, err) < 0)
+        return rf_wrap(err, "root needs full access (for NFS, export it with rw and no_root_squash)");
+    if (rf_pool_change(RF_ARGV("setpriv", "--reuid=" QEMU_USER, "--regid=" QEMU_USER, "--clear-groups"),
+                       RF_ARGV("test", "-x", images), NULL, NULL) < 0)
+        return rf_fail(err, RF_FAILED, "QEMU cannot enter %s; give the exported directory the mode 711", images);
+    return 0;
+}
+
+static int mark(const json_t *pool, const char *former, bool consent, rf_error **err)
+{
+    rf_autofree char *images = path_in(pool, RF_POOL_IMAGES), *file = path_in(pool, TOKEN_FILE);
+    rf_autofree char *output = rf_format("of=%s", file);
+    (void)consent;
+    if (!*former && has_entries(images))
+        return rf_fail(err, RF_FAILED,
+                       "its directory '" RF_POOL_IMAGES "' holds other data; give the pool a directory of its own");
+    if (check_rights(pool, images, err) < 0)
+        return -1;
+    return rf_pool_change(RF_ARGV("dd", output, "conv=notrunc,fsync", "status=none"), NULL, rf_pool_text(pool, "token"),
+                          err);
+}
+
+static int activate(const json_t *pool, rf_error **err)
+{
+    rf_autofree char *images = path_in(pool, RF_POOL_IMAGES);
+    return rf_exists(images) ? 0 : rf_fail(err, RF_FAILED, "its directory %s is missing", images);
+}
+
+static const struct rf_remote_ops nfs = {connect_nfs, token, mark, activate},
+                                  smb = {connect_smb, token, mark, activate};
+
+const struct rf_pool_ops rf_pool_nfs = {.kind = "nfs", .usage = usage, .remote = &nfs};
+const struct rf_pool_ops rf_pool_smb = {.kind = "smb", .usage = usage, .remote = &smb};

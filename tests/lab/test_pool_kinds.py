@@ -1,0 +1,193 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The same guest operations on every kind of pool, against real servers, on a node in user-mode Linux."""
+
+import glob
+import json
+import os
+import re
+import shutil
+import time
+
+import pytest
+
+from conftest import LOGS
+from richtfest_lab.benches import uml
+from richtfest_lab.benches.ha_bench import until
+from richtfest_lab.benches.pool_bench import FILES, PoolSite
+from richtfest_lab.errors import LabMissing
+from richtfest_lab.network.storage import SERVERS, WWN
+from richtfest_lab.nodes.container_node import POOL, STATE
+from richtfest_lab.nodes.pooled_site import BULK, BULK_MOUNT
+
+KINDS, IN_CI = ("xfs", "lvm-thin", *SERVERS), ("lvm-thin", "nfs")
+OUTAGE_SECONDS = 200  # longer than NFS leases, SMB's echo timeout and iSCSI's default patience
+
+
+@pytest.fixture
+def site(built_iso, kind):
+    folder = os.path.join(LOGS, f"pool-{kind}")
+    shutil.rmtree(folder, ignore_errors=True)
+    try:
+        uml.check_it_runs()
+        with PoolSite() as made:
+            made.open(built_iso, folder)
+            if kind == "ceph" and made.node.run("command -v rbd", check=False)[0]:
+                pytest.skip("the ISO has no Ceph client (make iso WITH=ceph)")
+            made.serve(kind)
+            yield made
+    except LabMissing as missing:
+        pytest.skip(str(missing))
+    finally:
+        for disk in glob.glob(f"{folder}/n1/disk") + glob.glob(f"{folder}/n1/*.img"):
+            os.unlink(disk)
+
+
+def export_and_move_while_running(site):
+    node = site.node
+    pattern, pid = node.write(), node.sh("cat /run/libvirt/qemu/box.pid")
+    node.richtfest("guest export box /home")
+    node.assert_holds(pattern, "/home")
+    for pool, directory in (("main", POOL), ("bulk", BULK)):
+        node.richtfest(f"guest move box --pool {pool}")
+        node.assert_holds(pattern, directory)
+        pattern = node.write()
+    assert node.sh("cat /run/libvirt/qemu/box.pid") == pid
+
+
+def snapshot_grow_move_and_roll_back(site):
+    node = site.node
+    pattern = node.write()
+    node.richtfest("guest snapshot box first")
+    node.write()
+    node.richtfest("guest resize box 2GiB --disk 2")
+    node.sh(f"disk={BULK}/{FILES[1]}; test ! -b $disk || test $(blockdev --getsize64 $disk) -gt {2 << 30}")
+    node.sh("virsh destroy box")
+    for pool in ("main", "bulk"):
+        node.richtfest(f"guest move box --pool {pool}")
+    node.richtfest("guest rollback box first")
+    node.assert_holds(pattern)
+    assert node.state() == "running"
+
+
+def back_up_and_restore(site):
+    node = site.node
+    site.create_repository()
+    older = node.write()
+    first = re.search(r"backup (\w{8}),", node.richtfest("backup run box"))[1]
+    newer = node.write()
+    node.sh("virsh destroy box")
+    node.richtfest("backup run box")
+    assert not json.loads(node.sh(f"cat {STATE}/backup/jobs/backup.box.json"))["success"].get("full")
+    node.richtfest("backup restore box")
+    node.assert_holds(newer)
+    node.richtfest(f"backup restore box --live --at {first}")
+    until("the live restore ends", lambda: ".live" not in node.sh(f"ls {POOL}/backup"))
+    node.assert_holds(older)
+
+
+def silence_the_server(site):
+    node = site.node
+    with site.server.silent():
+        end = time.monotonic() + OUTAGE_SECONDS
+        until("the alert", lambda: "pool/bulk" in node.pool_problems())
+        for words in ("status", "guest list", "watch-guests", "monitor", "backup due", "apply --node"):
+            code, output = node.run(f"timeout -s KILL 180 richtfest {words}", 240, check=False)
+            assert code != 137 and "of box is missing" not in output, words
+        assert "pool bulk is unavailable" in node.richtfest("backup run box", 3)
+        time.sleep(max(0, end - time.monotonic()))
+    node.wait_writing()
+    node.assert_holds(node.write())
+    until("the alert ends", lambda: not node.pool_problems())
+    node.sh(f"test ! -e {POOL}/{FILES[0]}")
+
+
+def cut_the_power(site):
+    node = site.node
+    pattern = node.write()
+    node.sh("sync")
+    written = node.counted()[-1]
+    node.stop()
+    node.start()
+    node.wait_writing()
+    node.assert_holds(pattern)
+    assert next(one for one in node.counted() if one[0] > written[0])[1] > written[1]
+
+
+def reinstall_and_import(site):
+    """The node loses all records and links, as with new system disks."""
+    node = site.node
+    pattern = node.write()
+    paths = node.sh(f"cd {BULK}; realpath {' '.join(FILES)}").split()
+    node.sh(f"virsh destroy box; rm -f {BULK}/box.before-*; umount {BULK_MOUNT}\n"
+            f"rm -rf {STATE}/pools {STATE}/locations {POOL}/pools")
+    if site.server:
+        assert "--adopt" in node.richtfest("pool start bulk", 3)
+    node.richtfest("pool start bulk" + " --adopt" * bool(site.server))
+    assert list(node.pool_problems()) == ["pool/bulk/orphans"]
+    if not paths[0].startswith("/dev/"):
+        paths = [node.sh(f"mv {path} {BULK}/old{n}.qcow2; echo {BULK}/old{n}.qcow2").strip()
+                 for n, path in enumerate(paths)]
+    node.richtfest(f"guest import box {' '.join(paths)} --discard-newer")
+    node.richtfest("pool prune bulk --yes")
+    node.assert_holds(pattern)
+
+
+def delete_the_guest(site):
+    node = site.node
+    node.run("virsh destroy box", check=False)
+    node.richtfest("guest delete box --with-its-disk")
+    pool = node.pool()
+    assert (pool["guests"], pool["problems"]) == ([], []) and ".qcow2" not in node.sh(f"ls -A {BULK}")
+
+
+@pytest.mark.core
+@pytest.mark.parametrize("kind", IN_CI)
+def test_a_guest_runs_in_the_pool(site):
+    site.populate()
+    export_and_move_while_running(site)
+    delete_the_guest(site)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("kind", KINDS)
+def test_all_guest_operations(site):
+    site.populate()
+    for part in (export_and_move_while_running, snapshot_grow_move_and_roll_back, back_up_and_restore,
+                 *[silence_the_server] * bool(site.server), cut_the_power, reinstall_and_import, delete_the_guest):
+        part(site)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("kind", ["lvm-thin"])
+def test_a_full_pool_pauses_its_guest_until_there_is_space(site):
+    node = site.node
+    site.populate()
+    node.wait_writing()
+    node.sh("virsh suspend box; virsh snapshot-create-as box first  # the next write needs a new cluster\n"
+            "lvcreate -V 4g -n filler -T rf_pool_bulk/thin; blkdiscard -z /dev/rf_pool_bulk/filler || :")
+    node.sh(f'virsh -q "{node.io(0, "write 100M 8M")}; resume box"')
+    until("the guest pauses", lambda: node.state() == "paused")
+    assert list(node.pool_problems()) == ["pool/bulk/space"]
+    assert "90 % full" in node.richtfest("guest snapshot box second", 3)
+    node.sh("lvremove -y rf_pool_bulk/filler")
+    node.richtfest("watch-guests")
+    node.wait_writing()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("kind", ["iscsi"])
+def test_a_lun_is_wiped_only_with_consent_and_only_once(site):
+    def overwrite():
+        with (site.server.data / "lun").open("r+b") as lun:
+            lun.write(b"foreign data" * 1000)
+
+    node = site.node
+    overwrite()
+    assert "cannot log in" in site.log_in("Wrong-password1", 3)
+    assert "storage.foreign.wipe" in site.log_in(site.server.secret, 3)
+    assert "0x6000" not in node.richtfest("inventory")
+    node.configure(site.pool, foreign={"wipe": [WWN]})
+    node.richtfest("pool start bulk")
+    overwrite()
+    assert "not created empty" in node.richtfest("pool start bulk", 3)
+    assert node.run(f"grep -r {site.server.secret} /etc /var/lib/iscsi /run/lab/n1.log", check=False)[0] == 1

@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The cluster's operations and the model test with a pool of block devices."""
+
+import json
+
+import pytest
+import test_pools
+from test_operations import SEEDS
+
+from conftest import LOGS
+from richtfest_lab.nodes.pooled_site import BULK, richtfest
+from richtfest_lab.operations import cases, walk
+from richtfest_lab.operations.cases import do, held, problems, refused
+from richtfest_lab.operations.commands import await_boot
+from richtfest_lab.operations.site import VolumeSite
+
+pytestmark = pytest.mark.long
+
+test_a_killed_move_loses_nothing = test_pools.test_a_killed_move_loses_nothing
+test_a_move_to_another_node = test_pools.test_a_guest_keeps_or_changes_its_pool_on_another_node
+test_a_failover_and_a_live_restore = test_pools.test_a_failover_and_a_live_restore_of_a_guest_in_a_pool
+
+
+@pytest.fixture(scope="module")
+def model_cluster(program):
+    yield from cases.running(LOGS, program, VolumeSite)
+
+
+@pytest.fixture
+def pooled(model):
+    richtfest(model.host, "pool prune bulk --yes")
+    richtfest(model.host, "guest move box --pool bulk")
+    return model
+
+
+def test_snapshots_move_to_another_nodes_volumes(pooled):
+    do(pooled, "start", "write", "snapshot", "write")
+    source, (target,) = pooled.host, set(pooled.others) - {pooled.standby}
+    await_boot(pooled)
+    richtfest(source, f"guest move box {target.name} --offline")
+    pooled.sync()
+    do(pooled, "rollback")
+    assert json.loads(richtfest(source, "pool list --json"))[0]["orphans"] == []
+
+
+def test_the_guest_stays_off_while_its_volumes_are_backed_up(pooled):
+    node = pooled.host
+    job, pid = held(pooled, "backup", "richtfest backup run box", node.path("/run/richtfest-backup/box/nbd.sock.disk2"))
+    assert "in use by richtfest backup run" in refused(node, "virsh start box")
+    node.run("kill", "-CONT", pid)
+    assert job.finish() == 0
+
+
+def test_a_damaged_volume_raises_an_alert_until_it_is_repaired(pooled):
+    node, disk = pooled.host, f"{BULK}/box.disk2.qcow2"
+    node.run("dd", f"of={disk}", "bs=1", "seek=79", "conv=fsync", input="\2")  # the header's corrupt bit
+    refused(node, "richtfest backup run box")
+    assert "damage/box" in problems(node)
+    node.run("qemu-img", "check", "-r", "all", disk)
+    do(pooled, "backup")
+    assert "damage/box" not in problems(node)
+
+
+@pytest.mark.parametrize("seed", SEEDS[:3])
+def test_a_walk(model_cluster, seed, monkeypatch):
+    def reset_into_the_pool(reset=model_cluster.reset):
+        reset()
+        richtfest(model_cluster.host, "guest move box --pool bulk")
+
+    monkeypatch.setattr(model_cluster, "reset", reset_into_the_pool)
+    walk.walk(model_cluster, seed, 60, 0)
