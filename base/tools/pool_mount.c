@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-enum { TABLE_MAX = 16 << 20, RECOVERY_SECONDS = 600 };
+enum { TABLE_MAX = 16 << 20, RECOVERY_SECONDS = 600, DETACH_SECONDS = 15 };
 
 #define AS_INIT "nsenter", "--mount=/proc/1/ns/mnt" /* mount.nfs and mount.cifs lack mount's --namespace */
 
@@ -32,7 +32,11 @@ int rf_pool_mount(rf_runner *runner, const char *pool, const char *type, const c
         .may_hang = true};
     if (rf_pool_mounted(pool))
         return 0;
-    return rf_make_dirs(place, 0711, err) < 0 ? -1 : rf_run(runner, &command, &result, err);
+    if (rf_make_dirs(place, 0711, err) < 0 || rf_run_status(runner, &command, &result, err) < 0)
+        return rf_wrap(err, "cannot mount %s", source);
+    return result.status
+               ? rf_fail(err, RF_FAILED, "cannot mount %s: %.*s", source, (int)strcspn(result.err, "\n"), result.err)
+               : 0;
 }
 
 int rf_pool_mount_links(rf_runner *runner, const char *pool, rf_error **err)
@@ -50,6 +54,9 @@ int rf_pool_unmount(rf_runner *runner, const char *pool, rf_error **err)
     const struct rf_command command = {
         .argv = RF_ARGV(AS_INIT, "umount", "--lazy", "--no-canonicalize", "--internal-only", place),
         .name = "umount",
+        .seconds = DETACH_SECONDS,
         .may_hang = true};
-    return rf_pool_mounted(pool) ? rf_run(runner, &command, &result, err) : 0;
+    if (rf_pool_mounted(pool)) /* once it is detached, the command may still wait for the server */
+        rf_run(runner, &command, &result, NULL);
+    return rf_pool_mounted(pool) ? rf_fail(err, RF_FAILED, "cannot unmount %s", place) : 0;
 }

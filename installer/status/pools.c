@@ -154,7 +154,7 @@ static json_t *pool_json(const struct rf_disk_pool *pool, const json_t *facts, j
 {
     const char *name = pool->asked->name;
     rf_autofree char *path = rf_pool_directory("", name);
-    rf_autojson json_t *array = take_array(arrays, name);
+    rf_autojson json_t *array = rf_pool_is_local(pool->asked) ? take_array(arrays, name) : NULL;
     rf_autofree char *source = rf_pool_source(pool->asked);
     json_t *json =
         json_pack("{s:s,s:s,s:s*,s:s*,s:s,s:O*,s:o,s:o,s:[],s:[]}", "name", name, "kind",

@@ -85,7 +85,7 @@ static int write_node(const json_t *pool, const char *password, rf_error **err)
     rf_autofree char *file = rf_format(RF_POOL_RUN_DIR "/%s.iscsi", rf_pool_text(pool, "name"));
     rf_autofree char *directory = rf_format(NODES "/%s", rf_pool_text(pool, "target"));
     rf_autofree char *link = rf_format("%s/%s," PORT, directory, rf_pool_text(pool, "server"));
-    if (rf_config_file_set("", file, text, 0600, err) < 0 || rf_remove_tree(directory, err) < 0 ||
+    if (rf_config_file_set("", file, text, 0600, err) < 0 || rf_remove_file(link, err) < 0 ||
         rf_make_dirs(directory, 0700, err) < 0)
         return -1;
     return symlink(file, link) < 0 ? rf_fail_errno(err, RF_FAILED, errno, "cannot create %s", link) : 0;
@@ -99,7 +99,7 @@ static int open_session(const json_t *pool, const char *password, rf_error **err
         rf_pool_change(RF_ARGV("systemctl", "start", "iscsid.service"), NULL, NULL, err) < 0)
         return -1;
     if (rf_pool_change(RF_ARGV("iscsiadm", "--mode=node", "--login", "--targetname", rf_pool_text(pool, "target")),
-                       NULL, NULL, err) < 0)
+                       RF_ARGV("--portal", rf_pool_text(pool, "server")), NULL, err) < 0)
         return rf_wrap(err, "cannot log in as " RF_POOL_INITIATOR "%s", rf_pool_text(pool, "node"));
     return 0;
 }

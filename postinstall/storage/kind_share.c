@@ -43,7 +43,7 @@ static int connect_smb(const json_t *pool, const char *password, rf_error **err)
     rf_autorunner rf_runner *runner = rf_runner_real();
     const char *login = rf_pool_text(pool, "user"), *user = strchr(login, '\\');
     rf_autofree char *source = rf_format("//%s/%s", rf_pool_text(pool, "server"), rf_pool_text(pool, "share"));
-    rf_autofree char *options = rf_format("vers=3,hard,nobrl,nolease,nosharesock,nodev,nosuid,noexec,nosymfollow,"
+    rf_autofree char *options = rf_format("vers=3,hard,nobrl,nolease,nosharesock,nodev,nosuid,noexec,"
                                           "uid=" QEMU_USER ",file_mode=0600,dir_mode=0500,username=%s",
                                           user ? user + 1 : login);
     if (user)

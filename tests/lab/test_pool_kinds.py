@@ -155,6 +155,9 @@ def test_all_guest_operations(site):
     for part in (export_and_move_while_running, snapshot_grow_move_and_roll_back, back_up_and_restore,
                  *[silence_the_server] * bool(site.server), cut_the_power, reinstall_and_import, delete_the_guest):
         part(site)
+    if site.server:
+        site.server.close()
+    site.node.richtfest("pool forget bulk")
 
 
 @pytest.mark.long
