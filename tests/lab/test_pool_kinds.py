@@ -140,9 +140,24 @@ def delete_the_guest(site):
     assert (pool["guests"], pool["problems"]) == ([], []) and ".qcow2" not in node.sh(f"ls -A {BULK}")
 
 
+def create_from_a_recipe(site):
+    """As far as its disks: no Debian boots in this bench."""
+    node, base = site.node, f"{POOL}/base"
+    node.sh(f"mkdir -p {base}; cd {base}; qemu-img create -q -f qcow2 all.qcow2 64M\n"
+            "qemu-io -c 'write -P 7 1M 1M' all.qcow2; qemu-img create -q -f qcow2 -F qcow2 -b all.qcow2 debian.qcow2")
+    node.configure(site.pool, [{"name": "fresh", "recipe": "debian", "memory": "512 MB", "cores": 1, "disk": "4 GB",
+                                "pool": "bulk", "backup": False, "data_disks": [{"size": "1 GB"}]}])
+    code, output = node.run("RICHTFEST_KILL_AT=data-disks/fresh:after richtfest apply --node", 900, check=False)
+    assert code == 137, output
+    node.sh(f"qemu-img compare {base}/debian.qcow2 {BULK}/fresh.qcow2; qemu-img check {BULK}/fresh.disk2.qcow2")
+    node.richtfest("guest delete fresh --with-its-disk")
+    node.configure(site.pool)
+
+
 @pytest.mark.core
 @pytest.mark.parametrize("kind", IN_CI)
 def test_a_guest_runs_in_the_pool(site):
+    create_from_a_recipe(site)
     site.populate()
     export_and_move_while_running(site)
     delete_the_guest(site)

@@ -10,7 +10,7 @@ import pytest
 import yaml
 from richtfest_lab.nodes.container_node import STATE
 from richtfest_lab.nodes.pooled_site import BULK, BULK_MOUNT, richtfest, state
-from richtfest_lab.operations.cases import do, problems, refused, version
+from richtfest_lab.operations.cases import do, held, problems, refused, version
 from richtfest_lab.operations.commands import await_boot
 from richtfest_lab.operations.data import DISKS, which
 
@@ -136,6 +136,15 @@ def test_a_lost_pool_is_forgotten_and_its_guest_restored_into_main(model):
     assert "would delete" in richtfest(model.host, "pool prune bulk") and model.host.path(IN_BULK[0]).exists()
     richtfest(model.host, "pool prune bulk --yes")
     richtfest(model.host, "apply --node")
+
+
+@pytest.mark.long
+def test_a_pool_is_not_forgotten_during_a_move_into_it(model):
+    job, pid = held(model, "move", "richtfest guest move box --pool bulk --bandwidth 10MB",
+                    model.host.path(f"{STATE}/locations/box.move"))
+    assert "may be writing" in refused(model.host, "richtfest pool forget bulk")
+    model.host.run("kill", "-CONT", pid)
+    assert job.finish() == 0
 
 
 @pytest.mark.long

@@ -11,6 +11,7 @@
 #include "installer/status/disks.h"
 #include "installer/status/pools.h"
 #include "postinstall/libvirt/replicated.h"
+#include "postinstall/model/claim.h"
 #include "postinstall/model/location.h"
 #include "postinstall/storage/connect.h"
 #include "postinstall/storage/image.h"
@@ -153,6 +154,17 @@ static int check_lost(const char *pool, const json_t *guests, bool confirmed, rf
     return 0;
 }
 
+/* No record names the target of a move until its end. */
+static int refuse_moves(const rf_node_model *model, rf_error **err)
+{
+    for (size_t i = 0; i < model->guests_count; i++) {
+        rf_autofree char *mover = rf_claim_holder(model, model->guests[i].asked->name, RF_OP_MOVE);
+        if (mover)
+            return rf_fail(err, RF_FAILED, "%s may be writing to this pool; try again when that has ended", mover);
+    }
+    return 0;
+}
+
 static int forget_pool(const struct rf_on_node *node, const char *pool, const struct options *options, rf_error **err)
 {
     rf_autojson json_t *facts = rf_pool_facts("");
@@ -160,10 +172,9 @@ static int forget_pool(const struct rf_on_node *node, const char *pool, const st
     rf_autofree char *record = rf_format(RF_STATE_POOLS "/%s.json", pool);
     rf_autofree char *links = rf_format(RF_POOL_LINKS "/%s", pool);
     rf_autorunner rf_runner *runner = rf_runner_real();
-    (void)node;
     if (!guests)
         return refuse_unknown(pool, err);
-    if (check_lost(pool, guests, options->yes, err) < 0)
+    if (refuse_moves(node->model, err) < 0 || check_lost(pool, guests, options->yes, err) < 0)
         return -1;
     for (size_t i = 0; i < json_array_size(guests); i++) {
         const char *guest = json_string_value(json_array_get(guests, i));

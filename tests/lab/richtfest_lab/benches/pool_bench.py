@@ -32,7 +32,7 @@ class PoolNode(Host):
     def __init__(self, site):
         super().__init__(site, 1, 100)
         self.spec.disks = [Disk("p0", 2 * GB, detect_zeroes=True)]
-        self.pattern = 0
+        self.spec.memory, self.pattern = 1536, 0
 
     def start(self):
         super().start()
