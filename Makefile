@@ -77,6 +77,11 @@ test-iso:
 failover: test-iso
 	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py failover
 
+## make pools     a guest on NFS and on thin volumes, in user-mode Linux
+pools: test-iso
+	@tests/deps.sh tests/lab/nfs-packages.txt
+	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py pools
+
 ## make rehearsal  the sample customer's node in a container: work, backups, faults, alerts, restores (CHAPTER=WORD,
 ##                 RF_ARTEFACTS=DIR)
 rehearsal: deps
@@ -98,7 +103,7 @@ lab-core: test-iso
 
 ## make lab       all tests in VMs, including the upgrades from earlier releases (takes hours)
 lab: deps
-	@tests/deps.sh tests/lab/long-packages.txt tests/lab/pool-packages.txt tests/network/packages.txt
+	@tests/deps.sh $(wildcard tests/lab/*-packages.txt) tests/network/packages.txt
 	$(MAKE) iso WITH=ceph
 	-$(MAKE) release-iso
 	$(MAKE) $(BUILD)/tests/unit/raid/test_plan_properties
@@ -259,7 +264,7 @@ clean:
 	rm -rf $(BUILD)
 
 .PHONY: FORCE deb install-program install-workstation
-.PHONY: failover rehearsal run-cluster check test-iso release-iso
+.PHONY: failover pools rehearsal run-cluster check test-iso release-iso
 .PHONY: help all run stop test unit cli lab-core lab recipe-lab iso bench deps lint lint-now lint-new format asan docs docs-check install unit-build clean
 .DEFAULT_GOAL := help
 -include $(OBJECTS:.o=.d) $(UNIT_TESTS:=.d)

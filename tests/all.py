@@ -4,6 +4,7 @@
 
     tests/all.py [PART...]      unit, cli, compat, boot, network, lab, smoke, or check for the first three; default: all
     tests/all.py failover       is no part of that default: fencing needs an idle host
+    tests/all.py pools          neither is this: user-mode Linux needs a core of its own
 
 Unit tests (cmocka) report in TAP; the others use pytest. A unit test that is not built counts as failed. A lab test
 that lacks QEMU, firmware or the ISO is skipped with its reason.
@@ -138,7 +139,7 @@ def network_jobs():
 SMOKE = "tests/lab/test_smoke.py"
 # These take long, so they run beside the other lab tests.
 GUEST_OPERATIONS = [f"tests/lab/test_{name}.py"
-                    for name in ("operations", "pools", "pool_kinds", "release_state", "replication", "restore")]
+                    for name in ("operations", "pools", "release_state", "replication", "restore")]
 BOOT_CHOICE = "tests/cli/test_boot_choice.py"  # GRUB's emulator needs too much CPU time for `make check`
 CHECK = [("unit", unit), pytest_job("cli", "tests/cli", f"--ignore={BOOT_CHOICE}"),
          pytest_job("compat", "tests/compat")]
@@ -150,7 +151,8 @@ QUEUES = [
          pytest_job("lab", "-m", "core", *(f"--ignore={path}" for path in (SMOKE, *GUEST_OPERATIONS)), "tests/lab"),
          pytest_job("lab-operations", "-m", "core", *GUEST_OPERATIONS)]),
     (2, [*network_jobs(), pytest_job("boot", BOOT_CHOICE)]),
-    (1, [pytest_job("failover", "tests/lab/test_failover.py")]),
+    (1, [pytest_job("failover", "tests/lab/test_failover.py"),
+         pytest_job("pools", "tests/lab/test_pool_kinds.py::test_a_guest_runs_on_a_server_and_on_volumes")]),
 ]
 PRINTING = threading.Lock()
 
@@ -200,7 +202,7 @@ def run_parts(parts):
 
 def main(names):
     known = {part_of(job) for _, jobs in QUEUES for job in jobs}
-    parts = set(names or known - {"failover"})
+    parts = set(names or known - {"failover", "pools"})
     if "check" in parts:
         parts = parts - {"check"} | set(map(part_of, CHECK))
     if parts - known:

@@ -190,7 +190,8 @@ static void append_row(char **text, const json_t *pool)
 {
     const json_t *guests = json_object_get(pool, "guests"), *array = json_object_get(pool, "array");
     const bool available = json_is_true(json_object_get(pool, "available"));
-    const char *state = json_is_true(json_object_get(pool, "degraded")) ? "DEGRADED" : rf_json_string(array, "state") ?: "available";
+    const char *own = json_is_true(json_object_get(pool, "degraded")) ? "DEGRADED" : "available";
+    const char *state = rf_json_string(array, "state") ?: own;
     rf_autofree char *size = rf_size_text((uint64_t)rf_json_integer(pool, "size", 0));
     rf_autofree char *free_space = rf_size_text((uint64_t)rf_json_integer(pool, "free", 0));
     rf_append(text, "%-16s %-8s %-7s %-12s %9s %9s ", rf_json_string(pool, "name"), rf_json_string(pool, "kind"),

@@ -28,7 +28,7 @@ virDomainPtr rf_domain_require(rf_libvirt *libvirt, const char *name, rf_error *
 /* All fields are false for a domain that does not exist. */
 int rf_domain_status(rf_libvirt *libvirt, const char *name, struct rf_domain_status *ret_status, rf_error **err);
 
-/* Whether its disks can be queried without waiting: not while it is paused for a migration, or its pool's server hangs. */
+/* Whether its disks can be queried at once: not while it is paused for a migration, or its pool's server hangs. */
 bool rf_domain_answers(virDomainPtr domain);
 
 /* Whether QEMU has paused it after a failed write. */

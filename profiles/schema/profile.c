@@ -171,3 +171,23 @@ const char *rf_profile_disk_pool(const struct rf_guest *guest, size_t index)
     const char *own = index && index <= guest->data_disks_count ? guest->data_disks[index - 1].pool : NULL;
     return own ?: guest->pool ?: RF_MAIN_POOL;
 }
+
+bool rf_pool_is_local(const struct rf_pool *pool)
+{
+    return pool->kind == RF_POOL_XFS || pool->kind == RF_POOL_LVM_THIN;
+}
+
+char *rf_pool_server(const struct rf_pool *pool)
+{
+    char *text = rf_strdup(pool->server);
+    for (size_t i = 0; i < pool->monitors_count; i++)
+        rf_append(&text, "%s%s", text ? "," : "", pool->monitors[i]);
+    return text;
+}
+
+char *rf_pool_source(const struct rf_pool *pool)
+{
+    rf_autofree char *server = rf_pool_server(pool);
+    const char *place = pool->path ?: pool->share ?: pool->target ?: pool->ceph_pool;
+    return server ? rf_format("%s%c%s", server, pool->path ? ':' : '/', place) : NULL;
+}

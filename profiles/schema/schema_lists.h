@@ -10,7 +10,7 @@ extern const struct rf_table rf_peer_table;      /* access.vpn.peers */
 extern const struct rf_table rf_bridge_table;    /* network.bridges */
 extern const struct rf_table rf_member_table;    /* cluster.nodes */
 extern const struct rf_table rf_directory_table; /* directories (directories.c) */
-extern const struct rf_table rf_pool_table;      /* storage.pools (pools.c) */
+extern const struct rf_table rf_pool_table;      /* storage.pools */
 
 extern const struct rf_choice rf_level_choices[], rf_transport_choices[];
 

@@ -19,7 +19,8 @@ from richtfest_lab.network.storage import SERVERS, WWN
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import BULK, BULK_MOUNT
 
-KINDS, IN_CI = ("xfs", "lvm-thin", *SERVERS), ("lvm-thin", "nfs")
+pytestmark = pytest.mark.long
+KINDS = ("xfs", "lvm-thin", *SERVERS)
 OUTAGE_SECONDS = 200  # longer than NFS leases, SMB's echo timeout and iSCSI's default patience
 
 
@@ -154,16 +155,20 @@ def create_from_a_recipe(site):
     node.configure(site.pool)
 
 
-@pytest.mark.core
-@pytest.mark.parametrize("kind", IN_CI)
-def test_a_guest_runs_in_the_pool(site):
+@pytest.mark.parametrize("kind", ["nfs"])
+def test_a_guest_runs_on_a_server_and_on_volumes(site):
+    """`make pools`, which CI runs. One boot serves both kinds."""
+    site.populate()
+    site.node.assert_holds(site.node.write())
+    delete_the_guest(site)
+    site.node.richtfest("pool forget bulk")
+    site.serve("lvm-thin")
     create_from_a_recipe(site)
     site.populate()
     export_and_move_while_running(site)
     delete_the_guest(site)
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("kind", KINDS)
 def test_all_guest_operations(site):
     site.populate()
@@ -175,7 +180,6 @@ def test_all_guest_operations(site):
     site.node.richtfest("pool forget bulk")
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("kind", ["lvm-thin"])
 def test_a_full_pool_pauses_its_guest_until_there_is_space(site):
     node = site.node
@@ -192,7 +196,6 @@ def test_a_full_pool_pauses_its_guest_until_there_is_space(site):
     node.wait_writing()
 
 
-@pytest.mark.long
 @pytest.mark.parametrize("kind", ["iscsi"])
 def test_a_lun_is_wiped_only_with_consent_and_only_once(site):
     def overwrite():

@@ -8,10 +8,12 @@ import test_pools
 from test_operations import SEEDS
 
 from conftest import LOGS
+from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.pooled_site import BULK, richtfest
 from richtfest_lab.operations import cases, walk
-from richtfest_lab.operations.cases import do, held, problems, refused
-from richtfest_lab.operations.commands import await_boot
+from richtfest_lab.operations.cases import do, problems, refused
+from richtfest_lab.operations.commands import Command, await_boot
+from richtfest_lab.operations.model import Background
 from richtfest_lab.operations.site import VolumeSite
 
 pytestmark = pytest.mark.long
@@ -45,7 +47,9 @@ def test_snapshots_move_to_another_nodes_volumes(pooled):
 
 def test_the_guest_stays_off_while_its_volumes_are_backed_up(pooled):
     node = pooled.host
-    job, pid = held(pooled, "backup", "richtfest backup run box", node.path("/run/richtfest-backup/box/nbd.sock.disk2"))
+    job = Background(node, Command("backup", "richtfest backup run box"))
+    wait_for(lambda: not node.run("pgrep", "-f", "^restic.* backup ", check=False).returncode, "the upload", pause=0)
+    pid = job.signal("STOP", 0)
     assert "in use by richtfest backup run" in refused(node, "virsh start box")
     node.run("kill", "-CONT", pid)
     assert job.finish() == 0
