@@ -148,7 +148,7 @@ def test_users_without_a_logon_script_get_one(domain):
     assert [dc.run("samba-tool", "user", "show", name, "--attributes=scriptPath").stdout.split()[-1]
             for name in ("own", "early", "late")] == ["own.cmd", "richtfest-drives.cmd", "richtfest-drives.cmd"]
     script = dc.run("smbclient", "//dc1/netlogon", "-U", login, "-c", "get richtfest-drives.cmd -").stdout
-    assert rf'net use H: "\\{SERVER}\Home\%USERNAME%"' in script
+    assert rf"""net use H: "\\{SERVER}\Home\%USERNAME:'=_%" """ in script
 
 
 def test_the_portal_replaces_a_first_password(domain, tmp_path):

@@ -140,6 +140,32 @@ def test_a_former_admin_keeps_a_working_bin(domain, files):
     configure(files)
 
 
+def test_a_former_admins_ticket_is_refused(domain, files):
+    admin = User(domain, "adam", "office", "Domain Admins")
+    files.program("files-account", "follow")
+    assert admin.may("ls", "Office")
+    for change in (("group", "removemembers", "Domain Admins", "adam"),
+                   ("user", "rename", "adam", "--samaccountname=adi")):
+        domain.dc.run("samba-tool", *change)
+        files.program("files-account", "follow")
+        assert not admin.may("ls", "Office")
+    assert User(domain, "adi", password=admin.password).may("ls", "Office")
+
+
+def test_folders_are_named_after_the_account_and_not_the_login(domain, files):
+    name, folder = "Jürgen O'Neil", "jürgen o_neil"
+    for holder in ("first", "namesake"):
+        user = User(domain, name, "office")
+        domain.dc.run("samba-tool", "user", "rename", name, "--upn=j.o@ad.test.example")
+        files.program("files-account", "follow")
+        assert user.may(f"put /etc/hosts {holder}; del {holder}", "Office")
+        domain.dc.run("smbclient", f"//{SERVER}/Office", "-U", f"j.o@ad.test.example%{user.password}",
+                      "--use-kerberos=off", "-c", "put /etc/hosts upn; del upn")
+        assert set(os.listdir(files.path(f"/srv/shares/office/Recycle Bin/{folder}"))) == {holder, "upn"}
+        assert user.may(f'put /etc/hosts "{folder}/a"', "Home")
+        domain.dc.run("samba-tool", "user", "delete", name)
+
+
 def test_the_guests_own_accounts_open_no_share(domain, files):
     domain.enrol(None, {"member": "crm", "fqdn": "crm.ad.test.example", "address": "10.20.0.99", "groups": ["office"],
                         "probe_password": SHARED, "service": {"name": "svc-crm", "password": SHARED}})

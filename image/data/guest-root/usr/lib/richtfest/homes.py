@@ -20,6 +20,11 @@ def owner(path: str) -> int | None:
     return os.lstat(path).st_uid if os.path.lexists(path) else None
 
 
+def samba_name(name: str) -> str:
+    """The name of a user's folders on a file server, where Samba replaces the shell's special characters."""
+    return re.sub("[`'$%]", "_", name)
+
+
 def unused(path: str) -> str:
     return next(name for number in itertools.count(1)
                 if not os.path.lexists(name := path if number == 1 else f"{path} ({number})"))

@@ -23,7 +23,8 @@ def write(g: dict) -> None:
     """Once it exists it stays, because users refer to it. Mapping fails silently for a user without access."""
     lines = ["@echo off", "rem Written by richtfest; changes are overwritten.", "chcp 65001 >nul"]
     for drive in g.get("drives", []):
-        target = rf"\\{drive['server']}\{drive['share']}" + r"\%USERNAME%" * drive["personal"]
+        # Samba writes an apostrophe in a home folder's name as an underscore.
+        target = rf"\\{drive['server']}\{drive['share']}" + r"\%USERNAME:'=_%" * drive["personal"]
         if drive.get("letter"):
             lines.append(f'net use {drive["letter"]}: "{target}" /persistent:no <nul >nul 2>&1')
     if g.get("drives") or script_path(g["zone"]):

@@ -28,21 +28,10 @@ def create(share: dict) -> None:
     share_acl.make_read_only(path)
 
 
-def is_named(folder: str, name: str) -> bool:
-    """Samba writes the @ of a principal name as an underscore."""
-    zone = guest.public()["directory"]["zone"]
-    return folder.lower() in (name, f"{name}_{zone}", f"{name}@{zone}")
-
-
-def holder_of(folder: str, holders: dict[str, int]) -> int | None:
-    spellings = {folder.lower(), folder.lower().rpartition("_")[0], folder.partition("@")[0]}
-    return next((holders[name] for name in spellings if name in holders and is_named(folder, name)), None)
-
-
 def arrange_bin(path: str, names: dict[int, str], before: dict[str, int]) -> None:
     holders = {name: uid for uid, name in names.items()}
     for entry in list(os.scandir(path)):
-        holder, last = holder_of(entry.name, holders), holder_of(entry.name, before)
+        holder, last = holders.get(entry.name), before.get(entry.name)
         if not holder and last not in names:
             continue
         # An admin acts as root, but may neither stay one nor keep the name.
@@ -53,12 +42,13 @@ def arrange_bin(path: str, names: dict[int, str], before: dict[str, int]) -> Non
             os.rename(entry.path, homes.unused(f"{entry.path} (former)"))
     for entry in list(os.scandir(path)):
         name = names.get(entry.stat(follow_symlinks=False).st_uid)
-        if name and not is_named(entry.name, name) and not os.path.lexists(f"{path}/{name}"):
+        if name and not os.path.lexists(f"{path}/{name}"):
             os.rename(entry.path, f"{path}/{name}")
 
 
 def arrange(names: dict[int, str]) -> None:
     """Samba deletes a file for good if its user cannot write to the folder with that name."""
+    names = {uid: homes.samba_name(name) for uid, name in names.items()}
     with homes.locked():
         before = json.loads(guest.get(HOLDERS) or "{}")
         for share in guest.public()["settings"].get("shares", []):

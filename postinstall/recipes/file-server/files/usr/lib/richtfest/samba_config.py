@@ -19,7 +19,8 @@ def write(g: dict) -> None:
 
     before, now = sections(guest.get(SMB_CONF) or ""), sections(text := shares.smb_conf(g))
     guest.put(SMB_CONF, text, restart=before.get("global") != now["global"])
-    guest.ask("smbcontrol", "smbd", "reload-config")
+    for daemon in ("winbindd", "smbd"):  # winbindd supplies a part of the bins' paths
+        guest.ask("smbcontrol", daemon, "reload-config")
     for name, options in sections(guest.get(SERVED) or "").items():
         if name != "global" and options != now.get(name):
             guest.ask("smbcontrol", "--", "smbd", "close-share", name)

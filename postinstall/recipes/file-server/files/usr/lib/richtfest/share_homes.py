@@ -46,7 +46,7 @@ def of_guest() -> homes.Homes:
 
 def arrange(names: dict[int, str]) -> None:
     """Also in the previous versions, which Samba finds by the present path."""
-    own = of_guest()
+    own, names = of_guest(), {uid: homes.samba_name(name) for uid, name in names.items()}
     own.arrange(names)
     for snapshots in glob.glob(f"{shares.versions(own.base)}/@GMT-*") if shares.has_versions(own.base) else []:
         Snapshots(snapshots, shares.LOWEST_UID).arrange(names)

@@ -15,7 +15,7 @@ LOWEST_UID = 10000  # plus the RID
 DOMAIN_ADMINS = 512
 CONVERTED = "trusted.richtfest.inherits"  # on a share's folder; see share_acl.py
 # The bins are private by their Unix mode.
-BY_SHARE = {"acl_xattr:ignore system acls": "yes", "recycle:repository": f"{BIN}/%U"}
+BY_SHARE = {"acl_xattr:ignore system acls": "yes", "recycle:repository": f"{BIN}/%H"}
 
 
 def mount_point(disk: int) -> str:
@@ -88,7 +88,8 @@ def global_options(g: dict) -> dict:
         f"idmap config {domain['domain']} : range": f"{LOWEST_UID}-1999999999",  # a restored controller skips RIDs
         "machine password timeout": "0",  # or a backup's restore test would find another password in the domain
         "winbind cache time": "1",  # Samba finds a session's UID by name, which a newcomer may have taken
-        "template homedir": f"{home(g['settings'])}/%U",
+        # This makes %H the account's name. In a share, %U is the name as typed, and %u has a backslash.
+        "template homedir": "%U",
         "obey pam restrictions": "yes" if g["settings"].get("home") else "no",
         "disable netbios": "yes", "smb ports": "445", "load printers": "no", "disable spoolss": "yes",
         "restrict anonymous": "2", "access based share enum": "yes", "logging": "systemd",
@@ -120,9 +121,10 @@ def sections(g: dict) -> dict[str, dict]:
                                 "valid users": f"{members(g, groups(share))} {managers}",
                                 "write list": f"{members(g, share.get('write', []))} {managers}",
                                 **acl_options(folder(share))}
-    if g["settings"].get("home"):  # %U is the name as typed, which may have a domain
+    if g["settings"].get("home"):
         found["Home"] = {**modules(g, home(g["settings"])), "read only": "no", "hide unreadable": "yes",
-                         "create mask": "0600", "directory mask": "0700", "recycle:repository": f"%H/{BIN}"}
+                         "create mask": "0600", "directory mask": "0700",
+                         "recycle:repository": f"{home(g['settings'])}/%H/{BIN}"}
     return found
 
 
