@@ -118,6 +118,7 @@ def test_names_that_are_taken_or_reserved_are_refused(node):
     for words, message in {"retire carl --to=cyra": "cannot take", "set Administrator --expires=2099-01-01": "built-in",
                            "rename carl office": "already has", "rename carl mail": "system account",
                            "rename carl cleo": "was disabled", "rename carl jörg": "a to z",
+                           "rename carl con": "device name", "rename carl LPT1.x": "device name",
                            "rename Administrator boss": "built-in", "rename nobody x": "no user",
                            "retire carl --to=carl": "cannot take", "retire carl --to=cleo": "cannot take",
                            "retire carl --to=nobody": "no user", "retire richtfest-probe": "no user"}.items():
@@ -227,6 +228,23 @@ def test_disabling_without_the_controller_reaches_the_names_present_holder(domai
     assert not node.catch_up() and not binds(domain.dc, "nora", password)
     node.run("user", "enable", "nora")
     assert crm_session(crm, "nora", password) and home_marks(domain, "nora", password) == set()
+
+
+@pytest.mark.core
+def test_an_expired_account_is_neither_enabled_nor_retired(node):
+    node.hire("edda")
+    node.run("user", "set", "edda", "--expires=2020-01-01")
+    node.run("user", "disable", "edda")
+    assert "user set edda --expires never" in node.run("user", "enable", "edda", status=3)
+    assert node.users()["edda"]["disabled"]
+
+
+@pytest.mark.core
+def test_retiring_frees_a_principal_name_of_its_own(domain, node):
+    node.hire("pm")
+    domain.dc.run("samba-tool", "user", "rename", "pm", "--upn=paul.m@ad.test.example")
+    node.run("user", "retire", "pm")
+    assert binds(domain.dc, "paul.m", node.hire("paul.m"))
 
 
 @pytest.mark.core

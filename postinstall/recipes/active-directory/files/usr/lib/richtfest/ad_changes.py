@@ -72,9 +72,10 @@ def set_field(db: Any, guid: str, field: str, value: str) -> None:
 
 
 def renamed_values(entry: Any, name: str, retired: bool) -> tuple[str, dict]:
-    """The DN and attributes. Those that do not derive from the account name stay."""
+    """The DN and attributes. Those that do not derive from the account name stay, unless the user retires."""
     old, (user, _, suffix) = text(entry, "sAMAccountName").lower(), text(entry, "userPrincipalName").partition("@")
-    values = {"sAMAccountName": name} | ({"userPrincipalName": f"{name}@{suffix}"} if user.lower() == old else {})
+    values = {"sAMAccountName": name}
+    values |= {"userPrincipalName": f"{name}@{suffix}"} if user.lower() == old or (retired and user) else {}
     values |= {"displayName": name} if text(entry, "displayName").lower() == old and not retired else {}
     follows = retired or entry.dn.get_rdn_value().lower() == old
     return f"CN={ad.escaped(name)},{entry.dn.parent()}" if follows else str(entry.dn), values

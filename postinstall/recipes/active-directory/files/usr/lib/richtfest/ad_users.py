@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reads and creates the accounts of persons, as opposed to those of computers, services and probes."""
 import contextlib
+import re
 import secrets
 import sys
 import time
@@ -157,6 +158,11 @@ def add_members(db: Any, group: str, members: list[str]) -> None:
     message = ldb.Message(ad.find(db, group, kind="group").dn)
     message["member"] = ldb.MessageElement(members, ldb.FLAG_MOD_ADD, "member")
     db.modify(message)
+
+
+def refuse_device_name(name: str) -> None:
+    if re.fullmatch(r"(con|prn|aux|nul|com[1-9]|lpt[1-9])(\..*)?", name.lower()):
+        raise Refused(f"'{name}' is a device name on Windows, so no home folder can have it; choose another name")
 
 
 def check(db: Any, user: dict, request: dict, names: set[str]) -> list[str]:
