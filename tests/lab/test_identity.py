@@ -23,6 +23,7 @@ from richtfest_lab.guests.domain import SHARED, Domain
 from richtfest_lab.guests.managed import Manager
 from richtfest_lab.inputs.staff import LARGE_IMPORT, LARGE_IMPORT_USERS
 
+DRIVE = "Office%20(files)"
 needs_nextcloud = pytest.mark.skipif(bool(WITHOUT_NEXTCLOUD), reason=WITHOUT_NEXTCLOUD or "")
 
 
@@ -400,12 +401,12 @@ def test_nextcloud_shows_a_share_with_the_users_own_rights(domain, node, files, 
     assert smb(domain, "ines", owner, "Office", "mkdir HR; put /etc/hosts HR/mark-hr; put /etc/hosts mark-all")
     domain.dc.run("smbcacls", "//files.ad.test.example/Office", "HR/mark-hr", "-U", "ines", "--set",
                   r"ACL:AD\ines:ALLOWED/0/FULL", PASSWD=owner)
-    assert b"localhost" in cloud_client(cloud, "ines", owner).download("Office/HR/mark-hr")
+    assert b"localhost" in cloud_client(cloud, "ines", owner).download(f"{DRIVE}/HR/mark-hr")
     colleague = cloud_client(cloud, "ivo", other)
-    assert b"localhost" in colleague.download("Office/mark-all")
+    assert b"localhost" in colleague.download(f"{DRIVE}/mark-all")
     with pytest.raises(LabError, match="status (40[34]|503)"):
-        colleague.download("Office/HR/mark-hr")
-    colleague.upload("Office/from-cloud", b"text")
+        colleague.download(f"{DRIVE}/HR/mark-hr")
+    colleague.upload(f"{DRIVE}/from-cloud", b"text")
     assert files.path("/srv/shares/office/from-cloud").stat().st_uid == int(files.run("id", "-u", r"AD\ivo").stdout)
     configure(False)
     assert cloud_marks(cloud, "ivo", other) == set()
@@ -424,7 +425,7 @@ def drives(files, cloud):
 @needs_nextcloud
 def test_nextcloud_keeps_no_copies_of_a_drives_files(node, files, drives):
     client = cloud_client(drives, "tina", node.hire("tina"))
-    for path in ("Office/copy-drive", "copy-own"):
+    for path in (f"{DRIVE}/copy-drive", "copy-own"):
         client.upload(path, b"first")
         client.upload(path, b"second")
         client.remove(path)
@@ -440,39 +441,39 @@ def test_nextcloud_forgets_the_names_in_a_closed_folder(domain, node, drives):
     node.run("group", "add", "legal", "max", "mia")
     assert smb(domain, "max", passwords["max"], "Office", "mkdir Legal; put /etc/hosts Legal/lawsuit")
     _, member, colleague = clients = [cloud_client(drives, *login) for login in passwords.items()]
-    assert all("lawsuit" in client.listing("Office/Legal") and client.search("lawsuit") for client in clients)
+    assert all("lawsuit" in client.listing(f"{DRIVE}/Legal") and client.search("lawsuit") for client in clients)
     domain.dc.run("smbcacls", "//files.ad.test.example/Office", "Legal", "-U", "max", "--set",
                   r"ACL:AD\legal:ALLOWED/OI|CI/FULL", PASSWD=passwords["max"])
     node.run("user", "retire", "max")
     newcomer = cloud_client(drives, "max", node.hire("max"))
     assert newcomer.may() and not newcomer.search("lawsuit")
-    assert "lawsuit" not in colleague.listing("Office/Legal") and not colleague.search("lawsuit")
+    assert "lawsuit" not in colleague.listing(f"{DRIVE}/Legal") and not colleague.search("lawsuit")
     node.run("group", "remove", "legal", "mia")
-    assert not member.search("lawsuit") and "lawsuit" not in member.listing("Office/Legal")
+    assert not member.search("lawsuit") and "lawsuit" not in member.listing(f"{DRIVE}/Legal")
     node.run("group", "add", "legal", "mia")
-    assert "lawsuit" in member.listing("Office/Legal")
+    assert "lawsuit" in member.listing(f"{DRIVE}/Legal")
 
 
 @pytest.mark.long
 @needs_nextcloud
 def test_a_drive_returns_at_the_first_login_with_a_new_password(domain, node, drives):
     phone = cloud_client(drives, "ute", node.hire("ute")).device()
-    phone.upload("Office/from-phone", b"text")
+    phone.upload(f"{DRIVE}/from-phone", b"text")
     domain.dc.run("samba-tool", "user", "setpassword", "ute", f"--newpassword={SHARED}")
     for _ in range(12):
         with pytest.raises(LabError):
-            phone.download("Office/from-phone")
+            phone.download(f"{DRIVE}/from-phone")
     for client in cloud_client(drives, "ute", SHARED), phone:
-        assert client.download("Office/from-phone") == b"text"
+        assert client.download(f"{DRIVE}/from-phone") == b"text"
 
 
 @pytest.mark.long
 @needs_nextcloud
 def test_a_drive_opens_after_a_login_by_email_address_and_after_a_rename(node, drives):
     password = node.hire("vera", "--mail=v.m@test.example")
-    cloud_client(drives, "v.m@test.example", password).upload("Office/by-mail", b"text")
+    cloud_client(drives, "v.m@test.example", password).upload(f"{DRIVE}/by-mail", b"text")
     node.run("user", "rename", "vera", "vera.neu")
-    assert cloud_client(drives, "vera.neu", password).download("Office/by-mail") == b"text"
+    assert cloud_client(drives, "vera.neu", password).download(f"{DRIVE}/by-mail") == b"text"
 
 
 @pytest.mark.long
@@ -485,7 +486,7 @@ def test_drives_and_team_folders_take_a_groups_new_name(domain, node, drives):
         drives.description["settings"] |= {"group": "crew", "folder": "Crew"}
         drives.provision()
         client = cloud_client(drives, "wilma", password)
-        assert client.listing("Office") and client.listing("Crew")
+        assert client.listing(DRIVE) and client.listing("Crew")
     finally:
         rename_group(domain, "crew", "office")
         drives.description["settings"] |= {"group": "office", "drives": False}

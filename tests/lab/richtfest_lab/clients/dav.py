@@ -76,6 +76,13 @@ class Dav:
         """Writes a file."""
         self._ask("PUT", f"files/{self.user}/{name}", content)
 
+    def status(self, method, name, body=None, to=None, area="files", **headers):
+        """Of any request for a file. `to` is the target of a COPY or MOVE."""
+        headers |= self._headers | ({"Destination": f"{ROOT}/files/{self.user}/{to}"} if to else {})
+        page = self._site.ask(method, f"{ROOT}/{area}/{self.user}/{name}", body, headers)
+        print(method, name, page.status, page.text[-300:])
+        return page.status
+
     def download(self, name):
         """Reads it back."""
         return self._ask("GET", f"files/{self.user}/{name}").body

@@ -3,6 +3,7 @@
 // The app that nextcloud_drives.py installs. It provides the drives' backend, so they are closed if it is disabled.
 namespace OCA\RichtfestDrives\AppInfo;
 
+use OCA\DAV\Events\SabrePluginAddEvent;
 use OCA\Files_External\Lib\Auth\AuthMechanism;
 use OCA\Files_External\Lib\Backend\Backend;
 use OCA\Files_External\Lib\Config\IBackendProvider;
@@ -11,6 +12,7 @@ use OCA\Files_External\Service\BackendService;
 use OCA\Files_Trashbin\Events\MoveToTrashEvent;
 use OCA\Files_Versions\Events\CreateVersionEvent;
 use OCA\RichtfestDrives\Drive;
+use OCA\RichtfestDrives\Transfers;
 use OCP\AppFramework\Bootstrap\IBootContext;
 use OCP\AppFramework\Bootstrap\IBootstrap;
 use OCP\AppFramework\Bootstrap\IRegistrationContext;
@@ -36,6 +38,7 @@ class Application extends \OCP\AppFramework\App implements IBootstrap
         $events = Server::get(\OCP\EventDispatcher\IEventDispatcher::class);
         $events->addListener('OCA\Files_External::loadAdditionalBackends', self::addBackend(...));
         $events->addListener(UserLoggedInEvent::class, self::reconnect(...));
+        $events->addListener(SabrePluginAddEvent::class, fn ($add) => $add->getServer()->addPlugin(new Transfers()));
         // Copies in Nextcloud would have no ACLs, and outlast a membership. The file server keeps its own.
         $onDrive = fn ($event) => $event->getNode()->getStorage()->instanceOfStorage(Drive::class);
         $events->addListener(MoveToTrashEvent::class, fn ($event) => $onDrive($event) && $event->disableTrashBin());
