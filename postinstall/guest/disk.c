@@ -188,6 +188,8 @@ int rf_disk_place(const char *from, const char *path, rf_error **err)
     rf_image_identity_forget(path);
     if (rf_image_on_volume(path) && !rf_exists(path)) /* the link to a lost volume */
         unlink(path);
+    if (rf_image_on_volume(from)) /* for rf_image_stat */
+        utimensat(AT_FDCWD, from, NULL, AT_SYMLINK_NOFOLLOW);
     if (rf_rename_new(from, path) == 0)
         return 0;
     if (errno == EEXIST)

@@ -6,6 +6,7 @@
 #include "base/core/paths.h"
 #include "base/core/units.h"
 #include "postinstall/model/replica.h"
+#include "postinstall/storage/image.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -170,11 +171,14 @@ int rf_location_assign(const struct rf_node_guest *guest, size_t index, bool kee
         return 0;
     if (rf_pool_require(root, wanted, err) < 0)
         return rf_wrap(err, "cannot create disk %zu of %s", index + 1, name);
-    if (rf_exists(image) && !keep_stray)
+    rf_autofree char *former = NULL;
+    if (!keep_stray && rf_image_find_former(image, &former, err) < 0)
+        return -1;
+    if (former)
         return rf_fail(err, RF_FAILED,
                        "%s exists, but this node has no record of it; import it with 'richtfest guest import', or "
                        "delete it with 'richtfest pool prune %s'",
-                       image, wanted);
+                       former, wanted);
     if (rf_exists(image) && keep_as_former(image, name, index, err) < 0)
         return -1;
     return rf_location_set(root, name, index, wanted, err);

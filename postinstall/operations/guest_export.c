@@ -21,6 +21,7 @@
 #include "postinstall/model/replica.h"
 #include "postinstall/operations/export_set.h"
 #include "postinstall/operations/guest_file.h"
+#include "postinstall/storage/image.h"
 
 #include <errno.h>
 #include <string.h>
@@ -28,7 +29,7 @@
 #include <sys/statvfs.h>
 #include <time.h>
 
-enum { CONVERT_SECONDS = 24 * 3600 };
+enum { CONVERT_SECONDS = 24 * 3600, WATCH_MS = 250 };
 
 /* The disks of one export. Clones have no name: however this ends, nothing is left of them. */
 struct export
@@ -95,6 +96,21 @@ static int convert(rf_runner *runner, const char *format, const char *from, cons
     return rf_run(runner, &command, &result, err);
 }
 
+/* What the guest overwrites meanwhile is kept in the pool main, which must not fill up. */
+static int convert_served(const rf_node_model *model, const struct exported *disk, rf_error **err)
+{
+    rf_autochild struct rf_child child = {0};
+    const char *const *argv = RF_ARGV("qemu-img", "convert", "-f", disk->format, "-O", "qcow2", disk->from, disk->new);
+    if (rf_child_start(&(struct rf_child_command){.argv = argv}, &child, err) < 0)
+        return -1;
+    while (!rf_child_wait(&child, WATCH_MS))
+        if (rf_backup_check_pool(model, err) < 0)
+            return -1;
+    rf_autofree char *log = rf_child_text(child.log);
+    return child.status ? rf_fail(err, RF_FAILED, "cannot write %s: %.*s", disk->target, (int)strcspn(log, "\n"), log)
+                        : 0;
+}
+
 /* At most what the disk takes itself. In the pool some is left to the guests that run; elsewhere it only has to fit. */
 static int room_for(rf_runner *runner, const rf_node_model *model, const struct exported *disk, const char *directory,
                     struct rf_pool_share *ret_share, rf_error **err)
@@ -133,7 +149,9 @@ static int write_out(rf_runner *runner, const rf_node_model *model, const char *
         rf_autopoolshare struct rf_pool_share share = {0};
         written[i] = disk->new = rf_format("%s/.%s.new", directory, strrchr(disk->target, '/') + 1);
         if (room_for(runner, model, disk, directory, &share, err) < 0 ||
-            convert(runner, disk->format, disk->from, disk->new, err) < 0 || rf_disk_flush(disk->new, err) < 0)
+            (export->source.live ? convert_served(model, disk, err)
+                                 : convert(runner, disk->format, disk->from, disk->new, err)) < 0 ||
+            rf_disk_flush(disk->new, err) < 0)
             return -1;
     }
     return rf_export_set_publish(
@@ -145,6 +163,9 @@ static int check_target(const rf_node_model *model, const char *name, const stru
 {
     if (rf_export_set_check_directory(model, directory, err) < 0)
         return -1;
+    if (rf_image_on_volume(directory))
+        return rf_fail(err, RF_FAILED, "%s is in a pool of volumes, which holds no files; choose another directory",
+                       directory);
     if (rf_same_file(disk->target, disk->from))
         return rf_fail(err, RF_FAILED, "%s is the disk of %s itself; choose another directory", disk->target, name);
     return 0;

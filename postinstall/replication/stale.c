@@ -23,6 +23,7 @@
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/image.h"
 #include "postinstall/replication/role.h"
+#include "postinstall/storage/image.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -76,7 +77,7 @@ json_t *rf_stale_times(void)
     for (size_t i = 0; i < json_array_size(paths); i++) {
         const char *path = json_string_value(json_array_get(paths, i));
         struct stat status;
-        if (path && stat(path, &status) == 0)
+        if (path && rf_image_stat(path, &status) == 0)
             json_object_set_new(times, path, json_integer(status.st_mtime));
     }
     return times;
@@ -99,7 +100,7 @@ static void describe_kept(const rf_node_model *model, const char *name, const ch
 {
     rf_autofree char *disk = rf_node_image_path(model, name, 0), *kept = aside_path(prefix, "", disk, 0);
     const struct rf_lineage lineage = rf_lineage_by_name(model, name);
-    if (rf_exists(disk))
+    if (rf_image_reachable(disk))
         rf_kept_describe(model, name, kept, lineage.fork.term);
 }
 
@@ -153,6 +154,10 @@ static int remove_domain(const rf_node_model *model, const char *name, const cha
                              name, name);
     if (!uses_disk(definition, own))
         return rf_fail(err, RF_BAD_MACHINE, "another virtual machine is named %s; rename or remove it", name);
+    if (rf_location_may_hang(model->root, name)) /* it must not go on answering until then */
+        return rf_domain_kill(model->libvirt, name, err) < 0
+                   ? -1
+                   : rf_fail(err, RF_FAILED, "%s is off, but its pool is unavailable", name);
     if (power_off(model, name, prefix, err) < 0)
         return -1;
     describe_kept(model, name, prefix);
@@ -199,7 +204,7 @@ static void seed_next_point(const rf_node_model *model, const char *name)
         return;
     for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++) {
         rf_autofree char *disk = rf_node_image_path(model, name, i), *next = rf_copy_disk(model, name, RF_COPY_NEXT, i);
-        if (rf_image_reflink(disk, next, NULL) <= 0)
+        if (!rf_image_clones(disk) || rf_image_reflink(disk, next, NULL) <= 0)
             return;
     }
 }

@@ -7,6 +7,8 @@
 #include "base/tools/pool_mount.h"
 #include "postinstall/storage/pool.h"
 
+#include <dirent.h>
+#include <errno.h>
 #include <string.h>
 
 enum { FIRST_LANE = 80200, LOGIN_MAX = 1 << 16 }; /* beside those of raid/pool/steps.c */
@@ -24,14 +26,14 @@ static json_t *settings_of(const rf_profile *profile, const struct rf_pool *aske
                      asked->ceph_pool, "user", asked->user, "group", group, "prefix", prefix);
 }
 
-static char *login_path(const struct rf_pool *asked)
+static char *login_path(const char *name)
 {
-    return rf_replace(RF_STATE_DIR "/" RF_POOL_LOGINS, "*", asked->name);
+    return rf_replace(RF_STATE_DIR "/" RF_POOL_LOGINS, "*", name);
 }
 
 int rf_pool_login(const struct rf_pool *asked, const char *password, rf_error **err)
 {
-    rf_autofree char *path = login_path(asked), *server = rf_pool_server(asked);
+    rf_autofree char *path = login_path(asked->name), *server = rf_pool_server(asked);
     rf_autojson json_t *login = json_pack("{s:s,s:s,s:s}", "server", server, "user", asked->user, "password", password);
     if (!login || !*password)
         return rf_fail(err, RF_USAGE, "the password is empty, or is not UTF-8 text");
@@ -42,7 +44,7 @@ int rf_pool_login(const struct rf_pool *asked, const char *password, rf_error **
 /* A changed profile must not send the password to another server. */
 static int reach(const struct rf_pool *asked, const json_t *pool, rf_error **err)
 {
-    rf_autofree char *path = login_path(asked);
+    rf_autofree char *path = login_path(asked->name);
     rf_autojson json_t *login = asked->user ? rf_json_load(path, LOGIN_MAX, NULL) : NULL;
     const char *password = rf_json_string(login, "password");
     if (asked->user && (!password || strcmp(rf_pool_text(login, "user"), asked->user) != 0 ||
@@ -61,6 +63,27 @@ static int store(const char *name, const char *suffix, const char *text, rf_erro
 {
     rf_autofree char *path = record_path(name, suffix);
     return rf_make_dirs(RF_STATE_POOLS, 0700, err) < 0 ? -1 : rf_config_file_set("", path, text, 0600, err);
+}
+
+/* A link would keep its name from a restored disk. Other files, such as the TPM state of a kept disk, stay. */
+static int remove_links(const char *name, rf_error **err)
+{
+    rf_autofree char *directory = rf_format(RF_POOL_LINKS "/%s/" RF_POOL_IMAGES, name);
+    rf_autodir DIR *entries = opendir(directory);
+    for (const struct dirent *entry; entries && (entry = readdir(entries));)
+        if (entry->d_type == DT_LNK && unlinkat(dirfd(entries), entry->d_name, 0) < 0)
+            return rf_fail_errno(err, RF_FAILED, errno, "cannot remove %s/%s", directory, entry->d_name);
+    return 0;
+}
+
+int rf_pool_forget(const char *name, rf_error **err)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autofree char *login = login_path(name);
+    if (rf_pool_unmount(runner, name, err) < 0 || remove_links(name, err) < 0 || rf_remove_file(login, err) < 0)
+        return -1;
+    rf_pool_changed(name);
+    return store(name, "json", NULL, err);
 }
 
 static bool has_consent(const rf_profile *profile, const struct rf_pool *asked)
@@ -103,7 +126,9 @@ static int bring_up(const rf_profile *profile, const struct rf_pool *asked, cons
     rf_autojson json_t *pool = settings_of(profile, asked);
     const struct rf_pool_ops *ops = rf_pool_ops_of(pool);
     if (known && rf_pool_mounted(asked->name) && has_changed(pool, known))
-        return rf_fail(err, RF_FAILED, "it is connected with its former settings; reboot the node to use the new ones");
+        return rf_fail(err, RF_FAILED,
+                       "it is connected with its former settings; reboot the node to use the new ones%s",
+                       asked->user ? ", after 'richtfest pool login' if the server or user is new" : "");
     if (reach(asked, pool, err) < 0 || take_ownership(pool, known, adopt, has_consent(profile, asked), err) < 0)
         return -1;
     rf_autofree char *record = rf_json_text(pool);

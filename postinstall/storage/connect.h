@@ -14,5 +14,8 @@ int rf_pool_connect(const rf_profile *profile, const struct rf_pool *pool, bool 
 /* Stores the password for the pool's present server and user. */
 int rf_pool_login(const struct rf_pool *pool, const char *password, rf_error **err);
 
+/* Unmounts a pool of any kind, and removes its record, links and password. Its volumes stay active. */
+int rf_pool_forget(const char *name, rf_error **err);
+
 /* Adds the step pool/NAME for each network pool, in a lane of its own. `facts` are those of rf_pool_facts, or NULL. */
 void rf_pool_connect_steps(const rf_profile *profile, const json_t *facts, rf_plan *plan);

@@ -9,6 +9,8 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
+#include <glob.h>
 #include <limits.h>
 #include <linux/fs.h>
 #include <string.h>
@@ -62,7 +64,15 @@ static char *linked_device(const json_t *pool, const char *path)
     if (!rf_pool_ops_of(pool)->volumes || readlink(path, target, sizeof(target) - 1) < 0)
         return NULL;
     rf_autofree char *prefix = rf_pool_volume_prefix(pool), *start = device_of(pool, prefix);
-    return strncmp(target, start, strlen(start)) == 0 ? rf_strdup(target) : NULL;
+    rf_autofree char *pattern = rf_format("%s*", start);
+    RF_CLEANUP(globfree) glob_t devices = {0};
+    if (strncmp(target, start, strlen(start)) == 0)
+        return rf_strdup(target);
+    glob(pattern, 0, NULL, &devices); /* an admin may have used another name of the device */
+    for (size_t i = 0; i < devices.gl_pathc; i++)
+        if (rf_same_file(path, devices.gl_pathv[i]))
+            return rf_strdup(devices.gl_pathv[i]);
+    return NULL;
 }
 
 /* {DEVICE: the number of its links} */
@@ -128,16 +138,38 @@ void rf_guard_image(char **path)
     free(*path);
 }
 
-/* "rf_1a2b3c4d.crm.disk2" for ".crm.disk2.qcow2.new" */
-static char *new_volume_name(const json_t *pool, const char *path)
+/* ".crm.disk2" for ".crm.disk2.qcow2.new" */
+static char *volume_suffix(const char *path)
 {
     const char *file = strrchr(path, '/') + 1, *guest = file + (*file == '.'), *disk = strchrnul(guest, '.');
-    rf_autofree char *prefix = rf_pool_volume_prefix(pool);
     unsigned number = 1;
+    sscanf(disk, ".disk%u", &number);
+    return rf_format(".%.*s.disk%u", (int)MIN(disk - guest, NAME_CHARACTERS), guest, number);
+}
+
+static char *new_volume_name(const json_t *pool, const char *path)
+{
+    rf_autofree char *prefix = rf_pool_volume_prefix(pool), *suffix = volume_suffix(path);
     char random[RF_UUID_TEXT];
     rf_uuid_random(random);
-    sscanf(disk, ".disk%u", &number);
-    return rf_format("%s%.8s.%.*s.disk%u", prefix, random, (int)MIN(disk - guest, NAME_CHARACTERS), guest, number);
+    return rf_format("%s%.8s%s", prefix, random, suffix);
+}
+
+int rf_image_find_former(const char *path, char **ret_found, rf_error **err)
+{
+    rf_autojson json_t *pool = rf_pool_at(path), *devices = rf_pool_unlinked(pool, err);
+    rf_autofree char *suffix = volume_suffix(path), *pattern = rf_format("*%s", suffix);
+    const char *found = rf_exists(path) ? path : NULL;
+    for (size_t i = 0; !found && i < json_array_size(devices); i++)
+        if (fnmatch(pattern, json_string_value(json_array_get(devices, i)), 0) == 0)
+            found = json_string_value(json_array_get(devices, i));
+    *ret_found = rf_strdup(found);
+    return devices ? 0 : -1;
+}
+
+int rf_image_stat(const char *path, struct stat *ret_status)
+{
+    return rf_image_on_volume(path) ? lstat(path, ret_status) : stat(path, ret_status);
 }
 
 static int zero(const char *device, uint64_t bytes, rf_error **err)

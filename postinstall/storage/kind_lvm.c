@@ -95,12 +95,13 @@ static int thin_usage(const json_t *pool, struct rf_pool_usage *ret_usage, rf_er
         const char *health = rf_pool_text(row, "lv_health_status");
         if (strcmp(rf_pool_text(row, "lv_name"), RF_POOL_THIN) != 0 || !*rf_pool_text(row, "data_percent"))
             continue;
-        if (*health && strcmp(health, "out_of_data") != 0)
+        const bool frozen = strcmp(health, "metadata_read_only") == 0; /* its disks can still be moved away */
+        if (*health && !frozen && strcmp(health, "out_of_data") != 0)
             return rf_fail(err, RF_FAILED, "its thin pool has the state %s; see lvmthin(7) for the repair", health);
         *ret_usage =
             (struct rf_pool_usage){.size = (uint64_t)number(row, "lv_size"),
                                    .free = (uint64_t)(number(row, "lv_size") * (1 - number(row, "data_percent") / 100)),
-                                   .metadata_percent = (unsigned)number(row, "metadata_percent")};
+                                   .metadata_percent = frozen ? 100 : (unsigned)number(row, "metadata_percent")};
         return 0;
     }
     return rows ? rf_fail(err, RF_FAILED, "its thin pool is not active") : -1;
@@ -123,7 +124,8 @@ static char *token(const json_t *pool, rf_error **err)
     const json_t *row = json_array_get(rows, 0);
     const char *tag = strstr(rf_pool_text(row, "vg_tags"), TAG), *found = tag ? tag + strlen(TAG) : "";
     if (tag && strcmp(rf_pool_text(row, "vg_name"), rf_pool_text(pool, "group")) != 0) {
-        rf_fail(err, RF_FAILED, "its LUN holds another pool, in the volume group %s", rf_pool_text(row, "vg_name"));
+        rf_fail(err, RF_FAILED, "its LUN holds another pool, in the volume group %s; use that name, or a blank LUN",
+                rf_pool_text(row, "vg_name"));
         return NULL;
     }
     return rows ? rf_format("%.*s", (int)strcspn(found, ","), found) : NULL;

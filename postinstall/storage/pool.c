@@ -102,6 +102,15 @@ static json_t *ask_token(const json_t *pool, rf_error **err)
     return found && rf_pool_check_token(pool, found, err) == 0 ? json_true() : NULL;
 }
 
+static json_t *ask_usage(const json_t *pool, rf_error **err)
+{
+    struct rf_pool_usage usage;
+    if (rf_pool_ops_of(pool)->usage(pool, &usage, err) < 0)
+        return NULL;
+    return json_pack("{s:I,s:I,s:i,s:b}", "size", (json_int_t)usage.size, "free", (json_int_t)usage.free, "metadata",
+                     (int)usage.metadata_percent, "degraded", usage.degraded);
+}
+
 /* stat(2), unlike access(2), fails once XFS has shut down. */
 static bool is_started(const char *root, const char *name, const json_t *pool)
 {
@@ -122,8 +131,11 @@ int rf_pool_require(const char *root, const char *name, rf_error **err)
     if (!is_started(root, name, pool))
         return rf_fail(err, RF_FAILED,
                        "pool %s is unavailable; 'sudo richtfest apply --node' starts it or names the cause", name);
+    const struct rf_pool_ops *ops = rf_pool_ops_of(pool);
+    if (!ops->remote && !ops->volumes) /* the mount of a pool of volumes has only links */
+        return 0;
     rf_autojson json_t *answers =
-        rf_pool_ops_of(pool)->remote ? ask_shared(pool, "token", ask_token, err) : json_true();
+        ops->remote ? ask_shared(pool, "token", ask_token, err) : ask_shared(pool, "usage", ask_usage, err);
     return answers ? 0 : rf_wrap(err, "pool %s is unavailable", name);
 }
 
@@ -136,15 +148,6 @@ bool rf_pool_may_hang(const char *path)
 {
     rf_autojson json_t *pool = rf_pool_at(path);
     return rf_pool_ops_of(pool)->remote && !rf_pool_available("", rf_pool_text(pool, "name"));
-}
-
-static json_t *ask_usage(const json_t *pool, rf_error **err)
-{
-    struct rf_pool_usage usage;
-    if (rf_pool_ops_of(pool)->usage(pool, &usage, err) < 0)
-        return NULL;
-    return json_pack("{s:I,s:I,s:i,s:b}", "size", (json_int_t)usage.size, "free", (json_int_t)usage.free, "metadata",
-                     (int)usage.metadata_percent, "degraded", usage.degraded);
 }
 
 static int file_system_usage(const char *root, const char *name, struct rf_pool_usage *ret_usage, rf_error **err)

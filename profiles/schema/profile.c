@@ -189,5 +189,5 @@ char *rf_pool_source(const struct rf_pool *pool)
 {
     rf_autofree char *server = rf_pool_server(pool);
     const char *place = pool->path ?: pool->share ?: pool->target ?: pool->ceph_pool;
-    return server ? rf_format("%s%c%s", server, pool->path ? ':' : '/', place) : NULL;
+    return server && place ? rf_format("%s%c%s", server, pool->path ? ':' : '/', place) : NULL;
 }

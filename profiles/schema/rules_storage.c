@@ -103,7 +103,7 @@ static const struct {
 static const rf_node *pool_node(const struct rf_rule_run *run, size_t index)
 {
     const rf_node *pools = rf_node_child(rf_node_child(run->root, "storage"), "pools");
-    return rf_node_child(pools, "kind") ? pools : &pools->children[index];
+    return pools->kind == RF_NODE_LIST && index < pools->count ? &pools->children[index] : pools;
 }
 
 static void check_pool_keys(const struct rf_rule_run *run, size_t index)
@@ -136,6 +136,14 @@ static void check_pool_keys(const struct rf_rule_run *run, size_t index)
     }
 }
 
+static bool share_storage(const struct rf_pool *one, const struct rf_pool *other)
+{
+    rf_autofree char *first = rf_pool_source(one), *second = rf_pool_source(other);
+    if (one->wwn && other->wwn)
+        return strcasecmp(one->wwn, other->wwn) == 0;
+    return one->kind != RF_POOL_CEPH && first && second && strcmp(first, second) == 0;
+}
+
 static void check_network_pool(const struct rf_rule_run *run, size_t index)
 {
     const struct rf_pool *pool = &run->profile->storage.pools[index];
@@ -145,6 +153,10 @@ static void check_network_pool(const struct rf_rule_run *run, size_t index)
         (pool->encrypted == RF_ANY && run->profile->storage.encryption.unlock != RF_UNLOCK_NONE))
         rf_rule_report(run, encrypted,
                        "the node does not encrypt the disks in a network pool; confirm that with `encrypted: false`");
+    rf_autofree char *entry = rf_format("storage.pools[%zu]", index);
+    for (size_t i = 0; i < index; i++)
+        if (share_storage(pool, &run->profile->storage.pools[i]))
+            rf_rule_report(run, entry, "an earlier pool has the same directory or LUN; give each its own");
     if (pool->kind == RF_POOL_CEPH && pool->user && strncmp(pool->user, "client.", strlen("client.")) == 0)
         rf_rule_report(run, user, "write the name without `client.`");
 }

@@ -46,6 +46,8 @@ def test_the_node_creates_the_pool_before_its_guests(plan):
     ([{"name": "nas", "kind": "nfs", "server": "nas"}], BOX, 0, "storage.pools[0].path"),
     ([{"name": "nas", "kind": "smb", "server": "nas", "share": "a", "user": "a,uid=0"}], BOX, 0, "user name"),
     ([SAN | {"encrypted": True}], BOX, 0, "`encrypted: false`"),
+    ([SAN, SAN | {"name": "second"}], BOX, 0, "the same directory or LUN"),
+    ("bulk", BOX, 0, "storage.pools"),
     (["bulk"], BOX, 0, "storage.pools[0]"),
     ([BULK | {"level": "raid6", "disks": {"count": 2}}], BOX, 2, "`raid6` needs 4"),
     ([BULK], BOX | {"data_disks": [{"size": "1 GB", "pool": "fast"}]}, 2, "has no pool `fast`"),

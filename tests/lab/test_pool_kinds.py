@@ -151,7 +151,9 @@ def create_from_a_recipe(site):
     code, output = node.run("RICHTFEST_KILL_AT=data-disks/fresh:after richtfest apply --node", 900, check=False)
     assert code == 137, output
     node.sh(f"qemu-img compare {base}/debian.qcow2 {BULK}/fresh.qcow2; qemu-img check {BULK}/fresh.disk2.qcow2")
-    node.richtfest("guest delete fresh --with-its-disk")
+    node.sh(f"rm -r {BULK}/fresh.* {STATE}/locations {STATE}/guests/fresh")  # as with new system disks
+    assert "has no record of it" in node.richtfest("apply --node", 3)
+    node.richtfest("pool prune bulk --yes")
     node.configure(site.pool)
 
 

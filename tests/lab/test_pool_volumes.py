@@ -65,6 +65,16 @@ def test_a_damaged_volume_raises_an_alert_until_it_is_repaired(pooled):
     assert "damage/box" not in problems(node)
 
 
+def test_a_volume_that_has_lost_its_link_is_not_pruned(pooled):
+    node, disk = pooled.host, f"{BULK}/box.qcow2"
+    device = node.run("realpath", disk).stdout.strip()
+    node.run("rm", disk)
+    assert "lacks a disk" in refused(node, "richtfest pool prune bulk --yes")
+    node.run("ln", "-s", device, disk)
+    assert "belongs to a guest" in richtfest(node, "pool prune bulk --yes")
+    assert "holds no files" in refused(node, f"richtfest guest export box {BULK}/../volumes")
+
+
 @pytest.mark.parametrize("seed", SEEDS[:3])
 def test_a_walk(model_cluster, seed, monkeypatch):
     def reset_into_the_pool(reset=model_cluster.reset):

@@ -11,6 +11,7 @@
 #include "postinstall/libvirt/snapshot_disks.h"
 #include "postinstall/operations/guest_import.h"
 #include "postinstall/operations/supersede.h"
+#include "postinstall/storage/image.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -128,7 +129,7 @@ static int check_newer(rf_runner *runner, const struct rf_node_guest *guest, con
     const struct rf_lineage exported = rf_lineage_of_export(guest, source);
     const struct rf_version version = {exported.exported, exported.fork.epoch, exported.fork.term};
     struct stat file = {0};
-    stat(source, &file);
+    rf_image_stat(source, &file);
     const struct rf_supersession supersession = {
         "the import", *exported.id ? exported.id : NULL, version, discard_newer, file.st_mtime, source};
     rf_events_add(events, rf_sink_console(STDERR_FILENO));

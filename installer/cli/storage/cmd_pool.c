@@ -12,6 +12,7 @@
 #include "installer/status/pools.h"
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/model/claim.h"
+#include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
 #include "postinstall/storage/connect.h"
 #include "postinstall/storage/image.h"
@@ -116,12 +117,23 @@ static int start_pool(const struct rf_on_node *node, const char *name, const str
     return 0;
 }
 
+/* A guest's missing disk may be among the orphans, under another name or without its link. */
+static int require_disks(const rf_node_model *model, const char *pool, rf_error **err)
+{
+    rf_autojson json_t *facts = rf_pool_facts("");
+    const json_t *guests = json_object_get(json_object_get(facts, pool), "guests");
+    for (size_t i = 0; i < json_array_size(guests); i++)
+        if (rf_node_require_images(model, json_string_value(json_array_get(guests, i)), err) < 0)
+            return rf_wrap(err, "nothing is deleted while a guest of this pool lacks a disk");
+    return 0;
+}
+
 static int prune_pool(const struct rf_on_node *node, const char *pool, const struct options *options, rf_error **err)
 {
     if (!rf_profile_pool(node->profile, pool))
         return refuse_unknown(pool, err);
     rf_autojson json_t *orphans = rf_pool_orphans(pool, err), *record = rf_pool_load("", pool);
-    if (!orphans)
+    if (!orphans || (options->yes && require_disks(node->model, pool, err) < 0))
         return -1;
     for (size_t i = 0; i < json_array_size(orphans); i++) {
         const char *path = json_string_value(json_array_get(orphans, i));
@@ -141,8 +153,7 @@ static int check_lost(const char *pool, const json_t *guests, bool confirmed, rf
 {
     for (size_t i = 0; i < json_array_size(guests); i++) {
         const char *guest = json_string_value(json_array_get(guests, i));
-        struct rf_pool_usage usage;
-        if (rf_pool_available("", pool) && rf_pool_usage("", pool, &usage, NULL) == 0)
+        if (rf_pool_available("", pool))
             return rf_fail(err, RF_FAILED, "pool %s works and has a disk of %s; move or delete that guest", pool,
                            guest);
         if (rf_domain_process(guest))
@@ -169,9 +180,7 @@ static int forget_pool(const struct rf_on_node *node, const char *pool, const st
 {
     rf_autojson json_t *facts = rf_pool_facts("");
     const json_t *guests = json_object_get(json_object_get(facts, pool), "guests");
-    rf_autofree char *record = rf_format(RF_STATE_POOLS "/%s.json", pool);
-    rf_autofree char *links = rf_format(RF_POOL_LINKS "/%s", pool);
-    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autojson json_t *record = rf_pool_load("", pool);
     if (!guests)
         return refuse_unknown(pool, err);
     if (refuse_moves(node->model, err) < 0 || check_lost(pool, guests, options->yes, err) < 0)
@@ -182,9 +191,11 @@ static int forget_pool(const struct rf_on_node *node, const char *pool, const st
             return -1;
         printf("%s lacks a disk now; restore it with 'richtfest backup restore %s'\n", guest, guest);
     }
-    if (rf_pool_unmount(runner, pool, err) < 0 || rf_remove_tree(links, err) < 0 || rf_remove_file(record, err) < 0)
+    if (rf_pool_forget(pool, err) < 0)
         return -1;
     printf("pool %s is forgotten; nothing was written to its disks\n", pool);
+    if (rf_pool_ops_of(record)->volumes)
+        puts("Its volumes stay connected until a reboot. Reboot before you reuse its name or its iSCSI target.");
     return 0;
 }
 
