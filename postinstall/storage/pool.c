@@ -55,11 +55,22 @@ static json_t *ask_anew(const json_t *pool, question *ask, const char *path)
     rf_autoerror rf_error *error = NULL;
     json_t *value = ask(pool, &error);
     rf_autofree char *why = rf_error_text(error);
-    json_t *answer = json_pack("{s:f,s:o*,s:o*}", "until", rf_now() + (value ? SUCCESS_SECONDS : FAILURE_SECONDS),
-                               "value", value, "error", json_string(why));
+    json_t *answer = json_pack("{s:f,s:o*,s:o*}", "time", rf_now(), "value", value, "error", json_string(why));
     rf_autofree char *text = rf_json_text(answer);
     rf_write_file(path, text, strlen(text), 0600, NULL);
     return answer;
+}
+
+/* A success from before this process's first question does not count: the outage may have begun since. */
+static bool is_current(const json_t *answer)
+{
+    static _Atomic double first_question;
+    const double now = rf_now(), given = json_number_value(json_object_get(answer, "time"));
+    if (!first_question)
+        first_question = now;
+    if (json_object_get(answer, "value"))
+        return given >= first_question && now < given + SUCCESS_SECONDS;
+    return answer && now < given + FAILURE_SECONDS;
 }
 
 /* One process asks, and the others wait for its answer. */
@@ -71,8 +82,7 @@ static json_t *ask_shared(const json_t *pool, const char *topic, question *ask, 
         rf_lock_take(turn, "richtfest", NULL, NULL, &lock, NULL, err) < 0)
         return NULL;
     rf_autojson json_t *known = rf_json_load(path, ANSWER_MAX, NULL);
-    rf_autojson json_t *answer =
-        json_number_value(json_object_get(known, "until")) > rf_now() ? json_incref(known) : ask_anew(pool, ask, path);
+    rf_autojson json_t *answer = is_current(known) ? json_incref(known) : ask_anew(pool, ask, path);
     if (!json_object_get(answer, "value"))
         rf_fail(err, RF_FAILED, "%s", rf_pool_text(answer, "error"));
     return json_incref(json_object_get(answer, "value"));

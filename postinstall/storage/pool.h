@@ -15,7 +15,7 @@ char *rf_pool_of_path(const char *path);
 json_t *rf_pool_at(const char *path);
 
 /* Fails with the cause unless the pool is started, and its server answers with the right token. Call it before touching
- * a network pool's images, which may hang. All processes share an answer for a few seconds. RF_MAIN_POOL always passes;
+ * a network pool's images, which may hang. An answer is reused for a few seconds. RF_MAIN_POOL always passes;
  * rf_pool_there checks that one. */
 int rf_pool_require(const char *root, const char *pool, rf_error **err);
 bool rf_pool_available(const char *root, const char *pool);

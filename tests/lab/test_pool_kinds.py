@@ -88,6 +88,8 @@ def back_up_and_restore(site):
 
 def silence_the_server(site):
     node = site.node
+    node.sh("systemctl start richtfest-apply.service")  # awaits the run after a live restore
+    assert node.pool()["available"]
     with site.server.silent():
         end = time.monotonic() + OUTAGE_SECONDS
         until("the alert", lambda: "pool/bulk" in node.pool_problems())
