@@ -53,7 +53,7 @@ static json_t *changed_record(const struct rf_pool *pool)
     rf_autojson json_t *stored = load_record(pool), *members = members_in_sync(pool);
     if (stored && (!json_array_size(members) || json_equal(members, json_object_get(stored, "members"))))
         return NULL;
-    json_t *record = RF_STEAL(stored) ?: json_pack("{s:i,s:s}", "format", 1, "kind", rf_pool_kind_name(pool->kind));
+    json_t *record = json_incref(stored) ?: json_pack("{s:i,s:s}", "format", 1, "kind", rf_pool_kind_name(pool->kind));
     json_object_set(record, "members", members);
     return record;
 }
