@@ -191,7 +191,8 @@ def test_a_full_pool_pauses_its_guest_until_there_is_space(site):
     node.wait_writing()
     node.sh("virsh suspend box; virsh snapshot-create-as box first  # the next write needs a new cluster\n"
             "lvcreate -V 4g -n filler -T rf_pool_bulk/thin; blkdiscard -z /dev/rf_pool_bulk/filler || :")
-    node.sh(f'virsh -q "{node.io(0, "write 100M 8M")}; resume box"')
+    rest_of_chunk = node.io(0, *(f"write {100 + number}M 64k" for number in range(16)))
+    node.sh(f'virsh -q "{rest_of_chunk}; resume box"')
     until("the guest pauses", lambda: node.state() == "paused")
     assert list(node.pool_problems()) == ["pool/bulk/space"]
     assert "90 % full" in node.richtfest("guest snapshot box second", 3)

@@ -99,6 +99,7 @@ class PoolSite(contextlib.ExitStack):
         self.network = self.enter_context(Internet())
         self.network.run("sh", "-ec", "ip link add lan type bridge; ip tuntap add port1 mode tap vnet_hdr; "
                                       "ip link set port1 master lan up")
+        self.network.run("ip", "link", "set", "lan", "gso_max_segs", "1")  # the node's NIC drops larger frames
         self.network.add_link("lan", "192.0.2.1")
         self.node = PoolNode(self)
         self.callback(self.node.stop)

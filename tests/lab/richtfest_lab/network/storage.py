@@ -83,8 +83,15 @@ class Smb(Storage):
 
     def script(self):
         self.mount_data()
-        (self.folder / "conf").write_text(f"[global]\nsmb ports = 445\nload printers = no\n"
-                                          f"[guests]\npath = {self.data}\nread only = no\n")
+        (self.folder / "conf").write_text(f"""[global]
+smb ports = 445
+load printers = no
+# Else the files of a node that has lost power stay open, and cannot be deleted.
+socket options = SO_KEEPALIVE TCP_NODELAY TCP_KEEPIDLE=10 TCP_KEEPINTVL=10 TCP_KEEPCNT=99
+[guests]
+path = {self.data}
+read only = no
+""")
         return f"""mkdir -p /var/lib/samba/private /run/samba
 printf '%s\\n' '{PASSWORD}' '{PASSWORD}' | smbpasswd -c conf -s -a root
 smbd --foreground --no-process-group -s {self.folder}/conf &"""
