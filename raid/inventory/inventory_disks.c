@@ -130,7 +130,8 @@ static void add_volume(const char *sysroot, rf_machine *machine, const char *nam
     volume->map = rf_sys_text(sysroot, "/sys/block/%s/dm/name", name);
     volume->uuid = rf_sys_text(sysroot, "/sys/block/%s/dm/uuid", name);
     volume->state = array_state(sysroot, name);
-    if (*sysroot)
+    /* A pool's volumes hold guests' disks, and reading one hangs while its iSCSI server does. */
+    if (*sysroot || (volume->map && strncmp(volume->map, RF_POOL_GROUP, strlen(RF_POOL_GROUP)) == 0))
         return;
     if (!volume->uuid)
         volume->uuid = array_uuid(name);
