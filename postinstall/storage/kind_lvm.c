@@ -58,12 +58,13 @@ static char *directory(const json_t *pool)
     return rf_format("/dev/%s", rf_pool_text(pool, "group"));
 }
 
+/* For its first volume, LVM activates the pool again, and its second check of the metadata races with udev. */
 static int create_thin(const json_t *pool, const char *volume, uint64_t mebibytes, rf_error **err)
 {
     rf_autofree char *size = rf_format("%" PRIu64 "m", mebibytes);
     return lvm(pool,
-               RF_ARGV("lvcreate", "--monitor=n", "--virtualsize", size, "--name", volume, "--thinpool", RF_POOL_THIN,
-                       rf_pool_text(pool, "group")),
+               RF_ARGV("lvcreate", "--monitor=n", "--config=global/thin_check_executable=\"\"", "--virtualsize", size,
+                       "--name", volume, "--thinpool", RF_POOL_THIN, rf_pool_text(pool, "group")),
                err);
 }
 
