@@ -265,6 +265,19 @@ def test_a_home_keeps_its_versions_after_a_rename_and_is_handed_over(domain, dis
     assert versions_of(otto, "Home", "otto/from-oda/a.txt") == ["text 2"]
 
 
+def test_a_ticket_with_a_former_name_never_acts_as_the_namesake(domain, disk):
+    former = User(domain, "paula")
+    save(former, "Home", "paula/old.txt", 1)
+    domain.dc.run("mv", former.cache, "/run/former.tickets")
+    former.cache = "/run/former.tickets"
+    domain.dc.run("samba-tool", "user", "rename", "paula", "--samaccountname=pia", "--force-new-cn=pia",
+                  "--upn=pia@ad.test.example")
+    save(namesake := User(domain, "paula"), "Home", "paula/new.txt", 2)
+    for _ in range(10):
+        assert "NT_STATUS_ACCESS_DENIED" in former.run("ls", "Home")
+        assert re.findall(r"\w+\.txt", namesake.run("recurse; ls", "Home")) == ["new.txt"]
+
+
 def test_a_quota_stops_writes_and_warns(domain, disk, staff):
     hilde, ben, boss = staff
     domain.dc.run("sh", "-c", "head -c 47M /dev/urandom >/var/tmp/large")

@@ -87,7 +87,7 @@ def global_options(g: dict) -> dict:
         f"idmap config {domain['domain']} : backend": "rid",
         f"idmap config {domain['domain']} : range": f"{LOWEST_UID}-1999999999",  # a restored controller skips RIDs
         "machine password timeout": "0",  # or a backup's restore test would find another password in the domain
-        "winbind cache time": "1",  # Samba finds a session's UID by name, which a newcomer may have taken
+        "winbind cache time": "0",  # Samba finds a session's UID by name, which a newcomer may have taken
         # This makes %H the account's name. In a share, %U is the name as typed, and %u has a backslash.
         "template homedir": "%U",
         "obey pam restrictions": "yes" if g["settings"].get("home") else "no",
