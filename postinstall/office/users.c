@@ -140,6 +140,15 @@ static json_t *result_of(const json_t *user)
     return json_pack("{s:s?,s:s*}", "name", rf_json_string(user, "name"), "password", rf_json_string(user, "password"));
 }
 
+/* For the commands after which an admin expects the user to log in. */
+static json_t *login_result(const json_t *user)
+{
+    json_t *result = result_of(user);
+    if (json_is_true(json_object_get(user, "expired")))
+        json_object_set_new(result, "note", json_string("the account has expired, so the user cannot log in"));
+    return result;
+}
+
 /* Stands in for the reply of a controller that is unreachable. An existing domain may have any names. */
 static json_t *assumed_user(const struct rf_node_guest *controller, const char *name)
 {
@@ -212,8 +221,8 @@ json_t *rf_user_enable(const struct rf_node_guest *controller, const char *name,
     if (!user && controller->existing && rf_error_code(why) != RF_USAGE)
         user = assumed_user(controller, name);
     if (user && is_disabled(entry_of(entries, user)))
-        return set_disabled(controller, user, false, err) < 0 ? NULL : result_of(user);
-    return why ? pass_on(&why, err) : result_of(user);
+        return set_disabled(controller, user, false, err) < 0 ? NULL : login_result(user);
+    return why ? pass_on(&why, err) : login_result(user);
 }
 
 json_t *rf_user_reset(const struct rf_node_guest *controller, const char *name, rf_error **err)
@@ -223,7 +232,7 @@ json_t *rf_user_reset(const struct rf_node_guest *controller, const char *name, 
         json_pack("{s:s*,s:s*}", "id", rf_json_string(user, "id"), "sid", rf_json_string(user, "sid"));
     if (!user || rf_revocations_set(controller, rf_json_string(user, "key"), change, err) < 0)
         return NULL;
-    json_t *result = result_of(user);
+    json_t *result = login_result(user);
     if (json_is_true(json_object_get(user, "must_change")))
         add_portal(result, controller);
     return result;
@@ -232,7 +241,7 @@ json_t *rf_user_reset(const struct rf_node_guest *controller, const char *name, 
 json_t *rf_user_unlock(const struct rf_node_guest *controller, const char *name, rf_error **err)
 {
     rf_autojson json_t *user = act(controller, "unlock", name, err);
-    return user ? result_of(user) : NULL;
+    return user ? login_result(user) : NULL;
 }
 
 json_t *rf_user_set(const struct rf_node_guest *controller, const char *name, const json_t *changes, rf_error **err)

@@ -237,6 +237,7 @@ def test_an_expired_account_is_neither_enabled_nor_retired(node):
     node.run("user", "set", "edda", "--expires=2020-01-01")
     node.run("user", "disable", "edda")
     assert "user set edda --expires never" in node.run("user", "enable", "edda", status=3)
+    assert all("has expired" in node.json("user", verb, "edda")["note"] for verb in ("reset", "unlock"))
     assert node.users()["edda"]["disabled"]
 
 
