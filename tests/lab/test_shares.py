@@ -278,6 +278,32 @@ def test_a_ticket_with_a_former_name_never_acts_as_the_namesake(domain, disk):
         assert re.findall(r"\w+\.txt", namesake.run("recurse; ls", "Home")) == ["new.txt"]
 
 
+def test_the_bin_of_a_home_can_be_emptied(domain, disk):
+    save(user := User(domain, "Rosa"), "Home", "rosa/a.txt", 1)
+    assert user.may('del rosa/a.txt; del "rosa/recycle bin/rosa/a.txt"', "Home")
+    assert "a.txt" not in user.run("recurse; ls", "Home")
+
+
+def test_a_delayed_handover_follows_a_retired_heir(domain, disk):
+    users = {name: User(domain, name) for name in ("ulla", "uwe", "udo")}
+    save(users["ulla"], "Home", "ulla/a.txt", 1)
+    assert users["ulla"].may("put /etc/hosts ulla/old; del ulla/old", "Home")
+    ids = {name: domain.dc.account("find", name=name)["id"] for name in users}
+
+    def retire(name, heir, at):
+        return {name: {"at": at, "disabled": True, "id": ids[name], "retired": list(ids).index(name) + 1,
+                       "heir": ids.get(heir, heir)}}
+
+    assert "not handed over" in disk.account("sync", revocations=retire("ulla", "nobody", 1))["deferred"]
+    reply = disk.account("sync", revocations=retire("ulla", "uwe", 2) | retire("uwe", "", 2))
+    assert "uwe is retired too" in reply["deferred"]
+    assert disk.account("sync", revocations=retire("uwe", "udo", 3)) == {}
+    rules = disk.path("/etc/tmpfiles.d/richtfest-recycle.conf").read_text()
+    disk.run("systemd-tmpfiles", "--clean", "-", input=rules.replace("30d", "1ms"))
+    home = disk.path("/srv/disk2/home/udo")
+    assert [path for path in home.rglob("*") if path.is_file()] == [home / "from-ulla/a.txt"]
+
+
 def test_a_quota_stops_writes_and_warns(domain, disk, staff):
     hilde, ben, boss = staff
     domain.dc.run("sh", "-c", "head -c 47M /dev/urandom >/var/tmp/large")

@@ -145,12 +145,24 @@ def open_handovers() -> list[Person]:
                   key=lambda person: person.retired)
 
 
+def heir_of(person: Person) -> Person:
+    """The colleague may have been retired before a delayed handover. A restored guest repeats one that had worked."""
+    persons, seen = known_people(), {person.id}
+    heir = persons.get(person.heir)
+    while heir and heir.heir and heir.id not in seen:
+        seen.add(heir.id)
+        heir = persons.get(heir.heir)
+    if not heir or not heir.sid or not heir.present:
+        raise account_hook.Refused("the colleague's account no longer exists")
+    if heir.retired and (heir.heir or retirement(person) in stored(HANDOVERS)):
+        raise account_hook.Refused(f"{heir.name} is retired too")
+    return heir
+
+
 def hand_over(application: Application, person: Person) -> None:
-    heir, failure = known_people().get(person.heir), ""
+    failure = ""
     try:
-        if not heir or not heir.sid:
-            raise account_hook.Refused("the colleague's account no longer exists")
-        application.hand_over(person, heir)
+        application.hand_over(person, heir_of(person))
     except account_hook.Refused as why:
         failure = f"{why}; run 'richtfest user retire {person.name} --to COLLEAGUE' again"
     except (OSError, SystemExit, subprocess.SubprocessError) as why:

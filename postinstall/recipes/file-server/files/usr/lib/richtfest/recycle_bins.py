@@ -60,6 +60,7 @@ def arrange(names: dict[int, str]) -> None:
 
 def expire(days: int) -> None:
     """By ctime, which the move into the bin sets."""
-    places = ["/srv/shares", "/srv/disk*/shares", "/srv/home", "/srv/disk*/home"] if days else []
+    folders = ["shares/*", "home/*", "home/*/from-*", "home/*/from-*/from-*"] if days else []
     guest.put("/etc/tmpfiles.d/richtfest-recycle.conf",
-              "".join(f'e "{place}/*/{shares.BIN}" - - - cC:{days}d\n' for place in places))
+              "".join(f'e "{disk}/{folder}/{shares.BIN}" - - - cC:{days}d\n'
+                      for folder in folders for disk in ("/srv", "/srv/disk*")))

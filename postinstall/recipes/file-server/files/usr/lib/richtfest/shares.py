@@ -124,7 +124,7 @@ def sections(g: dict) -> dict[str, dict]:
     if g["settings"].get("home"):
         found["Home"] = {**modules(g, home(g["settings"])), "read only": "no", "hide unreadable": "yes",
                          "create mask": "0600", "directory mask": "0700",
-                         "recycle:repository": f"{home(g['settings'])}/%H/{BIN}"}
+                         "recycle:repository": f"%H/{BIN}"}  # Samba knows a file in the bin only by a relative path
     return found
 
 
