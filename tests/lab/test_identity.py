@@ -362,6 +362,54 @@ def test_public_links_end_with_the_membership_and_stay_closed_after_a_handover(n
 
 @pytest.mark.long
 @needs_nextcloud
+def test_links_to_calendars_and_albums_close_with_the_account(node, cloud):
+    def open_links():
+        return [cloud.site.ask("PROPFIND", f"/remote.php/dav/{path}/").status == 207 for path in paths]
+
+    def token(query):
+        return cloud.run("mariadb", "-Ne", f"SELECT {query}", "nextcloud").stdout.split()[-1]
+
+    client, xml = cloud_client(cloud, "kira", node.hire("kira")), {"Content-Type": "application/xml"}
+    client.make_calendar("duty")
+    client.status("POST", "duty", '<publish-calendar xmlns="http://calendarserver.org/ns/"/>', area="calendars", **xml)
+    client.status("MKCOL", "albums/trip", area="photos")
+    client.status("PROPPATCH", "albums/trip", '<propertyupdate xmlns="DAV:"><set><prop><collaborators '
+                  'xmlns="http://nextcloud.org/ns">[{"id": "", "type": 3}]</collaborators></prop></set>'
+                  "</propertyupdate>", area="photos", **xml)
+    paths = ("public-calendars/" + token("publicuri FROM oc_dav_shares"),
+             "photospublic/" + token("collaborator_id FROM oc_photos_albums_collabs"))
+    for verb, wanted in (("unlock", True), ("disable", False), ("reset", False), ("enable", True)):
+        node.run("user", verb, "kira")
+        assert open_links() == [wanted] * 2, verb
+    node.hire("kurt")
+    retired = node.json("user", "retire", "kira", "--to=kurt")["name"]
+    assert not any(open_links())
+    node.run("user", "enable", retired)
+    node.run("group", "add", "office", retired)
+    assert not any(open_links())
+
+
+@pytest.mark.long
+@needs_nextcloud
+def test_a_new_groups_first_share_appears_at_once(node, cloud):
+    owner, password = cloud_client(cloud, "nora", node.hire("nora")), node.hire("nils")
+    node.run("group", "add", "Finanz", "nils")
+    assert cloud_marks(cloud, "nils", password) == set()
+    occ(cloud, "ldap:search", "--group", "Finanz")
+    owner.upload("mark-budget", b"figures")
+    owner.ocs("apps/files_sharing/api/v1/shares", path="/mark-budget", shareType=1, shareWith="Finanz")
+    assert cloud_marks(cloud, "nils", password) == {"mark-budget"}
+
+
+@pytest.mark.core
+def test_a_shared_email_address_gets_a_warning(node):
+    assert "note" not in node.json("user", "add", "desk1", "--mail=desk@test.example")
+    assert "desk1" in node.json("user", "add", "desk2", "--mail=Desk@test.example")["note"]
+    assert "desk2" in node.json("user", "set", "desk1", "--mail=desk@test.example")["note"]
+
+
+@pytest.mark.long
+@needs_nextcloud
 def test_an_heir_does_not_get_what_colleagues_shared_with_the_leaver(node, cloud):
     owner, leaver = (cloud_client(cloud, name, node.hire(name)) for name in ("olga", "otto"))
     owner.upload("mark-private", b"for Otto")

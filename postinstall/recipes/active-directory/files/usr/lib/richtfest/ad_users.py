@@ -53,6 +53,12 @@ def named(name: str) -> str:
     return f"(sAMAccountName={ad.quoted(name)})"
 
 
+def shared_address_note(db: Any, name: str, mail: str) -> dict:
+    holders = persons(db, f"(mail={ad.quoted(mail)})(!{named(name)})") if mail else []
+    return {"note": f"{text(holders[0], 'sAMAccountName')} also has the address {mail}; nobody should log in to "
+                    "Nextcloud with it, because that can lock the other account"} if holders else {}
+
+
 def person(db: Any, name: str) -> Any:
     if not (found := persons(db, named(name)) if name else []):
         raise Refused(f"the domain has no user '{name}'; see 'richtfest user list'")

@@ -3,6 +3,7 @@
 // Standard input: {action, users}. Unlike `occ user:disable`, `revoke` and `follow` need no domain controller, which a
 // restored guest cannot reach before its hooks have run.
 require_once '/var/www/nextcloud/lib/base.php';
+require_once __DIR__ . '/nextcloud-links.php';
 
 use OCP\Authentication\Token\IToken;
 use OCP\Server;
@@ -43,11 +44,13 @@ function revoke(array $users): void
         foreach (array_column(mappings_of($user), 'owncloud_name') as $uid) {
             if ($user['disable'] || $user['enable']) {
                 $config->setUserValue($uid, 'core', 'enabled', $user['disable'] ? 'false' : 'true');
+                $user['disable'] ? close_links($uid) : release_links($uid, true);
             }
             foreach ($config->getUserKeys($uid, 'login_token') as $cookie) {
                 $config->deleteUserValue($uid, 'login_token', $cookie);
             }
             end_tokens($uid);
+            end_direct_access($uid);
             // The password for the drives; the next login stores it again.
             Server::get(\OCP\Security\ICredentialsManager::class)
                 ->delete($uid, 'password::logincredentials/credentials');
@@ -63,7 +66,12 @@ function restore_dns(\OCA\User_LDAP\Mapping\AbstractMapping $mapper, array $move
             $mapper->setDNbyUUID($dn, $uuid);
         }
     }
-    // Login names and group memberships are cached for ten minutes.
+    forget_ldap_cache();
+}
+
+/** Login names and group memberships are cached for ten minutes. */
+function forget_ldap_cache(): void
+{
     Server::get(\OCP\ICacheFactory::class)->createDistributed()->clear('LDAP-');
 }
 
@@ -82,8 +90,8 @@ function forget_drives(string $uid, array $left): void
 }
 
 /**
- * Users: [{id, dn, left}]. Nextcloud looks an account up by its DN first, and would give a newcomer the user who last
- * had that DN. If no user has it, Nextcloud finds the user by the GUID.
+ * Users: [{id, dn, left, blocked}]. Nextcloud looks an account up by its DN first, and would give a newcomer the user
+ * who last had that DN. If no user has it, Nextcloud finds the user by the GUID.
  */
 function follow(array $users): void
 {
@@ -95,6 +103,9 @@ function follow(array $users): void
         $dn = $user['dn'] ? Server::get(\OCA\User_LDAP\Helper::class)->sanitizeDN($user['dn']) : '';
         foreach (mappings_of($user) as $row) {
             forget_drives($row['owncloud_name'], $user['left']);
+            if ($user['blocked']) { // perhaps by an earlier release
+                close_links($row['owncloud_name']);
+            }
             if ($row['ldap_dn'] !== $dn) {
                 $mapper->setDNbyUUID("cn={$user['id']}," . stristr($row['ldap_dn'], 'dc='), $row['directory_uuid']);
                 $moved[$row['directory_uuid']] = $dn;
@@ -127,6 +138,10 @@ function followGroups(array $groups, array $named, array $wanted): void
     }
     restore_dns($mapper, $moved);
     $backend = Server::get(\OCA\User_LDAP\Group_Proxy::class);
+    if ($groups) { // a user's cached memberships lack the groups that were not mapped at the login
+        $backend->getGroups();
+        forget_ldap_cache();
+    }
     $helper = Server::get(\OCA\User_LDAP\Helper::class);
     echo json_encode(array_map(fn ($dn) => $dn ? $backend->dn2GroupName($helper->sanitizeDN($dn)) : '', $wanted));
 }
@@ -140,6 +155,9 @@ function prepareHandover(array $users): void
 {
     [$from, $to] = array_map(fn (array $user) => mappings_of($user)[0]['owncloud_name'] ?? null, $users);
     $data = Server::get(\OCP\IConfig::class)->getSystemValueString('datadirectory');
+    if ($from !== null) {
+        release_links($from, false);
+    }
     if ($from === null || !is_dir("$data/$from/files")) {
         echo '[]';
         return;
