@@ -8,7 +8,7 @@
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/model/directories.h"
 
-enum { FIND_SECONDS = 10 };
+enum { QUICK_SECONDS = 10 };
 
 json_t *rf_controller_call(const struct rf_node_guest *controller, json_t *request, unsigned seconds, rf_error **err)
 {
@@ -32,11 +32,22 @@ json_t *rf_controller_call(const struct rf_node_guest *controller, json_t *reque
     return reply;
 }
 
-json_t *rf_controller_find(const struct rf_node_guest *controller, const char *name, const char *id, rf_error **err)
+static json_t *find(const struct rf_node_guest *controller, const char *name, const char *id, unsigned seconds,
+                    rf_error **err)
 {
     rf_autojson json_t *request = json_pack("{s:s,s:s,s:s*}", "action", "find", "name", name ?: "", "id", id);
     rf_autorunner rf_runner *runner = rf_runner_real();
     if (controller->existing && request)
         return rf_existing_find(runner, controller, request, err);
-    return rf_controller_call(controller, json_incref(request), FIND_SECONDS, err);
+    return rf_controller_call(controller, json_incref(request), seconds, err);
+}
+
+json_t *rf_controller_find(const struct rf_node_guest *controller, const char *name, const char *id, rf_error **err)
+{
+    return find(controller, name, id, RF_CONTROLLER_SECONDS, err);
+}
+
+json_t *rf_controller_find_quickly(const struct rf_node_guest *controller, const char *name, rf_error **err)
+{
+    return find(controller, name, NULL, QUICK_SECONDS, err);
 }

@@ -13,3 +13,6 @@ json_t *rf_controller_call(const struct rf_node_guest *controller, json_t *reque
 /* {name, key, id, sid, disabled} of the account with the GUID `id` or else that name; either may be NULL. Also works in
  * an existing domain. The error is RF_USAGE if there is no such user. */
 json_t *rf_controller_find(const struct rf_node_guest *controller, const char *name, const char *id, rf_error **err);
+
+/* The same with a short timeout, for a command that goes on without the controller. */
+json_t *rf_controller_find_quickly(const struct rf_node_guest *controller, const char *name, rf_error **err);

@@ -181,7 +181,7 @@ static bool has_vpn_peer(const struct rf_node_guest *controller, const char *nam
 json_t *rf_user_disable(const struct rf_node_guest *controller, const char *name, rf_error **err)
 {
     rf_autoerror rf_error *why = NULL;
-    rf_autojson json_t *user = rf_controller_find(controller, name, NULL, &why);
+    rf_autojson json_t *user = rf_controller_find_quickly(controller, name, &why);
     if (!user && (rf_error_code(why) != RF_USAGE || has_vpn_peer(controller, name)))
         user = assumed_user(controller, name);
     if (!user)

@@ -125,7 +125,9 @@ class ContainerNode(Container):
         return self.run("richtfest", "apply", "/run/new.yaml", **options)
 
     def json(self, *words: str) -> dict:
-        return json.loads(self.run("richtfest", *words, "--json", check=False).stdout)
+        output = self.run("richtfest", *words, "--json", check=False).stdout
+        assert not output.startswith("richtfest: "), output
+        return json.loads(output)
 
     def passwords(self, guest: str) -> dict[str, str]:
         """By account, as an admin decrypts them. A later delivery replaces an earlier one."""
