@@ -185,6 +185,10 @@ def test_the_portal_replaces_a_first_password(domain, tmp_path):
         page.driver.save_screenshot(f"{LOGS}/portal.png")
     assert binds(dc, "ida", new)
     assert not binds(dc, "ida", first) and post(user="ida", password=new).status == 302
-    assert not binds(dc, "ida", dc.account("reset", name="ida", must_change=True)["password"])
+    assert not binds(dc, "ida", second := dc.account("reset", name="ida", must_change=True)["password"])
+    dc.run("samba-tool", "user", "disable", "ida")
+    assert "locked for a while" in post(user="ida", oldpassword=second, newpassword=new * 2, confirmpassword=new * 2).text
+    dc.run("samba-tool", "user", "enable", "ida")
+    assert not binds(dc, "ida", new * 2)
     highest = dc.account("reset", name="Administrator", must_change=True)["password"]
     assert binds(dc, "Administrator", highest) and post(user="Administrator", password=highest).status != 302
