@@ -282,6 +282,9 @@ def test_the_bin_of_a_home_can_be_emptied(domain, disk):
     save(user := User(domain, "Rosa"), "Home", "rosa/a.txt", 1)
     assert user.may('del rosa/a.txt; del "rosa/recycle bin/rosa/a.txt"', "Home")
     assert "a.txt" not in user.run("recurse; ls", "Home")
+    for folder in ("Recycle Bin 2026", "Bin"):
+        assert user.may(f'mkdir "rosa/{folder}"; cd "rosa/{folder}"; put /etc/hosts k; del k', "Home")
+        assert user.may(f'ls "rosa/Recycle Bin/rosa/{folder}/k"', "Home")
 
 
 def test_a_delayed_handover_follows_a_retired_heir(domain, disk):

@@ -124,7 +124,9 @@ def sections(g: dict) -> dict[str, dict]:
     if g["settings"].get("home"):
         found["Home"] = {**modules(g, home(g["settings"])), "read only": "no", "hide unreadable": "yes",
                          "create mask": "0600", "directory mask": "0700",
-                         "recycle:repository": f"%H/{BIN}"}  # Samba knows a file in the bin only by a relative path
+                         "recycle:repository": f"{home(g['settings'])}/%H/{BIN}",
+                         # Samba's own test for a file in the bin needs a relative path, and compares only a prefix.
+                         "recycle:exclude_dir": f'"{BIN}"'}
     return found
 
 
