@@ -8,7 +8,7 @@ from test_office import application, occ
 
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.clients import tryton
-from richtfest_lab.clients.dav import Dav
+from richtfest_lab.clients.dav import Dav, login_page_admits
 from richtfest_lab.errors import LabError
 from richtfest_lab.inputs.copies import Copies
 
@@ -81,4 +81,6 @@ def cloud_client(cloud, name, password):
 
 
 def cloud_marks(cloud, name, password):
-    return marks((client := cloud_client(cloud, name, password)) and client.listing())
+    client = cloud_client(cloud, name, password)
+    assert not client or login_page_admits(cloud.site, name, password)
+    return marks(client and client.listing())

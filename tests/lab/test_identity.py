@@ -18,6 +18,7 @@ from test_office import application, binds, occ
 from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.clients import dolibarr
+from richtfest_lab.clients.dav import login_page_admits
 from richtfest_lab.errors import LabError
 from richtfest_lab.guests.domain import SHARED, Domain
 from richtfest_lab.guests.managed import Manager
@@ -399,6 +400,32 @@ def test_a_new_groups_first_share_appears_at_once(node, cloud):
     owner.upload("mark-budget", b"figures")
     owner.ocs("apps/files_sharing/api/v1/shares", path="/mark-budget", shareType=1, shareWith="Finanz")
     assert cloud_marks(cloud, "nils", password) == {"mark-budget"}
+
+
+@pytest.mark.long
+@needs_nextcloud
+def test_the_login_page_admits_a_leavers_namesake(node, cloud):
+    assert login_page_admits(cloud.site, "moritz", former := node.hire("moritz"))
+    node.run("user", "retire", "moritz")
+    assert login_page_admits(cloud.site, "moritz", password := node.hire("moritz"))
+    assert not login_page_admits(cloud.site, "moritz", former)
+    node.run("user", "disable", "moritz")
+    assert not login_page_admits(cloud.site, "moritz", password)
+
+
+@pytest.mark.long
+@needs_nextcloud
+def test_the_next_background_run_tells_teams_of_a_left_group(node, cloud):
+    def recorded():
+        occ(cloud, "background-job:worker", "--once", "OCA\\User_LDAP\\Jobs\\UpdateGroups")
+        query = "SELECT groupid FROM oc_ldap_group_membership WHERE userid = 'tom'"
+        return "wages" in cloud.run("mariadb", "-Ne", query, "nextcloud").stdout
+
+    assert cloud_client(cloud, "tom", node.hire("tom"))
+    node.run("group", "add", "wages", "tom")
+    assert recorded()
+    node.run("group", "remove", "wages", "tom")
+    assert not recorded()
 
 
 @pytest.mark.core

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Files (WebDAV), events and tasks (CalDAV), as a person's computer and telephone write them to Nextcloud."""
 
+import html
+import re
 from urllib.parse import unquote, urlencode
 
 from richtfest_lab.clients.web import basic
@@ -16,6 +18,17 @@ ITEM = (
 SHARE = """<o:share xmlns:o="http://owncloud.org/ns" xmlns:d="DAV:"><o:set>
 <d:href>principal:principals/users/{user}</d:href></o:set></o:share>"""
 THERE_ALREADY = 405  # MKCALENDAR, RFC 4791 5.3.1
+
+
+def login_page_admits(site, user, password):
+    """The form takes another path through Nextcloud than a client's Basic authentication."""
+    page = site.ask("GET", "/index.php/login")
+    cookies = dict(line.split(";")[0].split("=", 1) for line in page.headers.get_all("Set-Cookie"))
+    token = html.unescape(re.search(r'data-requesttoken="([^"]+)"', page.text)[1])
+    reply = site.ask("POST", "/index.php/login", urlencode({"user": user, "password": password, "requesttoken": token}),
+                     {"Cookie": "; ".join(map("=".join, cookies.items())), "Origin": f"https://{site.name}",
+                      "Content-Type": "application/x-www-form-urlencoded"})
+    return reply.status == 303 and "/login" not in reply.headers["Location"]
 
 
 class Dav:

@@ -113,6 +113,11 @@ function follow(array $users): void
         }
     }
     restore_dns($mapper, $moved);
+    // Teams keep their own copy of a group's members, which this job would renew only hourly.
+    Server::get(\OCP\IDBConnection::class)->executeStatement(
+        'UPDATE *PREFIX*jobs SET last_run = 0, last_checked = 0 WHERE class = ?',
+        [\OCA\User_LDAP\Jobs\UpdateGroups::class]
+    );
 }
 
 /**

@@ -17,7 +17,7 @@ ARTEFACTS = "/usr/share/richtfest/artefacts"
 APPS = ["calendar", "contacts", "tasks", "groupfolders"]
 INTEGRITY = "/usr/share/richtfest/nextcloud-integrity"  # what occ integrity:check-core said when the image was built
 WRITTEN = "/var/lib/richtfest/nextcloud.json"  # the configuration that the recipe has written last, with a password
-DRIVES_APP = "richtfest_drives"
+DRIVES_APP, LOGINS_APP = "richtfest_drives", "richtfest_logins"
 OPCACHE = "/var/cache/richtfest-opcache"
 ADMIN = "ncadmin"
 # Local to Nextcloud: the share probe works without a directory, and no real user receives its files.

@@ -9,6 +9,7 @@ import time
 
 sys.path.insert(0, "/usr/lib/richtfest")
 import guest
+import nextcloud_apps
 from nextcloud import DRIVES_APP, TREE, occ, occ_json
 
 MOUNTS = "/var/lib/richtfest/nextcloud-drives.json"  # those that this module has created
@@ -18,16 +19,6 @@ SOURCES = {"lib/Drive.php": "nextcloud-drive.php", "lib/AppInfo/Application.php"
            "lib/Overwrite.php": "nextcloud-drive-overwrite.php", "lib/Transfers.php": "nextcloud-drive-transfers.php"}
 RESCUE = "/srv/nextcloud/data/.richtfest-rescue"  # see nextcloud-drive-overwrite.php
 LONGEST_REQUEST = 3600
-# Only apps of the type `authentication` are loaded before every login.
-INFO = f"""<?xml version="1.0"?>
-<info>
-  <id>{DRIVES_APP}</id><name>Richtfest network drives</name><namespace>RichtfestDrives</namespace>
-  <summary>Shows the file server's shares</summary><description>Managed by the setting `drives`.</description>
-  <version>1.0.0</version><licence>GPL-3.0-or-later</licence><author>Richtfest</author>
-  <types><filesystem/><authentication/></types>
-  <dependencies><nextcloud min-version="30" max-version="99"/></dependencies>
-</info>
-"""
 
 
 def wanted(g: dict, ids: dict[str, str]) -> list[dict]:
@@ -45,17 +36,11 @@ def wanted(g: dict, ids: dict[str, str]) -> list[dict]:
             for drive in drives]
 
 
-def install_app() -> None:
-    files = {path: guest.get(f"/usr/lib/richtfest/{name}") for path, name in SOURCES.items()}
-    for path, text in (files | {"appinfo/info.xml": INFO}).items():
-        guest.put(f"{TREE}/apps/{DRIVES_APP}/{path}", text, 0o644, "www-data", "www-data", restart=True)
-
-
 def configure(g: dict, ids: dict[str, str]) -> None:
     """`ids` has Nextcloud's IDs for the group names."""
     mounts = wanted(g, ids)
     if mounts or os.path.isdir(f"{TREE}/apps/{DRIVES_APP}"):
-        install_app()
+        nextcloud_apps.install(DRIVES_APP, "Shows the file server's shares", SOURCES, "<filesystem/>")
     if mounts == json.loads(guest.get(MOUNTS) or "[]"):
         return
     guest.put(MOUNTS, "null")

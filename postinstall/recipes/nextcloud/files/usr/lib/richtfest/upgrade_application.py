@@ -52,7 +52,8 @@ def app_version(tree: str, name: str) -> release.Version:
 def apps() -> dict[str, release.Version]:
     """Those that are not part of a release or of this recipe."""
     found = {}
-    for name in sorted(set(os.listdir(TREE + "/apps")) - shipped_apps(TREE) - {nextcloud.DRIVES_APP}):
+    own = {nextcloud.DRIVES_APP, nextcloud.LOGINS_APP}
+    for name in sorted(set(os.listdir(TREE + "/apps")) - shipped_apps(TREE) - own):
         with contextlib.suppress(RuntimeError):
             found[name] = app_version(f"{TREE}/apps/{name}", name)
     return found
