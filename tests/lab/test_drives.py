@@ -190,5 +190,14 @@ def test_the_portal_replaces_a_first_password(domain, tmp_path):
     assert "locked for a while" in post(user="ida", oldpassword=second, newpassword=new * 2, confirmpassword=new * 2).text
     dc.run("samba-tool", "user", "enable", "ida")
     assert not binds(dc, "ida", new * 2)
+    for name in ("jürgen", "Max O'Neil"):
+        dc.run("samba-tool", "user", "add", name, SHARED)
+        cookie = post(user=name, password=SHARED).headers["Set-Cookie"].split(";")[0]
+        for verb, changes in (("disable", False), ("enable", True)):
+            dc.run("samba-tool", "user", verb, name)
+            form = urllib.parse.urlencode({"oldpassword": SHARED, "newpassword": new, "confirmpassword": new})
+            reply = site.ask("POST", "/", form, {"Content-Type": "application/x-www-form-urlencoded", "Cookie": cookie,
+                                                 "Accept": "text/html"})
+            assert ('trmsg="35"' in reply.text) == changes, (name, re.findall(r'trmsg="\d+"', reply.text))
     highest = dc.account("reset", name="Administrator", must_change=True)["password"]
     assert binds(dc, "Administrator", highest) and post(user="Administrator", password=highest).status != 302

@@ -6,6 +6,7 @@ use warnings;
 no warnings 'redefine';
 use Lemonldap::NG::Portal::Auth::AD;
 use Lemonldap::NG::Portal::Lib::Net::LDAP;
+use Lemonldap::NG::Portal::Password::AD;
 use Lemonldap::NG::Portal::Main::Constants qw(PE_BADOLDPASSWORD PE_PASSWORD_MISMATCH PE_PP_PASSWORD_IN_HISTORY
   PE_PP_INSUFFICIENT_PASSWORD_QUALITY PE_PP_PASSWORD_MOD_NOT_ALLOWED PE_PP_PASSWORD_TOO_SHORT PE_PP_PASSWORD_TOO_YOUNG);
 
@@ -45,6 +46,15 @@ my $authenticate = \&Lemonldap::NG::Portal::Auth::AD::authenticate;
     return $result unless $request->param('newpassword') && $refusals{$refusal};
     $request->data->{oldpassword} = $refusal == PE_BADOLDPASSWORD ? '' : $request->param('oldpassword');
     return $refusal;
+};
+
+# The account may have been disabled since the login.
+my $in_session = \&Lemonldap::NG::Portal::Password::AD::modifyPassword;
+*Lemonldap::NG::Portal::Password::AD::modifyPassword = sub {
+    my ( $self, $request ) = @_;
+    local $request->{user} = $request->userData->{_user} || $request->{user};
+    utf8::downgrade( $request->{user}, 1 );    # the session returns the name's bytes as characters
+    return $self->getUser($request) ? PE_PP_PASSWORD_MOD_NOT_ALLOWED : $in_session->(@_);
 };
 
 1;
