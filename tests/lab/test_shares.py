@@ -327,6 +327,23 @@ def test_a_quota_stops_writes_and_warns(domain, disk, staff):
     assert ben.may("put /var/tmp/large four", "Data") and not disk.condition()["warning"]
 
 
+def test_an_exceeded_quota_blocks_no_rename_handover_or_larger_quota(domain, disk):
+    user, _ = User(domain, "vera", "office"), User(domain, "veit")
+    domain.dc.run("sh", "-c", "head -c 12M /dev/urandom >/var/tmp/medium")
+    assert user.may("put /var/tmp/medium m; del m", "Data") and user.may("put /var/tmp/medium vera/m", "Home")
+    configure(disk, shares=[OFFICE, DATA | {"quota_gb": 0.01}], home_quota_gb=0.01)
+    tick(disk)
+    domain.dc.run("samba-tool", "user", "rename", "vera", "--samaccountname=vroni", "--upn=vroni@ad.test.example")
+    assert disk.account("sync", revocations={}) == {} and "not updated" not in disk.condition()["warning"]
+    user = User(domain, "vroni", password=user.password)
+    assert user.may('ls "Recycle Bin/vroni/m"', "Data") and not user.may("put /var/tmp/medium n", "Data")
+    leaver, heir = (domain.dc.account("find", name=name)["id"] for name in ("vroni", "veit"))
+    entries = {"vroni": {"at": 1, "disabled": True, "id": leaver, "retired": 1, "heir": heir}}
+    assert "raise home_quota_gb" in disk.account("sync", revocations=entries)["deferred"]
+    configure(disk, shares=[OFFICE, DATA], home_quota_gb=None)
+    assert disk.account("sync", revocations=entries) == {} and disk.path("/srv/disk2/home/veit/from-vroni/m").exists()
+
+
 def test_versions_give_way_on_a_full_disk_and_say_so(disk):
     disk.run("sh", "-c", "cd /srv/disk2/shares/data; mkdir big; "
              "while [ $(df --output=avail . | tail -1) -gt 80000 ] && fallocate -l 20M $(mktemp -p big); do :; done")

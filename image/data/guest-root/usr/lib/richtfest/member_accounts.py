@@ -193,6 +193,7 @@ def await_handovers(deadline: float) -> None:
     with contextlib.suppress(subprocess.TimeoutExpired):
         for _ in range(2):
             if open_handovers() and (left := deadline - time.monotonic()) > 0:
+                guest.ask("systemctl", "reset-failed", f"{UNIT}.service")  # the limit of five starts in ten seconds
                 guest.ask("systemctl", "start", f"{UNIT}.service", timeout=left)
 
 

@@ -10,6 +10,7 @@ import guest
 import homes
 import share_acl
 import shares
+import subvolumes
 
 HOLDERS = "/var/lib/richtfest/recycle-bins.json"  # {NAME: UID}, as last arranged
 MODE = 0o1777  # Samba creates a user's folder as that user; the Windows ACL keeps clients from doing so
@@ -53,7 +54,7 @@ def arrange(names: dict[int, str]) -> None:
         before = json.loads(guest.get(HOLDERS) or "{}")
         for share in guest.public()["settings"].get("shares", []):
             if os.path.isdir(path := f"{shares.folder(share)}/{shares.BIN}"):
-                arrange_bin(path, names, before)
+                subvolumes.despite_quota(shares.folder(share), share.get("quota_gb"), arrange_bin, path, names, before)
         others = {name: uid for name, uid in before.items() if uid not in names}
         guest.put(HOLDERS, json.dumps(others | {name: uid for uid, name in names.items()}), 0o600)
 

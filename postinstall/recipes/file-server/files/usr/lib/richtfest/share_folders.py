@@ -75,8 +75,8 @@ def create(share: dict) -> None:
         if not os.path.exists(path):
             subvolumes.create(path)
         make_subvolumes([path])
-    guest.directory(path)
-    os.chmod(path, 0o777)
+    os.makedirs(path, exist_ok=True)
+    subvolumes.despite_quota(path, share.get("quota_gb"), os.chmod, path, 0o777)
 
 
 def create_homes(settings: dict) -> None:

@@ -23,6 +23,8 @@ class Subvolumes(homes.Homes):
         os.rename(new, path)
 
     def check_space(self, path: str, home: str) -> None:
+        if subvolumes.is_one(path):  # its own quota may refuse the change of owner
+            subvolumes.limit(path, None)
         if not (quota := guest.public()["settings"].get("home_quota_gb")):
             return
         subvolumes.btrfs("filesystem", "sync", home)

@@ -27,15 +27,24 @@ def configure(settings: dict) -> None:
     """Converting a share with many files takes long, so only empty ones are converted here."""
     timers.install(UNIT, "previous versions and permissions of the shares", "files-upkeep",
                    "OnActiveSec=2min\nOnCalendar=hourly")
-    for share in settings.get("shares", []):
-        if share_acl.available() and set(os.listdir(shares.folder(share))) <= {shares.BIN}:
-            share_acl.convert(shares.folder(share))
-        if settings.get("recycle_days"):
-            recycle_bins.create(share)
-    arrange_bins()
+    tend(settings, only_empty=True)
+
+
+def tend_share(share: dict, settings: dict, only_empty: bool) -> None:
+    if share_acl.available() and not (only_empty and set(os.listdir(shares.folder(share))) - {shares.BIN}):
+        share_acl.convert(shares.folder(share))
+    if settings.get("recycle_days"):
+        recycle_bins.create(share)
+
+
+def tend(settings: dict, only_empty: bool) -> None:
+    """Also restores a quota that an interrupted run or a handover has lifted."""
     for path, gigabytes in quotas(settings).items():
-        if shares.has_versions(path):
+        if shares.has_versions(path) and subvolumes.is_one(path):
             subvolumes.limit(path, gigabytes)
+    for share in settings.get("shares", []):
+        subvolumes.despite_quota(shares.folder(share), share.get("quota_gb"), tend_share, share, settings, only_empty)
+    arrange_bins()
 
 
 def quotas(settings: dict) -> dict[str, float | None]:
@@ -53,12 +62,7 @@ def run(settings: dict) -> None:
     try:
         for disk in filter(shares.has_versions, sorted(glob.glob("/srv/disk*"))):
             versions.update(disk, settings, int(time.time()))
-        for share in settings.get("shares", []):
-            if share_acl.available():
-                share_acl.convert(shares.folder(share))
-            if settings.get("recycle_days"):
-                recycle_bins.create(share)
-        arrange_bins()
+        tend(settings, only_empty=False)
         samba_config.refresh()  # a conversion closes the default ACLs
         guest.put(FAILURE, "")
     except (OSError, RuntimeError, ValueError, subprocess.SubprocessError) as why:

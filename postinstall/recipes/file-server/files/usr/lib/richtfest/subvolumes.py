@@ -3,7 +3,9 @@
 import os
 import re
 import shutil
+import subprocess
 import sys
+from collections.abc import Callable
 
 sys.path.insert(0, "/usr/lib/richtfest")
 import guest
@@ -65,6 +67,20 @@ def limit(path: str, gigabytes: float | None) -> None:
         btrfs("quota", "rescan", "--wait", path)
     if gigabytes or has_quotas(path):
         btrfs("qgroup", "limit", str(int(gigabytes * GB)) if gigabytes else "none", path)
+
+
+def despite_quota(path: str, gigabytes: float | None, work: Callable[..., object], *arguments: object) -> None:
+    """A full quota refuses even root a rename. Repeats `work` without the limit, and sets that to `gigabytes`."""
+    try:
+        work(*arguments)
+    except (OSError, RuntimeError, subprocess.CalledProcessError):
+        if not (shutil.which("btrfs") and is_one(path) and has_quotas(path)):
+            raise
+        limit(path, None)
+        try:
+            work(*arguments)
+        finally:
+            limit(path, gigabytes)
 
 
 def used(path: str) -> int:
