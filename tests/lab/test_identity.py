@@ -428,6 +428,22 @@ def test_the_next_background_run_tells_teams_of_a_left_group(node, cloud):
     assert not recorded()
 
 
+@pytest.mark.long
+@needs_nextcloud
+def test_nextcloud_follows_a_new_name_and_a_removed_address(node, cloud):
+    client = cloud_client(cloud, "wanda", node.hire("wanda"))
+    node.run("user", "set", "wanda", "--surname=Neu", "--mail=w.neu@test.example")
+    cloud.program("nextcloud-account", "follow")
+    assert [client.ocs("cloud/user")[key] for key in ("displayname", "email")] == ["Eva Neu", "w.neu@test.example"]
+    node.run("user", "set", "wanda", "--clear=mail")
+    cloud.program("nextcloud-account", "follow")
+    assert not client.ocs("cloud/user")["email"]
+    node.run("user", "set", "wanda", "--mail=w@test.example")
+    cloud.program("nextcloud-account", "follow")
+    node.run("user", "retire", "wanda")
+    assert not json.loads(occ(cloud, "user:info", "wanda", "--output=json"))["email"]
+
+
 @pytest.mark.core
 def test_a_shared_email_address_gets_a_warning(node):
     assert "note" not in node.json("user", "add", "desk1", "--mail=desk@test.example")

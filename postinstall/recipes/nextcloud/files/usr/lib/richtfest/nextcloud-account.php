@@ -89,9 +89,34 @@ function forget_drives(string $uid, array $left): void
     $config->setUserValue($uid, 'richtfest', 'left_groups', implode(' ', $left));
 }
 
+/** Nextcloud would take up to 12 hours, and never remove an address. Its listeners need the domain controller. */
+function apply_details(string $uid, string $display, ?string $mail): void
+{
+    [$config, $users] = [Server::get(\OCP\IConfig::class), Server::get(\OCP\IUserManager::class)];
+    $before = $config->getUserValue($uid, 'user_ldap', 'displayName');
+    // An admin may have chosen other attributes.
+    $setting = fn ($name) => strtolower($config->getAppValue('user_ldap', "s01ldap_$name"));
+    $plain = $setting('display_name') === 'displayname' && !$setting('user_display_name_2');
+    try {
+        Server::get(\OCP\App\IAppManager::class)->loadApps(['authentication']);
+        if ($plain && $before && $display && $display !== $before) {
+            $config->deleteUserValue($uid, 'user_ldap', 'displayName'); // it has a type, which this API cannot keep
+            $config->setUserValue($uid, 'user_ldap', 'displayName', $display);
+            forget_ldap_cache();
+            $users->get($uid)?->triggerChange('displayName', $display, $before);
+        }
+        if ($setting('email_attr') === 'mail' && $mail !== null &&
+            mb_strtolower($mail) !== $config->getUserValue($uid, 'settings', 'email')) {
+            $users->get($uid)?->setSystemEMailAddress($mail);
+        }
+    } catch (\OC\ServerNotAvailableException $error) {
+        fwrite(STDERR, "the details of $uid wait for Nextcloud's own update: {$error->getMessage()}\n");
+    }
+}
+
 /**
- * Users: [{id, dn, left, blocked}]. Nextcloud looks an account up by its DN first, and would give a newcomer the user
- * who last had that DN. If no user has it, Nextcloud finds the user by the GUID.
+ * Users: [{id, dn, left, blocked, display, mail}]. Nextcloud looks an account up by its DN first, and would give a
+ * newcomer the user who last had that DN. If no user has it, Nextcloud finds the user by the GUID.
  */
 function follow(array $users): void
 {
@@ -113,6 +138,11 @@ function follow(array $users): void
         }
     }
     restore_dns($mapper, $moved);
+    foreach (array_filter($users, fn ($user) => $user['dn']) as $user) {
+        foreach (mappings_of($user) as $row) {
+            apply_details($row['owncloud_name'], $user['display'], $user['mail']);
+        }
+    }
     // Teams keep their own copy of a group's members, which this job would renew only hourly.
     Server::get(\OCP\IDBConnection::class)->executeStatement(
         'UPDATE *PREFIX*jobs SET last_run = 0, last_checked = 0 WHERE class = ?',
