@@ -44,6 +44,7 @@
 #include "postinstall/operations/restore.h"
 #include "postinstall/secrets/handover.h"
 #include "postinstall/secrets/secret.h"
+#include "postinstall/sharing/follow.h"
 
 #include <string.h>
 
@@ -365,6 +366,16 @@ static void add_pools(rf_plan *plan, const struct rf_node_guest *guest)
         add_step(plan, &rf_step_pool_move, guest, false, resolve);
 }
 
+static void add_share(rf_plan *plan, const struct rf_node_guest *guest)
+{
+    const char *name = guest->asked->name;
+    rf_autofree char *pool = rf_location_shared(guest->node->root, name);
+    rf_autofree char *title = rf_format("Let the other members take over %s from its shared pool", name);
+    const bool done = pool ? rf_cluster_guest_pool(guest->node->cluster, name) != NULL : rf_guest_settled(guest);
+    if (pool || rf_profile_guest_shared(guest->node->profile, guest->asked))
+        add_step(plan, &rf_step_share, guest, done, title);
+}
+
 void rf_guest_plan_add(const struct rf_node_guest *guest, const json_t *facts, rf_plan *plan)
 {
     struct guest_view view = view_of(guest, facts);
@@ -397,6 +408,7 @@ void rf_guest_plan_add(const struct rf_node_guest *guest, const json_t *facts, r
         rf_ha_guest_plan_add(guest, plan);
     if (!rf_guest_left_off(guest, facts))
         add_running(plan, guest, facts, &view);
+    add_share(plan, guest);
     if (!starts && !live)
         rf_ha_guest_plan_add(guest, plan);
 }

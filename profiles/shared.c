@@ -190,6 +190,8 @@ bool rf_shared_uses_pools(const char *shared)
 {
     rf_autonode rf_node *root = read_map(shared);
     const rf_node *guests = root ? rf_node_child(root, "guests") : NULL;
+    if (root && find(root, &(struct section){"cluster", "pools"}))
+        return true;
     for (size_t i = 0; guests && i < guests->count; i++) {
         const rf_node *disks = rf_node_child(&guests->children[i], "data_disks");
         if (rf_node_child(&guests->children[i], "pool") || (disks && rf_node_child(disks, "pool")))

@@ -139,7 +139,7 @@ def network_jobs():
 SMOKE = "tests/lab/test_smoke.py"
 # These take long, so they run beside the other lab tests.
 GUEST_OPERATIONS = [f"tests/lab/test_{name}.py"
-                    for name in ("operations", "pools", "release_state", "replication", "restore")]
+                    for name in ("operations", "pools", "release_state", "replication", "restore", "shared_pools")]
 BOOT_CHOICE = "tests/cli/test_boot_choice.py"  # GRUB's emulator needs too much CPU time for `make check`
 CHECK = [("unit", unit), pytest_job("cli", "tests/cli", f"--ignore={BOOT_CHOICE}"),
          pytest_job("compat", "tests/compat")]

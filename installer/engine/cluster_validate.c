@@ -24,7 +24,8 @@ static int check_old_members(const rf_cluster *cluster, const char *shared, rf_e
         const struct rf_cluster_member *member = &cluster->members[i];
         if (member != cluster->self && member->client_key && member->level < RF_CLUSTER_LEVEL_2)
             return rf_fail(err, RF_BAD_PROFILE,
-                           "%s runs a Richtfest without pools; upgrade that node before you set `pool`", member->id);
+                           "%s runs a Richtfest without pools; upgrade that node before you set `pool` or `pools`",
+                           member->id);
     }
     return 0;
 }

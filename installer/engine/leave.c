@@ -122,6 +122,24 @@ static int move_guest(struct rf_step_env *env, const char *name, const char *tar
                    (int)strcspn(why, "\n"), why);
 }
 
+/* A guest in a shared pool goes to the first member that accepts it. */
+static int move_anywhere(struct rf_step_env *env, const rf_cluster *cluster, const char *name, rf_error **err)
+{
+    rf_autofree char *refusals = NULL;
+    for (size_t i = 0; i < cluster->members_count; i++) {
+        rf_autoerror rf_error *error = NULL;
+        if (&cluster->members[i] == cluster->self)
+            continue;
+        if (move_guest(env, name, cluster->members[i].id, &error) == 0)
+            return 0;
+        rf_autofree char *why = rf_error_text(error);
+        if (rf_error_code(error) != RF_BAD_MACHINE)
+            return rf_fail(err, rf_error_code(error), "%s", why);
+        rf_append(&refusals, "%s%s", refusals ? "; " : "", why);
+    }
+    return rf_fail(err, RF_BAD_MACHINE, "%s", refusals ?: "the cluster has no other member");
+}
+
 /* Returns how many have moved, or -1. */
 static int move_guests(struct rf_leave *leave, const rf_cluster *cluster, rf_error **err)
 {
@@ -130,7 +148,11 @@ static int move_guests(struct rf_leave *leave, const rf_cluster *cluster, rf_err
     rf_lock_release(leave->node_lock);
     for (size_t cursor = 0; moved >= 0 && rf_replica_next(cluster, &cursor, &replica);) {
         const char *peer = rf_replica_peer(&replica, cluster->self->id);
-        if (peer && replica.state == RF_REPLICA_ACTIVE && rf_domain_process(replica.guest))
+        if (replica.state != RF_REPLICA_ACTIVE || !rf_domain_process(replica.guest))
+            continue;
+        if (replica.pool)
+            moved = move_anywhere(leave->env, cluster, replica.guest, err) < 0 ? -1 : moved + 1;
+        else if (peer)
             moved = move_guest(leave->env, replica.guest, peer, err) < 0 ? -1 : moved + 1;
     }
     return rf_node_lock(RF_RUN_DIR, leave->command, leave->node_lock, NULL, moved < 0 ? NULL : err) < 0 ? -1 : moved;

@@ -11,6 +11,7 @@
 #include "installer/run/node_lock.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/guest_address.h"
+#include "postinstall/sharing/owner.h"
 
 int rf_as_root(rf_error **err)
 {
@@ -126,7 +127,7 @@ static int open_claimed(struct rf_on_node *node, const char *name, enum rf_opera
             return -1;
         const int taken = rf_guest_claim_try(node->model, name, operation, &node->claim, err);
         if (taken)
-            return taken < 0 ? -1 : 0;
+            return taken < 0 || (operation != RF_OP_SHUTDOWN && rf_owner_check(name, err) < 0) ? -1 : 0;
         rf_lock_release(&node->lock);
         if (rf_claim_await(node->model, name, operation, 0, NULL, err) < 0)
             return -1;

@@ -12,8 +12,8 @@
 #include "postinstall/host/unheeded.h"
 #include "postinstall/model/capacity.h"
 #include "postinstall/network/uplink.h"
+#include "postinstall/operations/pool_connect.h"
 #include "postinstall/plan.h"
-#include "postinstall/storage/connect.h"
 #include "raid/plan.h"
 #include "raid/pool/steps.h"
 
@@ -159,6 +159,22 @@ static void preflight(struct rf_site *site, const rf_profile *profile, const rf_
     add_warnings(site, &warnings);
 }
 
+/* Another member may host the guest. */
+static void require_shared_pools(const rf_profile *profile, const rf_machine *machine, rf_problems *problems)
+{
+    const char *guest;
+    json_t *entry;
+    json_object_foreach(json_object_get(json_object_get(machine->node, "cluster"), "guests"), guest, entry)
+    {
+        const char *name = rf_json_string(entry, "pool");
+        const struct rf_pool *asked = name ? rf_profile_pool(profile, name) : NULL;
+        if (name && !(asked && asked->shared))
+            rf_problem(problems, "cluster.pools",
+                       "pool %s still has the disks of %s; keep the pool, or move, restore or delete that guest first",
+                       name, guest);
+    }
+}
+
 /* Like its own disks, a pool that does not fit stops only a new installation. */
 static void match_pools(struct rf_site *site, const rf_profile *profile, const rf_machine *machine,
                         const struct rf_site_options *options, rf_problems *problems)
@@ -170,6 +186,8 @@ static void match_pools(struct rf_site *site, const rf_profile *profile, const r
     rf_disk_pools_match(profile, machine, &site->pools, stage == RF_PREFLIGHT_INSTALL ? problems : &tolerated);
     rf_autofree char *text = tolerated.count ? rf_problems_text(&tolerated) : NULL;
     add_unfit(site, text);
+    if (stage == RF_PREFLIGHT_NEW_PROFILE)
+        require_shared_pools(profile, machine, problems);
     json_object_foreach(json_object_get(machine->node, "pools"), name, pool)
     {
         const char *guest = json_string_value(json_array_get(json_object_get(pool, "guests"), 0));

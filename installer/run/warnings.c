@@ -157,7 +157,8 @@ static void warn_guest(const struct rf_node_guest *guest, size_t index, rf_probl
     const rf_profile *profile = guest->node->profile;
     rf_autofree char *key = rf_format("guests[%zu]", index);
     uint64_t bytes = 0;
-    for (size_t i = 0; guest->asked->ha && i < rf_guest_disk_count(guest); i++)
+    for (size_t i = 0;
+         guest->asked->ha && !rf_profile_guest_shared(profile, guest->asked) && i < rf_guest_disk_count(guest); i++)
         bytes += rf_guest_disk_bytes(guest, i);
     if (profile->requires.storage && bytes > profile->requires.storage)
         rf_profile_problem(profile, warnings, key,

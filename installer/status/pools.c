@@ -6,6 +6,8 @@
 #include "base/core/units.h"
 #include "installer/status/disks.h"
 #include "postinstall/model/location.h"
+#include "postinstall/sharing/follow.h"
+#include "postinstall/sharing/owner.h"
 #include "postinstall/storage/image.h"
 #include "profiles/schema/level.h"
 #include "raid/disk/arrays.h"
@@ -31,12 +33,12 @@ json_t *rf_pool_orphans(const char *pool, rf_error **err)
 {
     rf_autofree char *directory = rf_pool_directory("", pool);
     rf_autojson json_t *record = rf_pool_load("", pool);
-    json_t *paths = rf_pool_require("", pool, err) < 0 ? NULL : rf_pool_unlinked(record, err);
+    rf_autojson json_t *paths = rf_pool_require("", pool, err) < 0 ? NULL : rf_pool_unlinked(record, err);
     rf_autodir DIR *entries = paths ? opendir(directory) : NULL;
     for (const struct dirent *entry; entries && (entry = readdir(entries));)
         if (is_orphan(pool, entry->d_name))
             json_array_append_new(paths, json_sprintf("%s/%s", directory, entry->d_name));
-    return paths;
+    return paths && rf_pool_shared(record) && rf_sharing_spare_used(pool, paths, err) < 0 ? NULL : RF_STEAL(paths);
 }
 
 static json_t *take_array(json_t *arrays, const char *pool)
@@ -116,6 +118,17 @@ static void add_usage(json_t *pool, const struct rf_pool_usage *usage)
         add_problem(pool, "/degraded", true, "lacks redundancy or has errors; see 'ceph health detail' in its cluster");
 }
 
+static void check_owners(json_t *pool, const char *name)
+{
+    const json_t *guests = json_object_get(pool, "guests");
+    rf_autoerror rf_error *error = NULL;
+    for (size_t i = 0; !error && i < json_array_size(guests); i++)
+        json_decref(rf_owner_load(name, json_string_value(json_array_get(guests, i)), &error));
+    rf_autofree char *why = rf_error_text(error);
+    if (why)
+        add_problem(pool, "/owner", true, "has a guest that cannot start or fail over: %s", why);
+}
+
 static void examine(json_t *pool, const char *name, bool known)
 {
     rf_autoerror rf_error *error = NULL;
@@ -131,6 +144,8 @@ static void examine(json_t *pool, const char *name, bool known)
         add_problem(pool, "", true, "%s", why + strlen(prefix));
     else if (why)
         add_problem(pool, "", true, "has failed: %s", why);
+    else if (json_is_true(json_object_get(pool, "shared")))
+        check_owners(pool, name);
     if (json_array_size(orphans))
         add_problem(pool, "/orphans", false, "has images that belong to no guest; see 'sudo richtfest pool prune %s'",
                     name);
@@ -161,6 +176,7 @@ static json_t *pool_json(const struct rf_disk_pool *pool, const json_t *facts, j
                   rf_pool_kind_name(pool->asked->kind), "level", source ? NULL : rf_level_name(pool->asked->level),
                   "source", source, "path", path, "array", array, "disks", disks_json(pool->present, array), "guests",
                   json_incref(json_object_get(facts, "guests")) ?: json_array(), "orphans", "problems");
+    json_object_set_new(json, "shared", json_boolean(pool->asked->shared));
     examine(json, name, facts != NULL);
     judge_array(json, pool->asked);
     return json;

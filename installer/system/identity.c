@@ -6,7 +6,6 @@
 #include "postinstall/cluster/backup_keys.h"
 #include "postinstall/cluster/recovery.h"
 #include "postinstall/model/logins.h"
-#include "postinstall/storage/connect.h"
 
 #include <errno.h>
 #include <fnmatch.h>
@@ -34,6 +33,7 @@ static const struct {
     {RF_MAIL_LOGIN, 0600, 0700},
     {RF_DIRECTORY_LOGINS, 0600, 0700},
     {RF_POOL_LOGINS, 0600, 0700},
+    {RF_OWN_POOL_LOGINS, 0600, 0700},
     {"vpn/node.key", 0640,
      0750}, /* networkd reads it, once the node has given it to its group (postinstall/network/vpn.c) */
     {"vpn/*.peer", 0600, 0750},

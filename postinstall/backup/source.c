@@ -210,7 +210,7 @@ static int open_stopped(struct rf_step_env *env, struct rf_backup_source *source
     struct rf_replica replica;
     const bool suspended = rf_domain_suspended(source->guest->node->libvirt, source->guest->asked->name);
     source->consistency = suspended ? "crash-consistent" : "offline";
-    if (rf_replica_in_use(source->guest->node->cluster, source->guest->asked->name, &replica))
+    if (rf_replica_on_drbd(source->guest->node->cluster, source->guest->asked->name, &replica))
         return open_replica(env, source, &replica, socket, err);
     return open_images(env, source, socket, err);
 }

@@ -129,17 +129,25 @@ bool rf_pacemaker_moving(const struct rf_pacemaker *pacemaker, const char *volum
 {
     return holds(pacemaker->config,
                  "//clone[@id='" RF_CIB_DISK "']//nvpair[@name='promoted-max']/@value>1 or "
-                 "//rsc_location[@id='" RF_CIB_PIN "']",
-                 volume, volume);
+                 "//rsc_location[@id='" RF_CIB_PIN "'] or "
+                 "//primitive[@id='" RF_CIB_GUEST "']//nvpair[@name='" RF_CIB_MOVING "']/@value='true'",
+                 volume, volume, volume);
+}
+
+bool rf_pacemaker_failed_on(const struct rf_pacemaker *pacemaker, const char *volume, const char *node)
+{
+    return holds(pacemaker->status,
+                 "boolean(//node_history/node[@name='%s']/resource_history[contains(@id,'%s')]"
+                 "[@fail-count='INFINITY' or @fail-count>=@migration-threshold])",
+                 node, volume);
 }
 
 bool rf_pacemaker_eligible(const struct rf_pacemaker *pacemaker, const char *volume, const char *node)
 {
     return holds(pacemaker->status,
-                 "//node_attributes/node[@name='%s']/attribute[@name='master-" RF_CIB_DRBD "']/@value>0 and "
-                 "not(//node_history/node[@name='%s']/resource_history[contains(@id,'%s')]"
-                 "[@fail-count='INFINITY' or @fail-count>=@migration-threshold])",
-                 node, volume, node, volume);
+                 "//node_attributes/node[@name='%s']/attribute[@name='master-" RF_CIB_DRBD "']/@value>0", node,
+                 volume) &&
+           !rf_pacemaker_failed_on(pacemaker, volume, node);
 }
 
 bool rf_pacemaker_fencer_ready(rf_runner *runner)

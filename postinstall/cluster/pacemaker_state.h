@@ -10,7 +10,8 @@
 
 #define RF_CIB_FRONT "front"
 #define RF_CIB_HOME "front-home"
-#define RF_CIB_GUEST "guest-%s" /* with the volume */
+#define RF_CIB_GUEST "guest-%s"        /* with the volume */
+#define RF_CIB_MOVING "richtfest-move" /* its attribute during a move within a shared pool */
 #define RF_CIB_DRBD "drbd-%s"
 #define RF_CIB_DISK "disk-%s"   /* the promotable clone of RF_CIB_DRBD */
 #define RF_CIB_FENCE "fence-%s" /* the constraint that keeps a stale replica from being promoted */
@@ -71,3 +72,6 @@ bool rf_stack_started(void);
 
 /* Whether Pacemaker runs here, has quorum, and knows that `node` has been fenced or has left cleanly. */
 bool rf_stack_node_down(rf_runner *runner, const char *node);
+
+/* Whether the guest has failed on `node` so often that Pacemaker avoids it. */
+bool rf_pacemaker_failed_on(const struct rf_pacemaker *pacemaker, const char *volume, const char *node);

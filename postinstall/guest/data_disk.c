@@ -21,7 +21,7 @@
 int rf_data_disks_listed(const struct rf_node_guest *guest, rf_error **err)
 {
     struct rf_replica replica;
-    if (rf_replica_in_use(guest->node->cluster, guest->asked->name, &replica) &&
+    if (rf_replica_on_drbd(guest->node->cluster, guest->asked->name, &replica) &&
         replica.disks > rf_guest_disk_count(guest))
         return rf_fail(err, RF_FAILED,
                        "disk %zu of %s is replicated but not in the profile; list it in `data_disks` again, or apply "
@@ -84,7 +84,7 @@ static int create(struct rf_step_env *env, const struct rf_node_guest *guest, si
                   rf_error **err)
 {
     const char *name = guest->asked->name;
-    if (rf_guest_placement(guest) == RF_GUEST_HA)
+    if (rf_guest_placement(guest) == RF_GUEST_HA && !rf_cluster_guest_pool(guest->node->cluster, name))
         return rf_fail(err, RF_FAILED, "the replica of disk %zu of %s is not up on this node; see `richtfest status`",
                        index + 1, name);
     const int defined = rf_guest_settled(guest) ? rf_guest_disk_defined(guest, index, err) : 0;

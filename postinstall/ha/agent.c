@@ -5,6 +5,7 @@
 #include "base/core/units.h"
 #include "postinstall/ha/cib.h"
 #include "postinstall/ha/drbd.h"
+#include "postinstall/ha/pooled.h"
 #include "postinstall/ha/record.h"
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/lifecycle.h"
@@ -34,6 +35,10 @@ static int boot(const char *name, unsigned minor, rf_error **err)
         return -1;
     if (!rf_replica_find(cluster, name, &replica) || replica.minor != minor)
         return rf_fail(err, RF_FAILED, "the bundle does not assign /dev/drbd%u to it", minor);
+    if (replica.pool)
+        return rf_pooled_take(libvirt, &replica, err) < 0 || rf_agent_define(libvirt, &replica, replica.host, err) < 0
+                   ? -1
+                   : rf_domain_boot(libvirt, name, err);
     const struct rf_drbd_state state = rf_drbd_state(minor);
     if (!rf_drbd_primary(&state) || rf_drbd_peer_primary(&state))
         return rf_fail(err, RF_FAILED, "/dev/drbd%u is not primary on this node alone", minor);

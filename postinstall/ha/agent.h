@@ -7,7 +7,8 @@
 
 #include "postinstall/ha/context.h"
 
-/* Starts the guest on the DRBD resource whose boot disk is /dev/drbdMINOR, which must be primary on this node alone. */
+/* Starts the guest on the DRBD resource whose boot disk is /dev/drbdMINOR, which must be primary on this node alone.
+ * For a guest in a shared pool, MINOR is 0. */
 int rf_agent_start(rf_runner *runner, const char *name, unsigned minor, rf_error **err);
 
 /* Shuts the guest down, or powers it off if that fails. Pacemaker fences the node if this fails too. */

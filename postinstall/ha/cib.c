@@ -3,6 +3,8 @@
 
 #include "base/core/memory.h"
 
+#include <string.h>
+
 /* A monitor that times out restarts the guest, which would only add load to a node that is merely busy. Corosync and
  * SBD, not the monitors, detect a failed node. */
 #define MONITOR_TIMEOUT "600s"
@@ -117,8 +119,9 @@ static void add_disk(xmlNode *resources, const char *id, const char *volume)
 static void add_guest(xmlNode *resources, const char *id, const struct rf_replica *replica)
 {
     rf_autofree char *stop = rf_format("%ds", 2 * RF_HA_SHUTDOWN_SECONDS), *minor = rf_format("%u", replica->minor);
+    const char *start = replica->pool ? "480s" : "240s"; /* on NFS, it waits for the former node's lease */
     const struct operation operations[] = {
-        {"start", "0", "240s", NULL}, {"stop", "0", stop, NULL}, {"monitor", "10s", MONITOR_TIMEOUT, NULL}, {0}};
+        {"start", "0", start, NULL}, {"stop", "0", stop, NULL}, {"monitor", "10s", MONITOR_TIMEOUT, NULL}, {0}};
     xmlNode *guest = add_primitive(resources, id, "richtfest", "guest", operations);
     add_meta(guest,
              LIST("target-role", replica->state == RF_REPLICA_ACTIVE && !replica->stopped ? "Started" : "Stopped"));
@@ -187,5 +190,32 @@ xmlDoc *rf_cib_only_primary(const char *id, const char *volume, const char *node
     xmlDoc *document = rf_xml_new("rsc_location");
     set_all(rf_xml_root(document), LIST("id", id));
     add_ban(rf_xml_root(document), disk, "Promoted", LIST(node));
+    return document;
+}
+
+/* The scores are below the stickiness, so they move no guest that runs. */
+xmlDoc *rf_cib_pooled_guest(const rf_cluster *cluster, const struct rf_replica *replica)
+{
+    rf_autofree char *guest = rf_format(RF_CIB_GUEST, replica->volume);
+    xmlDoc *document = rf_xml_new("configuration");
+    add_guest(rf_xml_add(rf_xml_root(document), "resources", NULL), guest, replica);
+    xmlNode *constraints = rf_xml_add(rf_xml_root(document), "constraints", NULL);
+    for (size_t i = 0; i < cluster->members_count; i++) {
+        const char *node = cluster->members[i].id;
+        const char *other = json_is_true(json_object_get(rf_cluster_setting(cluster, "drained"), node)) ? "0" : "50";
+        rf_autofree char *id = rf_format("%s-on-%s", guest, node);
+        rf_xml_add(constraints, "rsc_location", "id", id, "rsc", guest, "node", node, "score",
+                   strcmp(node, replica->host) == 0 ? "100" : other, NULL);
+    }
+    return document;
+}
+
+xmlDoc *rf_cib_pooled_move(const char *volume, bool moving)
+{
+    const char *value = moving ? "true" : "false";
+    rf_autofree char *guest = rf_format(RF_CIB_GUEST, volume);
+    xmlDoc *document = rf_xml_new("configuration");
+    add_meta(rf_xml_add(rf_xml_add(rf_xml_root(document), "resources", NULL), "primitive", "id", guest, NULL),
+             LIST("maintenance", value, RF_CIB_MOVING, value));
     return document;
 }

@@ -25,3 +25,9 @@ xmlDoc *rf_cib_move(const char *volume, bool two_primaries, bool unmanaged);
 
 /* A constraint that lets only `node` be primary. */
 xmlDoc *rf_cib_only_primary(const char *id, const char *volume, const char *node);
+
+/* The resource of a guest in a shared pool. It prefers its recorded host, and avoids drained members. */
+xmlDoc *rf_cib_pooled_guest(const rf_cluster *cluster, const struct rf_replica *replica);
+
+/* Its maintenance mode during a move, marked so that an admin's own is told apart. */
+xmlDoc *rf_cib_pooled_move(const char *volume, bool moving);

@@ -11,6 +11,7 @@
 #include "postinstall/ha/follow.h"
 #include "postinstall/ha/front_home.h"
 #include "postinstall/ha/pacemaker.h"
+#include "postinstall/ha/pooled.h"
 #include "postinstall/ha/replicas.h"
 #include "postinstall/ha/report.h"
 #include "postinstall/ha/stack.h"
@@ -50,12 +51,13 @@ static int configure_base(const struct rf_ha *ha, struct rf_pacemaker *pacemaker
 static int tend_hosted(const struct rf_ha *ha, const struct rf_pacemaker *pacemaker, const struct rf_replica *replica,
                        rf_error **err)
 {
-    if (replica->state == RF_REPLICA_ENABLING || !rf_pacemaker_fences(pacemaker))
+    if (replica->state == RF_REPLICA_ENABLING || !rf_pacemaker_fences(pacemaker) || (replica->pool && replica->moving))
         return 0;
-    rf_autoxml xmlDoc *objects = rf_cib_guest(replica);
+    rf_autoxml xmlDoc *objects = replica->pool ? rf_cib_pooled_guest(ha->cluster, replica) : rf_cib_guest(replica);
     if (!rf_pacemaker_contains(pacemaker, objects))
         return rf_pacemaker_merge(ha->env->runner, objects, err);
-    return rf_domain_process(replica->guest) && !replica->moving ? rf_replicas_grow(ha, replica, err) : 0;
+    return !replica->pool && rf_domain_process(replica->guest) && !replica->moving ? rf_replicas_grow(ha, replica, err)
+                                                                                   : 0;
 }
 
 static int tend(const struct rf_ha *ha, const struct rf_pacemaker *pacemaker, const struct rf_replica *replica,
@@ -86,6 +88,8 @@ static int configure(struct rf_ha *ha, double deadline, rf_error **err)
     if (ha->cluster->leader == ha->cluster->self && configure_base(ha, &pacemaker, err) < 0)
         return -1;
     int result = rf_front_home_follow(ha, &pacemaker, err);
+    if (rf_pooled_purge(ha, &pacemaker, result < 0 ? NULL : err) < 0)
+        result = -1;
     for (size_t cursor = 0; rf_replica_next(ha->cluster, &cursor, &replica);)
         if (tend(ha, &pacemaker, &replica, result < 0 ? NULL : err) < 0)
             result = -1;

@@ -60,10 +60,10 @@ static int check_space(const struct rf_ha *ha, const struct rf_replica *replica,
 static int stop_guest(const struct rf_ha *ha, const struct rf_replica *replica, rf_error **err)
 {
     rf_autofree char *id = rf_format(RF_CIB_GUEST, replica->volume);
-    if (replica->state == RF_REPLICA_ACTIVE &&
-        (check_space(ha, replica, err) < 0 || rf_ha_set_state(ha, replica, RF_REPLICA_DISABLING, err) < 0))
+    if (replica->state == RF_REPLICA_ACTIVE && ((!replica->pool && check_space(ha, replica, err) < 0) ||
+                                                rf_ha_set_state(ha, replica, RF_REPLICA_DISABLING, err) < 0))
         return -1;
-    if (rf_domain_process(replica->guest))
+    if (!replica->pool && rf_domain_process(replica->guest))
         rf_step_note(ha->env, "shutting %s down to copy its disk%s", replica->guest, replica->disks > 1 ? "s" : "");
     if (rf_ha_converge(ha->model, ha->env, err) < 0 || rf_pacemaker_stop(ha->env->runner, id, err) < 0)
         return -1;
@@ -106,7 +106,7 @@ int rf_ha_copy_back(const struct rf_ha *ha, const struct rf_replica *replica, rf
         result = copy_back(ha, replica, i, err);
     if (result < 0)
         return rf_wrap(err, "cannot copy the disks of %s back", replica->guest);
-    if (rf_domain_set_disks(ha->model->libvirt, replica, false, err) < 0)
+    if (!replica->pool && rf_domain_set_disks(ha->model->libvirt, replica, false, err) < 0)
         return -1;
     return rf_ha_retire(ha, &disabling, NULL, err);
 }
@@ -120,7 +120,7 @@ int rf_ha_disable(struct rf_ha *ha, const char *name, rf_error **err)
     if (replica.state == RF_REPLICA_ENABLING)
         return rf_ha_retire(ha, &replica, NULL, err) < 0 ? -1 : rf_ha_converge(ha->model, ha->env, err);
     const struct rf_drbd_state state = rf_drbd_state(replica.minor);
-    if (!rf_drbd_primary(&state))
+    if (!replica.pool && !rf_drbd_primary(&state))
         return rf_fail(err, RF_FAILED,
                        "cannot copy the disks of %s back: its replica on this node is not primary; if no replica is "
                        "usable, run `richtfest backup restore %s`",

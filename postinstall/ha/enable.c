@@ -9,6 +9,7 @@
 #include "postinstall/guest/damage.h"
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/ha/drbd.h"
+#include "postinstall/ha/pooled.h"
 #include "postinstall/ha/power.h"
 #include "postinstall/ha/replicas.h"
 #include "postinstall/ha/volume.h"
@@ -167,6 +168,9 @@ static int measure(const struct rf_ha *ha, const struct rf_node_guest *guest, st
                    rf_error **err)
 {
     rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    if (rf_profile_guest_shared(ha->model->profile, guest->asked))
+        return rf_fail(err, RF_FAILED, "it is not in its shared pool; run 'richtfest guest move %s --pool %s' first",
+                       guest->asked->name, guest->asked->pool);
     if (rf_location_pooled(ha->model->root, guest->asked->name))
         return rf_fail(err, RF_FAILED,
                        "DRBD replicates only the pool main; run 'richtfest guest move %s --pool main' first",
@@ -236,7 +240,9 @@ int rf_ha_enable(struct rf_ha *ha, const struct rf_node_guest *guest, const char
     const char *name = guest->asked->name;
     struct rf_replica replica;
     const bool copied = rf_replica_find(ha->cluster, name, &replica) && rf_ha_copied("", &replica);
-    if ((!copied && replicate(ha, guest, peer, err) < 0) || activate(ha, name, err) < 0)
+    rf_autofree char *pool = rf_location_shared(ha->model->root, name);
+    if (pool ? rf_pooled_enable(ha, guest, err) < 0
+             : (!copied && replicate(ha, guest, peer, err) < 0) || activate(ha, name, err) < 0)
         return rf_wrap(err, "cannot make %s highly available", name);
     return 0;
 }

@@ -7,6 +7,7 @@
 #include "postinstall/ha/drbd.h"
 #include "postinstall/ha/move.h"
 #include "postinstall/ha/pacemaker.h"
+#include "postinstall/ha/pooled.h"
 #include "postinstall/ha/problems.h"
 #include "postinstall/ha/stack.h"
 #include "postinstall/libvirt/definition.h"
@@ -79,6 +80,10 @@ static int follow_guest(const struct rf_ha *ha, const struct rf_pacemaker *pacem
                         rf_error **err)
 {
     const char *self = ha->cluster->self->id, *peer = rf_replica_peer(replica, self);
+    if (replica->pool) {
+        const int here = rf_pooled_follow(ha, pacemaker, replica, err);
+        return here <= 0 ? here : follow_start(ha, pacemaker, replica, err) < 0 ? -1 : adopt(ha, replica, err);
+    }
     if (!peer || replica->state == RF_REPLICA_ENABLING)
         return 0;
     const bool alone = rf_pacemaker_down(pacemaker, peer);
@@ -117,8 +122,7 @@ int rf_ha_follow(const rf_node_model *model, struct rf_step_env *env, rf_error *
 
 int rf_ha_publish(const rf_node_model *model, rf_runner *runner, const char *name, rf_error **err)
 {
-    struct rf_replica replica;
-    if (!rf_replica_in_use(model->cluster, name, &replica))
+    if (!rf_guest_outlives_node(model->cluster, name))
         return 0;
     if (rf_definition_save(model->libvirt, model->root, name, err) < 0)
         return -1;
@@ -127,8 +131,7 @@ int rf_ha_publish(const rf_node_model *model, rf_runner *runner, const char *nam
 
 void rf_ha_share_state(const rf_node_model *model, const char *name)
 {
-    struct rf_replica replica;
-    if (!rf_replica_in_use(model->cluster, name, &replica))
+    if (!rf_guest_outlives_node(model->cluster, name))
         return;
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_cluster_share(model->cluster, runner, NULL);

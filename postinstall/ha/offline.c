@@ -28,6 +28,8 @@ int rf_offline_applies(const struct rf_node_guest *guest, rf_error **err)
         return rf_fail(err, RF_FAILED, "%s is highly available and does not run here; back it up where it runs", name);
     if (!rf_ha_same(replica.host, ha.cluster->self->id))
         return rf_fail(err, RF_FAILED, "%s is on node %s; run the command there", name, replica.host);
+    if (replica.pool)
+        return 0;
     return require_current(&replica, err) < 0 ? -1 : 1;
 }
 

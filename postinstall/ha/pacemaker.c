@@ -57,11 +57,14 @@ int rf_pacemaker_stop(rf_runner *runner, const char *id, rf_error **err)
     return wait_stopped(runner, id, err);
 }
 
+int rf_pacemaker_delete(rf_runner *runner, const char *volume, rf_error **err)
+{
+    rf_autofree char *path = rf_format("(//resources|//constraints)/*[contains(@id,'%s')]", volume);
+    return rf_run_argv(runner, RF_ARGV("cibadmin", "--delete-all", "--force", "--xpath", path), err);
+}
+
 int rf_pacemaker_remove(rf_runner *runner, const char *volume, rf_error **err)
 {
     rf_autofree char *disk = rf_format(RF_CIB_DISK, volume);
-    rf_autofree char *path = rf_format("(//resources|//constraints)/*[contains(@id,'%s')]", volume);
-    if (rf_pacemaker_stop(runner, disk, err) < 0)
-        return -1;
-    return rf_run_argv(runner, RF_ARGV("cibadmin", "--delete-all", "--force", "--xpath", path), err);
+    return rf_pacemaker_stop(runner, disk, err) < 0 ? -1 : rf_pacemaker_delete(runner, volume, err);
 }

@@ -18,3 +18,6 @@ int rf_pacemaker_stop(rf_runner *runner, const char *id, rf_error **err);
 
 /* Stops and removes all objects of a volume. */
 int rf_pacemaker_remove(rf_runner *runner, const char *volume, rf_error **err);
+
+/* Deletes a guest's resources and constraints without stopping them first. */
+int rf_pacemaker_delete(rf_runner *runner, const char *volume, rf_error **err);

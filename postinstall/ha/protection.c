@@ -82,24 +82,41 @@ static bool in_sync(const json_t *report, const char *standby, json_t *verdict)
     return true;
 }
 
+static bool has_disks(const struct rf_protection_input *input, const char *standby, json_t *verdict)
+{
+    const json_t *report = input->standby;
+    if (!standby)
+        return unprotected(verdict, "peer-down", "no other member is online");
+    if (!rf_pacemaker_online(input->pacemaker, standby))
+        return unprotected(verdict, "peer-down", "%s, which has the other replica, is not online", standby);
+    if (!input->replica->pool)
+        return (!input->local || in_sync(input->local, standby, verdict)) && in_sync(report, standby, verdict);
+    if (!json_object_get(report, "pool"))
+        return unprotected(verdict, "unknown", "%s did not report on its pool: %s", standby,
+                           rf_json_string(report, "error") ?: "no answer");
+    return json_is_true(json_object_get(report, "pool")) ||
+           unprotected(verdict, "pool-unreachable", "%s cannot take its disks: %s", standby,
+                       rf_json_string(report, "pool_error") ?: "");
+}
+
 static bool standby_ready(const struct rf_protection_input *input, const char *standby, json_t *verdict)
 {
     const char *volume = input->replica->volume;
     rf_autofree char *owner = rf_pacemaker_fence_owner(input->pacemaker, volume);
-    if (!rf_pacemaker_online(input->pacemaker, standby))
-        return unprotected(verdict, "peer-down", "%s, which has the other replica, is not online", standby);
-    if ((input->local && !in_sync(input->local, standby, verdict)) || !in_sync(input->standby, standby, verdict))
+    if (!has_disks(input, standby, verdict))
         return false;
     if (!json_is_true(json_object_get(input->standby, "fencer")))
         return unprotected(verdict, "no-fencing", "the fencer on %s has no watchdog device yet", standby);
-    if (owner || !rf_pacemaker_eligible(input->pacemaker, volume, standby))
+    if (input->replica->pool ? rf_pacemaker_failed_on(input->pacemaker, volume, standby)
+                             : owner || !rf_pacemaker_eligible(input->pacemaker, volume, standby))
         return unprotected(verdict, "standby-not-ready", "Pacemaker would not start it on %s yet", standby);
     if (!json_is_true(json_object_get(input->standby, "records")))
         return unprotected(verdict, "standby-not-ready", "%s does not have its definition yet", standby);
     if (json_is_false(json_object_get(input->standby, "libvirt")))
         return unprotected(verdict, "standby-not-ready", "libvirt does not answer on %s", standby);
-    if (input->obstacle)
-        return unprotected(verdict, "standby-not-ready", "%s", input->obstacle);
+    const char *obstacle = input->obstacle ?: rf_json_string(input->active, "obstacle");
+    if (obstacle)
+        return unprotected(verdict, "standby-not-ready", "%s", obstacle);
     if ((uint64_t)rf_json_integer(input->standby, "memory", 0) < input->memory)
         return unprotected(verdict, "no-memory", "%s has too little free memory for the guests that it would take over",
                            standby);
@@ -122,16 +139,18 @@ static char *active_node(const struct rf_pacemaker *pacemaker, const struct rf_r
 {
     rf_autofree char *id = rf_format(RF_CIB_GUEST, replica->volume);
     rf_autofree char *node = rf_pacemaker_location(pacemaker, id);
-    return rf_replica_peer(replica, node) ? RF_STEAL(node) : NULL;
+    return replica->pool || rf_replica_peer(replica, node) ? RF_STEAL(node) : NULL;
 }
 
 json_t *rf_protection_judge(const struct rf_protection_input *input)
 {
     const struct rf_replica *replica = input->replica;
     rf_autofree char *active = active_node(input->pacemaker, replica);
-    const char *standby = rf_replica_peer(replica, active);
+    const char *standby = input->candidate ?: rf_replica_peer(replica, active);
     json_t *verdict = json_pack("{s:b,s:[s,s],s:s*,s:s*}", "protected", false, "nodes", replica->nodes[0],
                                 replica->nodes[1], "active", active, "standby", standby);
+    if (replica->pool)
+        json_object_update_new(verdict, json_pack("{s:[s*,s*],s:s}", "nodes", active, standby, "pool", replica->pool));
     if (cluster_works(input, verdict) && guest_runs(input, active, verdict) && standby_ready(input, standby, verdict) &&
         spare_vote(input->standby, standby, verdict) && spare_vote(input->active, active, verdict))
         json_object_set_new(verdict, "protected", json_true());
@@ -154,13 +173,14 @@ static json_t *ask_and_judge(const rf_cluster *cluster, rf_runner *runner, struc
     const struct rf_pacemaker *pacemaker = input.pacemaker;
     const struct rf_replica *replica = input.replica;
     rf_autofree char *active = active_node(pacemaker, replica);
-    const char *self = cluster->self->id, *standby = rf_replica_peer(replica, active);
+    const char *self = cluster->self->id, *standby = input.candidate ?: rf_replica_peer(replica, active);
     rf_autojson json_t *local =
         rf_replica_peer(replica, self) ? report_of(cluster, runner, pacemaker, replica, self) : NULL;
-    rf_autojson json_t *of_standby =
-        rf_ha_same(standby, self) ? json_incref(local) : report_of(cluster, runner, pacemaker, replica, standby);
+    rf_autojson json_t *of_standby = local && rf_ha_same(standby, self)
+                                         ? json_incref(local)
+                                         : report_of(cluster, runner, pacemaker, replica, standby);
     rf_autojson json_t *of_active =
-        rf_ha_same(active, self) ? json_incref(local) : report_of(cluster, runner, pacemaker, replica, active);
+        local && rf_ha_same(active, self) ? json_incref(local) : report_of(cluster, runner, pacemaker, replica, active);
     input.local = local;
     input.standby = of_standby;
     input.active = of_active;
@@ -184,25 +204,46 @@ uint64_t rf_protection_memory(const rf_node_model *model, const struct rf_pacema
         const struct rf_node_guest *guest = rf_node_guest_named(model, other.guest);
         rf_autofree char *host = active_node(pacemaker, &other);
         if (guest && rf_ha_same(host, active) &&
-            rf_ha_same(rf_replica_peer(&other, host), rf_replica_peer(replica, active)))
+            (other.pool || replica->pool ||
+             rf_ha_same(rf_replica_peer(&other, host), rf_replica_peer(replica, active))))
             sum += guest->memory + RF_GUEST_OVERHEAD;
     }
     return sum;
 }
 
-static json_t *verdict_of(const rf_node_model *model, rf_runner *runner, const struct rf_pacemaker *pacemaker,
-                          const struct rf_replica *replica)
+static json_t *verdict_with(const rf_node_model *model, rf_runner *runner, const struct rf_pacemaker *pacemaker,
+                            const struct rf_replica *replica, const char *candidate)
 {
     const struct rf_node_guest *guest = rf_node_guest_named(model, replica->guest);
     rf_autofree char *active = active_node(pacemaker, replica), *obstacle = NULL;
     rf_autoerror rf_error *why = NULL;
-    if (guest && active && rf_ha_require_peer(model->cluster, guest, rf_replica_peer(replica, active), &why) < 0)
+    const char *standby = candidate ?: rf_replica_peer(replica, active);
+    if (guest && standby && rf_ha_require_peer(model->cluster, guest, standby, &why) < 0)
         obstacle = rf_error_text(why);
     const struct rf_protection_input input = {.pacemaker = pacemaker,
                                               .replica = replica,
                                               .obstacle = obstacle,
+                                              .candidate = candidate,
                                               .memory = rf_protection_memory(model, pacemaker, replica)};
     return ask_and_judge(model->cluster, runner, input);
+}
+
+/* In a shared pool, one member that could take over is enough: Pacemaker tries each. */
+static json_t *verdict_of(const rf_node_model *model, rf_runner *runner, const struct rf_pacemaker *pacemaker,
+                          const struct rf_replica *replica)
+{
+    rf_autofree char *active = active_node(pacemaker, replica);
+    json_t *verdict = NULL;
+    for (size_t i = 0; replica->pool && active && i < model->cluster->members_count; i++) {
+        const char *node = model->cluster->members[i].id;
+        if (rf_ha_same(node, active) || !rf_pacemaker_online(pacemaker, node))
+            continue;
+        json_decref(verdict);
+        verdict = verdict_with(model, runner, pacemaker, replica, node);
+        if (json_is_true(json_object_get(verdict, "protected")))
+            break;
+    }
+    return verdict ?: verdict_with(model, runner, pacemaker, replica, NULL);
 }
 
 static size_t load_of(const rf_cluster *cluster, const char *node)
@@ -250,6 +291,8 @@ static json_t *pending(const struct rf_node_guest *guest, const struct rf_pacema
     json_t *verdict = json_pack("{s:b}", "protected", false);
     rf_autofree char *why = NULL;
     rf_protection_choose(guest->node->cluster, pacemaker, guest->host, &why);
+    if (!why && rf_cluster_guest_pool(guest->node->cluster, guest->asked->name))
+        why = rf_strdup("'richtfest apply --node' has not handed it to Pacemaker yet");
     unprotected(verdict, "pending", "%s", why ? why : "its disk is replicated once it has been healthy");
     return verdict;
 }

@@ -21,6 +21,7 @@ struct rf_protection_input {
     uint64_t memory;       /* that the standby node needs */
     const json_t *active;  /* of the node that runs it */
     const char *obstacle;  /* why the standby node could not run this kind of guest; or NULL */
+    const char *candidate; /* for a guest in a shared pool, the member to judge as the standby node; or NULL */
 };
 
 /* The verdict; the caller owns it. Pure. */

@@ -11,6 +11,7 @@
 #include "postinstall/ha/pacemaker.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/replicated.h"
+#include "postinstall/sharing/owner.h"
 
 struct situation {
     struct rf_replica replica;
@@ -51,6 +52,24 @@ static int check_unusable(rf_runner *runner, struct situation *now, rf_error **e
     return 0;
 }
 
+/* If its node is down and no other could start it, any member may give it new disks. */
+static int check_pooled(rf_runner *runner, struct situation *now, rf_error **err)
+{
+    const struct rf_replica *replica = &now->replica;
+    rf_autopacemaker struct rf_pacemaker pacemaker = {0};
+    rf_autofree char *id = rf_format(RF_CIB_GUEST, replica->volume);
+    if (rf_ha_same(replica->host, now->self))
+        return check_usable(now, err);
+    rf_autojson json_t *record = rf_owner_load(replica->pool, replica->guest, NULL);
+    rf_pacemaker_read(runner, &pacemaker, NULL);
+    now->peer = replica->host;
+    now->peer_down = rf_pacemaker_quorate(&pacemaker) && rf_pacemaker_down(&pacemaker, now->peer);
+    if (!now->peer_down || rf_pacemaker_active(&pacemaker, id) || json_object_get(record, "images"))
+        return rf_fail(err, RF_FAILED, "%s is on node %s, or is failing over; run the command on its node",
+                       replica->guest, replica->host);
+    return 0;
+}
+
 /* 1 if the guest has replicas that can be released, 0 if it has none. */
 static int examine(struct rf_ha *ha, const char *name, struct situation *ret_now, rf_error **err)
 {
@@ -67,6 +86,8 @@ static int examine(struct rf_ha *ha, const char *name, struct situation *ret_now
         return rf_fail(err, RF_FAILED, "%s is being made highly available; run 'richtfest apply --node' first", name);
     if (replica->state == RF_REPLICA_ENABLING) /* its image files are still its disks */
         return rf_ha_same(replica->host, ret_now->self);
+    if (replica->pool)
+        return check_pooled(ha->env->runner, ret_now, err) < 0 ? -1 : 1;
     if (!ret_now->peer)
         return rf_fail(err, RF_FAILED, "%s has its replicas on %s and %s; run the command there", name,
                        replica->nodes[0], replica->nodes[1]);
@@ -104,7 +125,8 @@ static int retire(struct rf_ha *ha, const struct situation *now, json_t *keep, r
     const struct rf_retirement how = {.keep = keep, .without = now->peer_down ? now->peer : NULL};
     struct rf_domain_status status;
     if (rf_domain_status(ha->model->libvirt, now->replica.guest, &status, err) < 0 ||
-        (status.defined && rf_domain_set_disks(ha->model->libvirt, &now->replica, false, err) < 0))
+        (status.defined && !now->replica.pool &&
+         rf_domain_set_disks(ha->model->libvirt, &now->replica, false, err) < 0))
         return -1;
     return rf_ha_retire(ha, &now->replica, &how, err);
 }
@@ -131,6 +153,8 @@ int rf_ha_release(const rf_node_model *model, const char *name, char **ret_kept,
     const int found = examine(&ha, name, &now, err);
     if (found <= 0)
         return found;
+    if (now.replica.pool)
+        return retire(&ha, &now, NULL, err) < 0 ? -1 : rf_ha_converge(model, &env, err);
     const bool preserve = ret_kept && now.replica.state != RF_REPLICA_ENABLING;
     uint64_t bytes;
     const bool copies = preserve && now.usable && rf_ha_image_bytes(runner, &now.replica, &bytes, NULL) == 0;

@@ -10,8 +10,22 @@
 #include "postinstall/ha/stack.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/libvirt.h"
+#include "postinstall/libvirt/replicated.h"
+#include "postinstall/sharing/follow.h"
+#include "postinstall/sharing/owner.h"
 
 enum { ASK_SECONDS = 45, LIBVIRT_SECONDS = 20 };
+
+static void add_pool(json_t *report, const rf_node_model *node, const struct rf_replica *replica)
+{
+    rf_autoerror rf_error *error = NULL, *local = NULL;
+    rf_autojson json_t *record = rf_owner_load_complete(replica->pool, replica->guest, &error);
+    if (record && rf_domain_process(replica->guest))
+        rf_sharing_require_portable(node, replica->guest, &local);
+    rf_autofree char *why = rf_error_text(error), *obstacle = rf_error_text(local);
+    json_object_update_new(
+        report, json_pack("{s:b,s:s*,s:s*}", "pool", record != NULL, "pool_error", why, "obstacle", obstacle));
+}
 
 static void add_replica(json_t *report, const rf_profile *profile, const struct rf_replica *replica)
 {
@@ -25,6 +39,8 @@ static void add_replica(json_t *report, const rf_profile *profile, const struct 
                            json_pack("{s:s,s:s,s:s,s:i,s:b,s:b,s:I}", "connection", state.connection, "disk",
                                      state.disk, "peer_disk", state.peer_disk, "synced", state.synced, "records",
                                      rf_exists(records), "libvirt", answered, "memory", (json_int_t)memory));
+    if (replica->pool)
+        add_pool(report, &node, replica);
 }
 
 static json_t *own_report(const rf_cluster *cluster, rf_runner *runner, const struct rf_replica *replica,

@@ -16,6 +16,7 @@
 #include "postinstall/libvirt/off.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/disks.h"
+#include "postinstall/model/location.h"
 #include "postinstall/model/restoring.h"
 
 #define APPLY_UNIT "richtfest-apply.service"
@@ -99,7 +100,7 @@ enum due {
 
 static bool lacks_disks(const struct rf_replica *replica, const struct rf_node_guest *guest)
 {
-    return replica->adding || replica->disks < rf_guest_disk_count(guest);
+    return replica->adding || (!replica->pool && replica->disks < rf_guest_disk_count(guest));
 }
 
 /* Only an administrator's `apply` starts a guest that was shut down. */
@@ -287,8 +288,12 @@ void rf_ha_guest_plan_add(const struct rf_node_guest *guest, rf_plan *plan)
     const rf_cluster *cluster = guest->node->cluster;
     const char *name = guest->asked->name;
     const enum due what = cluster ? due_in(cluster, guest) : DUE_NOTHING;
-    rf_autofree char *title = NULL;
-    if (what == DUE_ENABLE)
+    rf_autofree char *title = NULL, *pool = rf_location_shared(guest->node->root, name);
+    if (what == DUE_ENABLE && (pool || rf_profile_guest_shared(guest->node->profile, guest->asked)))
+        title = rf_format("Have Pacemaker restart %s on any member after a failure", name);
+    else if (what == DUE_DISABLE && pool)
+        title = rf_format("Remove %s from Pacemaker; this shuts the guest down once", name);
+    else if (what == DUE_ENABLE)
         title = rf_ha_enable_title(guest);
     else if (what == DUE_DISABLE)
         title = rf_format("Copy the disks of %s back to files; this shuts the guest down once", name);

@@ -68,7 +68,7 @@ int rf_snapshot_room(struct rf_step_env *env, const rf_node_model *model, virDom
     virDomainInfo info = {0};
     struct rf_replica replica;
 
-    if (rf_replica_in_use(model->cluster, name, &replica)) /* its volume has a reserve for this */
+    if (rf_replica_on_drbd(model->cluster, name, &replica)) /* its volume has a reserve for this */
         return 0;
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     for (size_t i = 0; i < disks.count; i++)

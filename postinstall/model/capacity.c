@@ -68,7 +68,7 @@ static bool fails_over_to(const struct rf_node_guest *guest, const char *node)
     struct rf_replica replica;
     if (!guest->asked->ha)
         return false;
-    if (rf_replica_find(guest->node->cluster, guest->asked->name, &replica))
+    if (rf_replica_find(guest->node->cluster, guest->asked->name, &replica) && !replica.pool)
         return rf_replica_peer(&replica, node) != NULL;
     return guest->node->profile->cluster.nodes_count == 2;
 }

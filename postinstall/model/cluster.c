@@ -317,6 +317,23 @@ const char *rf_cluster_placement(const rf_cluster *cluster, const char *name)
     return rf_json_string(rf_cluster_guest(cluster, name), "node");
 }
 
+const char *rf_cluster_guest_pool(const rf_cluster *cluster, const char *name)
+{
+    return rf_json_string(rf_cluster_guest(cluster, name), "pool");
+}
+
+const char *rf_cluster_pool_guest(const rf_cluster *cluster, const char *pool)
+{
+    const char *name;
+    json_t *entry;
+    json_object_foreach(json_object_get(cluster->shared, "guests"), name, entry)
+    {
+        if (strcmp(rf_json_string(entry, "pool") ?: "", pool) == 0)
+            return name;
+    }
+    return NULL;
+}
+
 const json_t *rf_cluster_setting(const rf_cluster *cluster, const char *key)
 {
     return cluster ? json_object_get(json_object_get(cluster->shared, "settings"), key) : NULL;

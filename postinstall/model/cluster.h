@@ -113,6 +113,10 @@ bool rf_cluster_maintains_repository(const rf_cluster *cluster, const rf_profile
 const json_t *rf_cluster_guest(const rf_cluster *cluster, const char *name);
 const char *rf_cluster_placement(const rf_cluster *cluster, const char *name);
 
+/* The shared pool from which any member can take the guest over, or NULL; and one such guest of a pool, or NULL. */
+const char *rf_cluster_guest_pool(const rf_cluster *cluster, const char *name);
+const char *rf_cluster_pool_guest(const rf_cluster *cluster, const char *pool);
+
 /* settings.KEY of the bundle, or NULL. */
 const json_t *rf_cluster_setting(const rf_cluster *cluster, const char *key);
 

@@ -48,7 +48,7 @@ static struct rf_guest_disks list(const char *root, const char *name, const stru
 static struct rf_guest_disks locate(const rf_node_model *model, const char *name, size_t count)
 {
     struct rf_replica replica;
-    return list(model->root, name, rf_replica_in_use(model->cluster, name, &replica) ? &replica : NULL, count);
+    return list(model->root, name, rf_replica_on_drbd(model->cluster, name, &replica) ? &replica : NULL, count);
 }
 
 struct rf_guest_disks rf_replica_disks(const char *root, const struct rf_replica *replica, bool on_devices)
@@ -76,7 +76,7 @@ struct rf_guest_disks rf_node_disks(const rf_node_model *model, const char *name
     size_t count = 1;
     if (guest)
         return rf_guest_disks(guest);
-    if (rf_replica_in_use(model->cluster, name, &replica))
+    if (rf_replica_on_drbd(model->cluster, name, &replica))
         return locate(model, name, replica.disks);
     for (size_t i = 1; i < RF_GUEST_DISKS_MAX; i++) {
         rf_autofree char *image = rf_node_image_path(model, name, i);

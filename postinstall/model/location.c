@@ -105,6 +105,25 @@ bool rf_location_pooled(const char *root, const char *name)
     return !pools || json_object_size(pools);
 }
 
+char *rf_location_shared(const char *root, const char *name)
+{
+    rf_autojson json_t *pools = load(root, name);
+    const char *number;
+    json_t *pool;
+    json_object_foreach(pools, number, pool)
+    {
+        rf_autojson json_t *record = rf_pool_load(root, json_string_value(pool));
+        if (rf_pool_shared(record))
+            return rf_strdup(json_string_value(pool));
+    }
+    return NULL;
+}
+
+char *rf_location_binding(const char *root, const char *name)
+{
+    return rf_format("%s" RF_STATE_LOCATIONS "/%s.shared", root, name);
+}
+
 int rf_location_require(const char *root, const char *name, rf_error **err)
 {
     rf_autojson json_t *pools = load(root, name);
@@ -146,7 +165,17 @@ int rf_location_forget(const char *root, const char *name, const char *pool, rf_
         if (strcmp(json_string_value(value), pool ?: "") == 0)
             json_object_del(pools, number);
     }
-    return store(root, name, pools, err);
+    rf_autofree char *binding = rf_location_binding(root, name);
+    return store(root, name, pools, err) < 0 || (rf_exists(binding) && rf_remove_file(binding, err) < 0) ? -1 : 0;
+}
+
+/* A guest that was moved into or out of a shared pool keeps its disks together. */
+static char *pool_for_new_disk(const struct rf_node_guest *guest, size_t index)
+{
+    rf_autofree char *shared = rf_location_shared(guest->node->root, guest->asked->name);
+    if (index && (shared || rf_profile_guest_shared(guest->node->profile, guest->asked)))
+        return rf_location_of(guest->node->root, guest->asked->name, 0);
+    return rf_strdup(rf_profile_disk_pool(guest->asked, index));
 }
 
 static int keep_as_former(const char *image, const char *name, size_t index, rf_error **err)
@@ -163,11 +192,12 @@ static int keep_as_former(const char *image, const char *name, size_t index, rf_
 int rf_location_assign(const struct rf_node_guest *guest, size_t index, bool keep_stray, rf_error **err)
 {
     const char *root = guest->node->root, *name = guest->asked->name;
-    const char *wanted = rf_profile_disk_pool(guest->asked, index);
+    rf_autofree char *wanted = pool_for_new_disk(guest, index);
     rf_autofree char *now = rf_location_of(root, name, index), *present = rf_pool_image(root, now, name, index);
     rf_autofree char *image = rf_pool_image(root, wanted, name, index);
     struct rf_replica replica;
-    if (is_main(wanted) || !is_main(now) || rf_exists(present) || rf_replica_find(guest->node->cluster, name, &replica))
+    if (is_main(wanted) || !is_main(now) || rf_exists(present) ||
+        (rf_replica_find(guest->node->cluster, name, &replica) && !replica.pool))
         return 0;
     if (rf_pool_require(root, wanted, err) < 0)
         return rf_wrap(err, "cannot create disk %zu of %s", index + 1, name);

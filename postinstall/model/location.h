@@ -25,6 +25,13 @@ char *rf_location_of(const char *root, const char *name, size_t index);
 /* Whether any disk of the guest is outside RF_MAIN_POOL. */
 bool rf_location_pooled(const char *root, const char *name);
 
+/* A shared pool in which the guest has a disk, or NULL. */
+char *rf_location_shared(const char *root, const char *name);
+
+/* The file that names the pool whose owner record binds this node (postinstall/sharing/owner.h). It goes with
+ * rf_location_forget. */
+char *rf_location_binding(const char *root, const char *name);
+
 /* Fails unless every pool of the guest is available. Until then, nobody may conclude that a disk is missing. */
 int rf_location_require(const char *root, const char *name, rf_error **err);
 

@@ -13,7 +13,8 @@ enum { LOGIN_MAX = 65536 };
 
 bool rf_is_login_file(const char *file)
 {
-    return strcmp(file, RF_MAIL_LOGIN) == 0 || fnmatch(RF_DIRECTORY_LOGINS, file, FNM_PATHNAME) == 0;
+    return strcmp(file, RF_MAIL_LOGIN) == 0 || fnmatch(RF_DIRECTORY_LOGINS, file, FNM_PATHNAME) == 0 ||
+           fnmatch(RF_POOL_LOGINS, file, FNM_PATHNAME) == 0;
 }
 
 char *rf_login_password(const rf_node_model *model, const char *file, const json_t *account)

@@ -7,8 +7,10 @@
 /* Below RF_STATE_DIR */
 #define RF_MAIL_LOGIN "ca/mail.json"
 #define RF_DIRECTORY_LOGINS "ca/directory-*.json"
+#define RF_POOL_LOGINS "ca/pool-*.json"
+#define RF_OWN_POOL_LOGINS "ca/pool-*.local" /* of pools that are not shared; they stay on their node */
 
-/* Whether `file` is one of these. */
+/* Whether `file` is one that members share. */
 bool rf_is_login_file(const char *file);
 
 /* The stored password if the rest of the file equals `account`, so that a changed profile cannot send it to another

@@ -105,9 +105,8 @@ int rf_operation_save(const rf_node_model *model, const char *name, const json_t
     rf_autofree char *path = record_path(model->root, name), *mark = mark_path(model->root, name);
     rf_autofree char *shared = shared_path(model->root, name);
     rf_autojson json_t *stored = json_deep_copy(record);
-    struct rf_replica replica;
-    const bool shares = record && rf_replica_in_use(model->cluster, name, &replica) && replica.host &&
-                        strcmp(replica.host, model->profile->node.id) == 0;
+    const bool shares = record && rf_guest_outlives_node(model->cluster, name) &&
+                        strcmp(rf_cluster_placement(model->cluster, name) ?: "", model->profile->node.id) == 0;
     json_object_del(stored, "shared");
     if (shares && (json_object_set_new(stored, "shared", json_true()) < 0 || share(shared, stored, err) < 0))
         return -1;

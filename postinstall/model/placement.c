@@ -82,6 +82,10 @@ static char *reason(const rf_cluster *cluster, const char *name, const char *hos
             return rf_format(
                 "%s has its disks again, but the cluster has not recorded that yet; run `richtfest cluster sync`",
                 name);
+        if (rf_cluster_guest_pool(cluster, name))
+            return rf_format("%s has lost its node, but had its disks in the shared pool %s; run `richtfest guest "
+                             "failover %s`, and restore its backup only if that fails",
+                             name, rf_cluster_guest_pool(cluster, name), name);
         if (json_object_get(rf_cluster_guest(cluster, name), "standby"))
             return rf_format("%s has no disk on this node; run `richtfest guest failover %s` on the node that has its "
                              "copy, or restore its backup with `richtfest backup restore %s`",

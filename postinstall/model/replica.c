@@ -44,6 +44,7 @@ bool rf_replica_find(const rf_cluster *cluster, const char *name, struct rf_repl
     *ret_replica = (struct rf_replica){
         .guest = name,
         .volume = rf_json_string(entry, "volume"),
+        .pool = rf_json_string(entry, "pool"),
         .nodes = {json_string_value(json_array_get(nodes, 0)), json_string_value(json_array_get(nodes, 1))},
         .host = rf_json_string(guest, "node"),
         .state = state_named(rf_json_string(entry, "state")),
@@ -54,13 +55,27 @@ bool rf_replica_find(const rf_cluster *cluster, const char *name, struct rf_repl
         .adding = (size_t)rf_json_integer(entry, "adding", 0),
     };
     ret_replica->stopped = ret_replica->left || ret_replica->shut_down || ret_replica->adding;
-    rf_replica_read_sizes(ret_replica, entry);
+    if (ret_replica->pool)
+        ret_replica->nodes[0] = ret_replica->nodes[1] = "";
+    else
+        rf_replica_read_sizes(ret_replica, entry);
     return ret_replica->volume && ret_replica->nodes[0] && ret_replica->nodes[1] && ret_replica->host;
 }
 
 bool rf_replica_in_use(const rf_cluster *cluster, const char *name, struct rf_replica *ret_replica)
 {
     return rf_replica_find(cluster, name, ret_replica) && ret_replica->state != RF_REPLICA_ENABLING;
+}
+
+bool rf_replica_on_drbd(const rf_cluster *cluster, const char *name, struct rf_replica *ret_replica)
+{
+    return rf_replica_in_use(cluster, name, ret_replica) && !ret_replica->pool;
+}
+
+bool rf_guest_outlives_node(const rf_cluster *cluster, const char *name)
+{
+    struct rf_replica replica;
+    return rf_replica_in_use(cluster, name, &replica) || rf_cluster_guest_pool(cluster, name);
 }
 
 bool rf_replica_next(const rf_cluster *cluster, size_t *cursor, struct rf_replica *ret_replica)

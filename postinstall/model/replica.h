@@ -19,6 +19,7 @@ enum rf_replica_state {
 struct rf_replica {
     const char *guest;
     const char *volume; /* "crm-1a2b3c4d": names the DRBD resource and its storage; never reused */
+    const char *pool;   /* its shared pool, or NULL. With one, there is no DRBD: `nodes` are "" and `disks` is 0. */
     const char *nodes[2];
     const char *host; /* the recorded placement, which lags behind a failover */
     enum rf_replica_state state;
@@ -37,6 +38,12 @@ bool rf_replica_find(const rf_cluster *cluster, const char *name, struct rf_repl
 
 /* The same, but also false while the image file is still the guest's disk. */
 bool rf_replica_in_use(const rf_cluster *cluster, const char *name, struct rf_replica *ret_replica);
+
+/* The same, but also false for a guest in a shared pool. */
+bool rf_replica_on_drbd(const rf_cluster *cluster, const char *name, struct rf_replica *ret_replica);
+
+/* Whether another node can continue with the guest's present disks, by DRBD or from a shared pool. */
+bool rf_guest_outlives_node(const rf_cluster *cluster, const char *name);
 
 /* Iterates over all entries; *cursor starts at 0. */
 bool rf_replica_next(const rf_cluster *cluster, size_t *cursor, struct rf_replica *ret_replica);

@@ -10,6 +10,8 @@ static int check_replicas(const json_t *ha, const struct rf_move_request *reques
     const char *state = rf_json_string(ha, "state");
     const char *first = json_string_value(json_array_get(json_object_get(ha, "nodes"), 0));
     const char *second = json_string_value(json_array_get(json_object_get(ha, "nodes"), 1));
+    if (state && strcmp(state, "active") == 0 && json_object_get(ha, "pool"))
+        return 0;
     if (!state || !first || !second || strcmp(state, "active") != 0)
         return rf_fail(err, RF_BAD_MACHINE, "high availability is being turned on or off for %s; try again afterwards",
                        request->guest);
@@ -55,6 +57,10 @@ int rf_move_choose(const struct rf_move_request *request, const struct rf_move_s
                        name);
     if (subject->active && !subject->running)
         return rf_fail(err, RF_BAD_MACHINE, "%s is paused; resume it or shut it down first", name);
+    if (subject->pooled && subject->replicated)
+        return live ? RF_MOVE_POOLED_HA : RF_MOVE_POOLED_HA_OFFLINE;
+    if (subject->pooled)
+        return live ? RF_MOVE_POOLED : RF_MOVE_POOLED_OFFLINE;
     if (subject->replicated)
         return live ? RF_MOVE_REPLICATED : RF_MOVE_REPLICATED_OFFLINE;
     if (live && subject->snapshots && !request->drop_snapshots)

@@ -14,11 +14,22 @@ struct rf_move_request {
     size_t disk;         /* only this one goes to `pool`, counted from 1; 0: all */
 };
 
-enum rf_move_kind { RF_MOVE_LIVE, RF_MOVE_OFFLINE, RF_MOVE_REPLICATED, RF_MOVE_REPLICATED_OFFLINE, RF_MOVE_INCREMENT };
+enum rf_move_kind {
+    RF_MOVE_LIVE,
+    RF_MOVE_OFFLINE,
+    RF_MOVE_REPLICATED,
+    RF_MOVE_REPLICATED_OFFLINE,
+    RF_MOVE_INCREMENT,
+    RF_MOVE_POOLED,
+    RF_MOVE_POOLED_OFFLINE,
+    RF_MOVE_POOLED_HA,
+    RF_MOVE_POOLED_HA_OFFLINE,
+};
 
 /* What the source knows about the guest. */
 struct rf_move_subject {
     bool settled, replicated;
+    bool pooled; /* its disks are in a shared pool */
     bool active, running;
     bool iso;
     bool data_disks, tpm;

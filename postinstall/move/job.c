@@ -24,6 +24,10 @@ static const struct rf_move_ops *const variants[] = {
     [RF_MOVE_REPLICATED] = &rf_move_replicated,
     [RF_MOVE_REPLICATED_OFFLINE] = &rf_move_replicated_offline,
     [RF_MOVE_INCREMENT] = &rf_move_increment,
+    [RF_MOVE_POOLED] = &rf_move_pooled,
+    [RF_MOVE_POOLED_OFFLINE] = &rf_move_pooled_offline,
+    [RF_MOVE_POOLED_HA] = &rf_move_pooled_ha,
+    [RF_MOVE_POOLED_HA_OFFLINE] = &rf_move_pooled_ha_offline,
 };
 
 const struct rf_move_ops *rf_move_variant(enum rf_move_kind kind)
@@ -233,9 +237,14 @@ struct rf_firmware rf_move_firmware(const struct rf_move *move)
     return rf_definition_firmware(move->model->root, json_object_get(move->journal, "definition"));
 }
 
+bool rf_move_copies(const struct rf_move *move)
+{
+    return !move->ops->shared && !move->ops->pooled;
+}
+
 bool rf_move_keeps_snapshots(const struct rf_move *move)
 {
-    return move->ops->shared || !(move->ops->live || move->ops->seeded);
+    return !rf_move_copies(move) || !(move->ops->live || move->ops->seeded);
 }
 
 int rf_move_proceed(const struct rf_move *move, rf_error **err)

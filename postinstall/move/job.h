@@ -13,6 +13,7 @@
 #include "postinstall/libvirt/firmware.h"
 #include "postinstall/model/node.h"
 #include "postinstall/move/decide.h"
+#include "postinstall/storage/kind.h"
 
 #define RF_MOVE_KEPT RF_POOL_DIR "/%s.before-move-" /* then the move's id: disks that its target has kept */
 
@@ -47,6 +48,7 @@ struct rf_move_ops {
     const char *kind;
     bool live;                          /* the guest keeps running */
     bool shared;                        /* both nodes have the disks, and Pacemaker starts the guest */
+    bool pooled;                        /* the disks are in a shared pool, which the journal names as "pool" */
     bool seeded;                        /* the target has a recent copy of the disks, without snapshots */
     const struct rf_move_stage *stages; /* after the intent is recorded; ends with a NULL id */
     /* Optional and repeatable: runs when `host` has the guest for good, before the intent is removed. */
@@ -54,7 +56,7 @@ struct rf_move_ops {
 };
 
 extern const struct rf_move_ops rf_move_live, rf_move_offline, rf_move_replicated, rf_move_replicated_offline,
-    rf_move_increment;
+    rf_move_increment, rf_move_pooled, rf_move_pooled_offline, rf_move_pooled_ha, rf_move_pooled_ha_offline;
 
 /* The ops of a kind that rf_move_choose has returned. */
 const struct rf_move_ops *rf_move_variant(enum rf_move_kind kind);
@@ -107,6 +109,13 @@ char *rf_move_released_disk(const struct rf_move *move, size_t index);
 
 /* Where the guest of the journal has its UEFI variables and TPM on this node. */
 struct rf_firmware rf_move_firmware(const struct rf_move *move);
+
+/* Whether the target gets disks of its own. */
+bool rf_move_copies(const struct rf_move *move);
+
+/* For a guest in a shared pool: rf_owner_attach; and rf_owner_release, unless this node has the guest after all. */
+int rf_move_attach(const struct rf_move *move, enum rf_attach mode, rf_error **err);
+int rf_move_detach(const struct rf_move *move, rf_error **err);
 
 /* Whether the guest arrives with its snapshots. */
 bool rf_move_keeps_snapshots(const struct rf_move *move);

@@ -18,6 +18,8 @@
 #include "postinstall/move/failure.h"
 #include "postinstall/move/source.h"
 #include "postinstall/move/target.h"
+#include "postinstall/sharing/follow.h"
+#include "postinstall/sharing/owner.h"
 
 #include <string.h>
 
@@ -119,6 +121,10 @@ static int choose_pools(const struct rf_move *move, const struct rf_node_guest *
         return rf_fail(err, RF_BAD_MACHINE, "%s has no disk %zu", move->name, request->disk);
     if (!rf_location_pooled(move->model->root, move->name) && strcmp(request->pool ?: RF_MAIN_POOL, RF_MAIN_POOL) == 0)
         return 0;
+    const struct rf_pool *wanted = request->pool ? rf_profile_pool(move->model->profile, request->pool) : NULL;
+    if (wanted && wanted->shared)
+        return rf_fail(err, RF_BAD_MACHINE, "%s is a shared pool; change its node and its pool one at a time",
+                       wanted->name);
     if (guest->asked->ha || rf_guest_placement(guest) == RF_GUEST_HA)
         return rf_fail(err, RF_BAD_MACHINE, "%s is highly available, and DRBD replicates only the pool main",
                        move->name);
@@ -133,6 +139,21 @@ static int choose_pools(const struct rf_move *move, const struct rf_node_guest *
     return 0;
 }
 
+static int check_shared(const struct rf_move *move, const struct rf_node_guest *guest, const char *pool, rf_error **err)
+{
+    rf_autojson json_t *record = rf_owner_describe(guest, pool);
+    if (strcmp(move->request->pool ?: pool, pool) != 0)
+        return rf_fail(err, RF_BAD_MACHINE, "it is in the shared pool %s; change its node and its pool one at a time",
+                       pool);
+    if (rf_node_require_images(move->model, move->name, err) < 0)
+        return -1;
+    if (!record)
+        return rf_fail(err, RF_BAD_MACHINE,
+                       "only some of its disks are in the shared pool; run 'richtfest guest move %s --pool %s' first",
+                       move->name, pool);
+    return rf_sharing_publish(guest, move->env->runner, err);
+}
+
 /* Chooses the variant and drafts the journal. */
 static int draft(struct rf_move *move, rf_error **err)
 {
@@ -140,10 +161,11 @@ static int draft(struct rf_move *move, rf_error **err)
     struct rf_domain_status status;
     char id[RF_UUID_TEXT];
     rf_autojson json_t *pools = NULL;
+    rf_autofree char *shared = rf_location_shared(move->model->root, move->name);
     if (!guest)
         return rf_fail(err, RF_BAD_MACHINE, "%s is not in the profile; add it again, or delete it", move->name);
     if (rf_placement_refuse(move->model, move->name, RF_PLACEMENT(RF_GUEST_LOST), err) < 0 ||
-        choose_pools(move, guest, &pools, err) < 0 ||
+        (shared ? check_shared(move, guest, shared, err) : choose_pools(move, guest, &pools, err)) < 0 ||
         rf_cluster_require_bridge(move->cluster, guest->asked, move->request->target, err) < 0 ||
         refuse_stray_disks(move, rf_guest_disk_count(guest), err) < 0)
         return -1;
@@ -164,6 +186,7 @@ static int draft(struct rf_move *move, rf_error **err)
         .old_target = !rf_cluster_member_supports(move->cluster, move->request->target, RF_CLUSTER_LEVEL_1),
         .standby = !pools && has_standby_copy(move, guest), /* the copy is in the main pool */
         .replicated = json_object_get(rf_cluster_guest(move->cluster, move->name), "ha") != NULL,
+        .pooled = shared != NULL,
         .active = status.active,
         .running = status.running,
         .snapshots = snapshots,
@@ -177,9 +200,10 @@ static int draft(struct rf_move *move, rf_error **err)
                      move->request->target, move->name);
     rf_uuid_random(id);
     move->ops = rf_move_variant(kind);
-    move->journal = json_pack("{s:s,s:s,s:s,s:s,s:b,s:i,s:O,s:O*}", "id", id, "from", move->cluster->self->id, "to",
-                              move->request->target, "kind", move->ops->kind, "running", status.active, "disks",
-                              (int)rf_guest_disk_count(guest), "definition", definition, "pools", pools);
+    move->journal =
+        json_pack("{s:s,s:s,s:s,s:s,s:b,s:i,s:O,s:O*,s:s*}", "id", id, "from", move->cluster->self->id, "to",
+                  move->request->target, "kind", move->ops->kind, "running", status.active, "disks",
+                  (int)rf_guest_disk_count(guest), "definition", definition, "pools", pools, "pool", shared);
     return 0;
 }
 

@@ -16,6 +16,7 @@
 #include "postinstall/libvirt/storage/relocate.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/pool_room.h"
+#include "postinstall/sharing/owner.h"
 #include "postinstall/storage/image.h"
 
 #include <string.h>
@@ -26,7 +27,7 @@ enum { POLL_MS = 500 };
 static uint64_t bytes_to_copy(const struct rf_move *move, const struct rf_guest_disks *disks)
 {
     uint64_t bytes = 0;
-    for (size_t i = 0; !move->ops->shared && !move->ops->seeded && i < disks->count; i++)
+    for (size_t i = 0; rf_move_copies(move) && !move->ops->seeded && i < disks->count; i++)
         bytes += rf_pool_taken_by(disks->items[i].image);
     return bytes;
 }
@@ -46,7 +47,7 @@ static json_t *needs(const struct rf_move *move, rf_error **err)
     rf_libvirt *libvirt = move->model->libvirt;
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(move->model, move->name);
     rf_autojson json_t *capacities = json_array();
-    const bool sized = move->ops->live && !move->ops->shared;
+    const bool sized = move->ops->live && rf_move_copies(move);
     uint64_t memory = 0;
     if (rf_migration_check_disks(libvirt, move->name, &disks, move->ops->live, sized ? capacities : NULL, err) < 0 ||
         rf_domain_memory(libvirt, move->name, move->ops->live, &memory, err) < 0)
@@ -61,10 +62,11 @@ static json_t *needs(const struct rf_move *move, rf_error **err)
         json_object_del(platform, "cpu");
     }
     /* "capacity" is for a target of level 0. */
-    return json_pack("{s:i,s:O,s:O*,s:I,s:I,s:o,s:b,s:O*,s:o*}", "disks", (int)disks.count, "capacities", capacities,
-                     "capacity", json_array_get(capacities, 0), "bytes", (json_int_t)bytes_to_copy(move, &disks),
-                     "memory", (json_int_t)memory, "platform", platform, "running", rf_move_flag(move, "running"),
-                     "pools", json_object_get(move->journal, "pools"), "sizes", sizes_to_copy(move, &disks));
+    return json_pack("{s:i,s:O,s:O*,s:I,s:I,s:o,s:b,s:O*,s:o*,s:O*}", "disks", (int)disks.count, "capacities",
+                     capacities, "capacity", json_array_get(capacities, 0), "bytes",
+                     (json_int_t)bytes_to_copy(move, &disks), "memory", (json_int_t)memory, "platform", platform,
+                     "running", rf_move_flag(move, "running"), "pools", json_object_get(move->journal, "pools"),
+                     "sizes", sizes_to_copy(move, &disks), "pool", json_object_get(move->journal, "pool"));
 }
 
 int rf_source_check(struct rf_move *move, rf_error **err)
@@ -165,7 +167,7 @@ int rf_source_migrate(struct rf_move *move, rf_error **err)
         .name = move->name,
         .address = member->address,
         .xml = xml,
-        .copied_disks = move->ops->shared ? 0 : rf_move_disk_count(move->journal),
+        .copied_disks = rf_move_copies(move) ? rf_move_disk_count(move->journal) : 0,
         .bandwidth = move->request->bandwidth,
         .cancelled = move->cancelled,
     };
@@ -205,7 +207,7 @@ static int rename_disks(const struct rf_move *move, bool release, rf_error **err
 {
     if (rf_location_require(move->model->root, move->name, err) < 0)
         return -1;
-    for (size_t i = 0; !move->ops->shared && i < rf_move_disk_count(move->journal); i++) {
+    for (size_t i = 0; rf_move_copies(move) && i < rf_move_disk_count(move->journal); i++) {
         rf_autofree char *disk = rf_move_disk(move, i), *released = rf_move_released_disk(move, i);
         const char *from = release ? disk : released, *to = release ? released : disk;
         if (rf_exists(from) && rf_disk_place(from, to, err) < 0)
@@ -267,7 +269,8 @@ static int clean_shared(const struct rf_move *move, rf_error **err)
     if (kept && definition && !*rf_move_text(move, "restored") &&
         rf_definition_write(move->model->libvirt, definition, err) < 0)
         return -1;
-    return !kept && remove_observations(move, err) < 0 ? -1 : rf_move_forget(move, err);
+    return !kept && (rf_move_detach(move, err) < 0 || remove_observations(move, err) < 0) ? -1
+                                                                                          : rf_move_forget(move, err);
 }
 
 static int remove_released(const struct rf_move *move, rf_error **err)
@@ -292,7 +295,7 @@ static bool has_failed_over(const struct rf_move *move)
 
 int rf_source_clean(struct rf_move *move, rf_error **err)
 {
-    if (move->ops->shared)
+    if (!rf_move_copies(move))
         return clean_shared(move, err);
     if (!rf_move_flag(move, "released")) /* not this move's doing, so the disks may be the only copy */
         return rf_move_forget(move, err);
@@ -305,6 +308,13 @@ int rf_source_clean(struct rf_move *move, rf_error **err)
     return rf_move_forget(move, err);
 }
 
+/* The target may have become the owner in a shared pool before it was rebuilt. */
+static int reclaim(const struct rf_move *move, rf_error **err)
+{
+    const int owned = move->ops->pooled ? rf_owner_is_self(move->name, err) : 1;
+    return owned ? (owned < 0 ? -1 : 0) : rf_move_attach(move, RF_ATTACH_SEIZE, err);
+}
+
 /* Once per boot, so that a later attempt to withdraw the intent does not start a guest that was shut down since. */
 static int restore_here(struct rf_move *move, rf_error **err)
 {
@@ -313,7 +323,8 @@ static int restore_here(struct rf_move *move, rf_error **err)
     rf_autofree char *boot = rf_read_line("/proc/sys/kernel/random/boot_id");
     if (!definition || (boot && strcmp(boot, rf_move_text(move, "restored")) == 0))
         return 0;
-    if (rf_move_flag(move, "released") && rf_move_note(move, "released", json_false(), err) < 0)
+    if (rf_move_flag(move, "released") &&
+        (reclaim(move, err) < 0 || rf_move_note(move, "released", json_false(), err) < 0))
         return -1;
     if (rf_pool_there(move->model, err) < 0 || rename_disks(move, false, err) < 0 ||
         rf_migration_abort(libvirt, move->name, err) < 0 || rf_definition_write(libvirt, definition, err) < 0)
@@ -342,7 +353,7 @@ static int undo(struct rf_move *move, rf_error **err)
     if (restore_here(move, err) < 0)
         return -1;
     /* A target that misses this call deletes its copy once the intent is gone, which must not hit the last one. */
-    const bool last = !move->ops->shared && disk_missing(move);
+    const bool last = rf_move_copies(move) && disk_missing(move);
     if (rf_move_call(move, "move-discard", json_pack("{s:b}", "keep", last), 0, NULL, last ? err : NULL) < 0 && last &&
         rf_cluster_member(move->cluster, rf_move_text(move, "to")))
         return -1;

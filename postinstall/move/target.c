@@ -21,6 +21,7 @@
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/network/isolation_lan.h"
+#include "postinstall/sharing/owner.h"
 #include "postinstall/storage/image.h"
 
 #include <fcntl.h>
@@ -74,6 +75,10 @@ static int check_pools(const struct rf_move *move, const json_t *args, rf_error 
     char *disks[RF_GUEST_DISKS_MAX] = {0};
     uint64_t bytes[RF_GUEST_DISKS_MAX] = {0};
     const size_t count = json_object_get(args, "pools") ? rf_move_disk_count(args) : 0;
+    if (move->ops->pooled) {
+        rf_autojson json_t *record = rf_owner_load_complete(rf_pool_text(args, "pool"), move->name, err);
+        return record ? 0 : -1;
+    }
     for (size_t i = 0; i < count; i++)
         if (rf_pool_require(move->model->root, pool_for(args, i), err) < 0)
             return rf_wrap(err, "choose another pool with --pool");
@@ -125,7 +130,7 @@ static int check_vacant(const struct rf_move *move, const json_t *args, rf_error
                        move->name);
     if (status.active || (status.defined && !move->ops->shared && !is_leftover(move)))
         return rf_fail(err, RF_BAD_MACHINE, "another virtual machine is named %s; rename or remove it", move->name);
-    for (size_t i = 0; !move->ops->shared && i < rf_move_disk_count(args); i++) {
+    for (size_t i = 0; rf_move_copies(move) && i < rf_move_disk_count(args); i++) {
         rf_autofree char *disk = future_disk(move, args, i), *former = rf_move_disk(move, i);
         if (rf_exists(disk) || rf_exists(former))
             return rf_fail(err, RF_BAD_MACHINE, "%s exists already; rename or remove it",
@@ -244,10 +249,10 @@ int rf_target_prepare(struct rf_move *move, const json_t *args, json_t **ret_res
         (!move->ops->shared && rf_definition_forget(move->model->libvirt, move->name, err) < 0) ||
         remove_firmware(move, err) < 0 || install_firmware(move, args, err) < 0)
         return -1;
-    for (size_t i = 0; !move->ops->shared && i < rf_move_disk_count(args); i++)
+    for (size_t i = 0; rf_move_copies(move) && i < rf_move_disk_count(args); i++)
         if (create_disk(move, args, i, err) < 0)
             return -1;
-    return 0;
+    return rf_move_attach(move, RF_ATTACH_JOIN, err);
 }
 
 /* The sizes of the images that are there. */
@@ -266,7 +271,7 @@ static json_t *image_sizes(const struct rf_move *move)
 /* The source deletes its own disks once the guest has arrived. */
 static bool has_lost_images(const struct rf_move *move)
 {
-    if (move->ops->shared)
+    if (!rf_move_copies(move))
         return false;
     rf_autojson json_t *sizes = image_sizes(move);
     const json_t *received = json_object_get(move->journal, "received");
@@ -343,7 +348,8 @@ static int take_over(struct rf_move *move, json_t **ret_result, rf_error **err)
     rf_autoerror rf_error *error = NULL;
     const bool first = !rf_move_flag(move, "arrived");
     rf_autojson json_t *adapted = json_deep_copy(move->journal);
-    if (require_pools(move, err) < 0 || (first && rf_move_note(move, "arrived", json_true(), err) < 0))
+    if (require_pools(move, err) < 0 || (first && rf_move_note(move, "arrived", json_true(), err) < 0) ||
+        rf_move_attach(move, RF_ATTACH_OWN, err) < 0)
         return -1;
     if (rf_node_guest_named(move->model, move->name))
         adapt_definition(move, adapted);
@@ -386,6 +392,8 @@ static int discard_disk(const struct rf_move *move, size_t index, const char *ke
 
 static int discard(const struct rf_move *move, const char *kept, rf_error **err)
 {
+    if (move->ops->pooled)
+        return rf_move_detach(move, err) < 0 ? -1 : rf_move_forget(move, err);
     if (rf_domain_kill(move->model->libvirt, move->name, err) < 0)
         return -1;
     if (move->ops->shared)

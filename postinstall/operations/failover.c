@@ -36,6 +36,8 @@
 #include "postinstall/replication/role.h"
 #include "postinstall/replication/stages.h"
 #include "postinstall/replication/stale.h"
+#include "postinstall/sharing/follow.h"
+#include "postinstall/sharing/owner.h"
 
 #include <string.h>
 #include <sys/param.h>
@@ -54,6 +56,7 @@ struct failover {
     const json_t *point;
     xmlDoc *domain;
     struct rf_move *move; /* this node's side of an interrupted move, if it has a journal */
+    const char *pool;     /* the shared one that has the disks; then there is no `point` and no `domain` */
 };
 
 char *rf_point_age_text(const json_t *point)
@@ -159,7 +162,11 @@ static int check_placement(const struct rf_node_guest *guest, const struct rf_fa
         return rf_fail(err, RF_BAD_MACHINE,
                        "%s was being moved to %s and may be running there; run 'richtfest cluster sync' there", name,
                        target);
-    if (rf_ha_same(host, self) && rf_exists(disk))
+    const bool reachable = rf_ha_same(host, self) || (host && rf_rpc_result(answers, host));
+    if (rf_cluster_guest_pool(cluster, name) && reachable && !json_object_get(entry, "lost"))
+        return rf_fail(err, RF_BAD_MACHINE, "%s, the host of %s, is running; 'richtfest guest move' moves the guest",
+                       host, name);
+    if (rf_ha_same(host, self) && !rf_cluster_guest_pool(cluster, name) && rf_exists(disk))
         return rf_fail(err, RF_BAD_MACHINE,
                        "%s is on this node already; to replace it with the copy, first save what you need of its "
                        "disks, then run 'richtfest guest delete %s "
@@ -184,7 +191,8 @@ static int check_own_guests(const struct rf_node_guest *guest, const json_t *ans
         return 0;
     json_object_foreach(json_object_get(cluster->shared, "guests"), name, entry)
     {
-        if (strcmp(name, guest->asked->name) != 0 && json_object_get(entry, "standby") &&
+        if (strcmp(name, guest->asked->name) != 0 &&
+            (json_object_get(entry, "standby") || json_object_get(entry, "pool")) &&
             rf_ha_same(rf_json_string(entry, "node"), cluster->self->id))
             return rf_fail(err, RF_BAD_MACHINE,
                            "this node has booted alone and also hosts %s; if that has not failed over meanwhile, run "
@@ -227,8 +235,10 @@ int rf_failover_check(const struct rf_node_guest *guest, const json_t *point, co
         return rf_fail(err, RF_BAD_MACHINE,
                        "this node lacks the bridge %s of %s; add it to `network.bridges` and apply the profile",
                        guest->asked->bridge, guest->asked->name);
-    if (off ? options->source_is_off : options->discard_newer)
+    if (off ? options->source_is_off : options->discard_newer || !point)
         return 0;
+    if (!point)
+        return rf_fail(err, RF_BAD_MACHINE, "make sure that %s is powered off, then add --source-is-off", off->id);
     rf_autofree char *newer = rf_failover_newer_backup(guest, point, off != NULL);
     if (!off && !newer)
         return 0;
@@ -383,10 +393,11 @@ static int place(void *job, struct rf_step_env *env, rf_error **err)
     const rf_cluster *cluster = failover->model->cluster;
     const struct rf_cluster_member *off = silent_host(failover->guest, failover->options->answers);
     const char *host = rf_cluster_placement(cluster, failover->name);
-    const char *former = rf_ha_same(host, cluster->self->id) ? NULL : host;
+    const char *former = failover->pool || rf_ha_same(host, cluster->self->id) ? NULL : host;
     /* First, because an image that a move has left here would pass for the guest's disk once it is placed here. */
     if (end_move(failover, err) < 0 || rf_move_forget(failover->move, err) < 0 ||
-        rf_stale_put_aside(failover->model, env, failover->name, err) < 0)
+        (failover->pool ? rf_owner_release(failover->model->libvirt, failover->name, err)
+                        : rf_stale_put_aside(failover->model, env, failover->name, err)) < 0)
         return -1;
     if (off && off == cluster->leader &&
         rf_cluster_lead_after(cluster, env->runner, failover->options->answers, err) < 0)
@@ -465,6 +476,48 @@ static const struct rf_stage stages[] = {
     {0},
 };
 
+/* The target of an interrupted move may hold the lock itself. */
+static int await_disks(void *job, struct rf_step_env *env, rf_error **err)
+{
+    const struct failover *failover = job;
+    (void)env;
+    if (end_move(failover, err) < 0 || rf_domain_kill(failover->model->libvirt, failover->name, err) < 0)
+        return -1;
+    return rf_owner_await_free(failover->pool, failover->name, err);
+}
+
+static int seize_disks(void *job, struct rf_step_env *env, rf_error **err)
+{
+    const struct failover *failover = job;
+    (void)env;
+    return rf_sharing_take(failover->model->libvirt, failover->pool, failover->name, err);
+}
+
+static const struct rf_stage shared_stages[] = {
+    {"failover/wait", "Wait until the pool has released the disks of GUEST", await_disks},
+    {"failover/place", "Record this node as the host of GUEST", place},
+    {"failover/disks", "Take over the disks of GUEST", seize_disks},
+    {"failover/start", "Start GUEST", start},
+    {0},
+};
+
+static json_t *fail_over_shared(struct failover *failover, struct rf_step_env *env, rf_error **err)
+{
+    const rf_node_model *model = failover->model;
+    struct rf_domain_status status;
+    if (rf_failover_check(failover->guest, NULL, failover->options, err) < 0 ||
+        rf_domain_status(model->libvirt, failover->name, &status, err) < 0)
+        return NULL;
+    if (status.defined && !rf_definition_has_uuid(model->libvirt, failover->name, failover->guest->uuid)) {
+        rf_fail(err, RF_BAD_MACHINE, "another virtual machine is named %s; rename or remove it", failover->name);
+        return NULL;
+    }
+    if ((!status.active && check_memory(failover->guest, err) < 0) ||
+        rf_stages_run(shared_stages, failover, failover->name, env, failover->options->kill_at, err) < 0)
+        return NULL;
+    return json_pack("{s:s}", "pool", failover->pool);
+}
+
 static void failover_clear(struct failover *failover)
 {
     xmlFreeDoc(failover->domain);
@@ -500,11 +553,14 @@ json_t *rf_failover(const struct rf_node_guest *guest, struct rf_step_env *env,
         rf_fail(err, RF_BAD_MACHINE, "%s has arrived here by a move, so its disks are newer than the copy", name);
         return NULL;
     }
+    struct rf_failover_options known = *options;
+    known.move_target = ask_move_target(guest, &move, options->answers);
+    const char *pool = rf_cluster_guest_pool(model->cluster, name);
+    if (pool)
+        return fail_over_shared(&(struct failover){guest, model, name, &known, .move = &move, .pool = pool}, env, err);
     if (lacks_only_start(guest))
         return finish(guest, env, err);
     rf_autojson json_t *point = rf_copy_point(model, name, err);
-    struct rf_failover_options known = *options;
-    known.move_target = ask_move_target(guest, &move, options->answers);
     RF_CLEANUP(failover_clear) struct failover failover = {guest, model, name, &known, point, .move = &move};
     if (!point || rf_failover_check(guest, point, &known, err) < 0 || check_copy(&failover, env->runner, err) < 0 ||
         check_memory(guest, err) < 0 || read_domain(&failover, err) < 0 ||

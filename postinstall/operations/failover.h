@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* Starting a replicated guest from its copy on this node. */
+/* Starting a guest on this node, from its copy or from a shared pool. */
 #pragma once
 
 #include "base/core/json.h"
@@ -15,13 +15,15 @@ struct rf_failover_options {
     const char *kill_at;           /* see struct rf_apply_options */
 };
 
-/* Refuses (RF_BAD_MACHINE) a failover to `point` that the cluster's state does not allow. Changes nothing. */
+/* Refuses (RF_BAD_MACHINE) a failover to `point` that the cluster's state does not allow. `point` is NULL for
+ * a shared pool. Changes nothing. */
 int rf_failover_check(const struct rf_node_guest *guest, const json_t *point, const struct rf_failover_options *options,
                       rf_error **err);
 
 /* Places the guest here, makes the copy its disks and starts it like a restored guest. Needs no answer from the former
  * host, even if that is the leader. The caller holds the node lock and the guest's claim. Returns the point,
- * which the caller owns. Repeatable until the cluster has recorded its disks; then `apply` does the rest. */
+ * which the caller owns. Repeatable until the cluster has recorded its disks; then `apply` does the rest. A guest
+ * in a shared pool continues on its disks, and the result is {"pool"}. */
 json_t *rf_failover(const struct rf_node_guest *guest, struct rf_step_env *env,
                     const struct rf_failover_options *options, rf_error **err);
 

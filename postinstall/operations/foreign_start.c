@@ -6,6 +6,7 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/model/replica.h"
 #include "postinstall/move/job.h"
+#include "postinstall/sharing/owner.h"
 
 #include <string.h>
 
@@ -32,7 +33,7 @@ int rf_foreign_start_check(const rf_node_model *model, const char *name, rf_erro
     rf_autoobstacle struct rf_obstacle obstacle = rf_claim_obstacle(model, name, RF_OP_START);
     if (obstacle.reason)
         return rf_fail(err, RF_FAILED, "%s", obstacle.reason);
-    if (rf_disk_deletion_refuse(model, name, err) < 0)
+    if (rf_owner_check(name, err) < 0 || rf_disk_deletion_refuse(model, name, err) < 0)
         return -1;
     rf_disk_replacement_detect(model, name, true);
     return 0;

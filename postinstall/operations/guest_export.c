@@ -202,7 +202,7 @@ static int check_replicated(const rf_node_model *model, const char *name, rf_err
 {
     struct rf_domain_status status;
     struct rf_replica replica;
-    if (!rf_replica_in_use(model->cluster, name, &replica))
+    if (!rf_replica_on_drbd(model->cluster, name, &replica))
         return 0;
     if (strcmp(replica.host, model->cluster->self->id) != 0)
         return rf_fail(err, RF_FAILED, "%s is on node %s; run the command there", name, replica.host);

@@ -32,6 +32,7 @@
 #include "postinstall/model/pool_room.h"
 #include "postinstall/node/facts.h"
 #include "postinstall/secrets/handed_over.h"
+#include "postinstall/sharing/owner.h"
 #include "postinstall/storage/image.h"
 
 #include <errno.h>
@@ -276,6 +277,7 @@ int rf_guest_put_disk_away(const struct rf_node_guest *guest, char **ret_kept, r
     rf_autodomain virDomainPtr domain = NULL;
     rf_autofree char *replicas = NULL;
     if (find_off(guest, &domain, err) < 0 || rf_ha_release(guest->node, guest->asked->name, &replicas, err) < 0 ||
+        rf_owner_withdraw(guest->asked->name, err) < 0 ||
         rf_operation_unshare(guest->node, guest->asked->name, err) < 0 || put_away(guest, domain, ret_kept, err) < 0)
         return -1;
     if (replicas)
@@ -382,8 +384,9 @@ static int remove_drives(const rf_node_model *model, const char *name, rf_error 
 static int remove_files(const rf_node_model *model, const char *name, const char *disk, rf_error **err)
 {
     rf_autofree char *state = rf_node_path(model, "%s/%s", RF_STATE_GUESTS, name);
-    if ((disk && rf_image_remove(disk, err) < 0) || remove_data_disks(model, name, err) < 0 ||
-        rf_condition_remove(model, name, err) < 0 || rf_partial_abandon(model, name, err) < 0)
+    if (rf_owner_withdraw(name, err) < 0 || (disk && rf_image_remove(disk, err) < 0) ||
+        remove_data_disks(model, name, err) < 0 || rf_condition_remove(model, name, err) < 0 ||
+        rf_partial_abandon(model, name, err) < 0)
         return -1;
     return remove_drives(model, name, err) < 0 || rf_location_forget(model->root, name, NULL, err) < 0 ||
                    rf_remove_tree(state, err) < 0

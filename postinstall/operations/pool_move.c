@@ -24,6 +24,8 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/operations/image_copy.h"
+#include "postinstall/sharing/follow.h"
+#include "postinstall/sharing/owner.h"
 #include "postinstall/storage/image.h"
 
 #include <string.h>
@@ -240,7 +242,7 @@ static int switch_over(struct job *job, rf_error **err)
 {
     const struct rf_mirror mirror = mirror_of(job);
     rf_autofree char *directory = rf_path_in_directory_of("/", job->to);
-    if (rf_directory_flush(directory, err) < 0)
+    if (rf_directory_flush(directory, err) < 0 || rf_owner_withdraw(job->name, err) < 0)
         return -1;
     if (!job->live)
         return 0;
@@ -277,13 +279,27 @@ static int run_stages(struct rf_step_env *outer, struct job *job, const char *ki
     return rf_plan_apply(plan, &env, &(struct rf_apply_options){.phase = RF_PHASE_NODE, .kill_at = kill_at}, NULL, err);
 }
 
+static int check_sharing(const struct job *job, rf_error **err)
+{
+    const struct rf_node_guest *guest = job->guest;
+    rf_autojson json_t *target = rf_pool_load(job->root, job->request->pool);
+    rf_autofree char *source = rf_location_shared(job->root, job->name);
+    if (json_object_get(rf_cluster_guest(guest->node->cluster, job->name), "ha"))
+        return rf_fail(err, RF_FAILED, "it is highly available; apply `ha: false` first");
+    if (guest->asked->ha && !rf_pool_shared(target) && strcmp(job->request->pool, RF_MAIN_POOL) != 0)
+        return rf_fail(err, RF_FAILED, "it is highly available, which needs the pool main or a shared one");
+    if ((source || rf_pool_shared(target)) && job->request->disk && rf_guest_disk_count(guest) > 1)
+        return rf_fail(err, RF_FAILED, "a guest in a shared pool needs all its disks there; leave --disk out");
+    if (rf_pool_shared(target) && guest->asked->replicate.to)
+        return rf_fail(err, RF_FAILED, "a guest in a shared pool fails over without a copy; remove `replicate` first");
+    return 0;
+}
+
 static int check_guest(const struct job *job, rf_error **err)
 {
     const struct rf_node_guest *guest = job->guest;
     const rf_node_model *model = guest->node;
-    if (guest->asked->ha || rf_guest_placement(guest) == RF_GUEST_HA)
-        return rf_fail(err, RF_FAILED, "it is highly available, and DRBD replicates only the pool main");
-    if (rf_guest_require_here(guest, err) < 0 || rf_pool_there(model, err) < 0 ||
+    if (check_sharing(job, err) < 0 || rf_guest_require_here(guest, err) < 0 || rf_pool_there(model, err) < 0 ||
         rf_pool_require(job->root, job->request->pool, err) < 0)
         return -1;
     if (model->cluster && !rf_cluster_all_support(model->cluster, RF_CLUSTER_LEVEL_2))
@@ -374,8 +390,9 @@ int rf_pool_move(const rf_node_model *model, struct rf_step_env *env, const stru
     if (admitted <= 0)
         return admitted;
     rf_lock_release(options->node_lock); /* the copy may take a day, and the claim protects the guest */
-    if (run_stages(env, &job, options->kill_at, err) == 0)
-        return job.restart ? rf_step_start.apply(env, guest, err) : 0;
+    if (rf_owner_check(job.name, err) == 0 && run_stages(env, &job, options->kill_at, err) == 0)
+        return job.restart && rf_step_start.apply(env, guest, err) < 0 ? -1
+                                                                       : rf_sharing_publish(guest, env->runner, err);
     if (recover(env, guest, NULL) < 0)
         return rf_wrap(err, "the move of %s is unfinished ('richtfest apply --node' completes or undoes it)", job.name);
     return rf_wrap(err, "cannot move %s to pool %s", job.name, request->pool);

@@ -211,7 +211,7 @@ static uint64_t replica_bytes(rf_runner *runner, const struct rf_node_guest *gue
 {
     struct rf_replica replica;
     uint64_t bytes = 0;
-    if (rf_replica_in_use(guest->node->cluster, guest->asked->name, &replica) && replica.state == RF_REPLICA_ACTIVE)
+    if (rf_replica_on_drbd(guest->node->cluster, guest->asked->name, &replica) && replica.state == RF_REPLICA_ACTIVE)
         rf_ha_image_bytes(runner, &replica, &bytes, NULL);
     return bytes;
 }

@@ -28,7 +28,7 @@ bool rf_guest_has_disks_of(rf_runner *runner, const struct rf_node_guest *guest,
     if (lineage && strcmp(lineage, rf_lineage_of(guest).id) != 0)
         return false;
     struct rf_replica replica;
-    if (rf_replica_in_use(guest->node->cluster, guest->asked->name, &replica)) {
+    if (rf_replica_on_drbd(guest->node->cluster, guest->asked->name, &replica)) {
         const struct rf_drbd_state state = rf_drbd_state(replica.minor);
         uint64_t bytes;
         return rf_drbd_primary(&state) && rf_ha_image_bytes(runner, &replica, &bytes, NULL) == 0;

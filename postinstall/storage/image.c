@@ -75,6 +75,12 @@ static char *linked_device(const json_t *pool, const char *path)
     return NULL;
 }
 
+char *rf_image_target(const char *path)
+{
+    rf_autojson json_t *pool = rf_pool_at(path);
+    return rf_pool_ops_of(pool)->volumes ? linked_device(pool, path) : rf_strdup(path);
+}
+
 /* {DEVICE: the number of its links} */
 static json_t *count_links(const json_t *pool, rf_error **err)
 {

@@ -21,6 +21,9 @@ bool rf_image_on_volume(const char *path);
 /* rf_exists that does not hang: false while its network pool is unavailable, which is no proof of a loss. */
 bool rf_image_reachable(const char *path);
 
+/* The device of the image's volume, or in a pool of files its own path; NULL without a link. The caller frees it. */
+char *rf_image_target(const char *path);
+
 /* Whether a copy of the image at `path` can share its blocks. */
 bool rf_image_clones(const char *path);
 

@@ -30,6 +30,11 @@ const struct rf_pool_ops *rf_pool_ops_of(const json_t *pool)
     return &xfs;
 }
 
+bool rf_pool_shared(const json_t *pool)
+{
+    return json_is_true(json_object_get(pool, "shared")) && rf_pool_ops_of(pool)->sharing;
+}
+
 const char *rf_pool_text(const json_t *pool, const char *key)
 {
     return rf_json_string(pool, key) ?: "";

@@ -22,7 +22,7 @@ struct rf_pool_usage {
     bool degraded;
 };
 
-/* Storage on a server. It holds a token, which is also in the record of the one node that uses it. */
+/* Storage on a server. It holds a token, which is also in the record of each node that uses it. */
 struct rf_remote_ops {
     /* Mounts it or logs in, and writes nothing to it. `password` may be NULL. */
     int (*connect)(const json_t *pool, const char *password, rf_error **err);
@@ -36,7 +36,7 @@ struct rf_remote_ops {
 
 struct rf_volume_ops {
     bool thick; /* a volume takes its whole size at once, and begins with stale data */
-    /* The names of all volumes on that storage, as an array that the caller owns. */
+    /* The names of all volumes on that storage, in a shared pool only this node's, as an array that the caller owns. */
     json_t *(*list)(const json_t *pool, rf_error **err);
     /* The directory of their devices. The caller frees it. Pure. */
     char *(*directory)(const json_t *pool);
@@ -47,12 +47,32 @@ struct rf_volume_ops {
     int (*remove)(const json_t *pool, const char *volume, rf_error **err);
 };
 
+enum rf_attach {
+    RF_ATTACH_JOIN,  /* beside its owner, which is about to move the guest here */
+    RF_ATTACH_OWN,   /* as its owner, after the former one has stopped writing */
+    RF_ATTACH_SEIZE, /* the same, but the storage must reject all other nodes first */
+};
+
+/* Storage that a cluster shares. An `image` is a file or a volume's device. All are repeatable. */
+struct rf_sharing_ops {
+    /* The text that says who owns a guest, which the caller frees; "" if there is none. Asks the server itself. */
+    char *(*read_owner)(const json_t *pool, const char *guest, rf_error **err);
+    /* Atomic and durable. */
+    int (*write_owner)(const json_t *pool, const char *guest, const char *text, rf_error **err);
+    /* Optional: waits until the image can be seized. Changes nothing. */
+    int (*await_free)(const json_t *pool, const char *image, rf_error **err);
+    int (*attach)(const json_t *pool, const char *image, enum rf_attach mode, rf_error **err);
+    /* Optional. Fails while the image is open. */
+    int (*detach)(const json_t *pool, const char *image, rf_error **err);
+};
+
 struct rf_pool_ops {
     const char *kind;
     bool clones;                                                                       /* its files can share blocks */
     int (*usage)(const json_t *pool, struct rf_pool_usage *ret_usage, rf_error **err); /* NULL: statvfs(3) */
-    const struct rf_remote_ops *remote;  /* NULL: it is on the node's own disks, and raid/pool starts it */
-    const struct rf_volume_ops *volumes; /* NULL: it supplies files */
+    const struct rf_remote_ops *remote;   /* NULL: it is on the node's own disks, and raid/pool starts it */
+    const struct rf_volume_ops *volumes;  /* NULL: it supplies files */
+    const struct rf_sharing_ops *sharing; /* NULL: it cannot be shared */
 };
 
 extern const struct rf_pool_ops rf_pool_lvm_thin, rf_pool_nfs, rf_pool_smb, rf_pool_iscsi, rf_pool_ceph;
@@ -62,6 +82,9 @@ json_t *rf_pool_load(const char *root, const char *name);
 
 /* Those of the record's kind. The pool main, which has no record, is of kind xfs. */
 const struct rf_pool_ops *rf_pool_ops_of(const json_t *pool);
+
+/* Whether the pool, which may be NULL, is one of cluster.pools. */
+bool rf_pool_shared(const json_t *pool);
 
 /* A text of the record; "" if it is absent. */
 const char *rf_pool_text(const json_t *pool, const char *key);

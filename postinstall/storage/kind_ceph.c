@@ -2,7 +2,8 @@
 /* The kind ceph: RBD images in an external cluster. The kernel maps them, so QEMU holds no key. */
 #include "base/core/config_file.h"
 #include "base/core/memory.h"
-#include "postinstall/storage/kind.h"
+#include "postinstall/storage/ceph_client.h"
+#include "postinstall/storage/ceph_fence.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -11,33 +12,9 @@ enum { KEY_LENGTH = 40 };
 
 #define BASE64 "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
 
-static char *file_of(const json_t *pool, const char *suffix)
-{
-    return rf_format(RF_POOL_RUN_DIR "/%s.%s", rf_pool_text(pool, "name"), suffix);
-}
-
-#define CLIENT(pool, configuration) "--conf", configuration, "--id", rf_pool_text(pool, "user")
-#define IN_POOL(pool, configuration) RF_ARGV(CLIENT(pool, configuration), "--pool", rf_pool_text(pool, "ceph_pool"))
-
-static int change(const json_t *pool, const char *const *words, const char *input, rf_error **err)
-{
-    rf_autofree char *configuration = file_of(pool, "conf");
-    return rf_pool_change(words, IN_POOL(pool, configuration), input, err);
-}
-
-static json_t *query(const json_t *pool, const char *const *words, rf_error **err)
-{
-    rf_autofree char *configuration = file_of(pool, "conf");
-    rf_autofree char *text = rf_pool_ask(words, RF_ARGV(CLIENT(pool, configuration), "--format=json"), err);
-    json_t *answer = text ? json_loads(text, 0, NULL) : NULL;
-    if (text && !answer)
-        rf_fail(err, RF_FAILED, "cannot parse the output of '%s %s'", words[0], words[1]);
-    return answer;
-}
-
 static int connect_cluster(const json_t *pool, const char *password, rf_error **err)
 {
-    rf_autofree char *configuration = file_of(pool, "conf"), *keyring = file_of(pool, "keyring");
+    rf_autofree char *configuration = rf_ceph_file(pool, "conf"), *keyring = rf_ceph_file(pool, "keyring");
     rf_autofree char *text =
         rf_format("[global]\nmon_host = %s\nkeyring = %s\n", rf_pool_text(pool, "server"), keyring);
     rf_autosecret char *key = rf_format("[client.%s]\nkey = %s\n", rf_pool_text(pool, "user"), password);
@@ -61,20 +38,28 @@ static char *token_object(const json_t *pool)
 
 static char *token(const json_t *pool, rf_error **err)
 {
-    rf_autofree char *configuration = file_of(pool, "conf"), *object = token_object(pool);
-    return rf_pool_ask_optional(RF_ARGV("rados", "get", object, "-"), IN_POOL(pool, configuration), err);
+    rf_autofree char *object = token_object(pool);
+    return rf_ceph_read(pool, RF_ARGV("rados", "get", object, "-"), err);
 }
 
 static int mark(const json_t *pool, const char *former, bool consent, rf_error **err)
 {
     rf_autofree char *object = token_object(pool);
     (void)former, (void)consent;
-    return change(pool, RF_ARGV("rados", "put", object, "-"), rf_pool_text(pool, "token"), err);
+    return rf_ceph_change(pool, RF_ARGV("rados", "put", object, "-"), rf_pool_text(pool, "token"), err);
 }
 
 static json_t *list(const json_t *pool, rf_error **err)
 {
-    return query(pool, RF_ARGV("rbd", "list", "--pool", rf_pool_text(pool, "ceph_pool")), err);
+    rf_autojson json_t *names =
+        rf_ceph_query(pool, RF_ARGV("rbd", "list", "--pool", rf_pool_text(pool, "ceph_pool")), err);
+    if (!names || !rf_pool_shared(pool))
+        return RF_STEAL(names);
+    rf_autojson json_t *own = rf_ceph_assigned(pool, err);
+    for (size_t i = json_array_size(names); i--;)
+        if (!json_object_get(own, json_string_value(json_array_get(names, i))))
+            json_array_remove(names, i);
+    return own ? RF_STEAL(names) : NULL;
 }
 
 static char *directory(const json_t *pool)
@@ -90,9 +75,24 @@ static char *device_of(const json_t *pool, const char *volume)
 static int map(const json_t *pool, const char *volume, rf_error **err)
 {
     rf_autofree char *device = device_of(pool, volume);
-    return rf_exists(device)
-               ? 0
-               : change(pool, RF_ARGV("rbd", "device", "map", "--options=noshare,ms_mode=secure", volume), NULL, err);
+    if (!rf_exists(device) &&
+        rf_ceph_change(pool, RF_ARGV("rbd", "device", "map", "--options=noshare,ms_mode=secure", volume), NULL, err) <
+            0)
+        return -1;
+    return rf_pool_shared(pool) ? rf_ceph_register(pool, device, err) : 0;
+}
+
+/* A node that seized a volume before this one had registered could not fence it. */
+static int unmap_seized(const json_t *pool, const json_t *volumes, rf_error **err)
+{
+    rf_autojson json_t *own = rf_ceph_assigned(pool, err);
+    for (size_t i = 0; own && i < json_array_size(volumes); i++) {
+        const char *volume = json_string_value(json_array_get(volumes, i));
+        rf_autofree char *device = device_of(pool, volume);
+        if (!json_object_get(own, volume) && rf_ceph_unmap(pool, device, err) < 0)
+            return -1;
+    }
+    return own ? 0 : -1;
 }
 
 /* An image whose creation or removal was interrupted cannot be mapped, and must not keep the other guests off. */
@@ -106,34 +106,68 @@ static int activate(const json_t *pool, rf_error **err)
         if (why && !strstr(why, "(2) No such file"))
             return rf_fail(err, RF_FAILED, "%s", why);
     }
-    return volumes ? 0 : -1;
+    if (!volumes)
+        return -1;
+    return rf_pool_shared(pool) ? unmap_seized(pool, volumes, err) : 0;
 }
 
 static int create(const json_t *pool, const char *volume, uint64_t mebibytes, rf_error **err)
 {
     rf_autofree char *size = rf_format("--size=%" PRIu64 "M", mebibytes);
     const char *features = "--image-feature=layering,exclusive-lock,object-map"; /* the kernel lacks some others */
-    return change(pool, RF_ARGV("rbd", "create", features, size, volume), NULL, err) < 0 ? -1 : map(pool, volume, err);
+    if (rf_pool_shared(pool) && rf_ceph_assign(pool, volume, true, err) < 0)
+        return -1;
+    return rf_ceph_change(pool, RF_ARGV("rbd", "create", features, size, volume), NULL, err) < 0
+               ? -1
+               : map(pool, volume, err);
 }
 
 static int grow(const json_t *pool, const char *volume, uint64_t mebibytes, rf_error **err)
 {
     rf_autofree char *size = rf_format("--size=%" PRIu64 "M", mebibytes);
-    return change(pool, RF_ARGV("rbd", "resize", "--no-progress", size, volume), NULL, err);
+    return rf_ceph_change(pool, RF_ARGV("rbd", "resize", "--no-progress", size, volume), NULL, err);
 }
 
 static int remove_volume(const json_t *pool, const char *volume, rf_error **err)
 {
     rf_autofree char *device = device_of(pool, volume);
-    if (rf_exists(device) && change(pool, RF_ARGV("rbd", "device", "unmap", volume), NULL, err) < 0)
+    if (rf_ceph_unmap(pool, device, err) < 0 ||
+        rf_ceph_change(pool, RF_ARGV("rbd", "remove", "--no-progress", volume), NULL, err) < 0)
         return -1;
-    return change(pool, RF_ARGV("rbd", "remove", "--no-progress", volume), NULL, err);
+    return rf_pool_shared(pool) ? rf_ceph_assign(pool, volume, false, err) : 0;
+}
+
+static char *owner_object(const json_t *pool, const char *guest)
+{
+    return rf_format("%s.%s.owner", rf_pool_text(pool, "prefix"), guest);
+}
+
+static char *read_owner(const json_t *pool, const char *guest, rf_error **err)
+{
+    rf_autofree char *object = owner_object(pool, guest);
+    return rf_ceph_read(pool, RF_ARGV("rados", "get", object, "-"), err);
+}
+
+static int write_owner(const json_t *pool, const char *guest, const char *text, rf_error **err)
+{
+    rf_autofree char *object = owner_object(pool, guest);
+    return rf_ceph_change(pool, RF_ARGV("rados", "put", object, "-"), text, err);
+}
+
+/* Mapping comes last: a new client has the OSD map with the blocklist, and makes each OSD that it uses fetch that. */
+static int attach(const json_t *pool, const char *device, enum rf_attach mode, rf_error **err)
+{
+    const char *volume = strrchr(device, '/') + 1;
+    if ((mode != RF_ATTACH_JOIN && rf_ceph_assign(pool, volume, true, err) < 0) ||
+        (mode == RF_ATTACH_SEIZE && rf_ceph_fence(pool, device, err) < 0))
+        return -1;
+    return map(pool, volume, err);
 }
 
 static int usage(const json_t *pool, struct rf_pool_usage *ret_usage, rf_error **err)
 {
-    rf_autojson json_t *space = query(pool, RF_ARGV("ceph", "df", "detail"), err);
-    rf_autojson json_t *health = space ? query(pool, RF_ARGV("ceph", "health"), err) : NULL;
+    rf_autojson json_t *space = rf_ceph_query(pool, RF_ARGV("ceph", "df", "detail"), err);
+    rf_autojson json_t *health = space ? rf_ceph_query(pool, RF_ARGV("ceph", "health"), err) : NULL;
     const json_t *pools = json_object_get(space, "pools"), *checks = json_object_get(health, "checks");
     for (size_t i = 0; health && i < json_array_size(pools); i++) {
         const json_t *one = json_array_get(pools, i), *stats = json_object_get(one, "stats");
@@ -156,5 +190,10 @@ static int usage(const json_t *pool, struct rf_pool_usage *ret_usage, rf_error *
 
 static const struct rf_remote_ops remote = {connect_cluster, token, mark, activate};
 static const struct rf_volume_ops images = {false, list, directory, create, grow, remove_volume};
+static const struct rf_sharing_ops sharing = {read_owner, write_owner, NULL, attach, rf_ceph_unmap};
 
-const struct rf_pool_ops rf_pool_ceph = {.kind = "ceph", .usage = usage, .remote = &remote, .volumes = &images};
+const struct rf_pool_ops rf_pool_ceph = {.kind = "ceph",
+                                         .usage = usage,
+                                         .remote = &remote,
+                                         .volumes = &images,
+                                         .sharing = &sharing};

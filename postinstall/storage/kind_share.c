@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* The kinds nfs and smb. Their mounts are hard: a guest's I/O waits for the server instead of failing. */
 #include "base/core/file.h"
+#include "base/core/lock.h"
 #include "base/core/memory.h"
+#include "base/core/units.h"
 #include "base/tools/pool_mount.h"
 #include "postinstall/storage/kind.h"
 
@@ -11,19 +13,35 @@
 
 #define TOKEN_FILE "richtfest-pool"
 #define QEMU_USER "libvirt-qemu"
+#define NFS_OPTIONS "vers=4,hard,retry=0,nodev,nosuid,noexec,nosymfollow"
+#define ANY_SHARED RF_POOL_RUN_DIR "/nfs.shared"
+
+enum { LEASE_SECONDS = 200 }; /* servers take 60 to 90, and notice an expiry late */
 
 static char *path_in(const json_t *pool, const char *file)
 {
     return rf_format(RF_POOLS_DIR "/%s/%s", rf_pool_text(pool, "name"), file);
 }
 
-/* After an outage that outlasts the lease, the kernel would fail all I/O to the images, because QEMU's locks are lost.
- * No other node uses this pool, so it may take them again. */
-static int recover_lost_locks(rf_error **err)
+/* After an outage that outlasts the lease, QEMU's locks are lost, and the kernel fails all I/O to the images. A shared
+ * pool relies on that; otherwise the locks may be taken again. The setting applies to all mounts. */
+static int set_lock_recovery(const json_t *pool, rf_error **err)
 {
-    if (rf_pool_change(RF_ARGV("modprobe", "nfs"), NULL, NULL, err) < 0)
+    rf_autolock struct rf_lock lock = {0};
+    if (rf_make_dirs(RF_POOL_RUN_DIR, 0755, err) < 0 ||
+        rf_lock_take(ANY_SHARED ".lock", "richtfest", NULL, NULL, &lock, NULL, err) < 0 ||
+        (rf_pool_shared(pool) && rf_write_file(ANY_SHARED, "", 0, 0600, err) < 0) ||
+        rf_pool_change(RF_ARGV("modprobe", "nfs"), NULL, NULL, err) < 0)
         return -1;
-    return rf_pool_change(RF_ARGV("tee", "/sys/module/nfs/parameters/recover_lost_locks"), NULL, "1", err);
+    return rf_pool_change(RF_ARGV("tee", "/sys/module/nfs/parameters/recover_lost_locks"), NULL,
+                          rf_exists(ANY_SHARED) ? "0" : "1", err);
+}
+
+/* A server knows a client by its short hostname. Two nodes with the same one would end each other's locks. */
+static int set_client_id(const json_t *pool, rf_error **err)
+{
+    return rf_pool_change(RF_ARGV("tee", "/sys/module/nfs/parameters/nfs4_unique_id"), NULL, rf_pool_text(pool, "node"),
+                          err);
 }
 
 static int connect_nfs(const json_t *pool, const char *password, rf_error **err)
@@ -31,10 +49,10 @@ static int connect_nfs(const json_t *pool, const char *password, rf_error **err)
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autofree char *source = rf_format("%s:%s", rf_pool_text(pool, "server"), rf_pool_text(pool, "path"));
     (void)password;
-    if (recover_lost_locks(err) < 0)
+    if (set_lock_recovery(pool, err) < 0 || set_client_id(pool, err) < 0)
         return -1;
     return rf_pool_mount(runner, rf_pool_text(pool, "name"), "nfs",
-                         "vers=4,hard,retry=0,nodev,nosuid,noexec,nosymfollow", source, NULL, err);
+                         rf_pool_shared(pool) ? NFS_OPTIONS ",lookupcache=none" : NFS_OPTIONS, source, NULL, err);
 }
 
 /* SMB's byte-range locks are mandatory, and would keep QEMU from its own image; nobrl keeps them on this node. */
@@ -65,10 +83,16 @@ static int usage(const json_t *pool, struct rf_pool_usage *ret_usage, rf_error *
     return 0;
 }
 
+static char *read_uncached(const char *path, rf_error **err)
+{
+    rf_autofree char *input = rf_format("if=%s", path);
+    return rf_pool_ask_optional(RF_ARGV("dd", input, "iflag=direct", "bs=16K", "count=1", "status=none"), NULL, err);
+}
+
 static char *token(const json_t *pool, rf_error **err)
 {
-    rf_autofree char *input = rf_format("if=" RF_POOLS_DIR "/%s/" TOKEN_FILE, rf_pool_text(pool, "name"));
-    return rf_pool_ask_optional(RF_ARGV("dd", input, "iflag=direct", "count=1", "status=none"), NULL, err);
+    rf_autofree char *path = path_in(pool, TOKEN_FILE);
+    return read_uncached(path, err);
 }
 
 static bool has_entries(const char *directory)
@@ -83,7 +107,8 @@ static bool has_entries(const char *directory)
 /* libvirt gives each image to QEMU's user, who must be able to reach it. */
 static int check_rights(const json_t *pool, const char *images, rf_error **err)
 {
-    rf_autotemporary char *trial = path_in(pool, "." TOKEN_FILE ".trial");
+    rf_autofree char *file = rf_format("." TOKEN_FILE ".%s", rf_pool_text(pool, "node"));
+    rf_autotemporary char *trial = path_in(pool, file);
     if (rf_make_dirs(images, 0711, err) < 0 || rf_pool_change(RF_ARGV("touch", trial), NULL, NULL, err) < 0 ||
         rf_pool_change(RF_ARGV("chown", QEMU_USER, trial), NULL, NULL, err) < 0)
         return rf_wrap(err, "root needs full access (for NFS, export it with rw and no_root_squash)");
@@ -113,8 +138,58 @@ static int activate(const json_t *pool, rf_error **err)
     return rf_exists(images) ? 0 : rf_fail(err, RF_FAILED, "its directory %s is missing", images);
 }
 
+static char *owner_path(const json_t *pool, const char *guest)
+{
+    return rf_format(RF_POOLS_DIR "/%s/%s.owner", rf_pool_text(pool, "name"), guest);
+}
+
+static char *read_owner(const json_t *pool, const char *guest, rf_error **err)
+{
+    rf_autofree char *path = owner_path(pool, guest);
+    return read_uncached(path, err);
+}
+
+static int write_owner(const json_t *pool, const char *guest, const char *text, rf_error **err)
+{
+    rf_autofree char *path = owner_path(pool, guest), *staged = rf_format("%s.%s", path, rf_pool_text(pool, "node"));
+    rf_autofree char *output = rf_format("of=%s", staged);
+    if (rf_pool_change(RF_ARGV("dd", output, "conv=fsync", "status=none"), NULL, text, err) < 0)
+        return -1;
+    return rf_pool_change(RF_ARGV("mv", "--force", staged, path), NULL, NULL, err);
+}
+
+/* The server keeps QEMU's lock until its node has been silent for a lease. */
+static int await_unlocked(const json_t *pool, const char *image, rf_error **err)
+{
+    for (const double deadline = rf_now() + LEASE_SECONDS;; sleep(1)) {
+        rf_autoerror rf_error *error = NULL;
+        rf_autofree char *output = rf_pool_ask(RF_ARGV("qemu-img", "info", "-f", "qcow2", image), NULL, &error);
+        rf_autofree char *why = rf_error_text(error);
+        if (output)
+            return 0;
+        if (!strstr(why, "\" lock") && !strstr(why, "Failed to lock"))
+            return rf_fail(err, RF_FAILED, "%s", why);
+        if (rf_now() > deadline)
+            return rf_fail(err, RF_FAILED, "another node still has %s open on %s; power that node off", image,
+                           rf_pool_text(pool, "server"));
+    }
+}
+
+/* Whenever a former node ends its QEMU, libvirt gives the image back to root, and a server may then refuse the present
+ * node's writes. So the directory restricts access instead of the file. */
+static int attach(const json_t *pool, const char *image, enum rf_attach mode, rf_error **err)
+{
+    rf_autofree char *images = path_in(pool, RF_POOL_IMAGES);
+    (void)mode;
+    if (rf_pool_change(RF_ARGV("chgrp", QEMU_USER, images), NULL, NULL, err) < 0 ||
+        rf_pool_change(RF_ARGV("chmod", "710", images), NULL, NULL, err) < 0)
+        return -1;
+    return rf_pool_change(RF_ARGV("chmod", "666", image), NULL, NULL, err);
+}
+
+static const struct rf_sharing_ops sharing = {read_owner, write_owner, await_unlocked, attach, NULL};
 static const struct rf_remote_ops nfs = {connect_nfs, token, mark, activate},
                                   smb = {connect_smb, token, mark, activate};
 
-const struct rf_pool_ops rf_pool_nfs = {.kind = "nfs", .usage = usage, .remote = &nfs};
+const struct rf_pool_ops rf_pool_nfs = {.kind = "nfs", .usage = usage, .remote = &nfs, .sharing = &sharing};
 const struct rf_pool_ops rf_pool_smb = {.kind = "smb", .usage = usage, .remote = &smb};

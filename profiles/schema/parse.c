@@ -287,6 +287,22 @@ static bool check_format(struct rf_parse *parse, const rf_node *root)
     return !other;
 }
 
+/* A node connects, lists and monitors both alike. */
+static void append_shared_pools(rf_profile *profile)
+{
+    const size_t own = profile->storage.pools_count, all = own + profile->cluster.pools_count;
+    if (all == own || all > RF_POOLS_MAX)
+        return;
+    rf_autofree struct rf_pool *first = profile->storage.pools, *second = RF_STEAL(profile->cluster.pools);
+    profile->storage.pools = rf_alloc(all * sizeof(*first));
+    for (size_t i = 0; i < all; i++) {
+        profile->storage.pools[i] = i < own ? first[i] : second[i - own];
+        profile->storage.pools[i].shared = i >= own;
+    }
+    profile->storage.pools_count = all;
+    profile->cluster.pools_count = 0;
+}
+
 /* The one default that depends on another field. */
 static void fill_count(rf_profile *profile, const rf_node *root)
 {
@@ -348,6 +364,7 @@ static rf_profile *read_text(const char *name, const char *bytes, size_t size, e
     const bool includes = reading != READ_LENIENTLY && rf_node_child(root, RF_INCLUDE_KEY);
     if (check_format(&parse, root) && (!includes || flatten(profile, reading == READ_FILE, problems))) {
         rf_parse_map(&parse, &rf_profile_table, NULL, profile, "", root);
+        append_shared_pools(profile);
         fill_count(profile, root);
         rf_rules_check(&parse, profile, root);
     }

@@ -166,6 +166,12 @@ const struct rf_pool *rf_profile_pool(const rf_profile *profile, const char *nam
     return NULL;
 }
 
+bool rf_profile_guest_shared(const rf_profile *profile, const struct rf_guest *guest)
+{
+    const struct rf_pool *pool = rf_profile_pool(profile, rf_profile_disk_pool(guest, 0));
+    return pool && pool->shared;
+}
+
 const char *rf_profile_disk_pool(const struct rf_guest *guest, size_t index)
 {
     const char *own = index && index <= guest->data_disks_count ? guest->data_disks[index - 1].pool : NULL;

@@ -74,6 +74,7 @@ struct rf_pool {
     char **monitors;
     size_t monitors_count;
     enum rf_tristate encrypted;
+    bool shared; /* it is listed in cluster.pools */
 };
 
 #define RF_GUEST_DISKS_MAX 16 /* the boot disk and the data disks */
@@ -241,8 +242,8 @@ typedef struct rf_profile {
         struct {
             char **wipe; /* serial numbers, WWNs or bus paths of the disks whose foreign data may be destroyed */
             size_t wipe_count;
-        } foreign; /* empty: all of it is refused */
-        struct rf_pool *pools;
+        } foreign;             /* empty: all of it is refused */
+        struct rf_pool *pools; /* followed by those of cluster.pools */
         size_t pools_count;
     } storage;
     struct rf_guest *guests;
@@ -303,6 +304,8 @@ typedef struct rf_profile {
         struct {
             char *switch_url; /* or NULL; may hold a token */
         } front;
+        struct rf_pool *pools; /* only while parsing, or if storage.pools cannot take them */
+        size_t pools_count;
     } cluster;
     struct {
         char *expires; /* profiles/schema/delivery.h; NULL: never */
@@ -379,8 +382,11 @@ unsigned rf_profile_disks(const rf_profile *profile);
 /* The entry of `directories` with that name, which may be NULL; or NULL. */
 const struct rf_directory *rf_profile_directory(const rf_profile *profile, const char *name);
 
-/* The entry of storage.pools with this name, or NULL. */
+/* The entry of storage.pools or cluster.pools with this name, or NULL. */
 const struct rf_pool *rf_profile_pool(const rf_profile *profile, const char *name);
+
+/* Whether the guest's boot disk is created in a shared pool. */
+bool rf_profile_guest_shared(const rf_profile *profile, const struct rf_guest *guest);
 
 /* The pool in which the guest's disk `index` is created; 0 is the boot disk. Never NULL. */
 const char *rf_profile_disk_pool(const struct rf_guest *guest, size_t index);

@@ -100,9 +100,27 @@ static const struct {
     [RF_POOL_CEPH] = {" monitors ceph_pool user ", " encrypted "},
 };
 
+/* Returns the section that lists the pool, and makes *index its position there. */
+static const char *pool_section(const rf_profile *profile, size_t *index)
+{
+    const struct rf_pool *pools = profile->storage.pools;
+    if (!pools[*index].shared)
+        return "storage";
+    for (size_t i = 0; !pools[i].shared; i++)
+        --*index;
+    return "cluster";
+}
+
+/* `key` may be NULL. */
+static char *pool_path(const struct rf_rule_run *run, size_t index, const char *key)
+{
+    const char *section = pool_section(run->profile, &index);
+    return rf_format("%s.pools[%zu]%s%s", section, index, key ? "." : "", key ?: "");
+}
+
 static const rf_node *pool_node(const struct rf_rule_run *run, size_t index)
 {
-    const rf_node *pools = rf_node_child(rf_node_child(run->root, "storage"), "pools");
+    const rf_node *pools = rf_node_child(rf_node_child(run->root, pool_section(run->profile, &index)), "pools");
     return pools->kind == RF_NODE_LIST && index < pools->count ? &pools->children[index] : pools;
 }
 
@@ -125,8 +143,7 @@ static void check_pool_keys(const struct rf_rule_run *run, size_t index)
                 {"user", pool->user},
                 {"encrypted", pool->encrypted}};
     for (size_t i = 0; i < RF_COUNT(keys); i++) {
-        rf_autofree char *path = rf_format("storage.pools[%zu].%s", index, keys[i].name),
-                         *word = rf_format(" %s ", keys[i].name);
+        rf_autofree char *path = pool_path(run, index, keys[i].name), *word = rf_format(" %s ", keys[i].name);
         const bool required = strstr(pool_keys[pool->kind].required, word);
         if (required && !keys[i].given && !rf_rule_broken(run, path))
             rf_rule_report(run, path, "is required for a pool of kind `%s`", rf_pool_kind_name(pool->kind));
@@ -147,13 +164,12 @@ static bool share_storage(const struct rf_pool *one, const struct rf_pool *other
 static void check_network_pool(const struct rf_rule_run *run, size_t index)
 {
     const struct rf_pool *pool = &run->profile->storage.pools[index];
-    rf_autofree char *encrypted = rf_format("storage.pools[%zu].encrypted", index),
-                     *user = rf_format("storage.pools[%zu].user", index);
+    rf_autofree char *encrypted = pool_path(run, index, "encrypted"), *user = pool_path(run, index, "user");
     if (pool->encrypted == RF_YES ||
         (pool->encrypted == RF_ANY && run->profile->storage.encryption.unlock != RF_UNLOCK_NONE))
         rf_rule_report(run, encrypted,
                        "the node does not encrypt the disks in a network pool; confirm that with `encrypted: false`");
-    rf_autofree char *entry = rf_format("storage.pools[%zu]", index);
+    rf_autofree char *entry = pool_path(run, index, NULL);
     for (size_t i = 0; i < index; i++)
         if (share_storage(pool, &run->profile->storage.pools[i]))
             rf_rule_report(run, entry, "an earlier pool has the same directory or LUN; give each its own");
@@ -164,17 +180,21 @@ static void check_network_pool(const struct rf_rule_run *run, size_t index)
 static void check_pool(const struct rf_rule_run *run, size_t index)
 {
     const struct rf_pool *pool = &run->profile->storage.pools[index];
-    rf_autofree char *name = rf_format("storage.pools[%zu].name", index);
-    rf_autofree char *kind = rf_format("storage.pools[%zu].kind", index);
-    rf_autofree char *level = rf_format("storage.pools[%zu].level", index);
-    rf_autofree char *count = rf_format("storage.pools[%zu].disks.count", index);
-    rf_autofree char *spares = rf_format("storage.pools[%zu].disks.spares", index);
+    rf_autofree char *name = pool_path(run, index, "name");
+    rf_autofree char *kind = pool_path(run, index, "kind");
+    rf_autofree char *level = pool_path(run, index, "level");
+    rf_autofree char *count = pool_path(run, index, "disks.count");
+    rf_autofree char *spares = pool_path(run, index, "disks.spares");
     if (pool->name && (strcmp(pool->name, RF_MAIN_POOL) == 0 || strcmp(pool->name, "images") == 0))
         rf_rule_report(run, name, "`%s` is the pool on the system disks; choose another name", pool->name);
     else if (pool->name && rf_profile_pool(run->profile, pool->name) != pool)
         rf_rule_report(run, name, "another pool is named `%s`; choose another name", pool->name);
     if (rf_rule_broken(run, kind) || !rf_node_child(pool_node(run, index), "kind"))
         return;
+    if (pool->shared && pool->kind != RF_POOL_NFS && pool->kind != RF_POOL_CEPH)
+        rf_rule_report(run, kind,
+                       "only `nfs` and `ceph` can be shared, because they reject a guest's former node; list this "
+                       "pool in `storage.pools` of one node");
     check_pool_keys(run, index);
     if (!rf_pool_is_local(pool))
         check_network_pool(run, index);
@@ -190,6 +210,18 @@ void rf_rule_pools(const struct rf_rule_run *run)
 {
     for (size_t i = 0; i < run->profile->storage.pools_count; i++)
         check_pool(run, i);
+    if (run->profile->cluster.pools_count)
+        rf_rule_report(run, "cluster.pools", "a node can have at most %d pools, including `storage.pools`",
+                       RF_POOLS_MAX);
+}
+
+static void check_shared_guest(const struct rf_rule_run *run, const struct rf_guest *guest, const char *key,
+                               const char *pool)
+{
+    if (strcmp(pool, rf_profile_disk_pool(guest, 0)) != 0)
+        rf_rule_report(run, key, "a guest in a shared pool needs all its disks there; set `pool` only on the guest");
+    else if (guest->replicate.to)
+        rf_rule_report(run, key, "a guest in a shared pool fails over without a copy; remove `replicate`");
 }
 
 /* Each cluster member has its own pools, and checks the guests that are created on it. */
@@ -198,10 +230,17 @@ static void check_guest_pool(const struct rf_rule_run *run, const struct rf_gues
 {
     const rf_profile *profile = run->profile;
     const char *home = profile->cluster.id ? rf_profile_home(profile, guest) : NULL;
+    const struct rf_pool *found = pool ? rf_profile_pool(profile, pool) : NULL;
+    if (pool && ((found && found->shared) || rf_profile_guest_shared(profile, guest))) {
+        check_shared_guest(run, guest, key, pool);
+        return;
+    }
     if (!pool || strcmp(pool, RF_MAIN_POOL) == 0)
         return;
     if (guest->ha)
-        rf_rule_report(run, key, "DRBD replicates only the pool `main`; remove this key, or use `replicate` for `ha`");
+        rf_rule_report(run, key,
+                       "DRBD replicates only the pool `main`; remove this key, name a pool of `cluster.pools`, or use "
+                       "`replicate` for `ha`");
     else if ((!home || !profile->node.id || strcmp(home, profile->node.id) == 0) && !rf_profile_pool(profile, pool))
         rf_rule_report(run, key, "this node has no pool `%s`; add it to `storage.pools`", pool);
 }

@@ -71,3 +71,26 @@ def test_a_network_pool_takes_no_disk_and_names_what_it_destroys(plan):
 def test_an_encrypted_node_must_accept_a_plain_pool(plan):
     assert "`encrypted: false`" in plan([SAN], count=0, encryption={"unlock": "passphrase"}).stdout
     assert plan([SAN | {"encrypted": False}], count=0, encryption={"unlock": "passphrase"}).returncode == 0
+
+
+NAS = {"name": "nas", "kind": "nfs", "server": "nas", "path": "/cluster"}
+
+
+@pytest.mark.parametrize("pools, guest, message", [
+    ([NAS], {"pool": "nas", "ha": True, "data_disks": [{"size": "1 GB"}]}, None),
+    ([NAS, SAN], {}, "cluster.pools[1].kind"),
+    ([NAS | {"name": "bulk"}], {}, "another pool is named"),
+    ([NAS], {"pool": "nas", "data_disks": [{"size": "1 GB", "pool": "main"}]}, "all its disks"),
+    ([NAS], {"data_disks": [{"size": "1 GB", "pool": "nas"}]}, "all its disks"),
+    ([NAS], {"pool": "nas", "replicate": {"to": "musterkunde-n2"}}, "remove `replicate`"),
+    ([NAS | {"name": f"p{number}", "path": f"/{number}"} for number in range(8)], {}, "at most 8 pools"),
+    (["nas"], {}, "cluster.pools[0]"),
+    ("nas", {}, "cluster.pools"),
+])
+def test_shared_pools_are_checked(tmp_path, pools, guest, message):
+    profile = yaml.safe_load((TOP / "profiles/examples/cluster-ha.yaml").read_text())
+    profile["guests"], profile["storage"]["pools"], profile["cluster"]["pools"] = [BOX | guest], [BULK], pools
+    profile.pop("access", None)
+    (tmp_path / "p.yaml").write_text(yaml.safe_dump(profile, sort_keys=False))
+    done = subprocess.run([PROGRAM, "check", tmp_path / "p.yaml"], capture_output=True, text=True, check=False)
+    assert done.returncode == bool(message) and (message or "") in done.stdout + done.stderr

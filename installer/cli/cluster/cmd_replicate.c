@@ -129,9 +129,10 @@ static void report_failover(const struct rf_node_guest *guest, const json_t *poi
 {
     const rf_profile *profile = guest->node->profile;
     rf_autofree char *age = rf_point_age_text(point);
-    rf_autofree char *message =
-        rf_format("%s runs on %s from its copy of %s%s", guest->asked->name, profile->node.id, age,
-                  rf_restored_pending(guest) ? "; clients can connect once its after-restore hook has run" : "");
+    const char *pool = rf_json_string(point, "pool");
+    rf_autofree char *message = rf_format(
+        "%s runs on %s from %s %s%s", guest->asked->name, profile->node.id, pool ? "the shared pool" : "its copy of",
+        pool ?: age, rf_restored_pending(guest) ? "; clients can connect once its after-restore hook has run" : "");
     rf_audit("guest-failover", "%s", message);
     rf_guest_result(profile, "failover", guest->asked->name, message, json);
 }
@@ -168,7 +169,8 @@ static void warn_of_newer_backups(json_t *points)
     json_object_foreach(points, name, point)
     {
         const struct rf_node_guest *guest = rf_node_guest_named(node.model, name);
-        rf_autofree char *newer = guest ? rf_failover_newer_backup(guest, point, true) : NULL;
+        rf_autofree char *newer =
+            guest && !json_object_get(point, "pool") ? rf_failover_newer_backup(guest, point, true) : NULL;
         if (newer)
             fprintf(stderr, "richtfest: warning: %s\n", newer);
     }
@@ -210,11 +212,12 @@ static int run_failover(const struct rf_subcommand *self, int argc, char **argv)
 const struct rf_subcommand rf_cmd_guest_failover = {
     .name = "guest failover",
     .usage = "GUEST… [--source-is-off] [--discard-newer] [--json]",
-    .summary = "start replicated guests from their copies on this node",
+    .summary = "start guests on this node from their copies or a shared pool",
     .options = failover_known,
     .help = "Run it on the standby. The writes since the last transfer are lost; without --source-is-off the command\n"
             "shows the copy's age. If the former host was the leader, this node becomes the leader. When the former\n"
             "host returns, it keeps its disks aside and becomes the standby.\n"
+            "A guest in a shared pool can fail over to any member, and loses no synced write.\n"
             "Exit status 2: refused, and nothing changed. Exit status 3: it failed for a guest; run it again for that "
             "one.\n",
     .outlives_session = true,

@@ -10,6 +10,7 @@
 #include "postinstall/operations/abandon.h"
 #include "postinstall/operations/empty_drives.h"
 #include "postinstall/operations/foreign_start.h"
+#include "postinstall/sharing/owner.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -60,7 +61,7 @@ static int check_start(const rf_node_model *bare, const char *name, rf_error **e
 {
     rf_autoonnode struct rf_on_node node = {0};
     if (rf_start_permitted(name))
-        return 0;
+        return rf_owner_check(name, err);
     rf_on_node_open_partly(&node, NULL);
     return rf_foreign_start_check(node.model ?: bare, name, err);
 }

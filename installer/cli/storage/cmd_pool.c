@@ -10,11 +10,13 @@
 #include "installer/engine/on_node.h"
 #include "installer/status/disks.h"
 #include "installer/status/pools.h"
+#include "postinstall/cluster/leader.h"
+#include "postinstall/cluster/update.h"
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
-#include "postinstall/storage/connect.h"
+#include "postinstall/operations/pool_connect.h"
 #include "postinstall/storage/image.h"
 #include "raid/disk/arrays.h"
 #include "raid/pool/start.h"
@@ -128,10 +130,23 @@ static int require_disks(const rf_node_model *model, const char *pool, rf_error 
     return 0;
 }
 
+/* An outdated bundle would lack a guest that another member has created since. */
+static int fetch_placement(const rf_cluster *cluster, rf_error **err)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autojson json_t *answers = NULL;
+    if (rf_cluster_sync(cluster, runner, &answers, err) < 0 || rf_cluster_majority(cluster, answers, NULL, err) < 0)
+        return rf_wrap(err, "nothing is deleted from a shared pool without the cluster");
+    return 0;
+}
+
 static int prune_pool(const struct rf_on_node *node, const char *pool, const struct options *options, rf_error **err)
 {
     if (!rf_profile_pool(node->profile, pool))
         return refuse_unknown(pool, err);
+    if (options->yes && rf_profile_pool(node->profile, pool)->shared &&
+        (rf_pool_require("", pool, err) < 0 || fetch_placement(node->model->cluster, err) < 0))
+        return -1;
     rf_autojson json_t *orphans = rf_pool_orphans(pool, err), *record = rf_pool_load("", pool);
     if (!orphans || (options->yes && require_disks(node->model, pool, err) < 0))
         return -1;

@@ -5,13 +5,11 @@
 #include "base/run/step.h"
 #include "profiles/schema/profile.h"
 
-#define RF_POOL_LOGINS "ca/pool-*.json" /* below RF_STATE_DIR */
-
 /* Connects the pool, and creates it on empty storage if the node has never had it. With `adopt`, it takes the storage
  * from another node or installation. Repeatable. */
 int rf_pool_connect(const rf_profile *profile, const struct rf_pool *pool, bool adopt, rf_error **err);
 
-/* Stores the password for the pool's present server and user. */
+/* Stores the password for the pool's present server and user; that of a shared pool on all members. */
 int rf_pool_login(const struct rf_pool *pool, const char *password, rf_error **err);
 
 /* Unmounts a pool of any kind, and removes its record, links and password. Its volumes stay active. */

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/storage/connect.h"
+#include "postinstall/operations/pool_connect.h"
 
 #include "base/core/config_file.h"
 #include "base/core/ident.h"
 #include "base/core/memory.h"
 #include "base/tools/pool_mount.h"
+#include "postinstall/cluster/share.h"
+#include "postinstall/cluster/update.h"
+#include "postinstall/model/logins.h"
 #include "postinstall/storage/pool.h"
 
 #include <dirent.h>
@@ -18,25 +21,35 @@ static json_t *settings_of(const rf_profile *profile, const struct rf_pool *aske
 {
     rf_autofree char *server = rf_pool_server(asked);
     rf_autofree char *group = asked->kind == RF_POOL_ISCSI ? rf_format(RF_POOL_GROUP "%s", asked->name) : NULL;
-    rf_autofree char *prefix =
-        asked->kind == RF_POOL_CEPH ? rf_format("rf.%s.%s", profile->node.id, asked->name) : NULL;
-    return json_pack("{s:i,s:s,s:s,s:s,s:s,s:s*,s:s*,s:s*,s:s*,s:s*,s:s*,s:s*,s:s*}", "format", 1, "name", asked->name,
-                     "kind", rf_pool_kind_name(asked->kind), "node", profile->node.id, "server", server, "path",
-                     asked->path, "share", asked->share, "target", asked->target, "wwn", asked->wwn, "ceph_pool",
-                     asked->ceph_pool, "user", asked->user, "group", group, "prefix", prefix);
+    const char *holder = asked->shared ? profile->cluster.id : profile->node.id;
+    rf_autofree char *prefix = asked->kind == RF_POOL_CEPH ? rf_format("rf.%s.%s", holder, asked->name) : NULL;
+    return json_pack("{s:i,s:s,s:s,s:s,s:s,s:s*,s:s*,s:s*,s:s*,s:s*,s:s*,s:s*,s:s*,s:o*}", "format", 1, "name",
+                     asked->name, "kind", rf_pool_kind_name(asked->kind), "node", profile->node.id, "server", server,
+                     "path", asked->path, "share", asked->share, "target", asked->target, "wwn", asked->wwn,
+                     "ceph_pool", asked->ceph_pool, "user", asked->user, "group", group, "prefix", prefix, "shared",
+                     asked->shared ? json_true() : NULL);
 }
 
-static char *login_path(const char *name)
+static char *login_path(const char *name, bool shared)
 {
-    return rf_replace(RF_STATE_DIR "/" RF_POOL_LOGINS, "*", name);
+    return rf_replace(shared ? RF_STATE_DIR "/" RF_POOL_LOGINS : RF_STATE_DIR "/" RF_OWN_POOL_LOGINS, "*", name);
+}
+
+static int share_login(const char *path, const json_t *login, rf_error **err)
+{
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
+    return cluster ? rf_login_submit(cluster, runner, path + strlen(RF_STATE_DIR "/"), login, err) : -1;
 }
 
 int rf_pool_login(const struct rf_pool *asked, const char *password, rf_error **err)
 {
-    rf_autofree char *path = login_path(asked->name), *server = rf_pool_server(asked);
+    rf_autofree char *path = login_path(asked->name, asked->shared), *server = rf_pool_server(asked);
     rf_autojson json_t *login = json_pack("{s:s,s:s,s:s}", "server", server, "user", asked->user, "password", password);
     if (!login || !*password)
         return rf_fail(err, RF_USAGE, "the password is empty, or is not UTF-8 text");
+    if (asked->shared)
+        return share_login(path, login, err);
     rf_autosecret char *text = rf_json_text(login);
     return rf_make_dirs(RF_STATE_DIR "/ca", 0700, err) < 0 ? -1 : rf_config_file_set("", path, text, 0600, err);
 }
@@ -44,7 +57,7 @@ int rf_pool_login(const struct rf_pool *asked, const char *password, rf_error **
 /* A changed profile must not send the password to another server. */
 static int reach(const struct rf_pool *asked, const json_t *pool, rf_error **err)
 {
-    rf_autofree char *path = login_path(asked->name);
+    rf_autofree char *path = login_path(asked->name, asked->shared);
     rf_autojson json_t *login = asked->user ? rf_json_load(path, LOGIN_MAX, NULL) : NULL;
     const char *password = rf_json_string(login, "password");
     if (asked->user && (!password || strcmp(rf_pool_text(login, "user"), asked->user) != 0 ||
@@ -79,7 +92,7 @@ static int remove_links(const char *name, rf_error **err)
 int rf_pool_forget(const char *name, rf_error **err)
 {
     rf_autorunner rf_runner *runner = rf_runner_real();
-    rf_autofree char *login = login_path(name);
+    rf_autofree char *login = login_path(name, false);
     if (rf_pool_unmount(runner, name, err) < 0 || remove_links(name, err) < 0 || rf_remove_file(login, err) < 0)
         return -1;
     rf_pool_changed(name);
@@ -112,6 +125,30 @@ static int take_ownership(json_t *pool, const json_t *known, bool adopt, bool co
     return store(rf_pool_text(pool, "name"), "token", fresh, err) < 0 ? -1 : ops->mark(pool, found, consent, err);
 }
 
+/* All members derive the same token. A member that is new to the pool must not create it again if it had guests. */
+static int share_ownership(json_t *pool, const json_t *known, bool adopt, rf_error **err)
+{
+    const struct rf_remote_ops *ops = rf_pool_ops_of(pool)->remote;
+    const char *name = rf_pool_text(pool, "name");
+    rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
+    rf_autofree char *purpose = rf_format("pool %s", name);
+    rf_autofree char *token = cluster ? rf_cluster_secret(cluster, purpose, err) : NULL;
+    if (!token)
+        return -1;
+    json_object_set_new(pool, "token", json_stringn(token, RF_UUID_TEXT - 1)); /* as long as any other */
+    rf_autofree char *found = ops->token(pool, err);
+    if (!found)
+        return rf_wrap(err, "cannot reach %s", rf_pool_text(pool, "server"));
+    if (*found ? !adopt : known != NULL)
+        return rf_pool_check_token(pool, found, err);
+    if (!adopt && rf_cluster_pool_guest(cluster, name))
+        return rf_fail(err, RF_FAILED,
+                       "the storage is empty, but should hold %s; repair the server, or run 'richtfest pool start %s "
+                       "--adopt' if the data is lost",
+                       rf_cluster_pool_guest(cluster, name), name);
+    return ops->mark(pool, found, false, err);
+}
+
 static bool has_changed(const json_t *pool, const json_t *known)
 {
     rf_autojson json_t *stored = json_deep_copy(known);
@@ -125,11 +162,15 @@ static int bring_up(const rf_profile *profile, const struct rf_pool *asked, cons
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autojson json_t *pool = settings_of(profile, asked);
     const struct rf_pool_ops *ops = rf_pool_ops_of(pool);
+    if (known && rf_pool_shared(known) != asked->shared)
+        return rf_fail(err, RF_FAILED, "it cannot move between `storage.pools` and `cluster.pools`; add another pool");
     if (known && rf_pool_mounted(asked->name) && has_changed(pool, known))
         return rf_fail(err, RF_FAILED,
                        "it is connected with its former settings; reboot the node to use the new ones%s",
                        asked->user ? ", after 'richtfest pool login' if the server or user is new" : "");
-    if (reach(asked, pool, err) < 0 || take_ownership(pool, known, adopt, has_consent(profile, asked), err) < 0)
+    if (reach(asked, pool, err) < 0 ||
+        (asked->shared ? share_ownership(pool, known, adopt, err)
+                       : take_ownership(pool, known, adopt, has_consent(profile, asked), err)) < 0)
         return -1;
     rf_autofree char *record = rf_json_text(pool);
     if (store(asked->name, "json", record, err) < 0 || store(asked->name, "token", NULL, err) < 0 ||

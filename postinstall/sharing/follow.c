@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/sharing/follow.h"
+
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "postinstall/cluster/refresh.h"
+#include "postinstall/cluster/update.h"
+#include "postinstall/libvirt/definition.h"
+#include "postinstall/libvirt/migration.h"
+#include "postinstall/model/claim.h"
+#include "postinstall/model/disks.h"
+#include "postinstall/model/operation_record.h"
+#include "postinstall/model/restoring.h"
+#include "postinstall/sharing/owner.h"
+#include "postinstall/storage/image.h"
+
+#include <glob.h>
+#include <string.h>
+
+static bool same(const char *left, const char *right)
+{
+    return strcmp(left ?: "", right ?: "") == 0;
+}
+
+static bool has(const rf_cluster *cluster, const char *name, const char *key)
+{
+    return json_object_get(rf_cluster_guest(cluster, name), key) != NULL;
+}
+
+static bool is_hosted(const rf_cluster *cluster, const char *name)
+{
+    return same(rf_cluster_placement(cluster, name), cluster->self->id) && !has(cluster, name, "move");
+}
+
+/* `pool` may be NULL. */
+static int announce(const rf_cluster *cluster, rf_runner *runner, const char *name, const char *pool, rf_error **err)
+{
+    rf_autojson json_t *patch = json_pack("{s:{s:{s:s?}}}", "guests", name, "pool", pool);
+    rf_autojson json_t *expect = json_pack("{s:{s:{s:s}}}", "guests", name, "node", cluster->self->id);
+    const struct rf_cluster_update update = {.patch = patch, .expect = expect, .minority = true};
+    return same(rf_cluster_guest_pool(cluster, name), pool) ? 0 : rf_cluster_update(cluster, runner, &update, err);
+}
+
+/* Returns 1 if the pool lists the guest's present disks, and 0 if they cannot be listed now. The claim is taken only
+ * for a change, because it would refuse a start with virsh. */
+static int update_record(const struct rf_node_guest *guest, const char *pool, bool claimed, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    rf_autolock struct rf_lock claim = {0};
+    rf_autofree char *binding = rf_owner_binding(name);
+    rf_autojson json_t *stored = rf_owner_load(pool, name, err);
+    rf_autojson json_t *wanted = stored ? rf_owner_describe(guest, pool) : NULL;
+    if (!wanted || rf_guest_restoring(guest))
+        return stored ? 0 : -1;
+    if (json_equal(stored, wanted) && same(binding, pool))
+        return 1;
+    if (claimed)
+        return rf_owner_publish(pool, name, wanted, err) < 0 ? -1 : 1;
+    return rf_guest_claim_try(guest->node, name, RF_OP_APPLY, &claim, NULL) > 0 ? update_record(guest, pool, true, err)
+                                                                                : 0;
+}
+
+static int publish(const struct rf_node_guest *guest, rf_runner *runner, bool claimed, rf_error **err)
+{
+    const rf_node_model *model = guest->node;
+    const char *name = guest->asked->name;
+    rf_autofree char *pool = rf_location_shared(model->root, name), *binding = rf_location_binding(model->root, name);
+    if (!model->cluster || (!pool && !rf_exists(binding) && !rf_cluster_guest_pool(model->cluster, name)))
+        return 0;
+    rf_autocluster rf_cluster *cluster = rf_cluster_load(model->root, err);
+    if (!cluster || !is_hosted(cluster, name) || has(cluster, name, "lost") || !rf_cluster_confirmed(cluster))
+        return cluster ? 0 : -1;
+    rf_autofree char *boot = rf_node_image_path(model, name, 0);
+    if (!pool && rf_image_reachable(boot))
+        return rf_remove_file(binding, err) < 0 ? -1 : announce(cluster, runner, name, NULL, err);
+    if (!pool || !rf_guest_settled(guest) || !rf_definition_has_uuid(model->libvirt, name, guest->uuid))
+        return 0;
+    const int listed = update_record(guest, pool, claimed, err);
+    if (listed <= 0)
+        return listed;
+    if (rf_definition_save(model->libvirt, model->root, name, err) < 0 || rf_cluster_share(cluster, runner, err) < 0)
+        return -1;
+    return announce(cluster, runner, name, pool, err);
+}
+
+int rf_sharing_publish(const struct rf_node_guest *guest, rf_runner *runner, rf_error **err)
+{
+    return publish(guest, runner, true, err);
+}
+
+int rf_sharing_require_portable(const rf_node_model *model, const char *name, rf_error **err)
+{
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
+    if (rf_node_require_images(model, name, err) < 0)
+        return -1;
+    return rf_migration_check_disks(model->libvirt, name, &disks, false, NULL, err);
+}
+
+/* The definition comes first, because the disks make the guest count as complete. */
+int rf_sharing_take(rf_libvirt *libvirt, const char *pool, const char *name, rf_error **err)
+{
+    rf_autolock struct rf_lock lock = {0};
+    if (rf_owner_lock(name, &lock, err) < 0 || rf_pool_require("", pool, err) < 0 ||
+        rf_definition_restore(libvirt, "", name, err) < 0)
+        return -1;
+    return rf_owner_attach(pool, name, RF_ATTACH_SEIZE, err);
+}
+
+/* Without current disks in the pool, it stays lost until it is restored. */
+static int take_lost(const struct rf_node_guest *guest, const char *pool, rf_runner *runner, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    rf_autolock struct rf_lock claim = {0};
+    if (rf_guest_claim_try(guest->node, name, RF_OP_FAILOVER, &claim, NULL) <= 0)
+        return 0;
+    rf_autojson json_t *record = rf_owner_load_complete(pool, name, NULL);
+    rf_autojson json_t *unfinished = rf_claim_interrupted(guest->node, name);
+    rf_autofree char *boot = rf_node_image_path(guest->node, name, 0);
+    rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
+    if (!cluster || !record || !is_hosted(cluster, name) || !has(cluster, name, "lost") ||
+        !rf_cluster_confirmed(cluster) || rf_image_reachable(boot) || (unfinished && !rf_operation_shared(unfinished)))
+        return cluster ? 0 : -1;
+    if (rf_sharing_take(guest->node->libvirt, pool, name, err) < 0)
+        return -1;
+    return rf_cluster_report_found(cluster, runner, name, err);
+}
+
+/* An unavailable pool has its own alert. */
+static int follow_hosted(const struct rf_node_guest *guest, rf_runner *runner, rf_error **err)
+{
+    const rf_node_model *model = guest->node;
+    const char *name = guest->asked->name, *pool = rf_cluster_guest_pool(model->cluster, name);
+    rf_autofree char *mover = rf_claim_holder(model, name, RF_OP_MOVE);
+    if (!is_hosted(model->cluster, name) || mover || rf_location_require(model->root, name, NULL) < 0)
+        return 0;
+    return pool && has(model->cluster, name, "lost") ? take_lost(guest, pool, runner, err)
+                                                     : publish(guest, runner, false, err);
+}
+
+/* The placement of a guest that Pacemaker has started here lags behind. After a failover to a copy, replication puts
+ * the disks aside. */
+static int release_if_taken(const rf_node_model *model, const char *name, rf_error **err)
+{
+    rf_autolock struct rf_lock lock = {0};
+    rf_autocluster rf_cluster *cluster = rf_owner_lock(name, &lock, err) < 0 ? NULL : rf_cluster_load("", err);
+    if (!cluster || is_hosted(cluster, name) || has(cluster, name, "move") || has(cluster, name, "stale") ||
+        (has(cluster, name, "ha") && rf_owner_is_self(name, NULL) != 0))
+        return cluster ? 0 : -1;
+    if (rf_owner_release(model->libvirt, name, err) < 0)
+        return rf_wrap(err, "%s has left this node, but cannot be removed here", name);
+    return 0;
+}
+
+int rf_sharing_follow(const rf_node_model *model, struct rf_step_env *env, rf_error **err)
+{
+    rf_autofree char *pattern = rf_location_binding(model->root, "*");
+    RF_CLEANUP(globfree) glob_t bound = {0};
+    int result = 0;
+    if (!model->cluster || model->cluster->state != RF_CLUSTER_MEMBER)
+        return 0;
+    glob(pattern, 0, NULL, &bound);
+    for (size_t i = 0; i < bound.gl_pathc; i++) {
+        char *file = strrchr(bound.gl_pathv[i], '/') + 1;
+        result |= release_if_taken(model, strsep(&file, "."), result ? NULL : err);
+    }
+    for (size_t i = 0; i < model->guests_count; i++)
+        result |= follow_hosted(&model->guests[i], env->runner, result ? NULL : err);
+    return result;
+}
+
+static void remove_equal(json_t *array, const json_t *value)
+{
+    for (size_t i = json_array_size(array); i--;)
+        if (json_equal(json_array_get(array, i), value))
+            json_array_remove(array, i);
+}
+
+/* A guest that is being created or restored elsewhere has no record yet, so its files count by their names. */
+int rf_sharing_spare_used(const char *pool, json_t *orphans, rf_error **err)
+{
+    rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
+    const char *name;
+    json_t *entry;
+    json_object_foreach(cluster ? json_object_get(cluster->shared, "guests") : NULL, name, entry)
+    {
+        const bool listed = same(rf_json_string(entry, "pool"), pool);
+        for (size_t i = 0; (listed || !is_hosted(cluster, name)) && i < RF_GUEST_DISKS_MAX; i++) {
+            rf_autofree char *path = rf_pool_image("", pool, name, i);
+            rf_autojson json_t *file = json_string(path);
+            remove_equal(orphans, file);
+        }
+        rf_autojson json_t *record =
+            listed && json_array_size(orphans) ? rf_owner_load(pool, name, err) : json_object();
+        if (!record)
+            return -1;
+        for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++)
+            remove_equal(orphans, json_array_get(json_object_get(record, "images"), i));
+    }
+    return cluster ? 0 : -1;
+}
+
+static int step_apply(struct rf_step_env *env, const void *guest, rf_error **err)
+{
+    return publish(guest, env->runner, false, err);
+}
+
+const struct rf_step_ops rf_step_share = {.name = "share", .apply = step_apply};

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* Keeps the owner records of shared pools and the cluster's placement in agreement. */
+#pragma once
+
+#include "base/run/step.h"
+#include "postinstall/model/node.h"
+
+/* Publishes what another member needs to take this node's guest over: the owner record, the definition and
+ * guests.NAME.pool. Removes the last if the disks have left their shared pool. The caller holds the guest's claim. */
+int rf_sharing_publish(const struct rf_node_guest *guest, rf_runner *runner, rf_error **err);
+
+/* Fails if this node's guest lacks an image, or uses a drive or device that another member would not have. */
+int rf_sharing_require_portable(const rf_node_model *model, const char *name, rf_error **err);
+
+/* Defines the guest from its record, and seizes its disks. */
+int rf_sharing_take(rf_libvirt *libvirt, const char *pool, const char *name, rf_error **err);
+
+/* The hook of `cluster sync`. Publishes this node's guests, takes those whose node was replaced or removed, and
+ * releases those that another node has taken. */
+int rf_sharing_follow(const rf_node_model *model, struct rf_step_env *env, rf_error **err);
+
+/* Removes from `orphans` of a shared pool the images that another member may use. */
+int rf_sharing_spare_used(const char *pool, json_t *orphans, rf_error **err);
+
+/* The step share/GUEST, which publishes. Its argument is the guest. */
+extern const struct rf_step_ops rf_step_share;

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/storage/ceph_client.h"
+
+#include "base/core/memory.h"
+
+char *rf_ceph_file(const json_t *pool, const char *suffix)
+{
+    return rf_format(RF_POOL_RUN_DIR "/%s.%s", rf_pool_text(pool, "name"), suffix);
+}
+
+#define CLIENT(pool, configuration) "--conf", configuration, "--id", rf_pool_text(pool, "user")
+#define IN_POOL(pool, configuration) RF_ARGV(CLIENT(pool, configuration), "--pool", rf_pool_text(pool, "ceph_pool"))
+
+int rf_ceph_change(const json_t *pool, const char *const *words, const char *input, rf_error **err)
+{
+    rf_autofree char *configuration = rf_ceph_file(pool, "conf");
+    return rf_pool_change(words, IN_POOL(pool, configuration), input, err);
+}
+
+json_t *rf_ceph_query(const json_t *pool, const char *const *words, rf_error **err)
+{
+    rf_autofree char *configuration = rf_ceph_file(pool, "conf");
+    rf_autofree char *text = rf_pool_ask(words, RF_ARGV(CLIENT(pool, configuration), "--format=json"), err);
+    json_t *answer = text ? json_loads(text, 0, NULL) : NULL;
+    if (text && !answer)
+        rf_fail(err, RF_FAILED, "cannot parse the output of '%s %s'", words[0], words[1]);
+    return answer;
+}
+
+char *rf_ceph_read(const json_t *pool, const char *const *words, rf_error **err)
+{
+    rf_autofree char *configuration = rf_ceph_file(pool, "conf");
+    return rf_pool_ask_optional(words, IN_POOL(pool, configuration), err);
+}
+
+int rf_ceph_blocklist(const json_t *pool, const char *address, rf_error **err)
+{
+    const char *ten_years = "315360000";
+    rf_autofree char *configuration = rf_ceph_file(pool, "conf");
+    return rf_pool_change(RF_ARGV("ceph", CLIENT(pool, configuration)),
+                          RF_ARGV("osd", "blocklist", "add", address, ten_years), NULL, err);
+}

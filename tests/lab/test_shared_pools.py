@@ -1,0 +1,290 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A guest in a shared pool on three container nodes: moves, failovers and high availability."""
+
+import json
+import shutil
+
+import pytest
+import yaml
+
+from conftest import LOGS
+from richtfest_lab.benches.container import ip, wait_for
+from richtfest_lab.nodes.container_node import STATE
+from richtfest_lab.nodes.pooled_site import BULK, richtfest, state
+from richtfest_lab.nodes.shared_site import SharedSite
+from richtfest_lab.operations import cases
+from richtfest_lab.operations.cases import problems, refused, version
+from richtfest_lab.operations.commands import await_boot
+
+
+@pytest.fixture(scope="module")
+def shared(program):
+    for box in cases.running(LOGS, program, SharedSite):
+        version(box, 99)
+        yield box
+
+
+def assert_runs_on(box, node):
+    box.sync()
+    box.check()
+    assert box.host is node and state(node) == "running"
+    assert json.loads((box.site.export / "box.owner").read_text())["node"] == node.name
+    assert not any(list(other.path(f"{STATE}/locations").glob("box.*")) for other in box.others)
+
+
+def move(box, options=""):
+    await_boot(box)
+    richtfest(box.host, f"guest move box {(target := box.others[0]).name} {options}")
+    wait_for(lambda: state(target) == "running", "the guest")
+    assert_runs_on(box, target)
+
+
+def shut_down(box):
+    await_boot(box)
+    richtfest(box.host, "guest shutdown box")
+
+
+def kill_move(box, target, point):
+    assert box.host.run("richtfest", "guest", "move", "box", target.name, check=False,
+                        RICHTFEST_KILL_AT=f"move/{point}").returncode not in (0, 2)
+
+
+@pytest.mark.core
+def test_a_move_keeps_the_files_and_the_snapshots(shared):
+    first, inode = version(shared, 1), (image := shared.site.export / "images/box.qcow2").stat().st_ino
+    richtfest(shared.host, "guest snapshot box early")
+    for number, options in enumerate(("", "--offline"), 2):
+        version(shared, number)
+        move(shared, options)
+    richtfest(shared.host, "guest rollback box early")
+    shared.disks = first
+    assert_runs_on(shared, shared.host)
+    assert image.stat().st_ino == inode
+
+
+@pytest.mark.core
+def test_any_member_takes_over_and_the_former_host_lets_go(shared):
+    former, (_, heir) = shared.host, shared.others
+    version(shared, 4)
+    richtfest(former, "guest snapshot box late")
+    assert "guest move" in refused(heir, "richtfest guest failover box --source-is-off")
+    former.power_off()
+    assert "--source-is-off" in refused(heir, "richtfest guest failover box")
+    richtfest(heir, "guest failover box --source-is-off")
+    shared.site.power_on(former)
+    assert_runs_on(shared, heir)
+    assert "late" in shared.snapshot_names()
+
+
+@pytest.mark.core
+def test_only_images_of_no_members_guest_are_pruned(shared):
+    (stray := shared.site.export / "images/gone.qcow2").touch()
+    assert richtfest(shared.others[0], "pool prune bulk --yes").split() == ["deleted", f"{BULK}/gone.qcow2"]
+    assert not stray.exists()
+    shared.check()
+
+
+@pytest.mark.long
+def test_a_former_host_that_knows_nothing_cannot_start_or_delete_the_guest(shared):
+    former, heir = shared.host, shared.others[0]
+    shut_down(shared)
+    ip("-n", shared.site.world, "link", "set", former.name, "nomaster")
+    richtfest(heir, "guest failover box --source-is-off")
+    shared.locate()
+    shut_down(shared)
+    for line in ("virsh start box", "richtfest guest start box", "richtfest guest delete box --with-its-disk",
+                 "richtfest guest move box --pool main", "richtfest guest snapshot box stale",
+                 "richtfest guest resize box 2GiB"):
+        assert f"{heir.name} has taken over" in refused(former, line)
+    ip("-n", shared.site.world, "link", "set", former.name, "master", "lan")
+    richtfest(heir, "guest start box")
+    assert_runs_on(shared, heir)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("point", ["prepare:after", "transfer:after", "resume:after", "arrive:after", "commit:after"])
+def test_a_killed_move_is_resolved(shared, point):
+    source, target = shared.host, shared.others[0]
+    kill_move(shared, target, point)
+    shared.sync()
+    assert_runs_on(shared, source if point == "prepare:after" else target)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("heir", [0, 1])
+def test_a_failover_ends_the_move_of_a_lost_host(shared, heir):
+    source, others = shared.host, shared.others
+    kill_move(shared, others[0], "transfer:after")
+    source.power_off()
+    richtfest(others[heir], "guest failover box --source-is-off")
+    shared.site.power_on(source)
+    assert_runs_on(shared, others[heir])
+
+
+@pytest.mark.long
+def test_backups_continue_after_a_move_and_restore_into_the_pool(shared):
+    richtfest(shared.host, "backup run box")
+    move(shared)
+    saved = version(shared, 5)
+    richtfest(shared.host, "backup run box")
+    version(shared, 6)
+    shut_down(shared)
+    richtfest(shared.host, "backup restore box")
+    richtfest(shared.host, "apply --node")
+    shared.replaced(saved)
+    move(shared)
+
+
+@pytest.mark.long
+def test_a_guest_leaves_the_pool_and_returns(shared):
+    assert "leave --disk out" in refused(shared.host, "richtfest guest move box --pool main --disk 2")
+    richtfest(shared.host, "guest move box --pool main --drop-snapshots")
+    assert "pool" not in shared.site.bundle()["guests"]["box"]
+    richtfest(shared.host, f"guest move box {shared.others[0].name}")
+    shared.sync()
+    richtfest(shared.host, "guest move box --pool bulk")
+    move(shared)
+
+
+@pytest.mark.long
+def test_a_rebuilt_node_finds_its_guest_in_the_pool(shared):
+    site, former, other = shared.site, shared.host, shared.others[0]
+    richtfest(other, "cluster takeover")
+    ip("-n", site.world, "link", "delete", former.name)
+    former.close()
+    shutil.rmtree(former.folder)
+    rebuilt = site.join(int(former.name[1:]), other, "--replace")
+    richtfest(rebuilt, "apply --node")
+    assert_runs_on(shared, rebuilt)
+
+
+@pytest.mark.long
+def test_a_damaged_owner_record_raises_an_alert(shared):
+    (record := shared.site.export / "box.owner").write_text("xx")
+    assert "pool/bulk/owner" in problems(shared.host)
+    record.unlink()
+    assert_runs_on(shared, shared.host)
+
+
+@pytest.mark.long
+def test_no_member_removes_a_pool_that_is_in_use(shared):
+    profile = yaml.safe_load((other := shared.others[0]).path(f"{STATE}/profile.yaml").read_text())
+    del profile["cluster"]["pools"], profile["guests"][0]["pool"]
+    other.path("/root/new.yaml").write_text(yaml.safe_dump(profile, sort_keys=False))
+    assert "still has the disks of box" in refused(other, "richtfest apply /root/new.yaml")
+
+
+def protection(node):
+    status = json.loads(node.run("sh", "-c", "richtfest status --json 2>/dev/null", check=False).stdout)["guests"]
+    return (status["guests"] + status["elsewhere"])[0].get("ha", {})
+
+
+def await_protection(box):
+    def protected():
+        box.sync()
+        print(verdict := protection(box.host))
+        if verdict.get("reason") == "pending":
+            richtfest(box.host, "apply --node")
+        return verdict.get("protected") and verdict["active"] == box.host.name
+
+    wait_for(protected, "the protection", pause=3)
+    assert_runs_on(box, box.host)
+
+
+def process(box):
+    return box.host.path("/run/libvirt/qemu/box.pid").read_text()
+
+
+@pytest.fixture(scope="module")
+def protected(shared):
+    before = process(shared)
+    shared.site.change_guest(shared.host, ha=True)
+    await_protection(shared)
+    assert process(shared) == before
+    return shared
+
+
+def lose(box, node):
+    """Until the guest runs on another one."""
+    def recovered():
+        for other in box.site.members:
+            richtfest(other, "cluster sync", check=False)
+        box.locate()
+        moving = "move" in box.site.bundle()["guests"]["box"]
+        return box.host is not node and state(box.host) == "running" and not moving
+
+    node.power_off()
+    wait_for(recovered, "the failover", pause=5)
+    heir = box.host
+    box.site.power_on(node)
+    await_protection(box)
+    assert box.host is heir
+
+
+@pytest.mark.long
+def test_pacemaker_restarts_the_guest_on_another_member(protected):
+    version(protected, 7)
+    lose(protected, protected.host)
+    assert "failover/box" in problems(protected.host)
+
+
+@pytest.mark.long
+def test_a_protected_guest_moves(protected):
+    for options in ("", "--offline"):
+        move(protected, options)
+        before = process(protected)
+        await_protection(protected)
+        assert process(protected) == before
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("lost", [0, 1])
+def test_the_survivor_ends_a_move(protected, lost):
+    nodes = protected.host, protected.others[0]
+    kill_move(protected, nodes[1], "release:after")
+    lose(protected, nodes[lost])
+
+
+@pytest.mark.long
+def test_a_guest_is_unprotected_while_no_other_member_reaches_its_pool(protected):
+    for node, reason in zip(protected.others, (None, "pool-unreachable"), strict=True):
+        node.run("umount", BULK.removesuffix("/images"))
+        assert protection(protected.host).get("reason") == reason
+    for node in protected.others:
+        richtfest(node, "apply --node")
+    await_protection(protected)
+
+
+@pytest.mark.long
+def test_a_local_or_missing_disk_ends_the_protection(protected):
+    host, other, image = protected.host, protected.others[0], protected.site.export / "images/box.disk2.qcow2"
+    host.run("truncate", "--size=1M", "/root/extra")
+    host.virsh("attach-disk", "box", "/root/extra", "vdz", "--config")
+    assert "/root/extra" in protection(other)["detail"]
+    host.virsh("detach-disk", "box", "vdz", "--config")
+    away = image.rename(protected.site.export / "away")
+    assert image.name in protection(other)["detail"]
+    away.rename(image)
+    await_protection(protected)
+
+
+@pytest.mark.long
+def test_a_protected_guest_is_restored_and_gets_another_disk(protected):
+    saved = version(protected, 8)
+    shut_down(protected)
+    richtfest(protected.host, "backup run box")
+    version(protected, 9)
+    richtfest(protected.host, "backup restore box")
+    protected.replaced(saved)
+    await_protection(protected)
+    protected.site.change_guest(protected.host, data_disks=[{"size": "1 GiB"}] * 2)
+    lose(protected, protected.host)
+    assert f"{BULK}/box.disk3.qcow2" in protected.host.virsh("domblklist", "box")
+
+
+@pytest.mark.long
+def test_without_ha_the_guest_stays_in_its_pool(protected):
+    await_boot(protected)
+    protected.site.change_guest(protected.host, ha=False)
+    assert_runs_on(protected, protected.host)
+    assert "ha" not in protected.site.bundle()["guests"]["box"]
