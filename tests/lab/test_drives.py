@@ -187,7 +187,8 @@ def test_the_portal_replaces_a_first_password(domain, tmp_path):
     assert not binds(dc, "ida", first) and post(user="ida", password=new).status == 302
     assert not binds(dc, "ida", second := dc.account("reset", name="ida", must_change=True)["password"])
     dc.run("samba-tool", "user", "disable", "ida")
-    assert "locked for a while" in post(user="ida", oldpassword=second, newpassword=new * 2, confirmpassword=new * 2).text
+    refusal = post(user="ida", oldpassword=second, newpassword=new * 2, confirmpassword=new * 2)
+    assert "locked for a while" in refusal.text
     dc.run("samba-tool", "user", "enable", "ida")
     assert not binds(dc, "ida", new * 2)
     for name in ("jürgen", "Max O'Neil"):

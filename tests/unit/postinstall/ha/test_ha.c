@@ -246,7 +246,7 @@ static void anything_amiss_means_unprotected(void **state)
         rf_autopacemaker struct rf_pacemaker pacemaker = {rf_xml_parse("status", status, NULL),
                                                           rf_xml_parse("config", config, NULL)};
         rf_autojson json_t *local = parse(report_json), *standby = parse(report);
-        const struct rf_protection_input input = {&pacemaker, &replica, local, standby, 1024, local, NULL};
+        const struct rf_protection_input input = {&pacemaker, &replica, local, standby, 1024, local, NULL, NULL};
         rf_autojson json_t *guest = json_pack("{s:o}", "ha", rf_protection_judge(&input));
         const json_t *verdict = json_object_get(guest, "ha");
         rf_protection_append(&line, guest);
@@ -266,7 +266,7 @@ static void the_active_node_needs_the_witness_too(void **state)
     rf_autopacemaker struct rf_pacemaker pacemaker = {rf_xml_parse("status", status_xml, NULL),
                                                       rf_xml_parse("config", config_xml, NULL)};
     rf_autojson json_t *standby = parse(report_json), *active = parse("{'votes': 2, 'quorum': 2}");
-    const struct rf_protection_input input = {&pacemaker, &replica, standby, standby, 1024, active, NULL};
+    const struct rf_protection_input input = {&pacemaker, &replica, standby, standby, 1024, active, NULL, NULL};
     rf_autojson json_t *verdict = rf_protection_judge(&input);
     assert_string_equal(rf_json_string(verdict, "reason"), "no-spare-vote");
     assert_non_null(strstr(rf_json_string(verdict, "detail"), "musterkunde-n1 lacks"));
