@@ -330,6 +330,13 @@ def test_a_long_random_walk(node, files, crm, cloud, seed):
 
 
 @pytest.mark.core
+def test_the_crm_takes_a_password_as_it_is_typed(domain, node, crm):
+    node.hire("yvonne")
+    domain.dc.run("samba-tool", "user", "setpassword", "yvonne", "--newpassword", password := "Aa1-Fläche 20m² ½")
+    assert crm_session(crm, "yvonne", password) and not crm_session(crm, "yvonne", "")
+
+
+@pytest.mark.core
 def test_a_shared_email_address_gets_a_warning(node):
     assert "note" not in node.json("user", "add", "desk1", "--mail=desk@test.example")
     assert "desk1" in node.json("user", "add", "desk2", "--mail=Desk@test.example")["note"]

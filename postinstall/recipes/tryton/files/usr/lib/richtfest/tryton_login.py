@@ -34,6 +34,8 @@ class User(metaclass=PoolMeta):
     def _login_ldap(cls, login: str, parameters: dict) -> int | None:
         """The second claim adopts the user that a first login has created."""
         accounts: list = []
+        if isinstance(parameters.get("password"), str):  # ldap3 would normalize text, such as a superscript digit
+            parameters = parameters | {"password": parameters["password"].encode()}
         token = found.set(accounts)
         try:
             if user := super()._login_ldap(login, parameters):  # type: ignore[misc]
