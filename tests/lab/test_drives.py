@@ -190,7 +190,11 @@ def test_the_portal_replaces_a_first_password(domain, tmp_path):
     refusal = post(user="ida", oldpassword=second, newpassword=new * 2, confirmpassword=new * 2)
     assert "locked for a while" in refusal.text
     dc.run("samba-tool", "user", "enable", "ida")
-    assert not binds(dc, "ida", new * 2)
+    for expiry, changes in (("--days=0", False), ("--days=9", True)):
+        dc.run("samba-tool", "user", "setexpiry", "ida", expiry)
+        post(user="ida", oldpassword=second, newpassword=new * 2, confirmpassword=new * 2)
+        dc.run("samba-tool", "user", "setexpiry", "ida", "--noexpiry")
+        assert binds(dc, "ida", new * 2) == changes
     for name in ("jürgen", "Max O'Neil"):
         dc.run("samba-tool", "user", "add", name, SHARED)
         cookie = post(user=name, password=SHARED).headers["Set-Cookie"].split(";")[0]

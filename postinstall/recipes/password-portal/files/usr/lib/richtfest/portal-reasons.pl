@@ -8,7 +8,8 @@ use Lemonldap::NG::Portal::Auth::AD;
 use Lemonldap::NG::Portal::Lib::Net::LDAP;
 use Lemonldap::NG::Portal::Password::AD;
 use Lemonldap::NG::Portal::Main::Constants qw(PE_BADOLDPASSWORD PE_PASSWORD_MISMATCH PE_PP_PASSWORD_IN_HISTORY
-  PE_PP_INSUFFICIENT_PASSWORD_QUALITY PE_PP_PASSWORD_MOD_NOT_ALLOWED PE_PP_PASSWORD_TOO_SHORT PE_PP_PASSWORD_TOO_YOUNG);
+  PE_PP_INSUFFICIENT_PASSWORD_QUALITY PE_PP_PASSWORD_MOD_NOT_ALLOWED PE_PP_PASSWORD_TOO_SHORT PE_PP_PASSWORD_TOO_YOUNG
+  PE_BADCREDENTIALS);
 
 # Samba names the rule. Windows gives only the code 52D, so the message for that one lists all rules.
 my @reasons = (
@@ -46,6 +47,20 @@ my $authenticate = \&Lemonldap::NG::Portal::Auth::AD::authenticate;
     return $result unless $request->param('newpassword') && $refusals{$refusal};
     $request->data->{oldpassword} = $refusal == PE_BADOLDPASSWORD ? '' : $request->param('oldpassword');
     return $refusal;
+};
+
+# The domain lets an expired account change its password, and the configured filter cannot contain the time.
+my $find = \&Lemonldap::NG::Portal::Lib::LDAP::getUser;
+*Lemonldap::NG::Portal::Lib::LDAP::getUser = sub {
+    my ( $self, $request ) = @_;
+    my $result = $find->(@_);
+    return $result if $result;
+    my $filter = '(&(accountExpires>=1)(accountExpires<=' . ( time + 11644473600 ) . '0000000))';
+    my $expired = $self->ldap->search( base => $request->data->{dn}, scope => 'base', filter => $filter );
+    return $result unless $expired->count;
+    delete @{ $request->data }{qw(dn ldapentry)};
+    $self->p->_authentication->setSecurity($request);
+    return PE_BADCREDENTIALS;
 };
 
 # The account may have been disabled since the login.
