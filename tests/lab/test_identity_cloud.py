@@ -137,3 +137,11 @@ def test_a_new_group_does_not_get_the_shares_of_a_deleted_namesake(node, cloud):
     assert cloud_marks(cloud, "pia", other) == set()
     groups = json.loads(occ(cloud, "user:info", "pia", "--output=json"))["groups"]
     assert "office" in groups and any(group.startswith("project_") for group in groups)
+
+
+def test_a_rename_with_another_tool_ends_the_devices_with_the_former_name(domain, node, cloud):
+    former = cloud_client(cloud, "zora", password := node.hire("zora")).device()
+    test_identity.rename_outside(domain, "zora", "zoe")
+    cloud.program("nextcloud-account", "follow")
+    wait_for(lambda: not former.may(), "the end of Nextcloud's token cache", 30, 1)
+    assert cloud_client(cloud, "zoe", password)

@@ -20,12 +20,16 @@ function mappings_of(array $user): array
 
 /**
  * Nextcloud tries an unknown app password against the domain, so a deleted one would lock the account. A device that is
- * marked for a remote wipe needs its token to learn of that, and can do nothing else.
+ * marked for a remote wipe needs its token to learn of that, and can do nothing else. With `$login`, only the tokens for
+ * that name or its UPN end.
  */
-function end_tokens(string $uid): void
+function end_tokens(string $uid, ?string $login = null): void
 {
     $tokens = Server::get(\OC\Authentication\Token\IProvider::class);
     foreach ($tokens->getTokenByUser($uid) as $token) {
+        if ($login !== null && mb_strtolower(strtok($token->getLoginName(), '@')) !== $login) {
+            continue;
+        }
         if ($token->getType() === IToken::PERMANENT_TOKEN) {
             $token->setExpires(1);
             $tokens->updateToken($token);
@@ -89,6 +93,17 @@ function forget_drives(string $uid, array $left): void
     $config->setUserValue($uid, 'richtfest', 'left_groups', implode(' ', $left));
 }
 
+/** After a rename with another tool, the devices would try their password on the name's next holder. */
+function follow_name(string $uid, string $name): void
+{
+    $config = Server::get(\OCP\IConfig::class);
+    $before = $config->getUserValue($uid, 'richtfest', 'login') ?: mb_strtolower($uid);
+    if ($before !== $name) {
+        end_tokens($uid, $before);
+        $config->setUserValue($uid, 'richtfest', 'login', $name);
+    }
+}
+
 /** Nextcloud would take up to 12 hours, and never remove an address. Its listeners need the domain controller. */
 function apply_details(string $uid, string $display, ?string $mail): void
 {
@@ -115,8 +130,8 @@ function apply_details(string $uid, string $display, ?string $mail): void
 }
 
 /**
- * Users: [{id, dn, left, blocked, display, mail}]. Nextcloud looks an account up by its DN first, and would give a
- * newcomer the user who last had that DN. If no user has it, Nextcloud finds the user by the GUID.
+ * Users: [{id, name, dn, left, blocked, display, mail}]. Nextcloud looks an account up by its DN first, and would give
+ * a newcomer the user who last had that DN. If no user has it, Nextcloud finds the user by the GUID.
  */
 function follow(array $users): void
 {
@@ -140,6 +155,7 @@ function follow(array $users): void
     restore_dns($mapper, $moved);
     foreach (array_filter($users, fn ($user) => $user['dn']) as $user) {
         foreach (mappings_of($user) as $row) {
+            follow_name($row['owncloud_name'], $user['name']);
             apply_details($row['owncloud_name'], $user['display'], $user['mail']);
         }
     }
