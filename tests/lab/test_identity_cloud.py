@@ -34,8 +34,11 @@ def test_public_links_end_with_the_membership_and_stay_closed_after_a_handover(n
     assert not link()
     node.run("group", "add", "office", "hana")
     assert link()
+    assert cloud_client(cloud, "heidi", node.hire("heidi"))
+    node.run("group", "remove", "office", "heidi")
     node.run("user", "add", "outsider")
     assert "may not use Nextcloud" in node.json("user", "retire", "hana", "--to=outsider", status=3)["pending"]["cloud"]
+    assert "heidi may not use" in node.run("user", "retire", "hana", "--to=heidi", status=3)
     assert "not handed over" in cloud.condition()["warning"]
     node.run("user", "retire", "hana", "--to=hugo")
     assert cloud_marks(cloud, "hugo", heir) == {"mark-hana"} and not link() and not cloud.condition()["warning"]
