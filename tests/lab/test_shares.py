@@ -76,6 +76,18 @@ def test_acls_inherit_and_restrict(files, staff):
     assert ben.may("get HR/old.txt -", "Office")
 
 
+def test_the_manuals_restricted_folder_closes_to_a_former_member(domain, files, staff):
+    (_, ben, boss), member = staff, User(domain, "mona", "office", "hr")
+    assert boss.may("mkdir Pay; put /etc/hosts pay.txt", "Office") and cacls(boss, "Pay", "-I", "remove")
+    assert cacls(boss, "Pay", "--set", r"ACL:AD\hr:ALLOWED/OI|CI/CHANGE,ACL:S-1-3-4:ALLOWED/OI|CI/0x20000")
+    assert boss.may("scopy pay.txt Pay/a", "Office") and not ben.may("get Pay/a -", "Office")
+    assert member.may("get Pay/a -; put /etc/hosts Pay/own", "Office")
+    domain.dc.run("samba-tool", "group", "removemembers", "hr", "mona")
+    member = User(domain, "mona", password=member.password)
+    assert member.may("ls", "Office") and not cacls(member, "Pay/own", "--set", r"ACL:AD\mona:ALLOWED/0/FULL")
+    assert not member.may("get Pay/own -", "Office")
+
+
 def test_files_copied_in_on_the_server_become_writable(files, staff):
     files.run("sh", "-ec", "cd /srv/shares/office; mkdir -m 755 In; install -m 600 /etc/hosts In/a")
     files.program("files-upkeep")
