@@ -76,10 +76,55 @@ def test_acls_inherit_and_restrict(files, staff):
     assert ben.may("get HR/old.txt -", "Office")
 
 
+def test_a_folder_that_smbcacls_has_changed_can_be_restricted(files, staff):
+    hilde, ben, boss = staff
+    assert boss.may("mkdir Added; mkdir Set", "Office")
+    assert cacls(boss, "Added", "--add", r"ACL:AD\hr:ALLOWED/OI|CI/READ")
+    assert cacls(boss, "Set", "--set", r"ACL:AD\office:ALLOWED/OI|CI/CHANGE")
+    for name in ("Added", "Set"):
+        assert hilde.may(f"cd {name}; put /etc/hosts a; mkdir sub; put /etc/hosts sub/b", "Office")
+    restrict(boss, "Added")
+    assert not ben.may("get Added/a -", "Office") and not ben.may("get Added/sub/b -", "Office")
+    files.program("files-upkeep")
+    assert hilde.may("put /etc/hosts Set/c", "Office")
+    assert cacls(boss, "Set", "--set", r"ACL:AD\hr:ALLOWED/OI|CI/FULL", "--propagate-inheritance")
+    for path in ("a", "sub/b", "c"):
+        assert hilde.may(f"get Set/{path} -", "Office") and not ben.may(f"get Set/{path} -", "Office")
+
+
+def test_the_hourly_run_completes_a_restriction_and_opens_nothing(files, staff):
+    hilde, ben, boss = staff
+    assert hilde.may("mkdir Half", "Office")
+    assert ben.may("mkdir Half/sub; put /etc/hosts Half/sub/a; put /etc/hosts Half/his; put /etc/hosts in", "Office")
+    assert cacls(boss, "Half/his", "--add", r"ACL:AD\ben:ALLOWED/0/READ")
+    assert cacls(hilde, "Half", "--set", r"ACL:AD\hr:ALLOWED/OI|CI/FULL")
+    assert hilde.may("rename in Half/in; put /etc/hosts Half/out; rename Half/out out", "Office")
+    files.program("files-upkeep")
+    for path in ("Half/sub/a", "Half/in", "out"):
+        assert hilde.may(f"put /etc/hosts {path}", "Office") and not ben.may(f"get {path} -", "Office")
+    assert ben.may("get Half/his -", "Office") and not files.condition()["warning"]
+
+
+def test_a_file_that_stays_more_open_than_its_folder_is_reported(files, staff):
+    _, ben, boss = staff
+    assert boss.may("mkdir Twice", "Office") and cacls(boss, "Twice", "--set", r"ACL:AD\office:ALLOWED/OI|CI/READ")
+    assert boss.may("put /etc/hosts Twice/meant; put /etc/hosts Twice/wrong", "Office")
+    restrict(boss, "Twice")
+    files.program("files-upkeep")
+    assert "exposed-files" in files.condition()["warning"]
+    assert files.path("/var/lib/richtfest/exposed-files").read_text().split() == [
+        "/srv/shares/office/Twice/meant", "/srv/shares/office/Twice/wrong"]
+    assert cacls(boss, "Twice/meant", "-I", "copy") and cacls(boss, "Twice/wrong", "--set", r"ACL:AD\hr:ALLOWED/0/FULL")
+    files.program("files-upkeep")
+    assert not files.condition()["warning"]
+    assert ben.may("get Twice/meant -", "Office") and not ben.may("get Twice/wrong -", "Office")
+
+
 def test_the_manuals_restricted_folder_closes_to_a_former_member(domain, files, staff):
     (_, ben, boss), member = staff, User(domain, "mona", "office", "hr")
     assert boss.may("mkdir Pay; put /etc/hosts pay.txt", "Office") and cacls(boss, "Pay", "-I", "remove")
-    assert cacls(boss, "Pay", "--set", r"ACL:AD\hr:ALLOWED/OI|CI/CHANGE,ACL:S-1-3-4:ALLOWED/OI|CI/0x20000")
+    assert cacls(boss, "Pay", "--set", r"ACL:AD\hr:ALLOWED/OI|CI/CHANGE,ACL:S-1-3-4:ALLOWED/OI|CI/0x20000",
+                 "--propagate-inheritance")
     assert boss.may("scopy pay.txt Pay/a", "Office") and not ben.may("get Pay/a -", "Office")
     assert member.may("get Pay/a -; put /etc/hosts Pay/own", "Office")
     domain.dc.run("samba-tool", "group", "removemembers", "hr", "mona")

@@ -20,6 +20,7 @@ import versions
 
 UNIT = "richtfest-shares"
 FAILURE = "/var/lib/richtfest/shares-failure"
+EXPOSED = "/var/lib/richtfest/exposed-files"  # not in the warning, because file names can be confidential
 NEARLY_FULL = 0.9
 
 
@@ -30,9 +31,9 @@ def configure(settings: dict) -> None:
     tend(settings, only_empty=True)
 
 
-def tend_share(share: dict, settings: dict, only_empty: bool) -> None:
+def tend_share(share: dict, settings: dict, only_empty: bool, exposed: set[str]) -> None:
     if share_acl.available() and not (only_empty and set(os.listdir(shares.folder(share))) - {shares.BIN}):
-        share_acl.convert(shares.folder(share))
+        share_acl.convert(shares.folder(share), exposed)
     if settings.get("recycle_days"):
         recycle_bins.create(share)
 
@@ -42,8 +43,13 @@ def tend(settings: dict, only_empty: bool) -> None:
     for path, gigabytes in quotas(settings).items():
         if shares.has_versions(path) and subvolumes.is_one(path):
             subvolumes.limit(path, gigabytes)
+    exposed: set[str] = set()
     for share in settings.get("shares", []):
-        subvolumes.despite_quota(shares.folder(share), share.get("quota_gb"), tend_share, share, settings, only_empty)
+        subvolumes.despite_quota(shares.folder(share), share.get("quota_gb"), tend_share, share, settings, only_empty,
+                                 exposed)
+    if not only_empty:
+        lines = "".join(f"{path}\n" for path in sorted(exposed))
+        guest.put(EXPOSED, os.fsencode(lines).decode(errors="replace"), 0o600)
     arrange_bins()
 
 
@@ -58,11 +64,13 @@ def arrange_bins() -> None:
 
 
 def run(settings: dict) -> None:
-    """A failure becomes the guest's warning."""
+    """A failure becomes the guest's warning. Versions come second, so that they have the repaired ACLs."""
     try:
-        for disk in filter(shares.has_versions, sorted(glob.glob("/srv/disk*"))):
-            versions.update(disk, settings, int(time.time()))
-        tend(settings, only_empty=False)
+        try:
+            tend(settings, only_empty=False)
+        finally:
+            for disk in filter(shares.has_versions, sorted(glob.glob("/srv/disk*"))):
+                versions.update(disk, settings, int(time.time()))
         samba_config.refresh()  # a conversion closes the default ACLs
         guest.put(FAILURE, "")
     except (OSError, RuntimeError, ValueError, subprocess.SubprocessError) as why:
@@ -85,6 +93,8 @@ def acl_problem(g: dict) -> str | None:
             return (f"files in restricted folders of the share {share['name']} may be readable by all its users until "
                     "its permissions are converted" + ("" if share_acl.available() else (
                         f"; that needs a package, so run 'richtfest guest upgrade {g['name']}'")))
+    if os.path.exists(EXPOSED) and os.path.getsize(EXPOSED):
+        return f"the ACLs of some files allow more than their folders'; {EXPOSED} in the guest lists them"
     return None
 
 

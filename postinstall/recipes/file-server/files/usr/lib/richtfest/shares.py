@@ -15,7 +15,8 @@ LOWEST_UID = 10000  # plus the RID
 DOMAIN_ADMINS = 512
 CONVERTED = "trusted.richtfest.inherits"  # on a share's folder; see share_acl.py
 # The bins are private by their Unix mode.
-BY_SHARE = {"acl_xattr:ignore system acls": "yes", "recycle:repository": f"{BIN}/%H"}
+BY_SHARE = {"acl_xattr:ignore system acls": "yes", "recycle:repository": f"{BIN}/%H",
+            "acl flag inherited canonicalization": "no"}  # or smbcacls would clear the auto-inherited flag
 
 
 def mount_point(disk: int) -> str:
