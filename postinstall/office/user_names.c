@@ -193,16 +193,31 @@ static json_t *find_heir(const struct rf_node_guest *controller, const json_t *e
     return NULL;
 }
 
-/* Whether the name stands for a person who is retired, or about to be. A renamed colleague is not meant. */
-static int check_retirable(const json_t *entries, const json_t *user, const char *name, rf_error **err)
+static bool repeats_pending(const struct rf_node_guest *controller, const json_t *entry, const char *heir)
+{
+    rf_autojson json_t *pending = rf_users_pending(controller);
+    rf_autojson json_t *found =
+        heir && json_array_size(pending) ? rf_controller_find(controller, heir, NULL, NULL) : NULL;
+    return json_array_size(pending) &&
+           (!heir || json_equal(json_object_get(found, "id"), json_object_get(entry, "heir")));
+}
+
+/* A name that was given up may since have had a holder whom another tool has renamed or deleted. So it stands for its
+ * former holder only while the same retirement is pending. */
+static int check_retirable(const struct rf_node_guest *controller, const json_t *entries, const json_t *user,
+                           const char *name, const char *heir, rf_error **err)
 {
     const json_t *entry = rf_entry_of(entries, rf_json_string(user, "key"), rf_json_string(user, "id"));
+    const bool retired = rf_json_integer(entry, "retired", 0);
+    const char *present = rf_json_string(user, flag(user, "gone") ? "key" : "name");
     rf_autofree char *key = rf_spell_lower(name);
-    if (!flag(user, "earlier") || flag(user, "gone") || rf_json_integer(entry, "retired", 0) ||
-        (flag(entry, "disabled") && entry == json_object_get(entries, key)))
+    const bool holds_name =
+        entry == json_object_get(entries, key) && (flag(user, "gone") || (flag(entry, "disabled") && !retired));
+    if (!flag(user, "earlier") || holds_name || (retired && repeats_pending(controller, entry, heir)))
         return 0;
-    return rf_fail(err, RF_USAGE, "the domain has no user '%s'; that user is now called %s", name,
-                   rf_json_string(user, "name"));
+    return rf_fail(err, RF_USAGE,
+                   "the domain has no user '%s'; a former one is %s %s. If you mean that person, use that name", name,
+                   retired ? "already retired as" : "now called", present);
 }
 
 static int revoke_peers(const rf_node_model *model, const json_t *peers, rf_error **err)
@@ -265,7 +280,7 @@ json_t *rf_user_retire(const struct rf_node_guest *controller, const char *name,
 {
     rf_autojson json_t *entries = rf_revocations_of(controller, err);
     rf_autojson json_t *user = entries ? find(controller, entries, name, err) : NULL;
-    if (!user || check_retirable(entries, user, name, err) < 0)
+    if (!user || check_retirable(controller, entries, user, name, heir, err) < 0)
         return NULL;
     const bool renames = !controller->existing && !flag(user, "gone");
     rf_autojson json_t *colleague = heir ? find_heir(controller, entries, user, heir, err) : NULL;

@@ -128,8 +128,27 @@ def test_names_that_are_taken_or_reserved_are_refused(node):
     assert "now called Carla" in node.run("user", "retire", "carl", status=64)
     assert not node.users()["Carla"]["disabled"]
     node.hire("cora")
-    node.run("user", "retire", "cleo", "--to=Carla")
-    assert "already handed over" in node.run("user", "retire", "cleo", "--to=cora", status=64)
+    retired = node.json("user", "retire", "cleo", "--to=Carla")["name"]
+    assert "already handed over" in node.run("user", "retire", retired, "--to=cora", status=64)
+
+
+def test_a_reused_name_does_not_stand_for_its_retired_holder(domain, node, files):
+    node.hire("tina")
+    node.hire("tom")
+    with node.missing(files):
+        retired = [node.json("user", "retire", "tom", status=3)["name"] for _ in ("first", "repeated")]
+    assert retired[0] == retired[1] and not node.catch_up()
+    for change in (("delete", "tom"), ("rename", "tom", "--samaccountname=thomas")):
+        node.hire("tom")
+        domain.dc.run("samba-tool", "user", *change)
+        for options in ((), ("--to=tina",)):
+            assert f"already retired as {retired[0]}" in node.run("user", "retire", "tom", *options, status=64)
+    node.hire("theo")
+    node.run("user", "disable", "theo")
+    domain.dc.run("samba-tool", "user", "delete", "theo")
+    node.run("user", "retire", "theo")
+    refusal = node.run("user", "retire", "theo", "--to=tina", status=64)
+    node.run("user", "retire", refusal.split("retired as ")[1].split(". ")[0], "--to=tina")
 
 
 @pytest.mark.core

@@ -37,10 +37,11 @@ def test_public_links_end_with_the_membership_and_stay_closed_after_a_handover(n
     assert cloud_client(cloud, "heidi", node.hire("heidi"))
     node.run("group", "remove", "office", "heidi")
     node.run("user", "add", "outsider")
-    assert "may not use Nextcloud" in node.json("user", "retire", "hana", "--to=outsider", status=3)["pending"]["cloud"]
-    assert "heidi may not use" in node.run("user", "retire", "hana", "--to=heidi", status=3)
+    retired = node.json("user", "retire", "hana", "--to=outsider", status=3)
+    assert "may not use Nextcloud" in retired["pending"]["cloud"]
+    assert "heidi may not use" in node.run("user", "retire", retired["name"], "--to=heidi", status=3)
     assert "not handed over" in cloud.condition()["warning"]
-    node.run("user", "retire", "hana", "--to=hugo")
+    node.run("user", "retire", retired["name"], "--to=hugo")
     assert cloud_marks(cloud, "hugo", heir) == {"mark-hana"} and not link() and not cloud.condition()["warning"]
 
 
