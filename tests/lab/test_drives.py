@@ -3,6 +3,7 @@
 
 import os
 import re
+import time
 import urllib.parse
 
 import pytest
@@ -73,14 +74,17 @@ def test_groups_decide_who_writes_and_reads(domain, files):
     assert "arcfour" not in domain.dc.run("klist", "-e", anna.cache).stdout
 
 
+def expire_bins(files, before):
+    files.run("python3", "-c", f"import bin_expiry; bin_expiry.expire({before})", PYTHONPATH="/usr/lib/richtfest")
+
+
 def test_home_folders_are_private_and_deleted_files_expire(domain, files):
     clara, dora = User(domain, "Clara.M"), User(domain, "dora")
     assert clara.may("cd clara.m; put /etc/hosts a.txt; put /etc/hosts b.txt; del b.txt", "Home")
     assert "clara" not in dora.run("ls", "Home") and not dora.may("get clara.m/a.txt -", "Home")
     assert not dora.may("mkdir emil", "Home")
-    for age, left in (("30d", ["a.txt", "b.txt"]), ("1ms", ["a.txt"])):
-        rules = files.path("/etc/tmpfiles.d/richtfest-recycle.conf").read_text().replace("30d", age)
-        files.run("systemd-tmpfiles", "--clean", "-", input=rules)
+    for age, left in ((3600, ["a.txt", "b.txt"]), (0, ["a.txt"])):
+        expire_bins(files, time.time() - age)
         assert sorted(path.name for path in files.path("/srv/home").rglob("*.txt")) == left
 
 

@@ -6,7 +6,7 @@ import re
 import time
 
 import pytest
-from test_drives import SERVER, User
+from test_drives import SERVER, User, expire_bins
 
 from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
@@ -187,6 +187,38 @@ def test_each_user_has_a_private_bin_and_deletions_are_logged(domain, files, sta
     assert len([path for path in files.path("/srv").rglob("typed.txt") if "Recycle Bin" in str(path)]) == 2
 
 
+def test_a_folder_that_is_moved_into_the_bin_expires_from_then_and_keeps_what_is_restricted(files, staff):
+    hilde, ben, boss = staff
+    assert hilde.may("mkdir Dept; mkdir Dept/HR; put /etc/hosts Dept/HR/contract; put /etc/hosts Dept/plan", "Office")
+    restrict(hilde, "Dept/HR")
+    assert ben.may("put /etc/hosts x; del x", "Office")
+    assert ben.may("cd ben; mkdir Own; put /etc/hosts Own/plan; put /etc/hosts x; del x", "Home")
+    before = time.time()
+    assert ben.may('rename Dept "Recycle Bin/ben/Dept"', "Office")
+    assert ben.may('rename ben/Own "ben/Recycle Bin/Own"', "Home")
+    for moment, plans in ((before, 2), (time.time(), 0)):
+        expire_bins(files, moment)
+        assert len(list(files.path("/srv").rglob("plan"))) == plans and not list(files.path("/srv").rglob("x"))
+    files.program("files-upkeep")
+    assert "restricted-in-bins" in files.condition()["warning"]
+    assert boss.may('rename "Recycle Bin/ben/Dept" Dept', "Office") and hilde.may("get Dept/HR/contract -", "Office")
+    files.program("files-upkeep")
+    assert not files.condition()["warning"]
+
+
+def test_the_bins_work_after_an_admin_has_deleted_them(files, staff):
+    hilde, ben, boss = staff
+    for _ in ("the users' bins", "his own"):
+        boss.run('deltree "Recycle Bin"', "Office")
+    assert not files.path("/srv/shares/office/Recycle Bin").exists()
+    assert all(user.may("put /etc/hosts a1; del a1", "Office") for user in (hilde, ben))
+    for _ in ("before the hourly run", "after"):
+        assert hilde.may('get "Recycle Bin/hilde/a1" -', "Office") and ben.may('get "Recycle Bin/ben/a1" -', "Office")
+        assert not hilde.may('get "Recycle Bin/ben/a1" -', "Office")
+        files.program("files-upkeep")
+    assert ben.may('ls "Recycle Bin/*"', "Office") and not hilde.may('rename "Recycle Bin" mine', "Office")
+
+
 def test_a_former_admin_keeps_a_working_bin(domain, files):
     chief = User(domain, "chief", "office", "Domain Admins")
     files.program("files-account", "follow")
@@ -358,8 +390,7 @@ def test_a_delayed_handover_follows_a_retired_heir(domain, disk):
     reply = disk.account("sync", revocations=retire("ulla", "uwe", 2) | retire("uwe", "", 2))
     assert "uwe is retired too" in reply["deferred"]
     assert disk.account("sync", revocations=retire("uwe", "udo", 3)) == {}
-    rules = disk.path("/etc/tmpfiles.d/richtfest-recycle.conf").read_text()
-    disk.run("systemd-tmpfiles", "--clean", "-", input=rules.replace("30d", "1ms"))
+    expire_bins(disk, time.time())
     home = disk.path("/srv/disk2/home/udo")
     assert [path for path in home.rglob("*") if path.is_file()] == [home / "from-ulla/a.txt"]
 

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 FILES, FOLDERS, NO_PROPAGATE, INHERIT_ONLY, INHERITED = 0x1, 0x2, 0x4, 0x8, 0x10
 FULL, MODIFY, READ, READ_CONTROL = 0x1F01FF, 0x1301BF, 0x1200A9, 0x20000
+DELETE = 0x10000
 EVERYONE, SYSTEM, ADMINISTRATORS = "S-1-1-0", "S-1-5-18", "S-1-5-32-544"
 CREATOR, CREATOR_GROUP, OWNER_RIGHTS, AUTHENTICATED = "S-1-3-0", "S-1-3-1", "S-1-3-4", "S-1-5-11"
 NO_USERS = (SYSTEM, ADMINISTRATORS, CREATOR, CREATOR_GROUP, OWNER_RIGHTS)
@@ -70,6 +71,13 @@ def for_users(entries: list[Entry]) -> list[Entry]:
 
 def exceeds(entries: list[Entry], limit: list[Entry]) -> bool:
     return any(entry.mask & MODIFY & ~granted(limit, entry) for entry in for_users(entries))
+
+
+def protects_from_deletion(entries: list[Entry], parent: list[Entry]) -> bool:
+    """Whether someone who may delete the folder may lack that right for this child."""
+    deleters = [entry for entry in for_users(parent) if entry.mask & DELETE and not entry.flags & INHERIT_ONLY]
+    denied = {entry.sid for entry in entries if entry.kind != ALLOW} - {one.sid for one in parent if one.kind != ALLOW}
+    return bool(denied) or not all(granted(entries, Entry(entry.sid, DELETE)) for entry in deleters)
 
 
 def narrowed(acl: Acl, expected: list[Entry]) -> Acl:

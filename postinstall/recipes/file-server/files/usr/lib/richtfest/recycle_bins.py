@@ -17,11 +17,14 @@ MODE = 0o1777  # Samba creates a user's folder as that user; the Windows ACL kee
 
 
 def create(share: dict) -> None:
-    """The common bin of release 0.2.0 becomes a folder for the admins, and expires as before."""
+    """The common bin of release 0.2.0 becomes a folder for the admins, and expires as before. If an admin has
+    removed the bin, Samba has created it again for the next user."""
     path, earlier = f"{shares.folder(share)}/{shares.BIN}", f"{shares.folder(share)}/.{shares.BIN} (earlier)"
-    if os.path.lexists(path) and (homes.owner(path), os.lstat(path).st_mode) != (0, stat.S_IFDIR | MODE):
+    if os.path.lexists(path) and os.lstat(path).st_mode != stat.S_IFDIR | MODE:
         os.rename(path, earlier)
     guest.directory(path, MODE)
+    if homes.owner(path):
+        os.chown(path, 0, 0)
     if os.path.lexists(earlier):
         os.chown(earlier, 0, 0, follow_symlinks=False)
         os.chmod(earlier, 0o700)
@@ -57,11 +60,3 @@ def arrange(names: dict[int, str]) -> None:
                 subvolumes.despite_quota(shares.folder(share), share.get("quota_gb"), arrange_bin, path, names, before)
         others = {name: uid for name, uid in before.items() if uid not in names}
         guest.put(HOLDERS, json.dumps(others | {name: uid for uid, name in names.items()}), 0o600)
-
-
-def expire(days: int) -> None:
-    """By ctime, which the move into the bin sets."""
-    folders = ["shares/*", "home/*", "home/*/from-*", "home/*/from-*/from-*"] if days else []
-    guest.put("/etc/tmpfiles.d/richtfest-recycle.conf",
-              "".join(f'e "{disk}/{folder}/{shares.BIN}" - - - cC:{days}d\n'
-                      for folder in folders for disk in ("/srv", "/srv/disk*")))

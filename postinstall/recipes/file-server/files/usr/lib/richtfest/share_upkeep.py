@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The hourly care of the shares, and their warnings."""
+import contextlib
 import glob
 import os
 import subprocess
@@ -7,6 +8,7 @@ import sys
 import time
 
 sys.path.insert(0, "/usr/lib/richtfest")
+import bin_expiry
 import guest
 import member_accounts
 import recycle_bins
@@ -21,6 +23,7 @@ import versions
 UNIT = "richtfest-shares"
 FAILURE = "/var/lib/richtfest/shares-failure"
 EXPOSED = "/var/lib/richtfest/exposed-files"  # not in the warning, because file names can be confidential
+BINNED = "/var/lib/richtfest/restricted-in-bins"
 NEARLY_FULL = 0.9
 
 
@@ -28,7 +31,17 @@ def configure(settings: dict) -> None:
     """Converting a share with many files takes long, so only empty ones are converted here."""
     timers.install(UNIT, "previous versions and permissions of the shares", "files-upkeep",
                    "OnActiveSec=2min\nOnCalendar=hourly")
+    with contextlib.suppress(FileNotFoundError):
+        os.unlink(bin_expiry.FORMER_RULES)
     tend(settings, only_empty=True)
+
+
+def list_paths(file: str, paths: set[str]) -> None:
+    guest.put(file, os.fsencode("".join(f"{path}\n" for path in sorted(paths))), 0o600)
+
+
+def has_paths(file: str) -> bool:
+    return os.path.exists(file) and os.path.getsize(file) > 0
 
 
 def tend_share(share: dict, settings: dict, only_empty: bool, exposed: set[str]) -> None:
@@ -48,8 +61,7 @@ def tend(settings: dict, only_empty: bool) -> None:
         subvolumes.despite_quota(shares.folder(share), share.get("quota_gb"), tend_share, share, settings, only_empty,
                                  exposed)
     if not only_empty:
-        lines = "".join(f"{path}\n" for path in sorted(exposed))
-        guest.put(EXPOSED, os.fsencode(lines).decode(errors="replace"), 0o600)
+        list_paths(EXPOSED, exposed)
     arrange_bins()
 
 
@@ -63,19 +75,33 @@ def arrange_bins() -> None:
                           if person.holds_name() and shares.unix_id(person.sid)})
 
 
+def expire_bins(settings: dict) -> None:
+    days = settings.get("recycle_days")
+    list_paths(BINNED, bin_expiry.expire(time.time() - days * 86400) if days else set())
+
+
+def update_permissions(settings: dict) -> None:
+    tend(settings, only_empty=False)
+    samba_config.refresh()  # a conversion closes the default ACLs
+
+
+def update_versions(settings: dict) -> None:
+    for disk in filter(shares.has_versions, sorted(glob.glob("/srv/disk*"))):
+        versions.update(disk, settings, int(time.time()))
+
+
 def run(settings: dict) -> None:
-    """A failure becomes the guest's warning. Versions come second, so that they have the repaired ACLs."""
-    try:
+    """A failure becomes the guest's warning. Versions come last, so that they have the repaired ACLs."""
+    failed = []
+    for what, work in (("permissions", update_permissions), ("recycle bins", expire_bins),
+                       ("previous versions", update_versions)):
         try:
-            tend(settings, only_empty=False)
-        finally:
-            for disk in filter(shares.has_versions, sorted(glob.glob("/srv/disk*"))):
-                versions.update(disk, settings, int(time.time()))
-        samba_config.refresh()  # a conversion closes the default ACLs
-        guest.put(FAILURE, "")
-    except (OSError, RuntimeError, ValueError, subprocess.SubprocessError) as why:
-        print(repr(why), file=sys.stderr)
-        guest.put(FAILURE, f"previous versions or permissions are not updated; see 'journalctl -u {UNIT}' in the guest")
+            work(settings)
+        except (OSError, RuntimeError, ValueError, subprocess.SubprocessError) as why:
+            print(repr(why), file=sys.stderr)
+            failed.append(what)
+    warning = f"{' and '.join(failed)} are not updated; see 'journalctl -u {UNIT}' in the guest"
+    guest.put(FAILURE, warning if failed else "")
 
 
 def quota_problem(settings: dict) -> str | None:
@@ -93,12 +119,13 @@ def acl_problem(g: dict) -> str | None:
             return (f"files in restricted folders of the share {share['name']} may be readable by all its users until "
                     "its permissions are converted" + ("" if share_acl.available() else (
                         f"; that needs a package, so run 'richtfest guest upgrade {g['name']}'")))
-    if os.path.exists(EXPOSED) and os.path.getsize(EXPOSED):
+    if has_paths(EXPOSED):
         return f"the ACLs of some files allow more than their folders'; {EXPOSED} in the guest lists them"
     return None
 
 
 def problem() -> str | None:
     g = guest.public()
-    found = acl_problem(g), guest.get(FAILURE), versions.problem(), quota_problem(g["settings"])
+    binned = f"restricted files were moved into a recycle bin; {BINNED} in the guest lists them" * has_paths(BINNED)
+    found = acl_problem(g), binned, guest.get(FAILURE), versions.problem(), quota_problem(g["settings"])
     return "; ".join(filter(None, found)) or None

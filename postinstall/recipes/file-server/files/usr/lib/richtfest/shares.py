@@ -16,6 +16,7 @@ DOMAIN_ADMINS = 512
 CONVERTED = "trusted.richtfest.inherits"  # on a share's folder; see share_acl.py
 # The bins are private by their Unix mode.
 BY_SHARE = {"acl_xattr:ignore system acls": "yes", "recycle:repository": f"{BIN}/%H",
+            "recycle:directory_mode": "1777", "recycle:subdir_mode": "0700",  # the first is for BIN itself
             "acl flag inherited canonicalization": "no"}  # or smbcacls would clear the auto-inherited flag
 
 
