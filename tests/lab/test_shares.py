@@ -219,6 +219,27 @@ def test_the_bins_work_after_an_admin_has_deleted_them(files, staff):
     assert ben.may('ls "Recycle Bin/*"', "Office") and not hilde.may('rename "Recycle Bin" mine', "Office")
 
 
+def test_a_bin_that_an_admin_has_created_becomes_private(domain, files, staff):
+    (_, ben, boss), user = staff, User(domain, "dora", "office")
+    assert boss.may('mkdir "Recycle Bin/dora"', "Office")
+    files.program("files-account", "follow")
+    assert user.may('put /etc/hosts dd; del dd; ls "Recycle Bin/dora/*"', "Office")
+    assert not ben.may('get "Recycle Bin/dora/dd" -', "Office")
+
+
+@pytest.mark.parametrize("name", ["timer", "login"])
+def test_a_rename_ends_the_connections_that_would_miss_the_bin(domain, files, name):
+    user = User(domain, name, "office")
+    client = domain.dc.spawn(*user.argv("notify /", "Office"))
+    wait_for(lambda: "Office" in files.run("smbstatus", "--shares").stdout, "the connection", 30)
+    domain.dc.run("samba-tool", "user", "rename", name, f"--samaccountname={name}2", f"--upn={name}2@ad.test.example")
+    if name == "timer":
+        files.program("files-account", "follow")
+    else:
+        assert User(domain, f"{name}2", password=user.password).may("ls", "Office")
+    assert "NT_STATUS_CONNECTION" in client.communicate(timeout=30)[0]
+
+
 def test_a_former_admin_keeps_a_working_bin(domain, files):
     chief = User(domain, "chief", "office", "Domain Admins")
     files.program("files-account", "follow")

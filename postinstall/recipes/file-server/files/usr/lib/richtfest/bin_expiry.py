@@ -14,12 +14,12 @@ import share_acl
 import shares
 
 FOLDERS = ("shares/*", "home/*", "home/*/from-*", "home/*/from-*/from-*")
+OF_CLIENTS = {share_acl.STORED, "user.DOSATTRIB"}  # the folders that Samba creates in a bin have neither attribute
 FORMER_RULES = "/etc/tmpfiles.d/richtfest-recycle.conf"  # of release 0.2.0
 
 
 def was_moved(folder: str) -> bool:
-    """The folders that Samba creates in a bin have neither attribute."""
-    return bool({share_acl.STORED, "user.DOSATTRIB"} & set(os.listxattr(folder)))
+    return bool(OF_CLIENTS & set(os.listxattr(folder)))
 
 
 def is_restricted(path: str) -> bool:

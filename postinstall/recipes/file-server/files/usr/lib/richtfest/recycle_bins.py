@@ -6,6 +6,7 @@ import stat
 import sys
 
 sys.path.insert(0, "/usr/lib/richtfest")
+import bin_expiry
 import guest
 import homes
 import share_acl
@@ -38,6 +39,10 @@ def arrange_bin(path: str, names: dict[int, str], before: dict[str, int]) -> Non
         holder, last = holders.get(entry.name), before.get(entry.name)
         if not holder and last not in names:
             continue
+        if entry.is_dir(follow_symlinks=False) and entry.stat().st_mode & 0o077:  # an admin has created it
+            os.chmod(entry.path, 0o700)
+            for attribute in bin_expiry.OF_CLIENTS & set(os.listxattr(entry.path)):
+                os.removexattr(entry.path, attribute)
         # An admin acts as root, but may neither stay one nor keep the name.
         uid = entry.stat(follow_symlinks=False).st_uid or last or holder
         guest.run("find", entry.path, "-type", "d", "-uid", "0", "-execdir", "chown", "--no-dereference", f"+{uid}",
@@ -48,6 +53,13 @@ def arrange_bin(path: str, names: dict[int, str], before: dict[str, int]) -> Non
         name = names.get(entry.stat(follow_symlinks=False).st_uid)
         if name and not os.path.lexists(f"{path}/{name}"):
             os.rename(entry.path, f"{path}/{name}")
+
+
+def losing_their_names(names: dict[int, str]) -> set[int]:
+    """The UIDs whose folders arrange() would rename."""
+    wanted = {homes.samba_name(name): uid for uid, name in names.items()}
+    return {uid for name, uid in json.loads(guest.get(HOLDERS) or "{}").items()
+            if (uid in names or name in wanted) and wanted.get(name) != uid}
 
 
 def arrange(names: dict[int, str]) -> None:
