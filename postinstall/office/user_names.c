@@ -184,7 +184,8 @@ static json_t *find_heir(const struct rf_node_guest *controller, const json_t *e
         rf_fail(err, RF_USAGE,
                 "the files were already handed over; move the folders from-%s from the colleague who has them",
                 rf_json_string(user, "name"));
-    else if (is_same(heir, user) || flag(heir, "disabled") || flag(heir, "expired") || flag(entry, "disabled"))
+    else if (is_same(heir, user) || flag(heir, "disabled") || flag(heir, "expired") || flag(heir, "service") ||
+             flag(entry, "disabled"))
         rf_fail(err, RF_USAGE, "%s cannot take over the files; name a colleague who can log in", name);
     else if (!*(rf_json_string(user, "id") ?: ""))
         rf_fail(err, RF_USAGE, "the account is deleted and its GUID is unknown; leave out --to, and move the files");

@@ -76,6 +76,8 @@ static void mark_disabled(const struct rf_node_guest *controller, json_t *users)
         json_t *user = json_array_get(users, i);
         entry =
             json_object_get(by_id, rf_json_string(user, "id")) ?: json_object_get(by_id, rf_json_string(user, "key"));
+        if (entry && !is_disabled(user))
+            json_object_set(user, "conflict", json_true());
         if (entry)
             json_object_set(user, "disabled", json_true());
         json_object_set_new(user, "retired", json_boolean(rf_json_integer(entry, "retired", 0)));

@@ -132,6 +132,28 @@ def test_names_that_are_taken_or_reserved_are_refused(node):
     assert "already handed over" in node.run("user", "retire", retired, "--to=cora", status=64)
 
 
+def test_a_primary_group_is_listed_and_left(domain, node):
+    node.hire("prima")
+    for words in (("user", "set", "prima", "--groups=office"), ("group", "remove", "first", "prima"),
+                  ("user", "retire", "prima")):
+        node.run("group", "add", "first", "prima")
+        domain.dc.run("samba-tool", "user", "setprimarygroup", "prima", "first")
+        assert "first" in node.users()["prima"]["groups"] and "prima" in node.run("group", "remove", "first", status=64)
+        node.run(*words)
+        assert "prima" not in domain.dc.run("samba-tool", "group", "listmembers", "first").stdout
+
+
+def test_a_disabled_user_whom_another_tool_enables_is_reported(domain, node):
+    node.hire("erik")
+    node.run("user", "disable", "erik")
+    domain.dc.run("samba-tool", "user", "enable", "erik")
+    assert "conflict" in node.run("user", "list") and "has enabled erik" in domain.dc.condition()["warning"]
+    node.run("user", "disable", "erik")
+    assert "conflict" not in node.run("user", "list") and not domain.dc.condition()["warning"]
+    node.run("user", "add", "--service", "copier")
+    assert "cannot take over" in node.run("user", "retire", "erik", "--to=copier", status=64)
+
+
 def test_a_reused_name_does_not_stand_for_its_retired_holder(domain, node, files):
     node.hire("tina")
     node.hire("tom")
@@ -512,6 +534,16 @@ def test_the_desktop_follows_a_person(domain, node):
     assert log_in("jana.neu", node.hire("jana.neu"))
     wait_for(ts.path("/home/jana.neu").exists, "the newcomer's home")
     assert not ts.path("/home/jana.neu/mark-jana").exists()
+    domain.dc.run("samba-tool", "user", "rename", "jana.neu", "--samaccountname=jule", "--force-new-cn=jule",
+                  "--upn=jule@ad.test.example")
+    uid = ts.path("/home/jana.neu").stat().st_uid
+    node.hire("jana.neu")
+    ts.program("ts-account", "follow")
+    assert not ts.run("pgrep", "--runstates", "D,R,S", "--uid", uid, check=False).stdout
+    node.run("user", "add", "jonas")
+    assert "may not use the terminal server" in node.run("user", "retire", "jule", "--to=jonas", status=3)
+    node.run("group", "add", "office", "jonas")
+    assert ts.path("/home/jonas/.profile").exists() and list(ts.path("/home/jonas").glob("from-jule.*"))
     assert not log_in("mail", domain.hire("mail"))
     node.run("group", "remove", "office", "jens")
     assert not ts.run("pgrep", "--runstates", "D,R,S", "--uid", "jens", check=False).stdout

@@ -19,11 +19,9 @@ static void print_row(const char *name, const char *state, const char *person, c
 
 static const char *state_of(const json_t *user)
 {
-    static const char *const states[][2] = {{"retired", "retired"},
-                                            {"disabled", "disabled"},
-                                            {"expired", "ended"},
-                                            {"locked", "locked"},
-                                            {"password_expired", "expired"}};
+    static const char *const states[][2] = {{"conflict", "conflict"}, {"retired", "retired"},
+                                            {"disabled", "disabled"}, {"expired", "ended"},
+                                            {"locked", "locked"},     {"password_expired", "expired"}};
     for (size_t i = 0; i < RF_COUNT(states); i++)
         if (json_is_true(json_object_get(user, states[i][0])))
             return states[i][1];
@@ -73,7 +71,8 @@ const struct rf_subcommand rf_cmd_user_list = {
     .options = known,
     .help =
         "The guests' own accounts are left out. `locked` follows too many wrong passwords. `expired`: the password\n"
-        "has expired, or must be changed first. `ended`: the account's expiry date has passed.\n",
+        "has expired, or must be changed first. `ended`: the account's expiry date has passed. `conflict`: the node\n"
+        "has disabled the user, but the domain has not; repeat `user disable`, or run `user enable`.\n",
     .run = list,
 };
 

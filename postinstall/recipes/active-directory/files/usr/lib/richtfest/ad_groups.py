@@ -11,6 +11,7 @@ from ad_users import identity, text
 
 ATTRIBUTES = ["sAMAccountName", "objectGUID", "objectSid", "member", "isCriticalSystemObject"]
 BUILT_IN = ("DnsAdmins", "DnsUpdateProxy")  # although Samba does not mark them
+DOMAIN_USERS = "513"
 
 
 def search(db: Any, term: str = "") -> list[Any]:
@@ -37,15 +38,32 @@ def members(db: Any) -> dict[str, str]:
             for entry in [*ad_users.persons(db, attributes=["sAMAccountName"]), *search(db)]}
 
 
-def describe(group: Any, names: dict[str, str]) -> dict:
+def rid_of(group: Any) -> str:
+    return str(identity(group)["sid"].rpartition("-")[2])
+
+
+def with_rid(db: Any, rid: str) -> Any:
+    return with_sid(db, f"{db.get_domain_sid()}-{rid}")
+
+
+def names_of(groups: list[Any]) -> dict[str, str]:
+    """For ad_users.describe()."""
+    return {key: text(group, "sAMAccountName") for group in groups for key in (str(group.dn), rid_of(group))
+            if key != DOMAIN_USERS}
+
+
+def describe(db: Any, group: Any, names: dict[str, str]) -> dict:
+    """A group does not list those whose primary group it is."""
+    primary = ad_users.persons(db, f"(primaryGroupID={rid_of(group)})", [])
+    dns = [*group.get("member", []), *(user.dn for user in primary)]
     return {"name": text(group, "sAMAccountName"), "built_in": is_built_in(group),
-            "members": sorted(names[str(dn)] for dn in group.get("member", []) if str(dn) in names)}
+            "members": sorted(names[str(dn)] for dn in dns if str(dn) in names)}
 
 
 def listing(db: Any) -> list[dict]:
     """Of the built-in groups only Domain Admins."""
     names = members(db)
-    return sorted((describe(group, names) for group in search(db)
+    return sorted((describe(db, group, names) for group in search(db)
                    if not is_built_in(group) or identity(group)["sid"].endswith("-512")),
                   key=lambda group: group["name"].lower())
 
@@ -66,9 +84,13 @@ def create(db: Any, name: str, **identifiers: Any) -> None:
 def set_member(db: Any, group: Any, user: Any, wanted: bool) -> dict[str, dict]:
     import ldb
     sid, guid = identity(group)["sid"], identity(user)["id"]
-    if sid.rpartition("-")[2] == text(user, "primaryGroupID"):
+    is_primary = rid_of(group) == text(ad_users.with_id(db, guid), "primaryGroupID")
+    if is_primary and rid_of(group) == DOMAIN_USERS:
         raise Refused(f"{text(group, 'sAMAccountName')} is the user's primary group, and cannot be joined or left")
-    if wanted != any(ldb.Dn(db, str(dn)) == user.dn for dn in with_sid(db, sid).get("member", [])):
+    if is_primary and not wanted:  # this makes the user an ordinary member
+        set_member(db, with_rid(db, DOMAIN_USERS), user, True)
+        ad.change(db, user.dn, primaryGroupID=DOMAIN_USERS)
+    if wanted != (is_primary or any(ldb.Dn(db, str(dn)) == user.dn for dn in with_sid(db, sid).get("member", []))):
         message = ldb.Message(group.dn)
         message["member"] = ldb.MessageElement(str(user.dn), ldb.FLAG_MOD_ADD if wanted else ldb.FLAG_MOD_DELETE,
                                                "member")
@@ -78,7 +100,12 @@ def set_member(db: Any, group: Any, user: Any, wanted: bool) -> dict[str, dict]:
 
 
 def groups_of(db: Any, user: Any, nested: bool = False) -> list[Any]:
-    return search(db, f"(member{':1.2.840.113556.1.4.1941:' * nested}={ad.quoted(str(user.dn))})")
+    """Of a user or group. Domain Users counts only as a way into nested groups."""
+    found = search(db, f"(member{':1.2.840.113556.1.4.1941:' * nested}={ad.quoted(str(user.dn))})")
+    if "primaryGroupID" in user:
+        primary = with_rid(db, text(ad_users.with_id(db, identity(user)["id"]), "primaryGroupID"))
+        found += [primary, *(groups_of(db, primary, nested) if nested else [])]
+    return [group for group in found if rid_of(group) != DOMAIN_USERS]
 
 
 def leave(db: Any, group: Any, user: Any) -> dict[str, dict]:
@@ -97,7 +124,7 @@ def add(db: Any, name: str, users: list[str]) -> tuple[dict, dict[str, dict]]:
         entries = entry_of(named(db, name), True)
     for user in users:
         entries |= set_member(db, named(db, name), ad_users.person(db, user), True)
-    return describe(named(db, name), members(db)) | {"created": created}, entries
+    return describe(db, named(db, name), members(db)) | {"created": created}, entries
 
 
 def remove(db: Any, name: str, users: list[str]) -> tuple[dict, dict[str, dict]]:
@@ -106,7 +133,7 @@ def remove(db: Any, name: str, users: list[str]) -> tuple[dict, dict[str, dict]]
     entries: dict[str, dict] = {}
     for user in users:
         entries |= leave(db, group, ad_users.person(db, user))
-    result: dict = describe(named(db, name), members(db)) | {"deleted": not users}
+    result: dict = describe(db, named(db, name), members(db)) | {"deleted": not users}
     if users:
         return result, entries
     if result["built_in"]:

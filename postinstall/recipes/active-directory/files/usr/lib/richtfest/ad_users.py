@@ -111,14 +111,24 @@ def unit_path(dn: Any) -> str:
 
 
 def describe(entry: Any, groups: dict[str, str]) -> dict:
-    """`groups` has the names by DN."""
+    """`groups` has the names by DN, and those of unusual primary groups by RID."""
+    primary = {text(entry, "primaryGroupID")} & groups.keys()
     computed = int(text(entry, COMPUTED) or 0)
     return {**identity(entry), "given": text(entry, "givenName"), "surname": text(entry, "sn"),
             "mail": text(entry, "mail"), "disabled": is_disabled(entry),
-            "groups": sorted(groups.get(str(dn), str(dn)) for dn in entry.get("memberOf", [])),
+            "groups": sorted(groups.get(str(dn), str(dn)) for dn in [*entry.get("memberOf", []), *primary]),
             "locked": bool(computed & LOCKED), "ou": unit_path(entry.dn), "expires": last_day(entry),
             "expired": has_expired(entry), "password_expired": bool(computed & PASSWORD_EXPIRED),
             "service": text(entry, "employeeType") == SERVICE}
+
+
+def reenabled_warning(db: Any) -> str | None:
+    for key, entry in account_hook.applied().items():
+        if account_hook.is_user(key, entry) and entry["disabled"] and entry["at"] and entry.get("id"):
+            if (user := with_id(db, entry["id"])) and not is_disabled(user):
+                return (f"another tool has enabled {identity(user)['name']}, whom the other guests still refuse; run "
+                        "'richtfest user enable' or 'richtfest user disable' with that name")
+    return None
 
 
 def new_password(db: Any) -> str:

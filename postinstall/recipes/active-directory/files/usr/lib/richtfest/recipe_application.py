@@ -7,13 +7,15 @@ import ad
 import ad_reminders
 import ad_replay
 import ad_restore
+import ad_users
 import guest
 
 
 def report() -> dict:
     db = ad.open_directory()
+    warnings = ad_users.reenabled_warning(db), ad_replay.warning(db), ad_reminders.warning()
     return {"remember": ad_restore.remember(db), "restore_warning": ad_restore.warning(db),
-            "warning": "; ".join(filter(None, [ad_replay.warning(db), ad_reminders.warning()])) or None}
+            "warning": "; ".join(filter(None, warnings)) or None}
 
 
 def after_debian_upgrade() -> None:
