@@ -127,6 +127,7 @@ def test_names_that_are_taken_or_reserved_are_refused(node):
     node.run("user", "rename", "carl", "Carla")
     assert "now called Carla" in node.run("user", "retire", "carl", status=64)
     assert not node.users()["Carla"]["disabled"]
+    assert "device name" in node.run("user", "add", "aux")
     node.hire("cora")
     retired = node.json("user", "retire", "cleo", "--to=Carla")["name"]
     assert "already handed over" in node.run("user", "retire", retired, "--to=cora", status=64)

@@ -192,7 +192,9 @@ def test_a_folder_that_is_moved_into_the_bin_expires_from_then_and_keeps_what_is
     assert hilde.may("mkdir Dept; mkdir Dept/HR; put /etc/hosts Dept/HR/contract; put /etc/hosts Dept/plan", "Office")
     restrict(hilde, "Dept/HR")
     assert ben.may("put /etc/hosts x; del x", "Office")
-    assert ben.may("cd ben; mkdir Own; put /etc/hosts Own/plan; put /etc/hosts x; del x", "Home")
+    assert ben.may("cd ben; put /etc/hosts x; del x", "Home")
+    files.run("sh", "-ec", "cd /srv/home/ben; mkdir Own; touch Own/plan; chown -R --reference=. Own")
+    files.program("files-upkeep")
     before = time.time()
     assert ben.may('rename Dept "Recycle Bin/ben/Dept"', "Office")
     assert ben.may('rename ben/Own "ben/Recycle Bin/Own"', "Home")
@@ -238,6 +240,36 @@ def test_a_rename_ends_the_connections_that_would_miss_the_bin(domain, files, na
     else:
         assert User(domain, f"{name}2", password=user.password).may("ls", "Office")
     assert "NT_STATUS_CONNECTION" in client.communicate(timeout=30)[0]
+
+
+def test_a_section_in_local_conf_adds_to_a_share(files, staff):
+    local, ben = files.path("/etc/samba/local.conf"), staff[1]
+    local.write_text("[office]\nveto files = /*.exe/\nrecycle:exclude = *.bak\n[Home]\ncomment = Yours\n")
+    files.run("systemctl", "restart", "smbd")
+    assert not ben.may("put /etc/hosts a.exe", "Office")
+    assert ben.may('put /etc/hosts kept; del kept; ls "Recycle Bin/ben/kept"', "Office")
+    assert ben.may('cd ben; put /etc/hosts kept; del kept; ls "Recycle Bin/ben/kept"', "Home")
+    files.program("files-account", "follow")
+    assert "NO_SUCH_FILE" in ben.run('put /etc/hosts a.bak; del a.bak; ls "Recycle Bin/ben/a.bak"', "Office")
+    local.write_text("")
+    files.program("files-account", "follow")
+    assert "*.bak" not in files.run("testparm", "-s").stdout
+
+
+@pytest.mark.parametrize("share, closed, own", [("Office", "Watched", "."), ("Home", "hilde", "ben")])
+def test_a_watch_on_a_share_names_no_file_in_a_closed_folder(domain, files, staff, share, closed, own):
+    hilde, ben, _ = staff
+    if share == "Office":
+        assert hilde.may(f"mkdir {closed}", share)
+        restrict(hilde, closed)
+    watch = domain.dc.spawn("timeout", "60", "stdbuf", "-oL", *ben.argv("notify /", share))
+    wait_for(lambda: "/srv/" in files.run("smbstatus", "--notify").stdout, "the watch", 30)
+    assert hilde.may(f"put /etc/hosts {closed}/secret; del {closed}/secret", share)
+    assert ben.may(f"put /etc/hosts {own}/visible", share)
+    while "visible" not in (line := watch.stdout.readline()):
+        assert line and "secret" not in line
+    files.run("systemctl", "restart", "smbd")
+    watch.communicate()
 
 
 def test_a_former_admin_keeps_a_working_bin(domain, files):

@@ -176,8 +176,12 @@ def add_members(db: Any, group: str, members: list[str]) -> None:
     db.modify(message)
 
 
+def is_device_name(name: str) -> bool:
+    return bool(re.fullmatch(r"(con|prn|aux|nul|com[1-9]|lpt[1-9])(\..*)?", name.lower()))
+
+
 def refuse_device_name(name: str) -> None:
-    if re.fullmatch(r"(con|prn|aux|nul|com[1-9]|lpt[1-9])(\..*)?", name.lower()):
+    if is_device_name(name):
         raise Refused(f"'{name}' is a device name on Windows, so no home folder can have it; choose another name")
 
 

@@ -5,21 +5,19 @@ A user can also move a whole folder there. That sets only the folder's ctime, an
 import contextlib
 import errno
 import glob
+import json
 import os
 import sys
 
 sys.path.insert(0, "/usr/lib/richtfest")
 import acl_rules
+import guest
 import share_acl
 import shares
 
 FOLDERS = ("shares/*", "home/*", "home/*/from-*", "home/*/from-*/from-*")
-OF_CLIENTS = {share_acl.STORED, "user.DOSATTRIB"}  # the folders that Samba creates in a bin have neither attribute
+ARRIVALS = "/var/lib/richtfest/bin-folders.json"  # {"INODE PATH": its ctime when it was first seen there}
 FORMER_RULES = "/etc/tmpfiles.d/richtfest-recycle.conf"  # of release 0.2.0
-
-
-def was_moved(folder: str) -> bool:
-    return bool(OF_CLIENTS & set(os.listxattr(folder)))
 
 
 def is_restricted(path: str) -> bool:
@@ -32,33 +30,48 @@ def is_restricted(path: str) -> bool:
     return acl_rules.protects_from_deletion(entries, parent)
 
 
-def expire_bin(root: str, before: float, kept: set[str]) -> None:
-    todo, folders = [(root, 0.0)], []
-    while todo:
-        path, moved = todo.pop()
-        with contextlib.suppress(FileNotFoundError):  # a user is at work there; the next run continues
-            for child in list(os.scandir(path)):
-                is_folder = child.is_dir(follow_symlinks=False)
-                since = max(moved, child.stat(follow_symlinks=False).st_ctime)
-                if moved and not child.path.startswith(f"{root}(earlier)") and is_restricted(child.path):
-                    kept.add(child.path)
-                elif is_folder:
-                    todo.append((child.path, since if was_moved(child.path) else moved))
-                    folders += [child.path] * (since < before)
-                elif since < before:
-                    os.unlink(child.path)
-    for folder in reversed(folders):
-        try:
-            os.rmdir(folder)
-        except OSError as why:
-            if why.errno not in (errno.ENOTEMPTY, errno.ENOENT):
-                raise
+def remove_if_empty(folder: str) -> None:
+    try:
+        os.rmdir(folder)
+    except OSError as why:
+        if why.errno not in (errno.ENOTEMPTY, errno.ENOENT):
+            raise
+
+
+class Expiry:
+    def __init__(self, before: float) -> None:
+        self.before, self.known = before, json.loads(guest.get(ARRIVALS) or "{}")
+        self.arrivals: dict[str, float] = {}
+        self.kept: set[str] = set()
+
+    def arrival(self, folder: str) -> float:
+        """Each later deletion into it changes its ctime as well."""
+        key = f"{(status := os.lstat(folder)).st_ino} {folder}"
+        return self.arrivals.setdefault(key, self.known.get(key, status.st_ctime))
+
+    def clean(self, root: str) -> None:
+        todo, folders = [(root, self.arrival(root))], []
+        while todo:
+            path, arrived = todo.pop()
+            with contextlib.suppress(FileNotFoundError):  # a user is at work there; the next run continues
+                for child in list(os.scandir(path)):
+                    is_due = max(arrived, child.stat(follow_symlinks=False).st_ctime) < self.before
+                    if not child.path.startswith(f"{root}(earlier)") and is_restricted(child.path):
+                        self.kept.add(child.path)
+                    elif child.is_dir(follow_symlinks=False):
+                        todo.append((child.path, max(arrived, self.arrival(child.path))))
+                        folders += [child.path] * is_due
+                    elif is_due:
+                        os.unlink(child.path)
+        for folder in reversed(folders):
+            remove_if_empty(folder)
 
 
 def expire(before: float) -> set[str]:
     """Returns the restricted contents of moved folders, which never expire."""
-    kept: set[str] = set()
+    run = Expiry(before)
     for pattern in (f"{disk}/{folder}/{shares.BIN}/" for folder in FOLDERS for disk in ("/srv", "/srv/disk*")):
         for root in glob.glob(pattern):
-            expire_bin(root, before, kept)
-    return kept
+            run.clean(root)
+    guest.put(ARRIVALS, json.dumps(run.arrivals), 0o600)
+    return run.kept

@@ -6,7 +6,6 @@ import stat
 import sys
 
 sys.path.insert(0, "/usr/lib/richtfest")
-import bin_expiry
 import guest
 import homes
 import share_acl
@@ -41,8 +40,8 @@ def arrange_bin(path: str, names: dict[int, str], before: dict[str, int]) -> Non
             continue
         if entry.is_dir(follow_symlinks=False) and entry.stat().st_mode & 0o077:  # an admin has created it
             os.chmod(entry.path, 0o700)
-            for attribute in bin_expiry.OF_CLIENTS & set(os.listxattr(entry.path)):
-                os.removexattr(entry.path, attribute)
+            if share_acl.STORED in os.listxattr(entry.path):
+                os.removexattr(entry.path, share_acl.STORED)
         # An admin acts as root, but may neither stay one nor keep the name.
         uid = entry.stat(follow_symlinks=False).st_uid or last or holder
         guest.run("find", entry.path, "-type", "d", "-uid", "0", "-execdir", "chown", "--no-dereference", f"+{uid}",

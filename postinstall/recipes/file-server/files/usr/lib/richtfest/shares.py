@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Samba's configuration. Access is decided per share, so a change of the groups rewrites no file's ACL."""
+import contextlib
 import os
+import re
 import sys
 
 sys.path.insert(0, "/usr/lib/richtfest")
@@ -10,6 +12,7 @@ import profile_groups
 PROBE = {"name": "richtfest-probe$"}
 BIN = "Recycle Bin"
 DISABLED = "/etc/samba/disabled.conf"
+LOCAL = "/etc/samba/local.conf"
 DOMAIN_SID = "/var/lib/richtfest/domain-sid"
 LOWEST_UID = 10000  # plus the RID
 DOMAIN_ADMINS = 512
@@ -95,6 +98,7 @@ def global_options(g: dict) -> dict:
         "obey pam restrictions": "yes" if g["settings"].get("home") else "no",
         "disable netbios": "yes", "smb ports": "445", "load printers": "no", "disable spoolss": "yes",
         "restrict anonymous": "2", "access based share enum": "yes", "logging": "systemd",
+        "honor change notify privilege": "yes",  # or a watch on a share would name the files in closed folders
         "recycle:keeptree": "yes", "recycle:versions": "yes", "recycle:exclude": "~$* .~lock.* *.tmp ._*",
         "recycle:directory_mode": "0700",
         "full_audit:prefix": "%u|%I|%S", "full_audit:success": "unlinkat renameat", "full_audit:failure": "none",
@@ -132,8 +136,27 @@ def sections(g: dict) -> dict[str, dict]:
     return found
 
 
+def local_module_options() -> dict[str, dict]:
+    """By section, in lower case."""
+    found: dict[str, dict] = {}
+    options: dict = {}
+    with contextlib.suppress(FileNotFoundError), open(LOCAL, errors="replace") as file:
+        for line in file.read().replace("\\\n", "").splitlines():
+            if header := re.match(r"\s*\[(.*?)\]", line):
+                options = found.setdefault(header[1].strip().lower(), {})
+            elif option := re.match(r"\s*(\w[^=:]*:[^=]*?)\s*=\s*(.*)", line):
+                options[option[1]] = option[2]
+    return found
+
+
+def section_text(name: str, options: dict) -> str:
+    return f"\n[{name}]\n" + "".join(f"\t{key} = {value}\n" for key, value in options.items())
+
+
 def smb_conf(g: dict) -> str:
-    text = "# Written by richtfest; changes are overwritten. Add your own options to local.conf.\n"
-    for name, options in sections(g).items():
-        text += f"\n[{name}]\n" + "".join(f"\t{key} = {value}\n" for key, value in options.items())
-    return text + "\n[global]\n\tinclude = /etc/samba/local.conf\n"
+    """Samba forgets a share's MODULE:OPTION lines when local.conf has its section again, so they are repeated."""
+    own, local = sections(g), local_module_options()
+    repeated = [(name, {key: value for key, value in options.items() if ":" in key} | local.get(name.lower(), {}))
+                for name, options in own.items() if name != "global"]
+    return "# Written by richtfest; changes are overwritten. Add your own options to local.conf.\n" + "".join(
+        section_text(*section) for section in [*own.items(), ("global", {"include": LOCAL}), *repeated])
