@@ -151,3 +151,38 @@ def test_an_old_content_that_was_left_behind_is_reported(office):
         office.cloud.run("touch", "-d", age, f"{folder}/content")
         assert (folder in (office.cloud.condition()["warning"] or "")) == reported
     office.cloud.run("rm", "-r", folder)
+
+
+def test_a_shared_file_is_not_moved_to_a_drive(office):
+    assert cloud_client(office.cloud, "bert", office.bert.password)
+    office.dav.upload("draft", b"draft")
+    office.dav.share("draft", "bert")
+    assert [office.dav.status(method, "draft", to=f"{DRIVE}/draft") for method in ("MOVE", "COPY")] == [403, 201]
+
+
+def test_an_album_publishes_no_file_of_a_drive(office):
+    def ask(method, path, body=None, user=office.anna, **headers):
+        login = basic("anna" if user is office.anna else "bert", user.password) if user else {}
+        return office.cloud.site.ask(method, f"/remote.php/dav/{path}", body, login | headers)
+
+    album, spaces = "photos/anna/albums/A", 'xmlns="DAV:" xmlns:nc="http://nextcloud.org/ns"'
+    assert cloud_client(office.cloud, "bert", office.bert.password) and ask("MKCOL", album).status == 201
+    for path in ("own.jpg", f"{DRIVE}/scan.jpg"):
+        office.dav.upload(path, b"picture")
+        ask("COPY", f"files/anna/{path}", Destination=f"/remote.php/dav/{album}/{os.path.basename(path)}")
+    readers = '[{"id": "bert", "label": "", "type": 0}, {"id": "", "label": "", "type": 3}]'
+    ask("PROPPATCH", album, f"<propertyupdate {spaces}><set><prop><nc:collaborators>{readers}</nc:collaborators>"
+                            "</prop></set></propertyupdate>")
+    text = ask("PROPFIND", album, f"<propfind {spaces}><prop><nc:collaborators/></prop></propfind>", Depth="1").text
+    token = re.search(r"id>(\w{20,})<", text)[1]
+    for name, status in (("own", 200), ("scan", 403)):
+        file = re.search(rf"\d+-{name}.jpg", text)[0]
+        assert ask("GET", f"photospublic/{token}/{file}", user=None).status == status
+        assert ask("GET", f"photos/bert/sharedalbums/A%20(anna)/{file}", user=office.bert).status == status
+        assert ask("GET", f"{album}/{file}").body == b"picture"
+
+
+def test_a_folder_with_a_read_only_one_is_not_deleted_halfway(office):
+    assert office.anna.may("mkdir W; mkdir W/ro; put /etc/hosts W/ro/a; setmode W/ro +r", "Office")
+    office.dav.listing(DRIVE)
+    assert office.dav.status("DELETE", f"{DRIVE}/W") == 403 and (office.folder / "W/ro/a").exists()

@@ -25,6 +25,12 @@ class Transfers extends \Sabre\DAV\ServerPlugin
         return $node instanceof Node && $node->getFileInfo()->getStorage()->instanceOfStorage(Drive::class);
     }
 
+    private static function isShared(Node $node): bool
+    {
+        return (bool) \OCP\Server::get(\OCP\IDBConnection::class)
+            ->executeQuery('SELECT 1 FROM *PREFIX*share WHERE file_source = ?', [$node->getId()])->fetchOne();
+    }
+
     private function check(string $from, string $to, bool $moves): void
     {
         $tree = $this->server->tree;
@@ -36,6 +42,9 @@ class Transfers extends \Sabre\DAV\ServerPlugin
         // WebDAV would delete the target first, and its ACL with it.
         if (self::isOnDrive($parent) && $tree->nodeExists($to)) {
             throw new Dav\Conflict('The drive already has ' . basename($to) . '; delete it first, or upload over it.');
+        }
+        if ($moves && $source instanceof Node && self::isOnDrive($parent) && self::isShared($source)) {
+            throw new Dav\Forbidden('A file on a drive cannot be shared; end its shares first, or copy it.');
         }
         if ($source instanceof Directory && $parent instanceof Node) {
             $moves ? self::checkFolderMove($source, $parent) : self::checkFolderCopy($source);

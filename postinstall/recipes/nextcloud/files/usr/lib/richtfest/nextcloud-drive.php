@@ -29,6 +29,15 @@ class Drive extends \OCA\Files_External\Lib\Storage\SMB implements \OCP\Files\St
         return 'drive::' . md5($uid);
     }
 
+    /** Shares, albums and other apps open a file through its owner's storage, and so with that user's password. */
+    private function requireOwnUser(): void
+    {
+        $uid = \OCP\Server::get(\OCP\IUserSession::class)->getUser()?->getUID();
+        if (!\OC::$CLI && ($uid === null || !str_starts_with($this->driveId, self::prefix($uid)))) {
+            throw new Dav\Forbidden('A file on a network drive cannot be shared.');
+        }
+    }
+
     /** The key of the file cache. Nextcloud's own has the login name, which a newcomer may take. */
     public function getId(): string
     {
@@ -83,7 +92,7 @@ class Drive extends \OCA\Files_External\Lib\Storage\SMB implements \OCP\Files\St
     }
 
     /** Nextcloud would copy or delete a folder without a word about the entries that it does not show. */
-    public function requireAllVisible(string $folder): void
+    public function requireAllVisible(string $folder, bool $deletes = false): void
     {
         try {
             foreach ($this->share->dir($this->buildPath($folder)) as $entry) {
@@ -91,8 +100,11 @@ class Drive extends \OCA\Files_External\Lib\Storage\SMB implements \OCP\Files\St
                 if (!self::isListable($entry->getName())) {
                     throw new Dav\Forbidden("Nextcloud cannot handle the name of $path; use the network drive.");
                 }
+                if ($deletes && $entry->isReadOnly()) {
+                    throw new Dav\Forbidden("$path has the read-only attribute; use the network drive.");
+                }
                 if ($entry->isDirectory()) {
-                    $this->requireAllVisible($path);
+                    $this->requireAllVisible($path, $deletes);
                 }
             }
         } catch (Smb\ForbiddenException | Smb\NotFoundException) {
@@ -124,6 +136,7 @@ class Drive extends \OCA\Files_External\Lib\Storage\SMB implements \OCP\Files\St
     /** All content goes through here. It throws no GenericFileException, which Nextcloud may take for success. */
     public function writeStream(string $path, $stream, ?int $size = null): int
     {
+        $this->requireOwnUser();
         try {
             return $this->file_exists($path)
                 ? (new Overwrite($this->share, $this->buildPath($path)))->with($stream, $size)
@@ -161,6 +174,7 @@ class Drive extends \OCA\Files_External\Lib\Storage\SMB implements \OCP\Files\St
 
     public function fopen(string $path, string $mode)
     {
+        $this->requireOwnUser();
         if ($mode[0] !== 'w') {
             return in_array($mode, ['r', 'rb']) ? parent::fopen($path, $mode) : false;
         }
@@ -188,15 +202,23 @@ class Drive extends \OCA\Files_External\Lib\Storage\SMB implements \OCP\Files\St
         return parent::mkdir($path);
     }
 
+    public function unlink(string $path): bool
+    {
+        $this->requireOwnUser();
+        return parent::unlink($path);
+    }
+
     public function rmdir(string $path): bool
     {
-        $this->requireAllVisible($path);
+        $this->requireOwnUser();
+        $this->requireAllVisible($path, deletes: true);
         return parent::rmdir($path);
     }
 
     /** The retry would delete the target. */
     public function rename(string $source, string $target, bool $retry = true): bool
     {
+        $this->requireOwnUser();
         $this->requireFree($target);
         return parent::rename($source, $target, false);
     }
