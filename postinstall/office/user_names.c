@@ -162,7 +162,10 @@ json_t *rf_user_rename(const struct rf_node_guest *controller, const char *name,
     if (rf_revocations_store(controller, read, entries, err) < 0 ||
         rename_in_domain(controller, entries, user, target, err) < 0)
         return NULL;
-    return json_pack("{s:s,s:s,s:o}", "name", to, "previous", name, "manual", steps_after_rename(controller, name, to));
+    json_t *steps = steps_after_rename(controller, name, to);
+    if (flag(user, "disabled"))
+        json_array_set_new(steps, 0, json_sprintf("The account stays disabled until 'richtfest user enable %s'.", to));
+    return json_pack("{s:s,s:s,s:o}", "name", to, "previous", name, "manual", steps);
 }
 
 static bool has_other_heir(const json_t *entry, const json_t *heir)

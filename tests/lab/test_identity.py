@@ -166,6 +166,9 @@ def test_a_reused_name_does_not_stand_for_its_retired_holder(domain, node, files
         domain.dc.run("samba-tool", "user", *change)
         for options in ((), ("--to=tina",)):
             assert f"already retired as {retired[0]}" in node.run("user", "retire", "tom", *options, status=64)
+    for words in (("add", "tom"), ("rename", "tina", "tom")):
+        assert "thomas still has the login" in node.run("user", *words, status=64)
+    assert "stays disabled" in node.run("user", "rename", retired[0], "tom.old")
     node.hire("theo")
     node.run("user", "disable", "theo")
     domain.dc.run("samba-tool", "user", "delete", "theo")

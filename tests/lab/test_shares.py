@@ -64,6 +64,7 @@ def test_acls_inherit_and_restrict(files, staff):
     restrict(hilde, "HR")
     assert hilde.may("put /etc/hosts HR/new.txt; get HR/old.txt -", "Office")
     assert not any(ben.may(command, "Office") for command in ("get HR/old.txt -", "get HR/new.txt -", "rename HR X"))
+    assert "NOT_SUPPORTED" in ben.run("put /etc/hosts mine; hardlink mine HR/linked", "Office")
     assert ben.may("mkdir P", "Office") and cacls(ben, "P", "--add", r"ACL:AD\hr:ALLOWED/OI|CI/READ")
     assert ben.may("put /etc/hosts P/p.txt; get P/p.txt -", "Office")
     assert not cacls(ben, "", "--set", r"ACL:AD\ben:ALLOWED/OI|CI/FULL")

@@ -86,6 +86,7 @@ def check_name(db: Any, entry: Any, name: str, retired: bool = False) -> None:
         raise Refused(f"{text(entry, 'sAMAccountName')} is a built-in account; use 'richtfest user disable'")
     dn, values = renamed_values(entry, name, retired)
     principal = values.get("userPrincipalName", f"{name}@{db.domain_dns_name()}")
+    ad_users.refuse_former_login(db, name, principal, entry)
     terms = f"(|{ad_users.named(name)}(userPrincipalName={ad.quoted(principal)})(distinguishedName={ad.quoted(dn)}))"
     if any(other.dn != entry.dn for other in db.search(db.domain_dn(), expression=terms, attrs=[])):
         raise Refused(f"the domain already has an account or group '{name}'")

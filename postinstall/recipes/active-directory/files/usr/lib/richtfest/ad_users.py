@@ -185,6 +185,14 @@ def refuse_device_name(name: str) -> None:
         raise Refused(f"'{name}' is a device name on Windows, so no home folder can have it; choose another name")
 
 
+def refuse_former_login(db: Any, name: str, principal: str, own: Any = None) -> None:
+    """samba-tool keeps the principal name unless it is told another."""
+    for holder in persons(db, f"(userPrincipalName={ad.quoted(principal)})(!{named(name)})"):
+        if own is None or holder.dn != own.dn:
+            raise Refused(f"{(other := text(holder, 'sAMAccountName'))} still has the login {principal}; change it "
+                          f"with 'samba-tool user rename {other} --upn=NAME@DOMAIN' on the controller")
+
+
 def check(db: Any, user: dict, request: dict, names: set[str]) -> list[str]:
     """Returns the user's groups that do not exist yet. `names` are those of all users in the request."""
     name = user["name"]
@@ -193,6 +201,7 @@ def check(db: Any, user: dict, request: dict, names: set[str]) -> list[str]:
     if (entry := request["revocations"].get(name.lower(), {})).get("disabled") and account_hook.is_user(name, entry):
         raise Refused(f"'{name}' was disabled and still holds that name; choose another one, or run 'richtfest user "
                       f"retire {name}' first")
+    refuse_former_login(db, name, f"{name}@{db.domain_dns_name()}")
     if any(len(user.get(key, "")) > NAME_LENGTH for key in ("given", "surname")):
         raise Refused(f"the given name or surname of {name} has more than {NAME_LENGTH} characters")
     missing = []
