@@ -104,7 +104,7 @@ lab-core: test-iso
 ## make lab       all tests in VMs, including the upgrades from earlier releases (takes hours)
 lab: deps
 	@tests/deps.sh $(wildcard tests/lab/*-packages.txt) tests/network/packages.txt
-	$(MAKE) iso WITH=ceph
+	$(MAKE) iso WITH=ceph,zfs
 	-$(MAKE) release-iso
 	$(MAKE) $(BUILD)/tests/unit/raid/test_plan_properties
 	RF_CASES=100000 $(BUILD)/tests/unit/raid/test_plan_properties
@@ -123,7 +123,7 @@ recipe-lab: $(PROGRAM)
 	  $(if $(RECIPES),--recipes $(RECIPES)) $(if $(ONCE),--once) $(if $(KEEP),--keep)
 
 ## make iso       build/richtfest.iso (MIRROR=URL, SUITE=trixie, CACHE=DIR, RECIPE=NAME,…, ARTEFACTS=DIR, ARTEFACT_MIRROR=URL,
-##                SECURITY_MIRROR=URL, NO_SECURITY=1, NO_FIRMWARE=1, REFRESH=0|1, USE_PINS=1, SIGN=SSH-KEY, WITH=ceph)
+##                SECURITY_MIRROR=URL, NO_SECURITY=1, NO_FIRMWARE=1, REFRESH=0|1, USE_PINS=1, SIGN=SSH-KEY, WITH=ceph,zfs)
 iso:
 	@$(MAKE) $(PARALLEL) $(PROGRAM)
 	$(PROGRAM) image build $(if $(GUESTS_ONLY),--guests-only $(GUESTS_ONLY),--output $(ISO)) \

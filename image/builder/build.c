@@ -216,9 +216,12 @@ static int resolve(rf_build *build, const struct rf_image_options *options, rf_e
     build->refresh = options->refresh;
     rf_autofree char *firmware = rf_build_data(build, "firmware.packages"); /* optional in a --data directory */
     build->firmware = !options->no_firmware && rf_exists(firmware);
-    if (options->with && strcmp(options->with, "ceph") != 0)
-        return rf_fail(err, RF_USAGE, "--with %s: the only optional part is ceph", options->with);
-    build->optional = options->with ? "ceph.packages" : NULL;
+    rf_autofree char *parts = rf_strdup(options->with);
+    for (char *rest = parts, *part; (part = strsep(&rest, ","));) {
+        if (strcmp(part, "ceph") != 0 && strcmp(part, "zfs") != 0)
+            return rf_fail(err, RF_USAGE, "--with %s: the optional parts are ceph and zfs", options->with);
+        *(strcmp(part, "ceph") == 0 ? &build->ceph : &build->zfs) = true;
+    }
     rf_autofree char *version = rf_format("%s/VERSION", build->source);
     build->version = rf_read_line(version);
     if (!build->version)

@@ -51,7 +51,7 @@ struct rf_build {
     const char *kill_at;
     char *installed_sources; /* sources.list of the finished systems (image/rootfs/sources.h) */
     bool firmware;           /* the node gets firmware.packages */
-    const char *optional;    /* a further package list for the node, or NULL */
+    bool ceph, zfs;          /* and ceph.packages, zfs.packages */
     bool refresh;
     bool bare;     /* for tests with tools that are not real: nothing is mounted in a namespace of its own */
     char *version; /* of the program: the checkout's file VERSION */
@@ -102,8 +102,8 @@ struct rf_unpack {
     const char *name;  /* image/data/NAME.packages and NAME.dpkg */
     const char *early; /* the rest as in image/rootfs/debstrap.h */
     bool keep_lists;
-    bool firmware;        /* add firmware.packages, from non-free-firmware */
-    const char *optional; /* a further package list, or NULL */
+    bool firmware;  /* add firmware.packages, from non-free-firmware */
+    bool ceph, zfs; /* add ceph.packages; add zfs.packages, from contrib */
 };
 
 /* Unpacks the packages of image/data/NAME.packages with the dpkg options of NAME.dpkg into the new piece's "root", and writes

@@ -28,7 +28,7 @@ struct rf_image_options {
     bool no_security;            /* build without a security archive */
     const char *sign;            /* the SSH key that signs the manifest; NULL: none */
     bool no_firmware;            /* build from main alone: no device firmware, no CPU microcode */
-    const char *with;            /* an optional part of the node: "ceph", or NULL */
+    const char *with;            /* optional parts of the node: "ceph,zfs", one of them, or NULL */
 };
 
 /*

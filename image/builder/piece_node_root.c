@@ -16,7 +16,8 @@ static int inputs(const rf_build *build, rf_build_piece *piece, rf_error **err)
         return -1;
     if (build->firmware && rf_build_depends_data(piece, "firmware.packages", err) < 0)
         return -1;
-    if (build->optional && rf_build_depends_data(piece, build->optional, err) < 0)
+    if ((build->ceph && rf_build_depends_data(piece, "ceph.packages", err) < 0) ||
+        (build->zfs && rf_build_depends_data(piece, "zfs.packages", err) < 0))
         return -1;
     return rf_build_depends_data(piece, "node.dpkg", err);
 }
@@ -46,7 +47,8 @@ static int write_release(const char *root, const rf_build_piece *piece, rf_error
 static int make(struct rf_step_env *env, const rf_build *build, const rf_build_piece *piece, rf_error **err)
 {
     rf_autofree char *root = rf_piece_new_path(&piece->cached, "root");
-    const struct rf_unpack wanted = {.name = "node", .firmware = build->firmware, .optional = build->optional};
+    const struct rf_unpack wanted = {
+        .name = "node", .firmware = build->firmware, .ceph = build->ceph, .zfs = build->zfs};
     if (rf_build_unpack(env, piece, &wanted, err) < 0 ||
         rf_text_drop_line(root, "/etc/dpkg/dpkg.cfg.d/99mmdebstrap", "force-unsafe-io", err) < 0)
         return -1;

@@ -65,7 +65,7 @@ static int fill_root(struct rf_step_env *env, const rf_build *build, const char 
     if (rf_run_argv(env->runner, RF_ARGV("cp", "--archive", "--link", "--no-target-directory", packages, root), err) <
         0)
         return -1;
-    rf_autofree char *sources = rf_sources_for_node(build->installed_sources, build->firmware);
+    rf_autofree char *sources = rf_sources_for_node(build->installed_sources, build->firmware, build->zfs);
     if (rf_sources_install(root, sources, build->date, err) < 0)
         return -1;
     if (rf_tree_overlay(ours, root, build->date, err) < 0 || rf_tree_overlay(program, root, build->date, err) < 0)

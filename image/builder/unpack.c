@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* What the pieces that are made of packages have in common. */
 #include "base/core/memory.h"
+#include "base/run/argv.h"
 #include "image/builder/build.h"
 #include "image/rootfs/chroot.h"
 #include "image/rootfs/debstrap.h"
@@ -24,6 +25,15 @@ static int explain(rf_error **err)
     return -1;
 }
 
+/* `all` borrows from the words. */
+static int add_list(const rf_build *build, const char *list, char ***ret_words, struct rf_argv *all, rf_error **err)
+{
+    if (rf_build_words(build, list, ret_words, err) < 0)
+        return -1;
+    rf_argv_list(all, (const char *const *)*ret_words);
+    return 0;
+}
+
 int rf_build_unpack(struct rf_step_env *env, const rf_build_piece *piece, const struct rf_unpack *wanted,
                     rf_error **err)
 {
@@ -33,24 +43,22 @@ int rf_build_unpack(struct rf_step_env *env, const rf_build_piece *piece, const 
     rf_autofree char *list = rf_format("%s.packages", wanted->name);
     rf_autofree char *options = rf_format("%s.dpkg", wanted->name);
     rf_autofree char *dpkg = rf_build_data(build, options);
-    rf_autowords char **packages = NULL, **firmware = NULL, **optional = NULL;
-    if (rf_build_words(build, list, &packages, err) < 0)
+    rf_autowords char **packages = NULL, **firmware = NULL, **ceph = NULL, **zfs = NULL;
+    rf_autoargv struct rf_argv all = {0};
+    if (add_list(build, list, &packages, &all, err) < 0 ||
+        (wanted->firmware && add_list(build, "firmware.packages", &firmware, &all, err) < 0) ||
+        (wanted->ceph && add_list(build, "ceph.packages", &ceph, &all, err) < 0) ||
+        (wanted->zfs && add_list(build, "zfs.packages", &zfs, &all, err) < 0))
         return -1;
-    if (wanted->firmware && rf_build_words(build, "firmware.packages", &firmware, err) < 0)
-        return -1;
-    if (wanted->optional && rf_build_words(build, wanted->optional, &optional, err) < 0)
-        return -1;
-    char *none[] = {NULL};
-    rf_autofree const char **usual =
-        rf_argv_join((const char *const *)packages, (const char *const *)(firmware ?: none));
-    rf_autofree const char **all = rf_argv_join(usual, (const char *const *)(optional ?: none));
-    rf_autofree char *sources = rf_sources_for_node(build->archive.sources, wanted->firmware);
+    rf_argv_add(&all, NULL);
+    rf_autofree char *sources = rf_sources_for_node(build->archive.sources, wanted->firmware, wanted->zfs);
     const struct rf_debstrap debstrap = {.root = root,
                                          .suite = build->suite,
                                          .sources = sources,
                                          .keyring = build->keyring,
                                          .dpkg_options = dpkg,
-                                         .packages = (char **)all,
+                                         .packages = (char **)all.words,
+                                         .no_dkms = wanted->zfs,
                                          .early = wanted->early,
                                          .keep_lists = wanted->keep_lists,
                                          .date = build->date};

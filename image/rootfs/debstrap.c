@@ -199,6 +199,8 @@ int rf_debstrap(struct rf_step_env *env, const struct rf_debstrap *wanted, rf_er
     add(&argv, &count, include);
     if (early)
         add(&argv, &count, early);
+    if (wanted->no_dkms)
+        add(&argv, &count, "--essential-hook=install -D -m 644 /dev/null \"$1/etc/dkms/no-autoinstall\"");
     if (wanted->keep_lists)
         add(&argv, &count, "--skip=cleanup/apt/lists");
     add(&argv, &count, wanted->suite);

@@ -17,6 +17,7 @@ struct rf_debstrap {
     const char *early; /* a tree that is copied in before packages beyond the essential ones are installed; or NULL */
     bool
         keep_lists; /* the package lists stay in the root: more is installed from them later (image/rootfs/install.h) */
+    bool no_dkms;   /* kernel modules are installed only as source */
     time_t date;
 };
 

@@ -14,13 +14,13 @@ char *rf_sources_public(const char *suite, const char *security)
                      suite, suite, security ? security : RF_DEBIAN_SECURITY, suite);
 }
 
-char *rf_sources_for_node(const char *sources, bool firmware)
+char *rf_sources_for_node(const char *sources, bool firmware, bool contrib)
 {
     rf_autofree char *copy = rf_strdup(sources);
     char *text = rf_strdup("");
     for (char *rest = copy, *line; (line = strsep(&rest, "\n"));)
         if (*line)
-            rf_append(&text, "%s%s\n", line, firmware ? " non-free-firmware" : "");
+            rf_append(&text, "%s%s%s\n", line, contrib ? " contrib" : "", firmware ? " non-free-firmware" : "");
     return text;
 }
 

@@ -15,8 +15,8 @@
  * security archive. The caller frees the result. */
 char *rf_sources_public(const char *suite, const char *security);
 
-/* Returns `sources`, with non-free-firmware added to each line if `firmware` is set. The caller frees the result. */
-char *rf_sources_for_node(const char *sources, bool firmware);
+/* Returns `sources`, with non-free-firmware and contrib added to each line on request. The caller frees the result. */
+char *rf_sources_for_node(const char *sources, bool firmware, bool contrib);
 
 /* Replaces /etc/apt/sources.list below `root`. */
 int rf_sources_install(const char *root, const char *sources, time_t date, rf_error **err);

@@ -24,7 +24,7 @@ static const struct rf_option known[] = {
                    "use this security archive in the build, node and guests"),
     RF_OPTION_FLAG(struct options, image.no_security, "no-security", "build without the security archive"),
     RF_OPTION_FLAG(struct options, image.no_firmware, "no-firmware", "omit non-free device firmware and CPU microcode"),
-    RF_OPTION_TEXT(struct options, image.with, "with", "ceph", "add the client that pools of kind ceph need"),
+    RF_OPTION_TEXT(struct options, image.with, "with", "ceph,zfs", "add what pools of these kinds need"),
     RF_OPTION_TEXT(struct options, image.suite, "suite", "NAME", "use this Debian release (only trixie is tested)"),
     RF_OPTION_TEXT(struct options, image.keyring, "keyring", "FILE", "verify the archive with these keys"),
     RF_OPTION_TEXT(struct options, image.source, "source", "DIR",

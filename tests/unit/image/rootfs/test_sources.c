@@ -61,7 +61,7 @@ static void the_hosts_sources_stay_on_the_host(void **state)
     options.no_security = true;
     assert_int_equal(new_build(&self, &options, &build, NULL), 0);
     assert_null(strstr(build->archive.sources, "trixie-security"));
-    rf_autofree char *node = rf_sources_for_node(build->installed_sources, true);
+    rf_autofree char *node = rf_sources_for_node(build->installed_sources, true, false);
 #define DEB "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/"
     assert_string_equal(node, DEB "debian trixie main non-free-firmware\n" DEB
                                   "debian trixie-updates main non-free-firmware\n" DEB
