@@ -2,23 +2,27 @@
 /* The places that more than one room knows. */
 #pragma once
 
-#define RF_STATE_DIR "/var/lib/richtfest"                     /* subvolume `state`: survives a reinstalled root */
-#define RF_STATE_PROFILE RF_STATE_DIR "/profile.yaml"         /* 0600 */
-#define RF_STATE_GUESTS RF_STATE_DIR "/guests"                /* 0700: what is known of each guest */
-#define RF_STATE_PRIVATE RF_STATE_DIR "/private"              /* only with encrypted disks: base/core/private.h */
-#define RF_STATE_HANDOVER RF_STATE_DIR "/handover"            /* 0700: age files for the admins */
-#define RF_STATE_EVENTS RF_STATE_DIR "/events.jsonl"          /* the runs' events */
-#define RF_STATE_LAST_RUN RF_STATE_DIR "/last_run.json"       /* 0600: how the last run ended */
-#define RF_STATE_MD_NEWS RF_STATE_DIR "/md_news.json"         /* 0600: what mdadm's monitor said last of arrays */
-#define RF_STATE_SPOOL RF_STATE_DIR "/report.spool"           /* not yet delivered to report.url */
-#define RF_STATE_SPOOL_MD RF_STATE_DIR "/report-md.spool"     /* the same, of mdadm's monitor */
-#define RF_POOL_DIR "/var/lib/libvirt/images"                 /* the data volume */
-#define RF_POOLS_DIR "/var/lib/libvirt/pools"                 /* NAME: a further pool's mount point */
-#define RF_POOL_IMAGES "images"                               /* below that; absent while it is not mounted */
-#define RF_STATE_POOLS RF_STATE_DIR "/pools"                  /* NAME.json: the pool has been created */
-#define RF_POOL_LINKS RF_POOL_DIR "/pools"                    /* NAME: what is mounted for a pool of volumes */
-#define RF_POOL_GROUP "rf_pool_"                              /* then its name: the volume group of a pool */
-#define RF_POOL_THIN "thin"                                   /* the thin pool in that */
+#define RF_STATE_DIR "/var/lib/richtfest"                 /* subvolume `state`: survives a reinstalled root */
+#define RF_STATE_PROFILE RF_STATE_DIR "/profile.yaml"     /* 0600 */
+#define RF_STATE_GUESTS RF_STATE_DIR "/guests"            /* 0700: what is known of each guest */
+#define RF_STATE_PRIVATE RF_STATE_DIR "/private"          /* only with encrypted disks: base/core/private.h */
+#define RF_STATE_HANDOVER RF_STATE_DIR "/handover"        /* 0700: age files for the admins */
+#define RF_STATE_EVENTS RF_STATE_DIR "/events.jsonl"      /* the runs' events */
+#define RF_STATE_LAST_RUN RF_STATE_DIR "/last_run.json"   /* 0600: how the last run ended */
+#define RF_STATE_MD_NEWS RF_STATE_DIR "/md_news.json"     /* 0600: what mdadm's monitor said last of arrays */
+#define RF_STATE_SPOOL RF_STATE_DIR "/report.spool"       /* not yet delivered to report.url */
+#define RF_STATE_SPOOL_MD RF_STATE_DIR "/report-md.spool" /* the same, of mdadm's monitor */
+#define RF_POOL_DIR "/var/lib/libvirt/images"             /* the data volume */
+#define RF_POOLS_DIR "/var/lib/libvirt/pools"             /* NAME: a further pool's mount point */
+#define RF_POOL_IMAGES "images"                           /* below that; absent while it is not mounted */
+#define RF_STATE_POOLS RF_STATE_DIR "/pools"              /* NAME.json: the pool has been created */
+#define RF_POOL_LINKS RF_POOL_DIR "/pools"                /* NAME: what is mounted for a pool of volumes */
+#define RF_POOL_DISKS RF_RUN_DIR "/pool-disks"            /* pool-NAME.N: links to the partitions of ZFS and Ceph */
+#define RF_POOL_OSDS RF_RUN_DIR "/pool-osds"              /* the same for their unlocked devices that Ceph may use */
+#define RF_POOL_UNUSED "richtfest blank device\n"         /* begins such a device until it is an OSD; then a UUID */
+#define RF_POOL_GROUP "rf_pool_"                          /* then its name: a pool's volume group or zpool */
+#define RF_ZFS_MODULE "/usr/lib/richtfest/zfs-module"     /* compiles it, and selects a kernel that has it */
+#define RF_POOL_THIN "thin"                               /* the thin pool in that */
 #define RF_POOL_INITIATOR "iqn.1993-08.org.debian:richtfest:" /* then node.id */
 #define RF_STATE_LOCATIONS RF_STATE_DIR "/locations"          /* GUEST.json: its disks in further pools */
 #define RF_BASE_IMAGES RF_POOL_DIR "/base"                    /* guests' base images, from the medium */

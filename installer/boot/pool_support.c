@@ -5,13 +5,36 @@
 #include "base/core/memory.h"
 #include "image/medium/medium.h"
 #include "postinstall/model/location.h"
+#include "postinstall/storage/ceph_client.h"
 
 #include <string.h>
 
 #define POOL_PACKAGE "thin-provisioning-tools" /* every release with pools has it, and no earlier one */
-#define CEPH_PACKAGE "ceph-common"
 
-static int require(bool has_pools, bool has_ceph, rf_error **err)
+/* Either the packages of an ISO's manifest, or the directory of a boot environment. */
+struct system {
+    const json_t *packages;
+    const char *root;
+};
+
+static bool has(const struct system *system, const char *package)
+{
+    rf_autofree char *list = system->root ? rf_format("%s/var/lib/dpkg/info/%s.list", system->root, package) : NULL;
+    return list ? rf_exists(list) : json_object_get(system->packages, package) != NULL;
+}
+
+/* NULL if the pool needs no optional part. The other nodes rely on this one's Ceph, even if it hosts no guest. */
+static const char *optional_package(const char *name, bool has_guest)
+{
+    rf_autojson json_t *pool = rf_pool_load("", name);
+    if (rf_ceph_is_own(pool))
+        return "ceph-osd";
+    if (has_guest && rf_pool_ops_of(pool) == &rf_pool_ceph)
+        return "ceph-common";
+    return has_guest && rf_pool_ops_of(pool) == &rf_pool_zfs ? "zfs-dkms" : NULL;
+}
+
+static int require(const struct system *system, rf_error **err)
 {
     rf_autojson json_t *pools = rf_pool_facts("");
     const char *name;
@@ -19,16 +42,17 @@ static int require(bool has_pools, bool has_ceph, rf_error **err)
     json_object_foreach(pools, name, pool)
     {
         const char *guest = json_string_value(json_array_get(json_object_get(pool, "guests"), 0));
-        if (guest && !has_pools)
+        const char *package = optional_package(name, guest);
+        if (guest && !has(system, POOL_PACKAGE))
             return rf_fail(err, RF_BAD_MACHINE,
                            "that system has no storage pools, and %s has a disk in pool %s; first run "
                            "'richtfest guest move %s --pool main'",
                            guest, name, guest);
-        if (guest && !has_ceph && strcmp(rf_pool_text(pool, "kind"), "ceph") == 0)
-            return rf_fail(err, RF_BAD_MACHINE,
-                           "that system has no Ceph client, and %s has a disk in pool %s; use an ISO from "
-                           "'richtfest image build --with ceph'",
-                           guest, name);
+        if (package && !has(system, package))
+            return rf_fail(
+                err, RF_BAD_MACHINE,
+                "that system lacks %s, which pool %s needs; use an ISO from 'richtfest image build --with %s'", package,
+                name, rf_pool_text(pool, "kind"));
     }
     return 0;
 }
@@ -38,17 +62,10 @@ int rf_medium_require_pools(const char *medium, rf_error **err)
     rf_autofree char *path = rf_format("%s" RF_MEDIUM_MANIFEST_FILE, medium);
     rf_autojson json_t *manifest = rf_json_load(path, RF_MANIFEST_MAX, NULL);
     const json_t *packages = json_object_get(json_object_get(manifest, "packages"), "node");
-    return packages ? require(json_object_get(packages, POOL_PACKAGE), json_object_get(packages, CEPH_PACKAGE), err)
-                    : 0;
-}
-
-static bool is_installed(const char *root, const char *package)
-{
-    rf_autofree char *list = rf_format("%s/var/lib/dpkg/info/%s.list", root, package);
-    return rf_exists(list);
+    return packages ? require(&(struct system){.packages = packages}, err) : 0;
 }
 
 int rf_root_require_pools(const char *root, rf_error **err)
 {
-    return rf_exists(root) ? require(is_installed(root, POOL_PACKAGE), is_installed(root, CEPH_PACKAGE), err) : 0;
+    return rf_exists(root) ? require(&(struct system){.root = root}, err) : 0;
 }

@@ -84,7 +84,7 @@ static int engage_guarded(struct rf_session *session, const struct options *opti
     struct rf_step_env env = {.runner = session->runner, .events = session->events};
     rf_autoleave struct rf_leave leave = {
         .profile = profile, .env = &env, .command = "richtfest apply", .node_lock = lock};
-    if (!options->unattended && rf_stack_started() && rf_uplink_interrupts(profile) && rf_leave(&leave, false, err) < 0)
+    if (!options->unattended && rf_leave_needed() && rf_uplink_interrupts(profile) && rf_leave(&leave, false, err) < 0)
         return rf_wrap(err, "the profile was not applied, because it changes the uplink");
     return engage(session, options, profile, err);
 }

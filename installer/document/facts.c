@@ -111,7 +111,7 @@ static json_t *pool_facts(const rf_profile *profile, const struct rf_pool *pool,
             json_array_append_new(disks, json_string(machine->disks[i].name));
     rf_autofree char *source = rf_pool_source(pool);
     return json_pack("{s:s,s:s,s:s?,s:o,s:s?}", "name", pool->name, "kind", rf_pool_kind_name(pool->kind), "raid",
-                     source ? NULL : rf_level_name(pool->level), "disks", disks, "source", source);
+                     rf_pool_is_local(pool) ? rf_level_name(pool->level) : NULL, "disks", disks, "source", source);
 }
 
 static json_t *pools_facts(const rf_profile *profile, const rf_machine *machine)

@@ -9,6 +9,7 @@
 #include "installer/engine/root_health.h"
 #include "installer/run/node_lock.h"
 #include "installer/status/upkeep_status.h"
+#include "postinstall/ceph/maintain.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/ha/protection.h"
 #include "postinstall/ha/stack.h"
@@ -207,6 +208,34 @@ static int vacate(struct rf_leave *leave, rf_error **err)
     return moved <= 0 ? moved : check_protection(runner, SETTLE_SECONDS, err);
 }
 
+static int hold_ceph(const struct rf_leave *leave, rf_error **err)
+{
+    if (!leave->has_turn || !rf_ceph_started())
+        return 0;
+    if (rf_ceph_may_leave(leave->profile, err) < 0 || rf_turn_record("", "ceph", json_true(), err) < 0)
+        return -1;
+    return rf_ceph_hold(leave->profile, true, err);
+}
+
+/* Ceph is asked before the guests move, and again afterwards. With `insist`, they move despite its refusal. */
+static int prepare(struct rf_leave *leave, bool insist, rf_error **err)
+{
+    if (!insist && rf_ceph_started() && rf_ceph_may_leave(leave->profile, err) < 0)
+        return -1;
+    return vacate(leave, err) < 0 ? -1 : hold_ceph(leave, err);
+}
+
+bool rf_leave_needed(void)
+{
+    return rf_stack_started() || rf_ceph_started();
+}
+
+bool rf_leave_ceph_held(void)
+{
+    rf_autojson json_t *note = rf_turn_held("");
+    return json_is_true(rf_turn_detail(note, "ceph"));
+}
+
 static int stop_stack(struct rf_leave *leave, rf_error **err)
 {
     if (leave->pause.held || rf_stack_pause(leave->env->runner, &leave->pause, err) == 0)
@@ -222,7 +251,7 @@ int rf_leave(struct rf_leave *leave, bool insist, rf_error **err)
         return -1;
     if (!clustered(leave) || leave->out)
         return 0;
-    if (vacate(leave, insist ? &ignored : err) < 0 && !insist)
+    if (prepare(leave, insist, insist ? &ignored : err) < 0 && !insist)
         return -1;
     rf_autofree char *why = rf_error_text(ignored);
     if (why)
@@ -239,8 +268,9 @@ int rf_leave_keep_stopped(struct rf_leave *leave, rf_error **err)
 {
     if (!clustered(leave) || leave->pause.held)
         return 0;
-    if (rf_stack_started())
-        return rf_fail(err, RF_BAD_MACHINE, "Pacemaker and Corosync are running");
+    if (rf_leave_needed())
+        return rf_fail(err, RF_BAD_MACHINE,
+                       rf_stack_started() ? "Pacemaker and Corosync are running" : "Ceph is running");
     return begin(leave, err) < 0 ? -1 : stop_stack(leave, err);
 }
 
@@ -276,8 +306,12 @@ static int check_recovered(const rf_profile *profile, rf_runner *runner, const j
         return rf_fail(err, RF_BAD_MACHINE, "'sudo richtfest update' has not succeeded here");
     if (rf_root_health(runner, "", profile->storage.encryption.unlock, err) < 0)
         return -1;
+    if (rf_leave_ceph_held() && rf_ceph_hold(profile, false, force ? NULL : err) < 0 && !force)
+        return -1;
     if (force)
         return 0;
+    if (rf_leave_ceph_held() && rf_ceph_require_clean(profile, err) < 0)
+        return -1;
     if (json_is_true(rf_turn_detail(note, "left")) && check_protection(runner, 0, err) < 0)
         return -1;
     rf_autojson json_t *problems = guest_problems(runner);
@@ -311,7 +345,7 @@ static void resume_stack(struct rf_leave *leave)
 int rf_leave_return(struct rf_leave *leave, bool wait, rf_error **err)
 {
     rf_autojson json_t *note = rf_turn_held("");
-    const bool waits = wait && leave->out && json_is_true(rf_turn_detail(note, "left"));
+    const bool waits = wait && leave->out && (json_is_true(rf_turn_detail(note, "left")) || rf_leave_ceph_held());
     resume_stack(leave);
     leave->out = false;
     /* If the service is at work, it passes the turn on. Only --force has to replace it. */
@@ -322,10 +356,13 @@ int rf_leave_return(struct rf_leave *leave, bool wait, rf_error **err)
         return locked;
     if (waits) {
         rf_lock_release(leave->node_lock);
-        rf_step_note(leave->env, "waiting until the HA guests are protected again");
+        rf_step_note(leave->env, "waiting until %s again",
+                     rf_turn_detail(note, "left") ? "the HA guests are protected" : "Ceph is clean");
     }
     for (const double deadline = rf_now() + RECOVER_SECONDS; waits && rf_now() < deadline;)
-        if (sleep(POLL_SECONDS) || check_protection(leave->env->runner, 0, NULL) == 0)
+        if (sleep(POLL_SECONDS) ||
+            ((!rf_turn_detail(note, "left") || check_protection(leave->env->runner, 0, NULL) == 0) &&
+             rf_ceph_require_clean(leave->profile, NULL) == 0))
             break;
     return pass_turn(leave->profile, leave->env->runner, leave->force, err);
 }

@@ -22,6 +22,12 @@ struct rf_leave {
     bool has_turn, out;
 };
 
+/* Whether other members rely on what runs here: Pacemaker or Ceph. */
+bool rf_leave_needed(void);
+
+/* Whether Ceph has agreed to do without this node, which still has the turn. */
+bool rf_leave_ceph_held(void);
+
 /* RF_BAD_MACHINE from the functions below means "not now": the node is still in service. */
 
 /* Takes only the turn, for work that guests do not notice. Repeatable. */

@@ -109,7 +109,7 @@ static int list_pending(struct rf_maintenance *run, struct pending *ret, rf_erro
             json_array_append(ret->stack, json_array_get(installable, i));
     ret->others = json_array_size(installable) - json_array_size(ret->stack);
     json_object_set(run->record, "pending", all);
-    if (!json_array_size(ret->stack) || !rf_stack_started()) {
+    if (!json_array_size(ret->stack) || !rf_leave_needed()) {
         json_object_del(run->record, "deferred");
         json_object_del(run->record, "deferred_since");
         return 0;
@@ -139,7 +139,7 @@ static int install(struct rf_maintenance *run, bool stack, rf_error **err)
     if (rf_packages_install(run->env.runner, stack, err) < 0 || list_pending(run, &after, err) < 0)
         return -1;
     json_object_set_new(run->record, "installed", difference(before, json_object_get(run->record, "pending")));
-    if (rf_restart_exposed("", run->env.runner, err) < 0)
+    if (rf_restart_exposed("", run->env.runner, err) < 0 || rf_packages_compile_modules(run->env.runner, err) < 0)
         return -1;
     if (command(run, RF_ARGV("richtfest", "verify-boot"), NULL, NULL) < 0)
         without_lock(run, RF_ARGV("richtfest", "verify-boot", "--mend"), NULL); /* a missing disk has its own alert */
@@ -159,8 +159,8 @@ static int fail_with_way_back(const struct rf_maintenance *run, const rf_error *
 /* Not even --force stops a stack that the HA guests depend on. */
 static int stop_stack(struct rf_maintenance *run, rf_error **err)
 {
-    const int outcome = run->may_leave && rf_stack_started() ? rf_leave(&run->leave, false, err)
-                                                             : rf_leave_keep_stopped(&run->leave, err);
+    const int outcome = run->may_leave && rf_leave_needed() ? rf_leave(&run->leave, false, err)
+                                                            : rf_leave_keep_stopped(&run->leave, err);
     return outcome < 0 ? rf_wrap(err, "the updates of the cluster stack have to wait") : 0;
 }
 
@@ -195,7 +195,7 @@ int rf_maintenance_update(struct rf_maintenance *run, rf_error **err)
     if (!unfinished(run))
         json_object_del(run->record, "unfinished");
     const bool others = pending.others || unfinished(run);
-    const bool stack_due = json_array_size(pending.stack) && (run->may_leave || !rf_stack_started());
+    const bool stack_due = json_array_size(pending.stack) && (run->may_leave || !rf_leave_needed());
     if (!others && !stack_due)
         return rf_remove_file(RF_UPDATE_MARK, err);
     if (rf_leave_take_turn(&run->leave, err) < 0)

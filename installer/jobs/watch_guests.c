@@ -18,6 +18,7 @@
 #include "postinstall/office/vpn_users.h"
 #include "postinstall/operations/pool_upkeep.h"
 #include "postinstall/operations/snapshot_expiry.h"
+#include "raid/pool/start.h"
 
 #define WHAT "richtfest watch-guests"
 #define SPOOL RF_STATE_DIR "/report-watch.spool" /* a run may be at work with the other one */
@@ -97,6 +98,7 @@ int rf_watch_guests(rf_error **err)
     if (alone < 0 || rf_on_node_open_partly(&node, err) < 0)
         return -1;
     rf_export_recover(node.model);
+    rf_pool_record_zfs(node.profile);
     rf_pool_upkeep(node.model);
     rf_autojson json_t *news = NULL;
     const int judged = rf_watch_judge(node.model, alone, &news, err);

@@ -12,6 +12,7 @@
 #include "profiles/schema/level.h"
 #include "raid/disk/arrays.h"
 #include "raid/pool/pool.h"
+#include "raid/pool/zfs.h"
 
 #include <stdarg.h>
 #include <string.h>
@@ -101,7 +102,8 @@ static void judge_array(json_t *pool, const struct rf_pool *asked)
         (array && rf_json_integer(array, "working", 0) < rf_json_integer(array, "members", 0)))
         add_problem(pool, "/degraded", true, "needs attention: its array has %lld of %lld members working%s",
                     rf_json_integer(array, "working", 0), rf_json_integer(array, "members", 0), faulty ?: "");
-    else if (array && json_array_size(disks) < asked->count + asked->spares)
+    else if ((array || (rf_pool_has_disks(asked) && json_is_false(json_object_get(pool, "degraded")))) &&
+             json_array_size(disks) < asked->count + asked->spares)
         add_problem(pool, "/degraded", false, "has only %zu of the profile's %u disks", json_array_size(disks),
                     asked->count + asked->spares);
 }
@@ -115,7 +117,9 @@ static void add_usage(json_t *pool, const struct rf_pool_usage *usage)
     else if (usage->metadata_percent >= FULL_PERCENT)
         add_problem(pool, "/space", false, "has used %u %% of its metadata; see lvmthin(7)", usage->metadata_percent);
     if (usage->degraded)
-        add_problem(pool, "/degraded", true, "lacks redundancy or has errors; see 'ceph health detail' in its cluster");
+        add_problem(pool, "/degraded", true, "needs attention: %s", usage->health);
+    else if (*usage->health)
+        add_problem(pool, "/health", false, "has a warning: %s", usage->health);
 }
 
 static void check_owners(json_t *pool, const char *name)
@@ -151,33 +155,47 @@ static void examine(json_t *pool, const char *name, bool known)
                     name);
 }
 
-static json_t *notes_of(const struct rf_disk_pool *pool, size_t index, const rf_problems *problems)
+static json_t *notes_of(const struct rf_disk_pool *pool, const rf_profile *profile, const rf_problems *problems)
 {
-    rf_autofree char *prefix = rf_format("storage.pools[%zu]", index);
+    rf_autofree char *prefix = rf_pool_key(profile, pool->asked);
     json_t *notes = json_array();
     for (size_t i = 0; i < problems->count; i++)
         if (strncmp(problems->items[i].key, prefix, strlen(prefix)) == 0)
             json_array_append_new(notes, json_string(problems->items[i].text));
-    for (size_t i = 0; pool->present && pool->wanted && i < pool->wanted->disks_count; i++)
+    for (size_t i = 0; pool->known && pool->wanted && i < pool->wanted->disks_count; i++)
         if (!pool->wanted->disks[i].committed)
             json_array_append_new(notes, json_sprintf("disk %s can join it: `richtfest apply --node` adds it",
                                                       pool->wanted->disks[i].name));
     return notes;
 }
 
+static void mark_zfs_faults(const struct rf_disk_pool *pool, json_t *disks)
+{
+    rf_autojson json_t *working = rf_zfs_in_sync(pool->asked->name);
+    for (size_t i = 0; json_array_size(working) && i < json_array_size(disks); i++) {
+        bool found = false;
+        for (size_t j = 0; j < json_array_size(working); j++)
+            found |= strcmp(json_string_value(json_array_get(working, j)),
+                            rf_separate_device(&pool->present->disks[i])) == 0;
+        json_object_set_new(json_array_get(disks, i), "faulty", json_boolean(!found));
+    }
+}
+
 static json_t *pool_json(const struct rf_disk_pool *pool, const json_t *facts, json_t *arrays)
 {
     const char *name = pool->asked->name;
     rf_autofree char *path = rf_pool_directory("", name);
-    rf_autojson json_t *array = rf_pool_is_local(pool->asked) ? take_array(arrays, name) : NULL;
+    rf_autojson json_t *array = rf_pool_is_array(pool->asked) ? take_array(arrays, name) : NULL;
     rf_autofree char *source = rf_pool_source(pool->asked);
-    json_t *json =
-        json_pack("{s:s,s:s,s:s*,s:s*,s:s,s:O*,s:o,s:o,s:[],s:[]}", "name", name, "kind",
-                  rf_pool_kind_name(pool->asked->kind), "level", source ? NULL : rf_level_name(pool->asked->level),
-                  "source", source, "path", path, "array", array, "disks", disks_json(pool->present, array), "guests",
-                  json_incref(json_object_get(facts, "guests")) ?: json_array(), "orphans", "problems");
+    json_t *json = json_pack("{s:s,s:s,s:s*,s:s*,s:s,s:O*,s:o,s:o,s:[],s:[]}", "name", name, "kind",
+                             rf_pool_kind_name(pool->asked->kind), "level",
+                             rf_pool_is_local(pool->asked) ? rf_level_name(pool->asked->level) : NULL, "source", source,
+                             "path", path, "array", array, "disks", disks_json(pool->present, array), "guests",
+                             json_incref(json_object_get(facts, "guests")) ?: json_array(), "orphans", "problems");
     json_object_set_new(json, "shared", json_boolean(pool->asked->shared));
     examine(json, name, facts != NULL);
+    if (pool->asked->kind == RF_POOL_ZFS && json_is_true(json_object_get(json, "degraded")))
+        mark_zfs_faults(pool, json_object_get(json, "disks"));
     judge_array(json, pool->asked);
     return json;
 }
@@ -196,7 +214,7 @@ json_t *rf_pools_json(const rf_profile *profile, const rf_machine *machine, json
     for (size_t i = 0; i < pools.count; i++) {
         const json_t *known = json_object_get(json_object_get(facts, "pools"), pools.items[i].asked->name);
         json_t *pool = pool_json(&pools.items[i], known, arrays);
-        json_object_set_new(pool, "notes", notes_of(&pools.items[i], i, &problems));
+        json_object_set_new(pool, "notes", notes_of(&pools.items[i], profile, &problems));
         json_array_append_new(list, pool);
     }
     return list;

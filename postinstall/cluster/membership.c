@@ -6,6 +6,7 @@
 #include "base/core/units.h"
 #include "postinstall/cluster/bundle.h"
 #include "postinstall/cluster/keys.h"
+#include "postinstall/cluster/sync.h"
 #include "postinstall/cluster/ticket.h"
 #include "postinstall/cluster/update.h"
 
@@ -300,14 +301,31 @@ char *rf_cluster_ticket(const rf_cluster *cluster, rf_runner *runner, const stru
                                               seed, expires, NULL});
 }
 
+static json_t *removal_args(const rf_cluster *cluster, const struct rf_removal *removal, rf_error **err)
+{
+    if (same(removal->node, cluster->self->id)) {
+        rf_fail(err, RF_BAD_MACHINE, "a node cannot remove itself; run this command on a member that stays");
+        return NULL;
+    }
+    json_t *args = json_pack("{s:s,s:s,s:b,s:s*}", "node", removal->node, "without", removal->node, "minority",
+                             removal->force, "heir", removal->abandon ? cluster->self->id : NULL);
+    return args ?: json_object();
+}
+
+int rf_cluster_may_remove(const rf_cluster *cluster, rf_runner *runner, const struct rf_removal *removal,
+                          rf_error **err)
+{
+    rf_autojson json_t *args = removal_args(cluster, removal, err), *answers = NULL;
+    if (!args || rf_cluster_sync(cluster, runner, &answers, err) < 0)
+        return -1;
+    rf_autojson json_t *copy = rf_cluster_bundle_read(cluster->root, err);
+    return copy ? rf_edit_remove(&(struct rf_change){copy, args, answers}, err) : -1;
+}
+
 int rf_cluster_remove(const rf_cluster *cluster, rf_runner *runner, const struct rf_removal *removal, rf_error **err)
 {
-    if (same(removal->node, cluster->self->id))
-        return rf_fail(err, RF_BAD_MACHINE, "a node cannot remove itself; run this command on a member that stays");
-    rf_autojson json_t *args =
-        json_pack("{s:s,s:s,s:b,s:s*}", "node", removal->node, "without", removal->node, "minority", removal->force,
-                  "heir", removal->abandon ? cluster->self->id : NULL);
-    return rf_leader_submit(cluster, runner, "remove", rf_edit_remove, args, err);
+    rf_autojson json_t *args = removal_args(cluster, removal, err);
+    return args ? rf_leader_submit(cluster, runner, "remove", rf_edit_remove, args, err) : -1;
 }
 
 int rf_verb_ticket(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)

@@ -24,6 +24,10 @@ struct rf_removal {
 /* Removes a member and revokes its keys. If it is reachable, it deletes its copy of the shared state. */
 int rf_cluster_remove(const rf_cluster *cluster, rf_runner *runner, const struct rf_removal *removal, rf_error **err);
 
+/* Only its checks. */
+int rf_cluster_may_remove(const rf_cluster *cluster, rf_runner *runner, const struct rf_removal *removal,
+                          rf_error **err);
+
 /* The edits behind the verbs below. Pure, except that admitting reads the clock. */
 rf_edit rf_edit_ticket, rf_edit_admit, rf_edit_remove;
 

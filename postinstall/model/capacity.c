@@ -7,11 +7,21 @@
 
 #include <string.h>
 
-enum { RESERVE_PART = 50 };
+enum { RESERVE_PART = 50, ZFS_CACHE_GIB = 2, CEPH_MONITOR_GIB = 2, CEPH_OSD_GIB = 4 };
+
+static uint64_t for_pools(const rf_profile *profile)
+{
+    const struct rf_pool *ceph = rf_profile_own_ceph(profile);
+    unsigned cache = 0;
+    for (size_t i = 0; i < profile->storage.pools_count; i++)
+        cache = profile->storage.pools[i].kind == RF_POOL_ZFS ? ZFS_CACHE_GIB : cache;
+    return RF_GIB * (cache + (ceph ? CEPH_MONITOR_GIB + CEPH_OSD_GIB * ceph->count : 0));
+}
 
 uint64_t rf_capacity_reserve(const rf_profile *profile, uint64_t memory)
 {
-    return profile->node.reserve.memory ? profile->node.reserve.memory : RF_GIB + memory / RESERVE_PART;
+    return profile->node.reserve.memory ? profile->node.reserve.memory
+                                        : RF_GIB + memory / RESERVE_PART + for_pools(profile);
 }
 
 uint64_t rf_capacity_room(const rf_profile *profile, uint64_t memory)

@@ -5,6 +5,7 @@
 #include "postinstall/network/mesh.h"
 #include "postinstall/network/second_link.h"
 #include "postinstall/network/vpn_sites.h"
+#include "postinstall/storage/ceph_client.h"
 
 enum { TCP_IP_HEADERS = 40 };
 
@@ -63,9 +64,14 @@ void rf_cluster_rules_node(char **text, const rf_node_model *model)
               "    }\n\n"
               "    chain output {\n"
               "        type filter hook output priority filter; policy accept;\n"
-              "        ip daddr %s tcp dport " DRBD_PORTS " meta skuid != 0 reject with tcp reset comment \"DRBD\"\n"
-              "    }\n",
+              "        ip daddr %s tcp dport " DRBD_PORTS " meta skuid != 0 reject with tcp reset comment \"DRBD\"\n",
               mesh, model->cluster->front_address, mesh, mesh);
+    if (rf_profile_own_ceph(model->profile))
+        rf_append(text,
+                  "        ip daddr %s tcp dport { %u, 6800-%u } meta skuid != { 0, %u } reject with tcp reset comment "
+                  "\"Ceph\"\n",
+                  mesh, RF_CEPH_MONITOR_PORT, RF_CEPH_LAST_PORT, RF_CEPH_UID);
+    rf_append(text, "    }\n");
 }
 
 void rf_cluster_rules_forward(char **text, const rf_node_model *model)

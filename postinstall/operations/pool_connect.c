@@ -5,9 +5,11 @@
 #include "base/core/ident.h"
 #include "base/core/memory.h"
 #include "base/tools/pool_mount.h"
+#include "postinstall/ceph/deploy.h"
 #include "postinstall/cluster/share.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/model/logins.h"
+#include "postinstall/storage/ceph_client.h"
 #include "postinstall/storage/pool.h"
 
 #include <dirent.h>
@@ -19,15 +21,19 @@ enum { FIRST_LANE = 80200, LOGIN_MAX = 1 << 16 }; /* beside those of raid/pool/s
 /* The record without its token. */
 static json_t *settings_of(const rf_profile *profile, const struct rf_pool *asked)
 {
-    rf_autofree char *server = rf_pool_server(asked);
+    rf_autofree char *server = rf_pool_server(asked) ?: rf_strdup("the nodes' Ceph");
     rf_autofree char *group = asked->kind == RF_POOL_ISCSI ? rf_format(RF_POOL_GROUP "%s", asked->name) : NULL;
     const char *holder = asked->shared ? profile->cluster.id : profile->node.id;
     rf_autofree char *prefix = asked->kind == RF_POOL_CEPH ? rf_format("rf.%s.%s", holder, asked->name) : NULL;
-    return json_pack("{s:i,s:s,s:s,s:s,s:s,s:s*,s:s*,s:s*,s:s*,s:s*,s:s*,s:s*,s:s*,s:o*}", "format", 1, "name",
-                     asked->name, "kind", rf_pool_kind_name(asked->kind), "node", profile->node.id, "server", server,
-                     "path", asked->path, "share", asked->share, "target", asked->target, "wwn", asked->wwn,
-                     "ceph_pool", asked->ceph_pool, "user", asked->user, "group", group, "prefix", prefix, "shared",
-                     asked->shared ? json_true() : NULL);
+    json_t *pool = json_pack("{s:i,s:s,s:s,s:s,s:s,s:s*,s:s*,s:s*,s:s*,s:s*,s:s*,s:s*,s:s*,s:o*}", "format", 1, "name",
+                             asked->name, "kind", rf_pool_kind_name(asked->kind), "node", profile->node.id, "server",
+                             server, "path", asked->path, "share", asked->share, "target", asked->target, "wwn",
+                             asked->wwn, "ceph_pool", asked->ceph_pool, "user", asked->user, "group", group, "prefix",
+                             prefix, "shared", asked->shared ? json_true() : NULL);
+    if (rf_pool_is_own_ceph(asked))
+        json_object_update_new(pool,
+                               json_pack("{s:b,s:s,s:s}", "own", true, "ceph_pool", asked->name, "user", "admin"));
+    return pool;
 }
 
 static char *login_path(const char *name, bool shared)
@@ -212,6 +218,22 @@ static int step_apply(struct rf_step_env *env, const void *profile, rf_error **e
     return rf_pool_connect(profile, pool_of(env, profile), false, err);
 }
 
+/* It follows the steps of the pool's disks, also if they fail. Returns its id, which the caller frees. */
+static char *add_ceph(const rf_profile *profile, const struct rf_pool *asked, bool available, rf_plan *plan)
+{
+    char *id = rf_format("pool/%s/ceph", asked->name);
+    struct rf_step *step = rf_plan_add(plan, &rf_step_ceph, profile, RF_PHASE_NODE, id,
+                                       "Pool %s: Start Ceph with the other members", asked->name);
+    const char *last = NULL;
+    for (const struct rf_step *earlier = plan->steps; earlier < step; earlier++)
+        last = strncmp(earlier->id, id, strlen(id) - strlen("ceph")) == 0 ? earlier->id : last;
+    rf_step_after(step, last, true);
+    step->lane = FIRST_LANE + RF_POOLS_MAX;
+    step->independent = true;
+    step->done = available;
+    return id;
+}
+
 void rf_pool_connect_steps(const rf_profile *profile, const json_t *facts, rf_plan *plan)
 {
     static const struct rf_step_ops ops = {"pool-connect", step_probe, step_apply, NULL};
@@ -219,13 +241,17 @@ void rf_pool_connect_steps(const rf_profile *profile, const json_t *facts, rf_pl
         const struct rf_pool *asked = &profile->storage.pools[i];
         const json_t *known = json_object_get(facts, asked->name);
         rf_autofree char *id = rf_format("pool/%s", asked->name), *source = rf_pool_source(asked);
-        if (!source)
+        const bool available = json_is_true(json_object_get(known, "available"));
+        if (rf_pool_is_local(asked))
             continue;
+        rf_autofree char *ceph = rf_pool_is_own_ceph(asked) ? add_ceph(profile, asked, available, plan) : NULL;
         struct rf_step *step = rf_plan_add(plan, &ops, profile, RF_PHASE_NODE, id, "Pool %s: Connect %s (%s)",
-                                           asked->name, source, rf_pool_kind_name(asked->kind));
+                                           asked->name, source ?: "it", rf_pool_kind_name(asked->kind));
+        if (ceph)
+            rf_step_after(step, ceph, true);
         step->lane = FIRST_LANE + (unsigned)i;
         step->independent = true;
-        step->done = json_is_true(json_object_get(known, "available"));
+        step->done = available;
         step->destroys = !known && has_consent(profile, asked) ? rf_format("any data on the LUN %s", asked->wwn) : NULL;
     }
 }

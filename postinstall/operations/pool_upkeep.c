@@ -2,6 +2,7 @@
 #include "postinstall/operations/pool_upkeep.h"
 
 #include "postinstall/backup/source.h"
+#include "postinstall/ceph/maintain.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/disks.h"
@@ -38,4 +39,7 @@ void rf_pool_upkeep(const rf_node_model *model)
             end_export(&model->guests[i]);
             resume(&model->guests[i]);
         }
+    const struct rf_pool *ceph = rf_profile_own_ceph(model->profile);
+    if (ceph && rf_pool_available(model->root, ceph->name))
+        rf_ceph_remove_former(model->profile, NULL);
 }

@@ -4,5 +4,6 @@
 
 #include "postinstall/model/node.h"
 
-/* Resumes those that a full pool or volume has paused once there is space, and ends what a killed export has left. */
+/* Resumes those that a full pool or volume has paused once there is space, ends what a killed export has left, and
+ * purges the OSDs that Ceph no longer needs. */
 void rf_pool_upkeep(const rf_node_model *model);

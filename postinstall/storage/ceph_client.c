@@ -3,8 +3,15 @@
 
 #include "base/core/memory.h"
 
+bool rf_ceph_is_own(const json_t *pool)
+{
+    return json_is_true(json_object_get(pool, "own"));
+}
+
 char *rf_ceph_file(const json_t *pool, const char *suffix)
 {
+    if (rf_ceph_is_own(pool))
+        return rf_format("/etc/ceph/ceph.%s", suffix);
     return rf_format(RF_POOL_RUN_DIR "/%s.%s", rf_pool_text(pool, "name"), suffix);
 }
 

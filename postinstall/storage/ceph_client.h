@@ -4,6 +4,14 @@
 
 #include "postinstall/storage/kind.h"
 
+#define RF_CEPH_CONF "/etc/ceph/ceph.conf" /* of the Ceph that the nodes run */
+#define RF_CEPH_RUN "/run/richtfest-ceph"  /* its keys, and its daemons' directories; absent until it is configured */
+
+enum { RF_CEPH_MONITOR_PORT = 3300, RF_CEPH_LAST_PORT = 7000, RF_CEPH_UID = 64045 /* fixed in Debian */ };
+
+/* Whether the nodes run this pool's Ceph. */
+bool rf_ceph_is_own(const json_t *pool);
+
 /* The pool's "conf" or "keyring". */
 char *rf_ceph_file(const json_t *pool, const char *suffix);
 

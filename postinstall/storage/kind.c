@@ -9,8 +9,8 @@
 enum { RECORD_MAX = 1 << 16 };
 
 static const struct rf_pool_ops xfs = {.kind = "xfs", .clones = true};
-static const struct rf_pool_ops *const kinds[] = {&rf_pool_lvm_thin, &rf_pool_nfs, &rf_pool_smb, &rf_pool_iscsi,
-                                                  &rf_pool_ceph};
+static const struct rf_pool_ops *const kinds[] = {&rf_pool_lvm_thin, &rf_pool_zfs,   &rf_pool_nfs,
+                                                  &rf_pool_smb,      &rf_pool_iscsi, &rf_pool_ceph};
 
 json_t *rf_pool_load(const char *root, const char *name)
 {
@@ -55,8 +55,8 @@ json_t *rf_pool_volumes(const json_t *pool, rf_error **err)
     return names;
 }
 
-static char *run(const char *const *program, const char *const *words, const char *input, unsigned seconds,
-                 rf_error **err)
+char *rf_pool_run(const char *const *program, const char *const *words, const char *input, unsigned seconds,
+                  rf_error **err)
 {
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autoargv struct rf_argv argv = {0};
@@ -84,12 +84,12 @@ static char *run(const char *const *program, const char *const *words, const cha
 
 char *rf_pool_ask(const char *const *program, const char *const *words, rf_error **err)
 {
-    return run(program, words, NULL, RF_POOL_ANSWER_SECONDS, err);
+    return rf_pool_run(program, words, NULL, RF_POOL_ANSWER_SECONDS, err);
 }
 
 int rf_pool_change(const char *const *program, const char *const *words, const char *input, rf_error **err)
 {
-    rf_autofree char *output = run(program, words, input, RF_PATIENT_SECONDS, err);
+    rf_autofree char *output = rf_pool_run(program, words, input, RF_PATIENT_SECONDS, err);
     return output ? 0 : -1;
 }
 

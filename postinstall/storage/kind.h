@@ -20,6 +20,7 @@ struct rf_pool_usage {
     uint64_t size, free;
     unsigned metadata_percent;
     bool degraded;
+    char health[512]; /* why it is degraded, or a warning; else empty */
 };
 
 /* Storage on a server. It holds a token, which is also in the record of each node that uses it. */
@@ -68,14 +69,15 @@ struct rf_sharing_ops {
 
 struct rf_pool_ops {
     const char *kind;
-    bool clones;                                                                       /* its files can share blocks */
+    bool clones;   /* its files can share blocks */
+    bool suspends; /* its I/O waits for lost disks */
     int (*usage)(const json_t *pool, struct rf_pool_usage *ret_usage, rf_error **err); /* NULL: statvfs(3) */
     const struct rf_remote_ops *remote;   /* NULL: it is on the node's own disks, and raid/pool starts it */
     const struct rf_volume_ops *volumes;  /* NULL: it supplies files */
     const struct rf_sharing_ops *sharing; /* NULL: it cannot be shared */
 };
 
-extern const struct rf_pool_ops rf_pool_lvm_thin, rf_pool_nfs, rf_pool_smb, rf_pool_iscsi, rf_pool_ceph;
+extern const struct rf_pool_ops rf_pool_lvm_thin, rf_pool_zfs, rf_pool_nfs, rf_pool_smb, rf_pool_iscsi, rf_pool_ceph;
 
 /* The record of a pool, which the caller owns; NULL if it has none or that is damaged. */
 json_t *rf_pool_load(const char *root, const char *name);
@@ -95,7 +97,11 @@ char *rf_pool_volume_prefix(const json_t *pool);
 /* The names of those volumes, as an array that the caller owns. */
 json_t *rf_pool_volumes(const json_t *pool, rf_error **err);
 
-/* Runs `program` followed by `words`, which may be NULL, and returns its output. The caller frees it. */
+/* Runs `program` followed by `words`, and returns its output. The caller frees it. `words`, `input`: or NULL. */
+char *rf_pool_run(const char *const *program, const char *const *words, const char *input, unsigned seconds,
+                  rf_error **err);
+
+/* The same for a command that reads. */
 char *rf_pool_ask(const char *const *program, const char *const *words, rf_error **err);
 
 /* The same, but "" if the command says that its file or object does not exist. */

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* The kind ceph: RBD images in an external cluster. The kernel maps them, so QEMU holds no key. */
+/* The kind ceph: RBD images, on the nodes or in another cluster. The kernel maps them, so QEMU holds no key. */
 #include "base/core/config_file.h"
 #include "base/core/memory.h"
 #include "postinstall/storage/ceph_client.h"
 #include "postinstall/storage/ceph_fence.h"
+#include "profiles/schema/profile.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -12,7 +13,7 @@ enum { KEY_LENGTH = 40 };
 
 #define BASE64 "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
 
-static int connect_cluster(const json_t *pool, const char *password, rf_error **err)
+static int configure_client(const json_t *pool, const char *password, rf_error **err)
 {
     rf_autofree char *configuration = rf_ceph_file(pool, "conf"), *keyring = rf_ceph_file(pool, "keyring");
     rf_autofree char *text =
@@ -28,6 +29,13 @@ static int connect_cluster(const json_t *pool, const char *password, rf_error **
                        rf_pool_text(pool, "user"));
     return rf_config_file_set("", keyring, key, 0600, err) < 0 ? -1
                                                                : rf_config_file_set("", configuration, text, 0600, err);
+}
+
+static int connect_cluster(const json_t *pool, const char *password, rf_error **err)
+{
+    if (!rf_ceph_is_own(pool))
+        return configure_client(pool, password, err);
+    return rf_exists(RF_CEPH_RUN) ? 0 : rf_fail(err, RF_FAILED, "Ceph has not been started on this node");
 }
 
 /* Several nodes may use one Ceph pool. */
@@ -75,9 +83,10 @@ static char *device_of(const json_t *pool, const char *volume)
 static int map(const json_t *pool, const char *volume, rf_error **err)
 {
     rf_autofree char *device = device_of(pool, volume);
+    /* The mesh is encrypted already. */
+    const char *options = rf_ceph_is_own(pool) ? "noshare,ms_mode=prefer-crc" : "noshare,ms_mode=secure";
     if (!rf_exists(device) &&
-        rf_ceph_change(pool, RF_ARGV("rbd", "device", "map", "--options=noshare,ms_mode=secure", volume), NULL, err) <
-            0)
+        rf_ceph_change(pool, RF_ARGV("rbd", "device", "map", "--options", options, volume), NULL, err) < 0)
         return -1;
     return rf_pool_shared(pool) ? rf_ceph_register(pool, device, err) : 0;
 }
@@ -164,27 +173,57 @@ static int attach(const json_t *pool, const char *device, enum rf_attach mode, r
     return map(pool, volume, err);
 }
 
+/* Ceph calls itself healthy again once it has marked a dead disk out. NULL if nothing is missing. */
+static const char *missing_daemons(const json_t *status)
+{
+    const json_t *osds = json_object_get(status, "osdmap");
+    if (rf_json_integer(osds, "num_in_osds", 0) < rf_json_integer(osds, "num_osds", 0))
+        return "an OSD is out, as 'sudo ceph osd tree' shows";
+    return rf_json_integer(json_object_get(status, "monmap"), "num_mons", 0) < RF_CEPH_COPIES
+               ? "it has too few monitors"
+               : NULL;
+}
+
+/* The other warnings of an external cluster are for its operator. */
+static void add_health(const json_t *pool, const json_t *status, struct rf_pool_usage *usage)
+{
+    rf_autofree char *text = rf_ceph_is_own(pool) ? rf_strdup(missing_daemons(status)) : NULL;
+    const json_t *health = json_object_get(status, "health");
+    usage->degraded = text != NULL;
+    const char *code;
+    json_t *check;
+    json_object_foreach(json_object_get(health, "checks"), code, check)
+    {
+        const bool severe = strcmp(rf_pool_text(check, "severity"), "HEALTH_ERR") == 0 ||
+                            strcmp(code, "OSD_DOWN") == 0 || strcmp(code, "PG_DEGRADED") == 0 ||
+                            strcmp(code, "PG_AVAILABILITY") == 0 || strcmp(code, "MON_DOWN") == 0;
+        usage->degraded |= severe;
+        if (severe || (rf_ceph_is_own(pool) && !json_is_true(json_object_get(check, "muted"))))
+            rf_append(&text, "%s%s", text ? "; " : "", rf_pool_text(json_object_get(check, "summary"), "message"));
+    }
+    if (text)
+        snprintf(usage->health, sizeof(usage->health), "%.400s; see 'sudo ceph health detail'%s", text,
+                 rf_ceph_is_own(pool) ? "" : " in its cluster");
+}
+
 static int usage(const json_t *pool, struct rf_pool_usage *ret_usage, rf_error **err)
 {
     rf_autojson json_t *space = rf_ceph_query(pool, RF_ARGV("ceph", "df", "detail"), err);
-    rf_autojson json_t *health = space ? rf_ceph_query(pool, RF_ARGV("ceph", "health"), err) : NULL;
-    const json_t *pools = json_object_get(space, "pools"), *checks = json_object_get(health, "checks");
-    for (size_t i = 0; health && i < json_array_size(pools); i++) {
+    rf_autojson json_t *status = space ? rf_ceph_query(pool, RF_ARGV("ceph", "status"), err) : NULL;
+    const json_t *pools = json_object_get(space, "pools");
+    for (size_t i = 0; status && i < json_array_size(pools); i++) {
         const json_t *one = json_array_get(pools, i), *stats = json_object_get(one, "stats");
         const json_int_t stored = rf_json_integer(stats, "stored", 0), quota = rf_json_integer(stats, "quota_bytes", 0);
         const json_int_t most = stored + rf_json_integer(stats, "max_avail", 0),
                          size = quota && quota < most ? quota : most;
         if (strcmp(rf_pool_text(one, "name"), rf_pool_text(pool, "ceph_pool")) != 0)
             continue;
-        *ret_usage = (struct rf_pool_usage){.size = (uint64_t)size,
-                                            .free = size > stored ? (uint64_t)(size - stored) : 0,
-                                            .degraded = strcmp(rf_pool_text(health, "status"), "HEALTH_ERR") == 0 ||
-                                                        json_object_get(checks, "OSD_DOWN") ||
-                                                        json_object_get(checks, "PG_DEGRADED") ||
-                                                        json_object_get(checks, "PG_AVAILABILITY")};
+        *ret_usage =
+            (struct rf_pool_usage){.size = (uint64_t)size, .free = size > stored ? (uint64_t)(size - stored) : 0};
+        add_health(pool, status, ret_usage);
         return 0;
     }
-    return health ? rf_fail(err, RF_FAILED, "'ceph df' does not list the pool %s", rf_pool_text(pool, "ceph_pool"))
+    return status ? rf_fail(err, RF_FAILED, "'ceph df' does not list the pool %s", rf_pool_text(pool, "ceph_pool"))
                   : -1;
 }
 

@@ -117,8 +117,14 @@ static json_t *ask_usage(const json_t *pool, rf_error **err)
     struct rf_pool_usage usage;
     if (rf_pool_ops_of(pool)->usage(pool, &usage, err) < 0)
         return NULL;
-    return json_pack("{s:I,s:I,s:i,s:b}", "size", (json_int_t)usage.size, "free", (json_int_t)usage.free, "metadata",
-                     (int)usage.metadata_percent, "degraded", usage.degraded);
+    return json_pack("{s:o*,s:I,s:I,s:i,s:b}", "health", json_string(usage.health), "size", (json_int_t)usage.size,
+                     "free", (json_int_t)usage.free, "metadata", (int)usage.metadata_percent, "degraded",
+                     usage.degraded);
+}
+
+static bool can_hang(const json_t *pool)
+{
+    return rf_pool_ops_of(pool)->remote || rf_pool_ops_of(pool)->suspends;
 }
 
 /* stat(2), unlike access(2), fails once XFS has shut down. */
@@ -127,7 +133,7 @@ static bool is_started(const char *root, const char *name, const json_t *pool)
     rf_autofree char *images = rf_pool_directory(root, name);
     struct stat status;
     return *name && !strpbrk(name, "./") && (*root || rf_pool_mounted(name)) &&
-           (rf_pool_ops_of(pool)->remote || stat(images, &status) == 0);
+           (can_hang(pool) || stat(images, &status) == 0);
 }
 
 int rf_pool_require(const char *root, const char *name, rf_error **err)
@@ -136,13 +142,13 @@ int rf_pool_require(const char *root, const char *name, rf_error **err)
         return 0;
     rf_autojson json_t *pool = rf_pool_load(root, name);
     if (!pool)
-        return rf_fail(err, RF_FAILED, "this node has no pool %s; list it in `storage.pools`, and apply the profile",
-                       name);
+        return rf_fail(err, RF_FAILED,
+                       "this node has no pool %s; once the profile lists it, 'richtfest apply' creates it", name);
     if (!is_started(root, name, pool))
         return rf_fail(err, RF_FAILED,
                        "pool %s is unavailable; 'sudo richtfest apply --node' starts it or names the cause", name);
     const struct rf_pool_ops *ops = rf_pool_ops_of(pool);
-    if (!ops->remote && !ops->volumes) /* the mount of a pool of volumes has only links */
+    if (!can_hang(pool) && !ops->volumes) /* the mount of a pool of volumes has only links */
         return 0;
     rf_autojson json_t *answers =
         ops->remote ? ask_shared(pool, "token", ask_token, err) : ask_shared(pool, "usage", ask_usage, err);
@@ -157,7 +163,7 @@ bool rf_pool_available(const char *root, const char *pool)
 bool rf_pool_may_hang(const char *path)
 {
     rf_autojson json_t *pool = rf_pool_at(path);
-    return rf_pool_ops_of(pool)->remote && !rf_pool_available("", rf_pool_text(pool, "name"));
+    return can_hang(pool) && !rf_pool_available("", rf_pool_text(pool, "name"));
 }
 
 static int file_system_usage(const char *root, const char *name, struct rf_pool_usage *ret_usage, rf_error **err)
@@ -179,6 +185,7 @@ int rf_pool_usage(const char *root, const char *name, struct rf_pool_usage *ret_
     rf_autojson json_t *usage = ask_shared(pool, "usage", ask_usage, err);
     *ret_usage = (struct rf_pool_usage){
         (uint64_t)rf_json_integer(usage, "size", 0), (uint64_t)rf_json_integer(usage, "free", 0),
-        (unsigned)rf_json_integer(usage, "metadata", 0), json_is_true(json_object_get(usage, "degraded"))};
+        (unsigned)rf_json_integer(usage, "metadata", 0), json_is_true(json_object_get(usage, "degraded")), ""};
+    snprintf(ret_usage->health, sizeof(ret_usage->health), "%s", rf_pool_text(usage, "health"));
     return usage ? 0 : rf_wrap(err, "cannot read the state of pool %s", name);
 }

@@ -20,7 +20,7 @@ json_t *rf_pool_at(const char *path);
 int rf_pool_require(const char *root, const char *pool, rf_error **err);
 bool rf_pool_available(const char *root, const char *pool);
 
-/* Whether `path` is in a network pool that is unavailable. */
+/* Whether `path` is in a network or ZFS pool that is unavailable. */
 bool rf_pool_may_hang(const char *path);
 
 /* Fails unless `found` is the token in the pool's record. */

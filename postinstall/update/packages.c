@@ -14,10 +14,37 @@ enum { QUERY_SECONDS = 900, INSTALL_SECONDS = 3 * 3600 };
 
 /* Each matches the start of a name, in the syntax that POSIX and unattended-upgrades' Python share. */
 static const char *const stack_patterns[] = {
-    "corosync",           "libcorosync",  "libcfg[0-9]",    "libcmap[0-9]",    "libcpg[0-9]",   "libquorum[0-9]",
-    "libvotequorum[0-9]", "libknet[0-9]", "libnozzle[0-9]", "libqb[0-9]",      "libqb-tools",   "pacemaker",
-    "libpacemaker",       "libcib[0-9]",  "libcrmcluster",  "libcrmcommon",    "libcrmservice", "liblrmd[0-9]",
-    "libpe-rules",        "libpe-status", "libstonithd",    "resource-agents", "sbd$",          "drbd-utils",
+    "corosync",
+    "libcorosync",
+    "libcfg[0-9]",
+    "libcmap[0-9]",
+    "libcpg[0-9]",
+    "libquorum[0-9]",
+    "libvotequorum[0-9]",
+    "libknet[0-9]",
+    "libnozzle[0-9]",
+    "libqb[0-9]",
+    "libqb-tools",
+    "pacemaker",
+    "libpacemaker",
+    "libcib[0-9]",
+    "libcrmcluster",
+    "libcrmcommon",
+    "libcrmservice",
+    "liblrmd[0-9]",
+    "libpe-rules",
+    "libpe-status",
+    "libstonithd",
+    "resource-agents",
+    "sbd$",
+    "drbd-utils",
+    "ceph",
+    "libceph",
+    "librados",
+    "librbd",
+    "librgw",
+    "libsqlite3-mod-ceph",
+    "python3-(ceph|rados|rbd|rgw)",
 };
 
 static int run(rf_runner *runner, const char *const *argv, unsigned seconds, struct rf_result *result, rf_error **err)
@@ -135,4 +162,11 @@ json_t *rf_packages_stack_changes(const char *hook_input)
         json_array_append_new(names, json_string(name));
     }
     return names;
+}
+
+int rf_packages_compile_modules(rf_runner *runner, rf_error **err)
+{
+    rf_autoresult struct rf_result result = {0};
+    return rf_exists("/usr/sbin/dkms") ? run(runner, RF_ARGV(RF_ZFS_MODULE, "update"), INSTALL_SECONDS, &result, err)
+                                       : 0;
 }

@@ -21,7 +21,7 @@ int rf_packages_install(rf_runner *runner, bool stack, rf_error **err);
 /* Those of these packages that are not on hold. The caller owns the array; NULL and *err. */
 json_t *rf_packages_installable(rf_runner *runner, const json_t *names, rf_error **err);
 
-/* Whether a package belongs to the cluster stack: Corosync, Pacemaker, SBD, DRBD's tools, their agents and libraries.
+/* Whether a package belongs to the cluster stack: Corosync, Pacemaker, SBD, DRBD's tools, Ceph, and their parts.
  * Installing one restarts the stack, or leaves it running with programs of two versions. Pure. */
 bool rf_package_in_stack(const char *name);
 
@@ -30,3 +30,6 @@ int rf_packages_stack_interrupted(rf_runner *runner, rf_error **err);
 
 /* The stack's packages in the input of apt's Pre-Install-Pkgs hook, version 2. The caller owns the array. Pure. */
 json_t *rf_packages_stack_changes(const char *hook_input);
+
+/* On a node with a ZFS pool: compiles the module for the newest kernel, and only then selects that. */
+int rf_packages_compile_modules(rf_runner *runner, rf_error **err);

@@ -20,8 +20,8 @@ int rf_turn_judge(const json_t *answers, rf_error **err);
 json_t *rf_turn_held(const char *root);
 
 /* Stores a detail of the turn beside the note's own keys: "command", "update" (it covers an update or its reboot),
- * "left" (the node went out of service) or "waiting" (why the turn is not passed on). Consumes `value`. Does nothing if
- * this node does not have the turn. */
+ * "left" (the node went out of service), "ceph" (it has set `noout`) or "waiting" (why the turn is not passed on).
+ * Consumes `value`. Does nothing if this node does not have the turn. */
 int rf_turn_record(const char *root, const char *key, json_t *value, rf_error **err);
 
 /* Such a detail in a note (may be NULL), or NULL. Pure. */

@@ -312,7 +312,7 @@ static void fill_count(rf_profile *profile, const rf_node *root)
         profile->storage.count = rf_level_limits(profile->storage.level)->disks_default;
     for (size_t i = 0; i < profile->storage.pools_count; i++) {
         struct rf_pool *pool = &profile->storage.pools[i];
-        pool->count = pool->count ?: rf_level_limits(pool->level)->disks_default;
+        pool->count = pool->count ?: pool->kind == RF_POOL_CEPH ? 1 : rf_level_limits(pool->level)->disks_default;
         if (pool->kind == RF_POOL_SMB && !pool->user)
             pool->user = rf_strdup("richtfest");
     }

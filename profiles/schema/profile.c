@@ -180,7 +180,38 @@ const char *rf_profile_disk_pool(const struct rf_guest *guest, size_t index)
 
 bool rf_pool_is_local(const struct rf_pool *pool)
 {
+    return rf_pool_is_array(pool) || pool->kind == RF_POOL_ZFS;
+}
+
+bool rf_pool_is_own_ceph(const struct rf_pool *pool)
+{
+    return pool->kind == RF_POOL_CEPH && pool->shared && !pool->monitors_count && !pool->ceph_pool && !pool->user;
+}
+
+bool rf_pool_has_disks(const struct rf_pool *pool)
+{
+    return rf_pool_is_local(pool) || rf_pool_is_own_ceph(pool);
+}
+
+const struct rf_pool *rf_profile_own_ceph(const rf_profile *profile)
+{
+    for (size_t i = 0; i < profile->storage.pools_count; i++)
+        if (profile->storage.pools[i].name && rf_pool_is_own_ceph(&profile->storage.pools[i]))
+            return &profile->storage.pools[i];
+    return NULL;
+}
+
+bool rf_pool_is_array(const struct rf_pool *pool)
+{
     return pool->kind == RF_POOL_XFS || pool->kind == RF_POOL_LVM_THIN;
+}
+
+char *rf_pool_key(const rf_profile *profile, const struct rf_pool *pool)
+{
+    size_t index = 0;
+    for (const struct rf_pool *other = profile->storage.pools; other < pool; other++)
+        index += other->shared == pool->shared;
+    return rf_format("%s.pools[%zu]", pool->shared ? "cluster" : "storage", index);
 }
 
 char *rf_pool_server(const struct rf_pool *pool)

@@ -61,7 +61,9 @@ struct rf_disk_match {
 #define RF_MAIN_POOL "main" /* the pool on the node's system disks */
 #define RF_POOLS_MAX 8
 
-enum rf_pool_kind { RF_POOL_XFS, RF_POOL_LVM_THIN, RF_POOL_NFS, RF_POOL_SMB, RF_POOL_ISCSI, RF_POOL_CEPH };
+enum rf_pool_kind { RF_POOL_XFS, RF_POOL_LVM_THIN, RF_POOL_NFS, RF_POOL_SMB, RF_POOL_ISCSI, RF_POOL_CEPH, RF_POOL_ZFS };
+
+enum { RF_CEPH_COPIES = 3 }; /* each on another node */
 
 struct rf_pool {
     char *name;
@@ -396,6 +398,19 @@ const char *rf_pool_kind_name(enum rf_pool_kind kind);
 
 /* Whether it is on the node's own disks, and not on a server. */
 bool rf_pool_is_local(const struct rf_pool *pool);
+
+/* Whether it is on an md array; and whether it is Ceph on the cluster's own nodes. */
+bool rf_pool_is_array(const struct rf_pool *pool);
+bool rf_pool_is_own_ceph(const struct rf_pool *pool);
+
+/* Whether it takes disks of this node: it is local, or such a Ceph. */
+bool rf_pool_has_disks(const struct rf_pool *pool);
+
+/* Where the profile lists it: "cluster.pools[0]". The caller frees it. */
+char *rf_pool_key(const rf_profile *profile, const struct rf_pool *pool);
+
+/* The pool for which the nodes run Ceph, or NULL. */
+const struct rf_pool *rf_profile_own_ceph(const rf_profile *profile);
 
 /* A network pool's server or monitors, and those with the place on them; NULL for a local pool. The caller frees it. */
 char *rf_pool_server(const struct rf_pool *pool);

@@ -89,7 +89,7 @@ void rf_rule_encryption(const struct rf_rule_run *run)
 }
 
 /* Each list has a blank before and after every key. */
-static const struct {
+static const struct pool_keys {
     const char *required, *optional;
 } pool_keys[] = {
     [RF_POOL_XFS] = {" level ", " disks "},
@@ -98,7 +98,9 @@ static const struct {
     [RF_POOL_SMB] = {" server share ", " user encrypted "},
     [RF_POOL_ISCSI] = {" server target wwn ", " user encrypted "},
     [RF_POOL_CEPH] = {" monitors ceph_pool user ", " encrypted "},
+    [RF_POOL_ZFS] = {" level ", " disks "},
 };
+static const struct pool_keys own_ceph_keys = {" disks ", ""};
 
 /* Returns the section that lists the pool, and makes *index its position there. */
 static const char *pool_section(const rf_profile *profile, size_t *index)
@@ -114,8 +116,8 @@ static const char *pool_section(const rf_profile *profile, size_t *index)
 /* `key` may be NULL. */
 static char *pool_path(const struct rf_rule_run *run, size_t index, const char *key)
 {
-    const char *section = pool_section(run->profile, &index);
-    return rf_format("%s.pools[%zu]%s%s", section, index, key ? "." : "", key ?: "");
+    rf_autofree char *entry = rf_pool_key(run->profile, &run->profile->storage.pools[index]);
+    return rf_format("%s%s%s", entry, key ? "." : "", key ?: "");
 }
 
 static const rf_node *pool_node(const struct rf_rule_run *run, size_t index)
@@ -142,12 +144,13 @@ static void check_pool_keys(const struct rf_rule_run *run, size_t index)
                 {"ceph_pool", pool->ceph_pool},
                 {"user", pool->user},
                 {"encrypted", pool->encrypted}};
+    const struct pool_keys *valid = rf_pool_is_own_ceph(pool) ? &own_ceph_keys : &pool_keys[pool->kind];
     for (size_t i = 0; i < RF_COUNT(keys); i++) {
         rf_autofree char *path = pool_path(run, index, keys[i].name), *word = rf_format(" %s ", keys[i].name);
-        const bool required = strstr(pool_keys[pool->kind].required, word);
+        const bool required = strstr(valid->required, word);
         if (required && !keys[i].given && !rf_rule_broken(run, path))
             rf_rule_report(run, path, "is required for a pool of kind `%s`", rf_pool_kind_name(pool->kind));
-        else if (!required && keys[i].given && !strstr(pool_keys[pool->kind].optional, word))
+        else if (!required && keys[i].given && !strstr(valid->optional, word))
             rf_rule_report(run, path, "does not apply to a pool of kind `%s`; remove it",
                            rf_pool_kind_name(pool->kind));
     }
@@ -177,14 +180,42 @@ static void check_network_pool(const struct rf_rule_run *run, size_t index)
         rf_rule_report(run, user, "write the name without `client.`");
 }
 
+static void check_own_ceph(const struct rf_rule_run *run, size_t index)
+{
+    rf_autofree char *entry = pool_path(run, index, NULL);
+    if (run->profile->cluster.nodes_count < RF_CEPH_COPIES)
+        rf_rule_report(run, entry,
+                       "Ceph on the nodes' disks needs %d or more `cluster.nodes`; a witness does not count",
+                       RF_CEPH_COPIES);
+    else if (rf_profile_own_ceph(run->profile) != &run->profile->storage.pools[index])
+        rf_rule_report(run, entry, "the nodes run Ceph for only one pool; give these disks to the first");
+}
+
+static void check_disks(const struct rf_rule_run *run, size_t index)
+{
+    const struct rf_pool *pool = &run->profile->storage.pools[index];
+    rf_autofree char *level = pool_path(run, index, "level"), *count = pool_path(run, index, "disks.count");
+    rf_autofree char *spares = pool_path(run, index, "disks.spares");
+    if (rf_rule_broken(run, level) || rf_rule_broken(run, count))
+        return;
+    if (rf_pool_is_own_ceph(pool))
+        check_own_ceph(run, index);
+    else if (pool->kind == RF_POOL_ZFS && pool->level == RF_LEVEL_RAID10 && pool->count % 2)
+        rf_rule_report(run, count, "ZFS builds `raid10` from pairs of disks; write an even number");
+    else
+        check_count(run, count, pool->level, pool->count);
+    if (pool->spares && !rf_pool_is_array(pool))
+        rf_rule_report(run, spares, "only `xfs` and `lvm-thin` have hot spares; remove this key");
+    else if (pool->spares && pool->level == RF_LEVEL_SINGLE)
+        rf_rule_report(run, spares,
+                       "`single` has no redundancy to rebuild a spare from; remove this key, or write `level: raid1`");
+}
+
 static void check_pool(const struct rf_rule_run *run, size_t index)
 {
     const struct rf_pool *pool = &run->profile->storage.pools[index];
     rf_autofree char *name = pool_path(run, index, "name");
     rf_autofree char *kind = pool_path(run, index, "kind");
-    rf_autofree char *level = pool_path(run, index, "level");
-    rf_autofree char *count = pool_path(run, index, "disks.count");
-    rf_autofree char *spares = pool_path(run, index, "disks.spares");
     if (pool->name && (strcmp(pool->name, RF_MAIN_POOL) == 0 || strcmp(pool->name, "images") == 0))
         rf_rule_report(run, name, "`%s` is the pool on the system disks; choose another name", pool->name);
     else if (pool->name && rf_profile_pool(run->profile, pool->name) != pool)
@@ -195,15 +226,14 @@ static void check_pool(const struct rf_rule_run *run, size_t index)
         rf_rule_report(run, kind,
                        "only `nfs` and `ceph` can be shared, because they reject a guest's former node; list this "
                        "pool in `storage.pools` of one node");
-    check_pool_keys(run, index);
-    if (!rf_pool_is_local(pool))
+    if (pool->kind == RF_POOL_CEPH && !pool->shared && rf_node_child(pool_node(run, index), "disks"))
+        rf_rule_report(run, kind, "Ceph on the nodes' disks needs a cluster; list this pool in `cluster.pools`");
+    else
+        check_pool_keys(run, index);
+    if (rf_pool_has_disks(pool))
+        check_disks(run, index);
+    else
         check_network_pool(run, index);
-    if (!rf_pool_is_local(pool) || rf_rule_broken(run, level) || rf_rule_broken(run, count))
-        return;
-    check_count(run, count, pool->level, pool->count);
-    if (pool->spares && pool->level == RF_LEVEL_SINGLE)
-        rf_rule_report(run, spares,
-                       "`single` has no redundancy to rebuild a spare from; remove this key, or write `level: raid1`");
 }
 
 void rf_rule_pools(const struct rf_rule_run *run)

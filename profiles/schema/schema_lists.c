@@ -85,13 +85,9 @@ static const struct rf_pattern user = {
     .wants = "for example \"musterkunde\", or DOMAIN\\name for SMB",
 };
 
-static const struct rf_choice pool_kinds[] = {{"xfs", RF_POOL_XFS},
-                                              {"lvm-thin", RF_POOL_LVM_THIN},
-                                              {"nfs", RF_POOL_NFS},
-                                              {"smb", RF_POOL_SMB},
-                                              {"iscsi", RF_POOL_ISCSI},
-                                              {"ceph", RF_POOL_CEPH},
-                                              {NULL, 0}};
+static const struct rf_choice pool_kinds[] = {
+    {"xfs", RF_POOL_XFS},     {"lvm-thin", RF_POOL_LVM_THIN}, {"nfs", RF_POOL_NFS}, {"smb", RF_POOL_SMB},
+    {"iscsi", RF_POOL_ISCSI}, {"ceph", RF_POOL_CEPH},         {"zfs", RF_POOL_ZFS}, {NULL, 0}};
 
 const char *rf_pool_kind_name(enum rf_pool_kind kind)
 {
@@ -111,7 +107,8 @@ static const struct rf_field pool_rows[] = {
      .offset = POOL(kind),
      .required = true,
      .choices = pool_kinds,
-     .help = "`xfs` and `lvm-thin` are on an md array of the node's `disks`, and the others on a server.",
+     .help = "`xfs`, `lvm-thin` and `zfs` are on the node's `disks`, and the others on a server. "
+             "In `cluster.pools`, `ceph` with `disks` runs on the members.",
      .example = "xfs"},
     {.name = "disks", .type = &rf_type_group, .help = "Selects exactly `count` plus `spares` disks."},
     {.name = "disks.match",
@@ -125,7 +122,7 @@ static const struct rf_field pool_rows[] = {
      .min = 1,
      .max = 24,
      .fallback_note = "as for `storage.disks.count`",
-     .help = "The number of array members. Raising it grows the pool.",
+     .help = "The number of disks; for `ceph`, on each node. Raising it grows the pool, except for `zfs`.",
      .example = "4"},
     {.name = "disks.spares",
      .type = &rf_type_integer,
@@ -139,7 +136,7 @@ static const struct rf_field pool_rows[] = {
      .offset = POOL(level),
      .fallback_note = "none",
      .choices = rf_level_choices,
-     .help = "The RAID level. Required for `xfs` and `lvm-thin`.",
+     .help = "The RAID level. Required for `xfs`, `lvm-thin` and `zfs`.",
      .example = "raid6"},
     {.name = "server",
      .type = &rf_type_text,

@@ -381,10 +381,10 @@ rf_layout *rf_layout_new(const rf_profile *profile, const struct rf_match *match
     return layout;
 }
 
-static bool choose_pool_size(const char *id, const struct rf_match *match, struct sizes *ret_sizes,
+static bool choose_pool_size(const char *id, bool equal, const struct rf_match *match, struct sizes *ret_sizes,
                              rf_problems *problems)
 {
-    const uint64_t present = sizes_present(id, match).data, room = whole_mib(smallest_of(match)->size);
+    const uint64_t present = equal ? sizes_present(id, match).data : 0, room = whole_mib(smallest_of(match)->size);
     const uint64_t least = RF_LAYOUT_ALIGN + (present ? present + RF_LAYOUT_ALIGN : RF_GIB / 2 + RF_LAYOUT_TAIL);
     if (room < least) {
         report_small(id, match, least, !present, problems);
@@ -394,17 +394,40 @@ static bool choose_pool_size(const char *id, const struct rf_match *match, struc
     return true;
 }
 
-rf_layout *rf_layout_of_pool(const rf_profile *view, const char *node_id, const char *name,
+/* ZFS and Ceph provide the redundancy themselves, so each disk is encrypted separately. */
+static void separate_disk(const rf_layout *layout, struct rf_layout_disk *disk)
+{
+    struct rf_layout_encryption *own = disk->encryption = rf_alloc(sizeof(*own));
+    rf_autofree char *what = rf_format("encryption/%u", disk->member);
+    disk->parts[RF_PART_DATA].type_uuid = RF_TYPE_DATA;
+    own->unlock = layout->encryption.unlock;
+    own->array = rf_format(RF_POOL_DISKS "/%s.%u", layout->pool_array, disk->member);
+    own->name = rf_format("%s%u", layout->encryption.name, disk->member);
+    own->device = rf_format("/dev/mapper/%s", own->name);
+    rf_uuid(layout->node_id, what, own->uuid);
+    own->parent = rf_strdup(layout->encryption.parent);
+    own->recipients = rf_strdup(layout->encryption.recipients);
+    own->committed = disk->committed;
+}
+
+/* Ceph weights its disks by size. */
+static void use_whole_disk(struct rf_layout_disk *disk)
+{
+    if (!disk->committed)
+        disk->parts[RF_PART_DATA].size = whole_mib(disk->size) - RF_LAYOUT_ALIGN - RF_LAYOUT_TAIL;
+}
+
+rf_layout *rf_layout_of_pool(const rf_profile *view, const char *node_id, const struct rf_pool *pool,
                              const struct rf_match *match, rf_problems *problems)
 {
     struct sizes sizes;
     char group[RF_UUID_TEXT];
     if (match->chosen_count == 0 || match->chosen_count > RF_MEMBERS_MAX || !check_sectors(match, problems) ||
-        !choose_pool_size(view->node.id, match, &sizes, problems))
+        !choose_pool_size(view->node.id, rf_pool_is_local(pool), match, &sizes, problems))
         return NULL;
     rf_layout *layout = rf_alloc(sizeof(*layout));
     layout->node_id = rf_strdup(view->node.id);
-    layout->pool_array = rf_format(RF_POOL_ARRAY_PREFIX "%s", name);
+    layout->pool_array = rf_format(RF_POOL_ARRAY_PREFIX "%s", pool->name);
     fill_disks(layout, match, &sizes);
     layout->data.level = view->storage.level;
     layout->data.raid_disks = view->storage.count;
@@ -415,10 +438,15 @@ rf_layout *rf_layout_of_pool(const rf_profile *view, const char *node_id, const 
     layout->encryption.parent = encrypted ? rf_format("rf_%.8s_data", group) : NULL;
     add_filesystem(layout, rf_strdup("pool"), "xfs", encrypted ? layout->encryption.device : layout->data.device,
                    any_committed(layout));
-    layout->images = (struct rf_layout_volume){.group = rf_format(RF_POOL_GROUP "%s", name),
+    layout->images = (struct rf_layout_volume){.group = rf_format(RF_POOL_GROUP "%s", pool->name),
                                                .name = RF_POOL_THIN,
                                                .physical = rf_strdup(layout->filesystems[0].device),
                                                .percent = 97 /* the rest is for the metadata and its spare */};
+    for (size_t i = 0; !rf_pool_is_array(pool) && i < layout->disks_count; i++) {
+        separate_disk(layout, &layout->disks[i]);
+        if (rf_pool_is_own_ceph(pool))
+            use_whole_disk(&layout->disks[i]);
+    }
     return layout;
 }
 
@@ -437,6 +465,17 @@ static void volume_clear(struct rf_layout_volume *volume)
     free(volume->device);
 }
 
+static void encryption_clear(struct rf_layout_encryption *encryption)
+{
+    free(encryption->array);
+    free(encryption->name);
+    free(encryption->device);
+    free(encryption->tang_url);
+    free(encryption->tang_thumbprint);
+    free(encryption->parent);
+    free(encryption->recipients);
+}
+
 static void disk_clear(struct rf_layout_disk *disk)
 {
     free(disk->name);
@@ -446,6 +485,9 @@ static void disk_clear(struct rf_layout_disk *disk)
     free(disk->model);
     for (enum rf_part i = 0; i < RF_PARTS; i++)
         free(disk->parts[i].device);
+    if (disk->encryption)
+        encryption_clear(disk->encryption);
+    free(disk->encryption);
     rf_consent_free(disk->consent);
 }
 
@@ -458,13 +500,7 @@ void rf_layout_free(rf_layout *layout)
     free(layout->disks);
     array_clear(&layout->system);
     array_clear(&layout->data);
-    free(layout->encryption.array);
-    free(layout->encryption.name);
-    free(layout->encryption.device);
-    free(layout->encryption.tang_url);
-    free(layout->encryption.tang_thumbprint);
-    free(layout->encryption.parent);
-    free(layout->encryption.recipients);
+    encryption_clear(&layout->encryption);
     volume_clear(&layout->images);
     volume_clear(&layout->private);
     for (size_t i = 0; i < layout->filesystems_count; i++) {

@@ -52,6 +52,7 @@
 #define RF_TYPE_BIOS "21686148-6449-6e6f-744e-656564454649"
 #define RF_TYPE_ESP "c12a7328-f81f-11d2-ba4b-00a0c93ec93b"
 #define RF_TYPE_RAID "a19d880f-05fc-4d3b-a006-743f0f84911e"
+#define RF_TYPE_DATA "0fc63daf-8483-4772-8e79-3d69d8477de4"
 
 /* Where arrays appear, under their own names. */
 #define RF_ARRAY_DIR "/dev/md/"
@@ -86,7 +87,8 @@ struct rf_layout_disk {
     char table_uuid[RF_UUID_TEXT];
     enum rf_part first_part; /* RF_PART_DATA for a pool's disk, which lacks the others */
     struct rf_layout_part parts[RF_PARTS];
-    uint64_t data_target; /* size that the data partition can grow to; the same for all disks */
+    uint64_t data_target;                    /* size that the data partition can grow to; the same for all disks */
+    struct rf_layout_encryption *encryption; /* its own, in a pool without an array; else NULL */
     struct rf_consent
         *consent; /* what lies on it may be destroyed; NULL: nothing but this node's own is ever written over */
 };
@@ -172,8 +174,8 @@ extern const char *const rf_layout_subvolumes[];
  * holds why (disks too small, or with sectors that nothing can be aligned to). */
 rf_layout *rf_layout_new(const rf_profile *profile, const struct rf_match *match, rf_problems *problems);
 
-/* The same for the pool `name`. `view` is rf_pool_view of it, and `node_id` the node's own. */
-rf_layout *rf_layout_of_pool(const rf_profile *view, const char *node_id, const char *name,
+/* The same for a pool. `view` is rf_pool_view of it, and `node_id` the node's own. */
+rf_layout *rf_layout_of_pool(const rf_profile *view, const char *node_id, const struct rf_pool *pool,
                              const struct rf_match *match, rf_problems *problems);
 
 void rf_layout_free(rf_layout *layout);

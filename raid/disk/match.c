@@ -208,7 +208,7 @@ bool rf_disk_suits_a_pool(const rf_profile *profile, const struct rf_disk *disk)
         rf_autofree char *id = rf_pool_id(profile->node.id, profile->storage.pools[i].name);
         const rf_profile view = rf_pool_view(profile, &profile->storage.pools[i], id);
         rf_autofree char *reason = reason_against(&view, disk, true);
-        if (!reason && rf_pool_is_local(&profile->storage.pools[i]))
+        if (!reason && rf_pool_has_disks(&profile->storage.pools[i]))
             return true;
     }
     return false;

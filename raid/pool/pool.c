@@ -47,10 +47,11 @@ static void take_main(struct owners *owners, const rf_profile *profile, const rf
 }
 
 /* The messages are written for storage.disks. */
-static void report(const rf_problems *found, const char *id, size_t index, const char *owner, rf_problems *problems)
+static void report(const rf_problems *found, const char *id, const char *entry, const char *owner,
+                   rf_problems *problems)
 {
-    rf_autofree char *prefix = rf_format("storage.pools[%zu].disks", index), *node = rf_format("node %s", id);
-    rf_autofree char *level = rf_format("storage.pools[%zu].level", index);
+    rf_autofree char *prefix = rf_format("%s.disks", entry), *node = rf_format("node %s", id);
+    rf_autofree char *level = rf_format("%s.level", entry);
     for (size_t i = 0; i < found->count; i++) {
         const struct rf_problem *problem = &found->items[i];
         rf_autofree char *key = rf_replace(problem->key ?: "storage.disks", "storage.disks", prefix);
@@ -63,7 +64,7 @@ static void report(const rf_problems *found, const char *id, size_t index, const
 static void check_lost(const struct rf_disk_pool *pool, const rf_layout *layout, const rf_machine *machine,
                        rf_problems *problems)
 {
-    if (pool->known && !pool->present)
+    if (pool->known && !pool->present && rf_pool_is_local(pool->asked))
         rf_problem(problems, "storage.disks",
                    "none of the disks of pool %s is present, and it is not created empty; connect them, or run "
                    "'richtfest pool forget %s' if they are lost",
@@ -73,7 +74,7 @@ static void check_lost(const struct rf_disk_pool *pool, const rf_layout *layout,
         if (disk->committed && !rf_layout_disk_done(disk, rf_raid_recorded(disk, machine)))
             rf_problem(problems, "storage.disks", "the partition of disk %s was changed; it will not be written",
                        disk->name);
-        else if (disk->committed && rf_array_view(&layout->data, machine).blank[i])
+        else if (disk->committed && rf_pool_is_array(pool->asked) && rf_array_view(&layout->data, machine).blank[i])
             rf_problem(problems, "storage.disks",
                        "disk %s has lost its md superblock, and will not be written; if the pool runs without it, "
                        "wipe that disk (" RF_FOREIGN_EMPTY ") to rebuild it",
@@ -100,13 +101,17 @@ static void match_pool(const rf_profile *profile, const rf_machine *machine, str
     }
     rf_match_disks(&view, &rest, &match, &found);
     rf_foreign_check(&view, &rest, &match, &found);
-    rf_autolayout rf_layout *layout = rf_layout_of_pool(&view, profile->node.id, pool->asked->name, &match, &found);
+    rf_autolayout rf_layout *layout = rf_layout_of_pool(&view, profile->node.id, pool->asked, &match, &found);
     rf_consent_give(&view, &rest, &match, layout, &found);
     check_lost(pool, layout, machine, &found);
-    if (layout)
+    if (layout && rf_pool_is_array(pool->asked))
         rf_array_problems(layout, machine, &found);
+    if (pool->asked->kind == RF_POOL_ZFS && machine->secure_boot)
+        rf_problem(&found, "storage.disks",
+                   "Secure Boot refuses the ZFS module, which the node compiles; disable it, or use `kind: xfs`");
     take_matching(owners, &match, id, owner);
-    report(&found, id, (size_t)(pool->asked - profile->storage.pools), owner, problems);
+    rf_autofree char *entry = rf_pool_key(profile, pool->asked);
+    report(&found, id, entry, owner, problems);
     pool->wanted = found.count ? NULL : RF_STEAL(layout);
 }
 
@@ -129,7 +134,7 @@ rf_layout *rf_pool_layout_present(const rf_profile *profile, const struct rf_poo
         if (member)
             *(const struct rf_disk **)rf_array_add(&match.chosen, &match.chosen_count, sizeof(*match.chosen)) = disk;
     }
-    return committed ? rf_layout_of_pool(&view, profile->node.id, pool->name, &match, problems) : NULL;
+    return committed ? rf_layout_of_pool(&view, profile->node.id, pool, &match, problems) : NULL;
 }
 
 void rf_disk_pools_match(const rf_profile *profile, const rf_machine *machine, struct rf_disk_pools *ret_pools,
@@ -144,7 +149,7 @@ void rf_disk_pools_match(const rf_profile *profile, const rf_machine *machine, s
         struct rf_disk_pool *pool = &ret_pools->items[i];
         *pool = (struct rf_disk_pool){.asked = &profile->storage.pools[i]};
         pool->known = json_object_get(json_object_get(machine->node, "pools"), pool->asked->name);
-        if (!rf_pool_is_local(pool->asked))
+        if (!rf_pool_has_disks(pool->asked))
             continue;
         pool->present = rf_pool_layout_present(profile, pool->asked, machine, problems);
         match_pool(profile, machine, &owners, pool, problems);

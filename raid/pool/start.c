@@ -5,11 +5,14 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
+#include "base/tools/pool_mount.h"
+#include "base/tools/zpool.h"
 #include "raid/array/array.h"
 #include "raid/disk/arrays.h"
 #include "raid/disk/bootable.h"
 #include "raid/inventory/inventory.h"
 #include "raid/pool/content.h"
+#include "raid/pool/zfs.h"
 #include "raid/volume/encryption.h"
 #include "raid/volume/luks.h"
 
@@ -50,7 +53,8 @@ static json_t *members_in_sync(const struct rf_pool *pool)
 /* NULL if the stored one is current. An array that has stopped leaves the list as it was. */
 static json_t *changed_record(const struct rf_pool *pool)
 {
-    rf_autojson json_t *stored = load_record(pool), *members = members_in_sync(pool);
+    rf_autojson json_t *stored = load_record(pool),
+                       *members = rf_pool_is_array(pool) ? members_in_sync(pool) : rf_zfs_in_sync(pool->name);
     if (stored && (!json_array_size(members) || json_equal(members, json_object_get(stored, "members"))))
         return NULL;
     json_t *record = json_incref(stored) ?: json_pack("{s:i,s:s}", "format", 1, "kind", rf_pool_kind_name(pool->kind));
@@ -75,16 +79,24 @@ int rf_pool_record(const struct rf_pool *pool, rf_error **err)
     return store_record(pool, NULL, err);
 }
 
-/* md would start the half of a mirror that dropped out weeks ago, and the guests would run on their old data. */
-static int refuse_stale(const struct rf_pool *pool, const struct rf_array_state *state, rf_error **err)
+void rf_pool_record_zfs(const rf_profile *profile)
+{
+    for (size_t i = 0; i < profile->storage.pools_count; i++)
+        if (profile->storage.pools[i].kind == RF_POOL_ZFS && rf_pool_mounted(profile->storage.pools[i].name))
+            rf_pool_record(&profile->storage.pools[i], NULL);
+}
+
+/* md and ZFS would start the half of a mirror that dropped out weeks ago, and the guests would run on their old data.
+ * `devices` has a line for each member that is present. */
+static int refuse_stale(const struct rf_pool *pool, const char *devices, rf_error **err)
 {
     rf_autojson json_t *record = load_record(pool);
     const json_t *members = json_object_get(record, "members");
-    for (size_t i = 0; i < json_array_size(members); i++)
-        for (size_t j = 0; j < state->count; j++)
-            if (state->members[j].content == RF_ARRAY_OURS &&
-                strstr(state->members[j].device, json_string_value(json_array_get(members, i)) ?: ""))
-                return 0;
+    for (size_t i = 0; devices && i < json_array_size(members); i++) {
+        rf_autofree char *line = rf_format("%s\n", json_string_value(json_array_get(members, i)) ?: "");
+        if (strstr(devices, line))
+            return 0;
+    }
     if (!json_array_size(members))
         return 0;
     return rf_fail(err, RF_FAILED,
@@ -104,7 +116,11 @@ static int assemble(struct rf_step_env *env, const struct rf_pool *pool, const s
         return 0;
     if (!state.ours)
         return rf_fail(err, RF_FAILED, "no disk has the superblock of array %s; nothing was written", array->name);
-    if (!stale && refuse_stale(pool, &state, err) < 0)
+    rf_autofree char *devices = NULL;
+    for (size_t i = 0; i < state.count; i++)
+        if (state.members[i].content == RF_ARRAY_OURS)
+            rf_append(&devices, "%s\n", state.members[i].device);
+    if (!stale && refuse_stale(pool, devices, err) < 0)
         return -1;
     for (size_t i = 0; i < state.count; i++) {
         rf_autofree char *holder = state.members[i].holder ? rf_format("/dev/%s", state.members[i].holder) : NULL;
@@ -139,6 +155,39 @@ static const char *unlock(struct rf_step_env *env, const struct rf_pool *pool, c
     return NULL;
 }
 
+static int start_array(struct rf_step_env *env, const struct rf_pool *pool, const rf_layout *layout,
+                       const struct rf_pool_start *options, rf_error **err)
+{
+    if (assemble(env, pool, &layout->data, options->stale, err) < 0)
+        return -1;
+    const char *device = unlock(env, pool, layout, options->key, err);
+    return device ? rf_pool_content(pool)->mount(env, pool->name, layout, device, err) : -1;
+}
+
+/* It runs without a disk that stays locked, if it can. */
+static int start_zfs(struct rf_step_env *env, const struct rf_pool *pool, const rf_layout *layout,
+                     const struct rf_pool_start *options, rf_error **err)
+{
+    rf_autoerror rf_error *locked = NULL;
+    rf_separate_unlock(env, layout, NULL, &locked);
+    rf_autofree char *devices = NULL, *why = rf_error_text(locked);
+    for (size_t i = 0; i < layout->disks_count; i++)
+        if (layout->disks[i].committed && rf_exists(rf_separate_device(&layout->disks[i])))
+            rf_append(&devices, "%s\n", rf_separate_device(&layout->disks[i]));
+    if ((options->stale || refuse_stale(pool, devices, why ? NULL : err) == 0) &&
+        rf_zfs_mount(env, pool->name, layout, why ? NULL : err) == 0)
+        return 0;
+    return why ? rf_fail(err, RF_FAILED, "%s", why) : -1;
+}
+
+/* Touching the file system of a suspended zpool would hang. */
+static int require_io(const struct rf_pool *pool, rf_error **err)
+{
+    const bool asks = pool->kind == RF_POOL_ZFS && rf_pool_mounted(pool->name);
+    rf_autojson json_t *status = asks ? rf_zpool_status(pool->name, err) : NULL;
+    return asks && !status ? -1 : 0;
+}
+
 static int bring_up(struct rf_step_env *env, const struct rf_pool *pool, const rf_layout *layout,
                     const struct rf_pool_start *options, rf_error **err)
 {
@@ -151,10 +200,7 @@ static int bring_up(struct rf_step_env *env, const struct rf_pool *pool, const r
         return 0;
     if (!layout)
         return rf_fail(err, RF_FAILED, "its disks are missing, or do not fit the profile; see 'richtfest status'");
-    const char *device = assemble(env, pool, &layout->data, options->stale, err) < 0
-                             ? NULL
-                             : unlock(env, pool, layout, options->key, err);
-    if (!device || rf_pool_content(pool)->mount(env, pool->name, layout, device, err) < 0)
+    if ((rf_pool_is_array(pool) ? start_array : start_zfs)(env, pool, layout, options, err) < 0)
         return -1;
     return rf_make_dirs(images, 0711, err);
 }
@@ -162,7 +208,7 @@ static int bring_up(struct rf_step_env *env, const struct rf_pool *pool, const r
 int rf_pool_start(struct rf_step_env *env, const struct rf_pool *pool, const rf_layout *layout,
                   const struct rf_pool_start *options, rf_error **err)
 {
-    if (bring_up(env, pool, layout, options, err) < 0)
+    if (require_io(pool, err) < 0 || bring_up(env, pool, layout, options, err) < 0)
         return rf_wrap(err, "pool %s is unavailable", pool->name);
     return store_record(pool, layout, err);
 }
@@ -192,6 +238,8 @@ static enum rf_probe start_probe(struct rf_step_env *env, const void *arg, rf_er
 {
     rf_autofree char *place = rf_format(RF_POOLS_DIR "/%s", ((const struct rf_disk_pool *)arg)->asked->name);
     rf_autofree char *images = rf_format("%s/" RF_POOL_IMAGES, place);
+    if (require_io(((const struct rf_disk_pool *)arg)->asked, NULL) < 0)
+        return RF_PROBE_TODO;
     return rf_is_mounted(place) && rf_exists(images) ? record_probe(env, arg, err) : RF_PROBE_TODO;
 }
 

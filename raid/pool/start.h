@@ -21,6 +21,9 @@ int rf_pool_start(struct rf_step_env *env, const struct rf_pool *pool, const rf_
 /* Updates the record of a pool whose array runs. */
 int rf_pool_record(const struct rf_pool *pool, rf_error **err);
 
+/* The same for all mounted ZFS pools, which send no event when a disk drops out. */
+void rf_pool_record_zfs(const rf_profile *profile);
+
 /* The first starts the pool, and the second only records its members. Argument: struct rf_disk_pool. */
 extern const struct rf_step_ops rf_step_pool_start, rf_step_pool_record;
 

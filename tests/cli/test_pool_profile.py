@@ -14,7 +14,7 @@ BOX = {"name": "box", "recipe": "debian"}
 
 @pytest.fixture
 def plan(tmp_path):
-    def run(pools, guest=BOX, count=2, **storage):
+    def run(pools, guest=BOX, count=2, secure_boot=False, **storage):
         profile = yaml.safe_load((TOP / "profiles/musterkunde.yaml").read_text())
         machine = json.loads((TOP / "tests/machines/musterkunde-blank.json").read_text())
         profile.update(guests=[guest], access={}, requires={"kvm": False})
@@ -23,7 +23,7 @@ def plan(tmp_path):
                                                     "wwn": f"0x{letter}", "path": f"pci-{letter}", "size": 500 * 10**9}
                              for letter in "xyz"[:count]]
         (tmp_path / "p.yaml").write_text(yaml.safe_dump(profile, sort_keys=False))
-        (tmp_path / "m.json").write_text(json.dumps(machine))
+        (tmp_path / "m.json").write_text(json.dumps(machine | {"secure_boot": secure_boot}))
         return subprocess.run([PROGRAM, "plan", "--json", "p.yaml", "--machine", "m.json"], cwd=tmp_path,
                               capture_output=True, text=True, check=False)
     return run
@@ -41,7 +41,10 @@ def test_the_node_creates_the_pool_before_its_guests(plan):
     ([BULK | {"name": "main"}], BOX, 2, "the pool on the system disks"),
     ([BULK, BULK], BOX, 2, "another pool is named"),
     ([BULK | {"kind": "btrfs"}], BOX, 2, "lvm-thin"),
-    ([BULK | {"kind": "ceph"}], BOX, 2, "does not apply to a pool of kind `ceph`"),
+    ([BULK | {"kind": "ceph"}], BOX, 2, "list this pool in `cluster.pools`"),
+    ([BULK | {"kind": "nfs"}], BOX, 2, "does not apply to a pool of kind `nfs`"),
+    ([BULK | {"kind": "zfs", "disks": {"spares": 1}}], BOX, 3, "hot spares"),
+    ([BULK | {"kind": "zfs", "level": "raid10", "disks": {"count": 5}}], BOX, 3, "an even number"),
     ([{"name": "bulk", "kind": "lvm-thin"}], BOX, 2, "is required for a pool of kind `lvm-thin`"),
     ([{"name": "nas", "kind": "nfs", "server": "nas"}], BOX, 0, "storage.pools[0].path"),
     ([{"name": "nas", "kind": "smb", "server": "nas", "share": "a", "user": "a,uid=0"}], BOX, 0, "user name"),
@@ -68,6 +71,14 @@ def test_a_network_pool_takes_no_disk_and_names_what_it_destroys(plan):
     assert list(steps).index("pool/san") < list(steps).index("disk/box")
 
 
+def test_zfs_gets_separately_encrypted_disks_and_is_refused_under_secure_boot(plan):
+    pools = [BULK | {"kind": "zfs"}]
+    ids = [step["id"] for step in json.loads(plan(pools, encryption={"unlock": "passphrase"}).stdout)]
+    assert [one.removeprefix("pool/bulk/") for one in ids if one.startswith("pool/bulk/")] == [
+        "module", "partition/1", "partition/2", "encryption/1", "encryption/2", "zpool", "mark/1", "mark/2"]
+    assert "Secure Boot refuses" in plan(pools, secure_boot=True).stdout
+
+
 def test_an_encrypted_node_must_accept_a_plain_pool(plan):
     assert "`encrypted: false`" in plan([SAN], count=0, encryption={"unlock": "passphrase"}).stdout
     assert plan([SAN | {"encrypted": False}], count=0, encryption={"unlock": "passphrase"}).returncode == 0
@@ -84,6 +95,7 @@ NAS = {"name": "nas", "kind": "nfs", "server": "nas", "path": "/cluster"}
     ([NAS], {"data_disks": [{"size": "1 GB", "pool": "nas"}]}, "all its disks"),
     ([NAS], {"pool": "nas", "replicate": {"to": "musterkunde-n2"}}, "remove `replicate`"),
     ([NAS | {"name": f"p{number}", "path": f"/{number}"} for number in range(8)], {}, "at most 8 pools"),
+    ([{"name": "own", "kind": "ceph", "disks": {"count": 1}}], {}, "3 or more `cluster.nodes`"),
     (["nas"], {}, "cluster.pools[0]"),
     ("nas", {}, "cluster.pools"),
 ])

@@ -4,6 +4,7 @@
 import json
 import os
 import pathlib
+import re
 import shutil
 
 import pytest
@@ -39,14 +40,23 @@ class Node:
         self.key = Key(folder)
         head = HEAD[:HEAD.index("ssh-ed25519")] + self.key.public + HEAD[HEAD.index("]\nnetwork"):]
         self.text = head + STORAGE.format(count=count, level=level) + more
-        disks = [Disk("d0", SIZE), *(Disk(f"p{place}", 2 * GB, detect_zeroes=True) for place in range(count))]
-        self.bench = lab.take(bench_with(UML, iso, disks, lab.path("bench"), os.path.dirname(lab.folder)))
-        self.run(f"mkdir -p /run/own {STATE}; mount -t hostfs -o ro,{folder} none /run/own")
+        self.boot(lab, iso, folder, count)
         self.run("cp /run/own/richtfest /usr/bin")
         self.bench.put(f"{STATE}/profile.yaml", self.text)
 
+    def boot(self, lab, iso, folder, count):
+        disks = [Disk("d0", SIZE), *(Disk(f"p{place}", 2 * GB, detect_zeroes=True) for place in range(count))]
+        self.bench = lab.take(bench_with(UML, iso, disks, lab.path("bench"), os.path.dirname(lab.folder)))
+        self.run(f"mkdir -p /run/own {STATE}; mount -t hostfs -o ro,{folder} none /run/own")
+
+    def encrypt(self):
+        """Installs as far as the unlocked array data."""
+        self.run(f"mv {STATE}/profile.yaml /run/stored.yaml")
+        assert self.bench.install(self.text, "root/unpack:before")[0] == KILLED
+        self.run(f"mv /run/stored.yaml {STATE}/profile.yaml")
+
     def run(self, script, status=0):
-        code, output = self.bench.run(f"set -e; {script}", check=False)
+        code, output = self.bench.run(f"set -e; {script}", 900, check=False)
         print(output)
         assert code == status, script
         return output
@@ -114,9 +124,8 @@ def test_a_pool_is_created_repaired_and_never_formatted_again(lab, built_iso, pr
 @pytest.mark.long
 def test_the_nodes_key_or_the_pools_recovery_key_unlocks_it(lab, built_iso, program, kernel):
     node = Node(lab, built_iso, program, 3, "raid5", "  encryption: {unlock: passphrase}\n")
-    node.run(f"mv {STATE}/profile.yaml /run/stored.yaml")
-    assert node.bench.install(node.text, "root/unpack:before")[0] == KILLED
-    assert "part" not in node.run(f"lsblk /dev/vd[b-d]; mv /run/stored.yaml {STATE}/profile.yaml")
+    node.encrypt()
+    assert "part" not in node.run("lsblk /dev/vd[b-d]")
     node.apply()
     node.run(f"echo top-secret >{MARK}; sync; blkid {ARRAY} | grep crypto_LUKS; {STOP}")
     node.apply()
@@ -127,3 +136,28 @@ def test_the_nodes_key_or_the_pools_recovery_key_unlocks_it(lab, built_iso, prog
     assert "--key" in node.apply(3)
     node.run("echo wrong | richtfest pool start bulk --key", 3)
     node.run(f"echo {key} | richtfest pool start bulk --key; grep top-secret {MARK}")
+
+
+CEPH = """cluster:
+  id: {id}
+  nodes: [{{id: {id}, endpoint: 192.0.2.1}}, {{id: n2, endpoint: 192.0.2.2}}, {{id: n3, endpoint: 192.0.2.3}}]
+  pools: [{{name: bulk, kind: ceph, disks: {{match: {{serial: RF-P*}}, count: 2}}}}]
+"""
+
+
+@pytest.mark.long
+def test_ceph_gets_encrypted_disks_that_are_labelled_only_once(lab, built_iso, program, kernel):
+    node, osds = Node(lab, built_iso, program, more="  encryption: {unlock: passphrase}\n"), "/run/richtfest/pool-osds"
+    node.encrypt()
+    text = re.sub(r"  pools: .*\n", "", node.text) + CEPH.format(id=re.search(r"id: (\S+)", node.text)[1])
+    node.bench.put(f"{STATE}/profile.yaml", text)
+    for step in ("encryption/1", "label/1", "mark/1"):
+        node.apply(KILLED, f"pool/bulk/{step}:applied")
+    node.apply()
+    assert node.run(f"head -qn1 {osds}/*") == "richtfest blank device\n" * 2
+    assert node.run("lsblk -nro FSTYPE /dev/vd[bc]").count("crypto_LUKS") == 2
+    node.run(f"""for osd in {osds}/*; do echo used | dd of=$osd conv=fsync; udevadm settle
+             cryptsetup close $(readlink $osd); done
+             sgdisk --zap-all /dev/vdc; udevadm settle; blockdev --rereadpt /dev/vdc""")
+    node.apply()
+    assert node.run(f"head -qn1 {osds}/*") == "used\nrichtfest blank device\n"

@@ -124,7 +124,7 @@ static int check_packages(rf_error **err)
         return -1;
     rf_autojson json_t *changes = rf_packages_stack_changes(input);
     rf_autofree char *names = rf_update_names(changes);
-    if (!*names || !rf_stack_started())
+    if (!*names || !rf_leave_needed() || (!rf_stack_started() && rf_leave_ceph_held()))
         return 0;
     return rf_fail(err, RF_BAD_MACHINE,
                    "changing %s would restart the cluster stack, which can stop HA guests or reset a node; nothing was "

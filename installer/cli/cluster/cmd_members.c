@@ -7,6 +7,7 @@
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
 #include "installer/run/audit.h"
+#include "postinstall/ceph/maintain.h"
 #include "postinstall/cluster/membership.h"
 #include "postinstall/cluster/refresh.h"
 #include "postinstall/cluster/ticket.h"
@@ -172,6 +173,15 @@ static void print_kept(const char *node, const json_t *paths)
     }
 }
 
+/* No data is moved for a removal that would be refused. */
+static int drain_ceph(const rf_cluster *cluster, rf_runner *runner, const struct rf_removal *removal, rf_error **err)
+{
+    rf_autoprofile rf_profile *profile = rf_stored_profile("", err);
+    if (!profile || !rf_profile_own_ceph(profile))
+        return profile ? 0 : -1;
+    return rf_cluster_may_remove(cluster, runner, removal, err) < 0 ? -1 : rf_ceph_drain(profile, removal->node, err);
+}
+
 static int run_remove(const struct rf_subcommand *self, int argc, char **argv)
 {
     struct rf_removal removal = {0};
@@ -183,6 +193,7 @@ static int run_remove(const struct rf_subcommand *self, int argc, char **argv)
     rf_autocluster rf_cluster *cluster = open_cluster(runner, &error);
     rf_autojson json_t *kept = cluster && !removal.abandon ? rf_copies_kept_on(cluster, runner, removal.node) : NULL;
     if (!cluster || check_placement(cluster, runner, &error) < 0 || check_copies(runner, &removal, &error) < 0 ||
+        drain_ceph(cluster, runner, &removal, &error) < 0 ||
         rf_ha_before_remove(cluster, runner, removal.node, &error) < 0 ||
         rf_cluster_remove(cluster, runner, &removal, &error) < 0)
         return rf_say_error(error);

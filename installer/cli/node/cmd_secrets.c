@@ -28,11 +28,12 @@ static const struct rf_option known[] = {
     RF_OPTION_FLAG(struct options, json, "json", "print every matching entry as JSON, still encrypted"),
     {0}};
 
-/* The sealed recovery key "storage/ARRAY"; NULL if there is none of that name. The caller frees it. */
+/* The sealed recovery key "storage/ARRAY" or "storage/pool-NAME.N"; NULL if there is none. The caller frees it. */
 static char *recovery_key(const char *name)
 {
     const bool storage = strncmp(name, STORAGE, strlen(STORAGE)) == 0 && !strchr(name + strlen(STORAGE), '/');
-    rf_autofree char *array = storage ? rf_format(RF_ARRAY_DIR "%s", name + strlen(STORAGE)) : NULL;
+    rf_autofree char *array =
+        storage ? rf_format("%s/%s", strchr(name, '.') ? RF_POOL_DISKS : RF_ARRAY_DIR, name + strlen(STORAGE)) : NULL;
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_autojson json_t *header = NULL;
     if (!array || !rf_exists(array) || rf_luks_header(runner, array, &header, NULL) < 0)
@@ -40,11 +41,9 @@ static char *recovery_key(const char *name)
     return rf_strdup(rf_key_sealed(header));
 }
 
-/* The names of those that are wanted and exist, as an array. */
-static json_t *recovery_names(const char *wanted)
+static void add_recovery_names(json_t *names, const char *directory, const char *wanted)
 {
-    rf_autonames char **arrays = rf_sys_names("", RF_ARRAY_DIR);
-    json_t *names = json_array();
+    rf_autonames char **arrays = rf_sys_names("", directory);
     for (char **array = arrays; array && *array; array++) {
         rf_autofree char *name = rf_format(STORAGE "%s", *array);
         rf_autofree char *key =
@@ -52,6 +51,14 @@ static json_t *recovery_names(const char *wanted)
         if (key)
             json_array_append_new(names, json_string(name));
     }
+}
+
+/* The names of those that are wanted and exist, as an array. */
+static json_t *recovery_names(const char *wanted)
+{
+    json_t *names = json_array();
+    add_recovery_names(names, RF_ARRAY_DIR, wanted);
+    add_recovery_names(names, RF_POOL_DISKS, wanted);
     return names;
 }
 

@@ -19,6 +19,7 @@
 #include "postinstall/operations/pool_connect.h"
 #include "postinstall/storage/image.h"
 #include "raid/disk/arrays.h"
+#include "raid/pool/separate.h"
 #include "raid/pool/start.h"
 
 #include <string.h>
@@ -95,15 +96,25 @@ static int log_in(const struct rf_on_node *node, const char *name, const struct 
     return 0;
 }
 
+static int unlock_disk(struct rf_step_env *env, const rf_layout *layout, const char *key, rf_error **err)
+{
+    if (!layout)
+        return rf_fail(err, RF_FAILED, "none of the pool's disks is present");
+    if (rf_separate_unlock(env, layout, key, err) < 0)
+        return rf_wrap(err, "each disk has its own key, and one is still locked");
+    puts("all its disks are unlocked; 'richtfest apply --node' starts the pool and renews their keys");
+    return 0;
+}
+
 static int start_pool(const struct rf_on_node *node, const char *name, const struct options *options, rf_error **err)
 {
     const struct rf_pool *pool = rf_profile_pool(node->profile, name);
     if (!pool)
         return refuse_unknown(name, err);
-    if (rf_pool_is_local(pool) ? options->adopt : options->key || options->stale)
+    if (rf_pool_is_local(pool) ? options->adopt : options->stale || (options->key && !rf_pool_has_disks(pool)))
         return rf_fail(err, RF_USAGE,
                        "--key and --stale are for pools on the node's disks, and --adopt for network pools");
-    if (!rf_pool_is_local(pool))
+    if (!rf_pool_is_local(pool) && !options->key)
         return connect_pool(node, pool, options->adopt, err);
     rf_autoproblems rf_problems problems = {0};
     rf_automachine rf_machine *machine = rf_disks_of_node();
@@ -113,6 +124,8 @@ static int start_pool(const struct rf_on_node *node, const char *name, const str
     struct rf_step_env env = {.runner = runner};
     if (problems.count)
         return rf_fail(err, RF_BAD_MACHINE, "%s", problems.items[0].text);
+    if (key && !rf_pool_is_array(pool))
+        return unlock_disk(&env, layout, key, err);
     if (rf_pool_start(&env, pool, layout, &(struct rf_pool_start){key, options->stale}, err) < 0)
         return -1;
     printf("pool %s is available; 'richtfest apply --node' renews its keys and starts its guests\n", name);

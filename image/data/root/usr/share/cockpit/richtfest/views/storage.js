@@ -94,7 +94,7 @@ function poolRow(pool) {
     const health = !available ? verdict("danger", _("Unavailable")) : degraded ? verdict("danger", _("Degraded"))
         : array ? arrayVerdict(array) : verdict("success", _("Active"));
     return [
-        [name, subtle(`${kind} · ${source ?? level?.replace("raid", "RAID ")}`)],
+        [name, subtle([kind, source ?? level?.replace("raid", "RAID ")].filter(Boolean).join(" · "))],
         [state(health), array && progress(array), notes.map(note => subtle(note))],
         total ? [_("$0 of $1 free", size(free), size(total)), bar(100 - 100 * free / total, _("Used"))] : "–",
         disks.map(disk => h("div", {}, disk.faulty && icon("danger"), disk.name, subtle(disk.identity))),
