@@ -80,6 +80,9 @@ static void record_name(json_t *entries, const json_t *user, const json_t *targe
     json_object_set_new(entries, key,
                         json_pack("{s:I,s:b,s:s,s:b}", "at", rf_entry_next_time(json_object_get(entries, key)),
                                   "disabled", false, "value", rf_json_string(target, "name"), "retired", retired));
+    rf_autofree char *lasting = rf_format("/retired/%s", rf_json_string(user, "id") ?: "");
+    if (retired) /* a later rename replaces the other entry */
+        json_object_set_new(entries, lasting, json_deep_copy(json_object_get(entries, key)));
 }
 
 /* Before the members, which read the names from the directory. A failure leaves the controller pending. */

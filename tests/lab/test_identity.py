@@ -228,6 +228,19 @@ def test_a_restored_controller_repeats_every_change(domain, node):
 
 
 @pytest.mark.core
+def test_a_restored_controller_returns_no_groups_to_a_rehired_user(domain, node):
+    node.hire("rena")
+    node.run("group", "add", "Domain Admins", "rena")
+    assert "never" in node.run("user", "set", "rena", "--expires=9999-12-30", status=64)
+    with node.undone(domain.dc):
+        node.run("user", "enable", retired := node.json("user", "retire", "rena")["name"])
+        node.run("group", "add", "office", retired)
+        node.run("user", "rename", retired, "rena")
+        assert node.users()["rena"]["groups"] == ["office"]
+    wait_listening(domain.dc)
+    assert not node.catch_up() and node.users()["rena"]["groups"] == ["office"]
+
+
 def test_a_rename_with_another_tool_counts_from_the_next_login(domain, node, files, crm):
     password = node.hire("emma")
     assert smb(domain, "emma", password, "Home", "put /etc/hosts emma/mark-emma") is not None

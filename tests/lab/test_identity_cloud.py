@@ -149,3 +149,13 @@ def test_a_rename_with_another_tool_ends_the_devices_with_the_former_name(domain
     cloud.program("nextcloud-account", "follow")
     wait_for(lambda: not former.may(), "the end of Nextcloud's token cache", 30, 1)
     assert cloud_client(cloud, "zoe", password)
+
+
+def test_a_namesake_waits_until_nextcloud_has_followed(node, cloud):
+    cloud_client(cloud, "lea", node.hire("lea")).upload("mark-lea", b"private")
+    cloud.run("systemctl", "stop", "richtfest-accounts.timer", "richtfest-accounts.service")
+    with node.missing(cloud):
+        node.run("user", "rename", "lea", "lea.neu", status=3)
+        assert not cloud_client(cloud, "lea", password := node.hire("lea"))
+        assert not login_page_admits(cloud.site, "lea", password)
+    assert not node.catch_up() and cloud_marks(cloud, "lea", password) == set()

@@ -32,10 +32,10 @@ def set_expiry(db: Any, entry: Any, value: str) -> None:
         raise Refused(f"{text(entry, 'sAMAccountName')} is a built-in account, and cannot expire")
     try:
         end = value and datetime.datetime.strptime(value, "%Y-%m-%d") + datetime.timedelta(days=1)
-        if end and end.year < 2000:
+        if end and not 2000 <= end.year <= 3000:
             raise ValueError
     except (ValueError, OverflowError):
-        raise Refused(f"'{value}' is no date; write for example 2027-03-31, or never") from None
+        raise Refused(f"'{value}' is no date from 2000 to 2999; write for example 2027-03-31, or never") from None
     ad.change(db, entry.dn, accountExpires=ad_users.ticks(end.timestamp()) if end else 0)
 
 

@@ -105,9 +105,9 @@ class Replay:
         for guid, entry in names.items():
             self.rename(guid, entry["value"], entry["retired"])
         self.details()
-        for guid, entry in names.items():
-            if entry["retired"]:
-                self.strip(guid, entry["at"])
+        retired = {guid: entry for guid, entry in names.items() if entry["retired"]}
+        for guid, entry in ({guid: entry for (guid,), entry in self.each("retired")} | retired).items():
+            self.strip(guid, entry["at"])
 
 
 def notes() -> dict:

@@ -5,6 +5,8 @@ namespace OCA\RichtfestLogins\AppInfo;
 
 use OC\Authentication\Login\UserDisabledCheckCommand;
 use OCA\RichtfestLogins\DisabledCheck;
+use OCA\RichtfestLogins\GuidCheck;
+use OCA\User_LDAP\Events\UserBackendRegistered;
 use OCP\AppFramework\Bootstrap\IBootContext;
 use OCP\AppFramework\Bootstrap\IBootstrap;
 use OCP\AppFramework\Bootstrap\IRegistrationContext;
@@ -20,6 +22,7 @@ class Application extends \OCP\AppFramework\App implements IBootstrap
     public function register(IRegistrationContext $context): void
     {
         \OC::$server->registerService(UserDisabledCheckCommand::class, fn () => \OCP\Server::get(DisabledCheck::class));
+        $context->registerEventListener(UserBackendRegistered::class, GuidCheck::class);
     }
 
     public function boot(IBootContext $context): void

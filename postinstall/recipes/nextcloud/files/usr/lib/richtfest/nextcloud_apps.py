@@ -17,7 +17,8 @@ INFO = """<?xml version="1.0"?>
 </info>
 """
 LOGIN_SOURCES = {"lib/AppInfo/Application.php": "nextcloud-logins-app.php",
-                 "lib/DisabledCheck.php": "nextcloud-logins-check.php"}
+                 "lib/DisabledCheck.php": "nextcloud-logins-check.php",
+                 "lib/GuidCheck.php": "nextcloud-logins-guid.php"}
 
 
 def install(app: str, summary: str, sources: dict[str, str], types: str = "") -> None:
