@@ -210,11 +210,11 @@ static int vacate(struct rf_leave *leave, rf_error **err)
 
 static int hold_ceph(const struct rf_leave *leave, rf_error **err)
 {
-    if (!leave->has_turn || !rf_ceph_started())
-        return 0;
-    if (rf_ceph_may_leave(leave->profile, err) < 0 || rf_turn_record("", "ceph", json_true(), err) < 0)
+    if (rf_ceph_started() && rf_ceph_may_leave(leave->profile, err) < 0)
         return -1;
-    return rf_ceph_hold(leave->profile, true, err);
+    if (!rf_ceph_started() || !leave->has_turn) /* without the turn, nothing would clear the flag */
+        return 0;
+    return rf_turn_record("", "ceph", json_true(), err) < 0 ? -1 : rf_ceph_hold(leave->profile, true, err);
 }
 
 /* Ceph is asked before the guests move, and again afterwards. With `insist`, they move despite its refusal. */

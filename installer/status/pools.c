@@ -171,7 +171,7 @@ static json_t *notes_of(const struct rf_disk_pool *pool, const rf_profile *profi
 
 static void mark_zfs_faults(const struct rf_disk_pool *pool, json_t *disks)
 {
-    rf_autojson json_t *working = rf_zfs_in_sync(pool->asked->name);
+    rf_autojson json_t *working = rf_zfs_in_sync(pool->asked->name, NULL);
     for (size_t i = 0; json_array_size(working) && i < json_array_size(disks); i++) {
         bool found = false;
         for (size_t j = 0; j < json_array_size(working); j++)

@@ -7,6 +7,7 @@
 #include "postinstall/ceph/maintain.h"
 #include "postinstall/ceph/monitor.h"
 #include "postinstall/ceph/osd.h"
+#include "postinstall/model/location.h"
 
 #include <string.h>
 
@@ -123,9 +124,26 @@ static int start(struct rf_ceph *ceph, rf_error **err)
     result |= rf_ceph_start_osds(ceph, true, result ? NULL : err);
     result |= rf_ceph_join_monitors(ceph, result ? NULL : err);
     result = result ?: await(ceph, osds_are_up, RF_SERVICE_SECONDS, err);
+    result = result ?: await(ceph, rf_ceph_monitor_is_up, RF_SERVICE_SECONDS, err);
     if (await(ceph, provide_pool, connected ? 0 : WAIT_SECONDS, result ? NULL : err) < 0)
         return -1;
     return connected ? result : result | await(ceph, is_active, WAIT_SECONDS, result ? NULL : err);
+}
+
+/* The fsid derives from the name, so a renamed pool would be an empty Ceph. */
+static int refuse_rename(const struct rf_ceph *ceph, rf_error **err)
+{
+    rf_autojson json_t *pools = rf_ceph_settings(ceph) ? NULL : rf_pool_facts("");
+    for (void *at = json_object_iter(pools); at; at = json_object_iter_next(pools, at)) {
+        const char *name = json_object_iter_key(at);
+        rf_autojson json_t *record = rf_pool_load("", name);
+        if (rf_ceph_is_own(record) && strcmp(name, ceph->pool->name) != 0)
+            return rf_fail(err, RF_FAILED,
+                           "the nodes' Ceph belongs to pool %s, which cannot be renamed; restore that name, or remove "
+                           "the pool (docs/how-to/ceph.md)",
+                           name);
+    }
+    return 0;
 }
 
 static int apply(struct rf_step_env *env, const void *profile, rf_error **err)
@@ -134,7 +152,7 @@ static int apply(struct rf_step_env *env, const void *profile, rf_error **err)
     (void)env;
     if (!rf_exists("/usr/bin/ceph-osd"))
         return rf_fail(err, RF_FAILED, "this node has no Ceph; deploy an ISO from 'richtfest image build --with ceph'");
-    if (rf_ceph_open(profile, &ceph, err) < 0)
+    if (rf_ceph_open(profile, &ceph, err) < 0 || refuse_rename(&ceph, err) < 0)
         return -1;
     const int chosen = rf_ceph_choose_monitors(&ceph, err);
     if (!rf_ceph_settings(&ceph) || rf_ceph_configure(&ceph, chosen ? NULL : err) < 0)

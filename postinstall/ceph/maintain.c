@@ -48,6 +48,8 @@ static const char *unclean(const json_t *status)
         return "a monitor of Ceph is down";
     if (json_object_get(json_object_get(json_object_get(status, "health"), "checks"), "OSD_DOWN"))
         return "an OSD of Ceph is down";
+    if (json_object_get(json_object_get(json_object_get(status, "health"), "checks"), "PG_DAMAGED"))
+        return "Ceph has damaged copies, which 'sudo ceph pg repair' rebuilds";
     if (!is(json_object_get(status, "mgrmap"), "available"))
         return "Ceph has no manager";
     for (size_t i = 0; i < json_array_size(states); i++)
@@ -90,6 +92,9 @@ int rf_ceph_may_leave(const rf_profile *profile, rf_error **err)
     const int created = open_created(profile, &ceph, err);
     if (created <= 0 || require_clean(err) < 0)
         return created ? -1 : 0;
+    rf_autojson json_t *settings = rf_ceph_ask(RF_ARGV("osd", "pool", "get", ceph.pool->name, "all"), NULL);
+    if (settings && rf_ceph_too_few_copies(settings))
+        return refuse(rf_ceph_too_few_copies(settings), NULL, err);
     rf_autojson json_t *osds = rf_ceph_osds(&error);
     return !osds || for_host(osds, ceph.host, "ok-to-stop", &error) < 0 ? refuse("Ceph needs this node", error, err)
                                                                         : 0;

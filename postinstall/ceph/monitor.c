@@ -134,3 +134,20 @@ int rf_ceph_join_monitors(const struct rf_ceph *ceph, rf_error **err)
         return -1;
     return start_manager(ceph, err) < 0 ? -1 : rf_ceph_start_daemon("mon", ceph->host, ceph->store, err);
 }
+
+int rf_ceph_monitor_is_up(const struct rf_ceph *ceph, rf_error **err)
+{
+    if (!is_chosen(ceph, ceph->cluster->self))
+        return 0;
+    rf_autojson json_t *status = rf_ceph_ask(RF_ARGV("quorum_status"), err);
+    const json_t *names = json_object_get(status, "quorum_names");
+    for (size_t i = 0; i < json_array_size(names); i++)
+        if (strcmp(json_string_value(json_array_get(names, i)), ceph->host) == 0)
+            return 0;
+    if (!status)
+        return -1;
+    return rf_fail(err, RF_FAILED,
+                   "this node's monitor is down; see 'journalctl -u ceph-mon@%s'. If its store is damaged, stop that "
+                   "unit, delete %s, and apply again",
+                   ceph->host, ceph->store);
+}

@@ -100,10 +100,12 @@ static int format(const struct rf_ceph *ceph, struct osd *osd, rf_error **err)
     if (!id)
         return -1;
     set_id(osd, id);
-    if (rf_ceph_stop_osd(osd->id, err) < 0 || reset_label(osd, err) < 0 || fill_directory(ceph, osd, err) < 0)
-        return -1;
-    return rf_pool_change(RF_ARGV("ceph-osd", "--mkfs", "--no-mon-config", "--id", osd->id, "--osd-uuid", osd->uuid),
-                          NULL, NULL, err);
+    if (rf_ceph_stop_osd(osd->id, err) == 0 && reset_label(osd, err) == 0 && fill_directory(ceph, osd, err) == 0 &&
+        rf_pool_change(RF_ARGV("ceph-osd", "--mkfs", "--no-mon-config", "--id", osd->id, "--osd-uuid", osd->uuid), NULL,
+                       NULL, err) == 0)
+        return 0;
+    rf_ceph_tell(RF_ARGV("osd", "purge-new", osd->id, "--yes-i-really-mean-it"), NULL, NULL); /* only if it never ran */
+    return -1;
 }
 
 int rf_ceph_stop_osd(const char *id, rf_error **err)

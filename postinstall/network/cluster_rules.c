@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/network/cluster_rules.h"
 
+#include "base/core/file.h"
 #include "base/core/memory.h"
 #include "postinstall/network/mesh.h"
 #include "postinstall/network/second_link.h"
@@ -66,7 +67,8 @@ void rf_cluster_rules_node(char **text, const rf_node_model *model)
               "        type filter hook output priority filter; policy accept;\n"
               "        ip daddr %s tcp dport " DRBD_PORTS " meta skuid != 0 reject with tcp reset comment \"DRBD\"\n",
               mesh, model->cluster->front_address, mesh, mesh);
-    if (rf_profile_own_ceph(model->profile))
+    rf_autofree char *ceph = rf_format("%s" RF_CEPH_RUN, model->root ?: ""); /* a removed pool's runs until a reboot */
+    if (rf_profile_own_ceph(model->profile) || rf_exists(ceph))
         rf_append(text,
                   "        ip daddr %s tcp dport { %u, 6800-%u } meta skuid != { 0, %u } reject with tcp reset comment "
                   "\"Ceph\"\n",

@@ -2,6 +2,7 @@
 #include "postinstall/storage/ceph_client.h"
 
 #include "base/core/memory.h"
+#include "profiles/schema/profile.h"
 
 bool rf_ceph_is_own(const json_t *pool)
 {
@@ -46,4 +47,11 @@ int rf_ceph_blocklist(const json_t *pool, const char *address, rf_error **err)
     rf_autofree char *configuration = rf_ceph_file(pool, "conf");
     return rf_pool_change(RF_ARGV("ceph", CLIENT(pool, configuration)),
                           RF_ARGV("osd", "blocklist", "add", address, ten_years), NULL, err);
+}
+
+const char *rf_ceph_too_few_copies(const json_t *settings)
+{
+    const bool enough =
+        rf_json_integer(settings, "size", 0) >= RF_CEPH_COPIES && rf_json_integer(settings, "min_size", 0) > 1;
+    return enough ? NULL : "the pool's `size` is below 3, or its `min_size` below 2 (use 'sudo ceph osd pool set')";
 }

@@ -26,3 +26,6 @@ json_t *rf_ceph_query(const json_t *pool, const char *const *words, rf_error **e
 
 /* Makes the OSDs reject that client for good. */
 int rf_ceph_blocklist(const json_t *pool, const char *address, rf_error **err);
+
+/* What is wrong in the output of `ceph osd pool get POOL all` on the nodes' Ceph, or NULL. Pure. */
+const char *rf_ceph_too_few_copies(const json_t *settings);

@@ -174,8 +174,12 @@ static int attach(const json_t *pool, const char *device, enum rf_attach mode, r
 }
 
 /* Ceph calls itself healthy again once it has marked a dead disk out. NULL if nothing is missing. */
-static const char *missing_daemons(const json_t *status)
+static const char *missing_redundancy(const json_t *pool, const json_t *status)
 {
+    rf_autojson json_t *settings =
+        rf_ceph_query(pool, RF_ARGV("ceph", "osd", "pool", "get", rf_pool_text(pool, "ceph_pool"), "all"), NULL);
+    if (!settings || rf_ceph_too_few_copies(settings))
+        return settings ? rf_ceph_too_few_copies(settings) : "its settings cannot be read";
     const json_t *osds = json_object_get(status, "osdmap");
     if (rf_json_integer(osds, "num_in_osds", 0) < rf_json_integer(osds, "num_osds", 0))
         return "an OSD is out, as 'sudo ceph osd tree' shows";
@@ -187,7 +191,7 @@ static const char *missing_daemons(const json_t *status)
 /* The other warnings of an external cluster are for its operator. */
 static void add_health(const json_t *pool, const json_t *status, struct rf_pool_usage *usage)
 {
-    rf_autofree char *text = rf_ceph_is_own(pool) ? rf_strdup(missing_daemons(status)) : NULL;
+    rf_autofree char *text = rf_ceph_is_own(pool) ? rf_strdup(missing_redundancy(pool, status)) : NULL;
     const json_t *health = json_object_get(status, "health");
     usage->degraded = text != NULL;
     const char *code;

@@ -65,6 +65,14 @@ int rf_turn_judge(const json_t *answers, rf_error **err)
     return 0;
 }
 
+int rf_turn_require_free(const rf_cluster *cluster, rf_runner *runner, const char *without, rf_error **err)
+{
+    rf_autojson json_t *own = rf_turn_held(cluster->root);
+    rf_autojson json_t *answers = rf_rpc_all(cluster, runner, &(struct rf_rpc_call){.verb = "update-turn"});
+    json_object_del(answers, without);
+    return own ? rf_fail(err, RF_BAD_MACHINE, "this node is being maintained") : rf_turn_judge(answers, err);
+}
+
 /* A member that has the turn already asks again: another may have failed since. */
 int rf_turn_take(const rf_cluster *cluster, rf_runner *runner, const json_t *note, rf_error **err)
 {

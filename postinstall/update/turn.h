@@ -13,6 +13,9 @@
 /* Takes the turn, storing `note` (an object) with it. RF_BAD_MACHINE if a member has it or does not answer. */
 int rf_turn_take(const rf_cluster *cluster, rf_runner *runner, const json_t *note, rf_error **err);
 
+/* RF_BAD_MACHINE if a member other than `without` has the turn, or does not answer. */
+int rf_turn_require_free(const rf_cluster *cluster, rf_runner *runner, const char *without, rf_error **err);
+
 /* The decision alone, from rf_rpc_all's answers. Pure. */
 int rf_turn_judge(const json_t *answers, rf_error **err);
 

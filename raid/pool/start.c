@@ -54,7 +54,9 @@ static json_t *members_in_sync(const struct rf_pool *pool)
 static json_t *changed_record(const struct rf_pool *pool)
 {
     rf_autojson json_t *stored = load_record(pool),
-                       *members = rf_pool_is_array(pool) ? members_in_sync(pool) : rf_zfs_in_sync(pool->name);
+                       *members = rf_pool_is_array(pool)
+                                      ? members_in_sync(pool)
+                                      : rf_zfs_in_sync(pool->name, json_object_get(stored, "members"));
     if (stored && (!json_array_size(members) || json_equal(members, json_object_get(stored, "members"))))
         return NULL;
     json_t *record = json_incref(stored) ?: json_pack("{s:i,s:s}", "format", 1, "kind", rf_pool_kind_name(pool->kind));

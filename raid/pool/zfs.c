@@ -76,14 +76,23 @@ int rf_zfs_mount(struct rf_step_env *env, const char *pool, const rf_layout *lay
     return rf_pool_mount(env->runner, pool, "zfs", "noatime", layout->images.group, NULL, err);
 }
 
-json_t *rf_zfs_in_sync(const char *pool)
+static bool lists(const json_t *devices, const json_t *device)
+{
+    for (size_t i = 0; i < json_array_size(devices); i++)
+        if (json_equal(json_array_get(devices, i), device))
+            return true;
+    return false;
+}
+
+json_t *rf_zfs_in_sync(const char *pool, const json_t *before)
 {
     rf_autojson json_t *status = rf_zpool_status(pool, NULL);
     json_t *devices = json_array(), *vdev;
     const char *name;
     json_object_foreach(json_object_get(status, "vdevs"), name, vdev)
     {
-        if (has(vdev, "state", "ONLINE") && !rf_zpool_resilvers(status))
+        if (has(vdev, "state", "ONLINE") &&
+            (!before || !rf_zpool_resilvers(status) || lists(before, json_object_get(vdev, "path"))))
             json_array_append(devices, json_object_get(vdev, "path"));
     }
     return devices;
@@ -141,6 +150,8 @@ static int replace_apply(struct rf_step_env *env, const void *disk, rf_error **e
 {
     rf_autorunner rf_runner *patient = rf_runner_patient(env->runner);
     rf_autofree char *name = rf_format(RF_POOL_GROUP "%s", pool_of(disk));
+    if (rf_run_argv(patient, RF_ARGV("zpool", "reopen", "-n", name), err) < 0) /* an idle pool misses a swap */
+        return -1;
     rf_autojson json_t *status = rf_zpool_status(pool_of(disk), err);
     const char *guid = rf_json_string(lost_vdev(status, disk), "guid"), *device = rf_separate_device(disk);
     if (!guid)

@@ -8,8 +8,9 @@
 /* Imports and mounts it from its unlocked disks. Repeatable. */
 int rf_zfs_mount(struct rf_step_env *env, const char *pool, const rf_layout *layout, rf_error **err);
 
-/* The devices that are online, as an array that the caller owns; empty if that is unknown, or during a resilver. */
-json_t *rf_zfs_in_sync(const char *pool);
+/* The devices that are online, as an array that the caller owns; empty if that is unknown. During a resilver, only
+ * those of `before`, unless that is NULL. */
+json_t *rf_zfs_in_sync(const char *pool, const json_t *before);
 
 /* Load the module; create the zpool; and fail unless it has the profile's level and number of disks. Argument: struct
  * rf_disk_pool. */

@@ -2,6 +2,7 @@
 """Ceph on the cluster's own nodes, in containers. The tests run in order on one cluster."""
 
 import os
+import re
 import shutil
 
 import pytest
@@ -75,6 +76,11 @@ def test_a_member_leaves_only_while_it_is_clean(site):
     assert "an OSD of Ceph is down" in richtfest(n2, "cluster maintain -- true", check=False)
     n3.run("systemctl", "start", "ceph-osd.target")
     site.wait_healthy(n1)
+    n1.run("ceph", "osd", "pool", "set", "bulk", "min_size", "1")
+    assert "min_size" in problems(n1)["pool/bulk/degraded"]
+    assert n2.run("richtfest", "reboot", check=False).returncode == 2
+    n1.run("ceph", "osd", "pool", "set", "bulk", "min_size", "2")
+    site.wait_healthy(n1)
     richtfest(n2, "reboot", check=False)
     n2.follow_reboot()
     assert ceph(n1, "osd dump")["crush_node_flags"] == {"rf-n2": ["noout"]}
@@ -91,6 +97,9 @@ def test_a_damaged_disk_is_not_formatted_and_its_replacement_takes_over(site):
     with site.disk(2).open("r+b") as disk:
         disk.write(bytes(4096))
     assert "lost its label" in richtfest(node, "apply --node", check=False)
+    site.new_disk(2)
+    os.truncate(site.disk(2), 1 << 20)
+    assert "cannot start the OSD" in richtfest(node, "apply --node", check=False) and osds(node) <= before
     site.new_disk(2)
     richtfest(node, "apply --node")
     wait_purged(node)
@@ -116,8 +125,11 @@ def test_a_removed_members_data_and_monitor_move(site, program):
     n1.run("ceph", "osd", "out", "0")
     assert "an OSD is out" in problems(n1)["pool/bulk/degraded"]
     n1.run("ceph", "osd", "in", "0")
-    while "is removed" not in (output := richtfest(n1, "cluster remove n2", check=False)):
+    (turn := site.nodes[3].path("/var/lib/richtfest/update-turn.json")).write_text("{}")
+    while "two members at once" not in (output := richtfest(n1, "cluster remove n2", check=False)):
         assert "is moving the data" in output
+    turn.unlink()
+    richtfest(n1, "cluster remove n2")
     site.discard(2)
     site.apply()
     wait_purged(n1)
@@ -133,3 +145,12 @@ def test_it_starts_after_a_power_cut_of_all_nodes(site):
     site.apply()
     site.wait_healthy(node)
     assert_works(node)
+
+
+def test_it_is_not_renamed_and_stays_closed_after_its_removal(site):
+    node = site.nodes[1]
+    text = (profile := node.path("/var/lib/richtfest/profile.yaml")).read_text()
+    profile.write_text(text.replace("name: bulk", "name: other"))
+    assert "cannot be renamed" in richtfest(node, "apply --node", check=False)
+    profile.write_text(re.sub(r", pools: \[.*\]", "", text))
+    assert "Pool bulk" not in richtfest(node, "apply --node") and "Ceph" in node.run("nft", "list", "ruleset").stdout

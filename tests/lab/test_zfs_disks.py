@@ -62,9 +62,9 @@ class ZfsNode(Node):
         self.run(f"echo {text} >{MARK}; zpool sync")
 
     def replace(self, name, fresh):
-        self.unplug(name)
         self.write("replaced")
-        until("the alert", lambda: self.problems() == ["pool/bulk/degraded"])
+        self.unplug(name)  # of an idle pool
+        assert self.problems() == ["pool/bulk/degraded"]
         self.plug(Disk(fresh, 2 * GB))
         self.apply()
         self.run("zpool wait rf_pool_bulk")

@@ -15,6 +15,7 @@
 #include "postinstall/ha/converge.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/inquiry.h"
+#include "postinstall/update/turn.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -173,13 +174,17 @@ static void print_kept(const char *node, const json_t *paths)
     }
 }
 
-/* No data is moved for a removal that would be refused. */
+/* No data is moved for a removal that the leader would refuse. */
 static int drain_ceph(const rf_cluster *cluster, rf_runner *runner, const struct rf_removal *removal, rf_error **err)
 {
     rf_autoprofile rf_profile *profile = rf_stored_profile("", err);
     if (!profile || !rf_profile_own_ceph(profile))
         return profile ? 0 : -1;
-    return rf_cluster_may_remove(cluster, runner, removal, err) < 0 ? -1 : rf_ceph_drain(profile, removal->node, err);
+    if (rf_cluster_may_remove(cluster, runner, removal, err) < 0 || rf_ceph_drain(profile, removal->node, err) < 0)
+        return -1;
+    if (rf_ceph_started() && !removal->force && rf_turn_require_free(cluster, runner, removal->node, err) < 0)
+        return rf_wrap(err, "Ceph cannot do without two members at once");
+    return 0;
 }
 
 static int run_remove(const struct rf_subcommand *self, int argc, char **argv)
