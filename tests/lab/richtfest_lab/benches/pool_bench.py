@@ -28,16 +28,10 @@ PREPARE = """modprobe -a sd_mod iscsi_tcp nls_utf8
 systemctl start multi-user.target; mkdir -p /run/richtfest"""
 
 
-class PoolNode(Host):
-    def __init__(self, site):
-        super().__init__(site, 1, 100)
-        self.spec.disks = [Disk("p0", 2 * GB, detect_zeroes=True)]
-        self.spec.memory, self.pattern = 1536, 0
+class PoolCommands:
+    """For a node with run() and sh()."""
 
-    def start(self):
-        super().start()
-        self.sh(PREPARE)
-        return self
+    pattern = 0
 
     def richtfest(self, words, status=0):
         """`status` None: any."""
@@ -45,16 +39,6 @@ class PoolNode(Host):
         print(f"$ richtfest {words}\n{output}")
         assert status in (None, code), output
         return output
-
-    def configure(self, pool, guests=(BOX,), **storage):
-        self.put(f"{STATE}/profile.yaml", yaml.safe_dump({
-            "richtfest": 1,
-            "node": {"id": "n1", "hostname": "n1.test.example", "admins": [{"name": "ada", "ssh_keys": [ADMIN_KEY]}],
-                     "reserve": {"memory": "512 MiB"}},
-            "network": {"uplink": {"address": "192.0.2.1/24", "gateway": "192.0.2.254"}},
-            "storage": {"disks": {"match": {"serial": "RF-D*"}}, "level": "single", "pools": [pool], **storage},
-            "backup": {"repository": "/run/lab/repository", "test": "never"},
-            "guests": list(guests)}, sort_keys=False))
 
     def pool(self):
         return json.loads(self.richtfest("pool list --json"))[0]
@@ -81,6 +65,28 @@ class PoolNode(Host):
                           for file in FILES))
         if directory in (BULK, POOL):
             self.sh(f"test ! -L {POOL if directory == BULK else BULK}/{FILES[0]}")
+
+
+class PoolNode(PoolCommands, Host):
+    def __init__(self, site):
+        super().__init__(site, 1, 100)
+        self.spec.disks = [Disk("p0", 2 * GB, detect_zeroes=True)]
+        self.spec.memory = 1536
+
+    def start(self):
+        super().start()
+        self.sh(PREPARE)
+        return self
+
+    def configure(self, pool, guests=(BOX,), **storage):
+        self.put(f"{STATE}/profile.yaml", yaml.safe_dump({
+            "richtfest": 1,
+            "node": {"id": "n1", "hostname": "n1.test.example", "admins": [{"name": "ada", "ssh_keys": [ADMIN_KEY]}],
+                     "reserve": {"memory": "512 MiB"}},
+            "network": {"uplink": {"address": "192.0.2.1/24", "gateway": "192.0.2.254"}},
+            "storage": {"disks": {"match": {"serial": "RF-D*"}}, "level": "single", "pools": [pool], **storage},
+            "backup": {"repository": "/run/lab/repository", "test": "never"},
+            "guests": list(guests)}, sort_keys=False))
 
     def counted(self):
         return counter.acknowledged(self.site.shared / self.name / "box-console.log")
