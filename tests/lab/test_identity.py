@@ -156,7 +156,7 @@ def test_a_disabled_user_whom_another_tool_enables_is_reported(domain, node):
 
 
 def test_a_reused_name_does_not_stand_for_its_retired_holder(domain, node, files):
-    node.hire("tina")
+    node.hire("tilde")
     node.hire("tom")
     with node.missing(files):
         retired = [node.json("user", "retire", "tom", status=3)["name"] for _ in ("first", "repeated")]
@@ -164,17 +164,17 @@ def test_a_reused_name_does_not_stand_for_its_retired_holder(domain, node, files
     for change in (("delete", "tom"), ("rename", "tom", "--samaccountname=thomas")):
         node.hire("tom")
         domain.dc.run("samba-tool", "user", *change)
-        for options in ((), ("--to=tina",)):
+        for options in ((), ("--to=tilde",)):
             assert f"already retired as {retired[0]}" in node.run("user", "retire", "tom", *options, status=64)
-    for words in (("add", "tom"), ("rename", "tina", "tom")):
+    for words in (("add", "tom"), ("rename", "tilde", "tom")):
         assert "thomas still has the login" in node.run("user", *words, status=64)
     assert "stays disabled" in node.run("user", "rename", retired[0], "tom.old")
     node.hire("theo")
     node.run("user", "disable", "theo")
     domain.dc.run("samba-tool", "user", "delete", "theo")
     node.run("user", "retire", "theo")
-    refusal = node.run("user", "retire", "theo", "--to=tina", status=64)
-    node.run("user", "retire", refusal.split("retired as ")[1].split(". ")[0], "--to=tina")
+    refusal = node.run("user", "retire", "theo", "--to=tilde", status=64)
+    node.run("user", "retire", refusal.split("retired as ")[1].split(". ")[0], "--to=tilde")
 
 
 @pytest.mark.core
