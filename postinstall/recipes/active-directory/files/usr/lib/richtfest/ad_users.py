@@ -54,9 +54,13 @@ def named(name: str) -> str:
 
 
 def shared_address_note(db: Any, name: str, mail: str) -> dict:
-    holders = persons(db, f"(mail={ad.quoted(mail)})(!{named(name)})") if mail else []
-    return {"note": f"{text(holders[0], 'sAMAccountName')} also has the address {mail}; nobody should log in to "
-                    "Nextcloud with it, because that can lock the other account"} if holders else {}
+    """Nextcloud accepts both the email address and the principal name as a login."""
+    for address in filter(None, (mail, text(person(db, name), "userPrincipalName"))):
+        terms = f"(|(mail={ad.quoted(address)})(userPrincipalName={ad.quoted(address)}))(!{named(name)})"
+        if holders := persons(db, terms):
+            return {"note": f"{text(holders[0], 'sAMAccountName')} also has the address {address}; nobody should log "
+                            "in to Nextcloud with it, because that can lock the other account"}
+    return {}
 
 
 def person(db: Any, name: str) -> Any:
