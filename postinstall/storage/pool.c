@@ -143,7 +143,8 @@ int rf_pool_require(const char *root, const char *name, rf_error **err)
     rf_autojson json_t *pool = rf_pool_load(root, name);
     if (!pool)
         return rf_fail(err, RF_FAILED,
-                       "this node has no pool %s; once the profile lists it, 'richtfest apply' creates it", name);
+                       "this node has no pool %s; once the profile lists it, 'richtfest apply --node' creates it",
+                       name);
     if (!is_started(root, name, pool))
         return rf_fail(err, RF_FAILED,
                        "pool %s is unavailable; 'sudo richtfest apply --node' starts it or names the cause", name);

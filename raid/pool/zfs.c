@@ -150,8 +150,6 @@ static int replace_apply(struct rf_step_env *env, const void *disk, rf_error **e
 {
     rf_autorunner rf_runner *patient = rf_runner_patient(env->runner);
     rf_autofree char *name = rf_format(RF_POOL_GROUP "%s", pool_of(disk));
-    if (rf_run_argv(patient, RF_ARGV("zpool", "reopen", "-n", name), err) < 0) /* an idle pool misses a swap */
-        return -1;
     rf_autojson json_t *status = rf_zpool_status(pool_of(disk), err);
     const char *guid = rf_json_string(lost_vdev(status, disk), "guid"), *device = rf_separate_device(disk);
     if (!guid)
@@ -169,10 +167,23 @@ static bool has_returned(const json_t *status, const struct rf_layout_disk *disk
     return vdev && !has(vdev, "state", "FAULTED") && !has(vdev, "state", "OFFLINE");
 }
 
+/* An idle pool does not notice a lost disk, and keeps its device open. */
+static int notice_losses(struct rf_step_env *env, const rf_layout *layout, rf_error **err)
+{
+    unsigned marked = 0;
+    for (size_t i = 0; i < layout->disks_count; i++)
+        marked += layout->disks[i].committed;
+    rf_autoresult struct rf_result result = {0};
+    const struct rf_command command = {.argv = RF_ARGV("zpool", "reopen", "-n", layout->images.group),
+                                       .may_hang = true};
+    return marked < layout->data.raid_disks ? rf_run(env->runner, &command, &result, err) : 0;
+}
+
 static int online_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
     const rf_layout *layout = arg;
     int result = rf_separate_unlock(env, layout, NULL, err);
+    result |= notice_losses(env, layout, result ? NULL : err);
     rf_autojson json_t *status = rf_zpool_status(pool_of(layout->disks), NULL);
     for (size_t i = 0; i < layout->disks_count; i++)
         if (has_returned(status, &layout->disks[i]))

@@ -19,5 +19,5 @@ extern const struct rf_step_ops rf_step_zfs_module, rf_step_zfs_create, rf_step_
 /* Puts a new disk in the place of the lost one with its number. Argument: struct rf_layout_disk. */
 extern const struct rf_step_ops rf_step_zfs_replace;
 
-/* Brings disks online that were missing, and have returned. Argument: rf_layout. */
+/* Makes ZFS release lost disks, and use those that have returned. Argument: rf_layout. */
 extern const struct rf_step_ops rf_step_zfs_online;

@@ -396,9 +396,9 @@ def test_the_crm_takes_a_password_as_it_is_typed(domain, node, crm):
 
 @pytest.mark.core
 def test_an_address_that_is_anothers_login_gets_a_warning(node):
-    node.hire("ute", "--mail=udo@ad.test.example")
-    assert "ute also has the address" in node.run("user", "add", "udo")
-    assert "ute also has the address ute@" in node.run("user", "set", "udo", "--mail=ute@ad.test.example")
+    node.hire("yara", "--mail=yves@ad.test.example")
+    assert "yara also has the address" in node.run("user", "add", "yves")
+    assert "yara also has the address yara@" in node.run("user", "set", "yves", "--mail=yara@ad.test.example")
 
 
 def test_a_shared_email_address_gets_a_warning(node):

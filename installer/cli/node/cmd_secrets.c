@@ -43,7 +43,7 @@ static char *recovery_key(const char *name)
 
 static void add_recovery_names(json_t *names, const char *directory, const char *wanted)
 {
-    rf_autonames char **arrays = rf_sys_names("", directory);
+    rf_autonames char **arrays = rf_sys_names("", "%s", directory);
     for (char **array = arrays; array && *array; array++) {
         rf_autofree char *name = rf_format(STORAGE "%s", *array);
         rf_autofree char *key =
