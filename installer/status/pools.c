@@ -94,6 +94,8 @@ static void judge_array(json_t *pool, const struct rf_pool *asked)
     const json_t *array = json_object_get(pool, "array"), *disks = json_object_get(pool, "disks");
     rf_autojson json_t *alone = json_pack("[O*]", array);
     rf_autofree char *faulty = NULL;
+    const bool separate =
+        rf_pool_has_disks(asked) && !rf_pool_is_array(asked) && json_is_false(json_object_get(pool, "degraded"));
     for (size_t i = 0; i < json_array_size(disks); i++)
         if (json_is_true(json_object_get(json_array_get(disks, i), "faulty")))
             rf_append(&faulty, "; replace disk %s (%s)", rf_json_string(json_array_get(disks, i), "name"),
@@ -102,8 +104,7 @@ static void judge_array(json_t *pool, const struct rf_pool *asked)
         (array && rf_json_integer(array, "working", 0) < rf_json_integer(array, "members", 0)))
         add_problem(pool, "/degraded", true, "needs attention: its array has %lld of %lld members working%s",
                     rf_json_integer(array, "working", 0), rf_json_integer(array, "members", 0), faulty ?: "");
-    else if ((array || (rf_pool_has_disks(asked) && json_is_false(json_object_get(pool, "degraded")))) &&
-             json_array_size(disks) < asked->count + asked->spares)
+    else if ((array || separate) && json_array_size(disks) < asked->count + asked->spares)
         add_problem(pool, "/degraded", false, "has only %zu of the profile's %u disks", json_array_size(disks),
                     asked->count + asked->spares);
 }
