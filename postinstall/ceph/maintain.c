@@ -40,7 +40,7 @@ static bool is(const json_t *object, const char *key)
     return json_is_true(json_object_get(object, key));
 }
 
-/* The states of the placement groups lag some seconds behind the OSDs', and stand still without a manager. */
+/* The states of the placement groups lag some seconds behind the OSDs', and only a manager updates them. */
 static const char *unclean(const json_t *status)
 {
     const json_t *states = json_object_get(json_object_get(status, "pgmap"), "pgs_by_state");
