@@ -11,6 +11,7 @@
 #include "installer/run/node_lock.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/guest_address.h"
+#include "postinstall/node/facts.h"
 #include "postinstall/sharing/owner.h"
 
 int rf_as_root(rf_error **err)
@@ -92,6 +93,15 @@ static void leave_out_unknown(rf_profile *profile)
     }
 }
 
+/* Without the CPU's facts, emulated guests would get the timeouts and the domain type of KVM. */
+static json_t *local_facts(void)
+{
+    json_t *facts = json_pack("{s:o}", "addresses", rf_guest_addresses(""));
+    rf_cluster_facts(facts, "");
+    rf_processor_facts(facts, "");
+    return facts;
+}
+
 int rf_on_node_open_partly(struct rf_on_node *ret_node, rf_error **err)
 {
     rf_autoproblems rf_problems others = {0}; /* the run that brings guests up says them */
@@ -99,8 +109,7 @@ int rf_on_node_open_partly(struct rf_on_node *ret_node, rf_error **err)
     if (rf_node_profile(&profile, &others, err) < 0)
         return -1;
     leave_out_unknown(profile);
-    rf_autojson json_t *facts = json_pack("{s:o}", "addresses", rf_guest_addresses(""));
-    rf_cluster_facts(facts, "");
+    rf_autojson json_t *facts = local_facts();
     while (!ret_node->model) {
         rf_autoproblems rf_problems problems = {0};
         ret_node->model = rf_node_model_new(profile, facts, NULL, &problems);
@@ -155,7 +164,6 @@ void rf_on_node_close(struct rf_on_node *node)
 
 rf_node_model *rf_on_node_model(const rf_profile *profile, rf_problems *problems)
 {
-    rf_autojson json_t *facts = json_pack("{s:o}", "addresses", rf_guest_addresses(""));
-    rf_cluster_facts(facts, "");
+    rf_autojson json_t *facts = local_facts();
     return rf_node_model_new(profile, facts, NULL, problems);
 }

@@ -51,5 +51,5 @@ int rf_on_node_claim_reading(struct rf_on_node *ret_node, const char *name, enum
 void rf_on_node_close(struct rf_on_node *node);
 #define rf_autoonnode RF_CLEANUP(rf_on_node_close)
 
-/* The model of `profile` with this node's recorded addresses and cluster; NULL if the profile has problems. */
+/* The model of `profile` with this node's CPU, recorded addresses and cluster; NULL if the profile has problems. */
 rf_node_model *rf_on_node_model(const rf_profile *profile, rf_problems *problems);

@@ -2,7 +2,6 @@
 #include "installer/rpc/move_verbs.h"
 
 #include "base/core/json.h"
-#include "base/core/kvm.h"
 #include "base/core/memory.h"
 #include "installer/engine/on_node.h"
 #include "postinstall/cluster/leader.h"
@@ -22,8 +21,6 @@ static int serve(const struct rf_rpc_request *request, rf_target_verb *verb, jso
     if (rf_cluster_pull(request->cluster, request->runner, request->caller, version, err) < 0 ||
         rf_on_node_open_partly(&node, err) < 0)
         return -1;
-    rf_autofree char *no_kvm = rf_kvm_problem("");
-    node.model->kvm = !no_kvm;
     struct rf_step_env env = {.runner = request->runner};
     rf_automove struct rf_move move = {
         .model = node.model, .env = &env, .side = RF_MOVE_TARGET, .name = rf_json_string(request->args, "guest")};

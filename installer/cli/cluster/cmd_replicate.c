@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest guest replicate and guest failover. */
-#include "base/core/kvm.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "installer/cli/node/guest_result.h"
@@ -142,11 +141,10 @@ static json_t *fail_over_one(const char *name, const struct options *options, st
 {
     rf_autoonnode struct rf_on_node node = {0};
     rf_autojson json_t *answers = NULL;
-    rf_autofree char *kill_at = rf_session_kill_at(), *no_kvm = rf_kvm_problem("");
+    rf_autofree char *kill_at = rf_session_kill_at();
     rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
     if (!cluster || rf_cluster_sync(cluster, env->runner, &answers, err) < 0 || rf_on_node_open_partly(&node, err) < 0)
         return NULL;
-    node.model->kvm = !no_kvm;
     const struct rf_node_guest *guest = find_guest(node.model, name, err);
     if (!guest || rf_guest_claim(node.model, name, RF_OP_FAILOVER, &node.claim, err) < 0)
         return NULL;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/cli/node/backup_command.h"
 
-#include "base/core/kvm.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "postinstall/model/claim.h"
@@ -13,9 +12,6 @@ int rf_backup_command_open(struct rf_backup_command *command, rf_error **err)
     /* A guest with a broken recipe must not stop the backups of the others. */
     if (rf_on_node_open_partly(&command->node, err) < 0)
         return -1;
-    rf_autofree char *without_kvm = rf_kvm_problem("");
-    command->node.model->kvm = !without_kvm;
-    command->node.model->emulated = rf_cpu_emulated();
     command->session.runner = command->env.runner = rf_runner_real();
     command->session.events = command->env.events = rf_events_new(command->node.profile->node.id);
     rf_events_add(command->env.events, rf_sink_console(STDERR_FILENO));

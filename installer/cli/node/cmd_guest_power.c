@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* richtfest guest start, shutdown, reboot. */
-#include "base/core/kvm.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "installer/cli/node/guest_result.h"
@@ -25,11 +24,8 @@ struct action {
 static int perform(const struct action *action, const char *name, bool json, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
-    rf_autofree char *without_kvm = rf_kvm_problem("");
     if (rf_on_node_claim(&node, name, action->operation, err) < 0)
         return -1;
-    node.model->kvm = !without_kvm;
-    node.model->emulated = rf_cpu_emulated();
     const struct rf_node_guest *guest = rf_node_guest_named(node.model, name);
     if (!guest)
         return rf_fail(err, RF_FAILED, "the node's profile has no guest '%s'; 'richtfest guest list' lists the guests",
