@@ -29,7 +29,7 @@ from richtfest_lab.nodes.kept import Kept
 from richtfest_lab.nodes.reports import Reports
 from richtfest_lab.vm.machine import Machine, free_port
 
-pytest.register_assert_rewrite("identity_walk", "rehearsal_office", "rehearsal_person")
+pytest.register_assert_rewrite("identity_walk", "rehearsal_office", "rehearsal_person", "rehearsal_pool")
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 # The second is a processor that the emulator has forgotten to wake (see richtfest_lab/host.py).
@@ -136,6 +136,14 @@ def pytest_runtest_makereport(item, call):
             if machine.console:
                 report.sections.append((f"console of {machine.spec.name}", machine.console.tail(60)))
         report.sections.append(("lab", f"console logs, QEMU's messages and reports are kept in {lab.folder}"))
+
+
+def pytest_runtest_logreport(report):
+    """pytest prints a failure only when the run ends, which may be hours later."""
+    if report.failed:
+        os.makedirs(LOGS, exist_ok=True)
+        with open(os.path.join(LOGS, "failures.log"), "a", encoding="utf-8") as log:
+            print(f"== {time.ctime()} {report.nodeid}", report.longreprtext, report.capstdout, sep="\n", file=log)
 
 
 def artefacts_of_images(recipe):

@@ -12,7 +12,7 @@ from richtfest_lab.clients import portal, rdp, web
 from richtfest_lab.clients.dav import Dav
 from richtfest_lab.clients.tryton import Refused, Tryton
 from richtfest_lab.errors import LabError
-from richtfest_lab.nodes.container_node import STATE
+from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.customer import GUESTS
 from richtfest_lab.page.browser import chromium
 
@@ -142,3 +142,11 @@ def an_hour_later(node):
 
 def restic(node, *words):
     return node.run("richtfest", "backup", "restic", "--", *words).stdout
+
+
+def kill_restore(node, guest):
+    """In the middle of its download."""
+    restore = node.spawn("richtfest", "backup", "restore", guest)
+    wait_for(node.path(f"{POOL}/backup/{guest}.partial").exists, "the download")
+    node.run("pkill", "-KILL", "-f", "^richtfest backup restore")
+    restore.communicate()

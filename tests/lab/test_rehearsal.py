@@ -16,8 +16,10 @@ import pytest
 
 from conftest import KEPT, LOGS
 from rehearsal_office import (PORTAL, TEXT, Office, alerted, an_hour_later, assert_has_shared_items, assert_healthy,
-                              assert_lost_shared_items, assert_refused, disabled_in_domain, restic, run_backup_timer)
+                              assert_lost_shared_items, assert_refused, disabled_in_domain, kill_restore, restic,
+                              run_backup_timer)
 from rehearsal_person import follow_one_person
+from rehearsal_pool import move_the_drives
 from richtfest_lab import host
 from richtfest_lab.benches.container import TOP, ip, wait_for
 from richtfest_lab.clients import rdp, web
@@ -418,14 +420,6 @@ def test_a_mistaken_rollback_of_the_crm_is_undone(node, office):
     assert "Afternoon GmbH" in reloaded()
 
 
-def kill_restore(node, guest):
-    """In the middle of its download."""
-    restore = node.spawn("richtfest", "backup", "restore", guest)
-    wait_for(node.path(f"{POOL}/backup/{guest}.partial").exists, "the download")
-    node.run("pkill", "-KILL", "-f", "^richtfest backup restore")
-    restore.communicate()
-
-
 def test_an_interrupted_restore_of_the_crm_resumes_and_revives_no_session(node, provider, office, party, employee,
                                                                           departed):
     office.crm("anna").delete("party.party", party)
@@ -573,6 +567,10 @@ def test_a_former_admins_passwords_stop_working(node, office, backed_up):
     assert node.passwords("dc1")["Administrator"] != office.passwords["Administrator"]
     office.crm("bernd")
     assert_healthy(node)
+
+
+def test_the_drives_move_to_a_new_pool_which_then_fills_up(node, provider, office):
+    move_the_drives(node, provider, office)
 
 
 def test_the_crm_continues_from_its_copy_at_a_second_site(node, office, program):
