@@ -18,6 +18,7 @@
 #include "postinstall/model/revocations.h"
 #include "postinstall/office/enforce.h"
 #include "postinstall/replication/inquiry.h"
+#include "postinstall/sharing/owner.h"
 #include "postinstall/update/turn.h"
 
 static int enforce_revocations(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
@@ -66,6 +67,7 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = "update-turn", .handle = rf_verb_update_turn},
     {.name = RF_ENFORCE_VERB, .handle = enforce_revocations},
     {.name = RF_LOGIN_VERB, .handle = rf_verb_store_login},
+    {.name = RF_YIELD_VERB, .handle = rf_verb_pool_yield},
     /* end */
     {0},
 };

@@ -166,7 +166,8 @@ static bool drives_as_wanted(virDomainPtr domain, const struct rf_node_guest *gu
     rf_autofree char *text = virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE);
     const bool settled = rf_guest_settled(guest), more = !settled && rf_exists(artefacts);
     return text && (strstr(text, seed) != NULL) == !settled && (strstr(text, artefacts) != NULL) == more &&
-           (strstr(text, "error_policy='stop'") != NULL) == rf_guest_restoring(guest) && has_all_images(text, guest);
+           (strstr(text, "error_policy='stop'") != NULL) == rf_domain_pauses_on_error(guest) &&
+           has_all_images(text, guest);
 }
 
 static bool defined_as_wanted(virDomainPtr domain, const struct rf_node_guest *guest)

@@ -119,6 +119,13 @@ static void add_target(xmlNode *disk, const struct rf_node_guest *guest, const c
     rf_xml_add(disk, "target", "dev", name, "bus", plain ? "sata" : "virtio", NULL);
 }
 
+bool rf_domain_pauses_on_error(const struct rf_node_guest *guest)
+{
+    rf_autofree char *boot = rf_node_image_path(guest->node, guest->asked->name, 0);
+    rf_autojson json_t *pool = rf_pool_at(boot);
+    return rf_guest_restoring(guest) || rf_pool_fences_nodes(pool);
+}
+
 /* The digest, which is taken untuned, has the image's path in the main pool: moving a disk changes no guest. */
 static void add_disk(xmlNode *devices, const struct rf_node_guest *guest, size_t index, bool tuned)
 {
@@ -128,7 +135,7 @@ static void add_disk(xmlNode *devices, const struct rf_node_guest *guest, size_t
     rf_autofree char *usual = rf_pool_image(guest->node->root, RF_MAIN_POOL, guest->asked->name, index);
     xmlNode *disk = rf_xml_add(devices, "disk", "type", block ? "block" : "file", "device", "disk", NULL);
     rf_xml_add(disk, "driver", "name", "qemu", "type", "qcow2", "cache", "none", "discard", "unmap", "error_policy",
-               tuned && rf_guest_restoring(guest) ? "stop" : NULL, NULL);
+               tuned && rf_domain_pauses_on_error(guest) ? "stop" : NULL, NULL);
     rf_xml_add(disk, "source", block ? "dev" : "file", tuned ? listed->path : usual, NULL);
     add_target(disk, guest, listed->target + 1);
     if (index)

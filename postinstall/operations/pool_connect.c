@@ -132,7 +132,7 @@ static int take_ownership(json_t *pool, const json_t *known, bool adopt, bool co
 }
 
 /* All members derive the same token. A member that is new to the pool must not create it again if it had guests. */
-static int share_ownership(json_t *pool, const json_t *known, bool adopt, rf_error **err)
+static int share_ownership(json_t *pool, const json_t *known, bool adopt, bool consent, rf_error **err)
 {
     const struct rf_remote_ops *ops = rf_pool_ops_of(pool)->remote;
     const char *name = rf_pool_text(pool, "name");
@@ -152,7 +152,7 @@ static int share_ownership(json_t *pool, const json_t *known, bool adopt, rf_err
                        "the storage is empty, but should hold %s; repair the server, or run 'richtfest pool start %s "
                        "--adopt' if the data is lost",
                        rf_cluster_pool_guest(cluster, name), name);
-    return ops->mark(pool, found, false, err);
+    return ops->mark(pool, found, consent, err);
 }
 
 static bool has_changed(const json_t *pool, const json_t *known)
@@ -175,8 +175,7 @@ static int bring_up(const rf_profile *profile, const struct rf_pool *asked, cons
                        "it is connected with its former settings; reboot the node to use the new ones%s",
                        asked->user ? ", after 'richtfest pool login' if the server or user is new" : "");
     if (reach(asked, pool, err) < 0 ||
-        (asked->shared ? share_ownership(pool, known, adopt, err)
-                       : take_ownership(pool, known, adopt, has_consent(profile, asked), err)) < 0)
+        (asked->shared ? share_ownership : take_ownership)(pool, known, adopt, has_consent(profile, asked), err) < 0)
         return -1;
     rf_autofree char *record = rf_json_text(pool);
     if (store(asked->name, "json", record, err) < 0 || store(asked->name, "token", NULL, err) < 0 ||

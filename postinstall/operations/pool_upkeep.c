@@ -10,6 +10,8 @@
 #include "postinstall/model/restoring.h"
 #include "postinstall/storage/image.h"
 
+#include <string.h>
+
 /* QEMU repeats the failed write, and pauses the guest again if the pool is still full. */
 static void resume(const struct rf_node_guest *guest)
 {
@@ -30,6 +32,23 @@ static void end_export(const struct rf_node_guest *guest)
     if (rf_backup_source_busy(guest) &&
         rf_guest_claim_try(guest->node, guest->asked->name, RF_OP_EXPORT, &claim, NULL) > 0)
         rf_backup_source_recover(guest, NULL);
+}
+
+int rf_pool_resume_fenced(const rf_node_model *model, struct rf_step_env *env, rf_error **err)
+{
+    (void)env, (void)err;
+    for (size_t i = 0; i < model->profile->storage.pools_count; i++) {
+        const char *name = model->profile->storage.pools[i].name;
+        rf_autojson json_t *pool = rf_pool_load(model->root, name);
+        if (!rf_pool_fences_nodes(pool) || !rf_pool_available(model->root, name))
+            continue;
+        for (size_t j = 0; j < model->guests_count; j++) {
+            rf_autofree char *place = rf_location_of(model->root, model->guests[j].asked->name, 0);
+            if (strcmp(place, name) == 0)
+                resume(&model->guests[j]);
+        }
+    }
+    return 0;
 }
 
 void rf_pool_upkeep(const rf_node_model *model)

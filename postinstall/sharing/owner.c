@@ -12,7 +12,7 @@
 #include <errno.h>
 #include <string.h>
 
-enum { FORMAT = 1 };
+enum { FORMAT = 1, YIELD_SECONDS = 5 };
 
 static json_t *open_pool(const char *name, rf_error **err)
 {
@@ -233,6 +233,42 @@ static int link_volumes(const char *pool, const char *guest, const json_t *recor
     return 0;
 }
 
+/* A former owner that is alive gives the disks up, which spares its other guests the fence. */
+static void ask_to_yield(const json_t *pool, const char *guest, const json_t *record)
+{
+    if (!rf_pool_fences_nodes(pool) || agree(pool, record, "node"))
+        return;
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_autocluster rf_cluster *cluster = rf_cluster_load("", NULL);
+    const struct rf_cluster_member *former = cluster ? rf_cluster_member(cluster, rf_pool_text(record, "node")) : NULL;
+    rf_autojson json_t *args = json_pack("{s:s}", "guest", guest);
+    if (former)
+        rf_rpc(cluster, runner, former, &(struct rf_rpc_call){RF_YIELD_VERB, args, YIELD_SECONDS}, NULL, NULL);
+}
+
+int rf_verb_pool_yield(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err)
+{
+    const char *guest = rf_pool_text(request->args, "guest");
+    rf_autofree char *name = rf_cluster_guest(request->cluster, guest) ? rf_owner_binding(guest) : NULL;
+    (void)ret_result;
+    if (!name || rf_domain_process(guest))
+        return 0;
+    rf_autojson json_t *pool = rf_pool_load("", name), *record = rf_owner_load(name, guest, err);
+    for (size_t i = 0; rf_pool_fences_nodes(pool) && !agree(pool, record, "node") && i < image_count(record); i++)
+        if (rf_pool_ops_of(pool)->sharing->detach(pool, image_at(record, i), err) < 0)
+            return -1;
+    return record ? 0 : -1;
+}
+
+static int take_record(const json_t *pool, const char *guest, const json_t *record, enum rf_attach mode, rf_error **err)
+{
+    if (mode != RF_ATTACH_JOIN && store(pool, guest, json_object_get(record, "images"), err) < 0)
+        return -1;
+    if (mode == RF_ATTACH_SEIZE)
+        ask_to_yield(pool, guest, record);
+    return 0;
+}
+
 /* The boot disk's location comes last, and marks the work as complete. */
 int rf_owner_attach(const char *name, const char *guest, enum rf_attach mode, rf_error **err)
 {
@@ -240,8 +276,8 @@ int rf_owner_attach(const char *name, const char *guest, enum rf_attach mode, rf
     const bool anew = mode != RF_ATTACH_OWN && !rf_domain_process(guest); /* an earlier mapping may be fenced */
     if (!record || (anew && mode == RF_ATTACH_SEIZE && await_images(pool, record, err) < 0) ||
         (anew && detach(name, guest, err) < 0) || bind_to(name, guest, err) < 0 ||
-        (mode != RF_ATTACH_JOIN && store(pool, guest, json_object_get(record, "images"), err) < 0) ||
-        link_volumes(name, guest, record, err) < 0 || attach_images(pool, record, mode, err) < 0)
+        take_record(pool, guest, record, mode, err) < 0 || link_volumes(name, guest, record, err) < 0 ||
+        attach_images(pool, record, mode, err) < 0)
         return rf_wrap(err, "cannot attach the disks of %s", guest);
     for (size_t i = image_count(record); i-- > 0;)
         if (rf_location_set("", guest, i, name, err) < 0)

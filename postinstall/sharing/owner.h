@@ -9,6 +9,7 @@
 #pragma once
 
 #include "base/core/lock.h"
+#include "postinstall/cluster/rpc.h"
 #include "postinstall/model/location.h"
 
 /* The record, which the caller owns; an empty object if there is none. Fails if the pool is unavailable. */
@@ -46,3 +47,7 @@ int rf_owner_attach(const char *pool, const char *guest, enum rf_attach mode, rf
 
 /* Ends the guest's QEMU, undefines it and forgets its disks, which stay in the pool. */
 int rf_owner_release(rf_libvirt *libvirt, const char *guest, rf_error **err);
+
+/* {"guest": NAME}: detaches the disks of a guest that does not run here, if the record names another node. */
+#define RF_YIELD_VERB "pool-yield"
+int rf_verb_pool_yield(const struct rf_rpc_request *request, json_t **ret_result, rf_error **err);

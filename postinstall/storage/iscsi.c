@@ -3,9 +3,11 @@
 
 #include "base/core/config_file.h"
 #include "base/core/memory.h"
+#include "base/core/units.h"
 #include "postinstall/storage/kind.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
 #include <string.h>
 
@@ -127,4 +129,28 @@ int rf_iscsi_login(const json_t *pool, const char *password, rf_error **err)
     }
     free(rf_pool_ask(RF_ARGV("udevadm", "settle"), NULL, NULL)); /* LVM asks udev about the device */
     return 0;
+}
+
+int rf_iscsi_require_blank(const json_t *pool, const char *device, rf_error **err)
+{
+    rf_autofree char *found = rf_pool_ask(RF_ARGV("wipefs", "--noheadings", "--output=TYPE", device), NULL, err);
+    rf_autofree char *ends = rf_alloc(2 * RF_MIB);
+    if (!found)
+        return -1;
+    rf_autofd int fd = open(device, O_RDONLY | O_CLOEXEC);
+    if (pread(fd, ends, RF_MIB, 0) != RF_MIB ||
+        pread(fd, ends + RF_MIB, RF_MIB, lseek(fd, -(off_t)RF_MIB, SEEK_END)) != RF_MIB)
+        return rf_fail(err, RF_FAILED, "cannot read its LUN %s", device);
+    if (!*found && rf_all_zero(ends, 2 * RF_MIB))
+        return 0;
+    found[strcspn(found, "\n")] = '\0';
+    return rf_fail(err, RF_FAILED, "its LUN holds data (%s); to destroy that, add \"%s\" to `storage.foreign.wipe`",
+                   *found ? found : "unknown", rf_pool_text(pool, "wwn"));
+}
+
+int rf_iscsi_refresh(const char *device, rf_error **err)
+{
+    rf_autofree char *trigger = rf_format("/sys/block%s/device/rescan", strrchr(device, '/'));
+    rf_autofree char *output = rf_pool_run(RF_ARGV("tee", trigger), NULL, "1", RF_POOL_ANSWER_SECONDS, err);
+    return output ? 0 : -1;
 }

@@ -24,6 +24,9 @@ json_t *rf_pool_load(const char *root, const char *name)
 
 const struct rf_pool_ops *rf_pool_ops_of(const json_t *pool)
 {
+    if (json_is_true(json_object_get(pool, "shared")) &&
+        strcmp(rf_pool_shared_lun.kind, rf_pool_text(pool, "kind")) == 0)
+        return &rf_pool_shared_lun;
     for (size_t i = 0; i < RF_COUNT(kinds); i++)
         if (strcmp(kinds[i]->kind, rf_pool_text(pool, "kind")) == 0)
             return kinds[i];
@@ -33,6 +36,11 @@ const struct rf_pool_ops *rf_pool_ops_of(const json_t *pool)
 bool rf_pool_shared(const json_t *pool)
 {
     return json_is_true(json_object_get(pool, "shared")) && rf_pool_ops_of(pool)->sharing;
+}
+
+bool rf_pool_fences_nodes(const json_t *pool)
+{
+    return rf_pool_shared(pool) && rf_pool_ops_of(pool)->sharing->keep_access;
 }
 
 const char *rf_pool_text(const json_t *pool, const char *key)

@@ -65,6 +65,8 @@ struct rf_sharing_ops {
     int (*attach)(const json_t *pool, const char *image, enum rf_attach mode, rf_error **err);
     /* Optional. Fails while the image is open. */
     int (*detach)(const json_t *pool, const char *image, rf_error **err);
+    /* Only where seizing an image fences whole nodes: lets this one write to its other images again. */
+    int (*keep_access)(const json_t *pool, rf_error **err);
 };
 
 struct rf_pool_ops {
@@ -77,7 +79,8 @@ struct rf_pool_ops {
     const struct rf_sharing_ops *sharing; /* NULL: it cannot be shared */
 };
 
-extern const struct rf_pool_ops rf_pool_lvm_thin, rf_pool_zfs, rf_pool_nfs, rf_pool_smb, rf_pool_iscsi, rf_pool_ceph;
+extern const struct rf_pool_ops rf_pool_lvm_thin, rf_pool_zfs, rf_pool_nfs, rf_pool_smb, rf_pool_iscsi,
+    rf_pool_shared_lun, rf_pool_ceph;
 
 /* The record of a pool, which the caller owns; NULL if it has none or that is damaged. */
 json_t *rf_pool_load(const char *root, const char *name);
@@ -87,6 +90,9 @@ const struct rf_pool_ops *rf_pool_ops_of(const json_t *pool);
 
 /* Whether the pool, which may be NULL, is one of cluster.pools. */
 bool rf_pool_shared(const json_t *pool);
+
+/* Whether it is shared, and has `keep_access`. */
+bool rf_pool_fences_nodes(const json_t *pool);
 
 /* A text of the record; "" if it is absent. */
 const char *rf_pool_text(const json_t *pool, const char *key);

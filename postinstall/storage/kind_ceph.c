@@ -233,7 +233,7 @@ static int usage(const json_t *pool, struct rf_pool_usage *ret_usage, rf_error *
 
 static const struct rf_remote_ops remote = {connect_cluster, token, mark, activate};
 static const struct rf_volume_ops images = {false, list, directory, create, grow, remove_volume};
-static const struct rf_sharing_ops sharing = {read_owner, write_owner, NULL, attach, rf_ceph_unmap};
+static const struct rf_sharing_ops sharing = {read_owner, write_owner, NULL, attach, rf_ceph_unmap, NULL};
 
 const struct rf_pool_ops rf_pool_ceph = {.kind = "ceph",
                                          .usage = usage,

@@ -187,7 +187,7 @@ static int attach(const json_t *pool, const char *image, enum rf_attach mode, rf
     return rf_pool_change(RF_ARGV("chmod", "666", image), NULL, NULL, err);
 }
 
-static const struct rf_sharing_ops sharing = {read_owner, write_owner, await_unlocked, attach, NULL};
+static const struct rf_sharing_ops sharing = {read_owner, write_owner, await_unlocked, attach, NULL, NULL};
 static const struct rf_remote_ops nfs = {connect_nfs, token, mark, activate},
                                   smb = {connect_smb, token, mark, activate};
 

@@ -109,7 +109,9 @@ static json_t *ask_token(const json_t *pool, rf_error **err)
     rf_autofree char *found = rf_pool_ops_of(pool)->remote->token(pool, err);
     if (!found)
         rf_wrap(err, "cannot reach %s", rf_pool_text(pool, "server"));
-    return found && rf_pool_check_token(pool, found, err) == 0 ? json_true() : NULL;
+    if (!found || rf_pool_check_token(pool, found, err) < 0)
+        return NULL;
+    return rf_pool_fences_nodes(pool) && rf_pool_ops_of(pool)->sharing->keep_access(pool, err) < 0 ? NULL : json_true();
 }
 
 static json_t *ask_usage(const json_t *pool, rf_error **err)

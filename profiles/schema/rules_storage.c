@@ -222,10 +222,10 @@ static void check_pool(const struct rf_rule_run *run, size_t index)
         rf_rule_report(run, name, "another pool is named `%s`; choose another name", pool->name);
     if (rf_rule_broken(run, kind) || !rf_node_child(pool_node(run, index), "kind"))
         return;
-    if (pool->shared && pool->kind != RF_POOL_NFS && pool->kind != RF_POOL_CEPH)
+    if (pool->shared && pool->kind != RF_POOL_NFS && pool->kind != RF_POOL_ISCSI && pool->kind != RF_POOL_CEPH)
         rf_rule_report(run, kind,
-                       "only `nfs` and `ceph` can be shared, because they reject a guest's former node; list this "
-                       "pool in `storage.pools` of one node");
+                       "only `nfs`, `iscsi` and `ceph` can be shared, because they reject a guest's former node; "
+                       "list this pool in `storage.pools` of one node");
     if (pool->kind == RF_POOL_CEPH && !pool->shared && rf_node_child(pool_node(run, index), "disks"))
         rf_rule_report(run, kind, "Ceph on the nodes' disks needs a cluster; list this pool in `cluster.pools`");
     else

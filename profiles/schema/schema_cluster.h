@@ -26,7 +26,8 @@
      .element = &rf_pool_table,
      .max = RF_POOLS_MAX,
      .fallback_note = "none",
-     .help = "Pools of kind `nfs` or `ceph` that all members use. Their guests move and fail over without a copy.",
+     .help = "Pools of kind `nfs`, `iscsi` or `ceph` that all members use. "
+             "Their guests move and fail over without a copy.",
      .example = "{name: shared, kind: nfs, server: 192.0.2.50, path: /export/cluster}"},
     {.name = "cluster.subnet",
      .type = &rf_type_text,

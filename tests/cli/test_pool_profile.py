@@ -89,7 +89,8 @@ NAS = {"name": "nas", "kind": "nfs", "server": "nas", "path": "/cluster"}
 
 @pytest.mark.parametrize("pools, guest, message", [
     ([NAS], {"pool": "nas", "ha": True, "data_disks": [{"size": "1 GB"}]}, None),
-    ([NAS, SAN], {}, "cluster.pools[1].kind"),
+    ([NAS, SAN], {"pool": "san", "ha": True}, None),
+    ([NAS, BULK | {"name": "own"}], {}, "cluster.pools[1].kind"),
     ([NAS | {"name": "bulk"}], {}, "another pool is named"),
     ([NAS], {"pool": "nas", "data_disks": [{"size": "1 GB", "pool": "main"}]}, "all its disks"),
     ([NAS], {"data_disks": [{"size": "1 GB", "pool": "nas"}]}, "all its disks"),

@@ -6,63 +6,28 @@ The tests of a kind run in order on one pair of nodes. The guest is not highly a
 import json
 import os
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from test_ha import assert_one_history, assert_taken_over, has_snapshot
 
 from conftest import LOGS
 from richtfest_lab.benches import uml
-from richtfest_lab.benches.ha_bench import GUEST, Site, until
+from richtfest_lab.benches.ha_bench import GUEST, until
+from richtfest_lab.benches.shared_bench import KINDS, SharedPair
 from richtfest_lab.errors import LabMissing
-from richtfest_lab.network.storage import SERVERS
 
 pytestmark = pytest.mark.long
 
 
-class SharedPair(Site):
-    def serve(self, kind):
-        self.network.run("ip", "link", "set", "lan", "gso_max_segs", "1")  # the nodes' NICs drop larger frames
-        self.server = self.enter_context(SERVERS[kind](self.network)).start()
-        self.pool = {"name": "bulk", "kind": kind, **self.server.keys}
-
-    def profile(self, node):
-        text = super().profile(node).replace("cluster:\n", f"cluster:\n  pools: [{json.dumps(self.pool)}]\n")
-        return text.replace("ha: true", "ha: true, pool: bulk")
-
-    def install(self, node):
-        """Only the founder is given the key."""
-        super().install(node)
-        if self.server.secret and node is self.n1:
-            if node.run("command -v rbd", check=False)[0]:
-                pytest.skip("the ISO has no Ceph client (make iso WITH=ceph)")
-            node.put("/run/secret", self.server.secret)
-            node.sh("systemctl mask --runtime richtfest-apply.service\n"  # found() must apply the profile itself
-                    "RICHTFEST_KILL_AT=pool/bulk:before richtfest apply --node || :\n"
-                    "richtfest pool login bulk </run/secret; systemctl stop richtfest-cluster-sync.service\n"
-                    "systemctl unmask --runtime richtfest-apply.service")
-
-    def roles(self):
-        return (self.n1, self.n2) if self.n1.bundle()["guests"][GUEST]["node"] == "n1" else (self.n2, self.n1)
-
-    def protected(self, asked):
-        until("Pacemaker has the guest", lambda: "ha" in asked.bundle()["guests"][GUEST], 10)
-        until("the guest is protected", lambda: asked.protection().get("protected"), 20)
-        return self.roles()
-
-
-@pytest.fixture(scope="module", params=["nfs", "ceph"])
+@pytest.fixture(scope="module", params=KINDS)
 def site(built_iso, request):
     folder = os.path.join(LOGS, f"shared-{request.param}")
     shutil.rmtree(folder, ignore_errors=True)
     try:
         uml.check_it_runs()
         with SharedPair(built_iso, folder) as made:
-            made.serve(request.param)
-            made.found()
-            made.n1.sh(f"virsh destroy {GUEST}; virsh start {GUEST}")  # without its seed, which cannot move
-            made.n1.sh(f"richtfest guest snapshot {GUEST} early")
-            made.install(made.n2)
-            made.join(made.n2, made.n1)
+            made.form(request.param)
             yield made
     except LabMissing as missing:
         pytest.skip(str(missing))
@@ -78,8 +43,27 @@ def move(site):
 
 
 def assert_released(node):
-    assert not node.sh("virsh -q list --all --name; ls /dev/rbd[0-9]* 2>/dev/null || :").strip()
+    assert not node.sh("virsh -q list --all --name; ls /dev/rbd[0-9]* /dev/rf_pool_bulk 2>/dev/null || :").strip()
     assert json.loads(node.sh("richtfest pool list --json"))[0]["problems"] == []
+
+
+def is_paused(node):
+    return "I/O error" in node.sh(f"virsh domstate --reason {GUEST}")
+
+
+@pytest.fixture
+def lun(site):
+    if site.pool["kind"] != "iscsi":
+        pytest.skip("only a LUN has reservations")
+    return site
+
+
+def key_of(node):
+    return int(node.sh("cat /run/richtfest/pools/bulk.key").split()[0], 16)
+
+
+def test_a_node_that_joins_a_reserved_lun_flushes_its_cache(lun):
+    assert lun.n2.sh("cat /sys/block/sda/queue/write_cache").strip() == "write back"
 
 
 def test_a_live_move_keeps_the_snapshots(site):
@@ -97,10 +81,16 @@ def test_the_server_rejects_a_former_host_that_returns(site):
     site.isolate(former, False)
 
     def has_failed():
+        if is_paused(former):
+            return True
         disks = json.loads(former.sh(f"virsh qemu-monitor-command {GUEST} query-blockstats"))["return"]
         return any(disk["stats"]["failed_wr_operations"] + disk["stats"]["failed_flush_operations"] for disk in disks)
 
     until("its write ends", lambda: len(former.counted()) > len(acknowledged) + 1 or has_failed(), 10)
+    if is_paused(former):  # a LUN admits the node again, but not to these volumes
+        assert json.loads(former.sh("richtfest pool list --json"))[0]["available"]
+        former.sh(f"virsh resume {GUEST}")
+        until("its next write ends", lambda: len(former.counted()) > len(acknowledged) + 1 or is_paused(former))
     assert former.counted()[:-1] in (acknowledged, acknowledged[:-1])  # the reply to one write may have been delayed
     former.sh("systemctl unmask --runtime richtfest-cluster-sync.service richtfest-apply.service\n"
               "systemctl start richtfest-cluster-sync.timer")
@@ -111,9 +101,55 @@ def test_the_server_rejects_a_former_host_that_returns(site):
     move(site)
 
 
-def test_the_guest_survives_a_power_cut(site):
-    site.witness.start()
-    site.set_up_witness(site.n1)
+def test_a_guest_continues_after_its_node_has_lost_its_key(lun):
+    host, other = lun.roles()
+    boots = host.counted()[-1][0]
+    other.sh(f"sg_persist --out --preempt -T 5 -K {key_of(other):x} -S {key_of(host):x} /dev/sda")
+    host.sh("sleep 5; richtfest cluster sync")
+    host.wait_writing()
+    assert host.counted()[-1][0] == boots
+    assert_one_history(lun)
+
+
+def test_a_lock_whose_holder_hangs_is_taken_away(lun):
+    host, other = lun.roles()
+    key = key_of(other)
+    other.sh("systemd-run -q -u holder flock /run/richtfest/pools/bulk.key.lock sh -c "
+             f"'sg_persist --out --register -K {key:x} -S {key + 1:x} /dev/sda && touch /run/held; sleep inf'\n"
+             "until test -e /run/held; do sleep 1; done")
+    host.sh(f"richtfest guest resize {GUEST} 2GiB")
+    assert other.run("vgchange --devices /dev/sda --addtag late rf_pool_bulk", check=False)[0]
+    other.sh("systemctl stop holder")
+    assert_released(other)
+    assert key_of(other) != key
+
+
+def test_nodes_change_the_volume_group_at_once(lun):
+    for node in lun.roles():
+        node.sh(f"for n in $(seq 8); do lvcreate --devices /dev/sda -an -Zn -l 1 -n rf_{node.name}_$n "
+                f"--addtag node.{node.name} rf_pool_bulk; done")
+    with ThreadPoolExecutor() as threads:
+        outputs = list(threads.map(lambda node: node.sh("richtfest pool prune bulk --yes"), lun.roles()))
+    assert [output.count("deleted") for output in outputs] == [8, 8]
+    assert len(lun.n1.sh("vgck --devices /dev/sda; lvs --devices /dev/sda --noheadings -o name").split()) == 1
+
+
+@pytest.fixture(scope="module")
+def witness(site):
+    site.add_witness()
+
+
+def test_a_host_that_is_alive_is_not_fenced(lun, witness):
+    active, standby = lun.protected(lun.n1)
+    key, seen = key_of(active), len(standby.counted())
+    active.sh("crm_standby --lifetime reboot --update on")
+    assert_taken_over(active, standby, seen)
+    active.sh("crm_standby --lifetime reboot --delete")
+    until("the placement follows", lambda: lun.roles()[0] is standby)
+    assert f"{key:x}"[:-2] in active.sh("sg_persist --read-keys /dev/sda")
+
+
+def test_the_guest_survives_a_power_cut(site, witness):
     active, standby = site.protected(site.n1)
     seen = len(standby.counted())
     active.power_cut()

@@ -33,7 +33,7 @@ ADMIN_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAILM+rvN+ot98qgEN796jTiQfZfG1KaT
 
 BASE = r"""
 set -e
-modprobe -a ipv6 vxlan bridge tun loop dm-mod iptable_filter fuse
+modprobe -a ipv6 vxlan bridge tun loop dm-mod iptable_filter fuse sd_mod iscsi_tcp
 modprobe dummy numdummies=0
 # As with a hardware watchdog, systemd holds the device until SBD needs it.
 modprobe softdog nowayout=0

@@ -103,13 +103,15 @@ class Iscsi(Storage):
 
     def script(self):
         (self.data / "lun").touch()
-        os.truncate(self.data / "lun", 32 << 30)
+        os.truncate(self.data / "lun", 128 << 30)
         return f"""tgtd --foreground &
 until tgtadm --mode target --op new --tid 1 --targetname {TARGET}; do sleep 1; done
 tgtadm --mode logicalunit --op new --tid 1 --lun 1 --backing-store {self.data}/lun
 tgtadm --mode account --op new --user n1 --password {self.secret}
 tgtadm --mode account --op bind --tid 1 --user n1
-tgtadm --mode target --op bind --tid 1 --initiator-name iqn.1993-08.org.debian:richtfest:n1"""
+for node in n1 n2; do
+    tgtadm --mode target --op bind --tid 1 --initiator-name iqn.1993-08.org.debian:richtfest:$node
+done"""
 
 
 class Ceph(Storage):
