@@ -277,7 +277,7 @@ static const struct rf_volume_ops thick = {true, list, rf_vg_directory, create, 
 static const struct rf_sharing_ops sharing = {read_owner, write_owner, NULL, attach, detach, rf_lun_keep_access};
 
 const struct rf_pool_ops rf_pool_shared_lun = {.kind = "iscsi",
-                                               .usage = rf_vg_usage,
+                                               .usage = rf_lun_usage,
                                                .remote = &remote,
                                                .volumes = &thick,
                                                .sharing = &sharing};

@@ -16,7 +16,7 @@
 enum { MAGIC = 0x7266, MAGIC_SHIFT = 48, NODE_SHIFT = 24, REGISTRATION = 0xffff00, BID = 0xff };
 /* Longer than the interval of `cluster sync`, which withdraws the bid of a killed command. */
 enum { STALE_SECONDS = 90 };
-enum { WAIT_SECONDS = 300, BACKOFF_MICROSECONDS = 400000, FENCE_ATTEMPTS = 100 };
+enum { WAIT_SECONDS = 300, QUERY_SECONDS = 5, BACKOFF_MICROSECONDS = 400000, FENCE_ATTEMPTS = 100 };
 
 static uint64_t node_part(const char *node)
 {
@@ -24,6 +24,15 @@ static uint64_t node_part(const char *node)
     rf_sha256(node, strlen(node), hex);
     hex[(MAGIC_SHIFT - NODE_SHIFT) / 4] = '\0';
     return (uint64_t)MAGIC << MAGIC_SHIFT | strtoull(hex, NULL, 16) << NODE_SHIFT;
+}
+
+/* 0 if it has none. */
+static uint64_t key_of_node(const struct rf_reservation_keys *keys, const char *node)
+{
+    for (size_t i = 0; i < keys->count; i++)
+        if (keys->items[i] >> NODE_SHIFT == node_part(node) >> NODE_SHIFT)
+            return keys->items[i];
+    return 0;
 }
 
 static char *run_path(const json_t *pool, const char *suffix)
@@ -53,7 +62,7 @@ static int check_key(const json_t *pool, struct rf_registration *ret_own, rf_err
 
 static int fail_fenced(rf_error **err)
 {
-    return rf_fail(err, RF_FAILED, "this node has just lost its reservation key for the LUN; try again");
+    return rf_fail(err, RF_FAILED, "this node has lost its reservation key for the LUN; try again");
 }
 
 /* Of the other hosts. Fails if this node's key is gone. */
@@ -74,14 +83,12 @@ int rf_lun_fence(const struct rf_lun_lock *lock, const char *node, rf_error **er
 {
     for (int attempt = 0; attempt < FENCE_ATTEMPTS; attempt++) {
         struct rf_reservation_keys keys;
-        size_t i = 0;
         if (other_keys(&lock->own, &keys, err) < 0)
             return -1;
-        while (i < keys.count && (keys.items[i] ^ node_part(node)) >> NODE_SHIFT)
-            i++;
-        if (i == keys.count)
+        const uint64_t key = key_of_node(&keys, node);
+        if (!key)
             return rf_reservation_ensure(&lock->own, err);
-        if (rf_reservation_preempt(&lock->own, keys.items[i], err) < 0)
+        if (rf_reservation_preempt(&lock->own, key, err) < 0)
             return -1;
     }
     return rf_fail(err, RF_FAILED, "the target does not remove the reservation key of %s", node);
@@ -107,40 +114,52 @@ static int find_rival(const struct rf_registration *own, uint64_t *rival, rf_err
     return 0;
 }
 
-/* Of two bidders, at least the later one sees the other. */
-static int win_bid(struct rf_registration *own, rf_error **err)
+/* Recorded, because a query gives up long before a bid is stale. */
+static bool is_stale(const json_t *pool, uint64_t rival)
 {
-    const double deadline = rf_now() + WAIT_SECONDS;
+    rf_autofree char *path = run_path(pool, "rival"), *known = rf_read_line(path);
+    char *since = NULL;
+    if (known && strtoull(known, &since, 16) == rival)
+        return rf_now() > strtod(since, NULL) + STALE_SECONDS;
+    rf_autofree char *text = rival ? rf_format("%" PRIx64 " %.0f\n", rival, rf_now()) : NULL;
+    rf_config_file_set("", path, text, 0600, NULL);
+    return false;
+}
+
+/* Of two bidders, at least the later one sees the other. */
+static int win_bid(const json_t *pool, struct rf_registration *own, unsigned seconds, rf_error **err)
+{
     uint64_t rival = 0;
-    for (double since = 0; rf_now() < deadline; usleep(arc4random_uniform(BACKOFF_MICROSECONDS))) {
-        const uint64_t before = rival;
-        if ((!before && set_bid(own, 1 + arc4random_uniform(BID), err) < 0) || find_rival(own, &rival, err) < 0)
+    for (const double deadline = rf_now() + seconds;; usleep(arc4random_uniform(BACKOFF_MICROSECONDS))) {
+        const bool bids = !rival;
+        if ((bids && set_bid(own, 1 + arc4random_uniform(BID), err) < 0) || find_rival(own, &rival, err) < 0 ||
+            (is_stale(pool, rival) && rf_reservation_preempt(own, rival, err) < 0))
             return -1;
-        if (!before && !rival)
+        if (bids && !rival)
             return 0;
-        since = rival == before ? since : rf_now();
-        if ((!before && set_bid(own, 0, err) < 0) ||
-            (rf_now() > since + STALE_SECONDS && rf_reservation_preempt(own, rival, err) < 0))
+        if (bids && set_bid(own, 0, err) < 0)
             return -1;
+        if (rival && rf_now() > deadline)
+            return rf_fail(err, RF_FAILED, "another node has locked the LUN; its lock expires within %d s",
+                           STALE_SECONDS);
     }
-    return rf_fail(err, RF_FAILED, "other nodes have kept the LUN locked for %d s", WAIT_SECONDS);
 }
 
 /* Another node may have enlarged the LUN. A target may also hide its write cache from a node without a key, whose
  * kernel then sends no flushes. */
-static int acquire(struct rf_registration *own, rf_error **err)
+static int acquire(const json_t *pool, struct rf_registration *own, unsigned seconds, rf_error **err)
 {
-    return win_bid(own, err) < 0 ? -1 : rf_iscsi_refresh(own->device, err);
+    return win_bid(pool, own, seconds, err) < 0 ? -1 : rf_iscsi_refresh(own->device, err);
 }
 
 /* The new key would admit the writes of a guest that runs elsewhere by now, so all wait until the tags are read. */
-static int register_again(const json_t *pool, struct rf_lun_lock *lock, rf_error **err)
+static int register_again(const json_t *pool, struct rf_lun_lock *lock, unsigned seconds, rf_error **err)
 {
     const char *self = rf_pool_text(pool, "node");
     lock->own.key = node_part(self) | (arc4random() & REGISTRATION);
     if (store_key(pool, NULL, err) < 0 || rf_lun_suspend(pool, err) < 0 ||
         rf_reservation_register(&lock->own, err) < 0 || rf_lun_fence(lock, self, err) < 0 ||
-        acquire(&lock->own, err) < 0 || rf_lun_resume(pool, err) < 0)
+        acquire(pool, &lock->own, seconds, err) < 0 || rf_lun_resume(pool, err) < 0)
         return -1;
     return store_key(pool, &lock->own, err);
 }
@@ -152,7 +171,9 @@ int rf_lun_lock(const json_t *pool, struct rf_lun_lock *ret_lock, rf_error **err
         rf_lock_take(path, "richtfest", NULL, NULL, &ret_lock->local, NULL, err) < 0)
         return -1;
     const int valid = check_key(pool, &ret_lock->own, err);
-    return valid < 0 ? -1 : valid ? acquire(&ret_lock->own, err) : register_again(pool, ret_lock, err);
+    if (valid < 0)
+        return -1;
+    return valid ? acquire(pool, &ret_lock->own, WAIT_SECONDS, err) : register_again(pool, ret_lock, WAIT_SECONDS, err);
 }
 
 /* A bid that stays makes check_key fail, and goes with the next registration. */
@@ -165,15 +186,27 @@ void rf_lun_unlock(struct rf_lun_lock *lock)
     *lock = (struct rf_lun_lock){0};
 }
 
+/* Only reads, because another process is using the key. */
+static int require_listed(const json_t *pool, rf_error **err)
+{
+    rf_autofree char *device = rf_iscsi_device(pool, err);
+    struct rf_reservation_keys keys;
+    if (!device || rf_reservation_keys(device, &keys, err) < 0)
+        return -1;
+    return key_of_node(&keys, rf_pool_text(pool, "node")) ? 0 : fail_fenced(err);
+}
+
 int rf_lun_keep_access(const json_t *pool, rf_error **err)
 {
     rf_autolunlock struct rf_lun_lock lock = {0};
     rf_autofree char *path = run_path(pool, "key.lock");
     const int idle = rf_lock_try(path, "richtfest", &lock.local, err);
-    if (idle <= 0) /* its holder checks the key */
-        return idle;
+    if (idle <= 0)
+        return idle < 0 ? -1 : require_listed(pool, err);
     const int valid = check_key(pool, &lock.own, err);
-    return valid < 0 ? -1 : valid ? rf_reservation_ensure(&lock.own, err) : register_again(pool, &lock, err);
+    if (valid < 0)
+        return -1;
+    return valid ? rf_reservation_ensure(&lock.own, err) : register_again(pool, &lock, QUERY_SECONDS, err);
 }
 
 int rf_lun_has_members(const char *device, rf_error **err)

@@ -106,3 +106,22 @@ int rf_lun_resume(const json_t *pool, rf_error **err)
     }
     return volumes ? 0 : -1;
 }
+
+int rf_lun_usage(const json_t *pool, struct rf_pool_usage *ret_usage, rf_error **err)
+{
+    rf_autojson json_t *names = mapped(pool);
+    rf_autojson json_t *volumes = rf_vg_usage(pool, ret_usage, err) < 0 ? NULL : rf_lun_tags(pool, false, err);
+    const char *volume;
+    json_t *name;
+    json_object_foreach(volumes ? names : NULL, volume, name)
+    {
+        if (json_object_get(volumes, volume) || !rf_lun_is_mapped(pool, volume))
+            continue;
+        ret_usage->degraded = true;
+        snprintf(ret_usage->health, sizeof(ret_usage->health),
+                 "its volume %s was deleted while this node uses it; run vgcfgrestore(8) on the node that deleted it, "
+                 "before another disk gets its space",
+                 volume);
+    }
+    return volumes ? 0 : -1;
+}

@@ -2,9 +2,7 @@
 /* This node's active volumes on a shared LUN. These calls also work for a volume that another node has deleted. */
 #pragma once
 
-#include "base/core/json.h"
-
-#include <stdbool.h>
+#include "postinstall/storage/kind.h"
 
 /* A volume's tags, followed by a node's ID: the one that owns it, and each that may have it active. */
 #define RF_LUN_OWNER "node."
@@ -27,3 +25,6 @@ int rf_lun_suspend(const json_t *pool, rf_error **err);
 
 /* Lets it continue, except that it fails from now on for the volumes that another node has seized. */
 int rf_lun_resume(const json_t *pool, rf_error **err);
+
+/* `usage` of kind.h. The pool is degraded if an active volume was deleted, which LVM allows on any other node. */
+int rf_lun_usage(const json_t *pool, struct rf_pool_usage *ret_usage, rf_error **err);

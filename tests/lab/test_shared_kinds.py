@@ -44,7 +44,7 @@ def move(site):
 
 def assert_released(node):
     assert not node.sh("virsh -q list --all --name; ls /dev/rbd[0-9]* /dev/rf_pool_bulk 2>/dev/null || :").strip()
-    assert json.loads(node.sh("richtfest pool list --json"))[0]["problems"] == []
+    assert not pool_problems(node)
 
 
 def is_paused(node):
@@ -56,6 +56,10 @@ def lun(site):
     if site.pool["kind"] != "iscsi":
         pytest.skip("only a LUN has reservations")
     return site
+
+
+def pool_problems(node):
+    return "".join(one["message"] for one in json.loads(node.sh("richtfest pool list --json"))[0]["problems"])
 
 
 def key_of(node):
@@ -88,7 +92,7 @@ def test_the_server_rejects_a_former_host_that_returns(site):
 
     until("its write ends", lambda: len(former.counted()) > len(acknowledged) + 1 or has_failed(), 10)
     if is_paused(former):  # a LUN admits the node again, but not to these volumes
-        assert json.loads(former.sh("richtfest pool list --json"))[0]["available"]
+        until("it registers again", lambda: "unavailable" not in pool_problems(former), 15)
         former.sh(f"virsh resume {GUEST}")
         until("its next write ends", lambda: len(former.counted()) > len(acknowledged) + 1 or is_paused(former))
     assert former.counted()[:-1] in (acknowledged, acknowledged[:-1])  # the reply to one write may have been delayed
@@ -117,11 +121,24 @@ def test_a_lock_whose_holder_hangs_is_taken_away(lun):
     other.sh("systemd-run -q -u holder flock /run/richtfest/pools/bulk.key.lock sh -c "
              f"'sg_persist --out --register -K {key:x} -S {key + 1:x} /dev/sda && touch /run/held; sleep inf'\n"
              "until test -e /run/held; do sleep 1; done")
-    host.sh(f"richtfest guest resize {GUEST} 2GiB")
+    other.sh(f"sg_persist --out --preempt -T 5 -K {key + 1:x} -S {key_of(host):x} /dev/sda")
+    assert "has locked the LUN" in pool_problems(host)
+    until("the lock expires", lambda: not pool_problems(host), 15)
+    host.sh(f"richtfest cluster sync; richtfest guest resize {GUEST} 3GiB")
+    assert "lost its reservation key" in pool_problems(other)
     assert other.run("vgchange --devices /dev/sda --addtag late rf_pool_bulk", check=False)[0]
     other.sh("systemctl stop holder")
-    assert_released(other)
+    until("it registers again", lambda: not pool_problems(other), 15)
     assert key_of(other) != key
+    host.wait_writing()
+
+
+def test_a_volume_that_is_deleted_by_hand_raises_an_alert(lun):
+    host, other = lun.roles()
+    other.sh("vgcfgbackup -f /run/saved rf_pool_bulk; lvremove -y rf_pool_bulk")
+    assert "was deleted while" in pool_problems(host)
+    other.sh("vgcfgrestore -y -f /run/saved rf_pool_bulk")
+    assert not pool_problems(host)
 
 
 def test_nodes_change_the_volume_group_at_once(lun):
