@@ -3,36 +3,20 @@
 
 import contextlib
 import os
-import stat
-import subprocess
 
 from rehearsal_office import alerted
 from rehearsal_person import Person
 from richtfest_lab.inputs.profile import Profile
 from richtfest_lab.nodes.container_node import STATE
-from richtfest_lab.nodes.pooled_site import BULK, BULK_MOUNT
-
-POOL = {"name": "bulk", "kind": "xfs", "disks": {"match": {"serial": "BULK*"}}, "level": "raid1"}
-
-
-def mount_xfs(node):
-    image = node.folder / "bulk.xfs"
-    subprocess.run(["mkfs.xfs", "-q", "-d", f"file,name={image},size=8g"], check=True)
-    loop = subprocess.check_output(["losetup", "--find", "--show", image], text=True).strip()
-    try:
-        os.mknod(node.path(loop), stat.S_IFBLK | 0o600, os.stat(loop).st_rdev)
-        node.run("sh", "-ec", f"mkdir -p {BULK_MOUNT}; mount {loop} {BULK_MOUNT}; mkdir {BULK}")
-    finally:
-        subprocess.run(["losetup", "--detach", loop], check=True)  # takes effect once it is unmounted
-        image.unlink()
+from richtfest_lab.nodes.pooled_site import BULK, BULK_MOUNT, XFS_POOL, mount_bulk
 
 
 @contextlib.contextmanager
 def second_pool(node):
     stored = node.path(f"{STATE}/profile.yaml")
     before = stored.read_text()
-    mount_xfs(node)
-    node.path("/run/pool.yaml").write_text(Profile(before).set("storage.pools", [POOL]).text)
+    mount_bulk(node)
+    node.path("/run/pool.yaml").write_text(Profile(before).set("storage.pools", [XFS_POOL]).text)
     try:
         node.succeed("apply", "/run/pool.yaml")
         yield

@@ -9,12 +9,13 @@ import subprocess
 import time
 
 import pytest
+import yaml
 
 from conftest import LOGS
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.container_site import Site
-from richtfest_lab.nodes.pooled_site import richtfest, state
+from richtfest_lab.nodes.pooled_site import BULK, XFS_POOL, mount_bulk, richtfest, state
 from richtfest_lab.nodes.release_site import resume_restore
 from tests.compat import stored
 
@@ -48,10 +49,10 @@ def boot(site, program, name, number=1):
     return node
 
 
-def assert_disks(node, generation):
+def assert_disks(node, generation, directory=POOL):
     for name in stored.BOX_DISKS:
         node.path("/root/expected").write_bytes(stored.disk_content(name, generation))
-        node.run("qemu-img", "compare", "-U", "-F", "raw", f"{POOL}/{name}.qcow2", "/root/expected")
+        node.run("qemu-img", "compare", "-U", "-F", "raw", f"{directory}/{name}.qcow2", "/root/expected")
 
 
 @each(stored.REPLICA)
@@ -87,6 +88,20 @@ def test_a_reinstalled_node_restores_the_backup_that_its_installer_chose(site, p
     assert state(node) == "running"
     assert_disks(node, generation=1)
     richtfest(node, "guest snapshot box")  # the restore has ended, and excludes nothing any more
+
+
+@needs_fuse
+@each(stored.RESTORES)
+def test_a_backup_is_restored_into_a_new_pool(site, program):
+    path = site.folder / f"reinstalled{STATE}/profile.yaml"
+    profile = yaml.safe_load(path.read_text())
+    profile["storage"]["pools"], profile["guests"][0]["pool"] = [XFS_POOL], "bulk"
+    path.write_text(yaml.safe_dump(profile, sort_keys=False))
+    node = boot(site, program, "reinstalled")
+    mount_bulk(node)
+    richtfest(node, "apply --node")
+    assert state(node) == "running" and not list(node.path(POOL).glob("box*.qcow2"))
+    assert_disks(node, generation=1, directory=BULK)
 
 
 def audit(node):

@@ -4,6 +4,7 @@
 import os
 import pathlib
 import random
+import stat
 import subprocess
 
 from richtfest_lab.benches.container import Container
@@ -15,6 +16,7 @@ from richtfest_lab.nodes.container_site import REPOSITORY, Site
 MIB = 1 << 20
 BULK_MOUNT = "/var/lib/libvirt/pools/bulk"
 BULK = f"{BULK_MOUNT}/images"
+XFS_POOL = {"name": "bulk", "kind": "xfs", "disks": {"match": {"serial": "BULK*"}}, "level": "raid1"}
 SHARED = f"""backup: {{repository: '{REPOSITORY}', test: never, every: 1h}}
 guests:
   - {{name: box, recipe: custom, cores: 1, memory: 128 MiB, disk: 1 GiB, data_disks: [{{size: 1 GiB}}],
@@ -47,6 +49,19 @@ def add_xfs(node: Container, path: str) -> pathlib.Path:
     close = node.close
     node.close = lambda: (close(), subprocess.run(["umount", "--lazy", place], check=True), image.unlink())
     return place
+
+
+def mount_bulk(node: Container) -> None:
+    """Gives a running node the file system of XFS_POOL."""
+    image = node.folder / "bulk.xfs"
+    subprocess.run(["mkfs.xfs", "-q", "-d", f"file,name={image},size=8g"], check=True)
+    loop = subprocess.check_output(["losetup", "--find", "--show", image], text=True).strip()
+    try:
+        os.mknod(node.path(loop), stat.S_IFBLK | 0o600, os.stat(loop).st_rdev)
+        node.run("sh", "-ec", f"mkdir -p {BULK_MOUNT}; mount {loop} {BULK_MOUNT}; mkdir {BULK}")
+    finally:
+        subprocess.run(["losetup", "--detach", loop], check=True)  # takes effect once it is unmounted
+        image.unlink()
 
 
 class PooledSite(Site):
