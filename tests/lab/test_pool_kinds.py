@@ -9,18 +9,20 @@ import shutil
 import time
 
 import pytest
+from test_operations import SEEDS, SHRINK_SECONDS
 
 from conftest import LOGS
 from richtfest_lab.benches import uml
 from richtfest_lab.benches.ha_bench import until
-from richtfest_lab.benches.pool_bench import FILES, PoolSite
+from richtfest_lab.benches.pool_bench import FILES, KINDS, PoolSite
 from richtfest_lab.errors import LabMissing
-from richtfest_lab.network.storage import SERVERS, WWN
+from richtfest_lab.network.storage import WWN
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import BULK, BULK_MOUNT
+from richtfest_lab.operations import walk
+from richtfest_lab.operations.single_node import SingleNodeModel
 
 pytestmark = pytest.mark.long
-KINDS = ("xfs", "lvm-thin", *SERVERS)
 OUTAGE_SECONDS = 200  # longer than NFS leases, SMB's echo timeout and iSCSI's default patience
 
 
@@ -32,8 +34,6 @@ def site(built_iso, kind):
         uml.check_it_runs()
         with PoolSite() as made:
             made.open(built_iso, folder)
-            if kind == "ceph" and made.node.run("command -v rbd", check=False)[0]:
-                pytest.skip("the ISO has no Ceph client (make iso WITH=ceph)")
             made.serve(kind)
             yield made
     except LabMissing as missing:
@@ -182,6 +182,13 @@ def test_all_guest_operations(site):
     if site.server:
         site.server.close()
     site.node.richtfest("pool forget bulk")
+
+
+@pytest.mark.parametrize("kind", [*KINDS, "shared-nfs", "shared-iscsi", "shared-ceph"])
+def test_the_model(site):
+    site.populate()
+    site.create_repository()
+    walk.walk(SingleNodeModel(site), SEEDS[0], 25, SHRINK_SECONDS)
 
 
 @pytest.mark.parametrize("kind", ["lvm-thin"])

@@ -10,6 +10,7 @@ import pathlib
 import yaml
 
 from richtfest_lab.benches.ha_bench import ADMIN_KEY, SECONDS, Host
+from richtfest_lab.errors import LabMissing
 from richtfest_lab.guests import counter
 from richtfest_lab.network import restic_key
 from richtfest_lab.network.internet import Internet
@@ -21,10 +22,11 @@ from richtfest_lab.vm.disks import GB, Disk
 
 BOX = {"name": "box", "recipe": "custom", "cores": 1, "memory": "128 MiB", "disk": "1 GiB", "pool": "bulk",
        "data_disks": [{"size": "64 MiB"}], "settings": {"health": "running", "firmware": "bios", "drivers": "virtio"}}
+KINDS = ("xfs", "lvm-thin", *SERVERS)
 OWN_DISK = {"disks": {"match": {"serial": "RF-P*"}}, "level": "single"}
 FILES = ("box.qcow2", "box.disk2.qcow2")
 BLOCK = "40M 64k"
-PREPARE = """modprobe -a sd_mod iscsi_tcp nls_utf8
+PREPARE = """modprobe nls_utf8
 systemctl start multi-user.target; mkdir -p /run/richtfest"""
 
 
@@ -79,12 +81,15 @@ class PoolNode(PoolCommands, Host):
         return self
 
     def configure(self, pool, guests=(BOX,), **storage):
+        cluster = {"id": "n1", "nodes": [{"id": "n1", "endpoint": "192.0.2.1"}], "pools": [pool] * self.site.sharing}
         self.put(f"{STATE}/profile.yaml", yaml.safe_dump({
             "richtfest": 1,
             "node": {"id": "n1", "hostname": "n1.test.example", "admins": [{"name": "ada", "ssh_keys": [ADMIN_KEY]}],
                      "reserve": {"memory": "512 MiB"}},
             "network": {"uplink": {"address": "192.0.2.1/24", "gateway": "192.0.2.254"}},
-            "storage": {"disks": {"match": {"serial": "RF-D*"}}, "level": "single", "pools": [pool], **storage},
+            "storage": {"disks": {"match": {"serial": "RF-D*"}}, "level": "single",
+                        "pools": [pool] * (not self.site.sharing), **storage},
+            **({"cluster": cluster} if self.site.clustered else {}),
             "backup": {"repository": "/run/lab/repository", "test": "never"},
             "guests": list(guests)}, sort_keys=False))
 
@@ -93,7 +98,7 @@ class PoolNode(PoolCommands, Host):
 
 
 class PoolSite(contextlib.ExitStack):
-    timing = "standard"
+    timing, clustered = "standard", False
 
     def open(self, iso, folder):
         self.iso, self.folder = iso, pathlib.Path(folder).resolve()
@@ -112,6 +117,11 @@ class PoolSite(contextlib.ExitStack):
         self.node.start()
 
     def serve(self, kind):
+        """With "shared-" before the kind, the node becomes a cluster of one."""
+        self.sharing, kind = kind.startswith("shared-"), kind.removeprefix("shared-")
+        self.clustered |= self.sharing
+        if kind == "ceph" and self.node.run("command -v rbd", check=False)[0]:
+            raise LabMissing("the ISO has no Ceph client (make iso WITH=ceph)")
         self.server = self.enter_context(SERVERS[kind](self.network)).start() if kind in SERVERS else None
         self.pool = {"name": "bulk", "kind": kind, **(self.server.keys if self.server else OWN_DISK)}
         self.node.configure(self.pool)
@@ -122,15 +132,20 @@ class PoolSite(contextlib.ExitStack):
         assert secret.strip() not in output
         return output
 
-    def populate(self):
-        """The guest then runs in the pool."""
+    def import_guest(self):
         node = self.node
         if self.server and self.server.secret:
+            if self.sharing:
+                assert "pool login" in node.richtfest("apply --node", 3)
             self.log_in(self.server.secret)
         node.richtfest("apply --node")
         node.sh("qemu-img create -q -f qcow2 /run/data.qcow2 64M")
         node.richtfest("guest import box /run/lab/boot.raw /run/data.qcow2")
-        node.richtfest("apply --node")
+
+    def populate(self):
+        """The guest then runs in the pool."""
+        self.import_guest()
+        self.node.richtfest("apply --node")
 
     def create_repository(self):
         if not (self.shared / "repository/keys").exists():

@@ -7,7 +7,6 @@ It returns a Command without running it, or None if the operation does not apply
 import dataclasses
 import json
 import re
-import shutil
 import time
 from collections.abc import Callable
 
@@ -43,7 +42,7 @@ def backup(data, random):
 def export(data, random):
     def done(output):
         which(data.host, EXPORT, data.disks)
-        shutil.copytree(data.host.path("/srv/export"), data.site.folder / "export", dirs_exist_ok=True)
+        data.keep_export()
         data.exported = data.disks
 
     data.host.path("/srv/export").mkdir(exist_ok=True)
@@ -61,7 +60,7 @@ def replicate(data, random):
             wait_for(lambda node=node: node.run("pgrep", "-f", "cluster serve", check=False).returncode, "the receiver")
         data.find_copy(data.disks)
 
-    return Command("replicate", "richtfest guest replicate box", done, unsure)
+    return Command("replicate", "richtfest guest replicate box", done, unsure) if data.others else None
 
 
 def snapshot(data, random):
@@ -132,7 +131,7 @@ def load(data, random):
     if not data.exported:
         return None
     content = data.exported
-    shutil.copytree(data.site.folder / "export", data.host.path("/srv/import"), dirs_exist_ok=True)
+    data.fetch_export()
     files = " ".join(EXPORT).replace("/export/", "/import/")
     return replacement(data, "import", f"richtfest guest import box {files} --replace-its-disk", lambda: content)
 
@@ -149,6 +148,8 @@ def move(data, random):
                  "the end of the move")
         done()
 
+    if not data.others:
+        return None
     source, offline = data.host, random.choice(["", " --offline"])
     target = random.choice([*data.others, *[data.standby] * bool(data.standby)])
     if data.running():
@@ -167,7 +168,7 @@ def pool_move(data, random):
         done()
 
     offline, disk = random.choice(["", " --offline"]), random.choice(["", "", " --disk 1", " --disk 2"])
-    pool = random.choice(["main", "bulk", "bulk"])
+    pool, disk = random.choice(["main", "bulk", "bulk"]), "" if data.shared else disk
     if data.running():
         await_boot(data)
     return Command("move", f"richtfest guest move box --pool {pool}{disk} --drop-snapshots{offline}", done, unsure)

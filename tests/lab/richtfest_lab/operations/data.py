@@ -5,7 +5,7 @@ A content maps a few 64 KiB blocks to their byte patterns.
 """
 
 import json
-import os
+import shutil
 
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import BULK, MIB, disk_path, richtfest, state
@@ -36,6 +36,8 @@ def kept(node, prefix):
 
 
 class Data:
+    shared = False  # the pool bulk, which then takes all disks or none
+
     def __init__(self, site):
         self.site = site
         self.disks, self.snapshots, self.exported = {}, {}, None
@@ -83,6 +85,12 @@ class Data:
                 self.host.run("qemu-io", "-d", "unmap", *(word for one in commands for word in ("-c", one)), path)
         self.disks = {**self.disks, **patterns}
 
+    def keep_export(self):
+        shutil.copytree(self.host.path("/srv/export"), self.site.folder / "export", dirs_exist_ok=True)
+
+    def fetch_export(self):
+        shutil.copytree(self.site.folder / "export", self.host.path("/srv/import"), dirs_exist_ok=True)
+
     def note_backup(self, name):
         if name[:8] not in self.seen:
             self.seen.add(name[:8])
@@ -126,7 +134,7 @@ class Data:
     def check(self):
         which(self.host, self.paths, self.disks)
         stray = [path for path in DISKS + [path.replace(POOL, BULK) for path in DISKS]
-                 if path not in self.paths and os.path.lexists(self.host.path(path))]
+                 if path not in self.paths and (self.host.path(path).is_symlink() or self.host.path(path).exists())]
         assert not stray, f"these images belong to no guest: {stray}"
         defined = [node.name for node in self.others if node.path("/etc/libvirt/qemu/box.xml").exists() and state(node)]
         assert not defined, f"the guest is on {self.host.name}, but also defined on {defined}"

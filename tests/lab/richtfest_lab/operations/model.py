@@ -61,6 +61,8 @@ class Background:
 
 
 class Model(Data):
+    first_pool, jobs = "main", ("guest replicate box --if-due", "watch-guests", "cluster sync")
+
     def __init__(self, site):
         super().__init__(site)
         self.verdicts, self.durations = verdicts(), {}
@@ -77,8 +79,8 @@ class Model(Data):
         self.stop(None)
         for name in self.snapshot_names():
             richtfest(self.host, f"guest snapshot --delete box {name}")
-        if self.paths != DISKS:
-            richtfest(self.host, "guest move box --pool main")
+        if self.paths != DISKS or self.first_pool != "main":
+            richtfest(self.host, f"guest move box --pool {self.first_pool}")
         self.put(dict.fromkeys(BLOCKS, 0))
         self.find_backups()
         self.snapshots, self.backups, self.exported = {}, {}, None
@@ -138,7 +140,7 @@ class Model(Data):
             with contextlib.suppress(FileNotFoundError):
                 record = json.loads(self.host.path(path).read_text())
                 self.host.path(path).write_text(json.dumps({k: v for k, v in record.items() if k not in keys}))
-        for words in ("guest replicate box --if-due", "watch-guests", "cluster sync"):
+        for words in self.jobs:
             richtfest(self.host, words)
         self.find_copy(self.disks)
         for name in re.findall(r'"backup/box".*"backup (\w{8}),', richtfest(self.host, "backup due")):
@@ -252,7 +254,7 @@ class Model(Data):
 
     def lose_host(self, random, discard=False, while_lost=lambda: None):
         """The host is removed for good as the manual says, the guest returns, and a new member joins."""
-        if not self.backups:
+        if not self.backups or not self.others:
             return False
         lost, survivor = self.host, random.choice(self.others)
         self.site.lose(lost)
