@@ -33,6 +33,7 @@ import guests  # noqa: E402
 import imports  # noqa: E402
 import join  # noqa: E402
 import levels  # noqa: E402
+import pools  # noqa: E402
 import replication  # noqa: E402
 import restores  # noqa: E402
 import users  # noqa: E402
@@ -310,6 +311,18 @@ def rows_import(table, _options, folder):
     imports.rows(table.add, f"{folder}/import", PROGRAM)
 
 
+def rows_pool_io(table, _options, folder):
+    pools.rows_io(table.add, folder, os.environ.get("RF_ISO") or str(ISO))
+
+
+def rows_pool_moves(table, _options, folder):
+    pools.rows_moves(table.add, f"{folder}/pool-moves", str(PROGRAM))
+
+
+def rows_pool_failover(table, _options, folder):
+    pools.rows_failover(table.add, folder, os.environ.get("RF_ISO") or str(ISO))
+
+
 def rows_page(table, _options, folder):
     web_page.rows(table.add, f"{folder}/page", os.environ.get("RF_ISO") or str(ISO), str(PROGRAM))
 
@@ -318,6 +331,8 @@ ROWS = {"run": rows_run, "build": rows_build, "iso": rows_iso, "install": rows_i
         "guests": rows_guests, "page": rows_page, "join": rows_join, "backup": rows_backup, "move": rows_move, "ha": rows_ha, "check": rows_check,
         "import": rows_import, "replication": rows_replication, "users": rows_users, "drives": rows_drives,
         "restore": rows_restore, "first-boot": rows_first_boot, "fleet": rows_fleet}
+ON_REQUEST = {"quick": rows_quick, "complete-restore": rows_complete_restore, "pool-io": rows_pool_io,
+              "pool-moves": rows_pool_moves, "pool-failover": rows_pool_failover}
 
 
 def write_page(table):
@@ -340,7 +355,7 @@ def main():
     table = Table()
     with tempfile.TemporaryDirectory(prefix="richtfest-bench-", dir=BUILD) as folder:
         for name in options.rows.split(","):
-            {**ROWS, "quick": rows_quick, "complete-restore": rows_complete_restore}[name](table, options, folder)
+            (ROWS | ON_REQUEST)[name](table, options, folder)
     if options.write:
         write_page(table)
 
