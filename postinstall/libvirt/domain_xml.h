@@ -27,5 +27,5 @@ char *rf_domain_mark(const struct rf_node_guest *guest, const char *digest, cons
 /* SHA-256 of the definition without seed and digest, and without weight and limits (postinstall/libvirt/tuning.h). */
 void rf_domain_digest(const struct rf_node_guest *guest, char ret_hex[RF_SHA256_HEX]);
 
-/* Whether an I/O error pauses the guest: during a live restore, and where its node can lose write access for a while. */
+/* Whether an I/O error pauses the guest: during a live restore, and where its node can be fenced for a while. */
 bool rf_domain_pauses_on_error(const struct rf_node_guest *guest);
