@@ -82,19 +82,30 @@ udevadm trigger --subsystem-match=block --action=add
 """
 
 
+@functools.cache
+def xstate_library():
+    """Compiles uml_xstate.c into the build directory."""
+    path = os.path.join(host.TOP, os.environ.get("BUILD") or "build", "uml_xstate.so")
+    os.makedirs(os.path.dirname(path), exist_ok=True)
+    subprocess.run([host.need("gcc", "gcc"), "-O2", "-shared", "-fPIC", "-o", f"{path}.{os.getpid()}",
+                    os.path.join(os.path.dirname(__file__), "uml_xstate.c")], check=True)
+    os.rename(f"{path}.{os.getpid()}", path)
+    return path
+
+
 def program():
-    """The kernel, or why there is none."""
+    """The command that starts the kernel, or why there is none."""
     kernel = host.need("linux.uml", PACKAGE)
     host.need("qemu-storage-daemon", "qemu-utils")
     if not os.path.isdir(MODULES):
         raise LabMissing(f"{MODULES} is not there (apt install {PACKAGE})")
-    return kernel
+    return ["env", f"LD_PRELOAD={xstate_library()}", kernel]
 
 
 @functools.lru_cache(maxsize=None)
 def check_it_runs():
-    """LabMissing where this host does not let it start a program: ptrace(2) is forbidden, or the processor has more registers than an older kernel knows of."""
-    command = [program(), "mem=64M", "rootfstype=hostfs", "ro", "con=null", "stderr=1", "console=stderr", "init=/bin/false"]
+    """Raises LabMissing if it cannot start a program on this host, as when ptrace(2) is forbidden."""
+    command = [*program(), "mem=64M", "rootfstype=hostfs", "ro", "con=null", "stderr=1", "console=stderr", "init=/bin/false"]
     with tempfile.TemporaryFile() as said:
         with subprocess.Popen(["prlimit", "--core=0", *command], stdin=subprocess.DEVNULL, stdout=said, stderr=said, start_new_session=True) as probe:
             with contextlib.suppress(subprocess.TimeoutExpired):
@@ -201,7 +212,7 @@ class UmlBench(Bench):
     def _command(self, line):
         """The kernel with its console at this descriptor."""
         disks = [f"virtio_uml.device={disk.name}.sock:{VIRTIO_BLOCK}" for disk in self.spec.disks]
-        return [host.need("setpriv", "util-linux"), "--pdeathsig", "KILL", program(), f"mem={self.spec.memory}M", f"initrd={self._initrd}",
+        return [host.need("setpriv", "util-linux"), "--pdeathsig", "KILL", *program(), f"mem={self.spec.memory}M", f"initrd={self._initrd}",
                 "rdinit=/uml-init", f"ubd0r={self._root}", f"ubd1r={self._medium}", "con=null", f"con0=fd:{line}", "loglevel=4", "stderr=1", "panic=1",
                 *disks]
 
