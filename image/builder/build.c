@@ -508,10 +508,14 @@ static int prune(rf_build *build, rf_error **err)
     const size_t files = build->artefacts.count + pins.count;
     rf_autofree const struct rf_piece **pieces = rf_alloc((build->pieces_count + files + 1) * sizeof(*pieces));
     rf_autofree struct rf_piece *artefacts = rf_alloc((files + 1) * sizeof(*artefacts));
-    size_t count = 0;
+    rf_autofree const char **spared = rf_alloc((build->pieces_count + 1) * sizeof(*spared));
+    size_t count = 0, spared_count = 0;
     pieces[count++] = &build->archive.piece;
-    for (size_t i = 0; i < build->pieces_count; i++)
+    for (size_t i = 0; i < build->pieces_count; i++) {
         pieces[count++] = &build->pieces[i].cached;
+        if (build->guests_only && !build->pieces[i].ops->for_guests) /* the node may have been built with --with */
+            spared[spared_count++] = build->pieces[i].ops->name;
+    }
     for (size_t i = 0; i < files; i++) {
         const struct rf_artefact *artefact = i < pins.count ? &pins.items[i] : &build->artefacts.items[i - pins.count];
         if (!artefact->sha256)
@@ -519,7 +523,7 @@ static int prune(rf_build *build, rf_error **err)
         rf_artefact_piece(&build->store, artefact, &artefacts[i]);
         pieces[count++] = &artefacts[i];
     }
-    int outcome = rf_cache_prune(build->cache, pieces, count, err);
+    int outcome = rf_cache_prune(build->cache, pieces, count, spared, err);
     for (size_t i = 0; i < files; i++)
         rf_piece_clear(&artefacts[i]);
     return outcome;

@@ -148,14 +148,24 @@ static bool wanted(const char *name, const struct rf_piece *const *pieces, size_
     return false;
 }
 
-int rf_cache_prune(const char *cache, const struct rf_piece *const *pieces, size_t count, rf_error **err)
+static bool is_spared(const char *entry, const char *const *names)
+{
+    for (; *names; names++)
+        if (strncmp(entry, *names, strlen(*names)) == 0 && entry + strlen(*names) == strrchr(entry, '-'))
+            return true;
+    return false;
+}
+
+int rf_cache_prune(const char *cache, const struct rf_piece *const *pieces, size_t count, const char *const *spared,
+                   rf_error **err)
 {
     rf_autodir DIR *directory = opendir(cache);
     if (!directory)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", cache);
     for (struct dirent *entry; (entry = readdir(directory));) {
         rf_autofree char *path = rf_format("%s/%s", cache, entry->d_name);
-        if (piece_name(entry->d_name) && !wanted(entry->d_name, pieces, count) && rf_remove_tree(path, err) < 0)
+        if (piece_name(entry->d_name) && !wanted(entry->d_name, pieces, count) && !is_spared(entry->d_name, spared) &&
+            rf_remove_tree(path, err) < 0)
             return -1;
     }
     return 0;

@@ -42,5 +42,6 @@ void rf_piece_abandon(const struct rf_piece *piece);
  * directory that holds other things than pieces (RF_USAGE): pieces get removed. *ret_fd is the lock; closing it ends it. */
 int rf_cache_open(const char *cache, int *ret_fd, rf_error **err);
 
-/* Removes the pieces that are none of `pieces`. */
-int rf_cache_prune(const char *cache, const struct rf_piece *const *pieces, size_t count, rf_error **err);
+/* Removes the pieces that are none of `pieces`, except those with a name in `spared`, which ends with NULL. */
+int rf_cache_prune(const char *cache, const struct rf_piece *const *pieces, size_t count, const char *const *spared,
+                   rf_error **err);

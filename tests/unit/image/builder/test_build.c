@@ -250,6 +250,7 @@ static void some_recipes_only(void **state)
     assert_int_equal(build_all(&self, &options, &made, NULL, NULL), 0);
     assert_string_equal(made, "manifest");
     options.guests_only = directory;
+    options.no_firmware = !options.no_firmware; /* changes only the node's pieces, which must stay */
     assert_int_equal(build_all(&self, &options, NULL, NULL, NULL), 0);
     assert_true(rf_exists(image));
     assert_false(rf_exists(other));

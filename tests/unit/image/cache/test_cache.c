@@ -109,7 +109,7 @@ static void old_pieces_go(void **state)
         assert_int_equal(rf_piece_commit(both[i], NULL), 0);
     }
     const struct rf_piece *const kept[] = {&new};
-    assert_int_equal(rf_cache_prune(self.cache, kept, 1, NULL), 0);
+    assert_int_equal(rf_cache_prune(self.cache, kept, 1, (const char *[]){NULL}, NULL), 0);
     assert_false(rf_piece_done(&old));
     assert_true(rf_piece_done(&new));
 }
