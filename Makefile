@@ -77,7 +77,7 @@ test-iso:
 failover: test-iso
 	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py failover
 
-## make pools     a guest on NFS and on thin volumes, in user-mode Linux
+## make pools     a guest on thin volumes and on shared NFS, in user-mode Linux
 pools: test-iso
 	@tests/deps.sh tests/lab/nfs-packages.txt
 	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py pools

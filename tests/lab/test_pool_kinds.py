@@ -159,17 +159,20 @@ def create_from_a_recipe(site):
     node.configure(site.pool)
 
 
-@pytest.mark.parametrize("kind", ["nfs"])
+@pytest.mark.parametrize("kind", ["lvm-thin"])
 def test_a_guest_runs_on_a_server_and_on_volumes(site):
-    """`make pools`, which CI runs. One boot serves both kinds."""
-    site.populate()
-    site.node.assert_holds(site.node.write())
-    delete_the_guest(site)
-    site.node.richtfest("pool forget bulk")
-    site.serve("lvm-thin")
+    """`make pools`, which CI runs. One boot serves a local and a shared kind."""
     create_from_a_recipe(site)
     site.populate()
     export_and_move_while_running(site)
+    delete_the_guest(site)
+    site.node.richtfest("pool forget bulk")
+    site.serve("shared-nfs")
+    site.populate()
+    export_and_move_while_running(site)
+    site.node.richtfest("cluster sync")
+    (record,) = site.server.data.rglob("box.owner")
+    assert json.loads(record.read_text())["images"] == [f"{BULK}/{file}" for file in FILES]
     delete_the_guest(site)
 
 
