@@ -65,6 +65,18 @@ static bool is_within(const char *directory, const char *ancestor)
     return false;
 }
 
+/* A second mount of a pool's share has other inode numbers, and the pool may be another node's. */
+static bool has_pool_disks(const rf_node_model *model, const char *directory)
+{
+    rf_autofree char *token = rf_format("%s/../" RF_POOL_TOKEN_FILE, directory);
+    rf_autofree char *images = rf_format("%s/../" RF_POOL_IMAGES, directory);
+    rf_autojson json_t *pools = rf_pool_files(model->root, ".");
+    for (size_t i = 0; i < json_array_size(pools); i++)
+        if (rf_same_file(directory, json_string_value(json_array_get(pools, i))))
+            return true;
+    return rf_exists(token) && rf_same_file(directory, images);
+}
+
 int rf_export_set_check_directory(const rf_node_model *model, const char *directory, rf_error **err)
 {
     static const char *const images[] = {RF_POOL_DIR, RF_BASE_IMAGES, RF_FETCHED_DIR, RF_ARTEFACTS_HAND};
@@ -77,10 +89,8 @@ int rf_export_set_check_directory(const rf_node_model *model, const char *direct
                            "subdirectory of %s is allowed)",
                            directory, RF_POOL_DIR);
     }
-    rf_autojson json_t *pools = rf_pool_files(model->root, ".");
-    for (size_t i = 0; i < json_array_size(pools); i++)
-        if (rf_same_file(directory, json_string_value(json_array_get(pools, i))))
-            return rf_fail(err, RF_FAILED, "%s contains a pool's disks; choose another directory", directory);
+    if (has_pool_disks(model, directory))
+        return rf_fail(err, RF_FAILED, "%s contains a pool's disks; choose another directory", directory);
     for (size_t i = 0; i < RF_COUNT(managed); i++) {
         rf_autofree char *path = rf_node_path(model, "%s", managed[i]);
         if (is_within(directory, path))

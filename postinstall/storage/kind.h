@@ -23,6 +23,9 @@ struct rf_pool_usage {
     char health[512]; /* why it is degraded, or a warning; else empty */
 };
 
+/* Holds the token at the top of an NFS export or SMB share. */
+#define RF_POOL_TOKEN_FILE "richtfest-pool"
+
 /* Storage on a server. It holds a token, which is also in the record of each node that uses it. */
 struct rf_remote_ops {
     /* Mounts it or logs in, and writes nothing to it. `password` may be NULL. */

@@ -8,10 +8,10 @@
 #include "postinstall/storage/kind.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 
-#define TOKEN_FILE "richtfest-pool"
 #define QEMU_USER "libvirt-qemu"
 #define NFS_OPTIONS "vers=4,hard,retry=0,nodev,nosuid,noexec,nosymfollow"
 #define ANY_SHARED RF_POOL_RUN_DIR "/nfs.shared"
@@ -69,6 +69,20 @@ static int connect_smb(const json_t *pool, const char *password, rf_error **err)
     return rf_pool_mount(runner, rf_pool_text(pool, "name"), "cifs", options, source, password, err);
 }
 
+/* A read-only share stays available, so that its disks can be saved. Setting a time needs no space and no lock. */
+static void check_writable(const json_t *pool, struct rf_pool_usage *usage)
+{
+    rf_autofree char *images = path_in(pool, RF_POOL_IMAGES);
+    rf_autoerror rf_error *error = NULL;
+    free(rf_pool_ask(RF_ARGV("touch", "--no-create", images), NULL, &error));
+    rf_autofree char *why = rf_error_text(error);
+    usage->degraded =
+        why && (strstr(why, strerror(EROFS)) || strstr(why, strerror(EACCES)) || strstr(why, strerror(EPERM)));
+    if (usage->degraded)
+        snprintf(usage->health, sizeof(usage->health), "%s rejects writes; give this node write access as root",
+                 rf_pool_text(pool, "server"));
+}
+
 /* Both clients send every statfs(2) to the server. */
 static int usage(const json_t *pool, struct rf_pool_usage *ret_usage, rf_error **err)
 {
@@ -80,6 +94,7 @@ static int usage(const json_t *pool, struct rf_pool_usage *ret_usage, rf_error *
     if (sscanf(text, "%" SCNu64 " %" SCNu64 " %" SCNu64, &unit, &blocks, &available) != 3)
         return rf_fail(err, RF_FAILED, "cannot read the size of %s", top);
     *ret_usage = (struct rf_pool_usage){.size = blocks * unit, .free = available * unit};
+    check_writable(pool, ret_usage);
     return 0;
 }
 
@@ -91,7 +106,7 @@ static char *read_uncached(const char *path, rf_error **err)
 
 static char *token(const json_t *pool, rf_error **err)
 {
-    rf_autofree char *path = path_in(pool, TOKEN_FILE);
+    rf_autofree char *path = path_in(pool, RF_POOL_TOKEN_FILE);
     return read_uncached(path, err);
 }
 
@@ -107,7 +122,7 @@ static bool has_entries(const char *directory)
 /* libvirt gives each image to QEMU's user, who must be able to reach it. */
 static int check_rights(const json_t *pool, const char *images, rf_error **err)
 {
-    rf_autofree char *file = rf_format("." TOKEN_FILE ".%s", rf_pool_text(pool, "node"));
+    rf_autofree char *file = rf_format("." RF_POOL_TOKEN_FILE ".%s", rf_pool_text(pool, "node"));
     rf_autotemporary char *trial = path_in(pool, file);
     if (rf_make_dirs(images, 0711, err) < 0 || rf_pool_change(RF_ARGV("touch", trial), NULL, NULL, err) < 0 ||
         rf_pool_change(RF_ARGV("chown", QEMU_USER, trial), NULL, NULL, err) < 0)
@@ -120,7 +135,7 @@ static int check_rights(const json_t *pool, const char *images, rf_error **err)
 
 static int mark(const json_t *pool, const char *former, bool consent, rf_error **err)
 {
-    rf_autofree char *images = path_in(pool, RF_POOL_IMAGES), *file = path_in(pool, TOKEN_FILE);
+    rf_autofree char *images = path_in(pool, RF_POOL_IMAGES), *file = path_in(pool, RF_POOL_TOKEN_FILE);
     rf_autofree char *output = rf_format("of=%s", file);
     (void)consent;
     if (!*former && has_entries(images))
