@@ -20,6 +20,7 @@
 #include "postinstall/model/claim.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/network/proxy.h"
+#include "postinstall/sharing/owner.h"
 
 #include <string.h>
 #include <sys/stat.h>
@@ -331,8 +332,9 @@ int rf_backup_guest(struct rf_backup *backup, const struct rf_node_guest *guest,
     struct rf_lineage lineage;
     rf_runner *runner = backup->env->runner;
     rf_autofree char *path = parent_path(guest);
-    if (check_guest(guest, err) < 0 || rf_lineage_ensure(guest, &lineage, err) < 0 ||
-        rf_backup_open(backup, RF_BACKUP_WRITE, err) < 0 || rf_conflict_refuse(backup, guest, err) < 0)
+    if (check_guest(guest, err) < 0 || rf_owner_check(guest->asked->name, err) < 0 ||
+        rf_lineage_ensure(guest, &lineage, err) < 0 || rf_backup_open(backup, RF_BACKUP_WRITE, err) < 0 ||
+        rf_conflict_refuse(backup, guest, err) < 0)
         return -1;
     RF_CLEANUP(run_clear)
     struct run run = {backup, guest, details, .parent = rf_manifest_load(path, NULL), .lineage = lineage};
