@@ -160,6 +160,7 @@ static void add_modelled(json_t *report, rf_runner *runner, enum rf_report_depth
     if (!node.model)
         return;
     rf_cluster_network_status(node.model, runner, json_object_get(report, "network"));
+    rf_pools_check_failover(json_object_get(report, "pools"), node.model);
     add_if_any(report, "ha", rf_ha_problems(node.model, runner, time(NULL)));
     add_if_any(report, "operations", rf_activity_status(node.model, time(NULL)));
     add_if_any(report, "backup", rf_backup_status(node.model));

@@ -5,6 +5,7 @@
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "installer/status/disks.h"
+#include "postinstall/libvirt/storage/attached.h"
 #include "postinstall/model/location.h"
 #include "postinstall/sharing/follow.h"
 #include "postinstall/sharing/owner.h"
@@ -19,9 +20,12 @@
 
 enum { FULL_PERCENT = 80 };
 
+/* No guest's name has capitals, and on SMB such a file may be the disk of the guest with that name in lowercase. */
 static bool is_orphan(const char *pool, const char *file)
 {
     rf_autofree char *name = rf_format("%.*s", (int)strcspn(file, "."), file), *journal = rf_location_journal("", name);
+    if (strpbrk(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"))
+        return false;
     for (size_t i = 0; *name && !rf_exists(journal) && i < RF_GUEST_DISKS_MAX; i++) {
         rf_autofree char *image = rf_pool_image("", pool, name, i), *recorded = rf_location_of("", name, i);
         if (strcmp(strrchr(image, '/') + 1, file) == 0)
@@ -138,7 +142,9 @@ static void examine(json_t *pool, const char *name, bool known)
 {
     rf_autoerror rf_error *error = NULL;
     rf_autojson json_t *orphans = rf_pool_orphans(name, &error);
+    rf_autolibvirt rf_libvirt *libvirt = rf_libvirt_new(RF_LIBVIRT_URI, 0);
     struct rf_pool_usage usage;
+    rf_images_remove_attached(libvirt, orphans, NULL); /* a stopped libvirt is no failure of the pool */
     if (orphans && rf_pool_usage("", name, &usage, &error) == 0)
         add_usage(pool, &usage);
     rf_autofree char *why = rf_error_text(error), *prefix = rf_format("pool %s ", name);
@@ -219,6 +225,33 @@ json_t *rf_pools_json(const rf_profile *profile, const rf_machine *machine, json
         json_array_append_new(list, pool);
     }
     return list;
+}
+
+static void check_failover(json_t *pool, const struct rf_node_guest *guest)
+{
+    rf_autoerror rf_error *error = NULL;
+    const bool split = rf_sharing_require_together(guest, &error) < 0;
+    if (!split)
+        rf_sharing_check_drives(guest, &error);
+    rf_autofree char *why = rf_error_text(error), *suffix = rf_format("/failover/%s", guest->asked->name);
+    if (why)
+        add_problem(pool, suffix, split, "has a guest that cannot fail over: %s", why);
+}
+
+void rf_pools_check_failover(json_t *pools, const rf_node_model *model)
+{
+    for (size_t i = 0; i < json_array_size(pools); i++) {
+        json_t *pool = json_array_get(pools, i);
+        const json_t *guests = json_object_get(pool, "guests");
+        const bool usable =
+            json_is_true(json_object_get(pool, "shared")) && json_is_true(json_object_get(pool, "available"));
+        for (size_t j = 0; usable && j < json_array_size(guests); j++) {
+            const struct rf_node_guest *guest =
+                rf_node_guest_named(model, json_string_value(json_array_get(guests, j)));
+            if (guest)
+                check_failover(pool, guest);
+        }
+    }
 }
 
 static void append_row(char **text, const json_t *pool)

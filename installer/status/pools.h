@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/core/json.h"
+#include "postinstall/model/node.h"
 #include "profiles/schema/profile.h"
 #include "raid/inventory/machine.h"
 
@@ -13,6 +14,9 @@
  * from `arrays` (rf_arrays_json). The caller owns the result.
  */
 json_t *rf_pools_json(const rf_profile *profile, const rf_machine *machine, json_t *arrays);
+
+/* Adds a problem to such `pools` for each guest in a shared one that no other member could take over. */
+void rf_pools_check_failover(json_t *pools, const rf_node_model *model);
 
 /* The images and volumes in a pool that no record or link names, as an array of paths that the caller owns. */
 json_t *rf_pool_orphans(const char *pool, rf_error **err);

@@ -96,6 +96,38 @@ int rf_sharing_require_portable(const rf_node_model *model, const char *name, rf
     return rf_migration_check_disks(model->libvirt, name, &disks, false, NULL, err);
 }
 
+static bool is_changing(const struct rf_node_guest *guest)
+{
+    rf_autofree char *journal = rf_location_journal(guest->node->root, guest->asked->name);
+    rf_autofree char *mover = rf_claim_holder(guest->node, guest->asked->name, RF_OP_MOVE);
+    return mover || rf_exists(journal) || rf_guest_restoring(guest) || !rf_guest_settled(guest);
+}
+
+int rf_sharing_require_together(const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    rf_autofree char *shared = rf_location_shared(guest->node->root, name);
+    for (size_t i = 0; shared && i < rf_guest_disk_count(guest); i++) {
+        rf_autofree char *path = rf_node_image_path(guest->node, name, i), *pool = rf_pool_of_path(path);
+        if (!same(pool, shared) && rf_image_reachable(path) && !is_changing(guest))
+            return rf_fail(err, RF_FAILED,
+                           "%s has disks in both the shared pool %s and pool %s; complete or undo their move with "
+                           "'richtfest guest move %s --pool POOL'",
+                           name, shared, pool, name);
+    }
+    return 0;
+}
+
+int rf_sharing_check_drives(const struct rf_node_guest *guest, rf_error **err)
+{
+    const rf_node_model *model = guest->node;
+    const char *name = guest->asked->name;
+    if (!model->cluster || !is_hosted(model->cluster, name) || has(model->cluster, name, "ha") || is_changing(guest) ||
+        rf_node_require_images(model, name, NULL) < 0 || !rf_definition_has_uuid(model->libvirt, name, guest->uuid))
+        return 0;
+    return rf_sharing_require_portable(model, name, err);
+}
+
 /* The definition comes first, because the disks make the guest count as complete. */
 int rf_sharing_take(rf_libvirt *libvirt, const char *pool, const char *name, rf_error **err)
 {
@@ -201,7 +233,7 @@ int rf_sharing_spare_used(const char *pool, json_t *orphans, rf_error **err)
 
 static int step_apply(struct rf_step_env *env, const void *guest, rf_error **err)
 {
-    return publish(guest, env->runner, false, err);
+    return rf_sharing_require_together(guest, err) < 0 ? -1 : publish(guest, env->runner, false, err);
 }
 
 const struct rf_step_ops rf_step_share = {.name = "share", .apply = step_apply};

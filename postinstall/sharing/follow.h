@@ -12,6 +12,12 @@ int rf_sharing_publish(const struct rf_node_guest *guest, rf_runner *runner, rf_
 /* Fails if this node's guest lacks an image, or uses a drive or device that another member would not have. */
 int rf_sharing_require_portable(const rf_node_model *model, const char *name, rf_error **err);
 
+/* Fails if an interrupted move has left only some of the guest's disks in a shared pool. */
+int rf_sharing_require_together(const struct rf_node_guest *guest, rf_error **err);
+
+/* rf_sharing_require_portable for `status`. Passes while the guest is being changed, and if another alert covers it. */
+int rf_sharing_check_drives(const struct rf_node_guest *guest, rf_error **err);
+
 /* Defines the guest from its record, and seizes its disks. */
 int rf_sharing_take(rf_libvirt *libvirt, const char *pool, const char *name, rf_error **err);
 

@@ -6,6 +6,7 @@ import json
 import os
 import re
 import shutil
+import subprocess
 import time
 
 import pytest
@@ -209,6 +210,13 @@ def test_a_full_pool_pauses_its_guest_until_there_is_space(site):
     node.sh("lvremove -y rf_pool_bulk/filler")
     node.richtfest("watch-guests")
     node.wait_writing()
+
+
+@pytest.mark.parametrize("kind", ["nfs", "smb"])
+def test_a_server_that_rejects_writes_raises_an_alert(site):
+    assert not site.node.pool_problems()
+    subprocess.run(["mount", "-o", "remount,ro", site.server.data], check=True)
+    assert "rejects writes" in str(site.node.pool_problems()["pool/bulk/degraded"])
 
 
 @pytest.mark.parametrize("kind", ["iscsi"])

@@ -75,6 +75,14 @@ def test_a_volume_that_has_lost_its_link_is_not_pruned(pooled):
     assert "holds no files" in refused(node, f"richtfest guest export box {BULK}/../volumes")
 
 
+def test_a_pool_with_a_kept_disk_is_forgotten_only_with_consent(pooled):
+    node = pooled.host
+    node.run("cp", "--no-dereference", f"{BULK}/box.qcow2", kept := f"{BULK}/box.before-test.qcow2")
+    richtfest(node, "guest move box --pool main")
+    assert "box.before-test.qcow2 (/dev/" in refused(node, "richtfest pool forget bulk")
+    node.run("rm", kept)
+
+
 @pytest.mark.parametrize("seed", SEEDS[:3])
 def test_a_walk(model_cluster, seed, monkeypatch):
     def reset_into_the_pool(reset=model_cluster.reset):

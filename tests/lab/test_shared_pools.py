@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A guest in a shared pool on three container nodes: moves, failovers and high availability."""
 
+import fcntl
 import json
 import shutil
 
@@ -84,6 +85,57 @@ def test_only_images_of_no_members_guest_are_pruned(shared):
     shared.check()
 
 
+@pytest.mark.core
+def test_images_that_a_virtual_machine_uses_are_not_pruned(shared):
+    host, other, images = shared.host, shared.others[0], shared.site.export / "images"
+    names = "drive", "base", "Box.disk2"
+    for name in names:
+        host.run("qemu-img", "create", "-f", "qcow2", f"{BULK}/{name}.qcow2", "1M")
+    host.run("qemu-img", "create", "-f", "qcow2", "-F", "qcow2", "-b", f"{BULK}/base.qcow2", "/root/overlay")
+    drives = {"vdy": f"{BULK}/drive.qcow2", "vdz": "/root/overlay"}
+    for target, path in drives.items():
+        host.virsh("attach-disk", "box", path, target, "--config", "--subdriver", "qcow2")
+    assert "deleted" not in richtfest(host, "pool prune bulk --yes")
+    assert {key for key in problems(host) if key.startswith("pool/")} == {"pool/bulk/failover/box"}
+    for target in drives:
+        host.virsh("detach-disk", "box", target, "--config")
+    with (images / "drive.qcow2").open() as image:  # as by QEMU on another member
+        fcntl.lockf(image, fcntl.LOCK_SH, 1, 100)
+        assert richtfest(other, "pool prune bulk --yes").split() == ["deleted", f"{BULK}/base.qcow2"]
+    for name in ("drive", "Box.disk2"):
+        (images / f"{name}.qcow2").unlink()
+    assert not any(key.startswith("pool/") for key in problems(host))
+
+
+@pytest.mark.core
+def test_no_export_replaces_the_disks_through_a_second_mount(shared):
+    host = shared.host
+    host.run("sh", "-ec", "mkdir -p /run/nas /run/empty; mount -t overlay -o lowerdir=/export:/run/empty nas /run/nas")
+    assert "contains a pool's disks" in refused(host, "richtfest guest export box /run/nas/images")
+    host.run("umount", "/run/nas")
+
+
+@pytest.mark.long
+def test_a_read_only_export_raises_an_alert(shared):
+    node = shared.others[0]
+    node.run("mount", "-o", "remount,bind,ro", BULK.removesuffix("/images"))
+    assert "pool/bulk/degraded" in problems(node) and "rejects writes" in richtfest(node, "pool start bulk")
+    node.run("mount", "-o", "remount,bind,rw", BULK.removesuffix("/images"))
+    assert "pool/bulk/degraded" not in problems(node)
+
+
+@pytest.mark.long
+def test_a_move_out_of_the_pool_that_ends_between_two_disks_raises_an_alert(shared):
+    host = shared.host
+    host.run(*"richtfest guest move box --pool main --drop-snapshots".split(), check=False,
+             RICHTFEST_KILL_AT="move/clean-1:after")
+    assert "both the shared pool bulk and pool main" in refused(host, "richtfest apply --node")
+    assert "pool/bulk/failover/box" in problems(host)
+    richtfest(host, "guest move box --pool bulk")
+    assert not any(key.startswith("pool/") for key in problems(host))
+    assert_runs_on(shared, host)
+
+
 @pytest.mark.long
 def test_a_former_host_that_knows_nothing_cannot_start_or_delete_the_guest(shared):
     former, heir = shared.host, shared.others[0]
@@ -94,7 +146,7 @@ def test_a_former_host_that_knows_nothing_cannot_start_or_delete_the_guest(share
     shut_down(shared)
     for line in ("virsh start box", "richtfest guest start box", "richtfest guest delete box --with-its-disk",
                  "richtfest guest move box --pool main", "richtfest guest snapshot box stale",
-                 "richtfest guest resize box 2GiB"):
+                 "richtfest guest resize box 2GiB", "richtfest backup run box"):
         assert f"{heir.name} has taken over" in refused(former, line)
     ip("-n", shared.site.world, "link", "set", former.name, "master", "lan")
     richtfest(heir, "guest start box")

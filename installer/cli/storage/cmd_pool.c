@@ -13,6 +13,7 @@
 #include "postinstall/cluster/leader.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/libvirt/replicated.h"
+#include "postinstall/libvirt/storage/attached.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
@@ -22,6 +23,8 @@
 #include "raid/pool/separate.h"
 #include "raid/pool/start.h"
 
+#include <glob.h>
+#include <limits.h>
 #include <string.h>
 
 struct options {
@@ -42,6 +45,7 @@ static int list(const struct rf_subcommand *self, int argc, char **argv)
     rf_automachine rf_machine *machine = rf_disks_of_node();
     rf_autojson json_t *arrays = rf_arrays_json("", 0), *pools = rf_pools_json(node.profile, machine, arrays);
     rf_autofree char *text = rf_pools_text(pools);
+    rf_pools_check_failover(pools, node.model);
     if (options.json)
         rf_print_json(RF_STEAL(pools) ?: json_array());
     else
@@ -73,8 +77,11 @@ static int refuse_unknown(const char *pool, rf_error **err)
 
 static int connect_pool(const struct rf_on_node *node, const struct rf_pool *pool, bool adopt, rf_error **err)
 {
+    struct rf_pool_usage usage;
     if (rf_pool_connect(node->profile, pool, adopt, err) < 0)
         return -1;
+    if (rf_pool_usage("", pool->name, &usage, NULL) == 0 && usage.degraded)
+        fprintf(stderr, "richtfest: warning: pool %s needs attention: %s\n", pool->name, usage.health);
     printf("pool %s is available; 'richtfest apply --node' starts its guests\n", pool->name);
     return 0;
 }
@@ -161,7 +168,8 @@ static int prune_pool(const struct rf_on_node *node, const char *pool, const str
         (rf_pool_require("", pool, err) < 0 || fetch_placement(node->model->cluster, err) < 0))
         return -1;
     rf_autojson json_t *orphans = rf_pool_orphans(pool, err), *record = rf_pool_load("", pool);
-    if (!orphans || (options->yes && require_disks(node->model, pool, err) < 0))
+    if (!orphans || rf_images_remove_attached(node->model->libvirt, orphans, err) < 0 ||
+        (options->yes && require_disks(node->model, pool, err) < 0))
         return -1;
     for (size_t i = 0; i < json_array_size(orphans); i++) {
         const char *path = json_string_value(json_array_get(orphans, i));
@@ -193,6 +201,20 @@ static int check_lost(const char *pool, const json_t *guests, bool confirmed, rf
     return 0;
 }
 
+/* Only its link tells which volume a kept disk is. */
+static int refuse_links(const char *pool, rf_error **err)
+{
+    rf_autofree char *pattern = rf_format(RF_POOL_LINKS "/%s/" RF_POOL_IMAGES "/*", pool), *list = NULL;
+    RF_CLEANUP(globfree) glob_t links = {0};
+    glob(pattern, 0, NULL, &links);
+    for (size_t i = 0; i < links.gl_pathc; i++) {
+        char volume[PATH_MAX] = "";
+        if (readlink(links.gl_pathv[i], volume, sizeof(volume) - 1) > 0)
+            rf_append(&list, "%s%s (%s)", list ? ", " : "", strrchr(links.gl_pathv[i], '/') + 1, volume);
+    }
+    return list ? rf_fail(err, RF_FAILED, "pool %s still has the disks %s; add --yes to give them up", pool, list) : 0;
+}
+
 /* No record names the target of a move until its end. */
 static int refuse_moves(const rf_node_model *model, rf_error **err)
 {
@@ -211,7 +233,8 @@ static int forget_pool(const struct rf_on_node *node, const char *pool, const st
     rf_autojson json_t *record = rf_pool_load("", pool);
     if (!guests)
         return refuse_unknown(pool, err);
-    if (refuse_moves(node->model, err) < 0 || check_lost(pool, guests, options->yes, err) < 0)
+    if (refuse_moves(node->model, err) < 0 || check_lost(pool, guests, options->yes, err) < 0 ||
+        (!options->yes && refuse_links(pool, err) < 0))
         return -1;
     for (size_t i = 0; i < json_array_size(guests); i++) {
         const char *guest = json_string_value(json_array_get(guests, i));

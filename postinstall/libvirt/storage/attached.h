@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* Which images the node's virtual machines use, including those that Richtfest does not manage. */
+#pragma once
+
+#include "postinstall/libvirt/libvirt.h"
+
+#include <jansson.h>
+
+/* Removes from the array `paths` each image that a defined or running domain has as a drive or backing file, or that a
+ * process on any node has locked. The images must be in an available pool. */
+int rf_images_remove_attached(rf_libvirt *libvirt, json_t *paths, rf_error **err);
