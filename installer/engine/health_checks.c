@@ -240,6 +240,8 @@ CHECK(update_held)
 {
     if (json_equal(json_object_get(item, "pending"), json_object_get(item, "deferred")))
         return; /* they wait for the window */
+    if (is_true(item, "installing"))
+        return;
     rf_autofree char *pending = rf_update_names(json_object_get(item, "pending"));
     if (is_true(item, "automatic") && *pending && !rf_json_string(item, "error") && !rf_json_string(item, "postponed"))
         finding->message = rf_format("security updates are held back: %s; try 'sudo apt upgrade'", pending);

@@ -2,10 +2,13 @@
 #include "postinstall/update/record.h"
 
 #include "base/core/config_file.h"
+#include "base/core/lock.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/update/stale.h"
 #include "postinstall/update/turn.h"
+
+#include <string.h>
 
 enum {
     FILE_MAX = 1 << 20,
@@ -57,6 +60,13 @@ static json_t *problems_of(const json_t *status, time_t now)
     return problems;
 }
 
+static bool is_installing(const char *root, const json_t *record)
+{
+    rf_autofree char *lock = rf_format("%s" RF_RUN_DIR "/lock", root);
+    rf_autofree char *holder = json_object_get(record, "unfinished") ? rf_lock_holder(lock) : NULL;
+    return holder && strstr(holder, "richtfest update");
+}
+
 json_t *rf_update_status(const char *root, const rf_profile *profile, unsigned running, time_t now)
 {
     json_t *status = rf_update_record(root);
@@ -68,6 +78,8 @@ json_t *rf_update_status(const char *root, const rf_profile *profile, unsigned r
                           automatic && now - (succeeded > since ? succeeded : since) > OVERDUE_SECONDS,
                           "reboot_required", rf_reboot_reasons(root)));
     json_object_update_new(status, json_pack("{s:o*}", "turn", rf_turn_status(root)));
+    if (is_installing(root, status))
+        json_object_set_new(status, "installing", json_true());
     json_object_set_new(status, "problems", problems_of(status, now));
     return status;
 }
