@@ -185,7 +185,7 @@ static int keep_as_former(const char *image, const char *name, size_t index, rf_
     rf_autofree char *kept = rf_path_in_directory_of(file, image);
     if (rf_rename_new(image, kept) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot rename %s to %s", image, kept);
-    fprintf(stderr, "richtfest: warning: %s belonged to no guest, and is kept as %s\n", image, kept);
+    fprintf(stderr, "richtfest: warning: %s existed already and may have newer data; it is kept as %s\n", image, kept);
     return 0;
 }
 

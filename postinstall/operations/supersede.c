@@ -20,6 +20,7 @@
 #include "postinstall/operations/kept_disks.h"
 #include "postinstall/replication/inquiry.h"
 #include "postinstall/replication/role.h"
+#include "postinstall/sharing/owner.h"
 
 #include <string.h>
 
@@ -201,13 +202,25 @@ static char *newer_backup(struct rf_step_env *env, const struct rf_node_guest *g
                                  "it is only in the off-site copy (see docs/how-to/backup.md#keep-an-off-site-copy)");
 }
 
+/* The disks of a lost node's guest in a shared pool, before this node has taken them over. */
+static char *disks_in_shared_pool(const struct rf_node_guest *guest)
+{
+    const char *name = guest->asked->name;
+    const char *pool = guest->node->cluster ? rf_cluster_guest_pool(guest->node->cluster, name) : NULL;
+    rf_autofree char *attached = rf_location_shared(guest->node->root, name);
+    rf_autojson json_t *record = pool && !attached ? rf_owner_load_complete(pool, name, NULL) : NULL;
+    return record ? rf_format("pool %s has the current disks of %s, and 'richtfest apply --node' takes them over", pool,
+                              name)
+                  : NULL;
+}
+
 int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *guest,
                            const struct rf_supersession *supersession, rf_error **err)
 {
     if (rf_overlay_refuse(guest->node, guest->asked->name, err) < 0 || /* only the images would be kept */
         rf_overlay_refuse_deleted(guest->node, guest->asked->name, err) < 0)
         return -1;
-    rf_autofree char *loss = unfinished_live_restore(guest) ?: newer_copy(env->runner, guest, supersession);
+    rf_autofree char *loss = unfinished_live_restore(guest) ?: disks_in_shared_pool(guest) ?: newer_copy(env->runner, guest, supersession);
     if (!loss && guest->node->cluster && !rf_guest_has_disks_of(env->runner, guest, supersession->lineage))
         loss = rf_kept_disks_newer(env->runner, guest, supersession);
     if (!loss)

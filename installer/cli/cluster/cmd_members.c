@@ -62,8 +62,15 @@ static void print_lost(const char *host)
     {
         if (!json_object_get(guest, "lost") || strcmp(rf_json_string(guest, "node"), host) != 0)
             continue;
-        const char *standby = rf_json_string(guest, "standby");
-        fprintf(stderr,
+        const char *standby = rf_json_string(guest, "standby"), *pool = rf_json_string(guest, "pool");
+        if (pool)
+            fprintf(
+                stderr,
+                "%s stays in pool %s: `richtfest apply --node` on %s takes it over. Restore it only if that fails.\n",
+                name, pool, host);
+        else
+            fprintf(
+                stderr,
                 "The disk of %s is lost: on %s, restore a backup or import an export of that guest, or delete it.\n",
                 name, host);
         if (rf_cluster_member(cluster, standby))
