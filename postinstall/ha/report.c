@@ -13,18 +13,30 @@
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/sharing/follow.h"
 #include "postinstall/sharing/owner.h"
+#include "postinstall/storage/pool.h"
 
 enum { ASK_SECONDS = 45, LIBVIRT_SECONDS = 20 };
+
+/* Only shares report it; asking Ceph for its usage would delay every verdict. */
+static int require_writable(const char *name, rf_error **err)
+{
+    rf_autojson json_t *pool = rf_pool_load("", name);
+    struct rf_pool_usage usage;
+    if (!rf_pool_ops_of(pool)->volumes && rf_pool_usage("", name, &usage, NULL) == 0 && usage.read_only)
+        return rf_fail(err, RF_FAILED, "%s", usage.health);
+    return 0;
+}
 
 static void add_pool(json_t *report, const rf_node_model *node, const struct rf_replica *replica)
 {
     rf_autoerror rf_error *error = NULL, *local = NULL;
     rf_autojson json_t *record = rf_owner_load_complete(replica->pool, replica->guest, &error);
+    const bool usable = record && require_writable(replica->pool, &error) == 0;
     if (record && rf_domain_process(replica->guest))
         rf_sharing_require_portable(node, replica->guest, &local);
     rf_autofree char *why = rf_error_text(error), *obstacle = rf_error_text(local);
-    json_object_update_new(
-        report, json_pack("{s:b,s:s*,s:s*}", "pool", record != NULL, "pool_error", why, "obstacle", obstacle));
+    json_object_update_new(report,
+                           json_pack("{s:b,s:s*,s:s*}", "pool", usable, "pool_error", why, "obstacle", obstacle));
 }
 
 static void add_replica(json_t *report, const rf_profile *profile, const struct rf_replica *replica)

@@ -19,7 +19,7 @@ enum { RF_POOL_ANSWER_SECONDS = 15 };
 struct rf_pool_usage {
     uint64_t size, free;
     unsigned metadata_percent;
-    bool degraded;
+    bool degraded, read_only;
     char health[512]; /* why it is degraded, or a warning; else empty */
 };
 

@@ -76,7 +76,7 @@ static void check_writable(const json_t *pool, struct rf_pool_usage *usage)
     rf_autoerror rf_error *error = NULL;
     free(rf_pool_ask(RF_ARGV("touch", "--no-create", images), NULL, &error));
     rf_autofree char *why = rf_error_text(error);
-    usage->degraded =
+    usage->degraded = usage->read_only =
         why && (strstr(why, strerror(EROFS)) || strstr(why, strerror(EACCES)) || strstr(why, strerror(EPERM)));
     if (usage->degraded)
         snprintf(usage->health, sizeof(usage->health), "%s rejects writes; give this node write access as root",
@@ -164,13 +164,27 @@ static char *read_owner(const json_t *pool, const char *guest, rf_error **err)
     return read_uncached(path, err);
 }
 
+/* One write to the block that the record has already. The spaces cover a longer record. */
+static int overwrite_owner(const char *path, const char *text, rf_error **err)
+{
+    rf_autofree char *output = rf_format("of=%s", path), *block = rf_format("%-4096s", text);
+    return rf_pool_change(
+        RF_ARGV("dd", output, "bs=4096", "iflag=fullblock", "conv=nocreat,notrunc,fsync", "status=none"), NULL, block,
+        err);
+}
+
+/* A full share takes no new file, but its guests must still fail over, leave and be deleted. */
 static int write_owner(const json_t *pool, const char *guest, const char *text, rf_error **err)
 {
     rf_autofree char *path = owner_path(pool, guest), *staged = rf_format("%s.%s", path, rf_pool_text(pool, "node"));
     rf_autofree char *output = rf_format("of=%s", staged);
-    if (rf_pool_change(RF_ARGV("dd", output, "conv=fsync", "status=none"), NULL, text, err) < 0)
-        return -1;
-    return rf_pool_change(RF_ARGV("mv", "--force", staged, path), NULL, NULL, err);
+    rf_autoerror rf_error *error = NULL;
+    if (rf_pool_change(RF_ARGV("dd", output, "conv=fsync", "status=none"), NULL, text, &error) == 0)
+        return rf_pool_change(RF_ARGV("mv", "--force", staged, path), NULL, NULL, err);
+    rf_autofree char *why = rf_error_text(error);
+    if (strstr(why, strerror(ENOSPC)) || strstr(why, strerror(EDQUOT)))
+        return overwrite_owner(path, text, err) < 0 ? rf_wrap(err, "the pool is full") : 0;
+    return rf_fail(err, RF_FAILED, "%s", why);
 }
 
 /* The server keeps QEMU's lock until its node has been silent for a lease. */

@@ -119,9 +119,9 @@ static json_t *ask_usage(const json_t *pool, rf_error **err)
     struct rf_pool_usage usage;
     if (rf_pool_ops_of(pool)->usage(pool, &usage, err) < 0)
         return NULL;
-    return json_pack("{s:o*,s:I,s:I,s:i,s:b}", "health", json_string(usage.health), "size", (json_int_t)usage.size,
+    return json_pack("{s:o*,s:I,s:I,s:i,s:b,s:b}", "health", json_string(usage.health), "size", (json_int_t)usage.size,
                      "free", (json_int_t)usage.free, "metadata", (int)usage.metadata_percent, "degraded",
-                     usage.degraded);
+                     usage.degraded, "read_only", usage.read_only);
 }
 
 static bool can_hang(const json_t *pool)
@@ -187,8 +187,9 @@ int rf_pool_usage(const char *root, const char *name, struct rf_pool_usage *ret_
         return file_system_usage(root, name, ret_usage, err);
     rf_autojson json_t *usage = ask_shared(pool, "usage", ask_usage, err);
     *ret_usage = (struct rf_pool_usage){
-        (uint64_t)rf_json_integer(usage, "size", 0), (uint64_t)rf_json_integer(usage, "free", 0),
-        (unsigned)rf_json_integer(usage, "metadata", 0), json_is_true(json_object_get(usage, "degraded")), ""};
+        (uint64_t)rf_json_integer(usage, "size", 0),       (uint64_t)rf_json_integer(usage, "free", 0),
+        (unsigned)rf_json_integer(usage, "metadata", 0),   json_is_true(json_object_get(usage, "degraded")),
+        json_is_true(json_object_get(usage, "read_only")), ""};
     snprintf(ret_usage->health, sizeof(ret_usage->health), "%s", rf_pool_text(usage, "health"));
     return usage ? 0 : rf_wrap(err, "cannot read the state of pool %s", name);
 }
