@@ -230,12 +230,12 @@ json_t *rf_pools_json(const rf_profile *profile, const rf_machine *machine, json
 static void check_failover(json_t *pool, const struct rf_node_guest *guest)
 {
     rf_autoerror rf_error *error = NULL;
-    const bool split = rf_sharing_require_together(guest, &error) < 0;
-    if (!split)
+    const bool fails = rf_sharing_check_owner(guest, &error) < 0 || rf_sharing_require_together(guest, &error) < 0;
+    if (!fails)
         rf_sharing_check_drives(guest, &error);
     rf_autofree char *why = rf_error_text(error), *suffix = rf_format("/failover/%s", guest->asked->name);
     if (why)
-        add_problem(pool, suffix, split, "has a guest that cannot fail over: %s", why);
+        add_problem(pool, suffix, fails, "has a guest that cannot fail over: %s", why);
 }
 
 void rf_pools_check_failover(json_t *pools, const rf_node_model *model)

@@ -202,6 +202,12 @@ int rf_definition_restore_from(rf_libvirt *libvirt, const char *root, const char
     return rf_definition_write(libvirt, definition, err);
 }
 
+json_t *rf_definition_stored(const char *root, const char *name)
+{
+    rf_autofree char *path = rf_format("%s" RF_STATE_GUESTS "/%s/" RECORD, root, name);
+    return rf_json_load(path, RECORD_MAX, NULL);
+}
+
 int rf_definition_save(rf_libvirt *libvirt, const char *root, const char *name, rf_error **err)
 {
     rf_autofree char *directory = rf_format("%s" RF_STATE_GUESTS "/%s", root, name);

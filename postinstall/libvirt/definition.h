@@ -43,6 +43,9 @@ int rf_definition_save_in(rf_libvirt *libvirt, const char *root, const char *nam
 int rf_definition_restore_from(rf_libvirt *libvirt, const char *root, const char *name, const char *directory,
                                rf_error **err);
 
-/* The same two for the guest's state directory below `root`, which the cluster shares. */
+/* The definition in the guest's state directory below `root`, which the caller owns; NULL without one. */
+json_t *rf_definition_stored(const char *root, const char *name);
+
+/* Save to and restore from that directory, which the cluster shares. */
 int rf_definition_save(rf_libvirt *libvirt, const char *root, const char *name, rf_error **err);
 int rf_definition_restore(rf_libvirt *libvirt, const char *root, const char *name, rf_error **err);

@@ -63,6 +63,9 @@ static int check_device(const xmlNode *device, const char *name, const struct rf
         rf_autofree char *path = rf_xml_attribute(source, attributes[i]);
         if (path && listed(disks, path))
             return 1;
+        if (path && strstr(path, ".installer.iso"))
+            return rf_fail(err, RF_FAILED, "the definition of %s names an ISO; run 'richtfest guest cdrom %s --eject'",
+                           name, name);
         if (path)
             return rf_fail(err, RF_FAILED, "%s has another drive, %s, that cannot move; %s", name, path,
                            live ? "it is detached at the next shutdown, so use --offline" : "detach it first");

@@ -7,6 +7,8 @@
 #include "postinstall/cluster/update.h"
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/migration.h"
+#include "postinstall/libvirt/replicated.h"
+#include "postinstall/libvirt/storage/attached.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/operation_record.h"
@@ -118,12 +120,23 @@ int rf_sharing_require_together(const struct rf_node_guest *guest, rf_error **er
     return 0;
 }
 
+int rf_sharing_check_owner(const struct rf_node_guest *guest, rf_error **err)
+{
+    const rf_cluster *cluster = guest->node->cluster;
+    const char *name = guest->asked->name, *pool = cluster ? rf_cluster_guest_pool(cluster, name) : NULL;
+    const bool here = pool && is_hosted(cluster, name) && (!has(cluster, name, "ha") || rf_domain_process(name));
+    rf_autojson json_t *record = here && !is_changing(guest) ? rf_owner_load(pool, name, NULL) : NULL;
+    return record ? rf_owner_check(name, err) : 0;
+}
+
 int rf_sharing_check_drives(const struct rf_node_guest *guest, rf_error **err)
 {
     const rf_node_model *model = guest->node;
     const char *name = guest->asked->name;
+    rf_autofree char *iso = rf_node_installer_path(model, name); /* a failover ejects it */
     if (!model->cluster || !is_hosted(model->cluster, name) || has(model->cluster, name, "ha") || is_changing(guest) ||
-        rf_node_require_images(model, name, NULL) < 0 || !rf_definition_has_uuid(model->libvirt, name, guest->uuid))
+        rf_exists(iso) || rf_node_require_images(model, name, NULL) < 0 ||
+        !rf_definition_has_uuid(model->libvirt, name, guest->uuid))
         return 0;
     return rf_sharing_require_portable(model, name, err);
 }
@@ -221,6 +234,9 @@ int rf_sharing_spare_used(const char *pool, json_t *orphans, rf_error **err)
             rf_autojson json_t *file = json_string(path);
             remove_equal(orphans, file);
         }
+        rf_autojson json_t *definition =
+            json_array_size(orphans) && !is_hosted(cluster, name) ? rf_definition_stored("", name) : NULL;
+        rf_images_remove_defined(definition, orphans);
         rf_autojson json_t *record =
             listed && json_array_size(orphans) ? rf_owner_load(pool, name, err) : json_object();
         if (!record)

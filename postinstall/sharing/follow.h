@@ -15,6 +15,9 @@ int rf_sharing_require_portable(const rf_node_model *model, const char *name, rf
 /* Fails if an interrupted move has left only some of the guest's disks in a shared pool. */
 int rf_sharing_require_together(const struct rf_node_guest *guest, rf_error **err);
 
+/* Fails if the guest is placed on this node, but its readable owner record names another. */
+int rf_sharing_check_owner(const struct rf_node_guest *guest, rf_error **err);
+
 /* rf_sharing_require_portable for `status`. Passes while the guest is being changed, and if another alert covers it. */
 int rf_sharing_check_drives(const struct rf_node_guest *guest, rf_error **err);
 

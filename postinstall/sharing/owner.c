@@ -129,7 +129,9 @@ int rf_owner_check(const char *guest, rf_error **err)
         return 0;
     rf_autojson json_t *pool = rf_pool_load("", name), *record = rf_owner_load(name, guest, err);
     if (json_object_size(record) && !agree(pool, record, "node"))
-        return rf_fail(err, RF_FAILED, "node %s has taken over the disks of %s; run 'richtfest cluster sync'",
+        return rf_fail(err, RF_FAILED,
+                       "node %s has taken over the disks of %s; run 'richtfest cluster sync', and if that fails, see "
+                       "docs/reference/operations.md#shared-pools",
                        rf_pool_text(record, "node"), guest);
     return record ? 0 : -1;
 }

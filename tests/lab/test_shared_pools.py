@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A guest in a shared pool on three container nodes: moves, failovers and high availability."""
 
+import contextlib
 import fcntl
 import json
+import os
 import shutil
 
 import pytest
@@ -97,8 +99,11 @@ def test_images_that_a_virtual_machine_uses_are_not_pruned(shared):
         host.virsh("attach-disk", "box", path, target, "--config", "--subdriver", "qcow2")
     assert "deleted" not in richtfest(host, "pool prune bulk --yes")
     assert {key for key in problems(host) if key.startswith("pool/")} == {"pool/bulk/failover/box"}
-    for target in drives:
-        host.virsh("detach-disk", "box", target, "--config")
+    host.virsh("detach-disk", "box", "vdz", "--config")
+    shared.sync()
+    assert "drive.qcow2" not in richtfest(other, "pool prune bulk")
+    host.virsh("detach-disk", "box", "vdy", "--config")
+    shared.sync()
     with (images / "drive.qcow2").open() as image:  # as by QEMU on another member
         fcntl.lockf(image, fcntl.LOCK_SH, 1, 100)
         assert richtfest(other, "pool prune bulk --yes").split() == ["deleted", f"{BULK}/base.qcow2"]
@@ -113,6 +118,45 @@ def test_no_export_replaces_the_disks_through_a_second_mount(shared):
     host.run("sh", "-ec", "mkdir -p /run/nas /run/empty; mount -t overlay -o lowerdir=/export:/run/empty nas /run/nas")
     assert "contains a pool's disks" in refused(host, "richtfest guest export box /run/nas/images")
     host.run("umount", "/run/nas")
+
+
+@pytest.mark.long
+def test_a_drive_of_a_snapshot_is_not_pruned(shared):
+    host, drive = shared.host, f"{BULK}/drive.qcow2"
+    shut_down(shared)
+    host.run("qemu-img", "create", "-f", "qcow2", drive, "1M")
+    host.virsh("attach-disk", "box", drive, "vdz", "--config", "--subdriver", "qcow2")
+    host.virsh("snapshot-create-as", "box", "with")
+    host.virsh("detach-disk", "box", "vdz", "--config")
+    shared.sync()
+    assert not any("drive.qcow2" in richtfest(node, "pool prune bulk") for node in shared.site.members)
+    host.virsh("snapshot-delete", "box", "with")
+    assert f"deleted {drive}" in richtfest(host, "pool prune bulk --yes")
+    richtfest(host, "guest start box")
+
+
+@pytest.mark.long
+def test_a_guest_changes_its_node_in_a_full_pool(shared):
+    shut_down(shared)
+    export = shared.site.export
+    with contextlib.suppress(OSError), (export / "fill").open("wb") as file:
+        os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(export).free - (1 << 20))
+    with pytest.raises(OSError, match="No space"):
+        for number in range(10000):
+            (export / f"fill{number}").write_bytes(b"x")
+    richtfest(shared.host, f"guest move box {(target := shared.others[0]).name}")
+    for file in export.glob("fill*"):
+        file.unlink()
+    richtfest(target, "guest start box")
+    assert_runs_on(shared, target)
+
+
+@pytest.mark.long
+def test_an_inserted_iso_raises_no_alert(shared):
+    shared.host.path("/root/a.iso").write_bytes((bytes(32768) + b"\1CD001").ljust(1 << 20, b"\0"))
+    richtfest(shared.host, "guest cdrom box /root/a.iso")
+    assert "pool/bulk/failover/box" not in problems(shared.host)
+    richtfest(shared.host, "guest cdrom box --eject")
 
 
 @pytest.mark.long
@@ -212,7 +256,10 @@ def test_a_rebuilt_node_finds_its_guest_in_the_pool(shared):
 
 @pytest.mark.long
 def test_a_damaged_owner_record_raises_an_alert(shared):
-    (record := shared.site.export / "box.owner").write_text("xx")
+    record = shared.site.export / "box.owner"
+    record.write_text(json.dumps(json.loads(record.read_text()) | {"node": shared.others[0].name}))
+    assert "pool/bulk/failover/box" in problems(shared.host)
+    record.write_text("xx")
     assert "pool/bulk/owner" in problems(shared.host)
     record.unlink()
     assert_runs_on(shared, shared.host)
@@ -298,6 +345,14 @@ def test_the_survivor_ends_a_move(protected, lost):
 
 
 @pytest.mark.long
+def test_a_guest_is_unprotected_while_no_other_member_can_write(protected):
+    for mode, reason in (("ro", "pool-unreachable"), ("rw", None)):
+        for node in protected.others:
+            node.run("mount", "-o", f"remount,bind,{mode}", BULK.removesuffix("/images"))
+        assert protection(protected.host).get("reason") == reason
+
+
+@pytest.mark.long
 def test_a_guest_is_unprotected_while_no_other_member_reaches_its_pool(protected):
     for node, reason in zip(protected.others, (None, "pool-unreachable"), strict=True):
         node.run("umount", BULK.removesuffix("/images"))
@@ -340,3 +395,18 @@ def test_without_ha_the_guest_stays_in_its_pool(protected):
     protected.site.change_guest(protected.host, ha=False)
     assert_runs_on(protected, protected.host)
     assert "ha" not in protected.site.bundle()["guests"]["box"]
+
+
+@pytest.mark.long
+def test_no_restore_replaces_the_disks_of_a_removed_nodes_guest(shared):
+    """The last test, because it removes a node."""
+    former, heir, images = shared.host, shared.others[0], set(os.listdir(shared.site.export / "images"))
+    richtfest(former, "backup run box")
+    version(shared, 10)
+    richtfest(heir, "cluster takeover")
+    former.power_off()
+    assert "box stays in pool bulk" in richtfest(heir, f"cluster remove {former.name} --abandon-guests")
+    assert "has the current disks of box" in refused(heir, "richtfest backup restore box")
+    richtfest(heir, "cluster sync")
+    richtfest(heir, "apply --node")
+    assert state(heir) == "running" and set(os.listdir(shared.site.export / "images")) == images

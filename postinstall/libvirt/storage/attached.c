@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/storage/pool.h"
 
@@ -13,7 +14,8 @@
 static char *volume_path(virConnectPtr connection, const xmlNode *source)
 {
     rf_autofree char *pool_name = rf_xml_attribute(source, "pool"), *name = rf_xml_attribute(source, "volume");
-    rf_autopool virStoragePoolPtr pool = pool_name && name ? virStoragePoolLookupByName(connection, pool_name) : NULL;
+    rf_autopool virStoragePoolPtr pool =
+        connection && pool_name && name ? virStoragePoolLookupByName(connection, pool_name) : NULL;
     virStorageVolPtr volume = pool ? virStorageVolLookupByName(pool, name) : NULL;
     char *path = volume ? virStorageVolGetPath(volume) : NULL;
     if (volume)
@@ -36,15 +38,30 @@ static void add_sources(json_t *used, virConnectPtr connection, xmlNode *parent)
     }
 }
 
-static int add_domain(json_t *used, virDomainPtr domain, unsigned flags, rf_error **err)
+static void add_document(json_t *used, virConnectPtr connection, const char *text)
 {
-    rf_autofree char *text = virDomainGetXMLDesc(domain, flags);
-    if (!text)
-        return rf_libvirt_fail(err, "cannot read the definition of %s", virDomainGetName(domain));
-    rf_autoxml xmlDoc *document = rf_xml_parse("domain", text, err);
+    rf_autoxml xmlDoc *document = text ? rf_xml_parse("domain", text, NULL) : NULL;
     if (document)
-        add_sources(used, virDomainGetConnect(domain), rf_xml_root(document));
-    return document ? 0 : -1;
+        add_sources(used, connection, rf_xml_root(document));
+}
+
+static void add_definition(json_t *used, virConnectPtr connection, const json_t *definition)
+{
+    const json_t *snapshots = json_object_get(definition, "snapshots");
+    add_document(used, connection, rf_json_string(definition, "domain"));
+    for (size_t i = 0; i < json_array_size(snapshots); i++)
+        add_document(used, connection, rf_json_string(json_array_get(snapshots, i), "xml"));
+}
+
+static int add_domain(json_t *used, rf_libvirt *libvirt, virDomainPtr domain, rf_error **err)
+{
+    rf_autofree char *live = virDomainGetXMLDesc(domain, 0);
+    if (!live)
+        return rf_libvirt_fail(err, "cannot read the definition of %s", virDomainGetName(domain));
+    rf_autojson json_t *definition = rf_definition_read(libvirt, virDomainGetName(domain), err);
+    add_document(used, virDomainGetConnect(domain), live);
+    add_definition(used, virDomainGetConnect(domain), definition);
+    return definition ? 0 : -1;
 }
 
 static json_t *list_drives(rf_libvirt *libvirt, rf_error **err)
@@ -57,8 +74,7 @@ static json_t *list_drives(rf_libvirt *libvirt, rf_error **err)
     if (connection && !complete)
         rf_libvirt_fail(err, "cannot list the virtual machines");
     for (int i = 0; i < count; i++) {
-        complete = complete && add_domain(used, domains[i], VIR_DOMAIN_XML_INACTIVE, err) == 0 &&
-                   add_domain(used, domains[i], 0, err) == 0;
+        complete = complete && add_domain(used, libvirt, domains[i], err) == 0;
         virDomainFree(domains[i]);
     }
     return complete ? RF_STEAL(used) : NULL;
@@ -101,4 +117,13 @@ int rf_images_remove_attached(rf_libvirt *libvirt, json_t *paths, rf_error **err
         if (is_locked(json_string_value(json_array_get(paths, i))))
             json_array_remove(paths, i);
     return drives ? 0 : -1;
+}
+
+void rf_images_remove_defined(const json_t *definition, json_t *paths)
+{
+    rf_autojson json_t *drives = json_object();
+    add_definition(drives, NULL, definition);
+    for (size_t i = json_array_size(paths); i--;)
+        if (json_object_get(drives, json_string_value(json_array_get(paths, i))))
+            json_array_remove(paths, i);
 }

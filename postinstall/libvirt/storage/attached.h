@@ -6,6 +6,9 @@
 
 #include <jansson.h>
 
-/* Removes from the array `paths` each image that a defined or running domain has as a drive or backing file, or that a
+/* Removes from the array `paths` each image that a domain or its snapshot has as a drive or backing file, or that a
  * process on any node has locked. The images must be in an available pool. */
 int rf_images_remove_attached(rf_libvirt *libvirt, json_t *paths, rf_error **err);
+
+/* Removes the drives that the definition (postinstall/libvirt/definition.h) of another node's guest names. */
+void rf_images_remove_defined(const json_t *definition, json_t *paths);
