@@ -11,6 +11,7 @@ from test_ha import assert_taken_over
 from conftest import LOGS
 from richtfest_lab.benches import uml
 from richtfest_lab.benches.ha_bench import GUEST, Host, Site, until
+from richtfest_lab.benches.ha_maintenance import equip, richtfest, wait_turn_passed
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.nodes.ceph_site import SMALL, SMALL_PATH
 from richtfest_lab.vm.disks import GB, Disk
@@ -65,11 +66,66 @@ def site(built_iso):
         pytest.skip(str(missing))
 
 
-def test_the_guest_survives_a_power_cut(site):
+def writes(site):
+    """A guest that ran twice, or from an older disk, would repeat the number of a write."""
+    lines = sorted((line for node in site.nodes for line in node.counted()), key=lambda line: line[1])
+    assert len(lines) == len({write for _, write in lines})
+    return lines
+
+
+def lose_the_host(site, fault):
+    """Returns the former host and its heir."""
     former = site.protected(site.n1)
     seen = {node: len(node.counted()) for node in site.nodes if node is not former}
-    former.power_cut()
+    fault(former)
     (heir,) = until("a takeover", lambda: [node for node, lines in seen.items() if len(node.counted()) > lines])
     assert_taken_over(former, heir, seen[heir])
-    numbers = [write for node in site.nodes for _, write in node.counted()]
-    assert len(numbers) == len(set(numbers))
+    assert f"10.22.0.{former.number}:" in heir.sh("ceph osd blocklist ls")
+    return former, heir
+
+
+def bring_back(site, former, heir):
+    acknowledged, boots = former.counted(), heir.counted()[-1][0]
+    former.stop()
+    former.start()
+    assert site.protected(heir) is heir
+    heir.wait_writing()
+    assert former.counted() == acknowledged and writes(site)[-1][0] == boots
+
+
+def test_the_guest_survives_a_power_cut(site):
+    bring_back(site, *lose_the_host(site, Host.power_cut))
+
+
+def test_an_isolated_host_returns_without_the_guest(site):
+    former, heir = lose_the_host(site, site.isolate)
+    site.isolate(former, False)
+    bring_back(site, former, heir)
+
+
+def test_the_guest_runs_through_a_rolling_reboot(site):
+    first = site.protected(site.n1)
+    boots = writes(site)[-1][0]
+    for node in site.nodes:
+        equip(node)
+    order = sorted(site.nodes, key=lambda node: node is not first)
+    for node, following in zip(order, order[1:] + order[:1], strict=True):
+        started = node.boots()
+        node.tell(f"richtfest reboot >/run/lab/{node.name}.reboot 2>&1; echo $? >/run/lab/{node.name}.status")
+        until(f"{node.name} reboots", lambda node=node, started=started: has_rebooted(node, started))
+        node.stop()
+        written = len(writes(site))
+        until("the guest writes to two copies", lambda written=written: len(writes(site)) > written + 2)
+        code, output = richtfest(following, "reboot")
+        assert code == 2 and node.name in output
+        node.start()
+        equip(node)
+        wait_turn_passed(node)
+    site.protected(site.n1).wait_writing()
+    assert writes(site)[-1][0] == boots and "noout" not in site.n1.sh("ceph health detail")
+
+
+def has_rebooted(node, started):
+    status = node.site.shared / f"{node.name}.status"
+    assert not status.exists() or status.read_text() in ("", "0\n"), status.with_suffix(".reboot").read_text()
+    return node.boots() > started or not node.alive()
