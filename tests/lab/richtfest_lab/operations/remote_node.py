@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Gives a node of pool_bench.py the methods of a Container that the model test uses."""
+"""Gives a node of pool_bench.py or zfs_machine.py the methods of a Container that the model test uses."""
 
 import json
 import pathlib
@@ -10,7 +10,7 @@ from richtfest_lab.benches.container import ENVIRONMENT, PATIENCE, Container
 from richtfest_lab.errors import LabError
 from richtfest_lab.network.internet import GUEST_SEES
 
-AGENT = "/run/tree/tests/lab/richtfest_lab/operations/node_agent.py"
+AGENT = pathlib.Path(__file__).with_name("node_agent.py")
 
 
 class RemotePath:
@@ -43,11 +43,15 @@ class RemoteNode:
     name, run, virsh = "n1", Container.run, Container.virsh
 
     def __init__(self, site):
-        self.logs = site.shared / self.name
+        """A whole machine has no `shared` folder or `network`; QEMU leads it to the host's loopback address."""
+        self.logs = site.shared and site.shared / self.name
         with socket.create_server(("127.0.0.1", 0)) as listener:
             listener.settimeout(PATIENCE)
-            site.network.expose(port := listener.getsockname()[1])
-            site.node.sh(f"systemd-run --quiet python3 -I {AGENT} {GUEST_SEES} {port}")
+            port = listener.getsockname()[1]
+            if site.network:
+                site.network.expose(port)
+            site.node.put("/run/agent.py", AGENT.read_text())
+            site.node.sh(f"systemd-run --quiet python3 -I /run/agent.py {GUEST_SEES} {port}")
             self.connection = site.enter_context(listener.accept()[0])
         self.replies = site.enter_context(self.connection.makefile())
 
@@ -63,4 +67,4 @@ class RemoteNode:
 
     def path(self, path):
         directory, _, name = path.rpartition("/")
-        return self.logs / name if directory == "/var/log/libvirt/qemu" else RemotePath(self, path)
+        return self.logs / name if self.logs and directory == "/var/log/libvirt/qemu" else RemotePath(self, path)

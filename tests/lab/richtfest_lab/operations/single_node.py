@@ -7,7 +7,9 @@ from richtfest_lab.operations.remote_node import RemoteNode
 
 # The timer also backs up the node's identity.
 HOST_KEYS = """install -d -m 700 /var/lib/richtfest/ssh; cd /var/lib/richtfest/ssh
-for type in ed25519 ecdsa; do ssh-keygen -q -t $type -N '' -f ssh_host_${type}_key; done"""
+for type in ed25519 ecdsa; do
+    test -e ssh_host_${type}_key || ssh-keygen -q -t $type -N '' -f ssh_host_${type}_key
+done"""
 
 
 class SingleNode:
