@@ -134,5 +134,6 @@ void rf_ha_share_state(const rf_node_model *model, const char *name)
     if (!rf_guest_outlives_node(model->cluster, name))
         return;
     rf_autorunner rf_runner *runner = rf_runner_real();
+    rf_definition_save(model->libvirt, model->root, name, NULL); /* the record may name a new snapshot */
     rf_cluster_share(model->cluster, runner, NULL);
 }

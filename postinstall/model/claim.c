@@ -148,6 +148,14 @@ struct rf_obstacle rf_claim_obstacle(const rf_node_model *model, const char *nam
     return obstacle;
 }
 
+int rf_claim_refuse_interrupted(const rf_node_model *model, const char *name, enum rf_operation operation,
+                                rf_error **err)
+{
+    rf_autoobstacle struct rf_obstacle obstacle = {RF_VERDICT_RUN, RF_OPERATIONS, NULL};
+    add_interrupted(&obstacle, model, name, operation);
+    return obstacle.verdict == RF_VERDICT_REFUSE ? rf_fail(err, RF_FAILED, "%s", obstacle.reason) : 0;
+}
+
 static char *command_of(enum rf_operation operation)
 {
     return rf_format("richtfest %s", rf_operations[operation].command);

@@ -52,3 +52,7 @@ char *rf_claim_waiter(const rf_node_model *model, const char *name, enum rf_oper
 
 /* The guest's record if its operation no longer runs; otherwise NULL. The caller owns it. */
 json_t *rf_claim_interrupted(const rf_node_model *model, const char *name);
+
+/* Fails with the remedy if an interrupted operation excludes `operation`. For callers that hold another claim. */
+int rf_claim_refuse_interrupted(const rf_node_model *model, const char *name, enum rf_operation operation,
+                                rf_error **err);

@@ -23,6 +23,7 @@
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/storage/relocate.h"
 #include "postinstall/model/capacity.h"
+#include "postinstall/model/claim.h"
 #include "postinstall/model/newest.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/move/job.h"
@@ -493,11 +494,25 @@ static int seize_disks(void *job, struct rf_step_env *env, rf_error **err)
     return rf_sharing_take(failover->model->libvirt, failover->pool, failover->name, err);
 }
 
+/* Unlike a copy, these disks are as the lost node's operation has left them. */
+static int start_shared(void *job, struct rf_step_env *env, rf_error **err)
+{
+    const struct failover *failover = job;
+    rf_autocluster rf_cluster *placed = rf_cluster_load(failover->model->root, err);
+    rf_node_model model = *failover->model;
+    model.cluster = placed;
+    if (!placed)
+        return -1;
+    if (rf_claim_refuse_interrupted(&model, failover->name, RF_OP_START, err) < 0)
+        return rf_wrap(err, "%s is on this node now, but stays off", failover->name);
+    return start(job, env, err);
+}
+
 static const struct rf_stage shared_stages[] = {
     {"failover/wait", "Wait until the pool has released the disks of GUEST", await_disks},
     {"failover/place", "Record this node as the host of GUEST", place},
     {"failover/disks", "Take over the disks of GUEST", seize_disks},
-    {"failover/start", "Start GUEST", start},
+    {"failover/start", "Start GUEST", start_shared},
     {0},
 };
 
