@@ -73,7 +73,9 @@ static int check_device(const xmlNode *device, const char *name, const struct rf
     return 0;
 }
 
-static int check_devices(virDomainPtr domain, const struct rf_guest_disks *disks, bool live, rf_error **err)
+/* `ignored` is a medium, or NULL. */
+static int check_devices(virDomainPtr domain, const struct rf_guest_disks *disks, bool live, const char *ignored,
+                         rf_error **err)
 {
     const char *name = virDomainGetName(domain);
     rf_autofree char *xml = virDomainGetXMLDesc(domain, live ? 0 : VIR_DOMAIN_XML_INACTIVE);
@@ -91,7 +93,9 @@ static int check_devices(virDomainPtr domain, const struct rf_guest_disks *disks
     xmlNode *devices = rf_xml_child(rf_xml_root(document), "devices");
     size_t attached = 0;
     for (xmlNode *device = xmlFirstElementChild(devices); device; device = xmlNextElementSibling(device)) {
-        const int own = check_device(device, name, disks, live, err);
+        rf_autofree char *file = rf_xml_attribute(rf_xml_child(device, "source"), "file");
+        const int own =
+            ignored && file && strcmp(file, ignored) == 0 ? 0 : check_device(device, name, disks, live, err);
         if (own < 0)
             return -1;
         attached += (size_t)own;
@@ -107,8 +111,8 @@ int rf_migration_check_disks(rf_libvirt *libvirt, const char *name, const struct
                              json_t *capacities, rf_error **err)
 {
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
-    if (!domain || check_devices(domain, disks, false, err) < 0 ||
-        (live && check_devices(domain, disks, true, err) < 0))
+    if (!domain || check_devices(domain, disks, false, NULL, err) < 0 ||
+        (live && check_devices(domain, disks, true, NULL, err) < 0))
         return -1;
     const int saved = virDomainHasManagedSaveImage(domain, 0);
     if (saved > 0)
@@ -122,6 +126,13 @@ int rf_migration_check_disks(rf_libvirt *libvirt, const char *name, const struct
         json_array_append_new(capacities, json_integer((json_int_t)info.capacity));
     }
     return 0;
+}
+
+int rf_migration_check_drives(rf_libvirt *libvirt, const char *name, const struct rf_guest_disks *disks,
+                              const char *iso, rf_error **err)
+{
+    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, err);
+    return domain ? check_devices(domain, disks, false, iso, err) : -1;
 }
 
 int rf_migration_check_target(rf_libvirt *libvirt, rf_error **err)

@@ -26,6 +26,10 @@ struct rf_migration {
 int rf_migration_check_disks(rf_libvirt *libvirt, const char *name, const struct rf_guest_disks *disks, bool live,
                              json_t *capacities, rf_error **err);
 
+/* Checks only the devices of the definition, and allows the medium `iso`. */
+int rf_migration_check_drives(rf_libvirt *libvirt, const char *name, const struct rf_guest_disks *disks,
+                              const char *iso, rf_error **err);
+
 enum rf_migration_pace {
     RF_MIGRATION_STEADY,
     RF_MIGRATION_RELAXED, /* permit a longer pause at the end */

@@ -21,6 +21,7 @@
 #include "postinstall/replication/inquiry.h"
 #include "postinstall/replication/role.h"
 #include "postinstall/sharing/owner.h"
+#include "postinstall/storage/image.h"
 
 #include <string.h>
 
@@ -208,10 +209,17 @@ static char *disks_in_shared_pool(const struct rf_node_guest *guest)
     const char *name = guest->asked->name;
     const char *pool = guest->node->cluster ? rf_cluster_guest_pool(guest->node->cluster, name) : NULL;
     rf_autofree char *attached = rf_location_shared(guest->node->root, name);
-    rf_autojson json_t *record = pool && !attached ? rf_owner_load_complete(pool, name, NULL) : NULL;
-    return record ? rf_format("pool %s has the current disks of %s, and 'richtfest apply --node' takes them over", pool,
-                              name)
-                  : NULL;
+    if (!pool || attached)
+        return NULL;
+    rf_autojson json_t *record = rf_owner_load_complete(pool, name, NULL);
+    rf_autofree char *boot = rf_pool_image(guest->node->root, pool, name, 0);
+    if (record)
+        return rf_format("pool %s has the current disks of %s, and 'richtfest apply --node' takes them over", pool,
+                         name);
+    if (rf_image_on_volume(boot) || rf_image_reachable(boot))
+        return rf_format("pool %s may have newer disks of %s (see docs/how-to/pools.md#without-an-owner-record)", pool,
+                         name);
+    return NULL;
 }
 
 int rf_guest_may_supersede(struct rf_step_env *env, const struct rf_node_guest *guest,

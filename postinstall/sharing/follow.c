@@ -135,10 +135,10 @@ int rf_sharing_check_drives(const struct rf_node_guest *guest, rf_error **err)
     const char *name = guest->asked->name;
     rf_autofree char *iso = rf_node_installer_path(model, name); /* a failover ejects it */
     if (!model->cluster || !is_hosted(model->cluster, name) || has(model->cluster, name, "ha") || is_changing(guest) ||
-        rf_exists(iso) || rf_node_require_images(model, name, NULL) < 0 ||
-        !rf_definition_has_uuid(model->libvirt, name, guest->uuid))
+        rf_node_require_images(model, name, NULL) < 0 || !rf_definition_has_uuid(model->libvirt, name, guest->uuid))
         return 0;
-    return rf_sharing_require_portable(model, name, err);
+    rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
+    return rf_migration_check_drives(model->libvirt, name, &disks, iso, err);
 }
 
 /* The definition comes first, because the disks make the guest count as complete. */

@@ -18,7 +18,8 @@ int rf_sharing_require_together(const struct rf_node_guest *guest, rf_error **er
 /* Fails if the guest is placed on this node, but its readable owner record names another. */
 int rf_sharing_check_owner(const struct rf_node_guest *guest, rf_error **err);
 
-/* rf_sharing_require_portable for `status`. Passes while the guest is being changed, and if another alert covers it. */
+/* Fails if a drive or device of this node would stop a failover. Passes while the guest is being changed, and if
+ * another alert covers it. */
 int rf_sharing_check_drives(const struct rf_node_guest *guest, rf_error **err);
 
 /* Defines the guest from its record, and seizes its disks. */

@@ -82,7 +82,7 @@ json_t *rf_owner_load_complete(const char *pool, const char *guest, rf_error **e
         return RF_STEAL(record);
     rf_fail(err, RF_FAILED,
             "pool %s lists no current disks of %s; its node may have been replacing or moving them; if that node is "
-            "lost, replace or remove it, and restore the guest",
+            "lost, see docs/how-to/pools.md#without-an-owner-record",
             pool, guest);
     return NULL;
 }

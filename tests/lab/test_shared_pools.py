@@ -5,6 +5,7 @@ import contextlib
 import fcntl
 import json
 import os
+import re
 import shutil
 
 import pytest
@@ -18,6 +19,11 @@ from richtfest_lab.nodes.shared_site import SharedSite
 from richtfest_lab.operations import cases
 from richtfest_lab.operations.cases import problems, refused, version
 from richtfest_lab.operations.commands import await_boot
+
+STALL_ROLLBACK = """cp /usr/bin/qemu-img /srv/qemu-img
+printf '%s\\n' '#!/bin/sh' 'case "$*" in *snapshot*-a*disk2*) touch /run/stalled; sleep 600;; esac' \\
+    'exec /srv/qemu-img "$@"' | install /dev/stdin /srv/wrapper
+mount --bind /srv/wrapper /usr/bin/qemu-img; systemd-run richtfest guest rollback box old"""
 
 
 @pytest.fixture(scope="module")
@@ -100,8 +106,9 @@ def test_images_that_a_virtual_machine_uses_are_not_pruned(shared):
     assert "deleted" not in richtfest(host, "pool prune bulk --yes")
     assert {key for key in problems(host) if key.startswith("pool/")} == {"pool/bulk/failover/box"}
     host.virsh("detach-disk", "box", "vdz", "--config")
+    host.run("qemu-img", "rebase", "-u", "-F", "qcow2", "-b", "base.qcow2", f"{BULK}/drive.qcow2")
     shared.sync()
-    assert "drive.qcow2" not in richtfest(other, "pool prune bulk")
+    assert "would delete" not in richtfest(other, "pool prune bulk")
     host.virsh("detach-disk", "box", "vdy", "--config")
     shared.sync()
     with (images / "drive.qcow2").open() as image:  # as by QEMU on another member
@@ -156,6 +163,9 @@ def test_an_inserted_iso_raises_no_alert(shared):
     shared.host.path("/root/a.iso").write_bytes((bytes(32768) + b"\1CD001").ljust(1 << 20, b"\0"))
     richtfest(shared.host, "guest cdrom box /root/a.iso")
     assert "pool/bulk/failover/box" not in problems(shared.host)
+    shared.host.virsh("attach-disk", "box", "/root/a.iso", "vdz", "--config")
+    assert "pool/bulk/failover/box" in problems(shared.host)
+    shared.host.virsh("detach-disk", "box", "vdz", "--config")
     richtfest(shared.host, "guest cdrom box --eject")
 
 
@@ -178,6 +188,24 @@ def test_a_move_out_of_the_pool_that_ends_between_two_disks_raises_an_alert(shar
     richtfest(host, "guest move box --pool bulk")
     assert not any(key.startswith("pool/") for key in problems(host))
     assert_runs_on(shared, host)
+
+
+@pytest.mark.long
+def test_a_rollback_that_its_host_did_not_survive_is_repeated_and_undone(shared):
+    former, heir = shared.host, shared.others[0]
+    shut_down(shared)
+    richtfest(former, "guest snapshot box old")
+    newest = version(shared, 11)
+    former.run("sh", "-ec", STALL_ROLLBACK)
+    wait_for(former.path("/run/stalled").exists, "the rollback of the second disk")
+    former.power_off()
+    assert "stays off" in refused(heir, "richtfest guest failover box --source-is-off")
+    undo = re.search(r"run 'richtfest (guest rollback[^']*)'", richtfest(heir, "guest rollback box"))[1]
+    shared.site.power_on(former)
+    richtfest(heir, undo)
+    richtfest(heir, "guest start box")
+    shared.disks = newest
+    assert_runs_on(shared, heir)
 
 
 @pytest.mark.long
@@ -407,6 +435,9 @@ def test_no_restore_replaces_the_disks_of_a_removed_nodes_guest(shared):
     former.power_off()
     assert "box stays in pool bulk" in richtfest(heir, f"cluster remove {former.name} --abandon-guests")
     assert "has the current disks of box" in refused(heir, "richtfest backup restore box")
+    away = (record := shared.site.export / "box.owner").rename(shared.site.export / "away")
+    assert "may have newer disks of box" in refused(heir, "richtfest backup restore box")
+    away.rename(record)
     richtfest(heir, "cluster sync")
     richtfest(heir, "apply --node")
     assert state(heir) == "running" and set(os.listdir(shared.site.export / "images")) == images

@@ -100,6 +100,13 @@ static void remove_chain(json_t *paths, const char *drive)
         remove_image(paths, rf_json_string(json_array_get(chain, i), "filename"));
 }
 
+static void remove_chains(json_t *paths, json_t *drives)
+{
+    for (void *at = json_object_iter(drives); at && json_array_size(paths); at = json_object_iter_next(drives, at))
+        if (!rf_pool_may_hang(json_object_iter_key(at)))
+            remove_chain(paths, json_object_iter_key(at));
+}
+
 static bool is_locked(const char *path)
 {
     struct flock lock = {.l_type = F_WRLCK};
@@ -110,9 +117,7 @@ static bool is_locked(const char *path)
 int rf_images_remove_attached(rf_libvirt *libvirt, json_t *paths, rf_error **err)
 {
     rf_autojson json_t *drives = json_array_size(paths) ? list_drives(libvirt, err) : json_object();
-    for (void *at = json_object_iter(drives); at && json_array_size(paths); at = json_object_iter_next(drives, at))
-        if (!rf_pool_may_hang(json_object_iter_key(at)))
-            remove_chain(paths, json_object_iter_key(at));
+    remove_chains(paths, drives);
     for (size_t i = json_array_size(paths); i--;)
         if (is_locked(json_string_value(json_array_get(paths, i))))
             json_array_remove(paths, i);
@@ -123,7 +128,5 @@ void rf_images_remove_defined(const json_t *definition, json_t *paths)
 {
     rf_autojson json_t *drives = json_object();
     add_definition(drives, NULL, definition);
-    for (size_t i = json_array_size(paths); i--;)
-        if (json_object_get(drives, json_string_value(json_array_get(paths, i))))
-            json_array_remove(paths, i);
+    remove_chains(paths, drives);
 }

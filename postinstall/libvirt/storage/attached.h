@@ -10,5 +10,6 @@
  * process on any node has locked. The images must be in an available pool. */
 int rf_images_remove_attached(rf_libvirt *libvirt, json_t *paths, rf_error **err);
 
-/* Removes the drives that the definition (postinstall/libvirt/definition.h) of another node's guest names. */
+/* Removes the drives that the definition (postinstall/libvirt/definition.h) of another node's guest names, and their
+ * backing files as far as this node can follow them. */
 void rf_images_remove_defined(const json_t *definition, json_t *paths);
