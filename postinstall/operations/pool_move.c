@@ -21,6 +21,7 @@
 #include "postinstall/model/disk_loss.h"
 #include "postinstall/model/image_identity.h"
 #include "postinstall/model/location.h"
+#include "postinstall/model/move_journal.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/pool_room.h"
 #include "postinstall/operations/image_copy.h"
@@ -29,8 +30,6 @@
 #include "postinstall/storage/image.h"
 
 #include <string.h>
-
-enum { FORMAT = 1, JOURNAL_MAX = 16 << 20 };
 
 struct job {
     const struct rf_node_guest *guest;
@@ -93,12 +92,6 @@ static int save_journal(const struct job *job, rf_error **err)
     return rf_make_dirs(directory, 0700, err) < 0 ? -1 : rf_write_file(path, text, strlen(text), 0600, err);
 }
 
-static int remove_journal(const struct job *job, rf_error **err)
-{
-    rf_autofree char *path = rf_location_journal(job->root, job->name), *directory = rf_path_in_directory_of("/", path);
-    return rf_remove_file(path, err) < 0 ? -1 : rf_directory_flush(directory, err);
-}
-
 /* Writing a definition replaces its snapshot metadata, so the journal has the only safe copy meanwhile. */
 static int redefine(struct job *job, rf_error **err)
 {
@@ -146,7 +139,7 @@ static int clean(struct job *job, rf_error **err)
         return -1;
     rf_image_identity_forget(job->from);
     rf_pool_refresh(job->guest->node);
-    return remove_journal(job, err);
+    return rf_move_journal_remove(job->root, job->name, err);
 }
 
 static int undo(struct job *job, rf_error **err)
@@ -155,7 +148,7 @@ static int undo(struct job *job, rf_error **err)
         return -1;
     if (rf_exists(job->from) && rf_image_remove(job->to, err) < 0)
         return -1;
-    return remove_journal(job, err);
+    return rf_move_journal_remove(job->root, job->name, err);
 }
 
 /* A target that has failed leaves an orphan there, and must not keep the guest off. */
@@ -170,22 +163,17 @@ static int resolve(struct job *job, rf_error **err)
         return record(job, err) < 0 ? -1 : clean(job, err);
     if (rf_pool_available(job->root, rf_json_string(job->journal, "to")))
         return undo(job, err);
-    return resume(job, err) < 0 ? -1 : remove_journal(job, err);
+    return resume(job, err) < 0 ? -1 : rf_move_journal_remove(job->root, job->name, err);
 }
 
 static int recover(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
 {
     RF_CLEANUP(forget_disk) struct job job = job_of(guest);
-    rf_autofree char *path = rf_location_journal(job.root, job.name);
-    if (!rf_exists(path))
-        return 0;
-    rf_autojson json_t *journal = rf_json_load(path, JOURNAL_MAX, err);
-    if (!journal)
-        return -1;
-    if (rf_json_integer(journal, "format", 0) != FORMAT || !rf_json_string(journal, "from") ||
-        !rf_json_string(journal, "to"))
-        return rf_fail(err, RF_FAILED, "%s has an unknown format", path);
-    select_disk(&job, RF_STEAL(journal));
+    json_t *journal = NULL;
+    const int found = rf_move_journal_load(job.root, job.name, &journal, err);
+    if (found <= 0)
+        return found;
+    select_disk(&job, journal);
     if (resolve(&job, err) < 0)
         return rf_wrap(err, "cannot resolve the interrupted move of %s", job.name);
     rf_autofree char *pool = rf_location_of(job.root, job.name, disk_of(&job));
@@ -230,8 +218,8 @@ static int copy_offline(struct rf_step_env *env, struct job *job, rf_error **err
 static int copy(struct rf_step_env *env, struct job *job, size_t index, rf_error **err)
 {
     rf_autofree char *from = rf_location_of(job->root, job->name, index);
-    select_disk(job, json_pack("{s:i,s:i,s:s,s:s,s:b,s:b}", "format", FORMAT, "disk", (int)index, "from", from, "to",
-                               job->request->pool, "live", job->live, "restart", job->restart));
+    select_disk(job, json_pack("{s:i,s:i,s:s,s:s,s:b,s:b}", "format", RF_MOVE_JOURNAL_FORMAT, "disk", (int)index,
+                               "from", from, "to", job->request->pool, "live", job->live, "restart", job->restart));
     if (save_journal(job, err) < 0)
         return -1;
     return (job->live ? copy_live : copy_offline)(env, job, err);

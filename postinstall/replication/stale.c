@@ -18,6 +18,7 @@
 #include "postinstall/model/claim.h"
 #include "postinstall/model/lineage.h"
 #include "postinstall/model/location.h"
+#include "postinstall/model/move_journal.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/move/job.h"
 #include "postinstall/replication/copy.h"
@@ -187,7 +188,7 @@ static int rename_disks(const rf_node_model *model, struct rf_step_env *env, con
         rf_step_note(env, "the former disk of %s is kept as %s", name, kept);
     }
     rf_pool_refresh(model);
-    return rf_location_forget(model->root, name, NULL, err);
+    return rf_move_journal_discard(model, name, err) < 0 ? -1 : rf_location_forget(model->root, name, NULL, err);
 }
 
 int rf_stale_put_aside(const rf_node_model *model, struct rf_step_env *env, const char *name, rf_error **err)

@@ -6,11 +6,13 @@
 #include "postinstall/cluster/refresh.h"
 #include "postinstall/cluster/update.h"
 #include "postinstall/libvirt/definition.h"
+#include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/migration.h"
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/libvirt/storage/attached.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/disks.h"
+#include "postinstall/model/move_journal.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/restoring.h"
 #include "postinstall/sharing/owner.h"
@@ -191,7 +193,8 @@ static int release_if_taken(const rf_node_model *model, const char *name, rf_err
     if (!cluster || is_hosted(cluster, name) || has(cluster, name, "move") || has(cluster, name, "stale") ||
         (has(cluster, name, "ha") && rf_owner_is_self(name, NULL) != 0))
         return cluster ? 0 : -1;
-    if (rf_owner_release(model->libvirt, name, err) < 0)
+    if (rf_domain_kill(model->libvirt, name, err) < 0 || rf_move_journal_discard(model, name, err) < 0 ||
+        rf_owner_release(model->libvirt, name, err) < 0)
         return rf_wrap(err, "%s has left this node, but cannot be removed here", name);
     return 0;
 }

@@ -13,7 +13,7 @@ import yaml
 
 from conftest import LOGS
 from richtfest_lab.benches.container import ip, wait_for
-from richtfest_lab.nodes.container_node import STATE
+from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import BULK, richtfest, state
 from richtfest_lab.nodes.shared_site import SharedSite
 from richtfest_lab.operations import cases
@@ -206,6 +206,18 @@ def test_a_rollback_that_its_host_did_not_survive_is_repeated_and_undone(shared)
     richtfest(heir, "guest start box")
     shared.disks = newest
     assert_runs_on(shared, heir)
+
+
+@pytest.mark.long
+def test_a_failover_ends_the_lost_hosts_move_to_another_pool(shared):
+    former, heir = shared.host, shared.others[0]
+    former.run(*"richtfest guest move box --pool main --drop-snapshots".split(), check=False,
+               RICHTFEST_KILL_AT="move/copy-1:applied")
+    former.power_off()
+    richtfest(heir, "guest failover box --source-is-off")
+    shared.site.power_on(former)
+    assert_runs_on(shared, heir)
+    assert not list(former.path(POOL).glob("box*.qcow2"))
 
 
 @pytest.mark.long
