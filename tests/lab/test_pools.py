@@ -139,6 +139,23 @@ def test_a_lost_pool_is_forgotten_and_its_guest_restored_into_main(model):
 
 
 @pytest.mark.long
+def test_a_pool_with_other_files_is_forgotten_only_with_consent(model):
+    (disk := model.host.path(f"{BULK}/other.img")).touch()
+    assert "still has other.img" in refused(model.host, "richtfest pool forget bulk")
+    disk.unlink()
+    assert "given twice" in refused(model.host, "richtfest guest move box --pool bulk --disk 1 --disk 2")
+
+
+@pytest.mark.long
+def test_a_failover_ends_the_former_hosts_move_to_another_pool(model):
+    do(model, "start", "write", "replicate")
+    former = model.host
+    former.run(*"richtfest guest move box --pool bulk".split(), check=False, RICHTFEST_KILL_AT="move/copy-1:applied")
+    assert model.failover(random.Random(2)) and model.host is not former
+    assert not former.path(f"{STATE}/locations/box.move").exists() and not former.path(IN_BULK[0]).exists()
+
+
+@pytest.mark.long
 def test_a_pool_is_not_forgotten_during_a_move_into_it(model):
     job, pid = held(model, "move", "richtfest guest move box --pool bulk --bandwidth 10MB",
                     model.host.path(f"{STATE}/locations/box.move"))

@@ -29,8 +29,8 @@ struct options {
 
 static const struct rf_option move_known[] = {
     MOVE_OPTIONS,
-    RF_OPTION_TEXT(struct options, pool, "pool", "NAME", "move the disks to this pool, of NODE or else of this node"),
-    RF_OPTION_TEXT(struct options, disk, "disk", "N", "put only this disk into that pool; 1 is the boot disk"),
+    RF_OPTION_ONCE(struct options, pool, "pool", "NAME", "move the disks to this pool, of NODE or else of this node"),
+    RF_OPTION_ONCE(struct options, disk, "disk", "N", "put only this disk into that pool; 1 is the boot disk"),
     RF_OPTION_FLAG(struct options, json, "json", "print events as JSON lines"),
     {0}};
 static const struct rf_option drain_known[] = {

@@ -201,18 +201,23 @@ static int check_lost(const char *pool, const json_t *guests, bool confirmed, rf
     return 0;
 }
 
-/* Only its link tells which volume a kept disk is. */
-static int refuse_links(const char *pool, rf_error **err)
+/* Kept disks, and those of other virtual machines. Only its link tells which volume such a disk is. */
+static int refuse_remaining(const json_t *record, const char *pool, rf_error **err)
 {
-    rf_autofree char *pattern = rf_format(RF_POOL_LINKS "/%s/" RF_POOL_IMAGES "/*", pool), *list = NULL;
-    RF_CLEANUP(globfree) glob_t links = {0};
-    glob(pattern, 0, NULL, &links);
-    for (size_t i = 0; i < links.gl_pathc; i++) {
+    const bool files = !rf_pool_ops_of(record)->volumes && !rf_pool_shared(record) && rf_pool_available("", pool);
+    rf_autofree char *pattern = rf_format("%s/%s/" RF_POOL_IMAGES "/*", files ? RF_POOLS_DIR : RF_POOL_LINKS, pool);
+    rf_autofree char *list = NULL;
+    RF_CLEANUP(globfree) glob_t found = {0};
+    glob(pattern, 0, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
         char volume[PATH_MAX] = "";
-        if (readlink(links.gl_pathv[i], volume, sizeof(volume) - 1) > 0)
-            rf_append(&list, "%s%s (%s)", list ? ", " : "", strrchr(links.gl_pathv[i], '/') + 1, volume);
+        const bool link = readlink(found.gl_pathv[i], volume, sizeof(volume) - 1) > 0;
+        if (link || files)
+            rf_append(&list, "%s%s", list ? ", " : "", strrchr(found.gl_pathv[i], '/') + 1);
+        if (link)
+            rf_append(&list, " (%s)", volume);
     }
-    return list ? rf_fail(err, RF_FAILED, "pool %s still has the disks %s; add --yes to give them up", pool, list) : 0;
+    return list ? rf_fail(err, RF_FAILED, "pool %s still has %s; add --yes to give that up", pool, list) : 0;
 }
 
 /* No record names the target of a move until its end. */
@@ -234,7 +239,7 @@ static int forget_pool(const struct rf_on_node *node, const char *pool, const st
     if (!guests)
         return refuse_unknown(pool, err);
     if (refuse_moves(node->model, err) < 0 || check_lost(pool, guests, options->yes, err) < 0 ||
-        (!options->yes && refuse_links(pool, err) < 0))
+        (!options->yes && refuse_remaining(record, pool, err) < 0))
         return -1;
     for (size_t i = 0; i < json_array_size(guests); i++) {
         const char *guest = json_string_value(json_array_get(guests, i));
