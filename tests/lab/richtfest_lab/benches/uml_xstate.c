@@ -25,7 +25,7 @@ __attribute__((constructor)) static void find_next(void)
 
 static long get_state(pid_t pid, struct iovec *theirs)
 {
-    struct iovec all = { state, sizeof state };
+    struct iovec all = {state, sizeof state};
     long result = next(PTRACE_GETREGSET, pid, (void *)NT_X86_XSTATE, &all);
     holder = result ? 0 : pid;
     if (result)
@@ -46,7 +46,7 @@ static long set_state(pid_t pid, const struct iovec *theirs)
     holder = 0;
     memcpy(state, theirs->iov_base, size);
     memset(state + size, 0, host_size - size);
-    struct iovec all = { state, host_size };
+    struct iovec all = {state, host_size};
     return next(PTRACE_SETREGSET, pid, (void *)NT_X86_XSTATE, &all);
 }
 
