@@ -68,7 +68,7 @@ static bool is_within(const char *directory, const char *ancestor)
 /* A second mount of a pool's share has other inode numbers, and the pool may be another node's. */
 static bool has_pool_disks(const rf_node_model *model, const char *directory)
 {
-    rf_autofree char *token = rf_format("%s/../" RF_POOL_TOKEN_FILE, directory);
+    rf_autofree char *token = rf_format("%s/../" RF_POOL_TOKEN_NAME, directory);
     rf_autofree char *images = rf_format("%s/../" RF_POOL_IMAGES, directory);
     rf_autojson json_t *pools = rf_pool_files(model->root, ".");
     for (size_t i = 0; i < json_array_size(pools); i++)

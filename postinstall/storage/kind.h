@@ -24,7 +24,7 @@ struct rf_pool_usage {
 };
 
 /* Holds the token at the top of an NFS export or SMB share. */
-#define RF_POOL_TOKEN_FILE "richtfest-pool"
+#define RF_POOL_TOKEN_NAME "richtfest-pool"
 
 /* Storage on a server. It holds a token, which is also in the record of each node that uses it. */
 struct rf_remote_ops {

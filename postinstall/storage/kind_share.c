@@ -106,7 +106,7 @@ static char *read_uncached(const char *path, rf_error **err)
 
 static char *token(const json_t *pool, rf_error **err)
 {
-    rf_autofree char *path = path_in(pool, RF_POOL_TOKEN_FILE);
+    rf_autofree char *path = path_in(pool, RF_POOL_TOKEN_NAME);
     return read_uncached(path, err);
 }
 
@@ -122,7 +122,7 @@ static bool has_entries(const char *directory)
 /* libvirt gives each image to QEMU's user, who must be able to reach it. */
 static int check_rights(const json_t *pool, const char *images, rf_error **err)
 {
-    rf_autofree char *file = rf_format("." RF_POOL_TOKEN_FILE ".%s", rf_pool_text(pool, "node"));
+    rf_autofree char *file = rf_format("." RF_POOL_TOKEN_NAME ".%s", rf_pool_text(pool, "node"));
     rf_autotemporary char *trial = path_in(pool, file);
     if (rf_make_dirs(images, 0711, err) < 0 || rf_pool_change(RF_ARGV("touch", trial), NULL, NULL, err) < 0 ||
         rf_pool_change(RF_ARGV("chown", QEMU_USER, trial), NULL, NULL, err) < 0)
@@ -135,7 +135,7 @@ static int check_rights(const json_t *pool, const char *images, rf_error **err)
 
 static int mark(const json_t *pool, const char *former, bool consent, rf_error **err)
 {
-    rf_autofree char *images = path_in(pool, RF_POOL_IMAGES), *file = path_in(pool, RF_POOL_TOKEN_FILE);
+    rf_autofree char *images = path_in(pool, RF_POOL_IMAGES), *file = path_in(pool, RF_POOL_TOKEN_NAME);
     rf_autofree char *output = rf_format("of=%s", file);
     (void)consent;
     if (!*former && has_entries(images))
