@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* An OVA, an OVF descriptor or a disk image, as far as they are read before qemu-img runs. */
-#include "postinstall/guest/appliance.h"
+#include "postinstall/import/appliance.h"
 #include "tests/fuzz/fuzz.h"
 
 static void as_descriptor(const uint8_t *data, size_t size)

@@ -7,7 +7,7 @@
 #include "base/core/units.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
-#include "postinstall/guest/appliance.h"
+#include "postinstall/import/appliance.h"
 #include "postinstall/libvirt/snapshot_disks.h"
 #include "postinstall/operations/guest_import.h"
 #include "postinstall/operations/supersede.h"

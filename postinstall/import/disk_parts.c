@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/guest/disk_parts.h"
+#include "postinstall/import/disk_parts.h"
 
 #include "base/core/file.h"
 #include "base/core/memory.h"

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/guest/convert.h"
+#include "postinstall/import/convert.h"
 
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/run/argv.h"
 #include "postinstall/guest/image_header.h"
-#include "postinstall/guest/jail.h"
+#include "postinstall/import/jail.h"
 #include "postinstall/storage/image.h"
 
 #include <errno.h>

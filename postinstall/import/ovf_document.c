@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "base/core/memory.h"
-#include "postinstall/guest/ovf.h"
+#include "postinstall/import/ovf.h"
 
 #include <libxml/parser.h>
 #include <string.h>

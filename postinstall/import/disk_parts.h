@@ -2,7 +2,7 @@
 /* Reads the `parts` of a disk in an OVF. */
 #pragma once
 
-#include "postinstall/guest/disk_source.h"
+#include "postinstall/import/disk_source.h"
 
 /* Compares them with their lines in the text of a manifest. `name` is that of the whole file. */
 int rf_disk_parts_verify(const json_t *parts, const char *name, const char *manifest, rf_error **err);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/guest/jail.h"
+#include "postinstall/import/jail.h"
 
 #include <linux/capability.h>
 #include <linux/magic.h>

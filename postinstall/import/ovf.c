@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* Elements and attributes are matched by local name, because the namespaces differ between versions and vendors. */
-#include "postinstall/guest/ovf.h"
+#include "postinstall/import/ovf.h"
 
 #include "base/core/memory.h"
 #include "base/core/units.h"
-#include "postinstall/guest/ova.h"
+#include "postinstall/import/ova.h"
 #include "profiles/schema/profile.h"
 
 #include <ctype.h>

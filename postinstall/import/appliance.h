@@ -3,8 +3,8 @@
 #pragma once
 
 #include "base/run/command.h"
-#include "postinstall/guest/disk_source.h"
-#include "postinstall/guest/ovf.h"
+#include "postinstall/import/disk_source.h"
+#include "postinstall/import/ovf.h"
 #include "profiles/schema/profile.h"
 
 struct rf_appliance {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* Offsets are from the formats' specifications, and from QEMU's block drivers for VDI. */
-#include "postinstall/guest/disk_source.h"
+#include "postinstall/import/disk_source.h"
 
 #include "base/core/memory.h"
 #include "postinstall/guest/image_header.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* ustar, with the GNU and pax extensions that exporters use for long names and for members of 8 GiB or more. */
-#include "postinstall/guest/ova.h"
+#include "postinstall/import/ova.h"
 
 #include "base/core/memory.h"
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-#include "postinstall/guest/appliance.h"
+#include "postinstall/import/appliance.h"
 
 #include "base/core/memory.h"
 #include "base/core/printable.h"
 #include "base/core/units.h"
-#include "postinstall/guest/convert.h"
-#include "postinstall/guest/disk_parts.h"
-#include "postinstall/guest/ova.h"
+#include "postinstall/import/convert.h"
+#include "postinstall/import/disk_parts.h"
+#include "postinstall/import/ova.h"
 
 #include <errno.h>
 #include <fcntl.h>

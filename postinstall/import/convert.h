@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* Checks and converts an identified disk image with qemu-img, in a jail (postinstall/guest/jail.h). */
+/* Checks and converts an identified disk image with qemu-img, in a jail (postinstall/import/jail.h). */
 #pragma once
 
 #include "base/run/command.h"
-#include "postinstall/guest/disk_source.h"
+#include "postinstall/import/disk_source.h"
 
 /* Refuses an image that has a parent or whose tables point beyond its end, and sets `size`. Reads only metadata. */
 int rf_disk_source_check(rf_runner *runner, struct rf_disk_source *source, rf_error **err);
