@@ -73,7 +73,7 @@ static void warn_closed(const struct rf_node_guest *guest, size_t index, rf_prob
                            guest->recipe->name);
     else if (is_public(guest))
         warn_public(guest, key, warnings);
-    else if (serves_clients(guest) && !has_open_key(profile, index))
+    else if (serves_clients(guest) && !has_open_key(profile, index) && !asked->lan.router)
         rf_profile_problem(profile, warnings, key,
                            "the LAN can only ping %s; set this to `recipe` or a list of ports, or to `[]` if that is "
                            "intended",

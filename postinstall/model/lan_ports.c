@@ -21,6 +21,8 @@ static void add_recipe_ports(json_t *entries, const rf_recipe *recipe)
 
 json_t *rf_lan_ports(const struct rf_node_guest *guest)
 {
+    if (guest->asked->lan.router)
+        return json_pack("[s]", "all");
     json_t *entries = json_array();
     for (size_t i = 0; i < guest->asked->lan.open_count; i++)
         if (strcmp(guest->asked->lan.open[i], RF_OPEN_RECIPE) == 0)

@@ -175,6 +175,14 @@ static void append_gotos(char **text, const rf_node_model *model, const char *su
                       number_of(&model->guests[i]), suffix);
 }
 
+/* In a cluster, another node may have its uplink in the bridge of that name. */
+static void append_routers(char **text, const rf_node_model *model)
+{
+    for (const struct rf_node_guest *guest = model->guests; guest < model->guests + model->guests_count; guest++)
+        if (guest->bridge && guest->asked->lan.router && !guest->bridge->uplink)
+            rf_append(text, "        iifname \"%s\" accept comment \"router\"\n", guest->lan_port);
+}
+
 /* What comes out of a guest. */
 static void append_from(char **text, const rf_node_model *model)
 {
@@ -190,11 +198,13 @@ static void append_from(char **text, const rf_node_model *model)
                     "        arp saddr ip 0.0.0.0 accept comment \"is it free?\"\n"
                     "        arp saddr ip @lan_node drop\n"
                     "        iifname . arp saddr ip @lan_fixed accept\n");
+    append_routers(text, model);
     append_gotos(text, model, "_arp");
     rf_append(text, "        drop\n    }\n"
                     "\n    chain lan_ip {\n"
-                    "        ip saddr @lan_node drop\n"
-                    "        udp sport 67 drop comment \"no guest gives out addresses\"\n"
+                    "        ip saddr @lan_node drop\n");
+    append_routers(text, model);
+    rf_append(text, "        udp sport 67 drop comment \"no guest gives out addresses\"\n"
                     "        udp dport 68 drop comment \"by whatever port\"\n"
                     "        iifname . ip saddr @lan_fixed accept\n"
                     "        iifname @lan_dhcp ip saddr 0.0.0.0 udp sport 68 udp dport 67 accept comment \"DHCP\"\n");

@@ -106,6 +106,7 @@ struct rf_guest {
         char *gateway; /* or NULL */
         char **open;   /* "tcp/443", "udp/5060-5070", "all": what others there may begin */
         size_t open_count;
+        bool router; /* it may forward packets and serve DHCP there */
     } lan;           /* at the bridge */
     unsigned weight; /* 100 is everybody's, when processors and disks are asked for more than they have */
     struct {

@@ -296,7 +296,8 @@ const struct rf_rule rf_rules[] = {
      rf_rule_bridges},
     {"bridged",
      "`guests[].bridge` names a bridge; `vlan` and `lan` require it; `vlan` 1 is reserved; a `lan.address` is unique "
-     "in its network and outside the node's networks, and `lan.gateway` is in its network.",
+     "in its network and outside the node's networks, and `lan.gateway` is in its network; `lan.router` requires "
+     "a static address and a dedicated NIC.",
      rf_rule_bridged},
     {"cluster",
      "`cluster.nodes` lists this node; ids and endpoints are unique; `cluster.subnet` is a private network of at least "

@@ -135,6 +135,19 @@ static void check_bridge_named(const struct rf_rule_run *run, size_t index)
         rf_rule_report(run, path, "no bridge is named \"%s\"; define it in `network.bridges`", name);
 }
 
+/* On the uplink, it could answer the provider's other customers, and send as any of them. */
+static void check_router(const struct rf_rule_run *run, size_t index, bool fixed)
+{
+    const rf_profile *profile = run->profile;
+    const struct rf_guest *guest = &profile->guests[index];
+    rf_autofree char *path = rf_format("guests[%zu].lan.router", index);
+    if (!fixed)
+        rf_rule_report(run, path, "a router requires a static `lan.address`");
+    for (size_t i = 0; i < profile->network.bridges_count; i++)
+        if (profile->network.bridges[i].uplink && same_text(profile->network.bridges[i].name, guest->bridge))
+            rf_rule_report(run, path, "bridge %s is the node's uplink; use a bridge on a dedicated NIC", guest->bridge);
+}
+
 static void check_bridged(const struct rf_rule_run *run, size_t index)
 {
     const struct rf_guest *guest = &run->profile->guests[index];
@@ -145,7 +158,7 @@ static void check_bridged(const struct rf_rule_run *run, size_t index)
         bool said = rf_rule_broken(run, bridge);
         if (guest->vlan && !said)
             rf_rule_report(run, vlan, "`vlan` requires a bridge; add `bridge: …`");
-        if ((guest->lan.address || guest->lan.gateway || guest->lan.open_count) && !said)
+        if ((guest->lan.address || guest->lan.gateway || guest->lan.open_count || guest->lan.router) && !said)
             rf_rule_report(run, lan, "`lan` requires a bridge; add `bridge: …`");
         return;
     }
@@ -157,6 +170,8 @@ static void check_bridged(const struct rf_rule_run *run, size_t index)
     if (fixed)
         check_lan_address(run, index, &own);
     check_gateway(run, index, fixed ? &own : NULL);
+    if (guest->lan.router)
+        check_router(run, index, fixed);
 }
 
 void rf_rule_bridged(const struct rf_rule_run *run)

@@ -379,6 +379,13 @@ static const struct rf_field guest_rows[] = {
      .help = "The guest's ports that are reachable from the LAN: `tcp/443`, `udp/5060-5070`, `recipe` for the recipe's "
              "ports, or `all`.",
      .example = "[recipe, tcp/443]"},
+    {.name = "lan.router",
+     .type = &rf_type_bool,
+     .offset = GUEST(lan.router),
+     .fallback = "false",
+     .help = "Lets the guest route for the LAN and serve DHCP there, with all its ports open to the LAN. Requires a "
+             "static `lan.address`, and a bridge on a dedicated NIC.",
+     .example = "true"},
     {.name = "weight",
      .type = &rf_type_integer,
      .offset = GUEST(weight),

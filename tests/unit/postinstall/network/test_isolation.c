@@ -33,6 +33,18 @@ static void guests_in_the_customers_networks(void **state)
     fixture_close(&fixture);
 }
 
+/* tests/network/test_router.py sends packets through these rules. */
+static void a_router_on_a_dedicated_nic(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    fixture_open_with(&fixture, fixture_bridges, NULL, rf_runner_dry());
+    fixture.profile->guests[4].lan.router = true;
+    rf_autofree char *text = rf_isolation_text(fixture.model);
+    assert_golden("richtfest-guests-router.nft", text);
+    fixture_close(&fixture);
+}
+
 static void on_a_member_a_migrated_guest_may_announce_itself(void **state)
 {
     (void)state;
@@ -218,6 +230,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_rules_are_as_they_were_reviewed),
         cmocka_unit_test(guests_in_the_customers_networks),
+        cmocka_unit_test(a_router_on_a_dedicated_nic),
         cmocka_unit_test(on_a_member_a_migrated_guest_may_announce_itself),
         cmocka_unit_test(without_guests_it_fails_closed),
         cmocka_unit_test(the_tang_server_is_protected_by_address_or_by_name),
