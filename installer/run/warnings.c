@@ -152,6 +152,17 @@ static void warn_combinations(const rf_node_model *model, rf_problems *warnings)
             rf_profile_problem(profile, warnings, rows[i].key, "%s", rows[i].text);
 }
 
+/* As by a gateway for browsers. */
+static bool is_reached(const struct rf_node_guest *guest)
+{
+    const rf_profile *profile = guest->node->profile;
+    for (const struct rf_guest *other = profile->guests; other < profile->guests + profile->guests_count; other++)
+        for (size_t i = 0; i < other->reach_count; i++)
+            if (strcmp(other->reach[i], guest->asked->name) == 0)
+                return true;
+    return false;
+}
+
 static void warn_guest(const struct rf_node_guest *guest, size_t index, rf_problems *warnings)
 {
     const rf_profile *profile = guest->node->profile;
@@ -164,7 +175,7 @@ static void warn_guest(const struct rf_node_guest *guest, size_t index, rf_probl
         rf_profile_problem(profile, warnings, key,
                            "`ha` allocates the whole disks of %s, which exceed `requires.storage`", guest->asked->name);
     if (!rf_guest_foreign(guest) && rf_recipe_opens_to_vpn(guest->recipe, RDP_PORT) && !guest->bridge &&
-        !rf_node_vpn(guest->node))
+        !rf_node_vpn(guest->node) && !is_reached(guest))
         rf_profile_problem(profile, warnings, key, "nobody can reach %s; add `access.vpn.peers`", guest->asked->name);
 }
 
