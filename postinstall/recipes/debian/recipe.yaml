@@ -10,6 +10,23 @@ image:
 defaults: {cores: 1, memory: 1 GB, disk: 20 GB}
 minimums: {cores: 1, memory: 512 MB, disk: 4 GB}
 
+settings:
+  host:
+    type: host
+    title: public hostname under which the guest's `port` is published
+  port:
+    type: integer
+    title: port for plain HTTP, 80 if unset
+    min: 1
+    max: 65535
+  upload_mib:
+    type: integer
+    min: 1
+    max: 1048576
+    title: largest upload through the public hostname in MiB; 1024 if unset
+
+publish: {body_of: upload_mib, host: host, port_of: port, title: web site}
+
 directory: optional
 
 configure: [/usr/lib/richtfest/debian-provision, "-"]
