@@ -41,7 +41,8 @@ __attribute__((noreturn)) static void execute(const struct rf_child_command *com
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     signal(SIGPIPE, SIG_DFL);
     if (getppid() == parent && dup2(in, 0) >= 0 && dup2(out, 1) >= 0 && dup2(log, 2) >= 0 &&
-        (!command->cwd || chdir(command->cwd) == 0)) {
+        (!command->cwd || chdir(command->cwd) == 0) &&
+        (!command->confine || command->confine(command->confinement) == 0)) {
         close_range(3, ~0U, 0);
         execvpe(command->argv[0], (char *const *)command->argv, (char *const *)env);
     }
@@ -52,7 +53,7 @@ int rf_child_start(const struct rf_child_command *command, struct rf_child *ret_
 {
     int ends[2] = {-1, -1}, input[2] = {-1, -1};
     if (!command->feed)
-        input[0] = open("/dev/null", O_RDONLY | O_CLOEXEC);
+        input[0] = command->input ? fcntl(command->input, F_DUPFD_CLOEXEC, 0) : open("/dev/null", O_RDONLY | O_CLOEXEC);
     else if (pipe2(input, O_CLOEXEC) == 0)
         fcntl(input[0], F_SETPIPE_SZ, PIPE_BYTES);
     rf_autofd int source = input[0], in = input[1];

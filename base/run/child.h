@@ -24,6 +24,9 @@ struct rf_child_command {
     const char *without;    /* the caller's variables with this prefix are not passed on; or NULL */
     const char *cwd;        /* or NULL */
     bool stream, feed;
+    int input; /* without `feed`: the descriptor that it reads instead of /dev/null, which stays the caller's; or 0 */
+    int (*confine)(const void *confinement); /* as in struct rf_command; or NULL */
+    const void *confinement;
 };
 
 /* Starts the program without a terminal. It is killed when the calling thread ends. */

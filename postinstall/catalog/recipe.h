@@ -57,7 +57,7 @@ struct rf_recipe_fetch {
 
 /* The settings that choose the machine instead of the recipe; or NULL. */
 struct rf_recipe_machine {
-    char *firmware, *tpm, *drivers, *clock, *hyperv;
+    char *firmware, *tpm, *drivers, *clock, *hyperv, *uuid;
 };
 
 /* How the node's reverse proxy shows the guest to the world. */
@@ -91,6 +91,8 @@ typedef struct rf_recipe {
     json_t *image_enable, *image_build, *artefacts, *more_artefacts;
     bool uefi, tpm;           /* the machine that the image wants */
     bool plain;               /* devices that every system has drivers for, instead of virtio */
+    bool scsi;                /* virtio, with the disks on a SCSI controller */
+    char *smbios_uuid;        /* NULL: the domain's */
     bool local_clock, hyperv; /* as Windows expects them */
     struct rf_recipe_size defaults, minimums;
     struct rf_recipe_setting *settings;

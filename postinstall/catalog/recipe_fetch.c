@@ -3,12 +3,14 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "base/core/units.h"
+#include "base/run/command.h"
 #include "postinstall/catalog/recipe_read.h"
 
 #include <string.h>
 
 #define UEFI "uefi"
 #define PLAIN "plain"
+#define SCSI "virtio-scsi"
 
 /* The name of a setting that must be there, of that type; NULL where the key is absent or wrong. */
 static char *read_setting(const rf_recipe *recipe, const struct rf_reader *at, const char *key, const char *type,
@@ -31,19 +33,24 @@ static bool offers(const struct rf_recipe_setting *setting, const char *word)
 
 /* Every word that the setting offers must be one that this program knows. */
 static void check_choices(const rf_recipe *recipe, const struct rf_reader *at, const char *key, const char *name,
-                          const char *one, const char *other)
+                          const char *const *words)
 {
     const struct rf_recipe_setting *setting = name ? rf_recipe_setting_named(recipe, name) : NULL;
-    const size_t known = setting ? (size_t)offers(setting, one) + (size_t)offers(setting, other) : 0;
+    rf_autofree char *list = NULL;
+    size_t known = 0;
+    for (; setting && *words; words++) {
+        known += offers(setting, *words);
+        rf_append(&list, "%s%s", !list ? "" : words[1] ? ", " : " and ", *words);
+    }
     if (setting && known != json_array_size(setting->choices))
-        rf_reader_problem(at, key, "the setting '%s' may only have the choices %s and %s", name, one, other);
+        rf_reader_problem(at, key, "the setting '%s' may only have the choices %s", name, list);
 }
 
 void rf_recipe_read_fetch(rf_recipe *recipe, const struct rf_reader *root)
 {
     struct rf_reader fetch = rf_reader_map(root, "fetch"), machine = rf_reader_map(root, "machine");
     RF_READER_KNOWN(&fetch, "url", "sha256", "format", "installer", "manual");
-    RF_READER_KNOWN(&machine, "firmware", "tpm", "drivers", "clock", "hyperv");
+    RF_READER_KNOWN(&machine, "firmware", "tpm", "drivers", "clock", "hyperv", "uuid");
     if (rf_reader_boolean(&fetch, "manual", false)) {
         RF_READER_KNOWN(&fetch, "manual");
         recipe->fetch.manual = true;
@@ -55,7 +62,7 @@ void rf_recipe_read_fetch(rf_recipe *recipe, const struct rf_reader *root)
                                                  .installer = installer};
         if (installer && recipe->fetch.format)
             rf_reader_problem(&fetch, "format", "an installer is always an ISO; remove 'format'");
-        check_choices(recipe, &fetch, "format", recipe->fetch.format, "qcow2", "raw");
+        check_choices(recipe, &fetch, "format", recipe->fetch.format, RF_ARGV("qcow2", "raw"));
     }
     if (machine.node) {
         recipe->machine =
@@ -63,10 +70,11 @@ void rf_recipe_read_fetch(rf_recipe *recipe, const struct rf_reader *root)
                                        .tpm = read_setting(recipe, &machine, "tpm", "boolean", false),
                                        .drivers = read_setting(recipe, &machine, "drivers", "choice", false),
                                        .clock = read_setting(recipe, &machine, "clock", "choice", false),
-                                       .hyperv = read_setting(recipe, &machine, "hyperv", "boolean", false)};
-        check_choices(recipe, &machine, "clock", recipe->machine.clock, "utc", "local");
-        check_choices(recipe, &machine, "firmware", recipe->machine.firmware, "bios", UEFI);
-        check_choices(recipe, &machine, "drivers", recipe->machine.drivers, "virtio", PLAIN);
+                                       .hyperv = read_setting(recipe, &machine, "hyperv", "boolean", false),
+                                       .uuid = read_setting(recipe, &machine, "uuid", "uuid", false)};
+        check_choices(recipe, &machine, "clock", recipe->machine.clock, RF_ARGV("utc", "local"));
+        check_choices(recipe, &machine, "firmware", recipe->machine.firmware, RF_ARGV("bios", UEFI));
+        check_choices(recipe, &machine, "drivers", recipe->machine.drivers, RF_ARGV("virtio", SCSI, PLAIN));
     }
 }
 
@@ -80,6 +88,8 @@ void rf_recipe_free_fetch(rf_recipe *recipe)
     free(recipe->machine.drivers);
     free(recipe->machine.clock);
     free(recipe->machine.hyperv);
+    free(recipe->machine.uuid);
+    free(recipe->smbios_uuid);
 }
 
 static bool is_word(const json_t *settings, const char *name, const char *word)
@@ -151,6 +161,9 @@ void rf_recipe_choose(rf_recipe *recipe, const json_t *settings)
     recipe->uefi = machine.uefi;
     recipe->tpm = machine.tpm;
     recipe->plain = machine.plain;
+    recipe->scsi = is_word(settings, recipe->machine.drivers, SCSI);
+    free(recipe->smbios_uuid);
+    recipe->smbios_uuid = rf_strdup(rf_json_string(settings, recipe->machine.uuid));
     recipe->local_clock = is_word(settings, recipe->machine.clock, "local");
     recipe->hyperv = json_is_true(json_object_get(settings, recipe->machine.hyperv));
     recipe->publish.body =

@@ -11,6 +11,7 @@
 
 #include <ctype.h>
 #include <string.h>
+#include <uuid/uuid.h>
 
 enum {
     LABEL_MAX = 63,   /* RFC 1035, 2.3.4 */
@@ -357,6 +358,19 @@ static const struct rf_setting_type sha256 = {
     .spellings = "^[0-9A-Fa-f]{64}$",
 };
 
+static const char *wrong_uuid(const json_t *value)
+{
+    uuid_t parsed;
+    return json_is_string(value) && uuid_parse(json_string_value(value), parsed) == 0 ? NULL : "is not a UUID";
+}
+
+static const struct rf_setting_type uuid = {
+    .name = "uuid",
+    .example = "7b10d7af-b932-4c66-b2c3-3996152ec465",
+    .wrong = wrong_uuid,
+    .spellings = "^[0-9A-Fa-f]{8}(-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$",
+};
+
 static const struct rf_setting_type url = {
     .name = "url",
     .example = "https://firma.example/x",
@@ -374,6 +388,7 @@ static const struct rf_setting_type *const types[] = {&boolean,
                                                       &sha256,
                                                       &rf_setting_text,
                                                       &url,
+                                                      &uuid,
                                                       &choice,
                                                       &dial,
                                                       &rf_setting_names,

@@ -23,7 +23,7 @@ static bool has_extension(const char *name, const char *extension)
     return strcasecmp(strrchr(name, '.') ?: "", extension) == 0;
 }
 
-static struct rf_disk_source *next_disk(struct rf_appliance *appliance, rf_error **err)
+struct rf_disk_source *rf_appliance_next_disk(struct rf_appliance *appliance, rf_error **err)
 {
     if (appliance->count < RF_GUEST_DISKS_MAX)
         return &appliance->disks[appliance->count++];
@@ -164,7 +164,7 @@ static int open_package(struct rf_appliance *appliance, const struct rf_disk_sou
         (manifest && !(appliance->manifest = read_text(manifest, err))))
         return -1;
     for (size_t i = 0; i < json_array_size(appliance->ovf.disks); i++) {
-        struct rf_disk_source *disk = next_disk(appliance, err);
+        struct rf_disk_source *disk = rf_appliance_next_disk(appliance, err);
         if (!disk || add_entry(&package, json_array_get(appliance->ovf.disks, i), disk, err) < 0)
             return -1;
     }
@@ -173,7 +173,7 @@ static int open_package(struct rf_appliance *appliance, const struct rf_disk_sou
 
 static int add_file(struct rf_appliance *appliance, const char *file, rf_error **err)
 {
-    struct rf_disk_source *disk = next_disk(appliance, err);
+    struct rf_disk_source *disk = rf_appliance_next_disk(appliance, err);
     return disk ? rf_disk_source_open(disk, file, err) : -1;
 }
 
@@ -182,6 +182,9 @@ static int find_disks(struct rf_appliance *appliance, const char *const *files, 
     autosource struct rf_disk_source first = {0};
     if (rf_disk_source_open(&first, files[0], err) < 0)
         return -1;
+    const int proxmox = files[1] ? 0 : rf_appliance_open_pve(appliance, &first, err);
+    if (proxmox)
+        return proxmox < 0 ? rf_wrap(err, "cannot import %s", files[0]) : 0;
     const bool archive = rf_ova_detect(first.path);
     if (!files[1] && (archive || has_extension(files[0], ".ovf")))
         return open_package(appliance, &first, archive, err) < 0 ? rf_wrap(err, "cannot import %s", files[0]) : 0;
@@ -225,7 +228,7 @@ char *rf_appliance_data_disks(const struct rf_appliance *appliance)
 {
     char *text = rf_strdup("data_disks: [");
     for (size_t i = 1; i < appliance->count; i++) {
-        rf_autofree char *size = rf_profile_size_text(appliance->disks[i].size);
+        rf_autofree char *size = rf_profile_size_text(appliance->disks[i].size ?: RF_GIB);
         rf_append(&text, "%s{size: %s}", i > 1 ? ", " : "", size);
     }
     rf_append(&text, "]");
@@ -235,6 +238,8 @@ char *rf_appliance_data_disks(const struct rf_appliance *appliance)
 void rf_appliance_clear(struct rf_appliance *appliance)
 {
     rf_ovf_clear(&appliance->ovf);
+    rf_pve_config_clear(&appliance->pve);
+    rf_vzdump_free(appliance->backup);
     free(appliance->manifest);
     for (size_t i = 0; i < appliance->count; i++)
         rf_disk_source_clear(&appliance->disks[i]);

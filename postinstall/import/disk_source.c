@@ -51,7 +51,7 @@ static const struct {
     {0, MAGIC("COWD"), NULL, RF_SNAPSHOT_REFUSAL},
     {0, MAGIC("\xbe\xba\xfe\xca\0\0\0\0"), NULL, RF_SNAPSHOT_REFUSAL}, /* SEsparse */
     {0, MAGIC("# Disk DescriptorFile"), NULL, DESCRIPTOR_REFUSAL},
-    {0, MAGIC("VMA\0"), NULL, "this is a Proxmox backup; unpack it with 'vma extract' and import the raw disks"},
+    {0, MAGIC("VMA\0"), NULL, "this is a vzdump backup, which must be the only file given"},
     {0, MAGIC("\x1f\x8b\x08"), NULL, "the file is gzip-compressed; decompress it first"},
     {0, MAGIC("\3757zXZ\0"), NULL, "the file is xz-compressed; decompress it first"},
     {0, MAGIC("\x28\xb5\x2f\xfd"), NULL, "the file is zstd-compressed; decompress it first"},

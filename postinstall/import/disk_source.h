@@ -15,6 +15,7 @@ struct rf_disk_source {
     char *path;    /* absolute, without links; NULL for a blank disk, and for one that is not unpacked yet */
     json_t *parts; /* of a disk in an OVF: [{name, path, offset, length}], its file or its chunks */
     bool gzip;
+    unsigned stream; /* of a disk in a vzdump backup: its ID there */
     uint64_t offset, length;
     bool device;        /* a block device, such as a logical volume */
     const char *format; /* qemu-img's name for it; set by rf_disk_source_identify */

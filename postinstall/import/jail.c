@@ -39,7 +39,7 @@ static int enter_root(const struct rf_jail *jail)
         return -1;
     if (mkdir(ROOT "/usr", 0755) < 0 || bind_mount("/usr", ROOT "/usr", MS_RDONLY | MS_NODEV) < 0 ||
         symlink("usr/lib", ROOT "/lib") < 0 || symlink("usr/lib64", ROOT "/lib64") < 0 ||
-        bind_file(jail->input, ROOT INPUT, MS_RDONLY) < 0 ||
+        (jail->input && bind_file(jail->input, ROOT INPUT, MS_RDONLY) < 0) ||
         (jail->output && bind_file(jail->output, ROOT OUTPUT, 0) < 0))
         return -1;
     if (mount(NULL, ROOT, NULL, MS_REMOUNT | MS_RDONLY | MS_NOSUID | MS_NODEV, NULL) < 0 || chroot(ROOT) < 0)

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 
 struct rf_jail {
-    const char *input;  /* absolute; visible read-only as /input */
+    const char *input;  /* absolute; visible read-only as /input; or NULL */
     const char *output; /* an existing file, visible as /output; or NULL */
 };
 

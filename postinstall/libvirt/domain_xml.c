@@ -119,6 +119,14 @@ static void add_target(xmlNode *disk, const struct rf_node_guest *guest, const c
     rf_xml_add(disk, "target", "dev", name, "bus", plain ? "sata" : "virtio", NULL);
 }
 
+/* Without an address, libvirt would add an LSI controller for every seven disks. */
+static void add_scsi_target(xmlNode *disk, const char *target, size_t index)
+{
+    rf_autofree char *unit = rf_format("%zu", index);
+    rf_xml_add(disk, "target", "dev", target, "bus", "scsi", NULL);
+    rf_xml_add(disk, "address", "type", "drive", "controller", "0", "bus", "0", "target", "0", "unit", unit, NULL);
+}
+
 bool rf_domain_pauses_on_error(const struct rf_node_guest *guest)
 {
     rf_autofree char *boot = rf_node_image_path(guest->node, guest->asked->name, 0);
@@ -137,11 +145,14 @@ static void add_disk(xmlNode *devices, const struct rf_node_guest *guest, size_t
     rf_xml_add(disk, "driver", "name", "qemu", "type", "qcow2", "cache", "none", "discard", "unmap", "error_policy",
                tuned && rf_domain_pauses_on_error(guest) ? "stop" : NULL, NULL);
     rf_xml_add(disk, "source", block ? "dev" : "file", tuned ? listed->path : usual, NULL);
-    add_target(disk, guest, listed->target + 1);
+    if (guest->recipe->scsi)
+        add_scsi_target(disk, listed->target, index);
+    else
+        add_target(disk, guest, listed->target + 1);
     if (index)
         rf_xml_add_format(disk, "serial", "disk%zu", index + 1);
     else
-        rf_xml_add_format(disk, "serial", "%s", guest->asked->name);
+        rf_xml_add_format(disk, "serial", guest->recipe->scsi ? "%.20s" : "%s", guest->asked->name); /* QEMU's limit */
     if (tuned)
         rf_tuning_add_disk(disk, guest);
 }
@@ -252,6 +263,8 @@ static void add_devices(xmlNode *root, const struct rf_node_guest *guest, bool w
     add_disk(devices, guest, 0, tuned);
     for (size_t i = 1; i < rf_guest_disk_count(guest); i++)
         add_disk(devices, guest, i, tuned);
+    if (guest->recipe->scsi)
+        rf_xml_add(devices, "controller", "type", "scsi", "index", "0", "model", "virtio-scsi", NULL);
     rf_autofree char *artefacts = rf_guest_artefacts_path(guest);
     rf_autofree char *seed = with_seed ? rf_guest_seed_path(guest) : NULL;
     if (guest->recipe->fetch.installer)
@@ -279,6 +292,18 @@ static void add_devices(xmlNode *root, const struct rf_node_guest *guest, bool w
     rf_xml_add(devices, "memballoon", "model", "virtio", "autodeflate", "on", "freePageReporting", "on", NULL);
 }
 
+/* libvirt refuses an SMBIOS UUID that differs from the domain's, which identifies the guest in all records. */
+static void add_smbios_uuid(xmlNode *root, const char *uuid)
+{
+    rf_autofree char *value = rf_format("type=1,uuid=%s", uuid);
+    xmlNs *qemu =
+        xmlNewNs(root, (const xmlChar *)"http://libvirt.org/schemas/domain/qemu/1.0", (const xmlChar *)"qemu");
+    xmlNode *line = rf_xml_add(root, "commandline", NULL);
+    xmlSetNs(line, qemu);
+    xmlSetNs(rf_xml_add(line, "arg", "value", "-smbios", NULL), qemu);
+    xmlSetNs(rf_xml_add(line, "arg", "value", value, NULL), qemu);
+}
+
 /* What the digest covers is the document without a digest: without weights and limits too, which a running guest gets. */
 static xmlDoc *build(const struct rf_node_guest *guest, bool with_seed, const char *digest)
 {
@@ -301,6 +326,8 @@ static xmlDoc *build(const struct rf_node_guest *guest, bool with_seed, const ch
         rf_tuning_add(root, guest);
     add_platform(root, guest);
     add_devices(root, guest, with_seed, digest != NULL);
+    if (guest->recipe->smbios_uuid)
+        add_smbios_uuid(root, guest->recipe->smbios_uuid);
     if (digest)
         rf_overlay_prevent_in(root);
     return document;

@@ -10,7 +10,7 @@
 
 char *rf_disk_target(const struct rf_node_guest *guest, size_t index)
 {
-    return rf_format("%cd%c", guest->recipe->plain ? 's' : 'v', index ? 'c' + (int)index : 'a');
+    return rf_format("%cd%c", guest->recipe->plain || guest->recipe->scsi ? 's' : 'v', index ? 'c' + (int)index : 'a');
 }
 
 int rf_data_disk_index(const char *boot_target, const char *target)

@@ -12,6 +12,7 @@
 #include "postinstall/import/appliance.h"
 #include "postinstall/import/convert.h"
 #include "postinstall/import/disk_parts.h"
+#include "postinstall/import/vzdump_unpack.h"
 #include "postinstall/libvirt/cdrom.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/pool.h"
@@ -133,6 +134,9 @@ static int check_fit(const struct rf_node_guest *guest, const struct rf_applianc
 {
     const char *name = guest->asked->name, *firmware = guest->recipe->uefi ? "uefi" : "bios";
     rf_autofree char *data_disks = rf_appliance_data_disks(appliance);
+    if (appliance->pve.keys && !appliance->backup)
+        return rf_fail(err, RF_FAILED,
+                       "a VM's configuration holds no disks; name its backup, or an image of each disk");
     if (appliance->count != rf_guest_disk_count(guest))
         return rf_fail(err, RF_FAILED,
                        "the import has %zu disk%s, but %s has %zu in the profile; name one file for each disk, or set "
@@ -187,6 +191,8 @@ static int convert_all(rf_runner *runner, const struct rf_node_guest *guest, con
     }
     if (rf_pool_need_disks(&env, guest->node, staged->paths, bytes, appliance->count, &share, err) < 0)
         return -1;
+    if (appliance->backup)
+        return rf_vzdump_unpack(runner, guest->node, appliance, staged->paths, err);
     for (size_t i = 0; i < appliance->count; i++)
         if (appliance->disks[i].path
                 ? rf_disk_source_convert(runner, &appliance->disks[i], staged->paths[i], err) < 0

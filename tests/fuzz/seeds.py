@@ -74,6 +74,14 @@ def appliance():
             *(disk.ljust(512, b"\0") for disk in disks)]
 
 
+def vzdump():
+    config = ("bios: ovmf\nboot: order=scsi1;net0\ncores: 2\nmemory: current=512\nname: a\nostype: win11\n"
+              "net0: virtio=52:54:00:12:34:56,tag=2\nide2: local:a.iso,media=cdrom\nscsi0: local:a,size=1G\nscsi1: b\n"
+              "smbios1: uuid=00000000-0000-4000-8000-000000000100\n[old]\n#qmdump#map:scsi0:drive-scsi0:local:raw:\n")
+    archive = runpy.run_path(TOP / "tests/lab/richtfest_lab/inputs/vma.py")["archive"]
+    return [config.encode(), archive({"scsi0": bytes(70000) + b"a", "scsi1": bytes(512)}, config)]
+
+
 def ticket():
     key = re.search(r"ssh-ed25519 AAAA\S+", (TOP / "profiles/musterkunde.yaml").read_text())[0]
     content = json.dumps({"cluster": "n1", "node": "n2", "leader": "n1", "endpoint": "192.0.2.1", "host_key": key,

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* richtfest guest inspect, import, cdrom. */
+/* richtfest guest import, cdrom. */
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
-#include "base/core/printable.h"
 #include "base/core/units.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
@@ -18,15 +17,8 @@
 #include <unistd.h>
 
 struct options {
-    bool json, replace, discard_newer, eject;
+    bool replace, discard_newer, eject;
 };
-
-/* A NULL-terminated copy of the list; the caller frees it. */
-static const char **file_list(char **words, int count)
-{
-    const char **files = rf_alloc(((size_t)count + 1) * sizeof(*files));
-    return memcpy(files, words, (size_t)count * sizeof(*files));
-}
 
 static const struct rf_node_guest *find_guest(const rf_node_model *model, const char *name, rf_error **err)
 {
@@ -36,77 +28,18 @@ static const struct rf_node_guest *find_guest(const rf_node_model *model, const 
     return guest;
 }
 
-static void print_json(const struct rf_appliance *appliance)
+static void tell_proxmox(const struct rf_node_guest *guest, const struct rf_pve_config *config)
 {
-    const struct rf_ovf *ovf = &appliance->ovf;
-    json_t *disks = json_array();
-    for (const struct rf_disk_source *disk = appliance->disks; disk < appliance->disks + appliance->count; disk++)
-        json_array_append_new(disks, json_pack("{s:o?,s:s,s:I}", "file", json_string(disk->name), "format",
-                                               disk->format, "size", (json_int_t)disk->size));
-    rf_autojson json_t *document = json_pack(
-        "{s:o*,s:o*,s:s*,s:o}", "cores", ovf->cores ? json_integer(ovf->cores) : NULL, "memory",
-        ovf->memory ? json_integer((json_int_t)ovf->memory) : NULL, "firmware", ovf->firmware, "disks", disks);
-    if (ovf->tpm)
-        json_object_set(document, "tpm", json_true());
-    if (json_array_size(ovf->nics))
-        json_object_set(document, "nics", ovf->nics);
-    rf_autofree char *text = rf_json_text(document);
-    fputs(text, stdout);
-}
-
-static void print_nics(const json_t *nics)
-{
-    for (size_t i = 0; i < json_array_size(nics); i++) {
-        const json_t *nic = json_array_get(nics, i);
-        rf_autofree char *text = rf_format("%s, MAC address %s", rf_json_string(nic, "network") ?: "no network",
-                                           rf_json_string(nic, "mac") ?: "not stated");
-        printf("  # NIC %zu: %s\n", i + 1, rf_printable(text));
+    const char *drivers = guest->recipe->plain ? "plain" : guest->recipe->scsi ? "virtio-scsi" : "virtio", *key;
+    json_t *why;
+    if (strcmp(drivers, config->drivers) != 0)
+        printf("the VM had other devices, and may not boot; to match, set `drivers: %s`\n", config->drivers);
+    if (config->uuid && strcasecmp(config->uuid, guest->recipe->smbios_uuid ?: "") != 0)
+        printf("licences may depend on the VM's UUID; to keep it, set `uuid: %s`\n", config->uuid);
+    json_object_foreach(config->dropped, key, why)
+    {
+        printf("not imported: %s: %s\n", key, json_string_value(why));
     }
-    if (json_array_size(nics))
-        printf("  # NICs are not imported. The guest gets one, and a second with `bridge`; `mac` keeps one address.\n");
-}
-
-static void print_entry(const struct rf_appliance *appliance)
-{
-    const struct rf_ovf *ovf = &appliance->ovf;
-    const uint64_t boot = appliance->disks[0].size < RF_GIB ? RF_GIB : appliance->disks[0].size; /* the least `disk` */
-    rf_autofree char *memory = rf_profile_size_text(ovf->memory < 128 * RF_MIB ? 128 * RF_MIB : ovf->memory),
-                     *disk = rf_profile_size_text(boot);
-    rf_autofree char *data_disks = rf_appliance_data_disks(appliance);
-    for (size_t i = 0; i < appliance->count; i++)
-        printf("  # disk %zu: %s (%s)\n", i + 1, appliance->disks[i].name, appliance->disks[i].format);
-    print_nics(ovf->nics);
-    printf("  - name: imported\n    recipe: custom\n");
-    if (ovf->cores)
-        printf("    cores: %u\n", ovf->cores);
-    if (ovf->memory)
-        printf("    memory: %s\n", memory);
-    printf("    disk: %s\n", disk);
-    if (appliance->count > 1)
-        printf("    %s\n", data_disks);
-    printf("    settings:\n      firmware: %s\n", ovf->firmware ? ovf->firmware
-                                                  : ovf->tpm
-                                                      ? "uefi"
-                                                      : "bios  # not stated in the files; set uefi if the VM used it");
-    printf("%s%s", ovf->tpm ? "      tpm: true\n" : "",
-           ovf->windows ? "      clock: local\n      hyperv: true\n      port: 3389\n" : "");
-}
-
-static int inspect(const struct rf_subcommand *self, int argc, char **argv)
-{
-    struct options options = {0};
-    rf_error *error = NULL;
-    char **words;
-    const int count = rf_read_options(self, argc, argv, &options, &words);
-    if (count < 1)
-        return count < 0 ? RF_USAGE : rf_say_usage(self, "expected an OVA, an OVF or disk images");
-    rf_autofree const char **files = file_list(words, count);
-    rf_autoappliance struct rf_appliance appliance = {0};
-    rf_autorunner rf_runner *runner = rf_runner_real();
-    if (rf_appliance_open(&appliance, files, &error) < 0 || rf_appliance_check(runner, &appliance, &error) < 0)
-        return rf_say_error(error);
-    (options.json ? print_json : print_entry)(&appliance);
-    return RF_OK;
 }
 
 static void tell_hardware(const struct rf_node_guest *guest, const char *const *files)
@@ -119,6 +52,8 @@ static void tell_hardware(const struct rf_node_guest *guest, const char *const *
         printf("the VM had more cores than the profile gives it; to match, set `cores: %u`\n", appliance.ovf.cores);
     if (appliance.ovf.memory > guest->memory)
         printf("the VM had more memory than the profile gives it; to match, set `memory: %s`\n", memory);
+    if (appliance.backup)
+        tell_proxmox(guest, &appliance.pve);
 }
 
 /* If the export has no date, any copy may be newer. */
@@ -206,8 +141,7 @@ static int import(const struct rf_subcommand *self, int argc, char **argv)
     const int count = rf_read_options(self, argc, argv, &options, &words);
     if (count < 2)
         return count < 0 ? RF_USAGE : rf_say_usage(self, "expected a guest and an image");
-    rf_autofree const char **files = file_list(words + 1, count - 1);
-    return import_guest(words[0], files, &options, &error) < 0 ? rf_say_error(error) : RF_OK;
+    return import_guest(words[0], (const char *const *)words + 1, &options, &error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
 /* 1 if the guest has no system yet and `locked` is false. Changing an ISO takes no lock, because a run that waits for
@@ -247,9 +181,6 @@ static int cdrom(const struct rf_subcommand *self, int argc, char **argv)
     return result < 0 ? rf_say_error(error) : RF_OK;
 }
 
-static const struct rf_option inspect_options[] = {
-    RF_OPTION_FLAG(struct options, json, "json", "print the hardware and disks as JSON"),
-    {0}};
 static const struct rf_option import_options[] = {
     RF_OPTION_FLAG(struct options, replace, "replace-its-disk",
                    "replace the guest's existing disks, keeping the old ones as files"),
@@ -260,21 +191,13 @@ static const struct rf_option cdrom_options[] = {
     RF_OPTION_FLAG(struct options, eject, "eject", "eject the ISO and delete the node's copy of it"),
     {0}};
 
-const struct rf_subcommand rf_cmd_guest_inspect = {
-    .name = "guest inspect",
-    .usage = "FILE... [--json]",
-    .summary = "check a VM's files and print its entry for the profile",
-    .options = inspect_options,
-    .help = "Takes the same files as 'guest import' and changes nothing. Works on any machine with qemu-img.\n",
-    .run = inspect,
-};
-
 const struct rf_subcommand rf_cmd_guest_import = {
     .name = "guest import",
     .usage = "GUEST FILE... [--replace-its-disk] [--discard-newer]",
-    .summary = "import an OVA or disk images for a guest in the profile",
+    .summary = "import an OVA, a vzdump backup or disk images for a guest in the profile",
     .options = import_options,
-    .help = "FILE is one OVA or OVF, or one VMDK, VHDX, VHD, VDI, qcow2 or raw image per disk, boot disk first.\n"
+    .help = "FILE is one OVA, OVF or vzdump backup of Proxmox VE, or one VMDK, VHDX, VHD, VDI, qcow2 or raw image per\n"
+            "disk, boot disk first.\n"
             "Use the recipe 'custom' for a VM from another hypervisor, and the original recipe for an export. Shut\n"
             "the guest down before replacing its disks; its snapshots, UEFI variables and TPM state are removed.\n",
     .outlives_session = true,

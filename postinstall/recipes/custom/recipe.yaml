@@ -3,7 +3,7 @@ recipe: 1
 title: imported VM or own ISO
 
 fetch: {manual: true}
-machine: {firmware: firmware, tpm: tpm, drivers: drivers, clock: clock, hyperv: hyperv}
+machine: {firmware: firmware, tpm: tpm, drivers: drivers, clock: clock, hyperv: hyperv, uuid: uuid}
 
 defaults: {cores: 2, memory: 2 GB, disk: 20 GB}
 minimums: {cores: 1, memory: 128 MB, disk: 64 MB}
@@ -20,7 +20,7 @@ settings:
     default: false
   drivers:
     type: choice
-    choices: [virtio, plain]
+    choices: [virtio, virtio-scsi, plain]
     title: device models; virtio is faster, but the system must have its drivers
     default: plain
   clock:
@@ -30,6 +30,9 @@ settings:
   hyperv:
     type: boolean
     title: add the Hyper-V enlightenments that speed up Windows
+  uuid:
+    type: uuid
+    title: system UUID in SMBIOS, on which licences may depend
   health:
     type: choice
     choices: [tcp, agent, running]

@@ -34,7 +34,7 @@ settings:
     default: false
   drivers:
     type: choice
-    choices: [virtio, plain]
+    choices: [virtio, virtio-scsi, plain]
     title: device models; use plain for systems without virtio drivers, such as Windows
     default: virtio
   clock:

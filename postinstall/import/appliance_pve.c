@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* An appliance from Proxmox VE: a vzdump backup, or only a VM's configuration. */
+#include "base/core/file.h"
+#include "base/core/memory.h"
+#include "postinstall/import/appliance.h"
+
+#include <string.h>
+
+enum { CONFIG_MAX = 1 << 20 };
+
+static int add_disk(struct rf_appliance *appliance, const char *file, const char *name, uint64_t size, unsigned stream,
+                    rf_error **err)
+{
+    struct rf_disk_source *disk = rf_appliance_next_disk(appliance, err);
+    if (disk)
+        *disk = (struct rf_disk_source){.name = rf_format("%s:%s", file, name),
+                                        .format = stream ? "vma" : "not included",
+                                        .size = size,
+                                        .stream = stream};
+    return disk ? 0 : -1;
+}
+
+/* 0 if the backup lacks that drive. */
+static unsigned stream_of(const struct rf_appliance *appliance, const char *drive)
+{
+    const struct rf_vma_stream *streams = rf_vma_streams(rf_vzdump_archive(appliance->backup));
+    rf_autofree char *usual = rf_format("drive-%s", drive);
+    const char *name = rf_json_string(appliance->pve.streams, drive) ?: usual;
+    for (unsigned id = 1; id < RF_VMA_SLOTS; id++)
+        if (streams[id].size && strcmp(streams[id].name, name) == 0)
+            return id;
+    return 0;
+}
+
+static bool is_firmware(const char *stream)
+{
+    return strstr(stream, "efidisk") || strstr(stream, "tpmstate") || strcmp(stream, "vmstate") == 0;
+}
+
+/* A stream that the configuration does not name becomes a further disk, because it may be the only copy. */
+static int add_streams(struct rf_appliance *appliance, const char *file, rf_error **err)
+{
+    const struct rf_vma_stream *streams = rf_vma_streams(rf_vzdump_archive(appliance->backup));
+    bool taken[RF_VMA_SLOTS] = {false};
+    for (size_t i = 0; i < json_array_size(appliance->pve.disks); i++) {
+        const char *drive = json_string_value(json_array_get(appliance->pve.disks, i));
+        const unsigned id = stream_of(appliance, drive);
+        if (!id && !i)
+            return rf_fail(err, RF_FAILED, "the backup lacks the boot disk %s; include it, and back up again", drive);
+        if (!id)
+            rf_pve_drop(&appliance->pve, drive, "a disk that is not in the backup; copy its data separately");
+        else if (!taken[id] && add_disk(appliance, file, drive, streams[id].size, id, err) < 0)
+            return -1;
+        taken[id] = true;
+    }
+    for (unsigned id = 1; id < RF_VMA_SLOTS; id++)
+        if (streams[id].size && !taken[id] && !is_firmware(streams[id].name) &&
+            add_disk(appliance, file, streams[id].name, streams[id].size, id, err) < 0)
+            return -1;
+    return appliance->count ? 0 : rf_fail(err, RF_FAILED, "the backup has no disk");
+}
+
+static int open_backup(struct rf_appliance *appliance, const char *file, rf_error **err)
+{
+    const rf_vma *archive = rf_vzdump_archive(appliance->backup);
+    rf_autofree char *text = rf_vma_file(archive, "qemu-server.conf"), *rules = rf_vma_file(archive, "qemu-server.fw");
+    if (!text)
+        return rf_fail(err, RF_FAILED, "the backup has no VM configuration; create it with vzdump");
+    if (rf_pve_config_parse(text, &appliance->pve, &appliance->ovf, err) < 0)
+        return -1;
+    if (rules)
+        rf_pve_drop(&appliance->pve, "firewall", "the VM's rules; set `open` and `reach`");
+    return add_streams(appliance, file, err);
+}
+
+static int open_configuration(struct rf_appliance *appliance, const char *file, const char *text, rf_error **err)
+{
+    if (rf_pve_config_parse(text, &appliance->pve, &appliance->ovf, err) < 0)
+        return -1;
+    for (size_t i = 0; i < json_array_size(appliance->pve.disks); i++) {
+        const char *drive = json_string_value(json_array_get(appliance->pve.disks, i));
+        if (add_disk(appliance, file, drive, rf_pve_disk_size(&appliance->pve, drive), 0, err) < 0)
+            return -1;
+    }
+    return 0;
+}
+
+int rf_appliance_open_pve(struct rf_appliance *appliance, const struct rf_disk_source *file, rf_error **err)
+{
+    rf_autofree char *text = NULL;
+    size_t size = 0;
+    const int found = rf_vzdump_open(file->path, &appliance->backup, err);
+    if (found)
+        return found < 0 || open_backup(appliance, file->name, err) < 0 ? -1 : 1;
+    if (file->length > CONFIG_MAX || rf_read_file(file->path, CONFIG_MAX, &text, &size, NULL) < 0 ||
+        !rf_pve_config_detect(text, size))
+        return 0;
+    return open_configuration(appliance, file->name, text, err) < 0 ? -1 : 1;
+}

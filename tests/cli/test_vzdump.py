@@ -1,0 +1,102 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What `guest inspect` reads from Proxmox VE's backups and configurations. tests/lab/test_platforms.py imports them."""
+
+import random
+import runpy
+import subprocess
+
+import pytest
+import yaml
+from test_commands import PROFILE, TOP, run
+from test_guest_inspect import assert_refused, described
+
+VMA = runpy.run_path(TOP / "tests/lab/richtfest_lab/inputs/vma.py")
+archive, SAMPLE = VMA["archive"], TOP / "tests/cli/vzdump/two-disks.vma.zst"
+DISKS = {"scsi0": random.Random(1).randbytes(61 * 65536), "scsi1": bytes(70000)}
+WHOLE = archive(DISKS)
+
+
+def compressed(program, data):
+    return subprocess.run([program, "-c"], input=data, stdout=subprocess.PIPE, check=True).stdout
+
+
+def drives(found):
+    return [disk["file"].rpartition(":")[2] for disk in found["disks"]]
+
+
+def test_a_backup_from_proxmoxs_writer_becomes_a_valid_guest(tmp_path):
+    entry = run("guest", "inspect", SAMPLE).stdout
+    assert yaml.safe_load(entry) == [{
+        "name": "erp", "recipe": "custom", "cores": 4, "memory": "4 GiB", "disk": "1 GiB", "mac": "52:54:00:12:34:56",
+        "data_disks": [{"size": "4 MiB"}],
+        "settings": {"firmware": "uefi", "drivers": "virtio-scsi", "uuid": "00000000-0000-4000-8000-000000000100",
+                     "clock": "local", "hyperv": True, "port": 3389}}]
+    assert ":scsi1 (vma)" in entry.splitlines()[0] and "not imported: efidisk0" in entry
+    profile = {**yaml.safe_load(PROFILE.read_text()), "guests": yaml.safe_load(entry)}
+    done = run("check", "-", stdin=yaml.safe_dump(profile))
+    assert done.returncode == 0, done.stderr
+
+
+@pytest.mark.parametrize("program", ["zstd", "gzip", "lzop"])
+def test_a_compressed_backup_is_accepted_only_if_it_is_whole(tmp_path, program):
+    whole, path = compressed(program, WHOLE), tmp_path / "any name"
+    assert [disk["size"] for disk in described(path, whole)["disks"]] == [len(disk) for disk in DISKS.values()]
+    middle = len(whole) // 2
+    assert_refused(path, whole[:middle], "truncated")
+    assert_refused(path, whole[:-2], "truncated")
+    assert_refused(path, whole[:middle] + bytes([whole[middle] ^ 1]) + whole[middle + 1:], "copy it again")
+    assert_refused(path, compressed(program, DISKS["scsi0"]), "decompress it first")
+
+
+@pytest.mark.parametrize(("content", "text"), [
+    (WHOLE[:100], "truncated"),
+    (WHOLE[:WHOLE.rindex(b"VMAE")], "truncated"),
+    (WHOLE[:-1], "truncated"),
+    (WHOLE.replace(b"memory: 128", b"memory: 129"), "header's checksum"),
+    (WHOLE.replace(b"VMAE\0", b"VMAE\1"), "extent's checksum"),
+    (archive(DISKS, change=lambda clusters: clusters[:-1] + clusters[:1]), "occurs twice"),
+    (archive(DISKS, change=lambda clusters: [*clusters[:-1], (2, 2, b"")]), "outside its disks"),
+    (archive(DISKS, change=lambda clusters: [*clusters, (3, 0, b"")]), "outside its disks"),
+    (VMA["header"]({}, {"drive-scsi0": 1 << 63, "drive-scsi1": 1 << 63}), "64 TiB"),
+    (VMA["header"]({}, {"drive-scsi0": 512}), "no VM configuration"),
+    (archive({"scsi1": bytes(512)}), "lacks the boot disk scsi0"),
+    (archive({f"scsi{n}": bytes(512) for n in range(17)}), "at most 16 disks"),
+    (archive(DISKS, "memory: lots\n"), "invalid value for 'memory'"),
+], ids=lambda value: value if isinstance(value, str) else "")
+def test_a_damaged_or_unsuitable_backup_is_refused(tmp_path, content, text):
+    assert_refused(tmp_path / "vm.vma", content, text)
+
+
+def test_no_disk_is_left_out_silently(tmp_path):
+    config = VMA["CONFIG"] + "virtio3: local:c,backup=0\n#qmdump#map:scsi1:drive-other:local:raw:\n"
+    disks = dict.fromkeys(("unlisted", "other", "tpmstate0-backup", "scsi0"), bytes(512))
+    found = described(tmp_path / "vm.vma", archive(disks, config))
+    assert drives(found) == ["scsi0", "scsi1", "drive-unlisted"] and "not in the backup" in found["dropped"]["virtio3"]
+
+
+def test_a_configuration_gives_its_current_state_and_what_is_dropped(tmp_path):
+    found = described(tmp_path / "100.conf", b"""#a comment\r
+boot: order=ide2;net0;virtio1;scsi0\r
+cipassword: $5$secret
+hostpci0: 0000:01:00
+ide0: local:vm-100-cloudinit,media=cdrom
+ide2: none,media=cdrom
+memory: current=2048
+name: Web.example.org
+net1: model=e1000,macaddr=BC:24:11:00:00:01,tag=20
+net2: virtio=BC:24:11:00:00:02
+scsi0: local:a,size=2T
+virtio1: file=local:b,size=32G
+[snapshot]
+memory: 1
+scsi5: local:c
+""")
+    assert (found["name"], found["memory"], found["drivers"]) == ("web", 2 << 30, "virtio")
+    assert (drives(found), found["disks"][0]["size"]) == (["virtio1", "scsi0"], 32 << 30)
+    assert found["mac"] == "BC:24:11:00:00:01" and "secret" not in str(found)
+    assert set(found["dropped"]) == {"cipassword", "hostpci0", "ide0", "net1", "net1.tag", "net2"}
+
+
+def test_a_disk_on_an_emulated_scsi_controller_gets_no_virtio(tmp_path):
+    found = described(tmp_path / "100.conf", b"memory: 512\nscsi0: local:a\n")
+    assert found["drivers"] == "plain" and "scsihw" in found["dropped"]
