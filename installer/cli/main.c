@@ -30,6 +30,7 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_recipe_list,
     &rf_cmd_recipe_seed,
     &rf_cmd_proxmox_answer,
+    &rf_cmd_proxmox_vm,
     &rf_cmd_artefact_list,
     &rf_cmd_artefact_fetch,
     &rf_cmd_artefact_verify,

@@ -48,7 +48,8 @@ extern const struct rf_subcommand rf_cmd_guest_routes, rf_cmd_front_switch, rf_c
 extern const struct rf_subcommand rf_cmd_ha_promote, rf_cmd_ha_agent, rf_cmd_ha_fence, rf_cmd_ha_unfence,
     rf_cmd_ha_follow, rf_cmd_ha_apply;
 
-extern const struct rf_subcommand rf_cmd_guest_inspect, rf_cmd_guest_cdrom, rf_cmd_guest_abandon, rf_cmd_may_start;
+extern const struct rf_subcommand rf_cmd_guest_inspect, rf_cmd_guest_cdrom, rf_cmd_guest_clone, rf_cmd_guest_abandon,
+    rf_cmd_may_start;
 
 extern const struct rf_subcommand rf_cmd_user_list, rf_cmd_user_add, rf_cmd_user_import, rf_cmd_user_disable,
     rf_cmd_user_enable, rf_cmd_user_reset, rf_cmd_user_unlock, rf_cmd_user_set, rf_cmd_user_rename, rf_cmd_user_retire;
@@ -58,7 +59,7 @@ extern const struct rf_subcommand rf_cmd_mail_login, rf_cmd_mail_test, rf_cmd_vp
 extern const struct rf_subcommand rf_cmd_pool_list, rf_cmd_pool_login, rf_cmd_pool_start, rf_cmd_pool_prune,
     rf_cmd_pool_forget;
 extern const struct rf_subcommand rf_cmd_new, rf_cmd_manual;
-extern const struct rf_subcommand rf_cmd_handover, rf_cmd_proxmox_answer;
+extern const struct rf_subcommand rf_cmd_handover, rf_cmd_proxmox_answer, rf_cmd_proxmox_vm;
 extern const struct rf_subcommand rf_cmd_profile_flatten, rf_cmd_audit, rf_cmd_audit_login, rf_cmd_audit_send;
 extern const struct rf_subcommand rf_cmd_fleet_status, rf_cmd_fleet_trust, rf_cmd_fleet_plan, rf_cmd_fleet_apply,
     rf_cmd_fleet_pull, rf_cmd_fleet_update, rf_cmd_fleet_backup, rf_cmd_fleet_deploy, rf_cmd_fleet_audit,
