@@ -422,6 +422,9 @@ void rf_retired_plan_add(const rf_node_model *model, const json_t *facts, rf_pla
         rf_autofree char *id = rf_format("retire/%s", retired->name);
         struct rf_step *step = rf_plan_add(plan, &rf_step_retire, retired, RF_PHASE_NODE, id,
                                            "Shut down %s and keep its disk: no longer in the profile", retired->name);
+        if (rf_json_string(known, "copy_of"))
+            rf_append(&step->title, "; this copy keeps %s from starting, so use 'richtfest guest clone' instead",
+                      rf_json_string(known, "copy_of"));
         step->lane = RF_LANE_RETIRED + (unsigned)i;
         step->independent = true;
         step->done =

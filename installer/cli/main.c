@@ -97,6 +97,7 @@ static const struct rf_subcommand *const commands[] = {
     &rf_cmd_guest_inspect,
     &rf_cmd_guest_import,
     &rf_cmd_guest_cdrom,
+    &rf_cmd_guest_clone,
     &rf_cmd_guest_resize,
     &rf_cmd_guest_delete,
     &rf_cmd_guest_abandon,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "installer/jobs/watch_guests.h"
 
+#include "base/core/file.h"
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/http/report_queue.h"
@@ -11,6 +12,7 @@
 #include "postinstall/health/condition_record.h"
 #include "postinstall/health/login_look.h"
 #include "postinstall/health/outage.h"
+#include "postinstall/libvirt/cdrom.h"
 #include "postinstall/libvirt/export_pause.h"
 #include "postinstall/monitor/load.h"
 #include "postinstall/network/renewal.h"
@@ -59,6 +61,13 @@ static void report(const rf_profile *profile, const json_t *news, const json_t *
         rf_session_end(&session, NULL, "changes in guest health were reported");
 }
 
+static void remove_killed_clone(void)
+{
+    rf_autolock struct rf_lock lock = {0};
+    if (rf_exists(RF_CLONE_DIR) && rf_lock_try(RF_CLONE_LOCK, WHAT, &lock, NULL) > 0)
+        rf_remove_tree(RF_CLONE_DIR, NULL);
+}
+
 /* 1: nobody changes guests now, 0: somebody does. */
 static int quiet(rf_error **err)
 {
@@ -75,6 +84,7 @@ static int maintain(const rf_node_model *model, rf_error **err)
         return taken;
     rf_autorunner rf_runner *runner = rf_runner_real();
     rf_after_restore_retry(model);
+    remove_killed_clone();
     rf_snapshots_expire(model, runner, time(NULL));
     return 0;
 }
@@ -100,6 +110,8 @@ int rf_watch_guests(rf_error **err)
     rf_export_recover(node.model);
     rf_pool_record_zfs(node.profile);
     rf_pool_upkeep(node.model);
+    for (size_t i = 0; i < node.model->guests_count; i++)
+        rf_answers_pending(&node.model->guests[i], NULL); /* removes the CD once the installation has begun */
     rf_autojson json_t *news = NULL;
     const int judged = rf_watch_judge(node.model, alone, &news, err);
     if (judged <= 0)

@@ -46,7 +46,7 @@ static void check_directory(const struct rf_guest_set *all, size_t index)
     const bool existing = rf_profile_directory(all->profile, guest->directory);
     if (!existing && (named == all->profile->guests_count || !all->recipes[named]))
         return; /* none, or the profile's own rules have said that it is unknown */
-    if (recipe->wants_directory == RF_DIRECTORY_NONE && (recipe->fetch.url || recipe->fetch.manual)) {
+    if ((existing || recipe->wants_directory == RF_DIRECTORY_NONE) && (recipe->fetch.url || recipe->fetch.manual)) {
         rf_autofree char *remedy = !existing && all->recipes[named]->serves_directory
                                        ? rf_format("replace this key with `reach: [%s]`", guest->directory)
                                        : rf_strdup("remove this key");

@@ -6,6 +6,7 @@
 #include "base/core/file.h"
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "base/core/printable.h"
 #include "postinstall/guest/existing_domain.h"
 #include "postinstall/guest/probe_account.h"
 #include "postinstall/health/guest_exec.h"
@@ -18,10 +19,11 @@
 
 #include <string.h>
 
-enum { SECONDS = 300, RECORD_MAX = 4096 };
+enum { SECONDS = 300, RECORD_MAX = 4096, JOIN_PASSWORD_LENGTH = 64 };
 
 #define PROGRAM "/usr/lib/richtfest/enrol"
 #define PROBES_CONFIRMED "is enrolled with its own probe accounts"
+#define JOIN_DATA "join data: "
 #define RECORD "enrolled.json"
 
 static void add_account(json_t *request, const char *kind, char *name, const char *password)
@@ -147,3 +149,25 @@ static int enrol_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 }
 
 const struct rf_step_ops rf_step_enrol = {"enrol", enrol_probe, enrol_apply, enrol_verify};
+
+/* Not rf_guest_exec, which would report the reply as progress. */
+char *rf_enrol_join_data(const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *controller = guest->directory->asked->name;
+    rf_autosecret char *password = rf_password(JOIN_PASSWORD_LENGTH);
+    rf_autojson json_t *secrets = json_pack("{s:s}", RF_SECRET_JOIN, password), *argv = json_pack("[s]", PROGRAM);
+    rf_autojson json_t *request = rf_enrol_request(guest, secrets);
+    json_object_update_new(request, json_pack("{s:b,s:s}", "join_data", true, "controller", guest->directory->address));
+    rf_autosecret char *input = json_dumps(request, JSON_COMPACT);
+    rf_autoagent rf_agent *agent = rf_agent_anywhere(guest->directory);
+    rf_autoagentresult struct rf_agent_result result = {0};
+    if (rf_agent_ask(agent, argv, input, rf_guest_patience(guest, SECONDS), &result, err) < 0)
+        rf_wrap(err, "domain controller %s", controller);
+    else if (result.status)
+        rf_fail(err, RF_FAILED, "domain controller %s: %s", controller, rf_printable(result.err));
+    else if (strncmp(result.out, JOIN_DATA, strlen(JOIN_DATA)) != 0)
+        rf_fail(err, RF_FAILED, "%s has outdated programs; run 'richtfest apply --node' first", controller);
+    else
+        return rf_format("%.*s", (int)strcspn(result.out + strlen(JOIN_DATA), "\n"), result.out + strlen(JOIN_DATA));
+    return NULL;
+}

@@ -21,3 +21,7 @@ extern const struct rf_step_ops rf_step_enrol;
  * `seconds`. */
 int rf_enrol_ask(struct rf_step_env *env, const struct rf_node_guest *guest, rf_agent *directory, unsigned seconds,
                  rf_error **err);
+
+/* Creates the computer account of a Windows guest, or gives it a new password. Returns its offline join data in
+ * Base64, a secret that the caller frees. */
+char *rf_enrol_join_data(const struct rf_node_guest *guest, rf_error **err);

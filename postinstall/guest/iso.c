@@ -46,8 +46,10 @@ static int add_path(IsoImage *image, const struct rf_iso_file *file, rf_error **
     int code = iso_tree_add_new_node(image, iso_image_get_root(image), file->name, file->path, &node);
     if (code < 0)
         return iso_fail(err, code, file->path);
-    iso_node_set_permissions(node, 0400);
-    return 0;
+    const bool directory = iso_node_get_type(node) == LIBISO_DIR;
+    iso_node_set_permissions(node, directory ? 0500 : 0400);
+    code = directory ? iso_tree_add_dir_rec(image, (IsoDir *)node, file->path) : 0;
+    return code < 0 ? iso_fail(err, code, file->path) : 0;
 }
 
 static int add_file(IsoImage *image, const struct rf_iso_file *file, rf_error **err)

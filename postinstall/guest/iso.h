@@ -9,7 +9,7 @@
 struct rf_iso_file {
     const char *name;
     const char *text; /* copied; or NULL: */
-    const char *path; /* a file of this machine, read while the image is written */
+    const char *path; /* a file or directory of this machine, read while the image is written */
 };
 
 /* Writes `path` (mode 0600, atomically: a kill leaves the old file, the new one, or ".NAME.new"). `label` is the volume's name. */

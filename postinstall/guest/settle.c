@@ -9,9 +9,9 @@
 #include "postinstall/guest/configure.h"
 #include "postinstall/guest/grow.h"
 #include "postinstall/guest/seed_read.h"
+#include "postinstall/libvirt/cdrom.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/domain_xml.h"
-#include "postinstall/libvirt/installer_drive.h"
 #include "postinstall/libvirt/libvirt.h"
 #include "postinstall/secrets/secret.h"
 

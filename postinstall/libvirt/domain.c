@@ -6,6 +6,8 @@
 #include "base/core/memory.h"
 #include "base/core/paths.h"
 #include "base/core/units.h"
+#include "postinstall/libvirt/added_devices.h"
+#include "postinstall/libvirt/cdrom.h"
 #include "postinstall/libvirt/domain_xml.h"
 #include "postinstall/libvirt/genid.h"
 #include "postinstall/libvirt/libvirt.h"
@@ -167,7 +169,7 @@ static bool drives_as_wanted(virDomainPtr domain, const struct rf_node_guest *gu
     const bool settled = rf_guest_settled(guest), more = !settled && rf_exists(artefacts);
     return text && (strstr(text, seed) != NULL) == !settled && (strstr(text, artefacts) != NULL) == more &&
            (strstr(text, "error_policy='stop'") != NULL) == rf_domain_pauses_on_error(guest) &&
-           has_all_images(text, guest);
+           has_all_images(text, guest) && rf_cdroms_defined(text, guest);
 }
 
 static bool defined_as_wanted(virDomainPtr domain, const struct rf_node_guest *guest)
@@ -258,6 +260,16 @@ static bool replicated_here(const struct rf_node_guest *guest)
            strcmp(replica.host, cluster->self->id) == 0;
 }
 
+/* Returns as rf_added_devices_keep. */
+static char *keep_added_devices(const struct rf_node_guest *guest, xmlDoc *document)
+{
+    rf_autodomain virDomainPtr domain = NULL;
+    rf_autofree char *text =
+        find(guest, &domain, NULL) > 0 ? virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE) : NULL;
+    rf_autoxml xmlDoc *former = text ? rf_xml_parse("domain", text, NULL) : NULL;
+    return former ? rf_added_devices_keep(guest, former, document) : NULL;
+}
+
 static int define(struct rf_step_env *env, const struct rf_node_guest *guest, rf_error **err)
 {
     virConnectPtr connection = rf_libvirt_connect(guest->node->libvirt, err);
@@ -267,7 +279,7 @@ static int define(struct rf_step_env *env, const struct rf_node_guest *guest, rf
     if (!guest->node->kvm)
         tell_emulated(env, guest->node);
     rf_autoxml xmlDoc *document = rf_domain_xml(guest, !rf_guest_settled(guest));
-    rf_autofree char *text = rf_xml_text(document);
+    rf_autofree char *removed = keep_added_devices(guest, document), *text = rf_xml_text(document);
     char digest[RF_SHA256_HEX];
     rf_domain_digest(guest, digest);
     const int changes = redefined(guest, err);
@@ -279,6 +291,9 @@ static int define(struct rf_step_env *env, const struct rf_node_guest *guest, rf
     rf_autodomain virDomainPtr domain = virDomainDefineXMLFlags(connection, text, VIR_DOMAIN_DEFINE_VALIDATE);
     if (!domain || virDomainSetAutostart(domain, rf_domain_autostart(guest)) < 0)
         return rf_libvirt_fail(err, "cannot define guest %s", guest->asked->name);
+    if (removed)
+        rf_step_note(env, "the new definition of %s lacks devices that were added by hand; add them again: %s",
+                     guest->asked->name, removed);
     if (rf_snapshot_spent(guest, "define", err) < 0)
         return -1;
     if (rf_domain_restart_needed(domain))
@@ -383,7 +398,10 @@ static int resume(const struct rf_node_guest *guest, virDomainPtr domain, int *r
 {
     if (rf_restored_pending(guest) && rf_ports_connect(guest, false, err) < 0)
         return -1;
-    *ret_resumed = virDomainResume(domain);
+    const int answers = rf_answers_pending(guest, err);
+    if (answers < 0 || (answers && rf_answers_insert(guest, err) < 0))
+        return -1;
+    *ret_resumed = answers ? rf_answers_boot(guest, domain) : virDomainResume(domain);
     return 0;
 }
 
@@ -396,9 +414,11 @@ static int create(const struct rf_node_guest *guest, virConnectPtr connection, v
     if (rf_disk_deletion_refuse(guest->node, guest->asked->name, err) < 0 || enough_memory(guest, connection, err) < 0)
         return -1;
     rf_disk_replacement_detect(guest->node, guest->asked->name, true);
-    const bool restored = rf_restored_pending(guest);
-    *ret_created = rf_domain_create(domain, restored ? VIR_DOMAIN_START_PAUSED : 0);
-    return restored && *ret_created == 0 ? resume(guest, domain, ret_created, err) : 0;
+    const int paused = rf_restored_pending(guest) ? 1 : rf_answers_pending(guest, err);
+    if (paused < 0)
+        return -1;
+    *ret_created = rf_domain_create(domain, paused ? VIR_DOMAIN_START_PAUSED : 0);
+    return paused && *ret_created == 0 ? resume(guest, domain, ret_created, err) : 0;
 }
 
 /* The domain's state. Its guest may be off, and its QEMU still at work on what that has written: until it has ended libvirt starts no other. */

@@ -24,7 +24,6 @@
 #include "postinstall/libvirt/cdrom.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/genid.h"
-#include "postinstall/libvirt/installer_drive.h"
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/platform.h"
 #include "postinstall/libvirt/tuning.h"
@@ -161,8 +160,7 @@ static void add_disk(xmlNode *devices, const struct rf_node_guest *guest, size_t
  * viewer's. */
 static void add_manual_devices(xmlNode *devices, const struct rf_node_guest *guest, bool with_iso)
 {
-    rf_autofree char *iso = rf_node_installer_path(guest->node, guest->asked->name);
-    rf_cdrom_add(devices, with_iso && rf_exists(iso) ? iso : NULL);
+    rf_cdroms_add(devices, guest, with_iso);
     rf_xml_add(devices, "input", "type", "tablet", "bus", "usb", NULL);
 }
 

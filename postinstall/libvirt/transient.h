@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* Domains that exist only as long as this process, for looking into backups. */
+/* Domains without a stored definition, for looking into backups and for trials. */
 #pragma once
 
 #include "postinstall/libvirt/libvirt.h"
@@ -7,6 +7,9 @@
 
 /* Creates the domain paused. libvirt destroys it when the connection closes, so also after a kill. */
 int rf_transient_create(rf_libvirt *libvirt, const xmlDoc *domain, rf_error **err);
+
+/* The same, but it lasts until it is powered off. */
+int rf_transient_create_lasting(rf_libvirt *libvirt, const xmlDoc *domain, rf_error **err);
 
 /* Plugs a device into the running domain. */
 int rf_transient_attach(rf_libvirt *libvirt, const char *name, const xmlDoc *device, rf_error **err);

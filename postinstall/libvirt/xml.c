@@ -152,3 +152,12 @@ size_t rf_xml_count(const xmlNode *node, const char *name)
             count += (size_t)xmlStrEqual(child->name, x(name)) + rf_xml_count(child, name);
     return count;
 }
+
+void rf_xml_remove(xmlNode *parent, const char *const *names)
+{
+    for (; *names; names++)
+        for (xmlNode *child; (child = rf_xml_child(parent, *names));) {
+            xmlUnlinkNode(child);
+            xmlFreeNode(child);
+        }
+}

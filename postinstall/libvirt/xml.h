@@ -42,6 +42,9 @@ xmlDoc *rf_xml_parse(const char *what, const char *text, rf_error **err);
 /* The first child element of that name, or NULL. */
 xmlNode *rf_xml_child(const xmlNode *parent, const char *name);
 
+/* Removes all child elements with one of these names, which end with NULL. */
+void rf_xml_remove(xmlNode *parent, const char *const *names);
+
 /* The value of an attribute, the caller frees it; NULL where it is absent. */
 char *rf_xml_attribute(const xmlNode *node, const char *name);
 

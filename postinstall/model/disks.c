@@ -132,3 +132,12 @@ bool rf_disks_clone(const struct rf_node_guest *guest)
             return false;
     return true;
 }
+
+bool rf_disks_blank(const struct rf_node_guest *guest)
+{
+    rf_autodisks struct rf_guest_disks disks = rf_guest_disks(guest);
+    for (const struct rf_guest_disk *disk = disks.items; disk < disks.items + disks.count; disk++)
+        if (disk->device || rf_pool_may_hang(disk->image) || (rf_exists(disk->image) && !rf_image_blank(disk->image)))
+            return false;
+    return true;
+}

@@ -52,5 +52,8 @@ char *rf_disk_target(const struct rf_node_guest *guest, size_t index);
 /* The index of the data disk that has this target; -1 if none can have it. */
 int rf_data_disk_index(const char *boot_target, const char *target);
 
+/* Whether all disks that the guest has are blank image files or volumes. */
+bool rf_disks_blank(const struct rf_node_guest *guest);
+
 /* Whether the pools of all the guest's disks can clone an image. */
 bool rf_disks_clone(const struct rf_node_guest *guest);

@@ -150,6 +150,16 @@ char *rf_node_installer_path(const rf_node_model *model, const char *name)
     return rf_node_path(model, "%s/.%s.installer.iso", RF_POOL_DIR, name);
 }
 
+char *rf_node_drivers_path(const rf_node_model *model, const char *name)
+{
+    return rf_node_path(model, "%s/.%s.drivers.iso", RF_POOL_DIR, name);
+}
+
+char *rf_node_answers_path(const rf_node_model *model, const char *name)
+{
+    return rf_node_path(model, "%s/%s.answers.iso", SEEDS_DIR, name);
+}
+
 char *rf_guest_seed_path(const struct rf_node_guest *guest)
 {
     if (guest->recipe->fetch.installer)

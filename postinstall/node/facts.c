@@ -16,6 +16,7 @@
 #include "postinstall/ha/steps.h"
 #include "postinstall/host/admins.h"
 #include "postinstall/host/host.h"
+#include "postinstall/libvirt/added_devices.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/libvirt.h"
@@ -139,6 +140,11 @@ static json_t *guest_json(const char *root, virDomainPtr domain)
         json_object_set_new(guest, "shut", json_true());
     if (digest)
         json_object_set_new(guest, "digest", json_string(digest));
+    rf_autofree char *xml =
+        digest && !state_file(root, name, "born") ? virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE) : NULL;
+    rf_autofree char *original = rf_domain_original(name, xml);
+    if (original)
+        json_object_set_new(guest, "copy_of", json_string(original));
     if (tuning && *tuning)
         json_object_set_new(guest, "tuning", json_string(tuning));
     rf_autofree char *path = rf_format("%s%s/%s/" RF_CONFIGURED_FILE, root, RF_STATE_GUESTS, name);

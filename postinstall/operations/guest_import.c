@@ -8,12 +8,10 @@
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/guest/disk.h"
 #include "postinstall/guest/exported_firmware.h"
-#include "postinstall/guest/image_header.h"
 #include "postinstall/import/appliance.h"
 #include "postinstall/import/convert.h"
 #include "postinstall/import/disk_parts.h"
 #include "postinstall/import/vzdump_unpack.h"
-#include "postinstall/libvirt/cdrom.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/pool.h"
 #include "postinstall/libvirt/uefi.h"
@@ -30,7 +28,6 @@
 #include "postinstall/secrets/secret.h"
 #include "postinstall/storage/image.h"
 
-#include <errno.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
@@ -289,32 +286,7 @@ int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const 
     return -1;
 }
 
-static int check_drive(const struct rf_node_guest *guest, rf_error **err)
-{
-    if (!guest->recipe->fetch.manual)
-        return rf_fail(err, RF_FAILED, "%s has no CD drive for your own ISOs; guests of the recipe `custom` have one",
-                       guest->asked->name);
-    if (rf_guest_placement(guest) == RF_GUEST_HA)
-        return rf_fail(err, RF_FAILED,
-                       "%s is highly available, and its other node would lack the ISO; copy the files "
-                       "over the network, or apply `ha: false` first",
-                       guest->asked->name);
-    return rf_guest_may_get_disk(guest, err);
-}
-
-static int copy_iso(const struct rf_node_guest *guest, const char *iso, const char *copy, rf_error **err)
-{
-    rf_autopoolshare struct rf_pool_share share = {0};
-    struct rf_step_env env = {0};
-    struct stat status;
-    if (stat(iso, &status) < 0)
-        return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", iso);
-    if (rf_pool_need(&env, guest->node, copy, (uint64_t)status.st_size, &share, err) < 0)
-        return -1;
-    return rf_copy_file(iso, copy, 0600, NULL, NULL, err);
-}
-
-static int create_boot_disk(rf_runner *runner, const struct rf_node_guest *guest, rf_error **err)
+int rf_guest_create_boot_disk(rf_runner *runner, const struct rf_node_guest *guest, rf_error **err)
 {
     if (rf_location_assign(guest, 0, false, err) < 0)
         return -1;
@@ -322,25 +294,4 @@ static int create_boot_disk(rf_runner *runner, const struct rf_node_guest *guest
     if (rf_disk_create_empty(runner, staged.paths[0], guest->disk, err) < 0)
         return -1;
     return place_all(guest, &staged, 1, NULL, (struct rf_fork){0}, err);
-}
-
-int rf_guest_insert_iso(rf_runner *runner, const struct rf_node_guest *guest, const char *iso, rf_error **err)
-{
-    const char *name = guest->asked->name;
-    rf_autofree char *copy = rf_node_installer_path(guest->node, name);
-    if (check_drive(guest, err) < 0 || rf_image_check_cdrom(iso, err) < 0 || copy_iso(guest, iso, copy, err) < 0 ||
-        (!rf_guest_settled(guest) && create_boot_disk(runner, guest, err) < 0))
-        return -1;
-    /* The path stays the same, so libvirt would otherwise see no change. */
-    if (rf_cdrom_change(guest->node->libvirt, name, NULL, err) < 0)
-        return -1;
-    return rf_cdrom_change(guest->node->libvirt, name, copy, err);
-}
-
-int rf_guest_eject_iso(const struct rf_node_guest *guest, rf_error **err)
-{
-    rf_autofree char *copy = rf_node_installer_path(guest->node, guest->asked->name);
-    if (check_drive(guest, err) < 0 || rf_cdrom_change(guest->node->libvirt, guest->asked->name, NULL, err) < 0)
-        return -1;
-    return rf_remove_file(copy, err);
 }

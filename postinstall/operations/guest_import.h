@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* Gives a guest of the profile a system from elsewhere: imported disks, or an ISO to install from. */
+/* Gives a guest of the profile a system from elsewhere: imported disks, or an empty one to install on. */
 #pragma once
 
 #include "base/run/command.h"
@@ -12,12 +12,8 @@
 int rf_guest_import(rf_runner *runner, const struct rf_node_guest *guest, const char *const *files, char **ret_kept,
                     rf_error **err);
 
-/* Copies `iso` into the pool and inserts it into the guest's CD drive. A guest without a system gets an empty disk;
- * the caller must hold the node's lock for that. */
-int rf_guest_insert_iso(rf_runner *runner, const struct rf_node_guest *guest, const char *iso, rf_error **err);
-
-/* Ejects the ISO and removes the copy. Succeeds if there is none. */
-int rf_guest_eject_iso(const struct rf_node_guest *guest, rf_error **err);
+/* Gives a guest without a system an empty boot disk. The caller holds the node's lock. */
+int rf_guest_create_boot_disk(rf_runner *runner, const struct rf_node_guest *guest, rf_error **err);
 
 /* Removes the temporary images of an import that was killed. */
 int rf_guest_import_clean(const rf_node_model *model, const char *name, rf_error **err);

@@ -10,18 +10,16 @@
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/domain.h"
-#include "postinstall/libvirt/domain_xml.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/model/capacity.h"
 #include "postinstall/model/directories.h"
 #include "postinstall/restore/download.h"
+#include "postinstall/restore/isolated_domain.h"
 #include "postinstall/restore/sandbox.h"
 #include "postinstall/restore/test_network.h"
 #include "postinstall/secrets/ca.h"
 
 #include <string.h>
-
-#define TAP "rft-%u"
 
 enum { PAUSE_SECONDS = 5, SECRETS_MAX = 1 << 20 };
 
@@ -40,7 +38,6 @@ struct test {
     rf_sandbox *sandbox;
     struct rf_test_network network;
     struct copy directory, subject;
-    unsigned taps;
 };
 
 static void copy_clear(struct copy *copy)
@@ -59,33 +56,6 @@ static void test_clear(struct test *test)
     copy_clear(&test->subject);
 }
 
-static void drop(xmlNode *parent, const char *const *names)
-{
-    for (; *names; names++)
-        for (xmlNode *child; (child = rf_xml_child(parent, *names));) {
-            xmlUnlinkNode(child);
-            xmlFreeNode(child);
-        }
-}
-
-static void set(xmlNode *node, const char *name, const char *value)
-{
-    xmlSetProp(node, (const xmlChar *)name, (const xmlChar *)value);
-}
-
-/* Every NIC becomes a tap device on no bridge. */
-static void detach_nics(struct test *test, xmlNode *devices)
-{
-    for (xmlNode *nic = devices->children; nic; nic = nic->next) {
-        if (!xmlStrEqual(nic->name, (const xmlChar *)"interface"))
-            continue;
-        rf_autofree char *tap = rf_format(TAP, test->taps++);
-        drop(nic, RF_ARGV("source", "target", "vlan", "port"));
-        set(nic, "type", "ethernet");
-        rf_xml_add(nic, "target", "dev", tap, NULL);
-    }
-}
-
 static int install_firmware(const struct test *test, struct copy *copy, xmlNode *os, rf_error **err)
 {
     const rf_node_model *model = copy->guest->node;
@@ -93,16 +63,8 @@ static int install_firmware(const struct test *test, struct copy *copy, xmlNode 
     copy->firmware = rf_records_firmware(model, copy->name, copy->uuid, files);
     if (rf_records_install_firmware(model, copy->name, copy->uuid, files, err) < 0)
         return -1;
-    const char *variables = copy->firmware.nvram;
-    drop(os, RF_ARGV("nvram"));
-    if (rf_exists(variables))
-        set(rf_xml_add_text(os, "nvram", variables), "format", strstr(variables, ".qcow2") ? "qcow2" : "raw");
+    rf_isolated_variables(os, copy->firmware.nvram);
     return 0;
-}
-
-static char *console_path(const struct copy *copy)
-{
-    return rf_node_path(copy->guest->node, "/var/log/libvirt/qemu/%s-console.log", copy->name);
 }
 
 /* The domain starts with the guest's disks, in order. A disk that is newer than the backup is left out, and so is an
@@ -119,7 +81,7 @@ static int attach_disks(struct test *test, const struct copy *copy, xmlNode *dev
     for (size_t i = 0; xmlStrEqual(next->name, (const xmlChar *)"disk"); i++) {
         xmlNode *disk = next;
         next = disk->next;
-        drop(disk, RF_ARGV("source", i < count ? "driver" : NULL));
+        rf_xml_remove(disk, RF_ARGV("source", i < count ? "driver" : NULL));
         if (i < manifest->disks_count && rf_sandbox_disk(test->sandbox, disk, copy->snapshot, i, err) < 0)
             return -1;
         if (i >= manifest->disks_count && i < count) {
@@ -130,40 +92,18 @@ static int attach_disks(struct test *test, const struct copy *copy, xmlNode *dev
     return 0;
 }
 
-/* The hardware that a restored guest would get, with nothing that leads to the real one. */
-static int adapt(struct test *test, struct copy *copy, xmlNode *domain, rf_error **err)
-{
-    xmlNode *devices = rf_xml_child(domain, "devices");
-    xmlNode *log = rf_xml_child(rf_xml_child(devices, "serial"), "log");
-    rf_autofree char *console = console_path(copy);
-    drop(domain, RF_ARGV("name", "uuid", "metadata"));
-    rf_xml_add_text(domain, "name", copy->name);
-    rf_xml_add_text(domain, "uuid", copy->uuid);
-    set(log, "file", console);
-    set(log, "append", "off");
-    detach_nics(test, devices);
-    if (install_firmware(test, copy, rf_xml_child(domain, "os"), err) < 0)
-        return -1;
-    return attach_disks(test, copy, devices, err);
-}
-
 static int boot(struct test *test, struct copy *copy, rf_error **err)
 {
     const rf_node_model *model = copy->guest->node;
     rf_autofree char *kept = rf_sandbox_path(test->sandbox, copy->snapshot, "files/state/kept.json");
-    rf_autoxml xmlDoc *domain = rf_domain_xml(copy->guest, false);
-    const unsigned first = test->taps;
     copy->name = rf_format("%s.restore-test", copy->guest->asked->name);
     copy->secrets = rf_json_load(kept, SECRETS_MAX, NULL);
     rf_uuid(model->profile->node.id, copy->name, copy->uuid);
-    if (adapt(test, copy, rf_xml_root(domain), err) < 0 ||
-        rf_sandbox_create(test->sandbox, copy->name, domain, err) < 0)
+    rf_autoxml xmlDoc *domain = rf_isolated_domain(copy->guest, copy->name, copy->uuid, &test->network);
+    if (install_firmware(test, copy, rf_xml_child(rf_xml_root(domain), "os"), err) < 0 ||
+        attach_disks(test, copy, rf_xml_child(rf_xml_root(domain), "devices"), err) < 0 ||
+        rf_sandbox_create(test->sandbox, copy->name, domain, err) < 0 || rf_test_network_adopt(&test->network, err) < 0)
         return -1;
-    for (unsigned i = first; i < test->taps; i++) {
-        rf_autofree char *tap = rf_format(TAP, i);
-        if (rf_test_network_adopt(test->backup, &test->network, tap, i == first, err) < 0)
-            return -1;
-    }
     return rf_domain_resume(model->libvirt, copy->name, err);
 }
 
@@ -192,7 +132,7 @@ static int await_probe(const struct test *test, const struct copy *copy, const s
 {
     const double deadline = rf_now() + rf_guest_patience(copy->guest, copy->guest->recipe->health_seconds);
     for (;; sleep(PAUSE_SECONDS)) {
-        rf_autofree char *words = NULL, *console = console_path(copy);
+        rf_autofree char *words = NULL, *console = rf_isolated_console(copy->guest->node, copy->name);
         const enum rf_health health = ask(test, copy, *probe, &words);
         if (rf_sandbox_check(test->sandbox, err) < 0)
             return -1;
@@ -276,7 +216,7 @@ int rf_restore_test(struct rf_backup *backup, const struct rf_node_guest *guest,
     const int fits = test.sandbox ? check_memory(guest, details, err) : -1;
     if (fits <= 0)
         return fits;
-    if (rf_test_network_create(backup, &test.network, err) < 0 ||
+    if (rf_test_network_create(backup->model, backup->env->runner, NULL, &test.network, err) < 0 ||
         (test.directory.guest && prove(&test, &test.directory, NULL, err) < 0) ||
         prove(&test, &test.subject, passed, err) < 0)
         return -1;

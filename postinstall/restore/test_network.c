@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/restore/test_network.h"
 
-#include "base/core/memory.h"
+#include "base/core/file.h"
+#include "base/core/json.h"
+#include "base/run/argv.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
 
 #define BRIDGE "guests"
+#define NAMED "/run/netns/%s"
+#define UNIT "richtfest-dns-%s.service"
 #define OWN_NAMESPACE "/proc/thread-self/ns/net"
 
 /* In the wrong namespace, a probe would pass by reaching the production guest. */
@@ -44,46 +48,75 @@ static json_t *dnsmasq_arguments(const rf_node_model *model)
     return words;
 }
 
-static int configure(struct rf_backup *backup, struct rf_test_network *network, rf_error **err)
+static int start_dnsmasq(const rf_node_model *model, struct rf_test_network *network, rf_error **err)
 {
-    rf_runner *runner = backup->env->runner;
-    rf_autofree char *node = rf_subnet_node(&backup->model->subnet);
-    rf_autofree char *address = rf_format("%s/%u", node, backup->model->subnet.prefix);
-    rf_autojson json_t *words = dnsmasq_arguments(backup->model);
-    rf_autofree const char **argv = rf_alloc((json_array_size(words) + 1) * sizeof(*argv));
+    rf_autojson json_t *words = dnsmasq_arguments(model);
+    rf_autofree char *unit = rf_format("--unit=" UNIT, network->name ?: "");
+    rf_autofree char *namespace = rf_format("--property=NetworkNamespacePath=" NAMED, network->name ?: "");
+    rf_autoargv struct rf_argv argv = {0};
+    if (network->name)
+        rf_argv_list(&argv, RF_ARGV("systemd-run", "--quiet", "--collect", unit, namespace));
     for (size_t i = 0; i < json_array_size(words); i++)
-        argv[i] = json_string_value(json_array_get(words, i));
-    if (rf_run_argv(runner, RF_ARGV("ip", "link", "set", "lo", "up"), err) < 0 ||
+        rf_argv_add(&argv, json_string_value(json_array_get(words, i)));
+    if (network->name)
+        return rf_argv_run(network->runner, &argv, 0, err);
+    rf_argv_add(&argv, NULL);
+    return rf_child_start(&(struct rf_child_command){.argv = argv.words}, &network->dns, err);
+}
+
+static int configure(const rf_node_model *model, struct rf_test_network *network, rf_error **err)
+{
+    rf_runner *runner = network->runner;
+    rf_autofree char *node = rf_subnet_node(&model->subnet), *thread = rf_format("%d", (int)gettid());
+    rf_autofree char *address = rf_format("%s/%u", node, model->subnet.prefix);
+    if ((network->name && rf_run_argv(runner, RF_ARGV("ip", "netns", "attach", network->name, thread), err) < 0) ||
+        rf_run_argv(runner, RF_ARGV("ip", "link", "set", "lo", "up"), err) < 0 ||
         rf_run_argv(runner, RF_ARGV("ip", "link", "add", BRIDGE, "up", "type", "bridge"), err) < 0 ||
         rf_run_argv(runner, RF_ARGV("ip", "address", "add", address, "dev", BRIDGE), err) < 0)
         return -1;
-    return rf_child_start(&(struct rf_child_command){.argv = argv}, &network->dns, err);
+    return start_dnsmasq(model, network, err);
 }
 
-int rf_test_network_create(struct rf_backup *backup, struct rf_test_network *ret_network, rf_error **err)
+int rf_test_network_create(const rf_node_model *model, rf_runner *runner, const char *name,
+                           struct rf_test_network *ret_network, rf_error **err)
 {
     rf_autofd int node = open(OWN_NAMESPACE, O_RDONLY | O_CLOEXEC);
     if (node < 0 || unshare(CLONE_NEWNET) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot create a network namespace");
-    *ret_network =
-        (struct rf_test_network){.created = true, .node = node, .isolated = open(OWN_NAMESPACE, O_RDONLY | O_CLOEXEC)};
+    *ret_network = (struct rf_test_network){.created = true,
+                                            .node = node,
+                                            .isolated = open(OWN_NAMESPACE, O_RDONLY | O_CLOEXEC),
+                                            .runner = runner,
+                                            .name = name};
     node = -1;
-    const int configured = configure(backup, ret_network, err);
+    const int configured = configure(model, ret_network, err);
     rf_test_network_leave(ret_network);
     return configured;
 }
 
-int rf_test_network_adopt(struct rf_backup *backup, const struct rf_test_network *network, const char *tap,
-                          bool connect, rf_error **err)
+/* A restore test and a trial may start at the same time. */
+static char *tap_name(const struct rf_test_network *network, unsigned number)
 {
-    rf_runner *runner = backup->env->runner;
+    return rf_format("%s-%u", network->name ? "rfc" : "rft", number);
+}
+
+char *rf_test_network_new_tap(struct rf_test_network *network)
+{
+    return tap_name(network, network->taps++);
+}
+
+int rf_test_network_adopt(struct rf_test_network *network, rf_error **err)
+{
     rf_autofree char *namespace = rf_format("/proc/%d/fd/%d", (int)getpid(), network->isolated);
-    if (rf_run_argv(runner, RF_ARGV("ip", "link", "set", tap, "netns", namespace), err) < 0)
-        return -1;
-    if (!connect)
-        return 0;
+    rf_autofree char *first = tap_name(network, network->adopted);
+    while (network->adopted < network->taps) {
+        rf_autofree char *tap = tap_name(network, network->adopted++);
+        if (rf_run_argv(network->runner, RF_ARGV("ip", "link", "set", tap, "netns", namespace), err) < 0)
+            return -1;
+    }
     rf_test_network_enter(network);
-    const int connected = rf_run_argv(runner, RF_ARGV("ip", "link", "set", tap, "master", BRIDGE, "up"), err);
+    const int connected =
+        rf_run_argv(network->runner, RF_ARGV("ip", "link", "set", first, "master", BRIDGE, "up"), err);
     rf_test_network_leave(network);
     return connected;
 }
@@ -96,4 +129,17 @@ void rf_test_network_close(struct rf_test_network *network)
     rf_guard_fd(&network->node);
     rf_guard_fd(&network->isolated);
     *network = (struct rf_test_network){0};
+}
+
+bool rf_test_network_exists(const char *name)
+{
+    rf_autofree char *path = rf_format(NAMED, name);
+    return rf_exists(path);
+}
+
+int rf_test_network_delete(rf_runner *runner, const char *name, rf_error **err)
+{
+    rf_autofree char *unit = rf_format(UNIT, name);
+    rf_run_service(runner, RF_ARGV("systemctl", "stop", unit), NULL); /* it may never have started */
+    return rf_test_network_exists(name) ? rf_run_argv(runner, RF_ARGV("ip", "netns", "delete", name), err) : 0;
 }

@@ -75,7 +75,7 @@ struct rf_secret *rf_secret_list(const struct rf_node_guest *guest, size_t *ret_
             add(&list, ret_count, rf_strdup(secret->name), secret->keep ? NULL : rf_strdup(secret->title),
                 secret->length, secret->keep);
     }
-    if (guest->directory) {
+    if (guest->directory && !rf_guest_foreign(guest)) { /* a foreign system cannot be given new ones */
         add_of_member(&list, ret_count, guest, RF_SECRET_SERVICE);
         add_of_member(&list, ret_count, guest, RF_SECRET_JOIN);
     }

@@ -30,6 +30,9 @@ bool rf_image_clones(const char *path);
 /* Reads the image's header, and on a volume its refcounts. */
 int rf_image_size(const char *path, struct rf_image_size *ret_size, rf_error **err);
 
+/* Whether no guest has written to the image, as far as its present state shows. False if it cannot be read. */
+bool rf_image_blank(const char *path);
+
 /* Only the length. A file need not be a valid image. */
 int rf_image_length(const char *path, uint64_t *ret_length, rf_error **err);
 

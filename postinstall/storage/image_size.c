@@ -84,3 +84,17 @@ int rf_image_length(const char *path, uint64_t *ret_length, rf_error **err)
     *ret_length = size.length ?: (uint64_t)status.st_size;
     return 0;
 }
+
+/* The first write allocates an L2 table, and QEMU enters that into the L1 table at once. */
+bool rf_image_blank(const char *path)
+{
+    rf_autofd int fd = open(path, O_RDONLY | O_CLOEXEC);
+    struct header header;
+    posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED); /* QEMU writes past the page cache */
+    if (!read_at(fd, &header, sizeof(header), 0) || memcmp(header.magic, "QFI\xfb", sizeof(header.magic)) != 0 ||
+        header.backing_offset || be32toh(header.l1_size) > TABLE_MAX / sizeof(uint64_t))
+        return false;
+    const size_t bytes = be32toh(header.l1_size) * sizeof(uint64_t);
+    rf_autofree char *table = rf_alloc(bytes + 1);
+    return read_at(fd, table, bytes, be64toh(header.l1_offset)) && rf_all_zero(table, bytes);
+}

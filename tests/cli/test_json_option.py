@@ -11,7 +11,7 @@ from test_commands import MACHINES, PROFILE, PROGRAM, TOP, run
 DOES_NOT_REPORT = {
     "new", "unlock", "state export", "recipe seed", "image customize", "image netboot",
     "guest console", "guest export", "guest import", "guest resize", "guest delete",
-    "guest cdrom", "pool login", "pool start", "pool prune", "pool forget",
+    "guest cdrom", "guest clone", "pool login", "pool start", "pool prune", "pool forget",
     "cluster ticket", "cluster join", "cluster sync", "cluster confirm", "cluster takeover", "cluster remove",
     "cluster drain", "cluster maintain", "cluster witness", "ha promote", "alerts test", "alerts login",
     "mail login", "directory login", "backup login", "backup confirm", "backup key", "backup restic",

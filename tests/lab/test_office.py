@@ -3,6 +3,7 @@
 
 RF_ARTEFACTS=DIR supplies DIR/nextcloud and DIR/dolibarr, unpacked, to images that were built without them."""
 
+import base64
 import hashlib
 import itertools
 import json
@@ -395,3 +396,19 @@ def test_nextcloud_and_an_app_are_upgraded_together(domain, cloud):
     assert json.loads(occ(cloud, "app:list", "--output=json"))["enabled"]["tasks"] == "0.99.0"
     cloud.program("nextcloud-health", "integrity")
     assert phone.download("offer.txt") == b"an offer"
+
+
+@pytest.mark.core
+def test_a_windows_guest_gets_join_data_with_its_accounts_password(domain):
+    def enrol(name, **options):
+        return domain.dc.program("enrol", **options, given={
+            "member": name.lower(), "fqdn": f"{name.lower()}.ad.test.example", "address": "10.20.0.90",
+            "computer": {"name": name, "password": "Aa1-windows-password"}, "join_data": True, "controller": DC})
+
+    blob = base64.b64decode(enrol("WIN1").stdout.removeprefix("join data: "))
+    for text in ("WIN1\0", "Aa1-windows-password\0", "ad.test.example\0", DC):
+        assert text.encode("utf-16-le") in blob
+    assert binds(domain.dc, "WIN1$", "Aa1-windows-password")
+    domain.dc.run("samba-tool", "computer", "create", "PC1")
+    refused = enrol("PC1", check=False)
+    assert refused.returncode == 2 and "another computer named PC1" in refused.stdout

@@ -20,6 +20,7 @@ from rehearsal_office import (PORTAL, TEXT, Office, alerted, an_hour_later, asse
                               run_backup_timer)
 from rehearsal_person import follow_one_person
 from rehearsal_pool import move_the_drives
+from rehearsal_trial import change_a_trial
 from richtfest_lab import host
 from richtfest_lab.benches.container import TOP, ip, wait_for
 from richtfest_lab.clients import rdp, web
@@ -418,6 +419,10 @@ def test_a_mistaken_rollback_of_the_crm_is_undone(node, office):
     assert "Afternoon GmbH" not in reloaded()
     node.succeed(*undo.split())
     assert "Afternoon GmbH" in reloaded()
+
+
+def test_a_trial_of_the_crm_is_changed_and_production_is_not(node, office, party):
+    change_a_trial(node, office, PARTY)
 
 
 def test_an_interrupted_restore_of_the_crm_resumes_and_revives_no_session(node, provider, office, party, employee,

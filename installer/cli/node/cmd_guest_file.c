@@ -12,6 +12,9 @@
 #include "postinstall/model/placement.h"
 #include "postinstall/operations/guest_export.h"
 #include "postinstall/operations/guest_file.h"
+#include "postinstall/operations/trial.h"
+
+#include <string.h>
 
 /* NULL where there are others than two, which was said. */
 static char **two_words(const struct rf_subcommand *self, int argc, char **argv, void *options, const char *wanted)
@@ -198,6 +201,17 @@ static int delete_guest(const char *guest, rf_error **err)
     return 0;
 }
 
+static int delete_trial(const char *name, rf_error **err)
+{
+    rf_autoonnode struct rf_on_node node = {0};
+    rf_autorunner rf_runner *runner = rf_runner_real();
+    if (rf_on_node_open_alone(&node, "richtfest guest delete", err) < 0 ||
+        rf_trial_delete(runner, node.model, name, err) < 0)
+        return -1;
+    printf("deleted %s and its network\n", name);
+    return 0;
+}
+
 struct delete_options {
     bool meant;
 };
@@ -219,7 +233,8 @@ static int delete (const struct rf_subcommand *self, int argc, char **argv)
     if (!options.meant)
         return rf_say_usage(
             self, "this permanently deletes the disk of %s and all its data; confirm with --with-its-disk", words[0]);
-    return delete_guest(words[0], &error) < 0 ? rf_say_error(error) : RF_OK;
+    const bool trial = strcmp(strrchr(words[0], '.') ?: "", RF_TRIAL_SUFFIX) == 0;
+    return (trial ? delete_trial : delete_guest)(words[0], &error) < 0 ? rf_say_error(error) : RF_OK;
 }
 
 const struct rf_subcommand rf_cmd_guest_delete = {

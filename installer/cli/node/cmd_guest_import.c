@@ -9,6 +9,7 @@
 #include "postinstall/import/appliance.h"
 #include "postinstall/libvirt/snapshot_disks.h"
 #include "postinstall/operations/guest_import.h"
+#include "postinstall/operations/install_media.h"
 #include "postinstall/operations/supersede.h"
 #include "postinstall/storage/image.h"
 
@@ -18,6 +19,7 @@
 
 struct options {
     bool replace, discard_newer, eject;
+    struct rf_install_media media;
 };
 
 static const struct rf_node_guest *find_guest(const rf_node_model *model, const char *name, rf_error **err)
@@ -146,8 +148,10 @@ static int import(const struct rf_subcommand *self, int argc, char **argv)
 
 /* 1 if the guest has no system yet and `locked` is false. Changing an ISO takes no lock, because a run that waits for
  * the guest's installation holds it. */
-static int change_medium(const char *name, const char *iso, bool locked, rf_error **err)
+static int change_medium(const char *name, const struct rf_install_media *media, bool locked, rf_error **err)
 {
+    const char *iso = media->iso;
+    rf_autosecret char *password = NULL;
     rf_autoonnode struct rf_on_node node = {0};
     rf_autorunner rf_runner *runner = rf_runner_real();
     if ((locked ? rf_on_node_claim(&node, name, RF_OP_IMPORT, err) : rf_on_node_open(&node, err)) < 0)
@@ -158,11 +162,14 @@ static int change_medium(const char *name, const char *iso, bool locked, rf_erro
     const bool first = iso && !rf_guest_settled(guest);
     if (first && !locked)
         return 1;
-    if ((iso ? rf_guest_insert_iso(runner, guest, iso, err) : rf_guest_eject_iso(guest, err)) < 0)
+    if ((iso ? rf_guest_insert_media(runner, guest, media, &password, err) : rf_guest_eject_media(guest, err)) < 0)
         return -1;
     printf(iso ? "inserted the ISO into %s\n" : "the CD drive of %s is empty\n", name);
-    if (first)
-        printf("run 'richtfest apply --node' to start the guest, then install it on its console\n");
+    if (password)
+        printf("the password in its answer file is shown only now: %s\n", password);
+    if (first || media->answers || media->drivers)
+        printf("run 'richtfest apply --node' to start the guest, then %s its console\n",
+               media->answers ? "watch the installation on" : "install it on");
     return 0;
 }
 
@@ -174,10 +181,13 @@ static int cdrom(const struct rf_subcommand *self, int argc, char **argv)
     const int count = rf_read_options(self, argc, argv, &options, &words);
     if (count != (options.eject ? 1 : 2))
         return count < 0 ? RF_USAGE : rf_say_usage(self, "expected a guest, and either an ISO or --eject");
-    const char *iso = options.eject ? NULL : words[1];
-    int result = change_medium(words[0], iso, false, &error);
+    const bool extras = options.media.answers || options.media.drivers;
+    if (options.eject && extras)
+        return rf_say_usage(self, "--eject removes all CDs, and takes no other option");
+    options.media.iso = options.eject ? NULL : words[1];
+    int result = change_medium(words[0], &options.media, extras, &error);
     if (result > 0)
-        result = change_medium(words[0], iso, true, &error);
+        result = change_medium(words[0], &options.media, true, &error);
     return result < 0 ? rf_say_error(error) : RF_OK;
 }
 
@@ -188,7 +198,10 @@ static const struct rf_option import_options[] = {
                    "go on although a copy or an unfinished live restore may have newer data"),
     {0}};
 static const struct rf_option cdrom_options[] = {
-    RF_OPTION_FLAG(struct options, eject, "eject", "eject the ISO and delete the node's copy of it"),
+    RF_OPTION_FLAG(struct options, eject, "eject", "eject all CDs and delete the node's copies"),
+    RF_OPTION_ONCE(struct options, media.answers, "answers", "PATH",
+                   "add a CD with Windows' answer file, or with a directory's files; only for blank disks"),
+    RF_OPTION_ONCE(struct options, media.drivers, "drivers", "ISO", "add a second ISO, such as one with drivers"),
     {0}};
 
 const struct rf_subcommand rf_cmd_guest_import = {
@@ -206,7 +219,7 @@ const struct rf_subcommand rf_cmd_guest_import = {
 
 const struct rf_subcommand rf_cmd_guest_cdrom = {
     .name = "guest cdrom",
-    .usage = "GUEST (ISO | --eject)",
+    .usage = "GUEST (ISO [--answers PATH] [--drivers ISO] | --eject)",
     .summary = "insert an ISO into a guest's CD drive, or eject it",
     .options = cdrom_options,
     .help = "For guests of the recipe 'custom', also while they run. The ISO is copied. A guest without a system gets\n"

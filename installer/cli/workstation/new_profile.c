@@ -273,7 +273,8 @@ static void put_guest(char **text, const struct guest *guest, const char *contro
     put(text, "    recipe: ", guest->recipe_name);
     if (!guest->recipe)
         return;
-    const bool in_domain = controller && guest->recipe->wants_directory != RF_DIRECTORY_NONE;
+    const bool in_domain = controller && guest->recipe->wants_directory != RF_DIRECTORY_NONE &&
+                           (guest->windows || !guest->recipe->fetch.manual);
     put_size(text, guest);
     if (in_domain)
         put(text, "    directory: ", controller);

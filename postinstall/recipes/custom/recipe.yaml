@@ -8,6 +8,8 @@ machine: {firmware: firmware, tpm: tpm, drivers: drivers, clock: clock, hyperv: 
 defaults: {cores: 2, memory: 2 GB, disk: 20 GB}
 minimums: {cores: 1, memory: 128 MB, disk: 64 MB}
 
+directory: optional
+
 settings:
   firmware:
     type: choice

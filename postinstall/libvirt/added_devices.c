@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+#include "postinstall/libvirt/added_devices.h"
+
+#include "base/core/memory.h"
+#include "base/core/printable.h"
+
+#include <string.h>
+
+#define CONSOLE_SUFFIX "-console.log"
+
+/* libvirt adds these by itself, or they follow from the guest's settings. */
+static const char *const usual[] = {"audio", "console",    "controller", "emulator", "graphics",
+                                    "input", "memballoon", "tpm",        "video",    "watchdog"};
+
+static bool starts_with(const char *text, const char *prefix)
+{
+    return text && strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static bool is(const xmlNode *device, const char *kind)
+{
+    return xmlStrEqual(device->name, (const xmlChar *)kind);
+}
+
+/* The serial numbers are those of domain_xml.c. A CD drive's own media are hidden files with the guest's name. */
+static char *added_disk(const struct rf_node_guest *guest, const xmlNode *disk)
+{
+    const xmlNode *source = rf_xml_child(disk, "source");
+    rf_autofree char *serial = (char *)xmlNodeGetContent(rf_xml_child(disk, "serial"));
+    rf_autofree char *target = rf_xml_attribute(rf_xml_child(disk, "target"), "dev");
+    rf_autofree char *path = rf_xml_attribute(source, "file") ?: rf_xml_attribute(source, "dev");
+    rf_autofree char *hidden = rf_format("/.%s.", guest->asked->name);
+    const bool own = serial && *serial &&
+                     (starts_with(guest->asked->name, serial) || starts_with(serial, "disk") ||
+                      strcmp(serial, "seed") == 0 || strcmp(serial, "artefacts") == 0);
+    if (!source || own || strstr(path ?: "", hidden))
+        return NULL;
+    return rf_format("the disk %s (%s)", target, path ?: "on a server");
+}
+
+static char *added_nic(const xmlNode *nic)
+{
+    rf_autofree char *port = rf_xml_attribute(rf_xml_child(nic, "target"), "dev");
+    rf_autofree char *mac = rf_xml_attribute(rf_xml_child(nic, "mac"), "address");
+    return starts_with(port, RF_PORT_PREFIX) || starts_with(port, RF_LAN_PORT_PREFIX) ? NULL
+                                                                                      : rf_format("the NIC %s", mac);
+}
+
+/* Of the other kinds, those beyond the number in the new definition. */
+static char *added_other(const xmlNode *device, const xmlNode *next)
+{
+    size_t number = 0;
+    for (size_t i = 0; i < RF_COUNT(usual); i++)
+        if (is(device, usual[i]))
+            return NULL;
+    for (const xmlNode *earlier = device; earlier; earlier = earlier->prev)
+        number += xmlStrEqual(earlier->name, device->name);
+    return number > rf_xml_count(next, (const char *)device->name) ? rf_format("a <%s> device", device->name) : NULL;
+}
+
+/* Its address in the guest may be taken now. */
+static void copy_host_device(xmlNode *device, xmlDoc *next, xmlNode *devices)
+{
+    rf_xml_remove(xmlAddChild(devices, xmlDocCopyNode(device, next, 1)), (const char *const[]){"address", NULL});
+}
+
+char *rf_added_devices_keep(const struct rf_node_guest *guest, const xmlDoc *former, xmlDoc *next)
+{
+    xmlNode *devices = rf_xml_child(rf_xml_root(next), "devices");
+    char *list = NULL;
+    for (xmlNode *device = xmlFirstElementChild(rf_xml_child(rf_xml_root(former), "devices")); device;
+         device = xmlNextElementSibling(device)) {
+        if (is(device, "hostdev")) {
+            copy_host_device(device, next, devices);
+            continue;
+        }
+        rf_autofree char *lost = is(device, "disk")        ? added_disk(guest, device)
+                                 : is(device, "interface") ? added_nic(device)
+                                                           : added_other(device, devices);
+        if (lost)
+            rf_append(&list, "%s%s", list ? ", " : "", rf_printable(lost));
+    }
+    return list;
+}
+
+/* A copy keeps the path of the console's log, which only one of the two can open. */
+char *rf_domain_original(const char *name, const char *xml)
+{
+    rf_autoxml xmlDoc *document = xml ? rf_xml_parse("domain", xml, NULL) : NULL;
+    const xmlNode *serial = document ? rf_xml_child(rf_xml_child(rf_xml_root(document), "devices"), "serial") : NULL;
+    rf_autofree char *log = rf_xml_attribute(rf_xml_child(serial, "log"), "file");
+    char *start = log ? strrchr(log, '/') : NULL, *end = start ? strstr(start, CONSOLE_SUFFIX) : NULL;
+    if (!end)
+        return NULL;
+    *end = '\0';
+    return strcmp(start + 1, name) == 0 ? NULL : rf_strdup(start + 1);
+}

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* Devices that an administrator has added to a guest with Cockpit or virsh. */
+#pragma once
+
+#include "postinstall/libvirt/xml.h"
+#include "postinstall/model/node.h"
+
+/* Copies the host's USB and PCI devices from the `former` definition into the `next` one. Returns a list of the other
+ * added devices, which `next` lacks, or NULL; the caller frees it. Pure. */
+char *rf_added_devices_keep(const struct rf_node_guest *guest, const xmlDoc *former, xmlDoc *next);
+
+/* The guest whose definition `xml` was copied, as by virt-clone, if its name is not `name`; else NULL. Free it. */
+char *rf_domain_original(const char *name, const char *xml);

@@ -1,0 +1,156 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Proxmox VE's backups, answer files, clones and added devices, in a container with the image's libvirt and QEMU."""
+
+import hashlib
+import json
+import os
+import random
+import re
+import subprocess
+
+import pytest
+import test_import
+from test_import import BOTH, DISKS, TOP, apply_and_boot, boot, configure, files, overwrite, refused, richtfest
+
+from conftest import LOGS
+from richtfest_lab import host
+from richtfest_lab.benches.container import wait_for
+from richtfest_lab.inputs import vma
+from richtfest_lab.nodes.container_node import POOL, STATE, running_node
+
+pytestmark = pytest.mark.core
+prepared, node = test_import.prepared, test_import.node
+SAMPLE = TOP / "tests/cli/vzdump/two-disks"
+UUID = "00000000-0000-4000-8000-000000000100"
+ANSWERS = "/run/richtfest-seeds/box.answers.iso"
+SECOND = """  - {name: twin, recipe: custom, cores: 1, memory: 128 MiB, disk: 1 GiB, data_disks: [{size: 9 MiB}],
+     settings: {health: running}}
+"""
+BY_HAND = {
+    "usb": "<hostdev type='usb'><source startupPolicy='optional'><vendor id='0x1234'/><product id='0x5678'/></source>"
+           "</hostdev>",
+    "nic": "<interface type='user'><mac address='52:54:00:00:00:77'/></interface>"}
+
+
+@pytest.fixture(scope="module")
+def empty(program):
+    yield from running_node(os.path.join(LOGS, "platforms"), program)
+
+
+def test_a_backup_from_proxmoxs_writer_has_its_checksums(node):
+    checksums = {name: value for value, name in re.findall(r"(\w{64})  (\S+)", SAMPLE.with_suffix(".txt").read_text())}
+    node.path("/root/vm.vma.zst").write_bytes(SAMPLE.with_suffix(".vma.zst").read_bytes())
+    refused(node, "firmware: uefi", "guest", "import", "box", "/root/vm.vma.zst")
+    configure(node, drivers="plain, firmware: uefi")
+    output = richtfest(node, "guest", "import", "box", "/root/vm.vma.zst")
+    assert all(hint in output for hint in ("`drivers: virtio-scsi`", f"`uuid: {UUID}`", "not imported: efidisk0"))
+    for disk, stream in zip(DISKS, ("drive-scsi1", "drive-scsi0"), strict=True):
+        node.run("qemu-img", "check", disk)
+        node.run("qemu-img", "convert", "-O", "raw", disk, "/tmp/raw")
+        assert hashlib.sha256(node.path("/tmp/raw").read_bytes()).hexdigest() == checksums[stream]
+
+
+def test_a_shuffled_backup_boots_on_virtio_scsi_and_a_truncated_one_leaves_nothing(node):
+    disks = {"scsi0": node.path("/root/boot").read_bytes(), "scsi1": node.path("/root/data").read_bytes()}
+    whole = vma.archive(disks, change=lambda clusters: random.Random(1).sample(clusters, len(clusters)))
+    configure(node, drivers=f"virtio-scsi, uuid: {UUID}")
+    node.path("/root/vm.vma").write_bytes(whole[:whole.rindex(b"VMAE")])
+    refused(node, "truncated", "guest", "import", "box", "/root/vm.vma")
+    node.path("/root/vm.vma").write_bytes(whole)
+    richtfest(node, "guest", "import", "box", "/root/vm.vma")
+    for disk, source in zip(DISKS, ("/root/boot", "/root/data"), strict=True):
+        node.run("qemu-img", "compare", source, disk)
+    assert apply_and_boot(node) == "system\nbooted from disk\n"  # the BIOS offers only a SCSI disk that may boot
+    assert node.virsh("dumpxml", "box").count("bus='scsi'") == 2
+    assert UUID in node.virsh("qemu-monitor-command", "--hmp", "box", "info uuid")
+    richtfest(node, "guest", "snapshot", "box", "running")
+
+
+def test_an_answer_file_is_attached_only_while_the_disks_are_blank(node, tmp_path):
+    (tmp_path / "boot").write_bytes(node.path("/root/boot").read_bytes()[:2048])
+    node.path("/root/own.iso").write_bytes(subprocess.check_output(
+        [host.need("xorriso", "xorriso"), "-as", "mkisofs", "-quiet", "-b", "boot", "-no-emul-boot", tmp_path]))
+    insert = ("guest", "cdrom", "box", "/root/own.iso", "--answers", "/root/a.xml", "--drivers", "/root/own.iso")
+    for text, error in (("{{pasword}}", "unknown placeholder"), ("{{join_data}}", "has no `directory`")):
+        node.path("/root/a.xml").write_text(f"<unattend>{text}</unattend>")
+        assert error in node.run("richtfest", *insert, check=False).stdout and not node.path(ANSWERS).exists()
+    node.path("/root/a.xml").write_text("<unattend>{{name}} {{password}}</unattend>")
+    password = re.search(r"only now: (\S+)", richtfest(node, *insert))[1]
+    assert apply_and_boot(node) == "booted from CD\n"
+    assert re.search(rf"sdc +{ANSWERS}\n.*sds +\S+drivers.iso", node.virsh("domblklist", "box"), re.S)
+    content = subprocess.check_output(["bsdtar", "-xOf", node.path(ANSWERS), "autounattend.xml"], text=True)
+    assert content == f"<unattend>box {password}</unattend>"
+    richtfest(node, "watch-guests")
+    assert ANSWERS in node.virsh("domblklist", "box") and ANSWERS not in node.virsh("dumpxml", "--inactive", "box")
+
+    node.virsh("qemu-monitor-command", "--hmp", "box", 'qemu-io -d sata0-0-0 "write 1M 4k"')
+    richtfest(node, "watch-guests")
+    assert ANSWERS not in node.virsh("domblklist", "box") and not node.path(ANSWERS).exists()
+    assert node.run("grep", "-rqF", password, STATE, "/var/log", "/etc/libvirt", check=False).returncode == 1
+    node.virsh("destroy", "box")
+    refused(node, "which an answer file would erase", *insert)
+    richtfest(node, "guest", "cdrom", "box", "--eject")
+    assert ".iso" not in node.virsh("domblklist", "box") + "".join(files(node))
+
+    richtfest(node, "guest", "delete", "box", "--with-its-disk")
+    node.run("sh", "-c", "mkdir -p /root/cd/conf; echo router >/root/cd/conf/config.xml")
+    richtfest(node, *insert[:5], "/root/cd")
+    assert subprocess.check_output(["bsdtar", "-xOf", node.path(ANSWERS), "conf/config.xml"]) == b"router\n"
+    node.run("qemu-io", "-c", "write 1M 4k", DISKS[0])
+    richtfest(node, "apply", "--node")
+    assert ANSWERS not in node.virsh("domblklist", "box") and not node.path(ANSWERS).exists()
+
+
+def test_a_clone_has_the_data_and_an_identity_of_its_own(node):
+    richtfest(node, "guest", "import", "box", "/root/boot", "/root/data")
+    node.configure(test_import.PROFILE.format(disks="{size: 9 MiB}", drivers="plain", more="") + SECOND)
+    assert apply_and_boot(node) == BOTH
+    richtfest(node, "guest", "clone", "box", "twin")
+    refused(node, "twin already has a disk", "guest", "clone", "box", "twin")
+    overwrite(node, 1, "changed\n")
+    richtfest(node, "apply", "--node")
+    wait_for(lambda: node.path("/var/log/libvirt/qemu/twin-console.log").read_text() == BOTH, "the clone's boot")
+    lineages = [json.loads(node.path(f"{STATE}/guests/{name}/lineage.json").read_text()) for name in ("box", "twin")]
+    assert lineages[0]["id"] != lineages[1]["id"] and not node.path(f"{POOL}/clone.partial").exists()
+    node.virsh("destroy", "twin")
+    richtfest(node, "guest", "delete", "twin", "--with-its-disk")
+
+
+def test_a_trial_is_isolated_and_leaves_nothing(node):
+    richtfest(node, "guest", "import", "box", "/root/boot", "/root/data")
+    assert apply_and_boot(node) == BOTH
+    before = sorted(os.listdir(node.path(POOL)))
+    richtfest(node, "guest", "clone", "box", "--trial")
+    wait_for(lambda: node.path("/var/log/libvirt/qemu/box.trial-console.log").read_text() == BOTH, "the trial's boot")
+    links = node.run("ip", "-n", "box.trial", "-brief", "link").stdout
+    assert re.findall(r"^\S+", links, re.M)[-2:] == ["guests", "rfc-0"] and "rfc-" not in node.run("ip", "link").stdout
+    assert ":67 " in node.run("ss", "-N", "box.trial", "-Hlun").stdout
+    node.virsh("qemu-monitor-command", "--hmp", "box.trial", 'qemu-io -d sata0-0-3 "write -P 65 512 8"')
+    refused(node, "box.trial exists", "guest", "clone", "box", "--trial")
+    richtfest(node, "watch-guests")
+    assert apply_and_boot(node) == BOTH and node.virsh("domstate", "box.trial") == "running"
+    richtfest(node, "guest", "delete", "box.trial", "--with-its-disk")
+    assert node.virsh("list", "--all", "--name") == "box" and sorted(os.listdir(node.path(POOL))) == before
+    assert not node.run("ip", "netns").stdout and not node.is_active("richtfest-dns-box.trial")
+
+
+def test_devices_that_were_added_by_hand_are_kept_or_named(node):
+    richtfest(node, "guest", "import", "box", "/root/boot", "/root/data")
+    richtfest(node, "apply", "--node")
+    node.virsh("destroy", "box")
+    for device in BY_HAND.values():
+        node.virsh("attach-device", "--config", "box", "/dev/stdin", input=device)
+    configure(node, drivers="virtio")
+    output = node.run("richtfest", "apply", "--node", check=False).stdout
+    assert "add them again: the NIC 52:54:00:00:00:77\n" in output
+    assert "0x5678" in node.virsh("dumpxml", "--inactive", "box")
+
+
+def test_a_copy_by_virt_clone_is_recognized(node):
+    richtfest(node, "guest", "import", "box", "/root/boot", "/root/data")
+    assert boot(node, "richtfest", "apply", "--node") == BOTH
+    copy = re.sub(r"<uuid>.*|<mac .*", "", node.virsh("dumpxml", "--inactive", "box"))
+    node.virsh("define", "/dev/stdin", input=copy.replace("<name>box<", "<name>box-clone<"))
+    output = richtfest(node, "apply", "--node")
+    node.virsh("undefine", "box-clone")
+    assert "this copy keeps box from starting, so use 'richtfest guest clone'" in output
