@@ -51,7 +51,8 @@ def compare_vzdump(node: ContainerNode) -> tuple[float, float]:
     vma.write_file(node.path("/srv/vm.vma"), node.path("/srv/raw"))
     node.run("zstd", "-1", "--quiet", "--rm", "/srv/vm.vma")
     for _ in range(ROUNDS):
-        floors.append(measure(node, source, "sh", "-c", f"zstd -dq --sparse -o {POOL}/plain {source}; sync {POOL}/plain"))
+        plain = f"zstd -dq --sparse -o {POOL}/plain {source}; sync {POOL}/plain"
+        floors.append(measure(node, source, "sh", "-c", plain))
         node.run("rm", f"{POOL}/plain")
         ours.append(measure(node, source, "python3", "-c", PEAK, "richtfest", "guest", "import", "box", source))
         node.run("qemu-img", "compare", "/srv/raw", f"{POOL}/box.qcow2")

@@ -20,6 +20,7 @@ from rehearsal_office import (PORTAL, TEXT, Office, alerted, an_hour_later, asse
                               run_backup_timer)
 from rehearsal_person import follow_one_person
 from rehearsal_pool import move_the_drives
+from rehearsal_second_site import continue_at_second_site
 from rehearsal_trial import change_a_trial
 from richtfest_lab import host
 from richtfest_lab.benches.container import TOP, ip, wait_for
@@ -39,7 +40,6 @@ from richtfest_lab.network.publisher import Publisher, app_archive
 from richtfest_lab.network.relay import relay
 from richtfest_lab.nodes.container_node import ADDRESS, CLIENTS, NO_APT_SOURCES, POOL, STATE, in_network
 from richtfest_lab.nodes.customer import GUESTS, NO_DISKS, REPOSITORY, WITHOUT_NEXTCLOUD, customer_node
-from richtfest_lab.nodes.second_site import SECOND_ADDRESS, second_site
 from richtfest_lab.nodes.workstation import Workstation
 from richtfest_lab.page.browser import chromium
 
@@ -580,24 +580,4 @@ def test_the_drives_move_to_a_new_pool_which_then_fills_up(node, provider, offic
 
 def test_the_crm_continues_from_its_copy_at_a_second_site(node, office, program):
     """The last chapter, because the first node is lost in it."""
-    def idle():
-        return "richtfest-" not in second.run("systemctl", "list-jobs").stdout
-
-    guests = ["dc1", "crm"]
-    with second_site(node, program, guests) as second:
-        wait_for(lambda: all(second.path(f"{POOL}/copies/{guest}/point.json").exists() for guest in guests),
-                 "the first copies", 1200, 5)
-        office.crm("bernd").create("party.party", name="Copied GmbH")
-        node.succeed("guest", "replicate", "crm")
-        node.save_journal()
-        node.power_off()
-        failover = second.spawn("richtfest", "guest", "failover", *guests, "--source-is-off")
-        print(failover.communicate(timeout=1800)[0])
-        assert failover.returncode == 0
-        second.run("richtfest", "cluster", "sync", check=False)
-        wait_for(idle, "the second node's run", 1800, 5)
-        with relay(node.world, SECOND_ADDRESS, 443) as https:
-            office.site.port = https
-            assert "Copied GmbH" in office.parties("bernd")
-        # The command fails with Nextcloud, which was lost with the first node.
-        assert "crm: sent" in second.run("richtfest", "mail", "test", "ops@test.example", check=False).stdout
+    continue_at_second_site(node, office, program)

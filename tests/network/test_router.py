@@ -13,7 +13,8 @@ from house import GOLDEN, WORLD, missing, run
 from lan import CAMPUS, GUESTS, Lan, cards, lan_address
 
 ROUTER, LEASE, EVERYONE = lan_address("v20"), "192.168.20.77", "ff:ff:ff:ff:ff:ff"
-NAT = 'add table ip n; add chain ip n c { type nat hook postrouting priority 100; }; add rule ip n c oif eth0 masquerade'
+NAT = ("add table ip n; add chain ip n c { type nat hook postrouting priority 100; }; "
+       "add rule ip n c oif eth0 masquerade")
 
 
 @pytest.fixture(scope="module")
