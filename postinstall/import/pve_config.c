@@ -45,12 +45,25 @@ static size_t key_length(const char *line)
     return islower((unsigned char)*line) && line[length] == ':' ? length : 0;
 }
 
+/* Other files, such as YAML, have the same syntax. */
+static bool has_known_key(const char *text)
+{
+    rf_autofree char *lines = rf_format("\n%s", text);
+    for (size_t i = 0; i < RF_COUNT(accounted) + RF_COUNT(buses); i++) {
+        rf_autofree char *start = i < RF_COUNT(accounted) ? rf_format("\n%s:", accounted[i])
+                                                          : rf_format("\n%s0:", buses[i - RF_COUNT(accounted)]);
+        if (strstr(lines, start))
+            return true;
+    }
+    return false;
+}
+
 bool rf_pve_config_detect(const char *text, size_t size)
 {
     const char *line = text;
     while (*line == '#' || *line == '\r' || *line == '\n')
         line += strcspn(line, "\n") + (strchr(line, '\n') != NULL);
-    return strlen(text) == size && key_length(line);
+    return strlen(text) == size && key_length(line) && has_known_key(text);
 }
 
 static void take_line(struct rf_pve_config *config, char *line)

@@ -17,6 +17,7 @@ from richtfest_lab import host
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.inputs import vma
 from richtfest_lab.nodes.container_node import POOL, STATE, running_node
+from richtfest_lab.nodes.pooled_site import add_xfs
 
 pytestmark = pytest.mark.core
 prepared, node = test_import.prepared, test_import.node
@@ -34,7 +35,8 @@ BY_HAND = {
 
 @pytest.fixture(scope="module")
 def empty(program):
-    yield from running_node(os.path.join(LOGS, "platforms"), program)
+    yield from running_node(os.path.join(LOGS, "platforms"), program,
+                            lambda node: (add_xfs(node, POOL) / "base").mkdir())
 
 
 def test_a_backup_from_proxmoxs_writer_has_its_checksums(node):

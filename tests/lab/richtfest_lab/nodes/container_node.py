@@ -8,7 +8,7 @@ import shlex
 import shutil
 import subprocess
 import textwrap
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import pytest
 
@@ -143,11 +143,13 @@ class ContainerNode(Container):
         return bool(self.run("systemctl", "is-active", "--quiet", unit, check=False).returncode == 0)
 
 
-def running_node(folder: str, program: str) -> Iterator[ContainerNode]:
-    """The body of a fixture."""
+def running_node(folder: str, program: str,
+                 prepare: Callable[[ContainerNode], object] = lambda node: None) -> Iterator[ContainerNode]:
+    """The body of a fixture. `prepare` gets the node before it starts."""
     shutil.rmtree(folder, ignore_errors=True)
     try:
         with contextlib.closing(ContainerNode(folder, program)) as node:
+            prepare(node)
             node.start()
             yield node
     except LabMissing as missing:

@@ -185,8 +185,9 @@ static void types_are_listed(void **state)
     (void)state;
     rf_autofree char *names = rf_setting_type_names();
     assert_string_equal(
-        names, "boolean, country, email, host, integer, netbios, realm, sha256, text, url, choice, dial, names, paths, "
-               "accounts, shares, compose, variables, url_path, values, files");
+        names,
+        "boolean, country, email, host, integer, netbios, realm, sha256, text, url, uuid, choice, dial, names, paths, "
+        "accounts, shares, compose, variables, url_path, values, files");
     assert_null(rf_setting_type("colour"));
 }
 
