@@ -40,7 +40,7 @@ def test_a_good_one_is_valid():
     ("firmware", "efi", "did you mean 'uefi'?"),
     ("tpm", "true", "a TPM requires UEFI; also set 'firmware: uefi'"),
     ("tpm", "yes please", "is neither true nor false"),
-    ("drivers", "ide", "use virtio, plain"),
+    ("drivers", "ide", "use virtio, virtio-scsi, plain"),
     ("port", "0", "0 is out of range; use 1 to 65535"),
     ("healthy", "tcp", "did you mean 'health'?"),
 ])

@@ -79,7 +79,7 @@ def test_windows_gets_the_machine_that_it_requires():
     assert (guest["name"], guest["recipe"], guest["memory"]) == ("datev", "custom", "8 GB")
     assert guest["settings"].items() >= {"firmware": "uefi", "tpm": True, "port": 3389}.items()
     assert uncommented("memory|disk|settings", "--guests", "datev=custom")["guests"] == [guest]
-    assert uncommented("reach", "--guests", "datev=windows,active-directory")["guests"][0]["reach"] == ["dc1"]
+    assert new("--guests", "datev=windows,active-directory")["guests"][0]["directory"] == "dc1"
 
 
 def test_comments_show_users_groups_and_shares():

@@ -75,7 +75,7 @@ def test_a_system_of_the_customer_is_told_how_to_join(office):
         guests = [DC, {"name": "win1", "recipe": "custom", "directory": directory}]
         return run("check", "-", stdin=json.dumps(yaml.safe_load(plus("")) | {"guests": guests} | sections)).stderr
 
-    assert "replace this key with `reach: [dc1]`, and join the domain in the guest" in error("dc1")
+    assert not error("dc1")
     assert "remove this key, and join the domain in the guest" in error("office", directories=[office])
 
 

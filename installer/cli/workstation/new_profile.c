@@ -278,9 +278,6 @@ static void put_guest(char **text, const struct guest *guest, const char *contro
     put_size(text, guest);
     if (in_domain)
         put(text, "    directory: ", controller);
-    else if (controller && guest->windows)
-        rf_append(text, "    # To join the domain; add file servers too (docs/how-to/office.md):\n    # reach: [%s]\n",
-                  controller);
     put_settings(text, guest, in_domain, domain);
 }
 
