@@ -48,10 +48,11 @@ static size_t key_length(const char *line)
 /* Other files, such as YAML, have the same syntax. */
 static bool has_known_key(const char *text)
 {
+    static const char *const others[] = {"ide0", "sata0", "scsi0", "virtio0", "machine", "vga"};
     rf_autofree char *lines = rf_format("\n%s", text);
-    for (size_t i = 0; i < RF_COUNT(accounted) + RF_COUNT(buses); i++) {
-        rf_autofree char *start = i < RF_COUNT(accounted) ? rf_format("\n%s:", accounted[i])
-                                                          : rf_format("\n%s0:", buses[i - RF_COUNT(accounted)]);
+    for (size_t i = 0; i < RF_COUNT(accounted) + RF_COUNT(others); i++) {
+        const char *key = i < RF_COUNT(accounted) ? accounted[i] : others[i - RF_COUNT(accounted)];
+        rf_autofree char *start = rf_format("\n%s:", key);
         if (strstr(lines, start))
             return true;
     }
