@@ -12,9 +12,9 @@ from richtfest_lab.errors import LabMissing
 def download(package: str, folder: pathlib.Path) -> pathlib.Path:
     """Returns the package's file. `folder` must be empty."""
     root = node_root()
-    source = pathlib.Path(root, "etc/apt/sources.list").read_text().splitlines()[0]
+    sources = pathlib.Path(root, "etc/apt/sources.list").read_text()
     (folder / "lists/partial").mkdir(parents=True)
-    (folder / "sources.list").write_text(source.replace("signed-by=", f"signed-by={root}") + "\n")
+    (folder / "sources.list").write_text(sources.replace("signed-by=", f"signed-by={root}"))
     settings = (f"Dir::Etc::SourceList={folder}/sources.list", "Dir::Etc::SourceParts=-", f"Dir::Cache={folder}",
                 f"Dir::State::Lists={folder}/lists", "Acquire::Languages=none", "APT::Sandbox::User=root")
     for action in (["update"], ["download", package]):
