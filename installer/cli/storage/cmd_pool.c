@@ -204,8 +204,9 @@ static int check_lost(const char *pool, const json_t *guests, bool confirmed, rf
 /* Kept disks, and those of other virtual machines. Only its link tells which volume such a disk is. */
 static int refuse_remaining(const json_t *record, const char *pool, rf_error **err)
 {
-    const bool files = !rf_pool_ops_of(record)->volumes && !rf_pool_shared(record) && rf_pool_available("", pool);
-    rf_autofree char *pattern = rf_format("%s/%s/" RF_POOL_IMAGES "/*", files ? RF_POOLS_DIR : RF_POOL_LINKS, pool);
+    const bool available = rf_pool_available("", pool);
+    const bool files = available && !rf_pool_ops_of(record)->volumes && !rf_pool_shared(record);
+    rf_autofree char *pattern = rf_format("%s/%s/" RF_POOL_IMAGES "/*", available ? RF_POOLS_DIR : RF_POOL_LINKS, pool);
     rf_autofree char *list = NULL;
     RF_CLEANUP(globfree) glob_t found = {0};
     glob(pattern, 0, NULL, &found);
