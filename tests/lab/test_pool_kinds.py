@@ -214,6 +214,9 @@ def test_a_full_pool_pauses_its_guest_until_there_is_space(site):
 
 @pytest.mark.parametrize("kind", ["nfs", "smb"])
 def test_a_server_that_rejects_writes_raises_an_alert(site):
+    if site.server.secret:
+        site.log_in(site.server.secret)
+    site.node.richtfest("pool start bulk")
     assert not site.node.pool_problems()
     subprocess.run(["mount", "-o", "remount,ro", site.server.data], check=True)
     assert "rejects writes" in str(site.node.pool_problems()["pool/bulk/degraded"])
