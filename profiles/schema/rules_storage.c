@@ -4,6 +4,7 @@
 #include "profiles/schema/level.h"
 #include "profiles/schema/rule.h"
 
+#include <ctype.h>
 #include <string.h>
 
 static bool level_is_known(const struct rf_rule_run *run)
@@ -156,12 +157,26 @@ static void check_pool_keys(const struct rf_rule_run *run, size_t index)
     }
 }
 
+/* With one slash after each part, so that it is a prefix of the directories within it. Only NFS paths have case. */
+static char *canonical_source(const struct rf_pool *pool)
+{
+    rf_autofree char *source = rf_pool_source(pool);
+    char *result = NULL;
+    for (char *rest = source, *part; (part = strsep(&rest, "/"));) {
+        for (char *c = part; *c && (!result || !pool->path); c++)
+            *c = (char)tolower((unsigned char)*c);
+        if (*part && strcmp(part, ".") != 0)
+            rf_append(&result, "%s/", part);
+    }
+    return result;
+}
+
 static bool share_storage(const struct rf_pool *one, const struct rf_pool *other)
 {
-    rf_autofree char *first = rf_pool_source(one), *second = rf_pool_source(other);
+    rf_autofree char *first = canonical_source(one), *second = canonical_source(other);
     if (one->wwn && other->wwn)
         return strcasecmp(one->wwn, other->wwn) == 0;
-    return one->kind != RF_POOL_CEPH && first && second && strcmp(first, second) == 0;
+    return one->kind != RF_POOL_CEPH && first && second && strncmp(first, second, strnlen(second, strlen(first))) == 0;
 }
 
 static void check_network_pool(const struct rf_rule_run *run, size_t index)
@@ -175,7 +190,9 @@ static void check_network_pool(const struct rf_rule_run *run, size_t index)
     rf_autofree char *entry = pool_path(run, index, NULL);
     for (size_t i = 0; i < index; i++)
         if (share_storage(pool, &run->profile->storage.pools[i]))
-            rf_rule_report(run, entry, "an earlier pool has the same directory or LUN; give each its own");
+            rf_rule_report(
+                run, entry,
+                "an earlier pool has the same directory or LUN, or one contains the other; give each its own");
     if (pool->kind == RF_POOL_CEPH && pool->user && strncmp(pool->user, "client.", strlen("client.")) == 0)
         rf_rule_report(run, user, "write the name without `client.`");
 }

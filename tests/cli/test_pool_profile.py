@@ -9,6 +9,7 @@ from conftest import PROGRAM, TOP
 
 BULK = {"name": "bulk", "kind": "xfs", "disks": {"match": {"serial": "BULK*"}}, "level": "raid1"}
 SAN = {"name": "san", "kind": "iscsi", "server": "san", "target": "iqn.2026-01.example:a", "wwn": "0x" + "6" * 32}
+NAS = {"name": "nas", "kind": "nfs", "server": "nas", "path": "/export"}
 BOX = {"name": "box", "recipe": "debian"}
 
 
@@ -50,6 +51,8 @@ def test_the_node_creates_the_pool_before_its_guests(plan):
     ([{"name": "nas", "kind": "smb", "server": "nas", "share": "a", "user": "a,uid=0"}], BOX, 0, "user name"),
     ([SAN | {"encrypted": True}], BOX, 0, "`encrypted: false`"),
     ([SAN, SAN | {"name": "second"}], BOX, 0, "the same directory or LUN"),
+    *(([NAS, NAS | {"name": "second", "server": "NAS", "path": path}], BOX, 0, "the same directory or LUN")
+      for path in ("/export/", "//export", "/export/.", "/export/images")),
     ("bulk", BOX, 0, "storage.pools"),
     (["bulk"], BOX, 0, "storage.pools[0]"),
     ([BULK | {"level": "raid6", "disks": {"count": 2}}], BOX, 2, "`raid6` needs 4"),
