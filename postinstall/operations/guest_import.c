@@ -240,8 +240,11 @@ static int make_way(rf_runner *runner, const struct rf_node_guest *guest, const 
                     rf_error **err)
 {
     rf_autofree char *former = existing_disk(guest), *none = NULL;
-    /* Without disks, the guest may still have saved memory. */
-    const bool clears = former ? ret_kept != NULL : rf_domain_suspended(guest->node->libvirt, guest->asked->name);
+    struct rf_domain_status status;
+    if (rf_domain_status(guest->node->libvirt, guest->asked->name, &status, err) < 0)
+        return -1;
+    /* Without disks, a definition may still have saved memory, snapshots, and the paths of a forgotten pool. */
+    const bool clears = former ? ret_kept != NULL : status.defined;
     if ((clears && rf_guest_put_disk_away(guest, ret_kept ?: &none, err) < 0) || check_no_image(guest, err) < 0 ||
         rf_exported_firmware_install(runner, guest, firmware, err) < 0)
         return -1;

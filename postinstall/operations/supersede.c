@@ -213,7 +213,7 @@ static char *disks_in_shared_pool(const struct rf_node_guest *guest)
         return NULL;
     rf_autojson json_t *record = rf_owner_load_complete(pool, name, NULL);
     rf_autofree char *boot = rf_pool_image(guest->node->root, pool, name, 0);
-    if (record)
+    if (record && json_object_get(rf_cluster_guest(guest->node->cluster, name), "lost"))
         return rf_format("pool %s has the current disks of %s, and 'richtfest apply --node' takes them over", pool,
                          name);
     if (rf_image_on_volume(boot) || rf_image_reachable(boot))

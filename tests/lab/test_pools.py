@@ -139,6 +139,27 @@ def test_a_lost_pool_is_forgotten_and_its_guest_restored_into_main(model):
 
 
 @pytest.mark.long
+def test_an_import_after_a_forgotten_pool_starts_the_imported_disks(model):
+    exported = version(model, 1)
+    model.host.run("mkdir", "/srv/forgotten")
+    richtfest(model.host, "guest export box /srv/forgotten")
+    richtfest(model.host, "guest move box --pool bulk")
+    version(model, 2)
+    richtfest(model.host, "guest snapshot box gone")
+    model.stop(None)
+    with without_pool(model.host):
+        richtfest(model.host, "pool forget bulk --yes")
+        richtfest(model.host, "guest import box /srv/forgotten/box.qcow2 /srv/forgotten/box.disk2.qcow2 --discard-newer")
+    model.disks = exported
+    richtfest(model.host, "pool start bulk")
+    richtfest(model.host, "guest start box")
+    assert BULK not in model.host.virsh("domblklist", "box")
+    assert "gone" not in richtfest(model.host, "guest snapshot --list box")
+    richtfest(model.host, "pool prune bulk --yes")
+    richtfest(model.host, "apply --node")
+
+
+@pytest.mark.long
 def test_a_pool_with_other_files_is_forgotten_only_with_consent(model):
     (disk := model.host.path(f"{BULK}/other.img")).touch()
     assert "still has other.img" in refused(model.host, "richtfest pool forget bulk")

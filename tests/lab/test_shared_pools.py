@@ -14,7 +14,7 @@ import yaml
 from conftest import LOGS
 from richtfest_lab.benches.container import ip, wait_for
 from richtfest_lab.nodes.container_node import POOL, STATE
-from richtfest_lab.nodes.pooled_site import BULK, richtfest, state
+from richtfest_lab.nodes.pooled_site import BULK, BULK_MOUNT, richtfest, state
 from richtfest_lab.nodes.shared_site import SharedSite
 from richtfest_lab.operations import cases
 from richtfest_lab.operations.cases import problems, refused, version
@@ -453,3 +453,23 @@ def test_no_restore_replaces_the_disks_of_a_removed_nodes_guest(shared):
     richtfest(heir, "cluster sync")
     richtfest(heir, "apply --node")
     assert state(heir) == "running" and set(os.listdir(shared.site.export / "images")) == images
+
+
+@pytest.mark.long
+def test_the_disks_of_a_pool_that_was_forgotten_and_returns_can_be_imported(shared):
+    node = shared.host
+    richtfest(node, "backup run box")
+    newest = version(shared, 7)
+    shared.stop(None)
+    node.run("umount", BULK_MOUNT)
+    richtfest(node, "pool forget bulk --yes")
+    richtfest(node, "apply --node", check=False)
+    assert "pools.md#without-an-owner-record" in refused(node, "richtfest backup restore box")
+    files = [f"{BULK}/old{infix}.qcow2" for infix in ("", ".disk2")]
+    for path in files:
+        node.run("mv", path.replace("/old", "/box"), path)
+    richtfest(node, f"guest import box {' '.join(files)} --discard-newer")
+    node.run("rm", *files)
+    richtfest(node, "apply --node")
+    assert_runs_on(shared, node)
+    assert shared.disks == newest
