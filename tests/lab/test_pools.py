@@ -213,6 +213,7 @@ def test_images_without_a_record_are_kept_and_can_be_imported_or_restored(model)
     """As after a reinstallation on new system disks."""
     def lose_record():
         model.stop(None)
+        model.host.virsh("undefine", "box", "--snapshots-metadata")
         model.host.path(f"{STATE}/locations/box.json").unlink()
         assert "pool/bulk/orphans" in problems(model.host)
 
