@@ -24,6 +24,7 @@ from richtfest_lab.network.httpd import Server
 from richtfest_lab.network.publisher import app_archive
 from richtfest_lab.network.relay import relay
 from richtfest_lab.nodes.container_node import in_network
+from richtfest_lab.page.browser import chromium
 
 CLOCK = itertools.count(1)
 INVITATION = """BEGIN:VCALENDAR
@@ -208,6 +209,45 @@ def test_the_terminal_server_ends_desktops_and_refuses_cached_logins(domain):
         assert not logs_in("gabi") and not logs_in("GABI@ad.test.example")
     revoke("gabi", False, ts)
     assert logs_in("gabi") and ts.path("/home/gabi/kept").exists()
+
+
+@pytest.mark.long
+def test_a_call_opens_the_party_in_tryton_after_the_login(domain, crm, tmp_path):
+    def call(number):
+        page.driver.get("about:blank")
+        page.driver.get(f"http://127.0.0.1:{crm.site.port}/tryton/caller?phone={number}&open=1")
+
+    password, phone = domain.hire("petra"), {"type": "phone", "value": "+49 (0)30 / 765 43-21"}
+    session = tryton.Tryton(crm.site).login("petra", password)
+    session.create("party.party", name="Ziegler GmbH", contact_mechanisms=[["create", [phone]]])
+    known, unknown = (crm.site.ask("GET", f"/tryton/caller?phone={n}&open=1") for n in ("0307654321", "0307654322"))
+    assert known.headers["Location"].replace("21", "22") == unknown.headers["Location"], "it needs no login"
+    with chromium(tmp_path) as page:
+        call("0307654321")
+        page.wait(lambda: page.script("return [...document.querySelectorAll('#database')].some(one => one.value)"),
+                  "the login form")
+        page.element("#login").send_keys("petra\n")
+        page.wait(lambda: page.element("#ask-dialog-entry").is_displayed(), "the password field")
+        page.element("#ask-dialog-entry").send_keys(password + "\n")
+        page.wait(lambda: page.script("return [...document.querySelectorAll('input[name=name]')]"
+                                      ".some(field => field.value == 'Ziegler GmbH')"), "the party's form")
+        call("0307654322")
+        page.expect("body", "+49307654322")
+
+
+@pytest.mark.long
+def test_a_call_opens_the_company_in_dolibarr_after_the_login(domain, erp):
+    password, path = domain.hire("paula"), "/public/clicktodial/cidlookup.php?open=1&phone="
+    erp.account("sync", revocations={})
+    number = dolibarr.Dolibarr(erp.site).login("paula", password).create_company("Ziegler GmbH")
+    erp.run("mariadb", "dolibarr", "-e", f"UPDATE llx_societe SET phone = '030 7654321' WHERE rowid = {number}")
+    session = dolibarr.Dolibarr(erp.site)
+    form = session.page(path + "%2B49307654321")
+    assert "Location" not in form.headers and "Ziegler" not in form.text
+    login = dolibarr.fields(form.text) | {"username": "paula", "password": password}
+    assert session.page(path + "%2B49307654321", login).headers["Location"] == f"/societe/card.php?socid={number}"
+    with pytest.raises(LabError, match="status 404: Unknown"):
+        session.page(path + "0307654322")
 
 
 def occ(cloud, *words):

@@ -45,9 +45,22 @@ def execute(statements: str) -> None:
                      stdout=subprocess.DEVNULL)
 
 
+def install_caller() -> None:
+    route = "def caller(request, database_name):\n"
+    opens = '    if request.args.get("open") == "1":\n        return opening.redirect(request, database_name)\n'
+    guest.put(f"{MODULE}/opening.py", guest.get("/usr/lib/richtfest/tryton_caller.py"), restart=True)
+    if opens not in (text := guest.get(f"{MODULE}/routes.py")):
+        text = text.replace("from .phone ", "from . import opening\nfrom .phone ").replace(route, route + opens)
+        guest.put(f"{MODULE}/routes.py", text, restart=True)
+    if "opening" not in (text := guest.get(f"{MODULE}/__init__.py")):
+        text += '    Pool.register(routes.opening.Open, module="richtfest", type_="wizard")\n'
+        guest.put(f"{MODULE}/__init__.py", text, restart=True)
+
+
 def install() -> None:
-    """The node does not replace Tryton's module in existing guests, so the login's part is copied into it."""
+    """The node does not replace Tryton's module in existing guests, so its newer parts are copied into it."""
     execute("")
+    install_caller()
     guest.put(f"{MODULE}/login.py", guest.get("/usr/lib/richtfest/tryton_login.py"), restart=True)
     if "login.User" not in (text := guest.get(f"{MODULE}/__init__.py")):
         text = text.replace("from . import ", "from . import login, ").replace("res.User,", "res.User, login.User,")
