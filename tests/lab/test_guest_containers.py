@@ -220,3 +220,27 @@ def test_an_upgrade_downloads_first_and_keeps_the_application_stopped(crm):
     wait_for(lambda: state() == "active", "Tryton")
     assert "resume" not in crm.run("systemctl", "list-timers", "--all").stdout
     assert crm.condition()["application"] == {"name": "Debian", "version": "13", "end_of_support": 1909008000}
+
+
+@pytest.mark.long
+def test_a_session_shows_one_application_and_ends_with_it(domain, dc):
+    def configure(application):
+        ts.description["settings"]["application"] = application
+        ts.provision()
+        return ts.program("ts-health", "desktop", given=OWN, check=False)
+
+    def programs():
+        return set(ts.run("ps", "-o", "comm=", "-u", "rfp-ts4", check=False).stdout.split())
+
+    ts = domain.add("ts4", "terminal-server")
+    ts.description["security-credentials"]["directory_probe"] = OWN
+    dc.program("enrol-probe", given={"member": "ts4", "password": OWN, "groups": ["office"]})
+    missing = configure("no-such-program")
+    assert missing.returncode == 2 and "no-such-program is not installed" in missing.stdout
+    assert configure("mousepad '/tmp/a; b'").stdout.startswith("rfp-ts4: mousepad started")
+    ts.run("xrdp-sesrun", "-t", "Xorg", "-F", "0", "rfp-ts4", input=OWN)
+    wait_for(lambda: "ts-app-shown" in programs(), "the application's window", pause=1)
+    assert "xfce4-panel" not in programs()
+    ts.run("pkill", "mousepad")
+    wait_for(lambda: not {"Xorg", "xfwm4"} & programs(), "the end of the session", pause=1)
+    assert configure("").stdout.startswith("rfp-ts4: desktop started")

@@ -77,6 +77,9 @@ settings:
     choices: [de_DE.UTF-8, de_AT.UTF-8, de_CH.UTF-8, en_GB.UTF-8, en_US.UTF-8]
     title: desktop language
     default: de_DE.UTF-8
+  application:
+    type: text
+    title: command line of the one program that a session shows; if unset, it shows a desktop
   redirection:
     type: boolean
     title: allow drive and clipboard redirection from the client
