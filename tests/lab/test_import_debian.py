@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A complete Debian is imported from an OVA with the entry that `guest inspect` prints. The tests run in order."""
+"""A complete Debian is imported from an OVA and a VMA with the entry that `guest inspect` prints. The tests run in
+order."""
 
 import os
 import pathlib
@@ -10,7 +11,7 @@ import pytest
 from conftest import KEPT, LOGS
 from richtfest_lab import host
 from richtfest_lab.benches.container import wait_for
-from richtfest_lab.inputs import debian_vm
+from richtfest_lab.inputs import debian_vm, vma
 from richtfest_lab.nodes.container_node import POOL, running_node
 
 pytestmark = pytest.mark.long
@@ -22,6 +23,7 @@ mkdir /mnt/lvm /mnt/ntfs; mount /dev/vg/lv /mnt/lvm; mount ${disk}3 /mnt/ntfs
 echo LVM >/mnt/lvm/logical; echo NTFS >/mnt/ntfs/Übersicht.txt
 umount /mnt/ntfs; ntfsfix ${disk}3  # marks it dirty, as a running Windows does
 """
+PROXMOX = "name: imported\nagent: 1\nbios: ovmf\ncores: 1\nmemory: 1024\nostype: l26\nscsihw: virtio-scsi-single\n"
 DEAF = "<domain type='qemu'><name>{}</name><memory unit='MiB'>32</memory><os><type>hvm</type></os></domain>"
 
 
@@ -38,6 +40,25 @@ def test_it_boots_with_its_data_disk_and_network(node):
     assert node.finish("apply", "--node")[0] == 0
     assert node.json("status")["guests"]["guests"][0]["healthy"]
     node.in_guest("imported", "test", "-d", "/sys/firmware/efi")
+    assert node.in_guest("imported", "cat", "/srv/orders.txt").stdout == "customer data\n"
+
+
+def test_it_boots_from_a_proxmox_backup_on_virtio_scsi(node):
+    node.virsh("shutdown", "imported")
+    wait_for(lambda: node.virsh("domstate", "imported") == "shut off", "the shutdown")
+    raws = [node.path(f"/root/{number}.raw") for number in (1, 2)]
+    for raw, infix in zip(raws, ("", ".disk2"), strict=True):
+        node.run("qemu-img", "convert", f"{POOL}/imported{infix}.qcow2", f"/root/{raw.name}")
+    drives = "".join(f"scsi{number}: local:d{number},size={raw.stat().st_size}\n" for number, raw in enumerate(raws))
+    vma.write_file(node.path("/root/vm.vma"), *raws, config=PROXMOX + drives)
+    node.run("sh", "-c", "rm /root/?.raw; zstd -1 --quiet --rm /root/vm.vma")
+    entry = node.run("richtfest", "guest", "inspect", "/root/vm.vma.zst").stdout
+    node.run("richtfest", "guest", "delete", "imported", "--with-its-disk")
+    node.apply(f"backup: {{repository: /srv/backup}}\nguests:\n{entry}")
+    node.run("richtfest", "guest", "import", "imported", "/root/vm.vma.zst")
+    assert node.finish("apply", "--node")[0] == 0 and node.json("status")["guests"]["guests"][0]["healthy"]
+    assert "virtio_scsi" in node.in_guest("imported", "cat", "/sys/class/scsi_host/host0/proc_name",
+                                          "/proc/modules").stdout
     assert node.in_guest("imported", "cat", "/srv/orders.txt").stdout == "customer data\n"
 
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Writes VMA archives, by vma_spec.txt of pve-qemu. tests/cli/vzdump has one from Proxmox's own writer."""
 
+import functools
 import hashlib
 import itertools
 import struct
@@ -58,8 +59,12 @@ def archive(disks, config=CONFIG, change=lambda clusters: clusters):
     return header({"qemu-server.conf": config}, sizes) + b"".join(extents(change(clusters_of(*disks.values()))))
 
 
-def write_file(path, raw, config=CONFIG):
-    """An archive of the raw image `raw` as scsi0, in bounded memory."""
-    with open(raw, "rb") as disk, open(path, "wb") as file:
-        file.write(header({"qemu-server.conf": config}, {"drive-scsi0": raw.stat().st_size}))
-        file.writelines(extents((1, *cluster) for cluster in enumerate(iter(lambda: disk.read(CLUSTER), b""))))
+def write_file(path, *raws, config=CONFIG):
+    """An archive of raw images as scsi0, scsi1 and so on, in bounded memory."""
+    sizes = {f"drive-scsi{number}": raw.stat().st_size for number, raw in enumerate(raws)}
+    with open(path, "wb") as file:
+        file.write(header({"qemu-server.conf": config}, sizes))
+        for stream, raw in enumerate(raws, 1):
+            with open(raw, "rb") as disk:
+                clusters = enumerate(iter(functools.partial(disk.read, CLUSTER), b""))
+                file.writelines(extents((stream, *cluster) for cluster in clusters))
