@@ -16,6 +16,7 @@
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/network.h"
 #include "postinstall/libvirt/pool.h"
+#include "postinstall/model/workers.h"
 #include "postinstall/network/bridge.h"
 #include "postinstall/network/cluster_steps.h"
 #include "postinstall/network/firewall.h"
@@ -283,7 +284,7 @@ static void start_in_turn(rf_plan *plan)
         struct rf_step *step = &plan->steps[i];
         if ((step->ops == &rf_step_start || step->ops == &rf_step_start_early) && before)
             rf_step_after(step, before, true);
-        if (step->ops == &rf_step_health)
+        if (step->ops == &rf_step_health && !rf_has_peers(step->arg)) /* its health may need the next guest */
             before = step->id;
     }
 }

@@ -20,6 +20,7 @@
 #include "postinstall/guest/fetch.h"
 #include "postinstall/guest/grow.h"
 #include "postinstall/guest/health_step.h"
+#include "postinstall/guest/join.h"
 #include "postinstall/guest/probe_account.h"
 #include "postinstall/guest/seed.h"
 #include "postinstall/guest/settle.h"
@@ -285,6 +286,18 @@ static void add_accounts(rf_plan *plan, const struct rf_node_guest *guest)
         add_step(plan, &rf_step_accounts, guest, false, title);
 }
 
+static void add_join(rf_plan *plan, const struct rf_node_guest *guest, const struct guest_view *view)
+{
+    if (!guest->asked->joins)
+        return;
+    rf_autofree char *title = rf_format("Join %s to its manager %s", guest->asked->name, guest->asked->joins);
+    rf_autofree char *started = rf_format("start/%s", guest->asked->joins);
+    struct rf_step *step = add_step(plan, &rf_step_worker, guest, view->settled && view->configured, title);
+    for (const struct rf_step *earlier = plan->steps; earlier < step; earlier++)
+        if (strcmp(earlier->id, started) == 0)
+            rf_step_after(step, started, true);
+}
+
 /* Probes through the reverse proxy must see its new configuration. */
 static void wait_for_proxy(const rf_plan *plan, struct rf_step *health, const struct rf_node_guest *guest)
 {
@@ -312,6 +325,7 @@ static void add_running(rf_plan *plan, const struct rf_node_guest *guest, const 
         add_enrol(plan, guest, facts, false);
     } else if (rf_guest_placement(guest) != RF_GUEST_HA)
         wait_for_directory(add_step(plan, &rf_step_start, guest, view->running, start), guest, facts, view->settled);
+    add_join(plan, guest, view);
     struct rf_step *checking = add_step(plan, &rf_step_health, guest, view->healthy, health);
     if (view->healthy)
         wait_for_proxy(plan, checking, guest);

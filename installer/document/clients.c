@@ -69,6 +69,9 @@ static void rdp_steps(struct rf_html *html, const json_t *guest, bool has_vpn)
     if (!in_lan)
         rdp_through_vpn(html, guest, has_vpn);
     login_hint(html, "li", guest);
+    if (rf_json_string(guest, "application"))
+        rf_html_element(html, "li", guest, "The session shows only `{application}`. Close it to log out.",
+                        "Die Sitzung zeigt nur `{application}`. Schließen Sie das Programm, um sich abzumelden.");
     rf_html_raw(html, "</ol>\n");
 }
 

@@ -9,6 +9,7 @@
 #include "postinstall/model/drives.h"
 #include "postinstall/model/lan_ports.h"
 #include "postinstall/model/revocations.h"
+#include "postinstall/model/workers.h"
 #include "postinstall/network/front.h"
 #include "postinstall/network/vpn.h"
 #include "postinstall/network/vpn_sites.h"
@@ -154,6 +155,23 @@ static json_t *lan_address(const struct rf_node_guest *guest)
     return guest->bridge ? json_string(address ?: "DHCP") : json_null();
 }
 
+/* Windows has no recipe that names the port. */
+static bool offers_rdp(const struct rf_node_guest *guest)
+{
+    bool open = rf_recipe_opens_to_vpn(guest->recipe, RDP_PORT);
+    for (size_t i = 0; i < guest->asked->open.count; i++)
+        open |= strcmp(guest->asked->open.items[i], "tcp/3389") == 0;
+    return open;
+}
+
+static json_t *kind_facts(const struct rf_node_guest *guest)
+{
+    const char *command = rf_json_string(guest->settings, "application");
+    rf_autofree char *program = command ? rf_format("%.*s", (int)strcspn(command, " "), command) : NULL;
+    return json_pack("{s:s?,s:o,s:b,s:b,s:s?}", "joins", guest->asked->joins, "workers", rf_workers_of(guest), "router",
+                     guest->asked->lan.router, "own_system", guest->recipe->fetch.manual, "application", program);
+}
+
 static json_t *guest_facts(const struct rf_node_guest *guest)
 {
     const rf_node_model *model = guest->node;
@@ -171,7 +189,8 @@ static json_t *guest_facts(const struct rf_node_guest *guest)
         facts, json_pack("{s:s?,s:s?,s:o,s:o,s:s?}", "domain", guest->directory ? guest->directory->zone : NULL,
                          "group", guest->directory ? rf_json_string(guest->settings, "group") : NULL, "url",
                          public_url(guest, ""), "dav_url", public_url(guest, guest->recipe->publish.dav), "rdp_host",
-                         rf_recipe_opens_to_vpn(guest->recipe, RDP_PORT) ? vpn_host : NULL));
+                         offers_rdp(guest) ? vpn_host : NULL));
+    json_object_update_new(facts, kind_facts(guest));
     json_object_set_new(facts, "lan_address", lan_address(guest));
     rf_autofree char *rdp_lan = rf_lan_opens_tcp(guest, RDP_PORT) ? rf_guest_lan_address(guest) : NULL;
     json_object_set_new(facts, "rdp_lan", rdp_lan ? json_string(rdp_lan) : json_null());

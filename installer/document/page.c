@@ -161,6 +161,24 @@ static void dns(struct rf_html *html, const json_t *facts)
         rf_html_element(html, "p", vpn, "The VPN needs UDP port {port}.", "Das VPN benötigt den UDP-Port {port}.");
 }
 
+static void guest_notes(struct rf_html *html, const json_t *guest)
+{
+    if (json_array_size(json_object_get(guest, "workers")))
+        rf_html_element(html, "p", guest,
+                        "{name} manages a Docker Swarm with the workers {workers}. Each guest has its own volumes and "
+                        "is backed up separately.",
+                        "{name} verwaltet einen Docker Swarm mit den Workern {workers}. Jeder Gast hat eigene Volumes "
+                        "und wird einzeln gesichert.");
+    if (json_is_true(json_object_get(guest, "router")))
+        rf_html_element(html, "p", guest, "{name} is a router. While it is off, its LAN has no connection through it.",
+                        "{name} ist ein Router. Solange er aus ist, hat sein LAN über ihn keine Verbindung.");
+    if (json_is_true(json_object_get(guest, "own_system")))
+        rf_html_element(html, "p", guest,
+                        "{name} has its own operating system, whose updates and licences an administrator manages.",
+                        "{name} hat ein eigenes Betriebssystem, dessen Updates und Lizenzen ein Administrator "
+                        "verwaltet.");
+}
+
 static void guests(struct rf_html *html, const json_t *facts)
 {
     const json_t *list = json_object_get(facts, "guests");
@@ -172,6 +190,8 @@ static void guests(struct rf_html *html, const json_t *facts)
     rf_html_table(html, lan_columns, bridged);
     if (in_cluster(facts))
         rf_html_table(html, placement_columns, list);
+    for (size_t i = 0; i < json_array_size(list); i++)
+        guest_notes(html, json_array_get(list, i));
 }
 
 static void hardware(struct rf_html *html, const json_t *facts)

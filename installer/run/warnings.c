@@ -204,7 +204,8 @@ void rf_check_warnings(const rf_node_model *model, rf_problems *warnings)
     for (size_t i = 0; i < model->guests_count; i++) {
         const struct rf_recipe_setting *compose = rf_recipe_setting_named(model->guests[i].recipe, "compose");
         warn_guest(&model->guests[i], i, warnings);
-        if (compose && compose->type == &rf_setting_compose)
+        if (compose && (compose->type == &rf_setting_compose || compose->type == &rf_setting_stack) &&
+            !model->guests[i].asked->joins)
             warn_compose(&model->guests[i], i, warnings);
     }
     for (size_t i = 0; i < model->guests_count; i++)

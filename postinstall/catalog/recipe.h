@@ -36,6 +36,7 @@ enum rf_recipe_to {
     RF_TO_MEMBERS = 1, /* the members of this guest's domain */
     RF_TO_GUESTS = 2,  /* every guest of the node */
     RF_TO_VPN = 4,     /* the peers of access.vpn */
+    RF_TO_PEERS = 8,   /* a manager and the workers that join it */
 };
 
 struct rf_recipe_port {
@@ -111,6 +112,7 @@ typedef struct rf_recipe {
     json_t *configure; /* array of strings: run with the guest's description when its settings changed; may be empty */
     json_t *after_restore; /* the same, run after a restore or rollback */
     json_t *account;       /* the same: postinstall/guest/account_hook.h */
+    json_t *join;          /* the same: postinstall/guest/join.h; only such a recipe takes `joins` */
     json_t *mail;          /* the same: sends a test message; such a recipe gets the profile's `mail` */
     bool early_start;      /* its first boot waits for its enrolment, and so may begin beside its domain controller's */
     bool own_probe_account; /* a member logs in with a probe account of its own; a domain controller creates those */
@@ -150,6 +152,9 @@ void rf_recipe_choose(rf_recipe *recipe, const json_t *settings);
 
 /* Leaves out the probes that ask with a secret of the directory: for a guest that has none. */
 void rf_recipe_without_directory(rf_recipe *recipe);
+
+/* Removes the probes of the other role, manager or worker. */
+void rf_recipe_choose_role(rf_recipe *recipe, enum rf_probe_role role);
 
 /* The names of all recipes in the directory, sorted; a JSON array of strings. Empty where there is none. */
 json_t *rf_recipe_names(const char *recipes_dir);

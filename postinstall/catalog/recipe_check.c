@@ -146,7 +146,7 @@ static void check_settings(const struct check *check, const rf_recipe *recipe, c
                                              .local = !check->guest->directory};
         if (read && json_object_get(check->guest->settings, setting->name))
             rf_setting_check(&one, read);
-        else if (setting->required)
+        else if (setting->required && !check->guest->joins)
             say_missing(check, setting);
     }
 }

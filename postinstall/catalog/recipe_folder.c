@@ -71,6 +71,7 @@ static void check_programs(const struct folder *folder)
     const rf_recipe *recipe = folder->recipe;
     check_argv(folder, recipe->configure, "configure");
     check_argv(folder, recipe->after_restore, "after_restore");
+    check_argv(folder, recipe->join, "join");
     check_argv(folder, recipe->account, "account");
     check_argv(folder, recipe->mail, "mail");
     check_argv(folder, recipe->image_build, "image.build");

@@ -64,6 +64,32 @@ static void check_directory(const struct rf_guest_set *all, size_t index)
                            guest->directory, all->recipes[named]->name, example ? example : "");
 }
 
+static void check_joins(const struct rf_guest_set *all, size_t index)
+{
+    const rf_profile *profile = all->profile;
+    const struct rf_guest *guest = &profile->guests[index];
+    if (!guest->joins)
+        return;
+    const size_t manager = index_of(profile, guest->joins);
+    rf_autofree char *path = rf_format("guests[%zu].joins", index),
+                     *settings = rf_format("guests[%zu].settings", index);
+    if (!json_array_size(all->recipes[index]->join))
+        rf_profile_problem_key(profile, all->problems, path, "'%s' has no workers; remove this key",
+                               all->recipes[index]->name);
+    else if (manager >= index)
+        rf_profile_problem(profile, all->problems, path, "no earlier guest is named \"%s\"; list the manager first",
+                           guest->joins);
+    else if (profile->guests[manager].joins)
+        rf_profile_problem(profile, all->problems, path, "%s is a worker; use `joins: %s`", guest->joins,
+                           profile->guests[manager].joins);
+    else if (all->recipes[manager] && all->recipes[manager] != all->recipes[index])
+        rf_profile_problem(profile, all->problems, path, "%s has the recipe '%s', but must have '%s'", guest->joins,
+                           all->recipes[manager]->name, all->recipes[index]->name);
+    else if (json_object_size(guest->settings))
+        rf_profile_problem_key(profile, all->problems, settings, "a worker has no settings; set them for %s",
+                               guest->joins);
+}
+
 /* The directory that a guest is, or is in; guests_count where there is none (or the profile's other problems hide it). */
 static size_t directory_of(const struct rf_guest_set *all, size_t index)
 {
@@ -396,6 +422,7 @@ void rf_recipe_check_together(const struct rf_guest_set *all)
         check_cores(all, i);
         check_mac(all, i);
         check_directory(all, i);
+        check_joins(all, i);
         check_machine_name(all, i);
         check_group(all, i);
         check_shares(all, i);

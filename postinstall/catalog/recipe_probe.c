@@ -20,8 +20,8 @@ enum {
 /* The keys that every probe has, and those of its type. */
 static void check_keys(const struct rf_recipe_probe *probe, const struct rf_reader *at)
 {
-    const char *known[KEYS_MAX] = {"name", "type", "seconds", "when"};
-    size_t count = 4;
+    const char *known[KEYS_MAX] = {"name", "type", "seconds", "when", "role"};
+    size_t count = 5;
     for (const char *const *key = probe->ops ? probe->ops->keys : NULL; key && *key && count < KEYS_MAX; key++)
         known[count++] = *key;
     if (probe->ops)
@@ -86,6 +86,16 @@ static void read_when(const rf_recipe *recipe, struct rf_recipe_probe *probe, co
     check_setting(recipe, probe->when, "when", at);
 }
 
+static void read_role(const rf_recipe *recipe, struct rf_recipe_probe *probe, const struct rf_reader *at)
+{
+    static const char *const roles[] = {"any", "manager", "worker"};
+    probe->role = (enum rf_probe_role)rf_reader_word(at, "role", roles, RF_COUNT(roles), RF_ROLE_ANY);
+    if (probe->role != RF_ROLE_ANY && !json_array_size(recipe->join))
+        rf_reader_problem(at, "role", "only a recipe with 'join' has managers and workers");
+    if (probe->role == RF_ROLE_WORKER && probe->ops != &rf_probe_exec)
+        rf_reader_problem(at, "role", "a worker's probe runs in its manager, so it must have the type exec");
+}
+
 static void read_probe(rf_recipe *recipe, const struct rf_reader *at)
 {
     struct rf_recipe_probe *probe = rf_array_add(&recipe->probes, &recipe->probes_count, sizeof(*probe));
@@ -100,6 +110,7 @@ static void read_probe(rf_recipe *recipe, const struct rf_reader *at)
     probe->seconds = (unsigned)rf_reader_integer(at, "seconds", PROBE_SECONDS, SECONDS_MAX);
     read_secret(recipe, probe, at);
     read_when(recipe, probe, at);
+    read_role(recipe, probe, at);
     read_http(probe, at);
     if (type && !probe->ops) {
         rf_autofree char *names = rf_probe_names();
@@ -155,6 +166,18 @@ void rf_recipe_without_directory(rf_recipe *recipe)
             rf_recipe_free_probe(&recipe->probes[i]);
         else
             recipe->probes[kept++] = recipe->probes[i];
+    }
+    recipe->probes_count = kept;
+}
+
+void rf_recipe_choose_role(rf_recipe *recipe, enum rf_probe_role role)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < recipe->probes_count; i++) {
+        if (recipe->probes[i].role == RF_ROLE_ANY || recipe->probes[i].role == role)
+            recipe->probes[kept++] = recipe->probes[i];
+        else
+            rf_recipe_free_probe(&recipe->probes[i]);
     }
     recipe->probes_count = kept;
 }

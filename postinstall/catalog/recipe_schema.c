@@ -23,8 +23,11 @@ static json_t *condition(const rf_recipe *recipe)
     if (recipe->wants_directory == RF_DIRECTORY_REQUIRED)
         json_array_append_new(keys, json_string("directory"));
     rf_autojson json_t *name = json_pack("[s]", recipe->name);
-    return json_pack("{s{s{so} s[s]} s{s{so} so}}", "if", "properties", "recipe", rf_schema_choices(name), "required",
-                     "recipe", "then", "properties", "settings", settings, "required", keys);
+    json_t *then = json_pack("{s{so} so}", "properties", "settings", settings, "required", keys);
+    if (json_array_size(recipe->join)) /* a worker has no settings */
+        then = json_pack("{s{s[s]} so}", "if", "required", "joins", "else", then);
+    return json_pack("{s{s{so} s[s]} so}", "if", "properties", "recipe", rf_schema_choices(name), "required", "recipe",
+                     "then", then);
 }
 
 json_t *rf_recipes_json_schema(const char *recipes_dir, rf_problems *problems)

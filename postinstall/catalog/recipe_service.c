@@ -15,14 +15,14 @@ enum { PORT_MAX = 65535, HTTP_PORT = 80 };
 static const struct {
     const char *word;
     unsigned to;
-} audiences[] = {{"members", RF_TO_MEMBERS}, {"guests", RF_TO_GUESTS}, {"vpn", RF_TO_VPN}};
+} audiences[] = {{"members", RF_TO_MEMBERS}, {"guests", RF_TO_GUESTS}, {"vpn", RF_TO_VPN}, {"peers", RF_TO_PEERS}};
 
 static unsigned read_audience(const struct rf_reader *at, const rf_node *node)
 {
     for (size_t i = 0; i < RF_COUNT(audiences); i++)
         if (node->kind == RF_NODE_TEXT && strcmp(audiences[i].word, node->text) == 0)
             return audiences[i].to;
-    rf_reader_problem(at, "to", "unknown value '%s'; use members, guests or vpn",
+    rf_reader_problem(at, "to", "unknown value '%s'; use members, guests, peers or vpn",
                       node->kind == RF_NODE_TEXT ? node->text : "a nested list");
     return 0;
 }
@@ -80,6 +80,8 @@ static void read_port(rf_recipe *recipe, const struct rf_reader *at)
         rf_reader_problem(
             at, "to",
             "only a domain has members; set 'serves: directory' or 'directory: required', or use guests or vpn here");
+    if ((port->to & RF_TO_PEERS) && !json_array_size(recipe->join))
+        rf_reader_problem(at, "to", "only a recipe with 'join' has peers");
 }
 
 static void read_publish(rf_recipe *recipe, const struct rf_reader *root)
@@ -162,6 +164,7 @@ void rf_recipe_read_service(rf_recipe *recipe, const struct rf_reader *root)
 {
     struct rf_reader ports = rf_reader_list(root, "ports"), at;
     read_directory(recipe, root);
+    recipe->join = rf_reader_argv(root, "join");
     for (size_t i = 0; rf_reader_entry(&ports, i, &at); i++)
         read_port(recipe, &at);
     read_publish(recipe, root);
@@ -191,6 +194,7 @@ void rf_recipe_free_service(rf_recipe *recipe)
     json_decref(recipe->after_restore);
     json_decref(recipe->account);
     json_decref(recipe->mail);
+    json_decref(recipe->join);
     json_decref(recipe->backup.paths);
     json_decref(recipe->backup.quiesce);
     json_decref(recipe->backup.thaw);

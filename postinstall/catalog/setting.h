@@ -109,6 +109,6 @@ extern const struct rf_setting_type rf_setting_text, rf_setting_email;  /* setti
 extern const struct rf_setting_type rf_setting_names, rf_setting_paths; /* setting_list.c */
 extern const struct rf_setting_type rf_setting_accounts;                /* setting_accounts.c */
 extern const struct rf_setting_type rf_setting_shares;                  /* setting_shares.c */
-extern const struct rf_setting_type rf_setting_compose, rf_setting_variables,
+extern const struct rf_setting_type rf_setting_compose, rf_setting_stack, rf_setting_variables,
     rf_setting_url_path;                                                 /* setting_compose.c */
 extern const struct rf_setting_type rf_setting_values, rf_setting_files; /* setting_files.c */

@@ -2,6 +2,7 @@
 /* Types of settings for containers: a compose file, a list of its variables, and the path of a URL. */
 #include "base/core/json.h"
 #include "base/core/memory.h"
+#include "postinstall/catalog/compose_stack.h"
 #include "postinstall/catalog/setting_list.h"
 
 #include <ctype.h>
@@ -87,6 +88,23 @@ static json_t *read_verbatim(const struct rf_recipe_setting *setting, const json
 const struct rf_setting_type rf_setting_compose = {
     .name = "compose",
     .check = check_compose,
+    .read = read_verbatim,
+    .spellings = "services",
+};
+
+static void check_stack(const struct rf_setting_check *check, const json_t *value)
+{
+    const char *text = json_string_value(value);
+    const bool bounded = text && json_string_length(value) <= COMPOSE_MAX && !too_deep(text);
+    rf_autojson json_t *mistakes = bounded ? rf_stack_mistakes(text) : NULL;
+    check_compose(check, value);
+    for (size_t i = 0; i < json_array_size(mistakes); i++)
+        check->problem(check->data, "", json_string_value(json_array_get(mistakes, i)));
+}
+
+const struct rf_setting_type rf_setting_stack = {
+    .name = "stack",
+    .check = check_stack,
     .read = read_verbatim,
     .spellings = "services",
 };

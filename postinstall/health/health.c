@@ -11,7 +11,9 @@
 #include "postinstall/health/login_pass.h"
 #include "postinstall/health/probe_record.h"
 #include "postinstall/health/silence.h"
+#include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/domain.h"
+#include "postinstall/model/workers.h"
 #include "postinstall/probe/probe.h"
 #include "postinstall/secrets/ca.h"
 #include "postinstall/secrets/secret.h"
@@ -42,8 +44,10 @@ static enum rf_health ask_one(const struct rf_node_guest *guest, const struct rf
     bounded.seconds = rf_guest_answer_seconds(guest, probe->seconds);
     if (seconds_max && bounded.seconds > seconds_max)
         bounded.seconds = seconds_max;
+    rf_autoagent rf_agent *manager = probe->role == RF_ROLE_WORKER ? rf_agent_anywhere(rf_manager_of(guest)) : NULL;
     struct rf_probe_context context = {
-        .agent = agent,
+        .agent = manager ?: agent,
+        .name = guest->asked->name,
         .address = guest->address,
         .running = probe->ops == &rf_probe_running && rf_domain_running(guest, NULL) == 1,
         .settings = guest->settings,
@@ -52,6 +56,10 @@ static enum rf_health ask_one(const struct rf_node_guest *guest, const struct rf
         .proxy = guest->node->cluster ? guest->node->cluster->front_address : "127.0.0.1",
         .ca_file = rf_exists(ca_file) ? ca_file : NULL};
     const enum rf_health health = probe->ops->ask(&bounded, &context, ret_words);
+    if (manager && health != RF_HEALTH_OK) {
+        rf_autofree char *words = *ret_words;
+        *ret_words = rf_format("manager %s: %s", guest->asked->joins, words);
+    }
     rf_login_pass_end(guest, probe, pass, health, *ret_words);
     if (probe->ops == &rf_probe_agent && health == RF_HEALTH_OK)
         rf_booting_end(guest);

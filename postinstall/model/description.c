@@ -10,6 +10,7 @@
 #include "postinstall/model/drives.h"
 #include "postinstall/model/lan_ports.h"
 #include "postinstall/model/mail.h"
+#include "postinstall/model/workers.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -172,6 +173,16 @@ static void add_passwords(json_t *description, const struct rf_node_guest *guest
         json_object_set(description, "password_length", json_object_get(guest->directory->settings, "password_length"));
 }
 
+static void add_role(json_t *description, const struct rf_node_guest *guest)
+{
+    const struct rf_node_guest *manager = rf_manager_of(guest);
+    if (manager)
+        json_object_set_new(description, "manager",
+                            json_pack("{s:s,s:s}", "name", manager->asked->name, "address", manager->address));
+    else if (json_array_size(guest->recipe->join))
+        json_object_set_new(description, "workers", rf_workers_of(guest));
+}
+
 json_t *rf_description(const struct rf_node_guest *guest)
 {
     const rf_node_model *node = guest->node;
@@ -201,6 +212,7 @@ json_t *rf_description(const struct rf_node_guest *guest)
     add_mail(json, guest);
     add_drives(json, guest);
     add_passwords(json, guest);
+    add_role(json, guest);
     return json;
 }
 

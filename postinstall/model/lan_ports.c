@@ -11,7 +11,7 @@ static void add_recipe_ports(json_t *entries, const rf_recipe *recipe)
 {
     for (size_t i = 0; i < recipe->ports_count; i++) {
         const struct rf_recipe_port *port = &recipe->ports[i];
-        if (!port->to) /* plain HTTP, for the reverse proxy alone */
+        if (!port->to || port->to == RF_TO_PEERS) /* for the reverse proxy or the peers alone */
             continue;
         json_array_append_new(entries, port->last == port->port
                                            ? json_sprintf("%s/%u", port->protocol, port->port)

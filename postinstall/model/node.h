@@ -18,6 +18,7 @@
 #define RF_LAN_BRIDGE_PREFIX "rfb-" /* the name has at most 11 characters: profiles/schema/patterns.c */
 #define RF_VPN_INTERFACE "rf-vpn"
 #define RF_POOL_NAME "images"
+#define RF_TRIAL_SUFFIX ".trial" /* postinstall/operations/trial.h */
 
 /* Steps that run beside the guests, whose lanes are their places in the list. */
 enum rf_node_lane {

@@ -5,6 +5,7 @@
 #include "base/core/file.h"
 #include "base/core/memory.h"
 #include "postinstall/model/directories.h"
+#include "postinstall/model/workers.h"
 #include "postinstall/network/cluster_rules.h"
 #include "postinstall/network/directory_rules.h"
 #include "postinstall/network/isolation_lan.h"
@@ -76,7 +77,8 @@ static void append_reached(char **text, const struct rf_node_guest *guest, const
     rf_autofree char *from = rf_format("ip saddr %s ", guest->address),
                      *who = rf_format("%s reaches", guest->asked->name);
     for (size_t i = 0; i < to->recipe->ports_count; i++)
-        append_port(text, from, to, &to->recipe->ports[i], who);
+        if (to->recipe->ports[i].to != RF_TO_PEERS) /* an overlay network does not authenticate its packets */
+            append_port(text, from, to, &to->recipe->ports[i], who);
     append_open(text, from, to, who);
 }
 
@@ -92,8 +94,12 @@ static void append_between(char **text, const struct rf_node_guest *to)
     const rf_node_model *model = to->node;
     rf_autofree char *members = members_of(rf_controller_of(to));
     rf_autofree char *all = rf_format("ip saddr %s ", model->profile->network.guests.subnet);
+    rf_autofree char *addresses = rf_peer_addresses(to);
+    rf_autofree char *peers = addresses ? rf_format("ip saddr { %s } ", addresses) : NULL;
     for (size_t i = 0; i < to->recipe->ports_count; i++) {
         const struct rf_recipe_port *port = &to->recipe->ports[i];
+        if ((port->to & RF_TO_PEERS) && peers)
+            append_port(text, peers, to, port, "peers");
         if (port->to & RF_TO_GUESTS)
             append_port(text, all, to, port, "guests");
         else if ((port->to & RF_TO_MEMBERS) && members)

@@ -78,6 +78,7 @@ static void fill_guest(struct rf_node_guest *guest, const rf_node_model *model, 
     guest->disk = whole_mib(asked->disk ? asked->disk : defaults->disk);
     guest->settings = rf_recipe_settings(guest->recipe, asked);
     rf_recipe_choose(guest->recipe, guest->settings);
+    rf_recipe_choose_role(guest->recipe, asked->joins ? RF_ROLE_WORKER : RF_ROLE_MANAGER);
     guest->zone = lower_setting(guest, guest->recipe->zone);
     guest->published = lower_setting(guest, guest->recipe->publish.host);
     guest->lane = (unsigned)index + 1;

@@ -140,6 +140,23 @@ static void add_programs(json_t *json, const struct rf_node_guest *guest)
         json_object_set_new(json, "programs_refused", json_string(why));
 }
 
+static void add_kind(json_t *json, const struct rf_node_guest *guest)
+{
+    const char *application = rf_json_string(guest->settings, "application");
+    json_object_update_new(json, json_pack("{s:s*,s:s*,s:s*}", "joins", guest->asked->joins, "directory",
+                                           guest->asked->directory, "application", application));
+    if (guest->asked->lan.router)
+        json_object_set_new(json, "router", json_true());
+}
+
+static void add_trial(json_t *json, const struct rf_node_guest *guest, virConnectPtr connection)
+{
+    rf_autodomain virDomainPtr domain = NULL;
+    rf_autofree char *name = rf_format("%s" RF_TRIAL_SUFFIX, guest->asked->name);
+    if (connection && rf_domain_find(connection, name, &domain, NULL) >= 0 && domain)
+        json_object_set_new(json, "trial", json_true());
+}
+
 /* `probes` NULL: use the recorded results. */
 static json_t *guest_json(const struct rf_node_guest *guest, virConnectPtr connection, json_t *probes)
 {
@@ -178,6 +195,8 @@ static json_t *guest_json(const struct rf_node_guest *guest, virConnectPtr conne
     rf_autofree char *changed = rf_fetch_changed(guest);
     if (changed)
         json_object_set_new(json, "other_image", json_string(changed));
+    add_kind(json, guest);
+    add_trial(json, guest, connection);
     add_programs(json, guest);
     add_published(json, guest);
     add_handed_over(json, guest);
@@ -218,8 +237,10 @@ static bool is_elsewhere(const struct rf_node_guest *guest)
 
 static json_t *elsewhere_json(const struct rf_node_guest *guest)
 {
-    return json_pack("{s:s,s:s,s:s,s:s}", "name", guest->asked->name, "recipe", guest->recipe->name, "node",
-                     guest->host, "address", guest->address);
+    json_t *json = json_pack("{s:s,s:s,s:s,s:s}", "name", guest->asked->name, "recipe", guest->recipe->name, "node",
+                             guest->host, "address", guest->address);
+    add_kind(json, guest);
+    return json;
 }
 
 static json_t *status_json(const rf_profile *profile, const struct rf_node_options *options, bool recorded,
@@ -312,6 +333,13 @@ static void append_guest(char **text, const json_t *guest)
     if (rf_json_string(guest, "published"))
         rf_append(text, "  published:               https://%s/%s\n", rf_json_string(guest, "published"),
                   json_is_true(json_object_get(guest, "own_ca")) ? " (node's CA: no ACME certificate yet)" : "");
+    if (rf_json_string(guest, "joins"))
+        rf_append(text, "  worker of:               %s\n", rf_json_string(guest, "joins"));
+    if (json_is_true(json_object_get(guest, "trial")))
+        rf_append(text,
+                  "  trial:                   discard it with 'richtfest guest delete %s" RF_TRIAL_SUFFIX
+                  " --with-its-disk'\n",
+                  rf_json_string(guest, "name"));
     if (rf_json_string(guest, "certificate_warning"))
         rf_append(text, "  warning:                 %s\n", rf_json_string(guest, "certificate_warning"));
     if (json_is_true(json_object_get(guest, "restart_needed")))

@@ -11,6 +11,7 @@
  *   {"libvirt": "reachable", "network": {"name", "subnet", "active"}, "pool": {"path", "active", "free", "size"},
  *    "guests": [{"name", "recipe", "state", "address", "fqdn", "healthy", "since", "published", "own_ca": true where ACME has
  *                brought no certificate although the profile asks for one, "restart_needed", "handover": PATH,
+ *                "joins", "directory", "application", "router", "trial": only where they apply,
  *                "probes": [{"probe", "state", "words", "since", "error": {"words", "at"}}]}],
  *    "kept": [{"name", "state"}],
  *    "elsewhere": [{"name", "recipe", "node", "address"}]: in a cluster, the guests of the other nodes}

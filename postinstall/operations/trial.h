@@ -8,8 +8,6 @@
 #include "base/run/command.h"
 #include "postinstall/model/node.h"
 
-#define RF_TRIAL_SUFFIX ".trial"
-
 /* Fails unless a trial of the guest can start now. */
 int rf_trial_check(const struct rf_node_guest *guest, rf_error **err);
 

@@ -15,6 +15,9 @@ enum rf_health {
     RF_HEALTH_BROKEN, /* it will not get better by waiting */
 };
 
+/* Which guests of a recipe with `join` have a probe. A worker's probe runs in its manager. */
+enum rf_probe_role { RF_ROLE_ANY, RF_ROLE_MANAGER, RF_ROLE_WORKER };
+
 struct rf_recipe_probe {
     char *name; /* "Kerberos": unique in the recipe */
     const struct rf_probe_ops *ops;
@@ -31,6 +34,7 @@ struct rf_recipe_probe {
     char *port_of;    /* tcp, http: the setting that holds the port; or NULL */
     char *path_of;    /* http: the setting that holds the path; or NULL */
     char *when, *is;  /* asked only where this setting has this value; or NULL: always */
+    enum rf_probe_role role;
 };
 
 /* Among a member's kept secrets: the password of its own probe accounts, which then replaces `directory.probe`. */
@@ -39,6 +43,7 @@ struct rf_recipe_probe {
 /* What a probe may ask. */
 struct rf_probe_context {
     rf_agent *agent;
+    const char *name;                /* the guest's; for RF_ROLE_WORKER only */
     const char *address;             /* the guest's, reachable from the node */
     bool running;                    /* for the probe `running` only */
     const json_t *settings;          /* the guest's, with defaults */

@@ -47,6 +47,8 @@ static enum rf_health ask(const struct rf_recipe_probe *probe, const struct rf_p
     const char *secret = secret_of(probe, context);
     rf_autosecret char *input = secret ? rf_format("%s\n", secret) : rf_strdup("");
     rf_autojson json_t *argv = argv_of(probe, context->settings);
+    if (probe->role == RF_ROLE_WORKER)
+        json_array_append_new(argv, json_string(context->name));
     if (rf_agent_ask(context->agent, argv, input, probe->seconds, &result, &why) < 0)
         return rf_probe_error(why, ret_words);
     rf_autofree char *line = rf_probe_last_line(*result.err && result.status ? result.err : result.out);

@@ -13,6 +13,7 @@
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/model/capacity.h"
 #include "postinstall/model/directories.h"
+#include "postinstall/model/workers.h"
 #include "postinstall/restore/download.h"
 #include "postinstall/restore/isolated_domain.h"
 #include "postinstall/restore/sandbox.h"
@@ -144,7 +145,13 @@ static int await_probe(const struct test *test, const struct copy *copy, const s
     }
 }
 
-/* Probes through the reverse proxy test the node, and the isolated network has no proxy and no existing domain. */
+/* The isolated network has no reverse proxy, no existing domain and no peers. */
+static bool works_in_isolation(const struct test *test, const struct copy *copy, const struct rf_recipe_probe *probe)
+{
+    return !probe->via_proxy && (!probe->of_directory || test->directory.guest) &&
+           (probe->role == RF_ROLE_ANY || !rf_has_peers(copy->guest));
+}
+
 static int prove(struct test *test, struct copy *copy, json_t *passed, rf_error **err)
 {
     const rf_recipe *recipe = copy->guest->recipe;
@@ -152,7 +159,7 @@ static int prove(struct test *test, struct copy *copy, json_t *passed, rf_error 
     if (boot(test, copy, err) < 0)
         return -1;
     for (size_t i = 0; i < recipe->probes_count; i++) {
-        if (recipe->probes[i].via_proxy || (recipe->probes[i].of_directory && !test->directory.guest))
+        if (!works_in_isolation(test, copy, &recipe->probes[i]))
             continue;
         if (await_probe(test, copy, &recipe->probes[i], err) < 0)
             return -1;

@@ -297,6 +297,13 @@ static const struct rf_field guest_rows[] = {
      .help =
          "The guest that is this guest's domain controller, which must be healthy first; or an entry of `directories`.",
      .example = "dc1"},
+    {.name = "joins",
+     .type = &rf_type_text,
+     .offset = GUEST(joins),
+     .fallback_note = "none",
+     .pattern = &rf_pattern_guest_reference,
+     .help = "Makes this guest a worker of an earlier `swarm` guest, its manager. A worker has no settings.",
+     .example = "app1"},
     {.name = "address",
      .type = &rf_type_text,
      .offset = GUEST(address),

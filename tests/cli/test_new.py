@@ -46,7 +46,7 @@ def test_the_hostname_alone_gives_a_mirror_with_the_users_key():
 
 def test_every_recipe_without_a_download_can_be_a_guest():
     recipes = [row["name"] for row in json.loads(run("recipe", "list", "--json").stdout)]
-    chosen = [name for name in recipes if name not in ("containers", "custom", "image", "node")]
+    chosen = [name for name in recipes if name not in ("containers", "custom", "image", "node", "swarm")]
     guests = {guest["name"]: guest for guest in new("--guests", ",".join([*chosen, "crm=tryton"]))["guests"]}
     assert len(guests) == len(chosen) + 1 and guests["dc1"]["settings"] == {"realm": "AD.KUNDE.EXAMPLE"}
     assert (guests["crm"]["directory"], guests["crm"]["settings"]["host"]) == ("dc1", "crm.kunde.example")

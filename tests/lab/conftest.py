@@ -30,7 +30,7 @@ from richtfest_lab.nodes.reports import Reports
 from richtfest_lab.vm.machine import Machine, free_port
 
 pytest.register_assert_rewrite("identity_walk", "rehearsal_office", "rehearsal_person", "rehearsal_pool",
-                               "rehearsal_trial")
+                               "rehearsal_swarm", "rehearsal_trial")
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 # The second is a processor that the emulator has forgotten to wake (see richtfest_lab/host.py).

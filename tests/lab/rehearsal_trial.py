@@ -22,6 +22,7 @@ def change_a_trial(node, office, existing):
     address = node.guest("crm")["address"]
     node.succeed("guest", "clone", "crm", "--trial")
     try:
+        assert node.guest("crm")["trial"]
         node.daemon(*RELAY, f"{address}:8000")
         # Refused logins would lock the account in the CRM, so its controller has to answer first.
         wait_for(lambda: not node.run("ip", "netns", "exec", "crm.trial", "bash", "-c",

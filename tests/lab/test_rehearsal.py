@@ -21,6 +21,7 @@ from rehearsal_office import (PORTAL, TEXT, Office, alerted, an_hour_later, asse
 from rehearsal_person import follow_one_person
 from rehearsal_pool import move_the_drives
 from rehearsal_second_site import continue_at_second_site
+from rehearsal_swarm import HOST as STACK_HOST, serve_a_stack
 from rehearsal_trial import change_a_trial
 from richtfest_lab import host
 from richtfest_lab.benches.container import TOP, ip, wait_for
@@ -484,6 +485,11 @@ def test_a_compose_file_is_published_under_its_hostname(node, office, program, t
     profile.write_text(before)
     node.succeed("guest", "delete", "app", "--with-its-disk")
     node.succeed("apply", "--node")
+    assert_healthy(node)
+
+
+def test_a_swarm_serves_a_stack(node, office, program, tmp_path):
+    serve_a_stack(node, web.Site(STACK_HOST, office.site.port, office.site.authority), program, tmp_path)
     assert_healthy(node)
 
 

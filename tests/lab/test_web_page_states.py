@@ -73,6 +73,17 @@ def picture(page, name):
         assert page.driver.save_screenshot(os.path.join(folder, f"{name}.png"))
 
 
+def test_workers_routers_and_trials_are_named(visit):
+    answers = samples.healthy()
+    first, second, third = answers["status"]["guests"]["guests"][:3]
+    first["trial"], second["joins"], third["router"], third["application"] = True, first["name"], True, MARKUP
+    page = visit(answers, "guests")
+    page.expect("main", "Trial", f"Manager of {second['name']}", f"Worker of {first['name']}", "LAN router",
+                f"Shows only {MARKUP}")
+    go(page, f"guests/{first['name']}")
+    page.expect("#details", f"guest delete {first['name']}.trial --with-its-disk")
+
+
 def test_a_healthy_node_is_shown_without_running_probes(visit):
     page = visit(samples.healthy())
     page.expect("main", "4 of 4 healthy", "checked 1 minute ago", "Restore test: 2 days ago", "In sync", "of 16 GiB",

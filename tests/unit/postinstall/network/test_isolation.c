@@ -45,6 +45,23 @@ static void a_router_on_a_dedicated_nic(void **state)
     fixture_close(&fixture);
 }
 
+static void ports_for_peers_open_only_between_a_manager_and_its_workers(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    fixture_open_with(&fixture,
+                      "  - {name: a, recipe: pack}\n  - {name: b, recipe: pack, joins: a}\n"
+                      "  - {name: c, recipe: pack, joins: a}\n  - {name: other, recipe: pack, reach: [a]}\n",
+                      NULL, rf_runner_dry());
+    rf_autofree char *text = rf_isolation_text(fixture.model);
+    assert_non_null(strstr(text, "ip saddr { 10.20.0.11, 10.20.0.12 } ip daddr 10.20.0.10 udp dport 4789 accept"));
+    assert_non_null(strstr(text, "ip saddr { 10.20.0.10, 10.20.0.12 } ip daddr 10.20.0.11 udp dport 4789 accept"));
+    assert_non_null(strstr(text, "ip saddr 10.20.0.13 ip daddr 10.20.0.10 tcp dport 80 accept"));
+    assert_null(strstr(text, "10.20.0.13 ip daddr 10.20.0.10 udp"));
+    assert_null(strstr(text, "ip daddr 10.20.0.13 udp"));
+    fixture_close(&fixture);
+}
+
 static void on_a_member_a_migrated_guest_may_announce_itself(void **state)
 {
     (void)state;
@@ -231,6 +248,7 @@ int main(void)
         cmocka_unit_test(the_rules_are_as_they_were_reviewed),
         cmocka_unit_test(guests_in_the_customers_networks),
         cmocka_unit_test(a_router_on_a_dedicated_nic),
+        cmocka_unit_test(ports_for_peers_open_only_between_a_manager_and_its_workers),
         cmocka_unit_test(on_a_member_a_migrated_guest_may_announce_itself),
         cmocka_unit_test(without_guests_it_fails_closed),
         cmocka_unit_test(the_tang_server_is_protected_by_address_or_by_name),

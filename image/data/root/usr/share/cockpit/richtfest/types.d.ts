@@ -32,6 +32,7 @@ interface Guest {
     name: string; recipe: string; state: string; healthy: boolean; probes: Probe[]; address?: string; fqdn?: string;
     stale?: boolean; checked?: number; published?: string; certificate_warning?: string; restart_needed?: boolean;
     waiting?: string[]; ha?: { protected: boolean; detail?: string };
+    joins?: string; directory?: string; application?: string; router?: boolean; trial?: boolean;
 }
 /** `node` is set for a guest on another cluster member. */
 interface PlacedGuest extends Guest { node?: string }

@@ -20,6 +20,14 @@ export const guestHealth = guest => [
     guest.checked !== undefined && subtle(_("checked"), " ", age(guest.checked)),
 ];
 
+/** @param {Status} status @param {Guest} guest */
+export function guestRole(status, guest) {
+    const workers = allGuests(status).filter(({ joins }) => joins === guest.name).map(({ name }) => name);
+    return [guest.joins && _("Worker of $0", guest.joins), workers.length && _("Manager of $0", workers.join(", ")),
+            guest.router && _("LAN router"), guest.application && _("Shows only $0", guest.application)]
+        .filter(Boolean).join(", ") || undefined;
+}
+
 /** @param {Status} status @param {PlacedGuest} guest */
 function location(status, guest) {
     const move = current(store.cluster)?.guests.find(({ name }) => name === guest.name)?.move;
@@ -39,7 +47,8 @@ function memory(name) {
 /** @param {Status} status @param {PlacedGuest} guest @returns {Child[]} */
 const guestRow = (status, guest) => [
     [h("a.rf-name", { href: `#/guests/${guest.name}` }, guest.name), " ", guest.ha && tag("HA"), " ",
-     guest.restart_needed && tag(_("Restart required")), subtle(guest.recipe)],
+     guest.trial && tag(_("Trial")), " ", guest.restart_needed && tag(_("Restart required")),
+     subtle([guest.recipe, guestRole(status, guest)].filter(Boolean).join(" · "))],
     guestHealth(guest),
     ...status.cluster ? [location(status, guest)] : [],
     [applicationLink(guest), subtle(guest.address)],

@@ -10,7 +10,7 @@ import { current, store } from "../lib/store.js";
 import { adminButton, age, alert, button, card, externalLink, facts, loaded, needsAdmin, state, subtle, table }
     from "../lib/widgets.js";
 import { backupActions, backupTable } from "./backups.js";
-import { applicationLink, guestActions, guestHealth, guestTable } from "./guest-table.js";
+import { applicationLink, guestActions, guestHealth, guestRole, guestTable } from "./guest-table.js";
 import { replicationCard } from "./replication.js";
 
 /** @param {Probe} probe */
@@ -57,6 +57,10 @@ function details(status, guest) {
         [_("Application"), applicationLink(guest)],
         [_("Certificate"), guest.certificate_warning],
         [_("Recipe"), guest.recipe],
+        [_("Role"), guestRole(status, guest)],
+        [_("Domain controller"), guest.directory],
+        [_("Trial"), guest.trial && [_("An isolated copy is running. To discard it:"),
+                                     subtle(`sudo richtfest guest delete ${guest.name}.trial --with-its-disk`)]],
         [_("Node"), host ? externalLink(host.cockpit, host.id) : guest.node ?? status.node.id],
         [_("Failover"), guest.ha && (guest.ha.protected ? state(verdict("success", _("Protected"))) : guest.ha.detail)],
         [_("Address"), guest.address && [guest.address, subtle(guest.fqdn)]],

@@ -1,0 +1,17 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""See docs/reference/recipe.md, "Application module"."""
+
+import guest
+import swarm
+
+
+def report() -> dict[str, str | None]:
+    """The node runs these probes only on request, so this raises their alerts."""
+    workers = guest.public().get("workers")
+    try:
+        if workers is None:
+            state = swarm.membership()["LocalNodeState"]
+            return {"warning": None if state == "active" else f"Swarm is {state}"}
+        return {"warning": "; ".join(swarm.worker_problems(workers) + swarm.service_problems()) or None}
+    except swarm.DockerError as error:
+        return {"warning": str(error)}

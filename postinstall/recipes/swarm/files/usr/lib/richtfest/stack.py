@@ -1,0 +1,111 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Deploys the compose file as a stack. A second file adds to it, so that the given text stays as it is."""
+
+import contextlib
+import hashlib
+import json
+import pathlib
+import shutil
+import time
+
+import guest
+import stack_rules
+import swarm
+import yaml
+from swarm import Json
+
+PROJECT = "/run/richtfest-stack"  # holds passwords, and exists only during a deployment
+COMPOSE, ADDED = PROJECT + "/compose.yaml", PROJECT + "/.richtfest/added.json"
+IMMUTABLE = ("configs", "secrets")
+START_SECONDS = 10  # until Swarm has begun an update, if there is one
+
+
+def write_project(settings: Json) -> None:
+    shutil.rmtree(PROJECT, ignore_errors=True)
+    guest.directory(PROJECT, 0o700)
+    for file in settings.get("files", []):
+        guest.put(f"{PROJECT}/{file['path']}", file["text"], 0o600)
+    guest.put(COMPOSE, settings["compose"], 0o600)
+
+
+def resolve(settings: Json, variables: dict[str, str]) -> Json:
+    try:
+        if unset := stack_rules.unset_variables(settings["compose"], variables.keys() | swarm.ENVIRONMENT.keys()):
+            raise swarm.Unusable(f"the compose file uses {', '.join(unset)} without a value; add it to `variables` "
+                                 "or `passwords`")
+        config = yaml.safe_load(swarm.docker("stack", "config", "-c", COMPOSE, variables=variables).stdout)
+    except (swarm.DockerError, yaml.YAMLError) as error:
+        raise swarm.Unusable(swarm.redacted(str(error))) from error
+    if mistakes := stack_rules.mistakes(config, settings["port"], PROJECT):
+        raise swarm.Unusable(swarm.redacted("; ".join(mistakes)))
+    return config
+
+
+def versioned(name: str, path: str) -> Json:
+    """Swarm cannot change a secret or config, so its name depends on its content."""
+    try:
+        digest = hashlib.sha256(pathlib.Path(path).read_bytes()).hexdigest()
+    except OSError as error:
+        raise swarm.Unusable(f"cannot read {path.removeprefix(PROJECT + '/')}; add it to `files`") from error
+    return {"file": path, "name": f"{swarm.STACK}_{name[:47]}_{digest[:12]}"}
+
+
+def additions(config: Json, passwords: dict[str, str]) -> Json:
+    """`passwords` become secrets of the same name, and a failed update is rolled back by default."""
+    added: Json = {kind: {name: entry | versioned(name, entry["file"]) for name, entry in config.get(kind, {}).items()
+                          if entry.get("file")} for kind in IMMUTABLE}
+    for name, value in passwords.items():
+        guest.put(path := f"{PROJECT}/.richtfest/{name}", value, 0o600)
+        added["secrets"][name] = versioned(name, path)
+    added["services"] = {name: {"deploy": {"update_config": {"failure_action": "rollback"}}}
+                         for name, service in config["services"].items()
+                         if not service.get("deploy", {}).get("update_config", {}).get("failure_action")}
+    return added | {"version": config["version"]}
+
+
+def await_updates(before: dict[str, Json]) -> None:
+    began = time.monotonic()
+    while True:
+        services = swarm.services()
+        states = {name: swarm.update_state(service) for name, service in services.items()}
+        changed = [name for name in services.keys() & before.keys()
+                   if services[name]["Spec"]["TaskTemplate"] != before[name]["Spec"]["TaskTemplate"]]
+        starting = time.monotonic() < began + START_SECONDS and not all(states[name] for name in changed)
+        if not starting and not {"updating", "rollback_started"} & set(states.values()):
+            break
+        time.sleep(2)
+    if failed := [text for name, service in services.items() if (text := swarm.update_problem(name, service))]:
+        raise swarm.Unusable("; ".join(failed))
+
+
+def remove_unused(added: Json) -> None:
+    """Swarm refuses to remove what a service uses, but not what `docker service rollback` would need."""
+    previous = json.dumps([service.get("PreviousSpec") for service in swarm.services().values()])
+    for kind in IMMUTABLE:
+        wanted = {entry["name"] for entry in added[kind].values()}
+        for entry in swarm.api("GET", f"/{kind}", filters=swarm.IN_STACK):
+            if entry["Spec"]["Name"] not in wanted and entry["ID"] not in previous:
+                with contextlib.suppress(swarm.DockerError):
+                    swarm.api("DELETE", f"/{kind}/{entry['ID']}")
+
+
+def deploy(settings: Json) -> None:
+    """Waits for the rolling updates, but not for new services, which may need a worker that has not joined yet."""
+    passwords = {name: value for name, value in swarm.passwords().items() if name in settings.get("passwords", [])}
+    variables = settings.get("variables", {}) | passwords
+    try:
+        write_project(settings)
+        config = resolve(settings, variables)
+        added, before = additions(config, passwords), swarm.services()
+        guest.put(ADDED, json.dumps(added, ensure_ascii=False).replace("$", "$$"), 0o600)
+        guest.say("deploying the stack")
+        done = swarm.docker("stack", "deploy", "--detach=true", "--prune", "--with-registry-auth",
+                            "--resolve-image=changed", "-c", COMPOSE, "-c", ADDED, swarm.STACK, variables=variables)
+    finally:
+        shutil.rmtree(PROJECT, ignore_errors=True)
+    guest.put(swarm.SERVICES, json.dumps(sorted(config["services"])), 0o600)
+    for line in done.stderr.splitlines():
+        if line.startswith("Ignoring "):
+            guest.note(f"Docker Swarm: {line}")
+    await_updates(before)
+    remove_unused(added)

@@ -1,0 +1,137 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The Docker daemon of a `swarm` guest, and the state of its nodes and services."""
+
+import http.client
+import json
+import socket
+import subprocess
+import urllib.parse
+from typing import Any
+
+import guest
+
+STACK = "app"  # prefixes the names of volumes, so changing it would orphan their data
+STATE = "/etc/richtfest/swarm"
+PASSWORDS = STATE + "/passwords.json"
+SERVICES = STATE + "/services.json"
+MANAGER_STATE = "/var/lib/docker/swarm/raft"  # also exists while the daemon cannot read it
+IN_STACK = {"label": [f"com.docker.stack.namespace={STACK}"]}
+ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin", "HOME": "/root"}
+FAILED_UPDATES = {"rollback_started": "is being rolled back", "rollback_completed": "was rolled back",
+                  "paused": "is paused", "rollback_paused": "could not be rolled back"}
+
+Json = dict[str, Any]
+
+
+class DockerError(Exception):
+    """Trying again may help. The message contains no generated password."""
+
+
+class Unusable(Exception):
+    """The settings cannot work, however often they are tried."""
+
+
+def passwords() -> dict[str, str]:
+    return json.loads(guest.get(PASSWORDS) or "{}")
+
+
+def redacted(text: str) -> str:
+    for name, value in passwords().items():
+        text = text.replace(value, f"${{{name}}}")
+    return text
+
+
+def api(method: str, path: str, body: Json | None = None, **query: object) -> Any:
+    """The Engine API, which keeps tokens and secrets off command lines."""
+    text = {key: value if isinstance(value, str) else json.dumps(value) for key, value in query.items()}
+    connection = http.client.HTTPConnection("localhost")
+    connection.sock = socket.socket(socket.AF_UNIX)
+    try:
+        connection.sock.settimeout(guest.PATIENCE)
+        connection.sock.connect("/run/docker.sock")
+        connection.request(method, f"{path}?{urllib.parse.urlencode(text)}", None if body is None else json.dumps(body),
+                           {"Content-Type": "application/json"})
+        response = connection.getresponse()
+        reply = json.loads(response.read() or "null")
+    except (OSError, ValueError, http.client.HTTPException) as error:
+        raise DockerError(f"Docker does not respond: {error}") from error
+    finally:
+        connection.close()
+    if response.status >= 400:
+        raise DockerError(redacted(reply["message"]))
+    return reply
+
+
+def docker(*words: str, variables: dict[str, str]) -> subprocess.CompletedProcess[str]:
+    """Its output is captured, because it can quote passwords."""
+    done = subprocess.run(["docker", *words], env=variables | ENVIRONMENT, stdin=subprocess.DEVNULL,
+                          capture_output=True, encoding="utf-8", errors="replace")
+    if done.returncode:
+        lines = redacted(done.stderr.strip() or done.stdout.strip()).splitlines()
+        raise DockerError(f"docker {words[0]} {words[1]} failed: {' '.join(lines[-3:])}")
+    return done
+
+
+def membership() -> Json:
+    return api("GET", "/info")["Swarm"]
+
+
+def nodes(name: str) -> list[Json]:
+    """A guest that has joined again has several entries. The one that is ready comes first."""
+    named = [node for node in api("GET", "/nodes") if node["Description"].get("Hostname") == name]
+    return sorted(named, key=lambda node: node["Status"]["State"] != "ready")
+
+
+def node_problem(name: str, node: Json) -> str | None:
+    state = node["Status"]["State"]
+    return None if state == "ready" else f"{name} is {state}: {node['Status'].get('Message', 'no reason given')}"
+
+
+def worker_problems(names: list[str]) -> list[str]:
+    """A worker that has not joined yet fails its own probe, and a drained one may be off."""
+    joined = {name: found[0] for name in names if (found := nodes(name))}
+    return [problem for name, node in joined.items()
+            if node["Spec"]["Availability"] != "drain" and (problem := node_problem(name, node))]
+
+
+def services() -> dict[str, Json]:
+    return {service["Spec"]["Name"].removeprefix(STACK + "_"): service
+            for service in api("GET", "/services", filters=IN_STACK, status=True)}
+
+
+def tasks(service: Json) -> list[Json]:
+    found = api("GET", "/tasks", filters={"service": [service["ID"]]})
+    return sorted(found, key=lambda task: task["Version"]["Index"], reverse=True)
+
+
+def last_error(service: Json) -> str:
+    return next((f" ({redacted(task['Status']['Err'])})" for task in tasks(service) if task["Status"].get("Err")), "")
+
+
+def update_state(service: Json) -> str:
+    return service.get("UpdateStatus", {}).get("State", "")
+
+
+def update_problem(name: str, service: Json) -> str | None:
+    outcome = FAILED_UPDATES.get(update_state(service))
+    return outcome and f"the last update of service {name} {outcome}{last_error(service)}"
+
+
+def replica_problem(name: str, service: Json) -> str | None:
+    """Docker's own count includes the tasks of a worker that is down."""
+    mode = service["Spec"]["Mode"]
+    wanted = mode["Replicated"]["Replicas"] if "Replicated" in mode else service["ServiceStatus"]["DesiredTasks"]
+    may_end = service["Spec"]["TaskTemplate"].get("RestartPolicy", {}).get("Condition", "any") != "any"
+    up = {task.get("Slot", task.get("NodeID")) for task in tasks(service)
+          if task["DesiredState"] == task["Status"]["State"] == "running"
+          or (may_end and task["Status"]["State"] == "complete")}
+    wanted = max(wanted, "Global" in mode)
+    return f"service {name} has {len(up)} of {wanted} replicas{last_error(service)}" if len(up) < wanted else None
+
+
+def service_problems() -> list[str]:
+    """One sentence for each service of the last deployment that is not in its expected state."""
+    present = services()
+    found = [update_problem(name, present[name]) or replica_problem(name, present[name]) if name in present
+             else f"service {name} does not exist" for name in json.loads(guest.get(SERVICES) or "[]")]
+    return [problem for problem in found if problem]

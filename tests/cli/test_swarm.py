@@ -1,0 +1,93 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The node's side of the recipe `swarm`, and the guest's rules. tests/lab/test_swarm.py runs Docker."""
+
+import json
+
+import pytest
+import yaml
+from guest_scripts import RECIPES, TOP, load
+from test_commands import PROFILE, run
+
+SCRIPTS = RECIPES / "swarm/files/usr/lib/richtfest"
+WEB = 'services:\n  web: {image: web, ports: ["80:80"], %s}\n'
+VOLUME = WEB % 'volumes: ["data:/data"], %s' + "volumes: {data: %s}\n"
+PLACED = "deploy: {placement: {constraints: [%s]}}"
+WORKER = {"name": "app2", "recipe": "swarm", "joins": "app1"}
+
+
+def manager(compose=WEB % ""):
+    return {"name": "app1", "recipe": "swarm", "settings": {"host": "app.musterkunde.example", "compose": compose}}
+
+
+def profile(*guests):
+    return yaml.safe_dump(yaml.safe_load(PROFILE.read_text()) | {"guests": list(guests)})
+
+
+def errors(*guests):
+    found = json.loads(run("check", "-", "--json", stdin=profile(*guests)).stdout).get("errors", [])
+    return [f"{error['key']}: {error['message']}" for error in found]
+
+
+@pytest.mark.parametrize(("guests", "reason"), [
+    ([WORKER, manager()], "list the manager first"),
+    ([manager(), WORKER | {"joins": "app2"}], "list the manager first"),
+    ([manager(), WORKER, WORKER | {"name": "app3", "joins": "app2"}], "use `joins: app1`"),
+    ([{"name": "app1", "recipe": "debian"}, WORKER], "must have 'swarm'"),
+    ([manager(), WORKER | {"recipe": "debian"}], "'debian' has no workers"),
+    ([manager(), WORKER | {"settings": {"port": 81}}], "a worker has no settings"),
+])
+def test_a_worker_joins_an_earlier_manager(guests, reason):
+    (error,) = errors(*guests)
+    assert reason in error
+
+
+@pytest.mark.parametrize(("compose", "reason"), [
+    (WEB % "build: .", "has `build`"),
+    (VOLUME % ("", ""), "the volume data empty"),
+    (VOLUME % (PLACED % "node.role == worker", ""), "the volume data empty"),
+    (VOLUME % (PLACED % "node.hostname != app1", "{external: true}"), "the volume data empty"),
+    ("x: &x {volumes: [{type: volume, source: d, target: /d}]}\nvolumes: {d: }\n" + WEB % "<<: [*x]", "volume d empty"),
+    (VOLUME % (PLACED % "node.hostname == app2", ""), None),
+    (VOLUME % ("deploy: {mode: global}", ""), None),
+    (VOLUME % ("", "{driver_opts: {type: nfs}}"), None),
+    ("x: &x {<<: [*x, *x, *x, *x, *x, *x, *x, *x]}\n" + WEB % "<<: *x", None),
+])
+def test_a_stack_that_would_lose_data_is_refused(compose, reason):
+    found = errors(manager(compose), WORKER)
+    assert [reason in error for error in found] == [True] if reason else found == []
+
+
+def test_a_worker_joins_after_its_start_and_each_role_has_its_probes():
+    done = run("plan", "-", "--machine", TOP / "tests/machines/musterkunde-blank.json", "--json",
+               stdin=profile(manager(), WORKER))
+    steps = {step["id"]: step["title"] for step in json.loads(done.stdout)}
+    assert list(steps).index("start/app2") < list(steps).index("worker/app2") < list(steps).index("health/app2")
+    assert "worker/app1" not in steps and "(8 probes)" in steps["health/app1"] and "(5 probes)" in steps["health/app2"]
+
+
+def test_the_guest_finds_variables_without_a_value():
+    text = "# $COMMENT\nx: [$A, '${B}', '${C:-1}', $$D, $$$E, '${F:?}', $KNOWN]"
+    assert load(SCRIPTS / "stack_rules.py", "stack_rules").unset_variables(text, {"KNOWN"}) == ["A", "B", "E"]
+
+
+@pytest.mark.parametrize(("mount", "reason"), [
+    ({"type": "bind", "source": "/srv/data"}, "would find /srv/data empty"),
+    ({"type": "volume", "source": "data"}, "would find data empty"),
+    ({"type": "bind", "source": "/project/conf", "read_only": True}, "mounts a relative path"),
+    ({"type": "bind", "source": "/etc/localtime", "read_only": True}, None),
+    ({"type": "bind", "source": "/run/docker.sock"}, None),
+    ({"type": "tmpfs"}, None),
+])
+def test_the_guest_checks_the_resolved_mounts(mount, reason):
+    config = {"services": {"web": {"ports": [{"published": 80}], "volumes": [mount | {"target": "/x"}]}}}
+    found = load(SCRIPTS / "stack_rules.py", "stack_rules").mistakes(config, 80, "/project")
+    assert [reason in text for text in found] == [True] if reason else found == []
+
+
+def test_the_document_knows_the_new_kinds():
+    windows = {"name": "win1", "recipe": "custom", "open": ["tcp/3389"], "settings": {"health": "running"}}
+    writer = {"name": "writer", "recipe": "terminal-server", "settings": {"application": "libreoffice --writer"}}
+    done = run("handover", "-", "--language", "en", stdin=profile(manager(), WORKER, windows, writer))
+    for text in ("app1 manages a Docker Swarm with the workers app2", "Remote desktop (RDP): win1",
+                 "win1 has its own operating system", "shows only <code>libreoffice</code>"):
+        assert text in done.stdout, done.stderr

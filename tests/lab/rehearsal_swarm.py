@@ -1,0 +1,103 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A manager and a worker that serve one stack; for test_swarm.py and the rehearsal."""
+
+import concurrent.futures
+import contextlib
+import json
+import shutil
+import threading
+
+from richtfest_lab import host
+from richtfest_lab.benches.container import TOP, wait_for
+from richtfest_lab.errors import LabError
+from richtfest_lab.guests import recipe_lab
+from richtfest_lab.network.registry import IMAGE, registry
+from richtfest_lab.nodes.container_node import POOL, STATE
+
+HOST = "stack.musterkunde.example"
+COMPOSE = """\
+services:
+  web:
+    image: %s
+    init: true
+    hostname: "{{.Node.Hostname}}"
+    ports: ["8080:8000"]
+    secrets: [APP_PASSWORD]
+    configs: [{source: page, target: /page.txt}]
+    command:
+      - sh
+      - -ec
+      - |
+        test ${VERSION} != crashes
+        busybox mkdir -p /site && cd /site && busybox cp /page.txt .
+        busybox sha256sum </run/secrets/APP_PASSWORD >digest
+        echo "${VERSION} $$HOSTNAME" >index.html
+        exec busybox httpd -f -p 8000
+    healthcheck: {test: [CMD, busybox, test, -e, /site/index.html], interval: 15s, timeout: 60s}
+    deploy: {replicas: 2, update_config: {order: start-first}}
+configs:
+  page: {file: ./page.txt}
+"""
+
+
+def guests(version):
+    size = {"recipe": "swarm", "cores": 1, "memory": "1 GB", "disk": "8 GB"}
+    settings = {"host": HOST, "port": 8080, "passwords": ["APP_PASSWORD"], "variables": {"VERSION": version},
+                "files": [{"path": "page.txt", "text": f"Grüße from {version}"}], "compose": COMPOSE % IMAGE}
+    return [{"name": "app1", **size, "address": "10.20.0.42", "settings": settings},
+            {"name": "app2", **size, "address": "10.20.0.43", "joins": "app1"}]
+
+
+def add_image(node, program, folder):
+    recipe_lab.build_images(program, folder / "images", ["swarm"], host.CACHE, TOP / "postinstall/recipes")
+    for image in (folder / "images").iterdir():
+        if not node.path(f"{POOL}/base/{image.name}").exists():
+            shutil.move(image, node.path(f"{POOL}/base"))
+
+
+def answers(site):
+    """What six requests return, such as {"v1 app1", "v1 app2"}."""
+    def one():
+        with contextlib.suppress(LabError):
+            page = site.ask("GET", "/")
+            return page.text.strip() if page.status == 200 else f"status {page.status}"
+        return "no answer"
+
+    return {one() for _ in range(6)}
+
+
+@contextlib.contextmanager
+def under_load(site):
+    """Yields the set of all answers until the block ends."""
+    def ask():
+        while not stop.wait(2):
+            seen.update(answers(site))
+
+    seen, stop = set(), threading.Event()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        asking = pool.submit(ask)
+        try:
+            yield seen
+        finally:
+            stop.set()
+        asking.result()
+
+
+def serve_a_stack(node, site, program, folder):
+    profile = node.path(f"{STATE}/profile.yaml")
+    before = profile.read_text()
+    add_image(node, program, folder)
+    added = "".join(f"  - {json.dumps(guest | {'backup': False})}\n" for guest in guests("v1"))
+    profile.write_text(before.replace("\nguests:\n", f"\nguests:\n{added}"))
+    try:
+        with registry(node):
+            node.succeed("apply", "--node")
+        wait_for(lambda: {answer.split()[0] for answer in answers(site)} == {"v1"}, "the stack", pause=5)
+        assert node.guest("app2")["joins"] == "app1" and node.guest("app2")["healthy"]
+    finally:
+        for name in ("app1", "app2"):
+            node.virsh("destroy", name, check=False)
+        profile.write_text(before)
+        for name in ("app1", "app2"):
+            node.finish("guest", "delete", name, "--with-its-disk")
+    node.succeed("apply", "--node")

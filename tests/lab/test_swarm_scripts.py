@@ -1,0 +1,146 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The scripts of the recipe `swarm` with two Docker daemons in containers. The host's kernel lacks IPVS, so the
+routing mesh is left to test_swarm.py. The tests run in order."""
+
+import contextlib
+import json
+import os
+import pathlib
+import shutil
+
+import pytest
+
+from conftest import LOGS
+from rehearsal_swarm import guests
+from richtfest_lab.benches.container import ip, wait_for
+from richtfest_lab.errors import LabMissing
+from richtfest_lab.guests.container import GuestContainer
+from richtfest_lab.network.httpd import Server
+from richtfest_lab.network.pki import Authority
+from richtfest_lab.network.registry import PORT, publish
+from richtfest_lab.nodes.container_node import CLIENTS, in_network
+
+pytestmark = pytest.mark.long
+PASSWORD = "GeneratedPassword0123456789abcde"
+
+
+class Member(GuestContainer):
+    options = ("--system-call-filter=@keyring bpf",)
+
+    def __init__(self, number, folder, authority):
+        super().__init__(f"app{number}", "swarm", folder)
+        self.stored("/etc/docker/daemon.json").write_text('{"storage-driver": "vfs"}')
+        self.description = {"name": self.name, "fqdn": f"{self.name}.test.example", "address": f"10.20.0.{number}",
+                            "gateway": "10.20.0.1", "subnet": "10.20.0.0/24", "admins": [],
+                            "ca": pathlib.Path(authority.certificate).read_text()}
+
+    def configure(self, **more):
+        return self.program("swarm-provision", "-", given=self.description | more, check=False)
+
+    def docker(self, *words):
+        return self.run("docker", *words).stdout.strip()
+
+    def probe(self, *words):
+        done = self.program("swarm-health", *words, check=False)
+        return done.stdout if done.returncode else None
+
+
+@pytest.fixture(scope="module")
+def swarm():
+    folder = os.path.join(LOGS, "swarm-scripts")
+    shutil.rmtree(folder, ignore_errors=True)
+    os.makedirs(folder)
+    authority = Authority(folder, "node")
+    with contextlib.ExitStack() as stack:
+        try:
+            members = [stack.enter_context(contextlib.closing(Member(n, folder, authority))) for n in (1, 2)]
+        except LabMissing as missing:
+            pytest.skip(str(missing))
+        ip("-n", members[0].network, "link", "add", "lan", "type", "veth", "peer", "lan", "netns", members[1].network)
+        for member in members:
+            member.start()
+            ip("-n", member.network, "address", "add", f"{member.description['address']}/24", "dev", "lan")
+            ip("-n", member.network, "link", "set", "lan", "up")
+        ip("-n", members[0].network, "address", "add", CLIENTS[0], "dev", "lan")
+        ip("-n", members[1].network, "route", "add", CLIENTS[0], "dev", "lan")
+        with in_network(members[0].network):
+            publish(stack.enter_context(Server(PORT, authority.issue(CLIENTS[0]), address=CLIENTS[0])))
+        yield members
+    shutil.rmtree(folder)
+
+
+def deploy(manager, version, workers=("app2",), edit=lambda text: text):
+    settings = guests(version)[0]["settings"]
+    settings["compose"] = edit(settings["compose"].replace("interval: 15s", "interval: 1s"))
+    done = manager.configure(settings=settings, workers=workers,
+                             **{"security-credentials": {"variable.APP_PASSWORD": PASSWORD}})
+    assert PASSWORD not in done.stdout
+    return done
+
+
+def ask(manager, worker, action):
+    invitation = json.loads(manager.program("swarm-join", given={"action": "invite", "worker": "app2"}).stdout)
+    return worker.program("swarm-join", given={"action": action, "invitation": invitation}, check=False)
+
+
+def served(member, name):
+    container = member.docker("ps", "--quiet", "--latest", "--filter=status=running")
+    return member.docker("exec", container, "busybox", "cat", name)
+
+
+def test_a_manager_deploys_and_a_worker_joins(swarm):
+    manager, worker = swarm
+    done = deploy(manager, "v1")
+    assert done.returncode == 0, done.stdout
+    assert served(manager, "/run/secrets/APP_PASSWORD") == PASSWORD and not manager.path("/run/richtfest-stack").exists()
+    assert worker.configure().returncode == 0 and "has not joined" in manager.probe("worker", "app2")
+    assert [ask(manager, worker, action).returncode for action in ("check", "join", "check", "join")] == [1, 0, 0, 0]
+    wait_for(lambda: not manager.probe("worker", "app2"), "the worker", pause=1)
+    assert not any(map(manager.probe, ("docker", "workers", "services"))) and not worker.probe("docker")
+    assert "manages a swarm" in ask(manager, manager, "join").stdout
+
+
+def test_only_a_change_replaces_tasks_and_old_configs_go(swarm):
+    manager, worker = swarm
+    before = manager.docker("service", "ps", "--quiet", "app_web")
+    assert deploy(manager, "v1").returncode == 0 and manager.docker("service", "ps", "--quiet", "app_web") == before
+    for version in ("v2", "v3"):
+        assert deploy(manager, version).returncode == 0
+        assert served(worker, "/site/page.txt") == served(manager, "/site/page.txt") == f"Grüße from {version}"
+    assert len(manager.docker("config", "ls", "--quiet").split()) == 2
+
+
+def test_a_crashing_update_is_rolled_back_until_the_file_is_restored(swarm):
+    manager, _ = swarm
+    done = deploy(manager, "crashes")
+    assert done.returncode == 2 and "service web was rolled back" in done.stdout, done.stdout
+    assert "rolled back" in manager.probe("services") and served(manager, "/site/page.txt") == "Grüße from v3"
+    assert deploy(manager, "v3").returncode == 0 and not manager.probe("services")
+
+
+@pytest.mark.parametrize(("old", "new", "reason"), [
+    ("init: true", "environment: [A=$UNSET]", "uses UNSET without a value"),
+    ("init: true", "volumes: [/srv/data:/data]", "would find /srv/data empty"),
+    ("init: true", "volumes: ['./conf:/conf:ro']", "mounts a relative path"),
+    ("init: true", "build: .", "has `build`"),
+    ("init: true", "mistyped: ${APP_PASSWORD}", "mistyped is not allowed"),
+    ("./page.txt", "./absent.txt", "cannot read absent.txt"),
+    ("8080:", "8081:", "no service publishes TCP port 8080"),
+])
+def test_a_wrong_file_changes_nothing(swarm, old, new, reason):
+    done = deploy(swarm[0], "v4", edit=lambda text: text.replace(old, new))
+    assert done.returncode == 2 and reason in done.stdout, done.stdout
+    assert not swarm[0].probe("services") and served(swarm[0], "/site/page.txt") == "Grüße from v3"
+
+
+def test_a_forgotten_worker_joins_again_and_a_lost_one_is_reported_and_removed(swarm):
+    manager, worker = swarm
+    manager.docker("node", "rm", "--force", "app2")
+    assert [ask(manager, worker, action).returncode for action in ("check", "join", "check")] == [1, 0, 0]
+    worker.run("systemctl", "stop", "docker.socket", "docker.service")
+    wait_for(lambda: "app2 is down" in (manager.probe("workers") or ""), "the worker to be down", pause=1)
+    assert "app2 is down" in json.loads(manager.program("guest-health", "condition").stdout)["warning"]
+    token = manager.docker("swarm", "join-token", "--quiet", "worker")
+    assert "app2 has left the swarm" in deploy(manager, "v3", workers=[]).stdout
+    assert manager.docker("node", "ls", "--format={{.Hostname}}") == "app1" and not manager.probe("workers")
+    assert manager.docker("swarm", "join-token", "--quiet", "worker") != token
