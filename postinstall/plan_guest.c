@@ -95,8 +95,9 @@ static struct guest_view view_of(const struct rf_node_guest *guest, const json_t
 
 static void add_guard(struct rf_step *step)
 {
-    static const struct rf_step_ops *const changing[] = {
-        &rf_step_disk, &rf_step_disk_unless_backed_up, &rf_step_data_disks, &rf_step_domain, &rf_step_guest_configure};
+    static const struct rf_step_ops *const changing[] = {&rf_step_disk,       &rf_step_disk_unless_backed_up,
+                                                         &rf_step_data_disks, &rf_step_removed_disks,
+                                                         &rf_step_domain,     &rf_step_guest_configure};
     if (step->ops == &rf_step_start || step->ops == &rf_step_start_early)
         step->guard = rf_claim_for_start;
     for (size_t i = 0; i < RF_COUNT(changing); i++)
@@ -201,8 +202,11 @@ static void add_restore(rf_plan *plan, const struct rf_node_guest *guest, const 
     rf_step_after(step, first, true);
 }
 
+/* After a boot, the plan is made before the pools are connected, and so cannot read their images. */
 static bool restores_live(const struct rf_node_guest *guest, const json_t *facts)
 {
+    if (rf_location_require(guest->node->root, guest->asked->name, NULL) < 0 && rf_live_any(guest->node))
+        return true;
     return rf_guest_restoring(guest) || (is_true(json_object_get(facts, "restore"), guest->asked->name) &&
                                          guest->node->profile->backup.restore == RF_RESTORE_LIVE);
 }
@@ -210,7 +214,7 @@ static bool restores_live(const struct rf_node_guest *guest, const json_t *facts
 static void add_live_restore(rf_plan *plan, const struct rf_node_guest *guest)
 {
     rf_autofree char *title = rf_format(
-        "Serve the backup of %s; larger disks, settings and HA wait for its live restore", guest->asked->name);
+        "Serve the backup of %s; larger disks, settings, HA and sharing wait for its live restore", guest->asked->name);
     add_step(plan, &rf_step_live_restore, guest, false, title);
 }
 
@@ -370,7 +374,7 @@ static void add_pools(rf_plan *plan, const struct rf_node_guest *guest)
     for (size_t i = 0; i < profile->storage.pools_count; i++) {
         const char *pool = profile->storage.pools[i].name;
         rf_autofree char *title = rf_format("Wait for pool %s", pool), *id = rf_format("pool/%s", pool);
-        if (!uses_pool(guest, pool) && !rf_exists(journal))
+        if (!uses_pool(guest, pool) && !rf_exists(journal) && !rf_data_disks_left_profile(guest))
             continue;
         struct rf_step *step = add_step(plan, &wait, guest, true, title);
         rf_append(&step->id, "/%s", pool);
@@ -378,6 +382,9 @@ static void add_pools(rf_plan *plan, const struct rf_node_guest *guest)
     }
     if (rf_exists(journal))
         add_step(plan, &rf_step_pool_move, guest, false, resolve);
+    rf_autofree char *forget = rf_format("Forget the pools of the removed data disks of %s", guest->asked->name);
+    if (rf_data_disks_left_profile(guest))
+        add_step(plan, &rf_step_removed_disks, guest, false, forget);
 }
 
 static void add_share(rf_plan *plan, const struct rf_node_guest *guest)
@@ -422,7 +429,8 @@ void rf_guest_plan_add(const struct rf_node_guest *guest, const json_t *facts, r
         rf_ha_guest_plan_add(guest, plan);
     if (!rf_guest_left_off(guest, facts))
         add_running(plan, guest, facts, &view);
-    add_share(plan, guest);
+    if (!live)
+        add_share(plan, guest);
     if (!starts && !live)
         rf_ha_guest_plan_add(guest, plan);
 }

@@ -16,7 +16,10 @@
 #include "postinstall/model/restoring.h"
 #include "postinstall/storage/image.h"
 
+#include <errno.h>
 #include <inttypes.h>
+#include <string.h>
+#include <sys/stat.h>
 
 int rf_data_disks_listed(const struct rf_node_guest *guest, rf_error **err)
 {
@@ -38,6 +41,56 @@ int rf_data_disks_listed(const struct rf_node_guest *guest, rf_error **err)
     }
     return 0;
 }
+
+static bool is_recorded(const struct rf_node_guest *guest, size_t index)
+{
+    rf_autofree char *pool = rf_location_of(guest->node->root, guest->asked->name, index);
+    return strcmp(pool, RF_MAIN_POOL) != 0;
+}
+
+bool rf_data_disks_left_profile(const struct rf_node_guest *guest)
+{
+    bool any = false;
+    for (size_t i = rf_guest_disk_count(guest); i < RF_GUEST_DISKS_MAX; i++)
+        any |= is_recorded(guest, i);
+    return any;
+}
+
+/* Only an available pool shows that the image is gone. A volume's link dangles while the volume is inactive. */
+static bool is_removed(const struct rf_node_guest *guest, size_t index)
+{
+    const char *root = guest->node->root, *name = guest->asked->name;
+    rf_autofree char *pool = rf_location_of(root, name, index), *image = rf_pool_image(root, pool, name, index);
+    rf_autofree char *journal = rf_location_journal(root, name);
+    struct stat status;
+    return is_recorded(guest, index) && !rf_exists(journal) && rf_pool_available(root, pool) &&
+           lstat(image, &status) < 0 && errno == ENOENT && rf_guest_disk_defined(guest, index, NULL) == 0;
+}
+
+int rf_data_disks_forget_removed(const struct rf_node_guest *guest, rf_error **err)
+{
+    for (size_t i = rf_guest_disk_count(guest); i < RF_GUEST_DISKS_MAX; i++)
+        if (is_removed(guest, i) && rf_location_set(guest->node->root, guest->asked->name, i, RF_MAIN_POOL, err) < 0)
+            return -1;
+    return 0;
+}
+
+static enum rf_probe removed_probe(struct rf_step_env *env, const void *guest, rf_error **err)
+{
+    (void)env, (void)err;
+    for (size_t i = rf_guest_disk_count(guest); i < RF_GUEST_DISKS_MAX; i++)
+        if (is_removed(guest, i))
+            return RF_PROBE_TODO;
+    return RF_PROBE_DONE;
+}
+
+static int removed_apply(struct rf_step_env *env, const void *guest, rf_error **err)
+{
+    (void)env;
+    return rf_data_disks_forget_removed(guest, err);
+}
+
+const struct rf_step_ops rf_step_removed_disks = {"removed-disks", removed_probe, removed_apply, NULL};
 
 bool rf_disk_index_parse(const char *text, size_t *ret_index)
 {

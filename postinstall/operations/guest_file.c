@@ -257,9 +257,23 @@ static int put_away(const struct rf_node_guest *guest, virDomainPtr domain, char
     return 0;
 }
 
+/* A node that is cut off may not know that another member runs the guest from the pool. */
+static int refuse_disks_of_other_node(const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    rf_autofree char *boot = rf_node_image_path(guest->node, name, 0);
+    if (!guest->node->cluster || rf_image_reachable(boot))
+        return 0;
+    const char *listed = rf_cluster_guest_pool(guest->node->cluster, name);
+    if (listed && rf_owner_refuse_other(listed, name, err) < 0)
+        return -1;
+    return rf_owner_refuse_other(rf_profile_disk_pool(guest->asked, 0), name, err);
+}
+
 int rf_guest_may_get_disk(const struct rf_node_guest *guest, rf_error **err)
 {
-    if (rf_placement_refuse(guest->node, guest->asked->name, RF_PLACEMENT_UNSURE, err) < 0)
+    if (rf_placement_refuse(guest->node, guest->asked->name, RF_PLACEMENT_UNSURE, err) < 0 ||
+        refuse_disks_of_other_node(guest, err) < 0)
         return -1;
     return rf_pool_there(guest->node, err);
 }

@@ -374,7 +374,9 @@ int rf_pool_move(const rf_node_model *model, struct rf_step_env *env, const stru
     RF_CLEANUP(forget_disk) struct job job = job_of(guest);
     job.request = request;
     job.cancelled = options->cancelled;
-    const int admitted = recover(env, guest, err) < 0 ? -1 : admit(env, &job, err);
+    if (recover(env, guest, err) < 0 || rf_data_disks_forget_removed(guest, err) < 0)
+        return -1;
+    const int admitted = admit(env, &job, err);
     if (admitted <= 0)
         return admitted;
     rf_lock_release(options->node_lock); /* the copy may take a day, and the claim protects the guest */

@@ -122,6 +122,25 @@ int rf_owner_is_self(const char *guest, rf_error **err)
     return record ? agree(pool, record, "node") : -1;
 }
 
+static int refuse_taken(const json_t *record, const char *guest, rf_error **err)
+{
+    return rf_fail(err, RF_FAILED,
+                   "node %s has taken over the disks of %s; run 'richtfest cluster sync', and if that fails, see "
+                   "docs/reference/operations.md#shared-pools",
+                   rf_pool_text(record, "node"), guest);
+}
+
+int rf_owner_refuse_other(const char *name, const char *guest, rf_error **err)
+{
+    rf_autojson json_t *pool = rf_pool_load("", name), *record = rf_owner_load(name, guest, NULL);
+    if (!image_count(record) || agree(pool, record, "node"))
+        return 0;
+    rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
+    if (!cluster)
+        return -1;
+    return rf_cluster_member(cluster, rf_pool_text(record, "node")) ? refuse_taken(record, guest, err) : 0;
+}
+
 int rf_owner_check(const char *guest, rf_error **err)
 {
     rf_autofree char *name = rf_owner_binding(guest);
@@ -129,10 +148,7 @@ int rf_owner_check(const char *guest, rf_error **err)
         return 0;
     rf_autojson json_t *pool = rf_pool_load("", name), *record = rf_owner_load(name, guest, err);
     if (json_object_size(record) && !agree(pool, record, "node"))
-        return rf_fail(err, RF_FAILED,
-                       "node %s has taken over the disks of %s; run 'richtfest cluster sync', and if that fails, see "
-                       "docs/reference/operations.md#shared-pools",
-                       rf_pool_text(record, "node"), guest);
+        return refuse_taken(record, guest, err);
     return record ? 0 : -1;
 }
 
@@ -163,7 +179,8 @@ static int attach_images(const json_t *pool, const json_t *record, enum rf_attac
 int rf_owner_publish(const char *name, const char *guest, const json_t *record, rf_error **err)
 {
     rf_autojson json_t *pool = open_pool(name, err);
-    if (!pool || rf_owner_check(guest, err) < 0 || attach_images(pool, record, RF_ATTACH_OWN, err) < 0 ||
+    if (!pool || rf_owner_check(guest, err) < 0 || rf_owner_refuse_other(name, guest, err) < 0 ||
+        attach_images(pool, record, RF_ATTACH_OWN, err) < 0 ||
         store(pool, guest, json_object_get(record, "images"), err) < 0)
         return -1;
     return bind_to(name, guest, err);

@@ -165,7 +165,10 @@ static char *canonical_source(const struct rf_pool *pool)
     for (char *rest = source, *part; (part = strsep(&rest, "/"));) {
         for (char *c = part; *c && (!result || !pool->path); c++)
             *c = (char)tolower((unsigned char)*c);
-        if (*part && strcmp(part, ".") != 0)
+        char *parent = result && strcmp(part, "..") == 0 ? memrchr(result, '/', strlen(result) - 1) : NULL;
+        if (parent)
+            parent[1] = '\0';
+        else if (*part && strcmp(part, ".") != 0 && strcmp(part, "..") != 0)
             rf_append(&result, "%s/", part);
     }
     return result;

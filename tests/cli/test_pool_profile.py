@@ -52,7 +52,7 @@ def test_the_node_creates_the_pool_before_its_guests(plan):
     ([SAN | {"encrypted": True}], BOX, 0, "`encrypted: false`"),
     ([SAN, SAN | {"name": "second"}], BOX, 0, "the same directory or LUN"),
     *(([NAS, NAS | {"name": "second", "server": "NAS", "path": path}], BOX, 0, "the same directory or LUN")
-      for path in ("/export/", "//export", "/export/.", "/export/images")),
+      for path in ("/export/", "//export", "/export/.", "/x/../export", "/export/images")),
     ("bulk", BOX, 0, "storage.pools"),
     (["bulk"], BOX, 0, "storage.pools[0]"),
     ([BULK | {"level": "raid6", "disks": {"count": 2}}], BOX, 2, "`raid6` needs 4"),

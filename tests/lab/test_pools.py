@@ -160,6 +160,27 @@ def test_an_import_after_a_forgotten_pool_starts_the_imported_disks(model):
 
 
 @pytest.mark.long
+def test_a_removed_data_disk_no_longer_ties_the_guest_to_its_pool(model):
+    def guests_in_pool():
+        return json.loads(richtfest(model.host, "pool list --json"))[0]["guests"]
+
+    def apply(disks):
+        profile = yaml.safe_load(original)
+        profile["guests"][0]["data_disks"] += disks
+        model.host.path("/root/new.yaml").write_text(yaml.safe_dump(profile, sort_keys=False))
+        richtfest(model.host, "apply /root/new.yaml")
+
+    original, third = model.host.path(f"{STATE}/profile.yaml").read_text(), f"{BULK}/box.disk3.qcow2"
+    apply([{"size": "1 GiB", "pool": "bulk"}])
+    assert guests_in_pool() == ["box"]
+    model.stop(None)
+    model.host.virsh("detach-disk", "box", third, "--config")
+    model.host.run("rm", third)
+    apply([])
+    assert guests_in_pool() == []
+
+
+@pytest.mark.long
 def test_a_pool_with_other_files_is_forgotten_only_with_consent(model):
     (disk := model.host.path(f"{BULK}/other.img")).touch()
     assert "still has other.img" in refused(model.host, "richtfest pool forget bulk")

@@ -272,6 +272,36 @@ def test_backups_continue_after_a_move_and_restore_into_the_pool(shared):
 
 
 @pytest.mark.long
+def test_a_live_restore_promises_no_failover_and_continues_after_a_reboot(shared):
+    node, saved = shared.host, version(shared, 8)
+    richtfest(node, "backup run box")
+    shared.stop(None)
+    assert "take over" not in richtfest(node, "backup restore box --live")
+    node.power_off()
+    node.start()
+    richtfest(node, "apply --node")
+    wait_for(lambda: not list(node.path(f"{POOL}/backup").glob("*.live")), "the end of the restore")
+    shared.replaced(saved)
+    shared.sync()
+    assert "images" in json.loads((shared.site.export / "box.owner").read_text())
+
+
+@pytest.mark.long
+def test_a_former_host_that_has_forgotten_the_pool_cannot_replace_the_disks(shared):
+    former, heir = shared.host, shared.others[0]
+    shut_down(shared)
+    ip("-n", shared.site.world, "link", "set", former.name, "nomaster")
+    richtfest(heir, "guest failover box --source-is-off")
+    former.run("sh", "-ec", f"umount {BULK_MOUNT}; richtfest pool forget bulk --yes; richtfest pool start bulk; "
+                            "qemu-img create -qf qcow2 /root/a 1G; qemu-img create -qf qcow2 /root/b 1G")
+    for line in ("guest import box /root/a /root/b", "backup restore box"):
+        assert f"{heir.name} has taken over" in refused(former, f"richtfest {line} --discard-newer")
+    assert f"{heir.name} has taken over" in refused(former, "virsh start box")
+    ip("-n", shared.site.world, "link", "set", former.name, "master", "lan")
+    assert_runs_on(shared, heir)
+
+
+@pytest.mark.long
 def test_a_guest_leaves_the_pool_and_returns(shared):
     assert "leave --disk out" in refused(shared.host, "richtfest guest move box --pool main --disk 2")
     richtfest(shared.host, "guest move box --pool main --drop-snapshots")

@@ -129,7 +129,9 @@ class Data:
 
     def unfinished(self):
         path = self.host.path(f"{STATE}/operations/box.json")
-        return json.loads(path.read_text())["operation"] if path.exists() else None
+        record = json.loads(path.read_text()) if path.exists() else {}
+        ended_elsewhere = record.get("shared") and not self.host.path(f"{STATE}/guests/box/operation.json").exists()
+        return None if ended_elsewhere else record.get("operation")
 
     def check(self):
         which(self.host, self.paths, self.disks)
