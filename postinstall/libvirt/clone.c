@@ -37,6 +37,13 @@ static int clone_file(const char *from, const char *directory, int *ret_clone, r
     return 0;
 }
 
+bool rf_clone_supported(const char *directory)
+{
+    rf_autofd int from = open(directory, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    rf_autofd int to = open(directory, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    return from < 0 || to < 0 || ioctl(to, FICLONE, from) == 0 || errno != EOPNOTSUPP;
+}
+
 static int clone_all(const json_t *disks, const char *directory, int *ret_clones, rf_error **err)
 {
     for (size_t i = 0; i < json_array_size(disks); i++) {

@@ -9,6 +9,7 @@
 #include "postinstall/backup/source.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/guest/disk.h"
+#include "postinstall/libvirt/clone.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/export_pause.h"
 #include "postinstall/libvirt/lifecycle.h"
@@ -268,7 +269,8 @@ int rf_guest_export(rf_runner *runner, const rf_node_model *model, const char *n
     if (rf_domain_status(model->libvirt, name, &status, err) < 0)
         return -1;
     const struct rf_node_guest *guest = rf_node_guest_named(model, name);
-    const bool served = status.active && guest && !rf_disks_clone(guest);
+    rf_autofree char *pool = rf_pool_directory(model->root, RF_MAIN_POOL);
+    const bool served = status.active && guest && (!rf_disks_clone(guest) || !rf_clone_supported(pool));
     if (status.active &&
         (served ? serve_running(runner, guest, &export, err) : clone_running(model, name, disks, &export, err)) < 0)
         return -1;
