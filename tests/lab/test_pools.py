@@ -141,15 +141,15 @@ def test_a_lost_pool_is_forgotten_and_its_guest_restored_into_main(model):
 @pytest.mark.long
 def test_an_import_after_a_forgotten_pool_starts_the_imported_disks(model):
     exported = version(model, 1)
-    model.host.run("mkdir", "/srv/forgotten")
-    richtfest(model.host, "guest export box /srv/forgotten")
+    model.host.run("mkdir", "/srv/early")
+    richtfest(model.host, "guest export box /srv/early")
     richtfest(model.host, "guest move box --pool bulk")
     version(model, 2)
     richtfest(model.host, "guest snapshot box gone")
     model.stop(None)
     with without_pool(model.host):
         richtfest(model.host, "pool forget bulk --yes")
-        richtfest(model.host, "guest import box /srv/forgotten/box.qcow2 /srv/forgotten/box.disk2.qcow2 --discard-newer")
+        richtfest(model.host, "guest import box /srv/early/box.qcow2 /srv/early/box.disk2.qcow2 --discard-newer")
     model.disks = exported
     richtfest(model.host, "pool start bulk")
     richtfest(model.host, "guest start box")

@@ -313,6 +313,27 @@ def test_a_guest_leaves_the_pool_and_returns(shared):
 
 
 @pytest.mark.long
+def test_the_disks_of_a_pool_that_was_forgotten_and_returns_can_be_imported(shared):
+    node = shared.host
+    richtfest(node, "backup run box")
+    newest = version(shared, 7)
+    shared.stop(None)
+    node.run("umount", BULK_MOUNT)
+    richtfest(node, "pool forget bulk --yes")
+    richtfest(node, "apply --node", check=False)
+    assert "pools.md#without-an-owner-record" in refused(node, "richtfest backup restore box")
+    files = [f"{BULK}/old{infix}.qcow2" for infix in ("", ".disk2")]
+    for path in files:
+        node.run("mv", path.replace("/old", "/box"), path)
+    richtfest(node, f"guest import box {' '.join(files)} --discard-newer")
+    node.run("rm", *files)
+    richtfest(node, "apply --node")
+    assert_runs_on(shared, node)
+    assert shared.disks == newest
+    richtfest(node, "backup confirm box")
+
+
+@pytest.mark.long
 def test_a_rebuilt_node_finds_its_guest_in_the_pool(shared):
     site, former, other = shared.site, shared.host, shared.others[0]
     richtfest(other, "cluster takeover")
@@ -483,23 +504,3 @@ def test_no_restore_replaces_the_disks_of_a_removed_nodes_guest(shared):
     richtfest(heir, "cluster sync")
     richtfest(heir, "apply --node")
     assert state(heir) == "running" and set(os.listdir(shared.site.export / "images")) == images
-
-
-@pytest.mark.long
-def test_the_disks_of_a_pool_that_was_forgotten_and_returns_can_be_imported(shared):
-    node = shared.host
-    richtfest(node, "backup run box")
-    newest = version(shared, 7)
-    shared.stop(None)
-    node.run("umount", BULK_MOUNT)
-    richtfest(node, "pool forget bulk --yes")
-    richtfest(node, "apply --node", check=False)
-    assert "pools.md#without-an-owner-record" in refused(node, "richtfest backup restore box")
-    files = [f"{BULK}/old{infix}.qcow2" for infix in ("", ".disk2")]
-    for path in files:
-        node.run("mv", path.replace("/old", "/box"), path)
-    richtfest(node, f"guest import box {' '.join(files)} --discard-newer")
-    node.run("rm", *files)
-    richtfest(node, "apply --node")
-    assert_runs_on(shared, node)
-    assert shared.disks == newest

@@ -92,7 +92,8 @@ def test_a_manager_deploys_and_a_worker_joins(swarm):
     manager, worker = swarm
     done = deploy(manager, "v1")
     assert done.returncode == 0, done.stdout
-    assert served(manager, "/run/secrets/APP_PASSWORD") == PASSWORD and not manager.path("/run/richtfest-stack").exists()
+    assert served(manager, "/run/secrets/APP_PASSWORD") == PASSWORD
+    assert not manager.path("/run/richtfest-stack").exists()
     assert worker.configure().returncode == 0 and "has not joined" in manager.probe("worker", "app2")
     assert [ask(manager, worker, action).returncode for action in ("check", "join", "check", "join")] == [1, 0, 0, 0]
     wait_for(lambda: not manager.probe("worker", "app2"), "the worker", pause=1)

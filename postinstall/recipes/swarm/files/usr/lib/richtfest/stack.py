@@ -11,7 +11,7 @@ import time
 import guest
 import stack_rules
 import swarm
-import yaml
+import yaml  # type: ignore[import]
 from swarm import Json
 
 PROJECT = "/run/richtfest-stack"  # holds passwords, and exists only during a deployment

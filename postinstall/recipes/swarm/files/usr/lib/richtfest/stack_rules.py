@@ -4,7 +4,7 @@
 import re
 from collections.abc import Iterator
 
-import yaml
+import yaml  # type: ignore[import]
 from swarm import Json
 
 PINS = re.compile(r"(node\.hostname|node\.id|node\.labels\.[^=!]+)==|node\.role==manager$", re.IGNORECASE)
