@@ -5,6 +5,7 @@
 #include "base/core/json.h"
 #include "base/core/memory.h"
 #include "postinstall/guest/disk.h"
+#include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/pool.h"
@@ -56,6 +57,14 @@ bool rf_data_disks_left_profile(const struct rf_node_guest *guest)
     return any;
 }
 
+/* By the definition or by a snapshot, for whose rollback the image may be put back. */
+static bool is_referenced(const struct rf_node_guest *guest, const char *image)
+{
+    rf_autojson json_t *definition = rf_definition_read(guest->node->libvirt, guest->asked->name, NULL);
+    rf_autosecret char *text = definition ? json_dumps(definition, JSON_COMPACT) : NULL;
+    return !text || strstr(text, image);
+}
+
 /* Only an available pool shows that the image is gone. A volume's link dangles while the volume is inactive. */
 static bool is_removed(const struct rf_node_guest *guest, size_t index)
 {
@@ -64,7 +73,7 @@ static bool is_removed(const struct rf_node_guest *guest, size_t index)
     rf_autofree char *journal = rf_location_journal(root, name);
     struct stat status;
     return is_recorded(guest, index) && !rf_exists(journal) && rf_pool_available(root, pool) &&
-           lstat(image, &status) < 0 && errno == ENOENT && rf_guest_disk_defined(guest, index, NULL) == 0;
+           lstat(image, &status) < 0 && errno == ENOENT && !is_referenced(guest, image);
 }
 
 int rf_data_disks_forget_removed(const struct rf_node_guest *guest, rf_error **err)
@@ -133,6 +142,20 @@ static enum rf_probe data_disks_probe(struct rf_step_env *env, const void *arg, 
     return state;
 }
 
+/* The disk may have been put back after its pool was forgotten. */
+static int refuse_stray(const struct rf_node_guest *guest, size_t index, rf_error **err)
+{
+    rf_autofree char *infix = rf_disk_infix(index), *file = rf_format("%s%s.qcow2", guest->asked->name, infix);
+    rf_autofree char *own = rf_guest_disk_at(guest, index);
+    rf_autojson json_t *found = rf_pool_files(guest->node->root, file);
+    if (!json_array_size(found) || !rf_guest_settled(guest))
+        return 0;
+    return rf_fail(err, RF_FAILED,
+                   "disk %zu of %s is not created empty, because %s may be that disk; to use it, move it to %s; "
+                   "otherwise rename or delete it",
+                   index + 1, guest->asked->name, json_string_value(json_array_get(found, 0)), own);
+}
+
 static int create(struct rf_step_env *env, const struct rf_node_guest *guest, size_t index, const char *path,
                   rf_error **err)
 {
@@ -155,7 +178,7 @@ static int create(struct rf_step_env *env, const struct rf_node_guest *guest, si
                        "the guest's backup, or create an empty one with 'qemu-img create -f qcow2 %s 1M'%s",
                        index + 1, name, path, path, rf_disk_loss_advice(guest));
     }
-    if (defined < 0 || rf_location_assign(guest, index, false, err) < 0)
+    if (defined < 0 || rf_location_assign(guest, index, false, err) < 0 || refuse_stray(guest, index, err) < 0)
         return -1;
     rf_autoimage char *new = rf_node_new_image_path(guest->node, name, index);
     rf_autofree char *image = rf_guest_disk_at(guest, index);

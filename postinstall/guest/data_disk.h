@@ -15,7 +15,7 @@ int rf_data_disks_listed(const struct rf_node_guest *guest, rf_error **err);
 /* Whether a data disk that the profile no longer lists is still recorded in a pool. Reads no pool. */
 bool rf_data_disks_left_profile(const struct rf_node_guest *guest);
 
-/* Forgets the pool of each such disk that was detached and deleted. The caller holds the guest's claim. */
+/* Forgets the pool of each such disk that was detached and deleted, and that no snapshot includes. The caller holds the guest's claim. */
 int rf_data_disks_forget_removed(const struct rf_node_guest *guest, rf_error **err);
 
 /* The same as a step. Argument: rf_node_guest. */

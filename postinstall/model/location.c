@@ -152,7 +152,7 @@ int rf_location_set(const char *root, const char *name, size_t index, const char
     return store(root, name, pools, err);
 }
 
-int rf_location_forget(const char *root, const char *name, const char *pool, rf_error **err)
+int rf_location_drop(const char *root, const char *name, const char *pool, rf_error **err)
 {
     rf_autojson json_t *pools = pool ? load(root, name) : json_object();
     const char *number;
@@ -165,8 +165,15 @@ int rf_location_forget(const char *root, const char *name, const char *pool, rf_
         if (strcmp(json_string_value(value), pool ?: "") == 0)
             json_object_del(pools, number);
     }
+    return store(root, name, pools, err);
+}
+
+int rf_location_forget(const char *root, const char *name, const char *pool, rf_error **err)
+{
     rf_autofree char *binding = rf_location_binding(root, name);
-    return store(root, name, pools, err) < 0 || (rf_exists(binding) && rf_remove_file(binding, err) < 0) ? -1 : 0;
+    if (rf_location_drop(root, name, pool, err) < 0)
+        return -1;
+    return rf_exists(binding) ? rf_remove_file(binding, err) : 0;
 }
 
 /* A guest that was moved into or out of a shared pool keeps its disks together. */

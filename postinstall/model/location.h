@@ -41,6 +41,9 @@ int rf_location_set(const char *root, const char *name, size_t index, const char
 /* Removes the guest's record, or only its entries for `pool` if that is not NULL. */
 int rf_location_forget(const char *root, const char *name, const char *pool, rf_error **err);
 
+/* The same, but the binding stays: the guest's definition still leads into the pool, which may return. */
+int rf_location_drop(const char *root, const char *name, const char *pool, rf_error **err);
+
 /* Before a disk is created: records the profile's pool, unless the disk has a place already. An unrecorded image that
  * is in the way fails the call; with `keep_stray`, it is renamed like a replaced disk instead. */
 int rf_location_assign(const struct rf_node_guest *guest, size_t index, bool keep_stray, rf_error **err);

@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 #include "postinstall/operations/foreign_start.h"
 
-#include "base/core/memory.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/disk_loss.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/replica.h"
 #include "postinstall/move/job.h"
 #include "postinstall/sharing/owner.h"
-#include "postinstall/storage/image.h"
 
 #include <string.h>
 
@@ -35,10 +33,6 @@ int rf_foreign_start_check(const rf_node_model *model, const char *name, rf_erro
     rf_autoobstacle struct rf_obstacle obstacle = rf_claim_obstacle(model, name, RF_OP_START);
     if (obstacle.reason)
         return rf_fail(err, RF_FAILED, "%s", obstacle.reason);
-    const char *pool = model->cluster ? rf_cluster_guest_pool(model->cluster, name) : NULL;
-    rf_autofree char *boot = rf_node_image_path(model, name, 0);
-    if (pool && !rf_image_reachable(boot) && rf_owner_refuse_other(pool, name, err) < 0) /* after `pool forget` */
-        return -1;
     if (rf_owner_check(name, err) < 0 || rf_disk_deletion_refuse(model, name, err) < 0)
         return -1;
     rf_disk_replacement_detect(model, name, true);

@@ -301,6 +301,10 @@ static int check_guest(const struct job *job, rf_error **err)
     if (rf_overlay_refuse(model, job->name, err) < 0 || rf_overlay_refuse_deleted(model, job->name, err) < 0 ||
         rf_node_require_images(model, job->name, err) < 0 || rf_data_disks_listed(guest, err) < 0)
         return -1;
+    if (rf_data_disks_left_profile(guest))
+        return rf_fail(err, RF_FAILED,
+                       "a removed data disk is still attached or in a snapshot; detach it, and delete the snapshots "
+                       "that include it");
     return rf_damage_refuse_marked(model, job->name, err) < 0 ? -1 : rf_guest_require_disks(guest, err);
 }
 

@@ -199,23 +199,6 @@ static int release_if_taken(const rf_node_model *model, const char *name, rf_err
     return 0;
 }
 
-/* `pool forget` removes the binding, by which release_if_taken finds a guest, but not the definition. */
-static int undefine_if_taken(const struct rf_node_guest *guest, rf_error **err)
-{
-    const rf_node_model *model = guest->node;
-    const char *name = guest->asked->name;
-    if (!rf_cluster_guest_pool(model->cluster, name) || is_hosted(model->cluster, name) ||
-        !rf_definition_has_uuid(model->libvirt, name, guest->uuid))
-        return 0;
-    rf_autolock struct rf_lock lock = {0};
-    rf_autocluster rf_cluster *cluster = rf_owner_lock(name, &lock, err) < 0 ? NULL : rf_cluster_load("", err);
-    rf_autofree char *binding = rf_owner_binding(name), *boot = rf_node_image_path(model, name, 0);
-    if (!cluster || is_hosted(cluster, name) || has(cluster, name, "move") || has(cluster, name, "stale") ||
-        has(cluster, name, "ha") || binding || rf_image_reachable(boot) || rf_domain_process(name))
-        return cluster ? 0 : -1;
-    return rf_definition_forget(model->libvirt, name, err);
-}
-
 int rf_sharing_follow(const rf_node_model *model, struct rf_step_env *env, rf_error **err)
 {
     rf_autofree char *pattern = rf_location_binding(model->root, "*");
@@ -228,10 +211,8 @@ int rf_sharing_follow(const rf_node_model *model, struct rf_step_env *env, rf_er
         char *file = strrchr(bound.gl_pathv[i], '/') + 1;
         result |= release_if_taken(model, strsep(&file, "."), result ? NULL : err);
     }
-    for (size_t i = 0; i < model->guests_count; i++) {
-        result |= undefine_if_taken(&model->guests[i], result ? NULL : err);
+    for (size_t i = 0; i < model->guests_count; i++)
         result |= follow_hosted(&model->guests[i], env->runner, result ? NULL : err);
-    }
     return result;
 }
 

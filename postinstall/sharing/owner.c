@@ -133,7 +133,8 @@ static int refuse_taken(const json_t *record, const char *guest, rf_error **err)
 int rf_owner_refuse_other(const char *name, const char *guest, rf_error **err)
 {
     rf_autojson json_t *pool = rf_pool_load("", name), *record = rf_owner_load(name, guest, NULL);
-    if (!image_count(record) || agree(pool, record, "node"))
+    if (!image_count(record) || agree(pool, record, "node") ||
+        (!rf_pool_ops_of(pool)->volumes && !rf_exists(image_at(record, 0))))
         return 0;
     rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
     if (!cluster)
@@ -141,9 +142,18 @@ int rf_owner_refuse_other(const char *name, const char *guest, rf_error **err)
     return rf_cluster_member(cluster, rf_pool_text(record, "node")) ? refuse_taken(record, guest, err) : 0;
 }
 
+/* After `pool forget`, the binding has no effect until the pool is connected again. */
+static char *effective_binding(const char *guest)
+{
+    rf_autofree char *name = rf_owner_binding(guest), *boot = rf_location_of("", guest, 0);
+    rf_autojson json_t *pool = name ? rf_pool_load("", name) : NULL;
+    const bool forgotten = !rf_pool_shared(pool) && strcmp(name ?: "", boot) != 0;
+    return forgotten ? NULL : RF_STEAL(name);
+}
+
 int rf_owner_check(const char *guest, rf_error **err)
 {
-    rf_autofree char *name = rf_owner_binding(guest);
+    rf_autofree char *name = effective_binding(guest);
     if (!name)
         return 0;
     rf_autojson json_t *pool = rf_pool_load("", name), *record = rf_owner_load(name, guest, err);
@@ -179,8 +189,7 @@ static int attach_images(const json_t *pool, const json_t *record, enum rf_attac
 int rf_owner_publish(const char *name, const char *guest, const json_t *record, rf_error **err)
 {
     rf_autojson json_t *pool = open_pool(name, err);
-    if (!pool || rf_owner_check(guest, err) < 0 || rf_owner_refuse_other(name, guest, err) < 0 ||
-        attach_images(pool, record, RF_ATTACH_OWN, err) < 0 ||
+    if (!pool || rf_owner_check(guest, err) < 0 || attach_images(pool, record, RF_ATTACH_OWN, err) < 0 ||
         store(pool, guest, json_object_get(record, "images"), err) < 0)
         return -1;
     return bind_to(name, guest, err);
@@ -188,7 +197,7 @@ int rf_owner_publish(const char *name, const char *guest, const json_t *record, 
 
 int rf_owner_withdraw(const char *guest, rf_error **err)
 {
-    rf_autofree char *name = rf_owner_binding(guest);
+    rf_autofree char *name = effective_binding(guest);
     if (!name)
         return 0;
     rf_autojson json_t *pool = rf_pool_load("", name);

@@ -27,7 +27,7 @@ int rf_owner_is_self(const char *guest, rf_error **err);
 /* Fails if another node has taken the guest over, or if that cannot be ruled out. */
 int rf_owner_check(const char *guest, rf_error **err);
 
-/* The same for a node without a binding, as after `pool forget`: fails if the record lists disks of another member.
+/* The same for a node without a binding, before it creates disks: fails if the record lists disks of another member.
  * A pool that is unavailable or not shared has no record. */
 int rf_owner_refuse_other(const char *pool, const char *guest, rf_error **err);
 

@@ -168,16 +168,33 @@ def test_a_removed_data_disk_no_longer_ties_the_guest_to_its_pool(model):
         profile = yaml.safe_load(original)
         profile["guests"][0]["data_disks"] += disks
         model.host.path("/root/new.yaml").write_text(yaml.safe_dump(profile, sort_keys=False))
-        richtfest(model.host, "apply /root/new.yaml")
+        return richtfest(model.host, "apply /root/new.yaml", check=False)
+
+    def remove():
+        model.stop(None)
+        model.host.virsh("detach-disk", "box", third, "--config")
+        model.host.run("mv", third, "/srv/away")
+        apply([])
 
     original, third = model.host.path(f"{STATE}/profile.yaml").read_text(), f"{BULK}/box.disk3.qcow2"
     apply([{"size": "1 GiB", "pool": "bulk"}])
     assert guests_in_pool() == ["box"]
     model.stop(None)
-    model.host.virsh("detach-disk", "box", third, "--config")
+    richtfest(model.host, "guest snapshot box with-it")
+    remove()
+    assert "delete the snapshots" in refused(model.host, "richtfest guest move box --pool main")
+    model.host.run("mv", "/srv/away", third)
+    assert "created disk 3" not in apply([{"size": "1 GiB"}])
+    model.stop(None)
+    richtfest(model.host, "guest rollback box with-it")
+    for name in model.snapshot_names():
+        richtfest(model.host, f"guest snapshot --delete box {name}")
+    remove()
+    assert guests_in_pool() == []
+    model.host.run("mv", "/srv/away", third)
+    assert f"{third} may be that disk" in apply([{"size": "1 GiB"}])
     model.host.run("rm", third)
     apply([])
-    assert guests_in_pool() == []
 
 
 @pytest.mark.long

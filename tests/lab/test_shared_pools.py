@@ -292,12 +292,16 @@ def test_a_former_host_that_has_forgotten_the_pool_cannot_replace_the_disks(shar
     shut_down(shared)
     ip("-n", shared.site.world, "link", "set", former.name, "nomaster")
     richtfest(heir, "guest failover box --source-is-off")
+    shared.locate()
+    shut_down(shared)
     former.run("sh", "-ec", f"umount {BULK_MOUNT}; richtfest pool forget bulk --yes; richtfest pool start bulk; "
                             "qemu-img create -qf qcow2 /root/a 1G; qemu-img create -qf qcow2 /root/b 1G")
-    for line in ("guest import box /root/a /root/b", "backup restore box"):
-        assert f"{heir.name} has taken over" in refused(former, f"richtfest {line} --discard-newer")
+    for line in ("guest import box /root/a /root/b --discard-newer", "backup restore box --discard-newer",
+                 "guest snapshot box stale", "guest rollback box", "guest resize box 3GiB", "guest export box /root"):
+        assert f"{heir.name} has taken over" in refused(former, f"richtfest {line}")
     assert f"{heir.name} has taken over" in refused(former, "virsh start box")
     ip("-n", shared.site.world, "link", "set", former.name, "master", "lan")
+    richtfest(heir, "guest start box")
     assert_runs_on(shared, heir)
 
 
@@ -331,6 +335,16 @@ def test_the_disks_of_a_pool_that_was_forgotten_and_returns_can_be_imported(shar
     assert_runs_on(shared, node)
     assert shared.disks == newest
     richtfest(node, "backup confirm box")
+
+
+@pytest.mark.long
+def test_a_record_of_deleted_disks_does_not_keep_a_guest_out_of_the_pool(shared):
+    record = shared.site.export / "box.owner"
+    stale = json.loads(record.read_text()) | {"node": shared.others[0].name}
+    richtfest(shared.host, "guest move box --pool main --drop-snapshots")
+    record.write_text(json.dumps(stale))
+    richtfest(shared.host, "guest move box --pool bulk")
+    assert_runs_on(shared, shared.host)
 
 
 @pytest.mark.long

@@ -244,7 +244,7 @@ static int forget_pool(const struct rf_on_node *node, const char *pool, const st
         return -1;
     for (size_t i = 0; i < json_array_size(guests); i++) {
         const char *guest = json_string_value(json_array_get(guests, i));
-        if (rf_location_forget("", guest, pool, err) < 0)
+        if (rf_location_drop("", guest, pool, err) < 0)
             return -1;
         printf("%s lacks a disk now; restore it with 'richtfest backup restore %s'\n", guest, guest);
     }
