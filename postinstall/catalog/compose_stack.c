@@ -51,7 +51,7 @@ static const yaml_node_t *member(struct stack *stack, const yaml_node_t *map, co
     return find(stack, map, key, 0);
 }
 
-/* The swarm has one manager, so its role names one guest. A variable is left to the guest's check. */
+/* The swarm has one manager, so its role names one guest; a label may not. A variable is left to the guest's check. */
 static bool pins(const char *constraint)
 {
     static const char *const starts[] = {"node.hostname==", "node.id==", "node.role==manager"};
@@ -59,7 +59,7 @@ static bool pins(const char *constraint)
     for (size_t i = 0; i < RF_COUNT(starts); i++)
         if (strncasecmp(text, starts[i], strlen(starts[i])) == 0)
             return true;
-    return *text == '$' || (strncasecmp(text, "node.labels.", strlen("node.labels.")) == 0 && strstr(text, "=="));
+    return *text == '$';
 }
 
 static bool is_pinned(struct stack *stack, const yaml_node_t *service)
@@ -86,13 +86,24 @@ static char *local_volume(struct stack *stack, const yaml_node_t *mount)
     return volume && !remote ? RF_STEAL(name) : NULL;
 }
 
+static bool is_anonymous(struct stack *stack, const yaml_node_t *mount)
+{
+    if (mount->type == YAML_SCALAR_NODE)
+        return *scalar(mount) == '/' && !strchr(scalar(mount), ':');
+    return strcmp(scalar(member(stack, mount, "type")), "volume") == 0 && !member(stack, mount, "source");
+}
+
 static json_t *service_mistake(struct stack *stack, const char *name, const yaml_node_t *service)
 {
-    const yaml_node_t *mounts = is_pinned(stack, service) ? NULL : member(stack, service, "volumes"), *mount;
+    const yaml_node_t *mounts = member(stack, service, "volumes"), *mount;
+    const bool pinned = is_pinned(stack, service);
     if (member(stack, service, "build"))
         return json_sprintf("service %s has `build`, which Swarm ignores; push the image to a registry", name);
     for (long i = 0; (mount = item(stack, mounts, i)); i++) {
-        rf_autofree char *volume = local_volume(stack, mount);
+        rf_autofree char *volume = pinned ? NULL : local_volume(stack, mount);
+        if (is_anonymous(stack, mount))
+            return json_sprintf("service %s would lose an unnamed volume at each update; name it, or use a tmpfs",
+                                name);
         if (volume)
             return json_sprintf("service %s would find the volume %s empty on another guest; add `deploy: {placement: "
                                 "{constraints: [node.hostname == GUEST]}}`",

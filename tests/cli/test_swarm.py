@@ -47,6 +47,8 @@ def test_a_worker_joins_an_earlier_manager(guests, reason):
     (VOLUME % (PLACED % "node.role == worker", ""), "the volume data empty"),
     (VOLUME % (PLACED % "node.hostname != app1", "{external: true}"), "the volume data empty"),
     ("x: &x {volumes: [{type: volume, source: d, target: /d}]}\nvolumes: {d: }\n" + WEB % "<<: [*x]", "volume d empty"),
+    (VOLUME % (PLACED % "node.labels.disk == ssd", ""), "the volume data empty"),
+    (WEB % f'volumes: [/data], {PLACED % "node.hostname == app2"}', "an unnamed volume"),
     (VOLUME % (PLACED % "node.hostname == app2", ""), None),
     (VOLUME % ("deploy: {mode: global}", ""), None),
     (VOLUME % ("", "{driver_opts: {type: nfs}}"), None),

@@ -17,7 +17,7 @@ from richtfest_lab.errors import LabMissing
 from richtfest_lab.guests.container import GuestContainer
 from richtfest_lab.network.httpd import Server
 from richtfest_lab.network.pki import Authority
-from richtfest_lab.network.registry import PORT, publish
+from richtfest_lab.network.registry import IMAGE, PORT, publish
 from richtfest_lab.nodes.container_node import CLIENTS, in_network
 
 pytestmark = pytest.mark.long
@@ -123,6 +123,7 @@ def test_a_crashing_update_is_rolled_back_until_the_file_is_restored(swarm):
     ("init: true", "environment: [A=$UNSET]", "uses UNSET without a value"),
     ("init: true", "volumes: [/srv/data:/data]", "would find /srv/data empty"),
     ("init: true", "volumes: ['./conf:/conf:ro']", "mounts a relative path"),
+    ("init: true", "volumes: [/data]", "would lose /data at each update"),
     ("init: true", "build: .", "has `build`"),
     ("init: true", "mistyped: ${APP_PASSWORD}", "mistyped is not allowed"),
     ("./page.txt", "./absent.txt", "cannot read absent.txt"),
@@ -132,6 +133,22 @@ def test_a_wrong_file_changes_nothing(swarm, old, new, reason):
     done = deploy(swarm[0], "v4", edit=lambda text: text.replace(old, new))
     assert done.returncode == 2 and reason in done.stdout, done.stdout
     assert not swarm[0].probe("services") and served(swarm[0], "/site/page.txt") == "Grüße from v3"
+
+
+def test_only_a_job_may_have_ended_and_no_service_is_scaled_down(swarm):
+    def add(condition):
+        service = {"image": IMAGE, "command": "busybox true", "deploy": {"restart_policy": {"condition": condition}}}
+        return lambda text: text.replace("services:\n", f"services:\n  {condition}: {json.dumps(service)}\n")
+
+    manager, _ = swarm
+    deploy(manager, "v3", edit=add("on-failure"))
+    wait_for(lambda: "Complete" in manager.docker("service", "ps", "app_on-failure"), "its end", pause=1)
+    assert "on-failure has 0 of 1 replicas" in manager.probe("services")
+    deploy(manager, "v3", edit=add("none"))
+    wait_for(lambda: "Complete" in manager.docker("service", "ps", "app_none"), "its end", pause=1)
+    assert not manager.probe("services")
+    manager.docker("service", "scale", "app_web=1")
+    wait_for(lambda: "web has 1 of 2 replicas" in (manager.probe("services") or ""), "the missing replica", 30, 1)
 
 
 def test_a_forgotten_worker_joins_again_and_a_lost_one_is_reported_and_removed(swarm):

@@ -103,7 +103,8 @@ def deploy(settings: Json) -> None:
                             "--resolve-image=changed", "-c", COMPOSE, "-c", ADDED, swarm.STACK, variables=variables)
     finally:
         shutil.rmtree(PROJECT, ignore_errors=True)
-    guest.put(swarm.SERVICES, json.dumps(sorted(config["services"])), 0o600)
+    replicas = {name: service.get("deploy", {}).get("replicas", 1) for name, service in config["services"].items()}
+    guest.put(swarm.SERVICES, json.dumps(replicas), 0o600)
     for line in done.stderr.splitlines():
         if line.startswith("Ignoring "):
             guest.note(f"Docker Swarm: {line}")

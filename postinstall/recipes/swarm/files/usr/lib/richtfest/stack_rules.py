@@ -7,7 +7,7 @@ from collections.abc import Iterator
 import yaml  # type: ignore[import]
 from swarm import Json
 
-PINS = re.compile(r"(node\.hostname|node\.id|node\.labels\.[^=!]+)==|node\.role==manager$", re.IGNORECASE)
+PINS = re.compile(r"node\.hostname==|node\.id==|node\.role==manager$", re.IGNORECASE)  # a label may match several
 WITHOUT_DEFAULT = re.compile(r"\$\$|\$([A-Za-z_]\w*)|\$\{([A-Za-z_]\w*)\}")
 
 
@@ -27,7 +27,7 @@ def is_pinned(service: Json) -> bool:
 def stays_in_guest(config: Json, mount: Json) -> bool:
     if mount["type"] == "bind":
         return not mount.get("read_only") and not mount["source"].endswith(".sock")
-    if mount["type"] != "volume" or not mount.get("source"):
+    if mount["type"] != "volume":
         return False
     volume = config.get("volumes", {}).get(mount["source"]) or {}
     return volume.get("driver", "local") == "local" and volume.get("driver_opts", {}).get("type", "none") == "none"
@@ -39,6 +39,8 @@ def service_mistakes(config: Json, service: Json, project: str) -> Iterator[str]
     for mount in service.get("volumes", []):
         if mount["type"] == "bind" and f"{mount['source']}/".startswith(project + "/"):
             yield f"mounts a relative path at {mount['target']}; use `configs` for files, and a volume for data"
+        elif mount["type"] == "volume" and not mount.get("source"):
+            yield f"would lose {mount['target']} at each update; name that volume, or make it a tmpfs"
         elif stays_in_guest(config, mount) and not is_pinned(service):
             yield (f"would find {mount['source']} empty on another guest; "
                    "add `deploy: {placement: {constraints: [node.hostname == GUEST]}}`")

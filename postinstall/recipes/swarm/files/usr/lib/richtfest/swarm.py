@@ -117,21 +117,33 @@ def update_problem(name: str, service: Json) -> str | None:
     return outcome and f"the last update of service {name} {outcome}{last_error(service)}"
 
 
-def replica_problem(name: str, service: Json) -> str | None:
-    """Docker's own count includes the tasks of a worker that is down."""
+def is_job(service: Json) -> bool:
+    """`on-failure` is no sign of a job: it also leaves a server stopped that Docker's restart has ended."""
+    policy = service["Spec"]["TaskTemplate"].get("RestartPolicy", {}).get("Condition")
+    return policy == "none" or not {"Replicated", "Global"} & service["Spec"]["Mode"].keys()
+
+
+def slots_up(service: Json) -> int:
+    """Docker's own count includes the tasks of a worker that is down. A job's slot counts by its newest task."""
+    slots: dict[object, list[Json]] = {}
+    for task in sorted(tasks(service), key=lambda task: task["CreatedAt"]):
+        slots.setdefault(task.get("Slot", task.get("NodeID")), []).append(task)
+    return sum(any(task["DesiredState"] in ("running", "complete") and task["Status"]["State"] == "running" for task in slot)
+               or (is_job(service) and slot[-1]["Status"]["State"] == "complete") for slot in slots.values())
+
+
+def replica_problem(name: str, service: Json, deployed: int) -> str | None:
+    """`deployed` is the compose file's number, which `docker service scale` does not change."""
     mode = service["Spec"]["Mode"]
-    wanted = mode["Replicated"]["Replicas"] if "Replicated" in mode else service["ServiceStatus"]["DesiredTasks"]
-    may_end = service["Spec"]["TaskTemplate"].get("RestartPolicy", {}).get("Condition", "any") != "any"
-    up = {task.get("Slot", task.get("NodeID")) for task in tasks(service)
-          if task["DesiredState"] == task["Status"]["State"] == "running"
-          or (may_end and task["Status"]["State"] == "complete")}
-    wanted = max(wanted, "Global" in mode)
-    return f"service {name} has {len(up)} of {wanted} replicas{last_error(service)}" if len(up) < wanted else None
+    now = mode["Replicated"]["Replicas"] if "Replicated" in mode else service["ServiceStatus"]["DesiredTasks"]
+    if (up := slots_up(service)) >= (wanted := max(now, deployed)):
+        return None
+    return f"service {name} has {up} of {wanted} replicas{last_error(service)}"
 
 
 def service_problems() -> list[str]:
     """One sentence for each service of the last deployment that is not in its expected state."""
-    present = services()
-    found = [update_problem(name, present[name]) or replica_problem(name, present[name]) if name in present
-             else f"service {name} does not exist" for name in json.loads(guest.get(SERVICES) or "[]")]
+    present, deployed = services(), json.loads(guest.get(SERVICES) or "{}")
+    found = [update_problem(name, present[name]) or replica_problem(name, present[name], replicas) if name in present
+             else f"service {name} does not exist" for name, replicas in deployed.items()]
     return [problem for problem in found if problem]
