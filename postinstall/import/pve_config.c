@@ -156,14 +156,33 @@ uint64_t rf_pve_disk_size(const struct rf_pve_config *config, const char *drive)
     return with_unit && rf_parse_size(with_unit, &bytes, NULL) == 0 ? bytes : 0;
 }
 
+static void drop_properties(struct rf_pve_config *config, const char *key, const char *const *names, const char *why)
+{
+    for (; *names; names++) {
+        rf_autofree char *value = property(config, key, *names, false), *full = rf_format("%s.%s", key, *names);
+        if (value && strcmp(value, "0") != 0)
+            rf_pve_drop(config, full, why);
+    }
+}
+
+/* "local:cloudinit" or "local:100/vm-100-cloudinit.qcow2". A storage's name may contain the word too. */
+static bool is_cloud_init(const char *volume)
+{
+    const char *name = strrchr(volume, '/') ?: strchr(volume, ':');
+    return strstr(name ?: volume, "cloudinit");
+}
+
 static void take_drive(struct rf_pve_config *config, const char *drive, json_t *disks, json_t *known)
 {
     rf_autofree char *volume = property(config, drive, "file", true);
     json_object_set(known, drive, json_true());
-    if (!property_is(config, drive, "media", "cdrom") && volume && !strstr(volume, "cloudinit"))
+    if (!property_is(config, drive, "media", "cdrom") && volume && !is_cloud_init(volume)) {
         json_object_set(disks, drive, json_true());
-    else if (volume && strcmp(volume, "none") != 0)
-        rf_pve_drop(config, drive, strstr(volume, "cloudinit") ? "the cloud-init drive" : "the medium in a CD drive");
+        drop_properties(config, drive, (const char *const[]){"serial", "wwn", "vendor", "product", "model", NULL},
+                        "the disk's identity, on which a licence may depend");
+        drop_properties(config, drive, (const char *const[]){"ro", "snapshot", NULL}, "the disk becomes writable");
+    } else if (volume && strcmp(volume, "none") != 0)
+        rf_pve_drop(config, drive, is_cloud_init(volume) ? "the cloud-init drive" : "the medium in a CD drive");
 }
 
 /* Without an order, Proxmox VE boots from the first disk by its own list of buses. */
@@ -221,6 +240,8 @@ static void take_first_nic(struct rf_pve_config *config, json_t *known)
             config->mac = is_mac(at + 1) ? rf_format("%.17s", at + 1) : NULL;
         if (strstr(value, "tag="))
             rf_pve_drop(config, tag, "the NIC's VLAN; set `bridge` and `vlan`");
+        drop_properties(config, key, (const char *const[]){"link_down", "mtu", "rate", "trunks", "firewall", NULL},
+                        "this option of the NIC");
         if (!strstr(value, "virtio") && strcmp(config->drivers, "plain") != 0)
             rf_pve_drop(config, key, "the NIC's model; it becomes virtio, so the system needs that driver");
         json_object_set(known, key, json_true());

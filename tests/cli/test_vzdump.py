@@ -83,9 +83,9 @@ ide0: local:vm-100-cloudinit,media=cdrom
 ide2: none,media=cdrom
 memory: current=2048
 name: Web.example.org
-net1: model=e1000,macaddr=BC:24:11:00:00:01,tag=20
+net1: model=e1000,macaddr=BC:24:11:00:00:01,tag=20,link_down=1
 net2: virtio=BC:24:11:00:00:02
-scsi0: local:a,size=2T
+scsi0: cloudinit-pool:a,size=2T,serial=X1,ro=0
 virtio1: file=local:b,size=32G
 [snapshot]
 memory: 1
@@ -94,7 +94,8 @@ scsi5: local:c
     assert (found["name"], found["memory"], found["drivers"]) == ("web", 2 << 30, "virtio")
     assert (drives(found), found["disks"][0]["size"]) == (["virtio1", "scsi0"], 32 << 30)
     assert found["mac"] == "BC:24:11:00:00:01" and "secret" not in str(found)
-    assert set(found["dropped"]) == {"cipassword", "hostpci0", "ide0", "net1", "net1.tag", "net2"}
+    assert set(found["dropped"]) == {"cipassword", "hostpci0", "ide0", "net1", "net1.link_down", "net1.tag", "net2",
+                                     "scsi0.serial"}
 
 
 def test_a_disk_on_an_emulated_scsi_controller_gets_no_virtio(tmp_path):
