@@ -168,7 +168,7 @@ static void mistakes_in_services(void **state)
 {
     (void)state;
     assert_says("recipe: 1\nports: [{protocol: tcp, port: 1, title: t, to: all}]\n",
-                "recipe.yaml:2:48: error: ports[0].to: unknown value 'all'; use members, guests or vpn");
+                "recipe.yaml:2:48: error: ports[0].to: unknown value 'all'; use members, guests, peers or vpn");
     assert_says("recipe: 1\nports: [{protocol: tcp, port: 1, title: t, to: [members]}]\n", "only a domain has members");
     assert_says("recipe: 1\nports: [{protocol: icmp, port: 1, title: t}]\n", "unknown value 'icmp'; write tcp, udp");
     assert_says("recipe: 1\nports: [{port: 1, title: t}]\n", "ports[0]: the key 'protocol' is missing");
@@ -208,8 +208,9 @@ static void guests_are_checked_against_their_recipe(void **state)
     assert_check("  - {name: a, recipe: activ-directory, settings: {realm: A.B}}\n",
                  "test.yaml:16:23: error: guests[0].recipe: there is no recipe 'activ-directory'; did you mean "
                  "'active-directory'?");
-    assert_check("  - {name: a, recipe: toaster}\n",
-                 "there is no recipe 'toaster'; available recipes: active-directory, box, crm, desk, image, plain");
+    assert_check(
+        "  - {name: a, recipe: toaster}\n",
+        "there is no recipe 'toaster'; available recipes: active-directory, box, crm, desk, image, pack, plain");
     assert_check("  - {name: a, recipe: active-directory}\n", "guests[0].settings.realm: this setting is required");
     assert_check("  - {name: a, recipe: active-directory, settings: {relm: A.B, realm: A.B}}\n",
                  "test.yaml:16:52: error: guests[0].settings.relm: the recipe 'active-directory' has no such setting; "

@@ -18,7 +18,7 @@ ANY_TYPE = 0
 
 def command() -> list[str]:
     """Empty for a desktop."""
-    return shlex.split(guest.public()["settings"].get("application", ""))
+    return shlex.split(guest.public().get("settings", {}).get("application", ""))
 
 
 def problem() -> str | None:
