@@ -8,6 +8,8 @@
 
 #define CONSOLE_SUFFIX "-console.log"
 
+enum { SERIAL_MAX = 20 };
+
 /* libvirt adds these by itself, or they follow from the guest's settings. */
 static const char *const usual[] = {"audio", "console",    "controller", "emulator", "graphics",
                                     "input", "memballoon", "tpm",        "video",    "watchdog"};
@@ -22,6 +24,12 @@ static bool is(const xmlNode *device, const char *kind)
     return xmlStrEqual(device->name, (const xmlChar *)kind);
 }
 
+static bool is_data_disk(const char *serial)
+{
+    const char *number = starts_with(serial, "disk") ? serial + strlen("disk") : "";
+    return *number && !number[strspn(number, "0123456789")];
+}
+
 /* The serial numbers are those of domain_xml.c. A CD drive's own media are hidden files with the guest's name. */
 static char *added_disk(const struct rf_node_guest *guest, const xmlNode *disk)
 {
@@ -30,9 +38,8 @@ static char *added_disk(const struct rf_node_guest *guest, const xmlNode *disk)
     rf_autofree char *target = rf_xml_attribute(rf_xml_child(disk, "target"), "dev");
     rf_autofree char *path = rf_xml_attribute(source, "file") ?: rf_xml_attribute(source, "dev");
     rf_autofree char *hidden = rf_format("/.%s.", guest->asked->name);
-    const bool own = serial && *serial &&
-                     (starts_with(guest->asked->name, serial) || starts_with(serial, "disk") ||
-                      strcmp(serial, "seed") == 0 || strcmp(serial, "artefacts") == 0);
+    const bool own = serial && (strncmp(guest->asked->name, serial, SERIAL_MAX) == 0 || is_data_disk(serial) ||
+                                strcmp(serial, "seed") == 0 || strcmp(serial, "artefacts") == 0);
     if (!source || own || strstr(path ?: "", hidden))
         return NULL;
     return rf_format("the disk %s (%s)", target, path ?: "on a server");
@@ -81,6 +88,57 @@ char *rf_added_devices_keep(const struct rf_node_guest *guest, const xmlDoc *for
             rf_append(&list, "%s%s", list ? ", " : "", rf_printable(lost));
     }
     return list;
+}
+
+static char *host_device(const xmlNode *device)
+{
+    const xmlNode *source = rf_xml_child(device, "source"), *address = rf_xml_child(source, "address");
+    rf_autofree char *kind = rf_xml_attribute(device, "type");
+    rf_autofree char *first =
+        rf_xml_attribute(rf_xml_child(source, "vendor"), "id") ?: rf_xml_attribute(address, "bus");
+    rf_autofree char *second = rf_xml_attribute(rf_xml_child(source, "product"), "id")
+                                   ?: rf_xml_attribute(address, "slot") ?: rf_xml_attribute(address, "device");
+    return rf_format("the host's %s device %s:%s", kind ?: "", first ?: "?", second ?: "?");
+}
+
+static char *added(const struct rf_node_guest *guest, const xmlNode *device)
+{
+    static const char *const never_own[] = {"filesystem", "parallel", "redirdev", "shmem",
+                                            "smartcard",  "sound",    "vsock"};
+    for (size_t i = 0; i < RF_COUNT(never_own); i++)
+        if (is(device, never_own[i]))
+            return rf_format("a <%s> device", device->name);
+    if (is(device, "hostdev"))
+        return host_device(device);
+    return is(device, "disk") ? added_disk(guest, device) : is(device, "interface") ? added_nic(device) : NULL;
+}
+
+json_t *rf_added_devices(const struct rf_node_guest *guest, virDomainPtr domain)
+{
+    rf_autofree char *text = domain ? virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE) : NULL;
+    rf_autoxml xmlDoc *document = text ? rf_xml_parse("domain", text, NULL) : NULL;
+    json_t *found = json_object();
+    for (xmlNode *device = document ? xmlFirstElementChild(rf_xml_child(rf_xml_root(document), "devices")) : NULL;
+         device; device = xmlNextElementSibling(device)) {
+        rf_autofree char *words = added(guest, device);
+        if (words)
+            json_object_set(found, rf_printable(words), json_true());
+    }
+    return found;
+}
+
+char *rf_added_devices_lost(const struct rf_node_guest *guest, const json_t *before, virDomainPtr domain)
+{
+    rf_autojson json_t *now = rf_added_devices(guest, domain);
+    rf_autofree char *list = NULL;
+    const char *words;
+    json_t *value;
+    json_object_foreach((json_t *)before, words, value)
+    {
+        if (!json_object_get(now, words))
+            rf_append(&list, "%s%s", list ? ", " : "", words);
+    }
+    return list ? rf_format("%s no longer has these devices; add them again: %s", guest->asked->name, list) : NULL;
 }
 
 /* A copy keeps the path of the console's log, which only one of the two can open. */

@@ -2,12 +2,19 @@
 /* Devices that an administrator has added to a guest with Cockpit or virsh. */
 #pragma once
 
+#include "postinstall/libvirt/libvirt.h"
 #include "postinstall/libvirt/xml.h"
 #include "postinstall/model/node.h"
 
 /* Copies the host's USB and PCI devices from the `former` definition into the `next` one. Returns a list of the other
  * added devices, which `next` lacks, or NULL; the caller frees it. Pure. */
 char *rf_added_devices_keep(const struct rf_node_guest *guest, const xmlDoc *former, xmlDoc *next);
+
+/* The added devices in the domain's stored definition, as a set of descriptions that the caller owns. Empty for NULL. */
+json_t *rf_added_devices(const struct rf_node_guest *guest, virDomainPtr domain);
+
+/* A sentence that names those of `before` that `domain`, which may be NULL, lacks; or NULL. The caller frees it. */
+char *rf_added_devices_lost(const struct rf_node_guest *guest, const json_t *before, virDomainPtr domain);
 
 /* The guest whose definition `xml` was copied, as by virt-clone, if its name is not `name`; else NULL. Free it. */
 char *rf_domain_original(const char *name, const char *xml);

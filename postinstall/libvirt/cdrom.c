@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/units.h"
+#include "postinstall/libvirt/disks.h"
 #include "postinstall/model/disks.h"
 
 #include <fcntl.h>
@@ -107,7 +108,7 @@ int rf_answers_pending(const struct rf_node_guest *guest, rf_error **err)
 {
     if (!has_answers(guest))
         return 0;
-    return rf_disks_blank(guest) ? 1 : rf_answers_remove(guest, err);
+    return rf_disks_blank(guest) && rf_guest_refuse_added_disks(guest, NULL) == 0 ? 1 : rf_answers_remove(guest, err);
 }
 
 int rf_answers_insert(const struct rf_node_guest *guest, rf_error **err)

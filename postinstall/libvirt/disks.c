@@ -109,6 +109,26 @@ int rf_guest_disk_defined(const struct rf_node_guest *guest, size_t index, rf_er
     return disks ? has(disks, "path", path) : -1;
 }
 
+static int refuse_more(const struct rf_node_guest *guest, const json_t *attached, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    if (json_array_size(attached) > rf_guest_disk_count(guest))
+        return rf_fail(err, RF_FAILED,
+                       "%s has %zu disks, but its profile only %zu; detach the others ('sudo virsh domblklist %s'), "
+                       "and list further disks in `data_disks`",
+                       name, json_array_size(attached), rf_guest_disk_count(guest), name);
+    return 0;
+}
+
+int rf_guest_refuse_added_disks(const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    rf_autodomain virDomainPtr domain = rf_domain_require(guest->node->libvirt, name, NULL);
+    rf_autojson json_t *defined = domain ? rf_domain_disks(domain, NULL) : NULL;
+    rf_autojson json_t *in_use = domain ? rf_domain_disks_in_use(domain, NULL) : NULL;
+    return refuse_more(guest, defined, err) < 0 ? -1 : refuse_more(guest, in_use, err);
+}
+
 int rf_guest_require_disks(const struct rf_node_guest *guest, rf_error **err)
 {
     const char *name = guest->asked->name;
@@ -126,12 +146,7 @@ int rf_guest_require_disks(const struct rf_node_guest *guest, rf_error **err)
                            "and start it again",
                            i + 1, name);
     }
-    if (json_array_size(attached) > rf_guest_disk_count(guest))
-        return rf_fail(err, RF_FAILED,
-                       "%s has %zu disks, but its profile only %zu; detach the others ('sudo virsh domblklist %s'), "
-                       "and list further disks in `data_disks`",
-                       name, json_array_size(attached), rf_guest_disk_count(guest), name);
-    return 0;
+    return refuse_more(guest, attached, err);
 }
 
 int rf_domain_grow_disk(rf_runner *runner, rf_libvirt *libvirt, const char *name, const char *path, uint64_t bytes,

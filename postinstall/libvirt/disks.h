@@ -36,3 +36,6 @@ char *rf_disk_source_image(const xmlNode *source);
 
 /* Makes a <source> and its disk name this file or block device. */
 void rf_disk_source_set(xmlNode *source, const char *path, bool block);
+
+/* Fails if the guest has more disks than its profile, in its definition or while it runs. An undefined one has none. */
+int rf_guest_refuse_added_disks(const struct rf_node_guest *guest, rf_error **err);

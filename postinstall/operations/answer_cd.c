@@ -74,7 +74,7 @@ static int check_text(const char *path, const char *text, size_t size, rf_error 
     if (strlen(text) != size)
         return rf_fail(err, RF_FAILED, "%s is not UTF-8 text; save the answer file as UTF-8", path);
     for (const char *at = text; (at = strstr(at, "{{")); at++) {
-        const size_t length = strspn(at + 2, "abcdefghijklmnopqrstuvwxyz_");
+        const size_t length = strspn(at + 2, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_- \t");
         bool known = !length || strncmp(at + 2 + length, "}}", 2) != 0;
         for (size_t i = 0; i < RF_COUNT(placeholders); i++)
             known |= strncmp(at, placeholders[i].text, strlen(placeholders[i].text)) == 0;

@@ -13,6 +13,7 @@
 #include "postinstall/guest/kept.h"
 #include "postinstall/ha/release.h"
 #include "postinstall/health/condition_record.h"
+#include "postinstall/libvirt/added_devices.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/domain.h"
@@ -36,6 +37,7 @@
 #include "postinstall/storage/image.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -232,7 +234,8 @@ static char *unused_time(const struct rf_node_guest *guest)
  * guest's. The boot disk goes first, so that a kill leaves no guest that starts with some of its disks. */
 static int put_away(const struct rf_node_guest *guest, virDomainPtr domain, char **ret_kept, rf_error **err)
 {
-    rf_autofree char *when = unused_time(guest);
+    rf_autojson json_t *added = rf_added_devices(guest, domain);
+    rf_autofree char *when = unused_time(guest), *lost = rf_added_devices_lost(guest, added, NULL);
     rf_autofree char *all = NULL;
     rf_autofree char *boot = rf_node_image_path(guest->node, guest->asked->name, 0), *first = kept_path(guest, when, 0);
     size_t done = 0;
@@ -253,6 +256,8 @@ static int put_away(const struct rf_node_guest *guest, virDomainPtr domain, char
         bring_back(guest, when, done);
         return -1;
     }
+    if (lost)
+        fprintf(stderr, "richtfest: warning: %s\n", lost);
     *ret_kept = RF_STEAL(all);
     return 0;
 }

@@ -4,6 +4,7 @@
 #include "base/core/file.h"
 #include "postinstall/guest/image_header.h"
 #include "postinstall/libvirt/cdrom.h"
+#include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
@@ -47,7 +48,8 @@ static int check_extras(const struct rf_node_guest *guest, const struct rf_insta
     struct rf_domain_status status = {0};
     if (!media->answers && !media->drivers)
         return 0;
-    if (rf_location_require(guest->node->root, name, err) < 0)
+    if (rf_location_require(guest->node->root, name, err) < 0 ||
+        (media->answers && rf_guest_refuse_added_disks(guest, err) < 0))
         return -1;
     if (media->answers && !rf_disks_blank(guest))
         return rf_fail(

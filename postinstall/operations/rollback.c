@@ -14,6 +14,7 @@
 #include "postinstall/ha/power.h"
 #include "postinstall/health/condition_record.h"
 #include "postinstall/health/guest_exec.h"
+#include "postinstall/libvirt/added_devices.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/bitmap.h"
 #include "postinstall/libvirt/disks.h"
@@ -144,6 +145,14 @@ static void tell_newer_disks(virDomainPtr domain, size_t before, char **words)
                   i + 1);
 }
 
+static void tell_lost_devices(const struct rf_node_guest *guest, virDomainPtr domain, const json_t *before,
+                              char **words)
+{
+    rf_autofree char *lost = rf_added_devices_lost(guest, before, domain);
+    if (lost)
+        rf_append(words, "%s\n", lost);
+}
+
 /* A guest with a hook resumes disconnected, so nothing else may resume it after a kill. */
 static int revert(const struct rf_node_guest *guest, virDomainPtr domain, const char *snapshot, rf_error **err)
 {
@@ -247,7 +256,7 @@ static int roll_back(const rf_node_model *model, const char *name, const char *s
     const bool settled = rf_guest_settled(guest);
     if (settled && rf_guest_forget_changes(guest, err) < 0) /* first: forgetting in vain only repeats a change */
         return -1;
-    rf_autojson json_t *disks = rf_domain_disks(domain, err);
+    rf_autojson json_t *disks = rf_domain_disks(domain, err), *added = rf_added_devices(guest, domain);
     if (!disks)
         return -1;
     const bool was_active = virDomainIsActive(domain) == 1;
@@ -264,6 +273,7 @@ static int roll_back(const rf_node_model *model, const char *name, const char *s
     if (record && rf_operation_save(model, name, NULL, err) < 0)
         return -1;
     tell_newer_disks(domain, json_array_size(disks), &words);
+    tell_lost_devices(guest, domain, added, &words);
     bring_up_to_date(guest, domain, chosen, patience, &words);
     if (was_active && virDomainIsActive(domain) == 0)
         keep_off(model, name, &hold, &words);

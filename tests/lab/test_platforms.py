@@ -73,7 +73,8 @@ def test_an_answer_file_is_attached_only_while_the_disks_are_blank(node, tmp_pat
     node.path("/root/own.iso").write_bytes(subprocess.check_output(
         [host.need("xorriso", "xorriso"), "-as", "mkisofs", "-quiet", "-b", "boot", "-no-emul-boot", tmp_path]))
     insert = ("guest", "cdrom", "box", "/root/own.iso", "--answers", "/root/a.xml", "--drivers", "/root/own.iso")
-    for text, error in (("{{pasword}}", "unknown placeholder"), ("{{join_data}}", "has no `directory`")):
+    for text, error in (("{{pasword}}", "unknown placeholder"), ("{{ Password }}", "unknown placeholder"),
+                        ("{{join_data}}", "has no `directory`")):
         node.path("/root/a.xml").write_text(f"<unattend>{text}</unattend>")
         assert error in node.run("richtfest", *insert, check=False).stdout and not node.path(ANSWERS).exists()
     node.path("/root/a.xml").write_text("<unattend>{{name}} {{password}}</unattend>")
@@ -146,6 +147,26 @@ def test_devices_that_were_added_by_hand_are_kept_or_named(node):
     output = node.run("richtfest", "apply", "--node", check=False).stdout
     assert "add them again: the NIC 52:54:00:00:00:77\n" in output
     assert "0x5678" in node.virsh("dumpxml", "--inactive", "box")
+
+
+def test_a_rollback_and_an_import_name_added_devices_and_no_copy_lacks_a_disk(node):
+    def add_devices():
+        for device in BY_HAND.values():
+            node.virsh("attach-device", "--config", "box", "/dev/stdin", input=device)
+
+    lost = "add them again: the NIC 52:54:00:00:00:77, the host's usb device 0x1234:0x5678"
+    richtfest(node, "guest", "import", "box", "/root/boot", "/root/data")
+    richtfest(node, "apply", "--node")
+    node.virsh("destroy", "box")
+    richtfest(node, "guest", "snapshot", "box", "early")
+    add_devices()
+    assert lost in richtfest(node, "guest", "rollback", "box", "early")
+    add_devices()
+    node.run("qemu-img", "create", "-qf", "qcow2", "/srv/extra", "1M")
+    node.virsh("attach-disk", "--config", "box", "/srv/extra", "vdx", "--subdriver=qcow2", "--serial=disk-archive")
+    refused(node, "box has 3 disks, but its profile only 2", "guest", "clone", "box", "--trial")
+    output = richtfest(node, "guest", "import", "box", "/root/boot", "/root/data", "--replace-its-disk")
+    assert "the disk vdx (/srv/extra), " + lost.partition(": ")[2] in output
 
 
 def test_a_copy_by_virt_clone_is_recognized(node):

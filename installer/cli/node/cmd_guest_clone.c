@@ -6,6 +6,7 @@
 #include "base/run/argv.h"
 #include "installer/cli/subcommand.h"
 #include "installer/engine/on_node.h"
+#include "postinstall/libvirt/disks.h"
 #include "postinstall/model/directories.h"
 #include "postinstall/operations/guest_export.h"
 #include "postinstall/operations/guest_import.h"
@@ -52,6 +53,9 @@ static int export(const char *name, const char *directory, rf_error **err)
     rf_autoonnode struct rf_on_node node = {0};
     rf_autorunner rf_runner *runner = rf_runner_real();
     if (rf_on_node_claim(&node, name, RF_OP_EXPORT, err) < 0)
+        return -1;
+    const struct rf_node_guest *guest = find(node.model, name, err);
+    if (!guest || rf_guest_refuse_added_disks(guest, err) < 0) /* the copy has only the profile's disks */
         return -1;
     return rf_guest_export(runner, node.model, name, directory, false, err) < 0 ? -1 : 0;
 }
