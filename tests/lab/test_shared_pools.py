@@ -335,6 +335,7 @@ def test_the_disks_of_a_pool_that_was_forgotten_and_returns_can_be_imported(shar
     assert_runs_on(shared, node)
     assert shared.disks == newest
     richtfest(node, "backup confirm box")
+    richtfest(node, "backup run box")
 
 
 @pytest.mark.long
