@@ -6,7 +6,7 @@
 #include "base/core/units.h"
 #include "postinstall/health/guest_exec.h"
 #include "postinstall/libvirt/agent_libvirt.h"
-#include "postinstall/libvirt/domain.h"
+#include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/workers.h"
 
@@ -49,10 +49,12 @@ static enum rf_probe join_probe(struct rf_step_env *env, const void *arg, rf_err
     return member ? RF_PROBE_DONE : RF_PROBE_TODO;
 }
 
-/* Only after the step that starts a local manager, so one that is off now stays off. */
+/* Only after the step that starts a local manager, so one that is off now stays off. Its snapshot only pauses it. */
 static bool stays_off(const struct rf_node_guest *manager)
 {
-    return rf_guest_placement(manager) == RF_GUEST_HERE && rf_domain_running(manager, NULL) == 0;
+    struct rf_domain_status status;
+    return rf_guest_placement(manager) == RF_GUEST_HERE &&
+           rf_domain_status(manager->node->libvirt, manager->asked->name, &status, NULL) == 0 && !status.active;
 }
 
 static int join_apply(struct rf_step_env *env, const void *arg, rf_error **err)
