@@ -8,6 +8,7 @@
 #include "postinstall/ceph/deploy.h"
 #include "postinstall/cluster/share.h"
 #include "postinstall/cluster/update.h"
+#include "postinstall/model/location.h"
 #include "postinstall/model/logins.h"
 #include "postinstall/storage/ceph_client.h"
 #include "postinstall/storage/pool.h"
@@ -113,6 +114,22 @@ static bool has_consent(const rf_profile *profile, const struct rf_pool *asked)
     return false;
 }
 
+/* Adopting it would take the storage from a pool that is in use. */
+static int refuse_own_pool(const json_t *pool, const char *found, rf_error **err)
+{
+    rf_autojson json_t *pools = rf_pool_facts("");
+    const char *name;
+    json_t *facts;
+    json_object_foreach(pools, name, facts)
+    {
+        rf_autojson json_t *other = rf_pool_load("", name);
+        if (*found && strcmp(name, rf_pool_text(pool, "name")) != 0 && strcmp(found, rf_pool_text(other, "token")) == 0)
+            return rf_fail(err, RF_FAILED, "the storage on %s is this node's pool %s; give each pool its own",
+                           rf_pool_text(pool, "server"), name);
+    }
+    return 0;
+}
+
 /* NAME.token keeps a new token until the record has it, so that a run after a kill recognizes the storage. */
 static int take_ownership(json_t *pool, const json_t *known, bool adopt, bool consent, rf_error **err)
 {
@@ -122,6 +139,8 @@ static int take_ownership(json_t *pool, const json_t *known, bool adopt, bool co
     char fresh[RF_UUID_TEXT];
     if (!found)
         return rf_wrap(err, "cannot reach %s", rf_pool_text(pool, "server"));
+    if (refuse_own_pool(pool, found, err) < 0)
+        return -1;
     json_object_set_new(pool, "token",
                         json_string(pending && strcmp(pending, found) == 0 ? pending : rf_pool_text(known, "token")));
     if (*found ? !adopt : known != NULL)
@@ -145,6 +164,8 @@ static int share_ownership(json_t *pool, const json_t *known, bool adopt, bool c
     rf_autofree char *found = ops->token(pool, err);
     if (!found)
         return rf_wrap(err, "cannot reach %s", rf_pool_text(pool, "server"));
+    if (refuse_own_pool(pool, found, err) < 0)
+        return -1;
     if (*found ? !adopt : known != NULL)
         return rf_pool_check_token(pool, found, err);
     if (!adopt && rf_cluster_pool_guest(cluster, name))

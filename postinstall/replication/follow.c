@@ -287,8 +287,8 @@ static enum rf_probe announce_probe(struct rf_step_env *env, const void *arg, rf
 /* The synchronization after each run does the work, so that a first copy does not hold the node's lock for hours. */
 static int announce_apply(struct rf_step_env *env, const void *arg, rf_error **err)
 {
-    (void)arg;
-    (void)err;
+    if (rf_copy_standby(arg) && rf_replication_refuse_shared(arg, err) < 0)
+        return -1;
     rf_step_note(env, "this continues in the background; see 'richtfest status'");
     return 0;
 }

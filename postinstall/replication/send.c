@@ -18,6 +18,7 @@
 #include "postinstall/model/disk_loss.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/lineage.h"
+#include "postinstall/model/location.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/delta.h"
@@ -87,10 +88,24 @@ static int bitmap_usable(const struct rf_node_guest *guest, rf_runner *runner, c
     return 1;
 }
 
+int rf_replication_refuse_shared(const struct rf_node_guest *guest, rf_error **err)
+{
+    const char *name = guest->asked->name;
+    rf_autofree char *pool = rf_location_shared(guest->node->root, name);
+    if (!pool)
+        return 0;
+    return rf_fail(err, RF_FAILED,
+                   "%s is in the shared pool %s, and fails over without a copy; remove `replicate`, or run 'richtfest "
+                   "guest move %s --pool main'",
+                   name, pool, name);
+}
+
 static int check_guest(const struct sender *sender, rf_error **err)
 {
     const struct rf_node_guest *guest = sender->guest;
     if (!sender->options->moving && rf_guest_require_here(guest, err) < 0)
+        return -1;
+    if (rf_replication_refuse_shared(guest, err) < 0)
         return -1;
     if (!rf_guest_settled(guest))
         return rf_fail(err, RF_FAILED, "%s is not provisioned yet; run 'richtfest apply --node' first", sender->name);

@@ -29,3 +29,6 @@ int rf_send_forget(const rf_node_model *model, rf_runner *runner, const char *na
 
 /* The name of a point's bitmap. The caller frees it. */
 char *rf_point_bitmap(const json_t *point);
+
+/* Fails if the guest's disks are in a shared pool, which the profile need not say. */
+int rf_replication_refuse_shared(const struct rf_node_guest *guest, rf_error **err);

@@ -24,6 +24,7 @@
 #include "postinstall/replication/copy.h"
 #include "postinstall/replication/image.h"
 #include "postinstall/replication/role.h"
+#include "postinstall/sharing/owner.h"
 #include "postinstall/storage/image.h"
 
 #include <string.h>
@@ -174,7 +175,7 @@ static char *aside_prefix(const rf_node_model *model, const char *name)
 static int rename_disks(const rf_node_model *model, struct rf_step_env *env, const char *name, const char *prefix,
                         rf_error **err)
 {
-    if (rf_location_require(model->root, name, err) < 0)
+    if (rf_location_require(model->root, name, err) < 0 || rf_owner_check(name, err) < 0)
         return -1;
     for (size_t i = RF_GUEST_DISKS_MAX; i-- > 0;) {
         rf_autofree char *disk = rf_node_image_path(model, name, i), *kept = aside_path(prefix, "", disk, i);
@@ -224,8 +225,10 @@ static bool is_stale(const struct rf_move *move)
         rf_ha_same(rf_json_string(json_object_get(entry, "move"), "to"), self) ||
         rf_move_has_journal(move, RF_MOVE_TARGET) || rf_move_has_journal(move, RF_MOVE_SOURCE))
         return false;
+    rf_autofree char *shared = rf_owner_binding(move->name); /* those disks are the new host's, and only released */
     return rf_ha_same(rf_json_string(rf_stale_deleted(cluster), move->name), self) ||
-           (host && (json_object_get(entry, "standby") || rf_ha_same(rf_json_string(entry, "stale"), self)));
+           (host &&
+            ((json_object_get(entry, "standby") && !shared) || rf_ha_same(rf_json_string(entry, "stale"), self)));
 }
 
 static bool has_any_image(const rf_node_model *model, const char *name)

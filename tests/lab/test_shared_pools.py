@@ -305,6 +305,51 @@ def test_a_former_host_that_has_forgotten_the_pool_cannot_replace_the_disks(shar
     assert_runs_on(shared, heir)
 
 
+def apply_edited(node, edit):
+    profile = yaml.safe_load(node.path(f"{STATE}/profile.yaml").read_text())
+    edit(profile)
+    node.path("/root/new.yaml").write_text(yaml.safe_dump(profile, sort_keys=False))
+    return richtfest(node, "apply /root/new.yaml", check=False)
+
+
+@pytest.mark.long
+def test_a_returning_host_does_not_put_aside_the_disks_of_a_formerly_replicated_guest(shared):
+    former, (standby, heir) = shared.host, shared.others
+    replicate = {"to": standby.name, "every": "1h"}
+    assert "fails over without a copy" in apply_edited(
+        former, lambda profile: profile["guests"][0].update(pool="main", replicate=replicate))
+    for line in ("guest move box --pool main --drop-snapshots", "guest replicate box"):
+        richtfest(former, line)
+    shared.sync()
+    stored = former.path(f"{STATE}/profile.yaml")
+    text = stored.read_text()
+    profile = yaml.safe_load(text)
+    del profile["guests"][0]["replicate"]
+    stored.write_text(yaml.safe_dump(profile, sort_keys=False))  # unpublished, so that the standby stays recorded
+    richtfest(former, "guest move box --pool bulk")
+    stored.write_text(text)
+    former.power_off()
+    richtfest(heir, "guest failover box --source-is-off")
+    assert "standby" in shared.site.bundle()["guests"]["box"]
+    former.start()
+    former.run("sh", "-c", "richtfest pool start bulk; richtfest cluster sync", check=False)
+    assert (shared.site.export / "images/box.qcow2").exists()
+    profile["guests"][0]["pool"] = "bulk"
+    apply_edited(heir, lambda stored: stored.update(guests=profile["guests"]))
+    assert_runs_on(shared, heir)
+
+
+@pytest.mark.long
+def test_no_pool_adopts_the_storage_of_another(shared):
+    def add(profile):
+        profile["cluster"]["pools"].append(profile["cluster"]["pools"][0] | {"name": "alias", "server": "192.0.2.101"})
+
+    assert "is this node's pool bulk" in apply_edited(shared.host, add)
+    assert "is this node's pool bulk" in refused(shared.host, "richtfest pool start alias --adopt")
+    apply_edited(shared.host, lambda profile: profile["cluster"]["pools"].pop())
+    assert_runs_on(shared, shared.host)
+
+
 @pytest.mark.long
 def test_a_guest_leaves_the_pool_and_returns(shared):
     assert "leave --disk out" in refused(shared.host, "richtfest guest move box --pool main --disk 2")
