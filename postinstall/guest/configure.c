@@ -154,14 +154,15 @@ static int document_of(const struct rf_node_guest *guest, char **ret_document, c
     return 0;
 }
 
-/* While it has newer ones on trial nobody may take it for having those of before: after a kill the node may boot its former root. */
-static int forget_programs(const struct rf_node_guest *guest, rf_error **err)
+/* While a change is under way, the guest has neither its former description nor its former programs for certain: after
+ * a failure the profile may be reverted, and after a kill the node may boot its former root. */
+static int forget(const struct rf_node_guest *guest, const char *key, rf_error **err)
 {
     rf_autofree char *path = rf_guest_state_path(guest, CONFIGURED);
     rf_autojson json_t *known = rf_exists(path) ? rf_json_load(path, RECORD_MAX, NULL) : NULL;
     if (!known)
         return 0;
-    json_object_set_new(known, "programs", json_string(""));
+    json_object_set_new(known, key, json_string(""));
     rf_autofree char *text = rf_json_text(known);
     return rf_write_file(path, text, strlen(text), 0600, err);
 }
@@ -195,7 +196,7 @@ static int tell_by_former(const struct telling *telling, const rf_error *why, rf
 /* *ret_why: it was told by its former programs, because the newer ones have failed; else NULL. */
 static int tell_by_newer(const struct telling *telling, rf_error **ret_why, rf_error **err)
 {
-    if (forget_programs(telling->guest, err) < 0)
+    if (forget(telling->guest, "programs", err) < 0)
         return -1;
     if (rf_programs_bring(telling->env, telling->guest, telling->agent, telling->seconds, ret_why) < 0 ||
         tell(telling, ret_why) < 0)
@@ -240,7 +241,9 @@ int rf_configure_run(struct rf_step_env *env, const struct rf_node_guest *guest,
     const bool newer = !rf_configure_programs(guest, former) && !refused(guest);
     rf_configure_digest(guest, digest);
     rf_programs_digest(guest, programs);
-    if (document_of(guest, &document, &certificate, err) < 0)
+    rf_autofree char *known = recorded(guest, CONFIGURED, "digest");
+    if (document_of(guest, &document, &certificate, err) < 0 ||
+        (known && strcmp(known, digest) != 0 && forget(guest, "digest", err) < 0))
         return -1;
     const struct telling telling = {env, guest, agent, document,
                                     rf_guest_patience(guest, guest->recipe->health_seconds)};

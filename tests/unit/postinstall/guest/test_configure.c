@@ -173,6 +173,22 @@ static void a_failure_leaves_it_to_be_done(void **state)
     fixture_close(&fixture);
 }
 
+static void a_failed_change_that_is_reverted_is_undone_in_the_guest(void **state)
+{
+    (void)state;
+    struct fixture fixture;
+    struct rf_node_guest *guest = open_settled(&fixture);
+    json_t *groups = json_object_get(guest->settings, "groups");
+    struct fake_agent fake = FAKE(PID, ENDED("2", ""));
+    assert_int_equal(rf_step_guest_configure.probe(&fixture.env, guest, NULL), RF_PROBE_DONE);
+    json_array_insert_new(groups, 0, json_string("sales"));
+    assert_int_equal(rf_configure_run(&fixture.env, guest, &fake.agent, NULL), -1);
+    json_array_remove(groups, 0);
+    assert_int_equal(rf_step_guest_configure.probe(&fixture.env, guest, NULL), RF_PROBE_TODO);
+    rf_agent_free(&fake.agent);
+    fixture_close(&fixture);
+}
+
 /* What fails is tried again every hour, and each snapshot of a running guest holds its memory: three failures pushed every older one out. */
 static void a_failure_that_is_tried_again_costs_one_snapshot(void **state)
 {
@@ -207,6 +223,7 @@ int main(void)
         cmocka_unit_test(who_has_a_certificate_that_nobody_takes_is_told_first),
         cmocka_unit_test(new_passwords_are_told_and_forgotten),
         cmocka_unit_test(a_failure_leaves_it_to_be_done),
+        cmocka_unit_test(a_failed_change_that_is_reverted_is_undone_in_the_guest),
         cmocka_unit_test(a_failure_that_is_tried_again_costs_one_snapshot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
