@@ -15,6 +15,7 @@ from richtfest_lab.network.registry import IMAGE, registry
 from richtfest_lab.nodes.container_node import POOL, STATE
 
 HOST = "stack.musterkunde.example"
+# Three replicas, because a rolling update can leave two on one guest.
 COMPOSE = """\
 services:
   web:
@@ -34,7 +35,7 @@ services:
         echo "${VERSION} $$HOSTNAME" >index.html
         exec busybox httpd -f -p 8000
     healthcheck: {test: [CMD, busybox, test, -e, /site/index.html], interval: 15s, timeout: 60s}
-    deploy: {replicas: 2, update_config: {order: start-first}}
+    deploy: {replicas: 3, update_config: {order: start-first}}
 configs:
   page: {file: ./page.txt}
 """

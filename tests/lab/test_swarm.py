@@ -72,7 +72,7 @@ def test_the_stack_has_its_secret_and_no_log_has_that_or_the_token(node, site):
     logs = node.first_run + node.journal() + "".join(
         node.in_guest(name, "/usr/bin/journalctl", "--output=cat").stdout for name in ("app1", "app2"))
     assert "deploying the stack" in logs and password not in logs and "SWMTKN" not in logs
-    assert "worker/app2" not in node.run("richtfest", "plan", f"{STATE}/profile.yaml", "--json", check=False).stdout
+    assert "Join app2" not in node.run("richtfest", "plan", f"{STATE}/profile.yaml", check=False).stdout
     assert failing(node) == {}
 
 

@@ -148,7 +148,7 @@ def test_only_a_job_may_have_ended_and_no_service_is_scaled_down(swarm):
     wait_for(lambda: "Complete" in manager.docker("service", "ps", "app_none"), "its end", pause=1)
     assert not manager.probe("services")
     manager.docker("service", "scale", "app_web=1")
-    wait_for(lambda: "web has 1 of 2 replicas" in (manager.probe("services") or ""), "the missing replica", 30, 1)
+    wait_for(lambda: "web has 1 of 3 replicas" in (manager.probe("services") or ""), "the missing replica", 30, 1)
 
 
 def test_a_forgotten_worker_joins_again_and_a_lost_one_is_reported_and_removed(swarm):
