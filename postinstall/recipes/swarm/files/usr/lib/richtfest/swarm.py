@@ -123,13 +123,17 @@ def is_job(service: Json) -> bool:
     return policy == "none" or not {"Replicated", "Global"} & service["Spec"]["Mode"].keys()
 
 
+def runs(task: Json) -> bool:
+    return task["DesiredState"] in ("running", "complete") and task["Status"]["State"] == "running"
+
+
 def slots_up(service: Json) -> int:
     """Docker's own count includes the tasks of a worker that is down. A job's slot counts by its newest task."""
     slots: dict[object, list[Json]] = {}
     for task in sorted(tasks(service), key=lambda task: task["CreatedAt"]):
         slots.setdefault(task.get("Slot", task.get("NodeID")), []).append(task)
-    return sum(any(task["DesiredState"] in ("running", "complete") and task["Status"]["State"] == "running" for task in slot)
-               or (is_job(service) and slot[-1]["Status"]["State"] == "complete") for slot in slots.values())
+    return sum(any(map(runs, slot)) or (is_job(service) and slot[-1]["Status"]["State"] == "complete")
+               for slot in slots.values())
 
 
 def replica_problem(name: str, service: Json, deployed: int) -> str | None:
