@@ -130,12 +130,19 @@ static int record(struct job *job, rf_error **err)
     return resume(job, err);
 }
 
+/* Since this node was removed, the name may be another node's disk. A file of its own stays as an orphan instead. */
+static int remove_own(const struct job *job, const char *image, rf_error **err)
+{
+    rf_autofree char *pool = rf_pool_of_path(image);
+    return !rf_image_on_volume(image) && rf_owner_may_be_other(pool, job->name) ? 0 : rf_image_remove(image, err);
+}
+
 static int clean(struct job *job, rf_error **err)
 {
     rf_libvirt *libvirt = job->guest->node->libvirt;
     if ((flag(job, "live") && rf_domain_drop_snapshots(libvirt, job->name, err) < 0) || redefine(job, err) < 0 ||
         rf_domain_set_autostart(libvirt, job->name, rf_domain_autostart(job->guest), err) < 0 ||
-        rf_image_remove(job->from, err) < 0)
+        remove_own(job, job->from, err) < 0)
         return -1;
     rf_image_identity_forget(job->from);
     rf_pool_refresh(job->guest->node);
@@ -146,7 +153,7 @@ static int undo(struct job *job, rf_error **err)
 {
     if (resume(job, err) < 0 || rf_image_remove(job->half, err) < 0)
         return -1;
-    if (rf_exists(job->from) && rf_image_remove(job->to, err) < 0)
+    if (rf_exists(job->from) && remove_own(job, job->to, err) < 0)
         return -1;
     return rf_move_journal_remove(job->root, job->name, err);
 }

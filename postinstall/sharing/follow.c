@@ -184,13 +184,25 @@ static int follow_hosted(const struct rf_node_guest *guest, rf_runner *runner, r
                                                      : publish(guest, runner, false, err);
 }
 
+/* Another node took the guest over and deleted it, which placed it here again before this node had let go of it. */
+static bool was_deleted_elsewhere(const rf_node_model *model, const rf_cluster *cluster, const char *name)
+{
+    rf_autofree char *pool = rf_location_shared(model->root, name), *boot = rf_node_image_path(model, name, 0);
+    if (!pool || rf_cluster_guest_pool(cluster, name) || !rf_cluster_confirmed(cluster))
+        return false;
+    rf_autojson json_t *record = rf_owner_load(pool, name, NULL);
+    return record && !json_object_get(record, "images") && rf_owner_may_be_other(pool, name) &&
+           !rf_image_reachable(boot);
+}
+
 /* The placement of a guest that Pacemaker has started here lags behind. After a failover to a copy, replication puts
  * the disks aside. */
 static int release_if_taken(const rf_node_model *model, const char *name, rf_error **err)
 {
     rf_autolock struct rf_lock lock = {0};
     rf_autocluster rf_cluster *cluster = rf_owner_lock(name, &lock, err) < 0 ? NULL : rf_cluster_load("", err);
-    if (!cluster || is_hosted(cluster, name) || has(cluster, name, "move") || has(cluster, name, "stale") ||
+    if (!cluster || (is_hosted(cluster, name) && !was_deleted_elsewhere(model, cluster, name)) ||
+        has(cluster, name, "move") || has(cluster, name, "stale") ||
         (has(cluster, name, "ha") && rf_owner_is_self(name, NULL) != 0))
         return cluster ? 0 : -1;
     if (rf_domain_kill(model->libvirt, name, err) < 0 || rf_move_journal_discard(model, name, err) < 0 ||

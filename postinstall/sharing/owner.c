@@ -142,6 +142,13 @@ int rf_owner_refuse_other(const char *name, const char *guest, rf_error **err)
     return rf_cluster_member(cluster, rf_pool_text(record, "node")) ? refuse_taken(record, guest, err) : 0;
 }
 
+bool rf_owner_may_be_other(const char *name, const char *guest)
+{
+    rf_autojson json_t *pool = rf_pool_load("", name);
+    rf_autojson json_t *record = rf_pool_shared(pool) ? rf_owner_load(name, guest, NULL) : json_object();
+    return !record || (json_object_size(record) && !agree(pool, record, "node"));
+}
+
 /* After `pool forget`, the binding has no effect until the pool is connected again. */
 static char *effective_binding(const char *guest)
 {

@@ -31,6 +31,9 @@ int rf_owner_check(const char *guest, rf_error **err);
  * A pool that is unavailable or not shared has no record. */
 int rf_owner_refuse_other(const char *pool, const char *guest, rf_error **err);
 
+/* Whether the pool is shared, and its record names another node or cannot be read. */
+bool rf_owner_may_be_other(const char *pool, const char *guest);
+
 /* The record for the guest's present disks, which the caller owns; NULL unless all of them are in `pool`. */
 json_t *rf_owner_describe(const struct rf_node_guest *guest, const char *pool);
 

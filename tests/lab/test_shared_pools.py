@@ -394,6 +394,41 @@ def test_a_record_of_deleted_disks_does_not_keep_a_guest_out_of_the_pool(shared)
 
 
 @pytest.mark.long
+def test_an_interrupted_move_spares_the_disk_of_another_owner(shared):
+    node, record, image = shared.host, shared.site.export / "box.owner", shared.site.export / "images/box.qcow2"
+    richtfest(node, "guest move box --pool main --drop-snapshots")
+    richtfest(node, "guest move box --pool bulk", check=False, RICHTFEST_KILL_AT="move/copy-1:applied")
+    own = json.loads(record.read_text())
+    record.write_text(json.dumps(own | {"node": "n9", "images": [f"{BULK}/box.qcow2"]}))  # as after a restore there
+    richtfest(node, "apply --node")
+    image.unlink()
+    record.unlink()
+    richtfest(node, "guest move box --pool bulk")
+    assert_runs_on(shared, node)
+
+
+@pytest.mark.long
+def test_a_guest_that_was_deleted_while_its_former_host_was_off_is_restored_there(shared):
+    if shared.host is not (home := shared.site.members[0]):
+        richtfest(shared.host, f"guest move box {home.name}")
+        shared.sync()
+    heir, saved = shared.others[0], version(shared, 9)
+    richtfest(home, "backup run box")
+    home.power_off()
+    richtfest(heir, "guest failover box --source-is-off")
+    heir.virsh("destroy", "box")
+    richtfest(heir, "guest delete box --with-its-disk")
+    richtfest(heir, "apply --node")
+    home.start()
+    for line in ("apply --node", "cluster sync"):
+        richtfest(home, line, check=False)
+    richtfest(home, "backup restore box --discard-newer")
+    richtfest(home, "apply --node")
+    shared.disks, shared.snapshots = saved, {}
+    assert_runs_on(shared, home)
+
+
+@pytest.mark.long
 def test_a_rebuilt_node_finds_its_guest_in_the_pool(shared):
     site, former, other = shared.site, shared.host, shared.others[0]
     richtfest(other, "cluster takeover")
