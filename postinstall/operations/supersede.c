@@ -211,6 +211,8 @@ static char *disks_in_shared_pool(const struct rf_node_guest *guest)
     rf_autofree char *attached = rf_location_shared(guest->node->root, name);
     if (!pool || attached)
         return NULL;
+    if (!rf_pool_available(guest->node->root, pool))
+        return rf_format("pool %s is unavailable, and may have newer disks of %s", pool, name);
     rf_autojson json_t *record = rf_owner_load_complete(pool, name, NULL);
     rf_autofree char *boot = rf_pool_image(guest->node->root, pool, name, 0);
     if (record && json_object_get(rf_cluster_guest(guest->node->cluster, name), "lost"))

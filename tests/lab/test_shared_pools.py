@@ -596,6 +596,9 @@ def test_no_restore_replaces_the_disks_of_a_removed_nodes_guest(shared):
     away = (record := shared.site.export / "box.owner").rename(shared.site.export / "away")
     assert "may have newer disks of box" in refused(heir, "richtfest backup restore box")
     away.rename(record)
+    heir.run("umount", BULK_MOUNT)
+    assert "is unavailable, and may have newer disks" in refused(heir, "richtfest backup restore box")
+    richtfest(heir, "pool start bulk")
     richtfest(heir, "cluster sync")
     richtfest(heir, "apply --node")
     assert state(heir) == "running" and set(os.listdir(shared.site.export / "images")) == images
