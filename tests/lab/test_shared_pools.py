@@ -15,7 +15,7 @@ from conftest import LOGS
 from richtfest_lab.benches.container import ip, wait_for
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.pooled_site import BULK, BULK_MOUNT, richtfest, state
-from richtfest_lab.nodes.shared_site import SharedSite
+from richtfest_lab.nodes.shared_site import SharedSite, apply_edited
 from richtfest_lab.operations import cases
 from richtfest_lab.operations.cases import problems, refused, version
 from richtfest_lab.operations.commands import await_boot
@@ -303,13 +303,6 @@ def test_a_former_host_that_has_forgotten_the_pool_cannot_replace_the_disks(shar
     ip("-n", shared.site.world, "link", "set", former.name, "master", "lan")
     richtfest(heir, "guest start box")
     assert_runs_on(shared, heir)
-
-
-def apply_edited(node, edit):
-    profile = yaml.safe_load(node.path(f"{STATE}/profile.yaml").read_text())
-    edit(profile)
-    node.path("/root/new.yaml").write_text(yaml.safe_dump(profile, sort_keys=False))
-    return richtfest(node, "apply /root/new.yaml", check=False)
 
 
 @pytest.mark.long

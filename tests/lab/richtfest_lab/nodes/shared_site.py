@@ -27,6 +27,13 @@ UNITS = {"sbd": "Type=simple\nPIDFile=\nExecStart=\nExecStart=sh -c 'echo $$$$ >
          "pacemaker": "EnvironmentFile=/etc/bench/sbd"}
 
 
+def apply_edited(node, edit):
+    profile = yaml.safe_load(node.path(f"{STATE}/profile.yaml").read_text())
+    edit(profile)
+    node.path("/root/new.yaml").write_text(yaml.safe_dump(profile, sort_keys=False))
+    return richtfest(node, "apply /root/new.yaml", check=False)
+
+
 class SharedSite(PooledSite):
     def found(self, program):
         self.program, self.export, image = program, self.folder / "export", self.folder / "export.xfs"
