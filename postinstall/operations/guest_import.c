@@ -236,15 +236,22 @@ static struct rf_fork fork_for(rf_runner *runner, const struct rf_node_guest *gu
     return rf_guest_next_fork(runner, guest, exported.id, latest, 0);
 }
 
+/* The first import of a guest works while libvirt is down. */
+static bool is_defined(const struct rf_node_guest *guest)
+{
+    rf_autofree char *stored = rf_node_path(guest->node, "/etc/libvirt/qemu/%s.xml", guest->asked->name);
+    struct rf_domain_status status;
+    if (rf_domain_status(guest->node->libvirt, guest->asked->name, &status, NULL) < 0)
+        return rf_exists(stored);
+    return status.defined;
+}
+
 static int make_way(rf_runner *runner, const struct rf_node_guest *guest, const json_t *firmware, char **ret_kept,
                     rf_error **err)
 {
     rf_autofree char *former = existing_disk(guest), *none = NULL;
-    struct rf_domain_status status;
-    if (rf_domain_status(guest->node->libvirt, guest->asked->name, &status, err) < 0)
-        return -1;
     /* Without disks, a definition may still have saved memory, snapshots, and the paths of a forgotten pool. */
-    const bool clears = former ? ret_kept != NULL : status.defined;
+    const bool clears = former ? ret_kept != NULL : is_defined(guest);
     if ((clears && rf_guest_put_disk_away(guest, ret_kept ?: &none, err) < 0) || check_no_image(guest, err) < 0 ||
         rf_exported_firmware_install(runner, guest, firmware, err) < 0)
         return -1;
