@@ -31,14 +31,14 @@ static bool is_data_disk(const char *serial)
 }
 
 /* The serial numbers are those of domain_xml.c. A CD drive's own media are hidden files with the guest's name. */
-static char *added_disk(const struct rf_node_guest *guest, const xmlNode *disk)
+static char *added_disk(const char *name, const xmlNode *disk)
 {
     const xmlNode *source = rf_xml_child(disk, "source");
     rf_autofree char *serial = (char *)xmlNodeGetContent(rf_xml_child(disk, "serial"));
     rf_autofree char *target = rf_xml_attribute(rf_xml_child(disk, "target"), "dev");
     rf_autofree char *path = rf_xml_attribute(source, "file") ?: rf_xml_attribute(source, "dev");
-    rf_autofree char *hidden = rf_format("/.%s.", guest->asked->name);
-    const bool own = serial && (strncmp(guest->asked->name, serial, SERIAL_MAX) == 0 || is_data_disk(serial) ||
+    rf_autofree char *hidden = rf_format("/.%s.", name);
+    const bool own = serial && (strncmp(name, serial, SERIAL_MAX) == 0 || is_data_disk(serial) ||
                                 strcmp(serial, "seed") == 0 || strcmp(serial, "artefacts") == 0);
     if (!source || own || strstr(path ?: "", hidden))
         return NULL;
@@ -81,7 +81,7 @@ char *rf_added_devices_keep(const struct rf_node_guest *guest, const xmlDoc *for
             copy_host_device(device, next, devices);
             continue;
         }
-        rf_autofree char *lost = is(device, "disk")        ? added_disk(guest, device)
+        rf_autofree char *lost = is(device, "disk")        ? added_disk(guest->asked->name, device)
                                  : is(device, "interface") ? added_nic(device)
                                                            : added_other(device, devices);
         if (lost)
@@ -101,7 +101,7 @@ static char *host_device(const xmlNode *device)
     return rf_format("the host's %s device %s:%s", kind ?: "", first ?: "?", second ?: "?");
 }
 
-static char *added(const struct rf_node_guest *guest, const xmlNode *device)
+static char *added(const char *name, const xmlNode *device)
 {
     static const char *const never_own[] = {"filesystem", "parallel", "redirdev", "shmem",
                                             "smartcard",  "sound",    "vsock"};
@@ -110,34 +110,51 @@ static char *added(const struct rf_node_guest *guest, const xmlNode *device)
             return rf_format("a <%s> device", device->name);
     if (is(device, "hostdev"))
         return host_device(device);
-    return is(device, "disk") ? added_disk(guest, device) : is(device, "interface") ? added_nic(device) : NULL;
+    return is(device, "disk") ? added_disk(name, device) : is(device, "interface") ? added_nic(device) : NULL;
 }
 
-json_t *rf_added_devices(const struct rf_node_guest *guest, virDomainPtr domain)
+static json_t *find_added(const char *name, virDomainPtr domain, bool of_host)
 {
     rf_autofree char *text = domain ? virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE) : NULL;
     rf_autoxml xmlDoc *document = text ? rf_xml_parse("domain", text, NULL) : NULL;
     json_t *found = json_object();
     for (xmlNode *device = document ? xmlFirstElementChild(rf_xml_child(rf_xml_root(document), "devices")) : NULL;
          device; device = xmlNextElementSibling(device)) {
-        rf_autofree char *words = added(guest, device);
+        rf_autofree char *words = of_host || !is(device, "hostdev") ? added(name, device) : NULL;
         if (words)
             json_object_set(found, rf_printable(words), json_true());
     }
     return found;
 }
 
+json_t *rf_added_devices(const struct rf_node_guest *guest, virDomainPtr domain)
+{
+    return find_added(guest->asked->name, domain, true);
+}
+
+static char *list_except(const json_t *devices, const json_t *except)
+{
+    char *list = NULL;
+    const char *words;
+    json_t *value;
+    json_object_foreach((json_t *)devices, words, value)
+    {
+        if (!json_object_get(except, words))
+            rf_append(&list, "%s%s", list ? ", " : "", words);
+    }
+    return list;
+}
+
+char *rf_added_devices_at_risk(virDomainPtr domain)
+{
+    rf_autojson json_t *found = find_added(virDomainGetName(domain), domain, false);
+    return list_except(found, NULL);
+}
+
 char *rf_added_devices_lost(const struct rf_node_guest *guest, const json_t *before, virDomainPtr domain)
 {
     rf_autojson json_t *now = rf_added_devices(guest, domain);
-    rf_autofree char *list = NULL;
-    const char *words;
-    json_t *value;
-    json_object_foreach((json_t *)before, words, value)
-    {
-        if (!json_object_get(now, words))
-            rf_append(&list, "%s%s", list ? ", " : "", words);
-    }
+    rf_autofree char *list = list_except(before, now);
     return list ? rf_format("%s no longer has these devices; add them again: %s", guest->asked->name, list) : NULL;
 }
 

@@ -13,6 +13,9 @@ char *rf_added_devices_keep(const struct rf_node_guest *guest, const xmlDoc *for
 /* The added devices in the domain's stored definition, as a set of descriptions that the caller owns. Empty for NULL. */
 json_t *rf_added_devices(const struct rf_node_guest *guest, virDomainPtr domain);
 
+/* A list of those that a new definition would lack, or NULL. The caller frees it. */
+char *rf_added_devices_at_risk(virDomainPtr domain);
+
 /* A sentence that names those of `before` that `domain`, which may be NULL, lacks; or NULL. The caller frees it. */
 char *rf_added_devices_lost(const struct rf_node_guest *guest, const json_t *before, virDomainPtr domain);
 

@@ -144,6 +144,7 @@ def test_devices_that_were_added_by_hand_are_kept_or_named(node):
     for device in BY_HAND.values():
         node.virsh("attach-device", "--config", "box", "/dev/stdin", input=device)
     configure(node, drivers="virtio")
+    assert "added by hand: the NIC 52:54:00:00:00:77\n" in richtfest(node, "plan", f"{STATE}/profile.yaml")
     output = node.run("richtfest", "apply", "--node", check=False).stdout
     assert "add them again: the NIC 52:54:00:00:00:77\n" in output
     assert "0x5678" in node.virsh("dumpxml", "--inactive", "box")
