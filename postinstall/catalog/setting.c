@@ -60,6 +60,28 @@ static const char *wrong_text(const json_t *value)
     return NULL;
 }
 
+/* The guest splits it by the shell's rules for quotes and backslashes. */
+static const char *wrong_command(const json_t *value)
+{
+    const char *text = json_string_value(value);
+    char quote = '\0';
+    if (wrong_text(value))
+        return wrong_text(value);
+    if (!text[strspn(text, " '\"")])
+        return "names no program";
+    for (; *text; text++) {
+        if (*text == '\\' && quote != '\'') {
+            if (!*++text)
+                return "ends in a backslash";
+        } else if (*text == quote) {
+            quote = '\0';
+        } else if (!quote && strchr("'\"", *text)) {
+            quote = *text;
+        }
+    }
+    return quote ? "has a quote that is not closed" : NULL;
+}
+
 static const char *wrong_host(const json_t *value)
 {
     const char *text = json_string_value(value);
@@ -279,6 +301,13 @@ const struct rf_setting_type rf_setting_text = {
     .deprecated = deprecated_text,
 };
 
+static const struct rf_setting_type command = {
+    .name = "command",
+    .example = "libreoffice --calc",
+    .wrong = wrong_command,
+    .deprecated = deprecated_text,
+};
+
 const struct rf_setting_type rf_setting_email = {
     .name = "email",
     .example = "info@firma.example",
@@ -400,7 +429,8 @@ static const struct rf_setting_type *const types[] = {&boolean,
                                                       &rf_setting_variables,
                                                       &rf_setting_url_path,
                                                       &rf_setting_values,
-                                                      &rf_setting_files};
+                                                      &rf_setting_files,
+                                                      &command};
 
 const struct rf_setting_type *rf_setting_type(const char *name)
 {

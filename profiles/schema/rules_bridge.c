@@ -143,6 +143,8 @@ static void check_router(const struct rf_rule_run *run, size_t index, bool fixed
     rf_autofree char *path = rf_format("guests[%zu].lan.router", index);
     if (!fixed)
         rf_rule_report(run, path, "a router requires a static `lan.address`");
+    if (guest->lan.open_count)
+        rf_rule_report(run, path, "a router is not filtered; remove `lan.open`, and use the guest's own firewall");
     for (size_t i = 0; i < profile->network.bridges_count; i++)
         if (profile->network.bridges[i].uplink && same_text(profile->network.bridges[i].name, guest->bridge))
             rf_rule_report(run, path, "bridge %s is the node's uplink; use a bridge on a dedicated NIC", guest->bridge);

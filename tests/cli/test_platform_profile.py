@@ -26,6 +26,7 @@ def check(**sections):
 
 @pytest.mark.parametrize(("change", "error"), [
     ({}, None), ({"bridge": "wan"}, "is the node's uplink"), ({"lan": {"router": True}}, "static `lan.address`"),
+    ({"lan": {**ROUTER["lan"], "open": ["tcp/22"]}}, "remove `lan.open`"),
     ({"bridge": None, "lan": {"router": True}}, "requires a bridge")])
 def test_a_router_needs_a_static_address_on_a_dedicated_nic(change, error):
     done = check(network=NETWORK, guests=[{key: value for key, value in {**ROUTER, **change}.items() if value}])
@@ -35,6 +36,15 @@ def test_a_router_needs_a_static_address_on_a_dedicated_nic(change, error):
 def test_a_custom_guest_may_have_a_domain_controller():
     done = check(guests=[CONTROLLER, {"name": "win1", "recipe": "custom", "directory": "dc1"}])
     assert done.returncode == 0, done.stderr
+
+
+@pytest.mark.parametrize(("line", "error"), [
+    ("mousepad \"Anna's notes\" 'a\\' b\\\"", ""), ("mousepad Anna's", "not closed"), ('a "b\\"', "not closed"),
+    ("a\\", "backslash"), ("''", "no program")])
+def test_an_application_is_a_command_line(line, error):
+    server = {"name": "ts1", "recipe": "terminal-server", "directory": "dc1", "settings": {"application": line}}
+    done = check(guests=[CONTROLLER, server])
+    assert done.returncode == bool(error) and error in done.stderr
 
 
 def test_a_terminal_server_behind_a_gateway_is_reachable():

@@ -78,7 +78,7 @@ settings:
     title: desktop language
     default: de_DE.UTF-8
   application:
-    type: text
+    type: command
     title: command line of the one program that a session shows; if unset, it shows a desktop
   redirection:
     type: boolean
