@@ -3,6 +3,7 @@
 
 #include "base/core/config_file.h"
 #include "base/core/memory.h"
+#include "postinstall/cluster/pacemaker_state.h"
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/replicated.h"
@@ -277,7 +278,7 @@ static void ask_to_yield(const json_t *pool, const char *guest, const json_t *re
     rf_autocluster rf_cluster *cluster = rf_cluster_load("", NULL);
     const struct rf_cluster_member *former = cluster ? rf_cluster_member(cluster, rf_pool_text(record, "node")) : NULL;
     rf_autojson json_t *args = json_pack("{s:s}", "guest", guest);
-    if (former)
+    if (former && !rf_stack_node_down(runner, former->id))
         rf_rpc(cluster, runner, former, &(struct rf_rpc_call){RF_YIELD_VERB, args, YIELD_SECONDS}, NULL, NULL);
 }
 
