@@ -209,13 +209,16 @@ int rf_location_assign(const struct rf_node_guest *guest, size_t index, bool kee
     if (rf_pool_require(root, wanted, err) < 0)
         return rf_wrap(err, "cannot create disk %zu of %s", index + 1, name);
     rf_autofree char *former = NULL;
-    if (!keep_stray && rf_image_find_former(image, &former, err) < 0)
+    if (rf_image_find_former(image, &former, err) < 0)
         return -1;
-    if (former)
+    if (former && !keep_stray)
         return rf_fail(err, RF_FAILED,
                        "%s exists, but this node has no record of it; import it with 'richtfest guest import', or "
                        "delete it with 'richtfest pool prune %s'",
                        former, wanted);
+    if (former && !rf_exists(image))
+        fprintf(stderr, "richtfest: warning: %s may have newer data of %s; it is kept until 'richtfest pool prune'\n",
+                former, name);
     if (rf_exists(image) && keep_as_former(image, name, index, err) < 0)
         return -1;
     return rf_location_set(root, name, index, wanted, err);

@@ -212,12 +212,19 @@ int rf_owner_withdraw(const char *guest, rf_error **err)
     return rf_owner_check(guest, err) < 0 ? -1 : store(pool, guest, NULL, err);
 }
 
+static int explain_missing(const json_t *pool, const char *image, rf_error **err)
+{
+    if (!rf_pool_available("", rf_pool_text(pool, "name")) || rf_exists(image))
+        return -1;
+    return rf_wrap(err, "a disk is missing (put it back, or see docs/how-to/pools.md#without-an-owner-record)");
+}
+
 static int await_images(const json_t *pool, const json_t *record, rf_error **err)
 {
     const struct rf_sharing_ops *ops = rf_pool_ops_of(pool)->sharing;
     for (size_t i = 0; ops->await_free && i < image_count(record); i++)
         if (ops->await_free(pool, image_at(record, i), err) < 0)
-            return -1;
+            return explain_missing(pool, image_at(record, i), err);
     return 0;
 }
 

@@ -60,7 +60,9 @@ def replicate(data, random):
             wait_for(lambda node=node: node.run("pgrep", "-f", "cluster serve", check=False).returncode, "the receiver")
         data.find_copy(data.disks)
 
-    return Command("replicate", "richtfest guest replicate box", done, unsure) if data.others else None
+    if data.shared or not data.others:
+        return None
+    return Command("replicate", "richtfest guest replicate box", done, unsure)
 
 
 def snapshot(data, random):

@@ -86,10 +86,10 @@ class Data:
         self.disks = {**self.disks, **patterns}
 
     def keep_export(self):
-        shutil.copytree(self.host.path("/srv/export"), self.site.folder / "export", dirs_exist_ok=True)
+        shutil.copytree(self.host.path("/srv/export"), self.site.folder / "exported", dirs_exist_ok=True)
 
     def fetch_export(self):
-        shutil.copytree(self.site.folder / "export", self.host.path("/srv/import"), dirs_exist_ok=True)
+        shutil.copytree(self.site.folder / "exported", self.host.path("/srv/import"), dirs_exist_ok=True)
 
     def note_backup(self, name):
         if name[:8] not in self.seen:

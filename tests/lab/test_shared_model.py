@@ -1,0 +1,36 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Seeded random operations on a guest in a shared pool, with many failovers."""
+
+import os
+
+import pytest
+
+from conftest import LOGS
+from richtfest_lab.nodes.shared_site import SharedSite
+from richtfest_lab.operations import cases, walk
+from richtfest_lab.operations.shared_model import SharedModel
+
+pytestmark = pytest.mark.long
+
+
+@pytest.fixture(scope="module")
+def model(program):
+    for box in cases.running(LOGS, program, SharedSite):
+        yield SharedModel(box.site)
+
+
+@pytest.mark.parametrize("seed", map(int, os.environ.get("RF_MODEL_SEEDS", "1 2 3").split()))
+def test_a_walk(model, seed, monkeypatch):
+    monkeypatch.setattr(walk, "WEIGHTS", walk.WEIGHTS | {"failover": 25, "lose_host": 4})
+    walk.walk(model, seed, 40, 0)
+
+
+def test_a_failover_without_a_disk_names_the_remedy(model):
+    model.reset()
+    assert model.in_pool()
+    former, heir, image = model.host, model.others[0], model.site.export / "images/box.disk2.qcow2"
+    former.power_off()
+    away = image.rename(model.site.export / "away")
+    assert "put it back" in cases.refused(heir, "richtfest guest failover box --source-is-off")
+    away.rename(image)
+    model.site.power_on(former)
