@@ -190,7 +190,8 @@ static void match_pools(struct rf_site *site, const rf_profile *profile, const r
         require_shared_pools(profile, machine, problems);
     json_object_foreach(json_object_get(machine->node, "pools"), name, pool)
     {
-        const char *guest = json_string_value(json_array_get(json_object_get(pool, "guests"), 0));
+        const char *guest =
+            json_string_value(json_array_get(json_object_get(pool, "guests"), 0)) ?: rf_json_string(pool, "arriving");
         const struct rf_pool *asked = rf_profile_pool(profile, name);
         const char *kind = rf_json_string(pool, "kind");
         if (asked && kind && stage == RF_PREFLIGHT_NEW_PROFILE && strcmp(kind, rf_pool_kind_name(asked->kind)) != 0)

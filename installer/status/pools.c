@@ -207,15 +207,36 @@ static json_t *pool_json(const struct rf_disk_pool *pool, const json_t *facts, j
     return json;
 }
 
+/* A pool can leave the profile through another member, or by an edit of the stored file. */
+static void add_unlisted(json_t *list, const rf_profile *profile, json_t *known)
+{
+    const char *name;
+    json_t *facts;
+    json_object_foreach(known, name, facts)
+    {
+        if (rf_profile_pool(profile, name) || !rf_json_string(facts, "kind") ||
+            !json_array_size(json_object_get(facts, "guests")))
+            continue;
+        rf_autofree char *path = rf_pool_directory("", name);
+        json_t *pool = json_pack(
+            "{s:s,s:s,s:s,s:O,s:b,s:[],s:[],s:[],s:[]}", "name", name, "kind", rf_json_string(facts, "kind"), "path",
+            path, "guests", json_object_get(facts, "guests"), "shared", false, "disks", "orphans", "notes", "problems");
+        examine(pool, name, true);
+        json_array_clear(json_object_get(pool, "problems"));
+        add_problem(pool, "", true, "has guests' disks, but starts at boot only if the profile lists it; add it again");
+        json_array_append_new(list, pool);
+    }
+}
+
 json_t *rf_pools_json(const rf_profile *profile, const rf_machine *machine, json_t *arrays)
 {
     rf_autoproblems rf_problems problems = {0};
     rf_autodiskpools struct rf_disk_pools pools = {0};
-    if (!profile->storage.pools_count)
-        return NULL;
     rf_autojson json_t *facts = json_pack("{s:o}", "pools", rf_pool_facts(""));
+    if (!profile->storage.pools_count && !json_object_size(json_object_get(facts, "pools")))
+        return NULL;
     rf_machine with_facts = *machine;
-    json_t *list = json_array();
+    rf_autojson json_t *list = json_array();
     with_facts.node = facts;
     rf_disk_pools_match(profile, &with_facts, &pools, &problems);
     for (size_t i = 0; i < pools.count; i++) {
@@ -224,33 +245,37 @@ json_t *rf_pools_json(const rf_profile *profile, const rf_machine *machine, json
         json_object_set_new(pool, "notes", notes_of(&pools.items[i], profile, &problems));
         json_array_append_new(list, pool);
     }
-    return list;
+    add_unlisted(list, profile, json_object_get(facts, "pools"));
+    return json_array_size(list) ? RF_STEAL(list) : NULL;
 }
 
 static void check_failover(json_t *pool, const struct rf_node_guest *guest)
 {
     rf_autoerror rf_error *error = NULL;
     const bool fails = rf_sharing_check_owner(guest, &error) < 0 || rf_sharing_require_together(guest, &error) < 0;
-    if (!fails)
+    if (!fails && rf_sharing_check_pool(guest, &error) == 0)
         rf_sharing_check_drives(guest, &error);
     rf_autofree char *why = rf_error_text(error), *suffix = rf_format("/failover/%s", guest->asked->name);
     if (why)
         add_problem(pool, suffix, fails, "has a guest that cannot fail over: %s", why);
 }
 
+static bool belongs_in(const struct rf_node_guest *guest, const char *pool)
+{
+    rf_autofree char *shared = rf_location_shared(guest->node->root, guest->asked->name);
+    return shared ? strcmp(shared, pool) == 0
+                  : strcmp(rf_profile_disk_pool(guest->asked, 0), pool) == 0 && rf_sharing_check_pool(guest, NULL) < 0;
+}
+
 void rf_pools_check_failover(json_t *pools, const rf_node_model *model)
 {
     for (size_t i = 0; i < json_array_size(pools); i++) {
         json_t *pool = json_array_get(pools, i);
-        const json_t *guests = json_object_get(pool, "guests");
         const bool usable =
             json_is_true(json_object_get(pool, "shared")) && json_is_true(json_object_get(pool, "available"));
-        for (size_t j = 0; usable && j < json_array_size(guests); j++) {
-            const struct rf_node_guest *guest =
-                rf_node_guest_named(model, json_string_value(json_array_get(guests, j)));
-            if (guest)
-                check_failover(pool, guest);
-        }
+        for (size_t j = 0; usable && j < model->guests_count; j++)
+            if (belongs_in(&model->guests[j], rf_json_string(pool, "name")))
+                check_failover(pool, &model->guests[j]);
     }
 }
 

@@ -293,6 +293,9 @@ static json_t *pending(const struct rf_node_guest *guest, const struct rf_pacema
     rf_protection_choose(guest->node->cluster, pacemaker, guest->host, &why);
     if (!why && rf_cluster_guest_pool(guest->node->cluster, guest->asked->name))
         why = rf_strdup("'richtfest apply --node' has not handed it to Pacemaker yet");
+    if (!why && rf_profile_guest_shared(guest->node->profile, guest->asked))
+        why = rf_format("it is not in its shared pool yet; if it exists, run 'richtfest guest move %s --pool %s'",
+                        guest->asked->name, rf_profile_disk_pool(guest->asked, 0));
     unprotected(verdict, "pending", "%s", why ? why : "its disk is replicated once it has been healthy");
     return verdict;
 }

@@ -8,6 +8,7 @@
 #include "postinstall/model/image_identity.h"
 #include "postinstall/model/location.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/storage/image.h"
 
 #include <fcntl.h>
 #include <string.h>
@@ -166,6 +167,11 @@ void rf_disk_loss_detect(const struct rf_node_guest *guest)
 
 const char *rf_disk_loss_advice(const struct rf_node_guest *guest)
 {
+    for (size_t i = 0; i < rf_guest_disk_count(guest); i++) {
+        rf_autofree char *path = rf_node_image_path(guest->node, guest->asked->name, i);
+        if (rf_image_inactive(path))
+            return "; but its volume exists and is only inactive, so reboot the node first";
+    }
     return guest->asked->replicate.to ||
                    json_object_get(rf_cluster_guest(guest->node->cluster, guest->asked->name), "standby")
                ? "; its copy on the standby is probably the newest data, see docs/reference/operations.md#damaged-disks"

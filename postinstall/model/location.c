@@ -270,6 +270,20 @@ static json_t *guests_in(json_t *facts, const char *root, const char *pool)
     return json_object_get(json_object_get(facts, pool), "guests");
 }
 
+/* The target of a move has none of the guest's disks yet. */
+static void add_arrivals(json_t *facts, const char *root)
+{
+    rf_autofree char *pattern = rf_location_journal(root, "*");
+    rf_autojson json_t *paths = json_array();
+    add_matches(paths, pattern);
+    for (size_t i = 0; i < json_array_size(paths); i++) {
+        const char *path = json_string_value(json_array_get(paths, i)), *file = strrchr(path, '/') + 1;
+        rf_autojson json_t *journal = rf_json_load(path, RECORD_MAX, NULL);
+        json_object_set_new(json_object_get(facts, rf_pool_text(journal, "to")), "arriving",
+                            json_stringn(file, strcspn(file, ".")));
+    }
+}
+
 json_t *rf_pool_facts(const char *root)
 {
     rf_autojson json_t *created = record_names(root, RF_STATE_POOLS), *guests = record_names(root, RF_STATE_LOCATIONS);
@@ -288,6 +302,7 @@ json_t *rf_pool_facts(const char *root)
                 json_array_append(list, name);
         }
     }
+    add_arrivals(facts, root);
     return facts;
 }
 

@@ -77,6 +77,7 @@ int rf_move_open(struct rf_move *move, bool wait, rf_error **err)
 
 void rf_move_close(struct rf_move *move)
 {
+    rf_image_unlock_all(&move->images);
     rf_libvirt_free(RF_STEAL(move->peer));
     rf_cluster_free(RF_STEAL(move->cluster));
     json_decref(RF_STEAL(move->journal));

@@ -13,6 +13,7 @@
 #include "postinstall/libvirt/firmware.h"
 #include "postinstall/model/node.h"
 #include "postinstall/move/decide.h"
+#include "postinstall/storage/image_lock.h"
 #include "postinstall/storage/kind.h"
 
 #define RF_MOVE_KEPT RF_POOL_DIR "/%s.before-move-" /* then the move's id: disks that its target has kept */
@@ -32,6 +33,7 @@ struct rf_move {
     const struct rf_move_request *request;
     bool (*cancelled)(void);
     struct rf_lock *node_lock;
+    struct rf_image_locks images;
     rf_libvirt *peer;
     bool try_offline; /* what failed may concern only a live move */
 };

@@ -231,6 +231,7 @@ int rf_source_arrive(struct rf_move *move, rf_error **err)
     rf_autojson json_t *result = NULL;
     if (disable_here(move, err) < 0)
         return -1;
+    rf_image_unlock_all(&move->images);
     json_t *firmware = move->ops->live ? read_firmware(move, err) : json_object();
     if (!firmware || rf_move_call(move, "move-arrive", firmware, RF_MOVE_CALL_SECONDS, &result, err) < 0)
         return -1;
@@ -389,6 +390,7 @@ int rf_source_recover(struct rf_move *move, rf_error **err)
 {
     rf_autoerror rf_error *silence = NULL;
     struct rf_domain_status status;
+    rf_image_unlock_all(&move->images);
     if (rf_domain_status(move->model->libvirt, move->name, &status, err) < 0)
         return -1;
     struct rf_move_source_state state = {

@@ -66,7 +66,8 @@ static int send_file(struct sender *sender, const struct image *image, off_t siz
             pread(image->disk, sender->buffer, end - offset < CHUNK ? (size_t)(end - offset) : CHUNK, offset);
         if (got <= 0)
             return rf_fail_errno(err, RF_FAILED, got < 0 ? errno : ENODATA, "cannot read %s", image->path);
-        if (send_extent(sender, image, offset, (size_t)got, err) < 0 || pace(sender, (size_t)got, err) < 0)
+        const bool empty = rf_all_zero(sender->buffer, (size_t)got); /* a volume shows no holes */
+        if ((!empty && send_extent(sender, image, offset, (size_t)got, err) < 0) || pace(sender, (size_t)got, err) < 0)
             return -1;
         offset += got;
     }
@@ -121,6 +122,8 @@ int rf_transfer_send(struct rf_move *move, rf_error **err)
     struct sender sender = {.move = move, .buffer = buffer, .pacer = {.proceed = proceed, .data = move}};
     for (size_t i = 0; i < count; i++) {
         rf_autofree char *path = rf_move_disk(move, i);
+        if (rf_image_lock(&move->images, path, err) < 0)
+            return -1;
         sender.total += rf_pool_taken_by(path);
     }
     for (size_t i = 0; i < count; i++)

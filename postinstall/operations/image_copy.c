@@ -8,25 +8,34 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/param.h>
-#include <sys/sendfile.h>
 #include <unistd.h>
 
-enum { PIECE = 8 << 20 };
+enum { PIECE = 1 << 20, WRITEBACK = 64 * PIECE };
 
-/* Returns the bytes copied from *offset or from the next data after it; 0 at the end of the file. */
-static ssize_t copy_piece(int in, int out, off_t *offset, off_t length, size_t most)
+struct position {
+    off_t offset, end; /* of the data before the next hole */
+    off_t flushed, length;
+};
+
+/* Returns the bytes read; 0 at the end of the image. Zeros are skipped, because a volume does not show its holes. */
+static ssize_t copy_piece(int in, int out, struct position *at, char *buffer, size_t most)
 {
-    const off_t end = rf_image_next_data(in, offset, length), start = *offset;
-    if (end == start)
-        return 0;
-    if (end < 0 || lseek(out, start, SEEK_SET) < 0)
+    if (at->offset == at->end && (at->end = rf_image_next_data(in, &at->offset, at->length)) < 0)
         return -1;
-    const ssize_t sent = sendfile(out, in, offset, MIN((size_t)(end - start), most));
-    if (sent == 0) /* the file has shrunk */
-        errno = EIO;
-    if (sent > 0) /* so that the copy does not fill the memory with dirty pages */
-        sync_file_range(out, start, sent, SYNC_FILE_RANGE_WRITE);
-    return sent ?: -1;
+    if (at->offset == at->end)
+        return 0;
+    errno = EIO; /* if the file has shrunk */
+    ssize_t size = pread(in, buffer, MIN((size_t)(at->end - at->offset), most), at->offset);
+    if (size > 0 && !rf_all_zero(buffer, (size_t)size))
+        size = pwrite(out, buffer, (size_t)size, at->offset);
+    if (size <= 0)
+        return -1;
+    at->offset += size;
+    if (at->offset - at->flushed >= WRITEBACK) { /* so that dirty pages do not fill the memory */
+        sync_file_range(out, at->flushed, at->offset - at->flushed, SYNC_FILE_RANGE_WRITE);
+        at->flushed = at->offset;
+    }
+    return size;
 }
 
 int rf_image_copy_bytes(struct rf_step_env *env, const char *from, const char *to, uint64_t bandwidth,
@@ -38,18 +47,18 @@ int rf_image_copy_bytes(struct rf_step_env *env, const char *from, const char *t
     rf_autofd int in = open(from, O_RDONLY | O_CLOEXEC);
     rf_autofd int out = in < 0 ? -1 : open(to, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     const double began = rf_now();
-    off_t offset = 0;
+    rf_autofree char *buffer = rf_alloc(PIECE);
+    struct position at = {.length = (off_t)size.length};
     uint64_t copied = 0;
     ssize_t sent = out < 0 || rf_image_set_length(out, size.length) < 0 ? -1 : 1;
-    while (sent > 0 &&
-           (sent = copy_piece(in, out, &offset, (off_t)size.length, bandwidth ? MIN(bandwidth, PIECE) : PIECE)) > 0) {
+    while (sent > 0 && (sent = copy_piece(in, out, &at, buffer, bandwidth ? MIN(bandwidth, PIECE) : PIECE)) > 0) {
         copied += (uint64_t)sent;
         const double early = bandwidth ? (double)copied / (double)bandwidth - (rf_now() - began) : 0;
         if (early > 0)
             usleep((useconds_t)(early * 1e6));
         if (cancelled && cancelled())
             return rf_fail(err, RF_FAILED, "cancelled");
-        rf_step_progress(env, (uint64_t)offset, size.length, "bytes");
+        rf_step_progress(env, (uint64_t)at.offset, size.length, "bytes");
     }
     if (sent < 0 || fsync(out) < 0)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot copy %s to %s", from, to);

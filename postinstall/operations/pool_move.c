@@ -28,6 +28,7 @@
 #include "postinstall/sharing/follow.h"
 #include "postinstall/sharing/owner.h"
 #include "postinstall/storage/image.h"
+#include "postinstall/storage/image_lock.h"
 
 #include <string.h>
 
@@ -39,10 +40,12 @@ struct job {
     bool live, restart;
     json_t *journal;
     char *from, *to, *half; /* the images of the journal's disk */
+    struct rf_image_locks locks;
 };
 
 static void forget_disk(struct job *job)
 {
+    rf_image_unlock_all(&job->locks);
     json_decref(RF_STEAL(job->journal));
     free(RF_STEAL(job->from));
     free(RF_STEAL(job->to));
@@ -141,8 +144,10 @@ static int clean(struct job *job, rf_error **err)
 {
     rf_libvirt *libvirt = job->guest->node->libvirt;
     if ((flag(job, "live") && rf_domain_drop_snapshots(libvirt, job->name, err) < 0) || redefine(job, err) < 0 ||
-        rf_domain_set_autostart(libvirt, job->name, rf_domain_autostart(job->guest), err) < 0 ||
-        remove_own(job, job->from, err) < 0)
+        rf_domain_set_autostart(libvirt, job->name, rf_domain_autostart(job->guest), err) < 0)
+        return -1;
+    rf_image_unlock_all(&job->locks);
+    if (remove_own(job, job->from, err) < 0)
         return -1;
     rf_image_identity_forget(job->from);
     rf_pool_refresh(job->guest->node);
@@ -211,13 +216,25 @@ static int copy_live(struct rf_step_env *env, struct job *job, rf_error **err)
     return rf_mirror_run(env, &mirror, err);
 }
 
+/* All of them, or virsh would revert the others. */
+static int lock_disks(struct job *job, rf_error **err)
+{
+    for (size_t i = 0; i < rf_guest_disk_count(job->guest); i++) {
+        rf_autofree char *path = rf_guest_disk_at(job->guest, i);
+        if (rf_image_lock(&job->locks, path, err) < 0)
+            return -1;
+    }
+    return 0;
+}
+
 static int copy_offline(struct rf_step_env *env, struct job *job, rf_error **err)
 {
     const int off = rf_domain_shut_down(job->guest->node->libvirt, job->name, RF_RETIRE_SECONDS, err);
     if (off == 0)
         return rf_fail(err, RF_FAILED, "%s did not shut down within %d minutes; shut it down yourself and try again",
                        job->name, RF_RETIRE_SECONDS / 60);
-    if (off < 0 || rf_image_copy_bytes(env, job->from, job->half, job->request->bandwidth, job->cancelled, err) < 0)
+    if (off < 0 || lock_disks(job, err) < 0 ||
+        rf_image_copy_bytes(env, job->from, job->half, job->request->bandwidth, job->cancelled, err) < 0)
         return -1;
     return rf_disk_place(job->half, job->to, err);
 }
@@ -394,6 +411,7 @@ int rf_pool_move(const rf_node_model *model, struct rf_step_env *env, const stru
     if (rf_owner_check(job.name, err) == 0 && run_stages(env, &job, options->kill_at, err) == 0)
         return job.restart && rf_step_start.apply(env, guest, err) < 0 ? -1
                                                                        : rf_sharing_publish(guest, env->runner, err);
+    forget_disk(&job);
     if (recover(env, guest, NULL) < 0)
         return rf_wrap(err, "the move of %s is unfinished ('richtfest apply --node' completes or undoes it)", job.name);
     return rf_wrap(err, "cannot move %s to pool %s", job.name, request->pool);

@@ -122,6 +122,21 @@ int rf_sharing_require_together(const struct rf_node_guest *guest, rf_error **er
     return 0;
 }
 
+int rf_sharing_check_pool(const struct rf_node_guest *guest, rf_error **err)
+{
+    const rf_node_model *model = guest->node;
+    const char *name = guest->asked->name;
+    if (!rf_profile_guest_shared(model->profile, guest->asked))
+        return 0;
+    rf_autofree char *shared = rf_location_shared(model->root, name), *pool = rf_location_of(model->root, name, 0);
+    rf_autofree char *boot = rf_node_image_path(model, name, 0);
+    if (shared || !rf_image_reachable(boot) || is_changing(guest))
+        return 0;
+    return rf_fail(err, RF_FAILED,
+                   "%s is in this node's pool %s; run 'richtfest guest move %s --pool %s', or change its `pool`", name,
+                   pool, name, rf_profile_disk_pool(guest->asked, 0));
+}
+
 int rf_sharing_check_owner(const struct rf_node_guest *guest, rf_error **err)
 {
     const rf_cluster *cluster = guest->node->cluster;
@@ -269,6 +284,10 @@ static int step_apply(struct rf_step_env *env, const void *arg, rf_error **err)
         return -1;
     rf_autofree char *pool = rf_location_shared(guest->node->root, guest->asked->name);
     rf_autojson json_t *record = pool ? rf_owner_load_complete(pool, guest->asked->name, NULL) : json_object();
+    rf_autoerror rf_error *local = NULL;
+    rf_autofree char *why = rf_sharing_check_pool(guest, &local) < 0 ? rf_error_text(local) : NULL;
+    if (why)
+        rf_step_note(env, "warning: no member can take over this guest: %s", why);
     if (!record)
         rf_step_note(env, "warning: no member can take over %s yet; the next 'richtfest cluster sync' tries again",
                      guest->asked->name);

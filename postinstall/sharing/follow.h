@@ -34,3 +34,6 @@ int rf_sharing_spare_used(const char *pool, json_t *orphans, rf_error **err);
 
 /* The step share/GUEST, which publishes. Its argument is the guest. */
 extern const struct rf_step_ops rf_step_share;
+
+/* Fails if the profile names a shared pool for the guest, but its disks are in one of this node. */
+int rf_sharing_check_pool(const struct rf_node_guest *guest, rf_error **err);

@@ -81,6 +81,17 @@ char *rf_image_target(const char *path)
     return rf_pool_ops_of(pool)->volumes ? linked_device(pool, path) : rf_strdup(path);
 }
 
+bool rf_image_inactive(const char *path)
+{
+    rf_autojson json_t *pool = rf_pool_at(path);
+    rf_autofree char *device = linked_device(pool, path);
+    rf_autojson json_t *volumes = device && !rf_exists(path) ? rf_pool_volumes(pool, NULL) : NULL;
+    for (size_t i = 0; device && i < json_array_size(volumes); i++)
+        if (strcmp(json_string_value(json_array_get(volumes, i)), strrchr(device, '/') + 1) == 0)
+            return true;
+    return false;
+}
+
 /* {DEVICE: the number of its links} */
 static json_t *count_links(const json_t *pool, rf_error **err)
 {

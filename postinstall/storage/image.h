@@ -24,6 +24,9 @@ bool rf_image_reachable(const char *path);
 /* The device of the image's volume, or in a pool of files its own path; NULL without a link. The caller frees it. */
 char *rf_image_target(const char *path);
 
+/* Whether the image's volume exists in its pool, but has no device. */
+bool rf_image_inactive(const char *path);
+
 /* Whether a copy of the image at `path` can share its blocks. */
 bool rf_image_clones(const char *path);
 

@@ -94,7 +94,8 @@ int rf_pool_check_token(const json_t *pool, const char *found, rf_error **err)
     if (!*found)
         return rf_fail(err, RF_FAILED,
                        "the storage on %s no longer holds this pool, and it is not created empty; repair the "
-                       "server, or run 'richtfest pool forget %s' if the data is lost",
+                       "server or its token (docs/reference/operations.md#pools), or run 'richtfest pool forget %s' if "
+                       "the data is lost",
                        rf_pool_text(pool, "server"), name);
     if (strcmp(found, rf_pool_text(pool, "token")) != 0)
         return rf_fail(err, RF_FAILED,

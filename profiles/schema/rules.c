@@ -266,7 +266,8 @@ const struct rf_rule rf_rules[] = {
      "Pool names are unique, and neither `main` nor `images`. A pool has the keys of its kind, and its disks fit its "
      "level.",
      rf_rule_pools},
-    {"guest-pools", "`pool` names a pool of the guest's node. `ha` requires `main`.", rf_rule_guest_pools},
+    {"guest-pools", "`pool` names a pool of the guest's node. `ha` requires `main` or a shared pool.",
+     rf_rule_guest_pools},
     {"subnet",
      "`network.guests.subnet` is a private network (RFC 1918 or 6598) without host bits, from /16 to /27. Guests get "
      "its lower half from the tenth address on: a /27 holds 6 guests, a /24 118, and a /23 all 200.",

@@ -347,7 +347,7 @@ def test_no_pool_adopts_the_storage_of_another(shared):
 def test_a_guest_leaves_the_pool_and_returns(shared):
     assert "leave --disk out" in refused(shared.host, "richtfest guest move box --pool main --disk 2")
     richtfest(shared.host, "guest move box --pool main --drop-snapshots")
-    assert "pool" not in shared.site.bundle()["guests"]["box"]
+    assert "pool" not in shared.site.bundle()["guests"]["box"] and "pool/bulk/failover/box" in problems(shared.host)
     richtfest(shared.host, f"guest move box {shared.others[0].name}")
     shared.sync()
     richtfest(shared.host, "guest move box --pool bulk")
