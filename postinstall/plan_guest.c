@@ -27,6 +27,7 @@
 #include "postinstall/guest/untold.h"
 #include "postinstall/ha/steps.h"
 #include "postinstall/health/health.h"
+#include "postinstall/libvirt/added_devices.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/domain_xml.h"
 #include "postinstall/libvirt/libvirt.h"
@@ -54,7 +55,7 @@ struct guest_view { /* what the facts say of one guest */
     bool early;  /* it boots while its domain controller is provisioned, and is enrolled meanwhile */
     bool tuned;  /* with its weight and limits */
     bool bridge; /* which it is at was made in a former run */
-    const char *added_devices;
+    const json_t *devices;
 };
 
 static bool is_true(const json_t *object, const char *key)
@@ -86,7 +87,7 @@ static struct guest_view view_of(const struct rf_node_guest *guest, const json_t
         .defined = digest && strcmp(digest, wanted) == 0,
         .tuned = strcmp(tuning ? tuning : "", wanted_tuning) == 0,
         .bridge = bridge_known(guest, facts),
-        .added_devices = rf_json_string(known, "added_devices"),
+        .devices = json_object_get(known, "devices"),
         .running = state && strcmp(state, rf_domain_state_name(VIR_DOMAIN_RUNNING)) == 0,
         .healthy = is_true(known, "healthy"),
         .configured =
@@ -271,8 +272,9 @@ static void add_making(rf_plan *plan, const struct rf_node_guest *guest, const j
     add_step(plan, &rf_step_seed, guest, view->settled, seed);
     rf_autofree char *bridge = guest->bridge ? rf_format("bridge/%s", guest->bridge->name) : NULL;
     struct rf_step *defining = add_step(plan, &rf_step_domain, guest, view->defined && view->tuned, domain);
-    if (view->added_devices && !defining->done)
-        defining->destroys = rf_format("the attachment of devices that were added by hand: %s", view->added_devices);
+    rf_autofree char *dropped = defining->done ? NULL : rf_added_devices_dropped(guest, view->devices);
+    if (dropped)
+        defining->destroys = rf_format("the attachment of devices that the profile lacks: %s", dropped);
     /* A bridge that has gone wrong does not keep guests down that are in use, a member of a directory after a reboot. But none is given a
      * bridge that never was: it would not start again. */
     if (bridge)

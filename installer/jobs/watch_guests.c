@@ -110,8 +110,7 @@ int rf_watch_guests(rf_error **err)
     rf_export_recover(node.model);
     rf_pool_record_zfs(node.profile);
     rf_pool_upkeep(node.model);
-    for (size_t i = 0; i < node.model->guests_count; i++)
-        rf_answers_pending(&node.model->guests[i], NULL); /* removes the CD once the installation has begun */
+    rf_answers_expire(node.model);
     rf_autojson json_t *news = NULL;
     const int judged = rf_watch_judge(node.model, alone, &news, err);
     if (judged <= 0)

@@ -169,7 +169,8 @@ static void drop_properties(struct rf_pve_config *config, const char *key, const
 static bool is_cloud_init(const char *volume)
 {
     const char *name = strrchr(volume, '/') ?: strchr(volume, ':');
-    return strstr(name ?: volume, "cloudinit");
+    const char *word = strstr(name ?: volume, "cloudinit");
+    return word && strcspn(word, ".") == strlen("cloudinit");
 }
 
 static void take_drive(struct rf_pve_config *config, const char *drive, json_t *disks, json_t *known)
@@ -256,8 +257,14 @@ static char *guest_name(const char *name)
     for (char *c = label; *c; c++)
         *c = (char)tolower((unsigned char)*c);
     const bool valid = islower((unsigned char)*label) && length <= NAME_MAX_LENGTH && label[length - 1] != '-' &&
-                       strspn(label, KEY_CHARACTERS) == length && !strchr(label, '_');
+                       strspn(label, KEY_CHARACTERS) == length && !strchr(label, '_') && strcmp(label, "null") != 0;
     return valid ? RF_STEAL(label) : NULL;
+}
+
+static bool is_on(const char *value)
+{
+    return strcmp(value, "1") == 0 || strcasecmp(value, "yes") == 0 || strcasecmp(value, "on") == 0 ||
+           strcasecmp(value, "true") == 0;
 }
 
 static void read_platform(struct rf_pve_config *config, struct rf_ovf *hardware)
@@ -268,7 +275,7 @@ static void read_platform(struct rf_pve_config *config, struct rf_ovf *hardware)
     hardware->firmware = uefi ? "uefi" : "bios";
     hardware->tpm = uefi && json_object_get(config->keys, "tpmstate0");
     hardware->windows = *value_of(config, "ostype") == 'w';
-    config->local_clock = *value_of(config, "localtime") ? *value_of(config, "localtime") == '1' : hardware->windows;
+    config->local_clock = *value_of(config, "localtime") ? is_on(value_of(config, "localtime")) : hardware->windows;
     config->uuid = uuid && uuid_parse(uuid, parsed) == 0 ? RF_STEAL(uuid) : NULL;
     if (strchr(value_of(config, "smbios1"), ','))
         rf_pve_drop(config, "smbios1", "all SMBIOS values but the UUID");

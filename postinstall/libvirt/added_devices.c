@@ -3,6 +3,7 @@
 
 #include "base/core/memory.h"
 #include "base/core/printable.h"
+#include "postinstall/libvirt/domain_xml.h"
 
 #include <string.h>
 
@@ -10,9 +11,10 @@
 
 enum { SERIAL_MAX = 20 };
 
-/* libvirt adds these by itself, or they follow from the guest's settings. */
-static const char *const usual[] = {"audio", "console",    "controller", "emulator", "graphics",
-                                    "input", "memballoon", "tpm",        "video",    "watchdog"};
+/* libvirt adds these by itself. */
+static const char *const implied[] = {"audio", "console", "controller", "emulator", "memballoon"};
+/* Every guest has one of each. */
+static const char *const standard[] = {"channel", "rng", "serial"};
 
 static bool starts_with(const char *text, const char *prefix)
 {
@@ -53,41 +55,32 @@ static char *added_nic(const xmlNode *nic)
                                                                                       : rf_format("the NIC %s", mac);
 }
 
-/* Of the other kinds, those beyond the number in the new definition. */
-static char *added_other(const xmlNode *device, const xmlNode *next)
+static bool has_attribute(const xmlNode *device, const char *name, const char *value)
+{
+    rf_autofree char *found = rf_xml_attribute(device, name);
+    return strcmp(found ?: "", value) == 0;
+}
+
+static bool is_implied(const xmlNode *device)
+{
+    for (size_t i = 0; i < RF_COUNT(implied); i++)
+        if (is(device, implied[i]))
+            return true;
+    return has_attribute(device, "bus", "ps2") || has_attribute(device, "model", "itco");
+}
+
+static char *other_device(const xmlNode *device)
 {
     size_t number = 0;
-    for (size_t i = 0; i < RF_COUNT(usual); i++)
-        if (is(device, usual[i]))
-            return NULL;
+    if (is_implied(device))
+        return NULL;
     for (const xmlNode *earlier = device; earlier; earlier = earlier->prev)
-        number += xmlStrEqual(earlier->name, device->name);
-    return number > rf_xml_count(next, (const char *)device->name) ? rf_format("a <%s> device", device->name) : NULL;
-}
-
-/* Its address in the guest may be taken now. */
-static void copy_host_device(xmlNode *device, xmlDoc *next, xmlNode *devices)
-{
-    rf_xml_remove(xmlAddChild(devices, xmlDocCopyNode(device, next, 1)), (const char *const[]){"address", NULL});
-}
-
-char *rf_added_devices_keep(const struct rf_node_guest *guest, const xmlDoc *former, xmlDoc *next)
-{
-    xmlNode *devices = rf_xml_child(rf_xml_root(next), "devices");
-    char *list = NULL;
-    for (xmlNode *device = xmlFirstElementChild(rf_xml_child(rf_xml_root(former), "devices")); device;
-         device = xmlNextElementSibling(device)) {
-        if (is(device, "hostdev")) {
-            copy_host_device(device, next, devices);
-            continue;
-        }
-        rf_autofree char *lost = is(device, "disk")        ? added_disk(guest->asked->name, device)
-                                 : is(device, "interface") ? added_nic(device)
-                                                           : added_other(device, devices);
-        if (lost)
-            rf_append(&list, "%s%s", list ? ", " : "", rf_printable(lost));
-    }
-    return list;
+        number += xmlStrEqual(earlier->name, device->name) && !is_implied(earlier);
+    for (size_t i = 0; number == 1 && i < RF_COUNT(standard); i++)
+        if (is(device, standard[i]))
+            return NULL;
+    return number == 1 ? rf_format("the <%s> device", device->name)
+                       : rf_format("<%s> device %zu", device->name, number);
 }
 
 static char *host_device(const xmlNode *device)
@@ -101,35 +94,41 @@ static char *host_device(const xmlNode *device)
     return rf_format("the host's %s device %s:%s", kind ?: "", first ?: "?", second ?: "?");
 }
 
-static char *added(const char *name, const xmlNode *device)
+static xmlNode *devices_of(const xmlDoc *document)
 {
-    static const char *const never_own[] = {"filesystem", "parallel", "redirdev", "shmem",
-                                            "smartcard",  "sound",    "vsock"};
-    for (size_t i = 0; i < RF_COUNT(never_own); i++)
-        if (is(device, never_own[i]))
-            return rf_format("a <%s> device", device->name);
-    if (is(device, "hostdev"))
-        return host_device(device);
-    return is(device, "disk") ? added_disk(name, device) : is(device, "interface") ? added_nic(device) : NULL;
+    return document ? rf_xml_child(rf_xml_root(document), "devices") : NULL;
 }
 
-static json_t *find_added(const char *name, virDomainPtr domain, bool of_host)
+/* The set of the devices that are either added or depend on the guest's settings. */
+static json_t *describe(const char *name, const xmlDoc *document, bool with_host_devices)
 {
-    rf_autofree char *text = domain ? virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE) : NULL;
-    rf_autoxml xmlDoc *document = text ? rf_xml_parse("domain", text, NULL) : NULL;
     json_t *found = json_object();
-    for (xmlNode *device = document ? xmlFirstElementChild(rf_xml_child(rf_xml_root(document), "devices")) : NULL;
-         device; device = xmlNextElementSibling(device)) {
-        rf_autofree char *words = of_host || !is(device, "hostdev") ? added(name, device) : NULL;
-        if (words)
+    for (xmlNode *device = xmlFirstElementChild(devices_of(document)); device; device = xmlNextElementSibling(device)) {
+        rf_autofree char *words = is(device, "hostdev")     ? host_device(device)
+                                  : is(device, "disk")      ? added_disk(name, device)
+                                  : is(device, "interface") ? added_nic(device)
+                                                            : other_device(device);
+        if (words && (with_host_devices || !is(device, "hostdev")))
             json_object_set(found, rf_printable(words), json_true());
     }
     return found;
 }
 
+static json_t *describe_domain(const char *name, virDomainPtr domain, bool with_host_devices)
+{
+    rf_autofree char *text = domain ? virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE) : NULL;
+    rf_autoxml xmlDoc *document = text ? rf_xml_parse("domain", text, NULL) : NULL;
+    return describe(name, document, with_host_devices);
+}
+
 json_t *rf_added_devices(const struct rf_node_guest *guest, virDomainPtr domain)
 {
-    return find_added(guest->asked->name, domain, true);
+    return describe_domain(guest->asked->name, domain, true);
+}
+
+json_t *rf_added_devices_at_risk(virDomainPtr domain)
+{
+    return describe_domain(virDomainGetName(domain), domain, false);
 }
 
 static char *list_except(const json_t *devices, const json_t *except)
@@ -145,16 +144,29 @@ static char *list_except(const json_t *devices, const json_t *except)
     return list;
 }
 
-char *rf_added_devices_at_risk(virDomainPtr domain)
+char *rf_added_devices_dropped(const struct rf_node_guest *guest, const json_t *devices)
 {
-    rf_autojson json_t *found = find_added(virDomainGetName(domain), domain, false);
-    return list_except(found, NULL);
+    rf_autoxml xmlDoc *next = json_object_size(devices) ? rf_domain_xml(guest, false) : NULL;
+    rf_autojson json_t *wanted = describe(guest->asked->name, next, false);
+    return list_except(devices, wanted);
+}
+
+char *rf_added_devices_keep(const struct rf_node_guest *guest, const xmlDoc *former, xmlDoc *next)
+{
+    rf_autojson json_t *before = describe(guest->asked->name, former, false);
+    for (xmlNode *device = xmlFirstElementChild(devices_of(former)); device; device = xmlNextElementSibling(device))
+        if (is(device, "hostdev")) /* its address in the guest may be taken now */
+            rf_xml_remove(xmlAddChild(devices_of(next), xmlDocCopyNode(device, next, 1)),
+                          (const char *const[]){"address", NULL});
+    return rf_added_devices_dropped(guest, before);
 }
 
 char *rf_added_devices_lost(const struct rf_node_guest *guest, const json_t *before, virDomainPtr domain)
 {
-    rf_autojson json_t *now = rf_added_devices(guest, domain);
-    rf_autofree char *list = list_except(before, now);
+    rf_autojson json_t *now = rf_added_devices(guest, domain), *gone = json_copy((json_t *)before);
+    for (void *at = json_object_iter(now); at; at = json_object_iter_next(now, at))
+        json_object_del(gone, json_object_iter_key(at));
+    rf_autofree char *list = rf_added_devices_dropped(guest, gone);
     return list ? rf_format("%s no longer has these devices; add them again: %s", guest->asked->name, list) : NULL;
 }
 

@@ -7,14 +7,17 @@
 #include "postinstall/model/node.h"
 
 /* Copies the host's USB and PCI devices from the `former` definition into the `next` one. Returns a list of the other
- * added devices, which `next` lacks, or NULL; the caller frees it. Pure. */
+ * added devices, which `next` lacks, or NULL; the caller frees it. */
 char *rf_added_devices_keep(const struct rf_node_guest *guest, const xmlDoc *former, xmlDoc *next);
 
-/* The added devices in the domain's stored definition, as a set of descriptions that the caller owns. Empty for NULL. */
+/* The added and optional devices in the stored definition, as a set of descriptions. Empty for NULL. Free it. */
 json_t *rf_added_devices(const struct rf_node_guest *guest, virDomainPtr domain);
 
-/* A list of those that a new definition would lack, or NULL. The caller frees it. */
-char *rf_added_devices_at_risk(virDomainPtr domain);
+/* The same without the host's devices, which a new definition keeps. */
+json_t *rf_added_devices_at_risk(virDomainPtr domain);
+
+/* A list of those `devices` that the profile does not give the guest, or NULL. The caller frees it. */
+char *rf_added_devices_dropped(const struct rf_node_guest *guest, const json_t *devices);
 
 /* A sentence that names those of `before` that `domain`, which may be NULL, lacks; or NULL. The caller frees it. */
 char *rf_added_devices_lost(const struct rf_node_guest *guest, const json_t *before, virDomainPtr domain);

@@ -2,11 +2,13 @@
 #include "postinstall/libvirt/cdrom.h"
 
 #include "base/core/file.h"
+#include "base/core/memory.h"
 #include "base/core/units.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/model/disks.h"
 
 #include <fcntl.h>
+#include <glob.h>
 #include <linux/input-event-codes.h>
 #include <string.h>
 
@@ -109,6 +111,22 @@ int rf_answers_pending(const struct rf_node_guest *guest, rf_error **err)
     if (!has_answers(guest))
         return 0;
     return rf_disks_blank(guest) && rf_guest_refuse_added_disks(guest, NULL) == 0 ? 1 : rf_answers_remove(guest, err);
+}
+
+void rf_answers_expire(const rf_node_model *model)
+{
+    rf_autofree char *pattern = rf_node_answers_path(model, "*");
+    RF_CLEANUP(globfree) glob_t found = {0};
+    glob(pattern, 0, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        const char *file = strrchr(found.gl_pathv[i], '/') + 1;
+        rf_autofree char *name = rf_format("%.*s", (int)strcspn(file, "."), file);
+        const struct rf_node_guest *guest = rf_node_guest_named(model, name);
+        if (guest)
+            rf_answers_pending(guest, NULL);
+        else if (rf_cdrom_change(model->libvirt, name, RF_CDROM_ANSWERS, NULL, NULL) == 0)
+            rf_remove_file(found.gl_pathv[i], NULL);
+    }
 }
 
 int rf_answers_insert(const struct rf_node_guest *guest, rf_error **err)

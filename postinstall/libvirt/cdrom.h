@@ -40,3 +40,6 @@ void rf_installer_drive_add(xmlNode *devices, const char *iso);
 
 /* Ejects `iso` if the running domain has it inserted, so that no reboot can start the installer again. */
 int rf_installer_drive_eject(virDomainPtr domain, const char *iso, rf_error **err);
+
+/* Removes the answer CDs of guests whose installation has begun, or that have left the profile. */
+void rf_answers_expire(const rf_node_model *model);

@@ -292,7 +292,7 @@ static int define(struct rf_step_env *env, const struct rf_node_guest *guest, rf
     if (!domain || virDomainSetAutostart(domain, rf_domain_autostart(guest)) < 0)
         return rf_libvirt_fail(err, "cannot define guest %s", guest->asked->name);
     if (removed)
-        rf_step_note(env, "the new definition of %s lacks devices that were added by hand; add them again: %s",
+        rf_step_note(env, "the new definition of %s drops devices; if it needs them, add them again: %s",
                      guest->asked->name, removed);
     if (rf_snapshot_spent(guest, "define", err) < 0)
         return -1;

@@ -145,9 +145,9 @@ static json_t *guest_json(const char *root, virDomainPtr domain)
     rf_autofree char *original = rf_domain_original(name, xml);
     if (original)
         json_object_set_new(guest, "copy_of", json_string(original));
-    rf_autofree char *added = digest ? rf_added_devices_at_risk(domain) : NULL;
-    if (added)
-        json_object_set_new(guest, "added_devices", json_string(added));
+    rf_autojson json_t *added = digest ? rf_added_devices_at_risk(domain) : NULL;
+    if (json_object_size(added))
+        json_object_set(guest, "devices", added);
     if (tuning && *tuning)
         json_object_set_new(guest, "tuning", json_string(tuning));
     rf_autofree char *path = rf_format("%s%s/%s/" RF_CONFIGURED_FILE, root, RF_STATE_GUESTS, name);

@@ -25,6 +25,7 @@
 #include "postinstall/network/renewal.h"
 #include "postinstall/node/facts.h"
 #include "postinstall/probe/probe.h"
+#include "postinstall/restore/test_network.h"
 #include "postinstall/secrets/handed_over.h"
 
 #include <string.h>
@@ -149,11 +150,10 @@ static void add_kind(json_t *json, const struct rf_node_guest *guest)
         json_object_set_new(json, "router", json_true());
 }
 
-static void add_trial(json_t *json, const struct rf_node_guest *guest, virConnectPtr connection)
+static void add_trial(json_t *json, const struct rf_node_guest *guest)
 {
-    rf_autodomain virDomainPtr domain = NULL;
     rf_autofree char *name = rf_format("%s" RF_TRIAL_SUFFIX, guest->asked->name);
-    if (connection && rf_domain_find(connection, name, &domain, NULL) >= 0 && domain)
+    if (rf_test_network_exists(name))
         json_object_set_new(json, "trial", json_true());
 }
 
@@ -196,7 +196,7 @@ static json_t *guest_json(const struct rf_node_guest *guest, virConnectPtr conne
     if (changed)
         json_object_set_new(json, "other_image", json_string(changed));
     add_kind(json, guest);
-    add_trial(json, guest, connection);
+    add_trial(json, guest);
     add_programs(json, guest);
     add_published(json, guest);
     add_handed_over(json, guest);

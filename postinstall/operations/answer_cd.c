@@ -12,15 +12,16 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <ftw.h>
+#include <fts.h>
 #include <libgen.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #define LABEL "ANSWERS"
 #define ANSWER_FILE "autounattend.xml"
 #define DIRECTORY_MAX (64 * RF_MIB) /* the CD is in memory */
 
-enum { TEXT_MAX = 1 << 20, PASSWORD_LENGTH = 24, OPEN_DIRECTORIES = 16 };
+enum { TEXT_MAX = 1 << 20, PASSWORD_LENGTH = 24 };
 
 static bool has_domain(const struct rf_node_guest *guest, rf_error **err)
 {
@@ -87,11 +88,19 @@ static int check_text(const char *path, const char *text, size_t size, rf_error 
     return document ? 0 : -1;
 }
 
-static char *fill_in(const struct rf_node_guest *guest, const char *path, char **ret_password, rf_error **err)
+static char *read_answers(const char *path, rf_error **err)
 {
     rf_autosecret char *text = NULL;
     size_t size;
     if (rf_read_file(path, TEXT_MAX, &text, &size, err) < 0 || check_text(path, text, size, err) < 0)
+        return NULL;
+    return RF_STEAL(text);
+}
+
+static char *fill_in(const struct rf_node_guest *guest, const char *path, char **ret_password, rf_error **err)
+{
+    rf_autosecret char *text = read_answers(path, err);
+    if (!text)
         return NULL;
     for (size_t i = 0; i < RF_COUNT(placeholders); i++) {
         if (!strstr(text, placeholders[i].text))
@@ -106,46 +115,101 @@ static char *fill_in(const struct rf_node_guest *guest, const char *path, char *
     return RF_STEAL(text);
 }
 
-static __thread uint64_t directory_bytes; /* nftw(3) passes no argument */
-
-static int count_entry(const char *path, const struct stat *status, int type, struct FTW *place)
+static bool is_answer_file(const char *name)
 {
-    (void)path, (void)place;
-    directory_bytes += type == FTW_NS ? 0 : (uint64_t)status->st_size;
-    return directory_bytes > DIRECTORY_MAX;
+    return strcasecmp(name, ANSWER_FILE) == 0;
 }
 
-static int write_directory(const char *source, const char *cd, rf_error **err)
+static bool is_directory(const char *path)
+{
+    struct stat status;
+    return stat(path, &status) == 0 && S_ISDIR(status.st_mode);
+}
+
+/* Other files are copied as they are, and a placeholder must not become a password. */
+static int check_file(const FTSENT *entry, unsigned *answer_files, rf_error **err)
+{
+    rf_autosecret char *text = NULL;
+    size_t size;
+    if (entry->fts_level == 1 && is_answer_file(entry->fts_name)) {
+        if (++*answer_files > 1)
+            return rf_fail(err, RF_FAILED, "%s is a second answer file; keep one", entry->fts_path);
+        return (text = read_answers(entry->fts_path, err)) ? 0 : -1;
+    }
+    if (rf_read_file(entry->fts_path, DIRECTORY_MAX, &text, &size, err) < 0)
+        return -1;
+    if (strstr(text, "{{password}}") || strstr(text, "{{join_data}}"))
+        return rf_fail(err, RF_FAILED, "%s has placeholders, which work only in the directory's " ANSWER_FILE,
+                       entry->fts_path);
+    return 0;
+}
+
+RF_GUARD(FTS, fts_close);
+
+static int check_directory(const char *source, rf_error **err)
+{
+    RF_CLEANUP(rf_guard_FTS)
+    FTS *tree = fts_open((char *[]){(char *)source, NULL}, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
+    uint64_t bytes = 0;
+    unsigned answer_files = 0;
+    for (const FTSENT *entry; tree && (entry = fts_read(tree));) {
+        if (entry->fts_info == FTS_D || entry->fts_info == FTS_DP)
+            continue;
+        if (entry->fts_info != FTS_F)
+            return rf_fail(err, RF_FAILED, "%s is no regular file; replace it with a copy", entry->fts_path);
+        if ((bytes += (uint64_t)entry->fts_statp->st_size + 1) > DIRECTORY_MAX)
+            return rf_fail(err, RF_FAILED, "%s holds more than 64 MiB; put large files on an ISO for --drivers",
+                           source);
+        if (check_file(entry, &answer_files, err) < 0)
+            return -1;
+    }
+    return bytes ? 0 : rf_fail(err, RF_FAILED, "%s is empty", source);
+}
+
+int rf_answer_cd_check(const struct rf_node_guest *guest, const char *source, rf_error **err)
+{
+    if (is_directory(source))
+        return check_directory(source, err);
+    rf_autosecret char *text = read_answers(source, err);
+    if (!text)
+        return -1;
+    return (strstr(text, "{{domain}}") || strstr(text, "{{join_data}}")) && !has_domain(guest, err) ? -1 : 0;
+}
+
+/* `source` is absolute, because libisofs resolves other paths from the root directory. */
+static int write_directory(const struct rf_node_guest *guest, const char *source, const char *cd, char **ret_password,
+                           rf_error **err)
 {
     rf_autodir DIR *entries = opendir(source);
     rf_autojson json_t *paths = json_array();
     rf_autofree struct rf_iso_file *files = NULL;
     size_t count = 0;
-    directory_bytes = 0;
+    rf_autosecret char *answers = NULL;
     if (!entries)
         return rf_fail_errno(err, RF_FAILED, errno, "cannot read %s", source);
-    if (nftw(source, count_entry, OPEN_DIRECTORIES, FTW_PHYS) > 0)
-        return rf_fail(err, RF_FAILED, "%s holds more than 64 MiB; put large files on an ISO for --drivers", source);
     for (struct dirent *entry; (entry = readdir(entries));) {
         rf_autofree char *joined = rf_format("%s/%s", source, entry->d_name);
         if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0)
             continue;
         json_array_append_new(paths, json_string_nocheck(joined));
         const char *path = json_string_value(json_array_get(paths, count));
+        const bool filled = !answers && is_answer_file(entry->d_name);
+        if (filled && !(answers = fill_in(guest, path, ret_password, err)))
+            return -1;
         *(struct rf_iso_file *)rf_array_add(&files, &count, sizeof(*files)) =
-            (struct rf_iso_file){.name = strrchr(path, '/') + 1, .path = path};
+            (struct rf_iso_file){.name = strrchr(path, '/') + 1, .text = filled ? answers : NULL, .path = path};
     }
-    return count ? rf_iso_write(cd, LABEL, files, count, err) : rf_fail(err, RF_FAILED, "%s is empty", source);
+    return rf_iso_write(cd, LABEL, files, count, err);
 }
 
 int rf_answer_cd_write(const struct rf_node_guest *guest, const char *source, char **ret_password, rf_error **err)
 {
     rf_autofree char *cd = rf_node_answers_path(guest->node, guest->asked->name), *parent = rf_strdup(cd);
-    rf_autofree char *inside = rf_format("%s/.", source);
+    rf_autofree char *directory = is_directory(source) ? realpath(source, NULL) : NULL;
     if (rf_make_dirs(dirname(parent), 0711, err) < 0)
         return -1;
-    if (rf_exists(inside))
-        return write_directory(inside, cd, err);
+    if (directory)
+        return write_directory(guest, directory, cd, ret_password, err);
     rf_autosecret char *text = fill_in(guest, source, ret_password, err);
     return text ? rf_iso_write(cd, LABEL, &(struct rf_iso_file){ANSWER_FILE, text, NULL}, 1, err) : -1;
 }

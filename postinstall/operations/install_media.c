@@ -15,6 +15,7 @@
 #include "postinstall/operations/guest_import.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <sys/stat.h>
 
 static int check_drive(const struct rf_node_guest *guest, rf_error **err)
@@ -62,6 +63,8 @@ static int check_extras(const struct rf_node_guest *guest, const struct rf_insta
     if (media->drivers && guest->recipe->plain && rf_guest_disk_count(guest) > RF_CDROM_DRIVERS_DISKS_MAX)
         return rf_fail(err, RF_FAILED,
                        "the disks of %s leave no SATA port for --drivers; add them after the installation", name);
+    if (media->answers && rf_answer_cd_check(guest, media->answers, err) < 0)
+        return -1;
     return media->drivers ? rf_image_check_cdrom(media->drivers, err) : 0;
 }
 
@@ -76,12 +79,22 @@ static int change(const struct rf_node_guest *guest, enum rf_cdrom drive, const 
     return iso ? rf_cdrom_change(guest->node->libvirt, name, drive, copy, err) : rf_remove_file(copy, err);
 }
 
+static int remove_earlier_answers(const struct rf_node_guest *guest, rf_error **err)
+{
+    const bool pending = rf_answers_pending(guest, NULL) > 0;
+    if (rf_answers_remove(guest, err) < 0)
+        return -1;
+    if (pending)
+        fputs("richtfest: warning: removed the earlier answer CD; its password no longer applies\n", stderr);
+    return 0;
+}
+
 /* Answers belong to the ISO that they came with. They are written last, so that a failure leaves none. */
 int rf_guest_insert_media(rf_runner *runner, const struct rf_node_guest *guest, const struct rf_install_media *media,
                           char **ret_password, rf_error **err)
 {
     if (check_drive(guest, err) < 0 || rf_image_check_cdrom(media->iso, err) < 0 ||
-        check_extras(guest, media, err) < 0 || rf_answers_remove(guest, err) < 0 ||
+        check_extras(guest, media, err) < 0 || remove_earlier_answers(guest, err) < 0 ||
         change(guest, RF_CDROM_ISO, media->iso, err) < 0 ||
         (media->drivers && change(guest, RF_CDROM_DRIVERS, media->drivers, err) < 0) ||
         (!rf_guest_settled(guest) && rf_guest_create_boot_disk(runner, guest, err) < 0))

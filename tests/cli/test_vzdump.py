@@ -101,3 +101,9 @@ scsi5: local:c
 def test_a_disk_on_an_emulated_scsi_controller_gets_no_virtio(tmp_path):
     found = described(tmp_path / "100.conf", b"memory: 512\nscsi0: local:a\n")
     assert found["drivers"] == "plain" and "scsihw" in found["dropped"]
+
+
+def test_a_data_disk_may_have_cloudinit_in_its_name(tmp_path):
+    found = described(tmp_path / "1.conf",
+                      b"memory: 512\nname: null\nscsi0: l:a,size=1G\nscsi1: l:vm-1-cloudinit-data,size=2G\n")
+    assert len(found["disks"]) == 2 and "name" not in found

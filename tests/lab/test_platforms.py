@@ -96,8 +96,19 @@ def test_an_answer_file_is_attached_only_while_the_disks_are_blank(node, tmp_pat
     assert ".iso" not in node.virsh("domblklist", "box") + "".join(files(node))
 
     richtfest(node, "guest", "delete", "box", "--with-its-disk")
-    node.run("sh", "-c", "mkdir -p /root/cd/conf; echo router >/root/cd/conf/config.xml")
-    richtfest(node, *insert[:5], "/root/cd")
+    node.run("sh", "-c", "mkdir -p /root/cd/conf; echo router >/root/saved; cp /root/a.xml /root/cd/Autounattend.xml;"
+                         "ln -s /root/saved /root/cd/conf/config.xml")
+    relative = ("env", "--chdir=/root", "richtfest", *insert[:5], "cd")
+    assert "config.xml is no regular file" in node.run(*relative, check=False).stdout
+    node.run("mv", "/root/saved", "/root/cd/conf/config.xml")
+    password = re.search(r"only now: (\S+)", node.run(*relative).stdout)[1]
+    assert password.encode() in subprocess.check_output(["bsdtar", "-xOf", node.path(ANSWERS), "Autounattend.xml"])
+    assert "removed the earlier answer CD" in richtfest(node, *insert[:4])
+    node.run(*relative)
+    assert "/root/absent" in node.run("richtfest", *insert[:5], "/root/absent", check=False).stdout
+    (stray := node.path(ANSWERS.replace("box", "former"))).touch()
+    richtfest(node, "watch-guests")
+    assert not stray.exists()
     assert subprocess.check_output(["bsdtar", "-xOf", node.path(ANSWERS), "conf/config.xml"]) == b"router\n"
     node.run("qemu-io", "-c", "write 1M 4k", DISKS[0])
     richtfest(node, "apply", "--node")
@@ -143,10 +154,15 @@ def test_devices_that_were_added_by_hand_are_kept_or_named(node):
     node.virsh("destroy", "box")
     for device in BY_HAND.values():
         node.virsh("attach-device", "--config", "box", "/dev/stdin", input=device)
+    more = ("<serial type='pty'/><tpm><backend type='emulator'/></tpm><video><model type='virtio'/></video>"
+            "<watchdog model='i6300esb'/></devices>")
+    node.virsh("define", "/dev/stdin", input=node.virsh("dumpxml", "box").replace("</devices>", more))
+    dropped = ("the NIC 52:54:00:00:00:77, <serial> device 2, the <tpm> device, <video> device 2, "
+               "the <watchdog> device\n")
     configure(node, drivers="virtio")
-    assert "added by hand: the NIC 52:54:00:00:00:77\n" in richtfest(node, "plan", f"{STATE}/profile.yaml")
+    assert f"lacks: {dropped}" in richtfest(node, "plan", f"{STATE}/profile.yaml")
     output = node.run("richtfest", "apply", "--node", check=False).stdout
-    assert "add them again: the NIC 52:54:00:00:00:77\n" in output
+    assert f"add them again: {dropped}" in output
     assert "0x5678" in node.virsh("dumpxml", "--inactive", "box")
 
 
