@@ -72,6 +72,7 @@ def swarm():
 def deploy(manager, version, workers=("app2",), edit=lambda text: text):
     settings = guests(version)[0]["settings"]
     settings["compose"] = edit(settings["compose"].replace("interval: 15s", "interval: 1s"))
+    settings["files"].append({"path": "app.env", "text": "A=${APP_PASSWORD}\n"})
     done = manager.configure(settings=settings, workers=workers,
                              **{"security-credentials": {"variable.APP_PASSWORD": PASSWORD}})
     assert PASSWORD not in done.stdout
@@ -127,12 +128,35 @@ def test_a_crashing_update_is_rolled_back_until_the_file_is_restored(swarm):
     ("init: true", "build: .", "has `build`"),
     ("init: true", "mistyped: ${APP_PASSWORD}", "mistyped is not allowed"),
     ("./page.txt", "./absent.txt", "cannot read absent.txt"),
+    ("replicas: 3", "placement: {constraints: [node.hostname == ap1]}", "this swarm has only app1, app2"),
     ("8080:", "8081:", "no service publishes TCP port 8080"),
 ])
 def test_a_wrong_file_changes_nothing(swarm, old, new, reason):
     done = deploy(swarm[0], "v4", edit=lambda text: text.replace(old, new))
     assert done.returncode == 2 and reason in done.stdout, done.stdout
     assert not swarm[0].probe("services") and served(swarm[0], "/site/page.txt") == "Grüße from v3"
+
+
+def test_a_service_stays_with_its_data_and_an_unschedulable_update_is_rolled_back(swarm):
+    def add(*constraints):
+        service = {"image": IMAGE, "command": "busybox sleep 999", "init": True, "volumes": ["db:/d"],
+                   "environment": ["KEY=$API_KEY"], "deploy": {"placement": {"constraints": constraints}}}
+        return lambda text: text.replace("services:\n", f"volumes:\n  db:\nservices:\n  db: {json.dumps(service)}\n")
+
+    manager, _ = swarm
+    manager.path("/etc/richtfest/swarm/secrets.env").write_text("API_KEY=given value\n")
+    assert deploy(manager, "v3", edit=add("node.hostname == app1")).returncode == 0
+    wait_for(lambda: not manager.probe("services"), "the service", pause=1)
+    assert "KEY=given value" in manager.docker("service", "inspect", "app_db")
+    assert "the data of db is on app1" in deploy(manager, "v3", edit=add("node.hostname == app2")).stdout
+    done = deploy(manager, "v3", edit=add("node.role == manager", "node.labels.none == 1"))
+    assert done.returncode == 2 and "no suitable node" in done.stdout and "db was rolled back" in done.stdout
+    assert manager.docker("ps", "--quiet", "--filter=name=app_db")
+
+
+def test_a_variable_in_an_env_file_is_refused(swarm):
+    done = deploy(swarm[0], "v3", edit=lambda text: text.replace("init: true", "env_file: ./app.env"))
+    assert done.returncode == 2 and "does not substitute APP_PASSWORD" in done.stdout, done.stdout
 
 
 def test_only_a_job_may_have_ended_and_no_service_is_scaled_down(swarm):

@@ -16,6 +16,8 @@ from swarm import Json
 
 PROJECT = "/run/richtfest-stack"  # holds passwords, and exists only during a deployment
 COMPOSE, ADDED = PROJECT + "/compose.yaml", PROJECT + "/.richtfest/added.json"
+PLACES = swarm.STATE + "/places.json"
+SCHEDULE_SECONDS = 60
 IMMUTABLE = ("configs", "secrets")
 START_SECONDS = 10  # until Swarm has begun an update, if there is one
 
@@ -32,13 +34,23 @@ def resolve(settings: Json, variables: dict[str, str]) -> Json:
     try:
         if unset := stack_rules.unset_variables(settings["compose"], variables.keys() | swarm.ENVIRONMENT.keys()):
             raise swarm.Unusable(f"the compose file uses {', '.join(unset)} without a value; add it to `variables` "
-                                 "or `passwords`")
+                                 f"or `passwords`, or set it in {swarm.GIVEN}")
         config = yaml.safe_load(swarm.docker("stack", "config", "-c", COMPOSE, variables=variables).stdout)
     except (swarm.DockerError, yaml.YAMLError) as error:
         raise swarm.Unusable(swarm.redacted(str(error))) from error
-    if mistakes := stack_rules.mistakes(config, settings["port"], PROJECT):
+    if mistakes := [*stack_rules.mistakes(config, settings["port"], PROJECT),
+                    *stack_rules.unsubstituted(config, settings.get("files", []), set(variables))]:
         raise swarm.Unusable(swarm.redacted("; ".join(mistakes)))
     return config
+
+
+def check_placement(config: Json, members: list[str]) -> Json:
+    """Returns the next content of PLACES."""
+    ids = {node["ID"]: node["Description"].get("Hostname", "") for node in swarm.api("GET", "/nodes")}
+    before = json.loads(guest.get(PLACES) or "{}")
+    if mistakes := list(stack_rules.placement_mistakes(config, members, ids, before)):
+        raise swarm.Unusable(swarm.redacted("; ".join(mistakes)))
+    return before | stack_rules.data_places(config, members, ids)
 
 
 def versioned(name: str, path: str) -> Json:
@@ -63,10 +75,26 @@ def additions(config: Json, passwords: dict[str, str]) -> Json:
     return added | {"version": config["version"]}
 
 
+def roll_back_unschedulable(services: dict[str, Json], since: dict[str, float]) -> None:
+    """Swarm would wait forever, after it has stopped the former task. `since` is kept between calls."""
+    for name, service in services.items():
+        state = swarm.update_state(service)
+        for task in swarm.tasks(service) if state in ("updating", "rollback_started") else []:
+            stuck = task["Status"]["State"] == "pending" and task["DesiredState"] in ("ready", "running")
+            if stuck and time.monotonic() > since.setdefault(task["ID"], time.monotonic()) + SCHEDULE_SECONDS:
+                if state != "updating":
+                    raise swarm.Unusable(f"service {name} cannot be rolled back{swarm.last_error(service)}")
+                guest.note(f"service {name} cannot be scheduled{swarm.last_error(service)}")
+                swarm.docker("service", "rollback", "--detach", service["ID"], variables={})
+                since.clear()
+                break
+
+
 def await_updates(before: dict[str, Json]) -> None:
     began = time.monotonic()
+    pending: dict[str, float] = {}
     while True:
-        services = swarm.services()
+        roll_back_unschedulable(services := swarm.services(), pending)
         states = {name: swarm.update_state(service) for name, service in services.items()}
         changed = [name for name in services.keys() & before.keys()
                    if services[name]["Spec"]["TaskTemplate"] != before[name]["Spec"]["TaskTemplate"]]
@@ -89,13 +117,15 @@ def remove_unused(added: Json) -> None:
                     swarm.api("DELETE", f"/{kind}/{entry['ID']}")
 
 
-def deploy(settings: Json) -> None:
+def deploy(settings: Json, members: list[str]) -> None:
     """Waits for the rolling updates, but not for new services, which may need a worker that has not joined yet."""
     passwords = {name: value for name, value in swarm.passwords().items() if name in settings.get("passwords", [])}
+    passwords = swarm.given_secrets() | passwords
     variables = settings.get("variables", {}) | passwords
     try:
         write_project(settings)
         config = resolve(settings, variables)
+        places = check_placement(config, members)
         added, before = additions(config, passwords), swarm.services()
         guest.put(ADDED, json.dumps(added, ensure_ascii=False).replace("$", "$$"), 0o600)
         guest.say("deploying the stack")
@@ -104,6 +134,7 @@ def deploy(settings: Json) -> None:
     finally:
         shutil.rmtree(PROJECT, ignore_errors=True)
     replicas = {name: service.get("deploy", {}).get("replicas", 1) for name, service in config["services"].items()}
+    guest.put(PLACES, json.dumps(places), 0o600)
     guest.put(swarm.SERVICES, json.dumps(replicas), 0o600)
     for line in done.stderr.splitlines():
         if line.startswith("Ignoring "):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What `docker stack deploy` would accept silently, although it loses data or cannot work."""
 
+import os
 import re
 from collections.abc import Iterator
 
@@ -22,6 +23,15 @@ def is_pinned(service: Json) -> bool:
     deploy = service.get("deploy", {})
     constraints = deploy.get("placement", {}).get("constraints", [])
     return deploy.get("mode") == "global" or any(PINS.match(text.replace(" ", "")) for text in constraints)
+
+
+def pinned_to(service: Json, members: list[str], ids: dict[str, str]) -> str:
+    """The guest that the constraints name, or "". `members` begins with the manager; `ids` maps node IDs to names."""
+    for text in service.get("deploy", {}).get("placement", {}).get("constraints", []):
+        if PINS.match(plain := text.replace(" ", "").lower()):
+            key, _, value = plain.partition("==")
+            return members[0] if key == "node.role" else ids.get(value, value)
+    return ""
 
 
 def stays_in_guest(config: Json, mount: Json) -> bool:
@@ -54,3 +64,34 @@ def mistakes(config: Json, port: int, project: str) -> list[str]:
                for service in config["services"].values() for entry in service.get("ports", [])):
         found.append(f"no service publishes TCP port {port}; correct `ports` or `port`")
     return found
+
+
+def data_places(config: Json, members: list[str], ids: dict[str, str]) -> dict[str, list[str]]:
+    """For each local volume or host path of a constrained service, the guests on which it is used."""
+    places: dict[str, list[str]] = {}
+    for service in config["services"].values():
+        for mount in service.get("volumes", []):
+            if (name := pinned_to(service, members, ids)) and stays_in_guest(config, mount):
+                places.setdefault(mount["source"], []).append(name)
+    return places
+
+
+def placement_mistakes(config: Json, members: list[str], ids: dict[str, str], before: Json) -> Iterator[str]:
+    """`before` holds the data_places of earlier deployments."""
+    for name, service in config["services"].items():
+        if (wanted := pinned_to(service, members, ids)) not in ("", *members, *ids.values()):
+            yield f"service {name} is constrained to {wanted}, but this swarm has only {', '.join(members)}"
+    for source, now in data_places(config, members, ids).items():
+        left, new = sorted(set(before.get(source, [])) - set(now)), sorted(set(now) - set(before.get(source, [])))
+        if left and new:
+            yield (f"the data of {source} is on {left[0]}, and would be missing on {new[0]}; restore the constraint, "
+                   "or copy the data there under another name and use that")
+
+
+def unsubstituted(config: Json, files: list[Json], known: set[str]) -> Iterator[str]:
+    """Unlike Compose, Swarm takes an env_file literally."""
+    used = {os.path.normpath(path) for service in config["services"].values() for path in service.get("env_file", [])}
+    for file in files:
+        names = set(re.findall(r"\$\{?(\w+)", re.sub(r"(?m)^\s*#.*", "", file["text"]))) & known
+        if names and os.path.normpath(file["path"]) in used:
+            yield f"Swarm does not substitute {min(names)} in the env_file {file['path']}; use `environment`"

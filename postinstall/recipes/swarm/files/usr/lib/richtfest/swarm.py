@@ -3,6 +3,7 @@
 
 import http.client
 import json
+import re
 import socket
 import subprocess
 import urllib.parse
@@ -13,6 +14,7 @@ import guest
 STACK = "app"  # prefixes the names of volumes, so changing it would orphan their data
 STATE = "/etc/richtfest/swarm"
 PASSWORDS = STATE + "/passwords.json"
+GIVEN = STATE + "/secrets.env"  # the admin's
 SERVICES = STATE + "/services.json"
 MANAGER_STATE = "/var/lib/docker/swarm/raft"  # also exists while the daemon cannot read it
 IN_STACK = {"label": [f"com.docker.stack.namespace={STACK}"]}
@@ -35,8 +37,12 @@ def passwords() -> dict[str, str]:
     return json.loads(guest.get(PASSWORDS) or "{}")
 
 
+def given_secrets() -> dict[str, str]:
+    return dict(re.findall(r"(?m)^([A-Za-z_]\w*)=([^\r\n]+)", guest.get(GIVEN) or ""))
+
+
 def redacted(text: str) -> str:
-    for name, value in passwords().items():
+    for name, value in (given_secrets() | passwords()).items():
         text = text.replace(value, f"${{{name}}}")
     return text
 
