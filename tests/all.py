@@ -114,8 +114,9 @@ def pytest_part(name, out, *options):
         return counts
     for case in xml.etree.ElementTree.parse(report).iter("testcase"):
         test = f"{name}: {case.get('name')}"
-        if case.find("failure") is not None or case.find("error") is not None:
-            counts.failed.append(test)
+        if faults := case.findall("failure") + case.findall("error"):
+            place = (faults[0].text or "").rstrip().rpartition("\n")[2]
+            counts.failed.append(f"{test}: {' '.join(faults[0].get('message', '').split())[:400]} ({place[:120]})")
         elif case.find("skipped") is not None:
             counts.skipped.append(f"{test}: {case.find('skipped').get('message')}")
         else:
