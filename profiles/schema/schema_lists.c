@@ -42,9 +42,10 @@ const struct rf_choice rf_transport_choices[] = {{"ata", 0},  {"fc", 0},     {"i
                                                  {"nvme", 0}, {"sas", 0},    {"sata", 0},  {"scsi", 0},
                                                  {"usb", 0},  {"virtio", 0}, {"xen", 0},   {NULL, 0}};
 
+#define OCTET "(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])"
 static const struct rf_pattern host = {
     .name = "host name or IPv4 address",
-    .regex = "^[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?$",
+    .regex = "^((" OCTET "[.]){3}" OCTET "|([0-9][0-9.-]*)?[A-Za-z]([A-Za-z0-9.-]*[A-Za-z0-9])?)$",
     .max = 253,
     .wants = "no port or path, for example \"192.0.2.50\"",
 };

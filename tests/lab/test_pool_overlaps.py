@@ -28,8 +28,8 @@ def test_virsh_changes_no_snapshot(model, to_node):
     richtfest(source, "guest snapshot box early")
     version(model, 2)
     job = Background(source, Command("move", f"richtfest guest move box {target.name * to_node} --pool bulk "
-                                             "--bandwidth 1MB"))
-    wait_for(lambda: any(path.stat().st_blocks for path in target.path(BULK).glob("*box*")), "the copy", pause=0.002)
+                                             "--bandwidth 1MiB"))
+    wait_for(lambda: any(path.stat().st_blocks for path in target.path(BULK).glob("*box*")), "the copy", 60, 0.01)
     pid = job.signal("STOP", 0)
     for line in ("virsh snapshot-create-as box late", "virsh snapshot-revert box early"):
         assert '"write" lock' in refused(source, line)
@@ -41,7 +41,7 @@ def test_virsh_changes_no_snapshot(model, to_node):
 
 def test_the_target_pool_stays_in_the_profile(model):
     node, stored = model.host, model.host.path(f"{STATE}/profile.yaml")
-    job, pid = held(model, "move", "richtfest guest move box --pool bulk --bandwidth 1MB",
+    job, pid = held(model, "move", "richtfest guest move box --pool bulk --bandwidth 1MiB",
                     node.path(f"{STATE}/locations/box.move"))
     node.path("/root/new.yaml").write_text(without_pools(node))
     assert "pool bulk still has a disk of box" in refused(node, "richtfest apply /root/new.yaml")
