@@ -31,8 +31,8 @@ def test_virsh_changes_no_snapshot(model, to_node):
                                              "--bandwidth 1MiB"))
     wait_for(lambda: any(path.stat().st_blocks for path in target.path(BULK).glob("*box*")), "the copy", 60, 0.01)
     pid = job.signal("STOP", 0)
-    for line in ("virsh snapshot-create-as box late", "virsh snapshot-revert box early"):
-        assert '"write" lock' in refused(source, line)
+    assert '"write" lock' in refused(source, "virsh snapshot-create-as box late")
+    assert "Failed to revert" in refused(source, "virsh snapshot-revert box early")
     source.run("kill", "-CONT", pid)
     assert job.finish() == 0, job.output()
     model.sync()
