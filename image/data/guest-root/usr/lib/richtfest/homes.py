@@ -124,5 +124,5 @@ def move(path: str, home: str, name: str) -> None:
         os.rename(f"{partial}/copy", unused(f"{home}/{name}"))
     finally:
         shutil.rmtree(partial)
-    os.sync()
+    guest.run("sync", "--file-system", home)
     shutil.rmtree(path)
