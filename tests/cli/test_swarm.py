@@ -86,6 +86,16 @@ def test_the_guest_checks_the_resolved_mounts(mount, reason):
     assert [reason in text for text in found] == [True] if reason else found == []
 
 
+@pytest.mark.parametrize(("kind", "source"), [("volume", "db"), ("volume", "renamed"), ("bind", "/opt/data/")])
+def test_no_service_leaves_its_data_even_if_another_stays(kind, source):
+    services = {name: {"volumes": [{"type": kind, "source": source}],
+                       "deploy": {"placement": {"constraints": [f"node.hostname == {name}"]}}} for name in ("b", "a")}
+    config = {"services": services, "volumes": {"renamed": {"name": "app_db"}}}
+    (found,) = load(SCRIPTS / "stack_rules.py", "stack_rules").placement_mistakes(
+        config, ["a", "b"], {}, {"app_db": "a", "/opt/data": "a"})
+    assert "is on a, so service b would not find it" in found
+
+
 def test_the_document_knows_the_new_kinds():
     windows = {"name": "win1", "recipe": "custom", "open": ["tcp/3389"], "settings": {"health": "running"}}
     writer = {"name": "writer", "recipe": "terminal-server", "settings": {"application": "libreoffice --writer"}}

@@ -148,10 +148,28 @@ def test_a_service_stays_with_its_data_and_an_unschedulable_update_is_rolled_bac
     assert deploy(manager, "v3", edit=add("node.hostname == app1")).returncode == 0
     wait_for(lambda: not manager.probe("services"), "the service", pause=1)
     assert "KEY=given value" in manager.docker("service", "inspect", "app_db")
-    assert "the data of db is on app1" in deploy(manager, "v3", edit=add("node.hostname == app2")).stdout
+    assert "the data of app_db is on app1" in deploy(manager, "v3", edit=add("node.hostname == app2")).stdout
     done = deploy(manager, "v3", edit=add("node.role == manager", "node.labels.none == 1"))
     assert done.returncode == 2 and "no suitable node" in done.stdout and "db was rolled back" in done.stdout
     assert manager.docker("ps", "--quiet", "--filter=name=app_db")
+
+
+def test_a_job_is_updated_and_a_crash_loop_is_reported(swarm):
+    def add(number):
+        job = {"image": IMAGE, "command": f"busybox echo {number}", "deploy": {"restart_policy": {"condition": "none"}}}
+        loop = {"image": IMAGE, "command": "busybox false"}
+        return lambda text: text.replace("services:\n", f"services:\n  job: {job}\n  loop: {loop}\n")
+
+    manager, _ = swarm
+    assert [deploy(manager, "v3", edit=add(number)).returncode for number in (1, 2)] == [0, 0]
+    wait_for(lambda: "loop keeps failing" in manager.program("guest-health", "condition").stdout, "the warning", 120, 3)
+    assert "job" not in (manager.probe("services") or "")
+
+
+def test_a_refused_file_removes_no_worker(swarm):
+    pinned = "placement: {constraints: [node.hostname == app2]}"
+    done = deploy(swarm[0], "v3", workers=[], edit=lambda text: text.replace("replicas: 3", pinned))
+    assert done.returncode == 2 and not swarm[0].probe("worker", "app2")
 
 
 def test_a_variable_in_an_env_file_is_refused(swarm):

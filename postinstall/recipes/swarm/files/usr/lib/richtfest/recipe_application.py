@@ -12,6 +12,7 @@ def report() -> dict[str, str | None]:
         if workers is None:
             state = swarm.membership()["LocalNodeState"]
             return {"warning": None if state == "active" else f"Swarm is {state}"}
-        return {"warning": "; ".join(swarm.worker_problems(workers) + swarm.service_problems()) or None}
+        problems = swarm.worker_problems(workers) + swarm.service_problems() + swarm.crash_loops()
+        return {"warning": "; ".join(problems) or None}
     except swarm.DockerError as error:
         return {"warning": str(error)}

@@ -7,6 +7,7 @@ import json
 import pathlib
 import shutil
 import time
+from collections.abc import Callable
 
 import guest
 import stack_rules
@@ -44,13 +45,12 @@ def resolve(settings: Json, variables: dict[str, str]) -> Json:
     return config
 
 
-def check_placement(config: Json, members: list[str]) -> Json:
-    """Returns the next content of PLACES."""
+def check_placement(config: Json, members: list[str]) -> None:
     ids = {node["ID"]: node["Description"].get("Hostname", "") for node in swarm.api("GET", "/nodes")}
-    before = json.loads(guest.get(PLACES) or "{}")
-    if mistakes := list(stack_rules.placement_mistakes(config, members, ids, before)):
+    places = json.loads(guest.get(PLACES) or "{}")
+    if mistakes := list(stack_rules.placement_mistakes(config, members, ids, places)):
         raise swarm.Unusable(swarm.redacted("; ".join(mistakes)))
-    return before | stack_rules.data_places(config, members, ids)
+    guest.put(PLACES, json.dumps(places), 0o600)
 
 
 def versioned(name: str, path: str) -> Json:
@@ -62,6 +62,11 @@ def versioned(name: str, path: str) -> Json:
     return {"file": path, "name": f"{swarm.STACK}_{name[:47]}_{digest[:12]}"}
 
 
+def failure_action(service: Json) -> str:
+    """Swarm takes a job that ends quickly for a failed update, and would run its former version again."""
+    return "continue" if service.get("deploy", {}).get("restart_policy", {}).get("condition") == "none" else "rollback"
+
+
 def additions(config: Json, passwords: dict[str, str]) -> Json:
     """`passwords` become secrets of the same name, and a failed update is rolled back by default."""
     added: Json = {kind: {name: entry | versioned(name, entry["file"]) for name, entry in config.get(kind, {}).items()
@@ -69,7 +74,7 @@ def additions(config: Json, passwords: dict[str, str]) -> Json:
     for name, value in passwords.items():
         guest.put(path := f"{PROJECT}/.richtfest/{name}", value, 0o600)
         added["secrets"][name] = versioned(name, path)
-    added["services"] = {name: {"deploy": {"update_config": {"failure_action": "rollback"}}}
+    added["services"] = {name: {"deploy": {"update_config": {"failure_action": failure_action(service)}}}
                          for name, service in config["services"].items()
                          if not service.get("deploy", {}).get("update_config", {}).get("failure_action")}
     return added | {"version": config["version"]}
@@ -117,7 +122,7 @@ def remove_unused(added: Json) -> None:
                     swarm.api("DELETE", f"/{kind}/{entry['ID']}")
 
 
-def deploy(settings: Json, members: list[str]) -> None:
+def deploy(settings: Json, members: list[str], once_checked: Callable[[], None]) -> None:
     """Waits for the rolling updates, but not for new services, which may need a worker that has not joined yet."""
     passwords = {name: value for name, value in swarm.passwords().items() if name in settings.get("passwords", [])}
     passwords = swarm.given_secrets() | passwords
@@ -125,8 +130,9 @@ def deploy(settings: Json, members: list[str]) -> None:
     try:
         write_project(settings)
         config = resolve(settings, variables)
-        places = check_placement(config, members)
         added, before = additions(config, passwords), swarm.services()
+        check_placement(config, members)
+        once_checked()
         guest.put(ADDED, json.dumps(added, ensure_ascii=False).replace("$", "$$"), 0o600)
         guest.say("deploying the stack")
         done = swarm.docker("stack", "deploy", "--detach=true", "--prune", "--with-registry-auth",
@@ -134,7 +140,6 @@ def deploy(settings: Json, members: list[str]) -> None:
     finally:
         shutil.rmtree(PROJECT, ignore_errors=True)
     replicas = {name: service.get("deploy", {}).get("replicas", 1) for name, service in config["services"].items()}
-    guest.put(PLACES, json.dumps(places), 0o600)
     guest.put(swarm.SERVICES, json.dumps(replicas), 0o600)
     for line in done.stderr.splitlines():
         if line.startswith("Ignoring "):

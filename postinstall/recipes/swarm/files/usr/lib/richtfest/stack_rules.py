@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 import yaml  # type: ignore[import]
-from swarm import Json
+from swarm import STACK, Json
 
 PINS = re.compile(r"node\.hostname==|node\.id==|node\.role==manager$", re.IGNORECASE)  # a label may match several
 WITHOUT_DEFAULT = re.compile(r"\$\$|\$([A-Za-z_]\w*)|\$\{([A-Za-z_]\w*)\}")
@@ -66,26 +66,24 @@ def mistakes(config: Json, port: int, project: str) -> list[str]:
     return found
 
 
-def data_places(config: Json, members: list[str], ids: dict[str, str]) -> dict[str, list[str]]:
-    """For each local volume or host path of a constrained service, the guests on which it is used."""
-    places: dict[str, list[str]] = {}
-    for service in config["services"].values():
-        for mount in service.get("volumes", []):
-            if (name := pinned_to(service, members, ids)) and stays_in_guest(config, mount):
-                places.setdefault(mount["source"], []).append(name)
-    return places
+def stored_name(config: Json, mount: Json) -> str:
+    """The host path, or the volume's name in Docker."""
+    if mount["type"] == "bind":
+        return os.path.normpath(mount["source"])
+    return (config.get("volumes", {}).get(mount["source"]) or {}).get("name") or f"{STACK}_{mount['source']}"
 
 
-def placement_mistakes(config: Json, members: list[str], ids: dict[str, str], before: Json) -> Iterator[str]:
-    """`before` holds the data_places of earlier deployments."""
+def placement_mistakes(config: Json, members: list[str], ids: dict[str, str], places: dict[str, str]) -> Iterator[str]:
+    """Each local volume or host path belongs to the guest that first had it. Adds new ones to `places`."""
     for name, service in config["services"].items():
-        if (wanted := pinned_to(service, members, ids)) not in ("", *members, *ids.values()):
+        if (wanted := pinned_to(service, members, ids)) not in ("", *members):
             yield f"service {name} is constrained to {wanted}, but this swarm has only {', '.join(members)}"
-    for source, now in data_places(config, members, ids).items():
-        left, new = sorted(set(before.get(source, [])) - set(now)), sorted(set(now) - set(before.get(source, [])))
-        if left and new:
-            yield (f"the data of {source} is on {left[0]}, and would be missing on {new[0]}; restore the constraint, "
-                   "or copy the data there under another name and use that")
+            continue
+        for mount in service.get("volumes", []) if wanted else []:
+            data = stored_name(config, mount) if stays_in_guest(config, mount) else ""
+            if data and places.setdefault(data, wanted) != wanted:
+                yield (f"the data of {data} is on {places[data]}, so service {name} would not find it on {wanted}; "
+                       "correct the constraint, or copy the data there under another name and use that")
 
 
 def unsubstituted(config: Json, files: list[Json], known: set[str]) -> Iterator[str]:

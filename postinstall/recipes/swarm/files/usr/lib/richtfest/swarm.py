@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The Docker daemon of a `swarm` guest, and the state of its nodes and services."""
 
+import collections
 import http.client
 import json
 import re
 import socket
 import subprocess
+import time
 import urllib.parse
 from typing import Any
 
@@ -21,6 +23,7 @@ IN_STACK = {"label": [f"com.docker.stack.namespace={STACK}"]}
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin", "HOME": "/root"}
 FAILED_UPDATES = {"rollback_started": "is being rolled back", "rollback_completed": "was rolled back",
                   "paused": "is paused", "rollback_paused": "could not be rolled back"}
+CRASHES = 3  # of one replica within an hour; Swarm keeps five tasks of each
 
 Json = dict[str, Any]
 
@@ -157,3 +160,16 @@ def service_problems() -> list[str]:
     found = [update_problem(name, present[name]) or replica_problem(name, present[name], replicas) if name in present
              else f"service {name} does not exist" for name, replicas in deployed.items()]
     return [problem for problem in found if problem]
+
+
+def crash_loops() -> list[str]:
+    """Between its crashes, such a service has all its replicas."""
+    since, found = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(time.time() - 3600)), []
+    for name, service in services().items():
+        crashes = collections.Counter(
+            task.get("Slot", task.get("NodeID")) for task in tasks(service)
+            if task["Status"]["State"] == "failed" and task["Status"]["Timestamp"] > since and
+            task["Spec"]["ContainerSpec"] == service["Spec"]["TaskTemplate"]["ContainerSpec"])
+        if max(crashes.values(), default=0) >= CRASHES:
+            found.append(f"service {name} keeps failing{last_error(service)}")
+    return found
