@@ -55,6 +55,7 @@ static const struct {
     {0, MAGIC("\x1f\x8b\x08"), NULL, "the file is gzip-compressed; decompress it first"},
     {0, MAGIC("\3757zXZ\0"), NULL, "the file is xz-compressed; decompress it first"},
     {0, MAGIC("\x28\xb5\x2f\xfd"), NULL, "the file is zstd-compressed; decompress it first"},
+    {0, MAGIC("P*M\x18"), NULL, "the file is zstd-compressed; decompress it first"},
     {0, MAGIC("\x89LZO"), NULL, "the file is LZO-compressed; decompress it first"},
     {0, MAGIC("BZh"), NULL, "the file is bzip2-compressed; decompress it first"},
     {0, MAGIC("PK\x03\x04"), NULL, "this is a ZIP archive; extract it first"},

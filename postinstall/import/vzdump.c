@@ -14,7 +14,10 @@ enum { MAGIC_BYTES = 4, NOT_STARTED = 127 };
 
 static const struct compression {
     const char *magic, *program;
-} compressions[] = {{"\x28\xb5\x2f\xfd", "zstd"}, {"\x1f\x8b\x08", "gzip"}, {"\x89LZO", "lzop"}};
+} compressions[] = {{"\x28\xb5\x2f\xfd", "zstd"},
+                    {"P*M\x18", "zstd"} /* from pzstd */,
+                    {"\x1f\x8b\x08", "gzip"},
+                    {"\x89LZO", "lzop"}};
 
 struct rf_vzdump {
     int file;

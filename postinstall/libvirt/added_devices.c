@@ -40,9 +40,12 @@ static char *added_disk(const char *name, const xmlNode *disk)
     rf_autofree char *target = rf_xml_attribute(rf_xml_child(disk, "target"), "dev");
     rf_autofree char *path = rf_xml_attribute(source, "file") ?: rf_xml_attribute(source, "dev");
     rf_autofree char *hidden = rf_format("/.%s.", name);
-    const bool own = serial && (strncmp(name, serial, SERIAL_MAX) == 0 || is_data_disk(serial) ||
-                                strcmp(serial, "seed") == 0 || strcmp(serial, "artefacts") == 0);
-    if (!source || own || strstr(path ?: "", hidden))
+    rf_autofree char *image = rf_format("/%s.", name);
+    const bool own_path = strstr(path ?: image, image) || starts_with(path, "/dev/drbd");
+    if (!source)
+        return strstr("sdb sdc sds", target ?: "") ? NULL : rf_format("the empty drive %s", target);
+    if (strstr(path ?: "", hidden) || (serial && (strcmp(serial, "seed") == 0 || strcmp(serial, "artefacts") == 0)) ||
+        (serial && own_path && (strncmp(name, serial, SERIAL_MAX) == 0 || is_data_disk(serial))))
         return NULL;
     return rf_format("the disk %s (%s)", target, path ?: "on a server");
 }
@@ -65,7 +68,7 @@ static bool is_implied(const xmlNode *device)
 {
     for (size_t i = 0; i < RF_COUNT(implied); i++)
         if (is(device, implied[i]))
-            return true;
+            return !has_attribute(device, "type", "scsi");
     return has_attribute(device, "bus", "ps2") || has_attribute(device, "model", "itco");
 }
 
@@ -99,6 +102,18 @@ static xmlNode *devices_of(const xmlDoc *document)
     return document ? rf_xml_child(rf_xml_root(document), "devices") : NULL;
 }
 
+static void describe_arguments(json_t *found, const xmlDoc *document)
+{
+    xmlNode *line = document ? rf_xml_child(rf_xml_root(document), "commandline") : NULL;
+    for (xmlNode *argument = xmlFirstElementChild(line); argument; argument = xmlNextElementSibling(argument)) {
+        rf_autofree char *value = rf_xml_attribute(argument, "value");
+        /* Its options may hold a secret. */
+        rf_autofree char *words = value ? rf_format("the QEMU argument %.*s", (int)strcspn(value, ","), value) : NULL;
+        if (words && is(argument, "arg") && *value != '-')
+            json_object_set(found, rf_printable(words), json_true());
+    }
+}
+
 /* The set of the devices that are either added or depend on the guest's settings. */
 static json_t *describe(const char *name, const xmlDoc *document, bool with_host_devices)
 {
@@ -111,6 +126,7 @@ static json_t *describe(const char *name, const xmlDoc *document, bool with_host
         if (words && (with_host_devices || !is(device, "hostdev")))
             json_object_set(found, rf_printable(words), json_true());
     }
+    describe_arguments(found, document);
     return found;
 }
 

@@ -126,6 +126,20 @@ static bool is_directory(const char *path)
     return stat(path, &status) == 0 && S_ISDIR(status.st_mode);
 }
 
+/* Drops the zero bytes first, because PowerShell writes UTF-16. */
+static bool has_placeholder(char *text, size_t size)
+{
+    size_t length = 0;
+    for (size_t i = 0; i < size; i++)
+        if (text[i] && text[i] != ' ')
+            text[length++] = text[i];
+    memset(text + length, 0, size - length);
+    for (size_t i = 0; i < RF_COUNT(placeholders); i++)
+        if (strcasestr(text, placeholders[i].text))
+            return true;
+    return false;
+}
+
 /* Other files are copied as they are, and a placeholder must not become a password. */
 static int check_file(const FTSENT *entry, unsigned *answer_files, rf_error **err)
 {
@@ -138,7 +152,7 @@ static int check_file(const FTSENT *entry, unsigned *answer_files, rf_error **er
     }
     if (rf_read_file(entry->fts_path, DIRECTORY_MAX, &text, &size, err) < 0)
         return -1;
-    if (strstr(text, "{{password}}") || strstr(text, "{{join_data}}"))
+    if (has_placeholder(text, size))
         return rf_fail(err, RF_FAILED, "%s has placeholders, which work only in the directory's " ANSWER_FILE,
                        entry->fts_path);
     return 0;

@@ -10,7 +10,8 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
-enum { CLUSTER_BITS_MIN = 9, CLUSTER_BITS_MAX = 21, ORDER_V2 = 4, ORDER_MAX = 6, TABLE_MAX = 8 << 20, DIRTY = 1 };
+enum { CLUSTER_BITS_MIN = 9, CLUSTER_BITS_MAX = 21, ORDER_V2 = 4, ORDER_MAX = 6, TABLE_MAX = 8 << 20 };
+enum { DIRTY = 1, EXTENDED_L2 = 16 };
 
 struct header {
     char magic[4];
@@ -94,7 +95,12 @@ bool rf_image_blank(const char *path)
     if (!read_at(fd, &header, sizeof(header), 0) || memcmp(header.magic, "QFI\xfb", sizeof(header.magic)) != 0 ||
         header.backing_offset || be32toh(header.l1_size) > TABLE_MAX / sizeof(uint64_t))
         return false;
-    const size_t bytes = be32toh(header.l1_size) * sizeof(uint64_t);
+    const uint32_t bits = be32toh(header.cluster_bits);
+    if (bits < CLUSTER_BITS_MIN || bits > CLUSTER_BITS_MAX || be64toh(header.incompatible) & EXTENDED_L2)
+        return false;
+    /* The entries after the disk's are for a snapshot's memory. */
+    const uint64_t entries = howmany(be64toh(header.size), (UINT64_C(1) << 2 * bits) / sizeof(uint64_t));
+    const size_t bytes = MIN(entries, be32toh(header.l1_size)) * sizeof(uint64_t);
     rf_autofree char *table = rf_alloc(bytes + 1);
     return read_at(fd, table, bytes, be64toh(header.l1_offset)) && rf_all_zero(table, bytes);
 }

@@ -37,7 +37,7 @@ def test_a_backup_from_proxmoxs_writer_becomes_a_valid_guest(tmp_path):
     assert done.returncode == 0, done.stderr
 
 
-@pytest.mark.parametrize("program", ["zstd", "gzip", "lzop"])
+@pytest.mark.parametrize("program", ["zstd", "pzstd", "gzip", "lzop"])
 def test_a_compressed_backup_is_accepted_only_if_it_is_whole(tmp_path, program):
     whole, path = compressed(program, WHOLE), tmp_path / "any name"
     assert [disk["size"] for disk in described(path, whole)["disks"]] == [len(disk) for disk in DISKS.values()]

@@ -83,6 +83,7 @@ def test_an_answer_file_is_attached_only_while_the_disks_are_blank(node, tmp_pat
     assert re.search(rf"sdc +{ANSWERS}\n.*sds +\S+drivers.iso", node.virsh("domblklist", "box"), re.S)
     content = subprocess.check_output(["bsdtar", "-xOf", node.path(ANSWERS), "autounattend.xml"], text=True)
     assert content == f"<unattend>box {password}</unattend>"
+    richtfest(node, "guest", "snapshot", "box", "blank")
     richtfest(node, "watch-guests")
     assert ANSWERS in node.virsh("domblklist", "box") and ANSWERS not in node.virsh("dumpxml", "--inactive", "box")
 
@@ -101,6 +102,9 @@ def test_an_answer_file_is_attached_only_while_the_disks_are_blank(node, tmp_pat
     relative = ("env", "--chdir=/root", "richtfest", *insert[:5], "cd")
     assert "config.xml is no regular file" in node.run(*relative, check=False).stdout
     node.run("mv", "/root/saved", "/root/cd/conf/config.xml")
+    (script := node.path("/root/cd/setup.ps1")).write_text("net user x {{Password}}", "utf-16")
+    assert "setup.ps1 has placeholders" in node.run(*relative, check=False).stdout
+    script.unlink()
     password = re.search(r"only now: (\S+)", node.run(*relative).stdout)[1]
     assert password.encode() in subprocess.check_output(["bsdtar", "-xOf", node.path(ANSWERS), "Autounattend.xml"])
     assert "removed the earlier answer CD" in richtfest(node, *insert[:4])
@@ -157,8 +161,10 @@ def test_devices_that_were_added_by_hand_are_kept_or_named(node):
     more = ("<serial type='pty'/><tpm><backend type='emulator'/></tpm><video><model type='virtio'/></video>"
             "<watchdog model='i6300esb'/></devices>")
     node.virsh("define", "/dev/stdin", input=node.virsh("dumpxml", "box").replace("</devices>", more))
-    dropped = ("the NIC 52:54:00:00:00:77, <serial> device 2, the <tpm> device, <video> device 2, "
-               "the <watchdog> device\n")
+    node.run("qemu-img", "create", "-qf", "qcow2", "/srv/third", "1M")
+    node.virsh("attach-disk", "--config", "box", "/srv/third", "vdx", "--subdriver=qcow2", "--serial=disk3")
+    dropped = ("the disk vdx (/srv/third), the NIC 52:54:00:00:00:77, <serial> device 2, the <tpm> device, "
+               "<video> device 2, the <watchdog> device\n")
     configure(node, drivers="virtio")
     assert f"lacks: {dropped}" in richtfest(node, "plan", f"{STATE}/profile.yaml")
     output = node.run("richtfest", "apply", "--node", check=False).stdout

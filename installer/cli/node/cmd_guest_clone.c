@@ -82,6 +82,8 @@ static int clone_to(const char *from, const char *to, const char *directory, rf_
     printf("cloned %s to %s; run 'richtfest apply --node' to define and start it\n"
            "it has the same host name, keys and passwords; change them, on Windows with sysprep\n",
            from, to);
+    if (copy->recipe->plain != source->recipe->plain || copy->recipe->scsi != source->recipe->scsi)
+        printf("it may not boot unless you give it the `drivers` of %s\n", from);
     return 0;
 }
 
@@ -116,6 +118,8 @@ static int clone_guest(const char *from, const char *to, rf_error **err)
     const struct rf_node_guest *copy = source && to ? find(node.model, to, err) : NULL;
     if (!source || (to && (!copy || check_copy(source, copy, err) < 0)))
         return -1;
+    if (!rf_guest_settled(source))
+        return rf_fail(err, RF_FAILED, "%s has no system to copy yet", from);
     const int taken = rf_make_dirs(RF_RUN_DIR, 0700, err) < 0 ? -1 : rf_lock_try(RF_CLONE_LOCK, WHAT, &lock, err);
     if (taken <= 0)
         return taken < 0 ? -1 : rf_fail(err, RF_FAILED, "another clone is being made; wait until it has finished");

@@ -13,6 +13,7 @@
 #include "postinstall/operations/guest_export.h"
 #include "postinstall/operations/guest_file.h"
 #include "postinstall/operations/trial.h"
+#include "postinstall/restore/test_network.h"
 
 #include <string.h>
 
@@ -195,6 +196,9 @@ static int delete_guest(const char *guest, rf_error **err)
            rf_node_guest_named(node.model, guest) ? "; it is still in the profile, so the next apply recreates it"
                                                   : "");
     print_next_host(guest);
+    rf_autofree char *trial = rf_format("%s" RF_TRIAL_SUFFIX, guest);
+    if (rf_test_network_exists(trial))
+        printf("its trial copy still exists; discard it with 'richtfest guest delete %s --with-its-disk'\n", trial);
     rf_autofree char *kept = rf_guest_kept_disks(node.model, guest);
     if (kept)
         printf("the disks that a restore, import or failover has kept still exist; remove them manually:\n%s\n", kept);
