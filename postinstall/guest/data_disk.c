@@ -37,7 +37,8 @@ int rf_data_disks_listed(const struct rf_node_guest *guest, rf_error **err)
             return rf_fail(err, RF_FAILED,
                            "disk %zu of %s is not in the profile; list it in `data_disks` again, or shut the guest "
                            "down, run 'sudo virsh detach-disk %s %s --config' if it is still attached, and move that "
-                           "file away; a rollback to a snapshot that includes the disk needs it again",
+                           "file away, with the mode 600; a rollback to a snapshot that includes the disk needs "
+                           "it again",
                            i + 1, guest->asked->name, guest->asked->name, path);
     }
     return 0;

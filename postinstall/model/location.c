@@ -139,6 +139,17 @@ int rf_location_require(const char *root, const char *name, rf_error **err)
     return 0;
 }
 
+int rf_pool_require_listed(const char *root, const char *pool, rf_error **err)
+{
+    if (is_main(pool))
+        return 0;
+    rf_autoprofile rf_profile *profile = rf_stored_profile(root, err);
+    if (profile && !rf_profile_pool(profile, pool))
+        return rf_fail(err, RF_FAILED, "pool %s has left the profile, and would not start at boot; list it again",
+                       pool);
+    return profile ? 0 : -1;
+}
+
 int rf_location_set(const char *root, const char *name, size_t index, const char *pool, rf_error **err)
 {
     rf_autojson json_t *pools = load(root, name);

@@ -59,3 +59,6 @@ char *rf_path_in_directory_of(const char *path, const char *other);
 
 /* Whether the guest has a disk in a network pool that is unavailable. Its QEMU may then not answer either. */
 bool rf_location_may_hang(const char *root, const char *name);
+
+/* Fails unless the stored profile has this pool now. Call it before a disk moves there. */
+int rf_pool_require_listed(const char *root, const char *pool, rf_error **err);

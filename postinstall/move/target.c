@@ -80,7 +80,8 @@ static int check_pools(const struct rf_move *move, const json_t *args, rf_error 
         return record ? 0 : -1;
     }
     for (size_t i = 0; i < count; i++)
-        if (rf_pool_require(move->model->root, pool_for(args, i), err) < 0)
+        if (rf_pool_require(move->model->root, pool_for(args, i), err) < 0 ||
+            rf_pool_require_listed(move->model->root, pool_for(args, i), err) < 0)
             return rf_wrap(err, "choose another pool with --pool");
     for (size_t i = 0; i < count; i++) {
         disks[i] = future_disk(move, args, i);

@@ -257,6 +257,11 @@ static int put_away(const struct rf_node_guest *guest, virDomainPtr domain, char
         bring_back(guest, when, done);
         return -1;
     }
+    for (size_t i = 0; i < done; i++) { /* a shared pool's files are open to all */
+        rf_autofree char *kept = kept_path(guest, when, i);
+        if (!rf_image_on_volume(kept))
+            chmod(kept, 0600);
+    }
     if (lost)
         fprintf(stderr, "richtfest: warning: %s\n", lost);
     *ret_kept = RF_STEAL(all);

@@ -254,7 +254,8 @@ static int switch_over(struct job *job, rf_error **err)
 {
     const struct rf_mirror mirror = mirror_of(job);
     rf_autofree char *directory = rf_path_in_directory_of("/", job->to);
-    if (rf_directory_flush(directory, err) < 0 || rf_owner_withdraw(job->name, err) < 0)
+    if (rf_pool_require_listed(job->root, job->request->pool, err) < 0 || rf_directory_flush(directory, err) < 0 ||
+        rf_owner_withdraw(job->name, err) < 0)
         return -1;
     if (!job->live)
         return 0;
@@ -312,7 +313,8 @@ static int check_guest(const struct job *job, rf_error **err)
     const struct rf_node_guest *guest = job->guest;
     const rf_node_model *model = guest->node;
     if (check_sharing(job, err) < 0 || rf_guest_require_here(guest, err) < 0 || rf_pool_there(model, err) < 0 ||
-        rf_pool_require(job->root, job->request->pool, err) < 0)
+        rf_pool_require(job->root, job->request->pool, err) < 0 ||
+        rf_pool_require_listed(job->root, job->request->pool, err) < 0)
         return -1;
     if (model->cluster && !rf_cluster_all_support(model->cluster, RF_CLUSTER_LEVEL_2))
         return rf_fail(err, RF_FAILED, "a member runs a Richtfest without pools; upgrade it first");

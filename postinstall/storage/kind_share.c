@@ -83,6 +83,19 @@ static void check_writable(const json_t *pool, struct rf_pool_usage *usage)
                  rf_pool_text(pool, "server"));
 }
 
+/* See attach: only the directory protects a shared pool's images, and the server's admin may have opened it. */
+static void keep_private(const json_t *pool, struct rf_pool_usage *usage)
+{
+    rf_autofree char *images = path_in(pool, RF_POOL_IMAGES);
+    rf_autofree char *output = rf_pool_ask(
+        RF_ARGV("find", images, "-maxdepth", "0", "(", "-perm", "/027", "-o", "!", "-group", QEMU_USER, ")"),
+        RF_ARGV("!", "(", "-exec", "chgrp", QEMU_USER, "{}", ";", "-exec", "chmod", "710", "{}", ";", ")", "-print"),
+        NULL);
+    if (output && *output)
+        snprintf(usage->health, sizeof(usage->health),
+                 "other accounts can reach its images; give their directory the mode 710");
+}
+
 /* Both clients send every statfs(2) to the server. */
 static int usage(const json_t *pool, struct rf_pool_usage *ret_usage, rf_error **err)
 {
@@ -95,6 +108,8 @@ static int usage(const json_t *pool, struct rf_pool_usage *ret_usage, rf_error *
         return rf_fail(err, RF_FAILED, "cannot read the size of %s", top);
     *ret_usage = (struct rf_pool_usage){.size = blocks * unit, .free = available * unit};
     check_writable(pool, ret_usage);
+    if (rf_pool_shared(pool) && !ret_usage->read_only)
+        keep_private(pool, ret_usage);
     return 0;
 }
 

@@ -49,6 +49,8 @@ def test_the_target_pool_stays_in_the_profile(model):
     before = stored.read_text()
     stored.write_text(without_pools(node))
     assert "pool/bulk" in problems(node)
+    richtfest(node, "guest move box --pool main")
+    assert "has left the profile" in refused(node, "richtfest guest move box --pool bulk")
     stored.write_text(before)
 
 

@@ -6,6 +6,7 @@ import os
 import pytest
 
 from conftest import LOGS
+from richtfest_lab.nodes.pooled_site import richtfest
 from richtfest_lab.nodes.shared_site import SharedSite
 from richtfest_lab.operations import cases, walk
 from richtfest_lab.operations.shared_model import SharedModel
@@ -34,3 +35,24 @@ def test_a_failover_without_a_disk_names_the_remedy(model):
     assert "put it back" in cases.refused(heir, "richtfest guest failover box --source-is-off")
     away.rename(image)
     model.site.power_on(former)
+
+
+def test_only_qemu_reaches_the_images(model):
+    model.reset()
+    (images := model.site.export / "images").chmod(0o755)
+    assert not any(key.startswith("pool/") for key in cases.problems(model.host))
+    assert images.stat().st_mode & 0o777 == 0o710
+    for line in ("backup run box", "backup restore box", "apply --node"):
+        richtfest(model.host, line)
+    assert {path.stat().st_mode & 0o777 for path in images.glob("box.before-*.qcow2")} == {0o600}
+
+
+def test_a_deletion_names_the_disks_that_it_leaves(model):
+    """The last test, because it removes a node."""
+    assert model.in_pool()
+    former, heir = model.host, model.others[0]
+    richtfest(heir, "cluster takeover")
+    former.power_off()
+    richtfest(heir, f"cluster remove {former.name} --abandon-guests")
+    output = richtfest(heir, "guest delete box --with-its-disk")
+    assert "stay in pool bulk" in output and "and its disk" not in output

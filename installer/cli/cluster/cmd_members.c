@@ -64,10 +64,10 @@ static void print_lost(const char *host)
             continue;
         const char *standby = rf_json_string(guest, "standby"), *pool = rf_json_string(guest, "pool");
         if (pool)
-            fprintf(
-                stderr,
-                "%s stays in pool %s: `richtfest apply --node` on %s takes it over. Restore it only if that fails.\n",
-                name, pool, host);
+            fprintf(stderr,
+                    "%s stays in pool %s: `richtfest apply --node` on %s takes it over if the profile lists it. "
+                    "Restore it only if that fails.\n",
+                    name, pool, host);
         else
             fprintf(
                 stderr,

@@ -9,6 +9,7 @@
 #include "postinstall/guest/data_disk.h"
 #include "postinstall/ha/release.h"
 #include "postinstall/libvirt/overlay.h"
+#include "postinstall/model/location.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/operations/guest_export.h"
 #include "postinstall/operations/guest_file.h"
@@ -189,10 +190,17 @@ static void print_next_host(const char *name)
 static int delete_guest(const char *guest, rf_error **err)
 {
     rf_autoonnode struct rf_on_node node = {0};
-    if (release_replicas(guest, err) < 0 || rf_on_node_claim(&node, guest, RF_OP_DELETE, err) < 0 ||
-        delete_everywhere(node.model, guest, err) < 0)
+    if (release_replicas(guest, err) < 0 || rf_on_node_claim(&node, guest, RF_OP_DELETE, err) < 0)
         return -1;
-    printf("deleted %s and its disk%s\n", guest,
+    rf_autofree char *attached = rf_location_shared("", guest);
+    const char *pool = attached || !node.model->cluster ? NULL : rf_cluster_guest_pool(node.model->cluster, guest);
+    if (delete_everywhere(node.model, guest, err) < 0)
+        return -1;
+    if (pool)
+        printf("the disks of %s stay in pool %s, because this node had not taken them over; see 'richtfest pool prune "
+               "%s'\n",
+               guest, pool, pool);
+    printf("deleted %s%s%s\n", guest, pool ? "" : " and its disk",
            rf_node_guest_named(node.model, guest) ? "; it is still in the profile, so the next apply recreates it"
                                                   : "");
     print_next_host(guest);
