@@ -72,6 +72,16 @@ static bool is_pinned(struct stack *stack, const yaml_node_t *service)
     return strcmp(scalar(member(stack, deploy, "mode")), "global") == 0;
 }
 
+static bool is_on_disk(struct stack *stack, const yaml_node_t *options)
+{
+    static const char *const others[] = {"nfs", "nfs4", "cifs", "smb3", "ceph", "tmpfs"};
+    const char *type = scalar(member(stack, options, "type"));
+    for (size_t i = 0; i < RF_COUNT(others); i++)
+        if (strcmp(type, others[i]) == 0)
+            return strstr(scalar(member(stack, options, "o")), "bind");
+    return *type != '$';
+}
+
 /* The name of a mounted volume that is stored in the guest; otherwise NULL. The short syntax is SOURCE:TARGET. */
 static char *local_volume(struct stack *stack, const yaml_node_t *mount)
 {
@@ -81,8 +91,8 @@ static char *local_volume(struct stack *stack, const yaml_node_t *mount)
     const yaml_node_t *volumes = member(stack, yaml_document_get_root_node(&stack->document), "volumes");
     const yaml_node_t *volume = member(stack, volumes, name);
     const char *driver = scalar(member(stack, volume, "driver"));
-    const char *type = scalar(member(stack, member(stack, volume, "driver_opts"), "type"));
-    const bool remote = (*driver && strcmp(driver, "local") != 0) || (*type && strcmp(type, "none") != 0);
+    const bool remote =
+        (*driver && strcmp(driver, "local") != 0) || !is_on_disk(stack, member(stack, volume, "driver_opts"));
     return volume && !remote ? RF_STEAL(name) : NULL;
 }
 

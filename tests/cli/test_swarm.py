@@ -96,6 +96,20 @@ def test_no_service_leaves_its_data_even_if_another_stays(kind, source):
     assert "is on a, so service b would not find it" in found
 
 
+@pytest.mark.parametrize(("options", "local"), [
+    ({"type": "bind", "o": "bind"}, True), ({"type": "ext4"}, True), ({"type": "nfs", "o": "bind"}, True),
+    ({"type": "cifs"}, False)])
+def test_only_a_network_volume_needs_no_constraint_and_its_options_stay(options, local):
+    rules, mount = load(SCRIPTS / "stack_rules.py", "stack_rules"), {"type": "volume", "source": "db", "target": "/d"}
+    config = {"services": {"web": {"image": "a", "volumes": [mount]}}, "volumes": {"db": {"driver_opts": options}}}
+    guest, known = manager(), {}
+    guest["settings"]["compose"] = json.dumps(config)
+    assert ("empty on another guest" in run("check", "-", stdin=profile(guest)).stderr) == local
+    assert rules.stays_in_guest(config, mount) == local
+    assert [len(list(rules.changed_volumes(one, known))) for one in (config, config, {"volumes": {"db": None}})] == [
+        0, 0, 1]
+
+
 def test_the_document_knows_the_new_kinds():
     windows = {"name": "win1", "recipe": "custom", "open": ["tcp/3389"], "settings": {"health": "running"}}
     writer = {"name": "writer", "recipe": "terminal-server", "settings": {"application": "libreoffice --writer"}}

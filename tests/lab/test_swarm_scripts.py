@@ -129,6 +129,7 @@ def test_a_crashing_update_is_rolled_back_until_the_file_is_restored(swarm):
     ("init: true", "mistyped: ${APP_PASSWORD}", "mistyped is not allowed"),
     ("./page.txt", "./absent.txt", "cannot read absent.txt"),
     ("replicas: 3", "placement: {constraints: [node.hostname == ap1]}", "this swarm has only app1, app2"),
+    ("replicas: 3", "mode: global", "cannot change the mode of service web"),
     ("8080:", "8081:", "no service publishes TCP port 8080"),
 ])
 def test_a_wrong_file_changes_nothing(swarm, old, new, reason):
@@ -158,7 +159,8 @@ def test_a_job_is_updated_and_a_crash_loop_is_reported(swarm):
     def add(number):
         job = {"image": IMAGE, "command": f"busybox echo {number}", "deploy": {"restart_policy": {"condition": "none"}}}
         loop = {"image": IMAGE, "command": "busybox false"}
-        return lambda text: text.replace("services:\n", f"services:\n  job: {job}\n  loop: {loop}\n")
+        native = job | {"deploy": {"mode": "replicated-job"}}
+        return lambda text: text.replace("services:\n", f"services:\n  job: {job}\n  job2: {native}\n  loop: {loop}\n")
 
     manager, _ = swarm
     assert [deploy(manager, "v3", edit=add(number)).returncode for number in (1, 2)] == [0, 0]

@@ -17,7 +17,7 @@ from swarm import Json
 
 PROJECT = "/run/richtfest-stack"  # holds passwords, and exists only during a deployment
 COMPOSE, ADDED = PROJECT + "/compose.yaml", PROJECT + "/.richtfest/added.json"
-PLACES = swarm.STATE + "/places.json"
+VOLUMES = swarm.STATE + "/volumes.json"
 SCHEDULE_SECONDS = 60
 IMMUTABLE = ("configs", "secrets")
 START_SECONDS = 10  # until Swarm has begun an update, if there is one
@@ -45,12 +45,14 @@ def resolve(settings: Json, variables: dict[str, str]) -> Json:
     return config
 
 
-def check_placement(config: Json, members: list[str]) -> None:
+def check_changes(config: Json, members: list[str], present: dict[str, Json]) -> None:
     ids = {node["ID"]: node["Description"].get("Hostname", "") for node in swarm.api("GET", "/nodes")}
-    places = json.loads(guest.get(PLACES) or "{}")
-    if mistakes := list(stack_rules.placement_mistakes(config, members, ids, places)):
+    known = json.loads(guest.get(VOLUMES) or "{}")
+    if mistakes := [*stack_rules.placement_mistakes(config, members, ids, known.setdefault("places", {})),
+                    *stack_rules.changed_volumes(config, known.setdefault("options", {})),
+                    *stack_rules.changed_modes(config, present)]:
         raise swarm.Unusable(swarm.redacted("; ".join(mistakes)))
-    guest.put(PLACES, json.dumps(places), 0o600)
+    guest.put(VOLUMES, json.dumps(known), 0o600)
 
 
 def versioned(name: str, path: str) -> Json:
@@ -76,7 +78,8 @@ def additions(config: Json, passwords: dict[str, str]) -> Json:
         added["secrets"][name] = versioned(name, path)
     added["services"] = {name: {"deploy": {"update_config": {"failure_action": failure_action(service)}}}
                          for name, service in config["services"].items()
-                         if not service.get("deploy", {}).get("update_config", {}).get("failure_action")}
+                         if not service.get("deploy", {}).get("update_config", {}).get("failure_action") and
+                         not service.get("deploy", {}).get("mode", "").endswith("-job")}
     return added | {"version": config["version"]}
 
 
@@ -131,7 +134,7 @@ def deploy(settings: Json, members: list[str], once_checked: Callable[[], None])
         write_project(settings)
         config = resolve(settings, variables)
         added, before = additions(config, passwords), swarm.services()
-        check_placement(config, members)
+        check_changes(config, members, before)
         once_checked()
         guest.put(ADDED, json.dumps(added, ensure_ascii=False).replace("$", "$$"), 0o600)
         guest.say("deploying the stack")

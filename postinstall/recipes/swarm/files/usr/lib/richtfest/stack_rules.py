@@ -9,6 +9,7 @@ import yaml  # type: ignore[import]
 from swarm import STACK, Json
 
 PINS = re.compile(r"node\.hostname==|node\.id==|node\.role==manager$", re.IGNORECASE)  # a label may match several
+NOT_ON_DISK = ("nfs", "nfs4", "cifs", "smb3", "ceph", "tmpfs")  # as in postinstall/catalog/compose_stack.c
 WITHOUT_DEFAULT = re.compile(r"\$\$|\$([A-Za-z_]\w*)|\$\{([A-Za-z_]\w*)\}")
 
 
@@ -40,7 +41,9 @@ def stays_in_guest(config: Json, mount: Json) -> bool:
     if mount["type"] != "volume":
         return False
     volume = config.get("volumes", {}).get(mount["source"]) or {}
-    return volume.get("driver", "local") == "local" and volume.get("driver_opts", {}).get("type", "none") == "none"
+    options = volume.get("driver_opts", {})
+    return volume.get("driver", "local") == "local" and (options.get("type") not in NOT_ON_DISK or
+                                                         "bind" in options.get("o", ""))
 
 
 def service_mistakes(config: Json, service: Json, project: str) -> Iterator[str]:
@@ -84,6 +87,23 @@ def placement_mistakes(config: Json, members: list[str], ids: dict[str, str], pl
             if data and places.setdefault(data, wanted) != wanted:
                 yield (f"the data of {data} is on {places[data]}, so service {name} would not find it on {wanted}; "
                        "correct the constraint, or copy the data there under another name and use that")
+
+
+def changed_volumes(config: Json, known: Json) -> Iterator[str]:
+    """Docker ignores the options of a volume that exists. Adds new volumes to `known`."""
+    for key, volume in config.get("volumes", {}).items():
+        name = stored_name(config, {"type": "volume", "source": key})
+        options = [(volume or {}).get("driver", "local"), (volume or {}).get("driver_opts", {})]
+        if not (volume or {}).get("external") and known.setdefault(name, options) != options:
+            yield f"Docker cannot change the driver or options of the volume {key}; give it another name"
+
+
+def changed_modes(config: Json, present: dict[str, Json]) -> Iterator[str]:
+    """Docker would fail halfway through the stack."""
+    for name in sorted(present.keys() & config["services"].keys()):
+        wanted = config["services"][name].get("deploy", {}).get("mode", "replicated")
+        if wanted.title().replace("-", "") not in present[name]["Spec"]["Mode"]:
+            yield f"Swarm cannot change the mode of service {name}; give it another name"
 
 
 def unsubstituted(config: Json, files: list[Json], known: set[str]) -> Iterator[str]:

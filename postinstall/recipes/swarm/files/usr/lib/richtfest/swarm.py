@@ -23,6 +23,7 @@ IN_STACK = {"label": [f"com.docker.stack.namespace={STACK}"]}
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin", "HOME": "/root"}
 FAILED_UPDATES = {"rollback_started": "is being rolled back", "rollback_completed": "was rolled back",
                   "paused": "is paused", "rollback_paused": "could not be rolled back"}
+SHORT_SECRET = 8  # a shorter one also occurs inside other words
 CRASHES = 3  # of one replica within an hour; Swarm keeps five tasks of each
 
 Json = dict[str, Any]
@@ -46,7 +47,8 @@ def given_secrets() -> dict[str, str]:
 
 def redacted(text: str) -> str:
     for name, value in (given_secrets() | passwords()).items():
-        text = text.replace(value, f"${{{name}}}")
+        pattern = re.escape(value) if len(value) >= SHORT_SECRET else rf"(?<!\w){re.escape(value)}(?!\w)"
+        text = re.sub(pattern, f"${{{name}}}", text)
     return text
 
 
