@@ -68,7 +68,7 @@ static bool is_implied(const xmlNode *device)
 {
     for (size_t i = 0; i < RF_COUNT(implied); i++)
         if (is(device, implied[i]))
-            return !has_attribute(device, "type", "scsi");
+            return !has_attribute(device, "type", "scsi") || has_attribute(device, "index", "0");
     return has_attribute(device, "bus", "ps2") || has_attribute(device, "model", "itco");
 }
 
@@ -109,7 +109,7 @@ static void describe_arguments(json_t *found, const xmlDoc *document)
         rf_autofree char *value = rf_xml_attribute(argument, "value");
         /* Its options may hold a secret. */
         rf_autofree char *words = value ? rf_format("the QEMU argument %.*s", (int)strcspn(value, ","), value) : NULL;
-        if (words && is(argument, "arg") && *value != '-')
+        if (words && is(argument, "arg") && *value != '-' && !starts_with(value, "type=1,uuid="))
             json_object_set(found, rf_printable(words), json_true());
     }
 }

@@ -17,6 +17,7 @@
 #include "postinstall/libvirt/added_devices.h"
 #include "postinstall/libvirt/agent_libvirt.h"
 #include "postinstall/libvirt/bitmap.h"
+#include "postinstall/libvirt/cdrom.h"
 #include "postinstall/libvirt/disks.h"
 #include "postinstall/libvirt/domain.h"
 #include "postinstall/libvirt/export_pause.h"
@@ -257,7 +258,7 @@ static int roll_back(const rf_node_model *model, const char *name, const char *s
     if (settled && rf_guest_forget_changes(guest, err) < 0) /* first: forgetting in vain only repeats a change */
         return -1;
     rf_autojson json_t *disks = rf_domain_disks(domain, err), *added = rf_added_devices(guest, domain);
-    if (!disks)
+    if (!disks || rf_answers_remove(guest, err) < 0) /* the snapshot may have that CD beside an installed disk */
         return -1;
     const bool was_active = virDomainIsActive(domain) == 1;
     drop_bitmaps(domain, disks);

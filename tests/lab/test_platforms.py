@@ -88,7 +88,12 @@ def test_an_answer_file_is_attached_only_while_the_disks_are_blank(node, tmp_pat
     assert ANSWERS in node.virsh("domblklist", "box") and ANSWERS not in node.virsh("dumpxml", "--inactive", "box")
 
     node.virsh("qemu-monitor-command", "--hmp", "box", 'qemu-io -d sata0-0-0 "write 1M 4k"')
+    richtfest(node, "guest", "snapshot", "box", "written")
+    cd = node.path(ANSWERS).read_bytes()
     richtfest(node, "watch-guests")
+    assert not node.path(ANSWERS).exists()
+    node.path(ANSWERS).write_bytes(cd)
+    richtfest(node, "guest", "rollback", "box", "written")
     assert ANSWERS not in node.virsh("domblklist", "box") and not node.path(ANSWERS).exists()
     assert node.run("grep", "-rqF", password, STATE, "/var/log", "/etc/libvirt", check=False).returncode == 1
     node.virsh("destroy", "box")
@@ -123,7 +128,8 @@ def test_a_clone_has_the_data_and_an_identity_of_its_own(node):
     richtfest(node, "guest", "import", "box", "/root/boot", "/root/data")
     node.configure(test_import.PROFILE.format(disks="{size: 9 MiB}", drivers="plain", more="") + SECOND)
     assert apply_and_boot(node) == BOTH
-    richtfest(node, "guest", "clone", "box", "twin")
+    node.virsh("attach-device", "--config", "box", "/dev/stdin", input=BY_HAND["nic"])
+    assert "none of its added devices: the NIC" in richtfest(node, "guest", "clone", "box", "twin")
     refused(node, "twin already has a disk", "guest", "clone", "box", "twin")
     overwrite(node, 1, "changed\n")
     richtfest(node, "apply", "--node")
