@@ -253,7 +253,7 @@ static void check_failover(json_t *pool, const struct rf_node_guest *guest)
 {
     rf_autoerror rf_error *error = NULL;
     const bool fails = rf_sharing_check_owner(guest, &error) < 0 || rf_sharing_require_together(guest, &error) < 0;
-    if (!fails && rf_sharing_check_pool(guest, &error) == 0)
+    if (!fails && rf_sharing_check_pool(guest, &error) == 0 && rf_sharing_check_published(guest, &error) == 0)
         rf_sharing_check_drives(guest, &error);
     rf_autofree char *why = rf_error_text(error), *suffix = rf_format("/failover/%s", guest->asked->name);
     if (why)

@@ -132,7 +132,8 @@ static void add_pools(struct rf_obstacle *obstacle, const rf_node_model *model, 
             (struct rf_obstacle){
                 RF_VERDICT_REFUSE, RF_OP_MOVE,
                 rf_format(
-                    "the move of %s to another pool was interrupted; 'richtfest apply --node' completes or undoes it",
+                    "the move of %s to another pool was interrupted; 'richtfest apply --node' completes or undoes it"
+                    " (after a failover, 'richtfest cluster sync')",
                     name)});
 }
 

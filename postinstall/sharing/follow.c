@@ -137,13 +137,28 @@ int rf_sharing_check_pool(const struct rf_node_guest *guest, rf_error **err)
                    pool, name, rf_profile_disk_pool(guest->asked, 0));
 }
 
-int rf_sharing_check_owner(const struct rf_node_guest *guest, rf_error **err)
+/* NULL unless the guest is here and at rest, and its record can be read. */
+static json_t *settled_record(const struct rf_node_guest *guest)
 {
     const rf_cluster *cluster = guest->node->cluster;
     const char *name = guest->asked->name, *pool = cluster ? rf_cluster_guest_pool(cluster, name) : NULL;
     const bool here = pool && is_hosted(cluster, name) && (!has(cluster, name, "ha") || rf_domain_process(name));
-    rf_autojson json_t *record = here && !is_changing(guest) ? rf_owner_load(pool, name, NULL) : NULL;
-    return record ? rf_owner_check(name, err) : 0;
+    return here && !is_changing(guest) ? rf_owner_load(pool, name, NULL) : NULL;
+}
+
+int rf_sharing_check_owner(const struct rf_node_guest *guest, rf_error **err)
+{
+    rf_autojson json_t *record = settled_record(guest);
+    return record ? rf_owner_check(guest->asked->name, err) : 0;
+}
+
+int rf_sharing_check_published(const struct rf_node_guest *guest, rf_error **err)
+{
+    rf_autojson json_t *record = settled_record(guest);
+    if (record && !json_object_get(record, "images"))
+        return rf_fail(err, RF_FAILED, "no owner record lists the disks of %s; run 'richtfest apply --node'",
+                       guest->asked->name);
+    return 0;
 }
 
 int rf_sharing_check_drives(const struct rf_node_guest *guest, rf_error **err)
@@ -273,6 +288,31 @@ int rf_sharing_spare_used(const char *pool, json_t *orphans, rf_error **err)
             return -1;
         for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++)
             remove_equal(orphans, json_array_get(json_object_get(record, "images"), i));
+    }
+    return cluster ? 0 : -1;
+}
+
+/* Without a record, as during a recovery, at least the boot disk must be there. */
+static int require_files(const char *pool, const char *name, rf_error **err)
+{
+    rf_autojson json_t *record = rf_owner_load(pool, name, err);
+    for (size_t i = 0; record && (!i || i < json_array_size(json_object_get(record, "images"))); i++) {
+        rf_autofree char *path = rf_pool_image("", pool, name, i);
+        if (!rf_image_on_volume(path) && !rf_exists(path))
+            return rf_fail(err, RF_FAILED, "disk %zu of %s is missing (%s)", i + 1, name, path);
+    }
+    return record ? 0 : -1;
+}
+
+int rf_sharing_require_files(const char *pool, rf_error **err)
+{
+    rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
+    const char *name;
+    json_t *entry;
+    json_object_foreach(cluster ? json_object_get(cluster->shared, "guests") : NULL, name, entry)
+    {
+        if (same(rf_json_string(entry, "pool"), pool) && require_files(pool, name, err) < 0)
+            return -1;
     }
     return cluster ? 0 : -1;
 }

@@ -37,3 +37,9 @@ extern const struct rf_step_ops rf_step_share;
 
 /* Fails if the profile names a shared pool for the guest, but its disks are in one of this node. */
 int rf_sharing_check_pool(const struct rf_node_guest *guest, rf_error **err);
+
+/* Fails if this node has the guest in a shared pool, but the owner record lists no disks. */
+int rf_sharing_check_published(const struct rf_node_guest *guest, rf_error **err);
+
+/* Fails if any member's guest lacks one of its files in this shared pool. */
+int rf_sharing_require_files(const char *pool, rf_error **err);

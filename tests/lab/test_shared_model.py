@@ -47,6 +47,13 @@ def test_only_qemu_reaches_the_images(model):
     assert {path.stat().st_mode & 0o777 for path in images.glob("box.before-*.qcow2")} == {0o600}
 
 
+def test_a_missing_owner_record_raises_an_alert(model):
+    assert model.in_pool()
+    (model.site.export / "box.owner").unlink()
+    assert "pool/bulk/failover/box" in cases.problems(model.host)
+    assert model.in_pool() and "pool/bulk/failover/box" not in cases.problems(model.host)
+
+
 def test_a_deletion_names_the_disks_that_it_leaves(model):
     """The last test, because it removes a node."""
     assert model.in_pool()

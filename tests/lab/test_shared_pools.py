@@ -90,6 +90,9 @@ def test_only_images_of_no_members_guest_are_pruned(shared):
     (stray := shared.site.export / "images/gone.qcow2").touch()
     assert richtfest(shared.others[0], "pool prune bulk --yes").split() == ["deleted", f"{BULK}/gone.qcow2"]
     assert not stray.exists()
+    (disk := stray.with_name("box.disk2.qcow2")).rename(stray)
+    assert "disk 2 of box is missing" in refused(shared.others[0], "richtfest pool prune bulk --yes")
+    stray.rename(disk)
     shared.check()
 
 

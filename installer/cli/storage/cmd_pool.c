@@ -18,6 +18,7 @@
 #include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
 #include "postinstall/operations/pool_connect.h"
+#include "postinstall/sharing/follow.h"
 #include "postinstall/storage/image.h"
 #include "raid/disk/arrays.h"
 #include "raid/pool/separate.h"
@@ -144,10 +145,10 @@ static int require_disks(const rf_node_model *model, const char *pool, rf_error 
 {
     rf_autojson json_t *facts = rf_pool_facts("");
     const json_t *guests = json_object_get(json_object_get(facts, pool), "guests");
-    for (size_t i = 0; i < json_array_size(guests); i++)
-        if (rf_node_require_images(model, json_string_value(json_array_get(guests, i)), err) < 0)
-            return rf_wrap(err, "nothing is deleted while a guest of this pool lacks a disk");
-    return 0;
+    int result = rf_profile_pool(model->profile, pool)->shared ? rf_sharing_require_files(pool, err) : 0;
+    for (size_t i = 0; result == 0 && i < json_array_size(guests); i++)
+        result = rf_node_require_images(model, json_string_value(json_array_get(guests, i)), err);
+    return result < 0 ? rf_wrap(err, "nothing is deleted while a guest of this pool lacks a disk") : 0;
 }
 
 /* An outdated bundle would lack a guest that another member has created since. */
