@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "base/core/printable.h"
 #include "postinstall/libvirt/domain_xml.h"
+#include "postinstall/libvirt/lifecycle.h"
 
 #include <string.h>
 
@@ -165,6 +166,13 @@ char *rf_added_devices_dropped(const struct rf_node_guest *guest, const json_t *
     rf_autoxml xmlDoc *next = json_object_size(devices) ? rf_domain_xml(guest, false) : NULL;
     rf_autojson json_t *wanted = describe(guest->asked->name, next, false);
     return list_except(devices, wanted);
+}
+
+char *rf_added_devices_list(const struct rf_node_guest *guest)
+{
+    rf_autodomain virDomainPtr domain = rf_domain_require(guest->node->libvirt, guest->asked->name, NULL);
+    rf_autojson json_t *devices = rf_added_devices(guest, domain);
+    return rf_added_devices_dropped(guest, devices);
 }
 
 char *rf_added_devices_keep(const struct rf_node_guest *guest, const xmlDoc *former, xmlDoc *next)

@@ -19,6 +19,9 @@ json_t *rf_added_devices_at_risk(virDomainPtr domain);
 /* A list of those `devices` that the profile does not give the guest, or NULL. The caller frees it. */
 char *rf_added_devices_dropped(const struct rf_node_guest *guest, const json_t *devices);
 
+/* The same for all devices that the guest has now. */
+char *rf_added_devices_list(const struct rf_node_guest *guest);
+
 /* A sentence that names those of `before` that `domain`, which may be NULL, lacks; or NULL. The caller frees it. */
 char *rf_added_devices_lost(const struct rf_node_guest *guest, const json_t *before, virDomainPtr domain);
 

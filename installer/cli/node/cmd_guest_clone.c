@@ -8,7 +8,6 @@
 #include "installer/engine/on_node.h"
 #include "postinstall/libvirt/added_devices.h"
 #include "postinstall/libvirt/disks.h"
-#include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/model/directories.h"
 #include "postinstall/operations/guest_export.h"
 #include "postinstall/operations/guest_import.h"
@@ -59,9 +58,7 @@ static int export(const char *name, const char *directory, rf_error **err)
     const struct rf_node_guest *guest = find(node.model, name, err);
     if (!guest || rf_guest_refuse_added_disks(guest, err) < 0) /* the copy has only the profile's disks */
         return -1;
-    rf_autodomain virDomainPtr domain = rf_domain_require(node.model->libvirt, name, NULL);
-    rf_autojson json_t *devices = rf_added_devices(guest, domain);
-    rf_autofree char *missing = rf_added_devices_dropped(guest, devices);
+    rf_autofree char *missing = rf_added_devices_list(guest);
     if (missing)
         printf("the copy of %s gets none of its added devices: %s\n", name, missing);
     return rf_guest_export(runner, node.model, name, directory, false, err) < 0 ? -1 : 0;
