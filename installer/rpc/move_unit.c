@@ -122,6 +122,6 @@ int rf_move_unit_run(const struct rf_move_unit *unit, struct rf_step_env *env, r
     if (relay.end)
         return rf_relay_outcome(&relay, err);
     return rf_fail(err, RF_FAILED,
-                   "the %s %s; the guest's host completes or undoes it, see 'richtfest status --cluster'", unit->kind,
+                   "the %s %s; 'richtfest status' on the guest's host shows whether anything is left to do", unit->kind,
                    cancelled ? "was cancelled" : "ended unexpectedly");
 }

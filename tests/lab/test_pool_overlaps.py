@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What else an administrator may do while a stopped guest's disks are copied."""
+"""Moves and prunes beside what an administrator does with other tools."""
 
 import re
 
@@ -59,3 +59,13 @@ def test_zeros_take_no_space(model):
     richtfest(model.host, "guest move box --pool bulk")
     assert model.host.path(f"{BULK}/box.disk2.qcow2").stat().st_blocks * 512 < 32 << 20
     model.check()
+
+
+def test_nothing_is_pruned_while_a_backing_chain_is_broken(model):
+    node, middle = model.host, f"{BULK}/middle.qcow2"
+    for image, base in ((middle, "/root/absent"), ("/root/top", middle)):
+        node.run("qemu-img", "create", "-uf", "qcow2", "-F", "qcow2", "-b", base, image, "1M")
+    node.virsh("attach-disk", "box", "/root/top", "vdz", "--config", "--subdriver=qcow2")
+    assert "backing files of /root/top" in refused(node, "richtfest pool prune bulk --yes")
+    node.virsh("detach-disk", "box", "vdz", "--config")
+    assert f"deleted {middle}" in richtfest(node, "pool prune bulk --yes")

@@ -90,21 +90,29 @@ static void remove_image(json_t *paths, const char *image)
 }
 
 /* The definition of a domain that is off need not name the backing files. */
-static void remove_chain(json_t *paths, const char *drive)
+static int remove_chain(json_t *paths, const char *drive, rf_error **err)
 {
+    rf_autofree char *pool = rf_pool_of_path(drive);
+    rf_autojson json_t *record = rf_pool_at(drive);
+    if (record && rf_pool_require("", pool, err) < 0)
+        return rf_wrap(err, "cannot tell which backing files %s needs", drive);
     rf_autofree char *text = rf_pool_ask(
         RF_ARGV("qemu-img", "info", "--force-share", "--backing-chain", "--output=json", "--", drive), NULL, NULL);
     rf_autojson json_t *chain = json_loads(text ?: "", 0, NULL);
     remove_image(paths, drive);
     for (size_t i = 0; i < json_array_size(chain); i++)
         remove_image(paths, rf_json_string(json_array_get(chain, i), "filename"));
+    rf_autofree char *top =
+        text ? NULL : rf_pool_ask(RF_ARGV("qemu-img", "info", "--force-share", "--", drive), NULL, NULL);
+    return top ? rf_fail(err, RF_FAILED, "cannot read all backing files of %s; repair or detach that drive", drive) : 0;
 }
 
-static void remove_chains(json_t *paths, json_t *drives)
+static int remove_chains(json_t *paths, json_t *drives, rf_error **err)
 {
+    int result = 0;
     for (void *at = json_object_iter(drives); at && json_array_size(paths); at = json_object_iter_next(drives, at))
-        if (!rf_pool_may_hang(json_object_iter_key(at)))
-            remove_chain(paths, json_object_iter_key(at));
+        result |= remove_chain(paths, json_object_iter_key(at), result ? NULL : err);
+    return result;
 }
 
 static bool is_locked(const char *path)
@@ -117,16 +125,16 @@ static bool is_locked(const char *path)
 int rf_images_remove_attached(rf_libvirt *libvirt, json_t *paths, rf_error **err)
 {
     rf_autojson json_t *drives = json_array_size(paths) ? list_drives(libvirt, err) : json_object();
-    remove_chains(paths, drives);
+    const int result = remove_chains(paths, drives, err);
     for (size_t i = json_array_size(paths); i--;)
         if (is_locked(json_string_value(json_array_get(paths, i))))
             json_array_remove(paths, i);
-    return drives ? 0 : -1;
+    return drives ? result : -1;
 }
 
 void rf_images_remove_defined(const json_t *definition, json_t *paths)
 {
     rf_autojson json_t *drives = json_object();
     add_definition(drives, NULL, definition);
-    remove_chains(paths, drives);
+    remove_chains(paths, drives, NULL);
 }
