@@ -69,7 +69,7 @@ static bool is_pinned(struct stack *stack, const yaml_node_t *service)
     for (long i = 0; (constraint = item(stack, constraints, i)); i++)
         if (pins(scalar(constraint)))
             return true;
-    return strcmp(scalar(member(stack, deploy, "mode")), "global") == 0;
+    return strcmp(scalar(member(stack, deploy, "mode")), "global") == 0 && !item(stack, constraints, 0);
 }
 
 static bool is_on_disk(struct stack *stack, const yaml_node_t *options)

@@ -51,6 +51,7 @@ def test_a_worker_joins_an_earlier_manager(guests, reason):
     (WEB % f'volumes: [/data], {PLACED % "node.hostname == app2"}', "an unnamed volume"),
     (VOLUME % (PLACED % "node.hostname == app2", ""), None),
     (VOLUME % ("deploy: {mode: global}", ""), None),
+    (VOLUME % ("deploy: {mode: global, placement: {constraints: [node.role == worker]}}", ""), "empty on another"),
     (VOLUME % ("", "{driver_opts: {type: nfs}}"), None),
     ("x: &x {<<: [*x, *x, *x, *x, *x, *x, *x, *x]}\n" + WEB % "<<: *x", None),
 ])

@@ -168,6 +168,18 @@ def test_a_job_is_updated_and_a_crash_loop_is_reported(swarm):
     assert "job" not in (manager.probe("services") or "")
 
 
+def test_a_former_version_is_no_replica(swarm):
+    def add(image):
+        service = {"image": image, "command": "busybox sleep 999", "init": True,
+                   "deploy": {"restart_policy": {"condition": "none"}, "update_config": {"order": "start-first"}}}
+        return lambda text: text.replace("services:\n", f"services:\n  once: {json.dumps(service)}\n")
+
+    deploy(swarm[0], "v3", edit=add(IMAGE))
+    wait_for(lambda: not swarm[0].probe("services"), "the service", 60, 1)
+    deploy(swarm[0], "v3", edit=add(f"{IMAGE}-absent"))
+    assert "once has 0 of 1 replicas" in swarm[0].probe("services")
+
+
 def test_a_refused_file_removes_no_worker(swarm):
     pinned = "placement: {constraints: [node.hostname == app2]}"
     done = deploy(swarm[0], "v3", workers=[], edit=lambda text: text.replace("replicas: 3", pinned))

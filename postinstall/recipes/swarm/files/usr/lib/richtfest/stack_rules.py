@@ -23,7 +23,8 @@ def unset_variables(text: str, known: set[str]) -> list[str]:
 def is_pinned(service: Json) -> bool:
     deploy = service.get("deploy", {})
     constraints = deploy.get("placement", {}).get("constraints", [])
-    return deploy.get("mode") == "global" or any(PINS.match(text.replace(" ", "")) for text in constraints)
+    everywhere = deploy.get("mode") == "global" and not constraints
+    return everywhere or any(PINS.match(text.replace(" ", "")) for text in constraints)
 
 
 def pinned_to(service: Json, members: list[str], ids: dict[str, str]) -> str:
@@ -82,11 +83,12 @@ def placement_mistakes(config: Json, members: list[str], ids: dict[str, str], pl
         if (wanted := pinned_to(service, members, ids)) not in ("", *members):
             yield f"service {name} is constrained to {wanted}, but this swarm has only {', '.join(members)}"
             continue
-        for mount in service.get("volumes", []) if wanted else []:
+        wanted = wanted or "every guest"  # service_mistakes leaves only global services
+        for mount in service.get("volumes", []):
             data = stored_name(config, mount) if stays_in_guest(config, mount) else ""
             if data and places.setdefault(data, wanted) != wanted:
                 yield (f"the data of {data} is on {places[data]}, so service {name} would not find it on {wanted}; "
-                       "correct the constraint, or copy the data there under another name and use that")
+                       "correct the constraint, or see docs/how-to/swarm.md#limits")
 
 
 def changed_volumes(config: Json, known: Json) -> Iterator[str]:

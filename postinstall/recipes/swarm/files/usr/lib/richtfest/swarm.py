@@ -138,11 +138,17 @@ def runs(task: Json) -> bool:
     return task["DesiredState"] in ("running", "complete") and task["Status"]["State"] == "running"
 
 
+def is_current(task: Json, service: Json) -> bool:
+    """A task of an earlier version keeps running if its replacement cannot start."""
+    return task["Spec"]["ContainerSpec"] == service["Spec"]["TaskTemplate"]["ContainerSpec"]
+
+
 def slots_up(service: Json) -> int:
     """Docker's own count includes the tasks of a worker that is down. A job's slot counts by its newest task."""
     slots: dict[object, list[Json]] = {}
     for task in sorted(tasks(service), key=lambda task: task["CreatedAt"]):
-        slots.setdefault(task.get("Slot", task.get("NodeID")), []).append(task)
+        if is_current(task, service) or update_state(service) == "updating":
+            slots.setdefault(task.get("Slot", task.get("NodeID")), []).append(task)
     return sum(any(map(runs, slot)) or (is_job(service) and slot[-1]["Status"]["State"] == "complete")
                for slot in slots.values())
 
@@ -171,7 +177,7 @@ def crash_loops() -> list[str]:
         crashes = collections.Counter(
             task.get("Slot", task.get("NodeID")) for task in tasks(service)
             if task["Status"]["State"] == "failed" and task["Status"]["Timestamp"] > since and
-            task["Spec"]["ContainerSpec"] == service["Spec"]["TaskTemplate"]["ContainerSpec"])
+            is_current(task, service))
         if max(crashes.values(), default=0) >= CRASHES:
             found.append(f"service {name} keeps failing{last_error(service)}")
     return found
