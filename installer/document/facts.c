@@ -158,7 +158,7 @@ static json_t *lan_address(const struct rf_node_guest *guest)
 /* Windows has no recipe that names the port. */
 static bool offers_rdp(const struct rf_node_guest *guest)
 {
-    bool open = rf_recipe_opens_to_vpn(guest->recipe, RDP_PORT);
+    bool open = !guest->asked->lan.router && rf_recipe_opens_to_vpn(guest->recipe, RDP_PORT);
     for (size_t i = 0; i < guest->asked->open.count; i++)
         open |= strcmp(guest->asked->open.items[i], "tcp/3389") == 0;
     return open;
@@ -192,7 +192,8 @@ static json_t *guest_facts(const struct rf_node_guest *guest)
                          offers_rdp(guest) ? vpn_host : NULL));
     json_object_update_new(facts, kind_facts(guest));
     json_object_set_new(facts, "lan_address", lan_address(guest));
-    rf_autofree char *rdp_lan = rf_lan_opens_tcp(guest, RDP_PORT) ? rf_guest_lan_address(guest) : NULL;
+    rf_autofree char *rdp_lan =
+        !guest->asked->lan.router && rf_lan_opens_tcp(guest, RDP_PORT) ? rf_guest_lan_address(guest) : NULL;
     json_object_set_new(facts, "rdp_lan", rdp_lan ? json_string(rdp_lan) : json_null());
     json_object_set_new(facts, "two_factor",
                         json_boolean(json_is_true(json_object_get(guest->settings, "two_factor"))));

@@ -103,9 +103,8 @@ static void append_security(char **text, const json_t *security)
     json_object_foreach(json_object_get(security, "confined"), guest, confined)
     {
         if (!json_is_true(confined))
-            rf_append(text,
-                      "AppArmor does not confine guest %s; check 'sudo aa-status', then shut it down and start it.\n",
-                      guest);
+            rf_append(text, "AppArmor does not confine guest %s; check 'sudo aa-status', then %s.\n", guest,
+                      strstr(guest, ".trial") ? "begin a new trial" : "shut it down and start it");
     }
 }
 

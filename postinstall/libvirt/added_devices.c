@@ -135,7 +135,12 @@ static json_t *describe_domain(const char *name, virDomainPtr domain, bool with_
 {
     rf_autofree char *text = domain ? virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE) : NULL;
     rf_autoxml xmlDoc *document = text ? rf_xml_parse("domain", text, NULL) : NULL;
-    return describe(name, document, with_host_devices);
+    json_t *found = describe(name, document, with_host_devices);
+    rf_autofree char *now =
+        with_host_devices && text && virDomainIsActive(domain) == 1 ? virDomainGetXMLDesc(domain, 0) : NULL;
+    rf_autoxml xmlDoc *live = now ? rf_xml_parse("domain", now, NULL) : NULL;
+    json_object_update_new(found, describe(name, live, true));
+    return found;
 }
 
 json_t *rf_added_devices(const struct rf_node_guest *guest, virDomainPtr domain)

@@ -10,10 +10,10 @@
  * added devices, which `next` lacks, or NULL; the caller frees it. */
 char *rf_added_devices_keep(const struct rf_node_guest *guest, const xmlDoc *former, xmlDoc *next);
 
-/* The added and optional devices in the stored definition, as a set of descriptions. Empty for NULL. Free it. */
+/* The added and optional devices, also hot-plugged ones, as a set of descriptions. Empty for NULL. Free it. */
 json_t *rf_added_devices(const struct rf_node_guest *guest, virDomainPtr domain);
 
-/* The same without the host's devices, which a new definition keeps. */
+/* The same without the host's and hot-plugged devices, which a new definition keeps. */
 json_t *rf_added_devices_at_risk(virDomainPtr domain);
 
 /* A list of those `devices` that the profile does not give the guest, or NULL. The caller frees it. */

@@ -33,6 +33,11 @@ def test_a_router_needs_a_static_address_on_a_dedicated_nic(change, error):
     assert done.returncode == bool(error) and (error or "") in done.stderr and "only ping" not in done.stderr
 
 
+def test_a_router_is_no_remote_desktop():
+    done = run("handover", "-", "--language", "en", stdin=profile(network=NETWORK, guests=[ROUTER]))
+    assert "fw is a router" in done.stdout and "(RDP): fw" not in done.stdout
+
+
 def test_a_custom_guest_may_have_a_domain_controller():
     done = check(guests=[CONTROLLER, {"name": "win1", "recipe": "custom", "directory": "dc1"}])
     assert done.returncode == 0, done.stderr
