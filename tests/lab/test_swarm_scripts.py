@@ -168,6 +168,24 @@ def test_a_job_is_updated_and_a_crash_loop_is_reported(swarm):
     assert "job" not in (manager.probe("services") or "")
 
 
+def test_a_service_is_deployed_as_written(swarm):
+    more = f"""x-common: &common
+  image: {IMAGE}
+  deploy: {{replicas: 0}}
+services:
+  dns:
+    <<: *common
+    ports: [5353:53/tcp, 5353:53/udp, 2222:22]
+    environment: {{A: "007", B: $$C, D: 12:30}}
+"""
+    done = deploy(swarm[0], "v3", edit=lambda text: text.replace("services:\n", more))
+    assert done.returncode == 0, done.stdout
+    spec = json.loads(swarm[0].docker("service", "inspect", "app_dns"))[0]["Spec"]
+    assert sorted(port["PublishedPort"] for port in spec["EndpointSpec"]["Ports"]) == [2222, 5353, 5353]
+    assert spec["TaskTemplate"]["ContainerSpec"]["Env"] == ["A=007", "B=$C", "D=12:30"]
+    assert spec["UpdateConfig"]["FailureAction"] == "rollback" and spec["Mode"]["Replicated"]["Replicas"] == 0
+
+
 def test_a_former_version_is_no_replica(swarm):
     def add(image):
         service = {"image": image, "command": "busybox sleep 999", "init": True,

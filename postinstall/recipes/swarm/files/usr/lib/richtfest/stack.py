@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Deploys the compose file as a stack. A second file adds to it, so that the given text stays as it is."""
+"""Deploys the compose file as a stack. A second file adds the secrets and configs."""
 
 import contextlib
+import copy
 import hashlib
 import json
 import pathlib
@@ -69,17 +70,36 @@ def failure_action(service: Json) -> str:
     return "continue" if service.get("deploy", {}).get("restart_policy", {}).get("condition") == "none" else "rollback"
 
 
+def with_value(node: yaml.Node | None, path: list[str], value: str) -> yaml.Node:
+    """A copy, because anchors may share `node`. Nodes keep each scalar's spelling, which Docker reads differently."""
+    if not path:
+        return yaml.ScalarNode("tag:yaml.org,2002:str", value)
+    pairs = {}
+    if isinstance(node := copy.deepcopy(node), yaml.MappingNode):
+        yaml.constructor.SafeConstructor().flatten_mapping(node)
+        pairs = {key.value: child for key, child in node.value}
+    pairs[path[0]] = with_value(pairs.get(path[0]), path[1:], value)
+    return yaml.MappingNode("tag:yaml.org,2002:map", [(with_value(None, [], key), pairs[key]) for key in pairs])
+
+
+def with_failure_actions(text: str, config: Json) -> str:
+    """Not in the second file: when Docker merges a service, it keeps one port per number and one secret per source."""
+    document = yaml.compose(text, yaml.SafeLoader)
+    for name, service in config["services"].items():
+        stated = service.get("deploy", {})
+        if not stated.get("update_config", {}).get("failure_action") and not stated.get("mode", "").endswith("-job"):
+            document = with_value(document, ["services", name, "deploy", "update_config", "failure_action"],
+                                  failure_action(service))
+    return yaml.serialize(document, allow_unicode=True)
+
+
 def additions(config: Json, passwords: dict[str, str]) -> Json:
-    """`passwords` become secrets of the same name, and a failed update is rolled back by default."""
+    """`passwords` become secrets of the same name."""
     added: Json = {kind: {name: entry | versioned(name, entry["file"]) for name, entry in config.get(kind, {}).items()
                           if entry.get("file")} for kind in IMMUTABLE}
     for name, value in passwords.items():
         guest.put(path := f"{PROJECT}/.richtfest/{name}", value, 0o600)
         added["secrets"][name] = versioned(name, path)
-    added["services"] = {name: {"deploy": {"update_config": {"failure_action": failure_action(service)}}}
-                         for name, service in config["services"].items()
-                         if not service.get("deploy", {}).get("update_config", {}).get("failure_action") and
-                         not service.get("deploy", {}).get("mode", "").endswith("-job")}
     return added | {"version": config["version"]}
 
 
@@ -136,6 +156,7 @@ def deploy(settings: Json, members: list[str], once_checked: Callable[[], None])
         added, before = additions(config, passwords), swarm.services()
         check_changes(config, members, before)
         once_checked()
+        guest.put(COMPOSE, with_failure_actions(settings["compose"], config), 0o600)
         guest.put(ADDED, json.dumps(added, ensure_ascii=False).replace("$", "$$"), 0o600)
         guest.say("deploying the stack")
         done = swarm.docker("stack", "deploy", "--detach=true", "--prune", "--with-registry-auth",
