@@ -65,9 +65,10 @@ virDomainPtr rf_guest_domain(const rf_node_model *model, const char *name, rf_er
     if (!domain && rf_placement_refuse(model, name, ~RF_PLACEMENT(RF_GUEST_HERE), err) < 0)
         return NULL;
     rf_fail(err, RF_FAILED,
-            domain && strstr(name, RF_TRIAL_SUFFIX) ? "%s is a trial copy; manage it with virsh or Cockpit"
-            : domain                                ? "%s was not created by Richtfest; manage it with virsh or Cockpit"
-                                                    : "there is no guest '%s'; 'richtfest guest list' lists the guests",
+            domain && strstr(name, RF_TRIAL_SUFFIX)
+                ? "%s is a trial copy, which has no snapshots; use virsh or Cockpit for its console"
+            : domain ? "%s was not created by Richtfest; manage it with virsh or Cockpit"
+                     : "there is no guest '%s'; 'richtfest guest list' lists the guests",
             name);
     return NULL;
 }

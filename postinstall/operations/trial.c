@@ -94,12 +94,23 @@ int rf_trial_start(rf_runner *runner, const struct rf_node_guest *guest, const c
     return -1;
 }
 
+/* After a failed revert, libvirt keeps a transient domain that is off, and refuses its name. */
+static int discard(rf_libvirt *libvirt, const char *name, rf_error **err)
+{
+    if (rf_domain_kill(libvirt, name, err) < 0)
+        return -1;
+    rf_autodomain virDomainPtr left = rf_domain_require(libvirt, name, NULL);
+    if (left)
+        return rf_fail(err, RF_FAILED, "libvirt still lists %s; run 'systemctl restart libvirtd', and try again", name);
+    return 0;
+}
+
 int rf_trial_delete(rf_runner *runner, const rf_node_model *model, const char *name, rf_error **err)
 {
     rf_autofree char *second = rf_format(CONTROLLER, name);
     if (strchr(name, '/') || !rf_test_network_exists(name))
         return rf_fail(err, RF_FAILED, "there is no trial '%s'", name);
-    if (rf_domain_kill(model->libvirt, name, err) < 0 || rf_domain_kill(model->libvirt, second, err) < 0)
+    if (discard(model->libvirt, name, err) < 0 || discard(model->libvirt, second, err) < 0)
         return -1;
     return rf_test_network_delete(runner, name, err);
 }

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Moves and prunes beside what an administrator does with other tools."""
 
-import re
-
 import pytest
+import yaml
 
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.nodes.container_node import POOL, STATE
@@ -16,9 +15,9 @@ pytestmark = pytest.mark.long
 
 
 def without_pools(node):
-    text, count = re.subn(r", pools: \[.*\]", "", node.path(f"{STATE}/profile.yaml").read_text())
-    assert count == 1
-    return text
+    profile = yaml.safe_load(node.path(f"{STATE}/profile.yaml").read_text())
+    del profile["storage"]["pools"]
+    return yaml.safe_dump(profile, sort_keys=False)
 
 
 @pytest.mark.parametrize("to_node", [False, True])
