@@ -70,6 +70,15 @@ def failure_action(service: Json) -> str:
     return "continue" if service.get("deploy", {}).get("restart_policy", {}).get("condition") == "none" else "rollback"
 
 
+class BlockDumper(yaml.SafeDumper):
+    """In flow style, PyYAML would tag the ports 2222:22 as a number."""
+
+    def serialize_node(self, node: yaml.Node, parent: object, index: object) -> None:
+        if isinstance(node, yaml.CollectionNode):
+            node.flow_style = False
+        super().serialize_node(node, parent, index)
+
+
 def with_value(node: yaml.Node | None, path: list[str], value: str) -> yaml.Node:
     """A copy, because anchors may share `node`. Nodes keep each scalar's spelling, which Docker reads differently."""
     if not path:
@@ -90,7 +99,7 @@ def with_failure_actions(text: str, config: Json) -> str:
         if not stated.get("update_config", {}).get("failure_action") and not stated.get("mode", "").endswith("-job"):
             document = with_value(document, ["services", name, "deploy", "update_config", "failure_action"],
                                   failure_action(service))
-    return yaml.serialize(document, allow_unicode=True)
+    return yaml.serialize(document, Dumper=BlockDumper, allow_unicode=True)
 
 
 def additions(config: Json, passwords: dict[str, str]) -> Json:
