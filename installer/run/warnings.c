@@ -187,6 +187,16 @@ static void warn_compose(const struct rf_node_guest *guest, size_t index, rf_pro
         rf_profile_problem(guest->node->profile, warnings, key, "%s", json_string_value(json_array_get(found, i)));
 }
 
+static void warn_same_uuid(const rf_node_model *model, size_t index, rf_problems *warnings)
+{
+    const char *uuid = model->guests[index].recipe->smbios_uuid;
+    rf_autofree char *key = rf_format("guests[%zu].settings.uuid", index);
+    for (size_t i = 0; uuid && i < index; i++)
+        if (strcasecmp(model->guests[i].recipe->smbios_uuid ?: "", uuid) == 0)
+            rf_profile_problem(model->profile, warnings, key, "%s has the same UUID; remove it from a clone",
+                               model->guests[i].asked->name);
+}
+
 void rf_check_warnings(const rf_node_model *model, rf_problems *warnings)
 {
     rf_deprecated_warn(model->profile, warnings);
@@ -204,6 +214,7 @@ void rf_check_warnings(const rf_node_model *model, rf_problems *warnings)
     for (size_t i = 0; i < model->guests_count; i++) {
         const struct rf_recipe_setting *compose = rf_recipe_setting_named(model->guests[i].recipe, "compose");
         warn_guest(&model->guests[i], i, warnings);
+        warn_same_uuid(model, i, warnings);
         if (compose && (compose->type == &rf_setting_compose || compose->type == &rf_setting_stack) &&
             !model->guests[i].asked->joins)
             warn_compose(&model->guests[i], i, warnings);

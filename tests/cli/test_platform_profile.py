@@ -38,6 +38,12 @@ def test_a_router_is_no_remote_desktop():
     assert "fw is a router" in done.stdout and "(RDP): fw" not in done.stdout
 
 
+def test_a_copied_uuid_draws_a_warning():
+    guests = [{"name": name, "recipe": "custom", "settings": {"uuid": f"00000000-0000-4000-8000-00000000010{digit}"}}
+              for name, digit in (("erp", "a"), ("other", "b"), ("twin", "A"))]
+    assert check(guests=guests).stderr.count("has the same UUID") == 1
+
+
 def test_a_custom_guest_may_have_a_domain_controller():
     done = check(guests=[CONTROLLER, {"name": "win1", "recipe": "custom", "directory": "dc1"}])
     assert done.returncode == 0, done.stderr
