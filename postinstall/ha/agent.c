@@ -10,6 +10,7 @@
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/replicated.h"
+#include "postinstall/model/disk_loss.h"
 
 #include <signal.h>
 
@@ -36,7 +37,9 @@ static int boot(const char *name, unsigned minor, rf_error **err)
     if (!rf_replica_find(cluster, name, &replica) || replica.minor != minor)
         return rf_fail(err, RF_FAILED, "the bundle does not assign /dev/drbd%u to it", minor);
     if (replica.pool)
-        return rf_pooled_take(libvirt, &replica, err) < 0 || rf_agent_define(libvirt, &replica, replica.host, err) < 0
+        return rf_pooled_take(libvirt, &replica, err) < 0 ||
+                       rf_disk_deletion_refuse(&(rf_node_model){.root = (char *)""}, name, err) < 0 ||
+                       rf_agent_define(libvirt, &replica, replica.host, err) < 0
                    ? -1
                    : rf_domain_boot(libvirt, name, err);
     const struct rf_drbd_state state = rf_drbd_state(minor);

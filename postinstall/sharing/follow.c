@@ -11,6 +11,7 @@
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/libvirt/storage/attached.h"
 #include "postinstall/model/claim.h"
+#include "postinstall/model/disk_loss.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/move_journal.h"
 #include "postinstall/model/operation_record.h"
@@ -95,7 +96,7 @@ int rf_sharing_publish(const struct rf_node_guest *guest, rf_runner *runner, rf_
 int rf_sharing_require_portable(const rf_node_model *model, const char *name, rf_error **err)
 {
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
-    if (rf_node_require_images(model, name, err) < 0)
+    if (rf_node_require_images(model, name, err) < 0 || rf_disk_deletion_refuse(model, name, err) < 0)
         return -1;
     return rf_migration_check_disks(model->libvirt, name, &disks, false, NULL, err);
 }
@@ -304,14 +305,15 @@ static int require_files(const char *pool, const char *name, rf_error **err)
     return record ? 0 : -1;
 }
 
-int rf_sharing_require_files(const char *pool, rf_error **err)
+int rf_sharing_require_files(const rf_node_model *model, const char *pool, rf_error **err)
 {
     rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
     const char *name;
     json_t *entry;
     json_object_foreach(cluster ? json_object_get(cluster->shared, "guests") : NULL, name, entry)
     {
-        if (same(rf_json_string(entry, "pool"), pool) && require_files(pool, name, err) < 0)
+        if (same(rf_json_string(entry, "pool"), pool) &&
+            (require_files(pool, name, err) < 0 || rf_disk_deletion_refuse(model, name, err) < 0))
             return -1;
     }
     return cluster ? 0 : -1;

@@ -41,5 +41,5 @@ int rf_sharing_check_pool(const struct rf_node_guest *guest, rf_error **err);
 /* Fails if this node has the guest in a shared pool, but the owner record lists no disks. */
 int rf_sharing_check_published(const struct rf_node_guest *guest, rf_error **err);
 
-/* Fails if any member's guest lacks one of its files in this shared pool. */
-int rf_sharing_require_files(const char *pool, rf_error **err);
+/* Fails if any member's guest lacks one of its files in this shared pool, or has run on a renamed one. */
+int rf_sharing_require_files(const rf_node_model *model, const char *pool, rf_error **err);

@@ -15,6 +15,7 @@
 #include "postinstall/libvirt/replicated.h"
 #include "postinstall/libvirt/storage/attached.h"
 #include "postinstall/model/claim.h"
+#include "postinstall/model/disk_loss.h"
 #include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
 #include "postinstall/operations/pool_connect.h"
@@ -145,9 +146,11 @@ static int require_disks(const rf_node_model *model, const char *pool, rf_error 
 {
     rf_autojson json_t *facts = rf_pool_facts("");
     const json_t *guests = json_object_get(json_object_get(facts, pool), "guests");
-    int result = rf_profile_pool(model->profile, pool)->shared ? rf_sharing_require_files(pool, err) : 0;
-    for (size_t i = 0; result == 0 && i < json_array_size(guests); i++)
-        result = rf_node_require_images(model, json_string_value(json_array_get(guests, i)), err);
+    int result = rf_profile_pool(model->profile, pool)->shared ? rf_sharing_require_files(model, pool, err) : 0;
+    for (size_t i = 0; result == 0 && i < json_array_size(guests); i++) {
+        const char *guest = json_string_value(json_array_get(guests, i));
+        result = rf_node_require_images(model, guest, err) < 0 ? -1 : rf_disk_deletion_refuse(model, guest, err);
+    }
     return result < 0 ? rf_wrap(err, "nothing is deleted while a guest of this pool lacks a disk") : 0;
 }
 

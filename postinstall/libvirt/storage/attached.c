@@ -100,8 +100,11 @@ static int remove_chain(json_t *paths, const char *drive, rf_error **err)
         RF_ARGV("qemu-img", "info", "--force-share", "--backing-chain", "--output=json", "--", drive), NULL, NULL);
     rf_autojson json_t *chain = json_loads(text ?: "", 0, NULL);
     remove_image(paths, drive);
-    for (size_t i = 0; i < json_array_size(chain); i++)
-        remove_image(paths, rf_json_string(json_array_get(chain, i), "filename"));
+    for (size_t i = 0; i < json_array_size(chain); i++) {
+        const json_t *image = json_array_get(chain, i), *format = json_object_get(image, "format-specific");
+        remove_image(paths, rf_json_string(image, "filename"));
+        remove_image(paths, rf_json_string(json_object_get(format, "data"), "data-file"));
+    }
     rf_autofree char *top =
         text ? NULL : rf_pool_ask(RF_ARGV("qemu-img", "info", "--force-share", "--", drive), NULL, NULL);
     return top ? rf_fail(err, RF_FAILED, "cannot read all backing files of %s; repair or detach that drive", drive) : 0;
