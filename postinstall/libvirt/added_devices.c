@@ -13,7 +13,7 @@
 enum { SERIAL_MAX = 20 };
 
 /* libvirt adds these by itself. */
-static const char *const implied[] = {"audio", "console", "controller", "emulator", "memballoon"};
+static const char *const implied[] = {"audio", "controller", "emulator", "memballoon"};
 /* Every guest has one of each. */
 static const char *const standard[] = {"channel", "rng", "serial"};
 
@@ -67,9 +67,12 @@ static bool has_attribute(const xmlNode *device, const char *name, const char *v
 
 static bool is_implied(const xmlNode *device)
 {
+    if (is(device, "console"))
+        return !has_attribute(rf_xml_child(device, "target"), "type", "virtio");
     for (size_t i = 0; i < RF_COUNT(implied); i++)
         if (is(device, implied[i]))
-            return !has_attribute(device, "type", "scsi") || has_attribute(device, "index", "0");
+            return !has_attribute(device, "type", "scsi") ||
+                   (has_attribute(device, "index", "0") && has_attribute(device, "model", "virtio-scsi"));
     return has_attribute(device, "bus", "ps2") || has_attribute(device, "model", "itco");
 }
 

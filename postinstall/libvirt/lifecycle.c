@@ -133,6 +133,12 @@ int rf_domain_mark_off(rf_libvirt *libvirt, const char *name, rf_error **err)
     return rf_domain_kill(libvirt, name, err);
 }
 
+bool rf_domain_listed(rf_libvirt *libvirt, const char *name)
+{
+    rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, NULL);
+    return domain != NULL;
+}
+
 bool rf_domain_suspended(rf_libvirt *libvirt, const char *name)
 {
     rf_autodomain virDomainPtr domain = rf_domain_require(libvirt, name, NULL);

@@ -25,6 +25,9 @@ bool rf_domain_suspended(rf_libvirt *libvirt, const char *name);
 /* The caller frees the domain. NULL and *err if it does not exist. */
 virDomainPtr rf_domain_require(rf_libvirt *libvirt, const char *name, rf_error **err);
 
+/* Whether libvirt knows the name, even for a domain that is neither defined nor active. */
+bool rf_domain_listed(rf_libvirt *libvirt, const char *name);
+
 /* All fields are false for a domain that does not exist. */
 int rf_domain_status(rf_libvirt *libvirt, const char *name, struct rf_domain_status *ret_status, rf_error **err);
 

@@ -99,8 +99,7 @@ static int discard(rf_libvirt *libvirt, const char *name, rf_error **err)
 {
     if (rf_domain_kill(libvirt, name, err) < 0)
         return -1;
-    rf_autodomain virDomainPtr left = rf_domain_require(libvirt, name, NULL);
-    if (left)
+    if (rf_domain_listed(libvirt, name))
         return rf_fail(err, RF_FAILED, "libvirt still lists %s; run 'systemctl restart libvirtd', and try again", name);
     return 0;
 }
