@@ -87,7 +87,8 @@ def test_the_guest_checks_the_resolved_mounts(mount, reason):
     assert [reason in text for text in found] == [True] if reason else found == []
 
 
-@pytest.mark.parametrize(("kind", "source"), [("volume", "db"), ("volume", "renamed"), ("bind", "/opt/data/")])
+@pytest.mark.parametrize(("kind", "source"), [
+    ("volume", "db"), ("volume", "renamed"), ("bind", "/opt/data/"), ("bind", "/opt/data/sub")])
 def test_no_service_leaves_its_data_even_if_another_stays(kind, source):
     services = {name: {"volumes": [{"type": kind, "source": source}],
                        "deploy": {"placement": {"constraints": [f"node.hostname == {name}"]}}} for name in ("b", "a")}

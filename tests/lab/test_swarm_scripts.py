@@ -186,6 +186,16 @@ services:
     assert spec["UpdateConfig"]["FailureAction"] == "rollback" and spec["Mode"]["Replicated"]["Replicas"] == 0
 
 
+def test_a_global_job_must_succeed_on_every_guest(swarm):
+    job = {"image": IMAGE, "command": ["sh", "-c", "test $$N = app1"], "environment": ["N={{.Node.Hostname}}", "BARE"],
+           "deploy": {"mode": "global-job", "restart_policy": {"condition": "none"}}}
+    done = deploy(swarm[0], "v3", edit=lambda text: text.replace("services:\n", f"services:\n  each: {job}\n"))
+    assert "each gets no value for BARE" in done.stdout
+    wait_for(lambda: all(word in swarm[0].docker("service", "ps", "app_each") for word in ("Complete", "Failed")),
+             "both results", 60, 1)
+    assert "each has 1 of 2 replicas" in swarm[0].probe("services")
+
+
 def test_a_former_version_is_no_replica(swarm):
     def add(image):
         service = {"image": image, "command": "busybox sleep 999", "init": True,

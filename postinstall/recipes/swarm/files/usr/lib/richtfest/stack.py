@@ -43,6 +43,9 @@ def resolve(settings: Json, variables: dict[str, str]) -> Json:
     if mistakes := [*stack_rules.mistakes(config, settings["port"], PROJECT),
                     *stack_rules.unsubstituted(config, settings.get("files", []), set(variables))]:
         raise swarm.Unusable(swarm.redacted("; ".join(mistakes)))
+    for name, service in config["services"].items():
+        if empty := [key for key, value in service.get("environment", {}).items() if value is None]:
+            guest.note(f"service {name} gets no value for {', '.join(empty)}")
     return config
 
 

@@ -77,6 +77,10 @@ def stored_name(config: Json, mount: Json) -> str:
     return (config.get("volumes", {}).get(mount["source"]) or {}).get("name") or f"{STACK}_{mount['source']}"
 
 
+def overlap(one: str, other: str) -> bool:
+    return one.startswith(f"{other}/") or other.startswith(f"{one}/")
+
+
 def placement_mistakes(config: Json, members: list[str], ids: dict[str, str], places: dict[str, str]) -> Iterator[str]:
     """Each local volume or host path belongs to the guest that first had it. Adds new ones to `places`."""
     for name, service in config["services"].items():
@@ -86,6 +90,7 @@ def placement_mistakes(config: Json, members: list[str], ids: dict[str, str], pl
         wanted = wanted or "every guest"  # service_mistakes leaves only global services
         for mount in service.get("volumes", []):
             data = stored_name(config, mount) if stays_in_guest(config, mount) else ""
+            data = next((path for path in places if data and places[path] != wanted and overlap(path, data)), data)
             if data and places.setdefault(data, wanted) != wanted:
                 yield (f"the data of {data} is on {places[data]}, so service {name} would not find it on {wanted}; "
                        "correct the constraint, or see docs/how-to/swarm.md#limits")

@@ -157,6 +157,8 @@ def replica_problem(name: str, service: Json, deployed: int) -> str | None:
     """`deployed` is the compose file's number, which `docker service scale` does not change."""
     mode = service["Spec"]["Mode"]
     now = mode["Replicated"]["Replicas"] if "Replicated" in mode else service["ServiceStatus"]["DesiredTasks"]
+    if "GlobalJob" in mode:  # Docker no longer counts the tasks that have ended
+        now = len({task.get("NodeID") for task in tasks(service) if is_current(task, service)})
     if (up := slots_up(service)) >= (wanted := max(now, deployed)):
         return None
     return f"service {name} has {up} of {wanted} replicas{last_error(service)}"
