@@ -137,20 +137,27 @@ def network_jobs():
     return [pytest_job(f"network-{path.stem.removeprefix('test_')}", path) for path in files]
 
 
+def lab_files(*names):
+    return [f"tests/lab/test_{name}.py" for name in names]
+
+
 SMOKE = "tests/lab/test_smoke.py"
-# These take long, so they run beside the other lab tests.
-GUEST_OPERATIONS = [f"tests/lab/test_{name}.py"
-                    for name in ("operations", "pools", "release_state", "replication", "restore", "shared_pools")]
+# These take long, so they are jobs of their own. Otherwise the last lab tests would leave a core idle.
+GUEST_OPERATIONS = lab_files("operations", "pools", "release_state", "replication", "restore", "shared_pools")
+ACCOUNTS = lab_files("existing_domain", "identity", "office")
+DRIVES = lab_files("drives", "shares")
+SEPARATE = [SMOKE, *GUEST_OPERATIONS, *ACCOUNTS, *DRIVES]
 BOOT_CHOICE = "tests/cli/test_boot_choice.py"  # GRUB's emulator needs too much CPU time for `make check`
 CHECK = [("unit", unit), pytest_job("cli", "tests/cli", f"--ignore={BOOT_CHOICE}"),
          pytest_job("compat", "tests/compat")]
 # Each queue is (jobs at a time, jobs), and all queues run at once. The smoke test takes longest and keeps about one
 # core busy. The network tests mostly wait for packets that must not arrive.
 QUEUES = [
-    (1, [pytest_job("smoke", SMOKE)]),
+    (1, [pytest_job("smoke", SMOKE), pytest_job("lab-accounts", "-m", "core", *ACCOUNTS)]),
     (2, [*CHECK,
-         pytest_job("lab", "-m", "core", *(f"--ignore={path}" for path in (SMOKE, *GUEST_OPERATIONS)), "tests/lab"),
-         pytest_job("lab-operations", "-m", "core", *GUEST_OPERATIONS)]),
+         pytest_job("lab", "-m", "core", *(f"--ignore={path}" for path in SEPARATE), "tests/lab"),
+         pytest_job("lab-operations", "-m", "core", *GUEST_OPERATIONS),
+         pytest_job("lab-drives", "-m", "core", *DRIVES)]),
     (2, [*network_jobs(), pytest_job("boot", BOOT_CHOICE)]),
     (1, [pytest_job("failover", "tests/lab/test_failover.py"),
          pytest_job("pools", "tests/lab/test_pool_kinds.py::test_a_guest_runs_on_a_server_and_on_volumes")]),
