@@ -112,6 +112,14 @@ def test_only_a_network_volume_needs_no_constraint_and_its_options_stay(options,
         0, 0, 1]
 
 
+@pytest.mark.parametrize("read_only", [False, True])
+def test_no_two_versions_write_to_one_volume(read_only):
+    service = {"volumes": [{"type": "volume", "source": "db", "read_only": read_only}],
+               "deploy": {"mode": "global", "update_config": {"order": "start-first"}}}
+    found = load(SCRIPTS / "stack_rules.py", "stack_rules").service_mistakes({}, service, "/project")
+    assert ("start-first" in "".join(found)) != read_only
+
+
 def test_the_document_knows_the_new_kinds():
     windows = {"name": "win1", "recipe": "custom", "open": ["tcp/3389"], "settings": {"health": "running"}}
     writer = {"name": "writer", "recipe": "terminal-server", "settings": {"application": "libreoffice --writer"}}

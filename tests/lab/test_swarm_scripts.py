@@ -196,6 +196,14 @@ def test_a_global_job_must_succeed_on_every_guest(swarm):
     assert "each has 1 of 2 replicas" in swarm[0].probe("services")
 
 
+@pytest.mark.parametrize(("line", "reason"), [("export K=abc", "line 2 of"), ("HOME=/srv", "Docker itself reads")])
+def test_an_unusable_given_secret_is_refused(swarm, line, reason):
+    (given := swarm[0].path("/etc/richtfest/swarm/secrets.env")).write_text(f"# keys\n{line}\n")
+    done = deploy(swarm[0], "v3")
+    given.unlink()
+    assert done.returncode == 2 and reason in done.stdout
+
+
 def test_a_former_version_is_no_replica(swarm):
     def add(image):
         service = {"image": image, "command": "busybox sleep 999", "init": True,

@@ -6,6 +6,7 @@ import copy
 import hashlib
 import json
 import pathlib
+import re
 import shutil
 import time
 from collections.abc import Callable
@@ -30,6 +31,14 @@ def write_project(settings: Json) -> None:
     for file in settings.get("files", []):
         guest.put(f"{PROJECT}/{file['path']}", file["text"], 0o600)
     guest.put(COMPOSE, settings["compose"], 0o600)
+
+
+def check_variables(variables: dict[str, str]) -> None:
+    for number, line in enumerate((guest.get(swarm.GIVEN) or "").splitlines(), 1):
+        if not re.fullmatch(r"\s*(#.*)?|[A-Za-z_]\w*=.+", line):
+            raise swarm.Unusable(f"line {number} of {swarm.GIVEN} is not NAME=VALUE")
+    if reserved := [name for name in variables if name in swarm.ENVIRONMENT or name.startswith("DOCKER_")]:
+        raise swarm.Unusable(f"Docker itself reads the variable {reserved[0]}; choose another name")
 
 
 def resolve(settings: Json, variables: dict[str, str]) -> Json:
@@ -163,6 +172,7 @@ def deploy(settings: Json, members: list[str], once_checked: Callable[[], None])
     passwords = swarm.given_secrets() | passwords
     variables = settings.get("variables", {}) | passwords
     try:
+        check_variables(variables)
         write_project(settings)
         config = resolve(settings, variables)
         added, before = additions(config, passwords), swarm.services()

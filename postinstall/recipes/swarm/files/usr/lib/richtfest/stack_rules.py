@@ -47,6 +47,11 @@ def stays_in_guest(config: Json, mount: Json) -> bool:
                                                          "bind" in options.get("o", ""))
 
 
+def starts_first(service: Json) -> bool:
+    return any(service.get("deploy", {}).get(key, {}).get("order") == "start-first"
+               for key in ("update_config", "rollback_config"))
+
+
 def service_mistakes(config: Json, service: Json, project: str) -> Iterator[str]:
     if service.get("build"):
         yield "has `build`, which Swarm ignores; push the image to a registry"
@@ -58,6 +63,8 @@ def service_mistakes(config: Json, service: Json, project: str) -> Iterator[str]
         elif stays_in_guest(config, mount) and not is_pinned(service):
             yield (f"would find {mount['source']} empty on another guest; "
                    "add `deploy: {placement: {constraints: [node.hostname == GUEST]}}`")
+        elif stays_in_guest(config, mount) and not mount.get("read_only") and starts_first(service):
+            yield f"would run two versions that both write to {mount['source']}; remove `order: start-first`"
 
 
 def mistakes(config: Json, port: int, project: str) -> list[str]:
