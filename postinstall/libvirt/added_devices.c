@@ -45,7 +45,8 @@ static char *added_disk(const char *name, const xmlNode *disk)
     const bool own_path = strstr(path ?: image, image) || starts_with(path, "/dev/drbd");
     if (!source)
         return strstr("sdb sdc sds", target ?: "") ? NULL : rf_format("the empty drive %s", target);
-    if (strstr(path ?: "", hidden) || (serial && (strcmp(serial, "seed") == 0 || strcmp(serial, "artefacts") == 0)) ||
+    if (strstr(path ?: "", hidden) || (own_path && strstr(path ?: "", ".answers.iso")) ||
+        (serial && (strcmp(serial, "seed") == 0 || strcmp(serial, "artefacts") == 0)) ||
         (serial && own_path && (strncmp(name, serial, SERIAL_MAX) == 0 || is_data_disk(serial))))
         return NULL;
     return rf_format("the disk %s (%s)", target, path ?: "on a server");

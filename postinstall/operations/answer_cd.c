@@ -140,15 +140,23 @@ static bool has_placeholder(char *text, size_t size)
     return false;
 }
 
+static int check_answers(const struct rf_node_guest *guest, const char *path, rf_error **err)
+{
+    rf_autosecret char *text = read_answers(path, err);
+    if (!text)
+        return -1;
+    return (strstr(text, "{{domain}}") || strstr(text, "{{join_data}}")) && !has_domain(guest, err) ? -1 : 0;
+}
+
 /* Other files are copied as they are, and a placeholder must not become a password. */
-static int check_file(const FTSENT *entry, unsigned *answer_files, rf_error **err)
+static int check_file(const struct rf_node_guest *guest, const FTSENT *entry, unsigned *answer_files, rf_error **err)
 {
     rf_autosecret char *text = NULL;
     size_t size;
     if (entry->fts_level == 1 && is_answer_file(entry->fts_name)) {
         if (++*answer_files > 1)
             return rf_fail(err, RF_FAILED, "%s is a second answer file; keep one", entry->fts_path);
-        return (text = read_answers(entry->fts_path, err)) ? 0 : -1;
+        return check_answers(guest, entry->fts_path, err);
     }
     if (rf_read_file(entry->fts_path, DIRECTORY_MAX, &text, &size, err) < 0)
         return -1;
@@ -160,7 +168,7 @@ static int check_file(const FTSENT *entry, unsigned *answer_files, rf_error **er
 
 RF_GUARD(FTS, fts_close);
 
-static int check_directory(const char *source, rf_error **err)
+static int check_directory(const struct rf_node_guest *guest, const char *source, rf_error **err)
 {
     RF_CLEANUP(rf_guard_FTS)
     FTS *tree = fts_open((char *[]){(char *)source, NULL}, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
@@ -174,7 +182,7 @@ static int check_directory(const char *source, rf_error **err)
         if ((bytes += (uint64_t)entry->fts_statp->st_size + 1) > DIRECTORY_MAX)
             return rf_fail(err, RF_FAILED, "%s holds more than 64 MiB; put large files on an ISO for --drivers",
                            source);
-        if (check_file(entry, &answer_files, err) < 0)
+        if (check_file(guest, entry, &answer_files, err) < 0)
             return -1;
     }
     return bytes ? 0 : rf_fail(err, RF_FAILED, "%s is empty", source);
@@ -182,12 +190,7 @@ static int check_directory(const char *source, rf_error **err)
 
 int rf_answer_cd_check(const struct rf_node_guest *guest, const char *source, rf_error **err)
 {
-    if (is_directory(source))
-        return check_directory(source, err);
-    rf_autosecret char *text = read_answers(source, err);
-    if (!text)
-        return -1;
-    return (strstr(text, "{{domain}}") || strstr(text, "{{join_data}}")) && !has_domain(guest, err) ? -1 : 0;
+    return (is_directory(source) ? check_directory : check_answers)(guest, source, err);
 }
 
 /* `source` is absolute, because libisofs resolves other paths from the root directory. */
