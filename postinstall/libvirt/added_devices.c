@@ -172,7 +172,8 @@ static char *list_except(const json_t *devices, const json_t *except)
 
 char *rf_added_devices_dropped(const struct rf_node_guest *guest, const json_t *devices)
 {
-    rf_autoxml xmlDoc *next = json_object_size(devices) ? rf_domain_xml(guest, false) : NULL;
+    /* A guest that has left the profile has no recipe. */
+    rf_autoxml xmlDoc *next = guest->recipe && json_object_size(devices) ? rf_domain_xml(guest, false) : NULL;
     rf_autojson json_t *wanted = describe(guest->asked->name, next, false);
     return list_except(devices, wanted);
 }

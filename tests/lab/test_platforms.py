@@ -206,3 +206,14 @@ def test_a_copy_by_virt_clone_is_recognized(node):
     output = richtfest(node, "apply", "--node")
     node.virsh("undefine", "box-clone")
     assert "this copy keeps box from starting, so use 'richtfest guest clone'" in output
+
+
+def test_a_guest_that_has_left_the_profile_is_rolled_back(node):
+    richtfest(node, "guest", "import", "box", "/root/boot", "/root/data")
+    richtfest(node, "apply", "--node")
+    node.virsh("destroy", "box")
+    richtfest(node, "guest", "snapshot", "box", "early")
+    node.virsh("attach-device", "--config", "box", "/dev/stdin", input=BY_HAND["nic"])
+    node.configure("guests: []\n")
+    assert "add them again: the NIC" in richtfest(node, "guest", "rollback", "box", "early")
+    configure(node)
