@@ -17,7 +17,7 @@ from conftest import IMAGES, LOGS
 from richtfest_lab import host
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
-from richtfest_lab.network import rest_server
+from richtfest_lab.network import rest_server, restic_key
 from richtfest_lab.nodes.backup_node import DISK, POOL, REST, SERVED, STATE, BackupNode, send
 
 MIB = 1 << 20
@@ -53,6 +53,7 @@ def node(started):
     started.serve()
     started.configure()
     started.backup("login", input=rest_server.CREDENTIALS)
+    restic_key.weaken_for(started, started.path(f"{SERVED}/customer"))
     started.create(str(SIZE))
     started.path("/tmp/random").write_bytes(os.urandom(8 * MIB))
     started.write("write -s /tmp/random 8M 8M", "write -P 1 1200M 1M", f"write -P 2 {SIZE - 512} 512")

@@ -10,7 +10,7 @@ import pytest
 from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
-from richtfest_lab.network import rest_server
+from richtfest_lab.network import rest_server, restic_key
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.container_site import RELEASE_PROGRAM, REPOSITORY, Site
 
@@ -95,6 +95,7 @@ def test_every_guest_returns_to_the_node_where_it_last_ran(site, program):
     box, erp = GUEST.format("box", ""), GUEST.format("erp", ", node: n2")
     n1, n2 = form(site, program, f"{BACKUP}guests:\n{box}{erp}", "")
     richtfest(n2, "backup", "login", input=rest_server.CREDENTIALS)
+    restic_key.weaken_for(n2, site.folder / "restic/customer")
     exports = export(n1), export(n2)
     for node in (n1, n2):
         richtfest(node, "backup", "run")

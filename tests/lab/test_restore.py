@@ -15,7 +15,7 @@ from conftest import LOGS
 from richtfest_lab.benches.container import wait_for
 from richtfest_lab.errors import LabMissing
 from richtfest_lab.guests import counter
-from richtfest_lab.network import rest_server
+from richtfest_lab.network import rest_server, restic_key
 from richtfest_lab.nodes.backup_node import send
 from richtfest_lab.nodes.container_node import POOL, STATE
 from richtfest_lab.nodes.restore_node import COPY, COPY_CREDENTIALS, FIRST, REPOSITORY, SECOND, RestoreNode
@@ -54,6 +54,7 @@ def saved(program):
         node.run("qemu-io", "-c", "write -P 7 900M 5M", DATA)
         node.run("cp", DISK, DATA, "/root")
         node.richtfest("backup", "login", input=rest_server.CREDENTIALS)
+        restic_key.weaken_for(node, node.folder / f"{FIRST}/customer")
         node.richtfest("backup", "run")
         node.snapshot = node.json("backup", "list", "box")[0]["id"]
         yield node
@@ -273,6 +274,7 @@ def test_the_second_repository_has_its_own_alert_and_replaces_the_first(node):
     node.apply(profile(more=f"copy: {{repository: '{COPY}'}}"))
     assert "not stored" in node.richtfest("backup", "login", input="COPY_REST_USERNAME=wrong\n", check=False)
     node.richtfest("backup", "login", input=COPY_CREDENTIALS)
+    restic_key.weaken_for(node, node.folder / f"{SECOND}/customer")
     assert copy_by_timer(node)["success"]["copied"] == len(node.json("backup", "list"))
     node.stop_server(SECOND)
     node.richtfest("backup", "run", "box")

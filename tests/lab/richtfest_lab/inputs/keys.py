@@ -8,9 +8,11 @@ import subprocess
 from richtfest_lab import host
 from richtfest_lab.errors import LabError
 
+# The default key exchange costs OpenSSH 9.2 more CPU time than most of the commands that the tests run.
+QUICK_EXCHANGE = "KexAlgorithms=curve25519-sha256"
 OPTIONS = (
     "StrictHostKeyChecking=no", "IdentitiesOnly=yes", "IdentityAgent=none", "ConnectTimeout=15", "LogLevel=ERROR",
-    "ServerAliveInterval=10", "ServerAliveCountMax=6",
+    "ServerAliveInterval=10", "ServerAliveCountMax=6", QUICK_EXCHANGE,
 )
 HOST = "127.0.0.1"  # known_hosts records this spelling, which "localhost" does not match
 

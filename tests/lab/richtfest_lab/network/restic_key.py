@@ -12,6 +12,8 @@ import os
 import pathlib
 import subprocess
 
+from richtfest_lab.benches.container import Container
+
 
 def openssl(data: bytes, *words: str) -> bytes:
     return subprocess.run(["openssl", *words], input=data, stdout=subprocess.PIPE, check=True).stdout
@@ -42,3 +44,8 @@ def weaken(repository: pathlib.Path, password: bytes) -> None:
     text = json.dumps(record | {"data": base64.b64encode(seal(derive(), master)).decode()}).encode()
     path.with_name(hashlib.sha256(text).hexdigest()).write_bytes(text)
     path.unlink()
+
+
+def weaken_for(node: Container, repository: pathlib.Path) -> None:
+    """The same with the node's password."""
+    weaken(repository, node.path("/var/lib/richtfest/ca/backup/password").read_bytes().strip())

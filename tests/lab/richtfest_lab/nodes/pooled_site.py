@@ -10,7 +10,7 @@ import subprocess
 from richtfest_lab.benches.container import Container
 from richtfest_lab.guests import counter
 from richtfest_lab.network import rest_server, restic_key
-from richtfest_lab.nodes.container_node import POOL, STATE
+from richtfest_lab.nodes.container_node import POOL
 from richtfest_lab.nodes.container_site import REPOSITORY, Site
 
 MIB = 1 << 20
@@ -88,5 +88,5 @@ class PooledSite(Site):
             richtfest(node, "apply --node")
             richtfest(node, "cluster sync")
         richtfest(n1, "backup login", input=rest_server.CREDENTIALS)
-        restic_key.weaken(self.folder / "restic/customer", n1.path(f"{STATE}/ca/backup/password").read_bytes().strip())
+        restic_key.weaken_for(n1, self.folder / "restic/customer")
         return n1, n2

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from richtfest_lab.errors import LabMissing
+from richtfest_lab.network import restic_key
 from richtfest_lab.nodes.backup_node import DISK, SERVED, STATE, BackupNode
 
 LOCAL = "/srv/local"
@@ -23,6 +24,7 @@ class RepositoryNode(BackupNode):
                  f"{STATE}/operations")
         self.configure(LOCAL, SHORT)
         self.backup("login", input="")
+        restic_key.weaken_for(self, self.path(LOCAL))
         self.create("64M")
         self.fill(1)
 

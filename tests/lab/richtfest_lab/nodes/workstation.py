@@ -9,7 +9,7 @@ import subprocess
 from typing import Any
 
 from richtfest_lab.errors import LabError
-from richtfest_lab.inputs.keys import Key
+from richtfest_lab.inputs.keys import QUICK_EXCHANGE, Key
 
 
 def fingerprint(public: str) -> str:
@@ -28,7 +28,7 @@ class Workstation:
         self.config.parent.mkdir()
         for suffix in ("", ".pub"):
             (home / f".ssh/id_ed25519{suffix}").symlink_to(key.path + suffix)
-        self.config.write_text(f"User {user}\nIdentityFile {key.path}\nIdentitiesOnly yes\n")
+        self.config.write_text(f"User {user}\nIdentityFile {key.path}\nIdentitiesOnly yes\n{QUICK_EXCHANGE}\n")
 
     def route(self, hostname: str, address: str, port: int = 22) -> None:
         with self.config.open("a") as config:
