@@ -67,11 +67,14 @@ test: deps
 	@tests/deps.sh tests/network/packages.txt
 	$(MAKE) $(PARALLEL) $(PROGRAM)
 	$(MAKE) $(filter -j%,$(PARALLEL)) test-iso unit-build
-	$(MAKE) iso GUESTS_ONLY=$(BUILD)/test-images RECIPE=active-directory,file-server,password-portal,tryton REFRESH=0
+	$(MAKE) test-images
 	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py
 
 test-iso:
 	$(MAKE) iso ISO=$(TEST_ISO) RECIPE=debian
+
+test-images:
+	$(MAKE) iso GUESTS_ONLY=$(BUILD)/test-images RECIPE=active-directory,file-server,password-portal,tryton REFRESH=0
 
 ## make failover  a power cut in a cluster with DRBD and Pacemaker, in user-mode Linux
 failover: test-iso
@@ -166,9 +169,11 @@ format:
 	clang-format -i $(FORMATTED)
 
 ## make asan      the unit tests under AddressSanitizer and UBSan
-asan:
-	$(MAKE) $(PARALLEL) BUILD=$(BUILD)/asan CFLAGS="-O1 -g -fsanitize=address,undefined -fno-omit-frame-pointer -fno-sanitize-recover" \
-	  HARDEN= LDFLAGS="-fsanitize=address,undefined" unit
+# Optimizing the instrumented code takes longer than running the tests.
+SANITIZERS := -fsanitize=address,undefined
+asan asan-build:
+	$(MAKE) $(PARALLEL) BUILD=$(BUILD)/asan CFLAGS="-O0 -g1 $(SANITIZERS) -fno-sanitize-recover" HARDEN= \
+	  LDFLAGS=$(SANITIZERS) $(@:asan%=unit%)
 
 ## make docs      the generated reference pages
 docs docs-check: export RICHTFEST_RECIPES := postinstall/recipes
@@ -264,7 +269,7 @@ clean:
 	rm -rf $(BUILD)
 
 .PHONY: FORCE deb install-program install-workstation
-.PHONY: failover pools rehearsal run-cluster check test-iso release-iso
+.PHONY: failover pools rehearsal run-cluster check test-iso test-images asan-build release-iso
 .PHONY: help all run stop test unit cli lab-core lab recipe-lab iso bench deps lint lint-now lint-new format asan docs docs-check install unit-build clean
 .DEFAULT_GOAL := help
 -include $(OBJECTS:.o=.d) $(UNIT_TESTS:=.d)

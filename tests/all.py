@@ -150,13 +150,14 @@ SEPARATE = [SMOKE, *GUEST_OPERATIONS, *ACCOUNTS, *DRIVES]
 BOOT_CHOICE = "tests/cli/test_boot_choice.py"  # GRUB's emulator needs too much CPU time for `make check`
 CHECK = [("unit", unit), pytest_job("cli", "tests/cli", f"--ignore={BOOT_CHOICE}"),
          pytest_job("compat", "tests/compat")]
-# Each queue is (jobs at a time, jobs), and all queues run at once. The smoke test takes longest and keeps about one
-# core busy. The network tests mostly wait for packets that must not arrive.
+# Each queue is (jobs at a time, jobs), and all queues run at once. The longest jobs start first. The network tests
+# mostly wait for packets that must not arrive.
 QUEUES = [
-    (1, [pytest_job("smoke", SMOKE), pytest_job("lab-accounts", "-m", "core", *ACCOUNTS)]),
-    (2, [*CHECK,
+    (3, [pytest_job("smoke", SMOKE),
          pytest_job("lab", "-m", "core", *(f"--ignore={path}" for path in SEPARATE), "tests/lab"),
+         *CHECK,
          pytest_job("lab-operations", "-m", "core", *GUEST_OPERATIONS),
+         pytest_job("lab-accounts", "-m", "core", *ACCOUNTS),
          pytest_job("lab-drives", "-m", "core", *DRIVES)]),
     (2, [*network_jobs(), pytest_job("boot", BOOT_CHOICE)]),
     (1, [pytest_job("failover", "tests/lab/test_failover.py"),
