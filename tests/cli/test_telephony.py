@@ -296,7 +296,7 @@ def ask(crm, query):
 
 
 @pytest.mark.parametrize("phone", ["%2B49301234567", "+49301234567", "0049301234567", "0301234567", "030%2F1234567",
-                                   "%2B49%20(0)30%20123%2045-67"])
+                                   "%2B49%20(0)30%20123%2045-67", "(%2B49)%2030%201234567"])
 def test_a_caller_is_known_however_the_number_is_written(crm, phone):
     assert ask(crm, f"securitykey=KEY&phone={phone}") == (200, "Bau & Söhne")
 

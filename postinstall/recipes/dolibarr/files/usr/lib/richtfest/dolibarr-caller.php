@@ -11,7 +11,7 @@ const LAST_DIGITS = 6; // what the database looks for; the rest is compared here
 /** +49301234567; internal numbers as they are. */
 function normal_number(string $text, string $country): string
 {
-    $plus = preg_match('/^\s*\+/', $text) || preg_match('/^ ' . preg_quote($country, '/') . '/', $text);
+    $plus = preg_match('/^[\s(]*\+/', $text) || preg_match('/^ ' . preg_quote($country, '/') . '/', $text);
     $digits = preg_replace('/[^0-9]/', '', preg_replace('/\(0\)/', '', $text));
     if ($plus) {
         return '+' . $digits;
@@ -33,8 +33,8 @@ function like_pattern(string $number): string
 function caller_of(object $db, string $prefix, int $entity, string $number, string $country): ?object
 {
     $like = "LIKE '" . $db->escape(like_pattern($number)) . "'";
-    $rows = $db->query("SELECT s.nom AS company, '' AS person, s.phone AS a, '' AS b, '' AS c, s.rowid AS id, 0 AS contact"
-        . " FROM {$prefix}societe AS s WHERE s.entity = $entity AND s.phone $like"
+    $rows = $db->query("SELECT s.nom AS company, '' AS person, s.phone AS a, s.phone_mobile AS b, '' AS c, s.rowid AS id, 0 AS contact"
+        . " FROM {$prefix}societe AS s WHERE s.entity = $entity AND (s.phone $like OR s.phone_mobile $like)"
         . " UNION ALL SELECT s.nom, TRIM(CONCAT(COALESCE(p.firstname, ''), ' ', COALESCE(p.lastname, ''))), p.phone, p.phone_mobile, p.phone_perso"
         . ", p.rowid, 1 FROM {$prefix}socpeople AS p LEFT JOIN {$prefix}societe AS s ON s.rowid = p.fk_soc"
         . " WHERE p.entity = $entity AND (p.phone $like OR p.phone_mobile $like OR p.phone_perso $like)");
