@@ -70,6 +70,8 @@ static bool is_implied(const xmlNode *device)
 {
     if (is(device, "console"))
         return !has_attribute(rf_xml_child(device, "target"), "type", "virtio");
+    if (is(device, "controller") && has_attribute(device, "type", "usb"))
+        return has_attribute(device, "index", "0");
     for (size_t i = 0; i < RF_COUNT(implied); i++)
         if (is(device, implied[i]))
             return !has_attribute(device, "type", "scsi") ||

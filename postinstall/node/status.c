@@ -276,6 +276,9 @@ static json_t *status_json(const rf_profile *profile, const struct rf_node_optio
     if (model->cluster)
         json_object_set(status, "elsewhere", elsewhere);
     json_object_set_new(status, "kept", kept_json(model, connection));
+    rf_autojson json_t *trials = rf_test_network_list(RF_TRIAL_SUFFIX); /* their guests may have left */
+    if (json_array_size(trials))
+        json_object_set(status, "trials", trials);
     return status;
 }
 
@@ -335,11 +338,6 @@ static void append_guest(char **text, const json_t *guest)
                   json_is_true(json_object_get(guest, "own_ca")) ? " (node's CA: no ACME certificate yet)" : "");
     if (rf_json_string(guest, "joins"))
         rf_append(text, "  worker of:               %s\n", rf_json_string(guest, "joins"));
-    if (json_is_true(json_object_get(guest, "trial")))
-        rf_append(text,
-                  "  trial:                   discard it with 'richtfest guest delete %s" RF_TRIAL_SUFFIX
-                  " --with-its-disk'\n",
-                  rf_json_string(guest, "name"));
     if (rf_json_string(guest, "certificate_warning"))
         rf_append(text, "  warning:                 %s\n", rf_json_string(guest, "certificate_warning"));
     if (json_is_true(json_object_get(guest, "restart_needed")))
@@ -366,6 +364,14 @@ static void append_kept(char **text, const json_t *kept)
         const json_t *one = json_array_get(kept, i);
         rf_append(text, "%-12s %-18s %-12s %-15s kept: not in the profile\n", or_dash(rf_json_string(one, "name")), "-",
                   or_dash(rf_json_string(one, "state")), "-");
+    }
+}
+
+static void append_trials(char **text, const json_t *trials)
+{
+    for (size_t i = 0; i < json_array_size(trials); i++) {
+        const char *name = json_string_value(json_array_get(trials, i));
+        rf_append(text, "%-12s trial: discard it with 'richtfest guest delete %s --with-its-disk'\n", name, name);
     }
 }
 
@@ -408,6 +414,7 @@ char *rf_node_status_text(const json_t *status)
     for (size_t i = 0; i < json_array_size(guests); i++)
         append_guest(&text, json_array_get(guests, i));
     append_elsewhere(&text, json_object_get(status, "elsewhere"));
+    append_trials(&text, json_object_get(status, "trials"));
     append_kept(&text, json_object_get(status, "kept"));
     return text ? text : rf_strdup("");
 }

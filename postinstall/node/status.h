@@ -13,7 +13,7 @@
  *                brought no certificate although the profile asks for one, "restart_needed", "handover": PATH,
  *                "joins", "directory", "application", "router", "trial": only where they apply,
  *                "probes": [{"probe", "state", "words", "since", "error": {"words", "at"}}]}],
- *    "kept": [{"name", "state"}],
+ *    "kept": [{"name", "state"}], "trials": [NAME] if there are any,
  *    "elsewhere": [{"name", "recipe", "node", "address"}]: in a cluster, the guests of the other nodes}
  */
 json_t *rf_node_status_json(const rf_profile *profile, const struct rf_node_options *options, rf_error **err);

@@ -7,7 +7,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <sched.h>
+#include <string.h>
 
 #define BRIDGE "guests"
 #define NAMED "/run/netns/%s"
@@ -135,6 +137,17 @@ bool rf_test_network_exists(const char *name)
 {
     rf_autofree char *path = rf_format(NAMED, name);
     return rf_exists(path);
+}
+
+json_t *rf_test_network_list(const char *suffix)
+{
+    rf_autofree char *pattern = rf_format(NAMED "%s", "*", suffix);
+    RF_CLEANUP(globfree) glob_t found = {0};
+    json_t *names = json_array();
+    glob(pattern, 0, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc; i++)
+        json_array_append_new(names, json_string(strrchr(found.gl_pathv[i], '/') + 1));
+    return names;
 }
 
 int rf_test_network_delete(rf_runner *runner, const char *name, rf_error **err)

@@ -38,5 +38,8 @@ void rf_test_network_close(struct rf_test_network *network);
 /* Whether the named one exists. */
 bool rf_test_network_exists(const char *name);
 
+/* The names of those that end with `suffix`. The caller owns the array. */
+json_t *rf_test_network_list(const char *suffix);
+
 /* Ends it. An absent one is fine. */
 int rf_test_network_delete(rf_runner *runner, const char *name, rf_error **err);

@@ -153,6 +153,10 @@ def test_a_trial_is_isolated_and_leaves_nothing(node):
     refused(node, "box.trial exists", "guest", "clone", "box", "--trial")
     richtfest(node, "watch-guests")
     assert apply_and_boot(node) == BOTH and node.virsh("domstate", "box.trial") == "running"
+    node.configure("guests: []\n")
+    assert "guest delete box.trial" in node.run("richtfest", "status", check=False).stdout
+    assert "box.trial" in richtfest(node, "guest", "list")
+    configure(node)
     richtfest(node, "guest", "delete", "box.trial", "--with-its-disk")
     assert node.virsh("list", "--all", "--name") == "box" and sorted(os.listdir(node.path(POOL))) == before
     assert not node.run("ip", "netns").stdout and not node.is_active("richtfest-dns-box.trial")
@@ -165,12 +169,12 @@ def test_devices_that_were_added_by_hand_are_kept_or_named(node):
     for device in BY_HAND.values():
         node.virsh("attach-device", "--config", "box", "/dev/stdin", input=device)
     more = ("<serial type='pty'/><tpm><backend type='emulator'/></tpm><video><model type='virtio'/></video>"
-            "<watchdog model='i6300esb'/></devices>")
+            "<watchdog model='i6300esb'/><controller type='usb' index='1'/></devices>")
     node.virsh("define", "/dev/stdin", input=node.virsh("dumpxml", "box").replace("</devices>", more))
     node.run("qemu-img", "create", "-qf", "qcow2", "/srv/third", "1M")
     node.virsh("attach-disk", "--config", "box", "/srv/third", "vdx", "--subdriver=qcow2", "--serial=disk3")
-    dropped = ("the disk vdx (/srv/third), the NIC 52:54:00:00:00:77, <serial> device 2, the <tpm> device, "
-               "<video> device 2, the <watchdog> device\n")
+    dropped = ("the disk vdx (/srv/third), the <controller> device, the NIC 52:54:00:00:00:77, <serial> device 2, "
+               "the <tpm> device, <video> device 2, the <watchdog> device\n")
     configure(node, drivers="virtio")
     assert f"lacks: {dropped}" in richtfest(node, "plan", f"{STATE}/profile.yaml")
     output = node.run("richtfest", "apply", "--node", check=False).stdout

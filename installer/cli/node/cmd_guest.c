@@ -16,6 +16,7 @@
 #include "postinstall/operations/guest_file.h"
 #include "postinstall/operations/rollback.h"
 #include "postinstall/operations/supersede.h"
+#include "postinstall/restore/test_network.h"
 
 #include <errno.h>
 #include <string.h>
@@ -62,6 +63,9 @@ static int list_guests(bool json, rf_error **err)
         if (!rf_guest_is_local(guest))
             printf("%-15s %-18s on node %s\n", guest->asked->name, guest->recipe->name, guest->host);
     }
+    rf_autojson json_t *trials = rf_test_network_list(RF_TRIAL_SUFFIX);
+    for (size_t i = 0; i < json_array_size(trials); i++)
+        printf("%-15s temporary copy\n", json_string_value(json_array_get(trials, i)));
     return 0;
 }
 
