@@ -18,6 +18,7 @@
 #include "postinstall/model/revocations.h"
 #include "postinstall/office/enforce.h"
 #include "postinstall/replication/inquiry.h"
+#include "postinstall/sharing/orphans.h"
 #include "postinstall/sharing/owner.h"
 #include "postinstall/update/turn.h"
 
@@ -68,6 +69,7 @@ const struct rf_rpc_verb rf_member_verbs[] = {
     {.name = RF_ENFORCE_VERB, .handle = enforce_revocations},
     {.name = RF_LOGIN_VERB, .handle = rf_verb_store_login},
     {.name = RF_YIELD_VERB, .handle = rf_verb_pool_yield},
+    {.name = RF_USED_VERB, .handle = rf_verb_pool_used},
     /* end */
     {0},
 };

@@ -8,6 +8,7 @@
 #include "postinstall/libvirt/storage/attached.h"
 #include "postinstall/model/location.h"
 #include "postinstall/sharing/follow.h"
+#include "postinstall/sharing/orphans.h"
 #include "postinstall/sharing/owner.h"
 #include "postinstall/storage/image.h"
 #include "profiles/schema/level.h"

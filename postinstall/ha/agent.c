@@ -27,6 +27,16 @@ int rf_agent_define(rf_libvirt *libvirt, const struct rf_replica *replica, const
     return rf_definition_restore(libvirt, "", name, err);
 }
 
+static int boot_from_pool(rf_libvirt *libvirt, const struct rf_replica *replica, rf_error **err)
+{
+    const rf_node_model node = {.root = (char *)""};
+    if (rf_pooled_take(libvirt, replica, err) < 0 || rf_disk_deletion_refuse(&node, replica->guest, err) < 0 ||
+        rf_agent_define(libvirt, replica, replica->host, err) < 0)
+        return -1;
+    rf_disk_replacement_detect(&node, replica->guest, true);
+    return rf_domain_boot(libvirt, replica->guest, err);
+}
+
 static int boot(const char *name, unsigned minor, rf_error **err)
 {
     rf_autolibvirt rf_libvirt *libvirt = rf_libvirt_new(RF_LIBVIRT_URI, LIBVIRT_SECONDS);
@@ -37,11 +47,7 @@ static int boot(const char *name, unsigned minor, rf_error **err)
     if (!rf_replica_find(cluster, name, &replica) || replica.minor != minor)
         return rf_fail(err, RF_FAILED, "the bundle does not assign /dev/drbd%u to it", minor);
     if (replica.pool)
-        return rf_pooled_take(libvirt, &replica, err) < 0 ||
-                       rf_disk_deletion_refuse(&(rf_node_model){.root = (char *)""}, name, err) < 0 ||
-                       rf_agent_define(libvirt, &replica, replica.host, err) < 0
-                   ? -1
-                   : rf_domain_boot(libvirt, name, err);
+        return boot_from_pool(libvirt, &replica, err);
     const struct rf_drbd_state state = rf_drbd_state(minor);
     if (!rf_drbd_primary(&state) || rf_drbd_peer_primary(&state))
         return rf_fail(err, RF_FAILED, "/dev/drbd%u is not primary on this node alone", minor);

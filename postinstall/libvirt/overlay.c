@@ -149,19 +149,19 @@ int rf_overlay_refuse_deleted(const rf_node_model *model, const char *name, rf_e
 {
     const pid_t process = rf_location_may_hang(model->root, name) ? 0 : rf_domain_process(name);
     struct rf_image_identity files[RF_GUEST_DISKS_MAX] = {0};
-    rf_autofree char *first = NULL;
+    rf_autofree char *list = NULL;
     for (size_t i = 0; process && i < RF_GUEST_DISKS_MAX; i++) { /* the profile may no longer list it */
         rf_autofree char *image = rf_node_image_path(model, name, i);
         files[i] = displaced_file(process, image, NULL);
-        if (*files[i].text && !first)
-            first = RF_STEAL(image);
+        if (*files[i].text)
+            rf_append(&list, "%s%s", list ? " and " : "", image);
     }
-    if (!first)
+    if (!list)
         return 0;
     rf_disk_deletion_note(model, name, files);
     return rf_fail(err, RF_FAILED,
                    "%s runs on the deleted or replaced file %s, whose data is lost when it stops; if you renamed that "
                    "file, rename it back; otherwise run 'richtfest backup run %s' now, and see "
                    "docs/reference/operations.md#damaged-disks",
-                   name, first, name);
+                   name, list, name);
 }

@@ -3,6 +3,7 @@
 
 #include "base/core/file.h"
 #include "base/core/memory.h"
+#include "postinstall/cluster/update.h"
 #include "postinstall/guest/damage.h"
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/pool.h"
@@ -11,6 +12,7 @@
 #include "postinstall/model/location.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/placement.h"
+#include "postinstall/model/replica.h"
 #include "postinstall/move/failure.h"
 #include "postinstall/move/job.h"
 #include "postinstall/replication/copy.h"
@@ -91,6 +93,10 @@ static void add_damage(json_t *status, const rf_node_model *model, const char *n
     rf_autoerror rf_error *unlinked = NULL;
     const struct rf_node_guest *guest = rf_node_guest_named(model, name);
     rf_autofree char *damage = rf_overlay_refuse_deleted(model, name, &unlinked) < 0 ? rf_error_text(unlinked) : NULL;
+    if (damage && rf_guest_outlives_node(model->cluster, name)) {
+        rf_autorunner rf_runner *runner = rf_runner_real();
+        rf_cluster_share(model->cluster, runner, NULL); /* or a failover would start the replacement */
+    }
     if (!damage && (!guest || rf_guest_is_local(guest))) /* every member has the guest's records */
         damage = rf_damage_marked(model, name);
     if (!damage && !(damage = missing_disk(model, name)))

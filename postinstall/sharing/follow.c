@@ -8,8 +8,8 @@
 #include "postinstall/libvirt/definition.h"
 #include "postinstall/libvirt/lifecycle.h"
 #include "postinstall/libvirt/migration.h"
+#include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/replicated.h"
-#include "postinstall/libvirt/storage/attached.h"
 #include "postinstall/model/claim.h"
 #include "postinstall/model/disk_loss.h"
 #include "postinstall/model/disks.h"
@@ -32,7 +32,7 @@ static bool has(const rf_cluster *cluster, const char *name, const char *key)
     return json_object_get(rf_cluster_guest(cluster, name), key) != NULL;
 }
 
-static bool is_hosted(const rf_cluster *cluster, const char *name)
+bool rf_sharing_is_hosted(const rf_cluster *cluster, const char *name)
 {
     return same(rf_cluster_placement(cluster, name), cluster->self->id) && !has(cluster, name, "move");
 }
@@ -73,7 +73,8 @@ static int publish(const struct rf_node_guest *guest, rf_runner *runner, bool cl
     if (!model->cluster || (!pool && !rf_exists(binding) && !rf_cluster_guest_pool(model->cluster, name)))
         return 0;
     rf_autocluster rf_cluster *cluster = rf_cluster_load(model->root, err);
-    if (!cluster || !is_hosted(cluster, name) || has(cluster, name, "lost") || !rf_cluster_confirmed(cluster))
+    if (!cluster || !rf_sharing_is_hosted(cluster, name) || has(cluster, name, "lost") ||
+        !rf_cluster_confirmed(cluster))
         return cluster ? 0 : -1;
     rf_autofree char *boot = rf_node_image_path(model, name, 0);
     if (!pool && rf_image_reachable(boot))
@@ -96,7 +97,8 @@ int rf_sharing_publish(const struct rf_node_guest *guest, rf_runner *runner, rf_
 int rf_sharing_require_portable(const rf_node_model *model, const char *name, rf_error **err)
 {
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
-    if (rf_node_require_images(model, name, err) < 0 || rf_disk_deletion_refuse(model, name, err) < 0)
+    if (rf_node_require_images(model, name, err) < 0 || rf_overlay_refuse_deleted(model, name, err) < 0 ||
+        rf_disk_deletion_refuse(model, name, err) < 0)
         return -1;
     return rf_migration_check_disks(model->libvirt, name, &disks, false, NULL, err);
 }
@@ -143,7 +145,8 @@ static json_t *settled_record(const struct rf_node_guest *guest)
 {
     const rf_cluster *cluster = guest->node->cluster;
     const char *name = guest->asked->name, *pool = cluster ? rf_cluster_guest_pool(cluster, name) : NULL;
-    const bool here = pool && is_hosted(cluster, name) && (!has(cluster, name, "ha") || rf_domain_process(name));
+    const bool here =
+        pool && rf_sharing_is_hosted(cluster, name) && (!has(cluster, name, "ha") || rf_domain_process(name));
     return here && !is_changing(guest) ? rf_owner_load(pool, name, NULL) : NULL;
 }
 
@@ -167,8 +170,9 @@ int rf_sharing_check_drives(const struct rf_node_guest *guest, rf_error **err)
     const rf_node_model *model = guest->node;
     const char *name = guest->asked->name;
     rf_autofree char *iso = rf_node_installer_path(model, name); /* a failover ejects it */
-    if (!model->cluster || !is_hosted(model->cluster, name) || has(model->cluster, name, "ha") || is_changing(guest) ||
-        rf_node_require_images(model, name, NULL) < 0 || !rf_definition_has_uuid(model->libvirt, name, guest->uuid))
+    if (!model->cluster || !rf_sharing_is_hosted(model->cluster, name) || has(model->cluster, name, "ha") ||
+        is_changing(guest) || rf_node_require_images(model, name, NULL) < 0 ||
+        !rf_definition_has_uuid(model->libvirt, name, guest->uuid))
         return 0;
     rf_autodisks struct rf_guest_disks disks = rf_node_disks(model, name);
     return rf_migration_check_drives(model->libvirt, name, &disks, iso, err);
@@ -195,7 +199,7 @@ static int take_lost(const struct rf_node_guest *guest, const char *pool, rf_run
     rf_autojson json_t *unfinished = rf_claim_interrupted(guest->node, name);
     rf_autofree char *boot = rf_node_image_path(guest->node, name, 0);
     rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
-    if (!cluster || !record || !is_hosted(cluster, name) || !has(cluster, name, "lost") ||
+    if (!cluster || !record || !rf_sharing_is_hosted(cluster, name) || !has(cluster, name, "lost") ||
         !rf_cluster_confirmed(cluster) || rf_image_reachable(boot) || (unfinished && !rf_operation_shared(unfinished)))
         return cluster ? 0 : -1;
     if (rf_sharing_take(guest->node->libvirt, pool, name, err) < 0)
@@ -209,7 +213,7 @@ static int follow_hosted(const struct rf_node_guest *guest, rf_runner *runner, r
     const rf_node_model *model = guest->node;
     const char *name = guest->asked->name, *pool = rf_cluster_guest_pool(model->cluster, name);
     rf_autofree char *mover = rf_claim_holder(model, name, RF_OP_MOVE);
-    if (!is_hosted(model->cluster, name) || mover || rf_location_require(model->root, name, NULL) < 0)
+    if (!rf_sharing_is_hosted(model->cluster, name) || mover || rf_location_require(model->root, name, NULL) < 0)
         return 0;
     return pool && has(model->cluster, name, "lost") ? take_lost(guest, pool, runner, err)
                                                      : publish(guest, runner, false, err);
@@ -232,7 +236,7 @@ static int release_if_taken(const rf_node_model *model, const char *name, rf_err
 {
     rf_autolock struct rf_lock lock = {0};
     rf_autocluster rf_cluster *cluster = rf_owner_lock(name, &lock, err) < 0 ? NULL : rf_cluster_load("", err);
-    if (!cluster || (is_hosted(cluster, name) && !was_deleted_elsewhere(model, cluster, name)) ||
+    if (!cluster || (rf_sharing_is_hosted(cluster, name) && !was_deleted_elsewhere(model, cluster, name)) ||
         has(cluster, name, "move") || has(cluster, name, "stale") ||
         (has(cluster, name, "ha") && rf_owner_is_self(name, NULL) != 0))
         return cluster ? 0 : -1;
@@ -257,66 +261,6 @@ int rf_sharing_follow(const rf_node_model *model, struct rf_step_env *env, rf_er
     for (size_t i = 0; i < model->guests_count; i++)
         result |= follow_hosted(&model->guests[i], env->runner, result ? NULL : err);
     return result;
-}
-
-static void remove_equal(json_t *array, const json_t *value)
-{
-    for (size_t i = json_array_size(array); i--;)
-        if (json_equal(json_array_get(array, i), value))
-            json_array_remove(array, i);
-}
-
-/* A guest that is being created or restored elsewhere has no record yet, so its files count by their names. */
-int rf_sharing_spare_used(const char *pool, json_t *orphans, rf_error **err)
-{
-    rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
-    const char *name;
-    json_t *entry;
-    json_object_foreach(cluster ? json_object_get(cluster->shared, "guests") : NULL, name, entry)
-    {
-        const bool listed = same(rf_json_string(entry, "pool"), pool);
-        for (size_t i = 0; (listed || !is_hosted(cluster, name)) && i < RF_GUEST_DISKS_MAX; i++) {
-            rf_autofree char *path = rf_pool_image("", pool, name, i);
-            rf_autojson json_t *file = json_string(path);
-            remove_equal(orphans, file);
-        }
-        rf_autojson json_t *definition =
-            json_array_size(orphans) && !is_hosted(cluster, name) ? rf_definition_stored("", name) : NULL;
-        rf_images_remove_defined(definition, orphans);
-        rf_autojson json_t *record =
-            listed && json_array_size(orphans) ? rf_owner_load(pool, name, err) : json_object();
-        if (!record)
-            return -1;
-        for (size_t i = 0; i < RF_GUEST_DISKS_MAX; i++)
-            remove_equal(orphans, json_array_get(json_object_get(record, "images"), i));
-    }
-    return cluster ? 0 : -1;
-}
-
-/* Without a record, as during a recovery, at least the boot disk must be there. */
-static int require_files(const char *pool, const char *name, rf_error **err)
-{
-    rf_autojson json_t *record = rf_owner_load(pool, name, err);
-    for (size_t i = 0; record && (!i || i < json_array_size(json_object_get(record, "images"))); i++) {
-        rf_autofree char *path = rf_pool_image("", pool, name, i);
-        if (!rf_image_on_volume(path) && !rf_exists(path))
-            return rf_fail(err, RF_FAILED, "disk %zu of %s is missing (%s)", i + 1, name, path);
-    }
-    return record ? 0 : -1;
-}
-
-int rf_sharing_require_files(const rf_node_model *model, const char *pool, rf_error **err)
-{
-    rf_autocluster rf_cluster *cluster = rf_cluster_load("", err);
-    const char *name;
-    json_t *entry;
-    json_object_foreach(cluster ? json_object_get(cluster->shared, "guests") : NULL, name, entry)
-    {
-        if (same(rf_json_string(entry, "pool"), pool) &&
-            (require_files(pool, name, err) < 0 || rf_disk_deletion_refuse(model, name, err) < 0))
-            return -1;
-    }
-    return cluster ? 0 : -1;
 }
 
 static int step_apply(struct rf_step_env *env, const void *arg, rf_error **err)

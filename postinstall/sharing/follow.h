@@ -5,6 +5,9 @@
 #include "base/run/step.h"
 #include "postinstall/model/node.h"
 
+/* Whether the guest is placed on this node, and is not moving. */
+bool rf_sharing_is_hosted(const rf_cluster *cluster, const char *name);
+
 /* Publishes what another member needs to take this node's guest over: the owner record, the definition and
  * guests.NAME.pool. Removes the last if the disks have left their shared pool. The caller holds the guest's claim. */
 int rf_sharing_publish(const struct rf_node_guest *guest, rf_runner *runner, rf_error **err);
@@ -29,9 +32,6 @@ int rf_sharing_take(rf_libvirt *libvirt, const char *pool, const char *name, rf_
  * releases those that another node has taken. */
 int rf_sharing_follow(const rf_node_model *model, struct rf_step_env *env, rf_error **err);
 
-/* Removes from `orphans` of a shared pool the images that another member may use. */
-int rf_sharing_spare_used(const char *pool, json_t *orphans, rf_error **err);
-
 /* The step share/GUEST, which publishes. Its argument is the guest. */
 extern const struct rf_step_ops rf_step_share;
 
@@ -40,6 +40,3 @@ int rf_sharing_check_pool(const struct rf_node_guest *guest, rf_error **err);
 
 /* Fails if this node has the guest in a shared pool, but the owner record lists no disks. */
 int rf_sharing_check_published(const struct rf_node_guest *guest, rf_error **err);
-
-/* Fails if any member's guest lacks one of its files in this shared pool, or has run on a renamed one. */
-int rf_sharing_require_files(const rf_node_model *model, const char *pool, rf_error **err);

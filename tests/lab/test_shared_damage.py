@@ -20,11 +20,24 @@ def test_an_external_data_file_is_no_orphan(shared):  # noqa: F811
     shared.host.virsh("detach-disk", "box", "vdz", "--config")
 
 
+def test_a_prune_asks_every_member_for_its_drives(shared):  # noqa: F811
+    host, (other, third) = shared.host, shared.others
+    host.run("qemu-img", "create", "-f", "qcow2", f"{BULK}/linked.qcow2", "1M")
+    host.run("ln", "-s", f"{BULK}/linked.qcow2", "/root/link")
+    host.virsh("attach-disk", "box", "/root/link", "vdz", "--config", "--subdriver=qcow2")
+    assert "linked" not in richtfest(other, "pool prune bulk --yes")
+    host.virsh("detach-disk", "box", "vdz", "--config")
+    third.run("systemctl", "stop", "richtfest-cluster-ssh")
+    assert f"until node {third.name} reports" in refused(other, "richtfest pool prune bulk --yes")
+    assert f"keeping {BULK}/linked.qcow2" in refused(other, "richtfest pool prune bulk")
+    third.run("systemctl", "start", "richtfest-cluster-ssh")
+    assert f"deleted {BULK}/linked.qcow2" in richtfest(other, "pool prune bulk --yes")
+
+
 def test_the_renamed_file_is_kept_and_the_older_one_is_not_started(protected):  # noqa: F811
     box, image = protected, protected.site.export / "images/box.disk2.qcow2"
     shutil.copy(image.rename(image.with_name("aside.qcow2")), image)
-    assert "damage/box" in problems(box.host) and not protection(box.host)["protected"]
-    box.sync()
+    assert not protection(box.host)["protected"] and "damage/box" in problems(box.host)
     for node in box.site.members:
         assert "put that file back" in refused(node, "richtfest pool prune bulk --yes")
     box.host.run("kill", "-KILL", box.host.path("/run/libvirt/qemu/box.pid").read_text())

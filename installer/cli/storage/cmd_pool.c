@@ -19,7 +19,7 @@
 #include "postinstall/model/disks.h"
 #include "postinstall/model/location.h"
 #include "postinstall/operations/pool_connect.h"
-#include "postinstall/sharing/follow.h"
+#include "postinstall/sharing/orphans.h"
 #include "postinstall/storage/image.h"
 #include "raid/disk/arrays.h"
 #include "raid/pool/separate.h"
@@ -164,6 +164,15 @@ static int fetch_placement(const rf_cluster *cluster, rf_error **err)
     return 0;
 }
 
+/* Removes what is in use from `orphans`. Fails if the rest cannot be deleted safely. */
+static int confirm_orphans(const rf_node_model *model, const char *pool, json_t *orphans, rf_error **err)
+{
+    if (rf_images_remove_attached(model->libvirt, orphans, err) < 0 || require_disks(model, pool, err) < 0)
+        return -1;
+    return rf_profile_pool(model->profile, pool)->shared ? rf_sharing_ask_members(model->cluster, pool, orphans, err)
+                                                         : 0;
+}
+
 static int prune_pool(const struct rf_on_node *node, const char *pool, const struct options *options, rf_error **err)
 {
     if (!rf_profile_pool(node->profile, pool))
@@ -172,9 +181,13 @@ static int prune_pool(const struct rf_on_node *node, const char *pool, const str
         (rf_pool_require("", pool, err) < 0 || fetch_placement(node->model->cluster, err) < 0))
         return -1;
     rf_autojson json_t *orphans = rf_pool_orphans(pool, err), *record = rf_pool_load("", pool);
-    if (!orphans || rf_images_remove_attached(node->model->libvirt, orphans, err) < 0 ||
-        (options->yes && require_disks(node->model, pool, err) < 0))
+    if (!orphans)
         return -1;
+    if (confirm_orphans(node->model, pool, orphans, err) < 0) {
+        for (size_t i = 0; i < json_array_size(orphans); i++)
+            printf("keeping %s\n", json_string_value(json_array_get(orphans, i)));
+        return -1;
+    }
     for (size_t i = 0; i < json_array_size(orphans); i++) {
         const char *path = json_string_value(json_array_get(orphans, i));
         const bool unlinked = strncmp(path, "/dev/", strlen("/dev/")) == 0;
