@@ -104,6 +104,11 @@ cli: $(PROGRAM)
 lab-core: test-iso
 	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py smoke lab
 
+## make lab-slow  the short lab tests for which make test has no time
+lab-slow: test-iso
+	$(MAKE) test-images
+	RF_ISO=$(TEST_ISO) $(PYTHON) tests/all.py slow
+
 ## make lab       all tests in VMs, including the upgrades from earlier releases (takes hours)
 lab: deps
 	@tests/deps.sh $(wildcard tests/lab/*-packages.txt) tests/network/packages.txt
@@ -269,7 +274,7 @@ clean:
 	rm -rf $(BUILD)
 
 .PHONY: FORCE deb install-program install-workstation
-.PHONY: failover pools rehearsal run-cluster check test-iso test-images asan-build release-iso
+.PHONY: failover pools rehearsal run-cluster check test-iso test-images asan-build lab-slow release-iso
 .PHONY: help all run stop test unit cli lab-core lab recipe-lab iso bench deps lint lint-now lint-new format asan docs docs-check install unit-build clean
 .DEFAULT_GOAL := help
 -include $(OBJECTS:.o=.d) $(UNIT_TESTS:=.d)

@@ -5,6 +5,7 @@
     tests/all.py [PART...]      unit, cli, compat, boot, network, lab, smoke, or check for the first three; default: all
     tests/all.py failover       is no part of that default: fencing needs an idle host
     tests/all.py pools          neither is this: user-mode Linux needs a core of its own
+    tests/all.py slow           nor these: the core lab tests that exceed the time budget
 
 Unit tests (cmocka) report in TAP; the others use pytest. A unit test that is not built counts as failed. A lab test
 that lacks QEMU, firmware or the ISO is skipped with its reason.
@@ -25,6 +26,9 @@ TOP = pathlib.Path(__file__).resolve().parents[1]
 BUILD = pathlib.Path(os.environ.get("BUILD", TOP / "build"))
 PYTHON = "/usr/bin/python3"  # Debian's, which has Debian's pytest
 LOOP_USERS = ("raid/disk/", "raid/inventory/", "installer/engine/", "installer/cli/", "installer/run/")
+# RF_UNIT_QUICK=1 skips these, which take most of the unit tests' time.
+SLOW_UNITS = ("builder/test_build", "engine/test_kill_points", "system/test_private", "disk/test_step_clear",
+              "disk/test_wipe")
 
 
 class Counts:
@@ -72,7 +76,9 @@ def unit_source(source):
     """Runs the source's program; returns its counts and what to print. One that is missing or outdated fails."""
     program = BUILD / source.relative_to(TOP).with_suffix("")
     counts, out, started = Counts(), io.StringIO(), time.monotonic()
-    if program.exists() and program.stat().st_mtime >= source.stat().st_mtime:
+    if os.environ.get("RF_UNIT_QUICK") == "1" and str(program).endswith(SLOW_UNITS):
+        counts.skipped.append(f"{program.name}: RF_UNIT_QUICK=1")
+    elif program.exists() and program.stat().st_mtime >= source.stat().st_mtime:
         counts = unit_program(program, out)
     else:
         counts.failed.append(f"{program.name}: not built (make unit-build)")
@@ -141,6 +147,7 @@ def lab_files(*names):
     return [f"tests/lab/test_{name}.py" for name in names]
 
 
+QUICK = ("-m", "core and not slow")
 SMOKE = "tests/lab/test_smoke.py"
 # These take long, so they are jobs of their own. Otherwise the last lab tests would leave a core idle.
 GUEST_OPERATIONS = lab_files("operations", "pools", "release_state", "replication", "restore", "shared_pools")
@@ -154,14 +161,15 @@ CHECK = [("unit", unit), pytest_job("cli", "tests/cli", f"--ignore={BOOT_CHOICE}
 # mostly wait for packets that must not arrive.
 QUEUES = [
     (3, [pytest_job("smoke", SMOKE),
-         pytest_job("lab", "-m", "core", *(f"--ignore={path}" for path in SEPARATE), "tests/lab"),
+         pytest_job("lab", *QUICK, *(f"--ignore={path}" for path in SEPARATE), "tests/lab"),
          *CHECK,
-         pytest_job("lab-operations", "-m", "core", *GUEST_OPERATIONS),
-         pytest_job("lab-accounts", "-m", "core", *ACCOUNTS),
-         pytest_job("lab-drives", "-m", "core", *DRIVES)]),
+         pytest_job("lab-operations", *QUICK, *GUEST_OPERATIONS),
+         pytest_job("lab-accounts", *QUICK, *ACCOUNTS),
+         pytest_job("lab-drives", *QUICK, *DRIVES)]),
     (2, [*network_jobs(), pytest_job("boot", BOOT_CHOICE)]),
     (1, [pytest_job("failover", "tests/lab/test_failover.py"),
-         pytest_job("pools", "tests/lab/test_pool_kinds.py::test_a_guest_runs_on_a_server_and_on_volumes")]),
+         pytest_job("pools", "tests/lab/test_pool_kinds.py::test_a_guest_runs_on_a_server_and_on_volumes"),
+         pytest_job("slow", "-m", "slow", "tests/lab")]),
 ]
 PRINTING = threading.Lock()
 
@@ -211,7 +219,7 @@ def run_parts(parts):
 
 def main(names):
     known = {part_of(job) for _, jobs in QUEUES for job in jobs}
-    parts = set(names or known - {"failover", "pools"})
+    parts = set(names or known - {"failover", "pools", "slow"})
     if "check" in parts:
         parts = parts - {"check"} | set(map(part_of, CHECK))
     if parts - known:

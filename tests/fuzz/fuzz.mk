@@ -29,7 +29,7 @@ $(FUZZ_BUILD)/postinstall/catalog/user_data.o: $(USER_DATA)
 
 $(FUZZ_PROGRAMS): %: %.o $(FUZZ_OBJECTS) $(LIBRARY)
 	@echo "  LD $@"
-	@$(FUZZ_CC) $(FUZZ_FLAGS) -fsanitize=fuzzer $^ $(LIBS) $(UNIT_LINKER) $(LDFLAGS) -o $@
+	@$(FUZZ_CC) $(FUZZ_FLAGS) -fsanitize=fuzzer $^ $(LIBS) $(LDFLAGS) -o $@
 
 .PHONY: fuzz fuzz-build
 -include $(FUZZ_OBJECTS:.o=.d) $(FUZZ_PROGRAMS:=.d)

@@ -51,8 +51,9 @@ IMAGES = os.environ.get("RF_GUEST_IMAGES")  # the guests' images, built elsewher
 
 
 def pytest_configure(config):
-    """The two markers, and what the summary counts and shows."""
+    """The markers, and what the summary counts and shows."""
     config.addinivalue_line("markers", "core: part of `make test`")
+    config.addinivalue_line("markers", "slow: a core test that `make test` leaves to `make lab-slow`")
     config.addinivalue_line("markers", "long: part of `make lab` only")
     config.lab_boots = []
     config.lab_tables = {}

@@ -84,3 +84,12 @@ def cloud_marks(cloud, name, password):
     client = cloud_client(cloud, name, password)
     assert not client or login_page_admits(cloud.site, name, password)
     return marks(client and client.listing())
+
+
+def rename_outside(domain, old, new):
+    domain.dc.run("samba-tool", "user", "rename", old, f"--samaccountname={new}", f"--force-new-cn={new}",
+                  f"--upn={new}@ad.test.example")
+
+
+def rename_group(domain, old, new):
+    domain.dc.run("samba-tool", "group", "rename", old, f"--samaccountname={new}", f"--force-new-cn={new}")

@@ -360,6 +360,7 @@ def revoke_admin(node):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_the_old_password_ends_once_the_new_one_is_exported(node):
     def old_password_works():
         return node.run("restic", "-r", "/srv/local", "-p", "/run/old", "snapshots", check=False).returncode == 0

@@ -7,7 +7,7 @@ import os
 import pytest
 
 from conftest import LOGS
-from richtfest_lab.network import rest_server
+from richtfest_lab.network import rest_server, restic_key
 from richtfest_lab.nodes.backup_node import REST, SERVED, STATE
 from richtfest_lab.nodes.repository_node import LOCAL, running
 
@@ -36,6 +36,7 @@ def copy_backups(node, *patterns, prune="node"):
     """Returns the ids of the backups in the first repository."""
     configure(node, prune=prune)
     node.backup("login", input=rest_server.CREDENTIALS)
+    restic_key.weaken_for(node, node.path(COPY))
     saved = []
     for pattern in patterns:
         node.fill(pattern)
@@ -69,6 +70,7 @@ def assert_restores(node, saved, pattern):
     node.assert_holds(pattern)
 
 
+@pytest.mark.core
 def test_vanished_backups_are_copied_again_or_reported(node):
     saved = copy_backups(node, 1, 2, 3)
     for _, name in copied(node)[:2]:

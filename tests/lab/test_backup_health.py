@@ -292,6 +292,7 @@ def test_jobs_behind_a_long_backup_become_overdue(node):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_pruning_spares_an_unfinished_upload(node):
     node.redate(node.save(), "2020-01-01 00:00:00")
     latest = node.save()
@@ -312,6 +313,7 @@ def test_pruning_spares_an_unfinished_upload(node):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_a_restore_locks_the_repository_if_it_can(node):
     add_data(node, 32)
     node.save()

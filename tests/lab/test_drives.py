@@ -123,6 +123,7 @@ def test_no_data_is_formatted_or_left_behind(files):
     assert configure(files, SALES).returncode == 0
 
 
+@pytest.mark.slow
 def test_the_probes_find_an_open_share_a_lost_folder_and_a_deleted_group(files):
     def probe(name):
         return files.program("files-health", name, given=SHARED, check=False)
@@ -136,6 +137,7 @@ def test_the_probes_find_an_open_share_a_lost_folder_and_a_deleted_group(files):
     configure(files, SALES)
 
 
+@pytest.mark.slow
 def test_it_joins_again_after_its_password_was_lost(domain, files):
     domain.dc.run("samba-tool", "user", "setpassword", "FILES$", f"--newpassword={SHARED}")
     files.provision()

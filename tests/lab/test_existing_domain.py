@@ -61,6 +61,7 @@ def test_a_group_outside_the_ou_needs_the_domains_admin(domain):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_the_node_finds_users_by_any_name_and_by_guid(domain):
     def find(name, **more):
         done = domain.call({"action": "find", "name": name, **more})

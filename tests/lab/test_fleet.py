@@ -143,6 +143,7 @@ def test_a_bad_first_node_leaves_the_others_untouched(fleet):
     assert fleet.station.results("apply", *YES) == dict.fromkeys(NODES, "done")
 
 
+@pytest.mark.slow
 def test_a_killed_workstation_resumes(fleet):
     station, first = fleet.station, fleet.nodes[1]
     fleet.share(zone="Europe/Vienna")
@@ -320,6 +321,7 @@ def test_a_node_of_the_last_release_appears(fleet):
 
 
 @pytest.mark.parametrize("files", [(5, 6), (5,)], ids=["a file each", "one file"])
+@pytest.mark.slow
 def test_a_cluster_is_changed_through_its_leader(fleet, cluster, files):
     for number in files:
         fleet.file(number).write_text(OWN.format(number) + CLUSTER)

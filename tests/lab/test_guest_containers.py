@@ -66,6 +66,7 @@ def test_the_kerberos_probe_leaves_no_ticket_on_disk(dc):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_a_restored_domain_reissues_no_rid_and_names_revived_accounts(dc):
     new_rid(dc, "anna")
     copy_domain(dc, "/var/lib/samba", "/var/lib/samba.saved")

@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from identity_office import (WITHOUT_NEXTCLOUD, add_cloud, add_crm, add_files, cloud_client, cloud_marks, crm_session,
-                             crm_user, home_marks, smb, wait_listening)
+                             crm_user, home_marks, rename_group, rename_outside, smb, wait_listening)
 from identity_walk import Walk
 from test_office import application, binds
 
@@ -52,15 +52,6 @@ def cloud(node):
     return None if WITHOUT_NEXTCLOUD else add_cloud(node)
 
 
-def rename_outside(domain, old, new):
-    domain.dc.run("samba-tool", "user", "rename", old, f"--samaccountname={new}", f"--force-new-cn={new}",
-                  f"--upn={new}@ad.test.example")
-
-
-def rename_group(domain, old, new):
-    domain.dc.run("samba-tool", "group", "rename", old, f"--samaccountname={new}", f"--force-new-cn={new}")
-
-
 @pytest.mark.core
 def test_details_are_set_together_or_not_at_all(domain, node):
     password = node.hire("anna")
@@ -84,6 +75,7 @@ def test_details_are_set_together_or_not_at_all(domain, node):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_a_group_is_deleted_only_when_nothing_needs_it(domain, node):
     node.hire("bea")
     node.run("group", "add", "Vertrieb Süd", "bea")
@@ -109,6 +101,7 @@ def test_a_service_accounts_password_works_at_once_and_for_good(domain, node):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_names_that_are_taken_or_reserved_are_refused(node):
     node.hire("carl")
     node.hire("cleo")
@@ -203,6 +196,7 @@ def test_a_request_may_be_larger_than_a_command_of_the_guest_agent(domain, node)
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_a_restored_controller_repeats_every_change(domain, node):
     def state():
         users = {name: user | {"password_expired": None} for name, user in node.users().items()}
@@ -228,6 +222,7 @@ def test_a_restored_controller_repeats_every_change(domain, node):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_a_restored_controller_returns_no_groups_to_a_rehired_user(domain, node):
     node.hire("rena")
     node.run("group", "add", "Domain Admins", "rena")
@@ -259,6 +254,7 @@ def test_a_rename_with_another_tool_counts_from_the_next_login(domain, node, fil
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_enable_frees_a_leavers_name_but_not_her_data(domain, node, files, crm):
     password = node.hire("lena")
     assert smb(domain, "lena", password, "Home", "put /etc/hosts lena/mark-lena") is not None
@@ -274,6 +270,7 @@ def test_enable_frees_a_leavers_name_but_not_her_data(domain, node, files, crm):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_disabling_without_the_controller_reaches_the_names_present_holder(domain, node, files, crm):
     node.hire("nora")
     node.run("user", "reset", "nora")
@@ -289,6 +286,7 @@ def test_disabling_without_the_controller_reaches_the_names_present_holder(domai
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_an_expired_account_is_neither_enabled_nor_retired(node):
     node.hire("edda")
     node.run("user", "set", "edda", "--expires=2020-01-01")
@@ -299,6 +297,7 @@ def test_an_expired_account_is_neither_enabled_nor_retired(node):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_retiring_frees_a_principal_name_of_its_own(domain, node):
     node.hire("pm")
     domain.dc.run("samba-tool", "user", "rename", "pm", "--upn=paul.m@ad.test.example")
@@ -333,6 +332,7 @@ def test_a_ticket_does_not_outlive_a_membership(domain, node, files):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_a_second_retirement_hands_over_again(domain, node, files):
     name, password, heir = "rita", node.hire("rita"), node.hire("rolf")
     for mark in ("mark-first", "mark-second"):
@@ -343,6 +343,7 @@ def test_a_second_retirement_hands_over_again(domain, node, files):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_a_renamed_group_keeps_its_access_and_a_namesake_gets_none(domain, node, files, crm, cloud):
     def access(name):
         password = passwords[name]

@@ -249,6 +249,7 @@ def test_a_restore_brings_back_uefi_variables_and_the_tpm(node):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_exports_and_kept_disks_carry_uefi_variables_and_the_tpm(node):
     variables, exported = "/var/lib/libvirt/qemu/nvram/box_VARS.qcow2", node.path("/srv/box.firmware")
     again = ("guest", "import", "box", "/srv/box.qcow2", "--replace-its-disk")

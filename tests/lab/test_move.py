@@ -161,6 +161,7 @@ def test_a_running_guest_moves_there_and_back(pair):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_a_copy_outlives_its_session_and_frees_the_node_lock(pair):
     source, target = pair.ends("box")
     target.virsh("define", "/dev/stdin", input=source.virsh("dumpxml", "--inactive", "box"))  # as after a deployment

@@ -234,6 +234,7 @@ def test_cluster_members_take_turns_and_stop_at_a_broken_one(pair):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_the_turn_outlasts_a_reboot_and_a_kill_until_the_member_has_recovered(pair):
     turn = f"{STATE}/update-turn.json"
     pair.n1.path(MARK).write_text("1\n")  # a deliberate rollback, which blocks nobody

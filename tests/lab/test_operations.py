@@ -95,6 +95,7 @@ def test_a_rollback_waits_for_an_export(model):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_a_lost_host_gives_its_newest_backup_and_its_newer_copy_is_kept(model):
     version(model, 1)
     do(model, "backup")
@@ -110,6 +111,7 @@ def test_a_lost_host_gives_its_newest_backup_and_its_newer_copy_is_kept(model):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_a_corrupt_disk_costs_neither_the_copy_nor_its_node(model):
     backed_up, newest = backup_and_newer_copy(model)
     damage_tables(model.host.path(DISKS[1]))
@@ -127,6 +129,7 @@ def test_a_corrupt_disk_costs_neither_the_copy_nor_its_node(model):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_a_damaged_copy_is_replaced_and_never_becomes_the_guest(model):
     version(model, 1)
     do(model, "replicate")
@@ -138,6 +141,7 @@ def test_a_damaged_copy_is_replaced_and_never_becomes_the_guest(model):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_a_former_standby_keeps_its_copy_until_the_next_has_one(model):
     former, successor = change_standby(model)
     richtfest(model.host, "guest replicate box", check=False, RICHTFEST_KILL_AT="replicate/ask:after")
@@ -152,6 +156,7 @@ def test_a_former_standby_keeps_its_copy_until_the_next_has_one(model):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_importing_the_kept_disks_undoes_a_restore(model):
     backup_and_newer_copy(model)
     richtfest(model.host, "backup restore box")

@@ -136,6 +136,7 @@ def test_the_guest_runs_before_its_data_has_arrived(node):
     assert_whole(node)
 
 
+@pytest.mark.slow
 def test_killed_processes_and_a_power_cut_lose_no_write(node):
     node.link.rate = 2 * MIB
     restore_live(node)
@@ -159,6 +160,7 @@ def test_killed_processes_and_a_power_cut_lose_no_write(node):
     assert_whole(node)
 
 
+@pytest.mark.slow
 def test_the_guest_pauses_while_the_repository_is_unreachable(node):
     """counter.s would halt for good on an I/O error."""
     node.configure(profile(more="restore: live"))
@@ -203,6 +205,7 @@ def wait_loss(node):
     return wait_for(lambda: node.problems().get("backup-restore/box/lost"), "the alert", 90, 0.5)
 
 
+@pytest.mark.slow
 def test_a_lost_segment_is_named_and_only_an_admin_gives_it_up(node):
     assert "reports lost data" in node.richtfest("backup", "restore", "box", "--accept-loss", check=False)
     with damaged(node, 20) as named:
@@ -234,6 +237,7 @@ def test_a_complete_restore_resumes(node):
     assert os.listdir(node.path(f"{POOL}/backup")) == ["cache"]
 
 
+@pytest.mark.slow
 def test_segments_that_share_their_blobs_are_restored_whole(node):
     """restic delivers each blob to all its segments before the next, so more are incomplete than fit in memory."""
     node.richtfest("guest", "start", "box")  # an earlier restore may have left it undefined
@@ -270,6 +274,7 @@ def copy_by_timer(node):
     return next(job for job in node.status()["backup"]["jobs"] if job["id"] == "backup-copy")
 
 
+@pytest.mark.slow
 def test_the_second_repository_has_its_own_alert_and_replaces_the_first(node):
     node.apply(profile(more=f"copy: {{repository: '{COPY}'}}"))
     assert "not stored" in node.richtfest("backup", "login", input="COPY_REST_USERNAME=wrong\n", check=False)

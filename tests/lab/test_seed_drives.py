@@ -64,6 +64,7 @@ def reboot(node):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_snapshots_and_saved_memory_outlive_the_seed(node):
     begin_provisioning(node, "firmware: uefi")
     finish_provisioning(node)

@@ -430,6 +430,7 @@ def test_the_bin_of_a_home_can_be_emptied(domain, disk):
         assert user.may(f'ls "rosa/Recycle Bin/rosa/{folder}/k"', "Home")
 
 
+@pytest.mark.slow
 def test_a_delayed_handover_follows_a_retired_heir(domain, disk):
     users = {name: User(domain, name) for name in ("ulla", "uwe", "udo")}
     save(users["ulla"], "Home", "ulla/a.txt", 1)
@@ -469,6 +470,7 @@ def test_a_quota_stops_writes_and_warns(domain, disk, staff):
     assert ben.may("put /var/tmp/large four", "Data") and not disk.condition()["warning"]
 
 
+@pytest.mark.slow
 def test_an_exceeded_quota_blocks_no_rename_handover_or_larger_quota(domain, disk):
     user, _ = User(domain, "vera", "office"), User(domain, "veit")
     domain.dc.run("sh", "-c", "head -c 12M /dev/urandom >/var/tmp/medium")
@@ -486,6 +488,7 @@ def test_an_exceeded_quota_blocks_no_rename_handover_or_larger_quota(domain, dis
     assert disk.account("sync", revocations=entries) == {} and disk.path("/srv/disk2/home/veit/from-vroni/m").exists()
 
 
+@pytest.mark.slow
 def test_versions_give_way_on_a_full_disk_and_say_so(disk):
     disk.run("sh", "-c", "cd /srv/disk2/shares/data; mkdir big; "
              "while [ $(df --output=avail . | tail -1) -gt 80000 ] && fallocate -l 20M $(mktemp -p big); do :; done")

@@ -53,6 +53,7 @@ def test_from_blank_disks_to_a_healthy_guest(lab, built_iso, program, site, key,
     iso = Iso(built_iso, lab.path("node.iso"), program, nesting=True).profile_url(site.url(kept.PAGE))
     spec = dataclasses.replace(small.spec(iso.path), cores=host.nesting_cores(), memory=drill.MEMORY, slow_clock=True)
     node = small.up_to_the_node(lab, lab.start(spec), site, key)
+    node.share_connection()
     check_node(node, site)
     check_guest(node)
     check_start_hook(node)

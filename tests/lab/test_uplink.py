@@ -68,6 +68,7 @@ def network_status(bench):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_boot_arguments_find_their_nic_and_reach_the_installed_root(bench):
     bench.dhcp("port0", "192.168.7")
     route(bench, "port1")
@@ -94,6 +95,7 @@ def test_of_two_leases_the_public_one_gives_route_mtu_and_ntp(bench):
 
 
 @pytest.mark.core
+@pytest.mark.slow
 def test_a_vlan_on_a_bond_survives_the_loss_of_a_member(bench):
     bench.provider("""ip link add switch type bridge; ip link set port0 master switch; ip link set port1 master switch
         ip link add link switch name tagged type vlan id 4000; ip link set switch up; ip link set tagged up""")

@@ -49,11 +49,7 @@ class Member(Node):
     def __init__(self, node_id, machine, key, site):
         super().__init__(machine, key)
         self.id, self.address, self.site = node_id, ADDRESSES[node_id], site
-
-    def ssh(self, command, **options):
-        """Over one connection, because each login costs an emulated node several seconds."""
-        shared = {"ControlMaster": "auto", "ControlPath": f"/run/richtfest-lab-{os.getpid()}-%C", "ControlPersist": 120}
-        return super().ssh(command, **shared, **options)
+        self.share_connection()
 
     def trouble(self):
         return None if self.machine.alive() else f"QEMU of {self.id} has ended\n{self.machine.qemu_log()}"

@@ -4,6 +4,7 @@
 import base64
 import contextlib
 import json
+import os
 import re
 import socket
 import ssl
@@ -25,6 +26,12 @@ class Node:
 
     def __init__(self, machine, key, user="jiku", password=None):
         self.machine, self.key, self.user, self.password = machine, key, user, password
+        self.ssh_options = {}
+
+    def share_connection(self):
+        """Later commands use one connection, because each login costs an emulated node several seconds."""
+        self.ssh_options = {"ControlMaster": "auto", "ControlPath": f"/run/richtfest-lab-{os.getpid()}-%C",
+                            "ControlPersist": 120}
 
     def learn(self, reports):
         """Takes the admin's password, for sudo, from what was handed over to the admin's key."""
@@ -41,7 +48,8 @@ class Node:
     def ssh(self, command, check=True, timeout=120, **options):
         """Runs a command there."""
         port = self.machine.port(SSH)
-        options = {"ConnectTimeout": self.patience(15), "ServerAliveInterval": self.patience(10), **options}
+        options = {"ConnectTimeout": self.patience(15), "ServerAliveInterval": self.patience(10), **self.ssh_options,
+                   **options}
         return self.key.ssh(port, command, user=self.user, check=check, timeout=self.patience(timeout), **options)
 
     def sudo(self, command, input="", **options):
