@@ -120,6 +120,14 @@ def test_no_two_versions_write_to_one_volume(read_only):
     assert ("start-first" in "".join(found)) != read_only
 
 
+@pytest.mark.parametrize(("path", "place", "count"), [("/srv/up/a", "b", 1), ("/srv/up", "a", 0), ("/", "b", 0)])
+def test_a_reader_runs_where_its_data_is_written(path, place, count):
+    service = {"volumes": [{"type": "bind", "source": path, "read_only": True}],
+               "deploy": {"placement": {"constraints": [f"node.hostname == {place}"]}}}
+    rules = load(SCRIPTS / "stack_rules.py", "stack_rules")
+    assert len(list(rules.misplaced_readers({"services": {"s": service}}, ["a", "b"], {}, {"/srv/up": "a"}))) == count
+
+
 def test_the_document_knows_the_new_kinds():
     windows = {"name": "win1", "recipe": "custom", "open": ["tcp/3389"], "settings": {"health": "running"}}
     writer = {"name": "writer", "recipe": "terminal-server", "settings": {"application": "libreoffice --writer"}}

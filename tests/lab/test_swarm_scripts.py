@@ -130,6 +130,10 @@ def test_a_crashing_update_is_rolled_back_until_the_file_is_restored(swarm):
     ("./page.txt", "./absent.txt", "cannot read absent.txt"),
     ("replicas: 3", "placement: {constraints: [node.hostname == ap1]}", "this swarm has only app1, app2"),
     ("replicas: 3", "mode: global", "cannot change the mode of service web"),
+    ("8080:", "127.0.0.1:8080:", "on all addresses"),
+    ("services:\n", "networks: {default: {internal: true}}\nservices:\n", "options of the network default"),
+    ("services:\n", "services:\n  b: {image: b, secrets: [nope]}\n", "`secrets` does not define nope"),
+    ("services:\n", "services:\n  b: {image: b, ports: ['8080:1']}\n", "port 8080, as does another"),
     ("8080:", "8081:", "no service publishes TCP port 8080"),
 ])
 def test_a_wrong_file_changes_nothing(swarm, old, new, reason):
@@ -155,16 +159,32 @@ def test_a_service_stays_with_its_data_and_an_unschedulable_update_is_rolled_bac
     assert manager.docker("ps", "--quiet", "--filter=name=app_db")
 
 
+def test_a_renamed_service_starts_after_its_former_task_has_ended(swarm):
+    def add(name):
+        service = {"image": IMAGE, "command": ["sh", "-c", f"while :; do echo {name} >>/d/log; busybox sleep 1; done"],
+                   "volumes": ["log:/d"], "stop_grace_period": "20s",
+                   "deploy": {"placement": {"constraints": ["node.hostname == app1"]}}}
+        return lambda text: text.replace("services:\n", f"volumes:\n  log:\nservices:\n  {name}: {service}\n")
+
+    log = swarm[0].path("/var/lib/docker/volumes/app_log/_data/log")
+    for name in "ab":
+        assert deploy(swarm[0], "v3", edit=add(name)).returncode == 0
+        wait_for(lambda name=name: log.exists() and log.read_text().count(name) > 2, "its writes", 90)
+    assert "b\na" not in log.read_text()
+
+
 def test_a_job_is_updated_and_a_crash_loop_is_reported(swarm):
     def add(number):
         job = {"image": IMAGE, "command": f"busybox echo {number}", "deploy": {"restart_policy": {"condition": "none"}}}
         loop = {"image": IMAGE, "command": "busybox false"}
         native = job | {"deploy": {"mode": "replicated-job"}}
-        return lambda text: text.replace("services:\n", f"services:\n  job: {job}\n  job2: {native}\n  loop: {loop}\n")
+        return lambda text: text.replace("services:\n", f"services:\n  job: {job}\n  job2: {native}\n  loop: {loop}\n"
+                                                        f"  ends: {loop | {'command': 'busybox true'}}\n")
 
     manager, _ = swarm
     assert [deploy(manager, "v3", edit=add(number)).returncode for number in (1, 2)] == [0, 0]
     wait_for(lambda: "loop keeps failing" in manager.program("guest-health", "condition").stdout, "the warning", 120, 3)
+    wait_for(lambda: "ends keeps failing" in manager.program("guest-health", "condition").stdout, "the second", 60, 3)
     assert "job" not in (manager.probe("services") or "")
 
 

@@ -21,6 +21,7 @@ PROJECT = "/run/richtfest-stack"  # holds passwords, and exists only during a de
 COMPOSE, ADDED = PROJECT + "/compose.yaml", PROJECT + "/.richtfest/added.json"
 VOLUMES = swarm.STATE + "/volumes.json"
 SCHEDULE_SECONDS = 60
+STOP_SECONDS = 300
 IMMUTABLE = ("configs", "secrets")
 START_SECONDS = 10  # until Swarm has begun an update, if there is one
 
@@ -46,9 +47,12 @@ def resolve(settings: Json, variables: dict[str, str]) -> Json:
         if unset := stack_rules.unset_variables(settings["compose"], variables.keys() | swarm.ENVIRONMENT.keys()):
             raise swarm.Unusable(f"the compose file uses {', '.join(unset)} without a value; add it to `variables` "
                                  f"or `passwords`, or set it in {swarm.GIVEN}")
-        config = yaml.safe_load(swarm.docker("stack", "config", "-c", COMPOSE, variables=variables).stdout)
+        done = swarm.docker("stack", "config", "-c", COMPOSE, variables=variables)
+        config = yaml.safe_load(done.stdout)
     except (swarm.DockerError, yaml.YAMLError) as error:
         raise swarm.Unusable(swarm.redacted(str(error))) from error
+    if "ignoring IP-address" in done.stderr:
+        raise swarm.Unusable("Swarm publishes a port on all addresses; remove the address or the port from `ports`")
     if mistakes := [*stack_rules.mistakes(config, settings["port"], PROJECT),
                     *stack_rules.unsubstituted(config, settings.get("files", []), set(variables))]:
         raise swarm.Unusable(swarm.redacted("; ".join(mistakes)))
@@ -58,10 +62,14 @@ def resolve(settings: Json, variables: dict[str, str]) -> Json:
     return config
 
 
-def check_changes(config: Json, members: list[str], present: dict[str, Json]) -> None:
+def check_changes(config: Json, members: list[str], present: dict[str, Json], secrets: set[str]) -> None:
+    networks = {network["Name"] for network in swarm.api("GET", "/networks")}
     ids = {node["ID"]: node["Description"].get("Hostname", "") for node in swarm.api("GET", "/nodes")}
     known = json.loads(guest.get(VOLUMES) or "{}")
     if mistakes := [*stack_rules.placement_mistakes(config, members, ids, known.setdefault("places", {})),
+                    *stack_rules.misplaced_readers(config, members, ids, known["places"]),
+                    *stack_rules.late_failures(config, secrets),
+                    *stack_rules.changed_networks(config, networks, known.setdefault("networks", {})),
                     *stack_rules.changed_volumes(config, known.setdefault("options", {})),
                     *stack_rules.changed_modes(config, present)]:
         raise swarm.Unusable(swarm.redacted("; ".join(mistakes)))
@@ -124,6 +132,25 @@ def additions(config: Json, passwords: dict[str, str]) -> Json:
     return added | {"version": config["version"]}
 
 
+def stop_former_writers(config: Json, present: dict[str, Json]) -> None:
+    """Docker would start a renamed service while its former tasks still write to the same data."""
+    now = {name: stack_rules.written_now(service["Spec"]["TaskTemplate"]) for name, service in present.items()}
+    gains = {name: stack_rules.written(config, name) - now.get(name, set()) for name in config["services"]}
+    gained = {path for data in gains.values() for path in data}
+    for name, service in present.items():
+        lost = now[name] - stack_rules.written(config, name)
+        if any(stack_rules.intersect(lost, data) for other, data in gains.items() if other != name):
+            swarm.api("DELETE", f"/services/{service['ID']}")
+    remaining = {service["ID"] for service in swarm.api("GET", "/services")}
+    deadline = time.monotonic() + STOP_SECONDS
+    while any(task.get("ServiceID") not in remaining and task["Status"]["State"] in ("starting", "running") and
+              stack_rules.intersect(stack_rules.written_now(task["Spec"]), gained)
+              for task in swarm.api("GET", "/tasks")):
+        if time.monotonic() > deadline:
+            raise swarm.DockerError("a removed service has not released its data yet; check that its guest is up")
+        time.sleep(1)
+
+
 def roll_back_unschedulable(services: dict[str, Json], since: dict[str, float]) -> None:
     """Swarm would wait forever, after it has stopped the former task. `since` is kept between calls."""
     for name, service in services.items():
@@ -176,8 +203,9 @@ def deploy(settings: Json, members: list[str], once_checked: Callable[[], None])
         write_project(settings)
         config = resolve(settings, variables)
         added, before = additions(config, passwords), swarm.services()
-        check_changes(config, members, before)
+        check_changes(config, members, before, set(passwords))
         once_checked()
+        stop_former_writers(config, before)
         guest.put(COMPOSE, with_failure_actions(settings["compose"], config), 0o600)
         guest.put(ADDED, json.dumps(added, ensure_ascii=False).replace("$", "$$"), 0o600)
         guest.say("deploying the stack")

@@ -103,6 +103,65 @@ def placement_mistakes(config: Json, members: list[str], ids: dict[str, str], pl
                        "correct the constraint, or see docs/how-to/swarm.md#limits")
 
 
+def misplaced_readers(config: Json, members: list[str], ids: dict[str, str], places: dict[str, str]) -> Iterator[str]:
+    """A read-only host path needs no constraint, unless a service writes to it on one guest."""
+    for name, service in config["services"].items():
+        paths = [stored_name(config, mount) for mount in service.get("volumes", [])
+                 if mount["type"] == "bind" and mount.get("read_only")]
+        for data, place in places.items():
+            elsewhere = place in members and place != pinned_to(service, members, ids)
+            if elsewhere and any(f"{path}/".startswith(f"{data}/") for path in paths):
+                yield f"the data of {data} is on {place}; constrain service {name} to that guest"
+
+
+def written(config: Json, name: str) -> set[str]:
+    """The volumes and host paths that the service would write to."""
+    return {stored_name(config, mount) for mount in config["services"].get(name, {}).get("volumes", [])
+            if mount["type"] in ("bind", "volume") and not mount.get("read_only")}
+
+
+def written_now(task: Json) -> set[str]:
+    """The same for the specification of a task in Docker."""
+    return {os.path.normpath(mount["Source"]) for mount in task.get("ContainerSpec", {}).get("Mounts", [])
+            if mount.get("Source") and not mount.get("ReadOnly") and not mount["Source"].endswith(".sock")}
+
+
+def intersect(some: set[str], others: set[str]) -> bool:
+    return any(one == other or overlap(one, other) for one in some for other in others)
+
+
+def used_networks(config: Json) -> set[str]:
+    return {key for service in config["services"].values() for key in service.get("networks") or ["default"]}
+
+
+def late_failures(config: Json, secrets: set[str]) -> Iterator[str]:
+    """Docker finds these only after it has removed services. `secrets` are defined outside the file."""
+    for key in sorted(used_networks(config) - {"default", *config.get("networks", {})}):
+        yield f"`networks` does not define {key}"
+    publishers: dict[tuple[int, str], str] = {}
+    for name, service in config["services"].items():
+        for kind in ("configs", "secrets", "volumes"):
+            used = {entry.get("source", "") for entry in service.get(kind, [])
+                    if entry.get("type", "volume") == "volume"}
+            for key in sorted(used - {"", *config.get(kind, {}), *(secrets if kind == "secrets" else ())}):
+                yield f"`{kind}` does not define {key}, which service {name} uses"
+        for port in service.get("ports", []):
+            routed = port.get("published") and port.get("mode", "ingress") == "ingress"
+            if routed and publishers.setdefault((port["published"], port.get("protocol", "tcp")), name) != name:
+                yield f"service {name} publishes port {port['published']}, as does another"
+
+
+def changed_networks(config: Json, existing: set[str], known: Json) -> Iterator[str]:
+    """Docker ignores the options of a network that exists. Records those of new networks in `known`."""
+    for key in sorted(used_networks(config)):
+        options = {"driver": "overlay"} | (config.get("networks", {}).get(key) or {})
+        name = options.pop("name", "") or f"{STACK}_{key}"
+        if name not in existing:
+            known[name] = options
+        if not options.get("external") and known.setdefault(name, options) != options:
+            yield f"Docker cannot change the options of the network {key}; give it another name"
+
+
 def changed_volumes(config: Json, known: Json) -> Iterator[str]:
     """Docker ignores the options of a volume that exists. Adds new volumes to `known`."""
     for key, volume in config.get("volumes", {}).items():

@@ -176,9 +176,10 @@ def crash_loops() -> list[str]:
     """Between its crashes, such a service has all its replicas."""
     since, found = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(time.time() - 3600)), []
     for name, service in services().items():
+        unwanted = ("failed",) if is_job(service) else ("failed", "complete")
         crashes = collections.Counter(
             task.get("Slot", task.get("NodeID")) for task in tasks(service)
-            if task["Status"]["State"] == "failed" and task["Status"]["Timestamp"] > since and
+            if task["Status"]["State"] in unwanted and task["Status"]["Timestamp"] > since and
             is_current(task, service))
         if max(crashes.values(), default=0) >= CRASHES:
             found.append(f"service {name} keeps failing{last_error(service)}")
