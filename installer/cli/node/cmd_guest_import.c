@@ -38,6 +38,10 @@ static void tell_proxmox(const struct rf_node_guest *guest, const struct rf_pve_
         printf("the VM had other devices, and may not boot; to match, set `drivers: %s`\n", config->drivers);
     if (config->uuid && strcasecmp(config->uuid, guest->recipe->smbios_uuid ?: "") != 0)
         printf("licences may depend on the VM's UUID; to keep it, set `uuid: %s`\n", config->uuid);
+    if (config->mac && strcasecmp(config->mac, guest->mac) != 0 && strcasecmp(config->mac, guest->lan_mac) != 0)
+        printf("the VM's network settings may depend on its MAC address; to keep it, set `mac: '%s'`\n", config->mac);
+    if (config->local_clock && !guest->recipe->local_clock)
+        printf("the VM's clock ran in local time; to match, set `clock: local`\n");
     json_object_foreach(config->dropped, key, why)
     {
         printf("not imported: %s: %s\n", key, json_string_value(why));
