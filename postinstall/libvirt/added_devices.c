@@ -191,9 +191,9 @@ char *rf_added_devices_keep(const struct rf_node_guest *guest, const xmlDoc *for
 {
     rf_autojson json_t *before = describe(guest->asked->name, former, false);
     for (xmlNode *device = xmlFirstElementChild(devices_of(former)); device; device = xmlNextElementSibling(device))
-        if (is(device, "hostdev")) /* its address in the guest may be taken now */
+        if (is(device, "hostdev")) /* its address may be taken now, and libvirt refuses a second boot order */
             rf_xml_remove(xmlAddChild(devices_of(next), xmlDocCopyNode(device, next, 1)),
-                          (const char *const[]){"address", NULL});
+                          (const char *const[]){"address", "boot", NULL});
     return rf_added_devices_dropped(guest, before);
 }
 

@@ -208,6 +208,39 @@ int rf_snapshot_attach_disks(virDomainPtr domain, const char *name, rf_error **e
     return 0;
 }
 
+static int refuse_other_users(virConnectPtr connection, const char *path, rf_error **err)
+{
+    rf_autofree virDomainPtr *domains = NULL;
+    const int count = virConnectListAllDomains(connection, &domains, 0);
+    int result = count < 0 ? rf_libvirt_fail(err, "cannot list the virtual machines") : 0;
+    for (int i = 0; i < count; i++) {
+        rf_autodomain virDomainPtr other = domains[i];
+        rf_autofree char *target = NULL;
+        if (result == 0 && rf_domain_attached_as(other, path, &target, NULL) > 0)
+            result =
+                rf_fail(err, RF_FAILED, "the snapshot includes %s, which %s uses now; give that one a copy instead",
+                        path, virDomainGetName(other));
+    }
+    return result;
+}
+
+int rf_snapshot_refuse_given_away(virDomainPtr domain, const char *name, rf_error **err)
+{
+    virDomainSnapshotPtr snapshot = virDomainSnapshotLookupByName(domain, name, 0);
+    if (!snapshot)
+        return rf_libvirt_fail(err, "cannot read snapshot %s of %s", name, virDomainGetName(domain));
+    rf_autojson json_t *paths = paths_of(snapshot, true);
+    virDomainSnapshotFree(snapshot);
+    for (size_t i = 0; i < json_array_size(paths); i++) {
+        const char *path = json_string_value(json_array_get(paths, i));
+        rf_autofree char *target = NULL;
+        const int attached = rf_domain_attached_as(domain, path, &target, err);
+        if (attached < 0 || (!attached && refuse_other_users(virDomainGetConnect(domain), path, err) < 0))
+            return -1;
+    }
+    return 0;
+}
+
 /* From every image that QEMU has open for writing, which includes the UEFI variables. */
 static int delete_live(virDomainPtr domain, const char *name, rf_error **err)
 {

@@ -17,6 +17,9 @@ bool rf_snapshot_only_drives_changed(virDomainPtr domain, virDomainSnapshotPtr s
 /* Attaches those images of snapshot `name` that were detached since, so that the next snapshot includes them. */
 int rf_snapshot_attach_disks(virDomainPtr domain, const char *name, rf_error **err);
 
+/* Fails if one of those images is a disk of another domain now, whose writes a revert would undo. */
+int rf_snapshot_refuse_given_away(virDomainPtr domain, const char *name, rf_error **err);
+
 /* Deletes such a snapshot from the domain's remaining images, and then libvirt's record of it. */
 int rf_snapshot_delete_remains(virDomainPtr domain, virDomainSnapshotPtr snapshot, rf_error **err);
 

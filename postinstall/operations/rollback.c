@@ -27,6 +27,7 @@
 #include "postinstall/libvirt/overlay.h"
 #include "postinstall/libvirt/ports.h"
 #include "postinstall/libvirt/snapshot.h"
+#include "postinstall/libvirt/snapshot_disks.h"
 #include "postinstall/model/operation_record.h"
 #include "postinstall/model/placement.h"
 #include "postinstall/model/restored.h"
@@ -323,7 +324,8 @@ int rf_guest_rollback_undoable(const rf_node_model *model, const char *name, con
     if (!domain || rf_placement_refuse(model, name, RF_PLACEMENT_UNSURE, err) < 0 ||
         rf_overlay_refuse(model, name, err) < 0 || /* the undo snapshot would be in the overlay */
         rf_overlay_refuse_deleted(model, name, err) < 0 || rf_damage_refuse_marked(model, name, err) < 0 ||
-        rf_snapshot_choose(domain, meant, &chosen, &taken, err) < 0)
+        rf_snapshot_choose(domain, meant, &chosen, &taken, err) < 0 ||
+        rf_snapshot_refuse_given_away(domain, chosen, err) < 0)
         return -1;
     if (rf_domain_suspended(model->libvirt, name) && !request->discard_newer)
         return rf_fail(

@@ -170,7 +170,8 @@ def test_devices_that_were_added_by_hand_are_kept_or_named(node):
         node.virsh("attach-device", "--config", "box", "/dev/stdin", input=device)
     more = ("<serial type='pty'/><tpm><backend type='emulator'/></tpm><video><model type='virtio'/></video>"
             "<watchdog model='i6300esb'/><controller type='usb' index='1'/></devices>")
-    node.virsh("define", "/dev/stdin", input=node.virsh("dumpxml", "box").replace("</devices>", more))
+    xml = re.sub("<boot .*", "", node.virsh("dumpxml", "box")).replace("</hostdev>", "<boot order='1'/></hostdev>")
+    node.virsh("define", "/dev/stdin", input=xml.replace("</devices>", more))
     node.run("qemu-img", "create", "-qf", "qcow2", "/srv/third", "1M")
     node.virsh("attach-disk", "--config", "box", "/srv/third", "vdx", "--subdriver=qcow2", "--serial=disk3")
     dropped = ("the disk vdx (/srv/third), the <controller> device, the NIC 52:54:00:00:00:77, <serial> device 2, "
@@ -180,6 +181,11 @@ def test_devices_that_were_added_by_hand_are_kept_or_named(node):
     output = node.run("richtfest", "apply", "--node", check=False).stdout
     assert f"add them again: {dropped}" in output
     assert "0x5678" in node.virsh("dumpxml", "--inactive", "box")
+    node.virsh("define", "/dev/stdin",
+               input="<domain type='qemu'><name>other</name><memory>16384</memory><os><type>hvm</type></os></domain>")
+    node.virsh("attach-disk", "--config", "other", "/srv/third", "vdb", "--subdriver=qcow2")
+    refused(node, "includes /srv/third, which other uses now", "guest", "rollback", "box", "--discard-newer")
+    node.virsh("undefine", "other")
 
 
 def test_a_rollback_and_an_import_name_added_devices_and_no_copy_lacks_a_disk(node):
